@@ -1,7 +1,7 @@
 #include "core/base/checksum_combine.h"
 
+#include <algorithm>
 #include <array>
-#include <cstddef>
 
 namespace dogfs {
 namespace {
@@ -44,6 +44,27 @@ uint32_t crc32c_combine(uint32_t a, uint32_t b, uint64_t b_bytes) {
 
 uint32_t crc32c_behind(uint32_t a, uint32_t joined, uint64_t b_bytes) {
   return shifted(a, b_bytes) ^ joined;
+}
+
+std::vector<uint32_t> crc32c_pieces(ByteView bytes) {
+  std::vector<uint32_t> pieces;
+  pieces.reserve(bytes.size() / kChecksumPieceBytes + 1);
+  while (!bytes.empty()) {
+    const ByteView piece = bytes.first(std::min(bytes.size(), kChecksumPieceBytes));
+    pieces.push_back(crc32c(piece));
+    bytes = bytes.subspan(piece.size());
+  }
+  return pieces;
+}
+
+uint32_t crc32c_join(std::span<const uint32_t> pieces, uint64_t bytes) {
+  uint32_t all = 0;
+  for (const uint32_t piece : pieces) {
+    const uint64_t length = std::min<uint64_t>(bytes, kChecksumPieceBytes);
+    all = crc32c_combine(all, piece, length);
+    bytes -= length;
+  }
+  return all;
 }
 
 }  // namespace dogfs

@@ -4,7 +4,12 @@
 // under another name. Costs about a microsecond, whatever the length; a pass
 // over fewer than some KiB is cheaper.
 
+#include <cstddef>
 #include <cstdint>
+#include <span>
+#include <vector>
+
+#include "core/base/checksum.h"
 
 namespace dogfs {
 
@@ -12,5 +17,12 @@ namespace dogfs {
 uint32_t crc32c_combine(uint32_t a, uint32_t b, uint64_t b_bytes);
 // crc32c of b, from crc32c(a) and that of a followed by b.
 uint32_t crc32c_behind(uint32_t a, uint32_t joined, uint64_t b_bytes);
+
+// Long bytes are checked piece by piece, for whoever needs the checksum of a part.
+inline constexpr size_t kChecksumPieceBytes = 32 * 1024;
+// crc32c of each piece; the last one may be shorter.
+std::vector<uint32_t> crc32c_pieces(ByteView bytes);
+// crc32c of all `bytes`, from those of their pieces.
+uint32_t crc32c_join(std::span<const uint32_t> pieces, uint64_t bytes);
 
 }  // namespace dogfs

@@ -29,6 +29,11 @@ using MapVersion = Strong<struct MapVersionTag>;  // of the cluster map
 
 inline constexpr GroupId kRootGroup{0};
 
+// Of the first shards of a generation. Each commit that puts some elsewhere, or anew, takes the
+// next.
+inline constexpr PlacementVersion kFirstPlacement{1};
+inline constexpr PlacementVersion kAnyPlacement{UINT64_MAX};
+
 inline constexpr int kSlotBits = 16;
 inline constexpr int kIncarnationBits = 12;
 inline constexpr int kCounterBits = 36;

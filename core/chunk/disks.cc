@@ -446,23 +446,25 @@ std::vector<Store*> Disks::holders(const ShardName& name) const {
 }
 
 Task<Result<std::unique_ptr<ShardWriter>>> Disks::begin(ShardName name, StripeShape shape,
-                                                        uint64_t expected_bytes) {
+                                                        uint64_t expected_bytes,
+                                                        ShardOrigin origin) {
+  if (!newest_format_ && origin.placement <= kFirstPlacement) origin = {};
   for (const auto& directory : directories_)
     if (!directory->failed() && directory->store->superseded(name))
       co_return fail(Code::kPrecondition, "this server has a newer generation than {}",
                      describe(name));
   if (const auto held = holders(name); !held.empty())
-    co_return co_await held.front()->begin(name, shape, expected_bytes);
+    co_return co_await held.front()->begin(name, shape, expected_bytes, origin);
   // What is known of the space of a single disk may be old: its store looks.
   if (directories_.size() == 1) {
     CO_TRY_VOID(check_any_left());
-    co_return co_await directories_[0]->store->begin(name, shape, expected_bytes);
+    co_return co_await directories_[0]->store->begin(name, shape, expected_bytes, origin);
   }
   for (std::optional<Error> refused;;) {
     const auto index = choose(expected_bytes);
     if (!index) co_return fail(refused.value_or(index.error()));
     Directory& directory = *directories_[*index];
-    auto writer = co_await directory.store->begin(name, shape, expected_bytes);
+    auto writer = co_await directory.store->begin(name, shape, expected_bytes, origin);
     if (writer || !(writer.error().is(Code::kNoSpace) || writer.error().is(Code::kIo)))
       co_return writer;
     directory.space.free_bytes = 0;  // until it is looked at again
@@ -511,6 +513,12 @@ Task<Result<ShardFacts>> Disks::stat(ShardName name) {
                                    [=](Store& store) { return store.stat(name); });
 }
 
+Task<Result<ShardOrigin>> Disks::origin(ShardName name) {
+  return first_success<ShardOrigin>(
+      name, {Code::kNotFound, fmt::format("{} is not here", describe(name))},
+      [=](Store& store) { return store.origin(name); });
+}
+
 Task<Result<ShardFacts>> Disks::verify(ShardName name) {
   Result<ShardFacts> result = fail(Code::kNotFound, "{} is not here", describe(name));
   for (Store* store : holders(name)) {
@@ -537,11 +545,17 @@ Task<std::vector<Store::Listed>> Disks::list(ShardName after, size_t count) {
   co_return page;
 }
 
-Task<Result<void>> Disks::remove(ShardName name) {
+// A disk that cannot be listed shows its trouble elsewhere, too.
+Task<> Disks::look_again() {
+  for (const auto& directory : directories_)
+    if (!directory->failed()) (void)co_await directory->store->look_again();
+}
+
+Task<Result<void>> Disks::remove(ShardName name, PlacementVersion until) {
   Result<void> result = fail(Code::kNotFound, "{} is not here", describe(name));
   for (auto& directory : directories_) {
     if (directory->failed()) continue;
-    auto removed = co_await directory->store->remove(name);
+    auto removed = co_await directory->store->remove(name, until);
     if (!removed && !removed.error().is(Code::kNotFound)) co_return removed;
     if (removed) result = removed;
   }

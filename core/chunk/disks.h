@@ -74,18 +74,24 @@ class Disks {
   // says so.
   const std::string& missing() const { return missing_; }
 
+  // What format 1 cannot say is left out of new files until this is called: an older build may have
+  // to read them. What was placed anew always says it.
+  void use_newest_format() { newest_format_ = true; }
   // As Store: on a disk that choose() gives, or where this very shard is already.
   Task<Result<std::unique_ptr<ShardWriter>>> begin(ShardName name, StripeShape shape,
-                                                   uint64_t expected_bytes);
+                                                   uint64_t expected_bytes,
+                                                   ShardOrigin origin = {});
   // kIo for a shard that is not found and may be in a directory that is away.
   Task<Result<Buffer>> read(ShardName name, uint64_t offset, size_t length,
                             std::optional<uint32_t> checksum = {});
   Task<Result<CheckedBytes>> read_checked(ShardName name, uint64_t offset, size_t length,
                                           std::optional<uint32_t> checksum);
   Task<Result<ShardFacts>> stat(ShardName name);
+  Task<Result<ShardOrigin>> origin(ShardName name);
   Task<Result<ShardFacts>> verify(ShardName name);
   Task<std::vector<Store::Listed>> list(ShardName after, size_t count);
-  Task<Result<void>> remove(ShardName name);
+  Task<> look_again();
+  Task<Result<void>> remove(ShardName name, PlacementVersion until = kAnyPlacement);
   size_t shard_count() const;
   // Called when a read fails for the shard's sake, or it was asked for and is not here; until
   // another is set. Whoever sets it finds out what is true of the shard.
@@ -151,6 +157,7 @@ class Disks {
   const DisksOptions options_;
   StoreIdentity identity_;
   std::string missing_;
+  bool newest_format_ = false;
   std::vector<std::unique_ptr<Directory>> directories_;
   Random random_;
   Event all_failed_;

@@ -4,13 +4,14 @@
 
 #include "core/base/checksum_combine.h"
 #include "core/base/limits.h"
+#include "core/base/mutation.h"
 
 namespace dogfs::chunk {
 namespace {
 
 // The end of a file, enough for the footer and the table of most shards.
 constexpr uint64_t kTailBytes = 4096;
-constexpr uint32_t kLargeCellBytes = 16 * limits::kKiB;
+constexpr uint32_t kLargeUnitBytes = 16 * limits::kKiB;
 
 struct Tail {
   ShardFacts facts;
@@ -46,22 +47,21 @@ Task<Result<std::shared_ptr<OpenShard>>> OpenShard::open(Disk& disk, std::string
                                                          ShardIdentity identity, OpenMode mode) {
   CO_TRY(file, co_await disk.open(path, mode));
   CO_TRY(tail, co_await read_tail(*file, identity));
-  const uint64_t needed = tail.facts.table_bytes() + kShardFooterBytes;
+  const uint64_t needed = tail.facts.file_bytes() - tail.facts.shard_length;
   if (needed > tail.bytes.size()) {
     CO_TRY(more, co_await read_exactly(*file, tail.file_bytes - needed, needed));
     tail.bytes = more;
   }
-  const ByteView table = tail.bytes.view().last(needed).first(needed - kShardFooterBytes);
+  const ByteView table = tail.bytes.view().last(needed).first(tail.facts.table_bytes());
   CO_TRY(checksums, decode_table(table, identity.cluster, tail.facts));
   co_return std::shared_ptr<OpenShard>(
       new OpenShard(std::move(file), identity.cluster, tail.facts, std::move(checksums)));
 }
 
-Task<Result<ShardFacts>> OpenShard::read_facts(Disk& disk, std::string path,
-                                               ShardIdentity identity) {
+Task<Result<Footer>> OpenShard::read_footer(Disk& disk, std::string path, ShardIdentity identity) {
   CO_TRY(file, co_await disk.open(path, OpenMode::kRead));
   CO_TRY(tail, co_await read_tail(*file, identity));
-  co_return tail.facts;
+  co_return decode_footer(tail.bytes.view().last(kShardFooterBytes));
 }
 
 Task<Result<CheckedBytes>> OpenShard::read(std::shared_ptr<OpenShard> self, uint64_t offset,
@@ -74,32 +74,33 @@ Task<Result<CheckedBytes>> OpenShard::read(std::shared_ptr<OpenShard> self, uint
     co_return fail(Code::kInvalid, "{} bytes at {} of {}, which has {}", length, offset,
                    describe(facts.name), facts.shard_length);
   if (length == 0) co_return CheckedBytes();
-  const uint64_t cell = facts.shape.cell_bytes;
-  const uint64_t begin = offset / cell * cell;
-  const uint64_t end = std::min((offset + length + cell - 1) / cell * cell, facts.shard_length);
+  const ChecksumUnits units = facts.units();
+  const uint64_t begin = units.range(units.at(offset)).offset;
+  const uint64_t end = units.range(units.at(offset + length - 1)).end();
   CO_TRY(bytes, co_await read_exactly(*self->file_, begin, end - begin));
-  CO_TRY(crc, self->verify_cells(begin, bytes.view()));
+  CO_TRY(crc, self->verify(begin, bytes.view()));
   if (bytes.size() == length) co_return CheckedBytes{std::move(bytes), crc};
   co_return CheckedBytes{bytes.slice(offset - begin, length)};
 }
 
-// Whole cells from the beginning of one on; gives the checksum of them all. Where cells are small
-// it costs less to let the next one compute it.
-Result<std::optional<uint32_t>> OpenShard::verify_cells(uint64_t offset, ByteView bytes) const {
+// Whole units from the beginning of one on; gives the checksum of them all. Where they are small it
+// costs less to let the next one compute it.
+Result<std::optional<uint32_t>> OpenShard::verify(uint64_t offset, ByteView bytes) const {
   const ShardIdentity identity{cluster_, facts_.name};
-  const bool large = facts_.shape.cell_bytes >= kLargeCellBytes;
+  const ChecksumUnits units = facts_.units();
+  const bool large = units.size() >= kLargeUnitBytes;
   uint32_t all = 0;
-  while (!bytes.empty()) {
-    const uint64_t cell = offset / facts_.shape.cell_bytes;
-    const ByteView content = bytes.first(std::min<size_t>(bytes.size(), facts_.shape.cell_bytes));
+  for (uint64_t unit = units.at(offset); !bytes.empty(); ++unit) {
+    const auto [begin, length] = units.range(unit);
+    const ByteView content = bytes.first(length);
     const uint32_t crc = large ? crc32c(content) : 0;
-    const uint32_t found = large ? cell_checksum(identity, offset, crc, content.size())
-                                 : cell_checksum(identity, offset, content);
-    if (found != checksums_[cell])
-      return fail(Code::kCorrupt, "{} is damaged in cell {}", describe(facts_.name), cell);
-    if (large) all = crc32c_combine(all, crc, content.size());
-    offset += content.size();
-    bytes = bytes.subspan(content.size());
+    const uint32_t found = large ? cell_checksum(identity, begin, crc, length)
+                                 : cell_checksum(identity, begin, content);
+    if (found != checksums_[unit] && !MUTANT("M20"))
+      return fail(Code::kCorrupt, "{} is damaged in cell {}, within {} bytes at {}",
+                  describe(facts_.name), begin / facts_.shape.cell_bytes, length, begin);
+    if (large) all = crc32c_combine(all, crc, length);
+    bytes = bytes.subspan(length);
   }
   return large ? std::optional(all) : std::nullopt;
 }

@@ -1,7 +1,7 @@
 #pragma once
 // OpenShard: a shard file opened for reading, its footer and table of checksums verified. Holds no
-// payload; every read verifies the cells that it touches. Shared by the reads under way and the
-// cache of OpenShards, which keeps the kOpenShardsMax last used.
+// payload; every read verifies the units (checksum_units.h) that it touches. Shared by the reads
+// under way and the cache of OpenShards, which keeps the kOpenShardsMax last used.
 
 #include <memory>
 #include <vector>
@@ -20,13 +20,13 @@ class OpenShard {
                                                        ShardIdentity identity,
                                                        OpenMode mode = OpenMode::kRead);
   // The footer alone.
-  static Task<Result<ShardFacts>> read_facts(Disk& disk, std::string path, ShardIdentity identity);
+  static Task<Result<Footer>> read_footer(Disk& disk, std::string path, ShardIdentity identity);
 
   const ShardFacts& facts() const { return facts_; }
 
-  // Exactly `length` bytes, with their checksum when they are whole cells. kInvalid when the shard
-  // has not so many, kTooLarge above kShardReadBytesMax, kCorrupt naming the first wrong cell. Keep
-  // `self` while it runs: it is the parameter so that the frame owns it.
+  // Exactly `length` bytes, with their checksum when they are whole units. kInvalid when the shard
+  // has not so many, kTooLarge above kShardReadBytesMax, kCorrupt naming the first wrong place.
+  // Keep `self` while it runs: it is the parameter so that the frame owns it.
   static Task<Result<CheckedBytes>> read(std::shared_ptr<OpenShard> self, uint64_t offset,
                                          size_t length);
 
@@ -37,7 +37,7 @@ class OpenShard {
         cluster_(cluster),
         facts_(std::move(facts)),
         checksums_(std::move(checksums)) {}
-  Result<std::optional<uint32_t>> verify_cells(uint64_t offset, ByteView bytes) const;
+  Result<std::optional<uint32_t>> verify(uint64_t offset, ByteView bytes) const;
 
   std::unique_ptr<File> file_;
   ClusterId cluster_;

@@ -1,5 +1,6 @@
 #include "core/chunk/shard_file.h"
 
+#include <algorithm>
 #include <charconv>
 
 #include "core/base/check.h"
@@ -22,17 +23,32 @@ Crc32c identity_checksum(const ShardIdentity& identity) {
   return crc;
 }
 
-std::string encode_footer(ClusterId cluster, const ShardFacts& facts) {
+// The plain checksum of bytes at `offset`, from that which covers what they are.
+uint32_t plain_checksum(const ShardIdentity& identity, uint64_t offset, uint32_t checksum,
+                        uint64_t length) {
+  return crc32c_behind(identity_checksum(identity).add(offset).value(), checksum, length);
+}
+
+uint32_t key_checksum(const ShardIdentity& identity, std::string_view key) {
+  return identity_checksum(identity).add(as_bytes(key)).value();
+}
+
+std::string encode_footer(ClusterId cluster, const ShardFacts& facts, const ShardOrigin& origin) {
   Encoder out;
   out.id(cluster).id(facts.name.block).id(facts.name.generation);
   out.u64(facts.block_length).u64(facts.shard_length);
   out.u32(facts.shape.cell_bytes).u32(facts.checksum);
   out.u8(static_cast<uint8_t>(facts.name.shard));
   out.u8(static_cast<uint8_t>(facts.shape.k)).u8(static_cast<uint8_t>(facts.shape.m));
+  if (facts.placement) {
+    out.u32(facts.unit_bytes).id(facts.placement);
+    out.id(origin.home).id(origin.file).u64(origin.file_offset);
+    out.u32(facts.key_bytes).u32(key_checksum({cluster, facts.name}, origin.wrapped_key));
+  }
   std::string body = std::move(out).take();
   body.resize(kShardFooterBytes - 4 - 4 - kMagic.size(), '\0');
   Encoder end;
-  end.raw(body).u32(kShardFormatVersion).raw(kMagic);
+  end.raw(body).u32(facts.placement ? 2 : 1).raw(kMagic);
   Encoder footer;
   footer.u32(crc32c(as_bytes(end.bytes()))).raw(end.bytes());
   CHECK(footer.size() == kShardFooterBytes);
@@ -58,6 +74,20 @@ uint32_t cell_checksum(const ShardIdentity& identity, uint64_t offset, uint32_t 
   return crc32c_combine(identity_checksum(identity).add(offset).value(), crc, length);
 }
 
+uint32_t add_units(const ShardIdentity& identity, uint64_t offset, ByteView cell,
+                   const std::vector<uint32_t>& pieces, std::vector<uint32_t>& table) {
+  if (cell.size() <= kChecksumPieceBytes && pieces.empty())
+    return table.emplace_back(cell_checksum(identity, offset, cell));
+  const auto known = pieces.empty() ? crc32c_pieces(cell) : pieces;
+  uint64_t at = 0;
+  for (const uint32_t crc : known) {
+    const uint64_t length = std::min<uint64_t>(kChecksumPieceBytes, cell.size() - at);
+    table.push_back(cell_checksum(identity, offset + at, crc, length));
+    at += length;
+  }
+  return cell_checksum(identity, offset, crc32c_join(known, cell.size()), cell.size());
+}
+
 ShardChecksum::ShardChecksum(const ShardIdentity& identity)
     : identity_(identity), running_(identity_checksum(identity)) {}
 
@@ -73,12 +103,13 @@ void ShardChecksum::add_checksum(uint32_t checksum, uint64_t length) {
 }
 
 std::string encode_tail(ClusterId cluster, const ShardFacts& facts,
-                        const std::vector<uint32_t>& checksums) {
-  CHECK(checksums.size() == facts.cell_count(), "{} checksums of {} cells", checksums.size(),
-        facts.cell_count());
+                        const std::vector<uint32_t>& checksums, const ShardOrigin& origin) {
+  CHECK(checksums.size() == facts.units().count(), "{} checksums of {} units", checksums.size(),
+        facts.units().count());
+  CHECK(facts.key_bytes == origin.wrapped_key.size() && facts.key_bytes <= kWrappedKeyBytesMax);
   Encoder out;
   for (const uint32_t checksum : checksums) out.u32(checksum);
-  out.raw(encode_footer(cluster, facts));
+  out.raw(origin.wrapped_key).raw(encode_footer(cluster, facts, origin));
   return std::move(out).take();
 }
 
@@ -89,8 +120,9 @@ Result<Footer> decode_footer(ByteView footer) {
     return fail(Code::kCorrupt, "no shard footer at the end of the file");
   Decoder in(footer);
   if (in.u32() != crc32c(footer.subspan(4))) return fail(Code::kCorrupt, "the footer is damaged");
-  if (const uint32_t version = Decoder(end).u32(); version != kShardFormatVersion)
-    return fail(Code::kUnsupported, "shard format {}, this build reads {}", version,
+  const uint32_t version = Decoder(end).u32();
+  if (version < 1 || version > kShardFormatVersion)
+    return fail(Code::kUnsupported, "shard format {}, this build reads 1 to {}", version,
                 kShardFormatVersion);
   Footer read;
   ShardFacts& facts = read.facts;
@@ -104,8 +136,19 @@ Result<Footer> decode_footer(ByteView footer) {
   facts.name.shard = in.u8();
   facts.shape.k = in.u8();
   facts.shape.m = in.u8();
+  if (version >= 2) {
+    facts.unit_bytes = in.u32();
+    facts.placement = read.origin.placement = in.id<PlacementVersion>();
+    read.origin.home = in.id<InodeId>();
+    read.origin.file = in.id<InodeId>();
+    read.origin.file_offset = in.u64();
+    facts.key_bytes = in.u32();
+    read.key_checksum = in.u32();
+  }
+  const bool right = version == 1 || (facts.unit_bytes == kChecksumPieceBytes && facts.placement &&
+                                      facts.key_bytes <= kWrappedKeyBytesMax);
   const auto layout = ec::StripeLayout::create(facts.shape, facts.block_length);
-  if (!layout || layout->shard_length() != facts.shard_length ||
+  if (!right || !layout || layout->shard_length() != facts.shard_length ||
       facts.name.shard >= facts.shape.shard_count())
     return fail(Code::kCorrupt, "the footer contradicts itself");
   return read;
@@ -125,13 +168,23 @@ Result<std::vector<uint32_t>> decode_table(ByteView table, ClusterId cluster,
                                            const ShardFacts& facts) {
   CHECK(table.size() == facts.table_bytes(), "{} bytes of {}", table.size(), facts.table_bytes());
   Decoder in(table);
-  ShardChecksum whole({cluster, facts.name});
+  const ShardIdentity identity{cluster, facts.name};
+  const ChecksumUnits units = facts.units();
+  ShardChecksum whole(identity);
   std::vector<uint32_t> checksums;
-  checksums.reserve(facts.cell_count());
+  checksums.reserve(units.count());
   while (in.remaining() > 0) {
-    const uint64_t left = facts.shard_length - whole.length();
-    whole.add_checksum(checksums.emplace_back(in.u32()),
-                       std::min<uint64_t>(left, facts.shape.cell_bytes));
+    const uint64_t begin = whole.length();
+    const uint64_t length = std::min<uint64_t>(facts.shard_length - begin, facts.shape.cell_bytes);
+    uint32_t cell = checksums.emplace_back(in.u32());
+    if (length > units.size()) cell = plain_checksum(identity, begin, cell, units.size());
+    for (uint64_t at = units.size(); at < length; at += units.size()) {
+      const uint64_t unit = std::min(units.size(), length - at);
+      const uint32_t checksum = checksums.emplace_back(in.u32());
+      cell = crc32c_combine(cell, plain_checksum(identity, begin + at, checksum, unit), unit);
+    }
+    if (length > units.size()) cell = cell_checksum(identity, begin, cell, length);
+    whole.add_checksum(cell, length);
   }
   if (whole.value() != facts.checksum)
     return fail(Code::kCorrupt, "{}: the table of checksums is damaged", describe(facts.name));

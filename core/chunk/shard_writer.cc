@@ -2,16 +2,19 @@
 
 #include <algorithm>
 
+#include "core/base/checksum_combine.h"
 #include "core/base/limits.h"
 #include "core/base/mutation.h"
 #include "core/chunk/store.h"
 
 namespace dogfs::chunk {
 
-ShardWriter::ShardWriter(Store& store, ShardName name, StripeShape shape, uint64_t expected_bytes)
+ShardWriter::ShardWriter(Store& store, ShardName name, StripeShape shape, uint64_t expected_bytes,
+                         ShardOrigin origin)
     : store_(store),
       name_(name),
       shape_(shape),
+      origin_(std::move(origin)),
       temporary_(temporary_name(name, store.next_temporary_++)),
       checksum_(store.identity_of(name)),
       reserved_bytes_(expected_bytes) {
@@ -44,10 +47,10 @@ Result<void> ShardWriter::check_cell(size_t bytes) const {
                 shape_.cell_bytes);
   if (written_bytes() % shape_.cell_bytes != 0)
     return fail(Code::kInvalid, "{}: a cell after the last, short one", describe(name_));
-  if (cell_checksums_.size() >= limits::kCellsPerShardMax ||
-      written_bytes() + bytes > limits::kBlockBytesMax)
+  if (const uint64_t cells = written_bytes() / shape_.cell_bytes;
+      cells >= limits::kCellsPerShardMax || written_bytes() + bytes > limits::kBlockBytesMax)
     return fail(Code::kTooLarge, "{}: {} bytes in {} cells and more", describe(name_),
-                written_bytes(), cell_checksums_.size());
+                written_bytes(), cells);
   return {};
 }
 
@@ -57,15 +60,16 @@ void ShardWriter::consume_reservation(uint64_t bytes) {
   store_.reserved_bytes_ -= used;
 }
 
-Task<Result<void>> ShardWriter::append(Buffer cell, std::optional<uint32_t> crc) {
+Task<Result<void>> ShardWriter::append(Buffer cell, std::vector<uint32_t> pieces) {
   CO_TRY_VOID(check_usable());
   CO_TRY_VOID(check_cell(cell.size()));
   const uint64_t offset = written_bytes();
   CO_TRY_VOID(co_await file_->write(offset, cell));
-  const uint32_t checksum = crc ? cell_checksum(checksum_.identity(), offset, *crc, cell.size())
-                                : cell_checksum(checksum_.identity(), offset, cell.view());
+  std::vector<uint32_t> units;
+  const uint32_t checksum = add_units(checksum_.identity(), offset, cell.view(), pieces, units);
   checksum_.add_checksum(checksum, cell.size());
-  cell_checksums_.push_back(checksum);
+  if (!origin_.placement) units = {checksum};  // format 1
+  unit_checksums_.insert(unit_checksums_.end(), units.begin(), units.end());
   consume_reservation(cell.size());
   usable_ = true;
   co_return Result<void>();
@@ -79,12 +83,20 @@ Result<ShardFacts> ShardWriter::check_end(const ShardEnd& end) const {
   if (end.checksum && *end.checksum != checksum_.value())
     return fail(Code::kCorrupt, "{}: checksum {:08x} of what arrived, sent was {:08x}",
                 describe(name_), checksum_.value(), *end.checksum);
-  return ShardFacts{name_, shape_, end.block_length, written_bytes(), checksum_.value()};
+  return ShardFacts{.name = name_,
+                    .shape = shape_,
+                    .block_length = end.block_length,
+                    .shard_length = written_bytes(),
+                    .checksum = checksum_.value(),
+                    .placement = origin_.placement,
+                    .unit_bytes = origin_.placement ? uint32_t{kChecksumPieceBytes} : 0,
+                    .key_bytes = static_cast<uint32_t>(origin_.wrapped_key.size())};
 }
 
 Task<Result<ShardFacts>> ShardWriter::finish_file(ShardEnd end) {
   CO_TRY(facts, check_end(end));
-  const auto tail = Buffer::take(encode_tail(store_.identity_.cluster, facts, cell_checksums_));
+  const auto tail =
+      Buffer::take(encode_tail(store_.identity_.cluster, facts, unit_checksums_, origin_));
   // A file whose sync failed is thrown away: a second sync would prove nothing about it.
   if (MUTANT("M17"))
     CO_TRY_VOID(co_await file_->write(written_bytes(), tail));

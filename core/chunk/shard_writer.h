@@ -32,10 +32,10 @@ class ShardWriter {
   const ShardName& name() const { return name_; }
   uint64_t written_bytes() const { return checksum_.length(); }
 
-  // The next cell: of cell_bytes, or shorter if it is the last; `crc` is its CRC32C, if that was
-  // checked already. kInvalid otherwise; kNoSpace, kIo. After an error the writer only gives
-  // errors.
-  Task<Result<void>> append(Buffer cell, std::optional<uint32_t> crc = std::nullopt);
+  // The next cell: of cell_bytes, or shorter if it is the last; with the checksums of its pieces
+  // (crc32c_pieces), if those were checked already. kInvalid otherwise; kNoSpace, kIo. After an
+  // error the writer only gives errors.
+  Task<Result<void>> append(Buffer cell, std::vector<uint32_t> pieces = {});
 
   // Makes the shard durable, then acknowledges it. kInvalid if the bytes written are not a shard of
   // such a block; kCorrupt if they are not what the sender sent; kPrecondition if a higher
@@ -48,7 +48,8 @@ class ShardWriter {
 
  private:
   friend class Store;
-  ShardWriter(Store& store, ShardName name, StripeShape shape, uint64_t expected_bytes);
+  ShardWriter(Store& store, ShardName name, StripeShape shape, uint64_t expected_bytes,
+              ShardOrigin origin);
   Task<Result<void>> create();
   Result<void> check_usable();
   Result<void> check_cell(size_t bytes) const;
@@ -59,10 +60,11 @@ class ShardWriter {
   Store& store_;
   const ShardName name_;
   const StripeShape shape_;
+  const ShardOrigin origin_;
   const std::string temporary_;
   std::unique_ptr<File> file_;
   ShardChecksum checksum_;
-  std::vector<uint32_t> cell_checksums_;
+  std::vector<uint32_t> unit_checksums_;
   uint64_t reserved_bytes_ = 0;
   bool usable_ = false;   // false while a call is under way, so that a cancelled one leaves it so
   bool wanted_ = true;    // false: the shard was removed while it was written

@@ -207,11 +207,15 @@ bool Store::superseded(const ShardName& name) const {
          next->first.shard == name.shard;
 }
 
-Result<void> Store::check_begin(const ShardName& name, const StripeShape& shape) const {
+Result<void> Store::check_begin(const ShardName& name, const StripeShape& shape,
+                                const ShardOrigin& origin) const {
   TRY_VOID(ec::StripeLayout::create(shape, 0));
   if (!name.block || !name.generation || name.shard >= shape.shard_count())
     return fail(Code::kInvalid, "{} is no shard of a block with {} shards", describe(name),
                 shape.shard_count());
+  if (origin.wrapped_key.size() > (origin.placement ? kWrappedKeyBytesMax : 0))
+    return fail(Code::kInvalid, "{}: a wrapped key of {} bytes", describe(name),
+                origin.wrapped_key.size());
   if (superseded(name))
     return fail(Code::kPrecondition, "a higher generation than {} is here", describe(name));
   if (writers_.size() >= limits::kShardWritersMax)
@@ -220,10 +224,11 @@ Result<void> Store::check_begin(const ShardName& name, const StripeShape& shape)
 }
 
 Task<Result<std::unique_ptr<ShardWriter>>> Store::begin(ShardName name, StripeShape shape,
-                                                        uint64_t expected_bytes) {
-  CO_TRY_VOID(check_begin(name, shape));
-  std::unique_ptr<ShardWriter> writer(
-      new ShardWriter(*this, name, shape, std::min(expected_bytes, limits::kBlockBytesMax)));
+                                                        uint64_t expected_bytes,
+                                                        ShardOrigin origin) {
+  CO_TRY_VOID(check_begin(name, shape, origin));
+  std::unique_ptr<ShardWriter> writer(new ShardWriter(
+      *this, name, shape, std::min(expected_bytes, limits::kBlockBytesMax), std::move(origin)));
   co_await sweep();
   CO_TRY(disk_space, co_await env_.disk().space());
   if (disk_space.free_bytes < reserved_bytes_)
@@ -237,7 +242,7 @@ Task<Result<std::unique_ptr<ShardWriter>>> Store::begin(ShardName name, StripeSh
 Task<Result<void>> Store::check_same_content(ShardFacts facts) {
   if (!shards_.contains(facts.name)) co_return Result<void>();
   const auto present = co_await stat(facts.name);
-  if (present && *present != facts)
+  if (present && !present->same_content(facts))
     co_return fail(Code::kExists, "{} is here with other content", describe(facts.name));
   co_return Result<void>();
 }
@@ -313,10 +318,17 @@ Task<Result<ShardFacts>> Store::stat(ShardName name) {
   if (known == shards_.end()) co_return fail(Code::kNotFound, "{} is not here", describe(name));
   if (known->second.facts) co_return *known->second.facts;
   const uint64_t writing = known->second.writing;
-  CO_TRY(facts,
-         co_await OpenShard::read_facts(env_.disk(), path(file_name(name)), identity_of(name)));
-  if (Entry* entry = unchanged(name, writing)) entry->facts = facts;
-  co_return facts;
+  CO_TRY(footer,
+         co_await OpenShard::read_footer(env_.disk(), path(file_name(name)), identity_of(name)));
+  if (Entry* entry = unchanged(name, writing)) entry->facts = footer.facts;
+  co_return footer.facts;
+}
+
+Task<Result<ShardOrigin>> Store::origin(ShardName name) {
+  if (!shards_.contains(name)) co_return fail(Code::kNotFound, "{} is not here", describe(name));
+  CO_TRY(footer,
+         co_await OpenShard::read_footer(env_.disk(), path(file_name(name)), identity_of(name)));
+  co_return footer.origin;
 }
 
 Task<Result<ShardFacts>> Store::verify(ShardName name, Pause pause) {
@@ -351,13 +363,34 @@ Task<std::vector<Store::Listed>> Store::list(ShardName after, size_t count) {
   co_return page;
 }
 
-Task<Result<void>> Store::remove(ShardName name) {
+// One that is renamed or removed meanwhile is only read once more.
+Task<Result<void>> Store::look_again() {
+  CO_TRY(entries, co_await env_.disk().list(directory_));
+  std::set<ShardName> there;
+  for (const DirectoryEntry& entry : entries)
+    if (const auto name = parse_file_name(entry.name)) there.insert(*name);
+  for (auto& [name, entry] : shards_) {
+    if (there.contains(name)) continue;
+    entry.facts.reset();
+    open_shards_.drop(name);
+  }
+  co_return Result<void>();
+}
+
+Task<Result<void>> Store::remove(ShardName name, PlacementVersion until) {
   for (ShardWriter* writer : writers_)
-    if (writer->name() == name) writer->wanted_ = false;
+    if (writer->name() == name && writer->origin_.placement <= until) writer->wanted_ = false;
   while (busy_.contains(name)) co_await idle_.wait();
   const auto known = shards_.find(name);
   if (known == shards_.end()) co_return fail(Code::kNotFound, "{} is not here", describe(name));
   const Turn turn(*this, name);
+  if (until != kAnyPlacement) {
+    const auto facts = co_await stat(name);
+    // One whose footer is damaged nobody can read, whoever put it here.
+    if (!facts && !facts.error().is(Code::kCorrupt)) co_return fail(facts.error());
+    if (facts && facts->placement > until)
+      co_return fail(Code::kNotFound, "{} was put here anew", describe(name));
+  }
   const auto before = directory_sync_.mark();
   open_shards_.drop(name);
   known->second.facts.reset();  // after an error it may be here or not: a listing looks again

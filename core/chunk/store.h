@@ -53,10 +53,11 @@ class Store {
   const StoreIdentity& identity() const { return identity_; }
 
   // Begins to write a shard. `expected_bytes` of it are reserved (0 if not known). kInvalid for an
-  // impossible shape or shard, kPrecondition if a higher generation is here, kUnavailable with
+  // impossible shape, shard or key, kPrecondition if a higher generation is here, kUnavailable with
   // kShardWritersMax writers, kNoSpace, kIo.
   Task<Result<std::unique_ptr<ShardWriter>>> begin(ShardName name, StripeShape shape,
-                                                   uint64_t expected_bytes);
+                                                   uint64_t expected_bytes,
+                                                   ShardOrigin origin = {});
 
   // `length` bytes at `offset`, every touched cell verified. kNotFound, kCorrupt naming the cell,
   // kInvalid beyond the end, kTooLarge above kShardReadBytesMax, kUnsupported, kIo. With
@@ -69,6 +70,8 @@ class Store {
                                           std::optional<uint32_t> checksum);
   // The footer, read when not yet known. kNotFound, kCorrupt, kUnsupported, kIo.
   Task<Result<ShardFacts>> stat(ShardName name);
+  // How it came here, as its file says; errors as stat().
+  Task<Result<ShardOrigin>> origin(ShardName name);
   // Reads all of it from the device, verified, whatever the machine has in memory, and gives what
   // it is; for scrubbing. `pause` is told of the bytes after each read and may take its time.
   // Errors as read().
@@ -83,10 +86,15 @@ class Store {
   // is the end. The first call gives a default ShardName.
   Task<std::vector<Listed>> list(ShardName after, size_t count);
 
+  // Looks whether the files are still there. For those that vanished behind the server's back,
+  // list() and reads give errors from then on.
+  Task<Result<void>> look_again();
+
   // Removes exactly this generation, durably; writers of it that have not finished will not
-  // (kPrecondition). kNotFound; kIo: it may be here or gone, now and after a restart; try again, it
-  // is listed until it is surely gone.
-  Task<Result<void>> remove(ShardName name);
+  // (kPrecondition). One that a later placement than `until` put here stays, and so does its
+  // writer: kNotFound, as without any; kIo: it may be here or gone, now and after a restart; try
+  // again, it is listed until it is surely gone.
+  Task<Result<void>> remove(ShardName name, PlacementVersion until = kAnyPlacement);
 
   // The first one after that in the order of names, the first of all for a default name.
   std::optional<ShardName> next(const ShardName& after) const;
@@ -110,7 +118,8 @@ class Store {
   Store(Env& env, std::string directory, StoreIdentity identity);
   std::string path(std::string_view file) const;
   ShardIdentity identity_of(const ShardName& name) const { return {identity_.cluster, name}; }
-  Result<void> check_begin(const ShardName& name, const StripeShape& shape) const;
+  Result<void> check_begin(const ShardName& name, const StripeShape& shape,
+                           const ShardOrigin& origin) const;
   Task<Result<void>> recover();
   Task<> sweep();
   Task<Result<std::shared_ptr<OpenShard>>> open_shard(ShardName name);

@@ -5,6 +5,7 @@
 
 #include <rapidcheck.h>
 
+#include "core/base/checksum_combine.h"
 #include "core/base/coding.h"
 #include "core/chunk/store_identity.h"
 
@@ -21,20 +22,40 @@ struct Encoded {
   std::string tail;
 };
 
-Encoded encode(StripeShape shape, uint64_t block_length) {
+const ShardOrigin kOrigin{.placement = PlacementVersion(7),
+                          .home = InodeId(8),
+                          .file = InodeId(9),
+                          .file_offset = 1 << 30,
+                          .wrapped_key = "a wrapped key"};
+
+// With an origin, of format 2.
+Encoded encode(StripeShape shape, uint64_t block_length, const ShardOrigin& origin = {}) {
   const auto layout = ec::StripeLayout::create(shape, block_length).value();
   ShardChecksum checksum({kCluster, kName});
-  std::vector<uint32_t> cells;
-  for (uint64_t stripe = 0; stripe < layout.stripe_count(); ++stripe)
-    cells.push_back(
-        checksum.add_cell(as_bytes(std::string(layout.cell_bytes(stripe), char('a' + stripe)))));
-  const ShardFacts facts{kName, shape, block_length, layout.shard_length(), checksum.value()};
-  return {facts, encode_tail(kCluster, facts, cells)};
+  std::vector<uint32_t> table;
+  for (uint64_t stripe = 0; stripe < layout.stripe_count(); ++stripe) {
+    const std::string cell(layout.cell_bytes(stripe), char('a' + stripe));
+    const uint64_t offset = checksum.length();
+    std::vector<uint32_t> units;
+    const uint32_t whole = checksum.add_cell(as_bytes(cell));
+    CHECK_EQ(add_units({kCluster, kName}, offset, as_bytes(cell), {}, units), whole);
+    if (!origin.placement) units = {whole};
+    table.insert(table.end(), units.begin(), units.end());
+  }
+  const ShardFacts facts{.name = kName,
+                         .shape = shape,
+                         .block_length = block_length,
+                         .shard_length = layout.shard_length(),
+                         .checksum = checksum.value(),
+                         .placement = origin.placement,
+                         .unit_bytes = origin.placement ? uint32_t{kChecksumPieceBytes} : 0,
+                         .key_bytes = static_cast<uint32_t>(origin.wrapped_key.size())};
+  return {facts, encode_tail(kCluster, facts, table, origin)};
 }
 
 ByteView footer_of(const std::string& tail) { return as_bytes(tail).last(kShardFooterBytes); }
-ByteView table_of(const std::string& tail) {
-  return as_bytes(tail).first(tail.size() - kShardFooterBytes);
+ByteView table_of(const std::string& tail, const ShardFacts& facts) {
+  return as_bytes(tail).first(facts.table_bytes());
 }
 
 TEST_CASE("facts and checksums come back from the end of a file") {
@@ -44,18 +65,50 @@ TEST_CASE("facts and checksums come back from the end of a file") {
     const auto read = decode_footer(footer_of(tail), {kCluster, kName});
     REQUIRE(read);
     CHECK((*read == facts));
-    CHECK_EQ(decode_table(table_of(tail), kCluster, facts).value().size(), facts.cell_count());
+    CHECK_EQ(decode_table(table_of(tail, facts), kCluster, facts).value().size(),
+             facts.cell_count());
+  }
+}
+
+TEST_CASE("a file of format 2 says where its shard came from, and checks parts of cells") {
+  constexpr uint32_t kCell = 2 * kChecksumPieceBytes + 100;
+  for (const uint64_t length : {0u, 1u, kCell, 4 * kCell, 5 * kCell + 1, 9 * kCell - 7}) {
+    const auto [facts, tail] = encode({4, 2, kCell}, length, kOrigin);
+    CHECK_EQ(tail.size() + facts.shard_length, facts.file_bytes());
+    const auto read = decode_footer(footer_of(tail));
+    REQUIRE(read);
+    CHECK((read->facts == facts));
+    ShardOrigin without_key = kOrigin;
+    without_key.wrapped_key.clear();
+    CHECK((read->origin == without_key));
+    const auto table = decode_table(table_of(tail, facts), kCluster, facts).value();
+    uint64_t covered = 0;
+    for (uint64_t unit = 0; unit < table.size(); ++unit) {
+      const auto range = facts.units().range(unit);
+      CHECK_EQ(range.offset, covered);
+      CHECK_EQ(facts.units().at(range.offset), unit);
+      CHECK_EQ(facts.units().at(range.end() - 1), unit);
+      covered = range.end();
+    }
+    CHECK_EQ(covered, facts.shard_length);
+    // It is the same shard to whoever knows its row.
+    CHECK(facts.same_content(encode({4, 2, kCell}, length).facts));
   }
 }
 
 TEST_CASE("every flipped bit of table and footer is found") {
-  const auto [facts, tail] = encode({4, 2, 8}, 100);
-  for (size_t bit = 0; bit < 8 * tail.size(); ++bit) {
-    std::string damaged = tail;
-    damaged[bit / 8] = static_cast<char>(damaged[bit / 8] ^ (1 << bit % 8));
-    const bool footer = decode_footer(footer_of(damaged), {kCluster, kName}).has_value();
-    const bool table = decode_table(table_of(damaged), kCluster, facts).has_value();
-    CHECK_FALSE((footer && table));
+  ShardOrigin keyless = kOrigin;
+  keyless.wrapped_key.clear();
+  for (const Encoded& whole :
+       {encode({4, 2, 8}, 100), encode({4, 2, 2 * kChecksumPieceBytes}, 500'000, keyless)}) {
+    for (size_t bit = 0; bit < 8 * whole.tail.size(); ++bit) {
+      std::string damaged = whole.tail;
+      damaged[bit / 8] = static_cast<char>(damaged[bit / 8] ^ (1 << bit % 8));
+      const bool footer = decode_footer(footer_of(damaged), {kCluster, kName}).has_value();
+      const bool table =
+          decode_table(table_of(damaged, whole.facts), kCluster, whole.facts).has_value();
+      CHECK_FALSE((footer && table));
+    }
   }
 }
 
@@ -73,7 +126,7 @@ TEST_CASE("a footer in the place of another shard, block, generation or cluster 
 TEST_CASE("a later format is named as such, not as damage") {
   const std::string tail = encode({4, 2, 8}, 100).tail;
   std::string footer = tail.substr(tail.size() - kShardFooterBytes);
-  footer.replace(footer.size() - 12, 4, Encoder().u32(2).bytes());
+  footer.replace(footer.size() - 12, 4, Encoder().u32(3).bytes());
   footer.replace(0, 4, Encoder().u32(crc32c(as_bytes(footer).subspan(4))).bytes());
   CHECK_EQ(decode_footer(as_bytes(footer), {kCluster, kName}).error().code, Code::kUnsupported);
 }

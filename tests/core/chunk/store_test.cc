@@ -123,7 +123,7 @@ Task<> append_with_checksums(Env& env) {
   for (const uint32_t damage : {0u, 1u}) {
     const ShardName name = shard_name(1 + damage);
     auto writer = (co_await store->begin(name, {1, 2, kCell}, kCell)).value();
-    CHECK(co_await writer->append(cell, crc32c(cell.view()) ^ damage));
+    CHECK(co_await writer->append(cell, {crc32c(cell.view()) ^ damage}));
     ShardChecksum expected({store->identity().cluster, name});
     expected.add_cell(cell.view());
     const auto finished = co_await writer->finish({kCell, expected.value()});
@@ -136,6 +136,57 @@ Task<> append_with_checksums(Env& env) {
 TEST_CASE("a cell that comes with its checksum is stored by it, and not when it is a wrong one") {
   StoreWorld world;
   world.run(append_with_checksums);
+}
+
+Task<Result<ShardFacts>> put_placed(Store& store, ShardName name, std::string bytes,
+                                    PlacementVersion placement) {
+  constexpr uint32_t kCell = 100 * limits::kKiB;
+  CO_TRY(writer, co_await store.begin(name, {1, 2, kCell}, bytes.size(), {.placement = placement}));
+  for (size_t at = 0; at < bytes.size(); at += kCell)
+    CO_TRY_VOID(co_await writer->append(Buffer::copy(bytes.substr(at, kCell))));
+  co_return co_await writer->finish({bytes.size(), {}});
+}
+
+// A read of a few bytes does not touch damage 32 KiB away.
+Task<> read_parts_of_cells(Env& env) {
+  const std::string text = block_text(250 * limits::kKiB, 1);
+  const auto writing = co_await format_and_open(env);
+  const auto facts = (co_await put_placed(*writing, shard_name(1), text, kFirstPlacement)).value();
+  co_await flip(env, "shards/" + file_name(shard_name(1)), 8 * 40 * limits::kKiB);
+  const auto store = co_await reopen(env);
+  for (const uint64_t offset : {0u, 31u * 1024, 64u * 1024, 99u * 1024, 249u * 1024})
+    CHECK_EQ((co_await store->read(shard_name(1), offset, 1000, facts.checksum)).value().text(),
+             text.substr(offset, 1000));
+  for (const uint64_t offset : {32u * 1024, 63u * 1024})
+    CHECK_EQ(code_of(co_await store->read(shard_name(1), offset, 1000)), Code::kCorrupt);
+}
+
+TEST_CASE("damage spoils 32 KiB of a cell, and not the rest") {
+  StoreWorld world;
+  world.run(read_parts_of_cells);
+}
+
+Task<> order_an_older_placement_deleted(Env& env) {
+  const auto store = co_await format_and_open(env);
+  const std::string text = block_text(1000, 1);
+  CHECK(co_await put_placed(*store, shard_name(1), text, PlacementVersion(2)));
+  CHECK(co_await put_placed(*store, shard_name(1), text, PlacementVersion(5)));
+  CHECK_EQ(code_of(co_await store->remove(shard_name(1), PlacementVersion(4))), Code::kNotFound);
+  CHECK_EQ(co_await get(*store, shard_name(1)), text);
+
+  auto writer =
+      (co_await store->begin(shard_name(1), {1, 2, 1000}, 0, {.placement = PlacementVersion(7)}));
+  CHECK(co_await store->remove(shard_name(1), PlacementVersion(6)));
+  CHECK_FALSE(store->contains(shard_name(1)));
+  CHECK(co_await (*writer)->append(Buffer::copy(text)));
+  CHECK(co_await (*writer)->finish({text.size(), {}}));
+  CHECK_EQ((co_await store->stat(shard_name(1))).value().placement, PlacementVersion(7));
+  CHECK(co_await store->remove(shard_name(1)));
+}
+
+TEST_CASE("a shard that was put back since it was ordered deleted stays") {
+  StoreWorld world;
+  world.run(order_an_older_placement_deleted);
 }
 
 Task<> flip_every_bit(Env& env) {
@@ -426,6 +477,23 @@ Task<> damage_one_copy(Env& env) {
     CHECK_EQ(code_of(co_await Store::open(env, "store", ClusterId(8), kNode)), Code::kPrecondition);
     CHECK(co_await Store::open(env, "store", kCluster, kNode));
   }
+}
+
+Task<> lose_a_file(Env& env) {
+  const auto store = co_await format_and_open(env);
+  for (const uint64_t block : {1, 2})
+    CHECK(co_await put(*store, shard_name(block), kShape, block_text(500, block)));
+  CHECK((co_await env.disk().remove("store/shards/" + file_name(shard_name(1)))));
+  CHECK(co_await store->look_again());
+  CHECK_EQ(code_of(co_await store->stat(shard_name(1))), Code::kNotFound);
+  CHECK_EQ(code_of(co_await get(*store, shard_name(1))), Code::kNotFound);
+  CHECK(co_await store->stat(shard_name(2)));
+  CHECK(co_await get(*store, shard_name(2)));
+}
+
+TEST_CASE("a file that vanished behind the server's back is noticed") {
+  StoreWorld world;
+  world.run(lose_a_file);
 }
 
 TEST_CASE("one damaged copy of the identity is read past and mended") {
