@@ -9,6 +9,7 @@
 #include "core/namespace/files.h"
 #include "core/namespace/garbage.h"
 #include "core/namespace/layouts.h"
+#include "core/namespace/object_names.h"
 #include "core/namespace/packs.h"
 #include "core/namespace/path.h"
 #include "core/namespace/permissions.h"
@@ -407,6 +408,7 @@ Response apply(Tables& tables, const EntryContext& entry, const OpenAppend& oper
   ++row.appends;
   ++row.changes;
   if (target.made) row.changes = 0;
+  forget_content(tables, row);
   row.modified = entry.wall;
   BlockRow block = new_block(tables, row, servers);
   block.append->file = target.file;

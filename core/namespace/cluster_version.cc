@@ -10,13 +10,25 @@ constexpr uint32_t kSecond = 2;
 constexpr uint32_t kThird = 3;
 constexpr uint32_t kFourth = 4;
 constexpr uint32_t kSixth = 6;
+constexpr uint32_t kEighth = 8;
 
 // What an old kind of operation may say since.
 struct FieldVersion {
-  uint32_t operator()(const Rename& op) const { return op.no_replace ? kSixth : kFirst; }
+  uint32_t operator()(const MakeDirectory& op) const { return op.implied ? kEighth : kFirst; }
+  uint32_t operator()(const Rename& op) const {
+    if (op.version || op.keep) return kEighth;
+    return op.no_replace ? kSixth : kFirst;
+  }
+  uint32_t operator()(const Copy& op) const {
+    return op.from_version || op.attributes || op.keep ? kEighth : kSecond;
+  }
   uint32_t operator()(const RegisterNode& op) const { return op.starts.empty() ? kFirst : kSixth; }
-  uint32_t operator()(const Remove& op) const { return op.forever ? kSecond : kFirst; }
+  uint32_t operator()(const Remove& op) const {
+    if (op.version || op.keep) return kEighth;
+    return op.forever ? kSecond : kFirst;
+  }
   uint32_t operator()(const Publish& op) const {
+    if (op.keep) return kEighth;
     if (op.modified) return kSixth;
     const bool plain = op.version == FileVersion() && op.attributes == InodeAttributes() &&
                        op.condition != PublishCondition::kIfVersion;
@@ -26,10 +38,14 @@ struct FieldVersion {
     return op.block_bytes == 0 && op.cell_bytes == 0 ? kFirst : kThird;
   }
   uint32_t operator()(const PutInline& op) const {
+    if (op.keep) return kEighth;
     if (op.modified) return kSixth;
     return op.block_bytes == 0 && op.cell_bytes == 0 ? kSecond : kThird;
   }
-  uint32_t operator()(const PutPacked& op) const { return op.modified ? kSixth : kThird; }
+  uint32_t operator()(const PutPacked& op) const {
+    if (op.keep) return kEighth;
+    return op.modified ? kSixth : kThird;
+  }
   uint32_t operator()(const Concatenate& op) const { return op.at ? kThird : kSecond; }
   uint32_t operator()(const OrderDeletion& op) const { return op.former.empty() ? kFirst : kThird; }
   uint32_t operator()(const AckDeleted& op) const {

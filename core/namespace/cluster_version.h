@@ -25,6 +25,10 @@ namespace dogfs::metadata {
 //   6  why something is garbage, and since when by the clock that counts the trash; puts that say
 //      when their file was modified; where things in the trash were; moves that replace nothing;
 //      chunk servers that were replaced come back, and their starts are counted
+//   7  repair; shard files that say how they came there
+//   8  directories that keys of objects imply; moves and removals of one version; copies with other
+//      attributes; labels that speak of a file's bytes go when these change; former versions are
+//      kept
 
 // From this one on an acknowledgement of deleted shards names their generation.
 inline constexpr uint32_t kGenerationsDeletedVersion = 3;
@@ -47,6 +51,13 @@ inline constexpr uint32_t kOriginsVersion = 6;
 // From this one on a chunk server that was replaced comes back with its own data directory, and its
 // starts are counted.
 inline constexpr uint32_t kReturnVersion = 6;
+
+// From this one on shards are rebuilt elsewhere, and their files say which placement put them
+// there.
+inline constexpr uint32_t kPlacementsVersion = 7;
+
+// From this one on the gateway works, and labels that speak of a file's bytes go when these change.
+inline constexpr uint32_t kObjectsVersion = 8;
 
 // The newest that this build understands.
 uint32_t newest_cluster_version();

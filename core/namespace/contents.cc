@@ -9,10 +9,12 @@
 #include "core/namespace/cluster_version.h"
 #include "core/namespace/files.h"
 #include "core/namespace/garbage.h"
+#include "core/namespace/object_names.h"
 #include "core/namespace/packs.h"
 #include "core/namespace/path.h"
 #include "core/namespace/permissions.h"
 #include "core/namespace/quota.h"
+#include "core/namespace/versions.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -42,6 +44,7 @@ Result<Found> find_file(const Tables& tables, const EntryContext& entry, std::st
 void put_resized(Tables& tables, const EntryContext& entry, Found& found) {
   ++found.row.changes;
   found.row.modified = entry.wall;
+  forget_content(tables, found.row);
   tables.resize(found.place.parent(), found.file, found.row);
 }
 
@@ -146,13 +149,18 @@ Response apply(Tables& tables, const EntryContext& entry, const Copy& operation)
       file_place(
           tables, entry,
           {.path = operation.to, .condition = operation.condition, .version = operation.version}));
+  if (operation.from_version) {
+    TRY_VOID(check_version(tables, source.place.entry, *operation.from_version, operation.from));
+  }
+  if (operation.attributes) TRY_VOID(check_attributes(*operation.attributes));
   if (target.entry && target.entry->file() == source.file) {
     return fail(Code::kInvalid, "{} cannot be copied to itself", shown(operation.from));
   }
   TRY_VOID(check_sealed(source.row, operation.from));
   TRY_VOID(check_room(tables, target, operation.to));
   TRY_VOID(check_shared_at_once(source.row.extents.size()));
-  TRY_VOID(check_growth(tables, target, source.row.length()));
+  TRY_VOID(check_growth(tables, target, source.row.length(), operation.keep));
+  TRY(former, place_of_former(tables, entry, operation.keep, target.entry));
   const FileHandle file{target.parent(), tables.new_inode(slot_of(target.parent()))};
   FileRow row = source.row;
   row.changes = 0;
@@ -160,6 +168,7 @@ Response apply(Tables& tables, const EntryContext& entry, const Copy& operation)
   row.appends = 0;
   row.last_append = BlockId(0);
   row.modified = entry.wall;
+  if (operation.attributes) row.attributes = *operation.attributes;
   if (entry.asker != nullptr) {
     row.attributes.owner.clear();
     row.attributes.group.clear();
@@ -168,7 +177,7 @@ Response apply(Tables& tables, const EntryContext& entry, const Copy& operation)
   for (const Extent& extent : row.extents) share_block(tables, extent.block, source.file, file);
   for (const Extent& extent : row.extents) note_packed(tables, file, row, extent.block);
   tables.put(file, row);
-  link_file(tables, entry, target, file);
+  link_file(tables, entry, target, file, former);
   return Done{};
 }
 

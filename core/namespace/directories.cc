@@ -3,13 +3,16 @@
 #include <algorithm>
 
 #include "core/base/mutation.h"
+#include "core/namespace/files.h"
 #include "core/namespace/garbage.h"
+#include "core/namespace/object_names.h"
 #include "core/namespace/packs.h"
 #include "core/namespace/path.h"
 #include "core/namespace/permissions.h"
 #include "core/namespace/quota.h"
 #include "core/namespace/resolve.h"
 #include "core/namespace/trash.h"
+#include "core/namespace/versions.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -135,6 +138,7 @@ Response apply(Tables& tables, const EntryContext& entry, const MakeDirectory& o
   if (operation.path == kPacksDirectory && in_packs(tables, operation.path)) {
     return make_packs(tables, entry);
   }
+  if (operation.implied) return make_implied(tables, entry, operation, names);
   TRY(reached, reach(tables, entry.asker, operation.path, names));
   if (reached.last) return accept_existing(tables, operation, *reached.last);
   TRY_VOID(check_not_in_trash(tables, operation.path));
@@ -176,18 +180,27 @@ Response apply(Tables& tables, const EntryContext& entry, const Rename& operatio
   if (to.entry && operation.no_replace) {
     return fail(Code::kExists, "{} is there already", shown(operation.to));
   }
+  if (operation.version) {
+    TRY_VOID(check_version(tables, to.entry, *operation.version, operation.to));
+  }
   if (to.entry) TRY_VOID(check_target(tables, operation, *from.entry, *to.entry));
   if (tables.any_quota()) {
-    const Use replaced = to.entry ? tables.use_of(*to.entry) : Use();
+    const bool goes = to.entry && !is_kept(tables, operation.keep, to.entry);
+    const Use replaced = goes ? tables.use_of(*to.entry) : Use();
     TRY_VOID(check_quota_of_moves(tables, {{from.parent(), tables.use_of(*from.entry)}},
                                   to.parent(), replaced));
   }
-  if (to.entry) {
+  TRY(former, place_of_former(tables, entry, operation.keep, to.entry));
+  if (former) {
+    tables.erase_dentry(to.parent(), to.name);
+    keep_former(tables, entry, former, *to.entry);
+  } else if (to.entry) {
     take_away(tables, entry, to.parent(), to.name, *to.entry);
   }
   tables.erase_dentry(from.parent(), from.name);
   from.entry->removed.reset();  // taken back
   tables.put(to.parent(), to.name, *from.entry);
+  note_own_object(tables, to.parent(), to.name);
   if (from.entry->kind == EntryKind::kDirectory && from.parent() != to.parent()) {
     DirectoryRow row = *tables.directory(from.entry->id);
     row.parent = to.parent();
@@ -199,12 +212,16 @@ Response apply(Tables& tables, const EntryContext& entry, const Rename& operatio
 Response apply(Tables& tables, const EntryContext& entry, const Remove& operation) {
   TRY(target, resolve(tables, operation.path, entry.asker));
   if (target.root()) return fail(Code::kInvalid, "the root directory cannot be removed");
-  if (!target.entry) {
+  if (!target.entry && !operation.keep) {
     return fail(Code::kNotFound, "there is no file or directory {}", shown(operation.path));
   }
   TRY_VOID(check_not_trash(entry.asker, operation.path));
   if (tables.packs()) TRY_VOID(check_not_in_packs(tables, operation.path));
   TRY_VOID(check_directory(tables, entry.asker, target.parent(), Access::kWrite, operation.path));
+  if (operation.version) {
+    TRY_VOID(check_version(tables, target.entry, *operation.version, operation.path));
+  }
+  if (operation.keep) return remove_version(tables, entry, operation, target);
   const bool tree = target.entry->kind == EntryKind::kDirectory && !empty(tables, target.entry->id);
   if (tree && !operation.recursive) {
     return fail(Code::kPrecondition, "the directory {} is not empty", shown(operation.path));

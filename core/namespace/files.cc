@@ -3,11 +3,13 @@
 #include "core/base/check.h"
 #include "core/namespace/garbage.h"
 #include "core/namespace/layouts.h"
+#include "core/namespace/object_names.h"
 #include "core/namespace/packs.h"
 #include "core/namespace/path.h"
 #include "core/namespace/permissions.h"
 #include "core/namespace/quota.h"
 #include "core/namespace/trash.h"
+#include "core/namespace/versions.h"
 
 namespace dogfs::metadata {
 
@@ -16,6 +18,8 @@ namespace {
 std::string version_text(const FileVersion& version) {
   return fmt::format("{:x}-{}", version.file.value, version.changes);
 }
+
+}  // namespace
 
 Result<> check_version(const Tables& tables, const std::optional<DentryRow>& entry,
                        const FileVersion& wanted, std::string_view path) {
@@ -30,8 +34,6 @@ Result<> check_version(const Tables& tables, const std::optional<DentryRow>& ent
   return fail(Code::kPrecondition, "{} was changed: it has version {}, not {}", shown(path),
               version_text(found), version_text(wanted));
 }
-
-}  // namespace
 
 Result<Resolved> file_place(const Tables& tables, const EntryContext& entry,
                             const PlaceWanted& wanted) {
@@ -51,10 +53,12 @@ Result<Resolved> file_place(const Tables& tables, const EntryContext& entry,
   return target;
 }
 
-Result<> check_growth(const Tables& tables, const Resolved& target, uint64_t length) {
+Result<> check_growth(const Tables& tables, const Resolved& target, uint64_t length,
+                      const std::optional<Keep>& keep) {
   if (!tables.any_quota()) return {};
+  const bool goes = target.entry && !is_kept(tables, keep, target.entry);
   const Growth growth{.more = {.bytes = length, .entries = 1},
-                      .less = target.entry ? tables.use_of(*target.entry) : Use()};
+                      .less = goes ? tables.use_of(*target.entry) : Use()};
   return check_quota(tables, target.parent(), growth);
 }
 
@@ -80,9 +84,13 @@ FileRow published_row(const Tables& tables, const EntryContext& entry, const Lay
   return row;
 }
 
-void link_file(Tables& tables, const EntryContext& entry, const Resolved& target, FileHandle file) {
+void link_file(Tables& tables, const EntryContext& entry, const Resolved& target, FileHandle file,
+               InodeId former) {
+  if (former) tables.erase_dentry(target.parent(), target.name);
   tables.put(target.parent(), target.name,
              DentryRow{.kind = EntryKind::kFile, .id = file.file, .home = file.home});
+  note_own_object(tables, target.parent(), target.name);
+  if (former) return keep_former(tables, entry, former, *target.entry);
   if (target.entry) drop_file(tables, entry, slot_of(target.parent()), target.entry->file());
 }
 
@@ -99,16 +107,17 @@ Response apply(Tables& tables, const EntryContext& entry, const PutInline& opera
                           .version = operation.version}));
   TRY_VOID(check_attributes(operation.attributes));
   TRY_VOID(check_room(tables, target, operation.path));
-  TRY_VOID(check_growth(tables, target, operation.content.size()));
+  TRY_VOID(check_growth(tables, target, operation.content.size(), operation.keep));
   if (operation.policy) TRY_VOID(placement::check_fits(tables.map(), *operation.policy));
   TRY(layout, chosen_layout(target.layout, {.policy = operation.policy,
                                             .block_bytes = operation.block_bytes,
                                             .cell_bytes = operation.cell_bytes}));
+  TRY(former, place_of_former(tables, entry, operation.keep, target.entry));
   const FileHandle file{target.parent(), tables.new_inode(slot_of(target.parent()))};
   FileRow row = published_row(tables, entry, layout, operation.attributes, operation.modified);
   row.content = operation.content;
   tables.put(file, row);
-  link_file(tables, entry, target, file);
+  link_file(tables, entry, target, file, former);
   return Done{};
 }
 

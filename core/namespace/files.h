@@ -2,6 +2,7 @@
 // Published files: where one may be put, how it takes its place, and the operations that need no
 // upload. Each checks everything and then writes, so that a refused one has written nothing.
 
+#include <optional>
 #include <string_view>
 
 #include "core/namespace/commands.h"
@@ -11,6 +12,10 @@
 #include "core/namespace/tables.h"
 
 namespace dogfs::metadata {
+
+// kPrecondition unless the entry is a file of that version.
+Result<> check_version(const Tables& tables, const std::optional<DentryRow>& entry,
+                       const FileVersion& wanted, std::string_view path);
 
 // Where a new file of that path goes, with what it would replace. kExists for a directory, or for a
 // file that must not be there; kPrecondition for another version; kDenied; the errors of resolve().
@@ -22,8 +27,10 @@ struct PlaceWanted {
 Result<Resolved> file_place(const Tables& tables, const EntryContext& entry,
                             const PlaceWanted& wanted);
 
-// kNoSpace when a file of that length may not be put there, in place of what is.
-Result<> check_growth(const Tables& tables, const Resolved& target, uint64_t length);
+// kNoSpace when a file of that length may not be put there, in place of what is, or beside it when
+// that is kept.
+Result<> check_growth(const Tables& tables, const Resolved& target, uint64_t length,
+                      const std::optional<Keep>& keep = {});
 
 // kTooLarge when the directory's slot has no ids left.
 Result<> check_room(const Tables& tables, const Resolved& target, std::string_view path);
@@ -33,8 +40,10 @@ Result<> check_room(const Tables& tables, const Resolved& target, std::string_vi
 FileRow published_row(const Tables& tables, const EntryContext& entry, const LayoutInForce& layout,
                       const InodeAttributes& attributes, std::optional<WallTime> modified);
 
-// Gives the file, whose row is written, its name, and drops the one that had it.
-void link_file(Tables& tables, const EntryContext& entry, const Resolved& target, FileHandle file);
+// Gives the file, whose row is written, its name, and drops the one that had it, or keeps it in
+// `former` (versions.h).
+void link_file(Tables& tables, const EntryContext& entry, const Resolved& target, FileHandle file,
+               InodeId former = {});
 
 Response apply(Tables& tables, const EntryContext& entry, const PutInline& operation);
 Response apply(Tables& tables, const EntryContext& entry, const SetAttributes& operation);

@@ -44,6 +44,19 @@ struct FileVersion {
   bool operator==(const FileVersion&) const = default;
 };
 
+// What becomes of a file that is replaced or removed: a former version (versions.h).
+struct Keep {
+  std::string directory;    // gets it, and is made if it is missing
+  bool unversioned = true;  // also a file that is no version
+  std::string marker;       // of a removal: the version that says that there is nothing; "": none
+  void describe(auto& fields) {
+    fields(1, "directory", directory, limits::kPathBytesMax);
+    fields(2, "unversioned", unversioned);
+    fields(3, "marker", marker, limits::kLabelNameBytesMax);
+  }
+  bool operator==(const Keep&) const = default;
+};
+
 enum class LabelKind : uint8_t {
   kXattr = 1,
   kHeader = 2,  // of the content, as HTTP has them: "content-type"

@@ -10,6 +10,7 @@
 #include "core/namespace/layouts.h"
 #include "core/namespace/path.h"
 #include "core/namespace/permissions.h"
+#include "core/namespace/versions.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -140,13 +141,14 @@ Response apply(Tables& tables, const EntryContext& entry, const PutPacked& opera
                           .version = operation.version}));
   TRY_VOID(check_attributes(operation.attributes));
   TRY_VOID(check_room(tables, target, operation.path));
-  TRY_VOID(check_growth(tables, target, operation.length));
+  TRY_VOID(check_growth(tables, target, operation.length, operation.keep));
   TRY(layout, chosen_layout(target.layout, {.policy = operation.policy}));
   if (layout.content_mode == ContentMode::kDedup) {
     return fail(Code::kUnavailable, "{} cannot be packed: its directory stores equal blocks once",
                 shown(operation.path));
   }
   TRY(block, claimable(tables, operation, layout.policy));
+  TRY(former, place_of_former(tables, entry, operation.keep, target.entry));
   const FileHandle file{target.parent(), tables.new_inode(slot_of(target.parent()))};
   FileRow row = published_row(tables, entry, layout, operation.attributes, operation.modified);
   row.extents.push_back({.file_offset = 0,
@@ -155,7 +157,7 @@ Response apply(Tables& tables, const EntryContext& entry, const PutPacked& opera
                          .block_offset = operation.block_offset});
   tables.put(file, row);
   claim(tables, operation, std::move(block), file, row);
-  link_file(tables, entry, target, file);
+  link_file(tables, entry, target, file, former);
   return Done{};
 }
 

@@ -19,8 +19,16 @@
 namespace dogfs::metadata {
 namespace {
 
-// Of a listing of the trash: all paths where things were.
-constexpr size_t kOriginsBytesMax = limits::kFrameMessageBytesMax / 4;
+// Of a listing: all labels, and all paths where things of the trash were.
+constexpr size_t kExtraBytesMax = limits::kFrameMessageBytesMax / 4;
+
+// Those of these names; how many bytes that leaves.
+size_t keep_labels(std::vector<Label>& labels, const std::vector<std::string>& names) {
+  std::erase_if(labels, [&](const Label& label) { return !std::ranges::count(names, label.name); });
+  size_t bytes = 0;
+  for (const Label& label : labels) bytes += label.name.size() + label.value.size();
+  return bytes;
+}
 
 void put_layout(const LayoutInForce& layout, Attributes& out) {
   out.policy = layout.policy;
@@ -196,31 +204,31 @@ Result<Attributes> StateMachine::stat(std::string_view path, const Asker* asker)
   return attributes_of(*tables_, *target.entry, target.layout, target.level());
 }
 
-Result<Listing> StateMachine::list(std::string_view path, std::string_view after, size_t limit,
-                                   const Asker* asker) const {
+Result<Listing> StateMachine::list(const ListQuery& query, const Asker* asker) const {
+  const std::string& path = query.path;
   TRY(target, resolve(*tables_, path, asker));
   if (!target.entry) return fail(Code::kNotFound, "there is no directory {}", shown(path));
   if (target.entry->kind != EntryKind::kDirectory) {
     return fail(Code::kPrecondition, "{} is a file, not a directory", shown(path));
   }
   TRY_VOID(check_directory(*tables_, asker, target.entry->id, Access::kRead, path));
-  limit = std::clamp<size_t>(limit, 1, limits::kListPageMax);
+  const size_t limit = std::clamp<size_t>(query.limit, 1, limits::kListPageMax);
   const auto layout =
       layout_below(target.layout, tables_->layout(target.entry->id), target.level());
   Listing out;
-  std::string last(after);
-  size_t origins = 0;
+  std::string last(query.after);
+  size_t extra = 0;
   while (auto entry = tables_->next_entry(target.entry->id, last)) {
-    out.more = out.entries.size() == limit || origins > kOriginsBytesMax;
+    out.more = out.entries.size() == limit || extra > kExtraBytesMax;
     if (out.more) break;
     last = entry->name;
     if (tables_->packs() && entry->dentry.id == tables_->packs()) continue;
     out.entries.push_back({std::move(entry->name),
                            attributes_of(*tables_, entry->dentry, layout, target.level() + 1)});
-    out.entries.back().attributes.inode.labels.clear();
+    extra += keep_labels(out.entries.back().attributes.inode.labels, query.labels);
     auto& removed = out.entries.back().attributes.removed;
     if (!removed) continue;
-    origins += removed->path.size();
+    extra += removed->path.size();
     if (!check_removed_by(asker, {".trash", last}, path)) removed.reset();
   }
   return out;
@@ -313,14 +321,26 @@ Result<BlockReferrers> StateMachine::referrers(BlockId id, InodeId after,
   return out;
 }
 
+Result<LocatedBlock> StateMachine::locate(BlockId id, const Asker* asker) const {
+  if (asker != nullptr) {
+    return fail(Code::kDenied, "user {} is not allowed to ask for blocks by their numbers",
+                shown(asker->user));
+  }
+  const auto block = tables_->block(id);
+  if (!block || block->is_garbage()) return fail(Code::kNotFound, "block {} was removed", id);
+  if (block->state != BlockState::kSealed || block->has_log()) {
+    return fail(Code::kPrecondition, "block {} is still being written", id);
+  }
+  return located(*tables_,
+                 {.file_offset = 0, .length = block->length, .block = id, .block_offset = 0});
+}
+
 QueryResponse StateMachine::answer(const Query& query, const Asker* asked_by) const {
   struct Visitor {
     const StateMachine& machine;
     const Asker* asker;
     QueryResponse operator()(const StatQuery& q) { return machine.stat(q.path, asker); }
-    QueryResponse operator()(const ListQuery& q) {
-      return machine.list(q.path, q.after, q.limit, asker);
-    }
+    QueryResponse operator()(const ListQuery& q) { return machine.list(q, asker); }
     QueryResponse operator()(const LocateQuery& q) {
       const Range range{.offset = q.offset, .length = q.length};
       return q.path.empty() ? machine.locate(q.file, range, asker)
@@ -333,6 +353,7 @@ QueryResponse StateMachine::answer(const Query& query, const Asker* asked_by) co
     QueryResponse operator()(const ReferrersQuery& q) {
       return machine.referrers(q.block, q.after, asker);
     }
+    QueryResponse operator()(const BlockQuery& q) { return machine.locate(q.block, asker); }
     QueryResponse operator()(const StatusQuery&) {
       return ClusterStatus{.settings = machine.settings_in_force(),
                            .counters = machine.counters(),

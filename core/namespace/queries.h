@@ -53,7 +53,7 @@ struct Attributes {
   uint32_t blocks = 0;   // of a file
   uint64_t changes = 0;  // of a file, since it was published: with its id, its version
   WallTime modified;
-  InodeAttributes inode;     // in a listing without its labels
+  InodeAttributes inode;     // in a listing with those labels only that were asked for
   placement::Policy policy;  // of a file; for a directory, what new files in it get
   // It is being appended to: the file goes on behind `length` in a block whose length is not fixed.
   // Locate it and ask the block's primary.
@@ -331,12 +331,14 @@ struct StatQuery {
 
 struct ListQuery {
   std::string path;
-  std::string after;   // names up to this one were seen already
-  uint32_t limit = 0;  // capped at limits::kListPageMax
+  std::string after;                     // names up to this one were seen already
+  uint32_t limit = 0;                    // capped at limits::kListPageMax
+  std::vector<std::string> labels = {};  // by name: entries are given with these of theirs
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
     fields(2, "after", after, limits::kPathBytesMax);
     fields(3, "limit", limit);
+    fields(4, "labels", labels, limits::kLabelsMax, limits::kLabelNameBytesMax);
   }
   bool operator==(const ListQuery&) const = default;
 };
@@ -383,6 +385,13 @@ struct ReferrersQuery {
     fields(2, "after", after);
   }
   bool operator==(const ReferrersQuery&) const = default;
+};
+
+// Where a sealed and converted block lies, for those who repair it; errors as of ReferrersQuery.
+struct BlockQuery {
+  BlockId block;
+  void describe(auto& fields) { fields(1, "block", block); }
+  bool operator==(const BlockQuery&) const = default;
 };
 
 using Query = detail::VariantOf<void
@@ -481,6 +490,23 @@ struct SparseBlock {
   BlockId block;
   std::vector<NodeId> nodes;  // that hold a shard of it, durably
   bool operator==(const SparseBlock&) const = default;
+};
+
+// Where a shard is to be built anew.
+struct RepairShard {
+  uint32_t index = 0;
+  NodeId node;
+  std::string address;
+  bool proven = false;  // the row has its checksum, which the outcome is compared with
+  bool operator==(const RepairShard&) const = default;
+};
+
+// A repair that the leader hands to the first of those servers. Harmless as an AppendTask is.
+struct RepairTask {
+  BlockId block;
+  PlacementVersion placement;  // of the row that it was decided by
+  std::vector<RepairShard> shards;
+  bool operator==(const RepairTask&) const = default;
 };
 
 enum class AppendTaskKind : uint8_t {

@@ -16,6 +16,7 @@
 #include "core/namespace/packs.h"
 #include "core/namespace/path.h"
 #include "core/namespace/quota.h"
+#include "core/namespace/repair.h"
 #include "core/namespace/sessions.h"
 #include "core/namespace/tables.h"
 #include "core/namespace/trash.h"

@@ -80,10 +80,8 @@ class StateMachine {
   // directory must.
   // An asker, if given, is checked: kDenied.
   Result<Attributes> stat(std::string_view path, const Asker* asker = nullptr) const;
-  // Entries of a directory named after `after` ("" from the start), at most `limit` of them
-  // (capped at limits::kListPageMax). kNotFound; kPrecondition for a file.
-  Result<Listing> list(std::string_view path, std::string_view after, size_t limit,
-                       const Asker* asker = nullptr) const;
+  // Entries of a directory. kNotFound; kPrecondition for a file.
+  Result<Listing> list(const ListQuery& query, const Asker* asker = nullptr) const;
   struct Range {
     uint64_t offset = 0;
     uint64_t length = UINT64_MAX;
@@ -99,6 +97,9 @@ class StateMachine {
   // A page of the files that have bytes of a block of a pack; errors as of ReferrersQuery.
   Result<BlockReferrers> referrers(BlockId block, InodeId after,
                                    const Asker* asker = nullptr) const;
+
+  // A block by its id; errors as of BlockQuery.
+  Result<LocatedBlock> locate(BlockId block, const Asker* asker = nullptr) const;
 
   // Any of the reads above and below, as a client sends it.
   QueryResponse answer(const Query& query, const Asker* asker = nullptr) const;

@@ -12,6 +12,7 @@
 #include "core/namespace/layouts.h"
 #include "core/namespace/path.h"
 #include "core/namespace/permissions.h"
+#include "core/namespace/versions.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -303,7 +304,8 @@ Response apply(Tables& tables, const EntryContext& entry, const Publish& operati
   }
   TRY(used, check_content(tables, row, operation.length));
   TRY_VOID(check_given_back(row, used));
-  TRY_VOID(check_growth(tables, target, operation.length));
+  TRY_VOID(check_growth(tables, target, operation.length, operation.keep));
+  TRY(former, place_of_former(tables, entry, operation.keep, target.entry));
   give_back(tables, entry, operation.file, row, used);
   row.state = FileState::kPublished;
   row.client = ClientId(0);
@@ -311,7 +313,7 @@ Response apply(Tables& tables, const EntryContext& entry, const Publish& operati
   row.modified = operation.modified.value_or(entry.wall);
   row.attributes = made_by(entry.asker, operation.attributes);
   tables.put(operation.file, row);
-  link_file(tables, entry, target, operation.file);
+  link_file(tables, entry, target, operation.file, former);
   return Done{};
 }
 

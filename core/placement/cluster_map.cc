@@ -30,6 +30,10 @@ bool valid_port(std::string_view text) {
 
 }  // namespace
 
+std::string zone_of(const Node& node) {
+  return node.zone.empty() ? fmt::format(" {}", node.id) : node.zone;
+}
+
 std::string_view kind_name(NodeKind kind) {
   switch (kind) {
     case NodeKind::kMetadata: return "metadata";

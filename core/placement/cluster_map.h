@@ -93,6 +93,9 @@ struct Node {
   bool operator==(const Node&) const = default;
 };
 
+// Its failure domain. One that names none is a domain of its own, called as no other can be.
+std::string zone_of(const Node& node);
+
 // What a copy at some version lacks. `full`: the nodes replace the copy instead of amending it.
 struct MapChanges {
   MapVersion version;

@@ -31,9 +31,7 @@ class ZoneLoad {
     }
   }
   size_t zone_index(const Node& node) {
-    // A server without a zone is a zone of its own; its name cannot hold the blank.
-    const std::string zone = node.zone.empty() ? fmt::format(" {}", node.id) : node.zone;
-    const auto [it, fresh] = index_.try_emplace(zone, shards_.size());
+    const auto [it, fresh] = index_.try_emplace(zone_of(node), shards_.size());
     if (fresh) shards_.push_back(0);
     return it->second;
   }
@@ -60,12 +58,11 @@ size_t draw(const std::vector<Candidate>& candidates, const ZoneLoad& load, Rand
   UNREACHABLE("a ticket below the total weight belongs to some candidate");
 }
 
-// A server without a zone is a zone of its own.
 size_t live_zones(const ClusterMap& map) {
   std::set<std::string> zones;
   for (const auto& [id, node] : map.nodes()) {
     if (node.kind != NodeKind::kChunk || node.state != NodeState::kLive) continue;
-    zones.insert(node.zone.empty() ? fmt::format(" {}", id) : node.zone);
+    zones.insert(zone_of(node));
   }
   return zones.size();
 }

@@ -113,6 +113,34 @@ void FreeingReport::add(const FreeingReport& other) {
   last_seconds = std::max(last_seconds, other.last_seconds);
 }
 
+void encode(const RepairReport& report, RepairStatus& out) {
+  out.set_surveyed(report.surveyed);
+  out.set_blocks(report.blocks);
+  out.set_at_risk(report.at_risk);
+  out.set_unreadable(report.unreadable);
+  out.set_lost(report.lost);
+  out.set_under_way(report.under_way);
+  out.set_without_place(report.without_place);
+  out.set_repaired(report.repaired);
+  out.set_moving(report.moving);
+  out.set_balancing(report.balancing);
+}
+
+RepairReport decode(const RepairStatus& message) {
+  return {
+      .surveyed = message.surveyed(),
+      .blocks = message.blocks(),
+      .at_risk = message.at_risk(),
+      .unreadable = message.unreadable(),
+      .lost = message.lost(),
+      .under_way = message.under_way(),
+      .without_place = message.without_place(),
+      .repaired = message.repaired(),
+      .moving = message.moving(),
+      .balancing = message.balancing(),
+      .unreadable_files = {message.unreadable_files().begin(), message.unreadable_files().end()}};
+}
+
 void encode(const FreeingReport& report, Freeing& out) {
   out.set_waiting_bytes(report.waiting_bytes);
   out.set_ordered_bytes(report.ordered_bytes);
@@ -249,6 +277,33 @@ Result<metadata::AppendTask> decode(const AppendTask& message) {
                               .block = BlockId(message.block()),
                               .generation = Generation(message.generation()),
                               .kind = static_cast<AppendTaskKind>(message.kind())};
+}
+
+void encode(const metadata::RepairTask& task, RepairTask& out) {
+  out.set_block(task.block.value);
+  out.set_placement_version(task.placement.value);
+  for (const metadata::RepairShard& shard : task.shards) {
+    auto& row = *out.add_shards();
+    row.set_index(shard.index);
+    row.set_node(shard.node.value);
+    row.set_address(shard.address);
+    row.set_proven(shard.proven);
+  }
+}
+
+Result<metadata::RepairTask> decode(const RepairTask& message) {
+  const auto count = static_cast<size_t>(message.shards_size());
+  if (count == 0 || count > limits::kShardsMax)
+    return fail(Code::kInvalid, "a repair of {} shards", count);
+  metadata::RepairTask task{.block = BlockId(message.block()),
+                            .placement = PlacementVersion(message.placement_version()),
+                            .shards = {}};
+  for (const auto& row : message.shards())
+    task.shards.push_back({.index = row.index(),
+                           .node = NodeId(row.node()),
+                           .address = row.address(),
+                           .proven = row.proven()});
+  return task;
 }
 
 DiskTotals disk_totals(const HeartbeatRequest& request) { return totals(request.disks()); }

@@ -2,6 +2,7 @@
 // The messages of cluster.proto as the values they carry. Everything decoded is validated: bytes
 // may come from anybody.
 
+#include <string>
 #include <vector>
 
 #include "core/base/error.h"
@@ -12,6 +13,8 @@
 namespace dogfs::proto {
 
 class AppendTask;
+class RepairStatus;
+class RepairTask;
 class Compacted;
 class DirectoryStart;
 class DiskStatus;
@@ -56,6 +59,23 @@ struct FreeingReport {
   bool operator==(const FreeingReport&) const = default;
 };
 
+// Blocks that lack shards or have some on silent servers, as the leader found them when it last
+// looked at all, and what became of them.
+struct RepairReport {
+  bool surveyed = false;       // since it leads; else nothing here is known
+  uint64_t blocks = 0;         // all of them
+  uint64_t at_risk = 0;        // readable, and the next loss may end that
+  uint64_t unreadable = 0;     // until servers are back
+  uint64_t lost = 0;           // for good, as far as is known
+  uint64_t under_way = 0;      // handed to chunk servers
+  uint64_t without_place = 0;  // no server can take what they lack
+  uint64_t repaired = 0;       // since it leads
+  uint64_t moving = 0;         // others, which lack nothing, from servers that are emptied
+  uint64_t balancing = 0;      // likewise, to another zone, or a server that is less full
+  std::vector<std::string> unreadable_files = {};  // paths of some
+  bool operator==(const RepairReport&) const = default;
+};
+
 // All disks of a chunk server, and what it did beside.
 struct DiskReports {
   NodeId node;
@@ -73,6 +93,8 @@ std::vector<metadata::ShardVerdict> shard_verdicts(const HeartbeatRequest& reque
 
 void encode(const CompactionReport& report, Compacted& out);
 CompactionReport decode(const Compacted& message);
+void encode(const RepairReport& report, RepairStatus& out);
+RepairReport decode(const RepairStatus& message);
 void encode(const FreeingReport& report, Freeing& out);
 FreeingReport decode(const Freeing& message);
 void encode(const DiskReport& report, DiskStatus& out);
@@ -97,6 +119,10 @@ std::vector<metadata::DeletedShard> deleted_shards(const HeartbeatRequest& reque
 void encode(const metadata::AppendTask& task, AppendTask& out);
 // kUnsupported for a kind of task that this build does not know.
 Result<metadata::AppendTask> decode(const AppendTask& message);
+
+void encode(const metadata::RepairTask& task, RepairTask& out);
+// kInvalid without a shard, or with more than a block has.
+Result<metadata::RepairTask> decode(const RepairTask& message);
 
 // Capacity and use of all disks of a sender that have not failed.
 struct DiskTotals {

@@ -73,6 +73,11 @@ class Client {
   void keep_to(ClusterId cluster) {
     if (!identity_.cluster) identity_.cluster = cluster;
   }
+  // This side has come to be a node of the cluster; connections made from now on say so.
+  void become(NodeId node, StoreId store) {
+    identity_.node = node;
+    identity_.store = store;
+  }
   const Stats& stats() const { return stats_; }
 
  private:

@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/base/buffer.h"
 #include "core/base/error.h"
@@ -92,6 +93,7 @@ struct Frame {
   Buffer message;
   Buffer bulk;
   std::optional<uint32_t> bulk_crc = std::nullopt;  // as in Reply
+  std::vector<uint32_t> bulk_pieces = {};           // as in Call
 };
 
 }  // namespace dogfs::rpc

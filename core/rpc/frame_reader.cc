@@ -88,7 +88,14 @@ std::optional<Ending> FrameReader::take(const FrameHeader& header) {
 std::expected<Frame, Ending> FrameReader::checked(const FrameHeader& header, Buffer message,
                                                   Buffer bulk) {
   const uint32_t message_crc = crc32c(message.view());
-  if (crc32c(bulk.view(), message_crc) != header.body_crc)
+  // Whoever serves a request may keep its bytes, and then needs the checksums of parts of them.
+  std::vector<uint32_t> pieces;
+  if (header.type == FrameType::kRequest && bulk.size() >= kNamedBulkBytes)
+    pieces = crc32c_pieces(bulk.view());
+  const uint32_t found =
+      pieces.empty() ? crc32c(bulk.view(), message_crc)
+                     : crc32c_combine(message_crc, crc32c_join(pieces, bulk.size()), bulk.size());
+  if (found != header.body_crc)
     return std::unexpected(Ending{
         Reason::kCorrupt,
         fmt::format("the checksum of a {} frame's body is wrong", frame_type_name(header.type))});
@@ -96,6 +103,7 @@ std::expected<Frame, Ending> FrameReader::checked(const FrameHeader& header, Buf
   Frame frame{header, std::move(message), std::move(bulk)};
   if (frame.bulk.size() >= kNamedBulkBytes)
     frame.bulk_crc = crc32c_behind(message_crc, header.body_crc, frame.bulk.size());
+  frame.bulk_pieces = std::move(pieces);
   return frame;
 }
 

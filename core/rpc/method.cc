@@ -10,6 +10,7 @@ std::string_view method_name(Method method) {
     case Method::kMetadataQuery: return "metadata_query";
     case Method::kMetadataStatus: return "metadata_status";
     case Method::kMetadataExport: return "metadata_export";
+    case Method::kMetadataStaleQuery: return "metadata_stale_query";
     case Method::kShardBegin: return "shard_begin";
     case Method::kShardWrite: return "shard_write";
     case Method::kShardFinish: return "shard_finish";
@@ -31,6 +32,7 @@ std::string_view method_name(Method method) {
     case Method::kChangeGroup: return "change_group";
     case Method::kTransferLeadership: return "transfer_leadership";
     case Method::kRaiseVersion: return "raise_version";
+    case Method::kChangeServers: return "change_servers";
   }
   return "";
 }

@@ -17,6 +17,7 @@ enum class Method : uint16_t {
   kMetadataQuery = 201,
   kMetadataStatus = 202,
   kMetadataExport = 203,
+  kMetadataStaleQuery = 204,  // answered by any server, as far as it has come
 
   // Shards on chunk servers, 3xx.
   kShardBegin = 300,
@@ -44,6 +45,7 @@ enum class Method : uint16_t {
   kChangeGroup = 411,
   kTransferLeadership = 412,
   kRaiseVersion = 413,
+  kChangeServers = 414,  // chunk servers: what if they stopped; empty them; remove them
 };
 
 // "shard_read"; "method 999" has none and gives "".

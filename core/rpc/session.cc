@@ -68,7 +68,8 @@ Call Session::make_call(Frame frame) const {
             .peer = peer_,
             .message = std::move(frame.message),
             .bulk = std::move(frame.bulk),
-            .bulk_crc = frame.bulk_crc};
+            .bulk_crc = frame.bulk_crc,
+            .bulk_pieces = std::move(frame.bulk_pieces)};
   if (frame.header.deadline_ms != 0)
     call.deadline = env_.now() + std::min<Duration>(limits::kCallDeadlineMax,
                                                     frame.header.deadline_ms * Duration(1ms));

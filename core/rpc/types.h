@@ -5,6 +5,7 @@
 #include <array>
 #include <cstdint>
 #include <optional>
+#include <vector>
 
 #include "core/base/buffer.h"
 #include "core/base/ids.h"
@@ -47,6 +48,9 @@ struct Call {
   Buffer message;
   Buffer bulk;
   std::optional<uint32_t> bulk_crc = std::nullopt;  // as in Reply
+  // Of bulk, the checksums of its pieces (crc32c_pieces): found when the frame was checked, for
+  // whoever keeps the bytes. Empty when it is short.
+  std::vector<uint32_t> bulk_pieces = {};
   Instant deadline = kNever;  // by this node's clock; the caller has given up then
 };
 

@@ -15,7 +15,7 @@
 namespace dogfs::metadata {
 
 // The highest version of commands that this build knows (cluster_version.h).
-inline constexpr uint32_t kLatestClusterVersion = 6;
+inline constexpr uint32_t kLatestClusterVersion = 8;
 
 // The first entry of a new cluster. kExists when it is one already with another id.
 struct CreateCluster {

@@ -19,10 +19,14 @@ struct MakeDirectory {
   std::string path;
   bool parents = false;  // make what is missing above, and accept a directory that exists
   std::optional<placement::Policy> policy;
+  // For the key of an object (object_names.h), with all that is missing above: what is made says
+  // so, and a file in the way goes into the directory that takes its place.
+  bool implied = false;
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
     fields(2, "parents", parents);
     fields(3, "policy", policy);
+    fields(4, "implied", implied);
   }
   bool operator==(const MakeDirectory&) const = default;
 };
@@ -31,11 +35,15 @@ struct MakeDirectory {
 struct Rename {
   std::string from;
   std::string to;
-  bool no_replace = false;  // kExists when anything is there
+  bool no_replace = false;                  // kExists when anything is there
+  std::optional<FileVersion> version = {};  // that the file at `to` must have; else kPrecondition
+  std::optional<Keep> keep = {};            // of what is replaced
   void describe(auto& fields) {
     fields(1, "from", from, limits::kPathBytesMax);
     fields(2, "to", to, limits::kPathBytesMax);
     fields(3, "no_replace", no_replace);
+    fields(4, "version", version);
+    fields(5, "keep", keep);
   }
   bool operator==(const Rename&) const = default;
 };
@@ -43,11 +51,15 @@ struct Rename {
 struct Remove {
   std::string path;
   bool recursive = false;
-  bool forever = false;  // past the trash, if there is one
+  bool forever = false;                     // past the trash, if there is one
+  std::optional<FileVersion> version = {};  // that the file must have; else kPrecondition
+  std::optional<Keep> keep = {};            // the file; then one that is not there is no error
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
     fields(2, "recursive", recursive);
     fields(3, "forever", forever);
+    fields(4, "version", version);
+    fields(5, "keep", keep);
   }
   bool operator==(const Remove&) const = default;
 };

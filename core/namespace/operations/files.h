@@ -129,6 +129,7 @@ struct Publish {
   FileVersion version;               // that the file there must have, for kIfVersion
   InodeAttributes attributes;        // of the new file; the owner is the asker unless it is named
   std::optional<WallTime> modified;  // likewise; absent: now
+  std::optional<Keep> keep = {};     // of what is replaced
   void describe(auto& fields) {
     fields(1, "file", file);
     fields(2, "epoch", epoch);
@@ -138,6 +139,7 @@ struct Publish {
     fields.if_set(6, "version", version);
     fields.if_set(7, "attributes", attributes);
     fields(8, "modified", modified);
+    fields(9, "keep", keep);
   }
   bool operator==(const Publish&) const = default;
 };
@@ -186,6 +188,7 @@ struct PutInline {
   uint64_t block_bytes = 0;  // as of StartUpload
   uint32_t cell_bytes = 0;
   std::optional<WallTime> modified;  // as of Publish
+  std::optional<Keep> keep = {};     // of what is replaced
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
     fields(2, "policy", policy);
@@ -196,6 +199,7 @@ struct PutInline {
     fields(7, "block_bytes", block_bytes);
     fields(8, "cell_bytes", cell_bytes);
     fields(9, "modified", modified);
+    fields(10, "keep", keep);
   }
   bool operator==(const PutInline&) const = default;
 };
@@ -215,6 +219,7 @@ struct PutPacked {
   FileVersion version;  // as of Publish
   InodeAttributes attributes;
   std::optional<WallTime> modified;  // as of Publish
+  std::optional<Keep> keep = {};     // of what is replaced
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
     fields(2, "policy", policy);
@@ -226,6 +231,7 @@ struct PutPacked {
     fields.if_set(8, "version", version);
     fields.if_set(9, "attributes", attributes);
     fields(10, "modified", modified);
+    fields(11, "keep", keep);
   }
   bool operator==(const PutPacked&) const = default;
 };
@@ -262,11 +268,17 @@ struct Copy {
   std::string to;
   PublishCondition condition = PublishCondition::kOverwrite;  // of what is at `to`
   FileVersion version;
+  std::optional<FileVersion> from_version = {};    // that `from` must have; else kPrecondition
+  std::optional<InodeAttributes> attributes = {};  // instead of the source's
+  std::optional<Keep> keep = {};                   // of what is replaced
   void describe(auto& fields) {
     fields(1, "from", from, limits::kPathBytesMax);
     fields(2, "to", to, limits::kPathBytesMax);
     fields(3, "condition", condition);
     fields.if_set(4, "version", version);
+    fields(5, "from_version", from_version);
+    fields(6, "attributes", attributes);
+    fields(7, "keep", keep);
   }
   bool operator==(const Copy&) const = default;
 };

@@ -90,7 +90,7 @@ TEST_CASE("labels are bounded in number and bytes, and a listing leaves them awa
   many.labels = {{LabelKind::kXattr, "one more", ""}};
   CHECK_EQ(outcome(fs.ask(many)), "too_large");
   CHECK_EQ(fs.machine.stat("/f")->inode.labels.size(), limits::kLabelsMax);
-  CHECK(fs.machine.list("/", "", 10)->entries[0].attributes.inode.labels.empty());
+  CHECK(fs.machine.list({"/", "", 10})->entries[0].attributes.inode.labels.empty());
 }
 
 TEST_CASE("a file was modified when its put says so, and else now") {
@@ -191,7 +191,7 @@ TEST_CASE("a directory's bits say who may enter, change and list it") {
     REQUIRE(fs.ask(mode_of("/d", mode)).has_value());
     std::string out;
     if (fs.machine.stat("/d/f", &asker)) out += 'x';
-    if (fs.machine.list("/d", "", 10, &asker)) out += 'r';
+    if (fs.machine.list({"/d", "", 10}, &asker)) out += 'r';
     if (ask_as(fs, asker, small("/d/g"))) out += 'w';
     return out;
   };

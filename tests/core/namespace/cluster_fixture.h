@@ -145,7 +145,7 @@ class ClusterFixture {
 
   // "a b/ c": the names of a directory, those of directories with a slash.
   std::string names(const std::string& path) const {
-    const auto listing = machine.list(path, "", limits::kListPageMax);
+    const auto listing = machine.list({path, "", limits::kListPageMax});
     if (!listing) return fmt::format("{}", listing.error().code);
     std::string out;
     for (const auto& entry : listing->entries) {

@@ -185,7 +185,7 @@ TEST_CASE("pages of a listing show every name that was there throughout exactly 
   std::vector<std::string> seen;
   std::string after;
   for (int page = 0;; ++page) {
-    const auto listing = fs.machine.list("/", after, 7);
+    const auto listing = fs.machine.list({"/", after, 7});
     REQUIRE(listing.has_value());
     for (const auto& entry : listing->entries) seen.push_back(entry.name);
     if (!listing->more) break;
@@ -207,7 +207,7 @@ TEST_CASE("names sort by their bytes, and one name may be another's prefix") {
     REQUIRE(fs.make_directory(path).has_value());
   }
   CHECK_EQ(fs.names("/"), "B/ a/ a./ ab/ b/ \xc3\xa4/");
-  const auto listing = fs.machine.list("/", "a", 2);
+  const auto listing = fs.machine.list({"/", "a", 2});
   REQUIRE_EQ(listing->entries.size(), 2u);
   CHECK_EQ(listing->entries[0].name, "a.");
   CHECK(listing->more);
@@ -219,8 +219,8 @@ TEST_CASE("reads of what is not there say what is wrong") {
   CHECK_EQ(fs.machine.stat("/none").error().code, Code::kNotFound);
   CHECK_EQ(fs.machine.stat("/f/x").error().code, Code::kPrecondition);
   CHECK_EQ(fs.machine.stat("bad").error().code, Code::kInvalid);
-  CHECK_EQ(fs.machine.list("/none", "", 1).error().code, Code::kNotFound);
-  CHECK_EQ(fs.machine.list("/f", "", 1).error().code, Code::kPrecondition);
+  CHECK_EQ(fs.machine.list({"/none", "", 1}).error().code, Code::kNotFound);
+  CHECK_EQ(fs.machine.list({"/f", "", 1}).error().code, Code::kPrecondition);
   CHECK_EQ(fs.machine.locate("/none", {}).error().code, Code::kNotFound);
   CHECK_EQ(fs.machine.locate("/", {}).error().code, Code::kPrecondition);
 }

@@ -40,7 +40,7 @@ TEST_CASE("what a directory does not say is as above it, and above all as the cl
   CHECK_EQ(in_force(fs, "/a"), "rep-3@2 8MiB@2 64KiB@0");
   CHECK_EQ(in_force(fs, "/a/b"), "rep-3@2 8MiB@2 4KiB@3");
   CHECK_EQ(in_force(fs, "/a/b/c"), "rep-3@2 8MiB@2 4KiB@3");
-  const auto listed = fs.machine.list("/a/b", "", 10)->entries.at(0).attributes;
+  const auto listed = fs.machine.list({"/a/b", "", 10})->entries.at(0).attributes;
   CHECK((listed == *fs.machine.stat("/a/b/c")));
 
   // What is absent stays, unless all is to be forgotten.

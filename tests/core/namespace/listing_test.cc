@@ -29,7 +29,7 @@ class ChangingDirectory {
     std::string after;
     for (bool more = true; more;) {
       const size_t limit = random_.between(1, 4);
-      const auto page = fs_.machine.list("/d", after, limit);
+      const auto page = fs_.machine.list({"/d", after, static_cast<uint32_t>(limit)});
       RC_ASSERT(page.has_value());
       RC_ASSERT(page->entries.size() <= limit);
       for (const auto& entry : page->entries) listed_.push_back(entry.name);

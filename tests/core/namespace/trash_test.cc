@@ -27,7 +27,7 @@ uint32_t pass(ClusterFixture& fs, uint64_t seconds) {
 }
 
 std::string only_name(const ClusterFixture& fs, const std::string& path) {
-  const auto listing = fs.machine.list(path, "", 2);
+  const auto listing = fs.machine.list({path, "", 2});
   REQUIRE(listing.has_value());
   REQUIRE_EQ(listing->entries.size(), 1u);
   return listing->entries[0].name;
@@ -72,7 +72,7 @@ TEST_CASE("the trash knows where a thing was, and forgets it when that is taken 
   REQUIRE(fs.put_inline("/d/e/f", "x").has_value());
   REQUIRE(fs.remove("/d/e/f").has_value());
   const auto first = [&](const std::string& path) {
-    const auto listing = fs.machine.list(path, "", 1);
+    const auto listing = fs.machine.list({path, "", 1});
     REQUIRE(listing.has_value());
     return listing->entries.at(0);
   };
@@ -94,7 +94,7 @@ TEST_CASE("below the version that it came with, the trash does not say where a t
   turn_on(fs, 100);
   REQUIRE(fs.put_inline("/f", "x").has_value());
   REQUIRE(fs.remove("/f").has_value());
-  CHECK_FALSE(fs.machine.list("/.trash", "", 1)->entries.at(0).attributes.removed.has_value());
+  CHECK_FALSE(fs.machine.list({"/.trash", "", 1})->entries.at(0).attributes.removed.has_value());
   CHECK_EQ(version_of({.client = {},
                        .request = {},
                        .acknowledged_below = {},
@@ -252,13 +252,14 @@ TEST_CASE("who removed something takes it back, and nobody else reaches it") {
     REQUIRE(ask_as(fs, owner, MakeDirectory{.path = "/d", .policy = {}}).has_value());
     REQUIRE(fs.put_inline("/d/f", "x").has_value());
     REQUIRE_EQ(outcome(ask_as(fs, owner, Remove{.path = "/d", .recursive = true})), "ok");
-    const auto listing = fs.machine.list("/.trash", "", 10, &other);
+    const auto listing = fs.machine.list({"/.trash", "", 10}, &other);
     REQUIRE(listing.has_value());
     REQUIRE_EQ(listing->entries.size(), 2u);
     const std::string path = "/.trash/" + listing->entries[1].name;
     CHECK(path.ends_with("-d"));
     CHECK_FALSE(listing->entries[1].attributes.removed.has_value());
-    CHECK_EQ(fs.machine.list("/.trash", "", 10, &owner)->entries[1].attributes.removed->path, "/d");
+    CHECK_EQ(fs.machine.list({"/.trash", "", 10}, &owner)->entries[1].attributes.removed->path,
+             "/d");
     for (const std::string& at : {path, path + "/f"}) {
       CAPTURE(at);
       CHECK_EQ(fs.machine.stat(at, &other).error().code, Code::kDenied);
@@ -266,7 +267,7 @@ TEST_CASE("who removed something takes it back, and nobody else reaches it") {
       CHECK_EQ(outcome(ask_as(fs, other, Rename{.from = at, .to = "/mine"})), "denied");
       CHECK_EQ(outcome(ask_as(fs, other, Remove{.path = at, .recursive = true})), "denied");
     }
-    CHECK_EQ(fs.machine.list(path, "", 10, &other).error().code, Code::kDenied);
+    CHECK_EQ(fs.machine.list({path, "", 10}, &other).error().code, Code::kDenied);
     CHECK_EQ(outcome(ask_as(fs, owner, Rename{.from = path, .to = "/back"})), "ok");
     CHECK_EQ(fs.names("/back"), "f");
     // The cluster's own may take anything.

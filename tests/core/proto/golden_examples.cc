@@ -228,6 +228,29 @@ void add_background(Examples<Operation>& out, Distinct& next) {
               {.block = next, .index = 4, .generation = next, .sound = true, .checksum = next},
               {.block = next}}});
   out.emplace_back("disown_block", DisownBlock{.block = next, .digest = Sha256::of("c")});
+  out.emplace_back("commit_repair",
+                   CommitRepair{.block = next,
+                                .generation = next,
+                                .placement = next,
+                                .shards = {{.index = 4, .node = next, .checksum = next}}});
+  out.emplace_back(
+      "order_strays",
+      OrderStrays{.node = next,
+                  .shards = {{.block = next, .index = 4, .generation = next, .until = next}}});
+  out.emplace_back("make_implied", MakeDirectory{.path = next.text("/path"), .implied = true});
+  out.emplace_back("rename_over",
+                   Rename{.from = next.text("/from"), .to = next.text("/to"), .version = next});
+  out.emplace_back("remove_version", Remove{.path = next.text("/path"), .version = next});
+  out.emplace_back("copy_labelled",
+                   Copy{.from = next.text("/from"),
+                        .to = next.text("/to"),
+                        .from_version = next,
+                        .attributes = InodeAttributes{.owner = next.text("owner")}});
+  const auto keep = [&] {
+    return Keep{.directory = next.text("/former"), .marker = next.text("marker")};
+  };
+  out.emplace_back("remove_keeping", Remove{.path = next.text("/path"), .keep = keep()});
+  out.emplace_back("put_keeping", PutInline{.path = next.text("/path"), .keep = keep()});
 }
 
 LocatedBlock located(Distinct& next) {
@@ -372,6 +395,9 @@ Examples<Reply> reply_examples() {
                                                        .policy = policy("rs-3-1"),
                                                        .cell_bytes = next,
                                                        .next = placed_block(next)});
+  out.emplace_back(
+      "strays_ordered",
+      StraysOrdered{.shards = {{.block = next, .index = 4, .generation = next, .until = next}}});
   return out;
 }
 
@@ -388,6 +414,10 @@ Examples<Query> query_examples() {
   out.emplace_back("status", StatusQuery{});
   out.emplace_back("use", UseQuery{.path = next.text("/path")});
   out.emplace_back("referrers", ReferrersQuery{.block = next, .after = next});
+  out.emplace_back("block", BlockQuery{.block = next});
+  out.emplace_back("list_labelled", ListQuery{.path = next.text("/path"),
+                                              .after = {},
+                                              .labels = {next.text("a"), next.text("b")}});
   return out;
 }
 
@@ -413,6 +443,7 @@ Examples<Answer> answer_examples() {
                                                          {.file = next, .ranges = {}}},
                                                .last = next,
                                                .more = true});
+  out.emplace_back("block", located(next));
   return out;
 }
 

@@ -130,6 +130,24 @@ metadata::SetLayout set_layout(Random& random) {
   return out;
 }
 
+std::vector<metadata::StrayShard> strays(Random& random) {
+  return {{.block = BlockId(number(random)),
+           .index = small(random),
+           .generation = Generation(number(random)),
+           .until = PlacementVersion(number(random))}};
+}
+
+Operation repair_operation(size_t kind, Random& random) {
+  if (kind == 45)
+    return metadata::OrderStrays{.node = NodeId(small(random)), .shards = strays(random)};
+  return metadata::CommitRepair{
+      .block = BlockId(number(random)),
+      .generation = Generation(number(random)),
+      .placement = PlacementVersion(number(random)),
+      .shards = {
+          {.index = small(random), .node = NodeId(small(random)), .checksum = small(random)}}};
+}
+
 Operation append_operation(size_t kind, Random& random) {
   switch (kind) {
     case 32:
@@ -196,7 +214,7 @@ Operation append_operation(size_t kind, Random& random) {
                                             {.length = 0, .digest = {}}}};
     case 43:
       return metadata::DisownBlock{.block = BlockId(number(random)), .digest = digest(random)};
-    default: return set_layout(random);
+    default: return kind >= 44 ? repair_operation(kind, random) : set_layout(random);
   }
 }
 
@@ -228,7 +246,9 @@ Operation newer_operation(size_t kind, Random& random) {
           .from = text(random),
           .to = text(random),
           .condition = static_cast<metadata::PublishCondition>(random.between(1, 3)),
-          .version = version(random)};
+          .version = version(random),
+          .from_version = random.chance(1, 2) ? std::optional(version(random)) : std::nullopt,
+          .attributes = random.chance(1, 2) ? std::optional(inode(random)) : std::nullopt};
     case 22: return metadata::Truncate{.path = text(random), .length = number(random)};
     case 23:
       return metadata::Concatenate{
@@ -254,6 +274,32 @@ metadata::StartUpload start_upload(Random& random) {
           .overwrite = random.chance(1, 2),
           .block_bytes = number(random),
           .cell_bytes = small(random)};
+}
+
+std::optional<metadata::FileVersion> maybe_version(Random& random) {
+  return random.chance(1, 2) ? std::optional(version(random)) : std::nullopt;
+}
+
+std::optional<metadata::Keep> maybe_keep(Random& random) {
+  if (random.chance(1, 2)) return std::nullopt;
+  return metadata::Keep{
+      .directory = text(random), .unversioned = random.chance(1, 2), .marker = text(random)};
+}
+
+metadata::Rename rename(Random& random) {
+  return {.from = text(random),
+          .to = text(random),
+          .no_replace = random.chance(1, 2),
+          .version = maybe_version(random),
+          .keep = maybe_keep(random)};
+}
+
+metadata::Remove remove(Random& random) {
+  return {.path = text(random),
+          .recursive = random.chance(1, 2),
+          .forever = random.chance(1, 2),
+          .version = maybe_version(random),
+          .keep = maybe_keep(random)};
 }
 
 // One operation of the kind with that place in the variant.
@@ -293,14 +339,12 @@ Operation operation(size_t kind, Random& random) {
     case 4: return metadata::RegisterClient{};
     case 5: return metadata::ExpireSession{.client = ClientId(number(random)), .epoch = epoch};
     case 6:
-      return metadata::MakeDirectory{
-          .path = text(random), .parents = random.chance(1, 2), .policy = maybe_policy(random)};
-    case 7:
-      return metadata::Rename{
-          .from = text(random), .to = text(random), .no_replace = random.chance(1, 2)};
-    case 8:
-      return metadata::Remove{
-          .path = text(random), .recursive = random.chance(1, 2), .forever = random.chance(1, 2)};
+      return metadata::MakeDirectory{.path = text(random),
+                                     .parents = random.chance(1, 2),
+                                     .policy = maybe_policy(random),
+                                     .implied = random.chance(1, 2)};
+    case 7: return rename(random);
+    case 8: return remove(random);
     case 9: return start_upload(random);
     case 10:
       return metadata::AllocateBlocks{.file = file(random),
@@ -392,6 +436,7 @@ Reply append_reply(size_t kind, Random& random) {
                                  .capacity = number(random),
                                  .lost = {small(random), small(random)}};
     case 10: return metadata::BlocksUsed{.blocks = small(random)};
+    case 11: return metadata::StraysOrdered{.shards = strays(random)};
     default:
       return metadata::ConversionBegun{.log = append_log(random),
                                        .policy = policy(random),
@@ -552,6 +597,7 @@ Query query(size_t kind, Random& random) {
     case 6:
       return metadata::ReferrersQuery{.block = BlockId(number(random)),
                                       .after = InodeId(number(random))};
+    case 7: return metadata::BlockQuery{.block = BlockId(number(random))};
     default: return metadata::UseQuery{.path = text(random)};
   }
 }

@@ -1,0 +1,77 @@
+#pragma once
+// Operations that put shards elsewhere, or anew, and that get rid of those which no row names.
+// Plain values. Each names the placement version that it was made for: whoever comes late, or
+// twice, is refused, and has harmed nothing.
+
+#include <cstdint>
+#include <vector>
+
+#include "core/base/ids.h"
+#include "core/base/limits.h"
+
+namespace dogfs::metadata {
+
+// A shard that was rebuilt, or copied, and is durable on that node.
+struct RebuiltShard {
+  uint32_t index = 0;
+  NodeId node;
+  uint32_t checksum = 0;
+  void describe(auto& fields) {
+    fields(1, "index", index);
+    fields(2, "node", node);
+    fields.fixed(3, "checksum", checksum);
+  }
+  bool operator==(const RebuiltShard&) const = default;
+};
+
+// From here on these shards of the block are where they were rebuilt. kPrecondition when the block
+// has changed since: the repairer asks what the row says now, and deletes nothing.
+struct CommitRepair {
+  BlockId block;
+  Generation generation;
+  PlacementVersion
+      placement;  // of the row that the repair began with; the shards' files say the next
+  std::vector<RebuiltShard> shards;
+  void describe(auto& fields) {
+    fields(1, "block", block);
+    fields(2, "generation", generation);
+    fields(3, "placement_version", placement);
+    fields(4, "shards", shards, limits::kShardsMax);
+  }
+  bool operator==(const CommitRepair&) const = default;
+};
+
+struct StrayShard {
+  BlockId block;
+  uint32_t index = 0;
+  Generation generation;
+  // In the answer: the last placement that the order is for. What comes later is not meant.
+  PlacementVersion until;
+  void describe(auto& fields) {
+    fields(1, "block", block);
+    fields(2, "shard", index);
+    fields(3, "generation", generation);
+    fields(4, "until", until);
+  }
+  bool operator==(const StrayShard&) const = default;
+};
+
+// Shards that a chunk server holds and no row seems to name. The answer says which of them none
+// does at this entry: those the server may be told to delete.
+struct OrderStrays {
+  NodeId node;
+  std::vector<StrayShard> shards;
+  void describe(auto& fields) {
+    fields(1, "node", node);
+    fields(2, "shards", shards, limits::kDeletionsPerEntry);
+  }
+  bool operator==(const OrderStrays&) const = default;
+};
+
+struct StraysOrdered {
+  std::vector<StrayShard> shards;
+  void describe(auto& fields) { fields(1, "shards", shards, limits::kDeletionsPerEntry); }
+  bool operator==(const StraysOrdered&) const = default;
+};
+
+}  // namespace dogfs::metadata

@@ -1,0 +1,35 @@
+#pragma once
+// Former versions: a file that is replaced or removed goes on in a directory, when the operation
+// says so (Keep), in the same entry. Names there sort by how long ago that was, the latest first:
+// no clock says so, but the log. A removal leaves a marker before them, a version without bytes.
+
+#include <optional>
+#include <string_view>
+
+#include "core/namespace/entry_context.h"
+#include "core/namespace/resolve.h"
+#include "core/namespace/tables.h"
+
+namespace dogfs::metadata {
+
+// Labels, extended attributes: the name of a version; it says that there was nothing.
+inline constexpr std::string_view kVersionLabel = "s3.version";
+inline constexpr std::string_view kMarkerLabel = "s3.marker";
+
+// Whether this will be kept; of nothing, or a directory, it is not.
+bool is_kept(const Tables& tables, const std::optional<Keep>& keep,
+             const std::optional<DentryRow>& replaced);
+
+// The directory for it, made if it is missing; 0 when it is not kept. Behind all other checks: what
+// it refuses has written nothing, and what it does has to be used.
+Result<InodeId> place_of_former(Tables& tables, const EntryContext& entry,
+                                const std::optional<Keep>& keep,
+                                const std::optional<DentryRow>& replaced);
+// Gives the file, which has no name by now, one there.
+void keep_former(Tables& tables, const EntryContext& entry, InodeId place, const DentryRow& file);
+
+// A removal that keeps. It leaves a marker also when there is no file.
+Response remove_version(Tables& tables, const EntryContext& entry, const Remove& operation,
+                        const Resolved& target);
+
+}  // namespace dogfs::metadata

@@ -1,0 +1,144 @@
+#include "core/namespace/repair.h"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "tests/core/namespace/cluster_fixture.h"
+
+#include "tests/doctest.h"
+
+namespace dogfs::metadata {
+namespace {
+
+constexpr uint32_t kServers = 9;
+
+// A file of one block of rs-4-2 on nine servers.
+class Repairing : public ClusterFixture {
+ public:
+  explicit Repairing(size_t durable = 6) : ClusterFixture(kServers) {
+    const auto upload =
+        std::get<UploadStarted>(*ask(StartUpload{.path = "/f", .policy = {}, .overwrite = true}));
+    const auto placed = std::get<BlocksAllocated>(*ask(AllocateBlocks{
+        .file = upload.file, .epoch = upload.epoch, .file_offset = 0, .lengths = {300'000}}));
+    block = placed.blocks.at(0).block;
+    REQUIRE(commit(upload, placed.blocks.at(0), durable));
+    REQUIRE(publish(upload, "/f", 300'000));
+  }
+  BlockRow row() const { return *machine.tables().block(block); }
+  NodeId node(uint32_t index) const { return row().shards[index].node; }
+  // Servers without a shard of the block.
+  std::vector<NodeId> others() const {
+    std::vector<NodeId> out;
+    const BlockRow now = row();
+    for (uint32_t i = 1; i <= kServers; ++i)
+      if (std::ranges::count(now.shards, NodeId(i), &ShardRow::node) == 0) out.emplace_back(i);
+    return out;
+  }
+  CommitRepair repair(std::vector<RebuiltShard> shards) const {
+    return {.block = block,
+            .generation = row().generation,
+            .placement = row().placement_version,
+            .shards = std::move(shards)};
+  }
+  // "0@3": the shards of that node that an order would delete, and until which placement.
+  std::string strays(NodeId on, uint32_t index, Generation generation = Generation(1)) {
+    const auto ordered = std::get<StraysOrdered>(*lead(OrderStrays{
+        .node = on,
+        .shards = {{.block = block, .index = index, .generation = generation, .until = {}}}}));
+    if (ordered.shards.empty()) return "none";
+    const PlacementVersion until = ordered.shards.at(0).until;
+    return until == kAnyPlacement ? "any" : fmt::format("{}", until);
+  }
+
+  BlockId block;
+};
+
+TEST_CASE("a repaired shard is where it was rebuilt, and its block at full width") {
+  Repairing fs;
+  const NodeId gone = fs.node(2);
+  REQUIRE_EQ(outcome(fs.lead(JudgeShards{gone, {{fs.block, 2, Generation(1)}}})), "ok");
+  CHECK_EQ(fs.machine.counters().blocks_below_full_width, 1u);
+  const auto repair = fs.repair({{.index = 2, .node = fs.others()[0], .checksum = 1002}});
+  CHECK_EQ(outcome(fs.lead(repair)), "ok");
+  CHECK_EQ(fs.machine.counters().blocks_below_full_width, 0u);
+  CHECK_EQ(fs.node(2), repair.shards[0].node);
+  CHECK_EQ(fs.row().placement_version, PlacementVersion(2));
+  check_sound(fs);
+  // Its answer was lost, and it comes again.
+  const auto digest = fs.machine.tables().rows().digest();
+  CHECK_EQ(outcome(fs.lead(repair)), "precondition");
+  CHECK_EQ(fs.machine.tables().rows().digest(), digest);
+}
+
+TEST_CASE("a repair is refused when it would break what is promised of a block") {
+  Repairing fs(5);
+  const std::vector<NodeId> free = fs.others();
+  const auto outcome_of = [&](const CommitRepair& repair) { return outcome(fs.lead(repair)); };
+  CHECK_EQ(outcome_of(fs.repair({})), "invalid");
+  CHECK_EQ(outcome_of(fs.repair({{.index = 6, .node = free[0], .checksum = 1}})), "invalid");
+  // Other bytes than the shard had.
+  CHECK_EQ(outcome_of(fs.repair({{.index = 1, .node = free[0], .checksum = 1}})), "corrupt");
+  // Two shards on one server.
+  CHECK_EQ(outcome_of(fs.repair({{.index = 5, .node = fs.node(0), .checksum = 1}})),
+           "precondition");
+  CHECK_EQ(outcome_of(fs.repair({{.index = 5, .node = free[0], .checksum = 1},
+                                 {.index = 4, .node = free[0], .checksum = 1004}})),
+           "precondition");
+  CHECK_EQ(outcome_of(fs.repair({{.index = 5, .node = NodeId(77), .checksum = 1}})),
+           "precondition");
+  fs.set_state(free[0].value, placement::NodeState::kDead);
+  CHECK_EQ(outcome_of(fs.repair({{.index = 5, .node = free[0], .checksum = 1}})), "precondition");
+  // The shard that was never stored has no checksum to be compared with.
+  CHECK_EQ(outcome_of(fs.repair({{.index = 5, .node = free[1], .checksum = 1}})), "ok");
+  // Two shards may change places.
+  CHECK_EQ(outcome_of(fs.repair({{.index = 0, .node = fs.node(1), .checksum = 1000},
+                                 {.index = 1, .node = fs.node(0), .checksum = 1001}})),
+           "ok");
+  auto late = fs.repair({{.index = 0, .node = free[2], .checksum = 1000}});
+  late.generation = Generation(2);
+  CHECK_EQ(outcome_of(late), "precondition");
+  REQUIRE(fs.remove("/f"));
+  CHECK_EQ(outcome_of(late), "not_found");
+}
+
+TEST_CASE("only what no row names may be deleted, and only up to the placement of that moment") {
+  Repairing fs;
+  const NodeId old = fs.node(3);
+  const NodeId fresh = fs.others()[0];
+  CHECK_EQ(fs.strays(old, 3), "none");
+  CHECK_EQ(fs.strays(fresh, 3), "1");  // a repair that is under way has written 2 there
+  REQUIRE(fs.lead(fs.repair({{.index = 3, .node = fresh, .checksum = 1003}})));
+  CHECK_EQ(fs.strays(fresh, 3), "none");
+  CHECK_EQ(fs.strays(old, 3), "2");
+  CHECK_EQ(fs.strays(old, 4), "2");
+  CHECK_EQ(fs.strays(old, 3, Generation(2)), "none");  // a conversion may be under way
+  // Back where it was: an order of before is for placements up to 2, and this one is 3.
+  REQUIRE(fs.lead(fs.repair({{.index = 3, .node = old, .checksum = 1003}})));
+  CHECK_EQ(fs.row().placement_version, PlacementVersion(3));
+  CHECK_EQ(fs.strays(old, 3), "none");
+}
+
+TEST_CASE("a shard without a row is nobody's if its block was allocated here and is gone") {
+  Repairing fs;
+  const NodeId node = fs.node(0);
+  REQUIRE(fs.remove("/f"));
+  CHECK_EQ(fs.strays(node, 0), "none");  // garbage has its own orders
+  REQUIRE(fs.lead(OrderDeletion{.blocks = {fs.block}, .former = {}}));
+  CHECK_EQ(fs.strays(node, 0), "none");
+  const auto shards = fs.row().shards;
+  for (uint32_t i = 0; i < shards.size(); ++i)
+    REQUIRE(fs.lead(AckDeleted{shards[i].node, {{fs.block, i, Generation(1)}}}));
+  CHECK_FALSE(fs.machine.tables().block(fs.block).has_value());
+  CHECK_EQ(fs.strays(node, 0), "any");
+  const BlockId last = fs.block;
+  fs.block = BlockId(last.value + 1);
+  CHECK_EQ(fs.strays(node, 0), "none");  // not allocated yet
+  // Of before a forced recovery: its row may be what was lost.
+  fs.block = last;
+  REQUIRE(fs.lead(RaiseIncarnation{}));
+  CHECK_EQ(fs.strays(node, 0), "none");
+}
+
+}  // namespace
+}  // namespace dogfs::metadata
