@@ -1,0 +1,118 @@
+#include "core/repair/balance.h"
+
+#include <algorithm>
+#include <numeric>
+#include <string>
+#include <utility>
+
+#include "core/base/mutation.h"
+
+namespace dogfs::repair {
+namespace {
+
+using metadata::BlockRow;
+using placement::NodeKind;
+using placement::NodeState;
+
+uint64_t permille_of(const Space& space) {
+  return std::min(space.used_bytes, space.capacity_bytes) / (space.capacity_bytes / 1000 + 1);
+}
+
+uint64_t shard_bytes(const BlockRow& row) {
+  return row.length / std::max(1u, row.policy.data_shards());
+}
+
+}  // namespace
+
+Balance::Balance(const placement::ClusterMap& map, const std::map<NodeId, Space>& space,
+                 uint32_t apart_percent)
+    : apart_permille_(uint64_t{apart_percent} * 10) {
+  std::map<std::string, size_t> zones;
+  for (const auto& [id, node] : map.nodes()) {
+    if (node.kind != NodeKind::kChunk || node.state != NodeState::kLive) continue;
+    const size_t zone = zones.try_emplace(placement::zone_of(node), zones.size()).first->second;
+    Server server{.id = id, .zone = zone, .space = {}};
+    if (const auto known = space.find(id); known != space.end()) server.space = known->second;
+    server.permille = permille_of(server.space);
+    servers_.push_back(server);
+  }
+  in_zone_.resize(zones.size());
+  emptiest_.resize(servers_.size());
+  std::iota(emptiest_.begin(), emptiest_.end(), 0);
+  sort();
+}
+
+void Balance::sort() {
+  std::ranges::sort(emptiest_, {}, [this](size_t i) { return std::pair(servers_[i].permille, i); });
+}
+
+Balance::Server* Balance::find(NodeId id) {
+  const auto found = std::ranges::lower_bound(servers_, id, {}, &Server::id);
+  return found == servers_.end() || found->id != id ? nullptr : &*found;
+}
+
+std::optional<Target> Balance::move_for(const BlockRow& row) {
+  if (row.state != metadata::BlockState::kSealed || row.has_log()) return std::nullopt;
+  holders_.clear();
+  std::ranges::fill(in_zone_, 0);
+  for (const auto& shard : row.shards) {
+    Server* server = shard.durable ? find(shard.node) : nullptr;
+    if (server == nullptr) return std::nullopt;
+    holders_.push_back(server);
+    ++in_zone_[server->zone];
+  }
+  if (holders_.empty()) return std::nullopt;
+  if (auto target = spread(row)) return target;
+  return level(row);
+}
+
+// Out of the zone that has most of the block's shards, if another one would have fewer even then.
+std::optional<Target> Balance::spread(const BlockRow& row) {
+  const uint32_t most = std::ranges::max(in_zone_);
+  if (most < 2 || MUTANT("M22")) return std::nullopt;
+  const auto from = std::ranges::find_if(
+      holders_, [&](const Server* holder) { return in_zone_[holder->zone] == most; });
+  Server* to = nullptr;  // the emptiest in the zones with fewest of them
+  for (const size_t place : emptiest_) {
+    Server& server = servers_[place];
+    if (in_zone_[server.zone] + 2 > most || std::ranges::count(holders_, &server) > 0) continue;
+    if (to == nullptr || in_zone_[server.zone] < in_zone_[to->zone]) to = &server;
+  }
+  if (to == nullptr) return std::nullopt;
+  move(**from, *to, shard_bytes(row));
+  return Target{static_cast<uint32_t>(from - holders_.begin()), to->id};
+}
+
+// From the fullest server of the block to the emptiest that can take it.
+std::optional<Target> Balance::level(const BlockRow& row) {
+  if (apart_permille_ == 0) return std::nullopt;
+  const auto from = std::ranges::max_element(holders_, {}, &Server::permille);
+  const uint64_t used = (*from)->permille;
+  for (const size_t place : emptiest_) {
+    Server& to = servers_[place];
+    if (to.permille + apart_permille_ >= used) return std::nullopt;
+    const bool spread = to.zone == (*from)->zone || in_zone_[to.zone] < in_zone_[(*from)->zone];
+    const bool takes = to.space.capacity_bytes > 0 && std::ranges::count(holders_, &to) == 0;
+    if (!spread || !takes) continue;
+    move(**from, to, shard_bytes(row));
+    return Target{static_cast<uint32_t>(from - holders_.begin()), to.id};
+  }
+  return std::nullopt;
+}
+
+void Balance::move(Server& from, Server& to, uint64_t bytes) {
+  from.space.used_bytes -= std::min(from.space.used_bytes, bytes);
+  to.space.used_bytes += bytes;
+  from.permille = permille_of(from.space);
+  to.permille = permille_of(to.space);
+  sort();
+}
+
+bool can_move(const BlockRow& row, const Target& to, const placement::ClusterMap& map) {
+  const auto* server = map.find(to.node);
+  return to.index < row.shards.size() && row.shards[to.index].durable && server != nullptr &&
+         server->state == NodeState::kLive &&
+         std::ranges::find(row.shards, to.node, &metadata::ShardRow::node) == row.shards.end();
+}
+
+}  // namespace dogfs::repair

@@ -1,0 +1,53 @@
+#pragma once
+// Need: what a block lacks, by its row and the cluster map, and which servers may get it. Pure
+// functions: the same row and map give the same answer everywhere.
+
+#include <cstdint>
+#include <set>
+#include <vector>
+
+#include "core/base/ids.h"
+#include "core/namespace/schema.h"
+#include "core/placement/cluster_map.h"
+#include "core/placement/placement.h"
+
+namespace dogfs::repair {
+
+struct Need {
+  // Further losses that the block survives, shards on silent servers not counted; below 0 it can't
+  // be read, or only when those are back.
+  int margin = 0;
+  bool lost = false;              // not even then
+  bool waits = false;             // for silent servers, which may come back with what they have
+  std::vector<uint32_t> rebuild;  // shards that are missing, and can be had from others
+  std::vector<uint32_t> move;     // on servers that are being emptied
+  bool any() const { return !rebuild.empty() || !move.empty(); }
+};
+
+// What the states in the cluster map do not say.
+struct Silence {
+  std::set<NodeId> awaited;  // dead, and still given time to come back
+  std::set<NodeId> dead;     // though their state is that they are being emptied
+};
+
+// Of a sealed block without append logs; others need nothing here.
+Need need_of(const metadata::BlockRow& row, const placement::ClusterMap& map,
+             const Silence& silence = {});
+
+// Servers that the row names for a shard or a log, whether they have it or not.
+std::vector<NodeId> nodes_of(const metadata::BlockRow& row);
+
+struct Target {
+  uint32_t index = 0;
+  NodeId node;
+  bool operator==(const Target&) const = default;
+};
+
+// Where the shards of `need` go, as far as there are servers for them: those to be rebuilt, or when
+// there are none, those to be moved. `attempt` counts from 0; later ones choose anew.
+std::vector<Target> targets_for(const metadata::BlockRow& row, const Need& need,
+                                const placement::ClusterMap& map,
+                                const placement::Strategy& strategy, BlockId block,
+                                uint32_t attempt);
+
+}  // namespace dogfs::repair

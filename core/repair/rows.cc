@@ -1,0 +1,39 @@
+#include "core/repair/rows.h"
+
+#include "core/base/check.h"
+#include "core/namespace/tables.h"
+
+namespace dogfs::repair {
+namespace {
+
+constexpr size_t kRowsPerPage = 5000;  // some milliseconds
+constexpr size_t kOthersMax = 32;
+
+}  // namespace
+
+BlockId visit_blocks(const metadata::StateMachine& state, BlockId after, const VisitBlock& visit) {
+  const auto& all = state.tables().rows();
+  size_t rows = 0;
+  size_t others = 0;  // one after the other that are of no block
+  for (auto at = all.seek(metadata::key::block(BlockId(after.value + 1))); at.valid();) {
+    const auto key = metadata::key::parse(at.key());
+    CHECK(key.has_value(), "a row has a key that is none");
+    const BlockId id(key->id);
+    if (++rows > kRowsPerPage && id != after) return after;
+    after = id;
+    if (key->tag == metadata::Tag::kBlock) {
+      others = 0;
+      const auto row = metadata::decode<metadata::BlockRow>(at.value());
+      CHECK(row.has_value(), "{}", row.error());
+      visit(id, *row);
+    } else if (++others > kOthersMax && key->tag > metadata::Tag::kBlock && id.value < UINT64_MAX) {
+      at = all.seek(metadata::key::block(BlockId(id.value + 1)));  // a large directory, for one
+      others = 0;
+      continue;
+    }
+    at.next();
+  }
+  return {};
+}
+
+}  // namespace dogfs::repair

@@ -1,0 +1,59 @@
+#include "core/repair/stop.h"
+
+#include <algorithm>
+
+#include "core/base/check.h"
+
+namespace dogfs::repair {
+namespace {
+
+using metadata::BlockRow;
+using placement::ClusterMap;
+using placement::NodeKind;
+using placement::NodeState;
+
+// Of the replicas of a log a majority has to be there; of sealed blocks need_of() knows.
+int margin_of(const BlockRow& row, const ClusterMap& map, const Silence& silence) {
+  if (!row.has_log()) return need_of(row, map, silence).margin;
+  int there = 0;
+  for (const auto& shard : row.shards) {
+    const auto* node = map.find(shard.node);
+    if (node == nullptr) continue;
+    there += node->state == NodeState::kLive ||
+             (node->state == NodeState::kDraining && !silence.dead.contains(shard.node));
+  }
+  return there - static_cast<int>(row.shards.size() / 2 + 1);
+}
+
+}  // namespace
+
+StopEffect::StopEffect(const ClusterMap& map, const std::set<NodeId>& servers, Silence silence)
+    : silence_(std::move(silence)), now_(map), then_(map) {
+  for (const NodeId server : servers) {
+    use_[server] = {};
+    const auto* node = map.find(server);
+    const bool there = node != nullptr && node->state != NodeState::kGone;
+    if (there) CHECK(then_.set_state(server, NodeState::kDead), "a server cannot stop");
+  }
+  live_ = then_.count(NodeKind::kChunk, NodeState::kLive);
+}
+
+void StopEffect::add(const BlockRow& row) {
+  if (row.is_garbage()) return;
+  bool concerned = false;
+  for (const NodeId node : nodes_of(row)) {
+    const auto use = use_.find(node);
+    if (use == use_.end()) continue;
+    concerned = true;
+    ++use->second.shards;
+    use->second.bytes += row.length / std::max(1u, row.policy.data_shards());
+  }
+  if (!concerned || row.state == metadata::BlockState::kOpen) return;
+  const int before = margin_of(row, now_, silence_);
+  const int after = margin_of(row, then_, silence_);
+  unreadable_ += after < 0 && before >= 0;
+  at_risk_ += after == 0 && before > 0;
+  without_place_ += row.policy.width() > live_;
+}
+
+}  // namespace dogfs::repair

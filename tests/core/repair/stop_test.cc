@@ -1,0 +1,84 @@
+#include "core/repair/stop.h"
+
+#include "tests/doctest.h"
+
+namespace dogfs::repair {
+namespace {
+
+using placement::NodeState;
+
+// Seven live servers, and blocks of rs-4-2 on servers of a test's choice.
+placement::ClusterMap seven_servers() {
+  placement::ClusterMap map;
+  for (uint32_t i = 1; i <= 7; ++i)
+    REQUIRE(map.put({.id = NodeId(i),
+                     .kind = placement::NodeKind::kChunk,
+                     .name = fmt::format("chunk-{}", i),
+                     .store = StoreId(i),
+                     .address = fmt::format("chunk-{}:7", i)}));
+  return map;
+}
+
+metadata::BlockRow block_on(std::initializer_list<uint32_t> nodes) {
+  metadata::BlockRow row{.state = metadata::BlockState::kSealed,
+                         .policy = placement::Policy::parse("rs-4-2").value(),
+                         .generation = Generation(1),
+                         .placement_version = PlacementVersion(1),
+                         .length = 4000,
+                         .shards = {}};
+  for (const uint32_t node : nodes)
+    row.shards.push_back({.node = NodeId(node), .durable = true, .checksum = node});
+  return row;
+}
+
+}  // namespace
+
+TEST_CASE("blocks are counted by what is left of them without some servers") {
+  const std::set<NodeId> two{NodeId(1), NodeId(2)};
+  StopEffect effect(seven_servers(), two, {});
+  effect.add(block_on({1, 2, 3, 4, 5, 6}));  // has no margin left then
+  effect.add(block_on({2, 3, 4, 5, 6, 7}));
+  auto garbage = block_on({1, 2, 3, 4, 5, 6});
+  garbage.state = metadata::BlockState::kGarbage;
+  effect.add(garbage);
+  CHECK_EQ(effect.unreadable(), 0);
+  CHECK_EQ(effect.at_risk(), 1);
+  CHECK_EQ(effect.live(), 5);
+  CHECK_EQ(effect.without_place(), 2);
+  CHECK_EQ(effect.use().at(NodeId(2)).shards, 2);
+  CHECK_EQ(effect.use().at(NodeId(2)).bytes, 2000);
+
+  auto map = seven_servers();
+  REQUIRE(map.set_state(NodeId(3), NodeState::kSuspect));
+  StopEffect later(map, two, {});
+  later.add(block_on({1, 2, 3, 4, 5, 6}));
+  CHECK_EQ(later.unreadable(), 1);
+}
+
+TEST_CASE("a server that died while it was emptied has nothing to read from") {
+  auto map = seven_servers();
+  REQUIRE(map.set_state(NodeId(3), NodeState::kDraining));
+  const auto unreadable = [&](Silence silence) {
+    StopEffect effect(map, {NodeId(1), NodeId(2)}, std::move(silence));
+    effect.add(block_on({1, 2, 3, 4, 5, 6}));
+    return effect.unreadable();
+  };
+  CHECK_EQ(unreadable({}), 0);
+  CHECK_EQ(unreadable({.awaited = {}, .dead = {NodeId(3)}}), 1);
+}
+
+TEST_CASE("of the replicas of an append log a majority has to stay") {
+  auto row = block_on({1, 2, 3});
+  row.state = metadata::BlockState::kAppending;
+  row.generation = metadata::kLogGeneration;
+  row.append.emplace();
+  StopEffect one(seven_servers(), {NodeId(1)}, {});
+  one.add(row);
+  CHECK_EQ(one.unreadable(), 0);
+  CHECK_EQ(one.at_risk(), 1);
+  StopEffect two(seven_servers(), {NodeId(1), NodeId(3)}, {});
+  two.add(row);
+  CHECK_EQ(two.unreadable(), 1);
+}
+
+}  // namespace dogfs::repair
