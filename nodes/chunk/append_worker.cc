@@ -46,14 +46,14 @@ Task<> AppendWorker::run() {
 Task<Result<void>> AppendWorker::perform(metadata::AppendTask task) {
   if (task.kind == metadata::AppendTaskKind::kSeal)
     CO_TRY_VOID(co_await sealer_.seal(task.file, task.block, kSealLimit));
-  co_return co_await convert(task.block, task.generation);
+  co_return co_await convert(task);
 }
 
-Task<Result<void>> AppendWorker::convert(BlockId block, Generation generation) {
+Task<Result<void>> AppendWorker::convert(metadata::AppendTask task) {
   auto reply =
       co_await execute_openly(parts_.metadata,
-                              metadata::BeginConversion{.block = block,
-                                                        .generation = generation,
+                              metadata::BeginConversion{.block = task.block,
+                                                        .generation = task.generation,
                                                         .attempt = parts_.env.random().next() | 1,
                                                         .avoid = {}},
                               kCommandLimit);
@@ -65,18 +65,20 @@ Task<Result<void>> AppendWorker::convert(BlockId block, Generation generation) {
   const auto* begun = std::get_if<metadata::ConversionBegun>(&*reply);
   if (begun == nullptr) co_return fail(Code::kCorrupt, "an answer to another question");
   Result<metadata::CommittedBlock> written = fail(Code::kUnavailable, "not written");
-  co_await nursery(parts_.env, [&](Nursery& children) { return write(children, *begun, written); });
+  co_await nursery(parts_.env,
+                   [&](Nursery& children) { return write(children, task.file, *begun, written); });
   if (!written) co_return fail(std::move(written).error());
   CO_TRY_VOID(
       co_await execute_openly(parts_.metadata,
-                              metadata::CommitConversion{.block = block,
+                              metadata::CommitConversion{.block = task.block,
                                                          .generation = begun->next.generation,
                                                          .shards = std::move(written->shards)},
                               kCommandLimit));
   co_return Result<void>();
 }
 
-Task<> AppendWorker::write(Nursery& children, metadata::ConversionBegun begun,
+Task<> AppendWorker::write(Nursery& children, metadata::FileHandle file,
+                           metadata::ConversionBegun begun,
                            Result<metadata::CommittedBlock>& written) {
   const placement::Policy& policy = begun.policy;
   auto codec = ec::Codec::create(policy.data_shards(), policy.parity_shards());
@@ -88,7 +90,8 @@ Task<> AppendWorker::write(Nursery& children, metadata::ConversionBegun begun,
       .cluster = parts_.cluster,
       .policy = policy,
       .shape = {policy.data_shards(), policy.parity_shards(), begun.cell_bytes},
-      .codec = std::make_shared<const ec::Codec>(std::move(*codec))};
+      .codec = std::make_shared<const ec::Codec>(std::move(*codec)),
+      .file = file};
   const auto writer = std::make_shared<BlockWriter>(
       ShardSender::Parts{parts_.env, parts_.rpc, health_, copied_bytes_}, kShardLag, format,
       begun.next);

@@ -40,8 +40,8 @@ class AppendWorker {
 
  private:
   Task<Result<void>> perform(metadata::AppendTask task);
-  Task<Result<void>> convert(BlockId block, Generation generation);
-  Task<> write(Nursery& children, metadata::ConversionBegun begun,
+  Task<Result<void>> convert(metadata::AppendTask task);
+  Task<> write(Nursery& children, metadata::FileHandle file, metadata::ConversionBegun begun,
                Result<metadata::CommittedBlock>& written);
   Task<Result<void>> copy(metadata::AppendLog log, std::shared_ptr<BlockWriter> writer,
                           size_t batch_bytes);

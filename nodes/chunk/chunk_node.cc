@@ -6,6 +6,7 @@
 #include "core/rpc/server.h"
 #include "nodes/chunk/append_service.h"
 #include "nodes/chunk/append_worker.h"
+#include "nodes/chunk/client_activity.h"
 #include "nodes/chunk/directory_starts.h"
 #include "nodes/chunk/shard_service.h"
 #include "nodes/chunk/shard_uploads.h"
@@ -47,7 +48,8 @@ struct ChunkNode::Parts {
           logs(std::move(opened.logs)),
           starts(std::move(opened.starts)),
           uploads(env, disks, kUploadSilence),
-          service(disks, *logs, uploads),
+          clients(env),
+          service(disks, *logs, uploads, clients),
           worker({.env = env,
                   .rpc = rpc,
                   .metadata = metadata,
@@ -62,10 +64,17 @@ struct ChunkNode::Parts {
                    .idle = options.append_idle},
                   worker),
           compactor({.env = env, .rpc = rpc, .metadata = metadata, .options = options.compaction}),
+          rebuilder({.env = env,
+                     .rpc = rpc,
+                     .metadata = metadata,
+                     .cluster = disks.identity().cluster,
+                     .clients = clients,
+                     .options = options.repair}),
           verdicts(env, disks, *logs),
           scrub(env, {disks, *logs, verdicts}, options.scrub),
           heartbeat(env,
-                    {metadata, disks, *logs, uploads, worker, compactor, verdicts, scrub, *starts},
+                    {metadata, disks, *logs, uploads, worker, compactor, rebuilder, verdicts, scrub,
+                     *starts, clients},
                     std::move(registration)),
           server(env,
                  {.cluster = disks.identity().cluster,
@@ -81,10 +90,12 @@ struct ChunkNode::Parts {
     std::unique_ptr<chunk::AppendDisks> logs;
     std::unique_ptr<DirectoryStarts> starts;
     ShardUploads uploads;
+    ClientActivity clients;
     ShardService service;
     AppendWorker worker;
     AppendService appends;
     Compactor compactor;
+    Rebuilder rebuilder;
     ShardVerdicts verdicts;
     Scrub scrub;
     Heartbeat heartbeat;
@@ -142,6 +153,7 @@ Task<> ChunkNode::serve(Nursery& children, std::optional<chunk::StoreIdentity> i
   children.spawn(parts_->serving->logs->run());
   children.spawn(parts_->serving->worker.run());
   children.spawn(parts_->serving->compactor.run());
+  children.spawn(parts_->serving->rebuilder.run());
   children.spawn(parts_->serving->appends.run());
   children.spawn(parts_->serving->uploads.run());
   children.spawn(parts_->serving->server.serve(std::move(listener)));
@@ -207,6 +219,7 @@ Task<Result<chunk::StoreIdentity>> ChunkNode::join(Registration registration) {
       .cluster = parts_->rpc_client.identity().cluster, .node = joined->node, .store = store};
   CO_TRY_VOID(co_await disks_->format(identity));
   co_await end_joining(first, disks_->path(0));
+  parts_->rpc_client.become(joined->node, store);
   env_.log().info("joined cluster {:016x} as node {}", identity.cluster.value, joined->node);
   co_return identity;
 }

@@ -23,6 +23,7 @@
 #include "core/env/task.h"
 #include "nodes/chunk/compactor.h"
 #include "nodes/chunk/heartbeat.h"
+#include "nodes/chunk/rebuilder.h"
 #include "nodes/chunk/scrub.h"
 
 namespace dogfs {
@@ -48,6 +49,7 @@ struct ChunkNodeOptions {
   ScrubOptions scrub;
   Duration append_idle = 30s;  // without a record an append block is sealed
   CompactorOptions compaction;
+  RebuilderOptions repair;
 };
 
 class ChunkNode {

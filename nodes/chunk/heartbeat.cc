@@ -12,8 +12,10 @@
 #include "core/proto/cluster_codec.h"
 #include "core/rpc/message_codec.h"
 #include "nodes/chunk/append_worker.h"
+#include "nodes/chunk/client_activity.h"
 #include "nodes/chunk/compactor.h"
 #include "nodes/chunk/directory_starts.h"
+#include "nodes/chunk/rebuilder.h"
 #include "nodes/chunk/scrub.h"
 #include "nodes/chunk/shard_uploads.h"
 #include "nodes/chunk/shard_verdicts.h"
@@ -158,6 +160,7 @@ Task<Result<void>> Heartbeat::beat() {
   }
   co_await describe_disks(parts_.disks, &parts_.scrub, request);
   proto::encode(parts_.compactor.compacted(), *request.mutable_compacted());
+  request.set_serves_clients(parts_.clients.recent());
   for (const auto& verdict : parts_.verdicts.pending())
     proto::encode(verdict, *request.add_verdicts());
   if (parts_.disks.failures() > std::exchange(failed_disks_, parts_.disks.failures()))
@@ -182,13 +185,16 @@ Result<void> Heartbeat::take(const proto::HeartbeatReply& reply) {
     const chunk::ShardName name{BlockId(order.block()), order.shard(),
                                 Generation(order.generation())};
     if (deleted_.contains(name)) continue;
-    ordered_.insert(name);
+    ordered_[name] = PlacementVersion(order.placement_version());
     orders_came_.set();
   }
   for (const auto& task : reply.append_tasks())
     if (auto decoded = proto::decode(task)) parts_.worker.add(*decoded);
   for (const uint64_t block : reply.sparse_blocks()) parts_.compactor.add(BlockId(block));
+  for (const auto& task : reply.repair_tasks())
+    if (auto decoded = proto::decode(task)) parts_.rebuilder.add(std::move(*decoded));
   parts_.verdicts.recorded(reply.verdicts_recorded());
+  if (reply.cluster_version() >= metadata::kPlacementsVersion) parts_.disks.use_newest_format();
   if (reply.report_wanted()) report_wanted_.set();
   if (!reply.has_map()) return {};
   TRY(changes, proto::decode(reply.map()));
@@ -200,11 +206,11 @@ Task<> Heartbeat::delete_ordered() {
   for (;;) {
     co_await orders_came_.wait();
     orders_came_.reset();
-    const std::set<chunk::ShardName> orders = ordered_;
+    const auto orders = ordered_;
     for (auto next = orders.begin(); next != orders.end();) {
       co_await nursery(env_, [&](Nursery& children) {
         for (size_t i = 0; i < kDeletesAtOnce && next != orders.end(); ++i, ++next)
-          children.spawn(delete_shard(*next));
+          children.spawn(delete_shard(next->first, next->second));
         return children.join();
       });
     }
@@ -212,15 +218,15 @@ Task<> Heartbeat::delete_ordered() {
 }
 
 // What could not be deleted is ordered again by a later reply.
-Task<> Heartbeat::delete_shard(chunk::ShardName name) {
-  parts_.uploads.abort(name);
+Task<> Heartbeat::delete_shard(chunk::ShardName name, PlacementVersion until) {
+  parts_.uploads.abort(name, until);
   if (MUTANT("M102") && parts_.logs.contains(name)) {
     ordered_.erase(name);
     deleted_.insert(name);
     co_return;
   }
   const auto removed = parts_.logs.contains(name) ? co_await parts_.logs.remove(name)
-                                                  : co_await parts_.disks.remove(name);
+                                                  : co_await parts_.disks.remove(name, until);
   ordered_.erase(name);
   if (removed || removed.error().is(Code::kNotFound)) {
     deleted_.insert(name);
@@ -243,6 +249,7 @@ Task<> Heartbeat::report_when_wanted() {
 
 Task<Result<void>> Heartbeat::report() {
   ++reports_;
+  co_await parts_.disks.look_again();
   chunk::ShardName after;
   for (bool last = false; !last;) CO_TRY_VOID(co_await report_page(after, last));
   co_return Result<void>();

@@ -36,9 +36,11 @@ class HeartbeatRequest;
 namespace dogfs::nodes {
 
 class AppendWorker;
+class ClientActivity;
 class Compactor;
 class DirectoryStarts;
 class MetadataCalls;
+class Rebuilder;
 class Scrub;
 class ShardUploads;
 class ShardVerdicts;
@@ -75,9 +77,11 @@ class Heartbeat {
     ShardUploads& uploads;
     AppendWorker& worker;
     Compactor& compactor;
+    Rebuilder& rebuilder;
     ShardVerdicts& verdicts;
     const Scrub& scrub;
     DirectoryStarts& starts;
+    const ClientActivity& clients;
   };
   static constexpr Duration kInterval = 500ms;
 
@@ -96,7 +100,7 @@ class Heartbeat {
   Task<Result<void>> beat();
   Result<void> take(const proto::HeartbeatReply& reply);
   Task<> delete_ordered();
-  Task<> delete_shard(chunk::ShardName name);
+  Task<> delete_shard(chunk::ShardName name, PlacementVersion until);
   Task<> report_when_wanted();
   Task<Result<void>> report();
   Task<Result<void>> report_page(chunk::ShardName& after, bool& last);
@@ -107,7 +111,8 @@ class Heartbeat {
   bool registered_ = true;
   bool counted_ = false;  // what the cluster has not heard yet
   placement::ClusterMap map_;
-  std::set<chunk::ShardName> ordered_;  // to be deleted
+  // To be deleted, unless it was put here by a later placement than that.
+  std::map<chunk::ShardName, PlacementVersion> ordered_;
   std::set<chunk::ShardName> deleted_;  // and not yet confirmed
   Event orders_came_;
   Event report_wanted_;

@@ -6,6 +6,7 @@
 #include "core/chunk/disks.h"
 #include "core/proto/chunk.pb.h"
 #include "core/rpc/server.h"
+#include "nodes/chunk/client_activity.h"
 #include "nodes/chunk/shard_uploads.h"
 
 namespace dogfs::nodes {
@@ -17,6 +18,14 @@ chunk::ShardName name_of(const proto::ShardName& name) {
 
 chunk::ShardEnd end_of(const proto::ShardEnd& end) { return {end.block_length(), end.checksum()}; }
 
+chunk::ShardOrigin origin_of(const proto::ShardOrigin& origin) {
+  return {.placement = PlacementVersion(origin.placement_version()),
+          .home = InodeId(origin.home()),
+          .file = InodeId(origin.file()),
+          .file_offset = origin.file_offset(),
+          .wrapped_key = {}};
+}
+
 }  // namespace
 
 void ShardService::register_with(rpc::Server& server) {
@@ -24,11 +33,15 @@ void ShardService::register_with(rpc::Server& server) {
   using rpc::Method;
   server.handle<proto::ShardBeginRequest>(
       Method::kShardBegin, [this](proto::ShardBeginRequest request, Call call) {
-        return begin(std::move(request), {std::move(call.bulk), call.bulk_crc});
+        clients_.called(call.peer);
+        return begin(std::move(request),
+                     {std::move(call.bulk), call.bulk_crc, std::move(call.bulk_pieces)});
       });
   server.handle<proto::ShardWriteRequest>(
       Method::kShardWrite, [this](proto::ShardWriteRequest request, Call call) {
-        return write(std::move(request), {std::move(call.bulk), call.bulk_crc});
+        clients_.called(call.peer);
+        return write(std::move(request),
+                     {std::move(call.bulk), call.bulk_crc, std::move(call.bulk_pieces)});
       });
   server.handle<proto::ShardFinishRequest>(
       Method::kShardFinish,
@@ -36,9 +49,11 @@ void ShardService::register_with(rpc::Server& server) {
   server.handle<proto::ShardAbortRequest>(
       Method::kShardAbort,
       [this](proto::ShardAbortRequest request, Call) { return abort(std::move(request)); });
-  server.handle<proto::ShardReadRequest>(
-      Method::kShardRead,
-      [this](proto::ShardReadRequest request, Call) { return read(std::move(request)); });
+  server.handle<proto::ShardReadRequest>(Method::kShardRead,
+                                         [this](proto::ShardReadRequest request, Call call) {
+                                           clients_.called(call.peer);
+                                           return read(std::move(request));
+                                         });
   server.handle<proto::ShardStatRequest>(
       Method::kShardStat,
       [this](proto::ShardStatRequest request, Call) { return stat(std::move(request)); });
@@ -55,11 +70,12 @@ ShardService::Answered<proto::ShardBeginReply> ShardService::begin(proto::ShardB
                    chunk::describe(name), request.node(), here);
   rpc::Answer<proto::ShardBeginReply> answer;
   if (request.has_whole()) {
-    CO_TRY_VOID(
-        co_await uploads_.store_whole(name, shape, std::move(bytes), end_of(request.whole())));
+    CO_TRY_VOID(co_await uploads_.store_whole(
+        name, shape, std::move(bytes), end_of(request.whole()), origin_of(request.origin())));
     co_return answer;
   }
-  CO_TRY(upload, co_await uploads_.begin(name, shape, request.expected_bytes()));
+  CO_TRY(upload, co_await uploads_.begin(name, shape, request.expected_bytes(),
+                                         origin_of(request.origin())));
   answer.message.set_upload(upload);
   co_return answer;
 }
@@ -112,10 +128,16 @@ Task<Result<Buffer>> ShardService::read_log(chunk::ShardName name, uint64_t offs
 
 ShardService::Answered<proto::ShardStatReply> ShardService::stat(proto::ShardStatRequest request) {
   CO_TRY(facts, co_await disks_.stat(name_of(request.name())));
+  CO_TRY(origin, co_await disks_.origin(name_of(request.name())));
   rpc::Answer<proto::ShardStatReply> answer;
   answer.message.set_length(facts.shard_length);
   answer.message.set_checksum(facts.checksum);
   answer.message.set_block_length(facts.block_length);
+  auto& told = *answer.message.mutable_origin();
+  told.set_placement_version(origin.placement.value);
+  told.set_home(origin.home.value);
+  told.set_file(origin.file.value);
+  told.set_file_offset(origin.file_offset);
   co_return answer;
 }
 

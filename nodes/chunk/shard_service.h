@@ -35,12 +35,14 @@ class ShardWriteRequest;
 
 namespace dogfs::nodes {
 
+class ClientActivity;
 class ShardUploads;
 
 class ShardService {
  public:
-  ShardService(chunk::Disks& disks, chunk::AppendDisks& logs, ShardUploads& uploads)
-      : disks_(disks), logs_(logs), uploads_(uploads) {}
+  ShardService(chunk::Disks& disks, chunk::AppendDisks& logs, ShardUploads& uploads,
+               ClientActivity& clients)
+      : disks_(disks), logs_(logs), uploads_(uploads), clients_(clients) {}
 
   void register_with(rpc::Server& server);
 
@@ -61,6 +63,7 @@ class ShardService {
   chunk::Disks& disks_;
   chunk::AppendDisks& logs_;
   ShardUploads& uploads_;
+  ClientActivity& clients_;
 };
 
 }  // namespace dogfs::nodes

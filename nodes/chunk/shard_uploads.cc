@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "core/base/checksum_combine.h"
 #include "core/base/limits.h"
 #include "core/chunk/disks.h"
 #include "core/env/env.h"
@@ -11,11 +12,34 @@
 
 namespace dogfs::nodes {
 
+namespace {
+
+// Of the pieces that a cell consists of, if they are known and it begins and ends with some.
+std::vector<uint32_t> pieces_of(const chunk::CheckedBytes& all, size_t at, size_t length) {
+  const size_t end = at + length;
+  const bool whole =
+      at % kChecksumPieceBytes == 0 && (end % kChecksumPieceBytes == 0 || end == all.bytes.size());
+  if (!whole || all.pieces.empty()) return {};
+  const auto piece = [&](size_t offset) {
+    return all.pieces.begin() +
+           static_cast<ptrdiff_t>((offset + kChecksumPieceBytes - 1) / kChecksumPieceBytes);
+  };
+  return {piece(at), piece(end)};
+}
+
+}  // namespace
+
 // One shard on its way. Shared by its task and by the calls that wait for it.
 class ShardUploads::Upload {
  public:
-  Upload(Env& env, chunk::ShardName n, uint32_t cell, std::unique_ptr<chunk::ShardWriter> w)
-      : name(n), cell_bytes(cell), writer(std::move(w)), last_heard(env.now()), changed(env) {}
+  Upload(Env& env, chunk::ShardName n, PlacementVersion version, uint32_t cell,
+         std::unique_ptr<chunk::ShardWriter> w)
+      : name(n),
+        placement(version),
+        cell_bytes(cell),
+        writer(std::move(w)),
+        last_heard(env.now()),
+        changed(env) {}
 
   // True when there is something for its task to do.
   bool has_work() const { return over || queue.contains(written) || end; }
@@ -35,6 +59,7 @@ class ShardUploads::Upload {
   }
 
   const chunk::ShardName name;
+  const PlacementVersion placement;
   const uint32_t cell_bytes;
   std::unique_ptr<chunk::ShardWriter> writer;
   // By offset, from `written` on, what is being written included; none overlaps another.
@@ -84,13 +109,15 @@ void ShardUploads::give_up_silent() {
 }
 
 Task<Result<uint64_t>> ShardUploads::begin(chunk::ShardName name, chunk::StripeShape shape,
-                                           uint64_t expected_bytes) {
-  CO_TRY(writer, co_await disks_.begin(name, shape, expected_bytes));
+                                           uint64_t expected_bytes, chunk::ShardOrigin origin) {
+  const PlacementVersion placement = origin.placement;
+  CO_TRY(writer, co_await disks_.begin(name, shape, expected_bytes, std::move(origin)));
   if (children_ == nullptr) co_return fail(Code::kUnavailable, "this server is stopping");
-  abort(name);
+  abort(name, kAnyPlacement);
   forget_oldest();
   const uint64_t number = ++last_upload_;
-  auto upload = std::make_shared<Upload>(env_, name, shape.cell_bytes, std::move(writer));
+  auto upload =
+      std::make_shared<Upload>(env_, name, placement, shape.cell_bytes, std::move(writer));
   uploads_.emplace(number, upload);
   children_->spawn(work(std::move(upload)));
   co_return number;
@@ -164,14 +191,15 @@ Task<Result<chunk::ShardFacts>> ShardUploads::finish(uint64_t number, chunk::Sha
 Task<Result<chunk::ShardFacts>> ShardUploads::store_whole(chunk::ShardName name,
                                                           chunk::StripeShape shape,
                                                           chunk::CheckedBytes content,
-                                                          chunk::ShardEnd end) {
+                                                          chunk::ShardEnd end,
+                                                          chunk::ShardOrigin origin) {
   // Nobody else knows its number, so nobody could end or ask for it later.
   struct Leave {
     ShardUploads& uploads;
     uint64_t number;
     ~Leave() { uploads.abort(number); }
   };
-  CO_TRY(number, co_await begin(name, shape, content.bytes.size()));
+  CO_TRY(number, co_await begin(name, shape, content.bytes.size(), std::move(origin)));
   const Leave leave{*this, number};
   if (!content.bytes.empty()) CO_TRY_VOID(co_await write(number, 0, std::move(content)));
   co_return co_await finish(number, end);
@@ -185,11 +213,11 @@ void ShardUploads::abort(uint64_t number) {
   uploads_.erase(found);
 }
 
-void ShardUploads::abort(const chunk::ShardName& name) {
+void ShardUploads::abort(const chunk::ShardName& name, PlacementVersion until) {
   for (auto each = uploads_.begin(); each != uploads_.end();) {
     const auto [number, upload] = *each++;
     // One that is being made durable ends by itself.
-    if (upload->name == name && !upload->end) abort(number);
+    if (upload->name == name && upload->placement <= until && !upload->end) abort(number);
   }
 }
 
@@ -219,11 +247,12 @@ Task<> ShardUploads::work(std::shared_ptr<Upload> upload) {
 
 // Writes what has arrived next, cell by cell. It counts as queued until all of it is written.
 Task<> ShardUploads::write_queued(Upload& upload) {
-  const auto [bytes, crc] = upload.queue.at(upload.written);
+  const chunk::CheckedBytes queued = upload.queue.at(upload.written);
+  const Buffer& bytes = queued.bytes;
   for (size_t at = 0; at < bytes.size(); at += upload.cell_bytes) {
     const size_t length = std::min<size_t>(upload.cell_bytes, bytes.size() - at);
-    auto written = co_await upload.writer->append(bytes.slice(at, length),
-                                                  length == bytes.size() ? crc : std::nullopt);
+    auto written =
+        co_await upload.writer->append(bytes.slice(at, length), pieces_of(queued, at, length));
     if (!written) {
       upload.failure = std::move(written).error();
       co_await upload.writer->abort();

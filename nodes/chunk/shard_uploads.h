@@ -41,7 +41,7 @@ class ShardUploads {
 
   // Opens an upload and gives its number. Errors as Disks::begin; kUnavailable when full.
   Task<Result<uint64_t>> begin(chunk::ShardName name, chunk::StripeShape shape,
-                               uint64_t expected_bytes);
+                               uint64_t expected_bytes, chunk::ShardOrigin origin = {});
   // Returns when the bytes and all before them are written (not yet durable). kNotFound: there is
   // no such upload (any more), begin again; kInvalid: not whole cells, overlapping others, or
   // beyond the window; kUnavailable: too much is queued; errors as ShardWriter::append, for this
@@ -52,10 +52,11 @@ class ShardUploads {
   // All of a small shard, begun and finished in one call, with the errors of those. Nothing stays
   // of an upload that fails or is cancelled, unless it was being made durable by then.
   Task<Result<chunk::ShardFacts>> store_whole(chunk::ShardName name, chunk::StripeShape shape,
-                                              chunk::CheckedBytes content, chunk::ShardEnd end);
+                                              chunk::CheckedBytes content, chunk::ShardEnd end,
+                                              chunk::ShardOrigin origin = {});
   void abort(uint64_t upload);
-  // Gives up uploads of this shard: it was ordered deleted.
-  void abort(const chunk::ShardName& name);
+  // Gives up uploads of this shard: it was ordered deleted, as far as that placement put it here.
+  void abort(const chunk::ShardName& name, PlacementVersion until);
 
   size_t count() const { return uploads_.size(); }
   size_t queued_bytes() const { return queued_bytes_; }

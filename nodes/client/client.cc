@@ -56,6 +56,8 @@ Result<MetadataServerStatus> read_status(const Buffer& message) {
   status.ordered_bytes = freeing.ordered_bytes;
   status.next_ordered_seconds = freeing.next_seconds;
   status.last_ordered_seconds = freeing.last_seconds;
+  if (reply.repair().surveyed()) status.blocks_to_repair = reply.repair().blocks();
+  status.blocks_repaired = reply.repair().repaired();
   return status;
 }
 
@@ -71,7 +73,10 @@ struct Client::Parts {
       : env(e),
         options(std::move(o)),
         rpc(env, {.cluster = options.cluster, .node = {}, .store = {}, .credentials = {}}),
-        calls(env, rpc, {.servers = options.metadata, .refused_limit = options.refused_limit}) {}
+        calls(env, rpc,
+              {.servers = options.metadata,
+               .refused_limit = options.refused_limit,
+               .stale = options.stale}) {}
 
   Task<Result<Changed>> change_whole(Session& session, metadata::Operation operation,
                                      std::vector<std::string> files);
@@ -157,22 +162,37 @@ Task<Result<StatResult>> Client::stat(std::string path) {
 
 Task<Result<ListResult>> Client::list(std::string path, std::string after, size_t count) {
   const auto limit = static_cast<uint32_t>(std::min(count, limits::kListPageMax));
-  CO_TRY(found, co_await session_->query_for<metadata::Listing>(
-                    metadata::ListQuery{std::move(path), std::move(after), limit}));
+  co_return co_await list(metadata::ListQuery{std::move(path), std::move(after), limit});
+}
+
+Task<Result<ListResult>> Client::list(metadata::ListQuery query) {
+  CO_TRY(found, co_await session_->query_for<metadata::Listing>(std::move(query)));
   co_return ListResult{std::move(found.value), found.position};
 }
 
 Task<Result<Changed>> Client::make_directory(std::string path, bool parents,
                                              std::optional<placement::Policy> policy) {
-  return change(*session_, metadata::MakeDirectory{std::move(path), parents, policy});
+  return make_directory(metadata::MakeDirectory{std::move(path), parents, policy});
+}
+
+Task<Result<Changed>> Client::make_directory(metadata::MakeDirectory operation) {
+  return change(*session_, std::move(operation));
 }
 
 Task<Result<Changed>> Client::rename(std::string from, std::string to, bool no_replace) {
-  return change(*session_, metadata::Rename{std::move(from), std::move(to), no_replace});
+  return rename(metadata::Rename{std::move(from), std::move(to), no_replace});
+}
+
+Task<Result<Changed>> Client::rename(metadata::Rename operation) {
+  return change(*session_, std::move(operation));
 }
 
 Task<Result<Changed>> Client::remove(std::string path, bool recursive, bool forever) {
-  return change(*session_, metadata::Remove{std::move(path), recursive, forever});
+  return remove(metadata::Remove{std::move(path), recursive, forever});
+}
+
+Task<Result<Changed>> Client::remove(metadata::Remove operation) {
+  return change(*session_, std::move(operation));
 }
 
 Task<Result<Changed>> Client::set_trash(uint64_t seconds) {
@@ -186,10 +206,13 @@ Task<Result<Changed>> Client::set_attributes(metadata::SetAttributes changes) {
 Task<Result<Changed>> Client::copy(std::string from, std::string to, bool overwrite) {
   using metadata::PublishCondition;
   const auto condition = overwrite ? PublishCondition::kOverwrite : PublishCondition::kIfAbsent;
-  return parts_->change_whole(
-      *session_,
-      metadata::Copy{.from = from, .to = std::move(to), .condition = condition, .version = {}},
-      {from});
+  return copy(metadata::Copy{
+      .from = std::move(from), .to = std::move(to), .condition = condition, .version = {}});
+}
+
+Task<Result<Changed>> Client::copy(metadata::Copy operation) {
+  std::string from = operation.from;
+  return parts_->change_whole(*session_, std::move(operation), {std::move(from)});
 }
 
 Task<Result<Changed>> Client::truncate(std::string path, uint64_t length) {
@@ -216,6 +239,10 @@ Task<Result<UseResult>> Client::use(std::string path) {
   CO_TRY(found,
          co_await session_->query_for<metadata::DirectoryUse>(metadata::UseQuery{std::move(path)}));
   co_return UseResult{std::move(found.value), found.position};
+}
+
+Task<Result<FileShards>> Client::shards(std::string path, KnownShards& known) {
+  return find_shards(parts_->env, parts_->rpc, *session_, std::move(path), known);
 }
 
 Task<Result<ExportResult>> Client::export_namespace(RowSink& sink) {

@@ -27,6 +27,7 @@
 #include "core/placement/cluster_map.h"
 #include "core/placement/policy.h"
 #include "nodes/client/byte_stream.h"
+#include "nodes/client/file_shards.h"
 
 namespace dogfs {
 class Env;
@@ -51,6 +52,9 @@ struct ClientOptions {
   Duration read_limit = 6s;     // for any part of a block; once more when it was moved meanwhile
   Duration append_limit = 30s;  // for one record, all attempts together
   bool pack = true;             // PutOptions::pack counts
+  // Any metadata server answers what is asked, as far as it has come: reads go on without a leader,
+  // and may not see the last changes. Changes need a leader as ever.
+  bool stale = false;
 };
 
 // `position` in results: the log index at which the answer holds. Of two operations the one with
@@ -68,6 +72,11 @@ struct PutOptions {
   std::optional<WallTime> modified;
   // A small file shares an append block with others, unless it says itself how it is laid out.
   bool pack = true;
+  std::optional<metadata::Keep> keep = {};  // what becomes of the file that is replaced
+  bool in_blocks = false;  // also a small one: only files with blocks can be joined (concatenate)
+  // Called when all bytes were read from the source and before the file appears, once or more, with
+  // the attributes that it is to have: for what is known only then, such as a digest.
+  std::function<void(metadata::InodeAttributes&)> complete;
   std::optional<uint64_t> size;                  // if known beforehand: saves allocating in vain
   std::function<void(uint64_t bytes)> progress;  // bytes durable and committed so far
 };
@@ -81,6 +90,8 @@ struct PutResult {
 struct GetOptions {
   uint64_t offset = 0;  // at or past the end: no bytes
   uint64_t length = UINT64_MAX;
+  // This one, as stat() named it, whatever its path leads to by now. kNotFound: it is gone.
+  std::optional<metadata::FileHandle> file = {};
   std::function<void(uint64_t bytes)> progress;  // bytes that the sink has taken
 };
 struct GetResult {
@@ -152,6 +163,9 @@ struct MetadataServerStatus {
   uint64_t ordered_bytes = 0;
   uint64_t next_ordered_seconds = 0;
   uint64_t last_ordered_seconds = 0;
+  // Blocks that lack shards, or have some on servers that do not answer; absent: not known yet.
+  std::optional<uint64_t> blocks_to_repair;
+  uint64_t blocks_repaired = 0;  // since this server leads
 };
 struct MetadataServer {
   Address address;
@@ -210,6 +224,14 @@ class Client {
   // With a trash, what is removed lies in /.trash for a while, unless it is removed `forever`.
   Task<Result<Changed>> remove(std::string path, bool recursive, bool forever = false);
 
+  // The same with all that the operation can say, such as which version must be there:
+  // core/namespace/operations.
+  Task<Result<Changed>> make_directory(metadata::MakeDirectory operation);
+  Task<Result<Changed>> rename(metadata::Rename operation);
+  Task<Result<Changed>> remove(metadata::Remove operation);
+  Task<Result<Changed>> copy(metadata::Copy operation);
+  Task<Result<ListResult>> list(metadata::ListQuery query);
+
   // Changes owner, group, mode, times and labels of a file or directory, all or nothing. kNotFound;
   // kPrecondition: it has another version; kDenied; kUnknown.
   Task<Result<Changed>> set_attributes(metadata::SetAttributes changes);
@@ -236,6 +258,10 @@ class Client {
   Task<Result<Changed>> set_layout(std::string path, metadata::Layout layout, bool inherit);
   // What lies below a directory, known without a walk. kNotFound.
   Task<Result<UseResult>> use(std::string path);
+
+  // Where the shards of a file are, as their servers say. `known` spares questions that were asked
+  // before. kNotFound; kPrecondition: it is a directory.
+  Task<Result<FileShards>> shards(std::string path, KnownShards& known);
 
   // Gives the whole namespace as it is at one moment to `sink`, part by part; what is changed
   // meanwhile is not in it. kUnavailable: the leader changed, or holds too many exports; begin

@@ -47,8 +47,11 @@ FileReader::FileReader(const Parts& parts, ByteSink& sink, GetOptions options)
 FileReader::~FileReader() = default;
 
 Task<Result<GetResult>> FileReader::get(std::string path) {
-  CO_TRY_VOID(co_await locate(
-      {.path = std::move(path), .file = {}, .offset = options_.offset, .length = options_.length}));
+  if (options_.file) path.clear();
+  CO_TRY_VOID(co_await locate({.path = std::move(path),
+                               .file = options_.file.value_or(metadata::FileHandle()),
+                               .offset = options_.offset,
+                               .length = options_.length}));
   contents_ = location_.contents;
   CO_TRY_VOID(co_await find_tail());
   next_offset_ = std::min(options_.offset, location_.length);

@@ -53,6 +53,7 @@ Task<Result<PutResult>> FileWriter::put(std::string path) {
 
 // All of the source, when it ends within the limit. Otherwise what was read of it is carried over.
 Task<Result<std::optional<Buffer>>> FileWriter::read_small() {
+  if (options_.in_blocks) co_return std::nullopt;
   CO_TRY(inline_bytes, co_await parts_.session.inline_bytes());
   inline_bytes_ = inline_bytes;
   const size_t limit =
@@ -106,13 +107,20 @@ Task<bool> FileWriter::is_in_vain(std::string path) {
   co_return !options_.overwrite || found->value.version() != *options_.version;
 }
 
+metadata::InodeAttributes FileWriter::attributes() const {
+  metadata::InodeAttributes attributes = options_.attributes;
+  if (options_.complete) options_.complete(attributes);
+  return attributes;
+}
+
 // Performs what makes the file; in a cluster that cannot keep its time of modification, without.
 template <class Operation>
 Task<Result<Session::At<metadata::Reply>>> FileWriter::make_file(Operation operation) {
-  operation.attributes = options_.attributes;
+  operation.attributes = attributes();
   operation.condition = condition();
   operation.version = options_.version.value_or(metadata::FileVersion());
   operation.modified = options_.modified;
+  operation.keep = options_.keep;
   auto made = co_await parts_.session.execute(operation);
   if (made || !made.error().is(Code::kUnsupported) || !operation.modified) co_return made;
   operation.modified.reset();
@@ -177,7 +185,8 @@ Task<Result<void>> FileWriter::start(std::string path) {
   format_ = {.cluster = parts_.rpc.identity().cluster,
              .policy = policy,
              .shape = {policy.data_shards(), policy.parity_shards(), upload_.cell_bytes},
-             .codec = std::make_shared<const ec::Codec>(std::move(codec))};
+             .codec = std::make_shared<const ec::Codec>(std::move(codec)),
+             .file = upload_.file};
   CO_TRY_VOID(ec::StripeLayout::create(format_.shape, upload_.block_bytes));
   const size_t stripe = format_.shape.stripe_bytes();
   batch_bytes_ = std::max<size_t>(1, kBatchBytes / stripe) * stripe;

@@ -62,6 +62,7 @@ class FileWriter {
   Task<Result<PutResult>> put_small(std::string path, Buffer content);
   template <class Operation>
   Task<Result<Session::At<metadata::Reply>>> make_file(Operation operation);
+  metadata::InodeAttributes attributes() const;
   Task<Result<PutResult>> put_inline(std::string path, Buffer content);
   Task<bool> is_in_vain(std::string path);
   Task<Result<PutResult>> put_packed(std::string path, Buffer content, PackedBytes packed);

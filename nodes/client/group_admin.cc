@@ -9,6 +9,7 @@ namespace dogfs::nodes {
 namespace {
 
 constexpr Duration kStatusLimit = 2s;
+constexpr Duration kServersLimit = 60s;  // the leader looks at the rows of all blocks
 constexpr Duration kChangeLimit = 10s;
 constexpr Duration kElectionLimit = 10s;  // most take one or two
 constexpr Duration kLookEvery = 200ms;
@@ -94,6 +95,7 @@ Task<Result<GroupView>> GroupAdmin::ask(Address address, Address& leader) {
                  .joint = reply.joint()};
   for (const auto& row : reply.members()) view.members.push_back(member_of(row));
   for (const auto& server : reply.disks()) view.disks.push_back(proto::decode(server));
+  view.repair = proto::decode(reply.repair());
   co_return view;
 }
 
@@ -194,6 +196,39 @@ Task<Result<std::vector<std::string>>> GroupAdmin::found(std::string policy, Clu
   proto::ChangeGroupReply reply;
   CO_TRY_VOID(rpc::parse(Buffer::copy(answer.message.body()), reply));
   co_return std::vector<std::string>(reply.plan().begin(), reply.plan().end());
+}
+
+uint64_t ServersView::shards() const {
+  uint64_t sum = 0;
+  for (const Server& server : servers) sum += server.shards;
+  return sum;
+}
+
+Task<Result<ServersView>> GroupAdmin::change_servers(std::vector<std::string> servers,
+                                                     ServersAction action, bool lost) {
+  proto::ChangeServersRequest request;
+  for (std::string& server : servers) request.add_servers(std::move(server));
+  request.set_action(static_cast<proto::ServersAction>(action));
+  request.set_lost(lost);
+  CO_TRY(answer,
+         co_await calls_.ask(rpc::Method::kChangeServers, rpc::serialize(request), kServersLimit));
+  proto::ChangeServersReply reply;
+  CO_TRY_VOID(rpc::parse(answer.body, reply));
+  ServersView view{.servers = {},
+                   .unreadable = reply.unreadable(),
+                   .at_risk = reply.at_risk(),
+                   .without_place = reply.without_place(),
+                   .writable = reply.writable()};
+  for (const auto& row : reply.servers())
+    view.servers.push_back({.node = NodeId(row.node()),
+                            .name = row.name(),
+                            .state = static_cast<placement::NodeState>(row.state()),
+                            .shards = row.shards(),
+                            .bytes = row.bytes(),
+                            .reports = row.reports(),
+                            .missing = row.missing(),
+                            .unknown = row.unknown()});
+  co_return view;
 }
 
 Task<Result<std::vector<std::string>>> GroupAdmin::upgrade(bool dry_run) {

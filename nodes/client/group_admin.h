@@ -41,11 +41,34 @@ struct GroupView {
   bool joint = false;
   std::vector<GroupMember> members;
   std::vector<proto::DiskReports> disks;  // of the chunk servers
+  proto::RepairReport repair;
 
   // No change of the membership is under way.
   bool settled() const;
   // Who is not heard: "meta-2 is", "meta-2, meta-3 are"; empty: everybody is.
   std::string silent() const;
+};
+
+// Chunk servers that an operator asked about, and what it would mean if all of them stopped now.
+struct ServersView {
+  struct Server {
+    NodeId node;
+    std::string name;
+    placement::NodeState state = placement::NodeState::kLive;
+    uint64_t shards = 0;
+    uint64_t bytes = 0;
+    uint64_t reports = 0;  // of all its shards, that the leader got
+    uint64_t missing = 0;  // shards that the last one did not name, and the metadata do
+    uint64_t unknown = 0;  // the other way round
+  };
+  std::vector<Server> servers;
+  uint64_t unreadable = 0;     // blocks that could not be read
+  uint64_t at_risk = 0;        // blocks that the next loss would make unreadable
+  uint64_t without_place = 0;  // blocks that need more servers than would be left
+  bool writable = false;       // files could still be stored
+
+  uint64_t shards() const;
+  bool may_stop() const { return unreadable == 0 && writable; }
 };
 
 // Who enters and who leaves; node 0: nobody.
@@ -83,6 +106,13 @@ class GroupAdmin {
   // Founds a cluster of the first of the servers, which waits for one (entrance.h). `policy` may be
   // empty, `cluster` 0. kExists: it belongs to one.
   Task<Result<std::vector<std::string>>> found(std::string policy, ClusterId cluster);
+
+  enum class ServersAction { kTell, kEmpty, kServe, kRemove, kReport };
+  // Chunk servers by name or id: only tells, has them emptied, or no more, or removes them; `lost`:
+  // though blocks have shards there; or has them report all their shards. kNotFound; kPrecondition:
+  // refused, with the reason; kNoSpace.
+  Task<Result<ServersView>> change_servers(std::vector<std::string> servers, ServersAction action,
+                                           bool lost = false);
   // Raises the cluster version to the newest that this build understands. kPrecondition: a server
   // does not understand it.
   Task<Result<std::vector<std::string>>> upgrade(bool dry_run);

@@ -82,7 +82,7 @@ Task<> Deletion::find_garbage(Found& found) {
     metadata::OrderDeletion due;
     for (const auto& block : page) {
       if (block.ordered) {
-        sort_out(block.block, block.placement_version, block.shards, found);
+        sort_out(block.block, block.shards, found);
       } else if (is_due({.name = {.block = block.block, .generation = {}},
                          .clock = block.clock,
                          .grace = grace_of(block),
@@ -103,7 +103,7 @@ Task<> Deletion::find_formers(Found& found) {
     metadata::OrderDeletion due;
     for (const auto& former : page) {
       if (former.ordered) {
-        sort_out(former.name.block, former.placement_version, former.shards, found);
+        sort_out(former.name.block, former.shards, found);
       } else if (is_due({.name = former.name,
                          .clock = former.clock,
                          .grace = options_.grace,
@@ -116,9 +116,10 @@ Task<> Deletion::find_formers(Found& found) {
   }
 }
 
-// To chunk servers that are there, an order; of those that are gone, an end.
-void Deletion::sort_out(BlockId block, PlacementVersion version,
-                        const std::vector<metadata::GarbageShard>& shards, Found& found) const {
+// To chunk servers that are there, an order; of those that are gone, an end. No generation that is
+// ordered deleted ever comes back, so whatever put its shards there, they go.
+void Deletion::sort_out(BlockId block, const std::vector<metadata::GarbageShard>& shards,
+                        Found& found) const {
   const bool named =
       group_.state().settings().cluster_version >= metadata::kGenerationsDeletedVersion;
   for (const auto& shard : shards) {
@@ -127,7 +128,7 @@ void Deletion::sort_out(BlockId block, PlacementVersion version,
                                         .index = shard.index,
                                         .generation = named ? shard.generation : Generation(0)});
     } else {
-      found.orders[shard.node].push_back({block, shard.index, shard.generation, version});
+      found.orders[shard.node].push_back({block, shard.index, shard.generation, kAnyPlacement});
       found.freeing[shard.node].ordered_bytes += shard.bytes;
     }
   }

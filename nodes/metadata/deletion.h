@@ -52,8 +52,8 @@ class Deletion {
   struct Found;
   Task<> find_garbage(Found& found);
   Task<> find_formers(Found& found);
-  void sort_out(BlockId block, PlacementVersion version,
-                const std::vector<metadata::GarbageShard>& shards, Found& found) const;
+  void sort_out(BlockId block, const std::vector<metadata::GarbageShard>& shards,
+                Found& found) const;
   // One that is not ordered yet.
   struct Waiting {
     metadata::FormerName name;

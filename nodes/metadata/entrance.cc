@@ -64,8 +64,9 @@ Entrance::Entrance(Env& env, EntranceOptions options)
       complaint_(env) {
   using rpc::Method;
   for (const Method method :
-       {Method::kMetadataExecute, Method::kMetadataQuery, Method::kMetadataExport,
-        Method::kTransferLeadership, Method::kRaiseVersion, Method::kRaftSnapshotPiece})
+       {Method::kMetadataExecute, Method::kMetadataQuery, Method::kMetadataStaleQuery,
+        Method::kMetadataExport, Method::kTransferLeadership, Method::kRaiseVersion,
+        Method::kRaftSnapshotPiece})
     handle(method, &Entrance::refuse);
   for (const Method method : {Method::kRegisterNode, Method::kHeartbeat, Method::kShardReport})
     handle(method, &Entrance::refuse_seeker);

@@ -49,16 +49,20 @@ Task<> Liveness::propose_state(NodeId id) {
     env_.log().debug("state of node {}: {}", id, done.error());
 }
 
+Duration Liveness::silence(NodeId node) const {
+  const auto heard = last_heard_.find(node);
+  return env_.now() - (heard == last_heard_.end() ? elected_ : heard->second);
+}
+
 std::optional<metadata::SetNodeState> Liveness::judge(const placement::Node& node) {
   if (node.kind != placement::NodeKind::kChunk) return std::nullopt;  // Raft watches its own
   if (node.state == NodeState::kGone || node.state == NodeState::kDraining) return std::nullopt;
-  const auto heard = last_heard_.find(node.id);
-  const Duration silent = env_.now() - (heard == last_heard_.end() ? elected_ : heard->second);
+  const Duration silent = silence(node.id);
   NodeState state = NodeState::kLive;
   if (silent >= kSuspectAfter) state = NodeState::kSuspect;
   if (silent >= kDeadAfter) state = NodeState::kDead;
   // An election makes nobody healthier: that takes a heartbeat.
-  if (heard == last_heard_.end() && state < node.state) return std::nullopt;
+  if (!last_heard_.contains(node.id) && state < node.state) return std::nullopt;
   if (state == node.state) return std::nullopt;
   return metadata::SetNodeState{node.id, state, node.changed};
 }

@@ -19,6 +19,10 @@ class Liveness {
   Task<> run();
   // A heartbeat or registration of this node arrived.
   void heard(NodeId node) { last_heard_[node] = env_.now(); }
+  // Silent for so long, whatever the cluster map says of it.
+  bool dead(NodeId node) const { return silence(node) >= kDeadAfter; }
+  // For longer than a server that runs.
+  bool silent(NodeId node) const { return silence(node) >= kSuspectAfter; }
   // Waits for a heartbeat of this node, as long as one may take.
   Task<bool> answers(NodeId node);
 
@@ -27,6 +31,7 @@ class Liveness {
   static constexpr Duration kDeadAfter = 15s;
   static constexpr Duration kLookEvery = 250ms;
 
+  Duration silence(NodeId node) const;
   Task<> watch(Term term);
   Task<> propose_state(NodeId id);
   std::optional<metadata::SetNodeState> judge(const placement::Node& node);

@@ -10,6 +10,10 @@
 #include "nodes/metadata/greetings.h"
 #include "nodes/metadata/group_service.h"
 #include "nodes/metadata/metadata_service.h"
+#include "nodes/metadata/server_service.h"
+#include "nodes/metadata/shard_reports.h"
+#include "nodes/metadata/strays.h"
+#include "nodes/metadata/unreadable_files.h"
 
 namespace dogfs::nodes {
 
@@ -24,11 +28,17 @@ struct MetadataNode::Parts {
         deletion(env, options.deletion, group),
         append_tasks(env, group),
         compaction(env, options.compaction, group),
+        strays(env, group),
+        reports(env, options.report_every),
+        repair(env, options.repair, group, liveness, strays),
+        unreadable_files(env, group, repair),
         trash(env, group, deletion),
         exports(env, group),
-        service(options.raft.cluster, {group, raft->peers(), liveness, expiry, deletion,
-                                       append_tasks, compaction, exports}),
+        service(options.raft.cluster,
+                {group, raft->peers(), liveness, expiry, deletion, append_tasks, compaction,
+                 exports, repair, strays, reports, unreadable_files}),
         group_service(env, group, raft->peers(), raft->client(), raft->starts()),
+        server_service(env, group, raft->peers(), liveness, reports),
         greetings(env, *raft, self),
         admission(env, *raft, state.machine(), std::move(self), std::move(seeds), std::move(known)),
         server(env, raft->identity()) {
@@ -41,6 +51,7 @@ struct MetadataNode::Parts {
     raft->register_with(server);
     service.register_with(server);
     group_service.register_with(server);
+    server_service.register_with(server);
   }
 
   std::unique_ptr<RaftServer> raft;
@@ -50,10 +61,15 @@ struct MetadataNode::Parts {
   Deletion deletion;
   AppendTasks append_tasks;
   Compaction compaction;
+  Strays strays;
+  ShardReports reports;
+  Repair repair;
+  UnreadableFiles unreadable_files;
   Trash trash;
   Exports exports;
   MetadataService service;
   GroupService group_service;
+  ServerService server_service;
   Greetings greetings;
   Admission admission;
   rpc::Server server;
@@ -113,6 +129,9 @@ Task<> MetadataNode::serve(Nursery& children, std::unique_ptr<Listener> listener
   children.spawn(parts_->deletion.run());
   children.spawn(parts_->append_tasks.run());
   children.spawn(parts_->compaction.run());
+  children.spawn(parts_->strays.run());
+  children.spawn(parts_->repair.run());
+  children.spawn(parts_->unreadable_files.run());
   children.spawn(parts_->trash.run());
   children.spawn(parts_->exports.run());
   children.spawn(announce());

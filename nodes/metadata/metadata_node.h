@@ -20,6 +20,7 @@
 #include "nodes/metadata/liveness.h"
 #include "nodes/metadata/metadata_state.h"
 #include "nodes/metadata/raft_server.h"
+#include "nodes/metadata/repair.h"
 #include "nodes/metadata/trash.h"
 
 namespace dogfs::nodes {
@@ -42,6 +43,8 @@ struct MetadataNodeOptions {
   ExpiryOptions expiry;
   DeletionOptions deletion;
   CompactionOptions compaction;
+  RepairOptions repair;
+  Duration report_every = std::chrono::hours(6);  // that chunk servers tell of all their shards
 };
 
 class MetadataNode {

@@ -9,7 +9,11 @@
 #include "core/proto/namespace_codec.h"
 #include "nodes/metadata/leader_replies.h"
 #include "nodes/metadata/registration.h"
+#include "nodes/metadata/repair.h"
 #include "nodes/metadata/shard_comparison.h"
+#include "nodes/metadata/shard_reports.h"
+#include "nodes/metadata/strays.h"
+#include "nodes/metadata/unreadable_files.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -48,6 +52,7 @@ void MetadataService::register_with(rpc::Server& server) {
   server.handle_directly(Method::kMetadataQuery, [this](Call call, rpc::Responder respond) {
     query(std::move(call), std::move(respond));
   });
+  handle(Method::kMetadataStaleQuery, &MetadataService::stale_query);
   handle(Method::kMetadataStatus, &MetadataService::status);
   handle(Method::kMetadataExport, &MetadataService::export_rows);
   handle(Method::kRegisterNode, &MetadataService::register_node);
@@ -111,6 +116,14 @@ void MetadataService::query(rpc::Call call, rpc::Responder respond) {
   });
 }
 
+Task<Result<rpc::Reply>> MetadataService::stale_query(rpc::Call call) {
+  CO_TRY(question, proto::decode_query(call.message.text()));
+  CO_TRY_VOID(check_founded());
+  const auto answer =
+      parts_.group.state().answer(question.query, question.asker ? &*question.asker : nullptr);
+  co_return leader_reply(parts_.group.host().applied(), proto::encode_answer(answer));
+}
+
 Task<Result<rpc::Reply>> MetadataService::export_rows(rpc::Call call) {
   CO_TRY(question, proto::decode_export(call.message.text()));
   if (!parts_.group.leading()) co_return redirect();
@@ -141,7 +154,12 @@ Task<Result<rpc::Reply>> MetadataService::status(rpc::Call) {
     reply.set_address(self->address);
   }
   for (const auto& member : core.configuration().members()) describe(member, *reply.add_members());
-  if (parts_.group.leading()) describe_disks(reply);
+  if (parts_.group.leading()) {
+    describe_disks(reply);
+    proto::encode(parts_.repair.report(), *reply.mutable_repair());
+    for (const std::string& path : parts_.unreadable_files.paths())
+      reply.mutable_repair()->add_unreadable_files(path);
+  }
   co_return rpc::Reply{rpc::serialize(reply), {}};
 }
 
@@ -201,33 +219,51 @@ Task<Result<rpc::Reply>> MetadataService::heartbeat(rpc::Call call) {
   if (known == nullptr || known->store.value != request.store())
     co_return fail(Code::kPrecondition, "node {} with this store is not registered", node);
   parts_.liveness.heard(node);
+  const proto::DiskTotals space = proto::disk_totals(request);
+  parts_.repair.heard(node, {space.capacity_bytes, space.used_bytes}, request.serves_clients());
   disks_[node] = {node, known->name, proto::disk_reports(request),
                   proto::decode(request.compacted())};
-  if (const auto space = space_news(*known, proto::disk_totals(request)))
-    co_await parts_.group.propose(*space);  // refused or not: the next heartbeat says it again
+  if (const auto news = space_news(*known, space))
+    co_await parts_.group.propose(*news);  // refused or not: the next heartbeat says it again
   proto::HeartbeatReply reply;
   if (request.deleted_size() > 0 && co_await record_deleted({node, proto::deleted_shards(request)}))
     *reply.mutable_confirmed() = request.deleted();
-  for (const auto& order : parts_.deletion.orders_for(node, limits::kDeletionsPerHeartbeatMax)) {
-    auto& row = *reply.add_orders();
-    row.set_block(order.block.value);
-    row.set_shard(order.shard);
-    row.set_generation(order.generation.value);
-    row.set_placement_version(order.placement_version.value);
-  }
+  add_orders(node, reply);
   for (const auto& task : parts_.append_tasks.take(node))
     proto::encode(task, *reply.add_append_tasks());
   for (const BlockId block : parts_.compaction.take(node)) reply.add_sparse_blocks(block.value);
+  for (const auto& task : parts_.repair.take(node)) proto::encode(task, *reply.add_repair_tasks());
   if (request.verdicts_size() > 0)
     reply.set_verdicts_recorded(
         static_cast<uint32_t>(co_await record_verdicts(node, proto::shard_verdicts(request))));
+  reply.set_cluster_version(parts_.group.state().settings().cluster_version);
+  reply.set_report_wanted(parts_.reports.take_wanted(node));
   const auto& map = parts_.group.state().cluster_map();
   if (map.version() != MapVersion(request.map_version()))
     proto::encode(map.changes_since(MapVersion(request.map_version())), *reply.mutable_map());
   co_return leader_reply(parts_.group.host().applied(), reply.SerializeAsString());
 }
 
+// Garbage first; what no row names waits for as long as there is some.
+void MetadataService::add_orders(NodeId node, proto::HeartbeatReply& reply) const {
+  const auto add = [&](BlockId block, uint32_t shard, Generation generation,
+                       PlacementVersion until) {
+    auto& row = *reply.add_orders();
+    row.set_block(block.value);
+    row.set_shard(shard);
+    row.set_generation(generation.value);
+    row.set_placement_version(until.value);
+  };
+  const size_t most = limits::kDeletionsPerHeartbeatMax;
+  const auto garbage = parts_.deletion.orders_for(node, most);
+  for (const auto& order : garbage)
+    add(order.block, order.shard, order.generation, order.placement_version);
+  for (const auto& stray : parts_.strays.orders_for(node, most - garbage.size()))
+    add(stray.block, stray.index, stray.generation, stray.until);
+}
+
 Task<bool> MetadataService::record_deleted(metadata::AckDeleted deleted) {
+  parts_.strays.deleted(deleted.node, deleted.shards);
   // Before append blocks a block had one generation, and servers that do not know it said of more
   // would stop at the entry.
   const uint32_t version = parts_.group.state().settings().cluster_version;
@@ -259,7 +295,11 @@ Task<Result<rpc::Reply>> MetadataService::shard_report(rpc::Call call) {
   CO_TRY_VOID(check_sender(call.peer, request.node()));
   if (!parts_.group.leading()) co_return redirect();
   proto::ShardReportReply reply;
-  compare(parts_.group.state().tables(), request, reply);
+  const NodeId node(request.node());
+  for (const auto& stray : compare(parts_.group.state().tables(), request, reply))
+    parts_.strays.suspect(node, stray);
+  const bool whole = request.last() && reply.checked() == 0;
+  parts_.reports.add(node, request.report(), reply.missing(), reply.unknown(), whole);
   co_return leader_reply(parts_.group.host().applied(), reply.SerializeAsString());
 }
 

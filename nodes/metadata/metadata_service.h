@@ -15,13 +15,18 @@
 #include "nodes/metadata/liveness.h"
 #include "nodes/metadata/metadata_group.h"
 #include "nodes/metadata/raft_peers.h"
+#include "nodes/metadata/repair.h"
 
 namespace dogfs::proto {
+class HeartbeatReply;
 class MemberStatus;
 class MetadataStatusReply;
 }  // namespace dogfs::proto
 
 namespace dogfs::nodes {
+
+class ShardReports;
+class UnreadableFiles;
 
 class MetadataService {
  public:
@@ -34,6 +39,10 @@ class MetadataService {
     AppendTasks& append_tasks;
     Compaction& compaction;
     Exports& exports;
+    Repair& repair;
+    Strays& strays;
+    ShardReports& reports;
+    const UnreadableFiles& unreadable_files;
   };
   MetadataService(ClusterId cluster, const Parts& parts) : cluster_(cluster), parts_(parts) {}
 
@@ -43,11 +52,13 @@ class MetadataService {
   void execute(rpc::Call call, rpc::Responder respond);
   void query(rpc::Call call, rpc::Responder respond);
   Task<Result<rpc::Reply>> status(rpc::Call call);
+  Task<Result<rpc::Reply>> stale_query(rpc::Call call);
   Task<Result<rpc::Reply>> export_rows(rpc::Call call);
   Task<Result<rpc::Reply>> register_node(rpc::Call call);
   Task<Result<rpc::Reply>> heartbeat(rpc::Call call);
   Task<Result<rpc::Reply>> shard_report(rpc::Call call);
   Task<bool> record_deleted(metadata::AckDeleted deleted);
+  void add_orders(NodeId node, proto::HeartbeatReply& reply) const;
 
   rpc::Reply redirect() const;
   Result<void> check_founded() const;

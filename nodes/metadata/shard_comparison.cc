@@ -40,21 +40,28 @@ void compare_block(BlockId id, const BlockRow& row, NodeId node, const Named& na
   }
 }
 
-// One that no row names may be an orphan; deleting those takes a confirmed allocation mark and is
-// not done here.
 bool is_known(const metadata::Tables& tables, NodeId node, const proto::ReportedShard& shard) {
   const auto row = tables.block(BlockId(shard.block()));
   return row && shard.shard() < row->shards.size() && row->shards[shard.shard()].node == node &&
          row->generation == Generation(shard.generation());
 }
 
-}  // namespace
+std::vector<metadata::StrayShard> unknown_in(const metadata::Tables& tables,
+                                             const proto::ShardReportRequest& page) {
+  std::vector<metadata::StrayShard> unknown;
+  for (const auto& shard : page.shards()) {
+    if (is_known(tables, NodeId(page.node()), shard)) continue;
+    unknown.push_back({.block = BlockId(shard.block()),
+                       .index = shard.shard(),
+                       .generation = Generation(shard.generation()),
+                       .until = {}});
+  }
+  return unknown;
+}
 
-void compare(const metadata::Tables& tables, const proto::ShardReportRequest& page,
-             proto::ShardReportReply& reply) {
+void compare_rows(const metadata::Tables& tables, const proto::ShardReportRequest& page,
+                  proto::ShardReportReply& reply) {
   const NodeId node(page.node());
-  for (const auto& shard : page.shards())
-    if (!is_known(tables, node, shard)) reply.set_unknown(reply.unknown() + 1);
   const uint64_t end = page.last() ? UINT64_MAX : page.upto();
   if (page.after() >= end) return;
   const Named named = named_in(page);
@@ -73,6 +80,17 @@ void compare(const metadata::Tables& tables, const proto::ShardReportRequest& pa
     const auto row = metadata::decode<BlockRow>(at.value());
     if (row) compare_block(BlockId(key->id), *row, node, named, reply);
   }
+}
+
+}  // namespace
+
+std::vector<metadata::StrayShard> compare(const metadata::Tables& tables,
+                                          const proto::ShardReportRequest& page,
+                                          proto::ShardReportReply& reply) {
+  auto unknown = unknown_in(tables, page);
+  reply.set_unknown(unknown.size());
+  compare_rows(tables, page, reply);
+  return unknown;
 }
 
 }  // namespace dogfs::nodes

@@ -3,6 +3,8 @@
 // The rows are those of the leader's applied state, which may have moved on since the server looked
 // at its disks: what is found are doubts, for the server to look into, and nothing is recorded.
 
+#include <vector>
+
 #include "core/namespace/tables.h"
 
 namespace dogfs::proto {
@@ -15,7 +17,9 @@ namespace dogfs::nodes {
 
 // Doubtful are shards that the server should hold, soundly, and does not name, and those that it
 // names and are taken for lost. Looks at a bounded number of rows; then `checked` says how far.
-void compare(const metadata::Tables& tables, const proto::ShardReportRequest& page,
-             proto::ShardReportReply& reply);
+// Gives those shards that no row seems to name.
+std::vector<metadata::StrayShard> compare(const metadata::Tables& tables,
+                                          const proto::ShardReportRequest& page,
+                                          proto::ShardReportReply& reply);
 
 }  // namespace dogfs::nodes

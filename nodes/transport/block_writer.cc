@@ -42,6 +42,11 @@ BlockWriter::BlockWriter(const ShardSender::Parts& parts, Duration lag, BlockFor
     ShardSender::Target target{
         .shard = {format_.cluster, {placed_.block, shard.index, placed_.generation}},
         .shape = format_.shape,
+        .origin = {.placement = format_.placement,
+                   .home = format_.file.home,
+                   .file = format_.file.file,
+                   .file_offset = placed_.file_offset,
+                   .wrapped_key = {}},
         .expected_bytes = layout ? layout->shard_length() : 0,
         .server = shard.node,
         .address = Address::parse(shard.address).value_or(Address{})};
@@ -178,6 +183,7 @@ size_t BlockWriter::count(ShardSender::State state) const {
 }
 
 size_t BlockWriter::needed() const {
+  if (format_.needed != 0) return format_.needed;
   return MUTANT("M17") ? format_.policy.data_shards() : format_.policy.min_shards();
 }
 

@@ -27,6 +27,9 @@ struct BlockFormat {
   placement::Policy policy;
   ec::StripeShape shape;
   std::shared_ptr<const ec::Codec> codec;
+  metadata::FileHandle file{};  // for whoever finds a shard and no metadata
+  PlacementVersion placement = kFirstPlacement;
+  size_t needed = 0;  // shards that must be durable; 0: what the policy says
 };
 
 class BlockWriter {

@@ -54,6 +54,8 @@ MetadataCalls::MetadataCalls(Env& env, rpc::Client& rpc, MetadataCallOptions opt
 
 Task<Result<MetadataAnswer>> MetadataCalls::ask(rpc::Method method, Buffer message,
                                                 Duration limit) {
+  if (options_.stale && method == rpc::Method::kMetadataQuery)
+    method = rpc::Method::kMetadataStaleQuery;
   Search search{.begun = env_.now(),
                 .deadline = env_.now() + limit,
                 .refused_deadline = env_.now() + std::min(limit, options_.refused_limit),

@@ -38,6 +38,8 @@ struct MetadataCallOptions {
   Duration attempt_limit = 2s;   // one request to one server
   // A request ends after so long if all servers have refused the connection, each time.
   Duration refused_limit = Duration::max();
+  // Queries are answered by any server, leader or not: what it says may be old.
+  bool stale = false;
   // Told once of each of the servers that is no metadata server.
   std::function<void(const Address&)> stranger{};
 };

@@ -130,6 +130,11 @@ Task<Result<void>> ShardSender::begin(bool whole) {
   request.set_cell_bytes(target_.shape.cell_bytes);
   request.set_expected_bytes(target_.expected_bytes);
   request.set_node(target_.server.value);
+  auto& origin = *request.mutable_origin();
+  origin.set_placement_version(target_.origin.placement.value);
+  origin.set_home(target_.origin.home.value);
+  origin.set_file(target_.origin.file.value);
+  origin.set_file_offset(target_.origin.file_offset);
   chunk::CheckedBytes bytes;
   if (whole) {
     describe_end(*request.mutable_whole());

@@ -37,6 +37,7 @@ class ShardSender {
   struct Target {
     chunk::ShardIdentity shard;
     chunk::StripeShape shape;
+    chunk::ShardOrigin origin;
     uint64_t expected_bytes = 0;
     NodeId server;
     Address address;

@@ -1,0 +1,269 @@
+#include "nodes/chunk/rebuilder.h"
+
+#include <algorithm>
+#include <map>
+#include <vector>
+
+#include "core/env/compute.h"
+#include "core/env/env.h"
+#include "core/env/nursery.h"
+#include "core/proto/chunk.pb.h"
+#include "core/rpc/client.h"
+#include "nodes/chunk/shard_copier.h"
+#include "nodes/transport/open_commands.h"
+#include "nodes/transport/session.h"
+
+namespace dogfs::nodes {
+namespace {
+
+constexpr Duration kPlacesLimit = 10s;
+constexpr Duration kRepairCommitLimit = 10s;
+constexpr Duration kSourceHedge = 1s;
+constexpr Duration kSourceLimit = 15s;
+constexpr Duration kStatLimit = 2s;
+constexpr Duration kTargetLag = 10s;  // then a target is given up
+constexpr size_t kRebuildBatchBytes = 1 * limits::kMiB;
+constexpr size_t kRepairsMax = 64;
+
+Task<Result<void>> done() { co_return Result<void>(); }
+
+}  // namespace
+
+// A repair of one block.
+struct Rebuilder::Work {
+  metadata::RepairTask task;
+  metadata::LocatedBlock block;
+  BlockFormat format;
+  std::vector<metadata::DurableShard> stored;
+};
+
+Rebuilder::Rebuilder(const Parts& parts)
+    : parts_(parts),
+      pace_(parts.env, parts.clients, parts.options.bytes_per_second),
+      changed_(parts.env) {}
+
+void Rebuilder::add(metadata::RepairTask task) {
+  const bool waits =
+      std::ranges::find(tasks_, task.block, &metadata::RepairTask::block) != tasks_.end();
+  if (waits || under_way_.contains(task.block) || tasks_.size() >= kRepairsMax) return;
+  tasks_.push_back(std::move(task));
+  changed_.notify();
+}
+
+Task<> Rebuilder::run() {
+  co_await nursery(parts_.env, [this](Nursery& children) {
+    for (size_t i = 0; i < parts_.options.at_once; ++i) children.spawn(work_off());
+    return children.join();
+  });
+}
+
+// What fails is handed out again by the leader.
+Task<> Rebuilder::work_off() {
+  for (;;) {
+    while (tasks_.empty()) co_await changed_.wait();
+    metadata::RepairTask task = std::move(tasks_.front());
+    tasks_.pop_front();
+    const BlockId block = task.block;
+    under_way_.insert(block);
+    if (auto done = co_await perform(std::move(task)); !done)
+      parts_.env.log().info("repair of block {}: {}", block, done.error());
+    under_way_.erase(block);
+  }
+}
+
+Task<Result<void>> Rebuilder::perform(metadata::RepairTask task) {
+  Session session(parts_.env, parts_.metadata, kPlacesLimit, std::nullopt);
+  auto located =
+      co_await session.query_for<metadata::LocatedBlock>(metadata::BlockQuery{.block = task.block});
+  const bool over =
+      !located && (located.error().is(Code::kNotFound) || located.error().is(Code::kPrecondition));
+  if (over) co_return Result<void>();
+  if (!located) co_return fail(std::move(located).error());
+  if (located->value.placement_version != task.placement) co_return Result<void>();
+  Work work{
+      .task = std::move(task), .block = std::move(located->value), .format = {}, .stored = {}};
+  const placement::Policy& policy = work.block.policy;
+  CO_TRY(codec, ec::Codec::create(policy.data_shards(), policy.parity_shards()));
+  const chunk::ShardOrigin origin = co_await origin_of(work.block);
+  work.block.file_offset = origin.file_offset;
+  work.format = {.cluster = parts_.cluster,
+                 .policy = policy,
+                 .shape = {policy.data_shards(), policy.parity_shards(), work.block.cell_bytes},
+                 .codec = std::make_shared<const ec::Codec>(std::move(codec)),
+                 .file = {origin.home, origin.file},
+                 .placement = work.task.placement.next(),
+                 .needed = work.task.shards.size()};
+  if (co_await copy_all(work)) co_return co_await commit(work);
+  Result<void> rebuilt;
+  co_await nursery(parts_.env,
+                   [&](Nursery& children) { return rebuild_guarded(children, work, rebuilt); });
+  if (!rebuilt) co_return rebuilt;
+  CO_TRY_VOID(co_await prove(work));
+  co_return co_await commit(work);
+}
+
+// Only if all of them can be copied.
+Task<bool> Rebuilder::copy_all(Work& work) {
+  const metadata::LocatedBlock& block = work.block;
+  const auto layout = ec::StripeLayout::create(work.format.shape, block.block_length);
+  if (!layout || block.shards.size() < work.format.shape.k) co_return false;
+  std::vector<metadata::DurableShard> stored;
+  for (const auto& wanted : work.task.shards) {
+    const auto from = std::ranges::find(block.shards, wanted.index, &metadata::LocatedShard::index);
+    if (from == block.shards.end() || from->node == wanted.node) co_return false;
+    const bool there = from->state == placement::NodeState::kLive ||
+                       from->state == placement::NodeState::kDraining;
+    if (!there) co_return false;
+    ShardSender::Target to{.shard = {parts_.cluster, {block.block, wanted.index, block.generation}},
+                           .shape = work.format.shape,
+                           .origin = {.placement = work.format.placement,
+                                      .home = work.format.file.home,
+                                      .file = work.format.file.file,
+                                      .file_offset = block.file_offset,
+                                      .wrapped_key = {}},
+                           .expected_bytes = layout->shard_length(),
+                           .server = wanted.node,
+                           .address = Address::parse(wanted.address).value_or(Address{})};
+    auto copied = co_await copy_shard({parts_.env, parts_.rpc, health_, copied_bytes_}, pace_,
+                                      *from, block.block_length, std::move(to));
+    if (!copied) {
+      parts_.env.log().info("shard {} of block {} could not be copied from node {}: {}",
+                            wanted.index, block.block, from->node, copied.error());
+      co_return false;
+    }
+    stored.push_back(*copied);
+  }
+  work.stored = std::move(stored);
+  co_return true;
+}
+
+// As one of the shards that there are says it. What none can say, the new ones do not either.
+Task<chunk::ShardOrigin> Rebuilder::origin_of(metadata::LocatedBlock block) {
+  for (const auto& shard : block.shards) {
+    const auto address = Address::parse(shard.address);
+    if (!address || shard.state != placement::NodeState::kLive) continue;
+    proto::ShardStatRequest question;
+    question.mutable_name()->set_block(block.block.value);
+    question.mutable_name()->set_shard(shard.index);
+    question.mutable_name()->set_generation(block.generation.value);
+    const auto reply = co_await parts_.rpc.call(*address, rpc::Method::kShardStat,
+                                                rpc::serialize(question), kStatLimit);
+    proto::ShardStatReply facts;
+    if (!reply || !rpc::parse(reply->message, facts)) continue;
+    co_return chunk::ShardOrigin{.placement = {},
+                                 .home = InodeId(facts.origin().home()),
+                                 .file = InodeId(facts.origin().file()),
+                                 .file_offset = facts.origin().file_offset(),
+                                 .wrapped_key = {}};
+  }
+  co_return chunk::ShardOrigin();
+}
+
+Task<> Rebuilder::rebuild_guarded(Nursery& children, Work& work, Result<void>& rebuilt) {
+  rebuilt = co_await rebuild(children, work);
+}
+
+Task<Result<void>> Rebuilder::rebuild(Nursery& children, Work& work) {
+  const BlockReader::Parts reading{parts_.env, parts_.rpc, health_, kSourceHedge, kSourceLimit};
+  CO_TRY(reader, BlockReader::create(reading, work.block, work.block.cell_bytes));
+  metadata::PlacedBlock placed{.block = work.block.block,
+                               .generation = work.block.generation,
+                               .file_offset = work.block.file_offset,
+                               .length = work.block.block_length,
+                               .shards = {}};
+  for (const auto& shard : work.task.shards)
+    placed.shards.push_back({.index = shard.index, .node = shard.node, .address = shard.address});
+  const auto writer = std::make_shared<BlockWriter>(
+      ShardSender::Parts{parts_.env, parts_.rpc, health_, copied_bytes_}, kTargetLag, work.format,
+      std::move(placed));
+  children.spawn(BlockWriter::run(writer));
+  auto copied = co_await read_all(reader, work.format.shape.stripe_bytes(), [&](Buffer stripes) {
+    return writer->write(std::move(stripes));
+  });
+  if (copied) {
+    writer->end();
+    auto settled = co_await writer->settle();
+    if (settled)
+      work.stored = std::move(settled->shards);
+    else
+      copied = fail(std::move(settled).error());
+  }
+  writer->stop();
+  co_return copied;
+}
+
+Task<Result<void>> Rebuilder::read_all(std::shared_ptr<BlockReader> reader, size_t stripe_bytes,
+                                       Consume consume) {
+  const uint64_t length = reader->block().block_length;
+  const uint64_t batch = std::max<uint64_t>(1, kRebuildBatchBytes / stripe_bytes) * stripe_bytes;
+  for (uint64_t at = 0; at < length; at += batch) {
+    const uint64_t count = std::min(batch, length - at);
+    co_await pace_.wait(count);
+    const Instant begin = parts_.env.now();
+    CO_TRY(bytes, co_await reader->read({at, count}));
+    CO_TRY_VOID(co_await consume(Buffer::join(bytes.pieces)));
+    co_await pace_.give_way(parts_.env.now() - begin);
+  }
+  co_return Result<void>();
+}
+
+// What nobody can compare with the row is computed again, from other sources as far as there are
+// any that can be read.
+Task<Result<void>> Rebuilder::prove(Work& work) {
+  const bool all_proven = std::ranges::all_of(work.task.shards, &metadata::RepairShard::proven);
+  if (all_proven) co_return Result<void>();
+  metadata::LocatedBlock others = work.block;
+  others.shards.erase(others.shards.begin());
+  auto checksums = co_await compute_again(work, std::move(others));
+  if (!checksums) checksums = co_await compute_again(work, work.block);
+  if (!checksums) co_return fail(std::move(checksums).error());
+  for (const metadata::DurableShard& stored : work.stored) {
+    const auto known = checksums->find(stored.index);
+    if (known == checksums->end() || known->second == stored.checksum) continue;
+    co_return fail(Code::kCorrupt, "shard {} came out differently the second time", stored.index);
+  }
+  co_return Result<void>();
+}
+
+// Gives the checksums of the shards whose row has none.
+Task<Result<std::map<uint32_t, uint32_t>>> Rebuilder::compute_again(
+    Work& work, metadata::LocatedBlock sources) {
+  const BlockReader::Parts reading{parts_.env, parts_.rpc, health_, kSourceHedge, kSourceLimit};
+  CO_TRY(reader, BlockReader::create(reading, sources, sources.cell_bytes));
+  std::map<uint32_t, chunk::ShardChecksum> running;
+  for (const auto& [index, node, address, proven] : work.task.shards)
+    if (!proven)
+      running.emplace(
+          index, chunk::ShardIdentity{parts_.cluster, {sources.block, index, sources.generation}});
+  const size_t stripe_bytes = work.format.shape.stripe_bytes();
+  const auto add = [&](const Buffer& stripes) {
+    for (uint64_t at = 0; at < stripes.size(); at += stripe_bytes) {
+      const uint64_t length = std::min<uint64_t>(stripe_bytes, stripes.size() - at);
+      const auto cells = work.format.codec->encode_stripe(stripes.slice(at, length));
+      for (auto& [index, checksum] : running) checksum.add_cell(cells[index].view());
+    }
+    return done();
+  };
+  CO_TRY_VOID(co_await read_all(reader, stripe_bytes, add));
+  std::map<uint32_t, uint32_t> checksums;
+  for (const auto& [index, checksum] : running) checksums[index] = checksum.value();
+  co_return checksums;
+}
+
+Task<Result<void>> Rebuilder::commit(Work& work) {
+  metadata::CommitRepair commit{.block = work.block.block,
+                                .generation = work.block.generation,
+                                .placement = work.task.placement,
+                                .shards = {}};
+  for (const metadata::DurableShard& stored : work.stored) {
+    const auto target =
+        std::ranges::find(work.task.shards, stored.index, &metadata::RepairShard::index);
+    commit.shards.push_back(
+        {.index = stored.index, .node = target->node, .checksum = stored.checksum});
+  }
+  auto done = co_await execute_openly(parts_.metadata, std::move(commit), kRepairCommitLimit);
+  if (done) co_return Result<void>();
+  co_return fail(std::move(done).error());
+}
+
+}  // namespace dogfs::nodes

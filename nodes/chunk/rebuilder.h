@@ -1,0 +1,88 @@
+#pragma once
+// Rebuilder: what a chunk server does for a block that lacks shards, or has some that are to lie
+// elsewhere. It reads the block from whichever k shards there are, verified, encodes those that are
+// missing, stores each where the leader said (the first one here), and tells the log, which takes
+// them only if the block's row is still what the repair was decided by (CommitRepair). Shards that
+// are there, and only to be moved, are copied (shard_copier.h); if that fails, they are made anew.
+// Nothing is deleted here, whatever the log answers: copies that no row names are found and ordered
+// deleted by the leader.
+//
+// A shard of which the row has no checksum is computed a second time before that, without one of
+// the sources of the first if there are others.
+//
+// Tasks come from the leader, by heartbeats; each is harmless when it fails, is cut off, late, or
+// done by two. Owned by the chunk node, which runs run(); one thread, some blocks at a time.
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+
+#include "core/base/error.h"
+#include "core/base/limits.h"
+#include "core/chunk/shard_file.h"
+#include "core/env/event.h"
+#include "core/env/task.h"
+#include "core/namespace/queries.h"
+#include "nodes/chunk/repair_pace.h"
+#include "nodes/transport/block_reader.h"
+#include "nodes/transport/block_writer.h"
+#include "nodes/transport/server_health.h"
+
+namespace dogfs {
+class Nursery;
+}
+
+namespace dogfs::nodes {
+
+class MetadataCalls;
+
+struct RebuilderOptions {
+  size_t at_once = 3;                              // blocks
+  uint64_t bytes_per_second = 200 * limits::kMiB;  // of blocks, all together
+};
+
+class Rebuilder {
+ public:
+  struct Parts {
+    Env& env;
+    rpc::Client& rpc;
+    MetadataCalls& metadata;
+    ClusterId cluster;
+    const ClientActivity& clients;
+    RebuilderOptions options;
+  };
+  explicit Rebuilder(const Parts& parts);
+
+  Task<> run();
+  // Dropped when it waits already, or too many do.
+  void add(metadata::RepairTask task);
+
+ private:
+  struct Work;
+  using Consume = std::function<Task<Result<void>>(Buffer stripes)>;
+
+  Task<> work_off();
+  Task<Result<void>> perform(metadata::RepairTask task);
+  Task<bool> copy_all(Work& work);
+  Task<> rebuild_guarded(Nursery& children, Work& work, Result<void>& rebuilt);
+  Task<Result<void>> rebuild(Nursery& children, Work& work);
+  Task<Result<void>> read_all(std::shared_ptr<BlockReader> reader, size_t stripe_bytes,
+                              Consume consume);
+  Task<Result<void>> prove(Work& work);
+  Task<Result<std::map<uint32_t, uint32_t>>> compute_again(Work& work,
+                                                           metadata::LocatedBlock sources);
+  Task<Result<void>> commit(Work& work);
+  Task<chunk::ShardOrigin> origin_of(metadata::LocatedBlock block);
+
+  const Parts parts_;
+  ServerHealth health_;
+  uint64_t copied_bytes_ = 0;
+  std::deque<metadata::RepairTask> tasks_;
+  std::set<BlockId> under_way_;
+  RepairPace pace_;
+  Event changed_;
+};
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,128 @@
+#include "nodes/chunk/shard_copier.h"
+
+#include <algorithm>
+
+#include "core/base/limits.h"
+#include "core/env/env.h"
+#include "core/env/nursery.h"
+#include "core/proto/chunk.pb.h"
+#include "core/rpc/client.h"
+#include "nodes/chunk/repair_pace.h"
+
+namespace dogfs::nodes {
+namespace {
+
+constexpr size_t kCopyBatchBytes = 1 * limits::kMiB;
+constexpr size_t kCopyQueueBytes = 2 * limits::kMiB;
+constexpr Duration kCopyReadLimit = 10s;
+constexpr Duration kCopyPatience = 10s;
+
+class ShardCopy {
+ public:
+  ShardCopy(const ShardSender::Parts& parts, RepairPace& pace, metadata::LocatedShard from,
+            uint64_t block_length, ShardSender::Target to)
+      : parts_(parts),
+        pace_(pace),
+        from_(std::move(from)),
+        block_length_(block_length),
+        shard_(to.shard),
+        cell_bytes_(to.shape.cell_bytes),
+        shard_length_(to.expected_bytes),
+        changed_(parts.env),
+        sender_(parts, std::move(to), kCopyPatience, changed_) {}
+
+  Task<Result<metadata::DurableShard>> run() {
+    Result<void> copied;
+    co_await nursery(parts_.env, [&](Nursery& children) { return send_beside(children, copied); });
+    if (!copied) co_return fail(std::move(copied).error());
+    co_return metadata::DurableShard{.index = shard_.name.shard, .checksum = sender_.checksum()};
+  }
+
+ private:
+  Task<> send_beside(Nursery& children, Result<void>& copied) {
+    children.spawn(sender_.run());
+    copied = co_await copy();
+    if (!copied) sender_.give_up(copied.error());
+    co_await children.join();
+  }
+
+  Task<Result<void>> copy() {
+    CO_TRY(address, Address::parse(from_.address));
+    const uint64_t batch = std::max<uint64_t>(1, kCopyBatchBytes / cell_bytes_) * cell_bytes_;
+    for (uint64_t at = 0; at < shard_length_; at += batch) {
+      const uint64_t count = std::min(batch, shard_length_ - at);
+      co_await pace_.wait(count);
+      const Instant begin = parts_.env.now();
+      CO_TRY(bytes, co_await read(address, at, count));
+      push(at, bytes);
+      CO_TRY_VOID(co_await room());
+      co_await pace_.give_way(parts_.env.now() - begin);
+    }
+    if (sender_.checksum() != from_.checksum)
+      co_return fail(Code::kCorrupt, "node {} sent other bytes than the block's row says",
+                     from_.node);
+    sender_.end(block_length_);
+    co_return co_await durable();
+  }
+
+  Task<Result<Buffer>> read(Address address, uint64_t offset, uint64_t length) {
+    proto::ShardReadRequest request;
+    request.mutable_name()->set_block(shard_.name.block.value);
+    request.mutable_name()->set_shard(shard_.name.shard);
+    request.mutable_name()->set_generation(shard_.name.generation.value);
+    request.set_offset(offset);
+    request.set_length(length);
+    request.set_checksum(from_.checksum);
+    CO_TRY(reply, co_await parts_.rpc.call(address, rpc::Method::kShardRead,
+                                           rpc::serialize(request), kCopyReadLimit));
+    if (reply.bulk.size() != length)
+      co_return fail(Code::kCorrupt, "node {} sent another number of bytes", from_.node);
+    co_return std::move(reply.bulk);
+  }
+
+  void push(uint64_t offset, const Buffer& bytes) {
+    for (uint64_t at = 0; at < bytes.size(); at += cell_bytes_) {
+      Buffer cell = bytes.slice(at, std::min<uint64_t>(cell_bytes_, bytes.size() - at));
+      const uint32_t checksum = chunk::cell_checksum(shard_, offset + at, cell.view());
+      sender_.push({std::move(cell)}, checksum);
+    }
+  }
+
+  Task<Result<void>> room() {
+    while (sender_.state() == ShardSender::State::kSending &&
+           sender_.queued_bytes() >= kCopyQueueBytes)
+      co_await changed_.wait();
+    co_return failure();
+  }
+
+  Task<Result<void>> durable() {
+    while (sender_.state() == ShardSender::State::kSending) co_await changed_.wait();
+    co_return failure();
+  }
+
+  Result<void> failure() const {
+    if (sender_.state() == ShardSender::State::kGivenUp) return fail(sender_.failure());
+    return {};
+  }
+
+  const ShardSender::Parts parts_;
+  RepairPace& pace_;
+  const metadata::LocatedShard from_;
+  const uint64_t block_length_;
+  const chunk::ShardIdentity shard_;
+  const uint64_t cell_bytes_;
+  const uint64_t shard_length_;
+  Event changed_;
+  ShardSender sender_;
+};
+
+}  // namespace
+
+Task<Result<metadata::DurableShard>> copy_shard(ShardSender::Parts parts, RepairPace& pace,
+                                                metadata::LocatedShard from, uint64_t block_length,
+                                                ShardSender::Target to) {
+  ShardCopy copy(parts, pace, std::move(from), block_length, std::move(to));
+  co_return co_await copy.run();
+}
+
+}  // namespace dogfs::nodes

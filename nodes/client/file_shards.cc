@@ -1,0 +1,119 @@
+#include "nodes/client/file_shards.h"
+
+#include <algorithm>
+
+#include "core/env/env.h"
+#include "core/env/nursery.h"
+#include "core/proto/chunk.pb.h"
+#include "core/rpc/client.h"
+#include "nodes/transport/session.h"
+
+namespace dogfs::nodes {
+namespace {
+
+constexpr Duration kAskShardLimit = 3s;
+constexpr size_t kKnownShardsMax = 100'000;
+
+using State = ShardPlace::State;
+
+class ShardQuestions {
+ public:
+  ShardQuestions(rpc::Client& rpc, const metadata::LocatedBlock& block,
+                 std::vector<ShardPlace>& places)
+      : rpc_(rpc), block_(block), places_(places) {}
+
+  Task<> ask_all(Nursery& children) {
+    for (const auto& shard : block_.shards)
+      if (shard.index < places_.size()) children.spawn(ask(shard, places_[shard.index]));
+    co_await children.join();
+  }
+
+ private:
+  Task<> ask(metadata::LocatedShard shard, ShardPlace& place) {
+    place.node = shard.node;
+    const auto address = Address::parse(shard.address);
+    proto::ShardStatRequest question;
+    question.mutable_name()->set_block(block_.block.value);
+    question.mutable_name()->set_shard(shard.index);
+    question.mutable_name()->set_generation(block_.generation.value);
+    Result<rpc::Reply> reply = fail(Code::kUnavailable, "it has no address");
+    if (address)
+      reply = co_await rpc_.call(*address, rpc::Method::kShardStat, rpc::serialize(question),
+                                 kAskShardLimit);
+    proto::ShardStatReply facts;
+    if (!reply) {
+      const Error& error = reply.error();
+      const bool silent = error.is(Code::kUnavailable) || error.is(Code::kUnknown);
+      place.state = silent ? State::kSilent : State::kLost;
+      place.trouble = error.message;
+    } else if (!rpc::parse(reply->message, facts) || facts.checksum() != shard.checksum) {
+      place.state = State::kLost;
+      place.trouble = "it has another checksum than the metadata say";
+    } else {
+      place.state = State::kThere;
+    }
+  }
+
+  rpc::Client& rpc_;
+  const metadata::LocatedBlock& block_;
+  std::vector<ShardPlace>& places_;
+};
+
+// Of append logs their servers are taken at the leader's word.
+std::vector<ShardPlace> places_of(const metadata::LocatedBlock& block) {
+  std::vector<ShardPlace> places(block.log ? block.shards.size() : block.policy.width());
+  for (uint32_t i = 0; i < places.size(); ++i) places[i].index = i;
+  if (!block.log) return places;
+  for (size_t i = 0; i < places.size(); ++i) {
+    const auto& shard = block.shards[i];
+    const bool live = shard.state == placement::NodeState::kLive;
+    places[i] = {.index = shard.index,
+                 .node = shard.node,
+                 .state = live ? State::kThere : State::kSilent,
+                 .trouble = live ? "" : std::string(placement::state_name(shard.state))};
+  }
+  return places;
+}
+
+Task<std::vector<ShardPlace>> ask_servers(Env& env, rpc::Client& rpc,
+                                          metadata::LocatedBlock block) {
+  std::vector<ShardPlace> places = places_of(block);
+  if (block.log) co_return places;
+  ShardQuestions questions(rpc, block, places);
+  co_await nursery(env, [&](Nursery& children) { return questions.ask_all(children); });
+  co_return places;
+}
+
+}  // namespace
+
+size_t BlockShards::count(ShardPlace::State state) const {
+  return static_cast<size_t>(std::ranges::count(shards, state, &ShardPlace::state));
+}
+
+Task<Result<FileShards>> find_shards(Env& env, rpc::Client& rpc, Session& session, std::string path,
+                                     KnownShards& known) {
+  FileShards found;
+  uint64_t offset = 0;
+  for (bool more = true; more;) {
+    CO_TRY(located, co_await session.query_for<metadata::FileLocation>(
+                        metadata::LocateQuery{.path = path, .file = {}, .offset = offset}));
+    const metadata::FileLocation& location = located.value;
+    found.length = location.length;
+    found.in_metadata = location.blocks.empty() && offset == 0;
+    more = location.more && !location.blocks.empty();
+    for (const auto& block : location.blocks) {
+      offset = block.file_offset + block.length;
+      const std::pair key(block.block, block.placement_version);
+      auto places = known.find(key);
+      if (places == known.end()) {
+        if (known.size() >= kKnownShardsMax) known.clear();
+        auto told = co_await ask_servers(env, rpc, block);
+        places = known.insert_or_assign(key, std::move(told)).first;
+      }
+      found.blocks.push_back({block, places->second});
+    }
+  }
+  co_return found;
+}
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,320 @@
+#include "nodes/metadata/repair.h"
+
+#include <algorithm>
+#include <climits>
+
+#include "core/base/check.h"
+#include "core/base/digest.h"
+#include "core/base/mutation.h"
+#include "core/namespace/cluster_version.h"
+#include "core/namespace/tables.h"
+#include "core/repair/rows.h"
+#include "nodes/metadata/liveness.h"
+#include "nodes/metadata/strays.h"
+
+namespace dogfs::nodes {
+namespace {
+
+constexpr Duration kPagePause = 1ms;
+constexpr Duration kSurveyAgainAfter = 1s;
+constexpr int kSurveyShare = 20;  // a survey takes at most so small a part of the time
+constexpr size_t kLookedAtPerTurn = 4096;
+constexpr uint32_t kDoublingsMax = 5;
+constexpr size_t kMovesMax = 10'000;     // that one survey proposes
+constexpr size_t kUnreadableMax = 1000;  // that are remembered
+constexpr int kLast = INT_MAX;           // in the queue: what lacks nothing
+constexpr Duration kClientsRecent = 2s;
+constexpr Duration kLeftCounts = 45s;  // a stray's grace, and until its server has said so
+
+}  // namespace
+
+Task<> Repair::run() {
+  for (;;) {
+    co_await group_.leadership();
+    queue_.clear();
+    given_.clear();
+    attempts_.clear();
+    moves_.clear();
+    unreadable_.clear();
+    report_ = {};
+    dead_.clear();
+    const Term term = group_.term();
+    while (group_.leads(term)) {
+      if (group_.state().settings().cluster_version >= metadata::kPlacementsVersion) {
+        look_at_servers();
+        if (survey_due()) co_await survey(term);
+        if (!group_.leads(term)) break;
+        review();
+        dispatch();
+      }
+      co_await env_.sleep(options_.look_every);
+    }
+  }
+}
+
+void Repair::look_at_servers() {
+  silence_ = {};
+  for (const auto& [id, node] : group_.state().cluster_map().nodes()) {
+    if (node.kind != placement::NodeKind::kChunk) continue;
+    const bool emptied = node.state == placement::NodeState::kDraining && liveness_.dead(id);
+    if (node.state != placement::NodeState::kDead && !emptied) {
+      dead_.erase(id);
+      continue;
+    }
+    if (emptied) silence_.dead.insert(id);
+    const Instant since = dead_.emplace(id, env_.now()).first->second;
+    if (env_.now() - since < options_.rebuild_after) silence_.awaited.insert(id);
+  }
+}
+
+// What changes when a block may have come to need repair.
+uint64_t Repair::signs() const {
+  Digest digest;
+  digest.add(group_.state().counters().blocks_below_full_width);
+  for (const auto& [id, node] : group_.state().cluster_map().nodes())
+    if (node.kind == placement::NodeKind::kChunk)
+      digest.add(uint64_t{id.value})
+          .add(static_cast<uint64_t>(node.state))
+          .add(uint64_t{silence_.awaited.contains(id)})
+          .add(uint64_t{silence_.dead.contains(id)});
+  return digest.value();
+}
+
+bool Repair::survey_due() const {
+  if (!report_.surveyed) return true;
+  const Duration since = env_.now() - surveyed_at_;
+  if (since >= options_.survey_every) return true;
+  const bool done = given_.empty() && report_.repaired != repaired_seen_;
+  return (done || signs() != signs_seen_) &&
+         since >= std::max<Duration>(kSurveyAgainAfter, kSurveyShare * survey_took_);
+}
+
+Task<> Repair::survey(Term term) {
+  const Instant begun = env_.now();
+  const uint64_t signs_before = signs();
+  const uint64_t repaired = report_.repaired;
+  report_ = {.repaired = repaired};
+  needed_.clear();
+  Survey found{.balance = balance(), .queue = {}, .moves = {}, .unreadable = {}};
+  for (BlockId after;;) {
+    after = repair::visit_blocks(
+        group_.state(), after,
+        [&](BlockId block, const metadata::BlockRow& row) { count(block, row, found); });
+    if (!after) break;
+    // Blocks without a margin do not wait for the end.
+    if (!found.queue.empty() && found.queue.begin()->first <= 0) {
+      queue_.insert(found.queue.begin(), found.queue.end());
+      review();
+      dispatch();
+    }
+    co_await env_.sleep(kPagePause);
+    if (!group_.leads(term)) co_return;
+  }
+  std::map<BlockId, uint32_t> attempts;
+  for (const auto& [margin, block] : found.queue)
+    if (const auto known = attempts_.find(block); known != attempts_.end()) attempts.insert(*known);
+  if (!MUTANT("M26")) attempts_ = std::move(attempts);
+  queue_ = std::move(found.queue);
+  moves_ = std::move(found.moves);
+  unreadable_ = std::move(found.unreadable);
+  report_.surveyed = true;
+  signs_seen_ = signs_before;
+  repaired_seen_ = repaired;
+  surveyed_at_ = env_.now();
+  survey_took_ = surveyed_at_ - begun;
+  co_await forget_empty();
+}
+
+// Not when the cluster would be too small for its policy without it.
+Task<> Repair::forget_empty() {
+  for (const auto& [id, since] : std::map(dead_)) {
+    const auto& map = group_.state().cluster_map();
+    const auto* node = map.find(id);
+    const bool spare =
+        map.registered(placement::NodeKind::kChunk) > group_.state().settings().policy.width();
+    if (silence_.awaited.contains(id) || needed_.contains(id) || !spare) continue;
+    if (node == nullptr || node->state != placement::NodeState::kDead) continue;
+    const metadata::SetNodeState gone{id, placement::NodeState::kGone, node->changed};
+    env_.log().info("{} is dead and no block needs it: it counts as gone", node->name);
+    co_await group_.propose(gone);  // refused when it has come back
+  }
+}
+
+repair::Balance Repair::balance() {
+  while (!left_.empty() && env_.now() - left_.front().since >= kLeftCounts) left_.pop_front();
+  std::map<NodeId, repair::Space> space;
+  for (const auto& [node, server] : servers_) space.emplace(node, server.space);
+  for (const Left& left : left_) {
+    uint64_t& used = space[left.node].used_bytes;
+    used -= std::min(used, left.bytes);
+  }
+  return {group_.state().cluster_map(), space, options_.apart_percent};
+}
+
+void Repair::count(BlockId block, const metadata::BlockRow& row, Survey& found) {
+  if (!dead_.empty() && !row.is_garbage())
+    for (const NodeId node : repair::nodes_of(row))
+      if (dead_.contains(node)) needed_.insert(node);
+  const repair::Need need = repair::need_of(row, group_.state().cluster_map(), silence_);
+  report_.lost += need.lost;
+  report_.unreadable += need.margin < 0 && !need.lost;
+  report_.at_risk += need.margin == 0 && !need.rebuild.empty();
+  if (need.margin < 0 && found.unreadable.size() < kUnreadableMax) found.unreadable.insert(block);
+  const bool lacks = !need.rebuild.empty() || need.waits || need.margin < 0;
+  report_.blocks += lacks;
+  report_.moving += !lacks && !need.move.empty();
+  // Planted bug M26: what came to nothing once is forgotten.
+  if (need.any() && !(MUTANT("M26") && attempts(block) > 0))
+    found.queue.emplace(need.margin, block);
+  if (lacks || need.any() || found.moves.size() >= kMovesMax) return;
+  const auto move = found.balance.move_for(row);
+  if (!move) return;
+  found.moves.emplace(block, *move);
+  found.queue.emplace(kLast, block);
+  ++report_.balancing;
+}
+
+void Repair::heard(NodeId node, repair::Space space, bool serves_clients) {
+  Server& server = servers_[node];
+  server.space = space;
+  if (serves_clients) server.served_clients = env_.now();
+}
+
+// Counts who is at work, and forgets what is done or came to nothing.
+void Repair::review() {
+  at_work_.clear();
+  for (auto each = given_.begin(); each != given_.end();) {
+    const auto& [block, given] = *each;
+    const auto row = group_.state().tables().block(block);
+    const bool changed = !row || row->placement_version != given.task.placement;
+    const Duration patience =
+        options_.again_after * (1 << std::min(attempts(block), kDoublingsMax));
+    if (!changed && env_.now() - given.at < patience) {
+      ++at_work_[given.task.shards.front().node];
+      ++each;
+      continue;
+    }
+    if (changed) {
+      finish(block, given);
+    } else {
+      ++attempts_[block];
+      env_.log().info("the repair of block {} by node {} came to nothing; it is tried again", block,
+                      given.task.shards.front().node);
+    }
+    each = given_.erase(each);
+  }
+  report_.under_way = given_.size();
+}
+
+void Repair::finish(BlockId block, const Given& given) {
+  attempts_.erase(block);
+  const auto row = group_.state().tables().block(block);
+  if (!row || row->placement_version != given.task.placement.next()) return;
+  ++report_.repaired;
+  const uint64_t bytes = row->length / std::max(1u, row->policy.data_shards());
+  for (const auto& [index, node] : given.before) {
+    strays_.suspect(node,
+                    {.block = block, .index = index, .generation = row->generation, .until = {}});
+    left_.push_back({.since = env_.now(), .node = node, .bytes = bytes});
+  }
+  env_.log().info("block {}: {} shards were {}", block, given.task.shards.size(),
+                  given.moves ? "moved" : "made anew");
+}
+
+void Repair::dispatch() {
+  report_.without_place = 0;
+  size_t looked_at = 0;
+  for (auto each = queue_.begin(); each != queue_.end() && looked_at < kLookedAtPerTurn;
+       ++looked_at) {
+    const BlockId block = each->second;
+    const bool wanted = given_.contains(block) || give(block);
+    each = wanted ? std::next(each) : queue_.erase(each);
+  }
+  report_.under_way = given_.size();
+}
+
+// False when the block needs nothing any more.
+bool Repair::give(BlockId block) {
+  const auto row = group_.state().tables().block(block);
+  const auto& map = group_.state().cluster_map();
+  if (!row) return false;
+  const repair::Need need = repair::need_of(*row, map, silence_);
+  const auto targets = targets_of(block, *row, need);
+  if (targets.empty() && !need.any()) return false;
+  if (targets.empty()) {
+    ++report_.without_place;
+    return true;
+  }
+  if (!has_capacity(need, targets.front().node)) return true;
+  Given given{.task = {.block = block, .placement = row->placement_version, .shards = {}},
+              .before = {},
+              .at = env_.now(),
+              .moves = need.rebuild.empty()};
+  for (const auto& [index, node] : targets) {
+    const metadata::ShardRow& shard = row->shards[index];
+    given.task.shards.push_back({.index = index,
+                                 .node = node,
+                                 .address = map.find(node)->address,
+                                 .proven = shard.durable || shard.lost});
+    if (shard.node && shard.node != node) given.before.push_back({index, shard.node});
+  }
+  ++at_work_[targets.front().node];
+  given_.emplace(block, std::move(given));
+  return true;
+}
+
+std::vector<repair::Target> Repair::targets_of(BlockId block, const metadata::BlockRow& row,
+                                               const repair::Need& need) const {
+  const auto& map = group_.state().cluster_map();
+  if (need.any())
+    return repair::targets_for(row, need, map, group_.state().tables().strategy(), block,
+                               attempts(block));
+  const auto move = moves_.find(block);
+  if (need.waits || move == moves_.end() || !repair::can_move(row, move->second, map)) return {};
+  return {move->second};
+}
+
+// Whether the server that is to do it, and the cluster, can take it on beside all else.
+bool Repair::has_capacity(const repair::Need& need, NodeId worker) const {
+  const auto known = at_work_.find(worker);
+  const size_t at_work = known == at_work_.end() ? 0 : known->second;
+  if (at_work >= (need.rebuild.empty() ? options_.moves_per_server : options_.per_server))
+    return false;
+  const bool waits_for_clients =
+      need.margin > 0 && std::ranges::any_of(servers_, [this](const auto& server) {
+        const auto& served = server.second.served_clients;
+        return served && env_.now() - *served < kClientsRecent;
+      });
+  const auto& state = group_.state();
+  const size_t live =
+      state.cluster_map().count(placement::NodeKind::kChunk, placement::NodeState::kLive);
+  const size_t width = std::max(1u, state.settings().policy.width());
+  return !waits_for_clients || given_.size() < std::max<size_t>(1, live / width);
+}
+
+std::vector<metadata::RepairTask> Repair::take(NodeId node) {
+  std::vector<metadata::RepairTask> tasks;
+  if (!group_.leading() || !at_work_.contains(node)) return tasks;
+  for (auto& [block, given] : given_) {
+    if (given.taken || given.task.shards.front().node != node) continue;
+    given.taken = true;
+    tasks.push_back(given.task);
+  }
+  return tasks;
+}
+
+// That came to nothing.
+uint32_t Repair::attempts(BlockId block) const {
+  const auto known = attempts_.find(block);
+  return known == attempts_.end() ? 0 : known->second;
+}
+
+// That nothing is missing holds only as long as nothing has changed since.
+proto::RepairReport Repair::report() const {
+  if (!group_.leading()) return {};
+  proto::RepairReport report = report_;
+  if (report.blocks == 0 && signs() != signs_seen_) report.surveyed = false;
+  return report;
+}
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,126 @@
+#pragma once
+// Repair: which blocks are repaired, in which order, and by whom. The leader looks at the rows of
+// all blocks, from time to time and whenever servers come or go or shards are lost, and keeps those
+// that lack something (core/repair), the least margin first. Each is handed to the chunk server
+// that gets its first new shard, in the reply to a heartbeat, some at a time for each server. What
+// comes to nothing is handed out again, later each time, and elsewhere. A dead server of which no
+// row names a shard any more is declared gone; with its data directory it may still come back. All
+// of it may be lost with the leadership: the rows say what is left to do.
+//
+// When nothing is missing, shards are moved where they lie better (core/repair/balance.h). While
+// clients are served, the servers have one block each to work on, about, whatever is missing; those
+// without a margin do not wait for that. Owned by the metadata node.
+
+#include <deque>
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "core/base/time.h"
+#include "core/proto/cluster_codec.h"
+#include "core/repair/balance.h"
+#include "core/repair/need.h"
+#include "nodes/metadata/metadata_group.h"
+
+namespace dogfs::nodes {
+
+class Liveness;
+class Strays;
+
+struct RepairOptions {
+  // So long a dead server may come back with its shards before they are made anew. Those of blocks
+  // that the next loss would end do not wait.
+  Duration rebuild_after = std::chrono::minutes(10);
+  Duration look_every = std::chrono::milliseconds(500);
+  Duration survey_every = std::chrono::minutes(1);  // when nothing calls for one
+  Duration again_after = std::chrono::seconds(30);  // doubles with each attempt
+  size_t per_server = 8;                            // at a time
+  size_t moves_per_server = 2;                      // likewise, of what lacks nothing
+  uint32_t apart_percent = 10;  // of its capacity that a server may be fuller than another; 0: any
+};
+
+class Repair {
+ public:
+  Repair(Env& env, RepairOptions options, MetadataGroup& group, Liveness& liveness, Strays& strays)
+      : env_(env), options_(options), group_(group), liveness_(liveness), strays_(strays) {}
+
+  // For ever; does something only while this server leads, and the cluster's version allows it.
+  Task<> run();
+  // A chunk server says so.
+  void heard(NodeId node, repair::Space space, bool serves_clients);
+  // What this chunk server is to do and was not told of yet. Only the leader has any.
+  std::vector<metadata::RepairTask> take(NodeId node);
+  // Some of the blocks that cannot be read, by the last look at all of them.
+  const std::set<BlockId>& unreadable() const { return unreadable_; }
+  // Nothing is known of it when another server leads, or the cluster's version allows no repair.
+  proto::RepairReport report() const;
+
+ private:
+  struct Given {
+    metadata::RepairTask task;
+    std::vector<repair::Target> before;  // where copies stay behind
+    Instant at{};
+    bool moves = false;  // what lacks nothing
+    bool taken = false;
+  };
+  using Queue = std::set<std::pair<int, BlockId>>;  // by margin, then by age
+  // What a look at all blocks finds.
+  struct Survey {
+    repair::Balance balance;
+    Queue queue;
+    std::map<BlockId, repair::Target> moves;
+    std::set<BlockId> unreadable;
+  };
+  // A copy that a move left behind, as long as its server counts it as used.
+  struct Left {
+    Instant since;
+    NodeId node;
+    uint64_t bytes = 0;
+  };
+  struct Server {
+    repair::Space space;
+    std::optional<Instant> served_clients;  // that it said so last
+  };
+
+  void look_at_servers();
+  bool survey_due() const;
+  uint64_t signs() const;
+  Task<> survey(Term term);
+  repair::Balance balance();
+  void count(BlockId block, const metadata::BlockRow& row, Survey& found);
+  Task<> forget_empty();
+  uint32_t attempts(BlockId block) const;
+  void review();
+  void finish(BlockId block, const Given& given);
+  void dispatch();
+  bool give(BlockId block);
+  bool has_capacity(const repair::Need& need, NodeId worker) const;
+  std::vector<repair::Target> targets_of(BlockId block, const metadata::BlockRow& row,
+                                         const repair::Need& need) const;
+
+  Env& env_;
+  const RepairOptions options_;
+  MetadataGroup& group_;
+  Liveness& liveness_;
+  Strays& strays_;
+  std::map<NodeId, Instant> dead_;  // since when, as far as this leader knows
+  repair::Silence silence_;
+  std::set<BlockId> unreadable_;
+  std::set<NodeId> needed_;  // of those: the last survey found something there
+  std::map<NodeId, Server> servers_;
+  std::deque<Left> left_;
+  Queue queue_;
+  std::map<BlockId, repair::Target> moves_;  // of blocks that lack nothing
+  std::map<BlockId, Given> given_;
+  std::map<BlockId, uint32_t> attempts_;  // as attempts()
+  std::map<NodeId, size_t> at_work_;
+  proto::RepairReport report_;
+  Instant surveyed_at_{};
+  Duration survey_took_{};
+  uint64_t signs_seen_ = 0;  // at the last survey, as the next
+  uint64_t repaired_seen_ = 0;
+};
+
+}  // namespace dogfs::nodes

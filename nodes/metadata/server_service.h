@@ -1,0 +1,49 @@
+#pragma once
+// ServerService: what an operator asks of the leader about chunk servers: whether they may stop,
+// and to empty or remove them. Emptying is a state in the cluster map, which repair acts on
+// (repair.h), so it goes on under the next leader. Owned by the metadata node; one thread.
+
+#include <map>
+#include <set>
+#include <string>
+
+#include "core/repair/stop.h"
+#include "core/rpc/server.h"
+#include "nodes/metadata/metadata_group.h"
+#include "nodes/metadata/raft_peers.h"
+
+namespace dogfs::proto {
+class ChangeServersRequest;
+}
+
+namespace dogfs::nodes {
+
+class Liveness;
+class ShardReports;
+
+class ServerService {
+ public:
+  ServerService(Env& env, MetadataGroup& group, RaftPeers& peers, Liveness& liveness,
+                ShardReports& reports)
+      : env_(env), group_(group), peers_(peers), liveness_(liveness), reports_(reports) {}
+
+  void register_with(rpc::Server& server);
+
+ private:
+  Task<Result<rpc::Reply>> change(rpc::Call call);
+  Result<std::set<NodeId>> find(const proto::ChangeServersRequest& request) const;
+  repair::Silence silence() const;
+  Task<Result<void>> look_at_blocks(repair::StopEffect& effect);
+  Result<void> check_empty(const std::set<NodeId>& servers, const repair::StopEffect& effect) const;
+  Result<void> check_remove(const repair::StopEffect& effect, bool lost) const;
+  Task<Result<void>> set_state(std::set<NodeId> servers, placement::NodeState state);
+  rpc::Reply answer(const repair::StopEffect& effect) const;
+
+  Env& env_;
+  MetadataGroup& group_;
+  RaftPeers& peers_;
+  Liveness& liveness_;
+  ShardReports& reports_;
+};
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,36 @@
+#include "nodes/metadata/shard_reports.h"
+
+#include <utility>
+
+namespace dogfs::nodes {
+
+void ShardReports::add(NodeId node, uint64_t report, uint64_t missing, uint64_t unknown,
+                       bool last) {
+  Server& server = servers_[node];
+  if (std::exchange(server.report, report) != report) {
+    server.under_way = {};
+    server.since = env_.now();
+  }
+  server.under_way.missing += missing;
+  server.under_way.unknown += unknown;
+  if (!last) return;
+  server.told = {.reports = server.told.reports + 1,
+                 .missing = server.under_way.missing,
+                 .unknown = server.under_way.unknown};
+}
+
+bool ShardReports::take_wanted(NodeId node) {
+  const auto [at, added] = servers_.try_emplace(node);
+  Server& server = at->second;
+  if (added) server.since = env_.now();
+  const bool due = env_.now() - server.since >= every_;
+  if (due) server.since = env_.now();
+  return std::exchange(server.wanted, false) || due;
+}
+
+ShardReports::Told ShardReports::told(NodeId node) const {
+  const auto known = servers_.find(node);
+  return known == servers_.end() ? Told() : known->second.told;
+}
+
+}  // namespace dogfs::nodes
