@@ -1,0 +1,41 @@
+#include "core/http/headers.h"
+
+#include <algorithm>
+
+namespace dogfs::http {
+
+std::string lower_case(std::string_view text) {
+  std::string out(text);
+  for (char& c : out)
+    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
+  return out;
+}
+
+std::string_view trimmed(std::string_view text) {
+  const size_t first = text.find_first_not_of(" \t");
+  if (first == text.npos) return {};
+  return text.substr(first, text.find_last_not_of(" \t") - first + 1);
+}
+
+void Headers::add(std::string_view name, std::string_view value) {
+  std::string clean(value);
+  for (char& c : clean) {
+    const auto byte = static_cast<unsigned char>(c);
+    if ((byte < 0x20 && c != '\t') || byte == 0x7f) c = ' ';
+  }
+  headers_.push_back({lower_case(name), std::move(clean)});
+}
+
+void Headers::set(std::string_view name, std::string_view value) {
+  const std::string key = lower_case(name);
+  std::erase_if(headers_, [&](const Header& header) { return header.name == key; });
+  add(key, value);
+}
+
+std::optional<std::string_view> Headers::find(std::string_view name) const {
+  const auto found = std::ranges::find(headers_, name, &Header::name);
+  if (found == headers_.end()) return std::nullopt;
+  return found->value;
+}
+
+}  // namespace dogfs::http

@@ -1,0 +1,43 @@
+#pragma once
+// Headers of a message in their order. Names are compared without case, as RFC 9110 has it, and are
+// kept in lower case. A plain value.
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace dogfs::http {
+
+struct Header {
+  std::string name;  // in lower case
+  std::string value;
+  bool operator==(const Header&) const = default;
+};
+
+std::string lower_case(std::string_view text);
+// Without spaces and tabs around it.
+std::string_view trimmed(std::string_view text);
+
+class Headers {
+ public:
+  // A value cannot end its line: control characters become spaces.
+  void add(std::string_view name, std::string_view value);
+  // Instead of all others of that name.
+  void set(std::string_view name, std::string_view value);
+
+  // The first one. `name` is in lower case.
+  std::optional<std::string_view> find(std::string_view name) const;
+  // Empty when it is not there.
+  std::string_view get(std::string_view name) const { return find(name).value_or(""); }
+  bool has(std::string_view name) const { return find(name).has_value(); }
+
+  auto begin() const { return headers_.begin(); }
+  auto end() const { return headers_.end(); }
+  size_t size() const { return headers_.size(); }
+
+ private:
+  std::vector<Header> headers_;
+};
+
+}  // namespace dogfs::http
