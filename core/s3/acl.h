@@ -1,0 +1,83 @@
+#pragma once
+// Acl: whom an object or a bucket belongs to, and what others are granted, as S3's access control
+// lists have it. A plain value; the XML of its documents; and the two settings of a bucket that say
+// how far its lists count.
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/http/headers.h"
+#include "core/s3/error.h"
+#include "core/s3/xml.h"
+
+namespace dogfs::s3 {
+
+enum class Permission : uint8_t { kRead, kWrite, kReadAcp, kWriteAcp, kFullControl };
+
+// Grantees beside the ids of users: the groups AllUsers and AuthenticatedUsers.
+inline constexpr std::string_view kEverybody = "*";
+inline constexpr std::string_view kEveryUser = "+";
+inline constexpr size_t kGrantsMax = 100;  // as S3 has it
+
+struct Grant {
+  std::string grantee;
+  Permission permission = Permission::kRead;
+  bool by_mail = false;  // the grantee is still an address, and has to be looked up
+  bool operator==(const Grant&) const = default;
+};
+
+struct Acl {
+  std::string owner;
+  std::vector<Grant> grants;
+
+  // `id`: who asks; empty: nobody said. `public_too`: grants to groups count.
+  bool allows(std::string_view id, Permission permission, bool public_too) const;
+  // It grants something to a group.
+  bool is_public() const;
+  bool operator==(const Acl&) const = default;
+};
+
+// Everything for the owner, nothing for others.
+Acl private_acl(const std::string& owner);
+// "private", "public-read" ... kInvalidArgument: there is none of that name.
+Result<Acl> canned_acl(std::string_view name, const std::string& owner,
+                       const std::string& bucket_owner);
+// What the headers x-amz-acl and x-amz-grant-* ask for; "private" when there are none.
+Result<Acl> read_acl_headers(const http::Headers& headers, const std::string& owner,
+                             const std::string& bucket_owner);
+bool is_acl_header(const http::Header& header);
+bool has_acl_headers(const http::Headers& headers);
+// An AccessControlPolicy.
+Result<Acl> read_acl(std::string_view xml);
+XmlWriter acl_document(const Acl& acl);
+
+// "alice.5f3c8d10a2b4e697 READ=* FULL_CONTROL=alice.5f3c8d10a2b4e697", as labels have it.
+std::string acl_text(const Acl& acl);
+std::optional<Acl> parse_acl_text(std::string_view text);
+
+// The name that a person reads: ids of users are a name, a dot, and what makes them unique.
+std::string name_of_id(std::string_view id);
+
+// PublicAccessBlockConfiguration.
+struct PublicAccessBlock {
+  bool block_acls = false;
+  bool ignore_acls = false;
+  bool block_policy = false;
+  bool restrict_buckets = false;
+  bool operator==(const PublicAccessBlock&) const = default;
+};
+Result<PublicAccessBlock> read_public_access_block(std::string_view xml);
+XmlWriter public_access_block_document(const PublicAccessBlock& block);
+
+// Whose an object is that somebody else puts into a bucket. "" while the bucket does not say.
+inline constexpr std::string_view kOwnerEnforced = "BucketOwnerEnforced";
+inline constexpr std::string_view kOwnerPreferred = "BucketOwnerPreferred";
+inline constexpr std::string_view kObjectWriter = "ObjectWriter";
+bool is_ownership(std::string_view text);
+Result<std::string> read_ownership(std::string_view xml);
+
+}  // namespace dogfs::s3

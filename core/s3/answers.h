@@ -1,0 +1,29 @@
+#pragma once
+// The XML that servers of S3 answer, read by who asks them. Other servers write it in their own
+// way: only what is needed is looked for. Pure functions.
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/s3/error.h"
+
+namespace dogfs::s3 {
+
+struct ListedObject {
+  std::string key;
+  std::string tag;  // without quotes
+  uint64_t size = 0;
+};
+struct ListedPage {
+  std::vector<ListedObject> objects;
+  std::string next;  // token for the next page; empty: it was the last one
+};
+// Of ListObjectsV2, asked with encoding-type=url.
+Result<ListedPage> read_listing(std::string_view xml);
+
+// "NoSuchBucket: The specified bucket does not exist"; empty: it is no error of S3.
+std::string read_error(std::string_view xml);
+
+}  // namespace dogfs::s3

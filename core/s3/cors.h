@@ -1,0 +1,41 @@
+#pragma once
+// Which web pages of other origins may use a bucket, as its owner says (Cross-Origin Resource
+// Sharing), and what a browser is told of it. Pure. The rules are those of the user guide of Amazon
+// S3, "Using cross-origin resource sharing"; the headers those of the Fetch standard.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/http/headers.h"
+#include "core/s3/error.h"
+
+namespace dogfs::s3 {
+
+struct CorsRule {
+  std::string id;
+  std::vector<std::string> origins;  // "https://*.example.org": one star at most, as below
+  std::vector<std::string> methods;
+  std::vector<std::string> headers;  // that a request may have
+  std::vector<std::string> exposed;  // headers of answers that a page may read
+  std::optional<uint64_t> max_age;   // seconds that a browser remembers this
+};
+
+// The configuration of a bucket as clients send it, and back.
+Result<std::vector<CorsRule>> read_cors(std::string_view xml);
+std::string write_cors(const std::vector<CorsRule>& rules);
+
+// A request from a page of that origin.
+struct CorsRequest {
+  std::string_view origin;
+  std::string_view method;
+  std::string_view headers;  // that a preflight asks for, with commas between
+};
+// The first rule that allows it, or null.
+const CorsRule* find_rule(const std::vector<CorsRule>& rules, const CorsRequest& request);
+// What the browser is told then.
+http::Headers cors_headers(const CorsRule& rule, const CorsRequest& request);
+
+}  // namespace dogfs::s3

@@ -1,0 +1,92 @@
+#pragma once
+// What S3 answers when it refuses: a code that clients act on, the status of HTTP that belongs to
+// it, and a text for a person. The codes are those of the API reference of Amazon S3, "Error
+// responses".
+
+#include <expected>
+#include <string>
+#include <string_view>
+
+#include <fmt/format.h>
+
+namespace dogfs::s3 {
+
+enum class ErrorCode : unsigned char {
+  kAccessControlListNotSupported,
+  kAccessDenied,
+  kAccessForbidden,
+  kAuthorizationHeaderMalformed,
+  kBadDigest,
+  kBucketAlreadyExists,
+  kBucketAlreadyOwnedByYou,
+  kBucketNotEmpty,
+  kConditionalRequestConflict,
+  kEntityTooLarge,
+  kEntityTooSmall,
+  kIncompleteBody,
+  kInternalError,
+  kInvalidAccessKeyId,
+  kInvalidArgument,
+  kInvalidBucketAclWithObjectOwnership,
+  kInvalidBucketName,
+  kInvalidDigest,
+  kInvalidPart,
+  kInvalidPartOrder,
+  kInvalidPolicyDocument,
+  kInvalidRange,
+  kInvalidRequest,
+  kInvalidTag,
+  kInvalidUri,
+  kKeyTooLongError,
+  kMalformedAclError,
+  kMalformedPolicy,
+  kMalformedPostRequest,
+  kMalformedXml,
+  kMaxPostPreDataLengthExceeded,
+  kMetadataTooLarge,
+  kMethodNotAllowed,
+  kMissingContentLength,
+  kMissingSecurityHeader,
+  kNoSuchBucket,
+  kNoSuchBucketPolicy,
+  kNoSuchCorsConfiguration,
+  kNoSuchKey,
+  kNoSuchLifecycleConfiguration,
+  kNoSuchPublicAccessBlockConfiguration,
+  kNoSuchTagSet,
+  kNoSuchUpload,
+  kNoSuchVersion,
+  kNotImplemented,
+  kObjectLockConfigurationNotFoundError,
+  kOwnershipControlsNotFoundError,
+  kPreconditionFailed,
+  kQuotaExceeded,
+  kRequestTimeTooSkewed,
+  kServerSideEncryptionConfigurationNotFoundError,
+  kServiceUnavailable,
+  kSignatureDoesNotMatch,
+  kSlowDown,
+  kUnresolvableGrantByEmailAddress,
+  kUserKeyMustBeSpecified,
+  kXAmzContentSha256Mismatch,
+};
+
+// "NoSuchKey"
+std::string_view error_name(ErrorCode code);
+int http_status(ErrorCode code);
+
+struct Error {
+  ErrorCode code = ErrorCode::kInternalError;
+  std::string message;
+  bool operator==(const Error&) const = default;
+};
+
+template <class T = void>
+using Result = std::expected<T, Error>;
+
+template <class... Args>
+std::unexpected<Error> refuse(ErrorCode code, fmt::format_string<Args...> text, Args&&... args) {
+  return std::unexpected(Error{code, fmt::format(text, std::forward<Args>(args)...)});
+}
+
+}  // namespace dogfs::s3

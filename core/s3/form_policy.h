@@ -1,0 +1,29 @@
+#pragma once
+// What the policy of a browser's form allows: its owner signed it, so that others may upload what
+// it says and nothing else. Pure. The rules are those of the API reference of Amazon S3, "POST
+// Policy".
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "core/s3/error.h"
+
+namespace dogfs::s3 {
+
+// Fields of a form, by their names in lower case: S3 takes them in any case.
+using FormFields = std::map<std::string, std::string>;
+// "" when it is not there.
+std::string_view field(const FormFields& fields, std::string_view name);
+
+// How many bytes the file may have.
+struct FormBounds {
+  uint64_t least = 0;
+  uint64_t most = UINT64_MAX;
+};
+// Refuses a policy that cannot be read, or that does not allow these fields at `now` (seconds).
+// `fields` has the bucket, and the key as the object will have it. The policy is in base64.
+Result<FormBounds> check_form(const FormFields& fields, std::string_view policy, int64_t now);
+
+}  // namespace dogfs::s3

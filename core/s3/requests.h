@@ -1,0 +1,51 @@
+#pragma once
+// The XML that clients of S3 send, read by pugixml. What is not understood is refused, not guessed.
+// Pure functions.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/s3/digest.h"
+#include "core/s3/error.h"
+
+namespace dogfs::s3 {
+
+// How long such a body may be: that of a thousand keys.
+inline constexpr size_t kXmlBytesMax = 2 << 20;
+
+struct CompletedPart {
+  uint32_t number = 0;
+  std::string tag;                                            // without its quotes
+  std::optional<std::pair<Algorithm, std::string>> checksum;  // in base64
+};
+Result<std::vector<CompletedPart>> read_completion(std::string_view xml);
+
+struct DeletedKey {
+  std::string key;
+  std::string version;
+  std::optional<std::string> tag;  // that it must have
+};
+struct Deletion {
+  std::vector<DeletedKey> keys;
+  bool quiet = false;  // only what failed is told
+};
+Result<Deletion> read_deletion(std::string_view xml);
+
+struct Tag {
+  std::string name;
+  std::string value;
+};
+// At most `most` of them, none twice.
+Result<std::vector<Tag>> read_tags(std::string_view xml, size_t most);
+// The same as a query, "a=1&b=2", in the header x-amz-tagging.
+Result<std::vector<Tag>> read_tag_header(std::string_view text, size_t most);
+
+// The region in a request that makes a bucket; empty: none is named.
+Result<std::string> read_location(std::string_view xml);
+// "Enabled" or "Suspended".
+Result<std::string> read_versioning(std::string_view xml);
+
+}  // namespace dogfs::s3

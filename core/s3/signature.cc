@@ -1,0 +1,255 @@
+#include "core/s3/signature.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include "core/http/date.h"
+#include "core/s3/digest.h"
+
+namespace dogfs::s3 {
+namespace {
+
+constexpr std::string_view kAlgorithm = "AWS4-HMAC-SHA256";
+constexpr int64_t kSkewMax = int64_t{15} * 60;  // seconds, as S3 has it
+constexpr uint64_t kExpiresMax = uint64_t{7} * 86'400;
+constexpr std::string_view kUnsigned = "UNSIGNED-PAYLOAD";
+
+std::vector<std::string> split(std::string_view text, char at) {
+  std::vector<std::string> out;
+  while (true) {
+    const size_t end = std::min(text.find(at), text.size());
+    out.emplace_back(text.substr(0, end));
+    if (end == text.size()) return out;
+    text.remove_prefix(end + 1);
+  }
+}
+
+// "KEY/20130524/us-east-1/s3/aws4_request"; the key itself may have slashes.
+Result<> read_credential(std::string_view text, Authorization& out) {
+  const auto parts = split(text, '/');
+  if (parts.size() < 5 || parts.back() != "aws4_request")
+    return refuse(ErrorCode::kAuthorizationHeaderMalformed,
+                  "The credential must be KEY/DATE/REGION/s3/aws4_request");
+  const size_t first = parts.size() - 4;
+  out.scope = {parts[first], parts[first + 1], parts[first + 2]};
+  out.access_key = text.substr(0, text.size() - out.scope.text().size() - 1);
+  if (out.scope.service != "s3")
+    return refuse(ErrorCode::kAuthorizationHeaderMalformed,
+                  "The request is signed for the service {}, not for s3", out.scope.service);
+  return {};
+}
+
+// "Credential=..., SignedHeaders=a;b, Signature=..."
+Result<> read_header(std::string_view text, Authorization& out) {
+  std::string_view credential;
+  for (std::string_view rest = text; !rest.empty();) {
+    const size_t comma = std::min(rest.find(','), rest.size());
+    const std::string_view item = http::trimmed(rest.substr(0, comma));
+    rest.remove_prefix(std::min(comma + 1, rest.size()));
+    const size_t equals = std::min(item.find('='), item.size());
+    const std::string_view name = item.substr(0, equals);
+    const std::string_view value = item.substr(std::min(equals + 1, item.size()));
+    if (name == "Credential") credential = value;
+    if (name == "SignedHeaders") out.signed_headers = split(value, ';');
+    if (name == "Signature") out.signature = value;
+  }
+  if (credential.empty() || out.signed_headers.empty() || out.signature.empty())
+    return refuse(ErrorCode::kAuthorizationHeaderMalformed,
+                  "The header Authorization lacks Credential, SignedHeaders or Signature");
+  return read_credential(credential, out);
+}
+
+Result<> read_query(const SignedRequest& request, Authorization& out) {
+  const auto query = http::parse_query(request.query);
+  if (!query) return refuse(ErrorCode::kInvalidUri, "The query has a % without two digits");
+  const auto get = [&](std::string_view name) {
+    return std::string(http::find(*query, name).value_or(""));
+  };
+  out.time = get("X-Amz-Date");
+  out.signature = get("X-Amz-Signature");
+  out.signed_headers = split(get("X-Amz-SignedHeaders"), ';');
+  const std::string expires = get("X-Amz-Expires");
+  uint64_t seconds = 0;
+  const auto [end, error] =
+      std::from_chars(expires.data(), expires.data() + expires.size(), seconds);
+  if (error != std::errc() || end != expires.data() + expires.size() || seconds == 0 ||
+      seconds > kExpiresMax)
+    return refuse(ErrorCode::kAccessDenied,
+                  "Access Denied: X-Amz-Expires must be a number of seconds from 1 to {}",
+                  kExpiresMax);
+  out.expires = seconds;
+  const std::string_view payload = request.headers.get("x-amz-content-sha256");
+  out.payload = payload.empty() ? kUnsigned : payload;
+  return read_credential(get("X-Amz-Credential"), out);
+}
+
+// Each name and value encoded, sorted; without the signature itself.
+std::string canonical_query(std::string_view text) {
+  std::vector<std::pair<std::string, std::string>> items;
+  for (const auto& [name, value] : http::parse_query(text).value_or(http::Query()))
+    if (name != "X-Amz-Signature")
+      items.emplace_back(http::percent_encode(name), http::percent_encode(value));
+  std::ranges::sort(items);
+  std::string out;
+  for (const auto& [name, value] : items) {
+    if (!out.empty()) out += '&';
+    out += name + '=' + value;
+  }
+  return out;
+}
+
+// One space for several, none at the ends.
+std::string squeezed(std::string_view text) {
+  std::string out;
+  for (const char c : http::trimmed(text))
+    if (c != ' ' || !out.ends_with(' ')) out += c;
+  return out;
+}
+
+std::string canonical_headers(const http::Headers& headers, const std::vector<std::string>& names) {
+  std::string out;
+  for (const std::string& name : names) {
+    std::string values;
+    for (const http::Header& header : headers)
+      if (header.name == name) values += (values.empty() ? "" : ",") + squeezed(header.value);
+    out += name + ':' + values + '\n';
+  }
+  return out;
+}
+
+std::string join(const std::vector<std::string>& names) {
+  std::string out;
+  for (const std::string& name : names) out += (out.empty() ? "" : ";") + name;
+  return out;
+}
+
+// Who changes a header that was not signed changes the request: S3 wants all of its own signed.
+Result<> check_signed_headers(const SignedRequest& request, const Authorization& authorization) {
+  const auto& names = authorization.signed_headers;
+  const auto is_signed = [&](std::string_view name) { return std::ranges::count(names, name) > 0; };
+  if (!is_signed("host")) return refuse(ErrorCode::kAccessDenied, "The header host must be signed");
+  for (const http::Header& header : request.headers)
+    if (header.name.starts_with("x-amz-") && !is_signed(header.name) &&
+        header.name != "x-amz-content-sha256")
+      return refuse(ErrorCode::kAccessDenied,
+                    "There were headers present in the request which were not signed: {}",
+                    header.name);
+  return {};
+}
+
+Result<> check_time(const Authorization& authorization, int64_t now) {
+  const auto signed_at = http::parse_compact_date(authorization.time);
+  if (!signed_at || !authorization.time.starts_with(authorization.scope.date))
+    return refuse(ErrorCode::kAccessDenied,
+                  "X-Amz-Date must look like 20130524T000000Z, on the day of the credential");
+  const int64_t age = now - *signed_at;
+  if (authorization.expires) {
+    if (age > static_cast<int64_t>(*authorization.expires))
+      return refuse(ErrorCode::kAccessDenied, "Request has expired");
+    if (age < -kSkewMax) return refuse(ErrorCode::kAccessDenied, "Request is not valid yet");
+    return {};
+  }
+  if (age > kSkewMax || age < -kSkewMax)
+    return refuse(ErrorCode::kRequestTimeTooSkewed,
+                  "The request was signed at {}, and here it is {}: set the clock of one of the "
+                  "two machines right",
+                  authorization.time, http::compact_date(now));
+  return {};
+}
+
+}  // namespace
+
+std::string Scope::text() const {
+  return fmt::format("{}/{}/{}/aws4_request", date, region, service);
+}
+
+std::string signing_key(std::string_view secret, const Scope& scope) {
+  const std::string day = hmac_sha256(fmt::format("AWS4{}", secret), scope.date);
+  return hmac_sha256(hmac_sha256(hmac_sha256(day, scope.region), scope.service), "aws4_request");
+}
+
+Result<std::optional<Authorization>> read_authorization(const SignedRequest& request) {
+  Authorization out;
+  if (const auto header = request.headers.find("authorization")) {
+    if (!header->starts_with(kAlgorithm))
+      return refuse(ErrorCode::kInvalidRequest,
+                    "The authorization mechanism you have provided is not supported. Please use "
+                    "AWS4-HMAC-SHA256.");
+    const std::string_view date = request.headers.get("x-amz-date");
+    const auto other = http::parse_http_date(request.headers.get("date"));
+    out.time = !date.empty() || !other ? std::string(date) : http::compact_date(*other);
+    out.payload = request.headers.get("x-amz-content-sha256");
+    if (out.payload.empty())
+      return refuse(ErrorCode::kInvalidRequest,
+                    "Missing required header for this request: x-amz-content-sha256");
+    if (auto read = read_header(header->substr(kAlgorithm.size()), out); !read)
+      return std::unexpected(read.error());
+    return out;
+  }
+  if (request.query.find("X-Amz-Signature=") == request.query.npos) return std::nullopt;
+  if (auto read = read_query(request, out); !read) return std::unexpected(read.error());
+  return out;
+}
+
+std::string sign(const SignedRequest& request, const Authorization& authorization,
+                 std::string_view key) {
+  const std::string path = http::percent_decode(request.path).value_or("");
+  const std::string canonical =
+      fmt::format("{}\n{}\n{}\n{}\n{}\n{}", request.method, http::percent_encode(path, true),
+                  canonical_query(request.query),
+                  canonical_headers(request.headers, authorization.signed_headers),
+                  join(authorization.signed_headers), authorization.payload);
+  const std::string to_sign =
+      fmt::format("{}\n{}\n{}\n{}", kAlgorithm, authorization.time, authorization.scope.text(),
+                  to_hex(Digest::of(Algorithm::kSha256, canonical)));
+  return to_hex(hmac_sha256(key, to_sign));
+}
+
+Result<std::optional<Authorization>> read_form_authorization(const FormFields& fields) {
+  if (field(fields, "policy").empty()) return std::nullopt;
+  Authorization out;
+  const bool old = !fields.contains("x-amz-signature");
+  out.signature = field(fields, old ? "signature" : "x-amz-signature");
+  out.access_key = field(fields, "awsaccesskeyid");
+  out.time = field(fields, "x-amz-date");
+  if (out.signature.empty() || (old && out.access_key.empty()))
+    return refuse(ErrorCode::kInvalidArgument,
+                  "A form with a policy must have the fields x-amz-credential, x-amz-date and "
+                  "x-amz-signature, or AWSAccessKeyId and signature");
+  if (old) return out;
+  if (field(fields, "x-amz-algorithm") != kAlgorithm)
+    return refuse(ErrorCode::kInvalidArgument, "The field x-amz-algorithm must be {}", kAlgorithm);
+  if (auto read = read_credential(field(fields, "x-amz-credential"), out); !read)
+    return std::unexpected(read.error());
+  if (!http::parse_compact_date(out.time) || !out.time.starts_with(out.scope.date))
+    return refuse(ErrorCode::kInvalidArgument,
+                  "The field x-amz-date must look like 20130524T000000Z, on the day of the "
+                  "credential");
+  return out;
+}
+
+std::string sign_policy(std::string_view policy, const Authorization& authorization,
+                        std::string_view key) {
+  if (authorization.scope.date.empty()) return to_base64(hmac_sha1(key, policy));
+  return to_hex(hmac_sha256(key, policy));
+}
+
+Result<> verify_policy(std::string_view policy, const Authorization& authorization,
+                       std::string_view key) {
+  if (equal_secrets(sign_policy(policy, authorization, key), authorization.signature)) return {};
+  return refuse(ErrorCode::kSignatureDoesNotMatch,
+                "The signature of the form's policy does not match. Check your key and signing "
+                "method.");
+}
+
+Result<> verify(const SignedRequest& request, const Authorization& authorization,
+                std::string_view key, int64_t now) {
+  if (!equal_secrets(sign(request, authorization, key), authorization.signature))
+    return refuse(ErrorCode::kSignatureDoesNotMatch,
+                  "The request signature we calculated does not match the signature you provided. "
+                  "Check your key and signing method.");
+  if (auto checked = check_signed_headers(request, authorization); !checked) return checked;
+  return check_time(authorization, now);
+}
+
+}  // namespace dogfs::s3

@@ -1,0 +1,73 @@
+#include "core/s3/xml.h"
+
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace dogfs::s3 {
+
+// XML 1.0 has no control characters. S3 writes them as numbers all the same, and its clients read
+// them, or ask for encoding-type=url.
+std::string xml_escaped(std::string_view text) {
+  std::string out;
+  out.reserve(text.size());
+  for (const char c : text) {
+    const auto byte = static_cast<unsigned char>(c);
+    switch (c) {
+      case '&': out += "&amp;"; break;
+      case '<': out += "&lt;"; break;
+      case '>': out += "&gt;"; break;
+      case '"': out += "&quot;"; break;
+      default:
+        if (byte < 0x20 || byte == 0x7f)
+          out += fmt::format("&#x{:x};", byte);
+        else
+          out += c;
+    }
+  }
+  return out;
+}
+
+std::string_view without_prefix(std::string_view name) {
+  const size_t colon = name.find(':');
+  return colon == name.npos ? name : name.substr(colon + 1);
+}
+
+XmlWriter::XmlWriter(std::string_view root, bool in_namespace)
+    : out_(fmt::format("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<{}{}>", root,
+                       in_namespace ? " xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\"" : "")),
+      open_({std::string(root)}) {}
+
+XmlWriter::Scope XmlWriter::in(std::string_view name) { return in(name, ""); }
+
+XmlWriter::Scope XmlWriter::in(std::string_view name, std::string_view attributes) {
+  out_ += fmt::format("<{}{}{}>", name, attributes.empty() ? "" : " ", attributes);
+  open_.emplace_back(name);
+  return Scope(*this);
+}
+
+XmlWriter& XmlWriter::text(std::string_view name, std::string_view value) {
+  out_ += fmt::format("<{}>{}</{}>", name, xml_escaped(value), name);
+  return *this;
+}
+
+XmlWriter& XmlWriter::number(std::string_view name, uint64_t value) {
+  return text(name, std::to_string(value));
+}
+
+XmlWriter&& XmlWriter::content(std::string_view value) && {
+  out_ += xml_escaped(value);
+  return std::move(*this);
+}
+
+void XmlWriter::close() {
+  out_ += fmt::format("</{}>", open_.back());
+  open_.pop_back();
+}
+
+std::string XmlWriter::end() && {
+  close();
+  return std::move(out_);
+}
+
+}  // namespace dogfs::s3
