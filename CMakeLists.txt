@@ -18,6 +18,7 @@ dogfs_library(raft        core/raft        LINK base)
 dogfs_library(placement   core/placement   LINK base)
 dogfs_library(namespace   core/namespace   LINK base placement)
 dogfs_library(ec          core/ec          LINK base)
+dogfs_library(repair      core/repair      LINK base placement namespace)
 
 # The seam, and what speaks through it.
 dogfs_library(env         core/env         LINK base asio)
@@ -39,17 +40,28 @@ if(NOT DOGFS_PROGRAMS)
   return()  # a part of another project
 endif()
 
+# What is wrong with a cluster, for its command line and its console.
+dogfs_library(health      nodes/health     LINK node_client nlohmann_json::nlohmann_json)
+
+# What HTTP and S3 say, and the gateway that speaks them for a client.
+dogfs_library(http        core/http        LINK base)
+dogfs_library(s3          core/s3          LINK http namespace pugixml::pugixml nlohmann_json::nlohmann_json)
+dogfs_library(gateway     nodes/gateway    LINK node_client health http s3 namespace nlohmann_json::nlohmann_json)
+foreach(part openapi.json index.html style.css icon.svg main.js common.js uploads.js files.js cluster.js users.js activity.js)
+  dogfs_text(gateway nodes/gateway/page/${part} nodes/gateway/page/${part}.inc)
+endforeach()
+
 # Nodes wait: they perform what the pure code decides.
-dogfs_library(nodes       nodes            LINK transport rpc wal chunk raft namespace placement ec proto)
+dogfs_library(nodes       nodes            LINK transport rpc wal chunk raft namespace placement repair ec proto)
 
 # The simulated world; net is the real one. Neither includes the other, and no node includes either.
 dogfs_library(sim_world   sim/world        LINK env)
 dogfs_library(sim_check   sim/check        LINK base raft namespace chunk ec)
-dogfs_library(sim_run     sim/run          LINK sim_world sim_check nodes node_client nlohmann_json::nlohmann_json)
+dogfs_library(sim_run     sim/run          LINK sim_world sim_check nodes node_client gateway nlohmann_json::nlohmann_json)
 dogfs_text(sim_run scenarios/schema.json sim/run/scenario_schema.inc)
 
 # The programs. Simulator and benchmarks are apart: who only stores files need not build them.
-dogfs_library(tool        tools/dogfs      LINK client net nodes allocator OpenSSL::Crypto CLI11::CLI11 nlohmann_json::nlohmann_json)
+dogfs_library(tool        tools/dogfs      LINK client net nodes health gateway allocator OpenSSL::Crypto CLI11::CLI11 nlohmann_json::nlohmann_json)
 set_source_files_properties(tools/dogfs/program.cc PROPERTIES
                             COMPILE_DEFINITIONS DOGFS_VERSION="${PROJECT_VERSION}")
 dogfs_program(dogfs       tools/main       LINK tool)
@@ -76,6 +88,9 @@ dogfs_test(raft_test        tests/core/raft        TOGETHER LINK raft)
 dogfs_test(placement_test   tests/core/placement   TOGETHER LINK placement)
 dogfs_test(namespace_test   tests/core/namespace   TOGETHER LINK namespace)
 dogfs_test(ec_test          tests/core/ec          TOGETHER LINK ec)
+dogfs_test(repair_test      tests/core/repair      TOGETHER LINK repair)
+dogfs_test(http_test        tests/core/http        LINK http)
+dogfs_test(s3_test          tests/core/s3          TOGETHER LINK s3)
 dogfs_test(env_test         tests/core/env         TOGETHER LINK env sim_world)
 dogfs_test(proto_test       tests/core/proto       LINK proto proto_described)
 dogfs_test(rpc_test         tests/core/rpc         LINK rpc sim_world)
@@ -87,7 +102,7 @@ dogfs_test(nodes_test       tests/nodes            TOGETHER LINK nodes sim_run n
 dogfs_test(map_test         tests/replicated_map   TOGETHER LINK nodes sim_world sim_check net)
 dogfs_test(kill_test        tests/kill             TOGETHER LINK nodes node_client sim_world)
 dogfs_test(tools_test       tests/tools            LINK tool)
-dogfs_test(process_test     tests/process          TOGETHER EACH LINK base nlohmann_json::nlohmann_json)
+dogfs_test(process_test     tests/process          TOGETHER EACH LINK base s3 nlohmann_json::nlohmann_json)
 if(TARGET process_test)
   add_dependencies(process_test dogfs)
   target_sources(dogfs_previous PRIVATE ${PROJECT_SOURCE_DIR}/tools/main/main.cc)
@@ -109,6 +124,12 @@ add_test(NAME formats_test COMMAND python3
          ${PROJECT_SOURCE_DIR}/tests/formats/formats_test.py $<TARGET_FILE:dogfs>)
 add_test(NAME manual_test COMMAND python3
          ${PROJECT_SOURCE_DIR}/tests/process/manual_test.py $<TARGET_FILE:dogfs>)
+add_test(NAME rest_test COMMAND python3
+         ${PROJECT_SOURCE_DIR}/tests/gateway/rest_test.py $<TARGET_FILE:dogfs>)
+add_test(NAME gateway_clients_test COMMAND python3
+         ${PROJECT_SOURCE_DIR}/tests/gateway/clients_test.py $<TARGET_FILE:dogfs>)
+add_test(NAME console_test COMMAND python3
+         ${PROJECT_SOURCE_DIR}/tests/gateway/console_test.py $<TARGET_FILE:dogfs>)
 add_test(NAME package_test COMMAND python3
          ${PROJECT_SOURCE_DIR}/tests/process/package_test.py ${PROJECT_BINARY_DIR})
 add_test(NAME install_test COMMAND python3

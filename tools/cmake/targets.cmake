@@ -47,31 +47,37 @@ endfunction()
 
 # What a precompiled header defines (all of CLI11, for one) is compiled once, with the header, not in
 # each file that uses it: a third of the time such a file takes. Clang calls this a module's code.
+# Called before the target is made: Ninja starts files in the order of their targets, and this one
+# takes long.
 function(dogfs_precompile_code target)
   if(DOGFS_SANITIZE OR NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
     return()
   endif()
   set(header ${PROJECT_BINARY_DIR}/CMakeFiles/${target}.dir/cmake_pch.hxx.pch)
-  set(code ${PROJECT_BINARY_DIR}/CMakeFiles/${target}.dir/cmake_pch.o)
-  string(TOUPPER "${CMAKE_BUILD_TYPE}" type)
-  separate_arguments(flags UNIX_COMMAND "${CMAKE_CXX_FLAGS} ${CMAKE_CXX_FLAGS_${type}} ${ARGN}")
-  target_compile_options(${target} PRIVATE $<$<COMPILE_LANGUAGE:CXX>:SHELL:-Xclang\ -fmodules-codegen>)
-  add_custom_command(OUTPUT ${code} DEPENDS ${header} VERBATIM
-    COMMAND ${CMAKE_CXX_COMPILER} ${flags} -std=c++2b -fno-omit-frame-pointer
-            -ffunction-sections -c ${header} -o ${code})
-  set_source_files_properties(${code} PROPERTIES EXTERNAL_OBJECT ON GENERATED ON)
-  add_library(${target}_headers STATIC ${code})
-  set_target_properties(${target}_headers PROPERTIES LINKER_LANGUAGE CXX)
-  target_link_libraries(${target} INTERFACE ${target}_headers)  # it is made after the target's header
-  # Of what no program calls some is nowhere defined.
-  target_link_options(${target} INTERFACE LINKER:--gc-sections)
+  # As a source Ninja knows it by another path than as a result, so it is named twice.
+  set_source_files_properties(${header} PROPERTIES GENERATED ON LANGUAGE CXX OBJECT_DEPENDS ${header})
+  add_library(${target}_headers STATIC ${header})
+  # CMake says that it is C++, Clang has to see by the file's name that it is compiled already. Its
+  # cache can't read it.
+  target_compile_options(${target}_headers PRIVATE "SHELL:-x none" -ffunction-sections
+                         -Wno-unused-command-line-argument ${ARGN})
+  set_target_properties(${target}_headers PROPERTIES CXX_COMPILER_LAUNCHER "")
+endfunction()
+
+function(dogfs_use_precompiled_code target)
+  if(TARGET ${target}_headers)
+    target_compile_options(${target} PRIVATE $<$<COMPILE_LANGUAGE:CXX>:SHELL:-Xclang\ -fmodules-codegen>)
+    target_link_libraries(${target} INTERFACE ${target}_headers)  # it is made after the target's header
+    # Of what no program calls some is nowhere defined.
+    target_link_options(${target} INTERFACE LINKER:--gc-sections)
+  endif()
 endfunction()
 
 function(dogfs_precompile target folder)
   dogfs_sees_asio(asio ${target})
   if(target STREQUAL "dogfs_tool")
     target_precompile_headers(${target} PRIVATE ${PROJECT_SOURCE_DIR}/${folder}/precompiled.h)
-    dogfs_precompile_code(${target})
+    dogfs_use_precompiled_code(${target})
   elseif(target STREQUAL "dogfs_base")
     target_precompile_headers(dogfs_base PRIVATE ${PROJECT_SOURCE_DIR}/core/base/precompiled.h)
   elseif(target STREQUAL "dogfs_env")
@@ -97,6 +103,7 @@ function(dogfs_test_frame out target)
   if(TARGET ${frame})
     return()
   endif()
+  dogfs_precompile_code(${frame} -O0)
   add_library(${frame} STATIC ${PROJECT_SOURCE_DIR}/tests/main.cc)
   target_include_directories(${frame} PRIVATE ${PROJECT_SOURCE_DIR})
   target_link_libraries(${frame} PRIVATE rapidcheck fmt::fmt)
@@ -105,7 +112,7 @@ function(dogfs_test_frame out target)
   endif()
   target_compile_options(${frame} PRIVATE -O0)
   target_precompile_headers(${frame} PRIVATE ${PROJECT_SOURCE_DIR}/${header})
-  dogfs_precompile_code(${frame} -O0)
+  dogfs_use_precompiled_code(${frame})
 endfunction()
 
 include(tools/cmake/compiled_alone.cmake)
@@ -119,6 +126,9 @@ function(dogfs_library name folder)
   cmake_parse_arguments(arg "" "" "LINK" ${ARGN})
   dogfs_sources(sources ${folder})
   if(sources)
+    if(name STREQUAL "tool")
+      dogfs_precompile_code(dogfs_tool)
+    endif()
     add_library(dogfs_${name} STATIC ${sources})
     target_include_directories(dogfs_${name} PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>)
     dogfs_link(dogfs_${name} PUBLIC ${arg_LINK})

@@ -74,13 +74,22 @@ def project_files(path: pathlib.Path, found: dict[str, str]) -> dict[str, str]:
     return found
 
 
-def generate_messages() -> pathlib.Path:
-    """The headers that protoc writes; a build has them somewhere else."""
+def generate_texts(out: pathlib.Path) -> None:
+    """The files that sources include as literals (dogfs_text in tools/cmake)."""
+    for page in (ROOT / "nodes/gateway/page").iterdir():
+        literal = out / "nodes/gateway/page" / (page.name + ".inc")
+        literal.parent.mkdir(parents=True, exist_ok=True)
+        literal.write_text(f'R"text({page.read_text()})text"\n')
+
+
+def generate_sources() -> pathlib.Path:
+    """What the build writes and sources include; a build has it somewhere else."""
     out = ROOT / "build/linters-generated"
     out.mkdir(parents=True, exist_ok=True)
     schemas = sorted((ROOT / "core/proto").glob("*.proto"))
     subprocess.run(["protoc", f"--proto_path={ROOT}", f"--cpp_out=lite:{out}", *schemas],
                    check=True)
+    generate_texts(out)
     return out
 
 
@@ -120,7 +129,7 @@ def run_tidy(files: list[pathlib.Path]) -> bool:
           flush=True)
     if not open_files:
         return True
-    generated = generate_messages()
+    generated = generate_sources()
     good = True
     groups = []
     for _, folder in itertools.groupby(sorted(open_files), lambda file: file.parent):

@@ -1,0 +1,112 @@
+#include "nodes/gateway/gateway.h"
+
+#include <algorithm>
+
+#include "core/env/nursery.h"
+#include "core/namespace/cluster_version.h"
+
+namespace dogfs::nodes {
+namespace {
+
+constexpr Duration kAskAgain = 1s;
+constexpr std::string_view kAlive = "/-/alive";  // no bucket has such a name
+constexpr std::string_view kReady = "/-/ready";
+
+// An object that a browser opens as a page has an origin of its own, and not the console's, whose
+// session its scripts could use.
+class StrangePage final : public HttpExchange {
+ public:
+  explicit StrangePage(HttpExchange& exchange) : exchange_(exchange) {}
+
+  const HttpRequest& request() const override { return exchange_.request(); }
+  bool answered() const override { return exchange_.answered(); }
+  Task<Result<Buffer>> read(size_t max) override { return exchange_.read(max); }
+  Task<Result<void>> write(Buffer bytes) override { return exchange_.write(std::move(bytes)); }
+  Task<Result<void>> answer(HttpResponse response, std::string body) override {
+    return exchange_.answer(apart(std::move(response)), std::move(body));
+  }
+  Task<Result<void>> begin(HttpResponse response, uint64_t length) override {
+    return exchange_.begin(apart(std::move(response)), length);
+  }
+
+ private:
+  static HttpResponse apart(HttpResponse response) {
+    response.headers.set("content-security-policy",
+                         "sandbox allow-scripts allow-forms allow-popups allow-downloads");
+    return response;
+  }
+
+  HttpExchange& exchange_;
+};
+
+}  // namespace
+
+Gateway::Gateway(Env& env, GatewayOptions options)
+    : env_(env),
+      options_(std::move(options)),
+      client_(env, options_.client),
+      admin_(env, options_.client.metadata, options_.client.cluster),
+      s3_(env, client_, options_.s3),
+      rest_(env, client_, admin_, s3_.access(), options_.s3),
+      server_(env, options_.bounds, [this](HttpExchange& exchange) { return serve(exchange); }) {}
+
+Task<Result<void>> Gateway::run() {
+  auto listener = env_.network().listen(options_.listen);
+  if (!listener) co_return fail(std::move(listener).error());
+  env_.log().info("gateway: serves S3, REST and the console on {}",
+                  (*listener)->address().to_string());
+  Result<void> ended;
+  co_await nursery(env_, [&](Nursery& children) -> Task<> {
+    children.spawn(client_.run());
+    children.spawn(admin_.run());
+    return serve_when_ready(children, *std::move(listener), ended);
+  });
+  co_return ended;
+}
+
+Task<> Gateway::serve_when_ready(Nursery& children, std::unique_ptr<Listener> listener,
+                                 Result<void>& ended) {
+  children.spawn(server_.serve(std::move(listener)));
+  ended = co_await check_version();
+  if (ended) co_await children.join();
+}
+
+// A cluster that does not answer yet is waited for.
+Task<Result<void>> Gateway::check_version() {
+  for (;; co_await env_.sleep(kAskAgain)) {
+    const auto status = co_await client_.cluster_status();
+    if (!status) continue;
+    const uint32_t version = status->settings.cluster_version;
+    if (version >= metadata::kObjectsVersion) co_return Result<void>();
+    co_return fail(Code::kUnsupported,
+                   "the gateway needs cluster version {}, this cluster is at {}; when all servers "
+                   "run this build: dogfs admin upgrade",
+                   metadata::kObjectsVersion, version);
+  }
+}
+
+Task<> Gateway::serve(HttpExchange& exchange) {
+  const HttpRequest& request = exchange.request();
+  if (request.path == kAlive || request.path == kReady) {
+    const bool well = request.path == kAlive || co_await client_.stat("/");
+    (void)co_await exchange.answer({.status = well ? 200 : 503, .headers = {}},
+                                   well ? "ok\n" : "no metadata leader answers\n");
+    co_return;
+  }
+  const bool own = !names_bucket(request);
+  if (own && RestService::serves(request.path)) co_return co_await rest_.serve(exchange);
+  if (own && ConsolePage::serves(request)) co_return co_await page_.serve(exchange);
+  if (!wants_page(request)) co_return co_await s3_.serve(exchange);
+  StrangePage page(exchange);
+  co_await s3_.serve(page);
+}
+
+// Its host does; then all paths are keys.
+bool Gateway::names_bucket(const HttpRequest& request) const {
+  const std::string_view host = request.headers.get("host");
+  const std::string_view name = host.substr(0, host.find(':'));
+  return std::ranges::any_of(
+      options_.s3.domains, [&](const std::string& domain) { return name.ends_with('.' + domain); });
+}
+
+}  // namespace dogfs::nodes

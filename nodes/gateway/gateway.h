@@ -1,0 +1,48 @@
+#pragma once
+// Gateway: the node that HTTP clients speak to. It keeps nothing: all is in the cluster, and any
+// number of gateways run side by side. Owned by a program or a simulated host, which runs it.
+
+#include <optional>
+
+#include "nodes/client/client.h"
+#include "nodes/client/group_admin.h"
+#include "nodes/gateway/console_page.h"
+#include "nodes/gateway/http_server.h"
+#include "nodes/gateway/rest_service.h"
+#include "nodes/gateway/s3_service.h"
+
+namespace dogfs::nodes {
+
+struct GatewayOptions {
+  Address listen;
+  ClientOptions client;
+  S3Options s3;
+  HttpBounds bounds;
+};
+
+class Gateway {
+ public:
+  Gateway(Env& env, GatewayOptions options);
+
+  // Serves until it is cancelled. kExists: somebody has the address; kUnavailable, kInvalid: it is
+  // none of this machine; kUnsupported: the cluster's version is too low.
+  Task<Result<void>> run();
+
+ private:
+  Task<> serve_when_ready(Nursery& children, std::unique_ptr<Listener> listener,
+                          Result<void>& ended);
+  Task<Result<void>> check_version();
+  Task<> serve(HttpExchange& exchange);
+  bool names_bucket(const HttpRequest& request) const;
+
+  Env& env_;
+  const GatewayOptions options_;
+  Client client_;
+  GroupAdmin admin_;
+  S3Service s3_;
+  RestService rest_;
+  const ConsolePage page_;
+  HttpServer server_;
+};
+
+}  // namespace dogfs::nodes

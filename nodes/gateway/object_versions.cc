@@ -1,0 +1,223 @@
+#include "nodes/gateway/object_versions.h"
+
+#include <algorithm>
+
+#include "nodes/gateway/object_labels.h"
+
+namespace dogfs::nodes {
+namespace {
+
+using metadata::LabelKind;
+using s3::ErrorCode;
+
+std::unexpected<s3::Error> no_such_version() {
+  return s3::refuse(ErrorCode::kNoSuchVersion, "The specified version does not exist.");
+}
+
+// The directory of the key's former versions.
+s3::Result<std::string> former_path(const S3Call& call, std::string_view key) {
+  TRY(place, s3::place_of(key));
+  const std::string path = place.directory ? place.path + s3::path_of_last("") : place.path;
+  return fmt::format("{}/{}{}/{}", call.bucket_path(), s3::kVersions, path, metadata::kOwnObject);
+}
+
+// Where the latest version is, or would be.
+Task<s3::Result<std::string>> latest_path(S3Call& call, std::string key) {
+  auto found = co_await find_latest(call, key);
+  if (found) co_return std::move(found->path);
+  if (found.error().code != ErrorCode::kNoSuchKey) co_return std::unexpected(found.error());
+  CO_TRY(path, file_path(call, key));
+  const auto there = co_await call.client.stat(path);
+  const bool directory = there && there->attributes.kind == metadata::EntryKind::kDirectory;
+  co_return directory ? fmt::format("{}/{}", path, metadata::kOwnObject) : path;
+}
+
+Task<s3::Result<>> drop(S3Call& call, metadata::Remove remove) {
+  remove.forever = true;
+  const std::string path = remove.path;
+  const auto removed = co_await call.client.remove(std::move(remove));
+  if (!removed && removed.error().is(Code::kPrecondition))
+    co_return s3::refuse(ErrorCode::kPreconditionFailed, "The object was replaced meanwhile");
+  if (!removed && !removed.error().is(Code::kNotFound))
+    co_return std::unexpected(translate(removed.error()));
+  co_await prune(call, path);
+  co_return s3::Result<>();
+}
+
+// The former version gets the key's path, in place of `replaced` if that is given.
+Task<s3::Result<>> promote(S3Call& call, std::string former, std::string path,
+                           std::optional<metadata::FileVersion> replaced) {
+  CO_TRY_VOID(co_await place(call, path, replaced.has_value(), [&](std::string at) {
+    return call.client.rename(metadata::Rename{
+        .from = former, .to = std::move(at), .no_replace = !replaced, .version = replaced});
+  }));
+  co_await prune(call, former);
+  co_return s3::Result<>();
+}
+
+}  // namespace
+
+Task<s3::Result<Versioning>> versioning_of(S3Call& call) {
+  const auto bucket = co_await call.client.stat(call.bucket_path());
+  if (!bucket && !bucket.error().is(Code::kNotFound))
+    co_return std::unexpected(translate(bucket.error()));
+  if (!bucket || bucket->attributes.kind != metadata::EntryKind::kDirectory)
+    co_return s3::refuse(ErrorCode::kNoSuchBucket, "The specified bucket does not exist");
+  const auto state =
+      find_label(bucket->attributes.inode.labels, LabelKind::kXattr, kVersioningLabel);
+  if (!state) co_return Versioning::kNever;
+  co_return *state == "Enabled" ? Versioning::kEnabled : Versioning::kSuspended;
+}
+
+std::string version_id(const metadata::Attributes& attributes) {
+  return find_label(attributes.inode.labels, LabelKind::kXattr, metadata::kVersionLabel)
+      .value_or("null");
+}
+
+bool is_marker(const metadata::Attributes& attributes) {
+  return find_label(attributes.inode.labels, LabelKind::kXattr, metadata::kMarkerLabel).has_value();
+}
+
+void NewVersion::add_to(http::Headers& headers) const {
+  if (!id.empty()) headers.add("x-amz-version-id", id);
+}
+
+Task<s3::Result<NewVersion>> new_version(S3Call& call, std::string key) {
+  NewVersion out;
+  CO_TRY(versioning, co_await versioning_of(call));
+  out.versioning = versioning;
+  if (versioning == Versioning::kNever) co_return out;
+  CO_TRY(directory, former_path(call, key));
+  const bool enabled = versioning == Versioning::kEnabled;
+  if (enabled) {
+    const uint64_t high = call.env.random().next();
+    out.id = fmt::format("{:016x}{:016x}", high, call.env.random().next());
+  }
+  out.keep =
+      metadata::Keep{.directory = std::move(directory), .unversioned = enabled, .marker = {}};
+  co_return out;
+}
+
+Task<s3::Result<std::vector<FoundObject>>> former_versions(S3Call& call, std::string key) {
+  CO_TRY(directory, former_path(call, key));
+  std::vector<FoundObject> out;
+  std::string after;
+  for (bool more = true; more;) {
+    metadata::ListQuery query{.path = directory, .after = after, .limit = limits::kListPageMax};
+    query.labels = {"etag", std::string(metadata::kVersionLabel),
+                    std::string(metadata::kMarkerLabel)};
+    auto listed = co_await call.client.list(std::move(query));
+    const bool none =
+        !listed && (listed.error().is(Code::kNotFound) || listed.error().is(Code::kPrecondition));
+    if (none) co_return out;
+    if (!listed) co_return std::unexpected(translate(listed.error()));
+    for (metadata::ListEntry& entry : listed->listing.entries) {
+      after = entry.name;
+      out.push_back({directory + '/' + entry.name, std::move(entry.attributes)});
+    }
+    more = listed->listing.more;
+  }
+  co_return out;
+}
+
+Task<> forget_null(S3Call& call, std::string key) {
+  const auto former = co_await former_versions(call, key);
+  if (!former) co_return;
+  const auto latest = co_await find_latest(call, key);
+  // A marker that is the latest one is what was just made.
+  const size_t first = !latest && !former->empty() && is_marker(former->front().attributes) ? 1 : 0;
+  for (size_t i = first; i < former->size(); ++i)
+    if (version_id((*former)[i].attributes) == "null")
+      (void)co_await drop(call, {.path = (*former)[i].path});
+}
+
+Task<s3::Result<FoundObject>> find_version(S3Call& call, std::string key, std::string id) {
+  auto latest = co_await find_latest(call, key);
+  if (latest && version_id(latest->attributes) == id) co_return latest;
+  if (!latest && latest.error().code != ErrorCode::kNoSuchKey)
+    co_return std::unexpected(latest.error());
+  CO_TRY(former, co_await former_versions(call, key));
+  const auto found = std::ranges::find_if(
+      former, [&](const FoundObject& object) { return version_id(object.attributes) == id; });
+  if (found == former.end()) co_return no_such_version();
+  CO_TRY(whole, translate(co_await call.client.stat(found->path)));  // with all its labels
+  co_return FoundObject{found->path, std::move(whole.attributes)};
+}
+
+void Removal::add_to(http::Headers& headers) const {
+  if (!version.empty()) headers.add("x-amz-version-id", version);
+  if (marker) headers.add("x-amz-delete-marker", "true");
+}
+
+Task<s3::Result<Removal>> remove_latest(S3Call& call, std::string key) {
+  CO_TRY(version, co_await new_version(call, key));
+  version.keep->marker = version.id;
+  CO_TRY(path, co_await latest_path(call, key));
+  std::string removed = path;
+  CO_TRY_VOID(co_await place(call, path, false, [&](std::string at) {
+    removed = at;
+    return call.client.remove(metadata::Remove{.path = std::move(at), .keep = version.keep});
+  }));
+  if (version.versioning == Versioning::kSuspended) co_await forget_null(call, key);
+  co_await prune(call, removed);
+  co_return Removal{.version = version.id.empty() ? "null" : version.id, .marker = true};
+}
+
+namespace {
+
+// Nothing: the version was not where it had been a moment ago.
+using Attempt = std::optional<Removal>;
+
+// The one before takes its place, if it is no marker.
+Task<s3::Result<Attempt>> remove_current(S3Call& call, FoundObject latest,
+                                         std::vector<FoundObject>& former) {
+  const auto version = latest.attributes.version();
+  const bool next = !former.empty() && !is_marker(former.front().attributes);
+  auto removed = next ? co_await promote(call, former.front().path, latest.path, version)
+                      : co_await drop(call, {.path = latest.path, .version = version});
+  if (removed) co_return Removal{.version = version_id(latest.attributes), .marker = false};
+  const ErrorCode code = removed.error().code;
+  if (code == ErrorCode::kPreconditionFailed || code == ErrorCode::kNoSuchKey)
+    co_return std::nullopt;
+  co_return std::unexpected(removed.error());
+}
+
+Task<s3::Result<Attempt>> remove_former(S3Call& call, std::string key, std::string id, bool latest,
+                                        std::vector<FoundObject>& former) {
+  const auto found = std::ranges::find_if(
+      former, [&](const FoundObject& object) { return version_id(object.attributes) == id; });
+  if (found == former.end()) co_return Removal{.version = id, .marker = false};  // it is done
+  const auto next = found + 1;
+  const bool was_latest = !latest && found == former.begin();
+  if (was_latest && next != former.end() && !is_marker(next->attributes)) {
+    CO_TRY(path, file_path(call, key));
+    const auto promoted = co_await promote(call, next->path, std::move(path), std::nullopt);
+    if (!promoted) co_return std::nullopt;
+  }
+  const auto removed =
+      co_await call.client.remove(metadata::Remove{.path = found->path, .forever = true});
+  if (!removed && removed.error().is(Code::kNotFound)) co_return std::nullopt;
+  CO_TRY_VOID(translate(removed));
+  co_await prune(call, found->path);
+  co_return Removal{.version = id, .marker = is_marker(found->attributes)};
+}
+
+}  // namespace
+
+Task<s3::Result<Removal>> remove_one(S3Call& call, std::string key, std::string id) {
+  constexpr int kAttemptsMax = 16;  // others may remove versions of the same key
+  for (int i = 0; i < kAttemptsMax; ++i) {
+    const auto latest = co_await find_latest(call, key);
+    if (!latest && latest.error().code != ErrorCode::kNoSuchKey)
+      co_return std::unexpected(latest.error());
+    const bool current = latest && version_id(latest->attributes) == id;
+    CO_TRY(former, co_await former_versions(call, key));
+    CO_TRY(removed, current ? co_await remove_current(call, *latest, former)
+                            : co_await remove_former(call, key, id, latest.has_value(), former));
+    if (removed) co_return *removed;
+  }
+  co_return s3::refuse(ErrorCode::kServiceUnavailable,
+                       "Others remove versions of this key all the time; try again");
+}
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,62 @@
+#pragma once
+// S3Import: takes over a bucket of any server of the S3 API: the bytes, metadata and tags of its
+// objects. What is there already with the same tag is left alone, so an import that was interrupted
+// goes on where it was. Bytes are compared with their MD5 where the server tells it. Owned by a
+// program; one run().
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "core/s3/answers.h"
+#include "nodes/client/client.h"
+#include "nodes/gateway/s3_client.h"
+
+namespace dogfs {
+class Nursery;
+}
+
+namespace dogfs::nodes {
+
+struct ImportRequest {
+  S3Endpoint from;
+  std::string bucket;
+  std::string prefix;  // of keys; they keep it
+  std::string to;      // the bucket here, made if it is missing
+  uint32_t at_once = 8;
+};
+
+struct ImportCounts {
+  uint64_t objects = 0;  // that were copied
+  uint64_t bytes = 0;
+  uint64_t left_alone = 0;            // that were there
+  uint64_t without_digest = 0;        // copied, and compared by their length alone
+  std::vector<std::string> failures;  // "key: why", the first of them
+  uint64_t failed = 0;
+};
+
+class S3Import {
+ public:
+  // Both outlive it. `progress` is called now and then.
+  S3Import(Env& env, Client& client, ImportRequest request,
+           std::function<void(const ImportCounts&)> progress);
+
+  // An error: the bucket could not be listed. Objects that failed are in the counts.
+  Task<Result<ImportCounts>> run();
+
+ private:
+  Task<Result<void>> make_bucket();
+  Task<Result<s3::ListedPage>> list(S3Client& client, std::string token);
+  Task<> copy_page(Nursery& children, std::vector<s3::ListedObject>& objects, size_t& next);
+  Task<> copy_some(std::vector<s3::ListedObject>& objects, size_t& next);
+  Task<Result<bool>> copy(S3Client& client, s3::ListedObject object);
+
+  Env& env_;
+  Client& client_;
+  const ImportRequest request_;
+  const std::function<void(const ImportCounts&)> progress_;
+  ImportCounts counts_;
+};
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,179 @@
+#include "nodes/gateway/s3_service.h"
+
+#include <algorithm>
+
+#include "core/namespace/path.h"
+#include "core/s3/key_path.h"
+#include "core/s3/policy_actions.h"
+#include "core/s3/requests.h"
+#include "nodes/gateway/s3_acl.h"
+#include "nodes/gateway/s3_cors.h"
+#include "nodes/gateway/s3_routes.h"
+
+namespace dogfs::nodes {
+using s3::ErrorCode;
+
+namespace {
+
+// Who sends a form says in it who that is, and a browser that asks what it may send says nothing:
+// their handlers look themselves. A form has no query: that could name another operation.
+bool names_nobody(const S3Call& call) {
+  const HttpRequest& request = call.exchange.request();
+  const bool form = request.method == "POST" && call.key.empty() && call.query.empty() &&
+                    request.headers.get("content-type").starts_with("multipart/form-data");
+  return form || request.method == "OPTIONS";
+}
+
+// The object that a request copies from, of another bucket perhaps.
+Task<s3::Result<>> check_copy_source(S3Call& call) {
+  const std::string_view header = call.headers().get("x-amz-copy-source");
+  std::string source =
+      http::percent_decode(header.substr(0, header.rfind("?versionId="))).value_or("");
+  if (source.starts_with('/')) source.erase(0, 1);
+  const size_t slash = std::min(source.find('/'), source.size());
+  if (slash == 0 || slash + 1 >= source.size()) co_return s3::Result<>();  // the handler refuses it
+  if (source.starts_with('.'))
+    co_return s3::refuse(ErrorCode::kNoSuchBucket, "The specified bucket does not exist");
+  co_return co_await call.access->check(call.caller, {.action = "s3:GetObject",
+                                                      .bucket = source.substr(0, slash),
+                                                      .key = source.substr(slash + 1),
+                                                      .request = &call.exchange.request(),
+                                                      .query = {}});
+}
+
+// One that may not be deleted is enough: then nothing is.
+Task<s3::Result<>> check_deletions(S3Call& call, std::string xml) {
+  CO_TRY(asked, s3::read_deletion(xml));
+  for (const s3::DeletedKey& one : asked.keys)
+    CO_TRY_VOID(co_await call.may(
+        one.version.empty() ? "s3:DeleteObject" : "s3:DeleteObjectVersion", one.key));
+  co_return s3::Result<>();
+}
+
+Task<s3::Result<>> check_expected_owner(S3Call& call) {
+  const auto expected = call.headers().find("x-amz-expected-bucket-owner");
+  if (!expected || call.bucket.empty()) co_return s3::Result<>();
+  CO_TRY(bucket, co_await call.access->bucket(call.bucket));
+  if (bucket.owner == *expected) co_return s3::Result<>();
+  co_return s3::refuse(ErrorCode::kAccessDenied, "Access Denied: the bucket has another owner");
+}
+
+}  // namespace
+
+S3Service::S3Service(Env& env, Client& client, S3Options options)
+    : env_(env),
+      client_(client),
+      options_(std::move(options)),
+      access_(env, client, options_.keys) {}
+
+Task<> S3Service::serve(HttpExchange& exchange) {
+  const auto done = co_await handle(exchange);
+  if (done) co_return;
+  const HttpRequest& request = exchange.request();
+  env_.log().debug("s3: {} {} is refused with {}: {}", request.method,
+                   metadata::shown(request.path), error_name(done.error().code),
+                   done.error().message);
+  co_await answer_error(exchange, done.error());
+}
+
+Task<s3::Result<>> S3Service::handle(HttpExchange& exchange) {
+  AccessExchange gate(exchange, answer_error);
+  S3Call call{.env = env_,
+              .client = client_,
+              .exchange = gate,
+              .region = options_.region,
+              .query = {},
+              .bucket = {},
+              .key = {},
+              .authorization = {},
+              .signing_key = {},
+              .access = &access_,
+              .before_answer = &gate.before_answer};
+  CO_TRY_VOID(find_target(call));
+  if (exchange.request().method != "OPTIONS") co_await s3api::add_cors_headers(call);
+  if (!names_nobody(call)) CO_TRY_VOID(co_await authenticate(call));
+  const S3Handler handler = find_handler(call);
+  if (handler == nullptr)
+    co_return s3::refuse(ErrorCode::kNotImplemented,
+                         "A header or query you provided implies functionality that is not "
+                         "implemented. What is stands in the README of the gateway");
+  if (!names_nobody(call)) CO_TRY_VOID(co_await authorize(call));
+  co_return co_await handler(call);
+}
+
+s3::Result<> S3Service::find_target(S3Call& call) const {
+  const HttpRequest& request = call.exchange.request();
+  auto query = http::parse_query(request.query);
+  const auto path = http::percent_decode(request.path);
+  if (!query || !path)
+    return s3::refuse(ErrorCode::kInvalidUri, "Couldn't parse the specified URI.");
+  call.query = *std::move(query);
+  std::string_view rest(*path);
+  rest.remove_prefix(std::min<size_t>(1, rest.size()));
+  const std::string_view host = request.headers.get("host");
+  const std::string_view name = host.substr(0, host.find(':'));
+  for (const std::string& domain : options_.domains)
+    if (name.size() > domain.size() + 1 && name.ends_with('.' + domain))
+      call.bucket = name.substr(0, name.size() - domain.size() - 1);
+  if (call.bucket.empty()) {
+    const size_t slash = std::min(rest.find('/'), rest.size());
+    call.bucket = rest.substr(0, slash);
+    rest.remove_prefix(std::min(slash + 1, rest.size()));
+  }
+  call.key = rest;
+  if (call.bucket.empty()) return {};
+  if (metadata::check_name(call.bucket) && !call.bucket.starts_with('.')) return {};
+  return s3::refuse(ErrorCode::kInvalidBucketName, "The specified bucket is not valid.");
+}
+
+Task<s3::Result<>> S3Service::authenticate(S3Call& call) {
+  const HttpRequest& request = call.exchange.request();
+  const s3::SignedRequest is_signed{.method = request.method,
+                                    .path = request.path,
+                                    .query = request.query,
+                                    .headers = request.headers};
+  CO_TRY(authorization, s3::read_authorization(is_signed));
+  if (!authorization) {
+    if (call.has("AWSAccessKeyId"))
+      co_return s3::refuse(ErrorCode::kInvalidRequest,
+                           "The authorization mechanism you have provided is not supported. Please "
+                           "use AWS4-HMAC-SHA256; the AWS CLI does after: aws configure set "
+                           "default.s3.signature_version s3v4");
+    const std::string_view payload = request.headers.get("x-amz-content-sha256");
+    call.authorization.payload = payload.empty() ? "UNSIGNED-PAYLOAD" : payload;
+    co_return s3::Result<>();
+  }
+  CO_TRY(holder, co_await access_.find_key(authorization->access_key));
+  constexpr int64_t kSecond = 1'000'000'000;
+  call.signing_key = signing_key(holder.secret, authorization->scope);
+  CO_TRY_VOID(
+      verify(is_signed, *authorization, call.signing_key, env_.wall_now().nanoseconds / kSecond));
+  call.authorization = *std::move(authorization);
+  call.caller = std::move(holder.caller);
+  call.owner = call.caller.id;
+  co_return s3::Result<>();
+}
+
+Task<s3::Result<>> S3Service::authorize(S3Call& call) {
+  if (s3::names_several(call.query))
+    co_return s3::refuse(ErrorCode::kInvalidArgument,
+                         "Conflicting query string parameters: they name several operations");
+  const std::string action = s3::action_of(call.exchange.request().method, !call.bucket.empty(),
+                                           !call.key.empty(), call.query);
+  const bool deletes = action == "s3:DeleteObject" && call.key.empty();
+  if (deletes)
+    call.on_xml = [&call](std::string xml) { return check_deletions(call, std::move(xml)); };
+  else
+    CO_TRY_VOID(co_await call.may(action, call.key));
+  if (call.headers().has("x-amz-copy-source")) CO_TRY_VOID(co_await check_copy_source(call));
+  CO_TRY_VOID(co_await check_expected_owner(call));
+  if (action.starts_with("s3:ListBucket") || action == "s3:ListMultipartUploadParts") {
+    CO_TRY(bucket, co_await access_.bucket(call.bucket));
+    call.owner = bucket.owner;
+  }
+  if (action == "s3:PutObject")
+    CO_TRY_VOID(co_await s3api::prepare_ownership(call, s3api::acl_headers(call.headers())));
+  co_return s3::Result<>();
+}
+
+}  // namespace dogfs::nodes

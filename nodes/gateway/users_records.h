@@ -1,0 +1,43 @@
+#pragma once
+// UsersRecords: small texts by kind and name, kept in the metadata of the cluster: each is the
+// label of an empty file /.users/KIND/NAME. So one question reads a text with its version, or a
+// thousand of them, and any number of programs change them side by side. Owned by its user; any
+// number of calls at a time.
+
+#include <string>
+#include <vector>
+
+#include "core/env/task.h"
+#include "core/namespace/inode.h"
+#include "nodes/client/client.h"
+
+namespace dogfs::nodes {
+
+struct UsersRecord {
+  std::string name;
+  std::string text;  // at most 15 KiB
+  metadata::FileVersion version;
+};
+
+class UsersRecords {
+ public:
+  explicit UsersRecords(Client& client) : client_(client) {}  // outlives it
+
+  // kNotFound.
+  Task<Result<UsersRecord>> read(std::string kind, std::string name);
+  // All of a kind, by name.
+  Task<Result<std::vector<UsersRecord>>> list(std::string kind);
+  // kExists.
+  Task<Result<void>> add(std::string kind, UsersRecord record);
+  // kPrecondition: somebody else changed it meanwhile.
+  Task<Result<void>> replace(std::string kind, UsersRecord record);
+  // kNotFound.
+  Task<Result<void>> remove(std::string kind, std::string name);
+
+ private:
+  Task<Result<void>> make_home(std::string kind);
+
+  Client& client_;
+};
+
+}  // namespace dogfs::nodes
