@@ -93,7 +93,25 @@ bool came_of(const Operation& operation, const metadata::Command& command) {
   return sent && asks_for(operation, command.operation);
 }
 
+constexpr std::string_view kObjects = "/objects/";
+
+template <class Operation>
+bool is_of_objects(const Operation& operation) {
+  if constexpr (requires { operation.to.starts_with(kObjects); })
+    return operation.to.starts_with(kObjects);
+  else if constexpr (requires { operation.path.starts_with(kObjects); })
+    return operation.path.starts_with(kObjects);
+  else
+    return false;
+}
+
+// Gateways ask for it: what they do is judged by what their own clients were told.
+bool of_objects(const metadata::Operation& command) {
+  return std::visit([](const auto& operation) { return is_of_objects(operation); }, command);
+}
+
 bool changes_the_tree(const metadata::Operation& command) {
+  if (of_objects(command)) return false;
   const auto* made = std::get_if<MakeDirectory>(&command);
   if (made != nullptr && made->path == metadata::kPacksDirectory) return false;  // of no tree
   return std::holds_alternative<Publish>(command) || std::holds_alternative<PutInline>(command) ||

@@ -11,6 +11,8 @@ namespace dogfs::sim {
 bool came_of(const Operation& operation, const metadata::Command& command);
 // It may change what a client sees of files and directories.
 bool changes_the_tree(const metadata::Operation& command);
+// What gateways do for their own clients, whose history says whether it was right.
+bool of_objects(const metadata::Operation& command);
 // It begins or ends an upload's lease.
 bool leases(const metadata::Operation& command);
 

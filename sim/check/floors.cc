@@ -53,6 +53,7 @@ constexpr Floor kFloors[] = {
     {"census_logs", 3'000},
     {"shards_lost", 350},
     {"logs_lost", 50},
+    {"blocks_repaired", 500},
     {"snapshots_restored", 800},
     {"snapshots_received", 50},
     {"kill", 1'000},

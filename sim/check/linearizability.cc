@@ -408,6 +408,12 @@ void Checker::follow_lease(const CommittedCommand& committed) {
 }
 
 void Checker::start_upload(const CommittedCommand& committed, const StartUpload& start) {
+  if (of_objects(committed.command.operation)) {
+    if (!committed.response) return;
+    const auto& file = std::get<metadata::UploadStarted>(*committed.response).file;
+    uploads_.emplace(file, Upload{.client = committed.command.client, .directory = {}});
+    return;
+  }
   const auto directory = tree_.start_upload(start.path, start.overwrite);
   const bool too_small = servers_.size() < start.policy.value_or(policy_).width();
   if (directory && too_small && !committed.response &&

@@ -30,13 +30,11 @@ struct Demand {
 Result<void> check_cells(const Demand& demand, ByteView shard, ByteView table,
                          const chunk::ShardFacts& facts) {
   TRY(checksums, chunk::decode_table(table, demand.identity.cluster, facts));
-  uint64_t offset = 0;
-  for (const uint32_t checksum : checksums) {
-    const uint64_t length = std::min<uint64_t>(demand.shape.cell_bytes, shard.size() - offset);
-    const ByteView cell = shard.subspan(offset, length);
-    if (chunk::cell_checksum(demand.identity, offset, cell) != checksum)
-      return fail(Code::kCorrupt, "the cell at {} is wrong", offset);
-    offset += length;
+  for (uint64_t unit = 0; unit < checksums.size(); ++unit) {
+    const auto [offset, length] = facts.units().range(unit);
+    if (chunk::cell_checksum(demand.identity, offset, shard.subspan(offset, length)) !=
+        checksums[unit])
+      return fail(Code::kCorrupt, "its bytes at {} are wrong", offset);
   }
   return {};
 }
@@ -55,6 +53,15 @@ Result<ByteView> read_shard(const Demand& demand, ByteView file) {
   TRY_VOID(
       check_cells(demand, shard, file.subspan(facts.shard_length, facts.table_bytes()), facts));
   return shard;
+}
+
+// Of these some server may hold a copy that no row names, until it is ordered to delete it.
+std::set<BlockId> repaired_blocks(const std::vector<CommittedCommand>& commands) {
+  std::set<BlockId> blocks;
+  for (const CommittedCommand& committed : commands)
+    if (const auto* repair = std::get_if<metadata::CommitRepair>(&committed.command.operation))
+      blocks.insert(repair->block);
+  return blocks;
 }
 
 std::set<chunk::ShardName> committed_shards(const std::vector<CommittedCommand>& commands) {
@@ -259,15 +266,28 @@ void ShardCensus::check_code(BlockId id, const ec::StripeShape& shape,
 
 void ShardCensus::check_files(const std::vector<CommittedCommand>& commands) {
   const auto committed = committed_shards(commands);
+  const auto repaired = repaired_blocks(commands);
+  const auto given_up = nodes_given_up(commands);
   for (const DurableDisk* disk : disks_) {
     const NodeId node = node_on(*disk);
     if (!node) continue;
     for (const std::string& path : disk->files()) {
       if (!path.starts_with(kShardsFolder)) continue;
       const auto name = chunk::parse_file_name(std::string_view(path).substr(kShardsFolder.size()));
-      if (name) check_file(*disk, node, *name, committed);
+      if (!name) continue;
+      // One that was rebuilt, of which the log has not heard, says so in its file.
+      const bool may_stay = given_up.contains(node) || repaired.contains(name->block);
+      if (may_stay || was_rebuilt(*disk, path))
+        counts_.orphans += !is_in_place(node, *name);
+      else
+        check_file(*disk, node, *name, committed);
     }
   }
+}
+
+bool ShardCensus::is_in_place(NodeId node, const chunk::ShardName& name) const {
+  const auto row = state_.tables().block(name.block);
+  return row && placed_on(*row, name) == node;
 }
 
 void ShardCensus::check_file(const DurableDisk& disk, NodeId node, const chunk::ShardName& name,

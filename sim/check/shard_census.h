@@ -78,6 +78,7 @@ class ShardCensus {
   void check_code(BlockId id, const ec::StripeShape& shape, const std::vector<Sound>& sound);
   void check_file(const DurableDisk& disk, NodeId node, const chunk::ShardName& name,
                   const std::set<chunk::ShardName>& committed);
+  bool is_in_place(NodeId node, const chunk::ShardName& name) const;
   const DurableDisk* disk_of(NodeId node) const;
 
   const metadata::StateMachine& state_;

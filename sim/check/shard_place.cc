@@ -13,6 +13,23 @@ NodeId node_on(const DurableDisk& disk) {
   return NodeId(0);
 }
 
+bool was_rebuilt(const DurableDisk& disk, const std::string& path) {
+  const auto file = disk.find(path);
+  if (!file || file->bytes.size() < chunk::kShardFooterBytes) return false;
+  const auto footer = chunk::decode_footer(as_bytes(file->bytes).last(chunk::kShardFooterBytes));
+  // What damaged bytes said is not known.
+  if (!footer) return file->spoiled;
+  return footer->origin.placement > kFirstPlacement;
+}
+
+std::set<NodeId> nodes_given_up(const std::vector<CommittedCommand>& commands) {
+  std::set<NodeId> nodes;
+  for (const CommittedCommand& committed : commands)
+    if (const auto* set = std::get_if<metadata::SetNodeState>(&committed.command.operation))
+      if (set->state == placement::NodeState::kGone) nodes.insert(set->node);
+  return nodes;
+}
+
 NodeId placed_on(const metadata::BlockRow& row, const chunk::ShardName& name) {
   const auto at = [&](const auto& all) -> NodeId {
     if (name.shard >= all.size()) return NodeId(0);

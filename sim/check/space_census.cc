@@ -1,5 +1,6 @@
 #include "sim/check/space_census.h"
 
+#include "core/base/checksum_combine.h"
 #include "core/base/limits.h"
 #include "core/chunk/append_file.h"
 #include "core/ec/stripe.h"
@@ -16,8 +17,11 @@ constexpr std::string_view kUnfinishedLogEnd = ".new";
 uint64_t shard_file_bytes(const ec::StripeShape& shape, uint64_t block_length) {
   const auto layout = ec::StripeLayout::create(shape, block_length);
   if (!layout) return 0;
-  const chunk::ShardFacts facts{
-      .name = {}, .shape = shape, .shard_length = layout->shard_length(), .checksum = 0};
+  const chunk::ShardFacts facts{.name = {},
+                                .shape = shape,
+                                .shard_length = layout->shard_length(),
+                                .checksum = 0,
+                                .unit_bytes = kChecksumPieceBytes};
   return facts.file_bytes();
 }
 
@@ -92,7 +96,11 @@ struct SpaceCensus::Reader {
 SpaceCensus::SpaceCensus(const metadata::StateMachine& state,
                          const std::vector<CommittedCommand>& commands, const Disks& disks,
                          SpaceCounts& counts, Violations& violations)
-    : state_(state), disks_(disks), counts_(counts), violations_(violations) {
+    : state_(state),
+      disks_(disks),
+      counts_(counts),
+      violations_(violations),
+      given_up_(nodes_given_up(commands)) {
   Reader reader(places_);
   for (const CommittedCommand& committed : commands) reader.read(committed);
 }
@@ -127,24 +135,38 @@ std::optional<SpaceCensus::Named> SpaceCensus::parse(std::string_view path) {
   return named;
 }
 
+// Repairs choose a server without a word in the log, until they commit; also for a shard that had
+// no place at first. It is as long as any other of its block.
+const SpaceCensus::Place* SpaceCensus::place_of(const DurableDisk& disk, NodeId node,
+                                                const std::string& path, const Named& named) const {
+  const auto placed = places_.find(named.name);
+  if (placed != places_.end() && placed->second.log == named.log && placed->second.node == node)
+    return &placed->second;
+  if (named.log || !(named.unfinished || was_rebuilt(disk, path))) return nullptr;
+  const BlockId block = named.name.block;
+  for (auto at = places_.lower_bound({block, 0, {}}); at != places_.end(); ++at) {
+    if (at->first.block != block) break;
+    if (at->first.generation == named.name.generation && !at->second.log) return &at->second;
+  }
+  return nullptr;
+}
+
 void SpaceCensus::check_file(const DurableDisk& disk, NodeId node, const std::string& path) {
   const auto named = parse(path);
   if (!named) {
     violations_.add(Oracle::kSpace, "{} on {} is nobody's", path, disk.name());
     return;
   }
-  const auto placed = places_.find(named->name);
-  const bool here =
-      placed != places_.end() && placed->second.log == named->log && placed->second.node == node;
-  if (!here) {
+  const Place* place = place_of(disk, node, path, *named);
+  if (place == nullptr) {
     violations_.add(Oracle::kSpace, "{} on {}, node {}: it was never to be there", path,
                     disk.name(), node);
     return;
   }
   const auto file = disk.find(path);
   if (!file) return;
-  check_length(disk, path, *named, placed->second, *file);
-  auto& share = classify(disk, node, path, *named, placed->second, file->bytes.size());
+  check_length(disk, path, *named, *place, *file);
+  auto& share = classify(disk, node, path, *named, *place, file->bytes.size());
   ++share.files;
   share.bytes += file->bytes.size();
 }
@@ -181,7 +203,7 @@ SpaceCounts::Share& SpaceCensus::classify(const DurableDisk& disk, NodeId node,
   }
   if (!named.log) return counts_.uncommitted;
   if (bytes <= chunk::kAppendHeaderBytes) return counts_.seals;
-  if (place.durable && !disk.was_away())
+  if (place.durable && !disk.was_away() && !given_up_.contains(node))
     violations_.add(Oracle::kSpace,
                     "{} is still on {}, {} bytes, which has confirmed its deletion: neither in use "
                     "nor garbage",

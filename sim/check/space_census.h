@@ -5,10 +5,8 @@
 //
 //   used         the block's row names it
 //   garbage      likewise, as garbage or as a former generation that waits for its deletion
-//   uncommitted  no row names it any more, and none ever called it durable: of a writer that
-//   failed,
-//                or that came too late. The cluster does not collect these yet, so nothing bounds
-//                how many there are; they are counted
+//   uncommitted  no row names it any more: of a writer that failed or came too late, or of before a
+//                repair. The cluster orders those deleted that it hears of in reports
 //   seals        an append log without entries that was made only to be sealed, by whom comes late
 //   unfinished   still being written, or left by a process that died; gone at its next start
 //
@@ -18,6 +16,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -65,6 +64,8 @@ class SpaceCensus {
     bool unfinished = false;
   };
   static std::optional<Named> parse(std::string_view path);
+  const Place* place_of(const DurableDisk& disk, NodeId node, const std::string& path,
+                        const Named& named) const;
   void check_file(const DurableDisk& disk, NodeId node, const std::string& path);
   void check_length(const DurableDisk& disk, const std::string& path, const Named& named,
                     const Place& place, const DurableDisk::File& file);
@@ -76,6 +77,7 @@ class SpaceCensus {
   SpaceCounts& counts_;
   Violations& violations_;
   Places places_;
+  const std::set<NodeId> given_up_;
 };
 
 }  // namespace dogfs::sim

@@ -22,6 +22,7 @@ std::string_view oracle_name(Oracle oracle) {
     case Oracle::kSpace: return "space";
     case Oracle::kExpiry: return "expiry";
     case Oracle::kIdentity: return "identity";
+    case Oracle::kRedundancy: return "redundancy";
     case Oracle::kLiveness: return "liveness";
     case Oracle::kDeterminism: return "determinism";
     case Oracle::kCrash: return "crash";

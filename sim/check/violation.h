@@ -30,6 +30,7 @@ enum class Oracle : uint8_t {
   kSpace,                // what is stored is counted, and of use, or on its way out
   kExpiry,               // what is silent is ended in time, nothing else
   kIdentity,             // a server is replaced only when its disk is lost
+  kRedundancy,           // a healed cluster has all shards of every block, where they should lie
   kLiveness,             // progress once the faults stop
   kDeterminism,          // the same capsule, the same trace hash
   kCrash,                // the product's own CHECK, or a signal

@@ -5,6 +5,7 @@
 #include "core/namespace/invariants.h"
 #include "core/namespace/tables.h"
 #include "core/proto/namespace_codec.h"
+#include "sim/check/redundancy.h"
 #include "sim/run/cluster.h"
 #include "sim/run/image_disk.h"
 #include "sim/run/raft_watch.h"
@@ -72,6 +73,11 @@ void CensusTaker::look(Instant now) {
 bool CensusTaker::compacted() {
   follow();
   return shadow_.state().tables().sparse().empty();
+}
+
+std::string CensusTaker::lack() {
+  follow();
+  return find_lack(shadow_.state());
 }
 
 void CensusTaker::follow() {
@@ -164,9 +170,13 @@ void CensusTaker::count(Tally& tally) const {
   tally["servers_replaced"] = replacements_.replaced();
   uint64_t& lost = tally["shards_lost"];
   uint64_t& found = tally["shards_found"];
-  for (const auto& entry : shadow_.commands())
+  uint64_t& repaired = tally["blocks_repaired"];
+  for (const auto& entry : shadow_.commands()) {
+    if (std::holds_alternative<metadata::CommitRepair>(entry.command.operation))
+      repaired += entry.response.has_value();
     if (const auto* judge = std::get_if<metadata::JudgeShards>(&entry.command.operation))
       for (const auto& verdict : judge->shards) ++(verdict.sound ? found : lost);
+  }
 }
 
 }  // namespace dogfs::sim

@@ -35,6 +35,9 @@ class CensusTaker {
   void follow();
   // Checks the invariants of the state that the log leads to by now, and what it says of space.
   void look(Instant now);
+  // The first block that lacks shards, or has them where they should not be, by that state; empty:
+  // none.
+  std::string lack();
   // No block of a pack is to be compacted, by that state.
   bool compacted();
   // At the end. The shadow then has applied the whole ledger, if that is in order.

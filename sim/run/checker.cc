@@ -146,12 +146,12 @@ Task<> Checker::read_everything(FinalReads& reads) {
 }
 
 // What a refused listing hides is missing from the tree, and so demanded.
-Task<> Checker::walk_everything(std::string left_out, FinalTree& tree) {
+Task<> Checker::walk_everything(std::set<std::string> left_out, FinalTree& tree) {
   std::vector<std::string> directories{""};
   while (!directories.empty()) {
     const std::string directory = std::move(directories.back());
     directories.pop_back();
-    if (!left_out.empty() && directory == left_out) continue;
+    if (left_out.contains(directory)) continue;
     const std::string path = directory.empty() ? "/" : directory;
     const size_t listed = co_await ask(Act::kList, path);
     const std::vector<std::string> names = told(listed).names;

@@ -5,6 +5,7 @@
 // be a simulated one or a real one. Who runs it bounds the time.
 
 #include <cstdint>
+#include <set>
 #include <string>
 
 #include "core/base/buffer.h"
@@ -37,7 +38,7 @@ class Checker {
   // What was acknowledged.
   Task<> read_everything(FinalReads& reads);
   // What is below the root; if given, one directory is left for others to judge.
-  Task<> walk_everything(std::string left_out, FinalTree& tree);
+  Task<> walk_everything(std::set<std::string> left_out, FinalTree& tree);
 
  private:
   Task<> try_quota(std::string directory);

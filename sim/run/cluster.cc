@@ -19,6 +19,7 @@ constexpr uint16_t kMetadataPort = 7001;
 constexpr uint16_t kChunkPort = 7002;
 constexpr Duration kSuperviseEvery = 250ms;
 constexpr Duration kRestartAfter = 1s;
+constexpr uint64_t kUnevenDisksFrom = uint64_t{256} << 20;
 
 std::string metadata_name(uint32_t number) { return fmt::format("meta-{}", number); }
 
@@ -64,8 +65,9 @@ Cluster::Cluster(World& world, const ClusterShape& shape, RaftWatch& watch)
   for (uint32_t i = 1; i <= shape.chunk; ++i) add_chunk(i);
 }
 
-Host& Cluster::add_host(const std::string& name) {
+Host& Cluster::add_host(const std::string& name, uint64_t disk_bytes) {
   HostOptions options;
+  options.disk_bytes = disk_bytes;
   options.buggify = shape_.buggify;
   if (shape_.drift_ppm_max > 0) {
     Random random = world_.random("drift", world_.hosts().size());
@@ -86,6 +88,10 @@ void Cluster::add_metadata(uint32_t number) {
   options.compaction = {.sparse_for = shape_.compact_after,
                         .again_after = 3 * shape_.compact_after,
                         .look_every = std::min<Duration>(5s, shape_.compact_after / 4)};
+  options.repair.rebuild_after = 3s;
+  options.repair.survey_every = 5s;
+  options.report_every = 20s;
+  if (shape_.uneven_disks) options.repair.apart_percent = 1;
   options.expiry.session_silence = shape_.session_silence;
   options.expiry.lease_silence = shape_.lease_silence;
   options.raft.node = NodeId(number);
@@ -131,7 +137,9 @@ void Cluster::add_chunk(uint32_t number) {
   options.directories.clear();
   for (const auto& directory : data_directories())
     options.directories.push_back({.path = directory});
-  Host& host = add_host(options.name);
+  const uint64_t disk_bytes =
+      shape_.uneven_disks ? kUnevenDisksFrom << number % 3 : HostOptions().disk_bytes;
+  Host& host = add_host(options.name, disk_bytes);
   // An operator says so when a disk was lost, not when it is merely not there.
   host.set_main([options, &host](Env& env) mutable {
     const bool lost = host.disk_image().counts()[DiskFault::kLostDisk].took_effect > 0;
@@ -171,8 +179,13 @@ nodes::ClientOptions Cluster::client_options() const {
 }
 
 void Cluster::start() {
-  for (const auto* hosts : {&metadata_, &chunk_})
-    for (Host* host : *hosts) host->boot();
+  const size_t first = chunk_.size() - std::min<size_t>(shape_.newcomers, chunk_.size());
+  for (Host* host : metadata_) host->boot();
+  for (size_t i = 0; i < first; ++i) chunk_[i]->boot();
+  world_.after(shape_.newcomers_at, [this, first] {
+    for (size_t i = first; i < chunk_.size(); ++i)
+      if (!chunk_[i]->up()) chunk_[i]->boot();
+  });
   supervise();
 }
 

@@ -19,6 +19,7 @@
 #include "nodes/client/client.h"
 #include "sim/run/raft_watch.h"
 #include "sim/run/scenario.h"
+#include "sim/world/host.h"
 
 namespace dogfs {
 class Env;
@@ -26,7 +27,6 @@ class Env;
 
 namespace dogfs::sim {
 
-class Host;
 class World;
 
 class Cluster {
@@ -70,7 +70,7 @@ class Cluster {
   bool caught_up() const;
 
  private:
-  Host& add_host(const std::string& name);
+  Host& add_host(const std::string& name, uint64_t disk_bytes = HostOptions().disk_bytes);
   void add_metadata(uint32_t number);
   void add_chunk(uint32_t number);
   void supervise();

@@ -47,6 +47,13 @@ void boot_if_down(Host& host) {
 
 void add(Tally& tally, std::string name, uint64_t count) { tally[std::move(name)] += count; }
 
+// A new server that starts without its disk joins with the empty mount point, and what it stores
+// there is covered when the disk is mounted: that is a loss that nobody can tell from outside.
+bool has_joined(Host& host) {
+  const auto paths = host.disk_image().durable_paths();
+  return std::ranges::any_of(paths, [](const auto& path) { return path.ends_with("identity"); });
+}
+
 }  // namespace
 
 Injector::Injector(World& world, Cluster& cluster, RaftWatch& watch, const Scenario& scenario)
@@ -207,10 +214,11 @@ Host* Injector::role(const std::string& name) {
 // A minority of the metadata servers may be away at once; chunk servers as many as a read can
 // spare; bytes are spoiled on one chunk server alone. Losing power all together is always allowed:
 // what is durable survives it.
-bool Injector::within_budget(const Fault& fault, const Host& host) const {
+bool Injector::within_budget(const Fault& fault, Host& host) const {
   const bool metadata = has(cluster_.metadata(), host);
   const bool blank = spoils_bytes(fault.kind) || fault.kind == FaultKind::kMissingMount;
   if (blank && metadata) return may_lose_disk(host);
+  if (fault.kind == FaultKind::kMissingMount && !has_joined(host)) return false;
   if (spoils_bytes(fault.kind) && &host != damaged_) return false;
   if (fault.exempt || fault.victim.ends_with("all") || !impairs(fault.kind)) return true;
   const auto& kin = metadata ? cluster_.metadata() : cluster_.chunk();

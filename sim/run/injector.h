@@ -61,7 +61,7 @@ class Injector {
   void inject_into(const Fault& fault, Host& host);
   std::vector<Host*> victims(const std::string& name);
   Host* role(const std::string& name);
-  bool within_budget(const Fault& fault, const Host& host) const;
+  bool within_budget(const Fault& fault, Host& host) const;
   bool may_lose_disk(const Host& host) const;
   // What the fault does. The end undoes it; empty when nothing happened.
   End begin(const Fault& fault, Host& host, uint64_t number);

@@ -4,11 +4,13 @@
 #include <utility>
 
 #include "core/env/nursery.h"
+#include "core/placement/policy.h"
 #include "nodes/client/group_admin.h"
 #include "sim/run/append_load.h"
 #include "sim/run/checker.h"
 #include "sim/run/cluster.h"
 #include "sim/run/lane.h"
+#include "sim/run/object_load.h"
 #include "sim/world/host.h"
 #include "sim/world/world.h"
 
@@ -19,6 +21,16 @@ constexpr Duration kRetryPause = 200ms;
 constexpr Duration kProbeEvery = 1s;
 // A run waits for garbage to go only if that is soon.
 constexpr Duration kGraceAwaitedMax = 30s;
+constexpr Duration kMendedWithin = 120s;
+
+Task<> make_directory(Checker& checker, std::string path) {
+  Operation make;
+  make.client = Checker::kNumber;
+  make.act = Act::kMakeDirectory;
+  make.path = std::move(path);
+  co_await checker.insist(std::move(make), {});
+}
+
 }  // namespace
 
 Load::Load(World& world, Cluster& cluster, const Scenario& scenario)
@@ -85,21 +97,17 @@ Task<> Load::checker_main(Env& env) {
     children.spawn(client.run());
     children.spawn(admin.run());
     children.spawn(operate(env, person));
-    return checker_loop(env, client, user);
+    children.spawn(look_after_servers(env, admin));
+    return checker_loop(env, client, admin, user);
   });
 }
 
-Task<> Load::checker_loop(Env& env, nodes::Client& client, User& user) {
+Task<> Load::checker_loop(Env& env, nodes::Client& client, nodes::GroupAdmin& admin, User& user) {
   Checker checker(user);
   co_await checker.make_directories();
   if (scenario_.cluster.known_content) co_await set_content_modes(env, client);
-  if (scenario_.appending.clients > 0) {
-    Operation make;
-    make.client = Checker::kNumber;
-    make.act = Act::kMakeDirectory;
-    make.path = AppendLoad::kDirectory;
-    co_await checker.insist(std::move(make), {});
-  }
+  if (scenario_.appending.clients > 0) co_await make_directory(checker, AppendLoad::kDirectory);
+  if (scenario_.objects.clients > 0) co_await make_directory(checker, ObjectLoad::kBucket);
   set_up_ = true;
   while (!verifying_) {
     co_await checker.probe();
@@ -108,7 +116,8 @@ Task<> Load::checker_loop(Env& env, nodes::Client& client, User& user) {
   }
   co_await checker.try_everything();
   co_await checker.read_everything(final_reads_);
-  co_await checker.walk_everything(AppendLoad::kDirectory, final_tree_);
+  co_await checker.walk_everything({AppendLoad::kDirectory, ObjectLoad::kBucket}, final_tree_);
+  if (can_be_whole()) co_await await_redundancy(env, admin);
   // A server that stays away confirms no deletion.
   const bool all_confirm = std::ranges::none_of(
       cluster_.chunk(), [this](Host* host) { return cluster_.is_excused(*host); });
@@ -139,6 +148,48 @@ Task<> Load::operate(Env& env, GroupOperator& person) {
     if (!cluster_.is_excused(*host) && !cluster_.is_given_up(*host)) names.push_back(host->name());
   if (scenario_.operator_every > 0s) co_await person.bring_back(std::move(names));
   brought_back_ = true;
+}
+
+Task<> Load::look_after_servers(Env& env, nodes::GroupAdmin& admin) {
+  while (!set_up_) co_await env.sleep(kRetryPause);
+  std::vector<std::string> servers;
+  for (Host* host : cluster_.chunk()) servers.push_back(host->name());
+  ServerOperator person(env, admin, std::move(servers), server_counts_);
+  if (scenario_.drain_every > 0s) co_await person.work(scenario_.drain_every, &bringing_back_);
+  while (!bringing_back_) co_await env.sleep(kRetryPause);
+  co_await person.let_all_serve();
+  servers_serve_ = true;
+}
+
+// Enough servers are left for all shards of a block.
+bool Load::can_be_whole() const {
+  const auto policy = placement::Policy::parse(scenario_.cluster.policy);
+  const auto left = std::ranges::count_if(
+      cluster_.chunk(), [this](Host* host) { return !cluster_.is_excused(*host); });
+  return scenario_.within_budget && static_cast<uint32_t>(left) >= policy->width();
+}
+
+// What the leader says has to agree with what is there.
+Task<> Load::await_redundancy(Env& env, nodes::GroupAdmin& admin) {
+  const Instant deadline = env.now() + kMendedWithin;
+  for (;;) {
+    const auto view = co_await admin.view();
+    const std::string lack = lack_();
+    const bool whole = view && is_whole(view->repair);
+    if (whole && lack.empty()) co_return;
+    if (env.now() >= deadline) {
+      unmended_ = lack.empty() ? "no block lacks anything" : lack;
+      if (view)
+        unmended_ += fmt::format(
+            "; the leader says: surveyed {}, {} lack shards, {} lost, {} unreadable, {} moving, {} "
+            "balancing, {} under way, {} without place",
+            view->repair.surveyed, view->repair.blocks, view->repair.lost, view->repair.unreadable,
+            view->repair.moving, view->repair.balancing, view->repair.under_way,
+            view->repair.without_place);
+      co_return;
+    }
+    co_await env.sleep(1s);
+  }
 }
 
 // Whether it came to an end is for the oracle of space to say.

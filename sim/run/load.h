@@ -21,6 +21,7 @@
 #include "sim/check/history.h"
 #include "sim/run/group_operator.h"
 #include "sim/run/scenario.h"
+#include "sim/run/server_operator.h"
 #include "sim/run/user.h"
 
 namespace dogfs {
@@ -46,7 +47,7 @@ class Load {
   void start_clients();
   // The operator brings back every server that it took out of the group.
   void bring_back() { bringing_back_ = true; }
-  bool brought_back() const { return brought_back_; }
+  bool brought_back() const { return brought_back_ && servers_serve_; }
   // Clients end after the operation they are in.
   void stop() { stopping_ = true; }
   bool clients_ended() const { return running_.empty(); }
@@ -55,6 +56,11 @@ class Load {
   bool verified() const { return verified_; }
   // Asked, behind all else, before it is verified, for a while: whether packs are compacted.
   void on_compaction(std::function<bool()> compacted) { compacted_ = std::move(compacted); }
+  // Asked, before it is verified, until it is empty: which block lacks shards.
+  void on_redundancy(std::function<std::string()> lack) { lack_ = std::move(lack); }
+  // What was not mended in time, as the disks and as the leader has it; empty: everything was.
+  const std::string& unmended() const { return unmended_; }
+  const ServerCounts& server_counts() const { return server_counts_; }
   // It is verified, and that no garbage is left, too.
   bool quiet() const { return verified_ && quiet_; }
 
@@ -77,9 +83,12 @@ class Load {
   Task<> run_lanes(Env& env, nodes::Client& client, size_t index);
   Task<> run_lane(Env& env, nodes::Client& client, size_t index, uint32_t lane);
   Task<> checker_main(Env& env);
-  Task<> checker_loop(Env& env, nodes::Client& client, User& user);
+  Task<> checker_loop(Env& env, nodes::Client& client, nodes::GroupAdmin& admin, User& user);
   Task<> set_content_modes(Env& env, nodes::Client& client);
   Task<> operate(Env& env, GroupOperator& person);
+  Task<> look_after_servers(Env& env, nodes::GroupAdmin& admin);
+  bool can_be_whole() const;
+  Task<> await_redundancy(Env& env, nodes::GroupAdmin& admin);
   Task<> await_compaction(Env& env);
   Task<> await_no_garbage(Env& env, nodes::Client& client);
   bool load_is_over(const Workload& load) const;
@@ -100,6 +109,10 @@ class Load {
   bool quiet_ = false;
   bool bringing_back_ = false;
   bool brought_back_ = false;
+  bool servers_serve_ = false;  // nobody empties one any more
+  std::string unmended_;
+  ServerCounts server_counts_;
+  std::function<std::string()> lack_ = [] { return std::string(); };
   OperatorCounts operator_counts_;
   std::function<void()> operator_acts_;
   std::function<bool()> compacted_ = [] { return true; };

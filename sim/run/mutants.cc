@@ -116,6 +116,41 @@ std::vector<Mutant> later_mutants() {
   };
 }
 
+// Of what is made anew or moved.
+std::vector<Mutant> repair_mutants() {
+  return {
+      {"M19",
+       "a repair is committed though the block's placement has changed since",
+       {Oracle::kDurability, Oracle::kInvariants, Oracle::kSpace},
+       "blocks_repaired"},
+      {"M20",
+       "a chunk server reads a shard without its checksums, for repairs too",
+       {Oracle::kWrongBytes, Oracle::kDurability, Oracle::kRedundancy},
+       "disk.bit_rot.effect"},
+      {"M22", "repairs and moves ignore zones", {Oracle::kRedundancy}, "blocks_repaired"},
+      {"M26",
+       "a repair that came to nothing is never tried again",
+       {Oracle::kRedundancy},
+       "blocks_repaired"},
+      {"M44",
+       "a shard that no row names is deleted without a log entry that says so",
+       {Oracle::kDurability, Oracle::kRedundancy, Oracle::kInvariants},
+       "blocks_repaired"},
+  };
+}
+
+// Of gateways.
+std::vector<Mutant> gateway_mutants() {
+  return {{"M110",
+           "a gateway forgets the condition that no object is there",
+           {Oracle::kLinearizationSearch},
+           "objects"},
+          {"M111",
+           "a file in the way of a key is dropped, not moved into the directory",
+           {Oracle::kLinearizationSearch, Oracle::kInvariants},
+           "objects"}};
+}
+
 // Of what is stored once for many: packs, and blocks that are known by their content.
 std::vector<Mutant> storage_mutants() {
   return {
@@ -146,7 +181,9 @@ std::vector<Mutant> storage_mutants() {
 std::vector<Mutant> all_mutants() {
   std::vector<Mutant> all = first_mutants();
   for (const Mutant& mutant : later_mutants()) all.push_back(mutant);
+  for (const Mutant& mutant : repair_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : storage_mutants()) all.push_back(mutant);
+  for (const Mutant& mutant : gateway_mutants()) all.push_back(mutant);
   return all;
 }
 

@@ -16,6 +16,7 @@
 #include "sim/run/cluster.h"
 #include "sim/run/injector.h"
 #include "sim/run/load.h"
+#include "sim/run/object_load.h"
 #include "sim/run/raft_watch.h"
 #include "sim/world/fabric.h"
 #include "sim/world/host.h"
@@ -46,10 +47,12 @@ class Run {
         census_(cluster_, watch_, violations_),
         load_(world_, cluster_, scenario_),
         appends_(world_, cluster_, scenario_.appending),
+        objects_(world_, cluster_, scenario_.objects),
         injector_(world_, cluster_, watch_, scenario_) {
     load_.on_done([this](const Operation& operation) { census_.acknowledged(operation); });
     appends_.on_done([this] { census_.follow(); });
     load_.on_operator([this] { injector_.note_by_hand(); });
+    load_.on_redundancy([this] { return census_.lack(); });
     if (compacts_soon()) load_.on_compaction([this] { return census_.compacted(); });
     if (options.trace) world_.trace().set_sink(options.trace_level, options.trace);
     NetworkOptions network;
@@ -103,6 +106,7 @@ class Run {
     load_started_ = world_.now();
     load_.start_clients();
     appends_.start();
+    objects_.start();
     injector_.start();
     look_at_invariants();
     if (!advance_to(Instant(scenario_.faults_until))) {
@@ -129,8 +133,9 @@ class Run {
       return;
     load_.stop();
     appends_.stop();
+    objects_.stop();
     if (!await(kLoadEndsWithin, "the last operations ended",
-               [&] { return load_.clients_ended() && appends_.ended(); }))
+               [&] { return load_.clients_ended() && appends_.ended() && objects_.ended(); }))
       return;
     if (!await(scenario_.expect.heals_within, "all servers are members, run and have caught up",
                [&] { return load_.brought_back() && cluster_.caught_up(); }))
@@ -138,6 +143,9 @@ class Run {
     appends_.verify();
     if (!await(kVerifiedWithin, "every file was appended to and read",
                [&] { return appends_.verified(); }))
+      return;
+    objects_.verify();
+    if (!await(kVerifiedWithin, "every object was read", [&] { return objects_.verified(); }))
       return;
     load_.verify();
     await(kVerifiedWithin, "every operation works, every file was read, no garbage is left",
@@ -161,7 +169,10 @@ class Run {
     if (scenario_.expect.durable && scenario_.within_budget) check_damage(history, violations_);
     if (scenario_.expect.durable && load_.verified())
       check_durability(history, load_.final_reads(), violations_);
+    if (scenario_.expect.durable && objects_.verified())
+      objects_undecided_ = check_objects(objects_.history(), violations_);
     judge_expiry(shadow);
+    if (!load_.unmended().empty()) violations_.add(Oracle::kRedundancy, "{}", load_.unmended());
     // The checker has waited so long.
     if (compacts_soon() && load_.quiet())
       census_.judge_compaction(world_.now(), Load::kCompactedWithin);
@@ -282,12 +293,17 @@ class Run {
     tally["members_replaced"] = load_.operator_counts().replacements;
     tally["operator_refused"] = load_.operator_counts().refused;
     tally["operator_unknown"] = load_.operator_counts().unknown;
+    tally["drains"] = load_.server_counts().drains;
+    tally["drains_cancelled"] = load_.server_counts().cancelled;
+    tally["servers_emptied"] = load_.server_counts().emptied;
     tally["membership_changes"] = watch_.membership().changes();
     tally["sessions_expired"] = watch_.expiry().sessions_ended();
     tally["leases_expired"] = watch_.expiry().leases_ended();
     tally["stability_judged_s"] = static_cast<uint64_t>(to_ms(stability_judged_) / 1000);
     tally["availability_judged_s"] = static_cast<uint64_t>(to_ms(availability_judged_) / 1000);
     tally["blocks_below_width"] = record.blocks_below_width;
+    tally["objects"] = objects_.history().done();
+    tally["objects_undecided"] = objects_undecided_;
     tally["appends"] = appends_.history().done();
     tally["append_reads"] = appends_.history().reads.size();
     for (const AppendedOperation& append : appends_.history().appends)
@@ -303,8 +319,10 @@ class Run {
   CensusTaker census_;
   Load load_;
   AppendLoad appends_;
+  ObjectLoad objects_;
   Injector injector_;
   uint64_t final_files_checked_ = 0;
+  uint64_t objects_undecided_ = 0;
   SearchCounts searched_;
   Instant load_started_;
   Duration availability_judged_{};

@@ -20,9 +20,13 @@ namespace dogfs::sim {
 struct ClusterShape {
   uint32_t metadata = 3;
   uint32_t chunk = 6;
+  uint32_t newcomers = 0;  // so many of the chunk servers come later
+  Duration newcomers_at = 15s;
   uint32_t disks = 1;  // of each chunk server
   uint64_t scrub_bytes_per_second = 0;
   uint32_t zones = 0;  // 0: each chunk server is a zone of its own
+  // Disks of chunk servers from small to large, and shards go where there is more room.
+  bool uneven_disks = false;
   std::string policy = "rs-4-2";
   uint64_t block_bytes = 1 << 20;
   uint32_t cell_bytes = 16 << 10;
@@ -91,6 +95,18 @@ struct Appending {
   bool operator==(const Appending&) const = default;
 };
 
+// Clients of the S3 API, which ask gateways (object_load.h).
+struct Objects {
+  uint32_t clients = 0;
+  uint32_t gateways = 1;
+  uint32_t keys = 8;
+  uint64_t size_max = 32 << 10;
+  bool parts = false;  // some objects come in parts, of 5 MiB
+  Duration think = 200ms;
+  Duration until = 50s;
+  bool operator==(const Objects&) const = default;
+};
+
 enum class FaultKind : uint8_t {
   kKill,          // kill -9; again up after `duration`. With an amount n: at the node's n-th
                   // operation on its disk from then
@@ -145,10 +161,12 @@ struct Scenario {
   ClusterShape cluster;
   std::vector<Workload> workload;
   Appending appending;
+  Objects objects;
   std::vector<Fault> faults;
   std::vector<Fault> lasting;  // come when the others end, and stay: the rest must do without
   // How often, about, an operator moves leadership or a member; 0: never.
   Duration operator_every{};
+  Duration drain_every{};            // likewise, has a chunk server emptied, or thinks better of it
   std::vector<std::string> catches;  // the planted bugs that it is meant to find
   Duration faults_until = 40s;       // then everything heals
   Duration until = 60s;              // at least

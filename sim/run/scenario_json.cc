@@ -53,6 +53,8 @@ ClusterShape read_cluster(const json& from) {
   ClusterShape shape;
   read_number(from, "metadata", shape.metadata);
   read_number(from, "chunk", shape.chunk);
+  read_number(from, "newcomers", shape.newcomers);
+  read_duration(from, "newcomers_at", shape.newcomers_at);
   read_number(from, "disks", shape.disks);
   read_number(from, "zones", shape.zones);
   shape.policy = from.at("policy").get<std::string>();
@@ -115,6 +117,18 @@ Appending read_appending(const json& from) {
   read_number(from, "files", load.files);
   if (from.contains("record"))
     load.size_max = std::max<uint64_t>(size_of(from.at("record")), kRecordBytesMin);
+  read_duration(from, "think", load.think);
+  read_duration(from, "until", load.until);
+  return load;
+}
+
+Objects read_objects(const json& from) {
+  Objects load;
+  read_number(from, "clients", load.clients);
+  read_number(from, "gateways", load.gateways);
+  read_number(from, "keys", load.keys);
+  if (from.contains("size")) load.size_max = size_of(from.at("size"));
+  if (from.contains("parts")) load.parts = from.at("parts").get<bool>();
   read_duration(from, "think", load.think);
   read_duration(from, "until", load.until);
   return load;
@@ -219,6 +233,8 @@ class Sense {
       if (auto found = workload(scenario_.workload[i], fmt::format("$.workload[{}]", i)))
         return found;
     if (auto found = appending()) return found;
+    if (scenario_.objects.clients > 0 && scenario_.objects.until > scenario_.until)
+      return Mismatch{"$.objects.until", "a time not after until", "a later one"};
     for (size_t i = 0; i < scenario_.faults.size(); ++i)
       if (auto found = fault(scenario_.faults[i], fmt::format("$.faults[{}]", i))) return found;
     for (size_t i = 0; i < scenario_.lasting.size(); ++i)
@@ -313,12 +329,14 @@ Result<Scenario> parse_scenario(std::string_view text, std::string_view name) {
   scenario.cluster = read_cluster(parsed.at("cluster"));
   for (const json& load : parsed.at("workload")) scenario.workload.push_back(read_workload(load));
   if (parsed.contains("appending")) scenario.appending = read_appending(parsed.at("appending"));
+  if (parsed.contains("objects")) scenario.objects = read_objects(parsed.at("objects"));
   for (const json& fault : parsed.at("faults")) scenario.faults.push_back(read_fault(fault));
   if (parsed.contains("lasting"))
     for (const json& fault : parsed.at("lasting")) scenario.lasting.push_back(read_fault(fault));
   if (parsed.contains("catches"))
     scenario.catches = parsed.at("catches").get<std::vector<std::string>>();
   read_duration(parsed, "operator_every", scenario.operator_every);
+  read_duration(parsed, "drain_every", scenario.drain_every);
   read_duration(parsed, "faults_until", scenario.faults_until);
   read_duration(parsed, "until", scenario.until);
   if (parsed.contains("expect")) scenario.expect = read_expectation(parsed.at("expect"));

@@ -118,6 +118,19 @@ Appending draw_appending(Random random) {
   return load;
 }
 
+// In a quarter of the runs; likewise.
+Objects draw_objects(Random random) {
+  Objects load;
+  if (!random.chance(1, 4)) return load;
+  load.clients = static_cast<uint32_t>(random.between(1, 4));
+  load.gateways = static_cast<uint32_t>(random.between(1, 2));
+  load.keys = static_cast<uint32_t>(random.between(2, 10));
+  load.size_max = uint64_t{1} << random.between(8, 20);
+  load.parts = random.chance(1, 4);
+  load.think = std::chrono::milliseconds(100 * load.clients + random.below(200));
+  return load;
+}
+
 // One kind of trouble, as often as it comes in a run that has it.
 struct Trouble {
   FaultKind kind;
@@ -353,6 +366,21 @@ void draw_lasting(Random random, Scenario& scenario) {
       random.chance(1, 2) ? "metadata:leader" : "metadata:follower");
 }
 
+// In a third of the runs chunk servers are emptied, for which there have to be more of them than a
+// block has shards; in some of these a few come later, or they are in zones, or have disks of
+// different sizes.
+void draw_drains(Random random, Scenario& scenario) {
+  if (!random.chance(1, 3)) return;
+  scenario.drain_every = draw_duration(random, 500ms, 4s);
+  scenario.cluster.chunk += 2;
+  if (random.chance(1, 2)) {
+    scenario.cluster.newcomers = static_cast<uint32_t>(random.between(1, 2));
+    scenario.cluster.newcomers_at = draw_duration(random, 3s, 30s);
+  }
+  if (random.chance(1, 3)) scenario.cluster.zones = static_cast<uint32_t>(random.between(2, 4));
+  scenario.cluster.uneven_disks = random.chance(1, 3);
+}
+
 // Half of those who pack go so fast from a sealed block to its end that some are compacted.
 void draw_compaction(Random random, ClusterShape& shape) {
   if (!shape.pack || random.chance(1, 2)) return;
@@ -387,6 +415,7 @@ Scenario draw_scenario(uint64_t seed) {
   scenario.workload.push_back(draw_workload(random.fork("workload")));
   draw_rarer_acts(random.fork("rarer acts"), scenario.workload.front().mix);
   scenario.appending = draw_appending(random.fork("appending"));
+  scenario.objects = draw_objects(random.fork("objects"));
   scenario.cluster.pack = random.fork("pack").chance(1, 2);
   if (random.fork("append idle").chance(1, 2)) scenario.cluster.append_idle = 2s;
   draw_compaction(random.fork("compaction"), scenario.cluster);
@@ -394,6 +423,7 @@ Scenario draw_scenario(uint64_t seed) {
   draw_sequence(random.fork("sequence"), scenario);
   draw_crashes(random.fork("crashes"), scenario);
   draw_lasting(random.fork("lasting"), scenario);
+  draw_drains(random.fork("drains"), scenario);
   for (size_t i = 0; i < std::size(kTroubles); ++i)
     draw_trouble(kTroubles[i], random.fork("trouble", i), scenario.faults);
   std::ranges::sort(scenario.faults, {}, [](const Fault& fault) {

@@ -13,8 +13,11 @@ namespace {
 // the state machine a file in the way. 527: a run in which nearly everything is refused. 972: all
 // disks of a chunk server hung for so long that it gave them up, and ended. 1455: a server that had
 // asked for its own place with a blank directory was back, and the newcomer awaited for ever.
+// 364: a repair was checked by a second one, from sources that could not be read. 16: a cluster
+// that was too small was told as a condition that did not hold. 295: a listing missed the object of
+// a directory that had just been made anew.
 TEST_CASE("drawn runs that failed once pass") {
-  for (const uint64_t seed : {250, 527, 815, 895, 972, 1455}) {
+  for (const uint64_t seed : {250, 527, 815, 895, 972, 1455, 364, 16, 295}) {
     const RunResult result = run_scenario(draw_scenario(seed), seed, {});
     CAPTURE(seed);
     for (const Violation& violation : result.violations)

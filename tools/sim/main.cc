@@ -4,7 +4,17 @@
 
 #include "tools/dogfs/program.h"
 #include "tools/sim/sim_commands.h"
+#include "tools/sim/zone_loss_command.h"
 #include "tools/staging/run_command.h"
+
+namespace {
+
+void add_commands(CLI::App& app, dogfs::tool::Output& output) {
+  dogfs::tool::add_sim_commands(app, output);
+  dogfs::tool::add_zone_loss_command(app, output);
+}
+
+}  // namespace
 
 int main(int argc, char** argv) {
   if (argc > 0 && std::string_view(argv[0]) == "cluster")
@@ -14,6 +24,6 @@ int main(int argc, char** argv) {
                                     argc, argv);
   return dogfs::tool::run_program({.name = "dogfs sim",
                                    .what = "Run the product in the simulated world",
-                                   .add_commands = dogfs::tool::add_sim_commands},
+                                   .add_commands = add_commands},
                                   argc, argv);
 }

@@ -26,6 +26,7 @@ constexpr std::string_view kWhole = R"({
   "$schema": "schema.json", "name": "everything that can be said",
   "description": "in a few words", "catches": ["M5", "M39"],
   "cluster": {"metadata": 5, "chunk": 8, "zones": 4, "policy": "rs-4-2", "block": "2MiB",
+              "newcomers": 1, "newcomers_at": "9s",
               "disks": 2, "inline": "8KiB", "scrub": "3MiB", "tick": "60ms", "cell": "64KiB",
               "snapshot_after": "32KiB", "lease_drift_percent": 3,
               "log_tail": 7, "latency_max": "5ms", "drift_ppm": 100, "session_silence": "20s",
@@ -36,6 +37,8 @@ constexpr std::string_view kWhole = R"({
                         "quota": 5, "use": 6, "attributes": 7, "replace": 8},
                 "size": ["1B", "4MiB"], "paths": 10, "at_once": 2, "depth": 4, "names": 5,
                 "think": "50ms"}],
+  "objects": {"clients": 3, "gateways": 2, "keys": 5, "size": "16KiB", "parts": true,
+              "think": "2s", "until": "7s"},
   "appending": {"clients": 2, "at_once": 3, "files": 4, "record": "8KiB", "think": "1s",
                 "until": "50s"},
   "faults": [
@@ -58,7 +61,7 @@ constexpr std::string_view kWhole = R"({
      "after_reconfiguration": "8s"},
     {"at": "20s", "partition": {"isolate": "meta-1"}, "for": "1s", "after_election": "9s",
      "after_reconfiguration": "10s"}],
-  "operator_every": "2s",
+  "operator_every": "2s", "drain_every": "4s",
   "lasting": [{"kill": "meta-4"},
               {"partition": {"isolate": "metadata:follower", "direction": "in"}},
               {"power_loss": "chunk-1"}, {"pause": "chunk-2"},
@@ -109,6 +112,9 @@ TEST_CASE("a scenario that says everything is read as it is meant") {
   CHECK_EQ(read->workload[0].names, 5);
   CHECK((read->catches == std::vector<std::string>{"M5", "M39"}));
   CHECK(read->operator_every == 2s);
+  CHECK(read->drain_every == 4s);
+  CHECK_EQ(read->cluster.newcomers, 1);
+  CHECK(read->cluster.newcomers_at == 9s);
   REQUIRE_EQ(read->lasting.size(), 5);
   CHECK(read->lasting[0].kind == FaultKind::kKill);
   CHECK(read->lasting[1].direction == Direction::kIn);
@@ -136,11 +142,12 @@ TEST_CASE("a mistake is refused with the place and what was expected") {
            "x.json: $.cluster.chunk: expected 1 to 32 chunk servers, found 99");
   CHECK_EQ(complaint(R"("name": "everything that can be said",)", ""),
            "x.json: $: expected a member \"name\", found an object");
-  CHECK_EQ(
-      complaint(R"("zones")", R"("zone")"),
-      "x.json: $.cluster.zone: expected one of block, cell, chunk, disks, drift_ppm, inline, "
-      "latency_max, lease_drift_percent, lease_silence, log_tail, metadata, operation_limit, "
-      "policy, removal_step, scrub, session_silence, snapshot_after, tick, zones, found \"zone\"");
+  CHECK_EQ(complaint(R"("zones")", R"("zone")"),
+           "x.json: $.cluster.zone: expected one of block, cell, chunk, disks, drift_ppm, inline, "
+           "latency_max, lease_drift_percent, lease_silence, log_tail, metadata, newcomers, "
+           "newcomers_at, operation_limit, policy, removal_step, scrub, session_silence, "
+           "snapshot_after, "
+           "tick, zones, found \"zone\"");
   CHECK_EQ(complaint(R"("kill": "chunk-4")", R"("kill": "chunk-9")"),
            "x.json: $.faults[3]: expected a node or a role of this cluster, found \"chunk-9\"");
   CHECK_EQ(complaint("chunk-4", "chunk:leader"),
@@ -158,7 +165,7 @@ TEST_CASE("a mistake is refused with the place and what was expected") {
            R"(x.json: $.faults[5]: expected a member "for", found {"at":"11s","pause":"meta-5"})");
   CHECK(complaint(R"("kill")", R"("murder")").find("$.faults[3]: expected at, and one of kill") !=
         std::string::npos);
-  CHECK(complaint(R"("workload": [)", R"("workload": [,)").find("x.json: line 9, column ") == 0);
+  CHECK(complaint(R"("workload": [)", R"("workload": [,)").find("x.json: line 10, column ") == 0);
 }
 
 using nlohmann::json;

@@ -67,6 +67,22 @@ TEST_CASE("many drawn runs have an operator, and one that changes members can sp
   CHECK(falls > 100);
 }
 
+TEST_CASE("in a third of the drawn runs servers are emptied, of which there are enough") {
+  int draining = 0, zones = 0, uneven = 0;
+  for (uint64_t seed = 1; seed <= 300; ++seed) {
+    const Scenario scenario = draw_scenario(seed);
+    if (scenario.drain_every == 0s) continue;
+    ++draining;
+    zones += scenario.cluster.zones > 0 ? 1 : 0;
+    uneven += scenario.cluster.uneven_disks ? 1 : 0;
+    const auto policy = placement::Policy::parse(scenario.cluster.policy);
+    CHECK_GE(scenario.cluster.chunk - scenario.cluster.newcomers, policy->width());
+  }
+  CHECK_GT(draining, 70);
+  CHECK_GT(zones, 15);
+  CHECK_GT(uneven, 15);
+}
+
 TEST_CASE("half of the drawn runs cut or join files, a quarter none, a quarter have quotas") {
   int cutting = 0, joining = 0, neither = 0, quotas = 0, versions = 0;
   for (uint64_t seed = 1; seed <= 300; ++seed) {
