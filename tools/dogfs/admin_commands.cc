@@ -7,15 +7,16 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
-#include "core/env/nursery.h"
 #include "nodes/client/group_admin.h"
 #include "tools/dogfs/admin_disks.h"
-#include "tools/dogfs/client_session.h"
+#include "tools/dogfs/admin_servers.h"
+#include "tools/dogfs/admin_session.h"
 #include "tools/dogfs/cluster_target.h"
 #include "tools/dogfs/init_command.h"
 #include "tools/dogfs/output.h"
 #include "tools/dogfs/policy_command.h"
 #include "tools/dogfs/recover_command.h"
+#include "tools/dogfs/user_commands.h"
 
 namespace dogfs::tool {
 namespace {
@@ -35,6 +36,9 @@ struct AdminRequest {
   std::string address;
   bool dry_run = false;
   bool no_wait = false;
+  std::vector<std::string> servers;  // chunk servers
+  bool cancel = false;
+  bool lost = false;
 };
 
 // What a command works with; all of it outlives the command.
@@ -226,6 +230,36 @@ Task<Result<void>> change(Session session, AdminRequest request) {
   co_return co_await wait_until_done(env, admin, output, std::move(meant));
 }
 
+Task<Result<bool>> is_chunk_server(nodes::Client& client, std::string name) {
+  CO_TRY(status, co_await client.cluster_status());
+  const placement::Node* node = status.map.find(std::string_view(name));
+  co_return node != nullptr && node->kind == placement::NodeKind::kChunk;
+}
+
+Task<Result<void>> remove(Session session, AdminRequest request) {
+  CO_TRY(chunk, co_await is_chunk_server(session.client, request.member));
+  if (!chunk && request.lost)
+    co_return fail(Code::kInvalid, "--lost goes with a chunk server, and {} is none",
+                   request.member);
+  if (!chunk) co_return co_await change(session, std::move(request));
+  if (request.dry_run)
+    co_return co_await tell_whether_to_stop(session.admin, session.output, {request.member});
+  co_return co_await remove_chunk_server(session.admin, session.output, request.member,
+                                         request.lost);
+}
+
+Task<Result<void>> ok_to_stop(Session session, AdminRequest request) {
+  return tell_whether_to_stop(session.admin, session.output, std::move(request.servers));
+}
+
+Task<Result<void>> drain_servers(Session session, AdminRequest request) {
+  return drain(session.env, session.admin, session.output,
+               {.servers = std::move(request.servers),
+                .plan = request.dry_run,
+                .cancel = request.cancel,
+                .no_wait = request.no_wait});
+}
+
 Task<Result<void>> transfer(Session session, AdminRequest request) {
   Output& output = session.output;
   CO_TRY(plan, co_await session.admin.transfer(request.member, request.dry_run));
@@ -244,39 +278,20 @@ Task<Result<void>> upgrade(Session session, AdminRequest request) {
 
 using Perform = Task<Result<void>> (*)(Session, AdminRequest);
 
-Task<> run_beside(Nursery& children, GroupAdmin& admin, Task<Result<void>> body,
-                  Result<void>& result) {
-  children.spawn(admin.run());
-  result = co_await std::move(body);
-}
-
-Task<Result<void>> run_admin(Env& env, nodes::Client& client, nodes::ClientOptions options,
-                             Output& output, AdminRequest request, Perform perform) {
-  GroupAdmin admin(env, options.metadata, options.cluster);
-  Result<void> result;
-  co_await nursery(env, [&](Nursery& children) {
-    return run_beside(children, admin, perform({env, client, admin, output}, request), result);
-  });
-  co_return result;
-}
-
 void run(Output& output, const AdminRequest& request, Perform perform) {
-  const auto target = find_cluster(request.cluster);
-  if (!target) return output.error(target.error());
-  const nodes::ClientOptions options = target->client_options();
-  run_command(output, request.cluster, [&](Env& env, nodes::Client& client) {
-    return run_admin(env, client, options, output, request, perform);
+  run_admin_command(output, request.cluster, [&](Context context, GroupAdmin& admin) {
+    return perform({context.env, context.client, admin, output}, request);
   });
 }
 
-struct Command {
+struct AdminCommand {
   CLI::App* app;
   std::shared_ptr<AdminRequest> request;
 };
 
-Command add(CLI::App& admin, Output& output, const std::string& name, const std::string& what,
-            Perform perform) {
-  Command command{admin.add_subcommand(name, what), std::make_shared<AdminRequest>()};
+AdminCommand add(CLI::App& admin, Output& output, const std::string& name, const std::string& what,
+                 Perform perform) {
+  AdminCommand command{admin.add_subcommand(name, what), std::make_shared<AdminRequest>()};
   output.add_json_option(*command.app);
   add_cluster_option(*command.app, command.request->cluster);
   command.app->callback(
@@ -288,13 +303,13 @@ std::string must_say_something(const std::string& text) {
   return text.empty() ? "must not be empty" : "";
 }
 
-void add_member(const Command& command, const std::string& what) {
+void add_member(const AdminCommand& command, const std::string& what) {
   command.app->add_option("MEMBER", command.request->member, what)
       ->required()
       ->check(must_say_something);
 }
 
-void add_address(const Command& command) {
+void add_address(const AdminCommand& command) {
   command.app
       ->add_option("ADDRESS", command.request->address,
                    "host:port of a metadata server that runs and is no member")
@@ -302,12 +317,30 @@ void add_address(const Command& command) {
       ->check(must_say_something);
 }
 
-void add_dry_run(const Command& command, bool waits) {
+void add_dry_run(const AdminCommand& command, bool waits) {
   command.app->add_flag("--dry-run", command.request->dry_run,
                         "Show what would be done, and do nothing");
   if (waits)
     command.app->add_flag("--no-wait", command.request->no_wait,
                           "Return when the change has begun");
+}
+
+void add_servers(const AdminCommand& command) {
+  command.app->add_option("SERVER", command.request->servers, "Chunk servers: chunk-2")->required();
+}
+
+void add_chunk_commands(CLI::App& admin, Output& output) {
+  const AdminCommand stop =
+      add(admin, output, "ok-to-stop",
+          "Tell whether data can be read and written without chunk servers", ok_to_stop);
+  add_servers(stop);
+  const AdminCommand empty =
+      add(admin, output, "drain", "Move all that chunk servers have to others", drain_servers);
+  add_servers(empty);
+  empty.app->add_flag("--plan,--dry-run", empty.request->dry_run,
+                      "Show what would be moved, and do nothing");
+  empty.app->add_flag("--cancel", empty.request->cancel, "Stop it; they take shards again");
+  empty.app->add_flag("--no-wait", empty.request->no_wait, "Return when it has begun");
 }
 
 }  // namespace
@@ -318,26 +351,33 @@ void add_admin_commands(CLI::App& admin, Output& output) {
 
   add(admin, output, "disks", "Show the disks of the chunk servers: state, space, shards", disks);
 
-  const Command enter = add(admin, output, "add", "Add a metadata server to the group", change);
+  const AdminCommand enter =
+      add(admin, output, "add", "Add a metadata server to the group", change);
   add_address(enter);
   add_dry_run(enter, true);
-  const Command leave = add(admin, output, "remove", "Remove a metadata server", change);
-  add_member(leave, "Name or id: meta-3, 3");
+  const AdminCommand leave =
+      add(admin, output, "remove", "Remove a metadata or chunk server", remove);
+  add_member(leave, "Name or id: meta-3, 3, chunk-2");
   add_dry_run(leave, true);
-  const Command swap =
+  leave.app->add_flag("--lost", leave.request->lost,
+                      "A chunk server that never comes back: its shards are made anew at once");
+  add_chunk_commands(admin, output);
+  const AdminCommand swap =
       add(admin, output, "replace", "Put a metadata server in the place of another", change);
   add_member(swap, "Name or id of the one that leaves");
   add_address(swap);
   add_dry_run(swap, true);
-  const Command lead =
+  const AdminCommand lead =
       add(admin, output, "transfer", "Hand leadership to another metadata server", transfer);
   add_member(lead, "Name or id of the one that is to lead");
   add_dry_run(lead, false);
-  const Command raise = add(admin, output, "upgrade",
-                            "Allow what came with this build, when all servers run it", upgrade);
+  const AdminCommand raise =
+      add(admin, output, "upgrade", "Allow what came with this build, when all servers run it",
+          upgrade);
   add_dry_run(raise, false);
   add_policy_command(admin, output);
   add_recover_command(admin, output);
+  add_user_commands(admin, output);
 }
 
 }  // namespace dogfs::tool

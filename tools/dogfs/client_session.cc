@@ -1,5 +1,7 @@
 #include "tools/dogfs/client_session.h"
 
+#include <CLI/CLI.hpp>
+
 #include "nodes/client/client.h"
 #include "tools/dogfs/cluster_target.h"
 #include "tools/dogfs/output.h"
@@ -12,6 +14,8 @@ void add_session_options(CLI::App& command, Output& output, std::string& cluster
 }
 
 namespace {
+
+bool reads_stale = false;  // as the command line says of the one command that runs
 
 // Who has no such method is of another kind, or older: then that is the mistake to be told.
 Task<Result<void>> run_with_metadata(Env& env, nodes::Client& client, ClientBody body) {
@@ -28,6 +32,13 @@ Task<Result<void>> run_with_metadata(Env& env, nodes::Client& client, ClientBody
 
 }  // namespace
 
+void add_stale_option(CLI::App& command) {
+  command.add_flag(
+      "--stale", reads_stale,
+      "Answer from any metadata server, even when there is no leader: the last changes "
+      "may be missing");
+}
+
 void run_command(Output& output, const std::string& cluster, const ClientBody& body) {
   auto target = find_cluster(cluster);
   if (!target) return output.error(target.error());
@@ -35,8 +46,9 @@ void run_command(Output& output, const std::string& cluster, const ClientBody& b
     return run_with_metadata(env, client, body);
   };
   int signal = 0;
-  const auto result =
-      run_with_client(target->client_options(), metadata_body, &signal, target->moved());
+  nodes::ClientOptions options = target->client_options();
+  options.stale = reads_stale;
+  const auto result = run_with_client(options, metadata_body, &signal, target->moved());
   if (!result) output.error(target->explain(result.error()));
   if (signal != 0) output.set_exit_code(kSignalled + signal);
 }

@@ -15,6 +15,9 @@ class Output;
 // --json and --cluster.
 void add_session_options(CLI::App& command, Output& output, std::string& cluster);
 
+// --stale: what the command asks is answered without a leader, too.
+void add_stale_option(CLI::App& command);
+
 // Finds the cluster, runs the body with a client of it, reports the error and sets the exit code.
 void run_command(Output& output, const std::string& cluster, const ClientBody& body);
 

@@ -11,7 +11,9 @@
 #include "tools/dogfs/cluster_control.h"
 #include "tools/dogfs/cluster_target.h"
 #include "tools/dogfs/cluster_view.h"
+#include "tools/dogfs/local_gateway.h"
 #include "tools/dogfs/output.h"
+#include "tools/dogfs/quantity.h"
 
 namespace dogfs::tool {
 namespace {
@@ -25,7 +27,9 @@ struct ClusterRequest {
   std::optional<uint64_t> block;
   std::optional<uint32_t> inline_bytes;
   std::optional<std::string> policy;
+  std::string rebuild_after;
   bool replace_lost = false;
+  bool gateway = false;
 };
 
 Report report_to(Output& output) {
@@ -71,8 +75,23 @@ Result<LocalCluster> create(const ClusterRequest& request, const std::filesystem
   shape.disks = request.disks.value_or(shape.disks);
   shape.block_bytes = request.block.value_or(shape.block_bytes);
   shape.inline_bytes = request.inline_bytes;
+  if (!request.rebuild_after.empty()) {
+    TRY(seconds, parse_age(request.rebuild_after, 's'));
+    shape.rebuild_after_seconds = seconds;
+  }
   shape.policy = request.policy.value_or(shape.policy);
   return LocalCluster::create(directory, shape);
+}
+
+// As clients of AWS take it from a shell.
+void show_gateway(Output& output, const LocalGateway& gateway) {
+  const std::string url = "http://" + gateway.address.to_string();
+  output.object(
+      {{"gateway", url}, {"access_key", gateway.key.id}, {"secret_key", gateway.key.secret}});
+  output.line(fmt::format("S3 is served on {}:", url));
+  output.line(fmt::format("export AWS_ENDPOINT_URL={} AWS_DEFAULT_REGION=us-east-1", url));
+  output.line(fmt::format("export AWS_ACCESS_KEY_ID={} AWS_SECRET_ACCESS_KEY={}", gateway.key.id,
+                          gateway.key.secret));
 }
 
 Result<void> up(Output& output, const ClusterRequest& request) {
@@ -86,6 +105,9 @@ Result<void> up(Output& output, const ClusterRequest& request) {
   const std::string done = founded ? "a new cluster was founded in " + place
                                    : fmt::format("the cluster in {} is up", place);
   output.line(fmt::format("{}: export DOGFS_CLUSTER={}", done, place));
+  if (!request.gateway && !has_gateway(cluster)) return {};
+  TRY(gateway, start_gateway(cluster));
+  show_gateway(output, gateway);
   return {};
 }
 
@@ -124,7 +146,9 @@ Result<void> start(Output& output, const ClusterRequest& request) {
 
 Result<void> down(Output& output, const ClusterRequest& request) {
   TRY(cluster, open_cluster(request));
+  const auto gateway = stop_gateway(cluster);
   TRY_VOID(bring_down(cluster, report_to(output)));
+  TRY_VOID(gateway);
   output.object({{"down", cluster.directory().string()}});
   output.line("the cluster is down; its files stay in " + cluster.directory().string());
   return {};
@@ -178,6 +202,12 @@ void add_cluster_commands(CLI::App& app, Output& output) {
                             "Bytes of files that live in their inode, in a new cluster (4096)");
   start_all.app->add_option("--policy", start_all.request->policy,
                             "Policy of a new cluster: rs-k-m or rep-N, else rs-4-2");
+  start_all.app->add_option("--rebuild-after", start_all.request->rebuild_after,
+                            "In a new cluster: so long a dead chunk server may come back before "
+                            "its shards are made anew, as in 30s or 10m (10m)");
+  start_all.app->add_flag("--gateway", start_all.request->gateway,
+                          "Start a gateway, too, which serves the S3 API; from then on it starts "
+                          "and stops with the cluster");
   add_replace_lost(start_all);
 
   add(cluster, output, "status", "Show every server and what the cluster holds", status);

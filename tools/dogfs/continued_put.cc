@@ -11,7 +11,7 @@
 namespace dogfs::tool {
 namespace {
 
-constexpr size_t kListed = 1000;
+constexpr size_t kPartsListed = 1000;
 
 bool all_hexadecimal(std::string_view text) {
   return text.find_first_not_of("0123456789abcdef") == std::string_view::npos;
@@ -114,7 +114,8 @@ class Further {
   // Parts of what the local file was at other times.
   Task<Result<void>> remove_others() {
     for (std::string after = begin_;;) {
-      CO_TRY(page, co_await client_.list(directory_.empty() ? "/" : directory_, after, kListed));
+      CO_TRY(page,
+             co_await client_.list(directory_.empty() ? "/" : directory_, after, kPartsListed));
       for (const auto& entry : page.listing.entries) {
         after = entry.name;
         if (!after.starts_with(begin_)) co_return Result<void>();

@@ -6,6 +6,8 @@
 #include <fmt/chrono.h>
 #include <unistd.h>
 
+#include "core/namespace/path.h"
+
 namespace dogfs::tool {
 
 std::string utc(WallTime time) {
@@ -30,6 +32,15 @@ std::string mode_text(const metadata::Attributes& attributes) {
 }
 
 std::string octal_mode(uint16_t mode) { return fmt::format("{:04o}", mode); }
+
+bool is_utf8(std::string_view text) {
+  while (!text.empty()) {
+    const size_t length = metadata::utf8_length(text);
+    if (length == 0) return false;
+    text.remove_prefix(length);
+  }
+  return true;
+}
 
 std::string printable(std::string name) {
   if (::isatty(STDOUT_FILENO) == 0) return name;

@@ -19,6 +19,8 @@ std::string mode_text(const metadata::Attributes& attributes);
 std::string octal_mode(uint16_t mode);
 // A name as one line of text: a terminal must not obey what somebody put into a name.
 std::string printable(std::string name);
+// Without that, it cannot stand in JSON.
+bool is_utf8(std::string_view text);
 
 // {"type", "bytes", "blocks", "inline", "policy", "modified"}, and "appending", "owner", "group",
 // "mode" where there is such a thing.

@@ -14,6 +14,8 @@
 #include "core/chunk/shard_file.h"
 #include "core/chunk/store_identity.h"
 #include "tools/dogfs/inspected_log.h"
+#include "tools/dogfs/output.h"
+#include "tools/dogfs/shard_file_reader.h"
 
 namespace dogfs::tool {
 namespace {
@@ -32,57 +34,10 @@ struct Inspected {
   }
 };
 
-class ShardReader {
- public:
-  explicit ShardReader(const fs::path& path) : file_(path, std::ios::binary) {}
-
-  bool open() const { return file_.is_open(); }
-  Result<std::string> read(uint64_t offset, size_t length) {
-    std::string bytes(length, '\0');
-    file_.clear();
-    file_.seekg(static_cast<std::streamoff>(offset));
-    file_.read(bytes.data(), static_cast<std::streamsize>(length));
-    if (static_cast<size_t>(file_.gcount()) == length) return bytes;
-    return fail(Code::kIo, "cannot read {} bytes at {}", length, offset);
-  }
-
- private:
-  std::ifstream file_;
-};
-
-Result<std::vector<uint64_t>> damaged_cells(ShardReader& reader, const chunk::Footer& footer) {
-  const chunk::ShardFacts& facts = footer.facts;
-  TRY(table, reader.read(facts.shard_length, facts.table_bytes()));
-  TRY(checksums, chunk::decode_table(as_bytes(table), footer.cluster, facts));
-  std::vector<uint64_t> damaged;
-  for (uint64_t cell = 0; cell < checksums.size(); ++cell) {
-    const uint64_t offset = cell * facts.shape.cell_bytes;
-    TRY(bytes, reader.read(offset, std::min<uint64_t>(facts.shape.cell_bytes,
-                                                      facts.shard_length - offset)));
-    if (chunk::cell_checksum({footer.cluster, facts.name}, offset, as_bytes(bytes)) !=
-        checksums[cell])
-      damaged.push_back(cell);
-  }
-  return damaged;
-}
-
 Result<Inspected> inspect(const fs::path& path) {
-  std::error_code error;
-  if (!fs::exists(path, error)) return fail(Code::kNotFound, "there is no such file");
-  const uint64_t size = fs::file_size(path, error);
-  if (error) return fail(Code::kInvalid, "not a file that can be read: {}", error.message());
-  ShardReader reader(path);
-  if (!reader.open()) return fail(Code::kDenied, "cannot be opened");
-  if (size < chunk::kShardFooterBytes)
-    return fail(Code::kCorrupt, "{} bytes, less than a footer", size);
-  TRY(end, reader.read(size - chunk::kShardFooterBytes, chunk::kShardFooterBytes));
-  TRY(footer, chunk::decode_footer(as_bytes(end)));
-  if (footer.facts.file_bytes() != size)
-    return fail(Code::kCorrupt, "{} bytes; by its footer it had {}", size,
-                footer.facts.file_bytes());
-  TRY(damaged, damaged_cells(reader, footer));
-  const auto named = chunk::parse_file_name(path.filename().string());
-  return Inspected{footer, std::move(damaged), named && *named != footer.facts.name};
+  TRY(reader, ShardFileReader::open(path));
+  TRY(damaged, reader.damaged_cells());
+  return Inspected{reader.footer(), std::move(damaged), reader.misplaced()};
 }
 
 std::string policy_of(const chunk::StripeShape& shape) {
@@ -94,7 +49,12 @@ void show(Output& output, const std::string& file, const Inspected& found) {
   const chunk::ShardFacts& facts = found.footer.facts;
   const std::string cluster = fmt::format("{:016x}", found.footer.cluster.value);
   const std::string block = fmt::format("{:016x}", facts.name.block.value);
+  const chunk::ShardOrigin& origin = found.footer.origin;
   output.object({{"file", file},
+                 {"format", origin.placement ? 2 : 1},
+                 {"placement_version", origin.placement.value},
+                 {"written_for", fmt::format("{:016x}", origin.file.value)},
+                 {"file_offset", origin.file_offset},
                  {"cluster", cluster},
                  {"block", block},
                  {"shard", facts.name.shard},
@@ -112,6 +72,9 @@ void show(Output& output, const std::string& file, const Inspected& found) {
   output.line(fmt::format("  shard {} of {}, {} bytes of a block of {}, checksum {:08x}",
                           facts.name.shard, policy_of(facts.shape), facts.shard_length,
                           facts.block_length, facts.checksum));
+  if (origin.file)
+    output.line(fmt::format("  written for file {:016x}, at its offset {}; placement {}",
+                            origin.file.value, origin.file_offset, origin.placement));
   output.line(found.damaged.empty()
                   ? fmt::format("  {} cells of {} bytes, all right", facts.cell_count(),
                                 facts.shape.cell_bytes)

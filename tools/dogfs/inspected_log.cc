@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <fstream>
 #include <string>
+#include <vector>
 
 #include "core/chunk/append_entry.h"
 
@@ -19,9 +20,10 @@ std::string read_up_to(std::ifstream& file, uint64_t offset, size_t length) {
 }
 
 // False, and nothing is counted, when one of them is not good.
-bool count_entries(InspectedLog& log, ByteView entries) {
+bool count_entries(InspectedLog& log, ByteView entries, const std::function<void(ByteView)>& take) {
   uint64_t length = log.length;
   uint64_t records = 0;
+  std::vector<ByteView> data;
   while (!entries.empty()) {
     const auto header = chunk::peek_entry(entries);
     if (!header || header->entry_bytes() > entries.size() || header->offset != length) return false;
@@ -30,16 +32,19 @@ bool count_entries(InspectedLog& log, ByteView entries) {
     if (!entry) return false;
     length = header->end();
     records += entry->records.size();
+    data.push_back(entry->data);
     entries = entries.subspan(header->entry_bytes());
   }
   log.length = length;
   log.records += records;
+  std::ranges::for_each(data, take);
   return true;
 }
 
 }  // namespace
 
-Result<std::optional<InspectedLog>> inspect_log(const std::filesystem::path& path) {
+Result<std::optional<InspectedLog>> inspect_log(const std::filesystem::path& path,
+                                                const std::function<void(ByteView)>& take) {
   std::error_code error;
   if (!std::filesystem::exists(path, error)) return std::nullopt;
   std::ifstream file(path, std::ios::binary);
@@ -63,7 +68,7 @@ Result<std::optional<InspectedLog>> inspect_log(const std::filesystem::path& pat
     if (!payload || *payload == 0) break;
     const std::string entries =
         read_up_to(file, log.end + chunk::kAppendBatchHeaderBytes, *payload);
-    if (entries.size() != *payload || !count_entries(log, as_bytes(entries))) break;
+    if (entries.size() != *payload || !count_entries(log, as_bytes(entries), take)) break;
     log.end += chunk::kAppendBatchHeaderBytes + *payload;
   }
   log.rest = size - std::min(size, log.end + witness);

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <optional>
 
 #include "core/base/error.h"
@@ -27,7 +28,9 @@ struct InspectedLog {
   }
 };
 
-// Nothing: it is no append log. kCorrupt, kUnsupported: one that cannot be trusted; kIo.
-Result<std::optional<InspectedLog>> inspect_log(const std::filesystem::path& path);
+// Nothing: it is no append log. kCorrupt, kUnsupported: one that cannot be trusted; kIo. `take`
+// gets the bytes of its good records, in order.
+Result<std::optional<InspectedLog>> inspect_log(
+    const std::filesystem::path& path, const std::function<void(ByteView)>& take = [](ByteView) {});
 
 }  // namespace dogfs::tool

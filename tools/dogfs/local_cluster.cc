@@ -15,6 +15,8 @@
 #include "core/placement/policy.h"
 #include "tools/dogfs/companion.h"
 #include "tools/dogfs/directory_lock.h"
+#include "tools/dogfs/entry_text.h"
+#include "tools/dogfs/local_gateway.h"
 #include "tools/dogfs/port.h"
 #include "tools/dogfs/system_error.h"
 #include "tools/dogfs/text_file.h"
@@ -45,15 +47,6 @@ json moved_json(const std::map<Address, Address>& moved) {
   json rows = json::object();
   for (const auto& [before, now] : moved) rows[before.to_string()] = now.to_string();
   return rows;
-}
-
-bool is_utf8(std::string_view text) {
-  while (!text.empty()) {
-    const size_t length = metadata::utf8_length(text);
-    if (length == 0) return false;
-    text.remove_prefix(length);
-  }
-  return true;
 }
 
 fs::path normal(const fs::path& directory) {
@@ -142,6 +135,7 @@ Result<LocalCluster> LocalCluster::create(const fs::path& directory,
   cluster.policy_ = shape.policy;
   cluster.disks_ = shape.disks;
   cluster.inline_bytes_ = shape.inline_bytes;
+  cluster.rebuild_after_seconds_ = shape.rebuild_after_seconds;
   cluster.block_bytes_ = shape.block_bytes == 0 ? limits::kBlockBytesDefault : shape.block_bytes;
   TRY(addresses, addresses_of(shape));
   for (uint32_t i = 0; i < shape.metadata; ++i)
@@ -169,6 +163,7 @@ Result<void> LocalCluster::save() const {
              {"policy", policy_}, {"block_bytes", block_bytes_},
              {"disks", disks_},   {"nodes", nodes}};
   if (inline_bytes_) shape["inline_bytes"] = *inline_bytes_;
+  if (rebuild_after_seconds_) shape["rebuild_after_seconds"] = *rebuild_after_seconds_;
   if (home_) shape["home"] = to_json(*home_);
   if (!moved_.empty()) shape["moved"] = moved_json(moved_);
   return write_file(directory_ / "cluster.json", shape);
@@ -213,6 +208,8 @@ Result<LocalCluster> LocalCluster::read(const fs::path& directory) {
     cluster.disks_ = value.value("disks", uint32_t{1});
     if (value.contains("inline_bytes"))
       cluster.inline_bytes_ = value.at("inline_bytes").get<uint32_t>();
+    if (value.contains("rebuild_after_seconds"))
+      cluster.rebuild_after_seconds_ = value.at("rebuild_after_seconds").get<uint64_t>();
     if (value.contains("home")) cluster.home_ = home_from(value.at("home"));
     for (const auto& [from, to] : value.value("moved", std::map<std::string, std::string>())) {
       TRY(before, Address::parse(from));
@@ -282,6 +279,7 @@ Result<void> LocalCluster::part_from_original() {
     TRY_VOID(process(node).forget());
     TRY_VOID(write_server_config(node));
   }
+  TRY_VOID(forget_gateway(directory_));
   TRY(home, Home::of(directory_));
   home_ = home;
   return save();
@@ -349,6 +347,7 @@ Result<void> LocalCluster::write_server_config(const LocalNode& node, bool repla
     config["policy"] = policy_;
     config["block_bytes"] = block_bytes_;
     if (inline_bytes_) config["inline_bytes"] = *inline_bytes_;
+    if (rebuild_after_seconds_) config["rebuild_after_seconds"] = *rebuild_after_seconds_;
     std::error_code error;
     if (!fs::exists(founded_file(node), error)) {
       config["bootstrap"] = {{"store", fmt::format("{:016x}", node.first_store.value)},

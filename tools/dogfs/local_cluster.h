@@ -40,8 +40,9 @@ struct LocalClusterShape {
   uint32_t chunk = 6;
   uint32_t disks = 1;  // data directories of each chunk server
   std::string policy = "rs-4-2";
-  uint64_t block_bytes = 0;              // 0: the default
-  std::optional<uint32_t> inline_bytes;  // files up to here live in their inode
+  uint64_t block_bytes = 0;                       // 0: the default
+  std::optional<uint32_t> inline_bytes;           // files up to here live in their inode
+  std::optional<uint64_t> rebuild_after_seconds;  // that a chunk server is dead
   // Where the servers are, metadata servers first; empty: on loopback, each on a free port.
   std::vector<Address> addresses;
 };
@@ -100,6 +101,7 @@ class LocalCluster {
   uint64_t block_bytes_ = 0;
   uint32_t disks_ = 1;
   std::optional<uint32_t> inline_bytes_;
+  std::optional<uint64_t> rebuild_after_seconds_;
   std::vector<LocalNode> nodes_;
   std::optional<Home> home_;  // where cluster.json was written; older ones do not say
   std::map<Address, Address> moved_;

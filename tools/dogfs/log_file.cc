@@ -7,6 +7,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "core/env/env.h"
+#include "net/process.h"
 #include "tools/dogfs/system_error.h"
 
 namespace dogfs::tool {
@@ -41,6 +43,17 @@ Result<void> LogFile::reopen() const {
     if (error != 0) return fail_errno(error, fmt::format("cannot go on in {}", paths_[i]));
   }
   return {};
+}
+
+void reopen_log_on_hang_up(net::Runtime::Options& options) {
+  if (::isatty(STDERR_FILENO) == 1) return;
+  options.hang_up = [file = LogFile()](net::Process& process) {
+    const auto reopened = file.reopen();
+    if (reopened)
+      process.env().log().info("the log begins here, as asked by SIGHUP");
+    else
+      process.env().log().warning("SIGHUP: {}", reopened.error());
+  };
 }
 
 }  // namespace dogfs::tool

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "core/base/error.h"
+#include "net/runtime.h"
 
 namespace dogfs::tool {
 
@@ -19,5 +20,9 @@ class LogFile {
  private:
   std::array<std::string, 2> paths_;  // of descriptors 1 and 2; empty: not a file
 };
+
+// A log that is a file is begun anew on SIGHUP, for logrotate. A terminal that is closed ends its
+// server, as it does other programs.
+void reopen_log_on_hang_up(net::Runtime::Options& options);
 
 }  // namespace dogfs::tool

@@ -10,6 +10,7 @@
 #include "core/namespace/path.h"
 #include "core/namespace/schema.h"
 #include "core/placement/cluster_map.h"
+#include "tools/dogfs/entry_text.h"
 #include "tools/dogfs/policy_option.h"
 
 namespace dogfs::tool {
@@ -18,7 +19,7 @@ namespace {
 using namespace metadata;
 using nlohmann::json;
 
-constexpr int kFormat = 1;
+constexpr int kExportFormat = 1;
 constexpr std::array<std::string_view, 4> kFileStates{"", "upload", "published", "dropped"};
 constexpr std::array<std::string_view, 7> kBlockStates{"",        "open",      "sealed", "garbage",
                                                        "ordered", "appending", "sealing"};
@@ -89,15 +90,6 @@ T integer(const json& value) {
 template <class Id, class Object>
 Id id_at(const Object& line, const char* key) {
   return Id(number_of(line.at(key).template get<std::string>()));
-}
-
-bool is_utf8(std::string_view text) {
-  while (!text.empty()) {
-    const size_t length = utf8_length(text);
-    if (length == 0) return false;
-    text.remove_prefix(length);
-  }
-  return true;
 }
 
 json bytes_to_json(const std::string& bytes) {
@@ -550,7 +542,7 @@ auto refusing(const json& object, Read read) -> Result<decltype(read(Line(object
 }  // namespace
 
 json export_header(const BeginImport& settings) {
-  return {{"dogfs_export", kFormat},
+  return {{"dogfs_export", kExportFormat},
           {"cluster", hex(settings.cluster)},
           {"incarnation", settings.incarnation.value},
           {"policy", settings.policy.text()},
@@ -564,7 +556,7 @@ json export_header(const BeginImport& settings) {
 
 Result<BeginImport> read_export_header(const json& object) {
   return refusing(object, [](const Line& line) {
-    if (integer<int>(line.at("dogfs_export")) != kFormat)
+    if (integer<int>(line.at("dogfs_export")) != kExportFormat)
       throw Malformed{"another format than this build reads"};
     return BeginImport{.cluster = id_at<ClusterId>(line, "cluster"),
                        .incarnation = Incarnation(integer<uint16_t>(line.at("incarnation"))),

@@ -105,19 +105,6 @@ void warn_of_network_file_systems(const ServerConfig& config, Log& log) {
           directory, type);
 }
 
-// A log that is a file is begun anew, for logrotate. A terminal that is closed ends its server, as
-// it does other programs.
-void take_hang_up(net::Runtime::Options& options) {
-  if (::isatty(STDERR_FILENO) == 1) return;
-  options.hang_up = [file = LogFile()](net::Process& process) {
-    const auto reopened = file.reopen();
-    if (reopened)
-      process.env().log().info("the log begins here, as asked by SIGHUP");
-    else
-      process.env().log().warning("SIGHUP: {}", reopened.error());
-  };
-}
-
 // 0 when it ended because it was asked to. An error when it failed by itself.
 Result<int> serve(const ServerConfig& config, RunServer run) {
   (void)std::signal(SIGPIPE, SIG_IGN);  // it outlives whoever reads what it says
@@ -129,7 +116,7 @@ Result<int> serve(const ServerConfig& config, RunServer run) {
   options.process.more_directories = config.more_directories;
   UsageFile usage(config.usage_file);
   options.report = [&usage](net::Process& process) { usage.write(process); };
-  take_hang_up(options);
+  reopen_log_on_hang_up(options);
   auto made = net::Runtime::make(std::move(options));
   if (!made) return fail(explain(std::move(made).error(), config));
   const auto runtime = *std::move(made);

@@ -59,6 +59,8 @@ Result<ServerConfig> read(const json& value) {
   }
   if (value.contains("lease_drift_percent"))
     config.lease_drift_percent = value.at("lease_drift_percent").get<uint64_t>();
+  if (value.contains("rebuild_after_seconds"))
+    config.rebuild_after_seconds = value.at("rebuild_after_seconds").get<uint64_t>();
   if (value.contains("bootstrap")) {
     TRY(bootstrap, read_bootstrap(value.at("bootstrap")));
     config.bootstrap = bootstrap;
@@ -105,6 +107,8 @@ nodes::MetadataNodeOptions ServerConfig::metadata_options() const {
   options.listen = listen;
   options.listening = [] { tell_service_manager("READY=1"); };
   options.founding = founding;
+  if (rebuild_after_seconds)
+    options.repair.rebuild_after = std::chrono::seconds(*rebuild_after_seconds);
   return options;
 }
 

@@ -37,7 +37,8 @@ struct ServerConfig {
   std::optional<nodes::Bootstrap> bootstrap;
   std::string founded_file;  // written when the bootstrap has been used for good; may be empty
   nodes::Founding founding;
-  std::optional<uint64_t> lease_drift_percent;  // of the leader lease; absent: none
+  std::optional<uint64_t> lease_drift_percent;    // of the leader lease; absent: none
+  std::optional<uint64_t> rebuild_after_seconds;  // that a chunk server is dead
 
   nodes::MetadataNodeOptions metadata_options() const;
   // `disks`: of the data directories, in order.

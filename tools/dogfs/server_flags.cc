@@ -14,6 +14,7 @@
 #include "nodes/metadata/directory_check.h"
 #include "nodes/metadata/entrance.h"
 #include "nodes/metadata/peer_file.h"
+#include "tools/dogfs/quantity.h"
 #include "tools/dogfs/server_config.h"
 #include "tools/dogfs/service_notice.h"
 #include "tools/dogfs/system_error.h"
@@ -128,6 +129,10 @@ Result<ServerConfig> config_of_flags(const ServerFlags& flags, bool metadata) {
   if (flags.scrub_kib) config.scrub_bytes_per_second = *flags.scrub_kib * limits::kKiB;
   config.zone = flags.zone;
   config.lease_drift_percent = flags.lease_drift_percent;
+  if (!flags.rebuild_after.empty()) {
+    TRY(seconds, parse_age(flags.rebuild_after, 's'));
+    config.rebuild_after_seconds = seconds;
+  }
   if (!flags.cluster_id.empty()) {
     TRY(founds, parse_cluster_id(flags.cluster_id));
     config.founds = founds;
@@ -179,6 +184,11 @@ void add_metadata_flags(CLI::App& command, ServerFlags& flags) {
                   "only while all are down; not where machines are suspended. Without it there is "
                   "no lease")
       ->check(CLI::Range(0, 1000));
+  command.add_option(
+      "--rebuild-after", flags.rebuild_after,
+      "So long a dead chunk server may come back before its shards are made anew, as "
+      "in 30s or 10m (10m). Those of blocks that the next loss would end do not "
+      "wait. The same for all metadata servers");
 }
 
 void add_chunk_flags(CLI::App& command, ServerFlags& flags) {

@@ -46,6 +46,7 @@ struct ServerFlags {
   std::string zone;
   std::string policy = "rs-4-2";
   std::optional<uint64_t> lease_drift_percent;
+  std::string rebuild_after;  // empty: the default
 };
 
 void add_metadata_flags(CLI::App& command, ServerFlags& flags);

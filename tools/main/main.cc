@@ -4,25 +4,39 @@
 #include <CLI/CLI.hpp>
 
 #include "tools/dogfs/admin_commands.h"
+#include "tools/dogfs/check_commands.h"
+#include "tools/dogfs/client_session.h"
 #include "tools/dogfs/cluster_commands.h"
 #include "tools/dogfs/companion.h"
 #include "tools/dogfs/export_commands.h"
 #include "tools/dogfs/file_commands.h"
+#include "tools/dogfs/gateway_command.h"
+#include "tools/dogfs/import_command.h"
 #include "tools/dogfs/output.h"
 #include "tools/dogfs/program.h"
+#include "tools/dogfs/rescue_command.h"
 #include "tools/dogfs/server_commands.h"
+#include "tools/dogfs/status_command.h"
 
 namespace dogfs::tool {
 namespace {
 
 void add_commands(CLI::App& app, Output& output) {
   add_file_commands(app, output);
+  add_status_command(app, output);
+  add_check_commands(app, output);
+  for (const char* reading : {"cat", "du", "find", "get", "head", "ls", "stat", "tree", "why"})
+    add_stale_option(*app.get_subcommand(reading));
   add_cluster_commands(app, output);
   add_server_commands(app, output);
+  add_gateway_command(app, output);
+  add_import_command(app, output);
   CLI::App& admin = *app.add_subcommand("admin", "Look after a cluster");
   admin.require_subcommand(1);
   add_admin_commands(admin, output);
   add_export_commands(admin, output);
+  add_rescue_command(admin, output);
+  add_status_command(admin, output);
   for (const Companion& companion : kCompanions) {
     CLI::App& group = *companion.group == '\0' ? app : *app.get_subcommand(companion.group);
     group.add_subcommand(companion.command, companion.what)->prefix_command();

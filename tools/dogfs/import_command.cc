@@ -1,0 +1,110 @@
+#include "tools/dogfs/import_command.h"
+
+#include <cstdlib>
+#include <string>
+
+#include <CLI/CLI.hpp>
+#include <nlohmann/json.hpp>
+
+#include "nodes/gateway/s3_import.h"
+#include "tools/dogfs/client_command.h"
+#include "tools/dogfs/quantity.h"
+
+namespace dogfs::tool {
+namespace {
+
+struct ImportS3Request {
+  std::string cluster;
+  std::string url;
+  std::string to;
+  std::string region = "us-east-1";
+  uint32_t at_once = 8;
+};
+
+// Where other clients of S3 have it from, too.
+Result<nodes::AccessKey> key_of_variables() {
+  const char* id = std::getenv("AWS_ACCESS_KEY_ID");
+  const char* secret = std::getenv("AWS_SECRET_ACCESS_KEY");
+  if (id == nullptr || secret == nullptr)
+    return fail(Code::kInvalid,
+                "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to a key of the other store");
+  return nodes::AccessKey{.id = id, .secret = secret};
+}
+
+// "http://host:port/bucket/prefix"
+Result<nodes::ImportRequest> read_url(const std::string& url) {
+  constexpr std::string_view kHttp = "http://";
+  if (url.starts_with("https://"))
+    return fail(Code::kUnsupported,
+                "{}: an import speaks plain HTTP only; let a proxy on this machine speak TLS "
+                "(stunnel, socat), and give its address",
+                url);
+  const std::string_view rest =
+      std::string_view(url).substr(url.starts_with(kHttp) ? kHttp.size() : 0);
+  const size_t slash = rest.find('/');
+  std::string host(rest.substr(0, slash));
+  if (host.find(':') == std::string::npos) host += ":80";
+  TRY(address, Address::parse(host));
+  nodes::ImportRequest out;
+  out.from.address = address;
+  const std::string_view path = slash == rest.npos ? "" : rest.substr(slash + 1);
+  out.bucket = path.substr(0, path.find('/'));
+  if (path.size() > out.bucket.size()) out.prefix = path.substr(out.bucket.size() + 1);
+  if (out.bucket.empty())
+    return fail(Code::kInvalid, "{} names no bucket; write http://HOST:PORT/BUCKET", url);
+  return out;
+}
+
+void tell(Output& output, const nodes::ImportCounts& counts) {
+  output.object({{"copied", counts.objects},
+                 {"bytes", counts.bytes},
+                 {"left_alone", counts.left_alone},
+                 {"without_digest", counts.without_digest},
+                 {"failed", counts.failed},
+                 {"failures", counts.failures}});
+  for (const std::string& failure : counts.failures) output.line("not copied: " + failure);
+  output.line(fmt::format("{} objects copied ({}), {} were there already, {} failed",
+                          counts.objects, short_bytes(counts.bytes), counts.left_alone,
+                          counts.failed));
+  if (counts.without_digest > 0)
+    output.line(
+        fmt::format("{} of them were compared by length alone: the store has no MD5 of "
+                    "objects that came in parts",
+                    counts.without_digest));
+}
+
+Task<Result<void>> import_s3(Context context, ImportS3Request request) {
+  CO_TRY(import, read_url(request.url));
+  CO_TRY(key, key_of_variables());
+  import.from.key = std::move(key);
+  import.from.region = request.region;
+  import.to = request.to.empty() ? import.bucket : request.to;
+  if (import.to.starts_with('/')) import.to.erase(0, 1);
+  import.at_once = request.at_once;
+  nodes::S3Import work(context.env, context.client, std::move(import), {});
+  CO_TRY(counts, co_await work.run());
+  tell(context.output, counts);
+  if (counts.failed == 0) co_return Result<void>();
+  co_return fail(Code::kUnavailable,
+                 "{} objects were not copied; the same command tries them again", counts.failed);
+}
+
+}  // namespace
+
+void add_import_command(CLI::App& app, Output& output) {
+  CLI::App& group = *app.add_subcommand("import", "Take over data of another store");
+  group.require_subcommand(1);
+  const auto made = add_client_command<ImportS3Request>(
+      group, output, "s3", "Copy a bucket of another S3 store, or what is missing of it",
+      import_s3);
+  CLI::App& command = made.command.app();
+  command.add_option("URL", made.request->url, "http://HOST:PORT/BUCKET[/PREFIX]")->required();
+  command.add_option("BUCKET", made.request->to, "Bucket here, if it is to have another name");
+  command.add_option("--region", made.request->region, "Region of the other store")
+      ->capture_default_str();
+  command.add_option("--at-once", made.request->at_once, "Objects at a time")
+      ->check(CLI::Range(1, 64))
+      ->capture_default_str();
+}
+
+}  // namespace dogfs::tool

@@ -1,0 +1,46 @@
+#pragma once
+// What of files' bytes can be had from the data directories of chunk servers alone: no server runs,
+// and no metadata are left. Names are lost; each shard says which file its block was written for,
+// and where in it.
+
+#include <cstdint>
+#include <filesystem>
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "core/base/error.h"
+#include "core/ec/stripe.h"
+
+namespace dogfs::tool {
+
+// Files of one block, as their names say.
+struct BlockFiles {
+  std::map<Generation, std::vector<std::filesystem::path>, std::greater<>> shards;  // newest first
+  std::vector<std::filesystem::path> logs;  // replicas of records that were appended
+};
+
+// All blocks below these directories: data directories, or any that hold some. The newest first.
+// kInvalid: there are none; kPrecondition: they are of several clusters.
+Result<std::map<BlockId, BlockFiles, std::greater<>>> find_blocks(
+    const std::vector<std::string>& directories);
+
+struct RescuedBlock {
+  BlockId block;
+  InodeId file;  // 0: not known
+  uint64_t file_offset = 0;
+  uint64_t length = 0;
+  std::vector<ec::ByteRange> missing;  // of the block; in order
+  std::string trouble;                 // of what is missing
+};
+
+// Gives the bytes of a block to `write`, with their offset in it, as far as any k of its shards, or
+// one log, have them. kCorrupt: none has any.
+using WriteBytes = std::function<Result<void>(uint64_t offset, ByteView bytes)>;
+// `begin` gets what is known of the block, before its first byte.
+Result<RescuedBlock> rescue_block(BlockId block, const BlockFiles& files,
+                                  const std::function<Result<void>(const RescuedBlock&)>& begin,
+                                  const WriteBytes& write);
+
+}  // namespace dogfs::tool

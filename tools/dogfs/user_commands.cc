@@ -1,0 +1,393 @@
+#include "tools/dogfs/user_commands.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <fstream>
+#include <iterator>
+
+#include <nlohmann/json.hpp>
+
+#include "nodes/gateway/users.h"
+#include "tools/dogfs/client_command.h"
+#include "tools/dogfs/cluster_target.h"
+#include "tools/dogfs/root_key.h"
+
+namespace dogfs::tool {
+namespace {
+
+using nlohmann::json;
+using nodes::User;
+using nodes::UserGroup;
+using nodes::Users;
+using NameList = std::vector<std::string>;
+
+struct UserRequest {
+  std::string cluster;
+  std::string root_key;
+  std::string name;
+  std::string other;  // a second name, or a file
+  std::string mail;
+  std::string user;
+  std::string group;
+  std::string policies;  // separated by commas
+  std::string groups;    // likewise
+  std::string access_key;
+  std::string secret_key;
+  bool replace = false;
+};
+
+std::string with_commas(const NameList& names) {
+  std::string out;
+  for (const std::string& name : names) out += (out.empty() ? "" : ",") + name;
+  return out.empty() ? "-" : out;
+}
+
+NameList split_names(std::string_view text) {
+  NameList out;
+  while (!text.empty()) {
+    const size_t comma = std::min(text.find(','), text.size());
+    if (comma > 0) out.emplace_back(text.substr(0, comma));
+    text.remove_prefix(std::min(comma + 1, text.size()));
+  }
+  return out;
+}
+
+void add_name(NameList& names, const std::string& name) {
+  if (std::ranges::count(names, name) == 0) names.push_back(name);
+}
+
+// Of the file that the gateways have. None is made here: they would not know it.
+Result<std::string> root_secret(const UserRequest& request) {
+  std::filesystem::path file = request.root_key;
+  if (file.empty()) {
+    TRY(target, find_cluster(request.cluster));
+    file = target.local ? target.local->directory() / "gateway/root-key.json"
+                        : std::filesystem::path("dogfs-root-key.json");
+  }
+  std::error_code error;
+  if (!std::filesystem::exists(file, error))
+    return fail(
+        Code::kNotFound,
+        "secrets of users are wrapped with the root key, and there is no {}. The first start "
+        "of a gateway makes it; name the file with --root-key",
+        file.string());
+  TRY(root, read_root_key(file));
+  return root.key.secret;
+}
+
+Result<std::string> text_of_file(const std::string& path) {
+  std::ifstream file(path);
+  if (!file) return fail(Code::kNotFound, "cannot read {}", path);
+  return std::string(std::istreambuf_iterator<char>(file), {});
+}
+
+// --- Users and their keys ---
+
+void show_new_key(Output& output, const nodes::UserKey& key) {
+  output.object({{"user", key.user}, {"access_key", key.key.id}, {"secret_key", key.key.secret}});
+  output.line(
+      fmt::format("AWS_ACCESS_KEY_ID={}\nAWS_SECRET_ACCESS_KEY={}", key.key.id, key.key.secret));
+}
+
+Task<Result<void>> list_users(Context context, UserRequest) {
+  Users users(context.env, context.client, "");
+  CO_TRY(all, co_await users.list_users());
+  CO_TRY(keys, co_await users.list_keys());
+  if (!all.empty())
+    context.output.line(fmt::format("{:<20}  {:<8}  {:<20}  {:<20}  {}", "USER", "STATE", "GROUPS",
+                                    "POLICIES", "KEYS"));
+  for (const User& user : all) {
+    NameList own;
+    for (const nodes::UserKey& key : keys)
+      if (key.user_id == user.id) own.push_back(key.key.id);
+    context.output.object({{"user", user.name},
+                           {"id", user.id},
+                           {"mail", user.mail},
+                           {"disabled", user.disabled},
+                           {"groups", user.groups},
+                           {"policies", user.policies},
+                           {"access_keys", own}});
+    context.output.line(fmt::format("{:<20}  {:<8}  {:<20}  {:<20}  {}", user.name,
+                                    user.disabled ? "disabled" : "active", with_commas(user.groups),
+                                    with_commas(user.policies), with_commas(own)));
+  }
+  co_return Result<void>();
+}
+
+std::optional<nodes::AccessKey> given_key(const UserRequest& request) {
+  if (request.access_key.empty() && request.secret_key.empty()) return std::nullopt;
+  return nodes::AccessKey{request.access_key, request.secret_key};
+}
+
+// Nothing is made when a name is wrong.
+Task<Result<void>> add_user(Context context, UserRequest request) {
+  CO_TRY(secret, root_secret(request));
+  Users users(context.env, context.client, secret);
+  const NameList policies = split_names(request.policies);
+  const NameList groups = split_names(request.groups);
+  for (const std::string& policy : policies) CO_TRY_VOID(co_await users.find_policy(policy));
+  for (const std::string& group : groups) CO_TRY_VOID(co_await users.find_group(group));
+  CO_TRY_VOID(co_await users.add_user(request.name, request.mail));
+  CO_TRY_VOID(co_await users.change_user(request.name, [&](User& user) {
+    user.policies = policies;
+    user.groups = groups;
+  }));
+  const auto key = co_await users.add_key(request.name, given_key(request));
+  if (!key) {
+    (void)co_await users.remove_user(request.name);
+    co_return fail(key.error());
+  }
+  show_new_key(context.output, *key);
+  co_return Result<void>();
+}
+
+Task<Result<void>> remove_user(Context context, UserRequest request) {
+  Users users(context.env, context.client, "");
+  co_return co_await users.remove_user(request.name);
+}
+
+Task<Result<void>> set_disabled(Context context, std::string name, bool disabled) {
+  Users users(context.env, context.client, "");
+  CO_TRY_VOID(
+      co_await users.change_user(std::move(name), [&](User& user) { user.disabled = disabled; }));
+  co_return Result<void>();
+}
+
+Task<Result<void>> disable_user(Context context, UserRequest request) {
+  return set_disabled(context, request.name, true);
+}
+
+Task<Result<void>> enable_user(Context context, UserRequest request) {
+  return set_disabled(context, request.name, false);
+}
+
+Task<Result<void>> list_keys(Context context, UserRequest) {
+  Users users(context.env, context.client, "");
+  CO_TRY(keys, co_await users.list_keys());
+  for (const nodes::UserKey& key : keys) {
+    context.output.object({{"access_key", key.key.id}, {"user", key.user}});
+    context.output.line(fmt::format("{:<20}  {}", key.key.id, key.user));
+  }
+  co_return Result<void>();
+}
+
+Task<Result<void>> add_key(Context context, UserRequest request) {
+  CO_TRY(secret, root_secret(request));
+  Users users(context.env, context.client, secret);
+  CO_TRY(key, co_await users.add_key(request.name, given_key(request)));
+  show_new_key(context.output, key);
+  co_return Result<void>();
+}
+
+Task<Result<void>> remove_key(Context context, UserRequest request) {
+  Users users(context.env, context.client, "");
+  co_return co_await users.remove_key(request.name);
+}
+
+// --- Groups ---
+
+Task<Result<void>> list_user_groups(Context context, UserRequest) {
+  Users users(context.env, context.client, "");
+  CO_TRY(groups, co_await users.list_groups());
+  CO_TRY(all, co_await users.list_users());
+  if (!groups.empty())
+    context.output.line(fmt::format("{:<20}  {:<20}  {}", "GROUP", "POLICIES", "USERS"));
+  for (const UserGroup& group : groups) {
+    NameList members;
+    for (const User& user : all)
+      if (std::ranges::count(user.groups, group.name) > 0) members.push_back(user.name);
+    context.output.object(
+        {{"group", group.name}, {"policies", group.policies}, {"users", members}});
+    context.output.line(fmt::format("{:<20}  {:<20}  {}", group.name, with_commas(group.policies),
+                                    with_commas(members)));
+  }
+  co_return Result<void>();
+}
+
+Task<Result<void>> add_user_group(Context context, UserRequest request) {
+  Users users(context.env, context.client, "");
+  const NameList policies = split_names(request.policies);
+  for (const std::string& policy : policies) CO_TRY_VOID(co_await users.find_policy(policy));
+  CO_TRY_VOID(co_await users.add_group(request.name));
+  co_return co_await users.change_group(request.name,
+                                        [&](UserGroup& group) { group.policies = policies; });
+}
+
+Task<Result<void>> remove_user_group(Context context, UserRequest request) {
+  Users users(context.env, context.client, "");
+  co_return co_await users.remove_group(request.name);
+}
+
+Task<Result<void>> join_group(Context context, UserRequest request) {
+  Users users(context.env, context.client, "");
+  CO_TRY_VOID(co_await users.find_group(request.name));
+  CO_TRY_VOID(co_await users.change_user(request.other,
+                                         [&](User& user) { add_name(user.groups, request.name); }));
+  co_return Result<void>();
+}
+
+Task<Result<void>> leave_group(Context context, UserRequest request) {
+  Users users(context.env, context.client, "");
+  CO_TRY_VOID(co_await users.change_user(
+      request.other, [&](User& user) { std::erase(user.groups, request.name); }));
+  co_return Result<void>();
+}
+
+// --- Policies ---
+
+Task<Result<void>> list_user_policies(Context context, UserRequest) {
+  Users users(context.env, context.client, "");
+  CO_TRY(policies, co_await users.list_policies());
+  for (const nodes::UserPolicy& policy : policies) {
+    context.output.object({{"policy", policy.name}, {"built_in", policy.built_in}});
+    context.output.line(
+        fmt::format("{:<20}  {}", policy.name, policy.built_in ? "always there" : ""));
+  }
+  co_return Result<void>();
+}
+
+Task<Result<void>> show_user_policy(Context context, UserRequest request) {
+  Users users(context.env, context.client, "");
+  CO_TRY(policy, co_await users.find_policy(request.name));
+  context.output.object({{"policy", policy.name}, {"text", policy.text}});
+  context.output.line(policy.text);
+  co_return Result<void>();
+}
+
+Task<Result<void>> add_user_policy(Context context, UserRequest request) {
+  Users users(context.env, context.client, "");
+  CO_TRY(text, text_of_file(request.other));
+  co_return co_await users.add_policy(request.name, text, request.replace);
+}
+
+Task<Result<void>> remove_user_policy(Context context, UserRequest request) {
+  Users users(context.env, context.client, "");
+  co_return co_await users.remove_policy(request.name);
+}
+
+Task<Result<void>> change_holder(Context context, UserRequest request,
+                                 std::function<void(NameList&)> change) {
+  if (request.user.empty() == request.group.empty())
+    co_return fail(Code::kInvalid, "name one of them: --user NAME or --group NAME");
+  Users users(context.env, context.client, "");
+  if (!request.group.empty())
+    co_return co_await users.change_group(request.group,
+                                          [&](UserGroup& group) { change(group.policies); });
+  CO_TRY_VOID(co_await users.change_user(request.user, [&](User& user) { change(user.policies); }));
+  co_return Result<void>();
+}
+
+Task<Result<void>> attach_policy(Context context, UserRequest request) {
+  Users users(context.env, context.client, "");
+  CO_TRY_VOID(co_await users.find_policy(request.name));
+  co_return co_await change_holder(
+      context, request, [name = request.name](NameList& names) { add_name(names, name); });
+}
+
+Task<Result<void>> detach_policy(Context context, UserRequest request) {
+  co_return co_await change_holder(
+      context, request, [name = request.name](NameList& names) { std::erase(names, name); });
+}
+
+// --- Their command lines ---
+
+using UserCommand = ClientCommand<UserRequest>;
+
+void add_key_options(UserCommand& made) {
+  made.command
+      .option("--root-key", made.request->root_key,
+              "File with the root key of the gateways; of a local cluster it is known")
+      .option("--access-key", made.request->access_key, "One that clients have already")
+      .option("--secret-key", made.request->secret_key, "The secret of that");
+}
+
+void add_single_users(CLI::App& admin, Output& output) {
+  auto users = add_client_command(admin, output, "user",
+                                  "Show who may use the gateways, or change it", list_users);
+  users.command.may_have_subcommand();
+  CLI::App& app = users.command.app();
+  (void)add_client_command(app, output, "list", "Show the users", list_users);
+  auto add = add_client_command(app, output, "add",
+                                "Add a user, and print a new access key, this once", add_user);
+  add.command.argument("NAME", add.request->name)
+      .option("--policies", add.request->policies, "Policies to have, separated by commas")
+      .option("--groups", add.request->groups, "Groups to be in, separated by commas")
+      .option("--mail", add.request->mail, "Address that ACLs may name the user by");
+  add_key_options(add);
+  auto remove = add_client_command(app, output, "remove",
+                                   "Remove a user with its keys; its buckets stay", remove_user);
+  remove.command.argument("NAME", remove.request->name);
+  auto disable =
+      add_client_command(app, output, "disable", "Refuse all keys of a user", disable_user);
+  disable.command.argument("NAME", disable.request->name);
+  auto enable = add_client_command(app, output, "enable", "Accept them again", enable_user);
+  enable.command.argument("NAME", enable.request->name);
+  auto keys =
+      add_client_command(app, output, "key", "Show the access keys, or change them", list_keys);
+  keys.command.may_have_subcommand();
+  auto add_one = add_client_command(keys.command.app(), output, "add",
+                                    "Make one more for a user, and print it, this once", add_key);
+  add_one.command.argument("USER", add_one.request->name);
+  add_key_options(add_one);
+  auto remove_one =
+      add_client_command(keys.command.app(), output, "remove", "Remove one", remove_key);
+  remove_one.command.argument("KEY", remove_one.request->name, "The access key, not its secret");
+}
+
+void add_groups(CLI::App& admin, Output& output) {
+  auto groups = add_client_command(admin, output, "user-group",
+                                   "Show groups of users, or change them", list_user_groups);
+  groups.command.may_have_subcommand();
+  CLI::App& app = groups.command.app();
+  (void)add_client_command(app, output, "list", "Show the groups", list_user_groups);
+  auto add = add_client_command(app, output, "add", "Add a group", add_user_group);
+  add.command.argument("NAME", add.request->name)
+      .option("--policies", add.request->policies, "Policies to have, separated by commas");
+  auto remove =
+      add_client_command(app, output, "remove", "Remove a group without users", remove_user_group);
+  remove.command.argument("NAME", remove.request->name);
+  auto join = add_client_command(app, output, "join", "Put a user into a group", join_group);
+  join.command.argument("GROUP", join.request->name).argument("USER", join.request->other);
+  auto leave = add_client_command(app, output, "leave", "Take a user out of a group", leave_group);
+  leave.command.argument("GROUP", leave.request->name).argument("USER", leave.request->other);
+}
+
+void add_holder_options(UserCommand& made) {
+  made.command.argument("NAME", made.request->name)
+      .option("--user", made.request->user, "The user")
+      .option("--group", made.request->group, "Or the group");
+}
+
+void add_policies(CLI::App& admin, Output& output) {
+  auto policies = add_client_command(
+      admin, output, "user-policy",
+      "Show the policies that users and groups can have, or change them", list_user_policies);
+  policies.command.may_have_subcommand();
+  CLI::App& app = policies.command.app();
+  (void)add_client_command(app, output, "list", "Show their names", list_user_policies);
+  auto show = add_client_command(app, output, "show", "Print a policy", show_user_policy);
+  show.command.argument("NAME", show.request->name);
+  auto add = add_client_command(app, output, "add", "Add a policy", add_user_policy);
+  add.command.argument("NAME", add.request->name)
+      .argument("FILE", add.request->other, "With the policy, in the language of S3 (IAM)")
+      .flag("--replace", add.request->replace, "Also when there is one of that name");
+  auto remove = add_client_command(app, output, "remove", "Remove a policy that nobody has",
+                                   remove_user_policy);
+  remove.command.argument("NAME", remove.request->name);
+  auto attach =
+      add_client_command(app, output, "attach", "Give a policy to a user or group", attach_policy);
+  add_holder_options(attach);
+  auto detach =
+      add_client_command(app, output, "detach", "Take it from a user or group", detach_policy);
+  add_holder_options(detach);
+}
+
+}  // namespace
+
+void add_user_commands(CLI::App& admin, Output& output) {
+  add_single_users(admin, output);
+  add_groups(admin, output);
+  add_policies(admin, output);
+}
+
+}  // namespace dogfs::tool
