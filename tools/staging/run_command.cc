@@ -1,5 +1,6 @@
 #include "tools/staging/run_command.h"
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdint>
 #include <cstdlib>
@@ -7,10 +8,12 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
+#include "sim/run/run.h"
 #include "tools/dogfs/output.h"
 #include "tools/dogfs/system_error.h"
 #include "tools/staging/scenario_file.h"
@@ -23,9 +26,17 @@ namespace {
 namespace fs = std::filesystem;
 
 struct RunRequest {
-  std::string scenario;
+  std::vector<std::string> scenarios;
   std::string directory;
   uint64_t seed = 1;
+};
+
+// What became of one file.
+struct Verdicts {
+  std::string name;
+  bool simulated = false;  // passed in the simulator
+  bool staged = false;     // passed on real servers
+  size_t left_out = 0;
 };
 
 Result<fs::path> new_directory(const std::string& wanted) {
@@ -47,12 +58,11 @@ std::map<std::string, std::string> left_out(const sim::Scenario& scenario) {
       if (const char* why = cannot_be_staged(fault)) reasons[sim::describe(fault)] = why;
   if (scenario.appending.clients > 0)
     reasons["clients that append"] = "only the clients of `workload` are here";
-  if (scenario.operator_every > Duration())
-    reasons["an operator"] = "nobody moves leadership or members";
   return reasons;
 }
 
-void report(Output& output, const sim::Scenario& scenario, const StagedResult& result) {
+void report(Output& output, const sim::Scenario& scenario, bool simulated,
+            const StagedResult& result) {
   nlohmann::json violations = nlohmann::json::array();
   for (const auto& violation : result.violations) {
     violations.push_back(
@@ -62,37 +72,81 @@ void report(Output& output, const sim::Scenario& scenario, const StagedResult& r
   output.object({{"type", "staged"},
                  {"name", scenario.name},
                  {"ok", result.ok()},
+                 {"simulated_ok", simulated},
                  {"violations", violations},
                  {"figures", result.tally},
                  {"left_out", left_out(scenario)}});
   std::string figures;
   for (const auto& [name, count] : result.tally)
-    figures += fmt::format("{}{} {}", figures.empty() ? "" : ", ", name, count);
+    if (count > 0) figures += fmt::format("{}{} {}", figures.empty() ? "" : ", ", name, count);
   output.line(figures);
   output.line(fmt::format("{}: {}", scenario.name, result.ok() ? "passed" : "FAILED"));
 }
 
-Result<void> run(Output& output, const RunRequest& request) {
-  TRY(scenario, read_scenario(request.scenario));
-  for (const auto& [what, why] : left_out(scenario))
-    output.line(fmt::format("left out: {}: {}", what, why));
+bool simulate(Output& output, const sim::Scenario& scenario, uint64_t seed) {
+  const sim::RunResult result = sim::run_scenario(scenario, seed, {});
+  for (const auto& violation : result.violations)
+    output.line(fmt::format("  in the simulator: {}: {}", sim::oracle_name(violation.oracle),
+                            violation.text));
+  return result.ok();
+}
+
+// In `wanted`, or else in one that goes when the run has passed.
+Result<Verdicts> run_one(Output& output, const sim::Scenario& scenario, const std::string& wanted,
+                         uint64_t seed) {
+  const auto reasons = left_out(scenario);
+  for (const auto& [what, why] : reasons) output.line(fmt::format("left out: {}: {}", what, why));
   TRY(network, StagedNetwork::make(StagedCluster::names(scenario.cluster)));
-  TRY(directory, new_directory(request.directory));
+  const bool simulated = simulate(output, scenario, seed);
+  TRY(directory, new_directory(wanted));
   TRY(laid_out, StagedCluster::lay_out(directory, scenario.cluster, *network));
   StagedCluster cluster(std::move(laid_out), *network);
-  const StagedOptions options{.seed = request.seed,
+  const StagedOptions options{.seed = seed,
                               .tell = [&](const std::string& line) { output.line(line); }};
   const auto result = run_staged(scenario, cluster, options);
-  if (result) report(output, scenario, *result);
+  if (result) report(output, scenario, simulated, *result);
   if (result && result->ok()) {
     std::error_code error;
-    if (request.directory.empty()) fs::remove_all(directory, error);
-    return {};
+    if (wanted.empty()) fs::remove_all(directory, error);
+  } else {
+    output.line("the servers' logs and data are in " + directory.string());
   }
-  output.line("the servers' logs and data are in " + directory.string());
   if (!result) return fail(result.error());
-  output.set_exit_code(kFailed);
-  return {};
+  return Verdicts{scenario.name, simulated, result->ok(), reasons.size()};
+}
+
+void compare(Output& output, const std::vector<Verdicts>& verdicts) {
+  const auto word = [](bool passed) { return passed ? "passed" : "FAILED"; };
+  output.line(
+      fmt::format("\n{:<10} {:<10} {:>8}  {}", "SIMULATOR", "SERVERS", "LEFT OUT", "SCENARIO"));
+  for (const Verdicts& one : verdicts)
+    output.line(fmt::format("{:<10} {:<10} {:>8}  {}", word(one.simulated), word(one.staged),
+                            one.left_out, one.name));
+}
+
+// An error ends it: what keeps one cluster from being judged would keep the next one, too.
+Result<void> run(Output& output, const RunRequest& request) {
+  std::vector<sim::Scenario> scenarios;
+  for (const std::string& file : request.scenarios) {
+    TRY(scenario, read_scenario(file));
+    scenarios.push_back(std::move(scenario));
+  }
+  std::vector<Verdicts> verdicts;
+  Result<void> ended;
+  for (size_t i = 0; i < scenarios.size() && ended; ++i) {
+    const bool alone = scenarios.size() == 1 || request.directory.empty();
+    const std::string directory =
+        alone ? request.directory : (fs::path(request.directory) / std::to_string(i + 1)).string();
+    const auto done = run_one(output, scenarios[i], directory, request.seed);
+    if (done)
+      verdicts.push_back(*done);
+    else
+      ended = fail(done.error());
+  }
+  if (!verdicts.empty()) compare(output, verdicts);
+  if (std::ranges::any_of(verdicts, [](const Verdicts& v) { return !v.simulated || !v.staged; }))
+    output.set_exit_code(kFailed);
+  return ended;
 }
 
 }  // namespace
@@ -102,12 +156,13 @@ void add_staging_commands(CLI::App& cluster, Output& output) {
       *cluster.add_subcommand("run", "Do to real servers what a scenario says, and judge it");
   const auto request = std::make_shared<RunRequest>();
   output.add_json_option(command);
-  command.add_option("scenario", request->scenario, "A scenario file")->required();
+  command.add_option("scenario", request->scenarios, "Scenario files")->required();
   command.add_option("--seed", request->seed, "Of what clients ask, and of who is \"any\"")
       ->capture_default_str();
-  command.add_option("--dir", request->directory,
-                     "An empty directory for the cluster; else one that goes when the run has "
-                     "passed");
+  command.add_option(
+      "--dir", request->directory,
+      "An empty directory for the cluster (of several files: for one each, by number); "
+      "else one that goes when the run has passed");
   command.callback([&output, request] {
     if (const auto done = run(output, *request); !done) output.error(done.error());
   });

@@ -57,7 +57,7 @@ Task<Result<bool>> StagedClients::verify(Env& env, nodes::Client& client) {
   sim::Checker checker(user);
   co_await checker.try_everything();
   co_await checker.read_everything(final_reads_);
-  co_await checker.walk_everything("", final_tree_);
+  co_await checker.walk_everything({}, final_tree_);
   verified_ = true;
   co_return true;
 }

@@ -111,8 +111,14 @@ Result<void> StagedCluster::signal(const LocalNode& node, int number) {
 
 Result<void> StagedCluster::start_all() {
   const std::lock_guard lock(mutex_);
-  for (const auto& node : cluster_.nodes()) TRY_VOID(start(node));
+  for (const auto& node : cluster_.nodes())
+    if (states_[node.name].down == 0) TRY_VOID(start(node));
   return {};
+}
+
+void StagedCluster::hold_back(const std::string& server) {
+  const std::lock_guard lock(mutex_);
+  ++states_[server].down;
 }
 
 Result<size_t> StagedCluster::look_after() {

@@ -30,7 +30,10 @@ class StagedCluster {
   const LocalCluster& local() const { return cluster_; }
   StagedNetwork& network() { return network_; }
 
+  // All but those that are held back, or down for another reason.
   Result<void> start_all();
+  // Before start_all(): it comes later, by bring_back().
+  void hold_back(const std::string& server);
   // Starts servers again that ended by themselves, as a service manager would; how many there were.
   Result<size_t> look_after();
   Result<void> stop_all();

@@ -15,6 +15,7 @@
 #include "tools/staging/staged_clients.h"
 #include "tools/staging/staged_faults.h"
 #include "tools/staging/staged_log.h"
+#include "tools/staging/staged_operators.h"
 
 namespace dogfs::tool {
 
@@ -26,6 +27,7 @@ constexpr Duration kFormsWithin = 60s;
 constexpr Duration kSetUpWithin = 30s;
 constexpr Duration kLoadEndsWithin = 60s;
 constexpr Duration kVerifiedWithin = 240s;
+constexpr Duration kMendedWithin = 180s;
 constexpr Duration kLook = 200ms;
 constexpr Duration kLookAfterEvery = 1s;
 
@@ -96,8 +98,10 @@ class Run {
 
   Task<Result<void>> perform(Env& env, nodes::Client& client) {
     clock_.begin(env);
+    const std::set<std::string> late = newcomers();
+    for (const std::string& server : late) cluster_.hold_back(server);
     CO_TRY_VOID(co_await offload(env, 0, [this] { return cluster_.start_all(); }));
-    if (auto formed = co_await within(env, kFormsWithin, await_whole(env, client, {})); !formed)
+    if (auto formed = co_await within(env, kFormsWithin, await_whole(env, client, late)); !formed)
       co_return fail(formed.error().in("the cluster does not form"));
     clock_.begin(env);
     tell("the cluster stands");
@@ -109,6 +113,26 @@ class Run {
       return live(env, client, watch, result);
     });
     co_return result;
+  }
+
+  std::set<std::string> newcomers() const {
+    std::set<std::string> late;
+    const sim::ClusterShape& shape = scenario_.cluster;
+    for (uint32_t i = 0; i < std::min(shape.newcomers, shape.chunk); ++i)
+      late.insert(fmt::format("chunk-{}", shape.chunk - i));
+    return late;
+  }
+
+  Task<> bring_newcomers(Env& env, Result<void>& result) {
+    const std::set<std::string> late = newcomers();
+    if (late.empty()) co_return;
+    co_await env.sleep(Instant(scenario_.cluster.newcomers_at) - clock_.now());
+    for (const std::string& server : late) {
+      tell(server + " comes");
+      auto begun =
+          co_await offload(env, 0, [this, &server] { return cluster_.bring_back(server); });
+      if (!begun) result = fail(begun.error().in("starting a server that comes later"));
+    }
   }
 
   // Servers that end by themselves come back, as on a machine with a service manager.
@@ -125,33 +149,52 @@ class Run {
       co_return;
     StagedFaults faults(env, clock_, cluster_, watch, scenario_, random_.fork("faults"),
                         [this](const std::string& what) { tell(what); });
+    StagedOperators operators(env, scenario_, cluster_.local(), watch.admin());
     const Duration load_limit =
         std::max(scenario_.until, scenario_.faults_until + 2 * scenario_.expect.heals_within) +
         kLoadEndsWithin;
     bool worked = false;
     co_await nursery(env, [&](Nursery& children) {
-      children.spawn(stage(env, faults, load_limit));
+      children.spawn(bring_newcomers(env, result));
+      children.spawn(operators.work());
+      children.spawn(stage(env, faults, operators, load_limit));
       children.spawn(work(env, load_limit, worked));
       return children.join();
     });
     for (const Error& trouble : faults.troubles()) result = fail(trouble.in("staging a fault"));
     tally_["faults"] = faults.begun();
+    operators.count(tally_);
     if (!worked || !result) co_return;
-    if (!co_await in_time(env, scenario_.expect.heals_within, "all servers run and are members",
+    if (!co_await in_time(env, scenario_.expect.heals_within, "all servers are members again",
+                          operators.bring_back(faults.excused())) ||
+        !co_await in_time(env, scenario_.expect.heals_within, "all servers run and are members",
                           await_whole(env, client, faults.excused())))
       co_return;
     tell("all servers run; every file is read");
     if (!co_await in_time(env, kVerifiedWithin, "every operation works, every file was read",
                           clients_.verify(env, client)))
       co_return;
+    // What stays broken, or was lost for good, may leave blocks that lack shards.
+    if (scenario_.expect.durable && faults.excused().empty())
+      co_await in_time(env, kMendedWithin, "every block has all its shards, each where it belongs",
+                       await_redundancy(env, watch.admin()));
     const auto view = co_await watch.admin().view();
     if (view) committed_ = view->commit;
   }
 
+  // As far as the leader knows.
+  Task<Result<bool>> await_redundancy(Env& env, nodes::GroupAdmin& admin) {
+    for (;; co_await env.sleep(kLook)) {
+      const auto view = co_await admin.view();
+      if (view && sim::is_whole(view->repair)) co_return true;
+    }
+  }
+
   // Ends the load, too.
-  Task<> stage(Env& env, StagedFaults& faults, Duration limit) {
+  Task<> stage(Env& env, StagedFaults& faults, StagedOperators& operators, Duration limit) {
     co_await faults.run();
     co_await env.sleep(Instant(scenario_.faults_until) - clock_.now());
+    operators.stop();
     co_await faults.begin_lasting();
     tell("the faults are over");
     co_await env.sleep(Instant(scenario_.until) - clock_.now());

@@ -1,0 +1,42 @@
+#pragma once
+// StagedOperators: the persons of a scenario who run the servers (sim/run/group_operator.h,
+// server_operator.h), with real ones: they move leadership and members, and have chunk servers
+// emptied, while clients work.
+
+#include <set>
+#include <string>
+
+#include "core/env/env.h"
+#include "core/env/task.h"
+#include "sim/check/floors.h"
+#include "sim/run/group_operator.h"
+#include "sim/run/scenario.h"
+#include "sim/run/server_operator.h"
+#include "tools/dogfs/local_cluster.h"
+
+namespace dogfs::tool {
+
+class StagedOperators {
+ public:
+  // All outlive it. The caller runs the admin.
+  StagedOperators(Env& env, const sim::Scenario& scenario, const LocalCluster& cluster,
+                  nodes::GroupAdmin& admin);
+
+  // As often as the scenario says. Returns some time after stop().
+  Task<> work();
+  void stop() { stopping_ = true; }
+  // Behind work(): true when all but `excused` are members again, and every chunk server serves.
+  Task<Result<bool>> bring_back(std::set<std::string> excused);
+  void count(sim::Tally& tally) const;
+
+ private:
+  Env& env_;
+  const sim::Scenario& scenario_;
+  sim::OperatorCounts group_counts_;
+  sim::ServerCounts server_counts_;
+  sim::GroupOperator group_;
+  sim::ServerOperator servers_;
+  bool stopping_ = false;
+};
+
+}  // namespace dogfs::tool
