@@ -10,6 +10,7 @@
 #include "tools/bench/growth_bench.h"
 #include "tools/bench/meta_bench.h"
 #include "tools/bench/namespace_bench.h"
+#include "tools/bench/repair_bench.h"
 #include "tools/bench/trees_bench.h"
 #include "tools/dogfs/output.h"
 
@@ -111,6 +112,24 @@ void add_trees_bench(CLI::App& bench, Output& output) {
   trees.callback([&output, options] { measure(output, *options, run_trees_bench); });
 }
 
+void add_repair_bench(CLI::App& bench, Output& output) {
+  CLI::App& repair = *bench.add_subcommand(
+      "repair", "Lose chunk servers and take the time until all shards are there again");
+  auto options = std::make_shared<RepairBenchOptions>();
+  output.add_json_option(repair);
+  repair.add_option("--dir", options->directory, "A new directory for all of it; else a temporary");
+  repair.add_option("--size", options->bytes, "Bytes of all files; else 2GiB")
+      ->transform(CLI::AsSizeValue(false))
+      ->check(CLI::PositiveNumber);
+  repair.add_option("--file-size", options->file_bytes, "Of each of them; else 64MiB")
+      ->transform(CLI::AsSizeValue(false))
+      ->check(CLI::PositiveNumber);
+  repair.add_option("--servers", options->servers, "Chunk servers; else 8")
+      ->check(CLI::Range(7, 64));
+  repair.add_option("--lost", options->lost, "Of them, at once; else 1")->check(CLI::Range(1, 2));
+  repair.callback([&output, options] { measure(output, *options, run_repair_bench); });
+}
+
 void add_namespace_bench(CLI::App& bench, Output& output) {
   CLI::App& names = *bench.add_subcommand(
       "namespace", "Apply commands to the metadata state machine alone, and count its memory");
@@ -133,6 +152,7 @@ void add_bench_commands(CLI::App& app, Output& output) {
   add_failover_bench(app, output);
   add_growth_bench(app, output);
   add_namespace_bench(app, output);
+  add_repair_bench(app, output);
   add_trees_bench(app, output);
 }
 

@@ -14,6 +14,8 @@
 namespace dogfs::tool {
 namespace {
 
+constexpr Duration kWatchEvery = 100ms;
+
 // All that work at the same time.
 struct Crew {
   Env& env;
@@ -23,9 +25,12 @@ struct Crew {
   Result<void> result;
   Instant begin;
   std::vector<std::unique_ptr<nodes::Client>> clients;
+  uint64_t begun = 0;  // at a rate
+  bool over = false;
 
   bool goes_on(uint64_t turn) const {
-    if (!result) return false;
+    if (!result || over) return false;
+    if (effort.turns == 0 && effort.seconds == 0) return true;
     return effort.turns > 0 ? turn < effort.turns : elapsed(env.now()) < effort.seconds;
   }
   double elapsed(Instant now) const { return std::chrono::duration<double>(now - begin).count(); }
@@ -33,7 +38,13 @@ struct Crew {
 
 Task<> work(Crew& crew, nodes::Client& client, uint32_t worker) {
   for (uint64_t turn = 0; crew.goes_on(turn); ++turn) {
-    const Instant begin = crew.env.now();
+    Instant begin = crew.env.now();
+    if (crew.effort.per_second > 0) {
+      const std::chrono::duration<double> due(static_cast<double>(crew.begun++) /
+                                              crew.effort.per_second);
+      begin = crew.begin + std::chrono::duration_cast<Duration>(due);
+      co_await crew.env.sleep_until(begin);
+    }
     auto moved = co_await crew.operation(client, worker, turn);
     if (!moved) {
       if (crew.result) crew.result = fail(std::move(moved).error());
@@ -46,19 +57,28 @@ Task<> work(Crew& crew, nodes::Client& client, uint32_t worker) {
 }
 
 Task<> work_all(Nursery& workers, Crew& crew) {
-  for (uint32_t i = 0; i < crew.effort.clients; ++i) workers.spawn(work(crew, *crew.clients[i], i));
+  for (uint32_t i = 0; i < crew.effort.clients; ++i)
+    workers.spawn(work(crew, *crew.clients[i % crew.clients.size()], i));
   co_await workers.join();
+}
+
+Task<> watch(Crew& crew, nodes::Client& client) {
+  while (!crew.over) {
+    co_await crew.env.sleep(kWatchEvery);
+    crew.over = co_await crew.effort.over(crew.env, client);
+  }
 }
 
 Task<> work_beside(Nursery& children, Crew& crew) {
   for (const auto& client : crew.clients) children.spawn(client->run());
+  if (crew.effort.over) children.spawn(watch(crew, *crew.clients.front()));
   co_await nursery(crew.env, [&](Nursery& workers) { return work_all(workers, crew); });
 }
 
 Task<Result<void>> employ(Env& env, nodes::ClientOptions options, Effort effort,
                           Operation operation, Timed& timed) {
   Crew crew{env, effort, operation, {}, {}, {}, {}};
-  for (uint32_t i = 0; i < effort.clients; ++i)
+  for (uint32_t i = 0; i < (effort.together ? 1 : effort.clients); ++i)
     crew.clients.push_back(std::make_unique<nodes::Client>(env, options));
   crew.begin = env.now();
   co_await nursery(env, [&](Nursery& children) { return work_beside(children, crew); });

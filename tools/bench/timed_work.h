@@ -1,8 +1,8 @@
 #pragma once
-// TimedWork: closed loops of real clients against a local cluster: each client repeats an operation
-// and begins the next when the last has ended. Blocks until all have ended; what they moved and how
-// long each operation took comes out. For benchmarks of the data path, where the client is part of
-// what is measured.
+// TimedWork: real clients against a local cluster, each of which repeats an operation: it begins
+// the next when the last has ended, or at a given rate. Blocks until all have ended; what they
+// moved and how long each operation took comes out. For benchmarks of the data path, where the
+// client is part of what is measured.
 
 #include <cstdint>
 #include <functional>
@@ -11,6 +11,10 @@
 #include "core/base/error.h"
 #include "core/env/task.h"
 #include "tools/dogfs/local_cluster.h"
+
+namespace dogfs {
+class Env;
+}
 
 namespace dogfs::nodes {
 class Client;
@@ -35,8 +39,15 @@ using Operation =
 
 struct Effort {
   uint32_t clients = 1;
+  bool together =
+      false;           // they share the connections and the memory of one, as a program's threads
   uint64_t turns = 0;  // of each client; 0: as many as end within `seconds`
   double seconds = 0;
+  // Not 0: operations begin at this rate, whatever is still under way, and are timed from when they
+  // should have begun; so a store that stops for a while is not let off.
+  double per_second = 0;
+  // Asked from time to time; true ends the work.
+  std::function<Task<bool>(Env& env, nodes::Client& client)> over = {};
   std::function<void()> at_end = {};  // when all have ended, while the clients are still there
 };
 
