@@ -1,15 +1,16 @@
 // Chunk servers with several data directories.
 
+#include <algorithm>
 #include <csignal>
 #include <filesystem>
 #include <map>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include <nlohmann/json.hpp>
 
 #include "tests/process/cluster.h"
+#include "tests/process/waiting.h"
 
 #include "tests/doctest.h"
 
@@ -33,16 +34,6 @@ std::map<std::string, DiskRow> disks_of(const Cluster& cluster, const std::strin
       disks[fs::path(row.at("directory").get<std::string>()).filename()] = {
           row.at("failed"), row.at("shards"), row.at("capacity_bytes"), row.at("failure")};
   return disks;
-}
-
-// Waits for what must come by itself.
-template <class Condition>
-bool comes_true(Condition condition) {
-  for (int i = 0; i < 200; ++i) {
-    if (condition()) return true;
-    std::this_thread::sleep_for(std::chrono::milliseconds(100));
-  }
-  return false;
 }
 
 std::string node_state(const Cluster& cluster, const std::string& name) {
@@ -238,13 +229,19 @@ TEST_CASE("a server that is given the directory of another says whose it is") {
   CHECK_NE(refused.err.find(other + " belongs to chunk-2"), std::string::npos);
 }
 
-TEST_CASE("flipped bits in shard files are never read, and become known") {
+TEST_CASE("flipped bits in shard files are never read, and are mended") {
   const Cluster cluster({"--chunk", "3", "--policy", "rs-2-1"});
   const auto narrow = [&] {
     for (const auto& line : cluster.control({"status", "--json"}).lines())
       if (line.value("type", "") == "cluster" && line.at("blocks_below_full_width").is_number())
         return line.at("blocks_below_full_width").get<uint64_t>();
     return uint64_t{0};
+  };
+  std::map<fs::path, std::string> flipped;
+  // A file that is gone, or holds something else, was found to be damaged.
+  const auto found = [&] {
+    return std::ranges::count_if(
+        flipped, [](const auto& file) { return read_file(file.first) != file.second; });
   };
   std::vector<std::string> contents;
   const auto all_right = [&] {
@@ -266,13 +263,14 @@ TEST_CASE("flipped bits in shard files are never read, and become known") {
     std::string bytes = read_file(newest);
     bytes[bytes.size() - places[i]] ^= 4;
     write_file(newest, bytes);
+    flipped[newest] = bytes;
     all_right();
   }
   cluster.kill_all();
   cluster.up();
   all_right();
-  CHECK(comes_true([&] { return narrow() >= 2; }));  // footers are read at the start
-  CHECK_LE(narrow(), std::size(places));
+  CHECK(comes_true([&] { return found() >= 2; }));  // footers are read at the start
+  CHECK(comes_true([&] { return narrow() == 0; }));
   all_right();
 }
 

@@ -14,6 +14,8 @@ In the page's shell other machines are addresses of loopback, and directories su
 in a temporary one. Commands in running text, of every README, are looked up, too.
 """
 
+import fnmatch
+import glob
 import os
 import pathlib
 import re
@@ -153,16 +155,18 @@ class Shell:
         os.close(self.codes)
 
 
-def pattern_of(prints: list[str]) -> re.Pattern[str]:
-    """What matches an output without its empty lines, however columns are spaced."""
-    text = ""
-    for line in filter(None, map(str.split, prints)):
-        if line == ["..."]:
-            text += r"(?:.*\n)*?"
+def fits(lines: list[str], prints: list[str]) -> bool:
+    """Whether lines are as printed in a page, however their columns are spaced."""
+    lines = [" ".join(line.split()) for line in lines if line.strip()]
+    reached = {0}  # so many lines may have been consumed
+    for line in filter(None, (" ".join(line.split()) for line in prints)):
+        if line == "...":
+            reached = set(range(min(reached, default=len(lines) + 1), len(lines) + 1))
         else:
-            words = [re.escape(word).replace(r"\.\.\.", ".*") for word in line]
-            text += r"\s+".join(words) + r"\s*\n"
-    return re.compile(text)
+            pattern = glob.escape(line).replace("...", "*")
+            reached = {i + 1 for i in reached
+                       if i < len(lines) and fnmatch.fnmatchcase(lines[i], pattern)}
+    return len(lines) in reached
 
 
 class Page:
@@ -200,15 +204,14 @@ class Page:
         if command.host:
             self.shell.serve(text, self.place / "servers.log")
             return
-        wanted = pattern_of(command.prints)
         end = time.monotonic() + (LOOK_LIMIT if LOOKS.search(text) else 0)
         while True:
             code, output = self.shell.run(text)
             lines = self.take_out(output).splitlines()
-            said = "".join(line + "\n" for line in lines if line.strip())
-            if code == command.exit_code and (not command.prints or wanted.fullmatch(said)):
+            if code == command.exit_code and (not command.prints or fits(lines, command.prints)):
                 return
             if time.monotonic() >= end:
+                said = "\n".join(lines)
                 raise AssertionError(f"{command.text}\nexit code {code}, and it prints:\n{said}")
             time.sleep(0.3)
 
@@ -314,6 +317,12 @@ class Vocabulary:
 
 
 class Manual(unittest.TestCase):
+    def test_outputs_are_compared_by_lines_and_columns(self) -> None:
+        self.assertTrue(fits(["a", "", "NAME   ROLE", "x 1  leader"],
+                             ["...", "NAME ROLE", "x ... leader"]))
+        self.assertFalse(fits(["NAME ROLE", "x 1 follower"], ["NAME ROLE", "x ... leader"]))
+        self.assertFalse(fits(["x", "y", "z"], ["x", "...", "y"]))
+
     def test_commands_run_as_printed(self) -> None:
         for page in PAGES:
             commands = [command for block in blocks_of(page) if block.kind == "console"

@@ -20,7 +20,14 @@ constexpr int kDenied = 5;
 
 json scenario(json faults, json expect) {
   return {{"name", "a rough minute"},
-          {"cluster", {{"metadata", 3}, {"chunk", 4}, {"policy", "rs-2-1"}, {"block", "1MiB"}}},
+          {"cluster",
+           {{"metadata", 3},
+            {"chunk", 5},
+            {"newcomers", 1},
+            {"newcomers_at", "2s"},
+            {"policy", "rs-2-1"},
+            {"block", "1MiB"}}},
+          {"drain_every", "1s"},
           {"workload",
            {{{"clients", 3},
              {"until", "8s"},
@@ -63,6 +70,8 @@ TEST_CASE("real servers keep their promises while a scenario is done to them") {
   REQUIRE_EQ(staged.exit_code, 0);
   const json result = staged.lines().back();
   CHECK(result.at("ok") == true);
+  CHECK(result.at("simulated_ok") == true);
+  CHECK_GE(result.at("figures").at("drains"), 1);
   CHECK_EQ(result.at("figures").at("faults"), 4);
   CHECK_GE(result.at("figures").at("elections"), 2);  // the leader was cut off
   CHECK_GE(result.at("figures").at("operations.done"), 50);

@@ -43,7 +43,7 @@ TEST_CASE("a wrong call exits with 2 and says where help is") {
       {{"ls", "--colour"}, 2, "dogfs ls has no option --colour; see: dogfs ls --help"},
       {{"lss"}, 2, "there is no command `dogfs lss`; did you mean `dogfs ls`?"},
       {{"delete", "/x"}, 2, "did you mean `dogfs rm`?"},
-      {{"status"}, 2, "did you mean `dogfs cluster status`?"},
+      {{"statuss"}, 2, "did you mean `dogfs status`?"},
       {{"cluster", "stop"}, 2, "did you mean `dogfs cluster down`?"},
       {{"rm", "--recurisve", "/x"}, 2, "did you mean `--recursive`?"},
       {{"--versoin"}, 2, "did you mean `--version`?"},

@@ -1,0 +1,72 @@
+"""A cluster on this machine, one chunk server larger than its files need, with a
+gateway, for tests that speak HTTP to it."""
+
+import json
+import pathlib
+import subprocess
+import tempfile
+import urllib.error
+import urllib.request
+from types import TracebackType
+from typing import Any, Self
+
+
+class Answer:
+    """Status, headers and bytes of an answer; a refusal is one, too."""
+
+    def __init__(self, response: Any) -> None:
+        self.status: int = response.status
+        self.headers = response.headers
+        self.body: bytes = response.read()
+
+    @property
+    def json(self) -> Any:
+        return json.loads(self.body)
+
+
+class LocalGateway:
+    def __init__(self, program: str) -> None:
+        self.program = pathlib.Path(program).resolve()
+        self.place = tempfile.TemporaryDirectory(prefix="dogfs-gateway-")
+        self.directory = pathlib.Path(self.place.name) / "cluster"
+        self.token = ""
+
+    def __enter__(self) -> Self:
+        self.run("cluster", "up", "--gateway", "--chunk", "7", "--rebuild-after", "2s",
+                 "--dir", str(self.directory))
+        home = self.directory / "gateway"
+        self.address = "http://" + (home / "address").read_text().strip()
+        self.key = json.loads((home / "root-key.json").read_text())
+        self.token = self.ask("POST", "/session", self.key).json["token"]
+        return self
+
+    def __exit__(self, kind: type[BaseException] | None, error: BaseException | None,
+                 trace: TracebackType | None) -> None:
+        self.run("cluster", "down", "--dir", str(self.directory))
+        self.place.cleanup()
+
+    def run(self, *words: str) -> str:
+        """A command of dogfs on this cluster."""
+        target = [] if words[0] == "cluster" else ["--cluster", str(self.directory)]
+        done = subprocess.run([self.program, *words, *target], text=True, capture_output=True,
+                              timeout=120, check=False)
+        if done.returncode != 0:
+            raise AssertionError(f"dogfs {' '.join(words)}:\n{done.stdout}{done.stderr}")
+        return done.stdout
+
+    def request(self, method: str, path: str, body: bytes | None = None,
+                headers: dict[str, str] | None = None) -> Answer:
+        """As it is, from anybody."""
+        request = urllib.request.Request(self.address + path, body, headers or {}, method=method)
+        try:
+            with urllib.request.urlopen(request, timeout=60) as response:
+                return Answer(response)
+        except urllib.error.HTTPError as refused:
+            return Answer(refused)
+
+    def ask(self, method: str, path: str, body: Any = None,
+            headers: dict[str, str] | None = None) -> Answer:
+        """Of the REST API, by who is logged in. What is not bytes is sent as JSON."""
+        sent = body if body is None or isinstance(body, bytes) else json.dumps(body).encode()
+        all_headers = {"Authorization": f"Bearer {self.token}"} if self.token else {}
+        return self.request(method, "/api/v1" + path, sent, all_headers | (headers or {}))

@@ -1,0 +1,246 @@
+"""The REST API of a real gateway, held against its own description.
+
+    python3 tests/gateway/rest_test.py PROGRAM
+"""
+
+import json
+import pathlib
+import re
+import sys
+import time
+import unittest
+import urllib.parse
+from typing import Any
+
+from local_gateway import Answer, LocalGateway
+
+SOURCE = pathlib.Path(__file__).resolve().parents[2]
+PROGRAM = sys.argv.pop(1)
+TYPES = {"string": str, "integer": int, "boolean": bool, "array": list, "object": dict}
+
+
+class Description:
+    """OpenAPI, as far as the description uses it."""
+
+    def __init__(self, text: dict[str, Any]) -> None:
+        self.text = text
+        self.met: set[tuple[str, str]] = set()
+
+    def resolved(self, schema: dict[str, Any]) -> dict[str, Any]:
+        while "$ref" in schema:
+            found = self.text
+            for name in schema["$ref"].removeprefix("#/").split("/"):
+                found = found[name]
+            schema = found
+        return schema
+
+    def operation(self, method: str, path: str) -> dict[str, Any]:
+        path = path.partition("?")[0]
+        for name, operations in self.text["paths"].items():
+            pattern = re.sub(r"\{\w+\}", ".+", name)
+            if re.fullmatch(pattern, path) and method.lower() in operations:
+                self.met.add((method.lower(), name))
+                found: dict[str, Any] = operations[method.lower()]
+                return found
+        raise AssertionError(f"{method} {path} is not described")
+
+    def check(self, value: Any, schema: dict[str, Any], at: str) -> None:
+        schema = self.resolved(schema)
+        if value is None and schema.get("nullable"):
+            return
+        for part in schema.get("allOf", []):
+            self.check(value, part, at)
+        kind = schema.get("type")
+        if kind and (type(value) is not TYPES[kind]):
+            raise AssertionError(f"{at} is {value!r}, not {kind}")
+        if value not in schema.get("enum", [value]):
+            raise AssertionError(f"{at} is {value!r}, which is none of {schema['enum']}")
+        for name in schema.get("required", []):
+            if name not in value:
+                raise AssertionError(f"{at} lacks {name}")
+        for name, part in schema.get("properties", {}).items():
+            if name in value:
+                self.check(value[name], part, f"{at}.{name}")
+        for one in value if kind == "array" else []:
+            self.check(one, schema["items"], f"{at}[]")
+
+
+class Rest(unittest.TestCase):
+    gateway: LocalGateway
+    description: Description
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.gateway = cls.enterClassContext(LocalGateway(PROGRAM))
+        cls.description = Description(cls.gateway.ask("GET", "/openapi.json").json)
+
+    def ask(self, method: str, path: str, body: Any = None, status: int = 200,
+            **headers: str) -> Answer:
+        named = {name.replace("_", "-"): value for name, value in headers.items()}
+        answer = self.gateway.ask(method, path, body, named)
+        self.assertEqual(answer.status, status, answer.body[:500])
+        operation = self.description.operation(method, path)
+        responses = operation["responses"]
+        said = self.description.resolved(responses["200" if status < 300 else "default"])
+        content = said.get("content", {}).get("application/json")
+        if content and status not in (304, 416):
+            self.description.check(answer.json, content["schema"], f"{method} {path}")
+        return answer
+
+    def test_1_files_come_go_and_come_back(self) -> None:
+        self.ask("POST", "/directories", {"path": "/a/b", "parents": True})
+        name = "ein Bild <b>é 100%.txt"
+        path = f"/files/a/{urllib.parse.quote(name)}"
+        content = bytes(range(256)) * 5000
+        self.assertEqual(self.ask("PUT", path, content).json["bytes"], len(content))
+        self.ask("PUT", path, b"other", 409, If_None_Match="*")
+        whole = self.ask("GET", path)
+        self.assertEqual(whole.body, content)
+        self.assertIn("sandbox", whole.headers["Content-Security-Policy"])
+        part = self.ask("GET", path, status=206, Range="bytes=1000-1999")
+        self.assertEqual(part.body, content[1000:2000])
+        self.assertEqual(part.headers["Content-Range"], f"bytes 1000-1999/{len(content)}")
+        self.ask("GET", path, status=416, Range="bytes=99999999-")
+        self.ask("GET", path, status=304, If_None_Match=whole.headers["ETag"])
+        self.assertEqual(self.ask("HEAD", path).headers["Content-Length"], str(len(content)))
+
+        self.assertEqual(self.ask("GET", "/stat?path=/a").json["below"]["entries"], 2)
+        names = [entry["name"] for entry in self.ask("GET", "/list?path=/a").json["entries"]]
+        self.assertEqual(names, ["b", name])
+        for prefix, found in (("ein", [name]), ("b", ["b"]), ("c", [])):
+            listed = self.ask("GET", f"/list?path=/a&prefix={prefix}").json["entries"]
+            self.assertEqual([entry["name"] for entry in listed], found)
+        first = self.ask("GET", "/list?path=/a&limit=1").json
+        self.assertTrue(first["more"])
+
+        blocks = self.ask("GET", f"/shards?path=/a/{urllib.parse.quote(name)}").json["blocks"]
+        self.assertTrue(all(block["there"] >= block["needed"] for block in blocks))
+        self.ask("POST", "/copy", {"from": f"/a/{name}", "to": "/a/b/copy"})
+        self.ask("POST", "/move", {"from": "/a/b/copy", "to": "/a/b/moved"})
+        self.ask("POST", "/move", {"from": "/a/b/moved", "to": f"/a/{name}"}, 409)
+        self.ask("GET", "/files/a/b/copy", status=404)
+        self.ask("GET", "/files/a/b", status=409)
+
+        link = self.ask("POST", "/share", {"path": f"/a/{name}", "seconds": 60}).json["url"]
+        shared = self.gateway.request("GET", link.removeprefix(self.gateway.address), None,
+                                      {"Accept": "text/html"})
+        self.assertEqual(shared.body, content)
+        self.assertIn("sandbox", shared.headers["Content-Security-Policy"])
+
+        self.gateway.run("trash", "1d")
+        self.ask("DELETE", "/files/a", status=409)
+        self.ask("DELETE", "/files/a?recursive=true")
+        trash = self.ask("GET", "/trash").json
+        self.assertEqual((trash["kept_seconds"], trash["entries"][0]["was"]), (86400, "/a"))
+        self.ask("POST", "/trash/restore", {"path": "/a"})
+        self.assertEqual(self.ask("GET", "/files/a/b/moved").body, content)
+        self.ask("POST", "/trash/restore", {"path": "/a"}, 404)
+
+    def test_2_the_cluster_is_told(self) -> None:
+        self.gateway.run("status", "--wait", "healthy", "--timeout", "60s")
+        self.assertTrue(self.ask("GET", "/status").json["healthy"])
+        self.assertEqual(len(self.ask("GET", "/servers").json["servers"]), 7)
+        group = self.ask("GET", "/group").json
+        self.assertEqual(sum(member["leader"] for member in group["members"]), 1)
+        self.ask("POST", "/drain", {"servers": ["chunk-2"], "plan": True})
+        self.ask("POST", "/drain", {"servers": ["chunk-2"]})
+        states = {s["name"]: s["state"] for s in self.ask("GET", "/servers").json["servers"]}
+        self.assertEqual(states["chunk-2"], "draining")
+        self.ask("POST", "/drain/cancel", {"servers": ["chunk-2"]})
+        self.ask("POST", "/drain", {"servers": "chunk-2"}, 400)
+
+    def test_3_only_who_is_known_is_served(self) -> None:
+        request = self.gateway.request
+        self.assertEqual(request("GET", "/api/v1/status").status, 401)
+        self.assertEqual(request("GET", "/api/v1/status", None,
+                                 {"Authorization": f"Bearer {self.gateway.token}x"}).status, 401)
+        wrong = json.dumps(self.gateway.key | {"secret_key": "x"}).encode()
+        self.assertEqual(request("POST", "/api/v1/session", wrong).status, 401)
+        key = json.dumps(self.gateway.key).encode()
+        opened = request("POST", "/api/v1/session", key, {"X-Dogfs-Console": "1"})
+        self.assertNotIn("token", opened.json)
+        cookie, *rest = opened.headers["Set-Cookie"].split("; ")
+        self.assertLessEqual({"HttpOnly", "SameSite=Strict", "Path=/api/v1"}, set(rest))
+        body = b'{"path": "/from-a-form"}'
+        forged = request("POST", "/api/v1/directories", body, {"Cookie": cookie})
+        self.assertEqual(forged.status, 401)
+        meant = request("POST", "/api/v1/directories", body,
+                        {"Cookie": cookie, "X-Dogfs-Console": "1"})
+        self.assertEqual(meant.status, 200, meant.body)
+        self.ask("GET", "/session")
+        self.ask("DELETE", "/session")
+
+    def test_4_what_cannot_be_is_refused(self) -> None:
+        self.ask("POST", "/directories", b"[1, 2", 400)
+        self.ask("POST", "/directories", {"path": 7}, 400)
+        self.ask("POST", "/directories", {"path": "/a/../b"}, 400)
+        self.ask("POST", "/directories", b"[" * 300_000, 413)
+        self.ask("GET", "/list?limit=0", status=400)
+        self.ask("GET", "/list?path=/none", status=404)
+        self.assertEqual(self.gateway.ask("GET", "/stat?path=%zz").status, 400)
+        self.assertEqual(self.gateway.ask("GET", "/nothing").status, 404)
+
+    def test_5_the_page_is_for_browsers(self) -> None:
+        page = self.gateway.request("GET", "/", None, {"Accept": "text/html"})
+        self.assertIn(b"<!doctype html>", page.body)
+        self.assertNotIn("unsafe", page.headers["Content-Security-Policy"])
+        for part in re.findall(r'"(/-/[\w.]+)"', page.body.decode()):
+            found = self.gateway.request("GET", part)
+            self.assertEqual(found.status, 200, part)
+            again = self.gateway.request("GET", part, None,
+                                         {"If-None-Match": found.headers["ETag"]})
+            self.assertEqual(again.status, 304)
+        self.assertIn(b"ListAllMyBuckets", self.gateway.request("GET", "/").body)
+
+    def test_6_users_may_what_policies_say(self) -> None:
+        self.ask("POST", "/directories", {"path": "/open/deep", "parents": True})
+        self.ask("PUT", "/files/open/deep/file", b"bytes")
+        self.ask("POST", "/users", {"name": "reader", "policies": ["no-such"]}, 404)
+        key = self.ask("POST", "/users", {"name": "reader", "policies": ["readonly"]}).json
+        users = self.ask("GET", "/users").json["users"]
+        self.assertEqual(users[0]["keys"], [key["access_key"]])
+        opened = self.gateway.ask("POST", "/session", key).json
+        self.assertEqual((opened["name"], opened["admin"]), ("reader", False))
+        by_reader = {"Authorization": f"Bearer {opened['token']}"}
+        self.ask("GET", "/files/open/deep/file", **by_reader)
+        self.ask("GET", "/list?path=/open", **by_reader)
+        names = [e["name"] for e in self.ask("GET", "/list", **by_reader).json["entries"]]
+        self.assertIn("open", names)
+        self.assertFalse([name for name in names if name.startswith(".")])
+        self.assertEqual(self.ask("GET", "/status", **by_reader).json["findings"], [])
+        for method, path, body in (
+                ("PUT", "/files/open/other", b"x"), ("DELETE", "/files/open/deep/file", None),
+                ("DELETE", "/files/open?recursive=true", None),
+                ("GET", f"/files/.users/keys/{key['access_key']}", None),
+                ("GET", "/list?path=/.users", None), ("GET", "/stat?path=/.trash", None),
+                ("POST", "/copy", {"from": "/open/deep/file", "to": "/open/copy"}),
+                ("POST", "/move", {"from": "/open/deep", "to": "/open/moved"}),
+                ("POST", "/directories", {"path": "/mine"}),
+                ("GET", "/users", None), ("POST", "/users", {"name": "friend"}),
+                ("GET", "/servers", None), ("POST", "/drain", {"servers": ["chunk-1"]})):
+            self.ask(method, path, body, 403, **by_reader)
+
+        self.ask("PUT", "/users/reader", {"policies": ["readwrite"]})
+        second = self.ask("POST", "/keys", {"user": "reader"}).json
+        by_second = {"Authorization": "Bearer "
+                     + self.gateway.ask("POST", "/session", second).json["token"]}
+        self.ask("PUT", "/files/open/other", b"x", **by_second)
+        self.ask("DELETE", "/files/open?recursive=true", None, 403, **by_second)
+        self.ask("DELETE", f"/keys/{second['access_key']}")
+        self.ask("DELETE", "/users/reader")
+        time.sleep(1.2)  # so long a key may be remembered
+        self.ask("GET", "/files/open/deep/file", None, 401, **by_second)
+
+    def test_7_all_is_described_and_was_tried(self) -> None:
+        text = (SOURCE / "nodes/gateway/rest_service.cc").read_text()
+        routes = {(method.lower(), "/" + path.replace("*", "{path}"))
+                  for method, path in re.findall(r'RestRoute\{"(\w+)", "([^"]+)"', text)}
+        described = {(method, path) for path, operations in self.description.text["paths"].items()
+                     for method in operations if method != "parameters"}
+        paths = {(method, re.sub(r"{\w+}", "{path}", path)) for method, path in described}
+        self.assertEqual(paths, routes | {(m, "/session") for m in ("get", "post", "delete")})
+        self.assertEqual(described - self.description.met, {("post", "/session")})
+
+
+if __name__ == "__main__":
+    unittest.main()

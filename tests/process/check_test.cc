@@ -1,0 +1,93 @@
+// `dogfs why` and `dogfs fsck`: what they say of shards that are not there.
+
+#include <filesystem>
+#include <string>
+
+#include <nlohmann/json.hpp>
+
+#include "tests/process/cluster.h"
+#include "tests/process/waiting.h"
+
+#include "tests/doctest.h"
+
+namespace dogfs::test {
+namespace {
+
+namespace fs = std::filesystem;
+
+// Removes one shard file behind the server's back.
+void lose_shard(const Cluster& cluster, const std::string& server) {
+  const fs::path shards = fs::path(cluster.directory()) / server / "data" / "shards";
+  const fs::directory_iterator files(shards);
+  REQUIRE(files != fs::directory_iterator());
+  fs::remove(files->path());
+}
+
+nlohmann::json summary_of(const Outcome& outcome) { return outcome.lines().back(); }
+
+}  // namespace
+
+TEST_CASE("a shard that is not where it should be is told, found and made anew") {
+  const Cluster cluster({"--chunk", "4", "--policy", "rs-2-1"});
+  const std::string content = noise(300'000, 3);
+  CHECK_EQ(cluster.put("/f", content, {"--no-pack"}).exit_code, 0);
+  CHECK_EQ(cluster.put("/small", "in the metadata").exit_code, 0);
+  CHECK_EQ(cluster.dogfs({"status", "--wait", "healthy", "--timeout", "2m"}).exit_code, 0);
+  const Outcome whole = cluster.dogfs({"fsck", "--json"});
+  CAPTURE(whole.out);
+  CHECK_EQ(whole.exit_code, 0);
+  CHECK(summary_of(whole).at("whole").get<bool>());
+  CHECK_EQ(summary_of(whole).at("files"), 2);
+
+  const auto block = cluster.dogfs({"why", "/f", "--json"}).lines().at(0);
+  CHECK_EQ(block.at("there"), 3);
+  CHECK_EQ(block.at("needed"), 2);
+  lose_shard(cluster, block.at("shards").at(1).at("server"));
+  const Outcome damaged = cluster.dogfs({"fsck"});
+  CAPTURE(damaged.out);
+  CHECK_EQ(damaged.exit_code, 7);
+  CHECK_NE(damaged.out.find("1 shards are not there and should be"), std::string::npos);
+  CHECK_EQ(cluster.dogfs({"status", "--wait", "healthy", "--timeout", "2m"}).exit_code, 0);
+  CHECK(comes_true([&] { return cluster.dogfs({"fsck"}).exit_code == 0; }));
+  CHECK((cluster.get("/f") == content));
+}
+
+TEST_CASE("files whose shards are on dead servers are named") {
+  const Cluster cluster({"--chunk", "3", "--policy", "rs-2-1"});
+  CHECK_EQ(cluster.put("/lost", noise(300'000, 3), {"--no-pack"}).exit_code, 0);
+  cluster.kill("chunk-1");
+  cluster.kill("chunk-2");
+  const Outcome outcome = cluster.dogfs({"fsck", "/", "--names-only"});
+  CAPTURE(outcome.out);
+  CHECK_EQ(outcome.exit_code, 6);
+  CHECK_NE(outcome.out.find("/lost: the block at 0 has 1 of 3 shards, 2 more on silent servers"),
+           std::string::npos);
+  const Outcome why = cluster.dogfs({"why", "/lost"});
+  CHECK_NE(why.out.find("does not answer"), std::string::npos);
+  CHECK_EQ(cluster.dogfs({"why", "/nothing"}).exit_code, 3);
+  CHECK(comes_true([&] {
+    const auto status = cluster.dogfs({"status", "--json"}).lines().at(0);
+    return status.at("unreadable_files") == nlohmann::json({"/lost"});
+  }));
+}
+
+TEST_CASE("files are read without a leader, when old answers will do") {
+  const Cluster cluster({"--meta", "3", "--chunk", "3", "--policy", "rs-2-1"});
+  const std::string content = noise(300'000, 3);
+  CHECK_EQ(cluster.put("/f", content, {"--no-pack"}).exit_code, 0);
+  CHECK(comes_true([&] {  // every metadata server has heard of it
+    return cluster.dogfs({"admin", "group", "--json"}).exit_code == 0;
+  }));
+  const std::string leader = cluster.leader();
+  for (const std::string server : {"meta-1", "meta-2", "meta-3"})
+    if (server == leader || (leader == "meta-1" && server == "meta-2") ||
+        (leader != "meta-1" && server == "meta-1"))
+      cluster.kill(server);
+  CHECK_EQ(cluster.dogfs({"stat", "/f"}).exit_code, 6);
+  const Outcome got = cluster.dogfs({"get", "--stale", "/f", "-"});
+  CHECK_EQ(got.exit_code, 0);
+  CHECK((got.out == content));
+  CHECK_EQ(cluster.dogfs({"ls", "/", "--stale"}).exit_code, 0);
+}
+
+}  // namespace dogfs::test

@@ -1,0 +1,137 @@
+// Chunk servers that are lost: their shards are made anew with no command typed, and `dogfs status`
+// is never green before that.
+
+#include <filesystem>
+#include <map>
+#include <string>
+
+#include <nlohmann/json.hpp>
+
+#include "tests/process/cluster.h"
+
+#include "tests/doctest.h"
+
+namespace dogfs::test {
+namespace {
+
+using Stored = std::map<std::string, std::string>;
+
+Stored store_files(const Cluster& cluster) {
+  Stored stored;
+  for (size_t i = 0; i < 6; ++i) {
+    const std::string path = "/file-" + std::to_string(i);
+    stored[path] = noise(3 * kMiB + 1000 * i, i + 1);
+    CHECK_EQ(cluster.put(path, stored[path]).exit_code, 0);
+  }
+  return stored;
+}
+
+void check_all(const Cluster& cluster, const Stored& stored) {
+  for (const auto& [path, bytes] : stored) {
+    CAPTURE(path);
+    CHECK((cluster.get(path) == bytes));
+  }
+}
+
+// Two more may go, as if nothing had happened.
+void check_without_two(const Cluster& cluster, const Stored& stored) {
+  cluster.kill("chunk-3");
+  cluster.kill("chunk-4");
+  check_all(cluster, stored);
+}
+
+void lose(const Cluster& cluster, const std::string& server) {
+  cluster.kill(server);
+  std::filesystem::remove_all(std::filesystem::path(cluster.directory()) / server / "data");
+}
+
+bool finds(const nlohmann::json& status, const std::string& code) {
+  for (const auto& finding : status.at("findings"))
+    if (finding.at("code") == code) return true;
+  return false;
+}
+
+nlohmann::json health(const Cluster& cluster) {
+  const Outcome outcome = cluster.dogfs({"status", "--json"});
+  CHECK_EQ(outcome.exit_code, 0);
+  return outcome.lines().at(0);
+}
+
+void wait_until_healthy(const Cluster& cluster) {
+  const Outcome outcome = cluster.dogfs({"status", "--wait", "healthy", "--timeout", "5m"});
+  CAPTURE(outcome.out);
+  CAPTURE(outcome.err);
+  CHECK_EQ(outcome.exit_code, 0);
+}
+
+// A server that was killed is missed after some moments.
+void wait_until_missed(const Cluster& cluster) {
+  while (health(cluster).at("healthy")) {
+  }
+}
+
+}  // namespace
+
+TEST_CASE("what a lost chunk server had is made anew on the others") {
+  const Cluster cluster({"--chunk", "5", "--policy", "rs-2-2", "--rebuild-after", "1s"});
+  const Stored stored = store_files(cluster);
+  wait_until_healthy(cluster);
+  lose(cluster, "chunk-2");
+  wait_until_missed(cluster);
+  wait_until_healthy(cluster);
+  CHECK_GT(health(cluster).at("blocks_repaired"), 0);
+  check_without_two(cluster, stored);
+}
+
+TEST_CASE("all chunk servers are wiped one after the other, each once the cluster is healthy") {
+  const Cluster cluster({"--chunk", "5", "--policy", "rs-2-2"});
+  const Stored stored = store_files(cluster);
+  for (int i = 1; i <= 5; ++i) {
+    const std::string server = "chunk-" + std::to_string(i);
+    CAPTURE(server);
+    wait_until_healthy(cluster);
+    lose(cluster, server);
+    CHECK_EQ(cluster.control({"start", server, "--replace-lost"}).exit_code, 0);
+  }
+  wait_until_healthy(cluster);
+  check_all(cluster, stored);
+}
+
+TEST_CASE("a chunk server is emptied, and then removed") {
+  const Cluster cluster({"--chunk", "5", "--policy", "rs-2-2", "--rebuild-after", "1s"});
+  const Stored stored = store_files(cluster);
+  const auto admin = [&](Arguments arguments) {
+    arguments.insert(arguments.begin(), "admin");
+    return cluster.dogfs(arguments);
+  };
+  CHECK_EQ(admin({"ok-to-stop", "chunk-1", "chunk-2", "chunk-3"}).exit_code, 4);
+  CHECK_EQ(admin({"ok-to-stop", "chunk-2"}).exit_code, 0);
+  CHECK_EQ(admin({"drain", "chunk-1", "chunk-2"}).exit_code, 4);  // four are needed
+  CHECK_EQ(admin({"remove", "chunk-2"}).exit_code, 4);            // it has shards
+  CHECK_EQ(admin({"drain", "chunk-2", "--plan"}).exit_code, 0);
+  const Outcome drained = admin({"drain", "chunk-2"});
+  CAPTURE(drained.err);
+  CHECK_EQ(drained.exit_code, 0);
+  CHECK_EQ(admin({"remove", "chunk-2"}).exit_code, 4);  // it runs
+  cluster.kill("chunk-2");
+  Outcome removed = admin({"remove", "chunk-2"});
+  for (int i = 0; i < 100 && removed.exit_code == 4; ++i) removed = admin({"remove", "chunk-2"});
+  CAPTURE(removed.err);
+  CHECK_EQ(removed.exit_code, 0);
+  wait_until_healthy(cluster);
+  check_without_two(cluster, stored);
+}
+
+TEST_CASE("status tells of blocks that are lost for good") {
+  const Cluster cluster({"--chunk", "3", "--policy", "rs-2-1"});
+  const Stored stored = store_files(cluster);
+  for (const char* server : {"chunk-1", "chunk-2"}) lose(cluster, server);
+  CHECK_EQ(cluster.control({"up", "--replace-lost"}).exit_code, 0);
+  nlohmann::json status = health(cluster);
+  for (int i = 0; i < 100 && !finds(status, "DATA_LOST"); ++i) status = health(cluster);
+  CHECK(finds(status, "DATA_LOST"));
+  CHECK_EQ(status.at("blocks_lost"), stored.size());
+  CHECK_FALSE(status.at("healthy"));
+}
+
+}  // namespace dogfs::test
