@@ -226,6 +226,10 @@ Result<void> Store::check_begin(const ShardName& name, const StripeShape& shape,
 Task<Result<std::unique_ptr<ShardWriter>>> Store::begin(ShardName name, StripeShape shape,
                                                         uint64_t expected_bytes,
                                                         ShardOrigin origin) {
+  if (shards_.contains(name)) {
+    const auto present = co_await stat(name);
+    if (present) origin.placement = std::max(origin.placement, present->placement);
+  }
   CO_TRY_VOID(check_begin(name, shape, origin));
   std::unique_ptr<ShardWriter> writer(new ShardWriter(
       *this, name, shape, std::min(expected_bytes, limits::kBlockBytesMax), std::move(origin)));
@@ -244,6 +248,10 @@ Task<Result<void>> Store::check_same_content(ShardFacts facts) {
   const auto present = co_await stat(facts.name);
   if (present && !present->same_content(facts))
     co_return fail(Code::kExists, "{} is here with other content", describe(facts.name));
+  // In its place, this file could be deleted by an order that is too old for the one that is here.
+  if (present && present->placement > std::max(facts.placement, kFirstPlacement))
+    co_return fail(Code::kPrecondition, "a later placement stored {} meanwhile",
+                   describe(facts.name));
   co_return Result<void>();
 }
 

@@ -54,7 +54,8 @@ class Store {
 
   // Begins to write a shard. `expected_bytes` of it are reserved (0 if not known). kInvalid for an
   // impossible shape, shard or key, kPrecondition if a higher generation is here, kUnavailable with
-  // kShardWritersMax writers, kNoSpace, kIo.
+  // kShardWritersMax writers, kNoSpace, kIo. A shard that is written again keeps the later of the
+  // two placements.
   Task<Result<std::unique_ptr<ShardWriter>>> begin(ShardName name, StripeShape shape,
                                                    uint64_t expected_bytes,
                                                    ShardOrigin origin = {});

@@ -229,6 +229,10 @@ Task<Result<void>> ShardSender::finish() {
   if (facts.checksum() != checksum_.value() || facts.block_length() != *block_length_)
     co_return fail(Code::kCorrupt, "{} is there with other bytes",
                    chunk::describe(target_.shard.name));
+  // A copy that an earlier move left behind may have been ordered deleted already.
+  const PlacementVersion placement(facts.origin().placement_version());
+  if (std::max(placement, kFirstPlacement) < target_.origin.placement)
+    co_return fail(std::move(reply).error());
   co_return Result<void>();
 }
 

@@ -189,6 +189,24 @@ TEST_CASE("a shard that was put back since it was ordered deleted stays") {
   world.run(order_an_older_placement_deleted);
 }
 
+Task<> write_an_older_placement_late(Env& env) {
+  const auto store = co_await format_and_open(env);
+  const std::string text = block_text(1000, 1);
+  auto paused = co_await store->begin(shard_name(1), {1, 2, 100 * limits::kKiB}, 0,
+                                      {.placement = PlacementVersion(2)});
+  CHECK(co_await (*paused)->append(Buffer::copy(text)));
+  CHECK(co_await put_placed(*store, shard_name(1), text, PlacementVersion(5)));
+  CHECK_EQ(code_of(co_await (*paused)->finish({text.size(), {}})), Code::kPrecondition);
+  CHECK(co_await put_placed(*store, shard_name(1), text, PlacementVersion(3)));
+  CHECK_EQ(code_of(co_await store->remove(shard_name(1), PlacementVersion(4))), Code::kNotFound);
+  CHECK_EQ(co_await get(*store, shard_name(1)), text);
+}
+
+TEST_CASE("a repair that wakes late does not expose a shard to an old deletion order") {
+  StoreWorld world;
+  world.run(write_an_older_placement_late);
+}
+
 Task<> flip_every_bit(Env& env) {
   const auto writing = co_await format_and_open(env);
   const ShardName name = shard_name(1, 2);
