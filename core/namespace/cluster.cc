@@ -172,6 +172,16 @@ Response bring_back(Tables& tables, const RegisterNode& operation, const Node& k
   return write_node(tables, std::move(node));
 }
 
+// A chunk server with an id that the cluster gave and has forgotten: it joined after the export
+// that was imported, or in what a forced recovery gave up. Shards may have moved to it.
+bool is_forgotten(const Tables& tables, const RegisterNode& operation) {
+  const SettingsRow& row = tables.settings();
+  return row.settings.cluster_version >= kPlacementsVersion && !row.importing &&
+         row.settings.incarnation > Incarnation(1) && operation.kind == NodeKind::kChunk &&
+         operation.node.value >= kFirstAssignedNode && operation.node.value < row.next_node &&
+         tables.map().nodes().size() < limits::kNodesMax;
+}
+
 // Who does not say it is of the first.
 bool understands(uint32_t newest, uint32_t version) { return std::max(newest, 1u) >= version; }
 
@@ -288,6 +298,9 @@ Response apply(Tables& tables, const EntryContext&, const RegisterNode& operatio
   const Node* known = operation.node ? tables.map().find(operation.node) : same_name;
   if (known != nullptr && comes_back(tables, operation, *known)) {
     return bring_back(tables, operation, *known);
+  }
+  if (known == nullptr && is_forgotten(tables, operation)) {
+    return bring_back(tables, operation, node_of(operation, operation.node, NodeState::kLive));
   }
   if (same_name != nullptr && known != same_name) {
     return fail(Code::kExists, "the name {} belongs to node {}", operation.name, same_name->id);

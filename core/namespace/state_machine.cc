@@ -2,6 +2,7 @@
 
 #include "core/base/check.h"
 #include "core/base/digest.h"
+#include "core/namespace/adoption.h"
 #include "core/namespace/appends.h"
 #include "core/namespace/cluster.h"
 #include "core/namespace/cluster_version.h"

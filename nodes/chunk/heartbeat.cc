@@ -273,6 +273,7 @@ Task<Result<void>> Heartbeat::report_page(chunk::ShardName& after, bool& last) {
     row.set_generation(name.generation.value);
     row.set_length(facts->shard_length);
     row.set_checksum(facts->checksum);
+    row.set_placement_version(facts->placement.value);
   }
   last = shards.size() < kReportPage;
   page.set_last(last);

@@ -6,6 +6,7 @@
 #include "core/namespace/cluster_version.h"
 #include "core/rpc/server.h"
 #include "nodes/data_directory.h"
+#include "nodes/metadata/adoption.h"
 #include "nodes/metadata/directory_check.h"
 #include "nodes/metadata/greetings.h"
 #include "nodes/metadata/group_service.h"
@@ -30,13 +31,14 @@ struct MetadataNode::Parts {
         compaction(env, options.compaction, group),
         strays(env, group),
         reports(env, options.report_every),
+        adoption(env, group, reports),
         repair(env, options.repair, group, liveness, strays),
         unreadable_files(env, group, repair),
         trash(env, group, deletion),
         exports(env, group),
         service(options.raft.cluster,
                 {group, raft->peers(), liveness, expiry, deletion, append_tasks, compaction,
-                 exports, repair, strays, reports, unreadable_files}),
+                 exports, repair, strays, reports, adoption, unreadable_files}),
         group_service(env, group, raft->peers(), raft->client(), raft->starts()),
         server_service(env, group, raft->peers(), liveness, reports),
         greetings(env, *raft, self),
@@ -63,6 +65,7 @@ struct MetadataNode::Parts {
   Compaction compaction;
   Strays strays;
   ShardReports reports;
+  Adoption adoption;
   Repair repair;
   UnreadableFiles unreadable_files;
   Trash trash;
@@ -130,6 +133,7 @@ Task<> MetadataNode::serve(Nursery& children, std::unique_ptr<Listener> listener
   children.spawn(parts_->append_tasks.run());
   children.spawn(parts_->compaction.run());
   children.spawn(parts_->strays.run());
+  children.spawn(parts_->adoption.run());
   children.spawn(parts_->repair.run());
   children.spawn(parts_->unreadable_files.run());
   children.spawn(parts_->trash.run());

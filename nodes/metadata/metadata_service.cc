@@ -7,6 +7,7 @@
 #include "core/proto/cluster_codec.h"
 #include "core/proto/metadata.pb.h"
 #include "core/proto/namespace_codec.h"
+#include "nodes/metadata/adoption.h"
 #include "nodes/metadata/leader_replies.h"
 #include "nodes/metadata/registration.h"
 #include "nodes/metadata/repair.h"
@@ -298,6 +299,7 @@ Task<Result<rpc::Reply>> MetadataService::shard_report(rpc::Call call) {
   const NodeId node(request.node());
   for (const auto& stray : compare(parts_.group.state().tables(), request, reply))
     parts_.strays.suspect(node, stray);
+  parts_.adoption.reported(request);
   const bool whole = request.last() && reply.checked() == 0;
   parts_.reports.add(node, request.report(), reply.missing(), reply.unknown(), whole);
   co_return leader_reply(parts_.group.host().applied(), reply.SerializeAsString());

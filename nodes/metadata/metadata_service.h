@@ -25,6 +25,7 @@ class MetadataStatusReply;
 
 namespace dogfs::nodes {
 
+class Adoption;
 class ShardReports;
 class UnreadableFiles;
 
@@ -42,6 +43,7 @@ class MetadataService {
     Repair& repair;
     Strays& strays;
     ShardReports& reports;
+    Adoption& adoption;
     const UnreadableFiles& unreadable_files;
   };
   MetadataService(ClusterId cluster, const Parts& parts) : cluster_(cluster), parts_(parts) {}

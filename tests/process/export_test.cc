@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "tests/process/cluster.h"
+#include "tests/process/waiting.h"
 
 #include "tests/doctest.h"
 
@@ -74,6 +75,30 @@ TEST_CASE("files survive the loss of every metadata disk by an export") {
   CHECK((cluster.get("/a/b/small") == std::string("bytes \xff\0 of any kind", 21)));
   CHECK_EQ(cluster.put("/after", noise(100'000, 2)).exit_code, 0);
   CHECK((cluster.get("/after") == noise(100'000, 2)));
+}
+
+TEST_CASE("an export is good after every shard has moved to a server that it does not know") {
+  const Cluster cluster({"--chunk", "3", "--policy", "rs-2-1"});
+  const std::string bytes = noise(3'000'000, 1);
+  CHECK_EQ(cluster.put("/file", bytes).exit_code, 0);
+  const Arguments healthy{"status", "--wait", "healthy", "--timeout", "3m"};
+  REQUIRE_EQ(cluster.dogfs(healthy).exit_code, 0);
+  const std::string text = cluster.scratch() / "namespace.jsonl";
+  REQUIRE_EQ(cluster.dogfs({"admin", "export", text}).exit_code, 0);
+  for (const char* name : {"chunk-1", "chunk-2", "chunk-3"}) {
+    cluster.kill(name);
+    fs::remove_all(fs::path(cluster.directory()) / name / "data");
+    REQUIRE_EQ(cluster.control({"start", name, "--replace-lost"}).exit_code, 0);
+    REQUIRE_EQ(cluster.dogfs(healthy).exit_code, 0);
+  }
+  for (const char* name : {"meta-1", "meta-2", "meta-3"}) cluster.kill(name);
+  found_anew(cluster);
+  REQUIRE_EQ(cluster.dogfs({"admin", "import", text}).exit_code, 0);
+  CHECK(comes_true([&] {
+    const auto status = cluster.dogfs({"status", "--json"});
+    return status.out.contains("SERVER_DEAD") && status.lines().at(0).at("blocks_to_repair") == 0;
+  }));
+  CHECK((cluster.get("/file") == bytes));
 }
 
 TEST_CASE("a server that is given the lost cluster's id takes its chunk servers over") {

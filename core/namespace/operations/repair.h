@@ -74,4 +74,31 @@ struct StraysOrdered {
   bool operator==(const StraysOrdered&) const = default;
 };
 
+// A shard as the chunk server that holds it reports it.
+struct FoundShard {
+  BlockId block;
+  uint32_t index = 0;
+  Generation generation;
+  PlacementVersion placement;  // that its file names
+  NodeId node;
+  uint32_t checksum = 0;
+  void describe(auto& fields) {
+    fields(1, "block", block);
+    fields(2, "shard", index);
+    fields(3, "generation", generation);
+    fields(4, "placement_version", placement);
+    fields(5, "node", node);
+    fields.fixed(6, "checksum", checksum);
+  }
+  bool operator==(const FoundShard&) const = default;
+};
+
+// Shards that were moved after their rows were exported. Each takes the place of the one that its
+// row names, if that one is missing. The others change nothing.
+struct AdoptShards {
+  std::vector<FoundShard> shards;
+  void describe(auto& fields) { fields(1, "shards", shards, limits::kVerdictsPerEntry); }
+  bool operator==(const AdoptShards&) const = default;
+};
+
 }  // namespace dogfs::metadata

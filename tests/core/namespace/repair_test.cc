@@ -50,6 +50,17 @@ class Repairing : public ClusterFixture {
     const PlacementVersion until = ordered.shards.at(0).until;
     return until == kAnyPlacement ? "any" : fmt::format("{}", until);
   }
+  void lose(uint32_t index) {
+    REQUIRE(lead(JudgeShards{node(index), {{block, index, Generation(1)}}}));
+  }
+  FoundShard found(uint32_t index, NodeId on) const {
+    return {block, index, Generation(1), PlacementVersion(2), on, 1000 + index};
+  }
+  bool adopts(const FoundShard& shard) {
+    const BlockRow before = row();
+    REQUIRE(lead(AdoptShards{{shard}}));
+    return row() != before;
+  }
 
   BlockId block;
 };
@@ -138,6 +149,41 @@ TEST_CASE("a shard without a row is nobody's if its block was allocated here and
   fs.block = last;
   REQUIRE(fs.lead(RaiseIncarnation{}));
   CHECK_EQ(fs.strays(node, 0), "none");
+}
+
+TEST_CASE("a shard is adopted only if it is ahead of an old row that misses it") {
+  Repairing fs;
+  const FoundShard moved = fs.found(3, fs.others()[0]);
+  fs.lose(3);
+  CHECK_FALSE(fs.adopts(moved));  // the log knows every move of this block
+  REQUIRE(fs.lead(RaiseIncarnation{}));
+  CHECK_FALSE(fs.adopts(fs.found(2, moved.node)));  // not missing
+  CHECK_FALSE(fs.adopts(fs.found(3, fs.node(0))));  // two on one server
+  CHECK_FALSE(fs.adopts(fs.found(3, NodeId(77))));
+  CHECK_FALSE(fs.adopts(fs.found(6, moved.node)));
+  FoundShard other_bytes = moved;
+  ++other_bytes.checksum;
+  CHECK_FALSE(fs.adopts(other_bytes));
+  FoundShard may_be_ordered_deleted = moved;
+  may_be_ordered_deleted.placement = fs.row().placement_version;
+  CHECK_FALSE(fs.adopts(may_be_ordered_deleted));
+  CHECK(fs.adopts(moved));
+  CHECK_EQ(fs.node(3), moved.node);
+  CHECK_FALSE(fs.adopts(moved));
+  check_sound(fs);
+}
+
+TEST_CASE("two shards that changed places are both adopted") {
+  Repairing fs;
+  REQUIRE(fs.lead(RaiseIncarnation{}));
+  const FoundShard first = fs.found(0, fs.node(1));
+  const FoundShard second = fs.found(1, fs.node(0));
+  fs.lose(0);
+  fs.lose(1);
+  CHECK(fs.adopts(first));
+  check_sound(fs);
+  CHECK(fs.adopts(second));
+  CHECK_EQ(fs.row().durable_shards(), 6u);
 }
 
 }  // namespace

@@ -251,6 +251,12 @@ void add_background(Examples<Operation>& out, Distinct& next) {
   };
   out.emplace_back("remove_keeping", Remove{.path = next.text("/path"), .keep = keep()});
   out.emplace_back("put_keeping", PutInline{.path = next.text("/path"), .keep = keep()});
+  out.emplace_back("adopt_shards", AdoptShards{.shards = {{.block = next,
+                                                           .index = 4,
+                                                           .generation = next,
+                                                           .placement = next,
+                                                           .node = next,
+                                                           .checksum = next}}});
 }
 
 LocatedBlock located(Distinct& next) {

@@ -138,6 +138,13 @@ std::vector<metadata::StrayShard> strays(Random& random) {
 }
 
 Operation repair_operation(size_t kind, Random& random) {
+  if (kind == 46)
+    return metadata::AdoptShards{.shards = {{.block = BlockId(number(random)),
+                                             .index = small(random),
+                                             .generation = Generation(number(random)),
+                                             .placement = PlacementVersion(number(random)),
+                                             .node = NodeId(small(random)),
+                                             .checksum = small(random)}}};
   if (kind == 45)
     return metadata::OrderStrays{.node = NodeId(small(random)), .shards = strays(random)};
   return metadata::CommitRepair{
