@@ -6,6 +6,7 @@
 #include "core/namespace/cluster_version.h"
 #include "core/namespace/directories.h"
 #include "core/namespace/layouts.h"
+#include "core/namespace/path.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -334,6 +335,17 @@ Response apply(Tables& tables, const EntryContext&, const SetNodeSpace& operatio
   TRY_VOID(tables.change_map([&](ClusterMap& map) {
     return map.set_space(operation.node, operation.capacity_bytes, operation.used_bytes);
   }));
+  return Done{};
+}
+
+Response apply(Tables& tables, const EntryContext& entry, const SetStrategy& operation) {
+  if (entry.asker != nullptr) {
+    return fail(Code::kDenied, "user {} is not allowed to change the placement strategy",
+                shown(entry.asker->user));
+  }
+  SettingsRow row = tables.settings();
+  row.settings.strategy = operation.strategy;
+  tables.put(row);
   return Done{};
 }
 

@@ -35,6 +35,9 @@ std::vector<placement::DirectoryStart> restored(const placement::ClusterMap& map
 // kPrecondition when the build of this server does not understand the cluster version.
 Result<> check_understands(const placement::Node& node, uint32_t version);
 
+// The one that an operator sends, in a session.
+Response apply(Tables& tables, const EntryContext& entry, const SetStrategy& operation);
+
 Response apply(Tables& tables, const EntryContext& entry, const CreateCluster& operation);
 Response apply(Tables& tables, const EntryContext& entry, const SetClusterVersion& operation);
 Response apply(Tables& tables, const EntryContext& entry, const RegisterNode& operation);

@@ -59,6 +59,9 @@ struct FieldVersion {
     const bool plain = std::ranges::all_of(op.blocks, [](auto& block) { return !block.digest; });
     return plain ? kFirst : kFourth;
   }
+  uint32_t operator()(const BeginImport& op) const {
+    return op.strategy == placement::StrategyKind::kWeightedSpread ? kSecond : kPlacementsVersion;
+  }
   uint32_t operator()(const auto&) const { return kFirst; }
 };
 

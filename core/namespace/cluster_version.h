@@ -25,7 +25,7 @@ namespace dogfs::metadata {
 //   6  why something is garbage, and since when by the clock that counts the trash; puts that say
 //      when their file was modified; where things in the trash were; moves that replace nothing;
 //      chunk servers that were replaced come back, and their starts are counted
-//   7  repair; shard files that say how they came there
+//   7  repair; shard files that say how they came there; adoption; a choice of strategies
 //   8  directories that keys of objects imply; moves and removals of one version; copies with other
 //      attributes; labels that speak of a file's bytes go when these change; former versions are
 //      kept

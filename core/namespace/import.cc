@@ -195,6 +195,7 @@ Response apply(Tables& tables, const EntryContext& entry, const BeginImport& ope
   settings.cell_bytes = operation.cell_bytes;
   settings.inline_bytes = operation.inline_bytes;
   settings.trash_seconds = std::min(operation.trash_seconds, limits::kTrashSecondsMax);
+  settings.strategy = operation.strategy;
   row.trash_clock = operation.trash_clock;
   row.importing = true;
   row.imported = 0;

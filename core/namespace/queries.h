@@ -283,6 +283,7 @@ struct ClusterSettings {
   uint32_t cell_bytes = 0;
   uint32_t inline_bytes = 0;   // files up to here live in their inode
   uint64_t trash_seconds = 0;  // how long what is removed is kept
+  placement::StrategyKind strategy = placement::StrategyKind::kWeightedSpread;
   bool operator==(const ClusterSettings&) const = default;
 };
 
@@ -317,6 +318,7 @@ struct ClusterStatus {
     fields(23, "file_bytes", file_bytes);
     fields(24, "block_bytes_used", counters.block_bytes);
     fields(25, "known_blocks", counters.known_blocks);
+    fields(26, "strategy", settings.strategy);
   }
   bool operator==(const ClusterStatus&) const = default;
 };

@@ -467,6 +467,9 @@ std::string encode(const SettingsRow& row_of_cluster) {
   out.u64(row_of_cluster.imported);
   if (row_of_cluster.importing && checked > 0) out.u64(checked);
   out.u64(row_of_cluster.next_client).u32(row_of_cluster.next_node);
+  // The default is left out, so that older builds read the row.
+  if (settings.strategy != placement::StrategyKind::kWeightedSpread)
+    out.u8(static_cast<uint8_t>(settings.strategy));
   return std::move(out).take();
 }
 
@@ -491,6 +494,8 @@ Result<SettingsRow> decode(std::string_view bytes) {
   if (importing == kChecking && row.checked_steps == 0) in.refuse();
   row.next_client = in.plain().u64();
   row.next_node = in.plain().u32();
+  constexpr auto kOther = placement::StrategyKind::kFirstHealthy;
+  if (in.plain().remaining() > 0) row.settings.strategy = in.choice(kOther, kOther);
   return in.finish(row, "settings");
 }
 

@@ -45,7 +45,9 @@ class Tables {
   const SettingsRow& settings() const { return settings_; }
   bool created() const { return static_cast<bool>(settings_.settings.cluster); }
   const placement::ClusterMap& map() const { return map_; }
-  const placement::Strategy& strategy() const { return strategy_; }
+  const placement::Strategy& strategy() const {
+    return placement::strategy_of(settings().settings.strategy);
+  }
   // The first dentry of a directory whose name sorts after `after`; nothing behind the last.
   struct Entry {
     std::string name;
@@ -204,7 +206,6 @@ class Tables {
   SettingsRow settings_;
   std::shared_ptr<ImportCheck> import_check_;
   placement::ClusterMap map_;
-  placement::WeightedSpread strategy_;
 };
 
 }  // namespace dogfs::metadata

@@ -110,6 +110,13 @@ std::vector<NodeId> FirstHealthy::choose(const ClusterMap& map, const Choice& ch
   return chosen;
 }
 
+const Strategy& strategy_of(StrategyKind kind) {
+  static constexpr WeightedSpread kSpread;
+  static constexpr FirstHealthy kFirst;
+  if (kind == StrategyKind::kFirstHealthy) return kFirst;
+  return kSpread;
+}
+
 Result<std::vector<NodeId>> place_block(const Strategy& strategy, const ClusterMap& map,
                                         const Policy& policy, uint64_t seed) {
   TRY_VOID(check_fits(map, policy));

@@ -14,6 +14,7 @@
 #include "core/base/ids.h"
 #include "core/placement/cluster_map.h"
 #include "core/placement/policy.h"
+#include "core/placement/strategy_kind.h"
 
 namespace dogfs::placement {
 
@@ -25,7 +26,7 @@ struct Choice {
 
 class Strategy {
  public:
-  virtual ~Strategy() = default;
+  constexpr virtual ~Strategy() = default;
   // At most choice.count distinct live chunk servers, none excluded; fewer when there are fewer.
   virtual std::vector<NodeId> choose(const ClusterMap& map, const Choice& choice) const = 0;
 };
@@ -37,11 +38,13 @@ class WeightedSpread final : public Strategy {
   std::vector<NodeId> choose(const ClusterMap& map, const Choice& choice) const override;
 };
 
-// The first live servers by id: for tests, which want to know where a shard will be.
+// The first live servers by id, whatever their zones and space: one knows where a shard will be.
 class FirstHealthy final : public Strategy {
  public:
   std::vector<NodeId> choose(const ClusterMap& map, const Choice& choice) const override;
 };
+
+const Strategy& strategy_of(StrategyKind kind);
 
 // The server of each shard of a new block: width() entries, of which the trailing ones are zero
 // (unplaced) when fewer servers than width() but at least min_shards() are live.

@@ -195,6 +195,10 @@ Task<Result<Changed>> Client::remove(metadata::Remove operation) {
   return change(*session_, std::move(operation));
 }
 
+Task<Result<Changed>> Client::set_strategy(placement::StrategyKind strategy) {
+  return change(*session_, metadata::SetStrategy{strategy});
+}
+
 Task<Result<Changed>> Client::set_trash(uint64_t seconds) {
   return change(*session_, metadata::SetTrash{seconds});
 }

@@ -251,6 +251,8 @@ class Client {
                                     std::optional<uint64_t> at = {});
   // How long what is removed lies in the trash; 0: there is none. kUnknown.
   Task<Result<Changed>> set_trash(uint64_t seconds);
+  // How chunk servers are chosen for shards from now on. kUnknown.
+  Task<Result<Changed>> set_strategy(placement::StrategyKind strategy);
   // Of a directory; what it holds already may be more. kNotFound, kPrecondition, kUnknown.
   Task<Result<Changed>> set_quota(std::string path, metadata::Quota quota);
   // How files are stored that are made in a directory and below; "/" for the cluster. kInvalid:

@@ -18,7 +18,8 @@ metadata::BeginImport settings_of(const metadata::SettingsRow& row) {
           .inline_bytes = row.settings.inline_bytes,
           .trash_seconds = row.settings.trash_seconds,
           .trash_clock = row.trash_clock,
-          .next_node = row.next_node};
+          .next_node = row.next_node,
+          .strategy = row.settings.strategy};
 }
 
 }  // namespace

@@ -167,6 +167,7 @@ void Repair::count(BlockId block, const metadata::BlockRow& row, Survey& found) 
   if (need.any() && !(MUTANT("M26") && attempts(block) > 0))
     found.queue.emplace(need.margin, block);
   if (lacks || need.any() || found.moves.size() >= kMovesMax) return;
+  if (group_.state().settings().strategy != placement::StrategyKind::kWeightedSpread) return;
   const auto move = found.balance.move_for(row);
   if (!move) return;
   found.moves.emplace(block, *move);

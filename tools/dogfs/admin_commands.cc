@@ -376,6 +376,7 @@ void add_admin_commands(CLI::App& admin, Output& output) {
           upgrade);
   add_dry_run(raise, false);
   add_policy_command(admin, output);
+  add_placement_command(admin, output);
   add_recover_command(admin, output);
   add_user_commands(admin, output);
 }

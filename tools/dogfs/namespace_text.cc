@@ -551,13 +551,17 @@ json export_header(const BeginImport& settings) {
           {"inline_bytes", settings.inline_bytes},
           {"trash_seconds", settings.trash_seconds},
           {"trash_clock", settings.trash_clock},
-          {"next_node", settings.next_node}};
+          {"next_node", settings.next_node},
+          {"strategy", placement::strategy_name(settings.strategy)}};
 }
 
 Result<BeginImport> read_export_header(const json& object) {
   return refusing(object, [](const Line& line) {
     if (integer<int>(line.at("dogfs_export")) != kExportFormat)
       throw Malformed{"another format than this build reads"};
+    const auto strategy =
+        placement::parse_strategy(line.value("strategy", std::string("weighted-spread")));
+    if (!strategy) throw Malformed{strategy.error().message};
     return BeginImport{.cluster = id_at<ClusterId>(line, "cluster"),
                        .incarnation = Incarnation(integer<uint16_t>(line.at("incarnation"))),
                        .policy = policy_of(line.at("policy")),
@@ -566,7 +570,8 @@ Result<BeginImport> read_export_header(const json& object) {
                        .inline_bytes = integer<uint32_t>(line.at("inline_bytes")),
                        .trash_seconds = integer<uint64_t>(line.at("trash_seconds")),
                        .trash_clock = integer<uint64_t>(line.at("trash_clock")),
-                       .next_node = integer<uint32_t>(line.at("next_node"))};
+                       .next_node = integer<uint32_t>(line.at("next_node")),
+                       .strategy = *strategy};
   });
 }
 

@@ -44,6 +44,23 @@ Task<Result<void>> policy(Context context, PolicyRequest request) {
   co_return Result<void>();
 }
 
+struct StrategyRequest {
+  std::string cluster;
+  std::optional<std::string> strategy;
+};
+
+Task<Result<void>> choose_strategy(Context context, StrategyRequest request) {
+  if (request.strategy) {
+    CO_TRY(strategy, placement::parse_strategy(*request.strategy));
+    CO_TRY_VOID(co_await context.client.set_strategy(strategy));
+  }
+  CO_TRY(status, co_await context.client.cluster_status());
+  const std::string name(placement::strategy_name(status.settings.strategy));
+  context.output.object({{"strategy", name}});
+  context.output.line(name);
+  co_return Result<void>();
+}
+
 }  // namespace
 
 std::string layout_source(const std::string& path, uint32_t level) {
@@ -82,6 +99,15 @@ void add_policy_command(CLI::App& admin, Output& output) {
   add_content_option(made.command.app(), made.request->layout);
   made.command.flag("--inherit", made.request->inherit,
                     "Forget what the directory says so far: as above it");
+}
+
+void add_placement_command(CLI::App& admin, Output& output) {
+  auto made =
+      add_client_command(admin, output, "placement",
+                         "Show or set how chunk servers are chosen for shards", choose_strategy);
+  made.command.option(
+      "--strategy", made.request->strategy,
+      "weighted-spread: by zones and free space. first-healthy: the first live servers");
 }
 
 }  // namespace dogfs::tool

@@ -11,6 +11,7 @@
 #include "core/base/limits.h"
 #include "core/placement/cluster_map.h"
 #include "core/placement/policy.h"
+#include "core/placement/strategy_kind.h"
 
 namespace dogfs::metadata {
 
@@ -134,6 +135,13 @@ struct SetTrash {
   bool operator==(const SetTrash&) const = default;
 };
 
+// How servers are chosen for shards from now on.
+struct SetStrategy {
+  placement::StrategyKind strategy = placement::StrategyKind::kWeightedSpread;
+  void describe(auto& fields) { fields(1, "strategy", strategy); }
+  bool operator==(const SetStrategy&) const = default;
+};
+
 // Moves the clock of the trash, which counts only while somebody counts it, and drops for good what
 // is due, at most limits::kTrashStepMax names. kPrecondition when it does not stand at `from`.
 struct AdvanceTrash {
@@ -161,6 +169,7 @@ struct BeginImport {
   uint64_t trash_seconds = 0;
   uint64_t trash_clock = 0;
   uint32_t next_node = 0;
+  placement::StrategyKind strategy = placement::StrategyKind::kWeightedSpread;
   void describe(auto& fields) {
     fields(1, "cluster", cluster);
     fields(2, "incarnation", incarnation);
@@ -171,6 +180,7 @@ struct BeginImport {
     fields(7, "trash_seconds", trash_seconds);
     fields(8, "trash_clock", trash_clock);
     fields(9, "next_node", next_node);
+    fields(10, "strategy", strategy);
   }
   bool operator==(const BeginImport&) const = default;
 };

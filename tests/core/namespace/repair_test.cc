@@ -186,5 +186,16 @@ TEST_CASE("two shards that changed places are both adopted") {
   CHECK_EQ(fs.row().durable_shards(), 6u);
 }
 
+TEST_CASE("the cluster's strategy chooses the servers, and is stored with its settings") {
+  ClusterFixture fs(kServers);
+  REQUIRE(fs.ask(SetStrategy{placement::StrategyKind::kFirstHealthy}));
+  const Tables& tables = fs.machine.tables();
+  for (uint64_t seed = 0; seed < 10; ++seed) {
+    const auto chosen = tables.strategy().choose(tables.map(), {.count = 2, .seed = seed});
+    CHECK((chosen == std::vector{NodeId(1), NodeId(2)}));
+  }
+  CHECK((decode<SettingsRow>(encode(tables.settings())).value() == tables.settings()));
+}
+
 }  // namespace
 }  // namespace dogfs::metadata

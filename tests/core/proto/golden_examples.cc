@@ -257,6 +257,7 @@ void add_background(Examples<Operation>& out, Distinct& next) {
                                                            .placement = next,
                                                            .node = next,
                                                            .checksum = next}}});
+  out.emplace_back("set_strategy", SetStrategy{placement::StrategyKind::kFirstHealthy});
 }
 
 LocatedBlock located(Distinct& next) {

@@ -138,6 +138,8 @@ std::vector<metadata::StrayShard> strays(Random& random) {
 }
 
 Operation repair_operation(size_t kind, Random& random) {
+  if (kind == 47)
+    return metadata::SetStrategy{static_cast<placement::StrategyKind>(random.below(2))};
   if (kind == 46)
     return metadata::AdoptShards{.shards = {{.block = BlockId(number(random)),
                                              .index = small(random),
