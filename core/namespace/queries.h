@@ -508,6 +508,7 @@ struct RepairTask {
   BlockId block;
   PlacementVersion placement;  // of the row that it was decided by
   std::vector<RepairShard> shards;
+  bool urgent = false;  // the block has no margin: it goes first, and gives way to nobody
   bool operator==(const RepairTask&) const = default;
 };
 

@@ -282,6 +282,7 @@ Result<metadata::AppendTask> decode(const AppendTask& message) {
 void encode(const metadata::RepairTask& task, RepairTask& out) {
   out.set_block(task.block.value);
   out.set_placement_version(task.placement.value);
+  out.set_urgent(task.urgent);
   for (const metadata::RepairShard& shard : task.shards) {
     auto& row = *out.add_shards();
     row.set_index(shard.index);
@@ -297,7 +298,8 @@ Result<metadata::RepairTask> decode(const RepairTask& message) {
     return fail(Code::kInvalid, "a repair of {} shards", count);
   metadata::RepairTask task{.block = BlockId(message.block()),
                             .placement = PlacementVersion(message.placement_version()),
-                            .shards = {}};
+                            .shards = {},
+                            .urgent = message.urgent()};
   for (const auto& row : message.shards())
     task.shards.push_back({.index = row.index(),
                            .node = NodeId(row.node()),

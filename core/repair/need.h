@@ -21,6 +21,8 @@ struct Need {
   bool waits = false;             // for silent servers, which may come back with what they have
   std::vector<uint32_t> rebuild;  // shards that are missing, and can be had from others
   std::vector<uint32_t> move;     // on servers that are being emptied
+  // A shard is missing, and the next loss would make the block unreadable.
+  bool urgent() const { return margin == 0 && !rebuild.empty(); }
   bool any() const { return !rebuild.empty() || !move.empty(); }
 };
 

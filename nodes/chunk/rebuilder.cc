@@ -46,8 +46,16 @@ void Rebuilder::add(metadata::RepairTask task) {
   const bool waits =
       std::ranges::find(tasks_, task.block, &metadata::RepairTask::block) != tasks_.end();
   if (waits || under_way_.contains(task.block) || tasks_.size() >= kRepairsMax) return;
-  tasks_.push_back(std::move(task));
+  const auto place =
+      task.urgent ? std::ranges::find(tasks_, false, &metadata::RepairTask::urgent) : tasks_.end();
+  tasks_.insert(place, std::move(task));
+  update_pace();
   changed_.notify();
+}
+
+// What is under way hurries, too, while an urgent block waits for its turn.
+void Rebuilder::update_pace() {
+  pace_.hurry(urgent_under_way_ > 0 || (!tasks_.empty() && tasks_.front().urgent));
 }
 
 Task<> Rebuilder::run() {
@@ -65,9 +73,13 @@ Task<> Rebuilder::work_off() {
     tasks_.pop_front();
     const BlockId block = task.block;
     under_way_.insert(block);
+    const bool urgent = task.urgent;
+    urgent_under_way_ += urgent;
     if (auto done = co_await perform(std::move(task)); !done)
       parts_.env.log().info("repair of block {}: {}", block, done.error());
     under_way_.erase(block);
+    urgent_under_way_ -= urgent;
+    update_pace();
   }
 }
 

@@ -63,6 +63,7 @@ class Rebuilder {
   struct Work;
   using Consume = std::function<Task<Result<void>>(Buffer stripes)>;
 
+  void update_pace();
   Task<> work_off();
   Task<Result<void>> perform(metadata::RepairTask task);
   Task<bool> copy_all(Work& work);
@@ -81,6 +82,7 @@ class Rebuilder {
   uint64_t copied_bytes_ = 0;
   std::deque<metadata::RepairTask> tasks_;
   std::set<BlockId> under_way_;
+  size_t urgent_under_way_ = 0;
   RepairPace pace_;
   Event changed_;
 };

@@ -25,8 +25,11 @@ class RepairPace {
   }
   // Behind work that took so long.
   Task<> give_way(Duration worked) {
-    if (clients_.recent()) co_await env_.sleep(std::min<Duration>(kGiveWay * worked, kGiveWayMax));
+    if (!hurried_ && clients_.recent())
+      co_await env_.sleep(std::min<Duration>(kGiveWay * worked, kGiveWayMax));
   }
+  // While blocks without a margin are repaired, only the limit holds.
+  void hurry(bool hurried) { hurried_ = hurried; }
 
  private:
   static constexpr int kGiveWay = 8;
@@ -36,6 +39,7 @@ class RepairPace {
   const ClientActivity& clients_;
   const uint64_t bytes_per_second_;
   Instant next_{};
+  bool hurried_ = false;
 };
 
 }  // namespace dogfs::nodes

@@ -287,6 +287,7 @@ Task<size_t> MetadataService::record_verdicts(NodeId node,
   // An old build would stop at the entry: the server says it again when there is none.
   if (!metadata::check_version({.operation = judge}, version)) co_return 0;
   const auto done = co_await parts_.group.propose(judge);
+  parts_.repair.shards_changed();
   co_return done ? count : 0;
 }
 

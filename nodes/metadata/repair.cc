@@ -25,6 +25,19 @@ constexpr size_t kUnreadableMax = 1000;  // that are remembered
 constexpr int kLast = INT_MAX;           // in the queue: what lacks nothing
 constexpr Duration kClientsRecent = 2s;
 constexpr Duration kLeftCounts = 45s;  // a stray's grace, and until its server has said so
+// Tasks travel with heartbeats, so a server needs more small ones than large ones to stay busy.
+constexpr size_t kLargeWeight = 8;
+constexpr uint64_t kBytesPerWeight = limits::kBlockBytesDefault / kLargeWeight;
+
+// The place in the queue: 0 for urgent blocks alone.
+int rank_of(const repair::Need& need) {
+  if (MUTANT("M112")) return 1;
+  return need.urgent() ? 0 : std::max(need.margin, 1);
+}
+
+size_t weight_of(const metadata::BlockRow& row) {
+  return std::clamp<size_t>(row.length / kBytesPerWeight, 1, kLargeWeight);
+}
 
 }  // namespace
 
@@ -38,6 +51,7 @@ Task<> Repair::run() {
     unreadable_.clear();
     report_ = {};
     dead_.clear();
+    without_place_.clear();
     const Term term = group_.term();
     while (group_.leads(term)) {
       if (group_.state().settings().cluster_version >= metadata::kPlacementsVersion) {
@@ -70,7 +84,7 @@ void Repair::look_at_servers() {
 // What changes when a block may have come to need repair.
 uint64_t Repair::signs() const {
   Digest digest;
-  digest.add(group_.state().counters().blocks_below_full_width);
+  digest.add(group_.state().counters().blocks_below_full_width).add(shard_changes_);
   for (const auto& [id, node] : group_.state().cluster_map().nodes())
     if (node.kind == placement::NodeKind::kChunk)
       digest.add(uint64_t{id.value})
@@ -93,9 +107,9 @@ Task<> Repair::survey(Term term) {
   const Instant begun = env_.now();
   const uint64_t signs_before = signs();
   const uint64_t repaired = report_.repaired;
-  report_ = {.repaired = repaired};
   needed_.clear();
-  Survey found{.balance = balance(), .queue = {}, .moves = {}, .unreadable = {}};
+  Survey found{.balance = balance(), .queue = {}, .moves = {}, .unreadable = {}, .report = {}};
+  Queue urgent;
   for (BlockId after;;) {
     after = repair::visit_blocks(
         group_.state(), after,
@@ -103,13 +117,17 @@ Task<> Repair::survey(Term term) {
     if (!after) break;
     // Blocks without a margin do not wait for the end.
     if (!found.queue.empty() && found.queue.begin()->first <= 0) {
-      queue_.insert(found.queue.begin(), found.queue.end());
+      while (!found.queue.empty() && found.queue.begin()->first <= 0) {
+        urgent.insert(*found.queue.begin());
+        queue_.insert(found.queue.extract(found.queue.begin()));
+      }
       review();
       dispatch();
     }
     co_await env_.sleep(kPagePause);
     if (!group_.leads(term)) co_return;
   }
+  found.queue.merge(urgent);
   std::map<BlockId, uint32_t> attempts;
   for (const auto& [margin, block] : found.queue)
     if (const auto known = attempts_.find(block); known != attempts_.end()) attempts.insert(*known);
@@ -117,6 +135,9 @@ Task<> Repair::survey(Term term) {
   queue_ = std::move(found.queue);
   moves_ = std::move(found.moves);
   unreadable_ = std::move(found.unreadable);
+  without_place_.clear();
+  found.report.repaired = report_.repaired;
+  report_ = std::move(found.report);
   report_.surveyed = true;
   signs_seen_ = signs_before;
   repaired_seen_ = repaired;
@@ -156,23 +177,23 @@ void Repair::count(BlockId block, const metadata::BlockRow& row, Survey& found) 
     for (const NodeId node : repair::nodes_of(row))
       if (dead_.contains(node)) needed_.insert(node);
   const repair::Need need = repair::need_of(row, group_.state().cluster_map(), silence_);
-  report_.lost += need.lost;
-  report_.unreadable += need.margin < 0 && !need.lost;
-  report_.at_risk += need.margin == 0 && !need.rebuild.empty();
+  found.report.lost += need.lost;
+  found.report.unreadable += need.margin < 0 && !need.lost;
+  found.report.at_risk += need.urgent();
   if (need.margin < 0 && found.unreadable.size() < kUnreadableMax) found.unreadable.insert(block);
   const bool lacks = !need.rebuild.empty() || need.waits || need.margin < 0;
-  report_.blocks += lacks;
-  report_.moving += !lacks && !need.move.empty();
+  found.report.blocks += lacks;
+  found.report.moving += !lacks && !need.move.empty();
   // Planted bug M26: what came to nothing once is forgotten.
   if (need.any() && !(MUTANT("M26") && attempts(block) > 0))
-    found.queue.emplace(need.margin, block);
+    found.queue.emplace(rank_of(need), block);
   if (lacks || need.any() || found.moves.size() >= kMovesMax) return;
   if (group_.state().settings().strategy != placement::StrategyKind::kWeightedSpread) return;
   const auto move = found.balance.move_for(row);
   if (!move) return;
   found.moves.emplace(block, *move);
   found.queue.emplace(kLast, block);
-  ++report_.balancing;
+  ++found.report.balancing;
 }
 
 void Repair::heard(NodeId node, repair::Space space, bool serves_clients) {
@@ -184,14 +205,14 @@ void Repair::heard(NodeId node, repair::Space space, bool serves_clients) {
 // Counts who is at work, and forgets what is done or came to nothing.
 void Repair::review() {
   at_work_.clear();
+  all_at_work_ = 0;
   for (auto each = given_.begin(); each != given_.end();) {
     const auto& [block, given] = *each;
     const auto row = group_.state().tables().block(block);
     const bool changed = !row || row->placement_version != given.task.placement;
-    const Duration patience =
-        options_.again_after * (1 << std::min(attempts(block), kDoublingsMax));
-    if (!changed && env_.now() - given.at < patience) {
-      ++at_work_[given.task.shards.front().node];
+    if (!changed && !is_abandoned(block, given)) {
+      at_work_[given.task.shards.front().node] += given.weight;
+      all_at_work_ += given.weight;
       ++each;
       continue;
     }
@@ -207,6 +228,14 @@ void Repair::review() {
   report_.under_way = given_.size();
 }
 
+bool Repair::is_abandoned(BlockId block, const Given& given) const {
+  const auto* worker = group_.state().cluster_map().find(given.task.shards.front().node);
+  // The log takes no shards for such a server.
+  if (worker == nullptr || worker->state > placement::NodeState::kSuspect) return true;
+  return env_.now() - given.at >=
+         options_.again_after * (1 << std::min(attempts(block), kDoublingsMax));
+}
+
 void Repair::finish(BlockId block, const Given& given) {
   attempts_.erase(block);
   const auto row = group_.state().tables().block(block);
@@ -218,38 +247,52 @@ void Repair::finish(BlockId block, const Given& given) {
                     {.block = block, .index = index, .generation = row->generation, .until = {}});
     left_.push_back({.since = env_.now(), .node = node, .bytes = bytes});
   }
-  env_.log().info("block {}: {} shards were {}", block, given.task.shards.size(),
-                  given.moves ? "moved" : "made anew");
+  env_.log().info("block {}, margin {}: {} shards were {}", block, given.margin,
+                  given.task.shards.size(), given.moves ? "moved" : "made anew");
 }
 
+// An urgent block that has failed once holds up no others: it may never succeed.
 void Repair::dispatch() {
-  report_.without_place = 0;
+  bool urgent_left = false;
   size_t looked_at = 0;
   for (auto each = queue_.begin(); each != queue_.end() && looked_at < kLookedAtPerTurn;
        ++looked_at) {
-    const BlockId block = each->second;
-    const bool wanted = given_.contains(block) || give(block);
+    const auto [rank, block] = *each;
+    if (rank > 0 && urgent_left) break;
+    const bool wanted = given_.contains(block) || give(block, rank);
+    urgent_left |= wanted && rank == 0 && attempts(block) == 0;
     each = wanted ? std::next(each) : queue_.erase(each);
   }
+  report_.without_place = without_place_.size();
   report_.under_way = given_.size();
 }
 
-// False when the block needs nothing any more.
-bool Repair::give(BlockId block) {
+// False when the block leaves this place in the queue: it needs nothing any more, can wait by now,
+// or no server can take what it needs.
+bool Repair::give(BlockId block, int rank) {
   const auto row = group_.state().tables().block(block);
   const auto& map = group_.state().cluster_map();
   if (!row) return false;
   const repair::Need need = repair::need_of(*row, map, silence_);
+  if (need.any() && rank_of(need) > rank) {
+    queue_.emplace(rank_of(need), block);
+    return false;
+  }
   const auto targets = targets_of(block, *row, need);
   if (targets.empty() && !need.any()) return false;
   if (targets.empty()) {
-    ++report_.without_place;
-    return true;
+    without_place_.insert(block);
+    return false;
   }
   if (!has_capacity(need, targets.front().node)) return true;
-  Given given{.task = {.block = block, .placement = row->placement_version, .shards = {}},
+  Given given{.task = {.block = block,
+                       .placement = row->placement_version,
+                       .shards = {},
+                       .urgent = rank_of(need) == 0},
               .before = {},
               .at = env_.now(),
+              .margin = need.margin,
+              .weight = weight_of(*row),
               .moves = need.rebuild.empty()};
   for (const auto& [index, node] : targets) {
     const metadata::ShardRow& shard = row->shards[index];
@@ -259,7 +302,8 @@ bool Repair::give(BlockId block) {
                                  .proven = shard.durable || shard.lost});
     if (shard.node && shard.node != node) given.before.push_back({index, shard.node});
   }
-  ++at_work_[targets.front().node];
+  at_work_[targets.front().node] += given.weight;
+  all_at_work_ += given.weight;
   given_.emplace(block, std::move(given));
   return true;
 }
@@ -279,10 +323,11 @@ std::vector<repair::Target> Repair::targets_of(BlockId block, const metadata::Bl
 bool Repair::has_capacity(const repair::Need& need, NodeId worker) const {
   const auto known = at_work_.find(worker);
   const size_t at_work = known == at_work_.end() ? 0 : known->second;
-  if (at_work >= (need.rebuild.empty() ? options_.moves_per_server : options_.per_server))
+  if (at_work >=
+      kLargeWeight * (need.rebuild.empty() ? options_.moves_per_server : options_.per_server))
     return false;
   const bool waits_for_clients =
-      need.margin > 0 && std::ranges::any_of(servers_, [this](const auto& server) {
+      !need.urgent() && std::ranges::any_of(servers_, [this](const auto& server) {
         const auto& served = server.second.served_clients;
         return served && env_.now() - *served < kClientsRecent;
       });
@@ -290,7 +335,7 @@ bool Repair::has_capacity(const repair::Need& need, NodeId worker) const {
   const size_t live =
       state.cluster_map().count(placement::NodeKind::kChunk, placement::NodeState::kLive);
   const size_t width = std::max(1u, state.settings().policy.width());
-  return !waits_for_clients || given_.size() < std::max<size_t>(1, live / width);
+  return !waits_for_clients || all_at_work_ < kLargeWeight * std::max<size_t>(1, live / width);
 }
 
 std::vector<metadata::RepairTask> Repair::take(NodeId node) {

@@ -9,7 +9,8 @@
 //
 // When nothing is missing, shards are moved where they lie better (core/repair/balance.h). While
 // clients are served, the servers have one block each to work on, about, whatever is missing; those
-// without a margin do not wait for that. Owned by the metadata node.
+// without a margin do not wait for that, and no other block is handed out before they are done.
+// Owned by the metadata node.
 
 #include <deque>
 #include <map>
@@ -36,7 +37,7 @@ struct RepairOptions {
   Duration look_every = std::chrono::milliseconds(500);
   Duration survey_every = std::chrono::minutes(1);  // when nothing calls for one
   Duration again_after = std::chrono::seconds(30);  // doubles with each attempt
-  size_t per_server = 8;                            // at a time
+  size_t per_server = 8;                            // large blocks at a time; small ones count less
   size_t moves_per_server = 2;                      // likewise, of what lacks nothing
   uint32_t apart_percent = 10;  // of its capacity that a server may be fuller than another; 0: any
 };
@@ -50,6 +51,8 @@ class Repair {
   Task<> run();
   // A chunk server says so.
   void heard(NodeId node, repair::Space space, bool serves_clients);
+  // Shards were recorded as lost, or as found.
+  void shards_changed() { ++shard_changes_; }
   // What this chunk server is to do and was not told of yet. Only the leader has any.
   std::vector<metadata::RepairTask> take(NodeId node);
   // Some of the blocks that cannot be read, by the last look at all of them.
@@ -62,6 +65,8 @@ class Repair {
     metadata::RepairTask task;
     std::vector<repair::Target> before;  // where copies stay behind
     Instant at{};
+    int margin = 0;
+    size_t weight = 0;   // its share of what a server takes on
     bool moves = false;  // what lacks nothing
     bool taken = false;
   };
@@ -72,6 +77,7 @@ class Repair {
     Queue queue;
     std::map<BlockId, repair::Target> moves;
     std::set<BlockId> unreadable;
+    proto::RepairReport report;
   };
   // A copy that a move left behind, as long as its server counts it as used.
   struct Left {
@@ -93,9 +99,10 @@ class Repair {
   Task<> forget_empty();
   uint32_t attempts(BlockId block) const;
   void review();
+  bool is_abandoned(BlockId block, const Given& given) const;
   void finish(BlockId block, const Given& given);
   void dispatch();
-  bool give(BlockId block);
+  bool give(BlockId block, int rank);
   bool has_capacity(const repair::Need& need, NodeId worker) const;
   std::vector<repair::Target> targets_of(BlockId block, const metadata::BlockRow& row,
                                          const repair::Need& need) const;
@@ -115,12 +122,15 @@ class Repair {
   std::map<BlockId, repair::Target> moves_;  // of blocks that lack nothing
   std::map<BlockId, Given> given_;
   std::map<BlockId, uint32_t> attempts_;  // as attempts()
-  std::map<NodeId, size_t> at_work_;
+  std::map<NodeId, size_t> at_work_;      // the weights of what each was given
+  size_t all_at_work_ = 0;
+  std::set<BlockId> without_place_;  // out of the queue until the next survey
   proto::RepairReport report_;
   Instant surveyed_at_{};
   Duration survey_took_{};
   uint64_t signs_seen_ = 0;  // at the last survey, as the next
   uint64_t repaired_seen_ = 0;
+  uint64_t shard_changes_ = 0;
 };
 
 }  // namespace dogfs::nodes

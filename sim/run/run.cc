@@ -10,6 +10,7 @@
 #include "sim/check/final_tree.h"
 #include "sim/check/history_search.h"
 #include "sim/check/linearizability.h"
+#include "sim/check/repair_order.h"
 #include "sim/run/append_load.h"
 #include "sim/run/census_taker.h"
 #include "sim/run/checker.h"
@@ -172,6 +173,7 @@ class Run {
     if (scenario_.expect.durable && objects_.verified())
       objects_undecided_ = check_objects(objects_.history(), violations_);
     judge_expiry(shadow);
+    if (scenario_.expect.riskiest_first) check_repair_order(shadow.commands(), violations_);
     if (!load_.unmended().empty()) violations_.add(Oracle::kRedundancy, "{}", load_.unmended());
     // The checker has waited so long.
     if (compacts_soon() && load_.quiet())

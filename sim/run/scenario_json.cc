@@ -210,6 +210,7 @@ Expectation read_expectation(const json& from) {
   Expectation expect;
   read_number(from, "linearizable", expect.linearizable);
   read_number(from, "durable", expect.durable);
+  read_number(from, "riskiest_first", expect.riskiest_first);
   read_number(from, "operations_min", expect.operations_min);
   if (from.contains("write_gap_max")) expect.write_gap_max = duration_of(from.at("write_gap_max"));
   if (from.contains("elections_max"))

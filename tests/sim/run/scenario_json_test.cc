@@ -68,7 +68,7 @@ constexpr std::string_view kWhole = R"({
               {"disk": {"node": "chunk-3", "fault": "stall"}}],
   "faults_until": "39s", "until": "70s",
   "expect": {"linearizable": false, "durable": false, "operations_min": 50, "write_gap_max": "3s",
-             "elections_max": 9, "heals_within": "20s"}})";
+             "elections_max": 9, "riskiest_first": true, "heals_within": "20s"}})";
 
 TEST_CASE("a scenario that says everything is read as it is meant") {
   const auto read = parse_scenario(kWhole, "whole");
