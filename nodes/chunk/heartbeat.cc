@@ -258,6 +258,7 @@ Task<Result<void>> Heartbeat::report() {
 // A shard that cannot be read is not reported, so it is doubtful. The leader may compare a part of
 // the page only: then the next one begins there.
 Task<Result<void>> Heartbeat::report_page(chunk::ShardName& after, bool& last) {
+  co_await parts_.verdicts.wait_for_room();
   proto::ShardReportRequest page;
   page.set_node(registration_.node.value);
   page.set_store(registration_.store.value);

@@ -35,6 +35,10 @@ void ShardVerdicts::doubt(const chunk::ShardName& name) {
   changed_.notify();
 }
 
+Task<> ShardVerdicts::wait_for_room() {
+  while (doubted_.size() >= kDoubtsMax / 2) co_await changed_.wait();
+}
+
 std::vector<metadata::ShardVerdict> ShardVerdicts::pending() const {
   const size_t count = std::min(verdicts_.size(), limits::kVerdictsPerEntry);
   return {verdicts_.begin(), verdicts_.begin() + static_cast<ptrdiff_t>(count)};

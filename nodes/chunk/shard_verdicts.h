@@ -38,6 +38,8 @@ class ShardVerdicts {
   Task<> run();
 
   void doubt(const chunk::ShardName& name);
+  // Until a page of doubts fits: for a report, whose doubts nobody else would raise again soon.
+  Task<> wait_for_room();
   // Those not yet recorded, the oldest first; at most kVerdictsPerEntry.
   std::vector<metadata::ShardVerdict> pending() const;
   // So many of those are recorded.
