@@ -57,6 +57,7 @@ Result<MetadataServerStatus> read_status(const Buffer& message) {
   status.next_ordered_seconds = freeing.next_seconds;
   status.last_ordered_seconds = freeing.last_seconds;
   if (reply.repair().surveyed()) status.blocks_to_repair = reply.repair().blocks();
+  status.blocks_under_repair = reply.repair().under_way();
   status.blocks_repaired = reply.repair().repaired();
   return status;
 }

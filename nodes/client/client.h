@@ -166,6 +166,7 @@ struct MetadataServerStatus {
   // Blocks that lack shards, or have some on servers that do not answer; absent: not known yet.
   std::optional<uint64_t> blocks_to_repair;
   uint64_t blocks_repaired = 0;  // since this server leads
+  uint64_t blocks_under_repair = 0;
 };
 struct MetadataServer {
   Address address;

@@ -164,7 +164,8 @@ class RepairBench {
         progress.noticed = *missing > 0;
         progress.repaired_before = repaired;
         progress.begun = env.now();
-      } else if (repaired == progress.repaired_before) {
+      } else if (repaired == progress.repaired_before && server.status->blocks_under_repair == 0 &&
+                 !progress.repairing) {
         progress.begun = env.now();  // nothing is done before the servers count as dead
       } else if (progress.repairing = true; *missing == 0) {
         progress.done = env.now();
