@@ -107,6 +107,9 @@ const std::string& Disks::failure(size_t index) const { return directories_[inde
 const std::string& Disks::name(size_t index) const { return directories_[index]->name; }
 Env& Disks::env(size_t index) { return directories_[index]->own_env; }
 const std::string& Disks::path(size_t index) const { return directories_[index]->place.path; }
+std::string Disks::path(size_t index, std::string_view file) const {
+  return path_below(path(index), file);
+}
 Store* Disks::store(size_t index) {
   return failed(index) ? nullptr : directories_[index]->store.get();
 }

@@ -109,6 +109,7 @@ class Disks {
   // Where else files may be kept beside the shards: the env whose disk it is, and the path there.
   Env& env(size_t index);
   const std::string& path(size_t index) const;
+  std::string path(size_t index, std::string_view file) const;
   // Null when it failed.
   Store* store(size_t index);
   // Which disk shall take a new object of so many bytes: drawn, weighed by free space. kNoSpace

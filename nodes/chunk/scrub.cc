@@ -11,6 +11,8 @@ namespace dogfs::nodes {
 namespace {
 
 constexpr uint64_t kSmallShardBytes = 4096;  // what one costs at least: it has to be looked for
+constexpr std::string_view kCheckpointFile = "scrub";
+constexpr size_t kCheckpointBytesMax = 256;
 
 // Others are what passes: too much is in use, or a disk is full.
 bool is_damage(Code code) {
@@ -24,7 +26,8 @@ Scrub::Scrub(Env& env, const Parts& parts, ScrubOptions options)
       parts_(parts),
       options_(options),
       progress_(parts.disks.count()),
-      logs_due_(parts.disks.count()) {}
+      logs_due_(parts.disks.count()),
+      bytes_per_second_(parts.disks.count(), options.bytes_per_second) {}
 
 Task<> Scrub::run() {
   if (options_.bytes_per_second == 0) co_return;
@@ -50,29 +53,68 @@ Task<> Scrub::scrub_disk(size_t disk) {
 
 // In the order of names; what comes meanwhile with a lower one waits for the next pass.
 Task<> Scrub::pass(size_t disk) {
-  for (chunk::ShardName at;;) {
+  if (chunk::Store* store = parts_.disks.store(disk)) (void)co_await store->look_again();
+  co_await adjust_rate(disk);
+  chunk::ShardName at;
+  if (progress_[disk].passes == 0) at = co_await read_checkpoint(disk);
+  bool checkpointed = at != chunk::ShardName();
+  for (Instant checkpoint_due = env_.now() + options_.checkpoint_every;;) {
     co_await pass_logs_when_due(disk);
     chunk::Store* store = parts_.disks.store(disk);
     if (store == nullptr) co_return;
     const auto next = store->next(at);
-    if (!next) co_return;
+    if (!next) break;
     at = *next;
-    const auto facts = co_await store->verify(at, [this](uint64_t bytes) { return pause(bytes); });
+    const auto facts =
+        co_await store->verify(at, [this, disk](uint64_t bytes) { return pause(disk, bytes); });
     ++progress_[disk].checked;
-    if (!facts && is_damage(facts.error().code)) doubt(disk, at);
-    co_await pause(kSmallShardBytes);
+    const bool vanished = !facts && facts.error().is(Code::kNotFound) && store->contains(at);
+    if (vanished || (!facts && is_damage(facts.error().code))) doubt(disk, at);
+    co_await pause(disk, kSmallShardBytes);
+    if (env_.now() < checkpoint_due) continue;
+    co_await write_checkpoint(disk, chunk::file_name(at));
+    co_await adjust_rate(disk);
+    checkpointed = true;
+    checkpoint_due = env_.now() + options_.checkpoint_every;
   }
+  if (checkpointed) co_await write_checkpoint(disk, "");
+}
+
+Task<chunk::ShardName> Scrub::read_checkpoint(size_t disk) {
+  const auto file = co_await parts_.disks.env(disk).disk().open(
+      parts_.disks.path(disk, kCheckpointFile), OpenMode::kRead);
+  if (!file) co_return chunk::ShardName();
+  const auto bytes = co_await (*file)->read(0, kCheckpointBytesMax);
+  if (!bytes) co_return chunk::ShardName();
+  const std::string_view line = bytes->text().substr(0, bytes->text().find('\n'));
+  co_return chunk::parse_file_name(line).value_or(chunk::ShardName());
+}
+
+// In place and unsynced: when it is lost, some shards are only read again.
+Task<> Scrub::write_checkpoint(size_t disk, std::string name) {
+  const auto file = co_await parts_.disks.env(disk).disk().open(
+      parts_.disks.path(disk, kCheckpointFile), OpenMode::kAlways);
+  if (file) (void)co_await (*file)->write(0, Buffer::take(std::move(name) + '\n'));
+}
+
+Task<> Scrub::adjust_rate(size_t disk) {
+  const auto seconds = static_cast<uint64_t>(options_.pass_within / 1s);
+  if (seconds == 0) co_return;
+  const auto space = co_await parts_.disks.env(disk).disk().space();
+  if (!space) co_return;
+  const uint64_t used = space->total_bytes - std::min(space->free_bytes, space->total_bytes);
+  bytes_per_second_[disk] = std::max(options_.bytes_per_second, used / seconds);
 }
 
 Task<> Scrub::pass_logs_when_due(size_t disk) {
   const Instant begin = env_.now();
   if (begin < logs_due_[disk]) co_return;
   for (const chunk::ShardName& name : parts_.logs.names(disk)) {
-    const auto sound =
-        co_await parts_.logs.verify(name, [this](uint64_t bytes) { return pause(bytes); });
+    const auto sound = co_await parts_.logs.verify(
+        name, [this, disk](uint64_t bytes) { return pause(disk, bytes); });
     ++progress_[disk].logs;
     if (!sound && is_damage(sound.error().code)) doubt(disk, name);
-    co_await pause(kSmallShardBytes);
+    co_await pause(disk, kSmallShardBytes);
   }
   const Instant end = env_.now();
   logs_due_[disk] = std::max(begin + options_.logs_every, end + (end - begin));
@@ -84,8 +126,8 @@ void Scrub::doubt(size_t disk, const chunk::ShardName& name) {
   parts_.verdicts.doubt(name);
 }
 
-Task<> Scrub::pause(uint64_t bytes) {
-  return env_.sleep(std::chrono::microseconds(1'000'000 * bytes / options_.bytes_per_second + 1));
+Task<> Scrub::pause(size_t disk, uint64_t bytes) {
+  return env_.sleep(std::chrono::microseconds(1'000'000 * bytes / bytes_per_second_[disk] + 1));
 }
 
 }  // namespace dogfs::nodes

@@ -5,8 +5,12 @@
 //
 // Append logs do not live as long as a pass lasts, so theirs are passes of their own, between two
 // shards. They take half of the time at most.
+//
+// The name of the last shard that was read stands in the file "scrub" of each data directory, and
+// a pass goes on there after a restart. Without a readable one it starts over.
 
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include "core/base/time.h"
@@ -30,6 +34,10 @@ struct ScrubOptions {
   Duration delay = std::chrono::minutes(1);        // after the start of the server
   Duration every = std::chrono::hours(24);         // from the beginning of one pass to the next
   Duration logs_every = std::chrono::minutes(10);  // likewise, of passes over append logs
+  // A disk that is too full to be read in this time is read faster; 0: never. A pass may take 30
+  // days: the rest is left for the reads themselves, and for append logs.
+  Duration pass_within = std::chrono::days(14);
+  Duration checkpoint_every = std::chrono::minutes(1);
 };
 
 class Scrub {
@@ -57,13 +65,17 @@ class Scrub {
   Task<> pass(size_t disk);
   Task<> pass_logs_when_due(size_t disk);
   void doubt(size_t disk, const chunk::ShardName& name);
-  Task<> pause(uint64_t bytes);
+  Task<chunk::ShardName> read_checkpoint(size_t disk);
+  Task<> write_checkpoint(size_t disk, std::string name);
+  Task<> adjust_rate(size_t disk);
+  Task<> pause(size_t disk, uint64_t bytes);
 
   Env& env_;
   const Parts parts_;
   const ScrubOptions options_;
   std::vector<Progress> progress_;
   std::vector<Instant> logs_due_;
+  std::vector<uint64_t> bytes_per_second_;
 };
 
 }  // namespace dogfs::nodes

@@ -120,6 +120,7 @@ nodes::ChunkNodeOptions ServerConfig::chunk_options(const std::vector<Disk*>& di
         {.path = "", .disk = disks.at(i + 1), .name = more_directories[i]});
   options.replace_lost = replace_lost;
   options.scrub.bytes_per_second = scrub_bytes_per_second.value_or(options.scrub.bytes_per_second);
+  if (scrub_bytes_per_second) options.scrub.pass_within = {};
   options.name = name;
   options.zone = zone;
   options.cluster = cluster;

@@ -196,7 +196,8 @@ void add_chunk_flags(CLI::App& command, ServerFlags& flags) {
   command.add_option("--zone", flags.zone, "Failure domain; empty: one of its own");
   command
       .add_option("--scrub-kib", flags.scrub_kib,
-                  "KiB of each disk that are read per second to find damage (2048); 0: none")
+                  "KiB of each disk that are read per second to find damage; 0: none. Without it "
+                  "2048, or as many as a pass in 30 days needs")
       ->check(CLI::Range(uint64_t{0}, uint64_t{1} << 30));
   command.add_flag("--replace-lost", flags.replace_lost,
                    "Blank data directories take the place of those that are missing");

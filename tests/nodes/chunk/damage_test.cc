@@ -126,6 +126,40 @@ TEST_CASE("the scrub finds damage that nobody reads, and its repair would be kno
   for (uint64_t i = 0; i < 4; ++i) CHECK(world.reads_right(fmt::format("/f{}", i), i));
 }
 
+// Ten files; the shard that the scrub of server 2 reads last is damaged.
+void rot_last_shard(DamageWorld& world) {
+  for (uint64_t i = 0; i < 10; ++i) world.put(fmt::format("/f{}", i), i);
+  const auto paths = world.shards(2);
+  REQUIRE(world.cluster.chunk(2).disk_image().rot(std::ranges::max(paths), 20'000, 2));
+}
+
+TEST_CASE("the scrub reaches the last shard of a server that restarts before each pass ends") {
+  DamageWorld world({.scrub = {.bytes_per_second = 20'000, .delay = 2s, .checkpoint_every = 1s}});
+  rot_last_shard(world);
+  for (int life = 0; life < 12 && world.narrow() == 0; ++life) {
+    world.restart(2);
+    world.cluster.world.run_for(12s);
+    if (life == 0) CHECK_EQ(world.narrow(), 0u);
+  }
+  CHECK_EQ(world.narrow(), 1u);
+}
+
+TEST_CASE("the scrub speeds up on a disk that it could not read in time") {
+  DamageWorld world({.scrub = {.bytes_per_second = 100, .delay = 10s, .pass_within = 20s}});
+  rot_last_shard(world);
+  world.cluster.world.run_for(50s);
+  CHECK_EQ(world.narrow(), 1u);
+}
+
+TEST_CASE("the scrub misses a file that vanished") {
+  DamageWorld world({.scrub = {.bytes_per_second = limits::kMiB, .delay = 2s, .every = 5s}});
+  world.put("/f", 1);
+  world.cluster.world.run_for(6s);
+  REQUIRE(world.cluster.chunk(2).disk_image().remove(world.shards(2).at(0)));
+  world.cluster.world.run_for(10s);
+  CHECK_EQ(world.narrow(), 1u);
+}
+
 TEST_CASE("what lay on a disk that failed is known as lost, and as there when it is back") {
   DamageWorld world({.disks = 2});
   for (uint64_t i = 0; i < 8; ++i) world.put(fmt::format("/f{}", i), i);
