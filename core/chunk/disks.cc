@@ -81,6 +81,7 @@ struct Disks::Directory {
   Event suspected;
   Result<StoreIdentity> identity = fail(Code::kNotFound, "the directory was not checked yet");
   bool blank = false;
+  bool unmounted = false;
   std::string failure;
   std::unique_ptr<Store> store;
   Space space;  // when it was looked at last, less what is reserved
@@ -253,7 +254,8 @@ Task<> Disks::take_in_blank() {
   }
   for (auto& directory : directories_) {
     if (!directory->blank) continue;
-    if (missing > 0 && !options_.replace_lost)
+    directory->unmounted = missing > 0 && !options_.replace_lost;
+    if (directory->unmounted)
       give_up(*directory, {Code::kPrecondition,
                            fmt::format("it is blank, and {} of this server's directories are "
                                        "missing: mount them, or start once with --replace-lost",
@@ -409,7 +411,11 @@ Task<std::vector<Disks::Status>> Disks::status() {
     Status status{.name = directory->name, .failure = directory->failure, .space = {}};
     if (!space && status.failure.empty()) status.failure = "its space cannot be told";
     if (space) status.space = *space;
-    if (!directory->failed() && directory->store) status.shards = directory->store->shard_count();
+    if (!directory->failed() && directory->store) {
+      status.shards = directory->store->shard_count();
+      status.foreign_files = directory->store->foreign_count();
+    }
+    status.unmounted = directory->unmounted;
     all.push_back(std::move(status));
   }
   co_return all;

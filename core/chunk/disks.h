@@ -121,6 +121,8 @@ class Disks {
     std::string failure;  // empty: it works
     Space space;
     uint64_t shards = 0;
+    uint64_t foreign_files = 0;
+    bool unmounted = false;  // it failed because it is blank in the place of a missing one
   };
   // Looks at the space of each.
   Task<std::vector<Status>> status();

@@ -182,6 +182,7 @@ Task<Result<void>> Store::recover() {
       abandoned_.push_back(entry.name);
       next_temporary_ = std::max(next_temporary_, *number + 1);
     } else {
+      ++foreign_;
       env_.log().warning("{} is no shard file; left alone", path(entry.name));
     }
   }
@@ -375,8 +376,13 @@ Task<std::vector<Store::Listed>> Store::list(ShardName after, size_t count) {
 Task<Result<void>> Store::look_again() {
   CO_TRY(entries, co_await env_.disk().list(directory_));
   std::set<ShardName> there;
-  for (const DirectoryEntry& entry : entries)
-    if (const auto name = parse_file_name(entry.name)) there.insert(*name);
+  foreign_ = 0;
+  for (const DirectoryEntry& entry : entries) {
+    if (const auto name = parse_file_name(entry.name))
+      there.insert(*name);
+    else if (!parse_temporary_name(entry.name))
+      ++foreign_;
+  }
   for (auto& [name, entry] : shards_) {
     if (there.contains(name)) continue;
     entry.facts.reset();

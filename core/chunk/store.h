@@ -103,6 +103,8 @@ class Store {
   // A higher generation of the shard is here.
   bool superseded(const ShardName& name) const;
   size_t shard_count() const { return shards_.size(); }
+  // Files among the shards that are none, when they were last listed. They are left alone.
+  size_t foreign_count() const { return foreign_; }
   size_t writer_count() const { return writers_.size(); }
   // Of the disk, less what writers have reserved.
   Task<Result<Space>> space();
@@ -138,6 +140,7 @@ class Store {
   DirectorySync directory_sync_;
   std::map<ShardName, Entry> shards_;
   uint64_t last_writing_ = 0;
+  size_t foreign_ = 0;
   OpenShards open_shards_;
   std::set<ShardName> busy_;            // being published or removed: one task at a time
   Event idle_;                          // notified when busy_ shrinks

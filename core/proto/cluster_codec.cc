@@ -31,7 +31,9 @@ DiskReport to_report(const DiskStatus& disk) {
                     .scrub_passes = disk.scrub_passes(),
                     .scrubbed = disk.scrubbed(),
                     .doubted = disk.doubted(),
-                    .logs_scrubbed = disk.logs_scrubbed()};
+                    .logs_scrubbed = disk.logs_scrubbed(),
+                    .foreign_files = disk.foreign_files(),
+                    .unmounted = disk.unmounted()};
   if (disk.failed() && report.failure.empty()) report.failure = "it failed";
   return report;
 }
@@ -91,6 +93,8 @@ void encode(const DiskReport& report, DiskStatus& out) {
   out.set_scrubbed(report.scrubbed);
   out.set_doubted(report.doubted);
   out.set_logs_scrubbed(report.logs_scrubbed);
+  out.set_foreign_files(report.foreign_files);
+  out.set_unmounted(report.unmounted);
 }
 
 void encode(const CompactionReport& report, Compacted& out) {
@@ -159,6 +163,8 @@ void encode(const DiskReports& reports, ServerDisks& out) {
   for (const auto& disk : reports.disks) encode(disk, *out.add_disks());
   encode(reports.compacted, *out.mutable_compacted());
   encode(reports.freeing, *out.mutable_freeing());
+  out.set_clock_ahead_seconds(reports.clock_ahead_seconds);
+  out.set_dead(reports.dead);
 }
 
 DiskReports decode(const ServerDisks& message) {
@@ -166,7 +172,9 @@ DiskReports decode(const ServerDisks& message) {
                       message.name(),
                       {},
                       decode(message.compacted()),
-                      decode(message.freeing())};
+                      decode(message.freeing()),
+                      message.clock_ahead_seconds(),
+                      message.dead()};
   for (const auto& disk : message.disks()) reports.disks.push_back(to_report(disk));
   return reports;
 }

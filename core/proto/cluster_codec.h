@@ -36,6 +36,8 @@ struct DiskReport {
   uint64_t scrubbed = 0;      // shards, in the pass that is under way
   uint64_t doubted = 0;  // shards and logs that the scrub stumbled over, since the server started
   uint64_t logs_scrubbed = 0;  // append logs, likewise, each as often as it was read
+  uint64_t foreign_files = 0;  // among the shards
+  bool unmounted = false;      // why it failed: it is blank, or was not given
   bool operator==(const DiskReport&) const = default;
 };
 
@@ -83,6 +85,8 @@ struct DiskReports {
   std::vector<DiskReport> disks;
   CompactionReport compacted;
   FreeingReport freeing = {};
+  int64_t clock_ahead_seconds = 0;  // of the leader's wall clock
+  bool dead = false;                // silent for long, whatever its state in the cluster map
   bool operator==(const DiskReports&) const = default;
 };
 
@@ -123,6 +127,11 @@ Result<metadata::AppendTask> decode(const AppendTask& message);
 void encode(const metadata::RepairTask& task, RepairTask& out);
 // kInvalid without a shard, or with more than a block has.
 Result<metadata::RepairTask> decode(const RepairTask& message);
+
+// As heartbeats say the time. The difference of two, as an int32_t, holds across the wrap.
+inline uint32_t wall_seconds(WallTime time) {
+  return static_cast<uint32_t>(time.nanoseconds / 1'000'000'000);
+}
 
 // Capacity and use of all disks of a sender that have not failed.
 struct DiskTotals {

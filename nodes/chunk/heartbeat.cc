@@ -47,7 +47,9 @@ Task<> describe_disks(chunk::Disks& disks, const Scrub* scrub, Request& request)
         .failure = status.failure,
         .capacity_bytes = space.total_bytes,
         .used_bytes = space.total_bytes - std::min(space.free_bytes, space.total_bytes),
-        .shards = status.shards};
+        .shards = status.shards,
+        .foreign_files = status.foreign_files,
+        .unmounted = status.unmounted};
     if (scrub != nullptr) {
       const auto& progress = scrub->progress(static_cast<size_t>(request.disks_size()));
       report.scrub_passes = progress.passes;
@@ -58,7 +60,8 @@ Task<> describe_disks(chunk::Disks& disks, const Scrub* scrub, Request& request)
     proto::encode(report, *request.add_disks());
   }
   if (scrub != nullptr && !disks.missing().empty())
-    proto::encode({.name = "(not given)", .failure = disks.missing()}, *request.add_disks());
+    proto::encode({.name = "(not given)", .failure = disks.missing(), .unmounted = true},
+                  *request.add_disks());
 }
 
 }  // namespace
@@ -160,6 +163,7 @@ Task<Result<void>> Heartbeat::beat() {
   }
   co_await describe_disks(parts_.disks, &parts_.scrub, request);
   proto::encode(parts_.compactor.compacted(), *request.mutable_compacted());
+  request.set_wall_seconds(proto::wall_seconds(env_.wall_now()));
   request.set_serves_clients(parts_.clients.recent());
   for (const auto& verdict : parts_.verdicts.pending())
     proto::encode(verdict, *request.add_verdicts());

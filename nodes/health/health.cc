@@ -1,5 +1,8 @@
 #include "nodes/health/health.h"
 
+#include <algorithm>
+#include <map>
+
 #include <nlohmann/json.hpp>
 
 #include "core/namespace/cluster_version.h"
@@ -15,6 +18,8 @@ using placement::NodeState;
 using Findings = std::vector<Finding>;
 
 constexpr uint64_t kFullPercent = 90;
+constexpr uint64_t kFailingShards = 10;  // that the scrub could not read
+constexpr int64_t kSkewSeconds = 60;     // far above what a heartbeat is late
 
 std::string joined(const std::vector<std::string>& names) {
   return fmt::format("{}", fmt::join(names, ", "));
@@ -99,13 +104,16 @@ void judge_metadata(const GroupView& group, Findings& out) {
                    "make space there"});
 }
 
-void judge_servers(const ClusterStatus& status, Findings& out) {
+void judge_servers(const GroupView& group, const ClusterStatus& status, Findings& out) {
   std::vector<std::string> dead;
   std::vector<std::string> silent;
   std::vector<std::string> full;
   for (const auto& [id, node] : status.map.nodes()) {
     if (node.kind != NodeKind::kChunk) continue;
-    if (node.state == NodeState::kDead) dead.push_back(node.name);
+    const auto report = std::ranges::find(group.disks, id, &proto::DiskReports::node);
+    const bool died_draining =
+        node.state == NodeState::kDraining && report != group.disks.end() && report->dead;
+    if (node.state == NodeState::kDead || died_draining) dead.push_back(node.name);
     if (node.state == NodeState::kSuspect) silent.push_back(node.name);
     const bool takes = node.state == NodeState::kLive && node.capacity_bytes > 0;
     const uint64_t percent = node.used_bytes / (node.capacity_bytes / 100 + 1);
@@ -126,16 +134,54 @@ void judge_servers(const ClusterStatus& status, Findings& out) {
                    "remove files, or add disks or chunk servers"});
 }
 
+// A server without a zone is a zone of its own, so this is said only where zones were named.
+void judge_zones(const ClusterStatus& status, Findings& out) {
+  std::map<std::string, uint32_t> zones;
+  uint32_t servers = 0;
+  for (const auto& [id, node] : status.map.nodes()) {
+    if (node.kind != NodeKind::kChunk || node.state == NodeState::kGone) continue;
+    ++zones[placement::zone_of(node)];
+    ++servers;
+  }
+  const placement::Policy& policy = status.settings.policy;
+  uint32_t room = 0;
+  for (const auto& [zone, count] : zones)
+    room += std::min(count, std::max(1u, policy.parity_shards()));
+  if (room >= std::min(servers, policy.width())) return;
+  out.push_back({"TOO_FEW_ZONES", false,
+                 fmt::format("the loss of one zone can make files unreadable: {} survives {} lost "
+                             "shards, and some zone has to hold more",
+                             policy.text(), policy.parity_shards()),
+                 "add chunk servers in other zones (--zone)"});
+}
+
+void judge_disk(const std::string& server, const proto::DiskReport& disk, Findings& out) {
+  const std::string unused = fmt::format("{}: {} is not used: {}", server, disk.name, disk.failure);
+  if (disk.unmounted)
+    out.push_back({"DISK_NOT_MOUNTED", false, unused, "mount it, and start the server again"});
+  else if (!disk.failure.empty())
+    out.push_back({"DISK_FAILED", false, unused,
+                   "replace it, and start the server once with --replace-lost"});
+  else if (disk.doubted >= kFailingShards)
+    out.push_back(
+        {"DISK_FAILING", false,
+         fmt::format("{}: the scrub found damage on {} {} times since the server started", server,
+                     disk.name, disk.doubted),
+         fmt::format("empty it, and then replace it: dogfs admin drain {}:{}", server, disk.name)});
+}
+
 void judge_disks(const GroupView& group, const ClusterStatus& status, Findings& out) {
   for (const auto& server : group.disks) {
     const auto* node = status.map.find(server.node);
     if (node == nullptr || node->state == NodeState::kGone) continue;
-    for (const auto& disk : server.disks)
-      if (!disk.failure.empty())
-        out.push_back(
-            {"DISK_FAILED", false,
-             fmt::format("{}: {} is not used any more: {}", server.name, disk.name, disk.failure),
-             "mount it or replace it, and start the server again"});
+    for (const auto& disk : server.disks) judge_disk(server.name, disk, out);
+    const int64_t ahead = server.clock_ahead_seconds;
+    if (ahead > kSkewSeconds || ahead < -kSkewSeconds)
+      out.push_back({"CLOCK_SKEW", false,
+                     fmt::format("the clock of {} differs by {:+} seconds from the leader's; data "
+                                 "is safe, but times of files and logs may mislead",
+                                 server.name, ahead),
+                     "synchronize the clocks of both machines: timedatectl set-ntp true"});
   }
 }
 
@@ -145,7 +191,8 @@ Findings findings(const GroupView& group, const ClusterStatus& status) {
   Findings out;
   judge_blocks(group, status, out);
   judge_metadata(group, out);
-  judge_servers(status, out);
+  judge_servers(group, status, out);
+  judge_zones(status, out);
   judge_disks(group, status, out);
   Findings errors_first;
   for (const bool error : {true, false})

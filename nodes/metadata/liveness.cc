@@ -28,7 +28,7 @@ Task<> Liveness::watch(Term term) {
 
 Task<bool> Liveness::answers(NodeId node) {
   const Instant asked = env_.now();
-  const Instant until = asked + kSuspectAfter / 2;
+  const Instant until = asked + kHeartbeatWithin;
   while (env_.now() < until) {
     co_await env_.sleep(kLookEvery);
     const auto heard = last_heard_.find(node);
@@ -59,8 +59,8 @@ std::optional<metadata::SetNodeState> Liveness::judge(const placement::Node& nod
   if (node.state == NodeState::kGone || node.state == NodeState::kDraining) return std::nullopt;
   const Duration silent = silence(node.id);
   NodeState state = NodeState::kLive;
-  if (silent >= kSuspectAfter) state = NodeState::kSuspect;
-  if (silent >= kDeadAfter) state = NodeState::kDead;
+  if (silent >= options_.suspect_after) state = NodeState::kSuspect;
+  if (silent >= options_.dead_after) state = NodeState::kDead;
   // An election makes nobody healthier: that takes a heartbeat.
   if (!last_heard_.contains(node.id) && state < node.state) return std::nullopt;
   if (state == node.state) return std::nullopt;

@@ -11,24 +11,29 @@
 
 namespace dogfs::nodes {
 
+struct LivenessOptions {
+  Duration suspect_after = 1500ms;  // of silence; then a server gets no new shards
+  Duration dead_after = 15s;        // then its shards count as missing
+};
+
 class Liveness {
  public:
-  Liveness(Env& env, MetadataGroup& group) : env_(env), group_(group) {}
+  Liveness(Env& env, MetadataGroup& group, LivenessOptions options = {})
+      : env_(env), group_(group), options_(options) {}
 
   // For ever; does something only while this server leads.
   Task<> run();
   // A heartbeat or registration of this node arrived.
   void heard(NodeId node) { last_heard_[node] = env_.now(); }
   // Silent for so long, whatever the cluster map says of it.
-  bool dead(NodeId node) const { return silence(node) >= kDeadAfter; }
+  bool dead(NodeId node) const { return silence(node) >= options_.dead_after; }
   // For longer than a server that runs.
-  bool silent(NodeId node) const { return silence(node) >= kSuspectAfter; }
+  bool silent(NodeId node) const { return silence(node) >= options_.suspect_after; }
   // Waits for a heartbeat of this node, as long as one may take.
   Task<bool> answers(NodeId node);
 
  private:
-  static constexpr Duration kSuspectAfter = 1500ms;
-  static constexpr Duration kDeadAfter = 15s;
+  static constexpr Duration kHeartbeatWithin = 750ms;
   static constexpr Duration kLookEvery = 250ms;
 
   Duration silence(NodeId node) const;
@@ -38,6 +43,7 @@ class Liveness {
 
   Env& env_;
   MetadataGroup& group_;
+  const LivenessOptions options_;
   Instant elected_{};
   std::map<NodeId, Instant> last_heard_;  // since the election
 };

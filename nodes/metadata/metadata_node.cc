@@ -24,7 +24,7 @@ struct MetadataNode::Parts {
         MetadataState& state, SelfDescription self, std::vector<Address> seeds, PeerAddresses known)
       : raft(std::move(opened)),
         group(env, raft->host(), state),
-        liveness(env, group),
+        liveness(env, group, options.liveness),
         expiry(env, options.expiry, group),
         deletion(env, options.deletion, group),
         append_tasks(env, group),
@@ -37,7 +37,7 @@ struct MetadataNode::Parts {
         trash(env, group, deletion),
         exports(env, group),
         service(options.raft.cluster,
-                {group, raft->peers(), liveness, expiry, deletion, append_tasks, compaction,
+                {env, group, raft->peers(), liveness, expiry, deletion, append_tasks, compaction,
                  exports, repair, strays, reports, adoption, unreadable_files}),
         group_service(env, group, raft->peers(), raft->client(), raft->starts()),
         server_service(env, group, raft->peers(), liveness, reports),

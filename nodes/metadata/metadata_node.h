@@ -44,6 +44,7 @@ struct MetadataNodeOptions {
   DeletionOptions deletion;
   CompactionOptions compaction;
   RepairOptions repair;
+  LivenessOptions liveness;
   Duration report_every = std::chrono::hours(6);  // that chunk servers tell of all their shards
 };
 

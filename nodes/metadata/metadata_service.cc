@@ -170,6 +170,7 @@ void MetadataService::describe_disks(proto::MetadataStatusReply& reply) const {
     if (node == nullptr || node->state == placement::NodeState::kGone) continue;
     auto& row = *reply.add_disks();
     proto::encode(disks, row);
+    row.set_dead(parts_.liveness.dead(id));
     proto::encode(parts_.deletion.freeing(id), *row.mutable_freeing());
   }
 }
@@ -224,6 +225,9 @@ Task<Result<rpc::Reply>> MetadataService::heartbeat(rpc::Call call) {
   parts_.repair.heard(node, {space.capacity_bytes, space.used_bytes}, request.serves_clients());
   disks_[node] = {node, known->name, proto::disk_reports(request),
                   proto::decode(request.compacted())};
+  if (request.wall_seconds() != 0)
+    disks_[node].clock_ahead_seconds =
+        static_cast<int32_t>(request.wall_seconds() - proto::wall_seconds(parts_.env.wall_now()));
   if (const auto news = space_news(*known, space))
     co_await parts_.group.propose(*news);  // refused or not: the next heartbeat says it again
   proto::HeartbeatReply reply;

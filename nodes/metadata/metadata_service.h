@@ -32,6 +32,7 @@ class UnreadableFiles;
 class MetadataService {
  public:
   struct Parts {
+    Env& env;
     MetadataGroup& group;
     RaftPeers& peers;
     Liveness& liveness;

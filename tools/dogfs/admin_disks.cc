@@ -49,11 +49,13 @@ void show_disk(Output& output, const proto::DiskReports& server, const proto::Di
                  {"scrubbed", disk.scrubbed},
                  {"logs_scrubbed", disk.logs_scrubbed},
                  {"doubted", disk.doubted},
+                 {"foreign_files", disk.foreign_files},
                  {"server_waiting_bytes", server.freeing.waiting_bytes},
                  {"server_ordered_bytes", server.freeing.ordered_bytes},
                  {"server_next_ordered_seconds", server.freeing.next_seconds},
                  {"server_last_ordered_seconds", server.freeing.last_seconds}});
   std::string remark = failed ? disk.failure : scrub_text(disk);
+  if (disk.foreign_files > 0) remark += fmt::format(", {} foreign files", disk.foreign_files);
   if (silent) remark = silence(state) + (failed ? "; " + disk.failure : std::string());
   output.line(fmt::format("{:<12} {:<32} {:<7} {:>10} {:>10} {:>9}  {}", server.name,
                           disk.name.empty() ? "-" : disk.name,

@@ -59,8 +59,12 @@ Result<ServerConfig> read(const json& value) {
   }
   if (value.contains("lease_drift_percent"))
     config.lease_drift_percent = value.at("lease_drift_percent").get<uint64_t>();
-  if (value.contains("rebuild_after_seconds"))
-    config.rebuild_after_seconds = value.at("rebuild_after_seconds").get<uint64_t>();
+  for (const auto& [key, number] :
+       {std::pair("rebuild_after_seconds", &config.rebuild_after_seconds),
+        std::pair("suspect_after_seconds", &config.suspect_after_seconds),
+        std::pair("dead_after_seconds", &config.dead_after_seconds),
+        std::pair("repair_bytes_per_second", &config.repair_bytes_per_second)})
+    if (value.contains(key)) *number = value.at(key).get<uint64_t>();
   if (value.contains("bootstrap")) {
     TRY(bootstrap, read_bootstrap(value.at("bootstrap")));
     config.bootstrap = bootstrap;
@@ -107,6 +111,9 @@ nodes::MetadataNodeOptions ServerConfig::metadata_options() const {
   options.listen = listen;
   options.listening = [] { tell_service_manager("READY=1"); };
   options.founding = founding;
+  if (suspect_after_seconds)
+    options.liveness.suspect_after = std::chrono::seconds(*suspect_after_seconds);
+  if (dead_after_seconds) options.liveness.dead_after = std::chrono::seconds(*dead_after_seconds);
   if (rebuild_after_seconds)
     options.repair.rebuild_after = std::chrono::seconds(*rebuild_after_seconds);
   return options;
@@ -120,6 +127,7 @@ nodes::ChunkNodeOptions ServerConfig::chunk_options(const std::vector<Disk*>& di
         {.path = "", .disk = disks.at(i + 1), .name = more_directories[i]});
   options.replace_lost = replace_lost;
   options.scrub.bytes_per_second = scrub_bytes_per_second.value_or(options.scrub.bytes_per_second);
+  if (repair_bytes_per_second) options.repair.bytes_per_second = *repair_bytes_per_second;
   if (scrub_bytes_per_second) options.scrub.pass_within = {};
   options.name = name;
   options.zone = zone;

@@ -37,8 +37,11 @@ struct ServerConfig {
   std::optional<nodes::Bootstrap> bootstrap;
   std::string founded_file;  // written when the bootstrap has been used for good; may be empty
   nodes::Founding founding;
-  std::optional<uint64_t> lease_drift_percent;    // of the leader lease; absent: none
-  std::optional<uint64_t> rebuild_after_seconds;  // that a chunk server is dead
+  std::optional<uint64_t> lease_drift_percent;      // of the leader lease; absent: none
+  std::optional<uint64_t> rebuild_after_seconds;    // that a chunk server is dead
+  std::optional<uint64_t> suspect_after_seconds;    // that it is silent
+  std::optional<uint64_t> dead_after_seconds;       // likewise
+  std::optional<uint64_t> repair_bytes_per_second;  // of a chunk server
 
   nodes::MetadataNodeOptions metadata_options() const;
   // `disks`: of the data directories, in order.

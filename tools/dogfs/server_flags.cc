@@ -116,6 +116,26 @@ Result<void> make_directory(const std::string& path) {
   return {};
 }
 
+Result<void> check_repair_settings(const ServerConfig& config) {
+  constexpr uint64_t kSecondsMax = uint64_t{10} * 365 * 24 * 3600;
+  if (std::max({config.suspect_after_seconds, config.dead_after_seconds,
+                config.rebuild_after_seconds}) > kSecondsMax)
+    return fail(Code::kInvalid,
+                "--suspect-after, --dead-after and --rebuild-after can be ten years at most");
+  const nodes::LivenessOptions times = config.metadata_options().liveness;
+  if (times.suspect_after < 1s)
+    return fail(Code::kInvalid,
+                "--suspect-after must be at least 1s: heartbeats come twice a second");
+  if (times.dead_after <= times.suspect_after)
+    return fail(Code::kInvalid, "--dead-after ({} ms) must be longer than --suspect-after ({} ms)",
+                to_ms(times.dead_after), to_ms(times.suspect_after));
+  if (config.repair_bytes_per_second == 0u)
+    return fail(
+        Code::kInvalid,
+        "repair_bytes_per_second is 0, so nothing would be repaired; leave it out, or raise it");
+  return {};
+}
+
 Result<ServerConfig> config_of_flags(const ServerFlags& flags, bool metadata) {
   TRY_VOID(check(flags, metadata));
   ServerConfig config;
@@ -129,10 +149,14 @@ Result<ServerConfig> config_of_flags(const ServerFlags& flags, bool metadata) {
   if (flags.scrub_kib) config.scrub_bytes_per_second = *flags.scrub_kib * limits::kKiB;
   config.zone = flags.zone;
   config.lease_drift_percent = flags.lease_drift_percent;
-  if (!flags.rebuild_after.empty()) {
-    TRY(seconds, parse_age(flags.rebuild_after, 's'));
-    config.rebuild_after_seconds = seconds;
+  for (const auto& [text, time] : {std::pair(flags.rebuild_after, &config.rebuild_after_seconds),
+                                   std::pair(flags.suspect_after, &config.suspect_after_seconds),
+                                   std::pair(flags.dead_after, &config.dead_after_seconds)}) {
+    if (text.empty()) continue;
+    TRY(seconds, parse_age(text, 's'));
+    *time = seconds;
   }
+  if (flags.repair_mib) config.repair_bytes_per_second = *flags.repair_mib * limits::kMiB;
   if (!flags.cluster_id.empty()) {
     TRY(founds, parse_cluster_id(flags.cluster_id));
     config.founds = founds;
@@ -189,6 +213,11 @@ void add_metadata_flags(CLI::App& command, ServerFlags& flags) {
       "So long a dead chunk server may come back before its shards are made anew, as "
       "in 30s or 10m (10m). Those of blocks that the next loss would end do not "
       "wait. The same for all metadata servers");
+  command.add_option(
+      "--suspect-after", flags.suspect_after,
+      "A chunk server that is silent for so long gets no new shards, as in 5s (1.5 seconds)");
+  command.add_option("--dead-after", flags.dead_after,
+                     "A chunk server that is silent for so long counts as dead, as in 1m (15s)");
 }
 
 void add_chunk_flags(CLI::App& command, ServerFlags& flags) {
@@ -199,6 +228,10 @@ void add_chunk_flags(CLI::App& command, ServerFlags& flags) {
                   "KiB of each disk that are read per second to find damage; 0: none. Without it "
                   "2048, or as many as a pass in 30 days needs")
       ->check(CLI::Range(uint64_t{0}, uint64_t{1} << 30));
+  command
+      .add_option("--repair-mib", flags.repair_mib,
+                  "MiB that this server reads per second at most to repair and move shards (200)")
+      ->check(CLI::Range(uint64_t{1}, uint64_t{1} << 20));
   command.add_flag("--replace-lost", flags.replace_lost,
                    "Blank data directories take the place of those that are missing");
 }
@@ -206,6 +239,7 @@ void add_chunk_flags(CLI::App& command, ServerFlags& flags) {
 Result<ServerConfig> config_of(const ServerFlags& flags, bool metadata) {
   TRY(config,
       flags.config.empty() ? config_of_flags(flags, metadata) : read_server_config(flags.config));
+  TRY_VOID(check_repair_settings(config));
   if (flags.log_level.empty()) return config;
   TRY(log_level, parse_log_level(flags.log_level));
   config.log_level = log_level;

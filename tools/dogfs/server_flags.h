@@ -47,6 +47,9 @@ struct ServerFlags {
   std::string policy = "rs-4-2";
   std::optional<uint64_t> lease_drift_percent;
   std::string rebuild_after;  // empty: the default
+  std::string suspect_after;  // likewise
+  std::string dead_after;     // likewise
+  std::optional<uint64_t> repair_mib;
 };
 
 void add_metadata_flags(CLI::App& command, ServerFlags& flags);

@@ -70,7 +70,7 @@ void show(Output& output, const Health& health) {
   for (const Finding& finding : health.findings) {
     output.line(fmt::format("{:<8} {}: {}", finding.error ? "ERROR" : "warning", finding.code,
                             printable(finding.what)));
-    output.line(fmt::format("         -> {}", finding.next));
+    output.line(fmt::format("         -> {}", printable(finding.next)));
   }
 }
 
