@@ -9,6 +9,7 @@
 #include "sim/check/availability.h"
 #include "sim/check/history_search.h"
 #include "sim/check/linearizability.h"
+#include "sim/check/repair_order.h"
 #include "tools/client/client_program.h"
 #include "tools/dogfs/cluster_view.h"
 #include "tools/staging/group_watch.h"
@@ -237,6 +238,7 @@ class Run {
       tally_["elections"] = log->elections;
       tally_["log_entries"] = committed_.value;
       sim::check_bytes(history, made, violations_);
+      if (scenario_.expect.riskiest_first) sim::check_repair_order(log->commands, violations_);
     }
     if (scenario_.expect.linearizable)
       tally_["search_undecided"] =
