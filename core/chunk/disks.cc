@@ -82,6 +82,7 @@ struct Disks::Directory {
   Result<StoreIdentity> identity = fail(Code::kNotFound, "the directory was not checked yet");
   bool blank = false;
   bool unmounted = false;
+  bool draining = false;
   std::string failure;
   std::unique_ptr<Store> store;
   Space space;  // when it was looked at last, less what is reserved
@@ -111,6 +112,9 @@ const std::string& Disks::path(size_t index) const { return directories_[index]-
 std::string Disks::path(size_t index, std::string_view file) const {
   return path_below(path(index), file);
 }
+void Disks::set_draining(size_t index, bool draining) { directories_[index]->draining = draining; }
+bool Disks::draining(size_t index) const { return directories_[index]->draining; }
+Space Disks::space(size_t index) const { return directories_[index]->space; }
 Store* Disks::store(size_t index) {
   return failed(index) ? nullptr : directories_[index]->store.get();
 }
@@ -426,7 +430,8 @@ std::vector<uint64_t> Disks::weigh(uint64_t bytes) const {
   std::vector<uint64_t> all;
   std::vector<uint64_t> prompt;
   for (const auto& directory : directories_) {
-    const bool fits = !directory->failed() && directory->space.free_bytes >= bytes;
+    const bool fits =
+        !directory->failed() && !directory->draining && directory->space.free_bytes >= bytes;
     all.push_back(fits ? directory->space.free_bytes / kWeightUnit + 1 : 0);
     prompt.push_back(directory->guard.owes_answer(kSlowAfter) ? 0 : all.back());
   }
@@ -490,15 +495,19 @@ Error Disks::not_found(const ShardName& name) const {
                                  describe(name))};
 }
 
-// A shard lies on one disk, but for one that was written anew while its disk was away.
+// A shard lies on one disk, but for one that was written anew while its disk was away. It may move
+// to another while it is asked for.
 template <class T, class Act>
-Task<Result<T>> Disks::first_success(ShardName name, Error otherwise, Act act) {
+Task<Result<T>> Disks::first_success(ShardName name, Error otherwise, Act act, bool may_doubt) {
   Result<T> result = fail(std::move(otherwise));
-  for (Store* store : holders(name)) {
-    result = co_await act(*store);
-    if (result) break;
+  for (std::vector<Store*> asked, now = holders(name); now != asked; now = holders(name)) {
+    asked = std::move(now);
+    for (Store* store : asked) {
+      result = co_await act(*store);
+      if (result) co_return result;
+    }
   }
-  if (!result && doubt_ && speaks_against_shard(result.error().code)) doubt_(name);
+  if (may_doubt && doubt_ && speaks_against_shard(result.error().code)) doubt_(name);
   co_return result;
 }
 
@@ -529,12 +538,9 @@ Task<Result<ShardOrigin>> Disks::origin(ShardName name) {
 }
 
 Task<Result<ShardFacts>> Disks::verify(ShardName name) {
-  Result<ShardFacts> result = fail(Code::kNotFound, "{} is not here", describe(name));
-  for (Store* store : holders(name)) {
-    result = co_await store->verify(name);
-    if (result) break;
-  }
-  co_return result;
+  return first_success<ShardFacts>(
+      name, {Code::kNotFound, fmt::format("{} is not here", describe(name))},
+      [=](Store& store) { return store.verify(name); }, /*may_doubt=*/false);
 }
 
 Task<std::vector<Store::Listed>> Disks::list(ShardName after, size_t count) {

@@ -112,6 +112,11 @@ class Disks {
   std::string path(size_t index, std::string_view file) const;
   // Null when it failed.
   Store* store(size_t index);
+  // A disk that is being emptied is not chosen.
+  void set_draining(size_t index, bool draining);
+  bool draining(size_t index) const;
+  // As status() saw it last; nothing of a disk that failed.
+  Space space(size_t index) const;
   // Which disk shall take a new object of so many bytes: drawn, weighed by free space. kNoSpace
   // when none has room; kIo when all have failed.
   Result<size_t> choose(uint64_t bytes);
@@ -154,7 +159,7 @@ class Disks {
   Task<Result<T>> in_time(Act act);
   Error not_found(const ShardName& name) const;
   template <class T, class Act>
-  Task<Result<T>> first_success(ShardName name, Error otherwise, Act act);
+  Task<Result<T>> first_success(ShardName name, Error otherwise, Act act, bool may_doubt = true);
 
   Env& env_;
   const DisksOptions options_;

@@ -422,4 +422,10 @@ Task<Result<Space>> Store::space() {
   co_return disk_space;
 }
 
+uint64_t Store::known_bytes() const {
+  uint64_t bytes = 0;
+  for (const auto& [name, entry] : shards_) bytes += entry.facts ? entry.facts->file_bytes() : 0;
+  return bytes;
+}
+
 }  // namespace dogfs::chunk

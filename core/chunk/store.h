@@ -103,6 +103,8 @@ class Store {
   // A higher generation of the shard is here.
   bool superseded(const ShardName& name) const;
   size_t shard_count() const { return shards_.size(); }
+  // Of the files whose footer was read, as every report does. Takes time in the number of shards.
+  uint64_t known_bytes() const;
   // Files among the shards that are none, when they were last listed. They are left alone.
   size_t foreign_count() const { return foreign_; }
   size_t writer_count() const { return writers_.size(); }

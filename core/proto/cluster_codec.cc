@@ -12,7 +12,7 @@ template <class Disks>
 DiskTotals totals(const Disks& disks) {
   DiskTotals sum;
   for (const auto& disk : disks) {
-    if (disk.failed()) continue;
+    if (disk.failed() || disk.draining()) continue;
     sum.capacity_bytes += disk.capacity_bytes();
     sum.used_bytes += disk.used_bytes();
   }
@@ -33,7 +33,8 @@ DiskReport to_report(const DiskStatus& disk) {
                     .doubted = disk.doubted(),
                     .logs_scrubbed = disk.logs_scrubbed(),
                     .foreign_files = disk.foreign_files(),
-                    .unmounted = disk.unmounted()};
+                    .unmounted = disk.unmounted(),
+                    .draining = disk.draining()};
   if (disk.failed() && report.failure.empty()) report.failure = "it failed";
   return report;
 }
@@ -95,6 +96,7 @@ void encode(const DiskReport& report, DiskStatus& out) {
   out.set_logs_scrubbed(report.logs_scrubbed);
   out.set_foreign_files(report.foreign_files);
   out.set_unmounted(report.unmounted);
+  out.set_draining(report.draining);
 }
 
 void encode(const CompactionReport& report, Compacted& out) {

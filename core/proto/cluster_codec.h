@@ -38,6 +38,7 @@ struct DiskReport {
   uint64_t logs_scrubbed = 0;  // append logs, likewise, each as often as it was read
   uint64_t foreign_files = 0;  // among the shards
   bool unmounted = false;      // why it failed: it is blank, or was not given
+  bool draining = false;
   bool operator==(const DiskReport&) const = default;
 };
 
@@ -133,7 +134,7 @@ inline uint32_t wall_seconds(WallTime time) {
   return static_cast<uint32_t>(time.nanoseconds / 1'000'000'000);
 }
 
-// Capacity and use of all disks of a sender that have not failed.
+// Capacity and use of all disks of a sender that take shards.
 struct DiskTotals {
   uint64_t capacity_bytes = 0;
   uint64_t used_bytes = 0;

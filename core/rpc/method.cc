@@ -11,6 +11,7 @@ std::string_view method_name(Method method) {
     case Method::kMetadataStatus: return "metadata_status";
     case Method::kMetadataExport: return "metadata_export";
     case Method::kMetadataStaleQuery: return "metadata_stale_query";
+    case Method::kDrainDisk: return "drain_disk";
     case Method::kShardBegin: return "shard_begin";
     case Method::kShardWrite: return "shard_write";
     case Method::kShardFinish: return "shard_finish";

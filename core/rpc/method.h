@@ -27,6 +27,7 @@ enum class Method : uint16_t {
   kShardRead = 304,
   kShardStat = 305,
   kShardDelete = 306,
+  kDrainDisk = 310,
 
   // Append blocks on chunk servers, 32x.
   kAppendRecord = 320,

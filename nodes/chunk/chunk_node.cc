@@ -8,6 +8,7 @@
 #include "nodes/chunk/append_worker.h"
 #include "nodes/chunk/client_activity.h"
 #include "nodes/chunk/directory_starts.h"
+#include "nodes/chunk/disk_balancer.h"
 #include "nodes/chunk/shard_service.h"
 #include "nodes/chunk/shard_uploads.h"
 #include "nodes/chunk/shard_verdicts.h"
@@ -71,6 +72,7 @@ struct ChunkNode::Parts {
                      .clients = clients,
                      .options = options.repair}),
           verdicts(env, disks, *logs),
+          balancer(env, {disks, *logs, verdicts, rebuilder.pace()}),
           scrub(env, {disks, *logs, verdicts}, options.scrub),
           heartbeat(env,
                     {metadata, disks, *logs, uploads, worker, compactor, rebuilder, verdicts, scrub,
@@ -84,6 +86,7 @@ struct ChunkNode::Parts {
                  {}, {.handlers_per_connection = kHandlersPerConnection}) {
       service.register_with(server);
       appends.register_with(server);
+      balancer.register_with(server);
       for (const auto& name : starts->lost_logs()) verdicts.doubt(name);
     }
     chunk::Disks& disks;
@@ -97,6 +100,7 @@ struct ChunkNode::Parts {
     Compactor compactor;
     Rebuilder rebuilder;
     ShardVerdicts verdicts;
+    DiskBalancer balancer;
     Scrub scrub;
     Heartbeat heartbeat;
     rpc::Server server;
@@ -150,6 +154,8 @@ Task<> ChunkNode::serve(Nursery& children, std::optional<chunk::StoreIdentity> i
     failure_ = std::move(opened).error();
     co_return;
   }
+  children.spawn(watch_disks());
+  co_await parts_->serving->balancer.recover();
   children.spawn(parts_->serving->logs->run());
   children.spawn(parts_->serving->worker.run());
   children.spawn(parts_->serving->compactor.run());
@@ -157,9 +163,9 @@ Task<> ChunkNode::serve(Nursery& children, std::optional<chunk::StoreIdentity> i
   children.spawn(parts_->serving->appends.run());
   children.spawn(parts_->serving->uploads.run());
   children.spawn(parts_->serving->server.serve(std::move(listener)));
-  children.spawn(watch_disks());
   children.spawn(parts_->serving->verdicts.run());
   children.spawn(parts_->serving->scrub.run());
+  children.spawn(parts_->serving->balancer.run());
   children.spawn(stay_known());
   while (!failure_) co_await failed_.wait();
 }

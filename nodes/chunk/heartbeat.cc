@@ -49,7 +49,8 @@ Task<> describe_disks(chunk::Disks& disks, const Scrub* scrub, Request& request)
         .used_bytes = space.total_bytes - std::min(space.free_bytes, space.total_bytes),
         .shards = status.shards,
         .foreign_files = status.foreign_files,
-        .unmounted = status.unmounted};
+        .unmounted = status.unmounted,
+        .draining = disks.draining(static_cast<size_t>(request.disks_size()))};
     if (scrub != nullptr) {
       const auto& progress = scrub->progress(static_cast<size_t>(request.disks_size()));
       report.scrub_passes = progress.passes;
@@ -164,6 +165,7 @@ Task<Result<void>> Heartbeat::beat() {
   co_await describe_disks(parts_.disks, &parts_.scrub, request);
   proto::encode(parts_.compactor.compacted(), *request.mutable_compacted());
   request.set_wall_seconds(proto::wall_seconds(env_.wall_now()));
+  request.set_repair_bytes_per_second(parts_.rebuilder.pace().bytes_per_second());
   request.set_serves_clients(parts_.clients.recent());
   for (const auto& verdict : parts_.verdicts.pending())
     proto::encode(verdict, *request.add_verdicts());

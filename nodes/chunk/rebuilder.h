@@ -58,6 +58,8 @@ class Rebuilder {
   Task<> run();
   // Dropped when it waits already, or too many do.
   void add(metadata::RepairTask task);
+  // Of all that this server moves.
+  RepairPace& pace() { return pace_; }
 
  private:
   struct Work;

@@ -16,6 +16,7 @@ class RepairPace {
   RepairPace(Env& env, const ClientActivity& clients, uint64_t bytes_per_second)
       : env_(env), clients_(clients), bytes_per_second_(std::max<uint64_t>(1, bytes_per_second)) {}
 
+  uint64_t bytes_per_second() const { return bytes_per_second_; }
   // Before so many bytes are read.
   Task<> wait(uint64_t bytes) {
     const auto takes = std::chrono::nanoseconds(bytes * 1'000'000'000 / bytes_per_second_);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/namespace/cluster_version.h"
+#include "core/proto/chunk.pb.h"
 #include "core/proto/metadata.pb.h"
 
 namespace dogfs::nodes {
@@ -218,7 +219,10 @@ Task<Result<ServersView>> GroupAdmin::change_servers(std::vector<std::string> se
                    .unreadable = reply.unreadable(),
                    .at_risk = reply.at_risk(),
                    .without_place = reply.without_place(),
-                   .writable = reply.writable()};
+                   .writable = reply.writable(),
+                   .targets = {reply.targets().begin(), reply.targets().end()},
+                   .bytes_per_second = reply.bytes_per_second(),
+                   .obstacle = reply.obstacle()};
   for (const auto& row : reply.servers())
     view.servers.push_back({.node = NodeId(row.node()),
                             .name = row.name(),
@@ -227,8 +231,31 @@ Task<Result<ServersView>> GroupAdmin::change_servers(std::vector<std::string> se
                             .bytes = row.bytes(),
                             .reports = row.reports(),
                             .missing = row.missing(),
-                            .unknown = row.unknown()});
+                            .unknown = row.unknown(),
+                            .address = row.address()});
   co_return view;
+}
+
+Task<Result<DiskView>> GroupAdmin::change_disk(ServersView::Server server, std::string directory,
+                                               DiskAction action) {
+  proto::DrainDiskRequest request;
+  request.set_node(server.node.value);
+  request.set_directory(std::move(directory));
+  request.set_plan(action == DiskAction::kPlan);
+  if (action >= DiskAction::kEmpty) request.set_draining(action == DiskAction::kEmpty);
+  CO_TRY(address, Address::parse(server.address));
+  const auto answer = co_await rpc_.call<proto::DrainDiskReply>(address, rpc::Method::kDrainDisk,
+                                                                request, kChangeLimit);
+  if (!answer) co_return fail(answer.error().code, "{}: {}", server.name, answer.error().message);
+  const proto::DrainDiskReply& reply = answer->message;
+  co_return DiskView{.directory = reply.directory(),
+                     .draining = reply.draining(),
+                     .shards = reply.shards(),
+                     .logs = reply.logs(),
+                     .trouble = reply.trouble(),
+                     .bytes = reply.bytes(),
+                     .targets = {reply.targets().begin(), reply.targets().end()},
+                     .bytes_per_second = reply.bytes_per_second()};
 }
 
 Task<Result<std::vector<std::string>>> GroupAdmin::upgrade(bool dry_run) {

@@ -60,15 +60,33 @@ struct ServersView {
     uint64_t reports = 0;  // of all its shards, that the leader got
     uint64_t missing = 0;  // shards that the last one did not name, and the metadata do
     uint64_t unknown = 0;  // the other way round
+    std::string address;
   };
   std::vector<Server> servers;
   uint64_t unreadable = 0;     // blocks that could not be read
   uint64_t at_risk = 0;        // blocks that the next loss would make unreadable
   uint64_t without_place = 0;  // blocks that need more servers than would be left
   bool writable = false;       // files could still be stored
+  // If they were emptied:
+  std::vector<std::string> targets;  // servers that take shards
+  uint64_t bytes_per_second = 0;     // the sum of their limits
+  std::string obstacle;              // why that would be refused
 
   uint64_t shards() const;
   bool may_stop() const { return unreadable == 0 && writable; }
+};
+
+// One data directory of a chunk server, and what emptying it takes.
+struct DiskView {
+  std::string directory;
+  bool draining = false;
+  uint64_t shards = 0;
+  uint64_t logs = 0;
+  std::string trouble;  // why the last move failed
+  // Of a plan, and when it begins:
+  uint64_t bytes = 0;
+  std::vector<std::string> targets;
+  uint64_t bytes_per_second = 0;  // at most
 };
 
 // Who enters and who leaves; node 0: nobody.
@@ -113,6 +131,11 @@ class GroupAdmin {
   // refused, with the reason; kNoSpace.
   Task<Result<ServersView>> change_servers(std::vector<std::string> servers, ServersAction action,
                                            bool lost = false);
+  enum class DiskAction { kTell, kPlan, kEmpty, kServe };
+  // The same for one data directory, of a server that change_servers() told of, which is asked
+  // itself. Harmless when done twice.
+  Task<Result<DiskView>> change_disk(ServersView::Server server, std::string directory,
+                                     DiskAction action);
   // Raises the cluster version to the newest that this build understands. kPrecondition: a server
   // does not understand it.
   Task<Result<std::vector<std::string>>> upgrade(bool dry_run);

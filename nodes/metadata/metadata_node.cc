@@ -40,7 +40,7 @@ struct MetadataNode::Parts {
                 {env, group, raft->peers(), liveness, expiry, deletion, append_tasks, compaction,
                  exports, repair, strays, reports, adoption, unreadable_files}),
         group_service(env, group, raft->peers(), raft->client(), raft->starts()),
-        server_service(env, group, raft->peers(), liveness, reports),
+        server_service(env, group, raft->peers(), liveness, reports, repair),
         greetings(env, *raft, self),
         admission(env, *raft, state.machine(), std::move(self), std::move(seeds), std::move(known)),
         server(env, raft->identity()) {

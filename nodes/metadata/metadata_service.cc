@@ -222,7 +222,8 @@ Task<Result<rpc::Reply>> MetadataService::heartbeat(rpc::Call call) {
     co_return fail(Code::kPrecondition, "node {} with this store is not registered", node);
   parts_.liveness.heard(node);
   const proto::DiskTotals space = proto::disk_totals(request);
-  parts_.repair.heard(node, {space.capacity_bytes, space.used_bytes}, request.serves_clients());
+  parts_.repair.heard(node, {space.capacity_bytes, space.used_bytes}, request.serves_clients(),
+                      request.repair_bytes_per_second());
   disks_[node] = {node, known->name, proto::disk_reports(request),
                   proto::decode(request.compacted())};
   if (request.wall_seconds() != 0)

@@ -196,9 +196,16 @@ void Repair::count(BlockId block, const metadata::BlockRow& row, Survey& found) 
   ++found.report.balancing;
 }
 
-void Repair::heard(NodeId node, repair::Space space, bool serves_clients) {
+uint64_t Repair::bytes_per_second(NodeId node) const {
+  const auto known = servers_.find(node);
+  return known == servers_.end() ? 0 : known->second.bytes_per_second;
+}
+
+void Repair::heard(NodeId node, repair::Space space, bool serves_clients,
+                   uint64_t bytes_per_second) {
   Server& server = servers_[node];
   server.space = space;
+  server.bytes_per_second = bytes_per_second;
   if (serves_clients) server.served_clients = env_.now();
 }
 

@@ -50,7 +50,9 @@ class Repair {
   // For ever; does something only while this server leads, and the cluster's version allows it.
   Task<> run();
   // A chunk server says so.
-  void heard(NodeId node, repair::Space space, bool serves_clients);
+  void heard(NodeId node, repair::Space space, bool serves_clients, uint64_t bytes_per_second);
+  // The limit of its repairs, as it said; 0: not known.
+  uint64_t bytes_per_second(NodeId node) const;
   // Shards were recorded as lost, or as found.
   void shards_changed() { ++shard_changes_; }
   // What this chunk server is to do and was not told of yet. Only the leader has any.
@@ -87,6 +89,7 @@ class Repair {
   };
   struct Server {
     repair::Space space;
+    uint64_t bytes_per_second = 0;
     std::optional<Instant> served_clients;  // that it said so last
   };
 

@@ -7,6 +7,7 @@
 #include "core/repair/rows.h"
 #include "nodes/metadata/leader_replies.h"
 #include "nodes/metadata/liveness.h"
+#include "nodes/metadata/repair.h"
 #include "nodes/metadata/shard_reports.h"
 
 namespace dogfs::nodes {
@@ -155,11 +156,14 @@ Task<Result<void>> ServerService::set_state(std::set<NodeId> servers, NodeState 
 rpc::Reply ServerService::answer(const StopEffect& effect) const {
   const auto& state = group_.state();
   proto::ChangeServersReply reply;
+  std::set<NodeId> servers;
   for (const auto& [id, use] : effect.use()) {
     const Node* node = state.cluster_map().find(id);
     auto& row = *reply.add_servers();
     row.set_node(id.value);
     row.set_name(node->name);
+    row.set_address(node->address);
+    servers.insert(id);
     row.set_state(static_cast<uint32_t>(node->state));
     row.set_shards(use.shards);
     row.set_bytes(use.bytes);
@@ -168,6 +172,14 @@ rpc::Reply ServerService::answer(const StopEffect& effect) const {
     row.set_missing(told.missing);
     row.set_unknown(told.unknown);
   }
+  for (const auto& [id, node] : state.cluster_map().nodes()) {
+    if (node.kind != NodeKind::kChunk || node.state != NodeState::kLive || servers.contains(id))
+      continue;
+    reply.add_targets(node.name);
+    reply.set_bytes_per_second(reply.bytes_per_second() + repair_.bytes_per_second(id));
+  }
+  if (const auto possible = check_empty(servers, effect); !possible)
+    reply.set_obstacle(possible.error().message);
   reply.set_unreadable(effect.unreadable());
   reply.set_at_risk(effect.at_risk());
   reply.set_without_place(effect.without_place());

@@ -19,13 +19,19 @@ class ChangeServersRequest;
 namespace dogfs::nodes {
 
 class Liveness;
+class Repair;
 class ShardReports;
 
 class ServerService {
  public:
   ServerService(Env& env, MetadataGroup& group, RaftPeers& peers, Liveness& liveness,
-                ShardReports& reports)
-      : env_(env), group_(group), peers_(peers), liveness_(liveness), reports_(reports) {}
+                ShardReports& reports, const Repair& repair)
+      : env_(env),
+        group_(group),
+        peers_(peers),
+        liveness_(liveness),
+        reports_(reports),
+        repair_(repair) {}
 
   void register_with(rpc::Server& server);
 
@@ -44,6 +50,7 @@ class ServerService {
   RaftPeers& peers_;
   Liveness& liveness_;
   ShardReports& reports_;
+  const Repair& repair_;
 };
 
 }  // namespace dogfs::nodes

@@ -51,6 +51,35 @@ size_t shard_files(const fs::path& directory) {
 
 }  // namespace
 
+TEST_CASE("a disk is emptied, and stays so across a restart until that is cancelled") {
+  const Cluster cluster({"--chunk", "3", "--policy", "rs-2-1", "--disks", "2"});
+  const fs::path emptied = fs::path(cluster.directory()) / "chunk-2" / "data-2";
+  size_t files = 0;
+  const auto put = [&] {
+    ++files;
+    REQUIRE_EQ(
+        cluster.put("/f" + std::to_string(files), noise(200'000, files), {"--no-pack"}).exit_code,
+        0);
+    return shard_files(emptied);
+  };
+  REQUIRE(comes_true([&] { return put() >= 3; }));
+  CHECK_EQ(cluster.dogfs({"admin", "drain", "chunk-2:nowhere"}).exit_code, 3);
+  const Outcome plan = cluster.dogfs({"admin", "drain", "chunk-2:data-2", "--plan", "--json"});
+  CHECK_GE(plan.lines().at(1).at("bytes"), 300'000);
+  CHECK_EQ(plan.lines().at(0).at("draining"), false);
+  CHECK_EQ(cluster.dogfs({"admin", "drain", "chunk-2:" + emptied.string() + "/"}).exit_code, 0);
+  CHECK_EQ(shard_files(emptied), 0u);
+  CHECK_EQ(cluster.dogfs({"admin", "drain", "chunk-2:data"}).exit_code, 4);  // the last one
+  cluster.kill("chunk-2");
+  cluster.up();
+  for (int i = 0; i < 10; ++i) CHECK_EQ(put(), 0u);
+  CHECK_EQ(cluster.dogfs({"admin", "drain", "chunk-2:data-2", "--cancel"}).exit_code, 0);
+  CHECK(comes_true([&] { return put() > 0; }));
+  cluster.kill("chunk-1");
+  for (size_t i = 1; i <= files; ++i)
+    CHECK((cluster.get("/f" + std::to_string(i)) == noise(200'000, i)));
+}
+
 TEST_CASE("a disk that fails in use takes down its shards, and its server goes on") {
   const Cluster cluster({"--chunk", "3", "--policy", "rs-2-1", "--disks", "2"});
   std::vector<std::string> contents;

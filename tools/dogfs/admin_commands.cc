@@ -335,7 +335,8 @@ void add_chunk_commands(CLI::App& admin, Output& output) {
           "Tell whether data can be read and written without chunk servers", ok_to_stop);
   add_servers(stop);
   const AdminCommand empty =
-      add(admin, output, "drain", "Move all that chunk servers have to others", drain_servers);
+      add(admin, output, "drain", "Empty chunk servers, or one disk given as SERVER:DIRECTORY",
+          drain_servers);
   add_servers(empty);
   empty.app->add_flag("--plan,--dry-run", empty.request->dry_run,
                       "Show what would be moved, and do nothing");

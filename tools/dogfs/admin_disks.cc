@@ -36,11 +36,13 @@ void show_disk(Output& output, const proto::DiskReports& server, const proto::Di
                NodeState state) {
   const bool failed = !disk.failure.empty();
   const bool silent = is_silent(state);
+  const bool draining = disk.draining || state == NodeState::kDraining;
   output.object({{"server", server.name},
                  {"directory", disk.name},
                  {"state", placement::state_name(state)},
                  {"answers", !silent},
                  {"failed", failed},
+                 {"draining", draining},
                  {"failure", disk.failure},
                  {"capacity_bytes", disk.capacity_bytes},
                  {"used_bytes", disk.used_bytes},
@@ -59,9 +61,10 @@ void show_disk(Output& output, const proto::DiskReports& server, const proto::Di
   if (silent) remark = silence(state) + (failed ? "; " + disk.failure : std::string());
   output.line(fmt::format("{:<12} {:<32} {:<7} {:>10} {:>10} {:>9}  {}", server.name,
                           disk.name.empty() ? "-" : disk.name,
-                          failed   ? "FAILED"
-                          : silent ? "silent"
-                                   : "works",
+                          failed     ? "FAILED"
+                          : silent   ? "silent"
+                          : draining ? "drains"
+                                     : "works",
                           disk.capacity_bytes / limits::kMiB, disk.used_bytes / limits::kMiB,
                           disk.shards, remark));
 }

@@ -1,9 +1,12 @@
 #include "tools/dogfs/admin_servers.h"
 
+#include <algorithm>
+
 #include <nlohmann/json.hpp>
 
 #include "core/env/env.h"
 #include "nodes/client/group_admin.h"
+#include "tools/dogfs/entry_text.h"
 #include "tools/dogfs/output.h"
 #include "tools/dogfs/quantity.h"
 
@@ -46,6 +49,97 @@ std::string names_of(const ServersView& view) {
   return text;
 }
 
+void show_plan(Output& output, uint64_t bytes, const std::vector<std::string>& targets,
+               uint64_t bytes_per_second) {
+  const uint64_t seconds = bytes_per_second == 0 ? 1 : bytes / bytes_per_second + 1;
+  output.object({{"bytes", bytes}, {"targets", targets}, {"seconds_min", seconds}});
+  output.line(
+      printable(fmt::format("move     {} to {}", short_bytes(bytes), fmt::join(targets, ", "))));
+  output.line(fmt::format(
+      "time     at least {} s, by the limit --repair-mib; longer while clients are served",
+      seconds));
+}
+
+// A server that restarts, or a new leader, goes on with it.
+bool may_pass(const Error& error) {
+  return error.is(Code::kUnavailable) || error.is(Code::kUnknown) || error.is(Code::kDeadline);
+}
+
+Error drain_cancelled(const std::string& what) {
+  return {Code::kPrecondition,
+          fmt::format("{} is not being emptied any more: the drain was cancelled", what)};
+}
+
+// Says why a drain stands still, each reason once.
+class DrainNews {
+ public:
+  explicit DrainNews(Output& output) : output_(output) {}
+  void waits(const std::string& why) {
+    if (why.empty() || std::exchange(last_, why) == why) return;
+    output_.object({{"waiting", why}});
+    output_.line("waiting: " + printable(why));
+  }
+
+ private:
+  Output& output_;
+  std::string last_;
+};
+
+Task<Result<void>> drain_disk(Env& env, GroupAdmin& admin, Output& output, DrainRequest request) {
+  using DiskAction = GroupAdmin::DiskAction;
+  if (request.servers.size() > 1)
+    co_return fail(
+        Code::kInvalid,
+        "name one SERVER:DISK at a time; with --no-wait several disks can be emptied at once");
+  const std::string& text = request.servers.front();
+  const size_t colon = text.find(':');
+  CO_TRY(servers, co_await admin.change_servers({text.substr(0, colon)}, Action::kTell));
+  const ServersView::Server& server = servers.servers.at(0);
+  const DiskAction action = request.cancel ? DiskAction::kServe
+                            : request.plan ? DiskAction::kPlan
+                                           : DiskAction::kEmpty;
+  CO_TRY(disk, co_await admin.change_disk(server, text.substr(colon + 1), action));
+  const std::string name = printable(server.name + ":" + disk.directory);
+  output.object({{"server", server.name},
+                 {"directory", disk.directory},
+                 {"draining", disk.draining},
+                 {"shards", disk.shards},
+                 {"logs", disk.logs}});
+  output.line(fmt::format("{} {}, {} shards, {} append logs", name,
+                          disk.draining ? "draining" : "live", disk.shards, disk.logs));
+  if (!request.cancel) show_plan(output, disk.bytes, disk.targets, disk.bytes_per_second);
+  if (request.plan) output.line("this is possible; nothing was done");
+  if (action != DiskAction::kEmpty || request.no_wait) co_return Result<void>();
+  for (DrainNews news(output); disk.shards + disk.logs > 0;) {
+    co_await env.sleep(kLookAtMovesEvery);
+    auto now = co_await admin.change_disk(server, disk.directory, DiskAction::kTell);
+    if (!now && !may_pass(now.error())) co_return fail(std::move(now).error());
+    if (!now) {
+      news.waits(server.name + " does not answer");
+      continue;
+    }
+    disk = *std::move(now);
+    if (!disk.draining) co_return fail(drain_cancelled(name));
+    news.waits(disk.shards > 0 || disk.logs == 0
+                   ? disk.trouble
+                   : "append logs are left; each goes ten minutes after its block is sealed");
+  }
+  output.object({{"empty", true}});
+  output.line(
+      fmt::format("empty: stop {}, replace the disk or leave out its --data, and start once with "
+                  "--replace-lost",
+                  server.name));
+  co_return Result<void>();
+}
+
+// A server may have a colon in its own name.
+Task<bool> names_a_disk(GroupAdmin& admin, std::vector<std::string> names) {
+  if (std::ranges::none_of(names, [](const auto& name) { return name.contains(':'); }))
+    co_return false;
+  const auto servers = co_await admin.change_servers(std::move(names), Action::kTell);
+  co_return !servers && servers.error().is(Code::kNotFound);
+}
+
 }  // namespace
 
 Task<Result<void>> tell_whether_to_stop(GroupAdmin& admin, Output& output,
@@ -69,6 +163,10 @@ Task<Result<void>> tell_whether_to_stop(GroupAdmin& admin, Output& output,
 }
 
 Task<Result<void>> drain(Env& env, GroupAdmin& admin, Output& output, DrainRequest request) {
+  if (request.plan && request.cancel)
+    co_return fail(Code::kInvalid, "--plan and --cancel do not go together; leave one out");
+  if (co_await names_a_disk(admin, request.servers))
+    co_return co_await drain_disk(env, admin, output, std::move(request));
   if (request.cancel) {
     CO_TRY(view, co_await admin.change_servers(request.servers, Action::kServe));
     show_servers(output, view);
@@ -77,17 +175,25 @@ Task<Result<void>> drain(Env& env, GroupAdmin& admin, Output& output, DrainReque
   CO_TRY(before, co_await admin.change_servers(request.servers,
                                                request.plan ? Action::kTell : Action::kEmpty));
   show_servers(output, before);
-  if (request.plan && before.without_place > 0)
-    co_return fail(Code::kPrecondition,
-                   "this is not possible: {} blocks need more chunk servers than would be left",
-                   before.without_place);
-  if (request.plan) output.line("these shards would be moved to other servers; nothing was done");
+  if (request.plan && !before.obstacle.empty())
+    co_return fail(Code::kPrecondition, "this is not possible: {}", before.obstacle);
+  uint64_t bytes = 0;
+  for (const auto& server : before.servers) bytes += server.bytes;
+  show_plan(output, bytes, before.targets, before.bytes_per_second);
+  if (request.plan) output.line("this is possible; nothing was done");
   if (request.plan || request.no_wait) co_return Result<void>();
-  for (uint64_t left = before.shards(); left > 0;) {
+  DrainNews news(output);
+  // Blocks may have been placed there between the count and the change, so it is asked once more.
+  for (bool empty = false; !empty;) {
     co_await env.sleep(kLookAtMovesEvery);
     auto view = co_await admin.change_servers(request.servers, Action::kTell);
-    if (!view && !view.error().is(Code::kUnavailable)) co_return fail(std::move(view).error());
-    if (view) left = view->shards();
+    if (!view && !may_pass(view.error())) co_return fail(std::move(view).error());
+    news.waits(view ? view->obstacle : "no metadata leader answers");
+    if (!view) continue;
+    for (const auto& server : view->servers)
+      if (server.state != placement::NodeState::kDraining)
+        co_return fail(drain_cancelled(server.name));
+    empty = view->shards() == 0;
   }
   output.object({{"empty", true}});
   output.line(fmt::format("empty: stop {0}, and then: dogfs admin remove {0}", names_of(before)));

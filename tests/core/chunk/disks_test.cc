@@ -6,6 +6,7 @@
 
 #include "core/base/limits.h"
 #include "core/chunk/append_disks.h"
+#include "core/chunk/shard_move.h"
 #include "core/env/deadline.h"
 #include "core/env/nursery.h"
 #include "sim/world/disk_image.h"
@@ -153,6 +154,39 @@ TEST_CASE("shards are spread over the disks, and all of them are found again") {
     CHECK_EQ(listed.size(), 40u);
     CHECK(std::ranges::is_sorted(listed));
   });
+}
+
+// The n-th operation of one of the two disks fails, before or after it has happened.
+Task<> move_with_a_fault(Env& env, Disks& disks, OwnDisks& own) {
+  const Store::Pause pause = [&env](uint64_t) { return env.sleep(1ms); };
+  disks.set_draining(1, true);
+  uint64_t block = 0;
+  for (const size_t faulty : {0, 1})
+    for (const bool happens : {false, true})
+      for (uint64_t n = 1, reached = 1; reached > 0; ++n) {
+        ++block;
+        co_await put_blocks(disks, block, block + 1);
+        CHECK(disks.store(0)->contains(shard(block)));
+        DiskWatch& watch = own[faulty]->watch;
+        const uint64_t fails = watch.operations() + n;
+        watch.decide = [=](uint64_t number, Act) -> std::optional<DiskWatch::Fault> {
+          if (number != fails) return std::nullopt;
+          return DiskWatch::Fault{{Code::kIo, "it is broken"}, happens};
+        };
+        const auto moved =
+            co_await move_shard(*disks.store(0), *disks.store(1), shard(block), pause);
+        reached = watch.operations() >= fails;
+        watch.decide = {};
+        CHECK((reached > 0 || moved));
+        if (moved) CHECK_FALSE(disks.store(0)->contains(shard(block)));
+      }
+  CHECK_GT(block, 20u);
+  CHECK_EQ(co_await count_right(disks, block + 1), block);
+}
+
+TEST_CASE("a shard that moves to another disk survives a failure at every step") {
+  DisksWorld world;
+  world.run({"0", "1"}, move_with_a_fault);
 }
 
 TEST_CASE("a disk is chosen by the space that it has left") {

@@ -1,0 +1,25 @@
+#include "core/chunk/shard_move.h"
+
+#include <algorithm>
+
+namespace dogfs::chunk {
+
+Task<Result<void>> move_shard(Store& from, Store& to, ShardName name, Store::Pause pause) {
+  CO_TRY(facts, co_await from.stat(name));
+  CO_TRY(origin, co_await from.origin(name));
+  if (origin.wrapped_key.size() != facts.key_bytes)
+    co_return fail(Code::kUnsupported, "{} has a key, which this build cannot move",
+                   describe(name));
+  CO_TRY(writer, co_await to.begin(name, facts.shape, facts.shard_length, origin));
+  for (uint64_t at = 0; at < facts.shard_length; at += facts.shape.cell_bytes) {
+    const size_t length = std::min<uint64_t>(facts.shape.cell_bytes, facts.shard_length - at);
+    co_await pause(length);
+    CO_TRY(cell, co_await from.read(name, at, length, facts.checksum));
+    CO_TRY_VOID(co_await writer->append(std::move(cell)));
+  }
+  CO_TRY_VOID(co_await writer->finish({facts.block_length, facts.checksum}));
+  // An original that a repair has written anew meanwhile stays.
+  co_return co_await from.remove(name, origin.placement);
+}
+
+}  // namespace dogfs::chunk

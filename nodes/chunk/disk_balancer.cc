@@ -1,0 +1,182 @@
+#include "nodes/chunk/disk_balancer.h"
+
+#include <algorithm>
+
+#include "core/chunk/append_disks.h"
+#include "core/chunk/disks.h"
+#include "core/chunk/shard_move.h"
+#include "core/proto/chunk.pb.h"
+#include "nodes/chunk/repair_pace.h"
+#include "nodes/chunk/shard_verdicts.h"
+
+namespace dogfs::nodes {
+namespace {
+
+constexpr std::string_view kDrainingFile = "draining";
+constexpr Duration kBalancerRest = 1s;
+constexpr uint64_t kDisksApartPermille = 100;
+
+// With so many bytes more on it.
+uint64_t used_permille(const Space& space, uint64_t more = 0) {
+  const uint64_t used = space.total_bytes - std::min(space.free_bytes, space.total_bytes);
+  return (used + more) / (space.total_bytes / 1000 + 1);
+}
+
+std::string_view without_end_slashes(std::string_view path) {
+  return path.substr(0, path.find_last_not_of('/') + 1);
+}
+
+}  // namespace
+
+DiskBalancer::DiskBalancer(Env& env, const Parts& parts)
+    : env_(env), parts_(parts), tried_last_(parts.disks.count()), trouble_(parts.disks.count()) {}
+
+void DiskBalancer::register_with(rpc::Server& server) {
+  server.handle(rpc::Method::kDrainDisk, [this](rpc::Call call) { return drain(std::move(call)); });
+}
+
+Task<> DiskBalancer::recover() {
+  chunk::Disks& disks = parts_.disks;
+  if (disks.count() == 1) co_return;
+  for (size_t i = 0; i < disks.count(); ++i) {
+    if (disks.failed(i)) continue;
+    const auto mark =
+        co_await disks.env(i).disk().open(disks.path(i, kDrainingFile), OpenMode::kRead);
+    disks.set_draining(i, mark.has_value());
+  }
+}
+
+Task<> DiskBalancer::run() {
+  if (parts_.disks.count() == 1) co_return;
+  for (;;) {
+    const auto move = next_move();
+    if (move && co_await perform(*move))
+      co_await parts_.disks.status();  // the next move goes by the space that is left now
+    else
+      co_await env_.sleep(kBalancerRest);
+  }
+}
+
+bool DiskBalancer::takes_shards(size_t disk) const {
+  return !parts_.disks.failed(disk) && !parts_.disks.draining(disk);
+}
+
+std::optional<DiskBalancer::Move> DiskBalancer::next_move() const {
+  chunk::Disks& disks = parts_.disks;
+  const auto used = [&](size_t disk) { return used_permille(disks.space(disk)); };
+  const auto urge = [&](size_t disk) { return std::pair(disks.draining(disk), used(disk)); };
+  std::optional<size_t> from;
+  std::optional<size_t> to;
+  for (size_t i = 0; i < disks.count(); ++i) {
+    if (disks.failed(i)) continue;
+    if (disks.store(i)->shard_count() > 0 && (!from || urge(i) > urge(*from))) from = i;
+    if (takes_shards(i) && (!to || used(i) < used(*to))) to = i;
+  }
+  if (!from || !to) return std::nullopt;
+  if (!disks.draining(*from) && used(*from) <= used(*to) + kDisksApartPermille) return std::nullopt;
+  return Move{*from, *to};
+}
+
+// Whether a shard was moved.
+Task<bool> DiskBalancer::perform(Move move) {
+  chunk::Disks& disks = parts_.disks;
+  chunk::Store& from = *disks.store(move.from);
+  chunk::Store& to = *disks.store(move.to);
+  const chunk::ShardName name = from.next(tried_last_[move.from]).value_or(*from.next({}));
+  tried_last_[move.from] = name;
+  if (!disks.draining(move.from)) {
+    // A shard that is large for these disks would go back and forth.
+    const auto facts = co_await from.stat(name);
+    if (!facts || used_permille(disks.space(move.to), facts->file_bytes()) >=
+                      used_permille(disks.space(move.from)))
+      co_return false;
+  }
+  const Instant begin = env_.now();
+  const auto moved = co_await chunk::move_shard(
+      from, to, name, [this](uint64_t bytes) { return parts_.pace.wait(bytes); });
+  co_await parts_.pace.give_way(env_.now() - begin);
+  const bool done = moved || !from.contains(name);  // or it was deleted meanwhile
+  trouble_[move.from] = done ? "" : moved.error().message;
+  // A damaged one is repaired where it lies, and moved then.
+  if (!done && !moved.error().is(Code::kNoSpace)) parts_.verdicts.doubt(name);
+  co_return done;
+}
+
+Task<Result<rpc::Reply>> DiskBalancer::drain(rpc::Call call) {
+  chunk::Disks& disks = parts_.disks;
+  proto::DrainDiskRequest request;
+  CO_TRY_VOID(rpc::parse(call.message, request));
+  if (NodeId(request.node()) != disks.identity().node)
+    co_return fail(Code::kUnavailable, "node {} answers at the address of node {}",
+                   disks.identity().node, request.node());
+  CO_TRY(disk, find(request.directory()));
+  const chunk::Store* store = disks.store(disk);
+  if (store == nullptr)
+    co_return fail(Code::kPrecondition,
+                   "{} has failed, and its shards are rebuilt from other servers; see dogfs status",
+                   disks.name(disk));
+  proto::DrainDiskReply reply;
+  if (request.plan() || request.draining()) CO_TRY_VOID(plan(disk, reply));
+  if (request.has_draining()) CO_TRY_VOID(co_await set_draining(disk, request.draining()));
+  reply.set_directory(disks.name(disk));
+  reply.set_draining(disks.draining(disk));
+  reply.set_shards(store->shard_count() + store->writer_count());
+  reply.set_logs(parts_.logs.names(disk).size());
+  reply.set_trouble(trouble_[disk]);
+  co_return rpc::Reply{rpc::serialize(reply), {}};
+}
+
+Result<size_t> DiskBalancer::find(std::string directory) const {
+  directory.resize(without_end_slashes(directory).size());
+  std::vector<std::string_view> names;
+  std::vector<size_t> found;
+  for (size_t i = 0; i < parts_.disks.count(); ++i) {
+    names.push_back(without_end_slashes(parts_.disks.name(i)));
+    if (names.back() == directory) return i;
+    if (names.back().ends_with("/" + directory)) found.push_back(i);
+  }
+  if (found.size() == 1) return found.front();
+  return fail(Code::kNotFound, "'{}' names {} data directory of this server; choose one of: {}",
+              directory, found.empty() ? "no" : "more than one", fmt::join(names, ", "));
+}
+
+Result<void> DiskBalancer::plan(size_t disk, proto::DrainDiskReply& reply) const {
+  chunk::Disks& disks = parts_.disks;
+  uint64_t needed = 0;
+  uint64_t free = 0;
+  for (size_t i = 0; i < disks.count(); ++i) {
+    if (i != disk && takes_shards(i)) {
+      free += disks.space(i).free_bytes;
+      reply.add_targets(disks.name(i));
+    } else if (!disks.failed(i)) {
+      const uint64_t bytes = disks.store(i)->known_bytes();
+      needed += bytes;
+      if (i == disk) reply.set_bytes(bytes);
+    }
+  }
+  reply.set_bytes_per_second(parts_.pace.bytes_per_second());
+  if (reply.targets().empty())
+    return fail(Code::kPrecondition,
+                "this server has no other disk that takes the shards of {}; drain the whole server",
+                disks.name(disk));
+  if (needed <= free) return {};
+  return fail(Code::kNoSpace,
+              "{} bytes are to be moved, and this server's other disks have {} left; add a disk, "
+              "or drain the whole server",
+              needed, free);
+}
+
+Task<Result<void>> DiskBalancer::set_draining(size_t disk, bool draining) {
+  Disk& device = parts_.disks.env(disk).disk();
+  const std::string path = parts_.disks.path(disk, kDrainingFile);
+  if (draining) {
+    CO_TRY_VOID(co_await device.open(path, OpenMode::kAlways));
+  } else if (const auto removed = co_await device.remove(path);
+             !removed && !removed.error().is(Code::kNotFound)) {
+    co_return removed;
+  }
+  parts_.disks.set_draining(disk, draining);
+  co_return co_await device.sync_directory(parts_.disks.path(disk));
+}
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,67 @@
+#pragma once
+// DiskBalancer: moves shards between the disks of one chunk server: off a disk that an operator has
+// emptied, and from the fullest to the emptiest while they are more than a tenth apart. One shard
+// at a time, at the pace of repairs. Append logs are not moved: they go when their block is
+// converted.
+//
+// A file "draining" in a data directory keeps the operator's word across restarts. Owned by the
+// chunk node, which runs run(); one thread.
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/base/error.h"
+#include "core/chunk/shard_file.h"
+#include "core/env/task.h"
+#include "core/rpc/server.h"
+
+namespace dogfs::chunk {
+class AppendDisks;
+class Disks;
+}  // namespace dogfs::chunk
+namespace dogfs::proto {
+class DrainDiskReply;
+}
+
+namespace dogfs::nodes {
+
+class RepairPace;
+class ShardVerdicts;
+
+class DiskBalancer {
+ public:
+  struct Parts {
+    chunk::Disks& disks;
+    chunk::AppendDisks& logs;
+    ShardVerdicts& verdicts;
+    RepairPace& pace;
+  };
+  DiskBalancer(Env& env, const Parts& parts);
+
+  void register_with(rpc::Server& server);
+  // Before anything is stored: finds the disks that are being emptied.
+  Task<> recover();
+  // Until cancelled.
+  Task<> run();
+
+ private:
+  struct Move {
+    size_t from = 0;
+    size_t to = 0;
+  };
+  bool takes_shards(size_t disk) const;
+  std::optional<Move> next_move() const;
+  Task<bool> perform(Move move);
+  Task<Result<rpc::Reply>> drain(rpc::Call call);
+  Result<size_t> find(std::string directory) const;
+  Result<void> plan(size_t disk, proto::DrainDiskReply& reply) const;
+  Task<Result<void>> set_draining(size_t disk, bool draining);
+
+  Env& env_;
+  const Parts parts_;
+  std::vector<chunk::ShardName> tried_last_;  // by disk: one that fails holds up no other
+  std::vector<std::string> trouble_;          // likewise
+};
+
+}  // namespace dogfs::nodes
