@@ -113,7 +113,10 @@ std::string Disks::path(size_t index, std::string_view file) const {
   return path_below(path(index), file);
 }
 void Disks::set_draining(size_t index, bool draining) { directories_[index]->draining = draining; }
-bool Disks::draining(size_t index) const { return directories_[index]->draining; }
+bool Disks::draining(size_t index) const {
+  const auto takes = [](const auto& each) { return !each->failed() && !each->draining; };
+  return directories_[index]->draining && std::ranges::any_of(directories_, takes);
+}
 Space Disks::space(size_t index) const { return directories_[index]->space; }
 Store* Disks::store(size_t index) {
   return failed(index) ? nullptr : directories_[index]->store.get();
@@ -431,7 +434,7 @@ std::vector<uint64_t> Disks::weigh(uint64_t bytes) const {
   std::vector<uint64_t> prompt;
   for (const auto& directory : directories_) {
     const bool fits =
-        !directory->failed() && !directory->draining && directory->space.free_bytes >= bytes;
+        !directory->failed() && !draining(all.size()) && directory->space.free_bytes >= bytes;
     all.push_back(fits ? directory->space.free_bytes / kWeightUnit + 1 : 0);
     prompt.push_back(directory->guard.owes_answer(kSlowAfter) ? 0 : all.back());
   }

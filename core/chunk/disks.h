@@ -112,7 +112,7 @@ class Disks {
   std::string path(size_t index, std::string_view file) const;
   // Null when it failed.
   Store* store(size_t index);
-  // A disk that is being emptied is not chosen.
+  // A disk that is being emptied is not chosen, unless all others have failed.
   void set_draining(size_t index, bool draining);
   bool draining(size_t index) const;
   // As status() saw it last; nothing of a disk that failed.

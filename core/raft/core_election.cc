@@ -110,6 +110,8 @@ void Core::campaign(bool transfer) {
 
 // A grant comes from a member whose term is not above ours, maybe below.
 void Core::receive_pre_vote_grant(const Envelope& envelope) {
+  if (role() == Role::kCandidate && MUTANT("M116"))
+    return receive(envelope, VoteReply{.granted = true});
   auto* candidate = std::get_if<PreCandidate>(&role_);
   if (!candidate || envelope.term > term() || !configuration().is_voter(envelope.from)) {
     return ignore();

@@ -81,6 +81,11 @@ void Core::append_missing(const AppendRequest& request, Follower& follower) {
     }
     log_.append(entry);
   }
+  if (MUTANT("M115") && !request.entries.empty()) {
+    const LogIndex end = std::max(request.entries.back().index, log_.commit());
+    if (end < log_.last().index) log_.truncate(end.next());
+    follower.verified = std::min(follower.verified, log_.last().index);
+  }
 }
 
 // Durable here, and known to be the leader's: verified by it in this term, or committed.

@@ -32,7 +32,8 @@ void Core::become_leader() {
 void Core::tick_leader() {
   if (now_ - election_timer_start_ >= options_.election_ticks) {
     election_timer_start_ = now_;
-    if (!quorum_is_active() && !MUTANT("M16")) return become_follower(term(), Member());
+    if (!quorum_is_active() && !MUTANT("M16") && !(MUTANT("M117") && lease_holds()))
+      return become_follower(term(), Member());
     if (own_disk_hangs()) return become_follower(term(), Member());
     for (auto& [member, progress] : leading().followers) progress.active = false;
   }

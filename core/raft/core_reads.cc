@@ -67,7 +67,7 @@ void Core::renew_lease() {
   if (!options_.lease_drift_percent) return;
   Leader& leader = leading();
   const uint64_t confirmed = quorum_value(configuration(), [&](const Member& voter) -> uint64_t {
-    if (same_member(voter, options_.self)) return leader.reads.last_round.value;
+    if (same_member(voter, options_.self) || MUTANT("M117")) return leader.reads.last_round.value;
     const Progress* progress = progress_of(voter);
     return progress ? progress->read_round.value : 0;
   });

@@ -70,6 +70,7 @@ struct ChunkNode::Parts {
                      .metadata = metadata,
                      .cluster = disks.identity().cluster,
                      .clients = clients,
+                     .disks = disks,
                      .options = options.repair}),
           verdicts(env, disks, *logs),
           balancer(env, {disks, *logs, verdicts, rebuilder.pace()}),

@@ -226,7 +226,7 @@ Task<> Heartbeat::delete_ordered() {
 // What could not be deleted is ordered again by a later reply.
 Task<> Heartbeat::delete_shard(chunk::ShardName name, PlacementVersion until) {
   parts_.uploads.abort(name, until);
-  if (MUTANT("M102") && parts_.logs.contains(name)) {
+  if (MUTANT(parts_.logs.contains(name) ? "M102" : "M119")) {
     ordered_.erase(name);
     deleted_.insert(name);
     co_return;
@@ -273,7 +273,7 @@ Task<Result<void>> Heartbeat::report_page(chunk::ShardName& after, bool& last) {
   const auto shards = co_await parts_.disks.list(after, kReportPage);
   for (const auto& [name, facts] : shards) {
     after = name;
-    if (!facts) continue;
+    if (!facts || (MUTANT("M118") && name == shards.back().name)) continue;
     auto& row = *page.add_shards();
     row.set_block(name.block.value);
     row.set_shard(name.shard);

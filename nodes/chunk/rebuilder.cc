@@ -4,6 +4,8 @@
 #include <map>
 #include <vector>
 
+#include "core/base/mutation.h"
+#include "core/chunk/disks.h"
 #include "core/env/compute.h"
 #include "core/env/env.h"
 #include "core/env/nursery.h"
@@ -273,8 +275,13 @@ Task<Result<void>> Rebuilder::commit(Work& work) {
     commit.shards.push_back(
         {.index = stored.index, .node = target->node, .checksum = stored.checksum});
   }
+  if (parts_.env.buggify("the reply to a repair's commit is lost"))
+    (void)co_await execute_openly(parts_.metadata, commit, kRepairCommitLimit);
   auto done = co_await execute_openly(parts_.metadata, std::move(commit), kRepairCommitLimit);
   if (done) co_return Result<void>();
+  if (MUTANT("M45"))
+    (void)co_await parts_.disks.remove(
+        {work.block.block, work.task.shards.front().index, work.block.generation});
   co_return fail(std::move(done).error());
 }
 

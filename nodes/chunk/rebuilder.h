@@ -34,6 +34,10 @@ namespace dogfs {
 class Nursery;
 }
 
+namespace dogfs::chunk {
+class Disks;
+}
+
 namespace dogfs::nodes {
 
 class MetadataCalls;
@@ -51,6 +55,7 @@ class Rebuilder {
     MetadataCalls& metadata;
     ClusterId cluster;
     const ClientActivity& clients;
+    chunk::Disks& disks;
     RebuilderOptions options;
   };
   explicit Rebuilder(const Parts& parts);

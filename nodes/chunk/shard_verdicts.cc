@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/limits.h"
+#include "core/base/mutation.h"
 #include "core/chunk/append_disks.h"
 #include "core/chunk/disks.h"
 #include "core/env/env.h"
@@ -78,7 +79,7 @@ Task<std::optional<metadata::ShardVerdict>> ShardVerdicts::judge(chunk::ShardNam
   co_return metadata::ShardVerdict{.block = name.block,
                                    .index = name.shard,
                                    .generation = name.generation,
-                                   .sound = checksum.has_value(),
+                                   .sound = checksum.has_value() && !MUTANT("M118"),
                                    .checksum = checksum.value_or(0)};
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/mutation.h"
 #include "core/env/deadline.h"
 #include "core/env/nursery.h"
 #include "core/rpc/client.h"
@@ -206,6 +207,8 @@ Task<Result<void>> FileWriter::store_all(Nursery& children) {
     if (batch.empty()) break;
     CO_TRY_VOID(co_await add(children, std::move(batch)));
   }
+  if (!options_.size && !blocks_.empty() && blocks_.back().ended && MUTANT("M114"))
+    co_return Result<void>();
   if (!blocks_.empty() && !blocks_.back().ended) end_block(blocks_.back());
   co_return co_await settle_all(children);
 }

@@ -177,6 +177,11 @@ Task<> RaftServer::receive_messages(rpc::Call call) {
                        messages.error());
     co_return;
   }
+  // Streams keep their order, but an old connection can deliver after the one that replaced it.
+  if (!late_.empty() && env_.random().chance(1, 2))
+    std::ranges::move(std::exchange(late_, {}), std::back_inserter(*messages));
+  else if (late_.empty() && env_.buggify("raft messages come again, late"))
+    late_ = *messages;
   for (auto& message : *messages) host_.receive(std::move(message));
 }
 

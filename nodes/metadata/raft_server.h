@@ -122,7 +122,8 @@ class RaftServer {
   const std::function<Result<void>()> founded_;
   std::function<Task<>()> gate_;
   std::optional<Error> ended_;
-  Event over_;  // ended_ is set
+  Event over_;                       // ended_ is set
+  std::vector<raft::Message> late_;  // that come a second time; only in the simulator
   bool sets_aside_ = false;
   bool begins_anew_ = false;
 };

@@ -5,6 +5,7 @@
 
 #include "core/base/check.h"
 #include "core/base/limits.h"
+#include "core/base/mutation.h"
 #include "core/env/env.h"
 #include "core/env/nursery.h"
 #include "core/proto/chunk.pb.h"
@@ -218,6 +219,7 @@ Task<Result<void>> ShardSender::finish() {
   auto reply = co_await call(rpc::Method::kShardFinish, rpc::serialize(request));
   if (reply) co_return Result<void>();
   if (!reply.error().is(Code::kNotFound)) co_return fail(std::move(reply).error());
+  if (MUTANT("M113")) co_return Result<void>();
   // The upload is forgotten: perhaps since it was finished, and the server was started anew.
   proto::ShardStatRequest question;
   question.mutable_name()->set_block(target_.shard.name.block.value);

@@ -27,6 +27,8 @@ class DurableDisk {
   // One of several disks of the machine was not used for a while, or at all: what was deleted
   // meanwhile lies there still, and is an orphan when it comes back.
   virtual bool was_away() const { return false; }
+  // Whether anything but crashes ever happened to it that may cost a shard, or hide one.
+  virtual bool has_suffered() const { return true; }
   virtual std::optional<File> find(const std::string& path) const = 0;
   // The paths of all files, in one order on every call.
   virtual std::vector<std::string> files() const = 0;

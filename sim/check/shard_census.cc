@@ -128,6 +128,22 @@ void ShardCensus::check_acknowledged(metadata::FileHandle file) {
   }
 }
 
+void ShardCensus::check_verdicts(const metadata::JudgeShards& judge) {
+  const DurableDisk* disk = disk_of(judge.node);
+  if (disk == nullptr || disk->has_suffered()) return;
+  for (const metadata::ShardVerdict& verdict : judge.shards) {
+    const auto row = state_.tables().block(verdict.block);
+    // Append logs have an oracle of their own.
+    if (verdict.sound || !row || (row->append && verdict.generation == metadata::kLogGeneration))
+      continue;
+    const chunk::ShardName name{verdict.block, verdict.index, verdict.generation};
+    violations_.add(Oracle::kDurability,
+                    "{} was recorded as lost on {}, whose disk had no fault; its file is {}",
+                    chunk::describe(name), disk->name(),
+                    disk->find(path_of(name)) ? "there" : "gone");
+  }
+}
+
 void ShardCensus::check_moved(BlockId id, uint64_t end) {
   const auto block = state_.tables().block(id);
   if (block && !block->is_garbage() && block->has_log()) check_packed(id, *block, end);

@@ -59,6 +59,9 @@ class ShardCensus {
   // An append block, at the moment that its length is fixed: its holders have its bytes and the
   // epoch of its seal durably (kDurability, kPersistence) and alike (kInvariants).
   void check_sealed(BlockId id);
+  // Verdicts that were recorded. kDurability when a disk that has not suffered is said to have lost
+  // a shard: either that is sound, or it was deleted, or never stored.
+  void check_verdicts(const metadata::JudgeShards& judge);
   // kInvariants for a shard file that should not be. `commands` is the log that made the state.
   void check_files(const std::vector<CommittedCommand>& commands);
 

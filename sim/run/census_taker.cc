@@ -88,8 +88,10 @@ void CensusTaker::follow() {
     replacements_.follow(committed, disks_, violations_);
     if (const auto* fix = std::get_if<metadata::FixAppend>(&committed.command.operation))
       ShardCensus(shadow_.state(), disks_, counts_seals_, violations_).check_sealed(fix->block);
-    if (const auto* judge = std::get_if<metadata::JudgeShards>(&committed.command.operation))
+    if (const auto* judge = std::get_if<metadata::JudgeShards>(&committed.command.operation)) {
       count_lost_logs(*judge);
+      ShardCensus(shadow_.state(), disks_, counts_seals_, violations_).check_verdicts(*judge);
+    }
     const auto* move = std::get_if<metadata::MovePacked>(&committed.command.operation);
     if (move == nullptr || !committed.response) continue;
     ++moves_;

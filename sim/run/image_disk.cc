@@ -26,6 +26,16 @@ bool ImageDisk::was_away() const {
       [&](DiskFault fault) { return counts[fault].took_effect > 0; });
 }
 
+bool ImageDisk::has_suffered() const {
+  const auto& counts = image_.counts();
+  return std::ranges::any_of(
+      std::array{DiskFault::kReadError, DiskFault::kWriteError, DiskFault::kSyncError,
+                 DiskFault::kMetadataError, DiskFault::kLatentError, DiskFault::kBitRot,
+                 DiskFault::kMisdirectedWrite, DiskFault::kStall, DiskFault::kLostDisk,
+                 DiskFault::kDeadDisk},
+      [&](DiskFault fault) { return counts[fault].injected + counts[fault].took_effect > 0; });
+}
+
 // Of several, one that was not spoiled.
 std::optional<DurableDisk::File> ImageDisk::find(const std::string& path) const {
   std::optional<File> found;

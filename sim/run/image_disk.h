@@ -29,6 +29,7 @@ class ImageDisk final : public DurableDisk {
   const std::string& name() const override { return name_; }
   bool was_lost() const override { return image_.counts()[DiskFault::kLostDisk].took_effect > 0; }
   bool was_away() const override;
+  bool has_suffered() const override;
   std::optional<File> find(const std::string& path) const override;
   std::vector<std::string> files() const override;
 

@@ -137,10 +137,46 @@ std::vector<Mutant> repair_mutants() {
        {Oracle::kRedundancy},
        "blocks_repaired",
        true},
+      {"M45",
+       "a repair whose commit is refused deletes its copy",
+       {Oracle::kDurability},
+       "blocks_repaired"},
       {"M44",
        "a shard that no row names is deleted without a log entry that says so",
        {Oracle::kDurability, Oracle::kRedundancy, Oracle::kInvariants},
        "blocks_repaired"},
+  };
+}
+
+// Each shows that drawn runs reach a corner.
+std::vector<Mutant> corner_mutants() {
+  return {
+      {"M113",
+       "an upload that a restarted server forgot counts as stored",
+       {Oracle::kDurability},
+       "kill_in_disk_operation"},
+      {"M114",
+       "a file of unannounced length loses a last block that is full",
+       {Oracle::kDurability, Oracle::kWrongBytes, Oracle::kLinearizability},
+       "census_puts"},
+      {"M115",
+       "a late, shorter append cuts a follower's log",
+       {Oracle::kPersistence, Oracle::kCommittedLedger, Oracle::kLeaderCompleteness,
+        Oracle::kLiveness},
+       "log_entries"},
+      {"M116", "a pre-vote that comes late counts as a vote", {Oracle::kElectionSafety}, "clog"},
+      {"M117",
+       "a leader that is cut off renews its own lease",
+       {Oracle::kLinearizability, Oracle::kLinearizationSearch},
+       "partition"},
+      {"M118",
+       "a sound shard that a report left out counts as lost",
+       {Oracle::kDurability},
+       "shards_lost"},
+      {"M119",
+       "a deletion is confirmed, and the shard stays",
+       {Oracle::kInvariants, Oracle::kSpace},
+       "census_shards"},
   };
 }
 
@@ -189,6 +225,7 @@ std::vector<Mutant> all_mutants() {
   for (const Mutant& mutant : repair_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : storage_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : gateway_mutants()) all.push_back(mutant);
+  for (const Mutant& mutant : corner_mutants()) all.push_back(mutant);
   return all;
 }
 

@@ -296,6 +296,7 @@ class Run {
     tally["operator_refused"] = load_.operator_counts().refused;
     tally["operator_unknown"] = load_.operator_counts().unknown;
     tally["drains"] = load_.server_counts().drains;
+    tally["disk_drains"] = load_.server_counts().disk_drains;
     tally["drains_cancelled"] = load_.server_counts().cancelled;
     tally["servers_emptied"] = load_.server_counts().emptied;
     tally["membership_changes"] = watch_.membership().changes();

@@ -19,6 +19,8 @@ Task<> ServerOperator::work(Duration pause, const bool* done) {
     if (*done) co_return;
     if (env_.random().chance(1, 4))
       co_await ask();
+    else if (env_.random().chance(1, 6))
+      co_await drain_a_disk();
     else if (emptied_.empty())
       co_await begin_drain();
     else
@@ -42,6 +44,19 @@ Task<> ServerOperator::look_after_drain() {
   if (!co_await admin_.change_servers({emptied_}, Action::kServe)) co_return;
   ++(empty ? counts_.emptied : counts_.cancelled);
   emptied_.clear();
+}
+
+// A server with one disk refuses. One that does not hear the end goes on with its other disk.
+Task<> ServerOperator::drain_a_disk() {
+  using DiskAction = nodes::GroupAdmin::DiskAction;
+  const auto view = co_await admin_.change_servers({servers_[env_.random().below(servers_.size())]},
+                                                   Action::kTell);
+  if (!view) co_return;
+  const std::string disk = fmt::format("disk-{}", env_.random().between(1, 2));
+  if (!co_await admin_.change_disk(view->servers.at(0), disk, DiskAction::kEmpty)) co_return;
+  ++counts_.disk_drains;
+  co_await env_.sleep(3s);
+  (void)co_await admin_.change_disk(view->servers.at(0), disk, DiskAction::kServe);
 }
 
 Task<> ServerOperator::ask() {

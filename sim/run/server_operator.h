@@ -1,7 +1,7 @@
 #pragma once
 // ServerOperator: the person who looks after the chunk servers. Now and then it has one emptied, or
 // thinks better of it, or asks whether some may stop. At most one is being emptied at a time. In
-// the end all serve again.
+// the end all serve again. Of a server with several disks it empties one for a moment.
 //
 // Node code: owned by the root task of a client that no fault touches.
 
@@ -27,6 +27,7 @@ struct ServerCounts {
   uint64_t drains = 0;     // that were begun
   uint64_t cancelled = 0;  // of them
   uint64_t emptied = 0;    // of them, to the end
+  uint64_t disk_drains = 0;
   uint64_t questions = 0;
   uint64_t refused = 0;
 };
@@ -47,6 +48,7 @@ class ServerOperator {
   Task<> begin_drain();
   Task<> look_after_drain();
   Task<> ask();
+  Task<> drain_a_disk();
 
   Env& env_;
   nodes::GroupAdmin& admin_;

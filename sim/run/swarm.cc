@@ -269,6 +269,12 @@ class Sequence {
       when += draw_duration(random_, 400ms, 1500ms);
     }
   }
+  // Votes and pre-votes are on their way for a good part of an election's timeout.
+  void elections_over_slow_links() {
+    add(FaultKind::kClog, "metadata:all", 0ms, 14s).amount = random_.between(100, 350);
+    for (Duration when = 500ms; when < 12s; when += draw_duration(random_, 1500ms, 3s))
+      add(FaultKind::kKill, "metadata:leader", when, 200ms);
+  }
   // Figure 8 of the Raft paper. A leader is cut off from its peers, not from its clients; so is the
   // next, as soon as it is elected. The first returns, leads again, and loses power before what it
   // writes in its new term is durable; then the second returns.
@@ -309,6 +315,7 @@ void draw_sequence(Random random, Scenario& scenario) {
     case 4: return sequence.damage_in_the_log();
     case 5: return sequence.leader_holds_on_to_one();
     case 6: return sequence.disk_mounted_late();
+    case 7: return sequence.elections_over_slow_links();
   }
 }
 
@@ -381,6 +388,59 @@ void draw_drains(Random random, Scenario& scenario) {
   scenario.cluster.uneven_disks = random.chance(1, 3);
 }
 
+// Half of the clusters with zones lose one, for so long that its servers count as dead.
+void draw_zone_outage(Random random, Scenario& scenario) {
+  const ClusterShape& shape = scenario.cluster;
+  if (shape.zones == 0 || !random.chance(1, 2)) return;
+  const Duration at = draw_duration(random, kFaultsFrom, kFaultsUntil - 22s);
+  for (uint64_t i = random.between(1, shape.zones); i <= shape.chunk; i += shape.zones)
+    scenario.faults.push_back({.at = at,
+                               .kind = FaultKind::kPowerLoss,
+                               .victim = fmt::format("chunk-{}", i),
+                               .peer = {},
+                               .duration = 22s,
+                               .exempt = true});
+}
+
+// Some runs have a client whose files are exactly one or two blocks. Their shards take several
+// calls each, and chunk servers restart in between.
+void draw_large_puts(Random random, Scenario& scenario) {
+  if (!random.chance(1, 16)) return;
+  scenario.cluster.block_bytes = 2 << 20;
+  Workload load = scenario.workload.front();
+  load.clients = load.at_once = 1;
+  load.mix = {.put = 1};
+  load.size_min = load.size_max = scenario.cluster.block_bytes * random.between(1, 2);
+  load.contents = 0;
+  load.think = 1s;
+  scenario.workload.push_back(load);
+  for (int i = 0; i < 60; ++i)
+    scenario.faults.push_back({.at = draw_duration(random, kFaultsFrom, kFaultsUntil - 1s),
+                               .kind = FaultKind::kKill,
+                               .victim = "chunk:any",
+                               .peer = {},
+                               .amount = random.between(1, 40),
+                               .duration = draw_duration(random, 5ms, 50ms)});
+}
+
+// Where leaders have leases, a client that only reads stays with a leader that is cut off from its
+// peers, while the writers move on.
+void draw_readers(Random random, Scenario& scenario) {
+  const ClusterShape& shape = scenario.cluster;
+  if (!shape.lease_drift_percent || shape.metadata < 3 || !random.chance(1, 2)) return;
+  Workload load = scenario.workload.front();
+  load.clients = load.at_once = 1;
+  load.mix = {.stat = 1, .list = 1};
+  load.think = 50ms;
+  scenario.workload.push_back(load);
+  for (int i = 0; i < 3; ++i)
+    scenario.faults.push_back({.at = draw_duration(random, kFaultsFrom, kFaultsUntil - 5s),
+                               .kind = FaultKind::kPartition,
+                               .victim = "metadata:leader",
+                               .peer = "metadata:all",
+                               .duration = draw_duration(random, 2s, 5s)});
+}
+
 // Half of those who pack go so fast from a sealed block to its end that some are compacted.
 void draw_compaction(Random random, ClusterShape& shape) {
   if (!shape.pack || random.chance(1, 2)) return;
@@ -424,6 +484,9 @@ Scenario draw_scenario(uint64_t seed) {
   draw_crashes(random.fork("crashes"), scenario);
   draw_lasting(random.fork("lasting"), scenario);
   draw_drains(random.fork("drains"), scenario);
+  draw_zone_outage(random.fork("zone outage"), scenario);
+  draw_large_puts(random.fork("large puts"), scenario);
+  draw_readers(random.fork("readers"), scenario);
   for (size_t i = 0; i < std::size(kTroubles); ++i)
     draw_trouble(kTroubles[i], random.fork("trouble", i), scenario.faults);
   std::ranges::sort(scenario.faults, {}, [](const Fault& fault) {
