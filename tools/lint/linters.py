@@ -23,7 +23,7 @@ FIRST_RELEASE = "de32b9c"
 PYTHON_TOOLS = ROOT / "build/linters"
 PASSED = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache",
                       "dogfs/clang-tidy.json")
-TOGETHER = 8  # files
+TOGETHER = 32  # files
 COMPILER = ["-std=c++2b", "-DBOOST_ASIO_SEPARATE_COMPILATION", "-DBOOST_ASIO_NO_DEPRECATED",
             "-DFMT_SHARED", "-DSPDLOG_COMPILED_LIB", "-DSPDLOG_FMT_EXTERNAL", "-DSPDLOG_SHARED_LIB",
             "-DDOGFS_VERSION=\"\"", "-DDOGFS_PROGRAM=\"\"", "-DDOGFS_EXAMPLE=\"\"",
@@ -102,16 +102,35 @@ def tidy(path: pathlib.Path, generated: pathlib.Path) -> str:
     return "" if done.returncode == 0 else done.stdout + done.stderr
 
 
+def compile_errors(path: pathlib.Path, generated: pathlib.Path) -> str:
+    done = subprocess.run(
+        ["clang++-19", "-fsyntax-only", "-w", "-ferror-limit=0", *COMPILER, "-isystem", generated,
+         path], cwd=ROOT, capture_output=True, text=True, check=False)
+    return "" if done.returncode == 0 else done.stderr or "the compiler failed"
+
+
+def blamed(files: list[pathlib.Path], output: str) -> list[pathlib.Path]:
+    """The files that a failed tool names in its errors; the second half if it names none."""
+    named = set(re.findall(r"^(.+?):\d+:\d+: (?:fatal )?error", output, re.M))
+    found = [file for file in files if str(file) in named]
+    return found if 0 < len(found) < len(files) else files[len(files) // 2:]
+
+
 def tidy_together(files: list[pathlib.Path], generated: pathlib.Path) -> dict[pathlib.Path, str]:
     """What clang-tidy finds in each file. Most of its time goes into what they include, so it reads
-    several as one; and each alone when they cannot be, or when it finds something."""
-    if len(files) > 1:
-        with tempfile.NamedTemporaryFile("w", suffix=".cc", dir=generated) as whole:
-            whole.writelines(f'#include "{file}"\n' for file in files)
-            whole.flush()
-            if not tidy(pathlib.Path(whole.name), generated):
-                return dict.fromkeys(files, "")
-    return {file: tidy(file, generated) for file in files}
+    many as one. Files whose private names collide, or that have findings, are read apart."""
+    if len(files) == 1:
+        return {files[0]: tidy(files[0], generated)}
+    with tempfile.NamedTemporaryFile("w", suffix=".cc", dir=generated) as whole:
+        whole.writelines(f'#include "{file}"\n' for file in files)
+        whole.flush()
+        path = pathlib.Path(whole.name)
+        output = compile_errors(path, generated) or tidy(path, generated)
+    if not output:
+        return dict.fromkeys(files, "")
+    apart = blamed(files, output)
+    rest = [file for file in files if file not in apart]
+    return tidy_together(rest, generated) | tidy_together(apart, generated)
 
 
 def run_tidy(files: list[pathlib.Path]) -> bool:
@@ -132,7 +151,8 @@ def run_tidy(files: list[pathlib.Path]) -> bool:
     generated = generate_sources()
     good = True
     groups = []
-    for _, folder in itertools.groupby(sorted(open_files), lambda file: file.parent):
+    for _, folder in itertools.groupby(sorted(open_files),
+                                       lambda file: file.relative_to(ROOT).parts[0]):
         waiting = list(folder)
         groups += [waiting[at:at + TOGETHER] for at in range(0, len(waiting), TOGETHER)]
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
