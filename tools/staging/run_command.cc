@@ -55,9 +55,12 @@ std::map<std::string, std::string> left_out(const sim::Scenario& scenario) {
   std::map<std::string, std::string> reasons;
   for (const auto* faults : {&scenario.faults, &scenario.lasting})
     for (const sim::Fault& fault : *faults)
-      if (const char* why = cannot_be_staged(fault)) reasons[sim::describe(fault)] = why;
+      if (const char* why = cannot_be_staged(fault, scenario)) reasons[sim::describe(fault)] = why;
   if (scenario.appending.clients > 0)
     reasons["clients that append"] = "only the clients of `workload` are here";
+  if (scenario.objects.clients > 0)
+    reasons["clients of S3"] = "only the clients of `workload` are here";
+  if (scenario.cluster.zones > 0) reasons["zones"] = "each chunk server is a zone of its own";
   return reasons;
 }
 
@@ -100,10 +103,13 @@ Result<Verdicts> run_one(Output& output, const sim::Scenario& scenario, const st
   const bool simulated = simulate(output, scenario, seed);
   TRY(directory, new_directory(wanted));
   TRY(laid_out, StagedCluster::lay_out(directory, scenario.cluster, *network));
-  StagedCluster cluster(std::move(laid_out), *network);
   const StagedOptions options{.seed = seed,
                               .tell = [&](const std::string& line) { output.line(line); }};
-  const auto result = run_staged(scenario, cluster, options);
+  const auto result = [&]() -> Result<StagedResult> {
+    StagedCluster cluster(std::move(laid_out), *network);
+    if (fills_disks(scenario)) TRY_VOID(cluster.mount_own_disks());
+    return run_staged(scenario, cluster, options);
+  }();
   if (result) report(output, scenario, simulated, *result);
   if (result && result->ok()) {
     std::error_code error;

@@ -201,6 +201,20 @@ Result<void> StagedCluster::mount(const std::string& server) {
   return bring_back(node);
 }
 
+Result<void> StagedCluster::mount_own_disks() {
+  for (const auto& node : cluster_.nodes())
+    for (const auto& disk : disks(node)) TRY_VOID(own_disks_.mount(disk));
+  return {};
+}
+
+Result<void> StagedCluster::set_full(const std::string& server, bool full) {
+  const std::lock_guard lock(mutex_);
+  TRY(node, cluster_.find(server));
+  const int reasons = states_[server].full += full ? 1 : -1;
+  for (const auto& disk : disks(node)) TRY_VOID(StagedDisks::set_full(disk, reasons > 0));
+  return {};
+}
+
 Result<uint64_t> StagedCluster::rot(const std::string& server, uint64_t bits, Random random) {
   const std::lock_guard lock(mutex_);
   TRY(node, cluster_.find(server));

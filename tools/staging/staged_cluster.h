@@ -14,6 +14,7 @@
 #include "core/base/random.h"
 #include "sim/run/scenario.h"
 #include "tools/dogfs/local_cluster.h"
+#include "tools/staging/staged_disks.h"
 #include "tools/staging/staged_network.h"
 
 namespace dogfs::tool {
@@ -47,6 +48,10 @@ class StagedCluster {
   // It starts on an empty mount point; and again with what it had.
   Result<void> unmount(const std::string& server);
   Result<void> mount(const std::string& server);
+  // Before start_all(): every data directory gets a file system of its own, which can be full, but
+  // not lost or unmounted.
+  Result<void> mount_own_disks();
+  Result<void> set_full(const std::string& server, bool full);
   // Flips so many bits in files of its data; how many were. Of a metadata server in the older half
   // of its log: at its end, damage cannot be told from a write that was torn.
   Result<uint64_t> rot(const std::string& server, uint64_t bits, Random random);
@@ -55,6 +60,7 @@ class StagedCluster {
   struct State {
     int down = 0;  // reasons
     int paused = 0;
+    int full = 0;
     bool lost = false;  // its disk, since it was started last
   };
   std::vector<std::filesystem::path> disks(const LocalNode& node) const;
@@ -65,6 +71,7 @@ class StagedCluster {
 
   LocalCluster cluster_;
   StagedNetwork& network_;
+  StagedDisks own_disks_;
   std::mutex mutex_;
   std::map<std::string, State> states_;
 };

@@ -19,7 +19,16 @@ constexpr std::string_view kChunk = "chunk-";
 
 }  // namespace
 
-const char* cannot_be_staged(const Fault& fault) {
+bool fills_disks(const sim::Scenario& scenario) {
+  const auto has = [&](FaultKind kind) {
+    return std::ranges::count(scenario.faults, kind, &Fault::kind) +
+               std::ranges::count(scenario.lasting, kind, &Fault::kind) >
+           0;
+  };
+  return has(FaultKind::kDiskFull) && !has(FaultKind::kLostDisk) && !has(FaultKind::kMissingMount);
+}
+
+const char* cannot_be_staged(const Fault& fault, const sim::Scenario& scenario) {
   const bool down = fault.kind == FaultKind::kKill || fault.kind == FaultKind::kPowerLoss;
   if (fault.victim.starts_with("client") || fault.peer.starts_with("client"))
     return "the clients are one process";
@@ -40,7 +49,8 @@ const char* cannot_be_staged(const Fault& fault) {
     case FaultKind::kDiskStall:
     case FaultKind::kSectorErrors:
     case FaultKind::kDeadDisk: return "it takes a disk that fails";
-    case FaultKind::kDiskFull: return "it takes a file system of its own";
+    case FaultKind::kDiskFull:
+      return fills_disks(scenario) ? nullptr : "disks are also lost or unmounted in this scenario";
     case FaultKind::kWallClock: return "the clock is the machine's";
   }
   return "it is not known";
@@ -60,7 +70,7 @@ StagedFaults::StagedFaults(Env& env, const sim::RunClock& clock, StagedCluster& 
 Task<> StagedFaults::run() {
   co_await nursery(env_, [this](Nursery& children) {
     for (const Fault& fault : scenario_.faults)
-      if (cannot_be_staged(fault) == nullptr) children.spawn(stage(fault));
+      if (cannot_be_staged(fault, scenario_) == nullptr) children.spawn(stage(fault));
     return children.join();
   });
 }
@@ -107,7 +117,7 @@ Task<> StagedFaults::end(End end) {
 
 Task<> StagedFaults::begin_lasting() {
   for (const Fault& fault : scenario_.lasting) {
-    if (cannot_be_staged(fault) != nullptr) continue;
+    if (cannot_be_staged(fault, scenario_) != nullptr) continue;
     for (const auto& victim : victims(fault.victim)) {
       excused_.insert(victim);
       (void)co_await begin(fault, victim);
@@ -129,6 +139,9 @@ Result<StagedFaults::End> StagedFaults::act(const Fault& fault, const std::strin
     case FaultKind::kMissingMount:
       TRY_VOID(cluster.unmount(victim));
       return [&cluster, victim] { return cluster.mount(victim); };
+    case FaultKind::kDiskFull:
+      TRY_VOID(cluster.set_full(victim, true));
+      return [&cluster, victim] { return cluster.set_full(victim, false); };
     case FaultKind::kBitRot: {
       TRY(flipped, cluster.rot(victim, fault.amount, random));
       (void)flipped;

@@ -17,7 +17,9 @@
 namespace dogfs::tool {
 
 // Why real servers cannot be done this to; nullptr: they can.
-const char* cannot_be_staged(const sim::Fault& fault);
+const char* cannot_be_staged(const sim::Fault& fault, const sim::Scenario& scenario);
+// Whether disks are made full: StagedCluster::mount_own_disks has to come first.
+bool fills_disks(const sim::Scenario& scenario);
 
 class StagedFaults {
  public:
