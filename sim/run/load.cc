@@ -166,7 +166,7 @@ bool Load::can_be_whole() const {
   const auto policy = placement::Policy::parse(scenario_.cluster.policy);
   const auto left = std::ranges::count_if(
       cluster_.chunk(), [this](Host* host) { return !cluster_.is_excused(*host); });
-  return scenario_.within_budget && static_cast<uint32_t>(left) >= policy->width();
+  return scenario_.expect.durable && static_cast<uint32_t>(left) >= policy->width();
 }
 
 // What the leader says has to agree with what is there.
