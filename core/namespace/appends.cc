@@ -6,6 +6,7 @@
 #include "core/base/check.h"
 #include "core/base/limits.h"
 #include "core/namespace/blocks.h"
+#include "core/namespace/cluster_version.h"
 #include "core/namespace/files.h"
 #include "core/namespace/garbage.h"
 #include "core/namespace/layouts.h"
@@ -259,7 +260,22 @@ std::optional<AppendLog> previous_log(const Tables& tables, const AppendRow& app
   return append_log(append.previous, *before);
 }
 
-Result<> check_holders(const BlockRow& block, const FixAppend& operation) {
+bool is_gone(const Tables& tables, const ShardRow& replica) {
+  const auto* node = tables.map().find(replica.node);
+  return node == nullptr || node->state == NodeState::kGone;
+}
+
+// A quorum is asked because one of it has every acknowledged record. Of a pack, the row itself says
+// how far files' bytes go: when too many servers are gone, those that are left will do. Otherwise
+// 0.
+uint32_t smaller_seal_quorum(const Tables& tables, const BlockRow& block) {
+  if (!block.pack || tables.settings().settings.cluster_version < kPlacementsVersion) return 0;
+  uint32_t left = 0;
+  for (const ShardRow& replica : block.shards) left += !is_gone(tables, replica);
+  return left < append_seal_quorum(block.shards.size()) ? left : 0;
+}
+
+Result<> check_holders(const Tables& tables, const BlockRow& block, const FixAppend& operation) {
   for (size_t i = 0; i < operation.holders.size(); ++i) {
     const uint32_t index = operation.holders[i];
     const bool ascending = i == 0 || operation.holders[i - 1] < index;
@@ -268,13 +284,14 @@ Result<> check_holders(const BlockRow& block, const FixAppend& operation) {
                 "block {} does not have a replica {}, or the request names it twice",
                 operation.block, index);
   }
-  const size_t quorum = append_seal_quorum(block.shards.size());
+  const size_t smaller = smaller_seal_quorum(tables, block);
+  const size_t quorum = smaller > 0 ? smaller : append_seal_quorum(block.shards.size());
   if (operation.holders.size() >= quorum) return {};
   return fail(Code::kPrecondition, "only {} replicas of block {} have all its bytes; {} are needed",
               operation.holders.size(), operation.block, quorum);
 }
 
-Result<> check_fix(const BlockRow& block, const FixAppend& operation) {
+Result<> check_fix(const Tables& tables, const BlockRow& block, const FixAppend& operation) {
   if (block.state != BlockState::kSealing || block.append->epoch != operation.epoch) {
     return fail(Code::kPrecondition,
                 "block {} is not being sealed at epoch {}; ask for its state again",
@@ -288,7 +305,7 @@ Result<> check_fix(const BlockRow& block, const FixAppend& operation) {
     return fail(Code::kPrecondition, "block {} cannot end after {} bytes: files use it up to {}",
                 operation.block, operation.length, block.append->claimed);
   }
-  return check_holders(block, operation);
+  return check_holders(tables, block, operation);
 }
 
 // Ends a block that is no more of its file: one that got no bytes, or one of a pack.
@@ -458,13 +475,14 @@ Response apply(Tables& tables, const EntryContext& entry, const BeginSeal& opera
                    .block = placed(operation.block, found.block, found.row.length()),
                    .ordinal = append.ordinal,
                    .capacity = append.capacity,
-                   .lost = lost_replicas(found.block)};
+                   .lost = lost_replicas(found.block),
+                   .quorum = smaller_seal_quorum(tables, found.block)};
 }
 
 Response apply(Tables& tables, const EntryContext& entry, const FixAppend& operation) {
   TRY(found, find_block(tables, operation.file, operation.block));
   if (found.block.state == BlockState::kSealed) return Done{};
-  TRY_VOID(check_fix(found.block, operation));
+  TRY_VOID(check_fix(tables, found.block, operation));
   FileRow& row = found.row;
   ++row.changes;
   row.modified = entry.wall;
@@ -475,6 +493,10 @@ Response apply(Tables& tables, const EntryContext& entry, const FixAppend& opera
   found.block.state = BlockState::kSealed;
   found.block.length = operation.length;
   mark_holders(found.block.shards, operation.holders);
+  // Readers turn to lost replicas last. These may come back, and be needed if the few are damaged.
+  if (smaller_seal_quorum(tables, found.block) > 0) {
+    for (ShardRow& replica : found.block.shards) replica.lost = !replica.durable;
+  }
   tables.put(operation.block, found.block);
   row.last_append = operation.block;
   if (row.pack) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/mutation.h"
+#include "core/namespace/commands.h"
 
 namespace dogfs::repair {
 namespace {
@@ -12,39 +13,55 @@ using metadata::ShardRow;
 using placement::ClusterMap;
 using placement::NodeState;
 
-NodeState state_of(const ClusterMap& map, NodeId node) {
-  const auto* known = map.find(node);
-  return known == nullptr ? NodeState::kGone : known->state;
+// The length of an open log is found by a quorum. That of a pack is known, as far as files use it.
+int needed_of(const BlockRow& row) {
+  if (!row.has_log()) return static_cast<int>(row.policy.data_shards());
+  return row.unsealed() && !row.pack
+             ? static_cast<int>(metadata::append_seal_quorum(row.shards.size()))
+             : 1;
+}
+
+bool holds_bytes(const BlockRow& row) {
+  if (row.state == metadata::BlockState::kSealed) return true;
+  return row.unsealed() && row.append && row.append->begun;
 }
 
 }  // namespace
 
+NodeState state_of(const ClusterMap& map, NodeId node, const Silence& silence) {
+  const auto* known = map.find(node);
+  if (known == nullptr) return NodeState::kGone;
+  if (known->state != NodeState::kDraining) return known->state;
+  if (silence.dead.contains(node)) return NodeState::kDead;
+  return silence.suspect.contains(node) ? NodeState::kSuspect : NodeState::kDraining;
+}
+
 Need need_of(const BlockRow& row, const ClusterMap& map, const Silence& silence) {
   Need need;
-  if (row.state != metadata::BlockState::kSealed || row.has_log()) return need;
+  if (!holds_bytes(row)) return need;
   std::vector<uint32_t> unhurried;
   int readable = 0;
   int silent = 0;
   for (uint32_t i = 0; i < row.shards.size(); ++i) {
     const ShardRow& shard = row.shards[i];
-    NodeState state = shard.durable ? state_of(map, shard.node) : NodeState::kGone;
-    if (state == NodeState::kDraining && silence.dead.contains(shard.node))
-      state = NodeState::kDead;
-    const bool waits = state == NodeState::kDead && silence.awaited.contains(shard.node);
-    silent += waits || state == NodeState::kSuspect;
+    const bool stored = row.unsealed() ? !shard.lost : shard.durable;
+    const NodeState state = stored ? state_of(map, shard.node, silence) : NodeState::kGone;
+    const bool awaited = state == NodeState::kDead && silence.awaited.contains(shard.node);
+    need.waits |= awaited || state == NodeState::kSuspect;
+    silent += state == NodeState::kDead || state == NodeState::kSuspect;
     readable += state == NodeState::kLive || state == NodeState::kDraining;
     if (state == NodeState::kDraining) need.move.push_back(i);
-    if (waits)
+    if (awaited)
       unhurried.push_back(i);
     else if (state == NodeState::kDead || state == NodeState::kGone)
       need.rebuild.push_back(i);
   }
-  need.margin = readable - static_cast<int>(row.policy.data_shards());
-  need.waits = silent > 0;
+  need.margin = readable - needed_of(row);
+  need.lacks = readable < std::ssize(row.shards);
   need.lost = need.margin + silent < 0;
   // The next loss would be one too many.
   if (need.margin <= 0) need.rebuild.insert(need.rebuild.end(), unhurried.begin(), unhurried.end());
-  if (need.margin < 0) {
+  if (need.margin < 0 || row.has_log()) {
     need.rebuild.clear();
     need.move.clear();
   }

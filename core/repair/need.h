@@ -18,6 +18,7 @@ struct Need {
   // be read, or only when those are back.
   int margin = 0;
   bool lost = false;              // not even then
+  bool lacks = false;             // some shard is missing, or on a silent server
   bool waits = false;             // for silent servers, which may come back with what they have
   std::vector<uint32_t> rebuild;  // shards that are missing, and can be had from others
   std::vector<uint32_t> move;     // on servers that are being emptied
@@ -28,11 +29,17 @@ struct Need {
 
 // What the states in the cluster map do not say.
 struct Silence {
-  std::set<NodeId> awaited;  // dead, and still given time to come back
-  std::set<NodeId> dead;     // though their state is that they are being emptied
+  std::set<NodeId> awaited;       // dead, and still given time to come back
+  std::set<NodeId> dead;          // though their state is that they are being emptied
+  std::set<NodeId> suspect = {};  // likewise
 };
 
-// Of a sealed block without append logs; others need nothing here.
+// As the map has it, but for a server that fell silent while it was emptied.
+placement::NodeState state_of(const placement::ClusterMap& map, NodeId node,
+                              const Silence& silence = {});
+
+// Blocks that are being written, and garbage, need nothing. An append log gets its margin and no
+// work: it is mended by being sealed and converted.
 Need need_of(const metadata::BlockRow& row, const placement::ClusterMap& map,
              const Silence& silence = {});
 

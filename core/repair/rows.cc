@@ -36,4 +36,17 @@ BlockId visit_blocks(const metadata::StateMachine& state, BlockId after, const V
   return {};
 }
 
+bool is_unused_pack(const metadata::StateMachine& state, BlockId block,
+                    const metadata::BlockRow& row) {
+  namespace key = metadata::key;
+  if (!row.pack || !row.unsealed()) return false;
+  for (auto at = state.tables().rows().seek(key::referrer(block, InodeId())); at.valid();
+       at.next()) {
+    const auto parsed = key::parse(at.key());
+    if (!parsed || parsed->id != block.value || parsed->tag != metadata::Tag::kReferrer) break;
+    if (key::file_of(parsed->tail) != row.append->file.file) return false;
+  }
+  return true;
+}
+
 }  // namespace dogfs::repair

@@ -16,4 +16,8 @@ using VisitBlock = std::function<void(BlockId block, const metadata::BlockRow& r
 // the next page; 0: there are no more.
 BlockId visit_blocks(const metadata::StateMachine& state, BlockId after, const VisitBlock& visit);
 
+// Whether this is the open block of a pack, and no file has bytes in it: its loss is none.
+bool is_unused_pack(const metadata::StateMachine& state, BlockId block,
+                    const metadata::BlockRow& row);
+
 }  // namespace dogfs::repair

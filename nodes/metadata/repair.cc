@@ -70,6 +70,8 @@ void Repair::look_at_servers() {
   silence_ = {};
   for (const auto& [id, node] : group_.state().cluster_map().nodes()) {
     if (node.kind != placement::NodeKind::kChunk) continue;
+    if (node.state == placement::NodeState::kDraining && liveness_.silent(id))
+      silence_.suspect.insert(id);
     const bool emptied = node.state == placement::NodeState::kDraining && liveness_.dead(id);
     if (node.state != placement::NodeState::kDead && !emptied) {
       dead_.erase(id);
@@ -90,7 +92,8 @@ uint64_t Repair::signs() const {
       digest.add(uint64_t{id.value})
           .add(static_cast<uint64_t>(node.state))
           .add(uint64_t{silence_.awaited.contains(id)})
-          .add(uint64_t{silence_.dead.contains(id)});
+          .add(uint64_t{silence_.dead.contains(id)})
+          .add(uint64_t{silence_.suspect.contains(id)});
   return digest.value();
 }
 
@@ -98,7 +101,8 @@ bool Repair::survey_due() const {
   if (!report_.surveyed) return true;
   const Duration since = env_.now() - surveyed_at_;
   if (since >= options_.survey_every) return true;
-  const bool done = given_.empty() && report_.repaired != repaired_seen_;
+  // Blocks are also mended by their conversion, or removed.
+  const bool done = given_.empty() && (report_.repaired != repaired_seen_ || report_.blocks > 0);
   return (done || signs() != signs_seen_) &&
          since >= std::max<Duration>(kSurveyAgainAfter, kSurveyShare * survey_took_);
 }
@@ -173,21 +177,23 @@ repair::Balance Repair::balance() {
 }
 
 void Repair::count(BlockId block, const metadata::BlockRow& row, Survey& found) {
-  if (!dead_.empty() && !row.is_garbage())
+  if (repair::is_unused_pack(group_.state(), block, row)) return;
+  const repair::Need need = repair::need_of(row, group_.state().cluster_map(), silence_);
+  // An open pack is sealed from the servers that are left once the dead ones count as gone.
+  const bool does_without = row.pack && row.unsealed() && need.margin >= 0;
+  if (!dead_.empty() && !row.is_garbage() && !does_without)
     for (const NodeId node : repair::nodes_of(row))
       if (dead_.contains(node)) needed_.insert(node);
-  const repair::Need need = repair::need_of(row, group_.state().cluster_map(), silence_);
   found.report.lost += need.lost;
   found.report.unreadable += need.margin < 0 && !need.lost;
-  found.report.at_risk += need.urgent();
+  found.report.at_risk += need.lacks && need.margin == 0;
   if (need.margin < 0 && found.unreadable.size() < kUnreadableMax) found.unreadable.insert(block);
-  const bool lacks = !need.rebuild.empty() || need.waits || need.margin < 0;
-  found.report.blocks += lacks;
-  found.report.moving += !lacks && !need.move.empty();
+  found.report.blocks += need.lacks;
+  found.report.moving += !need.lacks && !need.move.empty();
   // Planted bug M26: what came to nothing once is forgotten.
   if (need.any() && !(MUTANT("M26") && attempts(block) > 0))
     found.queue.emplace(rank_of(need), block);
-  if (lacks || need.any() || found.moves.size() >= kMovesMax) return;
+  if (need.lacks || need.any() || found.moves.size() >= kMovesMax) return;
   if (group_.state().settings().strategy != placement::StrategyKind::kWeightedSpread) return;
   const auto move = found.balance.move_for(row);
   if (!move) return;

@@ -28,7 +28,10 @@ constexpr Duration kSealTryLimit = 200ms;
 struct AppendSealer::Round {
   Round(Env& env, metadata::SealBegun b) : begun(std::move(b)), changed(env) {}
 
-  size_t quorum() const { return metadata::append_seal_quorum(begun.block.shards.size()); }
+  size_t quorum() const {
+    return begun.quorum > 0 ? begun.quorum
+                            : metadata::append_seal_quorum(begun.block.shards.size());
+  }
   const metadata::PlacedShard& longest() const {
     const auto found =
         std::ranges::max_element(begun.block.shards, {}, [&](const metadata::PlacedShard& shard) {

@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "tests/process/cluster.h"
+#include "tests/process/waiting.h"
 
 #include "tests/doctest.h"
 
@@ -66,8 +67,7 @@ void wait_until_healthy(const Cluster& cluster) {
 
 // A server that was killed is missed after some moments.
 void wait_until_missed(const Cluster& cluster) {
-  while (health(cluster).at("healthy")) {
-  }
+  CHECK(comes_true([&] { return health(cluster).at("healthy") == false; }));
 }
 
 }  // namespace
@@ -114,12 +114,23 @@ TEST_CASE("a chunk server is emptied, and then removed") {
   CHECK_EQ(drained.exit_code, 0);
   CHECK_EQ(admin({"remove", "chunk-2"}).exit_code, 4);  // it runs
   cluster.kill("chunk-2");
-  Outcome removed = admin({"remove", "chunk-2"});
-  for (int i = 0; i < 100 && removed.exit_code == 4; ++i) removed = admin({"remove", "chunk-2"});
-  CAPTURE(removed.err);
-  CHECK_EQ(removed.exit_code, 0);
+  CHECK(comes_true([&] { return admin({"remove", "chunk-2"}).exit_code == 0; }));
   wait_until_healthy(cluster);
   check_without_two(cluster, stored);
+}
+
+TEST_CASE("a small file whose open pack loses two of its three servers is repaired") {
+  const Cluster cluster({"--chunk", "6", "--policy", "rs-2-2", "--rebuild-after", "1s"});
+  const std::string bytes = noise(20'000, 1);
+  REQUIRE_EQ(cluster.put("/small", bytes).exit_code, 0);
+  const auto block = [&] { return cluster.dogfs({"why", "/small", "--json"}).lines().at(0); };
+  const auto copies = block().at("shards");
+  for (const size_t i : {1, 2}) lose(cluster, copies.at(i).at("server"));
+  wait_until_missed(cluster);
+  CHECK(comes_true([&] { return finds(health(cluster), "BLOCKS_AT_RISK"); }));
+  wait_until_healthy(cluster);
+  CHECK_EQ(block().at("there"), 4);
+  CHECK((cluster.get("/small") == bytes));
 }
 
 TEST_CASE("status tells of blocks that are lost for good") {
@@ -128,8 +139,7 @@ TEST_CASE("status tells of blocks that are lost for good") {
   for (const char* server : {"chunk-1", "chunk-2"}) lose(cluster, server);
   CHECK_EQ(cluster.control({"up", "--replace-lost"}).exit_code, 0);
   nlohmann::json status = health(cluster);
-  for (int i = 0; i < 100 && !finds(status, "DATA_LOST"); ++i) status = health(cluster);
-  CHECK(finds(status, "DATA_LOST"));
+  CHECK(comes_true([&] { return finds(status = health(cluster), "DATA_LOST"); }));
   CHECK_EQ(status.at("blocks_lost"), stored.size());
   CHECK_FALSE(status.at("healthy"));
 }

@@ -149,12 +149,14 @@ struct SealBegun {
   uint32_t ordinal = 0;
   uint64_t capacity = 0;
   std::vector<uint32_t> lost = {};  // replicas that were judged damaged
+  uint32_t quorum = 0;              // holders that will do; 0: append_seal_quorum
   void describe(auto& fields) {
     fields(1, "epoch", epoch);
     fields(2, "block", block);
     fields(3, "ordinal", ordinal);
     fields(4, "capacity", capacity);
     fields(5, "lost", lost, limits::kShardsMax);
+    fields(6, "quorum", quorum);
   }
   bool operator==(const SealBegun&) const = default;
 };

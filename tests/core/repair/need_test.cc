@@ -70,7 +70,7 @@ TEST_CASE("a block needs what its servers have lost") {
   scene.lose(5);
   CHECK_EQ(scene.need(), "margin -1:");
   scene.set(4, NodeState::kDead);
-  CHECK_EQ(scene.need(), "margin -1: lost");
+  CHECK_EQ(scene.need(), "margin -1:");  // they may only be switched off
   scene.set(4, NodeState::kLive);
   CHECK_EQ(scene.need(), "margin 0: 1 5");
 }
@@ -112,7 +112,22 @@ TEST_CASE("a server that dies while it is emptied is no source any more") {
   CHECK_EQ(scene.need(), "margin 1:");
 }
 
-TEST_CASE("open blocks, logs and garbage need nothing here") {
+TEST_CASE("an append log has a margin, and is lost with its replicas") {
+  Scene scene("rep-3");
+  scene.row.state = BlockState::kAppending;
+  scene.row.append = metadata::AppendRow{.begun = true};
+  CHECK_EQ(scene.need(), "margin 1:");
+  scene.lose(0);
+  scene.set(2, NodeState::kDead);
+  CHECK_EQ(scene.need(), "margin -1:");
+  scene.set(2, NodeState::kGone);
+  CHECK_EQ(scene.need(), "margin -1: lost");
+  scene.row.pack = true;
+  CHECK_EQ(scene.need(), "margin 0:");
+  CHECK(need_of(scene.row, scene.map).lacks);
+}
+
+TEST_CASE("open blocks, logs without records and garbage need nothing here") {
   Scene scene;
   scene.set(1, NodeState::kDead);
   for (const auto state :
