@@ -400,8 +400,10 @@ Task<Result<void>> Store::remove(ShardName name, PlacementVersion until) {
   const Turn turn(*this, name);
   if (until != kAnyPlacement) {
     const auto facts = co_await stat(name);
-    // One whose footer is damaged nobody can read, whoever put it here.
-    if (!facts && !facts.error().is(Code::kCorrupt)) co_return fail(facts.error());
+    // One whose footer is damaged, or whose file has vanished, nobody can read, whoever put it
+    // here.
+    if (!facts && !facts.error().is(Code::kCorrupt) && !facts.error().is(Code::kNotFound))
+      co_return fail(facts.error());
     if (facts && facts->placement > until)
       co_return fail(Code::kNotFound, "{} was put here anew", describe(name));
   }

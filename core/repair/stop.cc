@@ -14,13 +14,11 @@ using placement::NodeState;
 
 // Of the replicas of a log a majority has to be there; of sealed blocks need_of() knows.
 int margin_of(const BlockRow& row, const ClusterMap& map, const Silence& silence) {
-  if (!row.has_log()) return need_of(row, map, silence).margin;
+  if (!row.unsealed()) return need_of(row, map, silence).margin;
   int there = 0;
   for (const auto& shard : row.shards) {
-    const auto* node = map.find(shard.node);
-    if (node == nullptr) continue;
-    there += node->state == NodeState::kLive ||
-             (node->state == NodeState::kDraining && !silence.dead.contains(shard.node));
+    const NodeState state = state_of(map, shard.node, silence);
+    there += !shard.lost && (state == NodeState::kLive || state == NodeState::kDraining);
   }
   return there - static_cast<int>(row.shards.size() / 2 + 1);
 }
@@ -51,7 +49,8 @@ void StopEffect::add(const BlockRow& row) {
   if (!concerned || row.state == metadata::BlockState::kOpen) return;
   const int before = margin_of(row, now_, silence_);
   const int after = margin_of(row, then_, silence_);
-  unreadable_ += after < 0 && before >= 0;
+  unreadable_ += after < 0 && after < before && !need_of(row, now_, silence_).lost;
+  stuck_ += before < 0;
   at_risk_ += after == 0 && before > 0;
   without_place_ += row.policy.width() > live_;
 }

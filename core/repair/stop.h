@@ -25,12 +25,14 @@ class StopEffect {
 
   // What each of them has.
   const std::map<NodeId, Use>& use() const { return use_; }
-  // Blocks of which too few shards would be left to read them, and are not now.
+  // Blocks of which too few shards would be left to read them, and fewer than now.
   uint64_t unreadable() const { return unreadable_; }
   // Blocks that the next loss would make unreadable, and now would not.
   uint64_t at_risk() const { return at_risk_; }
   // Blocks with more shards than the other servers can take, one each.
   uint64_t without_place() const { return without_place_; }
+  // Blocks that cannot be moved now, for too few of their shards are left.
+  uint64_t stuck() const { return stuck_; }
   // Chunk servers that would be left for new shards.
   uint32_t live() const { return live_; }
 
@@ -42,6 +44,7 @@ class StopEffect {
   uint32_t live_ = 0;
   uint64_t unreadable_ = 0;
   uint64_t at_risk_ = 0;
+  uint64_t stuck_ = 0;
   uint64_t without_place_ = 0;
 };
 

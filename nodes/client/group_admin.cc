@@ -232,7 +232,8 @@ Task<Result<ServersView>> GroupAdmin::change_servers(std::vector<std::string> se
                             .reports = row.reports(),
                             .missing = row.missing(),
                             .unknown = row.unknown(),
-                            .address = row.address()});
+                            .address = row.address(),
+                            .silent = row.silent()});
   co_return view;
 }
 

@@ -61,6 +61,7 @@ struct ServersView {
     uint64_t missing = 0;  // shards that the last one did not name, and the metadata do
     uint64_t unknown = 0;  // the other way round
     std::string address;
+    bool silent = false;
   };
   std::vector<Server> servers;
   uint64_t unreadable = 0;     // blocks that could not be read

@@ -283,6 +283,13 @@ Task<bool> MetadataService::record_deleted(metadata::AckDeleted deleted) {
 Task<size_t> MetadataService::record_verdicts(NodeId node,
                                               std::vector<metadata::ShardVerdict> verdicts) {
   const size_t count = verdicts.size();
+  // Reports leave out what cannot be read, so this is the only word of a damaged stray.
+  for (const auto& verdict : verdicts)
+    if (!verdict.sound)
+      parts_.strays.suspect(node, {.block = verdict.block,
+                                   .index = verdict.index,
+                                   .generation = verdict.generation,
+                                   .until = {}});
   std::erase_if(verdicts, [&](const metadata::ShardVerdict& verdict) {
     return !metadata::judged(parts_.group.state().tables(), node, verdict);
   });

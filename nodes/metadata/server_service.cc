@@ -84,7 +84,7 @@ Result<std::set<NodeId>> ServerService::find(const proto::ChangeServersRequest& 
 repair::Silence ServerService::silence() const {
   repair::Silence silence;
   for (const auto& [id, node] : group_.state().cluster_map().nodes())
-    if (node.state == NodeState::kDraining && liveness_.dead(id)) silence.dead.insert(id);
+    if (node.state == NodeState::kDraining && liveness_.silent(id)) silence.suspect.insert(id);
   return silence;
 }
 
@@ -163,6 +163,7 @@ rpc::Reply ServerService::answer(const StopEffect& effect) const {
     row.set_node(id.value);
     row.set_name(node->name);
     row.set_address(node->address);
+    row.set_silent(liveness_.silent(id));
     servers.insert(id);
     row.set_state(static_cast<uint32_t>(node->state));
     row.set_shards(use.shards);
@@ -180,6 +181,11 @@ rpc::Reply ServerService::answer(const StopEffect& effect) const {
   }
   if (const auto possible = check_empty(servers, effect); !possible)
     reply.set_obstacle(possible.error().message);
+  else if (effect.stuck() > 0)
+    reply.set_obstacle(
+        fmt::format("{} blocks have too few shards left to be moved; start the silent chunk "
+                    "servers, or remove the files that dogfs fsck names",
+                    effect.stuck()));
   reply.set_unreadable(effect.unreadable());
   reply.set_at_risk(effect.at_risk());
   reply.set_without_place(effect.without_place());

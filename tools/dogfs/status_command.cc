@@ -49,6 +49,10 @@ std::string present(const Health& health, placement::NodeKind kind) {
     for (const auto& member : health.group.members) live += member.heard;
     return fmt::format("{} of {}", live, health.group.members.size());
   }
+  for (const auto& server : health.group.disks) {
+    const auto* node = map.find(server.node);
+    live -= server.dead && node != nullptr && node->state == placement::NodeState::kDraining;
+  }
   return fmt::format("{} of {}", live, map.registered(kind));
 }
 

@@ -507,6 +507,8 @@ Task<> lose_a_file(Env& env) {
   CHECK_EQ(code_of(co_await get(*store, shard_name(1))), Code::kNotFound);
   CHECK(co_await store->stat(shard_name(2)));
   CHECK(co_await get(*store, shard_name(2)));
+  CHECK(co_await store->remove(shard_name(1), PlacementVersion(2)));
+  CHECK_EQ(store->shard_count(), 1u);
 }
 
 TEST_CASE("a file that vanished behind the server's back is noticed") {

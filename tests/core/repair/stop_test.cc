@@ -64,6 +64,7 @@ TEST_CASE("a server that died while it was emptied has nothing to read from") {
     return effect.unreadable();
   };
   CHECK_EQ(unreadable({}), 0);
+  CHECK_EQ(unreadable({.suspect = {NodeId(3)}}), 1);
   CHECK_EQ(unreadable({.awaited = {}, .dead = {NodeId(3)}}), 1);
 }
 
@@ -79,6 +80,12 @@ TEST_CASE("of the replicas of an append log a majority has to stay") {
   StopEffect two(seven_servers(), {NodeId(1), NodeId(3)}, {});
   two.add(row);
   CHECK_EQ(two.unreadable(), 1);
+  auto map = seven_servers();
+  for (const uint32_t node : {1, 3}) REQUIRE(map.set_state(NodeId(node), NodeState::kSuspect));
+  StopEffect last(map, {NodeId(2)}, {});
+  last.add(row);
+  CHECK_EQ(last.unreadable(), 1);
+  CHECK_EQ(last.stuck(), 1);
 }
 
 }  // namespace dogfs::repair
