@@ -540,10 +540,10 @@ Task<Result<ShardOrigin>> Disks::origin(ShardName name) {
       [=](Store& store) { return store.origin(name); });
 }
 
-Task<Result<ShardFacts>> Disks::verify(ShardName name) {
+Task<Result<ShardFacts>> Disks::verify(ShardName name, bool may_doubt) {
   return first_success<ShardFacts>(
       name, {Code::kNotFound, fmt::format("{} is not here", describe(name))},
-      [=](Store& store) { return store.verify(name); }, /*may_doubt=*/false);
+      [=](Store& store) { return store.verify(name); }, may_doubt);
 }
 
 Task<std::vector<Store::Listed>> Disks::list(ShardName after, size_t count) {

@@ -88,7 +88,7 @@ class Disks {
                                           std::optional<uint32_t> checksum);
   Task<Result<ShardFacts>> stat(ShardName name);
   Task<Result<ShardOrigin>> origin(ShardName name);
-  Task<Result<ShardFacts>> verify(ShardName name);
+  Task<Result<ShardFacts>> verify(ShardName name, bool may_doubt = false);
   Task<std::vector<Store::Listed>> list(ShardName after, size_t count);
   Task<> look_again();
   Task<Result<void>> remove(ShardName name, PlacementVersion until = kAnyPlacement);

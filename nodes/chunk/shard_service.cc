@@ -127,9 +127,17 @@ Task<Result<Buffer>> ShardService::read_log(chunk::ShardName name, uint64_t offs
 }
 
 ShardService::Answered<proto::ShardStatReply> ShardService::stat(proto::ShardStatRequest request) {
-  CO_TRY(facts, co_await disks_.stat(name_of(request.name())));
-  CO_TRY(origin, co_await disks_.origin(name_of(request.name())));
+  const chunk::ShardName name = name_of(request.name());
   rpc::Answer<proto::ShardStatReply> answer;
+  if (logs_.contains(name)) {
+    if (request.verify()) CO_TRY_VOID(co_await logs_.verify(name));
+    CO_TRY(log, co_await logs_.find(name));
+    answer.message.set_length(log->length());
+    co_return answer;
+  }
+  if (request.verify()) CO_TRY_VOID(co_await disks_.verify(name, /*may_doubt=*/true));
+  CO_TRY(facts, co_await disks_.stat(name));
+  CO_TRY(origin, co_await disks_.origin(name));
   answer.message.set_length(facts.shard_length);
   answer.message.set_checksum(facts.checksum);
   answer.message.set_block_length(facts.block_length);

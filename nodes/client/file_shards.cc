@@ -12,6 +12,7 @@ namespace dogfs::nodes {
 namespace {
 
 constexpr Duration kAskShardLimit = 3s;
+constexpr Duration kVerifyShardLimit = 5min;
 constexpr size_t kKnownShardsMax = 100'000;
 
 using State = ShardPlace::State;
@@ -19,8 +20,8 @@ using State = ShardPlace::State;
 class ShardQuestions {
  public:
   ShardQuestions(rpc::Client& rpc, const metadata::LocatedBlock& block,
-                 std::vector<ShardPlace>& places)
-      : rpc_(rpc), block_(block), places_(places) {}
+                 std::vector<ShardPlace>& places, bool verify)
+      : rpc_(rpc), block_(block), places_(places), verify_(verify) {}
 
   Task<> ask_all(Nursery& children) {
     for (const auto& shard : block_.shards)
@@ -31,15 +32,26 @@ class ShardQuestions {
  private:
   Task<> ask(metadata::LocatedShard shard, ShardPlace& place) {
     place.node = shard.node;
+    using placement::NodeState;
+    if (shard.state == NodeState::kGone) co_return;
+    place.leaves = shard.state == NodeState::kDraining;
+    const bool heard = place.leaves || shard.state == NodeState::kLive;
+    // A log that was just opened may not exist yet: its server is taken at the leader's word.
+    if (block_.open_end()) {
+      place.state = heard ? State::kThere : State::kSilent;
+      if (!heard) place.trouble = placement::state_name(shard.state);
+      co_return;
+    }
     const auto address = Address::parse(shard.address);
     proto::ShardStatRequest question;
     question.mutable_name()->set_block(block_.block.value);
     question.mutable_name()->set_shard(shard.index);
     question.mutable_name()->set_generation(block_.generation.value);
+    question.set_verify(verify_);
     Result<rpc::Reply> reply = fail(Code::kUnavailable, "it has no address");
     if (address)
       reply = co_await rpc_.call(*address, rpc::Method::kShardStat, rpc::serialize(question),
-                                 kAskShardLimit);
+                                 verify_ && heard ? kVerifyShardLimit : kAskShardLimit);
     proto::ShardStatReply facts;
     if (!reply) {
       const Error& error = reply.error();
@@ -57,29 +69,14 @@ class ShardQuestions {
   rpc::Client& rpc_;
   const metadata::LocatedBlock& block_;
   std::vector<ShardPlace>& places_;
+  const bool verify_;
 };
 
-// Of append logs their servers are taken at the leader's word.
-std::vector<ShardPlace> places_of(const metadata::LocatedBlock& block) {
-  std::vector<ShardPlace> places(block.log ? block.shards.size() : block.policy.width());
+Task<std::vector<ShardPlace>> ask_servers(Env& env, rpc::Client& rpc, metadata::LocatedBlock block,
+                                          bool verify) {
+  std::vector<ShardPlace> places(block.policy.width());
   for (uint32_t i = 0; i < places.size(); ++i) places[i].index = i;
-  if (!block.log) return places;
-  for (size_t i = 0; i < places.size(); ++i) {
-    const auto& shard = block.shards[i];
-    const bool live = shard.state == placement::NodeState::kLive;
-    places[i] = {.index = shard.index,
-                 .node = shard.node,
-                 .state = live ? State::kThere : State::kSilent,
-                 .trouble = live ? "" : std::string(placement::state_name(shard.state))};
-  }
-  return places;
-}
-
-Task<std::vector<ShardPlace>> ask_servers(Env& env, rpc::Client& rpc,
-                                          metadata::LocatedBlock block) {
-  std::vector<ShardPlace> places = places_of(block);
-  if (block.log) co_return places;
-  ShardQuestions questions(rpc, block, places);
+  ShardQuestions questions(rpc, block, places, verify);
   co_await nursery(env, [&](Nursery& children) { return questions.ask_all(children); });
   co_return places;
 }
@@ -104,11 +101,11 @@ Task<Result<FileShards>> find_shards(Env& env, rpc::Client& rpc, Session& sessio
     for (const auto& block : location.blocks) {
       offset = block.file_offset + block.length;
       const std::pair key(block.block, block.placement_version);
-      auto places = known.find(key);
-      if (places == known.end()) {
-        if (known.size() >= kKnownShardsMax) known.clear();
-        auto told = co_await ask_servers(env, rpc, block);
-        places = known.insert_or_assign(key, std::move(told)).first;
+      auto places = known.blocks.find(key);
+      if (places == known.blocks.end()) {
+        if (known.blocks.size() >= kKnownShardsMax) known.blocks.clear();
+        auto told = co_await ask_servers(env, rpc, block, known.verify);
+        places = known.blocks.insert_or_assign(key, std::move(told)).first;
       }
       found.blocks.push_back({block, places->second});
     }

@@ -1,7 +1,7 @@
 #pragma once
 // FileShards: where the shards of a file lie, and what their servers say of each when they are
-// asked: not whether its bytes are sound, which reading them tells, but that its file is there and
-// has the checksum that the metadata demand.
+// asked: that its file is there and has the checksum that the metadata demand; and on request, that
+// its bytes are sound.
 
 #include <cstdint>
 #include <map>
@@ -35,6 +35,7 @@ struct ShardPlace {
   NodeId node;  // 0: none
   State state = State::kNone;
   std::string trouble;  // of kLost and kSilent
+  bool leaves = false;  // its server is being emptied
 };
 
 struct BlockShards {
@@ -42,7 +43,10 @@ struct BlockShards {
   std::vector<ShardPlace> shards;  // all that the policy has, by index
   size_t count(ShardPlace::State state) const;
   // So many have to be there for the block to be read.
-  size_t needed() const { return block.log ? 1 : block.policy.data_shards(); }
+  size_t needed() const {
+    if (block.open_end()) return metadata::append_seal_quorum(shards.size());
+    return block.log ? 1 : block.policy.data_shards();
+  }
 };
 
 struct FileShards {
@@ -51,8 +55,12 @@ struct FileShards {
   std::vector<BlockShards> blocks;
 };
 
-// Blocks that were asked about before, as they are shared by many small files, by placement.
-using KnownShards = std::map<std::pair<BlockId, PlacementVersion>, std::vector<ShardPlace>>;
+// What the questions about many files share.
+struct KnownShards {
+  bool verify = false;  // servers read each shard, all of it
+  // Blocks that were asked about before, as they are shared by many small files, by placement.
+  std::map<std::pair<BlockId, PlacementVersion>, std::vector<ShardPlace>> blocks;
+};
 
 // kNotFound; kPrecondition: it is a directory; kUnavailable.
 Task<Result<FileShards>> find_shards(Env& env, rpc::Client& rpc, Session& session, std::string path,

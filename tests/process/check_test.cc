@@ -52,12 +52,40 @@ TEST_CASE("a shard that is not where it should be is told, found and made anew")
   CHECK((cluster.get("/f") == content));
 }
 
+TEST_CASE("a deep check finds rotten bytes") {
+  const Cluster cluster({"--chunk", "3", "--policy", "rs-2-1"});
+  CHECK_EQ(cluster.put("/f", noise(300'000, 3), {"--no-pack"}).exit_code, 0);
+  CHECK_EQ(cluster.dogfs({"fsck", "--deep", "--names-only"}).exit_code, 0);
+  for (const auto& file : fs::recursive_directory_iterator(cluster.directory())) {
+    if (file.path().extension() != ".shard") continue;
+    std::string bytes = read_file(file.path());
+    bytes[1000] ^= 1;
+    write_file(file.path(), bytes);
+  }
+  CHECK_EQ(summary_of(cluster.dogfs({"fsck", "--deep", "--json"})).at("files_lost"), 1);
+}
+
+TEST_CASE("a small file whose copies are gone is named, until it is removed") {
+  const Cluster cluster({"--chunk", "3", "--policy", "rs-2-1"});
+  CHECK_EQ(cluster.put("/small", noise(20'000, 3)).exit_code, 0);
+  CHECK_EQ(cluster.dogfs({"fsck", "--deep", "--names-only"}).exit_code, 0);
+  for (const char* server : {"chunk-1", "chunk-2", "chunk-3"}) {
+    cluster.kill(server);
+    fs::remove_all(fs::path(cluster.directory()) / server / "data" / "appends");
+  }
+  cluster.up();
+  CHECK(comes_true([&] { return cluster.dogfs({"fsck"}).out.contains("LOST"); }));
+  CHECK(comes_true([&] { return cluster.dogfs({"status"}).out.contains("/small"); }));
+  CHECK_EQ(cluster.dogfs({"rm", "/small"}).exit_code, 0);
+  CHECK_EQ(cluster.dogfs({"status", "--wait", "healthy", "--timeout", "2m"}).exit_code, 0);
+}
+
 TEST_CASE("files whose shards are on dead servers are named") {
   const Cluster cluster({"--chunk", "3", "--policy", "rs-2-1"});
   CHECK_EQ(cluster.put("/lost", noise(300'000, 3), {"--no-pack"}).exit_code, 0);
   cluster.kill("chunk-1");
   cluster.kill("chunk-2");
-  const Outcome outcome = cluster.dogfs({"fsck", "/", "--names-only"});
+  const Outcome outcome = cluster.dogfs({"fsck", "/"});
   CAPTURE(outcome.out);
   CHECK_EQ(outcome.exit_code, 6);
   CHECK_NE(outcome.out.find("/lost: the block at 0 has 1 of 3 shards, 2 more on silent servers"),

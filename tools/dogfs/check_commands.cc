@@ -41,6 +41,7 @@ struct CheckRequest {
   std::string cluster;
   std::vector<std::string> paths;
   bool names_only = false;
+  bool deep = false;
 };
 
 std::string_view state_text(ShardState state) {
@@ -71,8 +72,9 @@ class Names {
 
 std::string describe(const ShardPlace& place) {
   switch (place.state) {
-    case ShardState::kThere: return "there";
-    case ShardState::kNone: return "missing; it is made anew by itself";
+    case ShardState::kThere:
+      return place.leaves ? "there; to be moved, as its server is being emptied" : "there";
+    case ShardState::kNone: return "missing; it is rebuilt if enough others are there";
     case ShardState::kLost:
       return fmt::format("lost: {}; its server is going to notice, or: dogfs fsck", place.trouble);
     case ShardState::kSilent: return fmt::format("its server does not answer: {}", place.trouble);
@@ -88,7 +90,8 @@ void show_block(Output& output, const Names& names, const std::string& path,
     shards.push_back({{"shard", place.index},
                       {"server", names.of(place.node)},
                       {"state", state_text(place.state)},
-                      {"trouble", place.trouble}});
+                      {"trouble", place.trouble},
+                      {"to_be_moved", place.leaves}});
   output.object({{"path", path},
                  {"block", fmt::format("{:016x}", block.block.value)},
                  {"offset", block.file_offset},
@@ -149,6 +152,7 @@ class Fsck {
   Fsck(const Context& context, GroupAdmin& admin) : context_(context), admin_(admin) {}
 
   Task<Result<void>> run(CheckRequest request) {
+    known_.verify = request.deep;
     if (!request.names_only) CO_TRY_VOID(co_await compare_servers());
     CO_TRY(paths, co_await expand_paths(context_.client, request.paths));
     for (const std::string& path : paths) CO_TRY_VOID(co_await check_below(path));
@@ -197,13 +201,17 @@ class Fsck {
     for (size_t i = 0; i < std::min(before.servers.size(), now.servers.size()); ++i) {
       uint64_t& known = before.servers[i].reports;
       known = std::min(known, now.servers[i].reports);
-      all = all && now.servers[i].reports > known;
+      all = all && (now.servers[i].reports > known || now.servers[i].silent);
     }
     return all;
   }
 
   void add_reports(const nodes::ServersView& view) {
     for (const auto& server : view.servers) {
+      if (server.silent) {
+        silent_servers_.push_back(server.name);
+        continue;
+      }
       missing_ += server.missing;
       unknown_ += server.unknown;
       if (server.missing + server.unknown == 0) continue;
@@ -279,6 +287,7 @@ class Fsck {
     context_.output.line(fmt::format("{} in {} checked: {}", count_text(files_, "file"),
                                      count_text(blocks_, "block"),
                                      whole ? "all have what they should" : summary()));
+    if (!known_.verify) context_.output.line("their bytes were not read; --deep does that");
     if (!lost_.empty() || missing_ > 0 || !degraded_.empty())
       context_.output.set_exit_code(exit_code(Code::kCorrupt));
     else if (!whole)
@@ -292,6 +301,8 @@ class Fsck {
         lost_.size(), unreadable_.size(), degraded_.size());
     if (!silent_servers_.empty())
       text += fmt::format("; silent: {}", fmt::join(silent_servers_, ", "));
+    if (!lost_.empty())
+      return text + ". Give back disks that were replaced, or store the lost files again";
     return text + ". What is missing is made anew by itself: dogfs status --wait healthy";
   }
 
@@ -330,6 +341,7 @@ void add_check_commands(CLI::App& app, Output& output) {
               "with 7 when something is missing");
   add_session_options(all.app(), output, request->cluster);
   all.arguments("PATH", request->paths, "Files and directories", "/")
+      .flag("--deep", request->deep, "Have every byte of the shards read and verified")
       .flag("--names-only", request->names_only,
             "Do not ask the servers for all they have, only for the shards of PATH")
       .on_run([&output, request] {
