@@ -85,6 +85,20 @@ class Formats(unittest.TestCase):
             if text.about["version"] >= GROWING_SINCE:
                 self.check_growing(cluster)
 
+    def test_released_data_is_repaired(self) -> None:
+        """Two of the three servers are wiped in turn, and then the third is not needed."""
+        text = max(TEXTS.values(), key=lambda each: each.about["version"])
+        cluster = self.open(text)
+        self.upgrade(cluster)
+        for server in ("chunk-1", "chunk-2"):
+            cluster.dogfs("status", "--wait", "healthy")
+            cluster.control("kill", server)
+            shutil.rmtree(cluster.directory / server / "data")
+            cluster.control("start", server, "--replace-lost")
+        cluster.dogfs("status", "--wait", "healthy")
+        cluster.control("kill", "chunk-3")
+        self.check_stored(cluster, text)
+
     def test_clusters_of_all_versions_are_here(self) -> None:
         self.assertEqual(VERSIONS, set(range(1, max(VERSIONS) + 1)))
 
