@@ -111,9 +111,17 @@ TEST_CASE("a disk that fails to delete is asked again") {
   LocalCluster cluster({});
   put(cluster, "/f", limits::kMiB);
   std::string code;
-  for (int i = 1; i <= 6; ++i) cluster.chunk(i).disk_model().set_rates({.metadata_error = 300'000});
+  for (int i = 1; i <= 6; ++i)
+    cluster.chunk(i).disk_model().set_rates({.metadata_error = 1'000'000});
   REQUIRE(cluster.run([&](Env&, Client& client) { return remove_file(client, "/f", code); }));
-  cluster.world.run_for(20s);
+  cluster.world.run_for(2s);  // any longer, and the disks would be given up
+  CHECK_EQ(cluster.metadata.machine.counters().garbage_blocks, 1u);
+  for (int i = 1; i <= 6; ++i) {
+    CHECK_GT(cluster.chunk(i).disk_image().counts()[sim::DiskFault::kMetadataError].took_effect,
+             0u);
+    cluster.chunk(i).disk_model().set_rates({});
+  }
+  cluster.world.run_for(5s);
   CHECK_EQ(cluster.metadata.machine.counters().garbage_blocks, 0u);
 }
 
