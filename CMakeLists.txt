@@ -138,4 +138,5 @@ add_test(NAME lint COMMAND python3 ${PROJECT_SOURCE_DIR}/tools/lint/lint.py ${PR
 add_test(NAME lint_test COMMAND python3 ${PROJECT_SOURCE_DIR}/tests/lint/lint_test.py)
 
 # The longest first, so that none is left to run alone.
-set_tests_properties(install_test package_test sim_test chunk_test PROPERTIES COST 1000)
+set_tests_properties(install_test package_test gateway_clients_test sim_test chunk_test
+                     PROPERTIES COST 1000)
