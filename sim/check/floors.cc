@@ -54,6 +54,7 @@ constexpr Floor kFloors[] = {
     {"shards_lost", 350},
     {"logs_lost", 50},
     {"blocks_repaired", 500},
+    {"disk_drains", 30},
     {"snapshots_restored", 800},
     {"snapshots_received", 50},
     {"kill", 1'000},
