@@ -116,8 +116,13 @@ Task<> StagedFaults::end(End end) {
 }
 
 Task<> StagedFaults::begin_lasting() {
-  for (const Fault& fault : scenario_.lasting) {
+  for (Fault fault : scenario_.lasting) {
     if (cannot_be_staged(fault, scenario_) != nullptr) continue;
+    // Of two that are cut off from each other, either may be the one that the leader does not hear.
+    if (const auto peers = victims(fault.peer); peers.size() == 1) {
+      fault.peer = peers.front();
+      excused_.insert(fault.peer);
+    }
     for (const auto& victim : victims(fault.victim)) {
       excused_.insert(victim);
       (void)co_await begin(fault, victim);

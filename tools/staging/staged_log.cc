@@ -55,6 +55,7 @@ bool holds_all(const raft::Recovered& log, LogIndex committed) {
 }  // namespace
 
 Result<StagedLog> read_committed(const LocalCluster& cluster, LogIndex committed) {
+  if (!committed) return fail(Code::kNotFound, "no leader said how far the log is committed");
   for (const auto& node : cluster.nodes()) {
     if (!node.metadata()) continue;
     const auto log = read_directory((cluster.directory() / node.name / "data").string());
