@@ -4,6 +4,7 @@
 #include <csignal>
 #include <fstream>
 #include <thread>
+#include <tuple>
 
 #include "tools/dogfs/companion.h"
 #include "tools/dogfs/port.h"
@@ -34,7 +35,7 @@ Result<Address> address_in(const fs::path& home) {
     TRY(free, free_ports(1));
     port = free.front();
   }
-  const Address address{"127.0.0.1", port};
+  Address address{"127.0.0.1", port};
   TRY_VOID(replace_file(home / "address", address.to_string() + '\n'));
   return address;
 }
@@ -79,7 +80,7 @@ Result<bool> stop_gateway(const LocalCluster& cluster) {
   if (!process.running()) return false;
   TRY_VOID(process.signal(SIGTERM));
   if (process.wait_until_gone(kStopsWithin)) return true;
-  (void)process.signal(SIGKILL);
+  std::ignore = process.signal(SIGKILL);  // it may have ended just now
   TRY_VOID(process.wait_until_gone(kStopsWithin));
   return true;
 }
