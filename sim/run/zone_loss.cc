@@ -82,7 +82,7 @@ ZoneLoss lose_zone(const ZoneLossShape& shape) {
   std::map<NodeId, uint64_t> bytes;
   for (const auto& [id, node] : before.nodes())
     if (node.zone == "zone-0")
-      CHECK(after.set_state(id, NodeState::kDead), "server {}", id);
+      CHECK(after.set_state(id, NodeState::kGone), "server {}", id);
     else
       bytes[id] = 0;
   ZoneLoss loss;
