@@ -1,5 +1,6 @@
 #include "sim/check/repair_order.h"
 
+#include <map>
 #include <tuple>
 
 #include "core/namespace/state_machine.h"
@@ -33,6 +34,21 @@ BlockId first_at_risk(const metadata::StateMachine& state) {
 }
 
 }  // namespace
+
+void check_repair_placements(const std::vector<CommittedCommand>& commands,
+                             Violations& violations) {
+  std::map<BlockId, PlacementVersion> current;
+  for (const CommittedCommand& committed : commands) {
+    const auto* repair = std::get_if<metadata::CommitRepair>(&committed.command.operation);
+    if (repair == nullptr || !committed.response) continue;
+    PlacementVersion& placement = current[repair->block];
+    if (repair->placement < placement)
+      violations.add(Oracle::kInvariants,
+                     "at index {} block {} was at placement {}, and took a repair made for {}",
+                     committed.position, repair->block, placement, repair->placement);
+    placement = repair->placement.next();
+  }
+}
 
 void check_repair_order(const std::vector<CommittedCommand>& commands, Violations& violations) {
   metadata::StateMachine state;

@@ -173,6 +173,7 @@ class Run {
     if (scenario_.expect.durable && objects_.verified())
       objects_undecided_ = check_objects(objects_.history(), violations_);
     judge_expiry(shadow);
+    check_repair_placements(shadow.commands(), violations_);
     if (scenario_.expect.riskiest_first) check_repair_order(shadow.commands(), violations_);
     if (!load_.unmended().empty()) violations_.add(Oracle::kRedundancy, "{}", load_.unmended());
     // The checker has waited so long.
