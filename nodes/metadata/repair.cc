@@ -135,7 +135,7 @@ Task<> Repair::survey(Term term) {
   std::map<BlockId, uint32_t> attempts;
   for (const auto& [margin, block] : found.queue)
     if (const auto known = attempts_.find(block); known != attempts_.end()) attempts.insert(*known);
-  if (!MUTANT("M26")) attempts_ = std::move(attempts);
+  attempts_ = std::move(attempts);
   queue_ = std::move(found.queue);
   moves_ = std::move(found.moves);
   unreadable_ = std::move(found.unreadable);
@@ -190,9 +190,7 @@ void Repair::count(BlockId block, const metadata::BlockRow& row, Survey& found) 
   if (need.margin < 0 && found.unreadable.size() < kUnreadableMax) found.unreadable.insert(block);
   found.report.blocks += need.lacks;
   found.report.moving += !need.lacks && !need.move.empty();
-  // Planted bug M26: what came to nothing once is forgotten.
-  if (need.any() && !(MUTANT("M26") && attempts(block) > 0))
-    found.queue.emplace(rank_of(need), block);
+  if (need.any()) found.queue.emplace(rank_of(need), block);
   if (need.lacks || need.any() || found.moves.size() >= kMovesMax) return;
   if (group_.state().settings().strategy != placement::StrategyKind::kWeightedSpread) return;
   const auto move = found.balance.move_for(row);
@@ -285,7 +283,7 @@ void Repair::dispatch() {
 bool Repair::give(BlockId block, int rank) {
   const auto row = group_.state().tables().block(block);
   const auto& map = group_.state().cluster_map();
-  if (!row) return false;
+  if (!row || (attempts(block) > 0 && MUTANT("M26"))) return false;
   const repair::Need need = repair::need_of(*row, map, silence_);
   if (need.any() && rank_of(need) > rank) {
     queue_.emplace(rank_of(need), block);
