@@ -20,6 +20,7 @@ using Instant = std::chrono::time_point<MonotonicClock, Duration>;
 
 struct WallTime {
   int64_t nanoseconds = 0;  // since 1970-01-01 UTC
+  int64_t seconds() const { return nanoseconds / 1'000'000'000; }
   auto operator<=>(const WallTime&) const = default;
 };
 

@@ -10,6 +10,7 @@
 #include "core/namespace/files.h"
 #include "core/namespace/garbage.h"
 #include "core/namespace/layouts.h"
+#include "core/namespace/locks.h"
 #include "core/namespace/object_names.h"
 #include "core/namespace/packs.h"
 #include "core/namespace/path.h"
@@ -82,7 +83,7 @@ Result<Target> make_target(const Tables& tables, const EntryContext& entry,
   Target out{.place = std::move(place), .file = {}, .row = {}, .made = true};
   out.row.state = FileState::kPublished;
   set_layout(tables, out.row, layout);
-  out.row.attributes = made_by(entry.asker, operation.attributes);
+  out.row.attributes = made_by(entry.asker, without_lock(tables, operation.attributes));
   return out;
 }
 
@@ -127,6 +128,7 @@ Result<Target> find_target(const Tables& tables, const EntryContext& entry,
   CHECK(row.has_value(), "file {} has a name and no row", place.entry->id);
   TRY_VOID(
       check_access(entry.asker, row->attributes, EntryKind::kFile, Access::kWrite, operation.path));
+  TRY_VOID(check_unlocked(tables, entry, place.entry, operation.path));
   const FileHandle file = place.entry->file();
   return Target{.place = std::move(place), .file = file, .row = *std::move(row)};
 }

@@ -61,7 +61,7 @@ struct Command {
   ClientId client;               // 0 for a leader operation
   RequestId request;             // from 1 up, unique in the session
   RequestId acknowledged_below;  // answers to lower requests have arrived and may be forgotten
-  WallTime wall;                 // of the leader, for display; no decision reads it
+  WallTime wall;  // of the leader, for display; it can prolong a retention, and no more
   Operation operation;
   std::optional<Asker> asker = std::nullopt;  // present: permissions are checked
   void describe(auto& fields) {

@@ -9,6 +9,7 @@
 #include "core/namespace/cluster_version.h"
 #include "core/namespace/files.h"
 #include "core/namespace/garbage.h"
+#include "core/namespace/locks.h"
 #include "core/namespace/object_names.h"
 #include "core/namespace/packs.h"
 #include "core/namespace/path.h"
@@ -37,6 +38,7 @@ Result<Found> find_file(const Tables& tables, const EntryContext& entry, std::st
   auto row = tables.file(place.entry->file());
   CHECK(row.has_value(), "file {} has a name and no row", place.entry->id);
   TRY_VOID(check_access(entry.asker, row->attributes, EntryKind::kFile, access, path));
+  if (access == Access::kWrite) TRY_VOID(check_unlocked(tables, entry, place.entry, path));
   return Found{std::move(place), place.entry->file(), *std::move(row)};
 }
 
@@ -90,6 +92,7 @@ Result<std::vector<Found>> find_sources(const Tables& tables, const EntryContext
       return fail(Code::kInvalid, "{} cannot be joined with itself", shown(path));
     }
     TRY_VOID(check_sealed(source.row, path));
+    TRY_VOID(check_unlocked(tables, entry, source.place.entry, path));
     out.push_back(std::move(source));
   }
   return out;
@@ -152,15 +155,19 @@ Response apply(Tables& tables, const EntryContext& entry, const Copy& operation)
   if (operation.from_version) {
     TRY_VOID(check_version(tables, source.place.entry, *operation.from_version, operation.from));
   }
-  if (operation.attributes) TRY_VOID(check_attributes(*operation.attributes));
-  if (target.entry && target.entry->file() == source.file) {
+  TRY(attributes, attributes_of_new_file(
+                      tables, entry,
+                      operation.attributes.value_or(without_lock(tables, source.row.attributes))));
+  const bool new_version =
+      operation.keep && tables.settings().settings.cluster_version >= kLocksVersion;
+  if (target.entry && target.entry->file() == source.file && !new_version) {
     return fail(Code::kInvalid, "{} cannot be copied to itself", shown(operation.from));
   }
   TRY_VOID(check_sealed(source.row, operation.from));
   TRY_VOID(check_room(tables, target, operation.to));
   TRY_VOID(check_shared_at_once(source.row.extents.size()));
   TRY_VOID(check_growth(tables, target, source.row.length(), operation.keep));
-  TRY(former, place_of_former(tables, entry, operation.keep, target.entry));
+  TRY(former, place_of_former(tables, entry, operation.keep, target.entry, operation.to));
   const FileHandle file{target.parent(), tables.new_inode(slot_of(target.parent()))};
   FileRow row = source.row;
   row.changes = 0;
@@ -168,7 +175,7 @@ Response apply(Tables& tables, const EntryContext& entry, const Copy& operation)
   row.appends = 0;
   row.last_append = BlockId(0);
   row.modified = entry.wall;
-  if (operation.attributes) row.attributes = *operation.attributes;
+  row.attributes = std::move(attributes);
   if (entry.asker != nullptr) {
     row.attributes.owner.clear();
     row.attributes.group.clear();

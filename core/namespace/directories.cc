@@ -5,6 +5,7 @@
 #include "core/base/mutation.h"
 #include "core/namespace/files.h"
 #include "core/namespace/garbage.h"
+#include "core/namespace/locks.h"
 #include "core/namespace/object_names.h"
 #include "core/namespace/packs.h"
 #include "core/namespace/path.h"
@@ -177,6 +178,7 @@ Response apply(Tables& tables, const EntryContext& entry, const Rename& operatio
   TRY_VOID(check_directory(tables, entry.asker, from.parent(), Access::kWrite, operation.from));
   TRY_VOID(check_directory(tables, entry.asker, to.parent(), Access::kWrite, operation.to));
   TRY_VOID(check_no_loop(operation, *from.entry, to));
+  TRY_VOID(check_may_move(tables, entry, from.entry, operation.from, operation.to));
   if (to.entry && operation.no_replace) {
     return fail(Code::kExists, "{} is there already", shown(operation.to));
   }
@@ -190,7 +192,7 @@ Response apply(Tables& tables, const EntryContext& entry, const Rename& operatio
     TRY_VOID(check_quota_of_moves(tables, {{from.parent(), tables.use_of(*from.entry)}},
                                   to.parent(), replaced));
   }
-  TRY(former, place_of_former(tables, entry, operation.keep, to.entry));
+  TRY(former, place_of_former(tables, entry, operation.keep, to.entry, operation.to));
   if (former) {
     tables.erase_dentry(to.parent(), to.name);
     keep_former(tables, entry, former, *to.entry);
@@ -226,6 +228,7 @@ Response apply(Tables& tables, const EntryContext& entry, const Remove& operatio
   if (tree && !operation.recursive) {
     return fail(Code::kPrecondition, "the directory {} is not empty", shown(operation.path));
   }
+  TRY_VOID(check_unlocked(tables, entry, target.entry, operation.path));
   if (!operation.forever) {
     TRY(kept, goes_to_trash(tables, target));
     if (kept) {

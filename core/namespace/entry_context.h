@@ -10,7 +10,7 @@ namespace dogfs::metadata {
 
 struct EntryContext {
   LogIndex index;
-  WallTime wall;                 // for display
+  WallTime wall;                 // for display, and the dates of retentions (locks.h)
   ClientId client;               // whose session the command came in; 0 for a leader operation
   const Asker* asker = nullptr;  // null: permissions are not checked
 };

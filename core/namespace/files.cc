@@ -3,6 +3,7 @@
 #include "core/base/check.h"
 #include "core/namespace/garbage.h"
 #include "core/namespace/layouts.h"
+#include "core/namespace/locks.h"
 #include "core/namespace/object_names.h"
 #include "core/namespace/packs.h"
 #include "core/namespace/path.h"
@@ -105,16 +106,16 @@ Response apply(Tables& tables, const EntryContext& entry, const PutInline& opera
                          {.path = operation.path,
                           .condition = operation.condition,
                           .version = operation.version}));
-  TRY_VOID(check_attributes(operation.attributes));
+  TRY(attributes, attributes_of_new_file(tables, entry, operation.attributes));
   TRY_VOID(check_room(tables, target, operation.path));
   TRY_VOID(check_growth(tables, target, operation.content.size(), operation.keep));
   if (operation.policy) TRY_VOID(placement::check_fits(tables.map(), *operation.policy));
   TRY(layout, chosen_layout(target.layout, {.policy = operation.policy,
                                             .block_bytes = operation.block_bytes,
                                             .cell_bytes = operation.cell_bytes}));
-  TRY(former, place_of_former(tables, entry, operation.keep, target.entry));
+  TRY(former, place_of_former(tables, entry, operation.keep, target.entry, operation.path));
   const FileHandle file{target.parent(), tables.new_inode(slot_of(target.parent()))};
-  FileRow row = published_row(tables, entry, layout, operation.attributes, operation.modified);
+  FileRow row = published_row(tables, entry, layout, attributes, operation.modified);
   row.content = operation.content;
   tables.put(file, row);
   link_file(tables, entry, target, file, former);
@@ -141,11 +142,12 @@ Response apply(Tables& tables, const EntryContext& entry, const SetAttributes& o
     return Done{};
   }
   FileRow row = *tables.file(target.entry->file());
-  TRY(changed, changed_attributes(entry.asker, kind, std::move(row.attributes), operation));
+  TRY(asked, changed_attributes(entry.asker, kind, row.attributes, operation));
+  TRY(changed, attributes_of_changed_file(tables, entry, row, std::move(asked), operation.path));
   row.attributes = std::move(changed);
   row.modified = operation.modified.value_or(row.modified);
   ++row.changes;
-  tables.put(target.entry->file(), row);
+  tables.resize(target.parent(), target.entry->file(), row);
   return Done{};
 }
 

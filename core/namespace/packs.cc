@@ -8,6 +8,7 @@
 #include "core/namespace/files.h"
 #include "core/namespace/garbage.h"
 #include "core/namespace/layouts.h"
+#include "core/namespace/locks.h"
 #include "core/namespace/path.h"
 #include "core/namespace/permissions.h"
 #include "core/namespace/versions.h"
@@ -139,7 +140,7 @@ Response apply(Tables& tables, const EntryContext& entry, const PutPacked& opera
                          {.path = operation.path,
                           .condition = operation.condition,
                           .version = operation.version}));
-  TRY_VOID(check_attributes(operation.attributes));
+  TRY(attributes, attributes_of_new_file(tables, entry, operation.attributes));
   TRY_VOID(check_room(tables, target, operation.path));
   TRY_VOID(check_growth(tables, target, operation.length, operation.keep));
   TRY(layout, chosen_layout(target.layout, {.policy = operation.policy}));
@@ -148,9 +149,9 @@ Response apply(Tables& tables, const EntryContext& entry, const PutPacked& opera
                 shown(operation.path));
   }
   TRY(block, claimable(tables, operation, layout.policy));
-  TRY(former, place_of_former(tables, entry, operation.keep, target.entry));
+  TRY(former, place_of_former(tables, entry, operation.keep, target.entry, operation.path));
   const FileHandle file{target.parent(), tables.new_inode(slot_of(target.parent()))};
-  FileRow row = published_row(tables, entry, layout, operation.attributes, operation.modified);
+  FileRow row = published_row(tables, entry, layout, attributes, operation.modified);
   row.extents.push_back({.file_offset = 0,
                          .length = operation.length,
                          .block = operation.block,

@@ -93,6 +93,7 @@ struct Attributes {
 struct Use {
   uint64_t bytes = 0;
   uint64_t entries = 0;  // files and directories
+  uint64_t locked = 0;   // files (locks.h); not told to clients
   bool operator==(const Use&) const = default;
 };
 

@@ -271,7 +271,7 @@ struct SlotRow {
 
 struct SettingsRow {
   ClusterSettings settings;
-  uint64_t trash_clock = 0;  // seconds counted while there was trash, or garbage in its grace
+  uint64_t trash_clock = 0;  // seconds counted while trash, garbage or a retention waited
   bool importing = false;
   uint64_t imported = 0;       // rows
   uint64_t checked_steps = 0;  // of the check of those that were imported

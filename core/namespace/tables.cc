@@ -4,6 +4,7 @@
 
 #include "core/base/check.h"
 #include "core/base/limits.h"
+#include "core/namespace/lock_labels.h"
 #include "core/namespace/response_coding.h"
 
 namespace dogfs::metadata {
@@ -117,6 +118,18 @@ uint64_t mix(uint64_t x) {
   x = (x ^ (x >> 30)) * 0xbf58476d1ce4e5b9;
   x = (x ^ (x >> 27)) * 0x94d049bb133111eb;
   return x ^ (x >> 31);
+}
+
+// `directory` has the name of the file; 0: none has any more.
+void note_retention(Tables::Retentions& all, FileHandle file, const FileRow& row,
+                    InodeId directory) {
+  const auto retention = retention_of(row.attributes.labels);
+  if (!retention || retention->released) return;
+  if (directory) {
+    all[{retention->clock, file}] = directory;
+  } else {
+    all.erase({retention->clock, file});
+  }
 }
 
 }  // namespace
@@ -379,12 +392,16 @@ void Tables::count_entry(InodeId directory, const DentryRow& entry, int sign) {
   } else if (const auto row = file(entry.file())) {
     amount.bytes = row->length();
     if (row->unsealed()) note_unsealed(directory, entry, sign);
+    amount.locked = counts_as_locked(row->attributes.labels);
+    if (amount.locked > 0)
+      note_retention(retentions_, entry.file(), *row, sign > 0 ? directory : InodeId());
   }
   for (size_t steps = 0; directory && steps < directories_.size(); ++steps) {
     const auto here = directories_.find(directory);
     if (here == directories_.end()) return;
     count(here->second.below.bytes, sign, amount.bytes);
     count(here->second.below.entries, sign, amount.entries);
+    count(here->second.below.locked, sign, amount.locked);
     if (directory == packs_) return;
     directory = here->second.parent;
   }
@@ -426,6 +443,8 @@ Tables::UseScan Tables::scan_uses() const {
     if (!row) continue;
     use.bytes += row->length();
     if (row->unsealed()) out.unsealed[entry.file()] = id;
+    use.locked += counts_as_locked(row->attributes.labels);
+    note_retention(out.retentions, entry.file(), *row, id);
   }
   out.steps += sum_upwards(out.uses);
   return out;
@@ -448,6 +467,7 @@ uint64_t Tables::sum_upwards(std::map<InodeId, Use>& uses) const {
     if (above == uses.end()) continue;
     above->second.bytes += uses.at(id).bytes;
     above->second.entries += uses.at(id).entries;
+    above->second.locked += uses.at(id).locked;
     if (--missing.at(above->first) == 0) whole.push_back(above->first);
   }
   return steps;
@@ -460,6 +480,7 @@ void Tables::finish_restore() {
     if (known != directories_.end()) known->second.below = use;
   }
   unsealed_ = std::move(scan.unsealed);
+  retentions_ = std::move(scan.retentions);
 }
 
 void Tables::account_upload(const key::Parsed& parsed, std::string_view value, int sign) {

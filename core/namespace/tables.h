@@ -83,6 +83,9 @@ class Tables {
   const std::set<BlockId>& sparse() const { return sparse_; }
   // Files whose last block is not sealed, and the directory that has their name.
   const std::map<FileHandle, InodeId>& unsealed() const { return unsealed_; }
+  // Files whose retention is not released, by its clock, and the directory that has their name.
+  using Retentions = std::map<std::pair<uint64_t, FileHandle>, InodeId>;
+  const Retentions& retentions() const { return retentions_; }
 
   // --- Writing ---
   void put(InodeId directory, const DirectoryRow& row);
@@ -90,8 +93,8 @@ class Tables {
   // length of a file with a name changes only by resize().
   void put(InodeId directory, std::string_view name, const DentryRow& row);
   void put(FileHandle file, const FileRow& row);
-  // Of a file that has a name in that directory: its length, or whether its last block is sealed,
-  // may change.
+  // Of a file that has a name in that directory: its length, its lock, or whether its last block is
+  // sealed, may change.
   void resize(InodeId directory, FileHandle file, const FileRow& row);
   void put(BlockId block, const BlockRow& row);
   void put(BlockId block, InodeId file, const ReferrerRow& row);
@@ -149,7 +152,8 @@ class Tables {
   struct UseScan {
     std::map<InodeId, Use> uses;
     std::map<FileHandle, InodeId> unsealed;  // as unsealed()
-    uint64_t steps = 0;                      // rows and directories looked at
+    Retentions retentions;
+    uint64_t steps = 0;  // rows and directories looked at
   };
   UseScan scan_uses() const;
 
@@ -199,6 +203,7 @@ class Tables {
   std::map<BlockId, PackBlock> pack_blocks_;
   std::set<BlockId> sparse_;
   std::map<FileHandle, InodeId> unsealed_;
+  Retentions retentions_;
   std::map<Slot, SlotRow> slots_;
   std::map<InodeId, Directory> directories_;
   InodeId packs_;

@@ -7,6 +7,7 @@
 #include "core/namespace/cluster_version.h"
 #include "core/namespace/directories.h"
 #include "core/namespace/garbage.h"
+#include "core/namespace/locks.h"
 #include "core/namespace/path.h"
 
 namespace dogfs::metadata {
@@ -217,6 +218,7 @@ Response apply(Tables& tables, const EntryContext& entry, const AdvanceTrash& op
   }
   settings.trash_clock = operation.to;
   tables.put(settings);
+  release_retentions(tables, entry);
   const auto trash = find_trash(tables);
   if (!trash) return StepTaken{};
   auto entries = due(tables, *trash);

@@ -10,6 +10,7 @@
 #include "core/namespace/garbage.h"
 #include "core/namespace/known_blocks.h"
 #include "core/namespace/layouts.h"
+#include "core/namespace/locks.h"
 #include "core/namespace/path.h"
 #include "core/namespace/permissions.h"
 #include "core/namespace/versions.h"
@@ -296,7 +297,7 @@ Response apply(Tables& tables, const EntryContext& entry, const Publish& operati
                          {.path = operation.path,
                           .condition = operation.condition,
                           .version = operation.version}));
-  TRY_VOID(check_attributes(operation.attributes));
+  TRY(attributes, attributes_of_new_file(tables, entry, operation.attributes));
   if (target.parent() != operation.file.home) {
     return fail(Code::kPrecondition,
                 "the directory of {} was replaced while the file was written; put the file again",
@@ -305,13 +306,13 @@ Response apply(Tables& tables, const EntryContext& entry, const Publish& operati
   TRY(used, check_content(tables, row, operation.length));
   TRY_VOID(check_given_back(row, used));
   TRY_VOID(check_growth(tables, target, operation.length, operation.keep));
-  TRY(former, place_of_former(tables, entry, operation.keep, target.entry));
+  TRY(former, place_of_former(tables, entry, operation.keep, target.entry, operation.path));
   give_back(tables, entry, operation.file, row, used);
   row.state = FileState::kPublished;
   row.client = ClientId(0);
   row.epoch = Epoch(0);
   row.modified = operation.modified.value_or(entry.wall);
-  row.attributes = made_by(entry.asker, operation.attributes);
+  row.attributes = made_by(entry.asker, std::move(attributes));
   tables.put(operation.file, row);
   link_file(tables, entry, target, operation.file, former);
   return Done{};

@@ -4,6 +4,7 @@
 
 #include "core/namespace/files.h"
 #include "core/namespace/garbage.h"
+#include "core/namespace/locks.h"
 #include "core/namespace/object_names.h"
 #include "core/namespace/path.h"
 
@@ -42,8 +43,10 @@ bool is_kept(const Tables& tables, const std::optional<Keep>& keep,
 
 Result<InodeId> place_of_former(Tables& tables, const EntryContext& entry,
                                 const std::optional<Keep>& keep,
-                                const std::optional<DentryRow>& replaced) {
-  if (!is_kept(tables, keep, replaced)) return InodeId();
+                                const std::optional<DentryRow>& replaced, std::string_view path) {
+  const bool kept = is_kept(tables, keep, replaced);
+  TRY_VOID(check_may_move(tables, entry, replaced, path, kept ? keep->directory : ""));
+  if (!kept) return InodeId();
   return former_directory(tables, entry, *keep);
 }
 
@@ -58,6 +61,8 @@ Response remove_version(Tables& tables, const EntryContext& entry, const Remove&
                 shown(operation.path));
   }
   const bool kept = is_kept(tables, operation.keep, target.entry);
+  TRY_VOID(check_may_move(tables, entry, target.entry, operation.path,
+                          kept ? operation.keep->directory : ""));
   TRY(place, former_directory(tables, entry, *operation.keep));
   if (!tables.has_inodes(slot_of(place))) {
     return fail(Code::kTooLarge, "the directory {} has used up its file numbers",

@@ -21,10 +21,11 @@ bool is_kept(const Tables& tables, const std::optional<Keep>& keep,
              const std::optional<DentryRow>& replaced);
 
 // The directory for it, made if it is missing; 0 when it is not kept. Behind all other checks: what
-// it refuses has written nothing, and what it does has to be used.
+// it refuses has written nothing, and what it does has to be used. kDenied: a locked file would be
+// lost.
 Result<InodeId> place_of_former(Tables& tables, const EntryContext& entry,
                                 const std::optional<Keep>& keep,
-                                const std::optional<DentryRow>& replaced);
+                                const std::optional<DentryRow>& replaced, std::string_view path);
 // Gives the file, which has no name by now, one there.
 void keep_former(Tables& tables, const EntryContext& entry, InodeId place, const DentryRow& file);
 

@@ -1,10 +1,12 @@
 #include "nodes/metadata/trash.h"
 
 #include "core/namespace/cluster_version.h"
+#include "core/namespace/tables.h"
 
 namespace dogfs::nodes {
 
 static constexpr Duration kCountEvery = 30s;
+static constexpr Duration kCountRetentionsEvery = 1s;
 
 Task<> Trash::run() {
   for (;;) {
@@ -21,12 +23,14 @@ bool Trash::needed() const {
 Task<> Trash::watch(Term term) {
   Instant counted = env_.now();
   while (group_.leads(term)) {
-    co_await env_.sleep(kCountEvery);
+    co_await env_.sleep(kCountRetentionsEvery);
     if (!group_.leads(term)) co_return;
-    if (!needed()) {
+    const bool retains = !group_.state().tables().retentions().empty();
+    if (!retains && !needed()) {
       counted = env_.now();
       continue;
     }
+    if (!retains && env_.now() - counted < kCountEvery) continue;
     auto passed = std::chrono::duration_cast<std::chrono::seconds>(env_.now() - counted);
     counted += passed;
     for (bool more = true; more && group_.leads(term); passed = {}) {

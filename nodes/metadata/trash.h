@@ -1,8 +1,9 @@
 #pragma once
 // Trash: counts the time that removed names lie in the trash, on the leader's monotonic clock, and
 // has the state machine drop what is due. The same clock says to a new leader how long garbage has
-// waited, so it goes on while there is any. Time without a leader, and what passed between the last
-// count and a change of leaders, does not count. Owned by the metadata node.
+// waited, and when retentions end, so it goes on while there are any. Time without a leader, and
+// what passed between the last count and a change of leaders, does not count. Owned by the metadata
+// node.
 
 #include "core/base/time.h"
 #include "nodes/metadata/deletion.h"
