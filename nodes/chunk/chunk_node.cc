@@ -50,7 +50,7 @@ struct ChunkNode::Parts {
           starts(std::move(opened.starts)),
           uploads(env, disks, kUploadSilence),
           clients(env),
-          service(disks, *logs, uploads, clients),
+          service(env, disks, *logs, uploads, clients),
           worker({.env = env,
                   .rpc = rpc,
                   .metadata = metadata,

@@ -25,6 +25,7 @@ namespace dogfs::nodes {
 namespace {
 
 constexpr Duration kRegisterLimit = 5s;
+constexpr Duration kRepairInterval = 100ms;  // tasks come with the replies
 constexpr Duration kReportLimit = 10s;
 constexpr Duration kCountAgainEvery = 10min;
 constexpr size_t kReportPage = 1000;
@@ -121,9 +122,10 @@ Task<> Heartbeat::keep(Nursery& children, Result<void>& ended) {
       ended = co_await register_again();
       if (!ended) co_return;
     }
-    const Instant next = env_.now() + kInterval;
+    const Instant begun = env_.now();
     if (auto beaten = co_await beat(); !beaten) env_.log().debug("heartbeat: {}", beaten.error());
-    co_await env_.sleep_until(next);
+    co_await env_.sleep_until(begun +
+                              (parts_.rebuilder.expects_more() ? kRepairInterval : kInterval));
   }
 }
 

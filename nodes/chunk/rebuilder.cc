@@ -60,6 +60,12 @@ void Rebuilder::update_pace() {
   pace_.hurry(urgent_under_way_ > 0 || (!tasks_.empty() && tasks_.front().urgent));
 }
 
+bool Rebuilder::expects_more() const {
+  constexpr Duration kMoment = 1s;
+  return !tasks_.empty() || !under_way_.empty() ||
+         (last_done_ && parts_.env.now() - *last_done_ < kMoment);
+}
+
 Task<> Rebuilder::run() {
   co_await nursery(parts_.env, [this](Nursery& children) {
     for (size_t i = 0; i < parts_.options.at_once; ++i) children.spawn(work_off());
@@ -80,6 +86,7 @@ Task<> Rebuilder::work_off() {
     if (auto done = co_await perform(std::move(task)); !done)
       parts_.env.log().info("repair of block {}: {}", block, done.error());
     under_way_.erase(block);
+    last_done_ = parts_.env.now();
     urgent_under_way_ -= urgent;
     update_pace();
   }

@@ -63,6 +63,8 @@ class Rebuilder {
   Task<> run();
   // Dropped when it waits already, or too many do.
   void add(metadata::RepairTask task);
+  // It has work, or had some a moment ago: the leader may have more.
+  bool expects_more() const;
   // Of all that this server moves.
   RepairPace& pace() { return pace_; }
 
@@ -90,6 +92,7 @@ class Rebuilder {
   std::deque<metadata::RepairTask> tasks_;
   std::set<BlockId> under_way_;
   size_t urgent_under_way_ = 0;
+  std::optional<Instant> last_done_;
   RepairPace pace_;
   Event changed_;
 };

@@ -1,7 +1,8 @@
 #pragma once
 // RepairPace: how fast a chunk server repairs and moves blocks: all of them together at most so
 // many bytes a second, and while clients are served here, each with pauses that are longer than its
-// work. Owned by the Rebuilder; one thread.
+// work. They double while clients are slowed, and shrink while they are not. Owned by the
+// Rebuilder; one thread.
 
 #include <algorithm>
 
@@ -26,20 +27,25 @@ class RepairPace {
   }
   // Behind work that took so long.
   Task<> give_way(Duration worked) {
-    if (!hurried_ && clients_.recent())
-      co_await env_.sleep(std::min<Duration>(kGiveWay * worked, kGiveWayMax));
+    if (!clients_.recent()) co_return;
+    const int most = hurried_ ? kHurriedPausesMax : kPausesMax;
+    pauses_ = std::clamp(clients_.slowed() ? 2 * pauses_ : pauses_ - 1, kPausesMin, most);
+    co_await env_.sleep(std::min<Duration>(pauses_ * worked, kGiveWayMax));
   }
-  // While blocks without a margin are repaired, only the limit holds.
+  // While blocks without a margin are repaired, pauses grow less.
   void hurry(bool hurried) { hurried_ = hurried; }
 
  private:
-  static constexpr int kGiveWay = 8;
+  static constexpr int kPausesMin = 3;
+  static constexpr int kHurriedPausesMax = 6;
+  static constexpr int kPausesMax = 16;
   static constexpr Duration kGiveWayMax = std::chrono::milliseconds(500);
 
   Env& env_;
   const ClientActivity& clients_;
   const uint64_t bytes_per_second_;
   Instant next_{};
+  int pauses_ = kPausesMin;  // a pause is so many times as long as the work before it
   bool hurried_ = false;
 };
 

@@ -28,6 +28,15 @@ chunk::ShardOrigin origin_of(const proto::ShardOrigin& origin) {
 
 }  // namespace
 
+template <class Message>
+ShardService::Answered<Message> ShardService::timed(rpc::Peer peer, Answered<Message> work) {
+  const Instant begun = env_.now();
+  clients_.called(peer);
+  auto answer = co_await std::move(work);
+  clients_.served(peer, begun);
+  co_return answer;
+}
+
 void ShardService::register_with(rpc::Server& server) {
   using rpc::Call;
   using rpc::Method;
@@ -39,9 +48,9 @@ void ShardService::register_with(rpc::Server& server) {
       });
   server.handle<proto::ShardWriteRequest>(
       Method::kShardWrite, [this](proto::ShardWriteRequest request, Call call) {
-        clients_.called(call.peer);
-        return write(std::move(request),
-                     {std::move(call.bulk), call.bulk_crc, std::move(call.bulk_pieces)});
+        return timed(std::move(call.peer),
+                     write(std::move(request),
+                           {std::move(call.bulk), call.bulk_crc, std::move(call.bulk_pieces)}));
       });
   server.handle<proto::ShardFinishRequest>(
       Method::kShardFinish,
@@ -49,11 +58,10 @@ void ShardService::register_with(rpc::Server& server) {
   server.handle<proto::ShardAbortRequest>(
       Method::kShardAbort,
       [this](proto::ShardAbortRequest request, Call) { return abort(std::move(request)); });
-  server.handle<proto::ShardReadRequest>(Method::kShardRead,
-                                         [this](proto::ShardReadRequest request, Call call) {
-                                           clients_.called(call.peer);
-                                           return read(std::move(request));
-                                         });
+  server.handle<proto::ShardReadRequest>(
+      Method::kShardRead, [this](proto::ShardReadRequest request, Call call) {
+        return timed(std::move(call.peer), read(std::move(request)));
+      });
   server.handle<proto::ShardStatRequest>(
       Method::kShardStat,
       [this](proto::ShardStatRequest request, Call) { return stat(std::move(request)); });

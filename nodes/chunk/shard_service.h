@@ -6,6 +6,7 @@
 #include "core/base/buffer.h"
 #include "core/base/error.h"
 #include "core/chunk/shard_file.h"
+#include "core/env/env.h"
 #include "core/env/task.h"
 #include "core/rpc/message_codec.h"
 #include "core/rpc/types.h"
@@ -40,9 +41,9 @@ class ShardUploads;
 
 class ShardService {
  public:
-  ShardService(chunk::Disks& disks, chunk::AppendDisks& logs, ShardUploads& uploads,
+  ShardService(Env& env, chunk::Disks& disks, chunk::AppendDisks& logs, ShardUploads& uploads,
                ClientActivity& clients)
-      : disks_(disks), logs_(logs), uploads_(uploads), clients_(clients) {}
+      : env_(env), disks_(disks), logs_(logs), uploads_(uploads), clients_(clients) {}
 
   void register_with(rpc::Server& server);
 
@@ -50,6 +51,8 @@ class ShardService {
   template <class Message>
   using Answered = Task<Result<rpc::Answer<Message>>>;
 
+  template <class Message>
+  Answered<Message> timed(rpc::Peer peer, Answered<Message> work);
   Answered<proto::ShardBeginReply> begin(proto::ShardBeginRequest request,
                                          chunk::CheckedBytes bytes);
   Answered<proto::ShardWriteReply> write(proto::ShardWriteRequest request,
@@ -60,6 +63,7 @@ class ShardService {
   Task<Result<Buffer>> read_log(chunk::ShardName name, uint64_t offset, size_t length);
   Answered<proto::ShardStatReply> stat(proto::ShardStatRequest request);
 
+  Env& env_;
   chunk::Disks& disks_;
   chunk::AppendDisks& logs_;
   ShardUploads& uploads_;

@@ -17,7 +17,8 @@ namespace {
 
 constexpr Duration kPagePause = 1ms;
 constexpr Duration kSurveyAgainAfter = 1s;
-constexpr int kSurveyShare = 20;  // a survey takes at most so small a part of the time
+constexpr int kLooksWhileBusy = 5;  // so many more than otherwise
+constexpr int kSurveyShare = 20;    // a survey takes at most so small a part of the time
 constexpr size_t kLookedAtPerTurn = 4096;
 constexpr uint32_t kDoublingsMax = 5;
 constexpr size_t kMovesMax = 10'000;     // that one survey proposes
@@ -56,12 +57,13 @@ Task<> Repair::run() {
     while (group_.leads(term)) {
       if (group_.state().settings().cluster_version >= metadata::kPlacementsVersion) {
         look_at_servers();
+        review();
         if (survey_due()) co_await survey(term);
         if (!group_.leads(term)) break;
         review();
         dispatch();
       }
-      co_await env_.sleep(options_.look_every);
+      co_await env_.sleep(options_.look_every / (given_.empty() ? 1 : kLooksWhileBusy));
     }
   }
 }
@@ -101,8 +103,10 @@ bool Repair::survey_due() const {
   if (!report_.surveyed) return true;
   const Duration since = env_.now() - surveyed_at_;
   if (since >= options_.survey_every) return true;
+  const bool finished = given_.empty() && report_.repaired != repaired_seen_;
+  if (finished && since >= kSurveyShare * survey_took_) return true;
   // Blocks are also mended by their conversion, or removed.
-  const bool done = given_.empty() && (report_.repaired != repaired_seen_ || report_.blocks > 0);
+  const bool done = given_.empty() && report_.blocks > 0;
   return (done || signs() != signs_seen_) &&
          since >= std::max<Duration>(kSurveyAgainAfter, kSurveyShare * survey_took_);
 }
@@ -337,11 +341,10 @@ bool Repair::has_capacity(const repair::Need& need, NodeId worker) const {
   if (at_work >=
       kLargeWeight * (need.rebuild.empty() ? options_.moves_per_server : options_.per_server))
     return false;
-  const bool waits_for_clients =
-      !need.urgent() && std::ranges::any_of(servers_, [this](const auto& server) {
-        const auto& served = server.second.served_clients;
-        return served && env_.now() - *served < kClientsRecent;
-      });
+  const bool waits_for_clients = std::ranges::any_of(servers_, [this](const auto& server) {
+    const auto& served = server.second.served_clients;
+    return served && env_.now() - *served < kClientsRecent;
+  });
   const auto& state = group_.state();
   const size_t live =
       state.cluster_map().count(placement::NodeKind::kChunk, placement::NodeState::kLive);

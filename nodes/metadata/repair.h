@@ -8,8 +8,8 @@
 // of it may be lost with the leadership: the rows say what is left to do.
 //
 // When nothing is missing, shards are moved where they lie better (core/repair/balance.h). While
-// clients are served, the servers have one block each to work on, about, whatever is missing; those
-// without a margin do not wait for that, and no other block is handed out before they are done.
+// clients are served, the servers have one block each to work on, about, whatever is missing. No
+// block with a margin is handed out before those without one are done.
 // Owned by the metadata node.
 
 #include <deque>
