@@ -13,6 +13,7 @@
 #include "net/gate.h"
 #include "net/loop.h"
 #include "net/pool_compute.h"
+#include "net/process_telemetry.h"
 #include "net/steady_clock.h"
 #include "net/tcp_network.h"
 
@@ -41,6 +42,8 @@ Process::Process(Loop& loop)
 
 Result<void> Process::open(ProcessOptions options) {
   log_ = std::make_unique<LineLog>(options.name, options.log);
+  telemetry_ = std::make_unique<ProcessTelemetry>(*log_);
+  if (!options.audit_log.empty()) TRY_VOID(telemetry_->open_audit_log(options.audit_log));
   clock_ = std::make_unique<SteadyClock>(loop_.io(), *this, gate_);
   compute_ = std::make_unique<PoolCompute>(loop_.compute_pool(), gate_);
   TRY_VOID(open_disk(options.data_directory, options.more_directories.empty()));
@@ -53,8 +56,9 @@ Result<void> Process::open(ProcessOptions options) {
                           .network = *network_,
                           .disk = *disks_.front(),
                           .compute = *compute_,
-                          .log = *log_,
-                          .buggify = nullptr},
+                          .log = *telemetry_,
+                          .buggify = nullptr,
+                          .telemetry = telemetry_.get()},
                Random(random_seed()));
   tcp.attach(*env_);
   return {};

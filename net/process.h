@@ -24,6 +24,7 @@ namespace dogfs::net {
 class FileDisk;
 class Gate;
 class Loop;
+class ProcessTelemetry;
 class SteadyClock;
 
 struct ProcessOptions {
@@ -34,6 +35,7 @@ struct ProcessOptions {
   std::vector<std::string> more_directories;
   LineLog::Options log;
   MovedServers moved;
+  std::string audit_log = {};  // path; empty: there is none
 };
 
 class Process final : public Operations, private ExecutorTarget {
@@ -79,6 +81,7 @@ class Process final : public Operations, private ExecutorTarget {
   bool drain_posted_ = false;
   Duration longest_turn_{};
   std::unique_ptr<LineLog> log_;
+  std::unique_ptr<ProcessTelemetry> telemetry_;
   std::unique_ptr<SteadyClock> clock_;
   std::unique_ptr<Network> network_;
   std::vector<std::unique_ptr<FileDisk>> disks_;

@@ -19,6 +19,7 @@ namespace dogfs {
 class Network;
 class Disk;
 class Compute;
+class Telemetry;
 
 // Places in node code where a rare but allowed thing can be made to happen. Never, in the real
 // world; in a simulated run some points are armed by its seed and then fire now and then.
@@ -38,6 +39,7 @@ class Env {
     Compute& compute;
     Log& log;
     Buggify* buggify;  // null: nothing ever fires
+    Telemetry* telemetry = nullptr;
   };
   Env(const Parts& parts, Random random) : parts_(parts), random_(random) {}
   Env(const Env&) = delete;
@@ -49,6 +51,10 @@ class Env {
   Disk& disk() { return parts_.disk; }
   Compute& compute() { return parts_.compute; }
   Log& log() { return parts_.log; }
+  // Null where nobody watches.
+  Telemetry* telemetry() { return parts_.telemetry; }
+  // A step of the request with that id, for `dogfs logs --request`.
+  void trace(uint64_t request, std::string text);
   Random& random() { return random_; }
 
   Instant now() const { return parts_.clock.now(); }

@@ -34,6 +34,9 @@ std::string_view method_name(Method method) {
     case Method::kTransferLeadership: return "transfer_leadership";
     case Method::kRaiseVersion: return "raise_version";
     case Method::kChangeServers: return "change_servers";
+    case Method::kMetrics: return "metrics";
+    case Method::kLogs: return "logs";
+    case Method::kKeepLogs: return "keep_logs";
   }
   return "";
 }

@@ -47,6 +47,11 @@ enum class Method : uint16_t {
   kTransferLeadership = 412,
   kRaiseVersion = 413,
   kChangeServers = 414,  // chunk servers: what if they stopped; empty them; remove them
+
+  // Watching any server, 5xx.
+  kMetrics = 500,
+  kLogs = 501,
+  kKeepLogs = 502,  // of a gateway, which nobody can ask
 };
 
 // "shard_read"; "method 999" has none and gives "".

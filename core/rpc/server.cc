@@ -92,4 +92,14 @@ Task<> Server::turn_away(Stream stream) {
       Ending{Reason::kBusy, fmt::format("{} connections are open", connections_)});
 }
 
+void Server::describe(Metrics& metrics) const {
+  for (const auto& [method, counts] : answered_)
+    metrics.add("dogfs_rpc", counts, metric_label("operation", method_name(method)));
+  metrics.add("dogfs_rpc_connections", "Open connections.", connections_);
+  metrics.add("dogfs_rpc_requests_in_flight", "Requests that run or wait.", calls_);
+  metrics.add("dogfs_rpc_busy_total", "Requests refused for a full queue.", stats_.calls_busy);
+  metrics.add("dogfs_rpc_received_bytes_total", "Bytes from callers.", stats_.bytes_received);
+  metrics.add("dogfs_rpc_sent_bytes_total", "Bytes to callers.", stats_.bytes_sent);
+}
+
 }  // namespace dogfs::rpc

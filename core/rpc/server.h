@@ -17,6 +17,7 @@
 #include <map>
 #include <memory>
 
+#include "core/base/metrics.h"
 #include "core/env/task.h"
 #include "core/rpc/message_codec.h"
 #include "core/rpc/types.h"
@@ -80,6 +81,7 @@ class Server {
   const Stats& stats() const { return stats_; }
   size_t connections() const { return connections_; }
   size_t calls() const { return calls_; }
+  void describe(Metrics& metrics) const;
 
  private:
   friend class Session;
@@ -100,6 +102,7 @@ class Server {
   const Options options_;
   ServerBounds bounds_;
   Stats stats_;
+  std::map<Method, RequestCounts> answered_;
   size_t connections_ = 0;
   size_t turned_away_ = 0;  // being told that they are too many
   size_t calls_ = 0;        // begun and not ended, of all connections

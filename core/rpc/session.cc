@@ -118,7 +118,7 @@ void Session::direct_request(const DirectHandler& handler, Frame frame) {
   const uint64_t id = frame.header.call;
   const uint64_t cost = frame_cost(frame.header);
   Call call = make_call(std::move(frame));
-  direct_.emplace(id, Direct{cost, call.deadline});
+  direct_.emplace(id, Direct{cost, call.deadline, call.method, env_.now()});
   if (call.deadline < next_look_) overdue_earlier_.notify();
   if (has_room() && waiting_direct_.empty())
     handler(std::move(call), Responder(self_, id));
@@ -130,6 +130,7 @@ void Session::answer_directly(uint64_t id, Result<Reply> result) {
   const auto place = direct_.find(id);
   if (place == direct_.end()) return;
   const uint64_t cost = place->second.cost;
+  server_.answered_[place->second.method].add(env_.now() - place->second.begun, !result);
   direct_.erase(place);
   --server_.calls_;
   respond(id, std::move(result));
@@ -237,6 +238,7 @@ void Session::finish(uint64_t id) {
       running->result =
           fail(Code::kUnknown,
                "the request ran out of time on the server; it may have been carried out");
+    server_.answered_[running->method].add(env_.now() - running->begun, !*running->result);
     respond(id, std::move(*running->result));
   }
   connection_.consumed(running->cost);

@@ -26,8 +26,16 @@ class Session final : private Connection::Receiver {
  private:
   struct Running {
     Running(Env& env, const Handler& h, Call c, uint64_t bytes)
-        : handler(h), deadline(c.deadline), call(std::move(c)), cost(bytes), over(env) {}
+        : handler(h),
+          method(c.method),
+          begun(env.now()),
+          deadline(c.deadline),
+          call(std::move(c)),
+          cost(bytes),
+          over(env) {}
     const Handler& handler;
+    const Method method;
+    const Instant begun;
     const Instant deadline;
     Call call;            // until the handler takes it
     const uint64_t cost;  // held of the window
@@ -39,6 +47,8 @@ class Session final : private Connection::Receiver {
   struct Direct {
     uint64_t cost;
     Instant deadline;
+    Method method;
+    Instant begun;
   };
   // One that has to wait for room.
   struct WaitingDirect {

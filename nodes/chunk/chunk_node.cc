@@ -4,6 +4,7 @@
 #include "core/env/nursery.h"
 #include "core/rpc/client.h"
 #include "core/rpc/server.h"
+#include "core/rpc/telemetry_calls.h"
 #include "nodes/chunk/append_service.h"
 #include "nodes/chunk/append_worker.h"
 #include "nodes/chunk/client_activity.h"
@@ -88,6 +89,7 @@ struct ChunkNode::Parts {
       service.register_with(server);
       appends.register_with(server);
       balancer.register_with(server);
+      rpc::serve_telemetry(env, server, [this](Metrics& metrics) { rebuilder.describe(metrics); });
       for (const auto& name : starts->lost_logs()) verdicts.doubt(name);
     }
     chunk::Disks& disks;

@@ -292,4 +292,11 @@ Task<Result<void>> Rebuilder::commit(Work& work) {
   co_return fail(std::move(done).error());
 }
 
+void Rebuilder::describe(Metrics& metrics) const {
+  metrics.add("dogfs_repair_queued_tasks", "Blocks that wait at this server.", tasks_.size());
+  metrics.add("dogfs_repair_running_tasks", "Blocks that it works on.", under_way_.size());
+  metrics.add("dogfs_repair_read_bytes_total", "Bytes read to repair and move shards.",
+              pace_.bytes());
+}
+
 }  // namespace dogfs::nodes

@@ -21,6 +21,7 @@
 
 #include "core/base/error.h"
 #include "core/base/limits.h"
+#include "core/base/metrics.h"
 #include "core/chunk/shard_file.h"
 #include "core/env/event.h"
 #include "core/env/task.h"
@@ -65,6 +66,7 @@ class Rebuilder {
   void add(metadata::RepairTask task);
   // It has work, or had some a moment ago: the leader may have more.
   bool expects_more() const;
+  void describe(Metrics& metrics) const;
   // Of all that this server moves.
   RepairPace& pace() { return pace_; }
 

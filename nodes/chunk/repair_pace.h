@@ -18,11 +18,13 @@ class RepairPace {
       : env_(env), clients_(clients), bytes_per_second_(std::max<uint64_t>(1, bytes_per_second)) {}
 
   uint64_t bytes_per_second() const { return bytes_per_second_; }
+  uint64_t bytes() const { return bytes_; }  // so far
   // Before so many bytes are read.
   Task<> wait(uint64_t bytes) {
     const auto takes = std::chrono::nanoseconds(bytes * 1'000'000'000 / bytes_per_second_);
     const Instant begin = std::max(next_, env_.now());
     next_ = begin + takes;
+    bytes_ += bytes;
     if (begin > env_.now()) co_await env_.sleep_until(begin);
   }
   // Behind work that took so long.
@@ -45,6 +47,7 @@ class RepairPace {
   const ClientActivity& clients_;
   const uint64_t bytes_per_second_;
   Instant next_{};
+  uint64_t bytes_ = 0;
   int pauses_ = kPausesMin;  // a pause is so many times as long as the work before it
   bool hurried_ = false;
 };

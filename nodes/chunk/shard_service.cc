@@ -26,6 +26,13 @@ chunk::ShardOrigin origin_of(const proto::ShardOrigin& origin) {
           .wrapped_key = {}};
 }
 
+void trace_shard(Env& env, uint64_t request, std::string_view step, const chunk::ShardName& name,
+                 uint64_t bytes) {
+  if (request == 0) return;
+  env.trace(request, fmt::format("step={} block={:016x} shard={} bytes={}", step, name.block.value,
+                                 name.shard, bytes));
+}
+
 }  // namespace
 
 template <class Message>
@@ -72,6 +79,7 @@ ShardService::Answered<proto::ShardBeginReply> ShardService::begin(proto::ShardB
                                                                    chunk::CheckedBytes bytes) {
   const chunk::StripeShape shape{request.k(), request.m(), request.cell_bytes()};
   const chunk::ShardName name = name_of(request.name());
+  trace_shard(env_, request.trace(), "write", name, request.expected_bytes());
   if (const NodeId here = disks_.identity().node;
       request.node() != 0 && request.node() != here.value)
     co_return fail(Code::kPrecondition, "{} is meant for node {}, this is node {}",
@@ -117,6 +125,7 @@ ShardService::Answered<proto::ShardReadReply> ShardService::read(proto::ShardRea
   if (request.has_checksum()) checksum = request.checksum();
   rpc::Answer<proto::ShardReadReply> answer;
   const chunk::ShardName name = name_of(request.name());
+  trace_shard(env_, request.trace(), "read", name, request.length());
   if (logs_.contains(name)) {
     CO_TRY(bytes, co_await read_log(name, request.offset(), request.length()));
     answer.bulk = std::move(bytes);

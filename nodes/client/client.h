@@ -79,6 +79,8 @@ struct PutOptions {
   std::function<void(metadata::InodeAttributes&)> complete;
   std::optional<uint64_t> size;                  // if known beforehand: saves allocating in vain
   std::function<void(uint64_t bytes)> progress;  // bytes durable and committed so far
+  uint64_t trace = 0;                       // the id of a request, which chunk servers log; 0: none
+  std::optional<size_t> write_memory = {};  // instead of that of ClientOptions
 };
 struct PutResult {
   uint64_t bytes = 0;
@@ -93,6 +95,7 @@ struct GetOptions {
   // This one, as stat() named it, whatever its path leads to by now. kNotFound: it is gone.
   std::optional<metadata::FileHandle> file = {};
   std::function<void(uint64_t bytes)> progress;  // bytes that the sink has taken
+  uint64_t trace = 0;  // the id of a request, which chunk servers log; 0: none
 };
 struct GetResult {
   uint64_t bytes = 0;

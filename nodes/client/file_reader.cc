@@ -179,7 +179,8 @@ Result<std::shared_ptr<BlockReader>> FileReader::make_reader(
                                  .rpc = parts_.rpc,
                                  .health = parts_.health,
                                  .hedge = parts_.options.read_hedge,
-                                 .limit = parts_.options.read_limit};
+                                 .limit = parts_.options.read_limit,
+                                 .trace = options_.trace};
   return BlockReader::create(parts, block, block.cell_bytes);
 }
 

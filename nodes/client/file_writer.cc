@@ -41,7 +41,8 @@ Buffer FileWriter::join(const std::vector<Buffer>& pieces, size_t bytes) const {
 }
 
 std::shared_ptr<BlockWriter> FileWriter::make_writer(metadata::PlacedBlock placed) const {
-  const ShardSender::Parts parts{parts_.env, parts_.rpc, parts_.health, parts_.copied_bytes};
+  const ShardSender::Parts parts{parts_.env, parts_.rpc, parts_.health, parts_.copied_bytes,
+                                 options_.trace};
   return std::make_shared<BlockWriter>(parts, parts_.options.shard_lag, format_, std::move(placed));
 }
 
@@ -87,6 +88,9 @@ Task<Result<PutResult>> FileWriter::put_small(std::string path, Buffer content) 
   if (!co_await is_in_vain(path))
     packed = co_await parts_.packer.store(parts_.session, path, options_.policy, content);
   if (packed) {
+    if (options_.trace != 0)
+      parts_.env.trace(options_.trace, fmt::format("step=pack block={:016x} offset={}",
+                                                   packed->block.value, packed->block_offset));
     auto put = co_await put_packed(path, content, *packed);
     const bool refused_here =
         !put && (put.error().is(Code::kUnavailable) || put.error().is(Code::kNotFound));
@@ -257,7 +261,7 @@ Task<Result<void>> FileWriter::add(Nursery& children, Buffer batch) {
     while (blocks_.size() >= kBlocksAtOnce) CO_TRY_VOID(co_await settle_oldest(children));
     CO_TRY_VOID(co_await open_block(children));
   }
-  while (blocks_.size() > 1 && kept_bytes_ + batch.size() > parts_.options.write_memory)
+  while (blocks_.size() > 1 && kept_bytes_ + batch.size() > write_memory())
     CO_TRY_VOID(co_await settle_oldest(children));
   Block& block = blocks_.back();
   const uint64_t capacity = block.writer->placed().length;
@@ -279,12 +283,12 @@ void FileWriter::keep(Block& block, Buffer batch) {
   if (!block.kept) return;
   kept_bytes_ += batch.size();
   block.batches.push_back(std::move(batch));
-  if (kept_bytes_ > parts_.options.write_memory) {
+  if (kept_bytes_ > write_memory()) {
     kept_bytes_ -= block.length + block.batches.back().size();
     block.batches.clear();
     block.kept = false;
   }
-  CHECK(kept_bytes_ <= parts_.options.write_memory, "{} bytes are kept", kept_bytes_);
+  CHECK(kept_bytes_ <= write_memory(), "{} bytes are kept", kept_bytes_);
 }
 
 void FileWriter::end_block(Block& block) {

@@ -101,6 +101,9 @@ class FileWriter {
   metadata::PublishCondition condition() const;
   std::vector<uint64_t> lengths_to_allocate();
   uint64_t end_of_blocks() const;
+  size_t write_memory() const {
+    return options_.write_memory.value_or(parts_.options.write_memory);
+  }
 
   const Parts parts_;
   ByteSource& source_;

@@ -9,7 +9,7 @@ namespace dogfs::nodes {
 
 bool FileWriter::asks_first() const {
   return upload_.content_mode == metadata::ContentMode::kDedup &&
-         upload_.block_bytes <= parts_.options.write_memory;
+         upload_.block_bytes <= write_memory();
 }
 
 std::shared_ptr<Sha256> FileWriter::new_sum() const {
@@ -32,7 +32,7 @@ Task<Result<void>> FileWriter::store_unknown(Nursery& children) {
 // As many blocks as are to be asked for at once, as far as the source and the memory go.
 Task<Result<void>> FileWriter::gather(Nursery& children) {
   while (gathered_.size() < asked_at_once_) {
-    const bool room = kept_bytes_ + upload_.block_bytes <= parts_.options.write_memory;
+    const bool room = kept_bytes_ + upload_.block_bytes <= write_memory();
     if (!gathered_.empty() && !room) break;
     CO_TRY(more, co_await gather_block(children));
     if (!more) break;
@@ -52,14 +52,14 @@ Task<Result<bool>> FileWriter::gather_block(Nursery& children) {
       carried_ = batch.suffix(room);
       batch = batch.slice(0, room);
     }
-    while (!blocks_.empty() && kept_bytes_ + batch.size() > parts_.options.write_memory)
+    while (!blocks_.empty() && kept_bytes_ + batch.size() > write_memory())
       CO_TRY_VOID(co_await settle_oldest(children));
     kept_bytes_ += batch.size();
     block.length += batch.size();
     co_await add_to_sum(parts_.env, block.sum, {batch});
     block.batches.push_back(std::move(batch));
   }
-  CHECK(kept_bytes_ <= parts_.options.write_memory, "{} bytes are kept", kept_bytes_);
+  CHECK(kept_bytes_ <= write_memory(), "{} bytes are kept", kept_bytes_);
   if (block.length == 0) co_return false;
   block.ended = true;
   gathered_.push_back(std::move(block));

@@ -105,6 +105,8 @@ class GroupAdmin {
 
   // Keeps the connections; ends only by cancellation.
   Task<> run() { return rpc_.run(); }
+  // For calls to single servers (core/rpc/telemetry_calls.h).
+  rpc::Client& connections() { return rpc_; }
 
   // What the leader says. kUnavailable when none is found.
   Task<Result<GroupView>> view();

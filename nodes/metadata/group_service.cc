@@ -6,6 +6,7 @@
 #include "core/namespace/cluster_version.h"
 #include "core/proto/metadata.pb.h"
 #include "core/rpc/client.h"
+#include "nodes/metadata/audit.h"
 #include "nodes/metadata/leader_replies.h"
 
 namespace dogfs::nodes {
@@ -38,11 +39,12 @@ void GroupService::register_with(rpc::Server& server) {
   using rpc::Call;
   using rpc::Method;
   server.handle(Method::kJoinGroup, [this](Call call) { return join(std::move(call)); });
-  server.handle(Method::kChangeGroup, [this](Call call) { return change(std::move(call)); });
+  server.handle(Method::kChangeGroup,
+                audited(env_, [this](Call call) { return change(std::move(call)); }));
   server.handle(Method::kTransferLeadership,
-                [this](Call call) { return transfer(std::move(call)); });
+                audited(env_, [this](Call call) { return transfer(std::move(call)); }));
   server.handle(Method::kRaiseVersion,
-                [this](Call call) { return raise_version(std::move(call)); });
+                audited(env_, [this](Call call) { return raise_version(std::move(call)); }));
 }
 
 rpc::Reply GroupService::redirect() const { return redirection(core(), peers_); }

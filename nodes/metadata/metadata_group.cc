@@ -37,4 +37,14 @@ Task<> MetadataGroup::leadership() {
   while (!leading()) co_await host_.role_changed().wait();
 }
 
+void MetadataGroup::describe(Metrics& metrics) const {
+  const raft::Core& core = host_.core();
+  metrics.add("dogfs_raft_is_leader", "1 while this server leads.", leading());
+  metrics.add("dogfs_raft_has_leader", "1 while it knows a leader.", core.leader().node.value != 0);
+  metrics.add("dogfs_raft_term", "The current term.", core.term().value);
+  metrics.add("dogfs_raft_last_index", "The end of the log.", core.last().index.value);
+  metrics.add("dogfs_raft_commit_index", "The last committed entry.", core.commit().value);
+  metrics.add("dogfs_raft_applied_index", "The last applied entry.", host_.applied().value);
+}
+
 }  // namespace dogfs::nodes

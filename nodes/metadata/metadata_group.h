@@ -3,6 +3,7 @@
 // calls see it: execute a command, read the state, know whether this server leads. Owned by the
 // metadata node beside the host and the state; one thread.
 
+#include "core/base/metrics.h"
 #include "core/namespace/commands.h"
 #include "core/namespace/state_machine.h"
 #include "nodes/metadata/metadata_state.h"
@@ -37,6 +38,7 @@ class MetadataGroup {
   bool leads(Term term) const { return leading() && this->term() == term; }
   // Waits until this server leads.
   Task<> leadership();
+  void describe(Metrics& metrics) const;
 
  private:
   Env& env_;

@@ -5,6 +5,7 @@
 #include "core/env/nursery.h"
 #include "core/namespace/cluster_version.h"
 #include "core/rpc/server.h"
+#include "core/rpc/telemetry_calls.h"
 #include "nodes/data_directory.h"
 #include "nodes/metadata/adoption.h"
 #include "nodes/metadata/directory_check.h"
@@ -54,6 +55,7 @@ struct MetadataNode::Parts {
     service.register_with(server);
     group_service.register_with(server);
     server_service.register_with(server);
+    rpc::serve_telemetry(env, server, [this](Metrics& metrics) { group.describe(metrics); });
   }
 
   std::unique_ptr<RaftServer> raft;

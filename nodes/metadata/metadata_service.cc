@@ -8,6 +8,7 @@
 #include "core/proto/metadata.pb.h"
 #include "core/proto/namespace_codec.h"
 #include "nodes/metadata/adoption.h"
+#include "nodes/metadata/audit.h"
 #include "nodes/metadata/leader_replies.h"
 #include "nodes/metadata/registration.h"
 #include "nodes/metadata/repair.h"
@@ -88,13 +89,17 @@ void MetadataService::execute(rpc::Call call, rpc::Responder respond) {
                         "the disks of the metadata servers are full: until there is space, only "
                         "reads and removals are possible"));
   parts_.expiry.heard(*command);
-  parts_.group.execute(call.message.text(),
-                       [this, respond = std::move(respond)](Result<Committed> committed) mutable {
-                         if (committed)
-                           return respond(leader_reply(committed->index, committed->reply.text()));
-                         if (committed.error().is(Code::kNotLeader)) return respond(redirect());
-                         respond(fail(std::move(committed).error()));
-                       });
+  parts_.group.execute(call.message.text(), [this, respond = std::move(respond),
+                                             audit = Audit(parts_.env, call.peer, *command)](
+                                                Result<Committed> committed) mutable {
+    if (committed) {
+      audit.answered(committed->reply.text());
+      return respond(leader_reply(committed->index, committed->reply.text()));
+    }
+    audit.ended(fail(committed.error()));
+    if (committed.error().is(Code::kNotLeader)) return respond(redirect());
+    respond(fail(std::move(committed).error()));
+  });
 }
 
 void MetadataService::query(rpc::Call call, rpc::Responder respond) {

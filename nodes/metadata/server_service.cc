@@ -5,6 +5,7 @@
 #include "core/namespace/cluster_version.h"
 #include "core/proto/metadata.pb.h"
 #include "core/repair/rows.h"
+#include "nodes/metadata/audit.h"
 #include "nodes/metadata/leader_replies.h"
 #include "nodes/metadata/liveness.h"
 #include "nodes/metadata/repair.h"
@@ -36,7 +37,7 @@ Error new_leader() {
 
 void ServerService::register_with(rpc::Server& server) {
   server.handle(rpc::Method::kChangeServers,
-                [this](rpc::Call call) { return change(std::move(call)); });
+                audited(env_, [this](rpc::Call call) { return change(std::move(call)); }));
 }
 
 Task<Result<rpc::Reply>> ServerService::change(rpc::Call call) {

@@ -204,6 +204,7 @@ Task<Result<Buffer>> BlockReader::call(uint32_t index, ec::ByteRange range, Dura
   request.mutable_name()->set_generation(block_.generation.value);
   request.set_offset(range.offset);
   request.set_length(range.length);
+  request.set_trace(parts_.trace);
   if (!block_.log) request.set_checksum(shard.checksum);
   CO_TRY(reply, co_await parts_.rpc.call(*address, rpc::Method::kShardRead, rpc::serialize(request),
                                          limit));

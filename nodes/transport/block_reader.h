@@ -45,8 +45,9 @@ class BlockReader {
     Env& env;
     rpc::Client& rpc;
     ServerHealth& health;
-    Duration hedge;  // a shard that takes longer, or than usual, is asked for elsewhere, too
-    Duration limit;  // for one read
+    Duration hedge;      // a shard that takes longer, or than usual, is asked for elsewhere, too
+    Duration limit;      // for one read
+    uint64_t trace = 0;  // the id of a request, which chunk servers log; 0: none
   };
   // kCorrupt, kInvalid: a location that cannot be.
   static Result<std::shared_ptr<BlockReader>> create(const Parts& parts,

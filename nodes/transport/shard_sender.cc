@@ -36,6 +36,7 @@ ShardSender::ShardSender(const Parts& parts, Target target, Duration patience, E
       rpc_(parts.rpc),
       health_(parts.health),
       copied_bytes_(parts.copied_bytes),
+      trace_(parts.trace),
       target_(std::move(target)),
       doubted_(health_.doubtful(target_.server, env_.now())),
       patience_(doubted_ ? std::min(patience, kDoubtedPatience) : patience),
@@ -131,6 +132,7 @@ Task<Result<void>> ShardSender::begin(bool whole) {
   request.set_cell_bytes(target_.shape.cell_bytes);
   request.set_expected_bytes(target_.expected_bytes);
   request.set_node(target_.server.value);
+  request.set_trace(trace_);
   auto& origin = *request.mutable_origin();
   origin.set_placement_version(target_.origin.placement.value);
   origin.set_home(target_.origin.home.value);

@@ -47,6 +47,7 @@ class ShardSender {
     rpc::Client& rpc;
     ServerHealth& health;
     uint64_t& copied_bytes;  // counts bytes that are copied on their way
+    uint64_t trace = 0;      // the id of a request, which chunk servers log; 0: none
   };
   // `changed` is notified whenever progress, room or state() changed.
   ShardSender(const Parts& parts, Target target, Duration patience, Event& changed);
@@ -94,6 +95,7 @@ class ShardSender {
   rpc::Client& rpc_;
   ServerHealth& health_;
   uint64_t& copied_bytes_;
+  const uint64_t trace_;
   const Target target_;
   const bool doubted_;  // the server failed shortly before
   const Duration patience_;

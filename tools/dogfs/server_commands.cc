@@ -111,6 +111,7 @@ Result<int> serve(const ServerConfig& config, RunServer run) {
   net::Runtime::Options options;
   options.process.name = config.name;
   options.process.log.level = config.log_level;
+  options.process.audit_log = config.audit_log;
   options.process.moved = config.moved;
   options.process.data_directory = config.data_directory;
   options.process.more_directories = config.more_directories;

@@ -26,6 +26,7 @@ struct ServerConfig {
   std::optional<uint64_t> scrub_bytes_per_second;  // of each disk; 0: no scrub
   bool replace_lost = false;  // blank directories take the place of those that are missing
   LogLevel log_level = LogLevel::kInfo;
+  std::string audit_log;   // path; empty: there is none
   std::string usage_file;  // gets what the server used, when it ends in order; may be empty
   std::string zone;
   Address advertise;  // empty host: `listen`

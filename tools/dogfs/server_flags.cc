@@ -24,7 +24,7 @@ namespace {
 
 void add_common_flags(CLI::App& command, ServerFlags& flags) {
   command.add_option("--config", flags.config,
-                     "server.json of this server, instead of all other flags but --log-level");
+                     "server.json of this server, instead of all other flags but those of logs");
   command.add_option("--log-level", flags.log_level,
                      "What the log is told: debug, info, warning or error (info)");
   command
@@ -199,6 +199,8 @@ void add_metadata_flags(CLI::App& command, ServerFlags& flags) {
                    "server; better: --join, and once dogfs admin init");
   command.add_option("--cluster-id", flags.cluster_id,
                      "Id of the new cluster, to import the names of a lost one of that id");
+  command.add_option("--audit-log", flags.audit_log,
+                     "File that gets a line for each change: who, what, from where, outcome");
   command.add_option("--id", flags.id, "Number of this metadata server, unique in the cluster");
   command.add_option("--policy", flags.policy, "Policy of a new cluster: rs-k-m or rep-N");
   command
@@ -240,6 +242,7 @@ Result<ServerConfig> config_of(const ServerFlags& flags, bool metadata) {
   TRY(config,
       flags.config.empty() ? config_of_flags(flags, metadata) : read_server_config(flags.config));
   TRY_VOID(check_repair_settings(config));
+  config.audit_log = flags.audit_log;
   if (flags.log_level.empty()) return config;
   TRY(log_level, parse_log_level(flags.log_level));
   config.log_level = log_level;

@@ -31,7 +31,8 @@ namespace dogfs::tool {
 struct ServerConfig;
 
 struct ServerFlags {
-  std::string config;     // instead of all others but the next
+  std::string config;  // instead of all others but the next
+  std::string audit_log;
   std::string log_level;  // empty: as the file says, else "info"
   bool bootstrap = false;
   std::string cluster_id;  // hexadecimal, with bootstrap; empty: drawn

@@ -1,0 +1,113 @@
+#include "nodes/metadata/audit.h"
+
+#include <fmt/ranges.h>
+
+#include "core/env/telemetry.h"
+#include "core/proto/metadata.pb.h"
+#include "core/proto/namespace_codec.h"
+
+namespace dogfs::nodes {
+namespace {
+
+bool keeps_audit_log(Env& env) { return env.telemetry() != nullptr && env.telemetry()->audits(); }
+
+// The path that an operation changes, and what else is worth knowing; nothing of a mere step.
+struct AuditSubject {
+  using Found = std::optional<std::pair<std::string, std::string>>;
+
+  Found operator()(const metadata::StartUpload&) const { return std::nullopt; }
+  Found operator()(const metadata::Rename& op) const { return {{op.from, "to " + op.to}}; }
+  Found operator()(const metadata::Copy& op) const { return {{op.to, "from " + op.from}}; }
+  Found operator()(const metadata::Remove& op) const {
+    return {{op.path, op.recursive ? "recursive" : ""}};
+  }
+  Found operator()(const metadata::Concatenate& op) const {
+    return {{op.path, fmt::format("from {}", fmt::join(op.sources, ", "))}};
+  }
+  template <class Operation>
+  Found operator()(const Operation& op) const {
+    if constexpr (requires { op.path; }) return std::pair(op.path, std::string());
+    if constexpr (requires { op.epoch; }) return std::nullopt;  // within an upload
+    return std::pair(std::string("/"), std::string());
+  }
+};
+
+// Empty: it changes nothing.
+std::string audit_detail(const rpc::Call& call) {
+  const auto is = [&](rpc::Method method, auto& request) {
+    return call.method == method && rpc::parse(call.message, request).has_value();
+  };
+  if (proto::ChangeGroupRequest asked; is(rpc::Method::kChangeGroup, asked) && !asked.dry_run())
+    return fmt::format("add node {}, remove node {}", asked.add().node(), asked.remove().node());
+  if (proto::TransferLeadershipRequest asked;
+      is(rpc::Method::kTransferLeadership, asked) && !asked.dry_run())
+    return fmt::format("to node {}", asked.node());
+  if (proto::RaiseVersionRequest asked; is(rpc::Method::kRaiseVersion, asked) && !asked.dry_run())
+    return fmt::format("to version {}", asked.version());
+  proto::ChangeServersRequest asked;
+  if (!is(rpc::Method::kChangeServers, asked) || asked.action() == proto::TELL ||
+      asked.action() == proto::REPORT)
+    return {};
+  return fmt::format("{} {}", proto::ServersAction_Name(asked.action()),
+                     fmt::join(asked.servers(), ", "));
+}
+
+Task<Result<rpc::Reply>> answer_audited(Env& env, rpc::Handler handler, rpc::Call call) {
+  const Audit audit(env, call);
+  auto reply = co_await handler(std::move(call));
+  proto::MetadataReply said;
+  if (!reply) audit.ended(fail(reply.error()));
+  if (reply && rpc::parse(reply->message, said) && !said.has_redirect()) audit.ended({});
+  co_return reply;
+}
+
+}  // namespace
+
+rpc::Handler audited(Env& env, rpc::Handler handler) {
+  if (!keeps_audit_log(env)) return handler;
+  return [&env, handler = std::move(handler)](rpc::Call call) {
+    return answer_audited(env, handler, std::move(call));
+  };
+}
+
+Audit::Audit(Env& env, const rpc::Call& call) {
+  if (std::string detail = audit_detail(call); !detail.empty())
+    *this = Audit(env, call.peer, std::string(rpc::method_name(call.method)), std::move(detail));
+}
+
+Audit::Audit(Env& env, const rpc::Peer& peer, const metadata::Command& command) {
+  if (!keeps_audit_log(env) || metadata::leader_operation(command.operation)) return;
+  auto subject = std::visit(AuditSubject(), command.operation);
+  if (!subject) return;
+  *this = Audit(env, peer, std::string(metadata::operation_name(command.operation)),
+                std::move(subject->second));
+  note_->path = std::move(subject->first);
+  if (command.asker) note_->user = command.asker->user;
+}
+
+Audit::Audit(Env& env, const rpc::Peer& peer, std::string action, std::string detail) {
+  if (!keeps_audit_log(env)) return;
+  note_ = std::make_unique<Note>(Note{.telemetry = env.telemetry(),
+                                      .from = peer.address.to_string(),
+                                      .action = std::move(action),
+                                      .detail = std::move(detail)});
+}
+
+void Audit::answered(std::string_view response) const {
+  if (!note_) return;
+  const auto decoded = proto::decode_response(response);
+  if (!decoded) return ended(fail(decoded.error()));
+  ended(*decoded ? Result<void>() : fail(decoded->error()));
+}
+
+void Audit::ended(const Result<void>& outcome) const {
+  if (!note_) return;
+  note_->telemetry->audit({.user = note_->user,
+                           .from = note_->from,
+                           .action = note_->action,
+                           .path = note_->path,
+                           .detail = note_->detail,
+                           .outcome = outcome ? "ok" : code_name(outcome.error().code)});
+}
+
+}  // namespace dogfs::nodes
