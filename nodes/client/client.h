@@ -79,8 +79,9 @@ struct PutOptions {
   std::function<void(metadata::InodeAttributes&)> complete;
   std::optional<uint64_t> size;                  // if known beforehand: saves allocating in vain
   std::function<void(uint64_t bytes)> progress;  // bytes durable and committed so far
-  uint64_t trace = 0;                       // the id of a request, which chunk servers log; 0: none
-  std::optional<size_t> write_memory = {};  // instead of that of ClientOptions
+  uint64_t trace = 0;  // the id of a request, which chunk servers log; 0: none
+  // Instead of that of ClientOptions, and with short queues: for one put of very many.
+  std::optional<size_t> write_memory = {};
 };
 struct PutResult {
   uint64_t bytes = 0;

@@ -12,6 +12,7 @@ namespace dogfs::nodes {
 namespace {
 
 constexpr size_t kBatchBytes = 2 * limits::kMiB;
+constexpr size_t kShortQueueBytes = 768 * limits::kKiB;
 constexpr size_t kBlocksAtOnce = 2;
 // A block is placed anew at most so often; the pauses outlast the time after which the leader
 // stops placing blocks on a silent server.
@@ -192,6 +193,7 @@ Task<Result<void>> FileWriter::start(std::string path) {
              .shape = {policy.data_shards(), policy.parity_shards(), upload_.cell_bytes},
              .codec = std::make_shared<const ec::Codec>(std::move(codec)),
              .file = upload_.file};
+  if (options_.write_memory) format_.queue_bytes = kShortQueueBytes;
   CO_TRY_VOID(ec::StripeLayout::create(format_.shape, upload_.block_bytes));
   const size_t stripe = format_.shape.stripe_bytes();
   batch_bytes_ = std::max<size_t>(1, kBatchBytes / stripe) * stripe;

@@ -10,8 +10,6 @@
 namespace dogfs::nodes {
 namespace {
 
-// What may wait for one server before the others are held up.
-constexpr size_t kQueueBytes = 4 * limits::kMiB;
 constexpr size_t kLargeCellBytes = 16 * limits::kKiB;
 
 }  // namespace
@@ -111,7 +109,9 @@ Task<Result<void>> BlockWriter::write(Buffer stripes) {
 Task<Result<void>> BlockWriter::wait_for_room() {
   if (MUTANT("M101")) co_return Result<void>();
   const Instant since = env_.now();
-  const auto full = [](const auto& sender) { return sender->queued_bytes() >= kQueueBytes; };
+  const auto full = [this](const auto& sender) {
+    return sender->queued_bytes() >= format_.queue_bytes;
+  };
   for (;;) {
     CO_TRY_VOID(check_enough());
     if (std::ranges::none_of(senders_, full)) co_return Result<void>();
@@ -136,7 +136,7 @@ void BlockWriter::give_up_laggards(Instant since) {
   for (const auto& sender : senders_) {
     if (sender->state() == ShardSender::State::kGivenUp) continue;
     const Duration silence = env_.now() - std::max(since, sender->last_progress());
-    if (sender->queued_bytes() >= kQueueBytes && silence >= sender->patience())
+    if (sender->queued_bytes() >= format_.queue_bytes && silence >= sender->patience())
       laggards.push_back(sender.get());
     else
       ++others;

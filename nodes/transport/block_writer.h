@@ -12,6 +12,7 @@
 #include "core/base/buffer.h"
 #include "core/base/error.h"
 #include "core/base/ids.h"
+#include "core/base/limits.h"
 #include "core/ec/codec.h"
 #include "core/ec/stripe.h"
 #include "core/env/event.h"
@@ -29,7 +30,8 @@ struct BlockFormat {
   std::shared_ptr<const ec::Codec> codec;
   metadata::FileHandle file{};  // for whoever finds a shard and no metadata
   PlacementVersion placement = kFirstPlacement;
-  size_t needed = 0;  // shards that must be durable; 0: what the policy says
+  size_t needed = 0;                      // shards that must be durable; 0: what the policy says
+  size_t queue_bytes = 4 * limits::kMiB;  // wait for one server; then the writer waits, too
 };
 
 class BlockWriter {
