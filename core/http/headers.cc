@@ -1,6 +1,7 @@
 #include "core/http/headers.h"
 
 #include <algorithm>
+#include <charconv>
 
 namespace dogfs::http {
 
@@ -36,6 +37,15 @@ std::optional<std::string_view> Headers::find(std::string_view name) const {
   const auto found = std::ranges::find(headers_, name, &Header::name);
   if (found == headers_.end()) return std::nullopt;
   return found->value;
+}
+
+std::optional<int64_t> parse_integer(std::string_view text) {
+  text = trimmed(text);
+  int64_t value = 0;
+  const char* end = text.data() + text.size();
+  const auto read = std::from_chars(text.data(), end, value);
+  if (read.ec != std::errc() || read.ptr != end) return std::nullopt;
+  return value;
 }
 
 }  // namespace dogfs::http

@@ -2,6 +2,7 @@
 // Headers of a message in their order. Names are compared without case, as RFC 9110 has it, and are
 // kept in lower case. A plain value.
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -18,6 +19,8 @@ struct Header {
 std::string lower_case(std::string_view text);
 // Without spaces and tabs around it.
 std::string_view trimmed(std::string_view text);
+// All of the text, but for spaces around it, in decimal digits.
+std::optional<int64_t> parse_integer(std::string_view text);
 
 class Headers {
  public:

@@ -110,7 +110,8 @@ std::string action_of(std::string_view method, bool on_bucket, bool on_key,
                       const http::Query& query) {
   const auto has = [&](std::string_view parameter) {
     const auto value = http::find(query, parameter);
-    return value && (parameter != "versionId" || *value != "null");  // that is the object itself
+    // Who may read an object may read it as version "null"; to remove that for good is more.
+    return value && (parameter != "versionId" || *value != "null" || method == "DELETE");
   };
   const Target target = on_key ? Target::kKey : on_bucket ? Target::kBucket : Target::kService;
   for (const ActionRow& row : kActions) {
@@ -131,6 +132,10 @@ std::optional<GrantNeeded> grant_needed(std::string_view action) {
 
 bool is_about_object(std::string_view action) {
   return std::ranges::count(kAboutObjects, action) > 0;
+}
+
+bool is_subresource(std::string_view parameter) {
+  return !parameter.empty() && std::ranges::count(kActions, parameter, &ActionRow::parameter) > 0;
 }
 
 }  // namespace dogfs::s3

@@ -27,4 +27,7 @@ std::optional<GrantNeeded> grant_needed(std::string_view action);
 // It needs the object to be there, and goes by who owns that.
 bool is_about_object(std::string_view action);
 
+// The parameter of a query has a say in which action it is.
+bool is_subresource(std::string_view parameter);
+
 }  // namespace dogfs::s3

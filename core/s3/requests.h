@@ -26,7 +26,9 @@ Result<std::vector<CompletedPart>> read_completion(std::string_view xml);
 struct DeletedKey {
   std::string key;
   std::string version;
-  std::optional<std::string> tag;  // that it must have
+  std::optional<std::string> tag;        // that it must have
+  std::optional<int64_t> size = {};      // likewise
+  std::optional<int64_t> modified = {};  // likewise, in seconds since 1970
 };
 struct Deletion {
   std::vector<DeletedKey> keys;
@@ -37,6 +39,7 @@ Result<Deletion> read_deletion(std::string_view xml);
 struct Tag {
   std::string name;
   std::string value;
+  bool operator==(const Tag&) const = default;
 };
 // At most `most` of them, none twice.
 Result<std::vector<Tag>> read_tags(std::string_view xml, size_t most);

@@ -1,0 +1,65 @@
+#include "core/s3/lifecycle.h"
+
+#include <algorithm>
+
+namespace dogfs::s3 {
+namespace {
+
+// S3 rounds up to the next midnight.
+int64_t days_after(int64_t time, int64_t days, int64_t day) {
+  const int64_t end = time + days * day;
+  return day == kDaySeconds ? (end / day + 1) * day : end;
+}
+
+void take_earlier(Expiry& first, const LifecycleRule& rule, int64_t at) {
+  if (at < first.at) first = {at, rule.id};
+}
+
+}  // namespace
+
+bool LifecycleRule::chooses(const LifecycleObject& object) const {
+  const auto size = static_cast<int64_t>(object.size);
+  const auto has = [&](const Tag& tag) {
+    return !object.tags || std::ranges::count(*object.tags, tag) > 0;
+  };
+  return object.key.starts_with(prefix) && size > larger_than.value_or(-1) &&
+         size < smaller_than.value_or(INT64_MAX) && std::ranges::all_of(tags, has);
+}
+
+Expiry Lifecycle::of_current(const LifecycleObject& object, int64_t modified) const {
+  Expiry first;
+  for (const LifecycleRule& rule : rules) {
+    if (!rule.chooses(object)) continue;
+    if (rule.days) take_earlier(first, rule, days_after(modified, *rule.days, day));
+    if (rule.date) take_earlier(first, rule, *rule.date);
+  }
+  return first;
+}
+
+Expiry Lifecycle::of_former(const LifecycleObject& object, int64_t replaced, size_t newer) const {
+  Expiry first;
+  for (const LifecycleRule& rule : rules) {
+    const bool spared = static_cast<int64_t>(newer) < rule.noncurrent_kept.value_or(0);
+    if (rule.noncurrent_days && !spared && rule.chooses(object))
+      take_earlier(first, rule, days_after(replaced, *rule.noncurrent_days, day));
+  }
+  return first;
+}
+
+Expiry Lifecycle::of_lone_marker(std::string_view key, int64_t made) const {
+  const LifecycleObject marker{.key = key, .tags = std::vector<Tag>()};
+  Expiry first = of_current(marker, made);
+  for (const LifecycleRule& rule : rules)
+    if (rule.lone_markers && rule.chooses(marker)) take_earlier(first, rule, made);
+  return first;
+}
+
+Expiry Lifecycle::of_upload(std::string_view key, int64_t begun) const {
+  Expiry first;
+  for (const LifecycleRule& rule : rules)
+    if (rule.upload_days && key.starts_with(rule.prefix))
+      take_earlier(first, rule, days_after(begun, *rule.upload_days, day));
+  return first;
+}
+
+}  // namespace dogfs::s3

@@ -1,0 +1,61 @@
+#pragma once
+// Lifecycle: the rules of a bucket by which objects, former versions and abandoned uploads expire.
+// Described in the user guide of Amazon S3, "Lifecycle configuration elements". A plain value;
+// pure. Times are seconds since 1970.
+
+#include <optional>
+#include <vector>
+
+#include "core/s3/error.h"
+#include "core/s3/requests.h"
+
+namespace dogfs::s3 {
+
+inline constexpr int64_t kDaySeconds = 86'400;
+
+// What rules choose objects by.
+struct LifecycleObject {
+  std::string_view key;
+  uint64_t size = 0;
+  std::optional<std::vector<Tag>> tags;  // absent: not known, and taken to fit every rule
+};
+
+struct LifecycleRule {
+  std::string id;
+  std::string prefix;
+  std::vector<Tag> tags;
+  std::optional<int64_t> larger_than;
+  std::optional<int64_t> smaller_than;
+
+  std::optional<int64_t> days;
+  std::optional<int64_t> date;
+  bool lone_markers = false;
+  std::optional<int64_t> noncurrent_days;
+  std::optional<int64_t> noncurrent_kept;
+  std::optional<int64_t> upload_days;
+
+  bool chooses(const LifecycleObject& object) const;
+};
+
+struct Expiry {
+  int64_t at = INT64_MAX;  // never
+  std::string rule;
+};
+
+struct Lifecycle {
+  std::vector<LifecycleRule> rules;  // those that are enabled
+  std::string document;              // all of them, each with an id
+  int64_t day = kDaySeconds;         // shorter to try rules out
+
+  Expiry of_current(const LifecycleObject& object, int64_t modified) const;
+  // `newer`: former versions of the same key that came after it.
+  Expiry of_former(const LifecycleObject& object, int64_t replaced, size_t newer) const;
+  // Of a delete marker with no version behind it.
+  Expiry of_lone_marker(std::string_view key, int64_t made) const;
+  Expiry of_upload(std::string_view key, int64_t begun) const;
+};
+
+// Refuses all of it for any element that is not understood: it might be meant to spare objects.
+Result<Lifecycle> read_lifecycle(std::string_view text);
+
+}  // namespace dogfs::s3

@@ -1,0 +1,144 @@
+// The document of a lifecycle, read and checked.
+
+#include <algorithm>
+#include <set>
+
+#include "core/base/error.h"
+#include "core/http/date.h"
+#include "core/s3/lifecycle.h"
+#include "core/s3/xml_reader.h"
+
+namespace dogfs::s3 {
+namespace {
+
+constexpr size_t kRuleIdBytesMax = 255;
+constexpr size_t kLifecycleRulesMax = 1000;
+
+// A bare carriage return would be read back as a line feed.
+struct DocumentText final : pugi::xml_writer {
+  void write(const void* data, size_t size) override {
+    for (const char c : std::string_view(static_cast<const char*>(data), size))
+      text += c == '\r' ? std::string("&#13;") : std::string(1, c);
+  }
+  std::string text;
+};
+
+// Only these elements, and no text beside them. Only rules and tags may be there twice.
+Result<> check_elements(const pugi::xml_node& node, std::initializer_list<std::string_view> known) {
+  std::set<std::string_view> seen;
+  for (const pugi::xml_node& one : node.children()) {
+    const std::string_view name = xml::local_name(one);
+    if (name.empty() &&
+        std::string_view(one.value()).find_first_not_of(" \t\r\n") == std::string_view::npos)
+      continue;
+    const bool twice = !seen.insert(name).second && name != "Rule" && name != "Tag";
+    if (twice || std::ranges::count(known, name) == 0)
+      return xml::malformed(fmt::format("{} cannot have this {}", xml::local_name(node),
+                                        name.empty() ? "text" : name));
+  }
+  return {};
+}
+
+Result<> read_count(const pugi::xml_node& node, std::string_view name,
+                    std::optional<int64_t>& into) {
+  TRY(number, xml::number_of(node, name));
+  into = number;
+  if (!number || (*number > 0 && *number <= INT32_MAX)) return {};
+  return refuse(ErrorCode::kInvalidArgument, "{} must be a positive number", name);
+}
+
+// Adds to what the rule has: all conditions must hold.
+Result<> read_conditions(const pugi::xml_node& node, LifecycleRule& rule) {
+  if (const pugi::xml_node prefix = xml::child(node, "Prefix")) {
+    const bool plain = prefix.first_child() == prefix.last_child() &&
+                       prefix.first_child().type() != pugi::node_element;
+    if (!rule.prefix.empty() || !plain)
+      return xml::malformed("a rule has one Prefix, which is text");
+    rule.prefix = prefix.text().as_string();
+  }
+  TRY(larger, xml::number_of(node, "ObjectSizeGreaterThan"));
+  TRY(smaller, xml::number_of(node, "ObjectSizeLessThan"));
+  rule.larger_than = std::max(rule.larger_than, larger);
+  if (smaller) rule.smaller_than = std::min(rule.smaller_than.value_or(INT64_MAX), *smaller);
+  for (const pugi::xml_node& tag : node.children())
+    if (xml::local_name(tag) == "Tag")
+      rule.tags.push_back({xml::text_of(tag, "Key"), xml::text_of(tag, "Value")});
+  return {};
+}
+
+Result<> read_rule_filter(const pugi::xml_node& node, LifecycleRule& rule) {
+  const pugi::xml_node filter = xml::child(node, "Filter");
+  const pugi::xml_node all = xml::child(filter, "And");
+  TRY_VOID(check_elements(filter,
+                          {"And", "Prefix", "Tag", "ObjectSizeGreaterThan", "ObjectSizeLessThan"}));
+  TRY_VOID(check_elements(all, {"Prefix", "Tag", "ObjectSizeGreaterThan", "ObjectSizeLessThan"}));
+  for (const pugi::xml_node& place : {node, filter, all}) TRY_VOID(read_conditions(place, rule));
+  return {};
+}
+
+Result<> read_expiration(const pugi::xml_node& node, LifecycleRule& rule) {
+  TRY_VOID(check_elements(node, {"Days", "Date", "ExpiredObjectDeleteMarker"}));
+  TRY_VOID(read_count(node, "Days", rule.days));
+  rule.lone_markers = xml::text_of(node, "ExpiredObjectDeleteMarker") == "true";
+  if (!xml::child(node, "Date")) return {};
+  if (rule.days) return xml::malformed("give either Days or Date");
+  rule.date = http::parse_iso_date(xml::text_of(node, "Date"));
+  if (rule.date && *rule.date % kDaySeconds == 0) return {};
+  return refuse(ErrorCode::kInvalidArgument,
+                "Date must be a midnight in UTC, such as 2040-01-31T00:00:00Z");
+}
+
+Result<LifecycleRule> read_lifecycle_rule(const pugi::xml_node& node) {
+  if (xml::child(node, "Transition") || xml::child(node, "NoncurrentVersionTransition"))
+    return refuse(ErrorCode::kInvalidArgument,
+                  "There is no other storage class to move objects to; leave transitions out");
+  TRY_VOID(check_elements(node, {"ID", "Status", "Prefix", "Filter", "Expiration",
+                                 "NoncurrentVersionExpiration", "AbortIncompleteMultipartUpload"}));
+  LifecycleRule rule{.id = xml::text_of(node, "ID")};
+  TRY_VOID(read_rule_filter(node, rule));
+  TRY_VOID(read_expiration(xml::child(node, "Expiration"), rule));
+  const pugi::xml_node former = xml::child(node, "NoncurrentVersionExpiration");
+  TRY_VOID(check_elements(former, {"NoncurrentDays", "NewerNoncurrentVersions"}));
+  TRY_VOID(read_count(former, "NoncurrentDays", rule.noncurrent_days));
+  TRY_VOID(read_count(former, "NewerNoncurrentVersions", rule.noncurrent_kept));
+  TRY_VOID(read_count(xml::child(node, "AbortIncompleteMultipartUpload"), "DaysAfterInitiation",
+                      rule.upload_days));
+  if (rule.upload_days && (!rule.tags.empty() || rule.larger_than || rule.smaller_than))
+    return refuse(ErrorCode::kInvalidRequest, "Uploads can be chosen by their prefix only");
+  if (!xml::child(node, "Expiration") && !rule.noncurrent_days && !rule.upload_days)
+    return refuse(ErrorCode::kInvalidRequest, "The rule {} does nothing; give it an action",
+                  rule.id);
+  return rule;
+}
+
+}  // namespace
+
+Result<Lifecycle> read_lifecycle(std::string_view text) {
+  pugi::xml_document document;
+  TRY(root, xml::parse(document, text, "LifecycleConfiguration"));
+  TRY_VOID(check_elements(root, {"Rule"}));
+  Lifecycle out;
+  std::set<std::string> ids;
+  for (pugi::xml_node node : root.children()) {
+    if (xml::text_of(node, "ID").empty()) {
+      node.remove_child(xml::child(node, "ID"));
+      node.prepend_child("ID").text() = fmt::format("unnamed-{}", ids.size() + 1).c_str();
+    }
+    const std::string status = xml::text_of(node, "Status");
+    if (status != "Enabled" && status != "Disabled")
+      return xml::malformed("Status must be Enabled or Disabled");
+    TRY(rule, read_lifecycle_rule(node));
+    if (rule.id.size() > kRuleIdBytesMax || !ids.insert(rule.id).second)
+      return refuse(ErrorCode::kInvalidArgument,
+                    "Each rule needs an ID of its own, of at most {} bytes", kRuleIdBytesMax);
+    if (status == "Enabled") out.rules.push_back(std::move(rule));
+  }
+  if (ids.empty() || ids.size() > kLifecycleRulesMax)
+    return xml::malformed("it must have 1 to 1000 rules");
+  DocumentText written;
+  root.print(written, "", pugi::format_raw);
+  out.document = std::move(written.text);
+  return out;
+}
+
+}  // namespace dogfs::s3

@@ -1,0 +1,30 @@
+#pragma once
+// Object lock as S3 speaks of it: the documents and headers that ask for retentions and legal
+// holds. What a lock does is decided by the metadata (core/namespace/locks.h). Pure functions;
+// times are seconds since 1970.
+
+#include "core/http/headers.h"
+#include "core/namespace/lock_labels.h"
+#include "core/s3/error.h"
+#include "core/s3/xml.h"
+
+namespace dogfs::s3 {
+
+// The retention that new objects of a bucket get unless they ask for another.
+struct LockConfiguration {
+  metadata::RetentionMode mode = metadata::RetentionMode::kNone;
+  int64_t period = 0;
+  bool in_years = false;  // else in days
+
+  int64_t seconds() const;
+  XmlWriter document() const;
+};
+Result<LockConfiguration> read_lock_configuration(std::string_view text);
+
+// An empty document takes the retention away.
+Result<metadata::RetentionRequest> read_retention(std::string_view text, int64_t now);
+Result<metadata::Label> read_legal_hold(std::string_view text);
+// The labels that the headers x-amz-object-lock-* ask for.
+Result<std::vector<metadata::Label>> read_lock_headers(const http::Headers& headers, int64_t now);
+
+}  // namespace dogfs::s3

@@ -1,0 +1,24 @@
+#pragma once
+// What the readers of XML documents share. Elements are found by their local names, whatever
+// prefix a client gives the namespace of S3. Only sources of this folder include it, so that
+// pugixml stays out of all others. Pure functions.
+
+#include <optional>
+
+#include <pugixml.hpp>
+
+#include "core/s3/error.h"
+
+namespace dogfs::s3::xml {
+
+std::unexpected<Error> malformed(std::string_view why);
+// The root element, which must have that name.
+Result<pugi::xml_node> parse(pugi::xml_document& document, std::string_view xml,
+                             std::string_view root);
+std::string_view local_name(const pugi::xml_node& node);
+pugi::xml_node child(const pugi::xml_node& node, std::string_view name);
+std::string text_of(const pugi::xml_node& node, std::string_view name);
+// Nothing when there is no such child.
+Result<std::optional<int64_t>> number_of(const pugi::xml_node& node, std::string_view name);
+
+}  // namespace dogfs::s3::xml

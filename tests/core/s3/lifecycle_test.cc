@@ -1,0 +1,51 @@
+
+
+#include "core/s3/lifecycle.h"
+
+#include "tests/doctest.h"
+
+namespace dogfs::s3 {
+namespace {
+
+Result<Lifecycle> lifecycle_of(std::string_view rule, std::string_view status = "Enabled") {
+  return read_lifecycle(fmt::format(
+      "<LifecycleConfiguration><Rule><Status>{}</Status>{}</Rule></LifecycleConfiguration>", status,
+      rule));
+}
+
+TEST_CASE("an object expires at the midnight after its days, if every condition holds") {
+  const auto rules = lifecycle_of(
+      "<Filter><And><Prefix>logs/</Prefix><Tag><Key>a</Key><Value>1</Value></Tag>"
+      "<ObjectSizeGreaterThan>10</ObjectSizeGreaterThan></And></Filter><Expiration><Days>3</Days></"
+      "Expiration>");
+  REQUIRE(rules.has_value());
+  const std::vector<Tag> tags = {{"a", "1"}, {"b", "2"}};
+  CHECK_EQ(rules->of_current({"logs/x", 11, tags}, 500).at, 4 * kDaySeconds);
+  CHECK_EQ(rules->of_current({"logs/x", 10, tags}, 500).rule, "");
+  CHECK_EQ(rules->of_current({"log", 11, tags}, 500).rule, "");
+  CHECK_EQ(rules->of_current({"logs/x", 11, std::vector<Tag>{{"a", "2"}}}, 500).rule, "");
+  CHECK_EQ(rules->of_former({"logs/x", 11, tags}, 500, 0).rule, "");
+}
+
+TEST_CASE("the newest former versions are spared, and a disabled rule does nothing") {
+  const std::string rule =
+      "<NoncurrentVersionExpiration><NoncurrentDays>1</NoncurrentDays>"
+      "<NewerNoncurrentVersions>2</NewerNoncurrentVersions></NoncurrentVersionExpiration>";
+  CHECK_EQ(lifecycle_of(rule).value().of_former({.key = "k"}, 0, 1).rule, "");
+  CHECK_EQ(lifecycle_of(rule).value().of_former({.key = "k"}, 0, 2).at, 2 * kDaySeconds);
+  CHECK(lifecycle_of(rule, "Disabled").value().rules.empty());
+}
+
+TEST_CASE("a filter that is not understood is refused, for it would choose every object") {
+  for (const std::string filter :
+       {"<Filter><Prefx>tmp/</Prefx></Filter>", "<Filter>tmp/</Filter>",
+        "<filter><Prefix>tmp/</Prefix></filter>", "<Filter/><Filter><Prefix>tmp/</Prefix></Filter>",
+        "<Prefix><Value>tmp/</Value></Prefix>", "<Prefix>t<!-- -->mp/</Prefix>"}) {
+    CAPTURE(filter);
+    CHECK_FALSE(lifecycle_of(filter + "<Expiration><Days>1</Days></Expiration>").has_value());
+  }
+}
+
+}  // namespace
+
+}  // namespace dogfs::s3
