@@ -17,24 +17,42 @@ std::string text_at(const pugi::xml_node& node, const char* name) {
 
 Result<ListedPage> read_listing(std::string_view xml) {
   pugi::xml_document document;
-  const auto parsed = document.load_buffer(xml.data(), xml.size());
-  const pugi::xml_node root = document.child("ListBucketResult");
+  const auto parsed = document.load_buffer(xml.data(), xml.size(),
+                                           pugi::parse_default | pugi::parse_ws_pcdata_single);
+  const pugi::xml_node versions = document.child("ListVersionsResult");
+  const pugi::xml_node root = versions ? versions : document.child("ListBucketResult");
   if (!parsed || !root)
     return refuse(ErrorCode::kMalformedXml, "The server's listing is not one of S3: {}",
                   parsed.description());
   const bool encoded = text_at(root, "EncodingType") == "url";
+  const auto key_at = [&](const pugi::xml_node& node, const char* name) {
+    const std::string key = text_at(node, name);
+    return encoded ? http::percent_decode(key, true).value_or("") : key;
+  };
   ListedPage page;
-  for (const pugi::xml_node& node : root.children("Contents")) {
-    const std::string key = text_at(node, "Key");
-    ListedObject object{.key = encoded ? http::percent_decode(key, true).value_or("") : key,
+  for (const pugi::xml_node& node : root.children()) {
+    const std::string_view kind = node.name();
+    if (kind != "Contents" && kind != "Version" && kind != "DeleteMarker") continue;
+    ListedObject object{.key = key_at(node, "Key"),
                         .tag = text_at(node, "ETag"),
-                        .size = node.child("Size").text().as_ullong()};
+                        .size = node.child("Size").text().as_ullong(),
+                        .version = text_at(node, "VersionId"),
+                        .marker = kind == "DeleteMarker",
+                        .latest = text_at(node, "IsLatest") == "true",
+                        .modified = text_at(node, "LastModified")};
     std::erase(object.tag, '"');
     if (object.key.empty())
       return refuse(ErrorCode::kMalformedXml, "The server's listing has an object without a key");
     page.objects.push_back(std::move(object));
   }
-  if (text_at(root, "IsTruncated") == "true") page.next = text_at(root, "NextContinuationToken");
+  if (text_at(root, "IsTruncated") != "true") return page;
+  page.next = {{"continuation-token", text_at(root, "NextContinuationToken")}};
+  if (versions)
+    page.next = {{"key-marker", key_at(root, "NextKeyMarker")},
+                 {"version-id-marker", text_at(root, "NextVersionIdMarker")}};
+  if (page.next.front().second.empty())
+    return refuse(ErrorCode::kMalformedXml,
+                  "The server's listing is cut off, and does not say where it goes on");
   return page;
 }
 

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/http/percent.h"
 #include "core/s3/error.h"
 
 namespace dogfs::s3 {
@@ -15,12 +16,16 @@ struct ListedObject {
   std::string key;
   std::string tag;  // without quotes
   uint64_t size = 0;
+  std::string version = {};  // empty in a listing of objects
+  bool marker = false;
+  bool latest = false;
+  std::string modified = {};  // as the server wrote it
 };
 struct ListedPage {
   std::vector<ListedObject> objects;
-  std::string next;  // token for the next page; empty: it was the last one
+  http::Query next;  // asks for the next page; empty: it was the last one
 };
-// Of ListObjectsV2, asked with encoding-type=url.
+// Of ListObjectsV2 or ListObjectVersions, asked with encoding-type=url.
 Result<ListedPage> read_listing(std::string_view xml);
 
 // "NoSuchBucket: The specified bucket does not exist"; empty: it is no error of S3.

@@ -9,7 +9,9 @@
 #include "core/s3/key_path.h"
 #include "core/s3/policy_actions.h"
 #include "nodes/gateway/access_facts.h"
+#include "nodes/gateway/bucket_labels.h"
 #include "nodes/gateway/object_labels.h"
+#include "nodes/gateway/object_place.h"
 #include "nodes/gateway/s3_call.h"
 
 namespace dogfs::nodes {
@@ -233,6 +235,9 @@ BucketAccess bucket_access_of(const std::string& name, const metadata::Attribute
   out.owner = out.acl.owner;
   out.ownership = label(kOwnershipLabel);
   out.object_acls = find_label(labels, LabelKind::kXattr, kObjectAclsLabel).has_value();
+  out.versioned = !label(kVersioningLabel).empty();
+  if (auto lifecycle = s3::read_lifecycle(label(kLifecycleLabel)))
+    out.lifecycle = std::make_shared<s3::Lifecycle>(*std::move(lifecycle));
   const std::string block = label(kPublicAccessLabel);
   const auto flag = [&](size_t i) { return block.size() > i && block[i] == '1'; };
   out.block = {flag(0), flag(1), flag(2), flag(3)};

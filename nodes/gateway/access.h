@@ -15,6 +15,7 @@
 
 #include "core/http/percent.h"
 #include "core/s3/acl.h"
+#include "core/s3/lifecycle.h"
 #include "core/s3/policy.h"
 #include "nodes/gateway/http_exchange.h"
 #include "nodes/gateway/users.h"
@@ -41,6 +42,8 @@ struct BucketAccess {
   s3::PublicAccessBlock block;
   std::string ownership;     // as of s3::is_ownership(), or empty
   bool object_acls = false;  // some object in it has one; else all are the owner's alone
+  bool versioned = false;    // now or earlier
+  std::shared_ptr<const s3::Lifecycle> lifecycle = {};
 };
 
 // What is asked. `request` tells conditions of policies more; without one they know only the

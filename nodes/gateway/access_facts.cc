@@ -74,7 +74,7 @@ AccessFacts::Values AccessFacts::of_tags(std::string_view key) const {
 AccessFacts::Values AccessFacts::of_request(std::string_view key) const {
   const HttpRequest& request = *asked_.request;
   if (key == "aws:sourceip") return {request.peer.host};
-  if (key == "aws:securetransport") return {"false"};
+  if (key == "aws:securetransport") return {request.secure ? "true" : "false"};
   if (key == "aws:useragent") return one_value(request.headers.find("user-agent"));
   if (key == "aws:referer") return one_value(request.headers.find("referer"));
   if (key == "s3:versionid") return one_value(http::find(asked_.query, "versionId"));

@@ -9,8 +9,6 @@ namespace dogfs::nodes {
 namespace {
 
 constexpr Duration kAskAgain = 1s;
-constexpr std::string_view kAlive = "/-/alive";  // no bucket has such a name
-constexpr std::string_view kReady = "/-/ready";
 
 // An object that a browser opens as a page has an origin of its own, and not the console's, whose
 // session its scripts could use.
@@ -47,8 +45,12 @@ Gateway::Gateway(Env& env, GatewayOptions options)
       client_(env, options_.client),
       admin_(env, options_.client.metadata, options_.client.cluster),
       s3_(env, client_, options_.s3),
-      rest_(env, client_, admin_, s3_.access(), options_.s3),
-      server_(env, options_.bounds, [this](HttpExchange& exchange) { return serve(exchange); }) {}
+      server_(
+          env, options_.bounds, [this](HttpExchange& exchange) { return serve(exchange); },
+          options_.secure),
+      monitoring_({env, client_, admin_, s3_.access(), server_}),
+      rest_(env, client_, admin_, s3_.access(), monitoring_, options_.s3),
+      lifecycles_(env, client_, options_.lifecycle_day_seconds) {}
 
 Task<Result<void>> Gateway::run() {
   auto listener = env_.network().listen(options_.listen);
@@ -66,9 +68,11 @@ Task<Result<void>> Gateway::run() {
 
 Task<> Gateway::serve_when_ready(Nursery& children, std::unique_ptr<Listener> listener,
                                  Result<void>& ended) {
+  children.spawn(monitoring_.forward_log(fmt::format("gateway-{}", listener->address().port),
+                                         options_.client.metadata));
   children.spawn(server_.serve(std::move(listener)));
   ended = co_await check_version();
-  if (ended) co_await children.join();
+  if (ended) co_await lifecycles_.run();
 }
 
 // A cluster that does not answer yet is waited for.
@@ -87,13 +91,15 @@ Task<Result<void>> Gateway::check_version() {
 
 Task<> Gateway::serve(HttpExchange& exchange) {
   const HttpRequest& request = exchange.request();
-  if (request.path == kAlive || request.path == kReady) {
-    const bool well = request.path == kAlive || co_await client_.stat("/");
-    (void)co_await exchange.answer({.status = well ? 200 : 503, .headers = {}},
-                                   well ? "ok\n" : "no metadata leader answers\n");
-    co_return;
-  }
   const bool own = !names_bucket(request);
+  if (own && Monitoring::serves(request.path)) co_return co_await monitoring_.serve(exchange);
+  const Instant begun = env_.now();
+  co_await serve_client(exchange, own);
+  monitoring_.record(request, env_.now() - begun);
+}
+
+Task<> Gateway::serve_client(HttpExchange& exchange, bool own) {
+  const HttpRequest& request = exchange.request();
   if (own && RestService::serves(request.path)) co_return co_await rest_.serve(exchange);
   if (own && ConsolePage::serves(request)) co_return co_await page_.serve(exchange);
   if (!wants_page(request)) co_return co_await s3_.serve(exchange);

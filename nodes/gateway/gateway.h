@@ -8,6 +8,8 @@
 #include "nodes/client/group_admin.h"
 #include "nodes/gateway/console_page.h"
 #include "nodes/gateway/http_server.h"
+#include "nodes/gateway/lifecycle_sweeper.h"
+#include "nodes/gateway/monitoring.h"
 #include "nodes/gateway/rest_service.h"
 #include "nodes/gateway/s3_service.h"
 
@@ -18,6 +20,8 @@ struct GatewayOptions {
   ClientOptions client;
   S3Options s3;
   HttpBounds bounds;
+  HttpServer::Secure secure = {};  // empty: plain HTTP
+  int64_t lifecycle_day_seconds = s3::kDaySeconds;
 };
 
 class Gateway {
@@ -33,6 +37,7 @@ class Gateway {
                           Result<void>& ended);
   Task<Result<void>> check_version();
   Task<> serve(HttpExchange& exchange);
+  Task<> serve_client(HttpExchange& exchange, bool own);
   bool names_bucket(const HttpRequest& request) const;
 
   Env& env_;
@@ -40,9 +45,11 @@ class Gateway {
   Client client_;
   GroupAdmin admin_;
   S3Service s3_;
+  HttpServer server_;
+  Monitoring monitoring_;
   RestService rest_;
   const ConsolePage page_;
-  HttpServer server_;
+  LifecycleSweeper lifecycles_;
 };
 
 }  // namespace dogfs::nodes

@@ -21,7 +21,11 @@ namespace {
 namespace beast_http = boost::beast::http;
 
 constexpr auto kAsTuple = asio::as_tuple(asio::use_awaitable);
-constexpr size_t kReadBytes = 256 * limits::kKiB;  // at once, of a body
+constexpr size_t kReadBytes = 2 * limits::kMiB;  // at once, of a body: what a put encodes at once
+constexpr size_t kChunkReadBytes = 64 * limits::kKiB;  // as much as Beast gives
+constexpr size_t kHeadersMax = 256;
+constexpr uint64_t kModestRate = 64 * limits::kKiB;  // a second
+constexpr Duration kBehindMax = 5s;
 // What is left of a body is read and dropped, so that the client sees the answer before the end.
 constexpr uint64_t kDroppedMax = 64 * limits::kMiB;
 constexpr Duration kDropLimit = 2s;
@@ -37,20 +41,53 @@ Error closed(std::string_view what) { return {Code::kClosed, std::string(what)};
 
 struct HttpConnection::Parser {
   using Message = beast_http::request_parser<beast_http::buffer_body>;
-  boost::beast::flat_buffer buffer;  // what was read and not parsed
+  // What was read and not parsed. Bounded, for the line before a chunk might never end.
+  boost::beast::flat_buffer buffer{kChunkReadBytes};
   std::optional<Message> message;
 };
 
-HttpConnection::HttpConnection(Env& env, Stream stream, const HttpBounds& bounds,
-                               const HttpServer::Handler& handler, uint64_t& requests)
-    : env_(env),
+// A wait for the client: it has a limit, and its time counts against the client.
+class HttpConnection::ClientWait {
+ public:
+  ClientWait(HttpConnection& connection, Duration limit)
+      : connection_(connection),
+        begun_(connection.env_.now()),
+        limit_(connection.env_, connection.stream_, limit) {
+    connection_.waits_since_ = begun_;
+  }
+  ~ClientWait() {
+    connection_.behind_ += connection_.env_.now() - begun_;
+    connection_.waits_since_.reset();
+  }
+  ClientWait(const ClientWait&) = delete;
+  ClientWait& operator=(const ClientWait&) = delete;
+
+  bool expired() const { return limit_.expired(); }
+
+ private:
+  HttpConnection& connection_;
+  const Instant begun_;
+  const Deadline limit_;
+};
+
+HttpConnection::HttpConnection(HttpServer& server, Stream stream)
+    : env_(server.env_),
       stream_(std::move(stream)),
-      bounds_(bounds),
-      handler_(handler),
-      requests_(requests),
+      bounds_(server.bounds_),
+      server_(server),
+      place_(server.open_.insert(server.open_.end(), this)),
       parser_(std::make_unique<Parser>()) {}
 
-HttpConnection::~HttpConnection() = default;
+HttpConnection::~HttpConnection() { server_.open_.erase(place_); }
+
+bool HttpConnection::is_slow() const {
+  return waits_since_ && behind_ + (env_.now() - *waits_since_) > kBehindMax;
+}
+
+void HttpConnection::moved(uint64_t bytes) {
+  behind_ -=
+      std::min<Duration>(behind_, std::chrono::microseconds(bytes * 1'000'000 / kModestRate));
+}
 
 Task<> HttpConnection::run() {
   while (co_await serve_next()) {
@@ -65,7 +102,10 @@ Task<bool> HttpConnection::serve_next() {
     (void)co_await refuse(400, taken.error().message);
     co_return false;
   }
-  co_await handler_(*this);
+  request_.memory = &memory_.emplace(server_.memory_);
+  co_await server_.handler_(*this);
+  request_.memory = nullptr;
+  memory_.reset();
   if (!answered_) (void)co_await refuse(500, "The request was not answered");
   if (broken_ || answer_left_ > 0) co_return false;
   co_return co_await drop_body() && keeps_;
@@ -78,13 +118,13 @@ Task<bool> HttpConnection::read_header() {
   message.header_limit(static_cast<uint32_t>(bounds_.header_bytes));
   message.body_limit(boost::none);
   if (buffer.size() == 0) {
-    const Deadline idle(env_, stream_, bounds_.idle);
+    const ClientWait idle(*this, bounds_.idle);
     const auto [error, bytes] =
         co_await stream_.async_read_some(buffer.prepare(4 * limits::kKiB), kAsTuple);
     if (error) co_return false;
     buffer.commit(bytes);
   }
-  const Deadline limit(env_, stream_, bounds_.header);
+  const ClientWait limit(*this, bounds_.header);
   const auto [error, bytes] =
       co_await beast_http::async_read_header(stream_, buffer, message, kAsTuple);
   if (!error) co_return true;
@@ -102,7 +142,9 @@ Task<bool> HttpConnection::read_header() {
 // Each gets a number that its answer tells, under the names that clients of S3 print with errors.
 void HttpConnection::begin_request() {
   answered_ = false;
-  request_.number = ++requests_;
+  request_.number = ++server_.last_request_;
+  request_.secure = static_cast<bool>(server_.secure_);
+  behind_ = {};
   const int64_t now = env_.wall_now().nanoseconds;
   add_header("date", http::http_date(now / 1'000'000'000));
   add_header("x-amz-request-id", fmt::format("{:016X}", request_.number));
@@ -122,6 +164,10 @@ Result<void> HttpConnection::take_header() {
   begin_request();
   for (const auto& field : message)
     request_.headers.add(text(field.name(), field.name_string()), field.value());
+  if (request_.headers.size() > kHeadersMax)
+    return fail(Code::kInvalid, "The request has more than {} headers", kHeadersMax);
+  if (request_.headers.has("transfer-encoding") && !parser_->message->chunked())
+    return fail(Code::kInvalid, "The only Transfer-Encoding that is understood is chunked");
   keeps_ = message.keep_alive();
   body_left_ = 0;
   if (!parser_->message->chunked()) {
@@ -146,6 +192,7 @@ Task<Result<void>> HttpConnection::refuse(int status, std::string why) {
 }
 
 std::string HttpConnection::head_of(const HttpResponse& response, uint64_t length) const {
+  request_.note->status = response.status;
   const auto status = static_cast<beast_http::status>(response.status);
   std::string head = fmt::format("HTTP/1.1 {} {}\r\n", response.status,
                                  std::string_view(beast_http::obsolete_reason(status)));
@@ -199,8 +246,10 @@ Task<Result<void>> HttpConnection::write(Buffer bytes) {
 Task<Result<void>> HttpConnection::send(std::string head, Buffer body) {
   const std::array buffers = {asio::const_buffer(head.data(), head.size()),
                               asio::const_buffer(body.data(), body.size())};
-  const Deadline limit(env_, stream_, bounds_.pause);
+  const ClientWait limit(*this, bounds_.pause);
   const auto [error, bytes] = co_await asio::async_write(stream_, buffers, kAsTuple);
+  moved(bytes);
+  server_.totals_.sent_bytes += bytes - std::min(bytes, head.size());
   if (!error) co_return Result<void>();
   broken_ = true;
   co_return fail(closed(limit.expired() ? "the client takes nothing" : "the client went away"));
@@ -213,13 +262,14 @@ Task<Result<void>> HttpConnection::tell_to_go_on() {
 
 Task<Result<Buffer>> HttpConnection::read(size_t max) {
   if (body_ended_ || max == 0) co_return Buffer();
+  if (body_bytes_ == 0) {
+    CO_TRY_VOID(
+        co_await reserve(std::min(request_.length.value_or(UINT64_MAX), kUploadMemory / 4) * 4));
+    body_began_ = env_.now();
+  }
   CO_TRY_VOID(co_await tell_to_go_on());
   auto bytes = request_.length ? co_await read_known(max) : co_await read_chunked(max);
-  if (!bytes) {
-    broken_ = true;
-    co_return bytes;
-  }
-  CO_TRY_VOID(check_rate(bytes->size()));
+  if (!bytes) broken_ = true;
   co_return bytes;
 }
 
@@ -230,14 +280,16 @@ Task<Result<Buffer>> HttpConnection::read_known(size_t max) {
   size_t filled = std::min(into.size(), buffer.size());
   std::copy_n(static_cast<const uint8_t*>(buffer.data().data()), filled, into.data());
   buffer.consume(filled);
+  CO_TRY_VOID(check_rate(filled));
   while (filled < into.size()) {
-    const Deadline limit(env_, stream_, bounds_.pause);
+    const ClientWait limit(*this, bounds_.pause);
     const auto [error, bytes] = co_await stream_.async_read_some(
         asio::mutable_buffer(into.data() + filled, into.size() - filled), kAsTuple);
     if (error)
       co_return fail(closed(limit.expired() ? "the client sends nothing more"
                                             : "the client went away before the end of the body"));
     filled += bytes;
+    CO_TRY_VOID(check_rate(bytes));
   }
   body_left_ -= filled;
   body_ended_ = body_left_ == 0;
@@ -245,19 +297,23 @@ Task<Result<Buffer>> HttpConnection::read_known(size_t max) {
 }
 
 Task<Result<Buffer>> HttpConnection::read_chunked(size_t max) {
-  MutableBuffer into(std::min(max, kReadBytes));
+  MutableBuffer into(std::min(max, kChunkReadBytes));
+  parser_->buffer.reserve(kChunkReadBytes);  // else Beast reads 512 bytes at a time
   auto& message = *parser_->message;
   auto& body = message.get().body();
   body.data = into.data();
   body.size = into.size();
   body.more = true;
-  while (body.size == into.size() && !message.is_done()) {
-    const Deadline limit(env_, stream_, bounds_.pause);
+  // Filled, or many tiny chunks would each keep a whole buffer.
+  while (body.size > 0 && !message.is_done()) {
+    const size_t room = body.size;
+    const ClientWait limit(*this, bounds_.pause);
     const auto [error, bytes] =
         co_await beast_http::async_read_some(stream_, parser_->buffer, message, kAsTuple);
     if (error && error != beast_http::error::need_buffer)
       co_return fail(closed(limit.expired() ? "the client sends nothing more"
                                             : "the body broke off, or is not in chunks"));
+    CO_TRY_VOID(check_rate(room - body.size));
   }
   into.truncate(into.size() - body.size);
   body_ended_ = message.is_done();
@@ -266,6 +322,8 @@ Task<Result<Buffer>> HttpConnection::read_chunked(size_t max) {
 
 Result<void> HttpConnection::check_rate(uint64_t bytes) {
   body_bytes_ += bytes;
+  server_.totals_.received_bytes += bytes;
+  moved(bytes);
   const Duration time = env_.now() - body_began_;
   const auto seconds = static_cast<uint64_t>(to_ms(time) / 1000);
   if (time < bounds_.pause || body_bytes_ >= seconds * bounds_.body_rate) return {};
@@ -279,7 +337,7 @@ Task<bool> HttpConnection::drop_body() {
   if (awaits_word_) co_return false;
   const Deadline limit(env_, stream_, kDropLimit);
   for (uint64_t dropped = 0; !body_ended_ && dropped < kDroppedMax;) {
-    const auto bytes = co_await read(kReadBytes);
+    const auto bytes = co_await read(kChunkReadBytes / 4);
     if (!bytes) co_return false;
     dropped += bytes->size();
   }

@@ -13,13 +13,16 @@ namespace dogfs::nodes {
 
 class HttpConnection final : public HttpExchange {
  public:
-  // All but the stream outlive it. `requests` counts those of the server.
-  HttpConnection(Env& env, Stream stream, const HttpBounds& bounds,
-                 const HttpServer::Handler& handler, uint64_t& requests);
+  // The server outlives it.
+  HttpConnection(HttpServer& server, Stream stream);
   ~HttpConnection() override;
 
   // Returns when it is over; the stream is closed then.
   Task<> run();
+  // It waits for a client that is idle, or seconds behind a modest rate.
+  bool is_slow() const;
+  bool holds_memory() const { return memory_ && memory_->bytes() > 0; }
+  void close() { stream_.close(); }
 
   const HttpRequest& request() const override { return request_; }
   Task<Result<void>> answer(HttpResponse response, std::string body) override;
@@ -30,6 +33,7 @@ class HttpConnection final : public HttpExchange {
 
  private:
   struct Parser;  // Beast's, and what was read for it
+  class ClientWait;
 
   Task<bool> serve_next();
   Task<bool> read_header();
@@ -40,6 +44,7 @@ class HttpConnection final : public HttpExchange {
   Task<Result<Buffer>> read_known(size_t max);
   Task<Result<Buffer>> read_chunked(size_t max);
   Result<void> check_rate(uint64_t bytes);
+  void moved(uint64_t bytes);
   Task<bool> drop_body();
   Task<Result<void>> send(std::string head, Buffer body);
   void begin_request();
@@ -48,8 +53,8 @@ class HttpConnection final : public HttpExchange {
   Env& env_;
   Stream stream_;
   const HttpBounds& bounds_;
-  const HttpServer::Handler& handler_;
-  uint64_t& requests_;
+  HttpServer& server_;
+  const std::list<HttpConnection*>::iterator place_;
   const std::unique_ptr<Parser> parser_;
   HttpRequest request_;
   bool keeps_ = false;        // the connection goes on behind this request
@@ -61,6 +66,9 @@ class HttpConnection final : public HttpExchange {
   bool answered_ = false;
   uint64_t answer_left_ = 0;
   bool broken_ = false;
+  std::optional<MemoryBudget::Share> memory_;  // while the handler runs
+  std::optional<Instant> waits_since_;         // for the client
+  Duration behind_{};                          // the modest rate
 };
 
 }  // namespace dogfs::nodes

@@ -12,8 +12,19 @@
 #include "core/env/network.h"
 #include "core/http/headers.h"
 #include "nodes/client/byte_stream.h"
+#include "nodes/gateway/memory_budget.h"
 
 namespace dogfs::nodes {
+
+// What is found out about a request while it is served, for metrics, logs and the audit log.
+struct RequestNote {
+  std::string operation = "other";  // one of few names, never a client's text
+  std::string user;
+  std::string path;
+  std::string detail;
+  std::string error;  // its code
+  int status = 0;     // 0: it was not answered
+};
 
 struct HttpRequest {
   std::string method;
@@ -24,6 +35,15 @@ struct HttpRequest {
   Address peer;
   uint64_t number = 0;  // of the connection's server: names the request in logs and answers
   std::shared_ptr<http::Headers> of_answer = std::make_shared<http::Headers>();  // see add_header()
+  std::shared_ptr<RequestNote> note = std::make_shared<RequestNote>();
+  MemoryBudget::Share* memory = nullptr;  // null: nobody counts
+  bool secure = false;                    // it came over TLS
+
+  // As the client reached this gateway: "https://host:port".
+  std::string origin() const {
+    const bool https = secure || headers.get("x-forwarded-proto") == "https";
+    return fmt::format("{}://{}", https ? "https" : "http", headers.get("host"));
+  }
 };
 
 struct HttpResponse {
@@ -36,8 +56,14 @@ class HttpExchange : public ByteSource, public ByteSink {
   virtual const HttpRequest& request() const = 0;
   // The answer will have this header too, whoever gives it.
   void add_header(std::string_view name, std::string_view value) {
-    request().of_answer->add(name, value);
+    request().of_answer->set(name, value);
   }
+  // Before the request holds so many bytes; the first read() of a body does it by itself.
+  Task<Result<void>> reserve(uint64_t bytes) {
+    if (request().memory == nullptr) co_return Result<void>();
+    co_return co_await request().memory->reserve(bytes);
+  }
+
   // Answers with all of it. The length is that of `body`, unless the headers say another, as those
   // of HEAD do.
   virtual Task<Result<void>> answer(HttpResponse response, std::string body) = 0;

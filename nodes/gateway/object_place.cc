@@ -1,6 +1,7 @@
 #include "nodes/gateway/object_place.h"
 
 #include "core/http/etag.h"
+#include "nodes/gateway/bucket_labels.h"
 #include "nodes/gateway/object_labels.h"
 #include "nodes/gateway/object_versions.h"
 
@@ -45,11 +46,8 @@ Task<s3::Result<FoundObject>> find_marker(S3Call& call, std::string directory, s
 }  // namespace
 
 Task<s3::Result<>> check_bucket(S3Call& call) {
-  const auto found = co_await call.client.stat(call.bucket_path());
-  if (found && found->attributes.kind == EntryKind::kDirectory) co_return s3::Result<>();
-  if (!found && !found.error().is(Code::kNotFound))
-    co_return std::unexpected(translate(found.error()));
-  co_return s3::refuse(ErrorCode::kNoSuchBucket, "The specified bucket does not exist");
+  CO_TRY_VOID(co_await bucket_labels(call));
+  co_return s3::Result<>();
 }
 
 s3::Result<std::string> file_path(const S3Call& call, std::string_view key) {

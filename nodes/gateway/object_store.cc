@@ -7,6 +7,7 @@
 #include "core/http/etag.h"
 #include "core/s3/digest.h"
 #include "nodes/client/memory_stream.h"
+#include "nodes/gateway/transfer_options.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -31,17 +32,14 @@ Task<Result<PutResult>> put_once(S3Call& call, ObjectBody& body, StoreRequest& r
                                  std::string path) {
   if (!body.rewind())
     co_return fail(Code::kUnavailable, "the bucket was changed meanwhile; send the object again");
-  PutOptions options;
+  PutOptions options = put_options(call.exchange.request(), body.length());
   options.overwrite = !request.condition.absent || MUTANT("M110");
   options.version = request.condition.version;
-  options.size = body.length();
   options.in_blocks = request.in_blocks;
   options.pack = !request.in_blocks;
   options.keep = request.version.keep;
   options.attributes.labels = request.labels;
-  if (!request.version.id.empty())
-    set_label(options.attributes.labels, LabelKind::kXattr, metadata::kVersionLabel,
-              request.version.id);
+  request.version.label(options.attributes.labels);
   options.complete = [&body](metadata::InodeAttributes& attributes) {
     Labels& labels = attributes.labels;
     set_label(labels, LabelKind::kHeader, "etag", body.md5());
@@ -86,10 +84,10 @@ Task<Result<Changed>> copy_once(S3Call& call, CopySource& source, Labels& labels
   if (copied || !copied.error().is(Code::kTooLarge)) co_return copied;
   // Too many blocks to be shared at once: the bytes go through the gateway.
   FileSource bytes(call.client, source.object.file(), 0, source.object.attributes.length);
-  PutOptions options;
+  CO_TRY_VOID(co_await call.exchange.reserve(kUploadMemory + kDownloadMemory));
+  PutOptions options = put_options(call.exchange.request(), source.object.attributes.length);
   options.overwrite = !condition.absent;
   options.version = condition.version;
-  options.size = source.object.attributes.length;
   options.keep = version.keep;
   options.attributes = *operation.attributes;
   CO_TRY(put, co_await call.client.put(std::move(operation.to), bytes, std::move(options)));
@@ -139,6 +137,9 @@ Task<s3::Result<CopySource>> find_copy_source(S3Call& call) {
   auto object = version.empty() ? co_await find_latest(other, out.key)
                                 : co_await find_version(other, out.key, version);
   CO_TRY_VOID(object);
+  if (is_marker(object->attributes))
+    co_return s3::refuse(ErrorCode::kInvalidRequest,
+                         "The source is a delete marker; copy another version");
   out.object = *std::move(object);
   const http::Validators there{.tag = tag_of(out.object.attributes),
                                .modified = modified_of(out.object.attributes)};
@@ -150,9 +151,7 @@ Task<s3::Result<CopySource>> find_copy_source(S3Call& call) {
 
 Task<s3::Result<metadata::Attributes>> copy(S3Call& call, CopySource& source, Labels labels,
                                             WriteCondition condition, NewVersion version) {
-  std::erase_if(labels, [](const metadata::Label& l) { return l.name == metadata::kVersionLabel; });
-  if (!version.id.empty())
-    set_label(labels, LabelKind::kXattr, metadata::kVersionLabel, version.id);
+  version.label(labels);
   CO_TRY(path, file_path(call, call.key));
   const bool itself = source.object.path == path;
   if (itself && !version.keep) co_return co_await relabel(call, source.object, labels);

@@ -2,7 +2,10 @@
 
 #include <algorithm>
 
+#include "core/namespace/lock_labels.h"
+#include "nodes/gateway/bucket_labels.h"
 #include "nodes/gateway/object_labels.h"
+#include "nodes/gateway/s3_locks.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -55,18 +58,26 @@ Task<s3::Result<>> promote(S3Call& call, std::string former, std::string path,
   co_return s3::Result<>();
 }
 
+Versioning versioning_by(const Labels& bucket) {
+  const auto state = find_label(bucket, LabelKind::kXattr, kVersioningLabel);
+  if (!state) return Versioning::kNever;
+  return *state == "Enabled" ? Versioning::kEnabled : Versioning::kSuspended;
+}
+
 }  // namespace
 
 Task<s3::Result<Versioning>> versioning_of(S3Call& call) {
-  const auto bucket = co_await call.client.stat(call.bucket_path());
-  if (!bucket && !bucket.error().is(Code::kNotFound))
-    co_return std::unexpected(translate(bucket.error()));
-  if (!bucket || bucket->attributes.kind != metadata::EntryKind::kDirectory)
-    co_return s3::refuse(ErrorCode::kNoSuchBucket, "The specified bucket does not exist");
-  const auto state =
-      find_label(bucket->attributes.inode.labels, LabelKind::kXattr, kVersioningLabel);
-  if (!state) co_return Versioning::kNever;
-  co_return *state == "Enabled" ? Versioning::kEnabled : Versioning::kSuspended;
+  CO_TRY(labels, co_await bucket_labels(call));
+  co_return versioning_by(labels);
+}
+
+Task<s3::Result<>> change_versioning(S3Call& call, bool enabled) {
+  CO_TRY(lock, co_await bucket_label(call, std::string(kLockConfigurationLabel)));
+  if (!lock.empty() && !enabled)
+    co_return s3::refuse(ErrorCode::kInvalidBucketState,
+                         "The bucket has object lock, so its versions cannot be suspended");
+  co_return co_await set_bucket_label(call, std::string(kVersioningLabel),
+                                      enabled ? "Enabled" : "Suspended");
 }
 
 std::string version_id(const metadata::Attributes& attributes) {
@@ -78,13 +89,26 @@ bool is_marker(const metadata::Attributes& attributes) {
   return find_label(attributes.inode.labels, LabelKind::kXattr, metadata::kMarkerLabel).has_value();
 }
 
+void NewVersion::label(Labels& labels) const {
+  std::erase_if(labels, [](const metadata::Label& old) {
+    return metadata::is_lock_label(old) ||
+           (old.kind == LabelKind::kXattr &&
+            (old.name == metadata::kVersionLabel || old.name == kAclLabel));
+  });
+  if (!id.empty()) set_label(labels, LabelKind::kXattr, metadata::kVersionLabel, id);
+  for (const metadata::Label& one : lock) set_label(labels, one.kind, one.name, one.value);
+}
+
 void NewVersion::add_to(http::Headers& headers) const {
   if (!id.empty()) headers.add("x-amz-version-id", id);
 }
 
 Task<s3::Result<NewVersion>> new_version(S3Call& call, std::string key) {
   NewVersion out;
-  CO_TRY(versioning, co_await versioning_of(call));
+  CO_TRY(bucket, co_await bucket_labels(call));
+  CO_TRY(lock, s3api::lock_of_new_object(call, bucket));
+  out.lock = std::move(lock);
+  const Versioning versioning = versioning_by(bucket);
   out.versioning = versioning;
   if (versioning == Versioning::kNever) co_return out;
   CO_TRY(directory, former_path(call, key));
@@ -120,6 +144,16 @@ Task<s3::Result<std::vector<FoundObject>>> former_versions(S3Call& call, std::st
   co_return out;
 }
 
+// The former ones first: a put in between then leaves one out, and shows none twice.
+Task<s3::Result<std::vector<FoundObject>>> all_versions(S3Call& call, std::string key) {
+  CO_TRY(all, co_await former_versions(call, key));
+  auto latest = co_await find_latest(call, std::move(key));
+  if (!latest && latest.error().code != ErrorCode::kNoSuchKey)
+    co_return std::unexpected(latest.error());
+  if (latest) all.insert(all.begin(), *std::move(latest));
+  co_return all;
+}
+
 Task<> forget_null(S3Call& call, std::string key) {
   const auto former = co_await former_versions(call, key);
   if (!former) co_return;
@@ -149,18 +183,19 @@ void Removal::add_to(http::Headers& headers) const {
   if (marker) headers.add("x-amz-delete-marker", "true");
 }
 
-Task<s3::Result<Removal>> remove_latest(S3Call& call, std::string key) {
-  CO_TRY(version, co_await new_version(call, key));
-  version.keep->marker = version.id;
+Task<s3::Result<Removal>> remove_latest(S3Call& call, std::string key, NewVersion marker,
+                                        std::optional<metadata::FileVersion> only) {
+  marker.keep->marker = marker.id;
   CO_TRY(path, co_await latest_path(call, key));
   std::string removed = path;
-  CO_TRY_VOID(co_await place(call, path, false, [&](std::string at) {
+  CO_TRY_VOID(co_await place(call, path, only.has_value(), [&](std::string at) {
     removed = at;
-    return call.client.remove(metadata::Remove{.path = std::move(at), .keep = version.keep});
+    return call.client.remove(
+        metadata::Remove{.path = std::move(at), .version = only, .keep = marker.keep});
   }));
-  if (version.versioning == Versioning::kSuspended) co_await forget_null(call, key);
+  if (marker.versioning == Versioning::kSuspended) co_await forget_null(call, key);
   co_await prune(call, removed);
-  co_return Removal{.version = version.id.empty() ? "null" : version.id, .marker = true};
+  co_return Removal{.version = marker.id.empty() ? "null" : marker.id, .marker = true};
 }
 
 namespace {
@@ -218,6 +253,33 @@ Task<s3::Result<Removal>> remove_one(S3Call& call, std::string key, std::string 
   }
   co_return s3::refuse(ErrorCode::kServiceUnavailable,
                        "Others remove versions of this key all the time; try again");
+}
+
+Task<s3::Result<Removal>> remove_key(S3Call& call, std::string key,
+                                     std::optional<FoundObject> found, bool only) {
+  if (found && found->is_directory()) {
+    metadata::SetAttributes change;  // what is in it stays
+    change.path = found->path;
+    change.labels = {{LabelKind::kXattr, std::string(metadata::kImpliedLabel), ""}};
+    CO_TRY_VOID(translate(co_await call.client.set_attributes(std::move(change))));
+    co_await prune(call, found->path + "/");
+    co_return Removal();
+  }
+  std::optional<metadata::FileVersion> version;
+  if (found) version = found->attributes.version();
+  CO_TRY(marker, co_await new_version(call, key));
+  if (marker.keep)
+    co_return co_await remove_latest(call, std::move(key), std::move(marker),
+                                     only ? version : std::nullopt);
+  if (!found) co_return Removal();
+  const auto removed =
+      co_await call.client.remove(metadata::Remove{.path = found->path, .version = version});
+  if (!removed && removed.error().is(Code::kPrecondition))
+    co_return s3::refuse(ErrorCode::kPreconditionFailed, "The object was changed meanwhile");
+  if (!removed && !removed.error().is(Code::kNotFound))
+    co_return std::unexpected(translate(removed.error()));
+  co_await prune(call, found->path);
+  co_return Removal();
 }
 
 }  // namespace dogfs::nodes

@@ -11,8 +11,23 @@
 namespace dogfs::nodes {
 namespace {
 
-constexpr size_t kJsonBytesMax = 256 * limits::kKiB;
+constexpr size_t kJsonBytesMax = 512 * limits::kKiB;  // the tags of 10,000 parts
 constexpr std::string_view kUnsignedPayload = "UNSIGNED-PAYLOAD";
+
+Task<s3::Result<metadata::Attributes>> given_attributes(metadata::Attributes attributes) {
+  co_return attributes;
+}
+
+// What a body asks for, without its secrets.
+std::string audited_part(const nlohmann::json& body) {
+  auto out = nlohmann::json::object();
+  for (const char* name :
+       {"from", "to", "name", "user", "servers", "plan", "policies", "disabled", "version",
+        "access_key", "bytes", "entries", "enabled", "seconds", "path"})
+    if (body.contains(name)) out[name] = body[name];
+  constexpr size_t kAuditedBytesMax = 10'000;
+  return out.dump().substr(0, kAuditedBytesMax);
+}
 
 }  // namespace
 
@@ -30,18 +45,17 @@ Result<uint64_t> RestCall::number(std::string_view name, uint64_t otherwise, uin
   return fail(Code::kInvalid, "{} must be a number from 1 to {}", name, most);
 }
 
-std::string RestCall::origin() const {
-  const bool secure = headers().get("x-forwarded-proto") == "https";
-  return fmt::format("{}://{}", secure ? "https" : "http", headers().get("host"));
-}
-
-Task<Result<void>> RestCall::may(std::string action, std::string of) {
+Task<Result<void>> RestCall::may(std::string action, std::string of,
+                                 std::optional<metadata::Attributes> version) {
+  if (std::string& noted = exchange.request().note->path; noted.empty()) noted = of;
   if (caller.root) co_return Result<void>();
   CO_TRY(names, metadata::parse_path(of));
   for (const std::string_view name : names)
     if (name.starts_with(s3::kReservedName)) co_return must_be_root(of);
   if (!names.empty() && names.front().starts_with('.')) co_return must_be_root(of);
-  AccessQuestion question{.action = action, .bucket = {}, .key = {}};
+  AccessQuestion question{
+      .action = action, .bucket = {}, .key = {}, .request = &exchange.request()};
+  if (version) question.find = [&version] { return given_attributes(*version); };
   if (!names.empty()) {
     question.bucket = names.front();
     if (names.size() > 1) question.key = of.substr(names.front().size() + 2);
@@ -65,8 +79,9 @@ Result<void> RestCall::must_be_root(std::string_view for_what) const {
 }
 
 bool RestCall::is_admin(std::string_view action) const {
-  return access.allowed_by_own_policies(caller,
-                                        {.action = std::string(action), .bucket = {}, .key = {}});
+  return access.allowed_by_own_policies(
+      caller,
+      {.action = std::string(action), .bucket = {}, .key = {}, .request = &exchange.request()});
 }
 
 Result<void> RestCall::must_be_admin(std::string_view action) const {
@@ -84,23 +99,35 @@ Task<Result<void>> RestCall::answer(nlohmann::json body, http::Headers headers) 
   co_return Result<void>();
 }
 
-Task<Result<nlohmann::json>> RestCall::read_json() {
+Result<void> RestCall::check_body_unsigned() const {
+  if (payload.empty() || payload == kUnsignedPayload) return {};
+  return fail(Code::kInvalid,
+              "sign an upload with x-amz-content-sha256: UNSIGNED-PAYLOAD, or use a token");
+}
+
+Task<Result<std::string>> RestCall::read_body(size_t most) {
   std::string text;
-  for (;;) {
-    CO_TRY(piece, co_await exchange.read(kJsonBytesMax));
-    if (piece.empty()) break;
+  while (text.size() <= most) {
+    CO_TRY(piece, co_await exchange.read(most));
+    if (piece.empty()) co_return text;
     text += piece.text();
-    if (text.size() > kJsonBytesMax)
-      co_return fail(Code::kTooLarge, "the body has more than {} bytes", kJsonBytesMax);
   }
+  co_return fail(Code::kTooLarge, "the body has more than {} bytes", most);
+}
+
+Task<Result<nlohmann::json>> RestCall::read_json() {
+  CO_TRY(text, co_await read_body(kJsonBytesMax));
   const bool as_signed = payload.empty() || payload == kUnsignedPayload ||
                          payload == s3::to_hex(s3::Digest::of(s3::Algorithm::kSha256, text));
   if (!as_signed) co_return fail(Code::kDenied, "the body is not the one that was signed");
-  auto body = nlohmann::json::parse(text, nullptr, false);
+  // No body has a use for depth, and copies recurse.
+  const auto shallow = [](int depth, auto, auto&) { return depth < 8; };
+  auto body = nlohmann::json::parse(text, shallow, false);
   if (!body.is_object())
     co_return fail(Code::kInvalid,
                    "the body must be an object in JSON, as /api/v1/openapi.json "
                    "describes it");
+  exchange.request().note->detail = audited_part(body);
   co_return body;
 }
 

@@ -18,11 +18,14 @@
 
 namespace dogfs::nodes {
 
+class Monitoring;
+
 struct RestCall {
   Env& env;
   Client& client;
   GroupAdmin& admin;
   Access& access;
+  const Monitoring& monitoring;
   HttpExchange& exchange;
   std::string region;  // that presigned URLs are for
   http::Query query;
@@ -38,11 +41,12 @@ struct RestCall {
   // kInvalid: it is none from 1 to `most`.
   Result<uint64_t> number(std::string_view name, uint64_t otherwise, uint64_t most) const;
   // An address that others reach this gateway by: "http://host:port".
-  std::string origin() const;
+  std::string origin() const { return exchange.request().origin(); }
 
   // Whether policies let the caller do this (an action of S3) with what is at a path: a bucket, or
   // an object below it. kDenied, kNotFound.
-  Task<Result<void>> may(std::string action, std::string of);
+  Task<Result<void>> may(std::string action, std::string of,
+                         std::optional<metadata::Attributes> version = {});
   // Whole trees, and what is no object of S3, are for the root key alone: policies speak of keys.
   Result<void> must_be_root(std::string_view for_what) const;
   // "admin:ServerInfo" and the like, which only policies of the caller can allow.
@@ -50,6 +54,10 @@ struct RestCall {
   Result<void> must_be_admin(std::string_view action) const;
 
   Task<Result<void>> answer(nlohmann::json body, http::Headers headers = {});
+  // Bytes of files are not compared with a signed digest, so they must not claim one. kInvalid.
+  Result<void> check_body_unsigned() const;
+  // kTooLarge.
+  Task<Result<std::string>> read_body(size_t most);
   // The body of the request, which is an object. kInvalid, kTooLarge.
   Task<Result<nlohmann::json>> read_json();
 };

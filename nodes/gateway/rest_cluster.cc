@@ -5,6 +5,9 @@
 
 #include <nlohmann/json.hpp>
 
+#include "core/env/nursery.h"
+#include "core/rpc/telemetry_calls.h"
+#include "nodes/gateway/monitoring.h"
 #include "nodes/gateway/rest_handlers.h"
 #include "nodes/gateway/rest_json.h"
 #include "nodes/health/health.h"
@@ -62,7 +65,29 @@ json plan_json(const ServersView& view) {
           {"blocks_unreadable", view.unreadable},
           {"blocks_at_risk", view.at_risk},
           {"blocks_without_place", view.without_place},
+          {"targets", view.targets},
+          {"bytes_per_second", view.bytes_per_second},
+          {"obstacle", view.obstacle},
           {"writable", view.writable}};
+}
+
+// Of a metric without labels.
+int64_t sample_in(std::string_view metrics, std::string_view name) {
+  const size_t line = metrics.find(fmt::format("\n{} ", name));
+  if (line == std::string_view::npos) return 0;
+  metrics.remove_prefix(line + name.size() + 2);
+  return http::parse_integer(metrics.substr(0, metrics.find('\n'))).value_or(0);
+}
+
+// One that does not answer is left out.
+Task<> add_traffic(RestCall& call, placement::Node node, json& servers) {
+  const auto address = Address::parse(node.address);
+  if (!address) co_return;
+  const auto metrics = co_await rpc::ask_for_metrics(call.admin.connections(), *address);
+  if (!metrics) co_return;
+  servers.push_back({{"name", node.name},
+                     {"received_bytes", sample_in(*metrics, "dogfs_rpc_received_bytes_total")},
+                     {"sent_bytes", sample_in(*metrics, "dogfs_rpc_sent_bytes_total")}});
 }
 
 }  // namespace
@@ -162,6 +187,27 @@ Task<Result<void>> find_file_shards(RestCall& call) {
                                   {"bytes", found.length},
                                   {"in_metadata", found.in_metadata},
                                   {"blocks", blocks}});
+}
+
+// Counts since each process began: rates are the differences between two answers.
+Task<Result<void>> show_traffic(RestCall& call) {
+  CO_TRY_VOID(call.must_be_admin("admin:ServerInfo"));
+  CO_TRY(status, co_await call.client.cluster_status());
+  json servers = json::array();
+  co_await nursery(call.env, [&](Nursery& children) {
+    for (const auto& [id, node] : status.map.nodes())
+      if (node.kind == NodeKind::kChunk &&
+          (node.state == NodeState::kLive || node.state == NodeState::kDraining))
+        children.spawn(add_traffic(call, node, servers));
+    return children.join();
+  });
+  const Monitoring::Totals& totals = call.monitoring.totals();
+  co_return co_await call.answer(
+      {{"servers", servers},
+       {"requests", totals.requests},
+       {"errors", totals.errors},
+       {"request_microseconds",
+        std::chrono::duration_cast<std::chrono::microseconds>(totals.took).count()}});
 }
 
 }  // namespace dogfs::nodes::rest

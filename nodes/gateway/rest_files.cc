@@ -6,11 +6,15 @@
 #include "core/http/date.h"
 #include "core/http/etag.h"
 #include "core/http/range.h"
+#include "core/namespace/lock_labels.h"
 #include "core/namespace/path.h"
 #include "core/s3/signature.h"
+#include "nodes/client/appender.h"
 #include "nodes/gateway/object_labels.h"
 #include "nodes/gateway/rest_handlers.h"
 #include "nodes/gateway/rest_json.h"
+#include "nodes/gateway/rest_objects.h"
+#include "nodes/gateway/transfer_options.h"
 
 namespace dogfs::nodes::rest {
 namespace {
@@ -86,11 +90,50 @@ Task<Result<void>> check_tree(RestCall& call, std::string path) {
   co_return call.must_be_root(path);
 }
 
+// Absent unless it is a file, and a bucket with versions has one of the two paths.
+Task<Result<std::optional<FoundObject>>> versioned_file(RestCall& call, std::string path,
+                                                        std::string other) {
+  CO_TRY(here, co_await version_at(call, path));
+  CO_TRY(there, co_await version_at(call, std::move(other)));
+  if (!here.keep && !there.keep) co_return std::nullopt;
+  CO_TRY(found, co_await call.client.stat(path));
+  if (found.attributes.kind != EntryKind::kFile) co_return std::nullopt;
+  co_return FoundObject{std::move(path), std::move(found.attributes)};
+}
+
+Task<Result<void>> remove_file(RestCall& call, FoundObject file) {
+  if (const auto object = object_at(call, file.path))
+    CO_TRY_VOID(from_s3(co_await remove_key(object->call, object->call.key, file, true)));
+  else
+    CO_TRY_VOID(co_await call.client.remove(
+        metadata::Remove{.path = file.path, .version = file.attributes.version()}));
+  co_return Result<void>();
+}
+
+json limit_json(const std::optional<uint64_t>& limit) { return limit ? json(*limit) : json(); }
+
+// Null and absent: no limit.
+Result<std::optional<uint64_t>> limit_in(const json& body, const char* name) {
+  const json limit = body.value(name, json());
+  if (limit.is_null()) return std::nullopt;
+  if (limit.is_number_unsigned()) return limit.get<uint64_t>();
+  return fail(Code::kInvalid, "\"{}\" must be a whole number from 0 up, or null for no limit",
+              name);
+}
+
+void add_protection(const Labels& labels, json& answer) {
+  if (const auto state = find_label(labels, metadata::LabelKind::kXattr, kVersioningLabel))
+    answer["versioning"] = *state;
+  if (metadata::has_legal_hold(labels)) answer["legal_hold"] = true;
+  if (const auto retention = metadata::retention_of(labels); retention && !retention->released)
+    answer["retention"] = {{"mode", retention_mode_name(retention->mode)},
+                           {"until", http::iso_date(retention->until)}};
+}
+
 }  // namespace
 
 Task<Result<void>> read_file(RestCall& call) {
-  CO_TRY_VOID(co_await call.may("s3:GetObject", call.path));
-  CO_TRY(found, co_await call.client.stat(call.path));
+  CO_TRY(found, co_await find_readable(call, call.path, call.parameter("version")));
   const metadata::Attributes& attributes = found.attributes;
   if (attributes.kind == EntryKind::kDirectory)
     co_return fail(Code::kPrecondition, "{} is a directory; GET /api/v1/list tells what is in it",
@@ -103,10 +146,7 @@ Task<Result<void>> read_file(RestCall& call) {
     co_return Result<void>();
   }
   FileAnswer answer(call.exchange, std::move(response), bytes.length);
-  GetOptions options;
-  options.offset = bytes.offset;
-  options.length = bytes.length;
-  options.file = metadata::FileHandle{attributes.home, attributes.id};
+  CO_TRY(options, co_await get_options(call.exchange, found.file(), bytes));
   const auto read = co_await call.client.get(call.path, answer, std::move(options));
   if (!read) co_return fail(read.error());
   co_return Result<void>();
@@ -114,22 +154,29 @@ Task<Result<void>> read_file(RestCall& call) {
 
 Task<Result<void>> store_file(RestCall& call) {
   CO_TRY_VOID(co_await call.may("s3:PutObject", call.path));
-  if (!call.payload.empty() && call.payload != "UNSIGNED-PAYLOAD")
-    co_return fail(Code::kInvalid,
-                   "sign an upload with x-amz-content-sha256: UNSIGNED-PAYLOAD, or use a token");
-  PutOptions options;
-  options.size = call.exchange.request().length;
+  CO_TRY_VOID(call.check_body_unsigned());
+  CO_TRY(version, co_await version_at(call, call.path));
+  PutOptions options = put_options(call.exchange.request(), call.exchange.request().length);
+  options.keep = version.keep;
   options.overwrite = call.headers().get("if-none-match") != "*";
   if (const auto type = call.headers().find("content-type"); type && !type->empty())
     options.attributes.labels = {
         {metadata::LabelKind::kHeader, "content-type", std::string(*type)}};
+  version.label(options.attributes.labels);
   CO_TRY(stored, co_await call.client.put(call.path, call.exchange, std::move(options)));
+  co_await finish_version(call, call.path, std::move(version));
   co_return co_await call.answer({{"path", call.path}, {"bytes", stored.bytes}});
 }
 
 Task<Result<void>> remove_path(RestCall& call) {
   CO_TRY_VOID(co_await call.may("s3:DeleteObject", call.path));
   if (call.flag("recursive")) CO_TRY_VOID(co_await check_tree(call, call.path));
+  CO_TRY(file, co_await versioned_file(call, call.path, ""));
+  if (file) {
+    CO_TRY_VOID(co_await remove_file(call, *file));
+    co_return co_await call.answer(
+        {{"removed", call.path}, {"version", version_id(file->attributes)}});
+  }
   CO_TRY_VOID(co_await call.client.remove(call.path, call.flag("recursive"), call.flag("forever")));
   co_return co_await call.answer({{"removed", call.path}});
 }
@@ -140,9 +187,12 @@ Task<Result<void>> stat_path(RestCall& call) {
   CO_TRY(found, co_await call.client.stat(path));
   json answer = entry_json(path.substr(path.rfind('/') + 1), found.attributes);
   answer["path"] = path;
+  add_protection(found.attributes.inode.labels, answer);
   if (found.attributes.kind == EntryKind::kDirectory) {
     CO_TRY(below, co_await call.client.use(path));
     answer["below"] = {{"bytes", below.use.use.bytes}, {"entries", below.use.use.entries}};
+    answer["quota"] = {{"bytes", limit_json(below.use.quota.bytes)},
+                       {"entries", limit_json(below.use.quota.entries)}};
   }
   co_return co_await call.answer(std::move(answer));
 }
@@ -154,6 +204,7 @@ Task<Result<void>> list_directory(RestCall& call) {
   CO_TRY(limit, call.number("limit", limits::kListPageMax, limits::kListPageMax));
   const bool root = path == "/";
   CO_TRY_VOID(co_await call.may(root ? "s3:ListAllMyBuckets" : "s3:ListBucket", path));
+  CO_TRY_VOID(co_await call.exchange.reserve(kListingMemory));
   json entries = json::array();
   if (after < prefix) {  // the list begins behind the name that is the prefix
     const auto whole = co_await call.client.stat((path == "/" ? "" : path) + '/' + prefix);
@@ -193,7 +244,13 @@ Task<Result<void>> move_path(RestCall& call) {
   CO_TRY_VOID(co_await call.may("s3:DeleteObject", from));
   CO_TRY_VOID(co_await call.may("s3:PutObject", to));
   CO_TRY_VOID(co_await check_tree(call, from));
-  CO_TRY_VOID(co_await call.client.rename(from, to, !flag_of(body, "replace")));
+  CO_TRY(file, co_await versioned_file(call, from, to));
+  if (file && from != to) {  // versions belong to their key
+    CO_TRY_VOID(co_await copy_to(call, *file, to, flag_of(body, "replace")));
+    CO_TRY_VOID(co_await remove_file(call, *file));
+  } else {
+    CO_TRY_VOID(co_await call.client.rename(from, to, !flag_of(body, "replace")));
+  }
   co_return co_await call.answer({{"path", to}});
 }
 
@@ -201,9 +258,9 @@ Task<Result<void>> copy_file(RestCall& call) {
   CO_TRY(body, co_await call.read_json());
   CO_TRY(from, text_of(body, "from"));
   CO_TRY(to, text_of(body, "to"));
-  CO_TRY_VOID(co_await call.may("s3:GetObject", from));
+  CO_TRY(source, co_await find_readable(call, from, ""));
   CO_TRY_VOID(co_await call.may("s3:PutObject", to));
-  CO_TRY_VOID(co_await call.client.copy(from, to, flag_of(body, "replace")));
+  CO_TRY_VOID(co_await copy_to(call, std::move(source), to, flag_of(body, "replace")));
   co_return co_await call.answer({{"path", to}});
 }
 
@@ -245,6 +302,33 @@ Task<Result<void>> share_file(RestCall& call) {
   co_return co_await call.answer(
       {{"url", fmt::format("{}{}?{}&X-Amz-Signature={}", call.origin(), encoded, query, signature)},
        {"ends", http::iso_date(now + static_cast<int64_t>(seconds))}});
+}
+
+// The body is one record: it lies in the file whole, or not at all.
+Task<Result<void>> append_record(RestCall& call) {
+  CO_TRY_VOID(co_await call.may("s3:PutObject", call.path));
+  CO_TRY_VOID(call.check_body_unsigned());
+  CO_TRY(version, co_await version_at(call, call.path));
+  if (version.keep)
+    co_return fail(Code::kPrecondition,
+                   "{} is in a bucket with versions, which never change; upload it anew",
+                   metadata::shown(call.path));
+  CO_TRY(record, co_await call.read_body(limits::kAppendRecordBytesMax));
+  const size_t bytes = record.size();
+  if (bytes == 0) co_return fail(Code::kInvalid, "the body is empty; send the bytes to append");
+  CO_TRY(appender, co_await call.client.open_append(call.path, {}));
+  CO_TRY(offset, co_await appender->append(Buffer::take(std::move(record))));
+  co_return co_await call.answer({{"path", call.path}, {"offset", offset}, {"bytes", bytes}});
+}
+
+Task<Result<void>> set_quota(RestCall& call) {
+  CO_TRY_VOID(call.must_be_admin("admin:SetQuota"));
+  CO_TRY(body, co_await call.read_json());
+  CO_TRY(path, text_of(body, "path"));
+  CO_TRY(bytes, limit_in(body, "bytes"));
+  CO_TRY(entries, limit_in(body, "entries"));
+  CO_TRY_VOID(co_await call.client.set_quota(path, {bytes, entries}));
+  co_return co_await call.answer({{"path", path}});
 }
 
 }  // namespace dogfs::nodes::rest

@@ -32,4 +32,19 @@ Task<Result<void>> remove_user(RestCall& call);
 Task<Result<void>> add_key(RestCall& call);
 Task<Result<void>> remove_key(RestCall& call);
 
+Task<Result<void>> append_record(RestCall& call);
+Task<Result<void>> set_quota(RestCall& call);
+Task<Result<void>> list_versions(RestCall& call);
+Task<Result<void>> restore_version(RestCall& call);
+Task<Result<void>> set_versioning(RestCall& call);
+Task<Result<void>> begin_upload(RestCall& call);
+Task<Result<void>> show_upload(RestCall& call);
+Task<Result<void>> store_upload_part(RestCall& call);
+Task<Result<void>> complete_upload(RestCall& call);
+Task<Result<void>> abort_upload(RestCall& call);
+Task<Result<void>> show_traffic(RestCall& call);
+Task<Result<void>> list_policies(RestCall& call);
+Task<Result<void>> store_policy(RestCall& call);
+Task<Result<void>> remove_policy(RestCall& call);
+
 }  // namespace dogfs::nodes::rest

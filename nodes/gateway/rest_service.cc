@@ -52,6 +52,20 @@ constexpr std::array kRestRoutes = {
     RestRoute{"DELETE", "users/*", rest::remove_user},
     RestRoute{"POST", "keys", rest::add_key},
     RestRoute{"DELETE", "keys/*", rest::remove_key},
+    RestRoute{"POST", "append/*", rest::append_record},
+    RestRoute{"PUT", "quota", rest::set_quota},
+    RestRoute{"GET", "versions", rest::list_versions},
+    RestRoute{"POST", "versions/restore", rest::restore_version},
+    RestRoute{"PUT", "versioning", rest::set_versioning},
+    RestRoute{"POST", "uploads", rest::begin_upload},
+    RestRoute{"GET", "uploads", rest::show_upload},
+    RestRoute{"PUT", "uploads", rest::store_upload_part},
+    RestRoute{"POST", "uploads/complete", rest::complete_upload},
+    RestRoute{"DELETE", "uploads", rest::abort_upload},
+    RestRoute{"GET", "traffic", rest::show_traffic},
+    RestRoute{"GET", "policies", rest::list_policies},
+    RestRoute{"PUT", "policies/*", rest::store_policy},
+    RestRoute{"DELETE", "policies/*", rest::remove_policy},
 };
 
 bool leads_to(const RestRoute& route, std::string_view path) {
@@ -61,6 +75,7 @@ bool leads_to(const RestRoute& route, std::string_view path) {
 
 int status_of(Code code) {
   switch (code) {
+    case Code::kClosed:
     case Code::kInvalid: return 400;
     case Code::kNotFound: return 404;
     case Code::kExists:
@@ -77,6 +92,7 @@ int status_of(Code code) {
 }
 
 Task<> tell_error(HttpExchange& exchange, Error error, int status) {
+  exchange.request().note->error = code_name(error.code);
   if (exchange.answered()) co_return;  // it broke off, which tells as much
   const nlohmann::json body = {
       {"error", {{"code", code_name(error.code)}, {"message", error.message}}}};
@@ -98,11 +114,12 @@ nlohmann::json session_json(const RestCall& call) {
 }  // namespace
 
 RestService::RestService(Env& env, Client& client, GroupAdmin& admin, Access& access,
-                         const S3Options& options)
+                         const Monitoring& monitoring, const S3Options& options)
     : env_(env),
       client_(client),
       admin_(admin),
       access_(access),
+      monitoring_(monitoring),
       region_(options.region),
       cookie_(session_cookie(options.keys)) {}
 
@@ -130,25 +147,31 @@ Task<Result<void>> RestService::handle(HttpExchange& exchange) {
                 .client = client_,
                 .admin = admin_,
                 .access = access_,
+                .monitoring = monitoring_,
                 .exchange = exchange,
                 .region = region_,
                 .query = *std::move(query)};
+  const auto* const route = std::ranges::find_if(kRestRoutes, [&](const RestRoute& r) {
+    return r.method == request.method && leads_to(r, path);
+  });
+  if (route != kRestRoutes.end())
+    request.note->operation = fmt::format("rest:{} {}", route->method, route->path);
+  if (path == "session") request.note->operation = "rest:session";
   if (path == "openapi.json") co_return co_await call.answer(nlohmann::json::parse(kOpenApi));
   if (path == "session" && request.method == "POST") co_return co_await log_in(call);
   if (const auto known = co_await authenticate(call); !known) {
     co_await tell_error(exchange, known.error(), 401);
     co_return Result<void>();
   }
+  request.note->user = call.caller.name;
   if (path == "session" && request.method == "DELETE") co_return co_await log_out(call);
   if (path == "session" && request.method == "GET")
     co_return co_await call.answer(session_json(call));
-  const auto route = std::ranges::find_if(kRestRoutes, [&](const RestRoute& r) {
-    return r.method == request.method && leads_to(r, path);
-  });
   if (route == kRestRoutes.end())
     co_return fail(Code::kNotFound, "there is no {} {}{}; what there is: /api/v1/openapi.json",
                    request.method, kRoot, path);
   if (route->path.ends_with("/*")) call.path = path.substr(route->path.size() - 2);
+  request.note->path = call.path;
   co_return co_await route->handler(call);
 }
 
@@ -166,6 +189,7 @@ Task<Result<void>> RestService::log_in(RestCall& call) {
     co_return Result<void>();
   }
   call.caller = *std::move(caller);
+  call.exchange.request().note->user = call.caller.name;
   call.session = begin_session(access_key, now());
   const std::string token = session_token(call.session, secret);
   nlohmann::json answer = session_json(call);

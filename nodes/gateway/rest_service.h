@@ -15,7 +15,7 @@ class RestService {
  public:
   // All but the options outlive it.
   RestService(Env& env, Client& client, GroupAdmin& admin, Access& access,
-              const S3Options& options);
+              const Monitoring& monitoring, const S3Options& options);
 
   static bool serves(std::string_view path);
   Task<> serve(HttpExchange& exchange);
@@ -35,6 +35,7 @@ class RestService {
   Client& client_;
   GroupAdmin& admin_;
   Access& access_;
+  const Monitoring& monitoring_;
   const std::string region_;
   const std::string cookie_;
 };

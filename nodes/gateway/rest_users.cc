@@ -106,4 +106,30 @@ Task<Result<void>> remove_key(RestCall& call) {
   co_return co_await call.answer({{"removed", id}});
 }
 
+Task<Result<void>> list_policies(RestCall& call) {
+  CO_TRY_VOID(call.must_be_admin("admin:ListUsers"));
+  CO_TRY(policies, co_await call.access.users().list_policies());
+  json told = json::array();
+  for (const UserPolicy& policy : policies)
+    told.push_back({{"name", policy.name}, {"text", policy.text}, {"built_in", policy.built_in}});
+  co_return co_await call.answer({{"policies", told}});
+}
+
+Task<Result<void>> store_policy(RestCall& call) {
+  CO_TRY_VOID(call.must_be_admin("admin:CreatePolicy"));
+  CO_TRY(body, co_await call.read_json());
+  CO_TRY(text, text_of(body, "text"));
+  const std::string name = call.path.substr(1);
+  CO_TRY_VOID(
+      co_await call.access.users().add_policy(name, std::move(text), flag_of(body, "replace")));
+  co_return co_await call.answer({{"name", name}});
+}
+
+Task<Result<void>> remove_policy(RestCall& call) {
+  CO_TRY_VOID(call.must_be_admin("admin:DeletePolicy"));
+  const std::string name = call.path.substr(1);
+  CO_TRY_VOID(co_await call.access.users().remove_policy(name));
+  co_return co_await call.answer({{"removed", name}});
+}
+
 }  // namespace dogfs::nodes::rest

@@ -3,13 +3,17 @@
 #include <algorithm>
 
 #include "core/http/date.h"
+#include "core/s3/encryption.h"
 #include "core/s3/key_path.h"
+#include "core/s3/object_lock.h"
 #include "core/s3/requests.h"
+#include "nodes/gateway/bucket_labels.h"
 #include "nodes/gateway/key_walk.h"
 #include "nodes/gateway/object_labels.h"
 #include "nodes/gateway/object_place.h"
 #include "nodes/gateway/s3_acl.h"
 #include "nodes/gateway/s3_handlers.h"
+#include "nodes/gateway/s3_locks.h"
 
 namespace dogfs::nodes::s3api {
 namespace {
@@ -25,8 +29,8 @@ bool is_bucket_name(std::string_view name) {
   const auto allowed = [&](char c) { return alphanumeric(c) || c == '-' || c == '.'; };
   const bool address = name.find_first_not_of("0123456789.") == name.npos;
   return name.size() >= kNameMin && name.size() <= kNameMax && alphanumeric(name.front()) &&
-         alphanumeric(name.back()) && std::ranges::all_of(name, allowed) &&
-         name.find("..") == name.npos && !address;
+         alphanumeric(name.back()) && std::ranges::all_of(name, allowed) && !name.contains("..") &&
+         !name.contains(".-") && !name.contains("-.") && !address;
 }
 
 bool is_listed(const S3Call& call, const metadata::ListEntry& entry, std::string_view prefix) {
@@ -80,12 +84,14 @@ Task<Result<Changed>> make_bucket(S3Call& call, Labels labels) {
 
 // In this region of S3 a bucket that one has already is no error, if it is as asked for.
 Task<Done> check_same_bucket(S3Call& call, Labels labels) {
-  CO_TRY_VOID(co_await check_bucket(call));
+  CO_TRY(lock, co_await bucket_label(call, std::string(kLockConfigurationLabel)));
+  const bool lacks_lock =
+      lock.empty() && find_label(labels, metadata::LabelKind::kXattr, kLockConfigurationLabel);
   call.access->forget_bucket(call.bucket);
   CO_TRY(there, co_await call.access->bucket(call.bucket));
   const auto acl = find_label(labels, metadata::LabelKind::kXattr, kAclLabel);
   const std::string asked = acl.value_or(s3::acl_text(s3::private_acl(std::string(kRootId))));
-  if (s3::acl_text(there.acl) == asked) co_return Done();
+  if (s3::acl_text(there.acl) == asked && !lacks_lock) co_return Done();
   co_return s3::refuse(ErrorCode::kBucketAlreadyExists,
                        "The requested bucket name is not available. The bucket namespace is shared "
                        "by all users of the system. Please select a different name and try again.");
@@ -136,10 +142,13 @@ Task<Done> create_bucket(S3Call& call) {
         "digits, dots and dashes");
   CO_TRY(body, co_await call.read_xml());
   CO_TRY_VOID(s3::read_location(body));
-  if (call.headers().get("x-amz-bucket-object-lock-enabled") == "true")
-    co_return s3::refuse(ErrorCode::kNotImplemented,
-                         "This gateway has no object lock; make the bucket without it");
   CO_TRY(labels, co_await new_bucket_labels(call));
+  if (http::lower_case(call.headers().get("x-amz-bucket-object-lock-enabled")) == "true") {
+    CO_TRY_VOID(co_await check_cluster_locks(call));
+    set_label(labels, metadata::LabelKind::kXattr, kLockConfigurationLabel,
+              s3::LockConfiguration().document().end());
+    set_label(labels, metadata::LabelKind::kXattr, kVersioningLabel, "Enabled");
+  }
   const auto made = co_await make_bucket(call, labels);
   call.access->forget_bucket(call.bucket);
   if (!made && !made.error().is(Code::kExists)) co_return std::unexpected(translate(made.error()));
@@ -177,6 +186,16 @@ Task<Done> get_location(S3Call& call) {
   CO_TRY_VOID(co_await check_bucket(call));
   const std::string region = call.region == "us-east-1" ? "" : call.region;
   co_return co_await call.answer(s3::XmlWriter("LocationConstraint").content(region));
+}
+
+// No bucket has encryption, and none can get it.
+Task<Done> answer_encryption(S3Call& call) {
+  CO_TRY_VOID(co_await check_bucket(call));
+  const std::string& method = call.exchange.request().method;
+  if (method == "PUT") co_return s3::no_encryption();
+  if (method == "DELETE") co_return co_await call.answer(204);
+  co_return s3::refuse(ErrorCode::kServerSideEncryptionConfigurationNotFoundError,
+                       "The bucket has no encryption");
 }
 
 }  // namespace dogfs::nodes::s3api

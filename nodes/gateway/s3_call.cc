@@ -27,23 +27,18 @@ void S3Call::write_owner(s3::XmlWriter& xml) const {
   xml.text("ID", owner).text("DisplayName", s3::name_of_id(owner));
 }
 
-namespace {
-
-Task<s3::Result<metadata::Attributes>> attributes_of_key(S3Call& call, std::string key) {
-  CO_TRY(found, co_await find_object(call, std::move(key)));
+Task<s3::Result<metadata::Attributes>> S3Call::attributes_of(std::string of_key) {
+  CO_TRY(found, co_await find_object(*this, std::move(of_key)));
   co_return std::move(found.attributes);
 }
 
-}  // namespace
-
 Task<s3::Result<>> S3Call::may(std::string action, std::string of_key) {
-  return access->check(caller,
-                       {.action = std::move(action),
-                        .bucket = bucket,
-                        .key = of_key,
-                        .request = &exchange.request(),
-                        .query = query,
-                        .find = [this, of_key] { return attributes_of_key(*this, of_key); }});
+  return access->check(caller, {.action = std::move(action),
+                                .bucket = bucket,
+                                .key = of_key,
+                                .request = &exchange.request(),
+                                .query = query,
+                                .find = [this, of_key] { return attributes_of(of_key); }});
 }
 
 Task<s3::Result<>> S3Call::answer(int status, http::Headers answer_headers) {
@@ -52,9 +47,13 @@ Task<s3::Result<>> S3Call::answer(int status, http::Headers answer_headers) {
 }
 
 Task<s3::Result<>> S3Call::answer(s3::XmlWriter xml, int status) {
+  return answer_document(std::move(xml).end(), status);
+}
+
+Task<s3::Result<>> S3Call::answer_document(std::string xml, int status) {
   HttpResponse response{.status = status, .headers = {}};
   response.headers.add("content-type", "application/xml");
-  (void)co_await exchange.answer(std::move(response), std::move(xml).end());
+  (void)co_await exchange.answer(std::move(response), std::move(xml));
   co_return s3::Result<>();
 }
 
@@ -97,6 +96,7 @@ s3::Error translate(const Error& error) {
 }
 
 Task<> answer_error(HttpExchange& exchange, s3::Error error) {
+  exchange.request().note->error = error_name(error.code);
   if (exchange.answered()) co_return;
   s3::XmlWriter xml("Error", false);
   xml.text("Code", error_name(error.code)).text("Message", error.message);

@@ -49,11 +49,14 @@ struct S3Call {
   // Whether the caller may do this with a key of the bucket ("": with the bucket), as of Access.
   Task<s3::Result<>> may(std::string action, std::string key);
 
+  // Of the version that the query names, or the latest.
+  Task<s3::Result<metadata::Attributes>> attributes_of(std::string of_key);
   void write_owner(s3::XmlWriter& xml) const;
 
   // An answer that the client does not get is none of the handler's errors: nobody is left to tell.
   Task<s3::Result<>> answer(int status, http::Headers headers = {});
   Task<s3::Result<>> answer(s3::XmlWriter xml, int status = 200);
+  Task<s3::Result<>> answer_document(std::string xml, int status = 200);
   // All of the request's body, which is XML, checked against its digests.
   Task<s3::Result<std::string>> read_xml();
 };

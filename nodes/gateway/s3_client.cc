@@ -42,22 +42,22 @@ S3Client::S3Client(Env& env, S3Endpoint endpoint, Duration limit, uint64_t answe
 S3Client::~S3Client() = default;
 
 // Signs all headers that it sends.
-std::string S3Client::head_of(S3Request& request) const {
-  constexpr int64_t kSecond = 1'000'000'000;
+std::string signed_head(const S3Endpoint& endpoint, S3Request request, std::string payload,
+                        int64_t now) {
   const std::string path = http::percent_encode(request.path, true);
   const std::string query = query_text(request.query);
   s3::Authorization authorization;
-  authorization.access_key = endpoint_.key.id;
-  authorization.time = http::compact_date(env_.wall_now().nanoseconds / kSecond);
-  authorization.scope = {authorization.time.substr(0, 8), endpoint_.region, "s3"};
-  authorization.payload = s3::to_hex(s3::Digest::of(s3::Algorithm::kSha256, request.body.text()));
-  request.headers.set("host", endpoint_.address.to_string());
+  authorization.access_key = endpoint.key.id;
+  authorization.time = http::compact_date(now);
+  authorization.scope = {authorization.time.substr(0, 8), endpoint.region, "s3"};
+  authorization.payload = std::move(payload);
+  request.headers.set("host", endpoint.address.to_string());
   request.headers.set("x-amz-date", authorization.time);
   request.headers.set("x-amz-content-sha256", authorization.payload);
   for (const http::Header& header : request.headers)
     authorization.signed_headers.push_back(header.name);
   std::ranges::sort(authorization.signed_headers);
-  const std::string key = signing_key(endpoint_.key.secret, authorization.scope);
+  const std::string key = signing_key(endpoint.key.secret, authorization.scope);
   const std::string signature =
       sign({request.method, path, query, request.headers}, authorization, key);
   std::string names;
@@ -71,7 +71,7 @@ std::string S3Client::head_of(S3Request& request) const {
   head += fmt::format(
       "authorization: AWS4-HMAC-SHA256 Credential={}/{}, SignedHeaders={}, "
       "Signature={}\r\n\r\n",
-      endpoint_.key.id, authorization.scope.text(), names, signature);
+      endpoint.key.id, authorization.scope.text(), names, signature);
   return head;
 }
 
@@ -81,13 +81,17 @@ Task<Result<void>> S3Client::connect() {
   if (!stream)
     co_return fail(Code::kUnavailable, "{} does not answer: {}", endpoint_.address.to_string(),
                    stream.error().message);
-  connection_ = std::make_unique<Connection>(std::move(*stream));
+  connection_ = std::make_unique<Connection>(endpoint_.secure ? endpoint_.secure(std::move(*stream))
+                                                              : std::move(*stream));
+  connection_->buffer.reserve(64 * limits::kKiB);  // else Beast reads 512 bytes at a time
   co_return Result<void>();
 }
 
 Task<Result<S3Answer>> S3Client::ask(S3Request request) {
   CO_TRY_VOID(co_await connect());
-  std::string head = head_of(request);
+  std::string head = signed_head(
+      endpoint_, request, s3::to_hex(s3::Digest::of(s3::Algorithm::kSha256, request.body.text())),
+      env_.wall_now().seconds());
   auto answer = co_await exchange(std::move(head), request.body, request.method == "HEAD");
   if (!answer || answer->headers.get("connection") == "close") connection_.reset();
   co_return answer;

@@ -18,6 +18,7 @@ struct S3Endpoint {
   Address address;
   AccessKey key;
   std::string region = "us-east-1";
+  std::function<Stream(Stream)> secure = {};  // puts TLS on a connection; empty: plain HTTP
 };
 
 struct S3Request {
@@ -35,6 +36,10 @@ struct S3Answer {
   bool good() const { return status >= 200 && status < 300; }
 };
 
+// All of a request before its body, signed. `payload`: as of x-amz-content-sha256.
+std::string signed_head(const S3Endpoint& endpoint, S3Request request, std::string payload,
+                        int64_t now);
+
 class S3Client {
  public:
   // An answer may have `answer_max` bytes.
@@ -49,7 +54,6 @@ class S3Client {
   struct Connection;
   Task<Result<void>> connect();
   Task<Result<S3Answer>> exchange(std::string head, Buffer body, bool bodiless);
-  std::string head_of(S3Request& request) const;
 
   Env& env_;
   const S3Endpoint endpoint_;

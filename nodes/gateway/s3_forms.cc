@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/http/form_reader.h"
+#include "core/s3/encryption.h"
 #include "core/s3/form_policy.h"
 #include "core/s3/key_path.h"
 #include "core/s3/requests.h"
@@ -10,6 +11,7 @@
 #include "nodes/gateway/object_store.h"
 #include "nodes/gateway/s3_acl.h"
 #include "nodes/gateway/s3_handlers.h"
+#include "nodes/gateway/s3_locks.h"
 
 namespace dogfs::nodes::s3api {
 namespace {
@@ -82,7 +84,10 @@ class FormExchange final : public HttpExchange {
         .length = {},
         .peer = request_.peer,
         .number = request_.number,
-        .of_answer = form_.request().of_answer};
+        .of_answer = form_.request().of_answer,
+        .note = request_.note,
+        .memory = request_.memory,
+        .secure = request_.secure};
     request_.headers.add("host", host);
     for (const auto& [name, value] : fields)
       request_.headers.add(name == "acl" ? "x-amz-acl" : name, value);
@@ -158,7 +163,12 @@ Task<s3::Result<>> admit(S3Call& call, s3::FormFields& fields) {
     call.caller = std::move(holder.caller);
     call.owner = call.caller.id;
   }
+  RequestNote& note = *call.exchange.request().note;
+  note.user = call.caller.name;
+  note.path = call.bucket_path() + '/' + call.key;
   CO_TRY_VOID(co_await call.may("s3:PutObject", call.key));
+  CO_TRY_VOID(co_await authorize_lock_headers(call));
+  CO_TRY_VOID(s3::check_no_encryption("PUT", call.headers()));
   co_return co_await prepare_ownership(call, acl_headers(call.headers()));
 }
 
@@ -169,7 +179,7 @@ bool is_address(std::string_view text) {
 // The browser goes on to a page of the owner's, or is told what the form asked for.
 Task<s3::Result<>> answer_form(S3Call& call, s3::FormFields fields, std::string md5) {
   const std::string tag = '"' + md5 + '"';
-  const std::string location = fmt::format("http://{}/{}/{}", call.headers().get("host"),
+  const std::string location = fmt::format("{}/{}/{}", call.exchange.request().origin(),
                                            call.bucket, http::percent_encode(call.key, true));
   http::Headers headers;
   headers.add("etag", tag);

@@ -14,6 +14,7 @@ Task<Done> create_bucket(S3Call& call);
 Task<Done> head_bucket(S3Call& call);
 Task<Done> delete_bucket(S3Call& call);
 Task<Done> get_location(S3Call& call);
+Task<Done> answer_encryption(S3Call& call);
 Task<Done> get_versioning(S3Call& call);
 Task<Done> put_versioning(S3Call& call);
 Task<Done> get_acl(S3Call& call);
@@ -31,12 +32,25 @@ Task<Done> get_ownership(S3Call& call);
 Task<Done> put_ownership(S3Call& call);
 Task<Done> delete_ownership(S3Call& call);
 
+// Object lock (s3_locks.cc).
+Task<Done> get_lock_configuration(S3Call& call);
+Task<Done> put_lock_configuration(S3Call& call);
+Task<Done> get_retention(S3Call& call);
+Task<Done> put_retention(S3Call& call);
+Task<Done> get_legal_hold(S3Call& call);
+Task<Done> put_legal_hold(S3Call& call);
+
+// What expires (s3_lifecycle.cc).
+Task<Done> get_lifecycle(S3Call& call);
+Task<Done> put_lifecycle(S3Call& call);
+Task<Done> delete_lifecycle(S3Call& call);
+
 // Listings (s3_lists.cc).
 Task<Done> list_objects(S3Call& call);
 Task<Done> list_objects_v2(S3Call& call);
 Task<Done> list_versions(S3Call& call);
 
-// Objects (s3_objects.cc, s3_reads.cc).
+// Objects (s3_objects.cc, s3_reads.cc, s3_removals.cc).
 Task<Done> put_object(S3Call& call);
 Task<Done> copy_object(S3Call& call);
 Task<Done> get_object(S3Call& call);

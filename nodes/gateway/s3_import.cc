@@ -5,7 +5,9 @@
 
 #include "core/env/nursery.h"
 #include "core/http/date.h"
+#include "core/namespace/path.h"
 #include "core/s3/requests.h"
+#include "nodes/gateway/internal_call.h"
 #include "nodes/gateway/object_labels.h"
 #include "nodes/gateway/object_place.h"
 #include "nodes/gateway/object_store.h"
@@ -23,6 +25,7 @@ Error refusal(const S3Answer& answer) {
   const std::string why = s3::read_error(answer.body);
   const Code code = answer.status == 404   ? Code::kNotFound
                     : answer.status == 403 ? Code::kDenied
+                    : answer.status == 501 ? Code::kUnsupported
                                            : Code::kUnavailable;
   return {code, why.empty() ? fmt::format("the server answered {}", answer.status) : why};
 }
@@ -31,13 +34,18 @@ Error refusal(const S3Answer& answer) {
 Task<Result<S3Answer>> ask_patiently(Env& env, S3Client& client, S3Request request) {
   for (int i = 1;; ++i) {
     auto answer = co_await client.ask(request);
-    const bool busy = !answer || answer->status >= 500;
+    const bool busy = !answer || (answer->status >= 500 && answer->status != 501);
     if (!busy || i == kAsksMax) {
       if (answer && !answer->good()) co_return fail(refusal(*answer));
       co_return answer;
     }
     co_await env.sleep(i * kBusyPause);
   }
+}
+
+http::Query version_query(const s3::ListedObject& object) {
+  if (object.version.empty()) return {};
+  return {{"versionId", object.version}};
 }
 
 // An object of the other server, range by range, all of one version.
@@ -52,7 +60,10 @@ class RemoteObject final : public ByteSource {
     first_ = Buffer::take(std::move(answer.body));
     co_return std::move(answer.headers);
   }
-  void rewind() { offset_ = 0; }
+  void rewind() {
+    offset_ = 0;
+    ready_ = {};
+  }
 
   Task<Result<Buffer>> read(size_t max) override {
     if (offset_ >= object_.size) co_return Buffer();
@@ -73,7 +84,7 @@ class RemoteObject final : public ByteSource {
 
  private:
   Task<Result<S3Answer>> range(uint64_t offset) {
-    S3Request get{.path = path_};
+    S3Request get{.path = path_, .query = version_query(object_)};
     get.headers.add("if-match", '"' + object_.tag + '"');
     if (object_.size > 0)
       get.headers.add("range", fmt::format("bytes={}-{}", offset,
@@ -108,26 +119,25 @@ class ComparedSource final : public ByteSource {
   const std::string md5_;
 };
 
-// A call that nobody sent, for what places objects.
-class NoExchange final : public HttpExchange {
- public:
-  const HttpRequest& request() const override { return request_; }
-  bool answered() const override { return true; }
-  Task<Result<Buffer>> read(size_t) override { co_return Buffer(); }
-  Task<Result<void>> write(Buffer) override { co_return Result<void>(); }
-  Task<Result<void>> answer(HttpResponse, std::string) override { co_return Result<void>(); }
-  Task<Result<void>> begin(HttpResponse, uint64_t) override { co_return Result<void>(); }
-
- private:
-  HttpRequest request_;
-};
-
 // The tag of an object that came in parts, or is encrypted with keys of its own, is no MD5.
 std::string md5_of(const s3::ListedObject& object, const http::Headers& headers) {
   const bool digest = object.tag.size() == 32 && object.tag.find('-') == std::string::npos;
   const bool encrypted = headers.get("x-amz-server-side-encryption").starts_with("aws:kms") ||
                          headers.has("x-amz-server-side-encryption-customer-algorithm");
   return digest && !encrypted ? object.tag : "";
+}
+
+// Some stores list delete markers apart from the other versions: then only times tell the order.
+std::vector<s3::ListedObject> newest_first(const std::vector<s3::ListedObject>& listed) {
+  const auto like_first = [&](const auto& one) { return one.marker == listed.front().marker; };
+  if (!std::ranges::is_partitioned(listed, like_first)) return listed;
+  const auto others = std::ranges::partition_point(listed, like_first);
+  std::vector<s3::ListedObject> out;
+  std::merge(listed.begin(), others, others, listed.end(), std::back_inserter(out),
+             [](const auto& a, const auto& b) {
+               return std::tie(a.latest, a.modified) > std::tie(b.latest, b.modified);
+             });
+  return out;
 }
 
 }  // namespace
@@ -138,102 +148,131 @@ S3Import::S3Import(Env& env, Client& client, ImportRequest request,
 
 Task<Result<ImportCounts>> S3Import::run() {
   S3Client client(env_, request_.from, kAnswerLimit, 2 * kRangeBytes);
-  std::string token;
-  bool begun = false;
+  CO_TRY(versions, co_await has_versions(client));
+  versions_ = versions;
+  std::map<std::string, Versions> listed;
+  http::Query from;
   do {
-    CO_TRY(page, co_await list(client, token));
-    if (!begun) CO_TRY_VOID(co_await make_bucket());
-    begun = true;
+    CO_TRY(page, co_await list(client, from));
+    if (from.empty()) CO_TRY_VOID(co_await make_bucket());
+    if (!from.empty() && from == page.next)
+      co_return fail(Code::kInvalid, "the other store gives the same page again and again");
+    from = std::move(page.next);
+    for (const s3::ListedObject& object : page.objects) listed[object.key].push_back(object);
+    std::vector<Versions> keys;
+    while (listed.size() > (from.empty() ? 0 : 1))  // the next page may have more of the last key
+      keys.push_back(std::move(listed.extract(listed.begin()).mapped()));
     size_t next = 0;
-    co_await nursery(env_,
-                     [&](Nursery& children) { return copy_page(children, page.objects, next); });
-    token = std::move(page.next);
-  } while (!token.empty());
+    co_await nursery(env_, [&](Nursery& children) {
+      for (uint32_t i = 0; i < request_.at_once; ++i) children.spawn(copy_some(keys, next));
+      return children.join();
+    });
+  } while (!from.empty());
   co_return counts_;
+}
+
+Task<Result<bool>> S3Import::has_versions(S3Client& client) {
+  if (request_.latest_only) co_return false;
+  const auto answer = co_await ask_patiently(
+      env_, client, {.path = '/' + request_.bucket, .query = {{"versioning", ""}}});
+  if (answer) co_return s3::read_versioning(answer->body).has_value();
+  if (answer.error().is(Code::kUnsupported)) co_return false;
+  CO_TRY_VOID(co_await list(client, {}));  // its error says more
+  co_return fail(answer.error().code,
+                 "the other store does not tell whether {} has versions ({}); give --latest to do "
+                 "without them",
+                 request_.bucket, answer.error().message);
 }
 
 Task<Result<void>> S3Import::make_bucket() {
   const auto made = co_await client_.make_directory('/' + request_.to, false, std::nullopt);
   if (!made && !made.error().is(Code::kExists)) co_return fail(made.error());
-  co_return Result<void>();
+  if (!versions_) co_return Result<void>();
+  InternalCall bucket(env_, client_, request_.to, "");
+  co_return from_s3(co_await change_versioning(bucket.call, true));
 }
 
-Task<Result<s3::ListedPage>> S3Import::list(S3Client& client, std::string token) {
-  S3Request get{.path = '/' + request_.bucket,
-                .query = {{"list-type", "2"}, {"encoding-type", "url"}}};
+Task<Result<s3::ListedPage>> S3Import::list(S3Client& client, http::Query from) {
+  S3Request get{.path = '/' + request_.bucket, .query = std::move(from)};
+  get.query.emplace_back(versions_ ? "versions" : "list-type", versions_ ? "" : "2");
+  get.query.emplace_back("encoding-type", "url");
   if (!request_.prefix.empty()) get.query.emplace_back("prefix", request_.prefix);
-  if (!token.empty()) get.query.emplace_back("continuation-token", token);
   auto answer = co_await ask_patiently(env_, client, std::move(get));
   if (!answer) co_return fail(answer.error().in(fmt::format("the bucket {}", request_.bucket)));
-  auto page = s3::read_listing(answer->body);
-  if (!page) co_return fail(Code::kInvalid, "{}", page.error().message);
-  co_return *std::move(page);
+  co_return from_s3(s3::read_listing(answer->body));
 }
 
-Task<> S3Import::copy_page(Nursery& children, std::vector<s3::ListedObject>& objects,
-                           size_t& next) {
-  for (uint32_t i = 0; i < request_.at_once; ++i) children.spawn(copy_some(objects, next));
-  co_await children.join();
-}
-
-Task<> S3Import::copy_some(std::vector<s3::ListedObject>& objects, size_t& next) {
+Task<> S3Import::copy_some(std::vector<Versions>& keys, size_t& next) {
   S3Client client(env_, request_.from, kAnswerLimit, 2 * kRangeBytes);
-  while (next < objects.size()) {
-    const s3::ListedObject& object = objects[next++];
-    const auto copied = co_await copy(client, object);
-    if (!copied) {
+  while (next < keys.size()) {
+    const Versions& versions = keys[next++];
+    if (const auto copied = co_await copy_key(client, versions); !copied) {
       ++counts_.failed;
       if (counts_.failures.size() < kFailuresKept)
-        counts_.failures.push_back(fmt::format("{}: {}", object.key, copied.error().message));
-    } else if (*copied) {
-      ++counts_.objects;
-      counts_.bytes += object.size;
-    } else {
-      ++counts_.left_alone;
+        counts_.failures.push_back(
+            fmt::format("{}: {}", metadata::shown(versions.front().key), copied.error().message));
     }
     if (progress_) progress_(counts_);
   }
 }
 
-// False: it was there.
-Task<Result<bool>> S3Import::copy(S3Client& client, s3::ListedObject object) {
-  NoExchange nobody;
-  S3Call call{.env = env_,
-              .client = client_,
-              .exchange = nobody,
-              .region = {},
-              .query = {},
-              .bucket = request_.to,
-              .key = object.key,
-              .authorization = {},
-              .signing_key = {}};
-  const auto there = co_await find_latest(call, object.key);
-  if (there && tag_of(there->attributes) == object.tag) co_return false;
+// From the oldest version on that is newer than all which are here. A failure ends it, so that
+// their order stays.
+Task<Result<void>> S3Import::copy_key(S3Client& client, Versions versions) {
+  versions = newest_first(versions);
+  InternalCall here(env_, client_, request_.to, versions.front().key);
+  S3Call& call = here.call;
+  CO_TRY(there, from_s3(co_await all_versions(call, call.key)));
+  if (!versions_ && there.size() > 1) there.resize(1);
+  std::set<std::pair<std::string, std::string>> known;
+  for (const FoundObject& one : there)
+    known.emplace(versions_ ? version_id(one.attributes) : "",
+                  is_marker(one.attributes) ? "" : tag_of(one.attributes));
+  auto next = std::ranges::find_if(versions, [&](const auto& one) {
+    return known.contains({one.version, one.marker ? "" : one.tag});
+  });
+  counts_.left_alone += static_cast<uint64_t>(versions.end() - next);
+  while (next != versions.begin()) {
+    const s3::ListedObject& object = *--next;
+    CO_TRY(version, from_s3(co_await new_version(call, call.key)));
+    if (versions_) version.id = object.version == "null" ? "" : object.version;
+    if (object.marker && version.keep)
+      CO_TRY_VOID(from_s3(co_await remove_latest(call, call.key, version)));
+    else
+      CO_TRY_VOID(co_await copy(client, call, object, version));
+    if (version.keep && version.id.empty()) co_await forget_null(call, call.key);
+    ++counts_.objects;
+    counts_.bytes += object.size;
+  }
+  co_return Result<void>();
+}
+
+Task<Result<void>> S3Import::copy(S3Client& client, S3Call& call, s3::ListedObject object,
+                                  NewVersion version) {
   const std::string path = fmt::format("/{}/{}", request_.bucket, object.key);
   RemoteObject remote(env_, client, path, object);
   CO_TRY(headers, co_await remote.open());
   auto labels = labels_of(headers);
   if (!labels) co_return fail(Code::kInvalid, "{}", labels.error().message);
   if (headers.has("x-amz-tagging-count")) {
-    CO_TRY(answer,
-           co_await ask_patiently(env_, client, {.path = path, .query = {{"tagging", ""}}}));
+    http::Query query = version_query(object);
+    query.emplace_back("tagging", "");
+    CO_TRY(answer, co_await ask_patiently(env_, client, {.path = path, .query = query}));
     const auto tags = s3::read_tags(answer.body, kObjectTagsMax);
     if (!tags) co_return fail(Code::kInvalid, "{}", tags.error().message);
     std::ranges::move(labels_of(*tags), std::back_inserter(*labels));
   }
   set_label(*labels, metadata::LabelKind::kHeader, "etag", object.tag);
   const std::string md5 = md5_of(object, headers);
-  CO_TRY(target, [&]() -> Result<std::string> {
-    auto found = file_path(call, object.key);
-    if (!found) return fail(Code::kInvalid, "{}", found.error().message);
-    return *std::move(found);
-  }());
+  version.label(*labels);
+  CO_TRY(target, from_s3(file_path(call, object.key)));
   std::optional<ComparedSource> source;
   const auto put = co_await place(call, target, false, [&](std::string at) {
     remote.rewind();
     source.emplace(env_, remote, md5);
     PutOptions options;
     options.size = object.size;
+    options.keep = version.keep;
     options.attributes.labels = *labels;
     if (const auto modified = http::parse_http_date(headers.get("last-modified")))
       options.modified = WallTime{*modified * 1'000'000'000};
@@ -241,7 +280,7 @@ Task<Result<bool>> S3Import::copy(S3Client& client, s3::ListedObject object) {
   });
   if (!put) co_return fail(Code::kIo, "{}", put.error().message);
   if (md5.empty()) ++counts_.without_digest;
-  co_return true;
+  co_return Result<void>();
 }
 
 }  // namespace dogfs::nodes

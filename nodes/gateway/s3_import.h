@@ -1,8 +1,8 @@
 #pragma once
 // S3Import: takes over a bucket of any server of the S3 API: the bytes, metadata and tags of its
-// objects. What is there already with the same tag is left alone, so an import that was interrupted
-// goes on where it was. Bytes are compared with their MD5 where the server tells it. Owned by a
-// program; one run().
+// objects, and their versions with the ids that they have there. What is there already with the
+// same tag is left alone, so an import that was interrupted goes on where it was. Bytes are
+// compared with their MD5 where the server tells it. Owned by a program; one run().
 
 #include <functional>
 #include <memory>
@@ -11,6 +11,7 @@
 
 #include "core/s3/answers.h"
 #include "nodes/client/client.h"
+#include "nodes/gateway/object_versions.h"
 #include "nodes/gateway/s3_client.h"
 
 namespace dogfs {
@@ -25,6 +26,7 @@ struct ImportRequest {
   std::string prefix;  // of keys; they keep it
   std::string to;      // the bucket here, made if it is missing
   uint32_t at_once = 8;
+  bool latest_only = false;
 };
 
 struct ImportCounts {
@@ -46,17 +48,22 @@ class S3Import {
   Task<Result<ImportCounts>> run();
 
  private:
+  using Versions = std::vector<s3::ListedObject>;  // of one key
+
+  Task<Result<bool>> has_versions(S3Client& client);
   Task<Result<void>> make_bucket();
-  Task<Result<s3::ListedPage>> list(S3Client& client, std::string token);
-  Task<> copy_page(Nursery& children, std::vector<s3::ListedObject>& objects, size_t& next);
-  Task<> copy_some(std::vector<s3::ListedObject>& objects, size_t& next);
-  Task<Result<bool>> copy(S3Client& client, s3::ListedObject object);
+  Task<Result<s3::ListedPage>> list(S3Client& client, http::Query from);
+  Task<> copy_some(std::vector<Versions>& keys, size_t& next);
+  Task<Result<void>> copy_key(S3Client& client, Versions versions);
+  Task<Result<void>> copy(S3Client& client, S3Call& call, s3::ListedObject object,
+                          NewVersion version);
 
   Env& env_;
   Client& client_;
   const ImportRequest request_;
   const std::function<void(const ImportCounts&)> progress_;
   ImportCounts counts_;
+  bool versions_ = false;  // the other bucket has them, and they are wanted
 };
 
 }  // namespace dogfs::nodes

@@ -1,4 +1,4 @@
-// Objects: stored, copied and removed. Reading them is in s3_reads.cc.
+// Objects: stored and copied.
 
 #include <algorithm>
 
@@ -11,14 +11,13 @@
 #include "nodes/gateway/object_place.h"
 #include "nodes/gateway/object_store.h"
 #include "nodes/gateway/s3_handlers.h"
+#include "nodes/gateway/s3_lifecycle.h"
 
 namespace dogfs::nodes::s3api {
 namespace {
 
 using metadata::LabelKind;
 using s3::ErrorCode;
-
-constexpr size_t kDeletionsAtOnce = 16;
 
 // A key with a slash at its end and no bytes is a directory, whoever made it.
 Task<s3::Result<>> put_marker(S3Call& call, Labels labels) {
@@ -48,7 +47,9 @@ Task<s3::Result<>> put_marker(S3Call& call, Labels labels) {
 Task<Done> put_object(S3Call& call) {
   CO_TRY(labels, labels_of(call.headers()));
   CO_TRY(expected, ObjectBody::expected(call));
-  const bool marker = call.key.ends_with('/') && expected.length == 0;
+  const bool locks = call.headers().has("x-amz-object-lock-mode") ||
+                     call.headers().has("x-amz-object-lock-legal-hold");
+  const bool marker = call.key.ends_with('/') && expected.length == 0 && !locks;
   ObjectBody body(call.env, call.exchange, std::move(expected));
   http::Headers headers;
   if (marker) {
@@ -64,11 +65,13 @@ Task<Done> put_object(S3Call& call) {
   CO_TRY(version, co_await new_version(call, call.key));
   CO_TRY_VOID(co_await store(call, body,
                              {.path = std::move(path),
-                              .labels = std::move(labels),
+                              .labels = labels,
                               .condition = condition,
                               .version = version,
                               .in_blocks = false}));
   if (version.versioning == Versioning::kSuspended) co_await forget_null(call, call.key);
+  co_await add_expiration_header(call, std::move(labels), body.length().value_or(0),
+                                 call.env.wall_now().seconds());
   version.add_to(headers);
   headers.add("etag", '"' + body.md5() + '"');
   add_checksum(body, headers);
@@ -79,7 +82,8 @@ Task<Done> copy_object(S3Call& call) {
   CO_TRY(source, co_await find_copy_source(call));
   const std::string_view directive = call.headers().get("x-amz-metadata-directive");
   const std::string_view tag_directive = call.headers().get("x-amz-tagging-directive");
-  const bool itself = source.bucket == call.bucket && source.key == call.key;
+  const bool itself = source.bucket == call.bucket && source.key == call.key &&
+                      !call.headers().get("x-amz-copy-source").contains("?versionId=");
   if (itself && directive != "REPLACE" && !call.headers().has("x-amz-storage-class"))
     co_return s3::refuse(ErrorCode::kInvalidRequest,
                          "This copy request is illegal because it is trying to copy an object to "
@@ -111,107 +115,6 @@ Task<Done> copy_object(S3Call& call) {
     response.headers.add("x-amz-copy-source-version-id", id);
   (void)co_await call.exchange.answer(std::move(response), std::move(xml).end());
   co_return Done();
-}
-
-namespace {
-
-// What is not there is removed, too.
-Task<s3::Result<>> remove_unversioned(S3Call& call, std::string key, FoundObject found) {
-  if (found.is_directory()) {
-    metadata::SetAttributes change;  // what is in it stays
-    change.path = found.path;
-    change.labels = {{LabelKind::kXattr, std::string(metadata::kImpliedLabel), ""}};
-    CO_TRY_VOID(translate(co_await call.client.set_attributes(std::move(change))));
-    co_await prune(call, found.path + "/");
-    co_return s3::Result<>();
-  }
-  const auto removed = co_await call.client.remove(
-      metadata::Remove{.path = found.path, .version = found.attributes.version()});
-  // Another has taken its place: that is newer than this request, which comes before it.
-  const bool gone =
-      !removed && (removed.error().is(Code::kNotFound) || removed.error().is(Code::kPrecondition));
-  if (!removed && !gone) co_return std::unexpected(translate(removed.error()));
-  co_await prune(call, found.path);
-  co_return s3::Result<>();
-}
-
-// `tag`: that the object must have.
-Task<s3::Result<Removal>> remove_object(S3Call& call, s3::DeletedKey key) {
-  auto found = key.version.empty() ? co_await find_latest(call, key.key)
-                                   : co_await find_version(call, key.key, key.version);
-  const bool missing = !found && (found.error().code == ErrorCode::kNoSuchKey ||
-                                  found.error().code == ErrorCode::kNoSuchVersion);
-  if (!found && (!missing || key.tag)) co_return std::unexpected(found.error());
-  if (key.tag && !http::names_tag(*key.tag, tag_of(found->attributes)))
-    co_return s3::refuse(ErrorCode::kPreconditionFailed,
-                         "At least one of the pre-conditions you specified did not hold");
-  if (!key.version.empty()) co_return co_await remove_one(call, key.key, key.version);
-  CO_TRY(versioning, co_await versioning_of(call));
-  const bool directory = found && found->is_directory();
-  if (versioning != Versioning::kNever && !directory)
-    co_return co_await remove_latest(call, key.key);
-  if (found) CO_TRY_VOID(co_await remove_unversioned(call, key.key, *std::move(found)));
-  co_return Removal();
-}
-
-struct Deletions {
-  S3Call& call;
-  const s3::Deletion& asked;
-  size_t next = 0;
-  std::vector<s3::Result<Removal>> results;
-};
-
-// Versions of one key one after another: each removal may make another one the latest.
-Task<> remove_some(Deletions& work) {
-  const auto& keys = work.asked.keys;
-  while (work.next < keys.size()) {
-    size_t i = work.next;
-    while (work.next < keys.size() && keys[work.next].key == keys[i].key) ++work.next;
-    for (const size_t end = work.next; i < end; ++i)
-      work.results[i] = co_await remove_object(work.call, keys[i]);
-  }
-}
-
-Task<> remove_all(Nursery& children, Deletions& work) {
-  for (size_t i = 0; i < kDeletionsAtOnce; ++i) children.spawn(remove_some(work));
-  co_await children.join();
-}
-
-}  // namespace
-
-Task<Done> delete_object(S3Call& call) {
-  CO_TRY_VOID(co_await check_bucket(call));
-  s3::DeletedKey key{.key = call.key, .version = call.parameter("versionId"), .tag = {}};
-  if (const auto match = call.headers().find("if-match")) key.tag = *match;
-  CO_TRY(removed, co_await remove_object(call, std::move(key)));
-  http::Headers headers;
-  removed.add_to(headers);
-  co_return co_await call.answer(204, std::move(headers));
-}
-
-Task<Done> delete_objects(S3Call& call) {
-  CO_TRY_VOID(co_await check_bucket(call));
-  CO_TRY(body, co_await call.read_xml());
-  CO_TRY(asked, s3::read_deletion(body));
-  std::ranges::sort(asked.keys, {}, &s3::DeletedKey::key);
-  Deletions work{
-      .call = call, .asked = asked, .results = std::vector<s3::Result<Removal>>(asked.keys.size())};
-  co_await nursery(call.env, [&](Nursery& children) { return remove_all(children, work); });
-  s3::XmlWriter xml("DeleteResult");
-  for (size_t i = 0; i < asked.keys.size(); ++i) {
-    const auto& result = work.results[i];
-    if (result && asked.quiet) continue;
-    const auto element = xml.in(result ? "Deleted" : "Error");
-    xml.text("Key", asked.keys[i].key);
-    if (!asked.keys[i].version.empty()) xml.text("VersionId", asked.keys[i].version);
-    if (result && result->marker)
-      xml.flag("DeleteMarker", true).text("DeleteMarkerVersionId", result->version);
-    if (!result) {
-      xml.text("Code", error_name(result.error().code));
-      xml.text("Message", result.error().message);
-    }
-  }
-  co_return co_await call.answer(std::move(xml));
 }
 
 }  // namespace dogfs::nodes::s3api

@@ -3,33 +3,14 @@
 
 #include "core/s3/acl.h"
 #include "core/s3/policy.h"
+#include "nodes/gateway/bucket_labels.h"
 #include "nodes/gateway/object_labels.h"
 #include "nodes/gateway/s3_handlers.h"
 
 namespace dogfs::nodes::s3api {
 namespace {
 
-using metadata::LabelKind;
 using s3::ErrorCode;
-
-// Absent: nothing is said any more.
-Task<Done> set_bucket_label(S3Call& call, std::string name, std::optional<std::string> value) {
-  metadata::SetAttributes change;
-  change.path = call.bucket_path();
-  change.labels = {{LabelKind::kXattr, std::move(name), std::move(value)}};
-  const auto changed = co_await call.client.set_attributes(std::move(change));
-  call.access->forget_bucket(call.bucket);
-  CO_TRY_VOID(translate(changed));
-  co_return Done();
-}
-
-Task<s3::Result<std::string>> bucket_label(S3Call& call, std::string name) {
-  const auto found = co_await call.client.stat(call.bucket_path());
-  if (!found && found.error().is(Code::kNotFound))
-    co_return s3::refuse(ErrorCode::kNoSuchBucket, "The specified bucket does not exist");
-  CO_TRY_VOID(translate(found));
-  co_return find_label(found->attributes.inode.labels, LabelKind::kXattr, name).value_or("");
-}
 
 }  // namespace
 

@@ -7,11 +7,15 @@
 #include "core/http/date.h"
 #include "core/http/etag.h"
 #include "core/http/range.h"
+#include "core/namespace/path.h"
 #include "core/s3/checksum.h"
 #include "nodes/gateway/object_labels.h"
 #include "nodes/gateway/object_place.h"
 #include "nodes/gateway/object_versions.h"
 #include "nodes/gateway/s3_handlers.h"
+#include "nodes/gateway/s3_lifecycle.h"
+#include "nodes/gateway/s3_locks.h"
+#include "nodes/gateway/transfer_options.h"
 
 namespace dogfs::nodes::s3api {
 namespace {
@@ -182,10 +186,31 @@ s3::Result<> write_parts(const S3Call& call, s3::XmlWriter& xml, const ObjectPar
   return {};
 }
 
+// Also tells what the object's own labels do not: its lock and its expiry, or that it is missing
+// because of a delete marker.
+Task<s3::Result<FoundObject>> find_to_read(S3Call& call) {
+  auto found = co_await find_object(call, call.key);
+  if (found) {
+    const metadata::Attributes& there = found->attributes;
+    co_await add_lock_headers(call, there.inode.labels);
+    co_await add_expiration_header(call, there.inode.labels, there.length, modified_of(there));
+    co_return found;
+  }
+  bool marker = found.error().code == ErrorCode::kMethodNotAllowed;
+  if (!marker && found.error().code != ErrorCode::kNoSuchKey) co_return found;
+  CO_TRY(bucket, co_await call.access->bucket(call.bucket));
+  if (!marker && bucket.versioned) {
+    CO_TRY(former, co_await former_versions(call, call.key));
+    marker = !former.empty() && is_marker(former.front().attributes);
+  }
+  call.exchange.add_header("x-amz-delete-marker", marker ? "true" : "false");
+  co_return found;
+}
+
 }  // namespace
 
 Task<Done> head_object(S3Call& call) {
-  CO_TRY(found, co_await find_object(call, call.key));
+  CO_TRY(found, co_await find_to_read(call));
   CO_TRY(selection, select(call, found.attributes));
   if (selection.response.status != 304)
     selection.response.headers.add("content-length", std::to_string(selection.bytes.length));
@@ -198,7 +223,7 @@ Task<Done> head_object(S3Call& call) {
 Task<Done> get_object(S3Call& call) {
   constexpr int kAttemptsMax = 5;
   for (int i = 0;; ++i) {
-    CO_TRY(found, co_await find_object(call, call.key));
+    CO_TRY(found, co_await find_to_read(call));
     CO_TRY(selection, select(call, found.attributes));
     const http::ByteRange bytes = selection.bytes;
     if (selection.response.status == 304 || bytes.length == 0) {
@@ -206,13 +231,12 @@ Task<Done> get_object(S3Call& call) {
       co_return Done();
     }
     AnswerSink sink(call.exchange, std::move(selection));
-    GetOptions options;
-    options.offset = bytes.offset;
-    options.length = bytes.length;
-    options.file = found.file();
+    CO_TRY(options, translate(co_await get_options(call.exchange, found.file(), bytes)));
     const auto read = co_await call.client.get(found.path, sink, std::move(options));
     if (read || call.exchange.answered()) {
-      if (!read) call.env.log().warning("s3: {} broke off, {}", found.path, read.error());
+      if (!read) call.exchange.request().note->error = code_name(read.error().code);
+      if (!read && !read.error().is(Code::kClosed))
+        call.env.log().warning("s3: {} broke off, {}", metadata::shown(found.path), read.error());
       co_return Done();
     }
     if (!read.error().is(Code::kNotFound) || i == kAttemptsMax)
@@ -242,7 +266,7 @@ Task<Done> get_attributes(S3Call& call) {
   if (wants("objectsize")) xml.number("ObjectSize", attributes.length);
   HttpResponse response;
   response.headers.add("content-type", "application/xml");
-  response.headers.add("last-modified", http::http_date(modified_of(attributes)));
+  add_validators(attributes, response.headers);
   (void)co_await call.exchange.answer(std::move(response), std::move(xml).end());
   co_return Done();
 }

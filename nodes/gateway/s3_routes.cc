@@ -10,8 +10,6 @@
 namespace dogfs::nodes {
 namespace {
 
-using s3::ErrorCode;
-
 enum class On : uint8_t { kService, kBucket, kObject };
 
 // The first row that fits is the operation. `parameter` is one of the query, or a header.
@@ -21,16 +19,6 @@ struct Row {
   std::string_view parameter;
   S3Handler handler;
 };
-
-Task<s3::Result<>> not_found(S3Call&, ErrorCode code, std::string text) {
-  co_return std::unexpected(s3::Error{code, std::move(text)});
-}
-
-// What no bucket here has is told as S3 tells it of buckets that lack it.
-template <ErrorCode kCode>
-Task<s3::Result<>> none(S3Call& call) {
-  return not_found(call, kCode, "The configuration does not exist");
-}
 
 constexpr std::array kRows = {
     Row{On::kService, "GET", "", s3api::list_buckets},
@@ -53,14 +41,17 @@ constexpr std::array kRows = {
     Row{On::kBucket, "GET", "ownershipControls", s3api::get_ownership},
     Row{On::kBucket, "PUT", "ownershipControls", s3api::put_ownership},
     Row{On::kBucket, "DELETE", "ownershipControls", s3api::delete_ownership},
-    Row{On::kBucket, "GET", "policy", none<ErrorCode::kNoSuchBucketPolicy>},
     Row{On::kBucket, "GET", "cors", s3api::get_cors},
     Row{On::kBucket, "PUT", "cors", s3api::put_cors},
     Row{On::kBucket, "DELETE", "cors", s3api::delete_cors},
-    Row{On::kBucket, "GET", "lifecycle", none<ErrorCode::kNoSuchLifecycleConfiguration>},
-    Row{On::kBucket, "GET", "encryption",
-        none<ErrorCode::kServerSideEncryptionConfigurationNotFoundError>},
-    Row{On::kBucket, "GET", "object-lock", none<ErrorCode::kObjectLockConfigurationNotFoundError>},
+    Row{On::kBucket, "GET", "lifecycle", s3api::get_lifecycle},
+    Row{On::kBucket, "PUT", "lifecycle", s3api::put_lifecycle},
+    Row{On::kBucket, "DELETE", "lifecycle", s3api::delete_lifecycle},
+    Row{On::kBucket, "GET", "encryption", s3api::answer_encryption},
+    Row{On::kBucket, "PUT", "encryption", s3api::answer_encryption},
+    Row{On::kBucket, "DELETE", "encryption", s3api::answer_encryption},
+    Row{On::kBucket, "GET", "object-lock", s3api::get_lock_configuration},
+    Row{On::kBucket, "PUT", "object-lock", s3api::put_lock_configuration},
     Row{On::kBucket, "GET", "uploads", s3api::list_uploads},
     Row{On::kBucket, "GET", "versions", s3api::list_versions},
     Row{On::kBucket, "POST", "delete", s3api::delete_objects},
@@ -75,6 +66,10 @@ constexpr std::array kRows = {
     Row{On::kObject, "GET", "tagging", s3api::get_tags},
     Row{On::kObject, "PUT", "tagging", s3api::put_tags},
     Row{On::kObject, "DELETE", "tagging", s3api::delete_tags},
+    Row{On::kObject, "GET", "retention", s3api::get_retention},
+    Row{On::kObject, "PUT", "retention", s3api::put_retention},
+    Row{On::kObject, "GET", "legal-hold", s3api::get_legal_hold},
+    Row{On::kObject, "PUT", "legal-hold", s3api::put_legal_hold},
     Row{On::kObject, "GET", "attributes", s3api::get_attributes},
     Row{On::kObject, "POST", "uploads", s3api::create_upload},
     Row{On::kObject, "GET", "uploadId", s3api::list_parts},

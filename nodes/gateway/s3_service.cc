@@ -3,11 +3,15 @@
 #include <algorithm>
 
 #include "core/namespace/path.h"
+#include "core/s3/encryption.h"
 #include "core/s3/key_path.h"
 #include "core/s3/policy_actions.h"
 #include "core/s3/requests.h"
+#include "core/s3/signature_v2.h"
+#include "nodes/gateway/internal_call.h"
 #include "nodes/gateway/s3_acl.h"
 #include "nodes/gateway/s3_cors.h"
+#include "nodes/gateway/s3_locks.h"
 #include "nodes/gateway/s3_routes.h"
 
 namespace dogfs::nodes {
@@ -34,11 +38,17 @@ Task<s3::Result<>> check_copy_source(S3Call& call) {
   if (slash == 0 || slash + 1 >= source.size()) co_return s3::Result<>();  // the handler refuses it
   if (source.starts_with('.'))
     co_return s3::refuse(ErrorCode::kNoSuchBucket, "The specified bucket does not exist");
-  co_return co_await call.access->check(call.caller, {.action = "s3:GetObject",
-                                                      .bucket = source.substr(0, slash),
-                                                      .key = source.substr(slash + 1),
-                                                      .request = &call.exchange.request(),
-                                                      .query = {}});
+  // The version that is read is the one to judge: it has an ACL and tags of its own.
+  InternalCall other(call.env, call.client, source.substr(0, slash), source.substr(slash + 1));
+  if (const size_t query = header.rfind("?versionId="); query != header.npos)
+    other.call.query = {{"versionId", std::string(header.substr(header.find('=', query) + 1))}};
+  co_return co_await call.access->check(
+      call.caller, {.action = s3::action_of("GET", true, true, other.call.query),
+                    .bucket = other.call.bucket,
+                    .key = other.call.key,
+                    .request = &call.exchange.request(),
+                    .query = other.call.query,
+                    .find = [&other] { return other.call.attributes_of(other.call.key); }});
 }
 
 // One that may not be deleted is enough: then nothing is.
@@ -56,6 +66,32 @@ Task<s3::Result<>> check_expected_owner(S3Call& call) {
   CO_TRY(bucket, co_await call.access->bucket(call.bucket));
   if (bucket.owner == *expected) co_return s3::Result<>();
   co_return s3::refuse(ErrorCode::kAccessDenied, "Access Denied: the bucket has another owner");
+}
+
+Task<s3::Result<>> authenticate_v2(S3Call& call, s3::SignedRequest request,
+                                   s3::AuthorizationV2 authorization) {
+  CO_TRY(holder, co_await call.access->find_key(authorization.access_key));
+  const bool in_host = http::percent_decode(request.path) == '/' + call.key;
+  CO_TRY_VOID(s3::verify_v2(request, authorization, in_host ? call.bucket : "", holder.secret,
+                            call.env.wall_now().seconds()));
+  call.caller = std::move(holder.caller);
+  call.owner = call.caller.id;
+  co_return s3::Result<>();
+}
+
+// Never the whole query: it may hold a signature.
+void note_call(const S3Call& call) {
+  const HttpRequest& request = call.exchange.request();
+  RequestNote& note = *request.note;
+  note.operation =
+      s3::action_of(request.method, !call.bucket.empty(), !call.key.empty(), call.query);
+  note.path = call.key.empty() ? call.bucket_path() : call.bucket_path() + '/' + call.key;
+  note.detail = request.method;
+  for (const std::string_view name : {"uploads", "uploadId", "partNumber", "versionId"})
+    if (call.has(name)) note.detail += fmt::format(" {}={}", name, call.parameter(name));
+  for (const std::string_view name : {"x-amz-copy-source", "x-amz-bypass-governance-retention"})
+    if (const auto value = request.headers.find(name))
+      note.detail += fmt::format(" {}={}", name, *value);
 }
 
 }  // namespace
@@ -90,14 +126,17 @@ Task<s3::Result<>> S3Service::handle(HttpExchange& exchange) {
               .access = &access_,
               .before_answer = &gate.before_answer};
   CO_TRY_VOID(find_target(call));
+  note_call(call);
   if (exchange.request().method != "OPTIONS") co_await s3api::add_cors_headers(call);
   if (!names_nobody(call)) CO_TRY_VOID(co_await authenticate(call));
+  exchange.request().note->user = call.caller.name;
   const S3Handler handler = find_handler(call);
   if (handler == nullptr)
     co_return s3::refuse(ErrorCode::kNotImplemented,
                          "A header or query you provided implies functionality that is not "
                          "implemented. What is stands in the README of the gateway");
   if (!names_nobody(call)) CO_TRY_VOID(co_await authorize(call));
+  CO_TRY_VOID(s3::check_no_encryption(exchange.request().method, call.headers()));
   co_return co_await handler(call);
 }
 
@@ -132,13 +171,10 @@ Task<s3::Result<>> S3Service::authenticate(S3Call& call) {
                                     .path = request.path,
                                     .query = request.query,
                                     .headers = request.headers};
-  CO_TRY(authorization, s3::read_authorization(is_signed));
+  CO_TRY(old, s3::read_authorization_v2(is_signed));
+  if (old) CO_TRY_VOID(co_await authenticate_v2(call, is_signed, *old));
+  CO_TRY(authorization, old ? std::nullopt : s3::read_authorization(is_signed));
   if (!authorization) {
-    if (call.has("AWSAccessKeyId"))
-      co_return s3::refuse(ErrorCode::kInvalidRequest,
-                           "The authorization mechanism you have provided is not supported. Please "
-                           "use AWS4-HMAC-SHA256; the AWS CLI does after: aws configure set "
-                           "default.s3.signature_version s3v4");
     const std::string_view payload = request.headers.get("x-amz-content-sha256");
     call.authorization.payload = payload.empty() ? "UNSIGNED-PAYLOAD" : payload;
     co_return s3::Result<>();
@@ -170,7 +206,9 @@ Task<s3::Result<>> S3Service::authorize(S3Call& call) {
   if (action.starts_with("s3:ListBucket") || action == "s3:ListMultipartUploadParts") {
     CO_TRY(bucket, co_await access_.bucket(call.bucket));
     call.owner = bucket.owner;
+    CO_TRY_VOID(translate(co_await call.exchange.reserve(kListingMemory)));
   }
+  CO_TRY_VOID(co_await s3api::authorize_lock_headers(call));
   if (action == "s3:PutObject")
     CO_TRY_VOID(co_await s3api::prepare_ownership(call, s3api::acl_headers(call.headers())));
   co_return s3::Result<>();

@@ -8,67 +8,12 @@
 #include "nodes/gateway/object_labels.h"
 #include "nodes/gateway/object_versions.h"
 #include "nodes/gateway/s3_handlers.h"
+#include "nodes/gateway/version_walk.h"
 
 namespace dogfs::nodes::s3api {
 namespace {
 
-using metadata::LabelKind;
-using s3::ErrorCode;
-
 constexpr uint64_t kVersionsMax = 1000;
-
-// Two walks side by side: objects, and keys with former versions.
-class VersionWalk {
- public:
-  VersionWalk(S3Call& call, WalkOptions options)
-      : call_(call),
-        latest_(call.client, call.bucket_path(), options),
-        former_(call.client, fmt::format("{}/{}", call.bucket_path(), s3::kVersions), options) {}
-
-  struct Item {
-    std::string key;
-    std::vector<metadata::Attributes> versions;  // the latest first; empty: a common prefix
-  };
-  Task<s3::Result<std::optional<Item>>> next() {
-    if (!begun_) CO_TRY_VOID(co_await advance(latest_, next_latest_));
-    if (!begun_) CO_TRY_VOID(co_await advance_former());
-    begun_ = true;
-    if (!next_latest_ && !next_former_) co_return std::nullopt;
-    const bool latest = next_latest_ && (!next_former_ || next_latest_->key <= next_former_->key);
-    Item out{.key = latest ? next_latest_->key : next_former_->key, .versions = {}};
-    const bool both = latest && next_former_ && next_former_->key == out.key;
-    if (latest && next_latest_->attributes) out.versions.push_back(*next_latest_->attributes);
-    const bool has_former = (both || !latest) && next_former_->attributes;
-    if (has_former) {
-      CO_TRY(former, co_await former_versions(call_, out.key));
-      for (FoundObject& object : former) out.versions.push_back(std::move(object.attributes));
-    }
-    if (latest) CO_TRY_VOID(co_await advance(latest_, next_latest_));
-    if (both || !latest) CO_TRY_VOID(co_await advance_former());
-    co_return out;
-  }
-
- private:
-  using Next = std::optional<KeyWalk::Item>;
-  Task<s3::Result<>> advance(KeyWalk& walk, Next& into) {
-    CO_TRY(item, co_await walk.next());
-    into = std::move(item);
-    co_return s3::Result<>();
-  }
-  // A bucket without any has no such directory.
-  Task<s3::Result<>> advance_former() {
-    const auto advanced = co_await advance(former_, next_former_);
-    if (!advanced && advanced.error().code != ErrorCode::kNoSuchKey) co_return advanced;
-    co_return s3::Result<>();
-  }
-
-  S3Call& call_;
-  KeyWalk latest_;
-  KeyWalk former_;
-  Next next_latest_;
-  Next next_former_;
-  bool begun_ = false;
-};
 
 struct VersionPage {
   std::string key_marker;  // versions of it behind version_marker are wanted, too
@@ -134,13 +79,9 @@ Task<Done> get_versioning(S3Call& call) {
 }
 
 Task<Done> put_versioning(S3Call& call) {
-  CO_TRY_VOID(co_await versioning_of(call));
   CO_TRY(body, co_await call.read_xml());
   CO_TRY(status, s3::read_versioning(body));
-  metadata::SetAttributes change;
-  change.path = call.bucket_path();
-  change.labels = {{LabelKind::kXattr, std::string(kVersioningLabel), status}};
-  CO_TRY_VOID(translate(co_await call.client.set_attributes(std::move(change))));
+  CO_TRY_VOID(co_await change_versioning(call, status == "Enabled"));
   co_return co_await call.answer(200);
 }
 

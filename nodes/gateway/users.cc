@@ -29,6 +29,8 @@ struct BuiltIn {
 };
 constexpr std::array kBuiltIn = {BuiltIn{"admin", R"({"Version": "2012-10-17", "Statement": [
   {"Effect": "Allow", "Action": "*", "Resource": "*"}]})"},
+                                 BuiltIn{"metrics", R"({"Version": "2012-10-17", "Statement": [
+  {"Effect": "Allow", "Action": "admin:Prometheus", "Resource": "*"}]})"},
                                  BuiltIn{"own-buckets", R"({"Version": "2012-10-17", "Statement": [
   {"Effect": "Allow", "Action": ["s3:CreateBucket", "s3:ListAllMyBuckets"], "Resource": "*"}]})"},
                                  BuiltIn{"readonly", R"({"Version": "2012-10-17", "Statement": [

@@ -18,7 +18,10 @@ std::string record_path(std::string_view kind, std::string_view name) {
 }
 
 UsersRecord record_of(std::string name, const metadata::Attributes& attributes) {
-  UsersRecord out{.name = std::move(name), .text = {}, .version = attributes.version()};
+  UsersRecord out{.name = std::move(name),
+                  .text = {},
+                  .version = attributes.version(),
+                  .made = attributes.modified};
   for (const metadata::Label& label : attributes.inode.labels)
     if (label.name == kRecordLabel) out.text = label.value;
   return out;

@@ -17,6 +17,7 @@ struct UsersRecord {
   std::string name;
   std::string text;  // at most 15 KiB
   metadata::FileVersion version;
+  WallTime made = {};  // by the clock of the metadata leader
 };
 
 class UsersRecords {

@@ -1,0 +1,185 @@
+#include "nodes/gateway/monitoring.h"
+
+#include <nlohmann/json.hpp>
+
+#include "core/env/deadline.h"
+#include "core/rpc/telemetry_calls.h"
+#include "core/s3/digest.h"
+#include "nodes/gateway/internal_call.h"
+#include "nodes/health/cluster_metrics.h"
+
+namespace dogfs::nodes {
+namespace {
+
+constexpr Duration kProbeLimit = 2s;
+constexpr size_t kWatchersMax = 1000;
+constexpr Duration kForwardEvery = 250ms;
+constexpr std::string_view kMetricsOfServer = "/-/metrics/servers/";
+
+// `header`: "Basic ...", with an access key and its secret.
+Task<Result<void>> check_watcher(Access& access, std::string header, HttpExchange& exchange) {
+  constexpr std::string_view kBasic = "Basic ";
+  const std::string pair =
+      header.starts_with(kBasic) ? s3::from_base64(header.substr(kBasic.size())).value_or("") : "";
+  const size_t colon = pair.find(':');
+  if (colon == std::string::npos)
+    co_return fail(Code::kDenied, "give an access key and its secret as user and password");
+  CO_TRY(caller, from_s3(co_await access.log_in(pair.substr(0, colon), pair.substr(colon + 1))));
+  if (access.allowed_by_own_policies(
+          caller, {.action = "admin:Prometheus", .request = &exchange.request()}))
+    co_return Result<void>();
+  co_return fail(Code::kDenied, "{} may not read metrics; attach the policy metrics", caller.name);
+}
+
+}  // namespace
+
+void Monitoring::record(const HttpRequest& request, Duration took) {
+  const RequestNote& note = *request.note;
+  const bool failed = note.status >= 500 && note.status != 501;
+  answered_[note.operation].add(took, failed);
+  ++statuses_[{note.operation, note.status}];
+  if (!note.path.empty())
+    totals_ = {totals_.requests + 1, totals_.errors + failed, totals_.took + took};
+  Telemetry* telemetry = parts_.env.telemetry();
+  if (telemetry == nullptr) return;
+  const std::string from = request.peer.to_string();
+  const std::string_view outcome = note.error.empty() ? "ok" : std::string_view(note.error);
+  parts_.env.trace(
+      request.number,
+      fmt::format("step=answer action={:?} status={} outcome={} ms={} user={:?} from={} path={:?}",
+                  note.operation, note.status, outcome, to_ms(took), note.user, from, note.path));
+  if (request.method == "GET" || request.method == "HEAD" || request.method == "OPTIONS") return;
+  telemetry->audit({.user = note.user,
+                    .from = from,
+                    .action = note.operation,
+                    .path = note.path,
+                    .detail = note.detail,
+                    .outcome = outcome,
+                    .request = request.number});
+}
+
+Task<> Monitoring::serve(HttpExchange& exchange) {
+  auto text = co_await answer_to(exchange);
+  const bool json = text && exchange.request().path == "/-/targets";
+  HttpResponse response;
+  response.headers.add("content-type",
+                       json ? "application/json" : "text/plain; version=0.0.4; charset=utf-8");
+  response.headers.add("x-content-type-options", "nosniff");
+  if (!text) response.status = text.error().is(Code::kNotFound) ? 404 : 503;
+  if (!text && text.error().is(Code::kDenied)) {
+    response.status = 401;
+    response.headers.add("www-authenticate", R"(Basic realm="DogFS")");
+  }
+  std::ignore = co_await exchange.answer(std::move(response),
+                                         text ? *std::move(text) : text.error().message + '\n');
+}
+
+Task<Result<std::string>> Monitoring::answer_to(HttpExchange& exchange) {
+  const std::string path = http::percent_decode(exchange.request().path).value_or("");
+  if (path == "/-/ready") CO_TRY_VOID(co_await status());
+  if (path == "/-/cluster") CO_TRY_VOID(co_await check_writable());
+  if (path == "/-/live" || path == "/-/alive" || path == "/-/ready" || path == "/-/cluster")
+    co_return "ok\n";
+  CO_TRY_VOID(co_await authorize(exchange));
+  if (path == "/-/metrics") co_return own_metrics();
+  if (path == "/-/metrics/cluster") co_return co_await cluster_metrics();
+  if (path == "/-/targets")
+    co_return co_await targets(std::string(exchange.request().headers.get("host")));
+  if (path.starts_with(kMetricsOfServer))
+    co_return co_await metrics_of(path.substr(kMetricsOfServer.size()));
+  co_return fail(Code::kNotFound, "below /-/ there are live, ready, cluster, metrics and targets");
+}
+
+Task<Result<ClusterStatus>> Monitoring::status() {
+  auto status = co_await within(parts_.env, kProbeLimit, parts_.client.cluster_status());
+  if (!status) co_return fail(Code::kUnavailable, "no metadata leader answers");
+  map_ = status->map;
+  co_return status;
+}
+
+Task<Result<void>> Monitoring::check_writable() {
+  CO_TRY(now, co_await status());
+  if (now.map.count(placement::NodeKind::kChunk, placement::NodeState::kLive) >=
+      now.settings.policy.min_shards())
+    co_return Result<void>();
+  co_return fail(Code::kUnavailable,
+                 "too few chunk servers are live to store files; see: dogfs status");
+}
+
+Task<Result<void>> Monitoring::authorize(HttpExchange& exchange) {
+  const std::string header(exchange.request().headers.get("authorization"));
+  const std::string digest =
+      s3::Digest::of(s3::Algorithm::kSha256, exchange.request().peer.host + ' ' + header);
+  auto checked =
+      co_await within(parts_.env, kProbeLimit, check_watcher(parts_.access, header, exchange));
+  if (checked && watchers_.size() < kWatchersMax) watchers_.insert(digest);
+  if (checked || !watchers_.contains(digest)) co_return checked;
+  if (!checked.error().is(Code::kDenied)) co_return Result<void>();
+  watchers_.erase(digest);
+  co_return checked;
+}
+
+// As the HTTP service discovery of Prometheus reads it.
+Task<Result<std::string>> Monitoring::targets(std::string host) {
+  if (const auto now = co_await status(); !now && map_.nodes().empty()) co_return fail(now.error());
+  auto all = nlohmann::json::array();
+  const auto add = [&](const std::string& name, std::string_view role, const std::string& path) {
+    all.push_back({{"targets", nlohmann::json::array({host})},
+                   {"labels", {{"instance", name}, {"role", role}, {"__metrics_path__", path}}}});
+  };
+  add("cluster", "cluster", "/-/metrics/cluster");
+  for (const auto& [id, node] : map_.nodes())
+    if (node.state != placement::NodeState::kGone)
+      add(node.name, node.kind == placement::NodeKind::kChunk ? "chunk" : "meta",
+          std::string(kMetricsOfServer) + node.name);
+  co_return all.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+}
+
+Task<Result<std::string>> Monitoring::metrics_of(std::string server) {
+  std::ignore = co_await status();
+  for (const auto& [id, node] : map_.nodes()) {
+    if (node.name != server || node.state == placement::NodeState::kGone) continue;
+    CO_TRY(address, Address::parse(node.address));
+    co_return co_await rpc::ask_for_metrics(parts_.admin.connections(), std::move(address));
+  }
+  co_return fail(Code::kNotFound, "the cluster has no such server; /-/targets lists them");
+}
+
+Task<Result<std::string>> Monitoring::cluster_metrics() {
+  CO_TRY(now, co_await status());
+  CO_TRY(group, co_await parts_.admin.view());
+  Metrics metrics;
+  describe_cluster(group, now, metrics);
+  co_return metrics.text();
+}
+
+std::string Monitoring::own_metrics() const {
+  Metrics metrics;
+  if (const Telemetry* telemetry = parts_.env.telemetry()) telemetry->describe(metrics);
+  parts_.server.describe(metrics);
+  for (const auto& [operation, counts] : answered_)
+    metrics.add("dogfs_http", counts, metric_label("operation", operation));
+  for (const auto& [of, count] : statuses_)
+    metrics.add("dogfs_http_responses_total", "Answers by their status.", count,
+                metric_label("operation", of.first) + ',' +
+                    metric_label("code", std::to_string(of.second)));
+  return metrics.text();
+}
+
+Task<> Monitoring::forward_log(std::string name, std::vector<Address> servers) {
+  const Telemetry* telemetry = parts_.env.telemetry();
+  if (telemetry == nullptr || servers.empty()) co_return;
+  uint64_t sent = 0;
+  for (size_t server = 0;;) {
+    auto records = telemetry->records(sent, true, rpc::kLogRecordsPerCall);
+    for (LogRecord& record : records) record.node = name;
+    const bool taken = records.empty() || co_await rpc::send_logs(parts_.admin.connections(),
+                                                                  servers[server], records);
+    if (!taken) server = (server + 1) % servers.size();
+    if (taken && !records.empty()) sent = records.back().number;
+    if (!taken || records.size() < rpc::kLogRecordsPerCall)
+      co_await parts_.env.sleep(kForwardEvery);
+  }
+}
+
+}  // namespace dogfs::nodes
