@@ -1,0 +1,25 @@
+#pragma once
+// What reads bytes that anybody can send to a gateway, as targets of a fuzzer. Each takes any
+// bytes, and stops the program if a property of its parser does not hold. The result says whether
+// the bytes were understood.
+
+#include <array>
+#include <string_view>
+
+namespace dogfs::fuzz {
+
+bool fuzz_http(std::string_view bytes);
+bool fuzz_xml(std::string_view bytes);
+bool fuzz_signature(std::string_view bytes);
+bool fuzz_policy(std::string_view bytes);
+bool fuzz_form(std::string_view bytes);
+
+struct Target {
+  std::string_view name;  // also of its folder in the corpus
+  bool (*run)(std::string_view bytes);
+};
+inline constexpr std::array kTargets = {Target{"http", fuzz_http}, Target{"xml", fuzz_xml},
+                                        Target{"signature", fuzz_signature},
+                                        Target{"policy", fuzz_policy}, Target{"form", fuzz_form}};
+
+}  // namespace dogfs::fuzz
