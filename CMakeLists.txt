@@ -7,6 +7,7 @@ option(DOGFS_PROGRAMS "build dogfs itself, not only the client library" ${PROJEC
 option(DOGFS_TESTS "build the tests" ${PROJECT_IS_TOP_LEVEL})
 option(DOGFS_MUTANTS "compile the planted bugs in, for dogfs sim mutants" OFF)
 option(DOGFS_COMPANIONS "build dogfs-sim and dogfs-bench whenever dogfs is built" ON)
+option(DOGFS_GATEWAY "build the gateway (S3, REST, console) into dogfs" ON)
 set(DOGFS_SANITIZE "" CACHE STRING "sanitizers, as -fsanitize takes them")
 
 include(tools/cmake/toolchain.cmake)
@@ -32,6 +33,7 @@ dogfs_library(transport   nodes/transport  LINK rpc chunk ec namespace placement
 
 # What a user's program links.
 dogfs_library(node_client nodes/client     LINK transport rpc namespace placement proto)
+dogfs_library(tls         net/tls          LINK env OpenSSL::SSL)
 dogfs_library(net         net              LINK env Threads::Threads spdlog::spdlog)
 dogfs_library(client      tools/client     LINK node_client net)
 include(tools/cmake/install.cmake)
@@ -61,13 +63,15 @@ dogfs_library(sim_run     sim/run          LINK sim_world sim_check nodes node_c
 dogfs_text(sim_run scenarios/schema.json sim/run/scenario_schema.inc)
 
 # The programs. Simulator and benchmarks are apart: who only stores files need not build them.
-dogfs_library(tool        tools/dogfs      LINK client net nodes health gateway allocator OpenSSL::Crypto CLI11::CLI11 nlohmann_json::nlohmann_json)
+dogfs_library(tool        tools/dogfs      LINK client net nodes health http allocator OpenSSL::Crypto CLI11::CLI11 nlohmann_json::nlohmann_json)
 set_source_files_properties(tools/dogfs/program.cc PROPERTIES
                             COMPILE_DEFINITIONS DOGFS_VERSION="${PROJECT_VERSION}")
-dogfs_program(dogfs       tools/main       LINK tool)
+dogfs_library(tool_gateway tools/gateway   LINK tool gateway tls)
+dogfs_program(dogfs       tools/main       LINK tool tool_gateway)
+dogfs_optional(dogfs tool_gateway DOGFS_GATEWAY)
 dogfs_library(staging     tools/staging    LINK tool client net nodes sim_run sim_check CLI11::CLI11 nlohmann_json::nlohmann_json)
 dogfs_program(dogfs-sim   tools/sim        LINK tool staging sim_run)
-dogfs_program(dogfs-bench tools/bench      LINK tool)
+dogfs_program(dogfs-bench tools/bench      LINK tool gateway)
 if(DOGFS_COMPANIONS)
   add_dependencies(dogfs dogfs-sim dogfs-bench)
 endif()
@@ -81,6 +85,9 @@ dogfs_program(dogfs_previous tests/previous LINK tool)
 dogfs_program(trace_hashes tests/trace_hashes LINK sim_run)
 dogfs_program(dogfs_example_blocking tests/example/blocking LINK client)
 dogfs_program(dogfs_example tests/example    LINK client)
+dogfs_library(fuzz_targets tests/fuzz/targets LINK gateway sim_world)
+dogfs_program(dogfs_fuzzer tests/fuzz/driver LINK fuzz_targets)
+include(tools/cmake/fuzzer.cmake)
 
 enable_testing()
 dogfs_test(base_test        tests/core/base        TOGETHER LINK base)
@@ -91,6 +98,7 @@ dogfs_test(ec_test          tests/core/ec          TOGETHER LINK ec)
 dogfs_test(repair_test      tests/core/repair      TOGETHER LINK repair)
 dogfs_test(http_test        tests/core/http        LINK http)
 dogfs_test(s3_test          tests/core/s3          TOGETHER LINK s3)
+dogfs_test(fuzz_test        tests/fuzz             LINK fuzz_targets)
 dogfs_test(env_test         tests/core/env         TOGETHER LINK env sim_world)
 dogfs_test(proto_test       tests/core/proto       LINK proto proto_described)
 dogfs_test(rpc_test         tests/core/rpc         LINK rpc sim_world)

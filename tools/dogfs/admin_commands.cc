@@ -16,7 +16,6 @@
 #include "tools/dogfs/output.h"
 #include "tools/dogfs/policy_command.h"
 #include "tools/dogfs/recover_command.h"
-#include "tools/dogfs/user_commands.h"
 
 namespace dogfs::tool {
 namespace {
@@ -379,7 +378,6 @@ void add_admin_commands(CLI::App& admin, Output& output) {
   add_policy_command(admin, output);
   add_placement_command(admin, output);
   add_recover_command(admin, output);
-  add_user_commands(admin, output);
 }
 
 }  // namespace dogfs::tool

@@ -69,7 +69,8 @@ Result<LocalGateway> start_gateway(const LocalCluster& cluster) {
     TRY(program, server_program());
     TRY_VOID(process.start(program,
                            {"gateway", "--cluster", cluster.directory().string(), "--listen",
-                            address.to_string(), "--root-key", (home / "root-key.json").string()}));
+                            address.to_string(), "--root-key", (home / "root-key.json").string(),
+                            "--audit-log", (home / "audit.log").string()}));
   }
   TRY_VOID(wait_until_serving(process, address));
   return LocalGateway{address, root.key};

@@ -7,14 +7,14 @@
 #include <string>
 
 #include "core/base/error.h"
-#include "nodes/gateway/s3_service.h"
 #include "tools/dogfs/local_cluster.h"
+#include "tools/dogfs/root_key.h"
 
 namespace dogfs::tool {
 
 struct LocalGateway {
   Address address;
-  nodes::AccessKey key;
+  RootKey::Pair key;
 };
 
 bool has_gateway(const LocalCluster& cluster);

@@ -5,12 +5,15 @@
 #include <filesystem>
 
 #include "core/base/error.h"
-#include "nodes/gateway/s3_service.h"
 
 namespace dogfs::tool {
 
 struct RootKey {
-  nodes::AccessKey key;
+  struct Pair {
+    std::string id;
+    std::string secret;
+  };
+  Pair key;
   bool made = false;  // just now
 };
 

@@ -10,30 +10,46 @@
 #include "tools/dogfs/companion.h"
 #include "tools/dogfs/export_commands.h"
 #include "tools/dogfs/file_commands.h"
-#include "tools/dogfs/gateway_command.h"
-#include "tools/dogfs/import_command.h"
+#include "tools/dogfs/logs_command.h"
 #include "tools/dogfs/output.h"
 #include "tools/dogfs/program.h"
 #include "tools/dogfs/rescue_command.h"
 #include "tools/dogfs/server_commands.h"
 #include "tools/dogfs/status_command.h"
+#include "tools/gateway/gateway_command.h"
+#include "tools/gateway/import_command.h"
+#include "tools/gateway/user_commands.h"
 
 namespace dogfs::tool {
 namespace {
 
+void add_gateway_commands(CLI::App& app, CLI::App& admin, Output& output) {
+#ifdef DOGFS_GATEWAY
+  add_gateway_command(app, output);
+  add_import_command(app, output);
+  add_user_commands(admin, output);
+#else
+  for (const auto& [group, name] : {std::pair(&app, "gateway"), {&app, "import"}, {&admin, "user"}})
+    group->add_subcommand(name, "Not in this build")->prefix_command()->callback([&output] {
+      output.error({Code::kUnsupported,
+                    "this build has no gateway; add it with: tools/build release dogfs"});
+    });
+#endif
+}
+
 void add_commands(CLI::App& app, Output& output) {
   add_file_commands(app, output);
   add_status_command(app, output);
+  add_logs_command(app, output);
   add_check_commands(app, output);
   for (const char* reading : {"cat", "du", "find", "get", "head", "ls", "stat", "tree", "why"})
     add_stale_option(*app.get_subcommand(reading));
   add_cluster_commands(app, output);
   add_server_commands(app, output);
-  add_gateway_command(app, output);
-  add_import_command(app, output);
   CLI::App& admin = *app.add_subcommand("admin", "Look after a cluster");
   admin.require_subcommand(1);
   add_admin_commands(admin, output);
+  add_gateway_commands(app, admin, output);
   add_export_commands(admin, output);
   add_rescue_command(admin, output);
   add_status_command(admin, output);

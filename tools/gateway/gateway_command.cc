@@ -1,4 +1,4 @@
-#include "tools/dogfs/gateway_command.h"
+#include "tools/gateway/gateway_command.h"
 
 #include <csignal>
 #include <memory>
@@ -10,10 +10,12 @@
 #include <nlohmann/json.hpp>
 
 #include "net/runtime.h"
+#include "net/tls/tls_context.h"
 #include "nodes/gateway/gateway.h"
 #include "tools/dogfs/cluster_target.h"
 #include "tools/dogfs/log_file.h"
 #include "tools/dogfs/output.h"
+#include "tools/dogfs/quantity.h"
 #include "tools/dogfs/root_key.h"
 #include "tools/dogfs/server_config.h"
 #include "tools/dogfs/service_notice.h"
@@ -28,16 +30,46 @@ struct GatewayRequest {
   std::string region = "us-east-1";
   std::vector<std::string> domains;
   std::string log_level = "info";
+  std::string audit_log;
+  std::string tls_cert;
+  std::string tls_key;
+  std::string memory = "256MiB";
+  std::string lifecycle_day = "1d";
 };
 
-Task<> run_gateway(Env& env, nodes::GatewayOptions options, Result<void>& ended) {
+Task<> run_gateway(Env& env, nodes::GatewayOptions options, GatewayRequest request,
+                   Result<void>& ended) {
+  net::TlsServer tls(env, request.tls_cert, request.tls_key);
+  if (!request.tls_cert.empty()) {
+    ended = tls.load();
+    if (!ended) co_return;
+    options.secure = [&tls](Stream stream) { return tls.secure(std::move(stream)); };
+  }
   nodes::Gateway gateway(env, std::move(options));
   ended = co_await gateway.run();
 }
 
+Result<nodes::GatewayOptions> gateway_options(const GatewayRequest& request) {
+  constexpr uint64_t kMemoryMin = 128 * limits::kMiB;
+  constexpr uint64_t kOwnMemory = 64 * limits::kMiB;  // of the program and its connections
+  TRY(listen, Address::parse(request.listen));
+  TRY(memory, parse_bytes(request.memory));
+  TRY(day, parse_age(request.lifecycle_day, 's'));
+  if (memory < kMemoryMin) return fail(Code::kInvalid, "--memory must be at least 128MiB");
+  if (day == 0 || day > s3::kDaySeconds)
+    return fail(Code::kInvalid, "--lifecycle-day must be from 1s to 1d");
+  if (request.tls_cert.empty() != request.tls_key.empty())
+    return fail(Code::kInvalid, "give both --tls-cert and --tls-key, or neither");
+  // A quarter is left to the allocator.
+  return nodes::GatewayOptions{.listen = listen,
+                               .s3 = {.region = request.region, .domains = request.domains},
+                               .bounds = {.memory = (memory - kOwnMemory) / 4 * 3},
+                               .lifecycle_day_seconds = static_cast<int64_t>(day)};
+}
+
 Result<int> serve(Output& output, const GatewayRequest& request) {
   TRY(target, find_cluster(request.cluster));
-  TRY(listen, Address::parse(request.listen));
+  TRY(gateway, gateway_options(request));
   TRY(level, parse_log_level(request.log_level));
   TRY(root, read_root_key(request.root_key));
   if (root.made) {
@@ -50,18 +82,16 @@ Result<int> serve(Output& output, const GatewayRequest& request) {
   net::Runtime::Options options;
   options.process.name = "gateway";
   options.process.log.level = level;
+  options.process.audit_log = request.audit_log;
   options.process.moved = target.moved();
   options.loop.disk_threads = 1;
   options.loop.compute_threads = std::thread::hardware_concurrency() + 1;
   reopen_log_on_hang_up(options);
   TRY(runtime, net::Runtime::make(std::move(options)));
   Result<void> ended;
-  nodes::GatewayOptions gateway{
-      .listen = listen,
-      .client = target.client_options(),
-      .s3 = {.keys = {root.key}, .region = request.region, .domains = request.domains},
-      .bounds = {}};
-  const int signal = runtime->run(run_gateway(runtime->env(), std::move(gateway), ended));
+  gateway.client = target.client_options();
+  gateway.s3.keys = {{root.key.id, root.key.secret}};
+  const int signal = runtime->run(run_gateway(runtime->env(), std::move(gateway), request, ended));
   tell_service_manager("STOPPING=1");
   if (signal != 0) return kOk;
   return fail(ended ? Error{Code::kClosed, "the gateway ended by itself"} : ended.error());
@@ -70,7 +100,8 @@ Result<int> serve(Output& output, const GatewayRequest& request) {
 }  // namespace
 
 void add_gateway_command(CLI::App& app, Output& output) {
-  CLI::App& command = *app.add_subcommand("gateway", "Serve the S3 API in this process");
+  CLI::App& command =
+      *app.add_subcommand("gateway", "Serve S3, REST and the console in this process");
   const auto request = std::make_shared<GatewayRequest>();
   output.add_json_option(command);
   add_cluster_option(command, request->cluster);
@@ -86,6 +117,20 @@ void add_gateway_command(CLI::App& app, Output& output) {
   command
       .add_option("--log-level", request->log_level,
                   "What the log is told: debug, info, warning or error")
+      ->capture_default_str();
+  command.add_option("--audit-log", request->audit_log,
+                     "File that gets a line for each change: who, what, from where, outcome");
+  command.add_option("--tls-cert", request->tls_cert,
+                     "Serve HTTPS with this certificate chain (PEM); read again when it changes");
+  command.add_option("--tls-key", request->tls_key, "The key of that certificate (PEM)");
+  command
+      .add_option("--memory", request->memory,
+                  "Memory to stay within; more lets more transfers run at once")
+      ->capture_default_str();
+  command
+      .add_option(
+          "--lifecycle-day", request->lifecycle_day,
+          "Length of a day for lifecycle rules. For test clusters only: objects expire sooner")
       ->capture_default_str();
   command.callback([&output, request] {
     if (const auto code = serve(output, *request))

@@ -1,4 +1,4 @@
-#include "tools/dogfs/user_commands.h"
+#include "tools/gateway/user_commands.h"
 
 #include <algorithm>
 #include <filesystem>

@@ -1,4 +1,4 @@
-#include "tools/dogfs/import_command.h"
+#include "tools/gateway/import_command.h"
 
 #include <cstdlib>
 #include <string>
@@ -6,6 +6,7 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
+#include "net/tls/tls_context.h"
 #include "nodes/gateway/s3_import.h"
 #include "tools/dogfs/client_command.h"
 #include "tools/dogfs/quantity.h"
@@ -19,6 +20,8 @@ struct ImportS3Request {
   std::string to;
   std::string region = "us-east-1";
   uint32_t at_once = 8;
+  std::string authorities;
+  bool latest = false;
 };
 
 // Where other clients of S3 have it from, too.
@@ -33,17 +36,12 @@ Result<nodes::AccessKey> key_of_variables() {
 
 // "http://host:port/bucket/prefix"
 Result<nodes::ImportRequest> read_url(const std::string& url) {
-  constexpr std::string_view kHttp = "http://";
-  if (url.starts_with("https://"))
-    return fail(Code::kUnsupported,
-                "{}: an import speaks plain HTTP only; let a proxy on this machine speak TLS "
-                "(stunnel, socat), and give its address",
-                url);
+  const bool https = url.starts_with("https://");
   const std::string_view rest =
-      std::string_view(url).substr(url.starts_with(kHttp) ? kHttp.size() : 0);
+      std::string_view(url).substr(https || url.starts_with("http://") ? url.find("//") + 2 : 0);
   const size_t slash = rest.find('/');
   std::string host(rest.substr(0, slash));
-  if (host.find(':') == std::string::npos) host += ":80";
+  if (host.find(':') == std::string::npos) host += https ? ":443" : ":80";
   TRY(address, Address::parse(host));
   nodes::ImportRequest out;
   out.from.address = address;
@@ -81,8 +79,18 @@ Task<Result<void>> import_s3(Context context, ImportS3Request request) {
   import.to = request.to.empty() ? import.bucket : request.to;
   if (import.to.starts_with('/')) import.to.erase(0, 1);
   import.at_once = request.at_once;
+  import.latest_only = request.latest;
+  net::TlsClient tls(context.env, import.from.address.host);
+  if (request.url.starts_with("https://")) {
+    CO_TRY_VOID(tls.load(request.authorities));
+    import.from.secure = [&tls](Stream stream) { return tls.secure(std::move(stream)); };
+  }
   nodes::S3Import work(context.env, context.client, std::move(import), {});
-  CO_TRY(counts, co_await work.run());
+  auto done = co_await work.run();
+  if (!done && !tls.failure().empty())
+    co_return fail(Code::kDenied, "TLS with {} failed: {}; for a private authority, give --ca-file",
+                   request.url, tls.failure());
+  CO_TRY(counts, std::move(done));
   tell(context.output, counts);
   if (counts.failed == 0) co_return Result<void>();
   co_return fail(Code::kUnavailable,
@@ -98,10 +106,13 @@ void add_import_command(CLI::App& app, Output& output) {
       group, output, "s3", "Copy a bucket of another S3 store, or what is missing of it",
       import_s3);
   CLI::App& command = made.command.app();
-  command.add_option("URL", made.request->url, "http://HOST:PORT/BUCKET[/PREFIX]")->required();
+  command.add_option("URL", made.request->url, "http[s]://HOST[:PORT]/BUCKET[/PREFIX]")->required();
   command.add_option("BUCKET", made.request->to, "Bucket here, if it is to have another name");
   command.add_option("--region", made.request->region, "Region of the other store")
       ->capture_default_str();
+  command.add_option("--ca-file", made.request->authorities,
+                     "Certificates to trust (PEM), instead of those of the system");
+  command.add_flag("--latest", made.request->latest, "Only the latest version of each object");
   command.add_option("--at-once", made.request->at_once, "Objects at a time")
       ->check(CLI::Range(1, 64))
       ->capture_default_str();

@@ -1,0 +1,35 @@
+#pragma once
+// TlsSocket: TLS by OpenSSL on top of any stream. The handshake is part of the first read or
+// write, so the limits on those bound it, too. It is not asio::ssl::stream, which needs timers and
+// an executor of Asio's own. It may be destroyed at any time; one thread.
+
+#include <functional>
+#include <memory>
+
+#include "core/env/network.h"
+
+struct ssl_st;
+
+namespace dogfs::net {
+
+class TlsSocket final : public Socket {
+ public:
+  // Takes over `session`, which is set to accept or to connect. `failed` hears why TLS ended it.
+  TlsSocket(Operations& operations, Stream stream, ssl_st* session,
+            std::function<void(std::string)> failed);
+  ~TlsSocket() override;
+
+  void read(asio::mutable_buffer into, OperationRef op) override;
+  void write(std::span<const asio::const_buffer> from, OperationRef op) override;
+  void close() override;
+  Address peer() const override;
+
+ private:
+  struct State;
+  std::shared_ptr<State> state_;
+};
+
+// The first of OpenSSL's errors of this thread, which are then forgotten.
+std::string take_tls_error();
+
+}  // namespace dogfs::net
