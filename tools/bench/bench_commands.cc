@@ -7,6 +7,7 @@
 #include "tools/bench/data_bench.h"
 #include "tools/bench/data_parts.h"
 #include "tools/bench/failover_bench.h"
+#include "tools/bench/gateway_bench.h"
 #include "tools/bench/growth_bench.h"
 #include "tools/bench/meta_bench.h"
 #include "tools/bench/namespace_bench.h"
@@ -130,6 +131,20 @@ void add_repair_bench(CLI::App& bench, Output& output) {
   repair.callback([&output, options] { measure(output, *options, run_repair_bench); });
 }
 
+void add_gateway_bench(CLI::App& bench, Output& output) {
+  CLI::App& gateway = *bench.add_subcommand(
+      "gateway", "Put and get through S3, beside the native client and another store");
+  auto options = std::make_shared<GatewayBenchOptions>();
+  output.add_json_option(gateway);
+  gateway.add_option("--dir", options->directory,
+                     "A new directory for all of it; else a temporary");
+  gateway.add_option("--peer", options->peer,
+                     "Another store, as KEY:SECRET@HOST:PORT; it keeps a bucket dogfs-bench");
+  gateway.add_option("--rounds", options->rounds, "The median of so many counts; else 3")
+      ->check(CLI::Range(1, 99));
+  gateway.callback([&output, options] { measure(output, *options, run_gateway_bench); });
+}
+
 void add_namespace_bench(CLI::App& bench, Output& output) {
   CLI::App& names = *bench.add_subcommand(
       "namespace", "Apply commands to the metadata state machine alone, and count its memory");
@@ -150,6 +165,7 @@ void add_bench_commands(CLI::App& app, Output& output) {
   add_data_bench(app, output);
   add_meta_bench(app, output);
   add_failover_bench(app, output);
+  add_gateway_bench(app, output);
   add_growth_bench(app, output);
   add_namespace_bench(app, output);
   add_repair_bench(app, output);
