@@ -52,8 +52,8 @@ Result<> read_conditions(const pugi::xml_node& node, LifecycleRule& rule) {
   if (const pugi::xml_node prefix = xml::child(node, "Prefix")) {
     const bool plain = prefix.first_child() == prefix.last_child() &&
                        prefix.first_child().type() != pugi::node_element;
-    if (!rule.prefix.empty() || !plain)
-      return xml::malformed("a rule has one Prefix, which is text");
+    const bool another = !rule.prefix.empty() && rule.prefix != prefix.text().as_string();
+    if (another || !plain) return xml::malformed("a rule has one Prefix, which is text");
     rule.prefix = prefix.text().as_string();
   }
   TRY(larger, xml::number_of(node, "ObjectSizeGreaterThan"));
