@@ -231,14 +231,16 @@ Task<Result<void>> HttpConnection::begin(HttpResponse response, uint64_t length)
   co_await prepare_answer();
   answered_ = true;
   answer_left_ = length;
-  co_return co_await send(head_of(response, length), {});
+  if (length == 0) co_return co_await send(head_of(response, length), {});
+  head_ = head_of(response, length);
+  co_return Result<void>();
 }
 
 Task<Result<void>> HttpConnection::write(Buffer bytes) {
   if (bytes.size() > answer_left_)
     co_return fail(Code::kInvalid, "the answer is longer than it was said to be");
   const size_t size = bytes.size();
-  CO_TRY_VOID(co_await send({}, std::move(bytes)));
+  CO_TRY_VOID(co_await send(std::exchange(head_, {}), std::move(bytes)));
   answer_left_ -= size;
   co_return Result<void>();
 }

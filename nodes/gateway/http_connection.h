@@ -65,6 +65,7 @@ class HttpConnection final : public HttpExchange {
   uint64_t body_bytes_ = 0;
   bool answered_ = false;
   uint64_t answer_left_ = 0;
+  std::string head_;  // of an answer that was begun; it goes out with the first bytes
   bool broken_ = false;
   std::optional<MemoryBudget::Share> memory_;  // while the handler runs
   std::optional<Instant> waits_since_;         // for the client

@@ -17,6 +17,8 @@
 namespace dogfs::nodes {
 using s3::ErrorCode;
 
+constexpr size_t kSigningKeysMax = 256;
+
 namespace {
 
 // Who sends a form says in it who that is, and a browser that asks what it may send says nothing:
@@ -181,9 +183,15 @@ Task<s3::Result<>> S3Service::authenticate(S3Call& call) {
   }
   CO_TRY(holder, co_await access_.find_key(authorization->access_key));
   constexpr int64_t kSecond = 1'000'000'000;
-  call.signing_key = signing_key(holder.secret, authorization->scope);
+  const std::pair name(holder.secret, authorization->scope.text());
+  const auto known = signing_keys_.find(name);
+  call.signing_key = known != signing_keys_.end()
+                         ? known->second
+                         : signing_key(holder.secret, authorization->scope);
   CO_TRY_VOID(
       verify(is_signed, *authorization, call.signing_key, env_.wall_now().nanoseconds / kSecond));
+  if (signing_keys_.size() >= kSigningKeysMax) signing_keys_.clear();
+  signing_keys_.try_emplace(name, call.signing_key);
   call.authorization = *std::move(authorization);
   call.caller = std::move(holder.caller);
   call.owner = call.caller.id;

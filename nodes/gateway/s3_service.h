@@ -37,6 +37,7 @@ class S3Service {
   Client& client_;
   const S3Options options_;
   Access access_;
+  std::map<std::pair<std::string, std::string>, std::string> signing_keys_;  // by secret and scope
 };
 
 }  // namespace dogfs::nodes
