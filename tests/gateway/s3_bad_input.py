@@ -1,0 +1,75 @@
+"""What is wrong, or asks for encryption, is refused and leaves nothing behind."""
+
+import contextlib
+import socket
+
+from s3_case import S3Case
+from s3_signer import with_query
+
+ENCRYPTION = "x-amz-server-side-encryption"
+
+
+class BadInput(S3Case):
+    def tearDown(self) -> None:
+        self.assertEqual(self.keys() + self.keys("?uploads"), [])
+        self.ask("DELETE", "", status=204)
+
+    def status_of(self, request: bytes) -> int:
+        with self.root.connect() as connection, connection.makefile("rb") as answer:
+            with contextlib.suppress(OSError):  # the refusal may come before the end
+                connection.sendall(request)
+                connection.shutdown(socket.SHUT_WR)
+            return int(answer.readline().split()[1])
+
+    def test_broken_requests(self) -> None:
+        chunked = {"transfer-encoding": "chunked"}
+        for headers, body, status in [
+                ({"x-long": "x" * 20_000}, b"", 431),
+                ({f"h{i}": "x" for i in range(300)}, b"", 400),
+                ({"content-length": "-1"}, b"", 400),
+                ({"content-length": "9" * 30}, b"", 400),
+                ({"content-length": str(2**60)}, b"", 400),
+                ({"content-length": "10"}, b"short", 400),
+                ({"content-length": "9000000"}, bytes(5_000_000), 400),
+                (chunked | {"content-length": "5"}, b"0\r\n\r\n", 400),
+                (chunked, b"4\r\nhalf\r\n", 400), (chunked, b"zz\r\n", 400),
+                (chunked, b"1;" + b"x" * 100_000, 400)]:
+            with self.subTest(headers=str(headers)[:60], body=body[:10]):
+                head = self.root.head_of("PUT", self.bucket + "/dir/a", headers)
+                self.assertEqual(self.status_of(head + body), status)
+
+    def test_wrong_digests(self) -> None:
+        for name, value in [("x-amz-content-sha256", "0" * 64), ("content-md5", "A" * 22 + "=="),
+                            ("content-md5", "?"), ("x-amz-checksum-crc32", "AAAAAA==")]:
+            self.ask("PUT", "/dir/a", "bytes", {name: value}, 400)
+
+    def test_endless_and_deep_documents(self) -> None:
+        head = self.root.head_of("POST", self.bucket + "?delete", {"transfer-encoding": "chunked"})
+        self.assertEqual(self.status_of(head + b"ffffffff\r\n" + b" " * 9_000_000), 400)
+        for target in ["?lifecycle", "?object-lock", "?versioning"]:
+            self.ask("PUT", target, "<a>" * 100_000 + "</a>" * 100_000, status=400)
+        self.ask("PUT", "?policy", "[" * 9000 + "]" * 9000, status=400)
+
+    def test_paths_stay_in_their_bucket(self) -> None:
+        for path in ["/../a", "/%2E%2E/a", "/.users/keys", "/.trash", self.bucket + "/%zz",
+                     self.bucket + "/" + "k" * 1025]:
+            self.expect(self.root.ask("PUT", path), 400)
+        for source in ["/.users/keys/", self.bucket + "/../.users/"]:
+            self.ask("PUT", "/a", "", {"x-amz-copy-source": source}, 404)
+        for key in ["../out", "a//b", "./a", "%25s3-versions/a"]:
+            self.put("/" + key)
+            self.assertEqual(self.keys(), [key.replace("%25", "%")])
+            self.ask("DELETE", "/" + key, status=204)
+
+    def test_encryption_is_refused(self) -> None:
+        for headers, status in [
+                ({ENCRYPTION: "AES256"}, 501), ({ENCRYPTION: "unknown"}, 400),
+                ({ENCRYPTION: "aws:kms", ENCRYPTION + "-aws-kms-key-id": "key"}, 501),
+                ({ENCRYPTION + "-customer-algorithm": "AES256"}, 400)]:
+            self.ask("PUT", "/a", "secret", headers, status)
+            self.ask("POST", "/a?uploads", "", headers, status)
+        self.ask("PUT", "?encryption", "<ServerSideEncryptionConfiguration/>", status=501)
+
+    def test_encryption_in_the_query_of_a_link_is_refused(self) -> None:
+        link = self.root.link("PUT", with_query(self.bucket + "/a", {ENCRYPTION: "AES256"}))
+        self.expect(self.root.send("PUT", link, b"secret"), 501)

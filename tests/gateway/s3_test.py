@@ -1,0 +1,24 @@
+"""S3 of a real gateway: locks, lifecycles, TLS, import, signatures, removals and bad input.
+
+Usage: s3_test.py PROGRAM [-v] [-k PATTERN]
+"""
+
+import os
+import sys
+import unittest
+
+from local_gateway import LocalGateway
+from s3_case import S3Case
+
+SUBJECTS = ["s3_bad_input", "s3_import", "s3_lifecycles", "s3_locks", "s3_removals",
+            "s3_signatures", "s3_tls"]
+
+
+def load_tests(loader: unittest.TestLoader, *_: object) -> unittest.TestSuite:
+    return loader.loadTestsFromNames(SUBJECTS)
+
+
+if __name__ == "__main__":
+    os.environ["DOGFS_LIFECYCLE_DAY"] = "1s"
+    with LocalGateway(sys.argv.pop(1)) as S3Case.gateway:
+        unittest.main()

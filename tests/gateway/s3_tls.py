@@ -1,0 +1,64 @@
+"""A second gateway of the cluster serves TLS, and follows changes of its certificate."""
+
+import contextlib
+import dataclasses
+import random
+import re
+import ssl
+import subprocess
+
+from s3_case import S3Case, wait_until
+from s3_signer import PATIENCE
+
+
+class TlsCase(S3Case):
+    def setUp(self) -> None:
+        super().setUp()
+        self.certificate, self.key = self.place / "certificate.pem", self.place / "key.pem"
+        trust = self.renew()
+        log = self.place / "log"
+        with log.open("w") as output:
+            process = self.enterContext(subprocess.Popen(
+                [self.gateway.program, "gateway", "--cluster", self.gateway.directory,
+                 "--root-key", self.gateway.directory / "gateway/root-key.json",
+                 "--listen", "127.0.0.1:0", "--tls-cert", self.certificate, "--tls-key", self.key],
+                stdout=output, stderr=output))
+        self.addCleanup(process.kill)
+        serves = re.compile(r"console on \D*(127\.0\.0\.1:\d+)")
+        wait_until("it serves", lambda: serves.search(log.read_text()) or process.poll())
+        self.assertIsNone(process.poll(), log.read_text())
+        host = serves.findall(log.read_text())[0]
+        self.secure = dataclasses.replace(self.root, host=host, tls=trust)
+
+    def renew(self, name: str = "IP:127.0.0.1") -> ssl.SSLContext:
+        """Writes a new certificate and key. Returns a context that trusts only them."""
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt",
+                        "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=test", "-addext",
+                        f"subjectAltName={name}", "-keyout", self.key, "-out", self.certificate],
+                       capture_output=True, timeout=PATIENCE, check=True)
+        return ssl.create_default_context(cafile=self.certificate)
+
+
+class Tls(TlsCase):
+    def test_serves_after_broken_handshakes(self) -> None:
+        for junk in [b"GET / HTTP/1.1\r\n\r\n", b"\x16\x03\x01\xff\xff" + bytes(100)]:
+            with self.secure.connect() as connection, contextlib.suppress(ConnectionError):
+                connection.sendall(junk)
+                self.assertNotIn(b"200 OK", connection.recv(100))
+        content = random.Random(1).randbytes(5_000_001)
+        self.expect(self.secure.ask("PUT", self.bucket + "/a", content), 200)
+        self.assertTrue(self.secure.ask("GET", self.bucket + "/a").body == content)
+
+    def test_old_certificate_stays_until_a_new_one_is_whole(self) -> None:
+        old = self.certificate.read_bytes()
+        renewed = dataclasses.replace(self.secure, tls=self.renew())
+        new = self.certificate.read_bytes()
+        for broken in [b"", new[:200], old]:  # the old one does not fit the new key
+            self.certificate.write_bytes(broken)
+            self.expect(self.secure.ask("GET", self.bucket), 200)
+        self.certificate.unlink()
+        self.expect(self.secure.ask("GET", self.bucket), 200)
+        self.certificate.write_bytes(new)
+        self.expect(renewed.ask("GET", self.bucket), 200)
+        with self.assertRaises(ssl.SSLCertVerificationError):
+            self.secure.ask("GET", self.bucket)
