@@ -1,0 +1,149 @@
+# Each rule is "measurement, comparison, number", so that the test can ask for the measurement alone.
+groups:
+  - name: dogfs
+    rules:
+      - alert: DogfsNoLeader
+        expr: max(dogfs_raft_is_leader) < 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "No metadata server leads, so requests fail."
+          next_step: "Start metadata servers until a majority runs. dogfs logs --server meta works without a leader."
+
+      - alert: DogfsClusterUnseen
+        expr: (max(up{job="dogfs",role="cluster"}) or vector(0)) < 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "The cluster's metrics are missing, so alerts on data and disks cannot fire."
+          next_step: "Run dogfs status. If it is healthy, check the gateway's address and the key in prometheus.yml."
+
+      - alert: DogfsServerDown
+        # When nothing answers, the gateway is the likelier cause: DogfsClusterUnseen.
+        expr: (up{job="dogfs",role=~"meta|chunk"} and on () max(up{job="dogfs"}) > 0) < 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} does not answer through the gateway."
+          next_step: "Run dogfs status, read the log on that machine, and start the server again."
+
+      - alert: DogfsGatewayDown
+        expr: up{job="dogfs-gateways"} < 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Gateway {{ $labels.instance }} gives no metrics."
+          next_step: "Read journalctl -u dogfs-gateway there. If it runs, check the key in prometheus.yml."
+
+      - alert: DogfsDataUnreadable
+        expr: dogfs_repair_pending_blocks{state=~"unreadable|lost"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} blocks are {{ $labels.state }}."
+          next_step: "Bring back the servers and disks that dogfs status names, and wipe none. dogfs fsck names the files."
+
+      - alert: DogfsDataAtRisk
+        expr: dogfs_repair_pending_blocks{state="at_risk"} > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} blocks would not survive another failure."
+          next_step: "Stop no further server. dogfs status shows the repair."
+
+      - alert: DogfsHealthError
+        expr: dogfs_health_status > 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "The cluster reports an error."
+          next_step: "dogfs status names it and its remedy."
+
+      - alert: DogfsLastingFinding
+        expr: dogfs_health_findings > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "The cluster keeps reporting {{ $labels.code }}."
+          next_step: "dogfs status gives the remedy."
+
+      - alert: DogfsDiskFailed
+        expr: dogfs_disk_failed > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Disk {{ $labels.disk }} of {{ $labels.server }} is out of use."
+          next_step: "dogfs admin disks says why. Mount or replace it."
+
+      - alert: DogfsDiskFilling
+        expr: dogfs_disk_used_bytes / dogfs_disk_capacity_bytes > 0.85
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Disk {{ $labels.disk }} of {{ $labels.server }} is {{ $value | humanizePercentage }} full."
+          next_step: "Add disks or servers, or free space. See dogfs df and dogfs trash."
+
+      - alert: DogfsScrubErrors
+        expr: increase(dogfs_scrub_errors_total[1h]) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Disk {{ $labels.disk }} of {{ $labels.server }} has shards that fail verification."
+          next_step: "Read the kernel's log there. Empty a failing disk with dogfs admin drain SERVER:DIRECTORY."
+
+      - alert: DogfsElectionsFrequent
+        expr: max(changes(dogfs_raft_term[15m])) > 3
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The metadata servers keep electing."
+          next_step: "Look for a slow disk or network with dogfs admin group and dogfs logs --server meta."
+
+      - alert: DogfsRequestsFailing
+        expr: sum by (instance) (rate(dogfs_http_errors_total{operation=~"s3:.*"}[5m]))
+          / sum by (instance) (rate(dogfs_http_requests_total{operation=~"s3:.*"}[5m])) > 0.05
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} fails {{ $value | humanizePercentage }} of S3 requests."
+          next_step: "Run dogfs status, then dogfs logs --requests --server gateway."
+
+      - alert: DogfsGatewayQueueing
+        expr: dogfs_http_queued_requests > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Requests wait for memory at {{ $labels.instance }}."
+          next_step: "Raise its --memory, or add a gateway."
+
+      - alert: DogfsServerOverloaded
+        expr: rate(dogfs_rpc_busy_total[5m]) > 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} refuses requests because its queue is full."
+          next_step: "Check its disks and processor. Lower the load or add servers."
+
+      - alert: DogfsRestarting
+        expr: changes(process_start_time_seconds{job=~"dogfs.*"}[30m]) > 2
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} keeps restarting."
+          next_step: "Read the journal on that machine. dogfs logs has only what came after the last start."
+
+      - alert: DogfsDescriptorsLow
+        expr: process_open_fds{job=~"dogfs.*"} / process_max_fds > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is running out of file descriptors."
+          next_step: "Raise LimitNOFILE of its unit, or find the client that leaves connections open."
+
+      - alert: DogfsAuditLogFailing
+        expr: increase(dogfs_audit_failures_total[15m]) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Changes are missing from the audit log of {{ $labels.instance }}."
+          next_step: "Check space and permissions where its --audit-log lies."
