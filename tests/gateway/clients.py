@@ -194,6 +194,51 @@ class Rclone(Client):
         self.run(self.program, "deletefile", f"dogfs:{bucket}/{key}")
 
 
+class Hadoop(Client):
+    """Its file system shell over s3a."""
+
+    program = "mvn"
+    jars = INSTALLED / "hadoop"
+
+    def shell(self, *words: object) -> str:
+        settings = {
+            "endpoint": self.door.url, "endpoint.region": "us-east-1", "path.style.access": "true",
+            "access.key": self.door.access_key, "secret.key": self.door.secret,
+            "aws.credentials.provider": "org.apache.hadoop.fs.s3a.SimpleAWSCredentialsProvider",
+            "buffer.dir": self.place, "attempts.maximum": 1, "retry.limit": 1}
+        (self.place / "core-site.xml").write_text("<configuration/>")  # the shell insists on one
+        return self.run("java", "-XX:+UseSerialGC", "-cp", f"{self.place}:{self.jars}/*",
+                        "org.apache.hadoop.fs.FsShell",
+                        *(f"-Dfs.s3a.{name}={value}" for name, value in settings.items()), *words)
+
+    def put(self, file: pathlib.Path, bucket: str, key: str) -> None:
+        if directory := key.rpartition("/")[0]:
+            self.shell("-mkdir", "-p", f"s3a://{bucket}/{directory}")
+        self.shell("-put", "-f", file, f"s3a://{bucket}/{key}")
+
+    def get(self, bucket: str, key: str, file: pathlib.Path) -> None:
+        self.shell("-get", f"s3a://{bucket}/{key}", file)
+
+    def keys(self, bucket: str) -> set[str]:
+        start = f"s3a://{bucket}/"
+        lines = self.shell("-ls", "-R", start).splitlines()
+        return {line.partition(start)[2] for line in lines if line.startswith("-")}
+
+    def remove(self, bucket: str, key: str) -> None:
+        self.shell("-rm", f"s3a://{bucket}/{key}")
+
+    @classmethod
+    def install(cls) -> None:
+        wanted, done = HERE / "pom.xml", cls.jars / "pom.xml"
+        if cls.missing() or (done.is_file() and done.read_bytes() == wanted.read_bytes()):
+            return
+        shutil.rmtree(cls.jars, ignore_errors=True)
+        subprocess.run(["mvn", "--batch-mode", "--quiet", "--file", wanted,
+                        "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies",
+                        f"-DoutputDirectory={cls.jars}"], check=True)
+        done.write_bytes(wanted.read_bytes())
+
+
 class Restic(Client):
     """Keeps backups in a bucket; the test gives its commands."""
 

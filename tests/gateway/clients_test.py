@@ -3,7 +3,8 @@ reads, lists, overwrites and removes them, and is refused with a wrong key.
 
     python3 tests/gateway/clients_test.py PROGRAM
 
-Those from PyPI and npm are installed into build/clients; others are skipped where they are missing.
+Those from PyPI, npm and Maven are installed into build/clients; others are skipped where they are
+missing.
 """
 
 import hashlib
@@ -99,6 +100,10 @@ class Clients(unittest.TestCase):
 
     def test_s3fs(self) -> None:
         self.check(clients.S3fs)
+
+    def test_hadoop(self) -> None:
+        clients.Hadoop.install()
+        self.check(clients.Hadoop)
 
     def test_form_of_a_web_page(self) -> None:
         client = self.client(clients.Boto3)
