@@ -7,6 +7,7 @@ The Debian is a folder that debootstrap fills from the mirror of this machine's 
 as a machine without a network. Skipped, saying so, without root's rights or debootstrap.
 """
 
+import json
 import os
 import pathlib
 import re
@@ -105,16 +106,18 @@ class Machine:
         unit = dict(re.findall(r"(?m)^(\w+)=(.*)$",
                                self.file(f"/lib/systemd/system/{name}.service").read_text()))
         user = unit["User"]
-        state = f"/var/lib/{unit['StateDirectory']}"
-        self.run("install", "--directory", f"--owner={user}", f"--group={unit['Group']}",
-                 f"--mode={unit['StateDirectoryMode']}", state)
+        for kind, top in (("StateDirectory", "/var/lib"), ("LogsDirectory", "/var/log")):
+            if kind in unit:
+                self.run("install", "--directory", f"--owner={user}", f"--group={unit['Group']}",
+                         f"--mode={unit[kind + 'Mode']}", f"{top}/{unit[kind]}")
         changes = "".join(f"{name}='{value}'; " for name, value in settings.items())
         script = f"set -a; . {unit['EnvironmentFile']}; {changes} exec {unit['ExecStart']}"
         with open(self.root.parent / f"{name}.log", "ab") as log:
             return subprocess.Popen(
                 self.command("setpriv", f"--reuid={user}", f"--regid={user}", "--clear-groups",
                              "--no-new-privs", "--bounding-set=-all", "sh", "-c", script),
-                stdout=log, stderr=log, stdin=subprocess.DEVNULL)
+                stdout=subprocess.DEVNULL if unit.get("StandardOutput") == "null" else log,
+                stderr=log, stdin=subprocess.DEVNULL)
 
 
 class Package(unittest.TestCase):
@@ -159,6 +162,25 @@ class Package(unittest.TestCase):
                     self.fail(f"{failed}\n{logs}")
                 time.sleep(0.2)
 
+    def check_gateway(self) -> None:
+        gateway = self.machine.start_unit("dogfs-gateway", DOGFS_CLUSTER=META)
+        self.addCleanup(self.stop, [gateway])
+        journal = self.place / "dogfs-gateway.log"
+        end = time.monotonic() + 60
+        while "serves S3" not in journal.read_text():
+            self.assertLess(time.monotonic(), end, journal.read_text())
+            time.sleep(0.2)
+        key = json.loads(self.machine.file("/var/lib/dogfs/gateway/root-key.json").read_text())
+        run("nsenter", f"--net=/proc/{self.machine.pid}/ns/net", "curl", "--fail-with-body",
+            "--noproxy", "*", "--aws-sigv4", "aws:amz:us-east-1:s3", "--request", "PUT",
+            "--header", "x-amz-content-sha256: UNSIGNED-PAYLOAD", "--user",
+            f"{key['access_key']}:{key['secret_key']}", "http://127.0.0.1:9000/bucket", timeout=60)
+        self.stop([gateway])
+        self.assertNotIn(key["secret_key"], journal.read_text())
+        for name, path in (("gateway", "/bucket"), ("meta", "/file")):
+            audit = self.machine.file(f"/var/log/dogfs/{name}-audit.log")
+            self.assertIn(f'path="{path}', audit.read_text())
+
     def traces(self):
         named = self.machine.run(
             "find", "/", "-xdev", "-name", "*dogfs*", "-not", "-path", "/tmp/*")
@@ -170,6 +192,7 @@ class Package(unittest.TestCase):
         servers = self.start_cluster()
         self.eventually("admin", "init", META, "--policy", "rep-1")
         self.eventually("put", "/usr/bin/dpkg", "/file")
+        self.check_gateway()
         configuration.write_text(configuration.read_text() + "DOGFS_LOG_LEVEL=debug\n")
 
         self.install(as_version(self.package, "99.1"))
@@ -198,6 +221,7 @@ class Package(unittest.TestCase):
         self.assertIn("Usage", self.machine.run("dogfs", "bench", "--help"))
         manual = self.machine.run("zcat", "/usr/share/man/man1/dogfs.1.gz")
         self.assertIn('.SS "dogfs cluster up"', manual)
+        self.assertTrue(self.machine.file("/usr/share/doc/dogfs/monitoring/alerts.yml").is_file())
         offered = self.machine.run(
             "bash", "-c", ". /usr/share/bash-completion/completions/dogfs; COMP_CWORD=2; "
             "COMP_WORDS=(dogfs cluster st); _dogfs; echo ${COMPREPLY[@]}")
