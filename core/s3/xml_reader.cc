@@ -1,9 +1,27 @@
 #include "core/s3/xml_reader.h"
 
+#include <charconv>
+
 #include "core/http/headers.h"
 #include "core/s3/xml.h"
 
 namespace dogfs::s3::xml {
+
+namespace {
+
+// XML has no such character, and pugixml would end a text there: "a&#0;b" would name the key "a".
+bool has_null_character(std::string_view xml) {
+  for (size_t at = xml.find("&#"); at != std::string_view::npos; at = xml.find("&#", at + 1)) {
+    const bool hex = xml.substr(at + 2).starts_with('x');
+    uint32_t code = 0;  // also of one so large that it would wrap
+    const auto read =
+        std::from_chars(xml.data() + at + 2 + hex, xml.data() + xml.size(), code, hex ? 16 : 10);
+    if (read.ec != std::errc::invalid_argument && code == 0) return true;
+  }
+  return xml.contains('\0');
+}
+
+}  // namespace
 
 std::unexpected<Error> malformed(std::string_view why) {
   return refuse(
@@ -23,12 +41,15 @@ pugi::xml_node child(const pugi::xml_node& node, std::string_view name) {
 }
 
 std::string text_of(const pugi::xml_node& node, std::string_view name) {
-  return child(node, name).text().as_string();
+  std::string text;  // comments and CDATA cut it into pieces
+  for (const pugi::xml_node& piece : child(node, name).children()) text += piece.value();
+  return text;
 }
 
 // pugixml reads no document type, so that no entity can grow.
 Result<pugi::xml_node> parse(pugi::xml_document& document, std::string_view xml,
                              std::string_view root) {
+  if (has_null_character(xml)) return malformed("it has a null character, or is not in UTF-8");
   const auto parsed = document.load_buffer(xml.data(), xml.size(),
                                            pugi::parse_default | pugi::parse_ws_pcdata_single);
   if (!parsed) return malformed(parsed.description());
