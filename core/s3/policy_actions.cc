@@ -109,9 +109,7 @@ bool names_several(const http::Query& query) {
 std::string action_of(std::string_view method, bool on_bucket, bool on_key,
                       const http::Query& query) {
   const auto has = [&](std::string_view parameter) {
-    const auto value = http::find(query, parameter);
-    // Who may read an object may read it as version "null"; to remove that for good is more.
-    return value && (parameter != "versionId" || *value != "null" || method == "DELETE");
+    return http::find(query, parameter).has_value();
   };
   const Target target = on_key ? Target::kKey : on_bucket ? Target::kBucket : Target::kService;
   for (const ActionRow& row : kActions) {

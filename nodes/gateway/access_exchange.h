@@ -19,8 +19,12 @@ class AccessExchange final : public HttpExchange {
   AccessExchange(HttpExchange& exchange, Refuse refuse) : exchange_(exchange), refuse_(refuse) {}
 
   Hook before_answer;
+  void add_request_header(std::string_view name, std::string_view value) {
+    if (!changed_) changed_ = exchange_.request();
+    changed_->headers.add(name, value);
+  }
 
-  const HttpRequest& request() const override { return exchange_.request(); }
+  const HttpRequest& request() const override { return changed_ ? *changed_ : exchange_.request(); }
   bool answered() const override { return exchange_.answered(); }
   Task<Result<Buffer>> read(size_t max) override { return exchange_.read(max); }
   Task<Result<void>> write(Buffer bytes) override { return exchange_.write(std::move(bytes)); }
@@ -42,6 +46,7 @@ class AccessExchange final : public HttpExchange {
  private:
   HttpExchange& exchange_;
   const Refuse refuse_;
+  std::optional<HttpRequest> changed_;
 };
 
 }  // namespace dogfs::nodes

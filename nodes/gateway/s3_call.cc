@@ -41,6 +41,13 @@ Task<s3::Result<>> S3Call::may(std::string action, std::string of_key) {
                                 .find = [this, of_key] { return attributes_of(of_key); }});
 }
 
+Task<s3::Result<>> S3Call::may(std::string action, std::string of_key, std::string version) {
+  S3Call other = *this;
+  other.query.clear();
+  if (!version.empty()) other.query.emplace_back("versionId", std::move(version));
+  co_return co_await other.may(std::move(action), std::move(of_key));
+}
+
 Task<s3::Result<>> S3Call::answer(int status, http::Headers answer_headers) {
   (void)co_await exchange.answer({.status = status, .headers = std::move(answer_headers)}, {});
   co_return s3::Result<>();

@@ -48,6 +48,8 @@ struct S3Call {
 
   // Whether the caller may do this with a key of the bucket ("": with the bucket), as of Access.
   Task<s3::Result<>> may(std::string action, std::string key);
+  // The same for a version that the query does not name; "": the latest.
+  Task<s3::Result<>> may(std::string action, std::string key, std::string version);
 
   // Of the version that the query names, or the latest.
   Task<s3::Result<metadata::Attributes>> attributes_of(std::string of_key);

@@ -36,10 +36,11 @@ Task<Done> set_lock_label(S3Call& call, FoundObject object, metadata::Label labe
   co_return Done();
 }
 
-Task<s3::Result<bool>> bypasses(S3Call& call, std::string key) {
+Task<s3::Result<bool>> bypasses(S3Call& call, std::string key, std::string version) {
   if (http::lower_case(call.headers().get("x-amz-bypass-governance-retention")) != "true")
     co_return false;
-  CO_TRY_VOID(co_await call.may("s3:BypassGovernanceRetention", std::move(key)));
+  CO_TRY_VOID(
+      co_await call.may("s3:BypassGovernanceRetention", std::move(key), std::move(version)));
   co_return true;
 }
 
@@ -91,7 +92,7 @@ Task<Done> bypass_governance(S3Call& call, std::string key, FoundObject object) 
   if (!retention || retention->released ||
       retention->mode != metadata::RetentionMode::kGovernance || metadata::has_legal_hold(labels))
     co_return Done();
-  CO_TRY(bypass, co_await bypasses(call, std::move(key)));
+  CO_TRY(bypass, co_await bypasses(call, std::move(key), version_id(object.attributes)));
   if (!bypass) co_return Done();
   co_return co_await set_lock_label(call, std::move(object),
                                     metadata::RetentionRequest{.bypass = true}.label());
@@ -143,7 +144,7 @@ Task<Done> put_retention(S3Call& call) {
   CO_TRY(body, co_await call.read_xml());
   CO_TRY(found, co_await find_lockable(call));
   CO_TRY(asked, s3::read_retention(body, call.env.wall_now().seconds()));
-  CO_TRY(bypass, co_await bypasses(call, call.key));
+  CO_TRY(bypass, co_await bypasses(call, call.key, version_id(found.attributes)));
   asked.bypass = bypass;
   CO_TRY_VOID(co_await set_lock_label(call, std::move(found), asked.label()));
   co_return co_await call.answer(200);

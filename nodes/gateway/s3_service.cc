@@ -8,7 +8,6 @@
 #include "core/s3/policy_actions.h"
 #include "core/s3/requests.h"
 #include "core/s3/signature_v2.h"
-#include "nodes/gateway/internal_call.h"
 #include "nodes/gateway/s3_acl.h"
 #include "nodes/gateway/s3_cors.h"
 #include "nodes/gateway/s3_locks.h"
@@ -40,17 +39,12 @@ Task<s3::Result<>> check_copy_source(S3Call& call) {
   if (slash == 0 || slash + 1 >= source.size()) co_return s3::Result<>();  // the handler refuses it
   if (source.starts_with('.'))
     co_return s3::refuse(ErrorCode::kNoSuchBucket, "The specified bucket does not exist");
-  // The version that is read is the one to judge: it has an ACL and tags of its own.
-  InternalCall other(call.env, call.client, source.substr(0, slash), source.substr(slash + 1));
-  if (const size_t query = header.rfind("?versionId="); query != header.npos)
-    other.call.query = {{"versionId", std::string(header.substr(header.find('=', query) + 1))}};
-  co_return co_await call.access->check(
-      call.caller, {.action = s3::action_of("GET", true, true, other.call.query),
-                    .bucket = other.call.bucket,
-                    .key = other.call.key,
-                    .request = &call.exchange.request(),
-                    .query = other.call.query,
-                    .find = [&other] { return other.call.attributes_of(other.call.key); }});
+  const size_t query = header.rfind("?versionId=");
+  const std::string version(query == header.npos ? "" : header.substr(header.find('=', query) + 1));
+  S3Call other = call;
+  other.bucket = source.substr(0, slash);
+  co_return co_await other.may(version.empty() ? "s3:GetObject" : "s3:GetObjectVersion",
+                               source.substr(slash + 1), version);
 }
 
 // One that may not be deleted is enough: then nothing is.
@@ -58,7 +52,7 @@ Task<s3::Result<>> check_deletions(S3Call& call, std::string xml) {
   CO_TRY(asked, s3::read_deletion(xml));
   for (const s3::DeletedKey& one : asked.keys)
     CO_TRY_VOID(co_await call.may(
-        one.version.empty() ? "s3:DeleteObject" : "s3:DeleteObjectVersion", one.key));
+        one.version.empty() ? "s3:DeleteObject" : "s3:DeleteObjectVersion", one.key, one.version));
   co_return s3::Result<>();
 }
 
@@ -79,6 +73,19 @@ Task<s3::Result<>> authenticate_v2(S3Call& call, s3::SignedRequest request,
   call.caller = std::move(holder.caller);
   call.owner = call.caller.id;
   co_return s3::Result<>();
+}
+
+// A presigned URL may have headers in its query. SDKs also put the checksum of an empty body there,
+// whatever will be sent.
+void take_headers_from_query(const S3Call& call, AccessExchange& gate) {
+  for (const auto& [parameter, value] : call.query) {
+    const std::string name = http::lower_case(parameter);
+    const bool token =
+        name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_.") == name.npos;
+    if (token && name.starts_with("x-amz-") && !name.starts_with("x-amz-checksum-") &&
+        !call.headers().has(name))
+      gate.add_request_header(name, value);
+  }
 }
 
 // Never the whole query: it may hold a signature.
@@ -130,7 +137,11 @@ Task<s3::Result<>> S3Service::handle(HttpExchange& exchange) {
   CO_TRY_VOID(find_target(call));
   note_call(call);
   if (exchange.request().method != "OPTIONS") co_await s3api::add_cors_headers(call);
+  // Version 2 signs them as headers, version 4 as a part of the query.
+  if (call.has("AWSAccessKeyId") || call.headers().get("authorization").starts_with("AWS "))
+    take_headers_from_query(call, gate);
   if (!names_nobody(call)) CO_TRY_VOID(co_await authenticate(call));
+  take_headers_from_query(call, gate);
   exchange.request().note->user = call.caller.name;
   const S3Handler handler = find_handler(call);
   if (handler == nullptr)
