@@ -8,6 +8,7 @@
 #include "core/namespace/path.h"
 #include "core/namespace/permissions.h"
 #include "core/namespace/trash.h"
+#include "core/namespace/versions.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -47,6 +48,16 @@ void set_retention(std::vector<Label>& labels, const std::optional<Retention>& r
 
 // "/photos/" of "/photos/dog.jpg"; empty for what stands in the root.
 std::string_view bucket_of(std::string_view path) { return path.substr(0, path.find('/', 1) + 1); }
+
+// Those by which readers find a version and understand its bytes.
+std::vector<Label> identity_labels(InodeAttributes attributes) {
+  std::erase_if(attributes.labels, [](const Label& label) {
+    const bool names = label.kind == LabelKind::kXattr &&
+                       (label.name == kVersionLabel || label.name == kMarkerLabel);
+    return !names && label.kind != LabelKind::kHeader;
+  });
+  return std::move(attributes.labels);
+}
 
 // What takes the place of `old`.
 Result<std::optional<Retention>> next_retention(const Tables& tables, const EntryContext& entry,
@@ -131,6 +142,10 @@ Result<InodeAttributes> attributes_of_changed_file(const Tables& tables, const E
     return fail(Code::kDenied,
                 "the label {} of {} belongs to the cluster; set a retention through S3",
                 kRetentionLabel, shown(path));
+  }
+  if (counts_as_locked(file.attributes.labels) &&
+      identity_labels(file.attributes) != identity_labels(asked)) {
+    return fail(Code::kDenied, "{} is locked, and so are its version and its headers", shown(path));
   }
   TRY(changed, with_retention(tables, entry, old, std::move(asked)));
   if (counts_as_locked(changed.labels) && (file.unsealed() || !check_not_in_trash(tables, path))) {

@@ -190,37 +190,65 @@ Task<s3::Result<>> join_parts(S3Call& call, Upload& upload, std::vector<s3::Comp
   }
 }
 
+// The lock that the upload asked for, else that of its bucket. A retention counts from now.
+Labels lock_of_upload(const Upload& upload, const NewVersion& version, int64_t now) {
+  Labels out;
+  if (auto hold = find_label(upload.labels, LabelKind::kXattr, metadata::kLegalHoldLabel))
+    set_label(out, LabelKind::kXattr, metadata::kLegalHoldLabel, *std::move(hold));
+  auto retention = metadata::retention_request_of(upload.labels);
+  if (!retention) retention = metadata::retention_request_of(version.lock);
+  if (!retention) return out;
+  retention->asked_at = now;
+  out.push_back(retention->label());
+  return out;
+}
+
+// A copy gets its lock with its name. A part that is locked first could not be aborted when the
+// move is refused; only one with too many blocks for a copy takes that risk.
+Task<Result<Changed>> name_joined(S3Call& call, metadata::Rename move, Labels labels) {
+  if (std::ranges::any_of(labels, metadata::is_lock_label)) {
+    metadata::Copy copy{.from = move.from,
+                        .to = move.to,
+                        .version = move.version.value_or(metadata::FileVersion()),
+                        .attributes = metadata::InodeAttributes{.labels = labels},
+                        .keep = move.keep};
+    if (move.no_replace) copy.condition = metadata::PublishCondition::kIfAbsent;
+    if (move.version) copy.condition = metadata::PublishCondition::kIfVersion;
+    auto copied = co_await call.client.copy(std::move(copy));
+    if (copied || !copied.error().is(Code::kTooLarge)) co_return copied;
+  }
+  metadata::SetAttributes change{.path = move.from, .modified = call.env.wall_now()};
+  for (const metadata::Label& label : labels)
+    change.labels.push_back({label.kind, label.name, label.value});
+  CO_TRY_VOID(co_await call.client.set_attributes(std::move(change)));
+  co_return co_await call.client.rename(std::move(move));
+}
+
 // The first part, which has all bytes now, gets what the object is to have, and its name.
 Task<s3::Result<>> publish(S3Call& call, Upload& upload, std::string first,
                            WriteCondition condition) {
   CO_TRY(version, co_await new_version(call, call.key));
-  metadata::SetAttributes change;
-  change.path = first;
-  change.modified = call.env.wall_now();
-  change.labels = {
-      {LabelKind::kXattr, std::string(kUploadLabel), upload.id},
-      {LabelKind::kHeader, "etag", find_label(upload.labels, LabelKind::kXattr, kJoiningLabel)}};
-  for (const metadata::Label& label : upload.labels)
-    if (label.kind != LabelKind::kXattr || label.name == kPartsLabel ||
-        label.name == metadata::kLegalHoldLabel)
-      change.labels.push_back({label.kind, label.name, label.value});
-  auto retention = metadata::retention_request_of(upload.labels);
-  if (!retention) retention = metadata::retention_request_of(version.lock);
-  if (retention) {
-    retention->asked_at = call.env.wall_now().seconds();
-    const metadata::Label label = retention->label();
-    change.labels.push_back({label.kind, label.name, label.value});
-  }
-  if (!version.id.empty())
-    change.labels.push_back({LabelKind::kXattr, std::string(metadata::kVersionLabel), version.id});
-  CO_TRY_VOID(translate(co_await call.client.set_attributes(std::move(change))));
+  CO_TRY(joined, translate(co_await call.client.stat(first)));
+  if (!version.id.empty() && metadata::counts_as_locked(joined.attributes.inode.labels))
+    version.id = version_id(joined.attributes);  // by an earlier attempt
+  version.lock = lock_of_upload(upload, version, call.env.wall_now().seconds());
+  Labels labels = upload.labels;
+  std::erase_if(labels, [](const metadata::Label& label) {
+    return label.kind == LabelKind::kXattr && label.name != kPartsLabel;
+  });
+  set_label(labels, LabelKind::kXattr, kUploadLabel, upload.id);
+  set_label(labels, LabelKind::kHeader, "etag",
+            find_label(upload.labels, LabelKind::kXattr, kJoiningLabel).value_or(""));
+  version.label(labels);
   CO_TRY(path, file_path(call, call.key));
   CO_TRY_VOID(co_await place(call, path, condition.version.has_value(), [&](std::string at) {
-    return call.client.rename(metadata::Rename{.from = first,
-                                               .to = std::move(at),
-                                               .no_replace = condition.absent,
-                                               .version = condition.version,
-                                               .keep = version.keep});
+    return name_joined(call,
+                       {.from = first,
+                        .to = std::move(at),
+                        .no_replace = condition.absent,
+                        .version = condition.version,
+                        .keep = version.keep},
+                       labels);
   }));
   if (version.versioning == Versioning::kSuspended) co_await forget_null(call, call.key);
   co_return s3::Result<>();
