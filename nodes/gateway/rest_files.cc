@@ -97,8 +97,14 @@ Task<Result<std::optional<FoundObject>>> versioned_file(RestCall& call, std::str
   CO_TRY(there, co_await version_at(call, std::move(other)));
   if (!here.keep && !there.keep) co_return std::nullopt;
   CO_TRY(found, co_await call.client.stat(path));
-  if (found.attributes.kind != EntryKind::kFile) co_return std::nullopt;
-  co_return FoundObject{std::move(path), std::move(found.attributes)};
+  if (found.attributes.kind == EntryKind::kFile)
+    co_return FoundObject{std::move(path), std::move(found.attributes)};
+  CO_TRY(below, co_await call.client.use(path));
+  if (!here.keep || below.use.use.entries == 0) co_return std::nullopt;
+  co_return fail(Code::kPrecondition,
+                 "{} is in a bucket with versions, which belong to single files; move or remove "
+                 "the files in it, as with: aws s3 rm --recursive",
+                 metadata::shown(path));
 }
 
 Task<Result<void>> remove_file(RestCall& call, FoundObject file) {

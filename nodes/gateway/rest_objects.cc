@@ -28,7 +28,16 @@ Result<std::unique_ptr<InternalCall>> required_object(RestCall& call, const std:
 
 Task<Result<NewVersion>> version_at(RestCall& call, std::string path) {
   const auto object = object_at(call, path);
-  if (!object) co_return NewVersion();
+  if (!object) {
+    const size_t slash = path.find('/', 1);
+    if (slash == std::string::npos || !metadata::parse_path(path)) co_return NewVersion();
+    const auto bucket = co_await call.access.bucket(path.substr(1, slash - 1));
+    if (!bucket || !bucket->versioned) co_return NewVersion();
+    co_return fail(
+        Code::kPrecondition,
+        "{} is not the key of its object, so no version could be kept; change it through S3",
+        metadata::shown(path));
+  }
   auto version = co_await new_version(object->call, object->call.key);
   // The write itself says better what is missing.
   if (!version && version.error().code == s3::ErrorCode::kNoSuchBucket) co_return NewVersion();

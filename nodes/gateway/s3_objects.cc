@@ -49,7 +49,9 @@ Task<Done> put_object(S3Call& call) {
   CO_TRY(expected, ObjectBody::expected(call));
   const bool locks = call.headers().has("x-amz-object-lock-mode") ||
                      call.headers().has("x-amz-object-lock-legal-hold");
-  const bool marker = call.key.ends_with('/') && expected.length == 0 && !locks;
+  CO_TRY(path, file_path(call, call.key));
+  const bool marker =
+      call.key.ends_with('/') && expected.length == 0 && !locks && !co_await call.client.stat(path);
   ObjectBody body(call.env, call.exchange, std::move(expected));
   http::Headers headers;
   if (marker) {
@@ -60,7 +62,6 @@ Task<Done> put_object(S3Call& call) {
     headers.add("etag", '"' + body.md5() + '"');
     co_return co_await call.answer(200, std::move(headers));
   }
-  CO_TRY(path, file_path(call, call.key));
   CO_TRY(condition, co_await write_condition(call));
   CO_TRY(version, co_await new_version(call, call.key));
   CO_TRY_VOID(co_await store(call, body,
