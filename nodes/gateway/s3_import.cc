@@ -16,7 +16,8 @@ namespace dogfs::nodes {
 namespace {
 
 constexpr Duration kAnswerLimit = 60s;
-constexpr uint64_t kRangeBytes = 8 * limits::kMiB;  // of an object, asked for at once
+constexpr uint64_t kRangeBytes = 8 * limits::kMiB;          // of an object, asked for at once
+constexpr std::string_view kImportedLabel = "s3.imported";  // the tag that it came with
 constexpr size_t kFailuresKept = 20;
 constexpr int kAsksMax = 4;  // of a server that is busy
 constexpr Duration kBusyPause = 500ms;
@@ -89,7 +90,13 @@ class RemoteObject final : public ByteSource {
     if (object_.size > 0)
       get.headers.add("range", fmt::format("bytes={}-{}", offset,
                                            std::min(offset + kRangeBytes, object_.size) - 1));
-    co_return co_await ask_patiently(env_, client_, std::move(get));
+    CO_TRY(answer, co_await ask_patiently(env_, client_, std::move(get)));
+    const bool placed =
+        offset == 0 ||
+        answer.headers.get("content-range").starts_with(fmt::format("bytes {}-", offset));
+    if (!placed || answer.body.size() > object_.size - offset)
+      co_return fail(Code::kCorrupt, "the other store sent other bytes than were asked for");
+    co_return answer;
   }
 
   Env& env_;
@@ -125,6 +132,12 @@ std::string md5_of(const s3::ListedObject& object, const http::Headers& headers)
   const bool encrypted = headers.get("x-amz-server-side-encryption").starts_with("aws:kms") ||
                          headers.has("x-amz-server-side-encryption-customer-algorithm");
   return digest && !encrypted ? object.tag : "";
+}
+
+bool was_written_since(const metadata::Attributes& here, const s3::ListedObject& object) {
+  return find_label(here.inode.labels, metadata::LabelKind::kXattr, kImportedLabel) !=
+             tag_of(here) &&
+         modified_of(here) >= http::parse_iso_date(object.modified).value_or(0);
 }
 
 // Some stores list delete markers apart from the other versions: then only times tell the order.
@@ -228,13 +241,20 @@ Task<Result<void>> S3Import::copy_key(S3Client& client, Versions versions) {
   for (const FoundObject& one : there)
     known.emplace(versions_ ? version_id(one.attributes) : "",
                   is_marker(one.attributes) ? "" : tag_of(one.attributes));
-  auto next = std::ranges::find_if(versions, [&](const auto& one) {
+  const auto is_here = [&](const auto& one) {
     return known.contains({one.version, one.marker ? "" : one.tag});
-  });
+  };
+  auto next = std::ranges::find_if(versions, is_here);
+  // A null version may have come by itself, without those before it.
+  if (versions.end() - next > 1 && next->version == "null" && !is_here(next[1]))
+    next = std::find_if(next + 1, versions.end(), is_here);
   counts_.left_alone += static_cast<uint64_t>(versions.end() - next);
   while (next != versions.begin()) {
     const s3::ListedObject& object = *--next;
     CO_TRY(version, from_s3(co_await new_version(call, call.key)));
+    if (!version.keep && !there.empty() && was_written_since(there.front().attributes, object))
+      co_return fail(Code::kExists,
+                     "a newer object was written here; remove that to import this one");
     if (versions_) version.id = object.version == "null" ? "" : object.version;
     if (object.marker && version.keep)
       CO_TRY_VOID(from_s3(co_await remove_latest(call, call.key, version)));
@@ -265,6 +285,7 @@ Task<Result<void>> S3Import::copy(S3Client& client, S3Call& call, s3::ListedObje
   set_label(*labels, metadata::LabelKind::kHeader, "etag", object.tag);
   const std::string md5 = md5_of(object, headers);
   version.label(*labels);
+  set_label(*labels, metadata::LabelKind::kXattr, kImportedLabel, object.tag);
   CO_TRY(target, from_s3(file_path(call, object.key)));
   std::optional<ComparedSource> source;
   const auto put = co_await place(call, target, false, [&](std::string at) {
@@ -279,6 +300,8 @@ Task<Result<void>> S3Import::copy(S3Client& client, S3Call& call, s3::ListedObje
     return client_.put(std::move(at), *source, std::move(options));
   });
   if (!put) co_return fail(Code::kIo, "{}", put.error().message);
+  if (headers.has("x-amz-object-lock-mode") || headers.get("x-amz-object-lock-legal-hold") == "ON")
+    ++counts_.unlocked;
   if (md5.empty()) ++counts_.without_digest;
   co_return Result<void>();
 }

@@ -36,6 +36,7 @@ struct ImportCounts {
   uint64_t without_digest = 0;        // copied, and compared by their length alone
   std::vector<std::string> failures;  // "key: why", the first of them
   uint64_t failed = 0;
+  uint64_t unlocked = 0;  // copied without the lock that they have there
 };
 
 class S3Import {

@@ -58,12 +58,18 @@ void tell(Output& output, const nodes::ImportCounts& counts) {
                  {"bytes", counts.bytes},
                  {"left_alone", counts.left_alone},
                  {"without_digest", counts.without_digest},
+                 {"unlocked", counts.unlocked},
                  {"failed", counts.failed},
                  {"failures", counts.failures}});
   for (const std::string& failure : counts.failures) output.line("not copied: " + failure);
   output.line(fmt::format("{} objects copied ({}), {} were there already, {} failed",
                           counts.objects, short_bytes(counts.bytes), counts.left_alone,
                           counts.failed));
+  if (counts.unlocked > 0)
+    output.line(
+        fmt::format("{} of them have a lock there and none here; set it with put-object-retention "
+                    "or put-object-legal-hold",
+                    counts.unlocked));
   if (counts.without_digest > 0)
     output.line(
         fmt::format("{} of them were compared by length alone: the store has no MD5 of "
