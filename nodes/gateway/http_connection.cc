@@ -51,12 +51,12 @@ class HttpConnection::ClientWait {
  public:
   ClientWait(HttpConnection& connection, Duration limit)
       : connection_(connection),
-        begun_(connection.env_.now()),
+
         limit_(connection.env_, connection.stream_, limit) {
-    connection_.waits_since_ = begun_;
+    connection_.waits_since_ = connection.env_.now();
   }
   ~ClientWait() {
-    connection_.behind_ += connection_.env_.now() - begun_;
+    connection_.behind_ += connection_.env_.now() - *connection_.waits_since_;
     connection_.waits_since_.reset();
   }
   ClientWait(const ClientWait&) = delete;
@@ -66,7 +66,6 @@ class HttpConnection::ClientWait {
 
  private:
   HttpConnection& connection_;
-  const Instant begun_;
   const Deadline limit_;
 };
 
@@ -85,6 +84,7 @@ bool HttpConnection::is_slow() const {
 }
 
 void HttpConnection::moved(uint64_t bytes) {
+  if (waits_since_) behind_ += env_.now() - *std::exchange(waits_since_, env_.now());
   behind_ -=
       std::min<Duration>(behind_, std::chrono::microseconds(bytes * 1'000'000 / kModestRate));
 }
@@ -246,15 +246,21 @@ Task<Result<void>> HttpConnection::write(Buffer bytes) {
 }
 
 Task<Result<void>> HttpConnection::send(std::string head, Buffer body) {
-  const std::array buffers = {asio::const_buffer(head.data(), head.size()),
-                              asio::const_buffer(body.data(), body.size())};
-  const ClientWait limit(*this, bounds_.pause);
-  const auto [error, bytes] = co_await asio::async_write(stream_, buffers, kAsTuple);
-  moved(bytes);
-  server_.totals_.sent_bytes += bytes - std::min(bytes, head.size());
-  if (!error) co_return Result<void>();
-  broken_ = true;
-  co_return fail(closed(limit.expired() ? "the client takes nothing" : "the client went away"));
+  std::array buffers = {asio::const_buffer(head.data(), head.size()),
+                        asio::const_buffer(body.data(), body.size())};
+  while (asio::buffer_size(buffers) > 0) {
+    const ClientWait limit(*this, bounds_.pause);
+    const auto [error, bytes] = co_await stream_.async_write_some(buffers, kAsTuple);
+    broken_ = broken_ || error.failed();
+    if (error)
+      co_return fail(closed(limit.expired() ? "the client takes nothing" : "the client went away"));
+    moved(bytes);
+    const size_t of_head = std::min(bytes, buffers[0].size());
+    buffers[0] += of_head;
+    buffers[1] += bytes - of_head;
+    server_.totals_.sent_bytes += bytes - of_head;
+  }
+  co_return Result<void>();
 }
 
 Task<Result<void>> HttpConnection::tell_to_go_on() {

@@ -61,7 +61,7 @@ class HttpExchange : public ByteSource, public ByteSink {
   // Before the request holds so many bytes; the first read() of a body does it by itself.
   Task<Result<void>> reserve(uint64_t bytes) {
     if (request().memory == nullptr) co_return Result<void>();
-    co_return co_await request().memory->reserve(bytes);
+    co_return co_await request().memory->reserve(bytes, request().note->user.empty());
   }
 
   // Answers with all of it. The length is that of `body`, unless the headers say another, as those

@@ -14,14 +14,16 @@ MemoryBudget::Share::~Share() {
   budget_.serve_line();
 }
 
-Task<Result<void>> MemoryBudget::Share::reserve(uint64_t bytes) {
+Task<Result<void>> MemoryBudget::Share::reserve(uint64_t bytes, bool anonymous) {
   if (bytes <= held_) co_return Result<void>();
   if (held_ > 0) {
     budget_.used_ += bytes - std::exchange(held_, bytes);
     co_return Result<void>();
   }
   wanted_ = bytes;
-  budget_.line_.push_back(this);
+  anonymous_ = anonymous;
+  auto& line = budget_.line_;
+  line.insert(anonymous ? line.end() : std::ranges::find(line, true, &Share::anonymous_), this);
   budget_.serve_line();
   if (held_ == 0) co_await turn_.wait_for(kLineLimit);
   if (held_ > 0) co_return Result<void>();
@@ -41,13 +43,16 @@ bool MemoryBudget::Share::borrow(uint64_t bytes) {
 // In order of arrival; only a small share passes a large one that has to wait.
 void MemoryBudget::serve_line() {
   bool large_waits = false;
+  bool user_waits = false;
   for (auto each = line_.begin(); each != line_.end();) {
     Share& share = **each;
     const bool small = share.wanted_ <= kSmallShareMax;
     const bool fits = used_ == 0 || used_ + share.wanted_ <= (small ? bytes_ : bytes_ / 8 * 7);
-    if (small && !fits) return;
+    if ((small && !fits) || (share.anonymous_ && user_waits && share.wanted_ > kSmallShareMax / 16))
+      return;
     if (!small && (large_waits || !fits)) {
       large_waits = true;
+      user_waits = user_waits || !share.anonymous_;
       ++each;
       continue;
     }

@@ -15,6 +15,8 @@ namespace dogfs::nodes {
 inline constexpr uint64_t kUploadMemory = 10 * limits::kMiB;
 inline constexpr uint64_t kDownloadMemory = 5 * limits::kMiB;
 inline constexpr uint64_t kListingMemory = 2 * limits::kMiB;
+// So a page of a listing ends early when its keys have so many bytes in XML.
+inline constexpr uint64_t kListedKeyBytesMax = kListingMemory / 4;
 
 class MemoryBudget {
  public:
@@ -29,8 +31,8 @@ class MemoryBudget {
     Share& operator=(const Share&) = delete;
 
     // Grows to so many bytes. Only an empty share waits, or two could wait for each other.
-    // kUnavailable: it waited too long.
-    Task<Result<void>> reserve(uint64_t bytes);
+    // Anonymous requests wait behind all others. kUnavailable: it waited too long.
+    Task<Result<void>> reserve(uint64_t bytes, bool anonymous);
     // So many more, if the budget is mostly free; for what is useful and not needed.
     bool borrow(uint64_t bytes);
     uint64_t bytes() const { return held_ + borrowed_; }
@@ -41,6 +43,7 @@ class MemoryBudget {
     uint64_t held_ = 0;
     uint64_t borrowed_ = 0;
     uint64_t wanted_ = 0;  // while it is in line
+    bool anonymous_ = false;
     Event turn_;
   };
 

@@ -50,11 +50,12 @@ Task<s3::Result<Page>> read_page(S3Call& call, ListRequest request) {
   Page page;
   if (request.keys_max == 0) co_return page;
   KeyWalk walk(call.client, call.bucket_path(), request.walk);
-  for (;;) {
+  for (size_t bytes = 0;;) {
     CO_TRY(item, co_await walk.next());
-    page.more = item && page.size() == request.keys_max;
+    page.more = item && (page.size() == request.keys_max || bytes >= kListedKeyBytesMax);
     if (!item || page.more) co_return page;
     page.last = item->key;
+    bytes += s3::xml_escaped(request.text(item->key)).size();
     if (item->attributes)
       page.objects.push_back(*std::move(item));
     else

@@ -121,6 +121,9 @@ Task<Done> delete_object(S3Call& call) {
 
 Task<Done> delete_objects(S3Call& call) {
   CO_TRY_VOID(co_await check_bucket(call));
+  const uint64_t length =
+      std::min(call.exchange.request().length.value_or(UINT64_MAX), s3::kXmlBytesMax);
+  CO_TRY_VOID(translate(co_await call.exchange.reserve(std::max(kListingMemory, 8 * length))));
   CO_TRY(body, co_await call.read_xml());
   CO_TRY(asked, s3::read_deletion(body));
   std::ranges::sort(asked.keys, {}, &s3::DeletedKey::key);

@@ -21,10 +21,18 @@ struct VersionPage {
   uint64_t most = kVersionsMax;
   bool encoded = false;
   uint64_t told = 0;
+  uint64_t key_bytes = 0;
   bool more = false;
   std::string last_key;
   std::string last_version;
   std::vector<std::string> prefixes;
+  // Counts one more entry, if there is room.
+  bool takes(const std::string& key) {
+    if (told == most || key_bytes >= kListedKeyBytesMax) return false;
+    ++told;
+    key_bytes += s3::xml_escaped(text(key)).size();
+    return true;
+  }
   std::string text(const std::string& key) const {
     return encoded ? http::percent_encode(key, true) : key;
   }
@@ -53,15 +61,13 @@ bool write_key(s3::XmlWriter& xml, const S3Call& call, VersionPage& page,
       seen = id != page.version_marker;
       continue;
     }
-    if (page.told == page.most) return false;
+    if (!page.takes(item.key)) return false;
     write_version(xml, call, page, item.key, version, &version == &item.versions.front());
-    ++page.told;
     page.last_key = item.key;
     page.last_version = id;
   }
   if (!item.versions.empty()) return true;
-  if (page.told == page.most) return false;
-  ++page.told;
+  if (!page.takes(item.key)) return false;
   page.prefixes.push_back(item.key);
   page.last_key = item.key;
   page.last_version.clear();
