@@ -13,6 +13,7 @@ namespace {
 
 constexpr Duration kProbeLimit = 2s;
 constexpr size_t kWatchersMax = 1000;
+constexpr Duration kMapCountsFor = 10s;
 constexpr Duration kForwardEvery = 250ms;
 constexpr std::string_view kMetricsOfServer = "/-/metrics/servers/";
 
@@ -92,6 +93,7 @@ Task<Result<std::string>> Monitoring::answer_to(HttpExchange& exchange) {
 
 Task<Result<ClusterStatus>> Monitoring::status() {
   auto status = co_await within(parts_.env, kProbeLimit, parts_.client.cluster_status());
+  map_due_ = parts_.env.now() + kMapCountsFor;
   if (!status) co_return fail(Code::kUnavailable, "no metadata leader answers");
   map_ = status->map;
   co_return status;
@@ -136,7 +138,7 @@ Task<Result<std::string>> Monitoring::targets(std::string host) {
 }
 
 Task<Result<std::string>> Monitoring::metrics_of(std::string server) {
-  std::ignore = co_await status();
+  if (parts_.env.now() >= map_due_) std::ignore = co_await status();
   for (const auto& [id, node] : map_.nodes()) {
     if (node.name != server || node.state == placement::NodeState::kGone) continue;
     CO_TRY(address, Address::parse(node.address));

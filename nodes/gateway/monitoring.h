@@ -52,6 +52,7 @@ class Monitoring {
   Totals totals_;
   // As it was last: servers are watched most of all when there is no leader.
   placement::ClusterMap map_;
+  Instant map_due_{};
   // Who was let in, for the same reason: digests of their hosts and keys.
   std::set<std::string> watchers_;
 };

@@ -48,7 +48,8 @@ std::string audit_detail(const rpc::Call& call) {
   if (!is(rpc::Method::kChangeServers, asked) || asked.action() == proto::TELL ||
       asked.action() == proto::REPORT)
     return {};
-  return fmt::format("{} {}", proto::ServersAction_Name(asked.action()),
+  const char* drain = asked.action() == proto::EMPTY ? "drain" : "cancel the drain of";
+  return fmt::format("{} {}", asked.action() == proto::REMOVE ? "remove" : drain,
                      fmt::join(asked.servers(), ", "));
 }
 

@@ -146,7 +146,7 @@ class Monitoring(unittest.TestCase):
                            outcome="ok")
         self.gateway.run("admin", "drain", "--no-wait", "chunk-1")
         self.gateway.run("admin", "drain", "--cancel", "chunk-1")
-        self.check_audited("meta-*", action="change_servers", detail="EMPTY chunk-1", outcome="ok")
+        self.check_audited("meta-*", action="change_servers", detail="drain chunk-1", outcome="ok")
 
     def test_06_names_stay_within_their_field(self) -> None:
         path = '/bucket/a\\" outcome="other"\ntime=0 user="other'
