@@ -87,7 +87,7 @@ class Rest(unittest.TestCase):
             self.description.check(answer.json, content["schema"], f"{method} {path}")
         return answer
 
-    def test_1_files_come_go_and_come_back(self) -> None:
+    def test_01_files_come_go_and_come_back(self) -> None:
         self.ask("POST", "/directories", {"path": "/a/b", "parents": True})
         name = "ein Bild <b>é 100%.txt"
         path = f"/files/a/{urllib.parse.quote(name)}"
@@ -136,20 +136,21 @@ class Rest(unittest.TestCase):
         self.assertEqual(self.ask("GET", "/files/a/b/moved").body, content)
         self.ask("POST", "/trash/restore", {"path": "/a"}, 404)
 
-    def test_2_the_cluster_is_told(self) -> None:
+    def test_02_the_cluster_is_told(self) -> None:
         self.gateway.run("status", "--wait", "healthy", "--timeout", "60s")
         self.assertTrue(self.ask("GET", "/status").json["healthy"])
         self.assertEqual(len(self.ask("GET", "/servers").json["servers"]), 7)
         group = self.ask("GET", "/group").json
         self.assertEqual(sum(member["leader"] for member in group["members"]), 1)
-        self.ask("POST", "/drain", {"servers": ["chunk-2"], "plan": True})
+        plan = self.ask("POST", "/drain", {"servers": ["chunk-2"], "plan": True}).json
+        self.assertEqual((plan["obstacle"], len(plan["targets"])), ("", 6))
         self.ask("POST", "/drain", {"servers": ["chunk-2"]})
         states = {s["name"]: s["state"] for s in self.ask("GET", "/servers").json["servers"]}
         self.assertEqual(states["chunk-2"], "draining")
         self.ask("POST", "/drain/cancel", {"servers": ["chunk-2"]})
         self.ask("POST", "/drain", {"servers": "chunk-2"}, 400)
 
-    def test_3_only_who_is_known_is_served(self) -> None:
+    def test_03_only_who_is_known_is_served(self) -> None:
         request = self.gateway.request
         self.assertEqual(request("GET", "/api/v1/status").status, 401)
         self.assertEqual(request("GET", "/api/v1/status", None,
@@ -170,21 +171,22 @@ class Rest(unittest.TestCase):
         self.ask("GET", "/session")
         self.ask("DELETE", "/session")
 
-    def test_4_what_cannot_be_is_refused(self) -> None:
+    def test_04_what_cannot_be_is_refused(self) -> None:
         self.ask("POST", "/directories", b"[1, 2", 400)
         self.ask("POST", "/directories", {"path": 7}, 400)
         self.ask("POST", "/directories", {"path": "/a/../b"}, 400)
-        self.ask("POST", "/directories", b"[" * 300_000, 413)
+        self.ask("POST", "/directories", b"[" * 600_000, 413)
         self.ask("GET", "/list?limit=0", status=400)
         self.ask("GET", "/list?path=/none", status=404)
         self.assertEqual(self.gateway.ask("GET", "/stat?path=%zz").status, 400)
         self.assertEqual(self.gateway.ask("GET", "/nothing").status, 404)
 
-    def test_5_the_page_is_for_browsers(self) -> None:
+    def test_05_the_page_is_for_browsers(self) -> None:
         page = self.gateway.request("GET", "/", None, {"Accept": "text/html"})
         self.assertIn(b"<!doctype html>", page.body)
         self.assertNotIn("unsafe", page.headers["Content-Security-Policy"])
-        for part in re.findall(r'"(/-/[\w.]+)"', page.body.decode()):
+        files = (SOURCE / "nodes/gateway/page").iterdir()
+        for part in (f"/-/{one.name}" for one in files if one.suffix in (".js", ".css", ".svg")):
             found = self.gateway.request("GET", part)
             self.assertEqual(found.status, 200, part)
             again = self.gateway.request("GET", part, None,
@@ -192,7 +194,7 @@ class Rest(unittest.TestCase):
             self.assertEqual(again.status, 304)
         self.assertIn(b"ListAllMyBuckets", self.gateway.request("GET", "/").body)
 
-    def test_6_users_may_what_policies_say(self) -> None:
+    def test_06_users_may_what_policies_say(self) -> None:
         self.ask("POST", "/directories", {"path": "/open/deep", "parents": True})
         self.ask("PUT", "/files/open/deep/file", b"bytes")
         self.ask("POST", "/users", {"name": "reader", "policies": ["no-such"]}, 404)
@@ -231,7 +233,121 @@ class Rest(unittest.TestCase):
         time.sleep(1.2)  # so long a key may be remembered
         self.ask("GET", "/files/open/deep/file", None, 401, **by_second)
 
-    def test_7_all_is_described_and_was_tried(self) -> None:
+    def test_07_records_are_appended_and_quotas_hold(self) -> None:
+        self.ask("POST", "/directories", {"path": "/logs"})
+        offsets = [self.ask("POST", "/append/logs/day", record).json["offset"]
+                   for record in (b"one,", b"two")]
+        self.assertEqual(offsets, [0, 4])
+        self.ask("POST", "/append/logs/day", b"", 400)
+        self.assertEqual(self.ask("GET", "/files/logs/day").body, b"one,two")
+        self.ask("PUT", "/quota", {"path": "/logs", "bytes": -1}, 400)
+        self.ask("PUT", "/quota", {"path": "/logs", "entries": 1})
+        self.assertEqual(self.ask("GET", "/stat?path=/logs").json["quota"],
+                         {"bytes": None, "entries": 1})
+        self.ask("PUT", "/files/logs/more", b"x", 507)
+        self.ask("PUT", "/quota", {"path": "/logs"})
+        self.ask("PUT", "/files/logs/more", b"x")
+
+    def history(self, path: str) -> list[bytes | None]:
+        """The content of each version, the latest first; None for a removal."""
+        return [None if one["deleted"]
+                else self.ask("GET", f"/files{path}?version={one['version']}").body
+                for one in self.ask("GET", f"/versions?path={path}").json["versions"]]
+
+    def test_08_every_change_keeps_former_versions(self) -> None:
+        self.ask("POST", "/directories", {"path": "/kept/deep", "parents": True})
+        self.ask("PUT", "/files/kept/a", b"1")
+        self.ask("PUT", "/versioning", {"path": "/kept/deep", "enabled": True}, 400)
+        self.ask("PUT", "/versioning", {"path": "/kept", "enabled": True})
+        self.ask("PUT", "/files/kept/a", b"2")
+        self.ask("PUT", "/files/kept/b", b"3")
+        self.ask("POST", "/append/kept/a", b"x", 409)
+        self.ask("POST", "/move", {"from": "/kept/a", "to": "/kept/b"}, 409)
+        self.ask("POST", "/move", {"from": "/kept/a", "to": "/kept/b", "replace": True})
+        self.assertEqual(self.history("/kept/a"), [None, b"2", b"1"])
+        version = self.ask("DELETE", "/files/kept/b").json["version"]
+        self.ask("GET", "/files/kept/b", status=404)
+        self.ask("POST", "/trash/restore", {"path": "/kept/b"}, 404)
+        self.ask("POST", "/versions/restore", {"path": "/kept/b", "version": version})
+        self.ask("POST", "/copy", {"from": "/logs/more", "to": "/kept/b", "replace": True})
+        self.ask("PUT", "/versioning", {"path": "/kept", "enabled": False})
+        self.assertEqual(self.ask("GET", "/stat?path=/kept").json["versioning"], "Suspended")
+        self.ask("PUT", "/files/kept/b", b"4")
+        self.ask("PUT", "/files/kept/b", b"5")
+        self.assertEqual(self.history("/kept/b"), [b"5", b"x", b"2", None, b"2", b"3"])
+
+    def begin_upload(self, path: str) -> str:
+        upload = self.ask("POST", f"/uploads?path={path}&type=video/mp4").json["upload"]
+        return f"path={path}&upload={upload}"
+
+    def test_09_uploads_go_in_parts(self) -> None:
+        self.ask("POST", "/uploads?path=/in-no-bucket", status=409)
+        upload = self.begin_upload("/logs/more")
+        first = bytes(range(256)) * 20480
+        second = self.ask("PUT", f"/uploads?{upload}&part=2", b"end").json["etag"]
+        self.assertEqual(self.ask("GET", f"/uploads?{upload}").json["parts"],
+                         [{"part": 2, "bytes": 3, "etag": second}])
+        self.ask("PUT", f"/uploads?{upload}", b"x", 400)
+        etags = [self.ask("PUT", f"/uploads?{upload}&part=1", first).json["etag"], second]
+        complete = f"/uploads/complete?{upload}"
+        self.ask("POST", complete, {"etags": etags[::-1], "replace": True}, 400)
+        self.ask("POST", complete, {"etags": etags}, 409)
+        self.ask("POST", complete, {"etags": etags, "replace": True})
+        whole = self.ask("GET", "/files/logs/more")
+        self.assertEqual(whole.body, first + b"end")
+        self.assertEqual(whole.headers["Content-Type"], "video/mp4")
+        upload = self.begin_upload("/logs/never")
+        self.ask("DELETE", f"/uploads?{upload}")
+        self.ask("GET", f"/uploads?{upload}", status=404)
+
+    def test_10_traffic_is_counted(self) -> None:
+        before = self.ask("GET", "/traffic").json
+        self.ask("PUT", "/files/logs/large", bytes(2_000_000))
+        after = self.ask("GET", "/traffic").json
+        then, now = (sum(s["received_bytes"] for s in told["servers"]) for told in (before, after))
+        self.assertGreater(now - then, 2_000_000)
+        self.assertGreater(after["requests"], before["requests"])
+        self.assertGreater(after["request_microseconds"], before["request_microseconds"])
+
+    def new_user(self, name: str, policy: str) -> str:
+        """Its header Authorization."""
+        key = self.ask("POST", "/users", {"name": name, "policies": [policy]}).json
+        return f"Bearer {self.gateway.ask('POST', '/session', key).json['token']}"
+
+    def test_11_policies_are_stored_and_hold(self) -> None:
+        text = json.dumps({"Version": "2012-10-17", "Statement": [
+            {"Effect": "Allow", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::kept/*"}]})
+        self.ask("PUT", "/policies/latest", {"text": "{"}, 400)
+        self.ask("PUT", "/policies/latest", {"text": text})
+        self.ask("PUT", "/policies/latest", {"text": text}, 409)
+        self.ask("PUT", "/policies/latest", {"text": text, "replace": True})
+        self.assertIn({"name": "latest", "text": text, "built_in": False},
+                      self.ask("GET", "/policies").json["policies"])
+        guest = self.new_user("guest", "latest")
+        self.ask("GET", "/files/kept/b", Authorization=guest)
+        for path in ("/files/logs/day", "/files/kept/a?version=null", "/versions?path=/kept/b"):
+            self.ask("GET", path, status=403, Authorization=guest)
+        self.ask("DELETE", "/policies/latest", status=409)
+        self.ask("DELETE", "/users/guest")
+        self.ask("DELETE", "/policies/latest")
+
+    def test_12_a_reader_changes_nothing(self) -> None:
+        viewer = self.new_user("viewer", "readonly")
+        upload = self.begin_upload("/logs/new")
+        self.ask("GET", "/versions?path=/kept/b", Authorization=viewer)
+        for method, path, body in (
+                ("POST", "/append/logs/day", b"x"), ("PUT", "/quota", {"path": "/logs"}),
+                ("PUT", "/versioning", {"path": "/kept", "enabled": True}),
+                ("POST", "/versions/restore", {"path": "/kept/a", "version": "null"}),
+                ("DELETE", "/files/kept/b", None), ("POST", "/uploads?path=/logs/new", None),
+                ("GET", f"/uploads?{upload}", None), ("PUT", f"/uploads?{upload}&part=1", b"x"),
+                ("POST", f"/uploads/complete?{upload}", {"etags": ["0"]}),
+                ("DELETE", f"/uploads?{upload}", None), ("GET", "/traffic", None),
+                ("GET", "/policies", None), ("PUT", "/policies/mine", {"text": "{}"}),
+                ("DELETE", "/policies/mine", None)):
+            self.ask(method, path, body, 403, Authorization=viewer)
+
+    def test_13_all_is_described_and_was_tried(self) -> None:
         text = (SOURCE / "nodes/gateway/rest_service.cc").read_text()
         routes = {(method.lower(), "/" + path.replace("*", "{path}"))
                   for method, path in re.findall(r'RestRoute\{"(\w+)", "([^"]+)"', text)}
