@@ -46,6 +46,36 @@ constexpr std::array kPageFiles = {
     PageFile{"/-/activity.js", kScript,
 #include "nodes/gateway/page/activity.js.inc"
     },
+    PageFile{"/-/table.js", kScript,
+#include "nodes/gateway/page/table.js.inc"
+    },
+    PageFile{"/-/shards.js", kScript,
+#include "nodes/gateway/page/shards.js.inc"
+    },
+    PageFile{"/-/trash.js", kScript,
+#include "nodes/gateway/page/trash.js.inc"
+    },
+    PageFile{"/-/versions.js", kScript,
+#include "nodes/gateway/page/versions.js.inc"
+    },
+    PageFile{"/-/quota.js", kScript,
+#include "nodes/gateway/page/quota.js.inc"
+    },
+    PageFile{"/-/transfer.js", kScript,
+#include "nodes/gateway/page/transfer.js.inc"
+    },
+    PageFile{"/-/drain.js", kScript,
+#include "nodes/gateway/page/drain.js.inc"
+    },
+    PageFile{"/-/health.js", kScript,
+#include "nodes/gateway/page/health.js.inc"
+    },
+    PageFile{"/-/traffic.js", kScript,
+#include "nodes/gateway/page/traffic.js.inc"
+    },
+    PageFile{"/-/policies.js", kScript,
+#include "nodes/gateway/page/policies.js.inc"
+    },
 };
 // clang-format on
 

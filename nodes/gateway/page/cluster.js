@@ -1,54 +1,18 @@
 // Cluster: what is wrong and what mends it; the servers by zone, as large as their disks; the group of
 // metadata servers.
 
-import { ask, button, cluster, command, commandLine, complain, count, events, get, h, icon, notice, number,
-  post, size } from './common.js';
+import { button, cluster, command, commandLine, count, events, get, h, icon, keepFocus, number, size } from './common.js';
+import { drain, keep } from './drain.js';
+import { findingItem } from './health.js';
+import { charts, loadOf, rate } from './traffic.js';
 
 const every = 3000;
 const states = {
-  live: ['fine', 'works'], suspect: ['soon', 'silent for some seconds'],
+  live: ['fine', 'works'], suspect: ['soon', 'silent'],
   dead: ['now', 'dead'], draining: ['soon', 'being emptied'],
 };
 export const byName = (a, b) => a.name.localeCompare(b.name, 'en', { numeric: true });
-const sentence = (text) => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
 const state = (shape, text) => h('span', { class: `is ${shape}` }, icon(shape), text);
-const serverCommands = {
-  SERVER_DEAD: 'dogfs cluster start ',
-  METADATA_SILENT: 'dogfs cluster start ', METADATA_NO_MARGIN: 'dogfs cluster start ',
-};
-
-export async function drain(name, after) {
-  try {
-    const plan = await post('/drain', { servers: [name], plan: true });
-    const [server] = plan.servers;
-    if (plan.blocks_without_place) {
-      complain(new Error(`${name} cannot be emptied: ${count(plan.blocks_without_place, 'block')} need more servers than would be left. Add a chunk server first`));
-      return;
-    }
-    ask({
-      title: `Empty ${name}?`, verb: 'Begin',
-      fields: [h('p', {}, `${size(server.bytes)} in ${count(server.shards, 'shard')} move to other servers. `
-        + 'Everything can be read and written meanwhile, and nothing loses redundancy.')],
-      line: () => commandLine('admin', 'drain', name),
-      act: async () => {
-        await post('/drain', { servers: [name] });
-        notice(`${name} is being emptied`, { line: commandLine('admin', 'drain', name), action: 'Stop', act: () => keep(name, after) });
-        after();
-      },
-    });
-  } catch (error) {
-    complain(error);
-  }
-}
-export async function keep(name, after) {
-  try {
-    await post('/drain/cancel', { servers: [name] });
-    notice(`${name} takes shards again`, { line: commandLine('admin', 'drain', '--cancel', name) });
-    after();
-  } catch (error) {
-    complain(error);
-  }
-}
 
 // As wide as its share of the largest server, in it each disk, filled by what it holds.
 function capacity(server, largest) {
@@ -71,8 +35,11 @@ export class Cluster {
     this.findings = h('section', { 'aria-label': 'Health' });
     this.servers = h('section', { 'aria-label': 'Servers' }, h('p', { class: 'quiet' }, 'Asking the servers…'));
     this.group = h('section', { 'aria-label': 'Metadata group' });
-    place.replaceChildren(h('div', { class: 'page both' }, this.findings, this.servers, this.group));
+    const traffic = h('div', { class: 'charts' }, charts());
+    place.replaceChildren(h('div', { class: 'page both' }, this.findings, this.servers,
+      h('section', { class: 'beside', 'aria-label': 'Traffic' }, h('h2', {}, 'Traffic'), traffic), this.group));
     this.ended = new AbortController();
+    events.addEventListener('traffic', () => traffic.replaceChildren(...charts()), { signal: this.ended.signal });
     events.addEventListener('cluster', () => this.showFindings(), { signal: this.ended.signal });
     this.showFindings();
     this.look();
@@ -87,9 +54,9 @@ export class Cluster {
     try {
       const [{ servers }, group] = await Promise.all([get('/servers'), get('/group')]);
       if (this.ended.signal.aborted) return;
-      this.known = servers;
+      this.known = servers.sort(byName);
       this.members = group.members;
-      this.keepFocus(() => {
+      keepFocus(() => {
         this.showServers(servers);
         this.showGroup(group);
       });
@@ -97,25 +64,15 @@ export class Cluster {
     } catch { /* the sentence above tells since when nothing answers */ }
   }
 
-  // What is drawn anew does not take the focus away.
-  keepFocus(draw) {
-    const name = document.activeElement?.dataset?.name;
-    draw();
-    if (name) document.querySelector(`[data-name="${CSS.escape(name)}"]`)?.focus();
-  }
-
   showFindings() {
     const found = cluster.status?.findings || [];
-    const text = JSON.stringify(found) + Boolean(this.known);
+    const text = JSON.stringify(found) + this.known?.map((server) => server.state);
     if (text === this.told) return;
     this.told = text;
-    const named = (finding) => [...(this.known || []), ...(this.members || [])].filter((server) => new RegExp(`\\b${server.name}\\b(?!-)`).test(finding.what));
-    this.findings.replaceChildren(...(found.length ? [h('h2', {}, count(found.length, 'thing') + (found.length === 1 ? ' needs a look' : ' need a look')),
-      h('ul', { class: 'findings' }, found.map((finding) => h('li', {}, icon(finding.severity === 'error' ? 'now' : 'soon'),
-        h('div', {}, h('p', { class: 'strong' }, sentence(finding.what)),
-          h('p', {}, sentence(finding.next)),
-          serverCommands[finding.code] ? named(finding).map((server) => command(serverCommands[finding.code] + server.name)) : null,
-          h('p', { class: 'quiet small' }, finding.code)))))] : []));
+    const known = { status: cluster.status, servers: this.known || [], members: this.members || [], after: () => this.look() };
+    const title = h('h2', {}, count(found.length, 'thing needs a look', 'things need a look'));
+    const list = h('ul', { class: 'findings' }, found.map((finding) => findingItem(finding, known)));
+    keepFocus(() => this.findings.replaceChildren(...(found.length ? [title, list] : [])));
   }
 
   showServers(servers) {
@@ -138,13 +95,15 @@ export class Cluster {
     const toggle = () => {
       this.open = chosen ? '' : server.name;
       history.replaceState(null, '', `#/cluster${this.open && `/${this.open}`}`);
-      this.keepFocus(() => this.showServers(this.known));
+      keepFocus(() => this.showServers(this.known));
     };
+    const load = loadOf(server.name);
     const failed = server.disks.some((disk) => disk.failure);
     return h('li', {},
       h('button', { type: 'button', class: 'server', 'aria-expanded': String(chosen), 'data-name': server.name, onclick: toggle },
         h('span', { class: 'strong' }, server.name), state(failed && shape === 'fine' ? 'soon' : shape, failed ? `${text}, a disk failed` : text),
-        capacity(server, largest), h('span', { class: 'figure' }, `${size(server.used_bytes)} of ${size(server.capacity_bytes)}`)),
+        capacity(server, largest), h('span', { class: 'figure' }, `${size(server.used_bytes)} of ${size(server.capacity_bytes)}`),
+        h('span', { class: 'figure load', title: 'Load: bytes in and out' }, load === undefined ? '–' : rate(load))),
       chosen ? this.more(server) : null);
   }
 

@@ -32,15 +32,20 @@ const icons = {
   soon: 'M8 2.5l6 11H2zM8 7v3M8 11.7v.3',
   now: 'M5 1.5h6L14.5 5v6L11 14.5H5L1.5 11V5zM8 4.5v4.5M8 11v.3',
 };
-export function icon(name) {
-  const svg = document.createElementNS('http://www.w3.org/2000/svg', 'svg');
-  svg.setAttribute('viewBox', '0 0 16 16');
-  svg.setAttribute('class', `icon ${name}`);
-  svg.setAttribute('aria-hidden', 'true');
-  const path = document.createElementNS('http://www.w3.org/2000/svg', 'path');
-  path.setAttribute('d', icons[name]);
-  svg.append(path);
-  return svg;
+export function svg(name, attributes, ...children) {
+  const element = document.createElementNS('http://www.w3.org/2000/svg', name);
+  for (const [key, value] of Object.entries(attributes)) element.setAttribute(key, value);
+  element.append(...children);
+  return element;
+}
+export const icon = (name) =>
+  svg('svg', { viewBox: '0 0 16 16', class: `icon ${name}`, 'aria-hidden': 'true' }, svg('path', { d: icons[name] }));
+
+// What is drawn anew does not take the focus away from an element with a data-name.
+export function keepFocus(draw) {
+  const name = document.activeElement?.dataset?.name;
+  draw();
+  if (name) document.querySelector(`[data-name="${CSS.escape(name)}"]`)?.focus({ preventScroll: true });
 }
 
 export function button(text, onclick, properties = {}) {
@@ -87,6 +92,8 @@ export function quoted(word) {
   return `'${word.replaceAll("'", `'\\''`)}'`;
 }
 export const commandLine = (...words) => ['dogfs', ...words.map(quoted)].join(' ');
+export const s3Line = (...words) => ['aws', ...words, '--endpoint-url', location.origin].map(quoted).join(' ');
+export const s3Object = (path) => ['--bucket', path.split('/')[1], '--key', path.split('/').slice(2).join('/')];
 
 // A command that does the same as what stands beside it, ready to copy.
 export function command(text) {
@@ -102,7 +109,8 @@ export function command(text) {
     }
     setTimeout(() => { said.textContent = 'Copy'; }, 2000);
   });
-  return h('div', { class: 'command' }, h('code', { dir: 'ltr' }, text), copy);
+  const pieces = text.split(/(--[a-z-]{1,24})/).map((piece, i) => (i % 2 ? h('span', { class: 'option' }, piece) : piece));
+  return h('div', { class: 'command' }, h('code', { dir: 'ltr' }, pieces), copy);
 }
 
 // --- Calls ---
@@ -122,8 +130,9 @@ export const refusal = (status, text) => {
   }
 };
 
+export const who = { name: '', admin: false };  // is logged in
 export const events = new EventTarget();
-const tell = (name, detail) => events.dispatchEvent(new CustomEvent(name, { detail }));
+export const tell = (name, detail) => events.dispatchEvent(new CustomEvent(name, { detail }));
 
 export async function call(method, path, { query, body, signal } = {}) {
   const address = new URL(`/api/v1${path}`, location.origin);
@@ -163,11 +172,11 @@ export function notice(text, { bad = false, line, action, act } = {}) {
       h('button', { type: 'button', class: 'plain', 'aria-label': 'Close', onclick: close }, icon('close'))),
     line ? command(line) : '');
   notices.append(box);
-  while (notices.children.length > 3) notices.firstChild.remove();
+  while (notices.children.length > 2) notices.firstChild.remove();
   if (!bad) setTimeout(close, 12000);
   if (!bad) done.unshift({ text, line, at: new Date() });
 }
-const sentence = (text) => text.charAt(0).toUpperCase() + text.slice(1) + (/[.!?]$/.test(text) ? '' : '.');
+export const sentence = (text) => text.charAt(0).toUpperCase() + text.slice(1) + (/[.!?]$/.test(text) ? '' : '.');
 export const complain = (error) => {
   if (error.name !== 'AbortError' && error.status !== 401) notice(sentence(error.message), { bad: true });
 };
@@ -219,7 +228,7 @@ export async function waiting(place, text, work) {
 
 // --- The state of the cluster ---
 
-export const cluster = { status: null, at: null, failed: null, left: null };
+export const cluster = { status: null, at: null, failed: null, left: null, mostToRepair: 0 };
 const samples = [];
 
 // Seconds until what is counted down has come to nothing, as it went in the last minute.
@@ -242,7 +251,9 @@ export async function look() {
     cluster.status = await get('/status');
     cluster.at = new Date();
     cluster.failed = null;
-    cluster.left = sample(samples, cluster.status.blocks_to_repair || 0);
+    const lacking = cluster.status.blocks_to_repair;
+    cluster.left = sample(samples, lacking || 0);
+    cluster.mostToRepair = lacking === 0 ? 0 : Math.max(cluster.mostToRepair, lacking);
   } catch (error) {
     if (error.status === 401) return;
     cluster.failed = cluster.failed || { since: new Date(), message: error.message };
@@ -263,7 +274,7 @@ export function safety() {
   if (status.blocks_lost) return ['now', `${blocks(status.blocks_lost)} cannot be read any more: too few shards are left.`];
   if (status.blocks_unreadable) return ['now', `${blocks(status.blocks_unreadable)} cannot be read until servers are back.`];
   if (status.blocks_at_risk) return ['now', `${blocks(status.blocks_at_risk)} can lose no more servers${ends}.`];
-  if (status.blocks_to_repair) return ['soon', `All data can be read; ${blocks(status.blocks_to_repair)} lack shards${ends}.`];
+  if (status.blocks_to_repair) return ['soon', `All data can be read; ${blocks(status.blocks_to_repair)} ${status.blocks_to_repair === 1 ? 'lacks' : 'lack'} shards${ends}.`];
   if (status.blocks_to_repair === null) return ['soon', 'The leader is looking at all blocks; wait some seconds.'];
   const errors = status.findings.filter((finding) => finding.severity === 'error').length;
   const more = status.findings.length;

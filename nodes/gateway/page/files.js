@@ -1,117 +1,17 @@
-// Files: the table of a directory, what is selected beside it, and the trash.
+// Files: the table of a directory, and what is selected beside it.
 
-import { ask, button, call, command, commandLine, complain, count, date, duration, encoded, events, field,
-  fileAddress, get, h, icon, join, last, notice, number, parent, placeOf, post, quoted, size, waiting } from './common.js';
+import { ask, button, call, command, commandLine, complain, count, date, duration, encoded, events, field, fileAddress, get, h,
+  icon, join, last, notice, number, parent, placeOf, post, quoted, s3Line, sentence, size, waiting } from './common.js';
+import { quotaSection } from './quota.js';
+import { shardMap } from './shards.js';
+import { readAll, Table } from './table.js';
 import { choose, dropped } from './uploads.js';
+import { restoreLine, versioningOf, versioningSection, versionList } from './versions.js';
 
-const rowHeight = 40;
 const pictures = /\.(png|jpe?g|gif|webp|avif|bmp|ico)$/i;
 const texts = /\.(txt|md|csv|json|xml|ya?ml|log|ini|toml|html?|css|js|ts|py|sh|c|cc|cpp|h|hpp|rs|go|java|sql|svg)$/i;
 const previewBytes = 20000;
-const hidden = (path, name) => (path === '/' && name.startsWith('.')) || name === '%s3-uploads';
-
-// --- The table, of which only the rows in sight exist ---
-
-class Table {
-  constructor(view) {
-    this.view = view;
-    this.entries = [];
-    this.chosen = new Set();
-    this.at = -1;
-    this.rows = h('div', { class: 'rows', role: 'rowgroup' });
-    this.element = h('div', { class: 'table', role: 'grid', tabindex: '0', 'aria-label': 'Files', 'aria-multiselectable': 'true' }, this.rows);
-    this.element.addEventListener('scroll', () => { if (this.first() !== this.drawn) this.draw(); });
-    this.element.addEventListener('keydown', (event) => this.press(event));
-    this.sizes = new ResizeObserver(() => this.draw());
-    this.sizes.observe(this.element);
-  }
-
-  show(entries, more) {
-    this.entries = entries;
-    this.more = more;
-    this.element.setAttribute('aria-rowcount', more ? -1 : entries.length);
-    this.draw();
-  }
-
-  // A few rows above those in sight.
-  first() { return Math.max(0, Math.floor(this.element.scrollTop / rowHeight) - 8); }
-
-  draw() {
-    const first = this.first();
-    this.drawn = first;
-    const seen = Math.ceil(this.element.clientHeight / rowHeight) + 16;
-    this.rows.style.height = `${this.entries.length * rowHeight}px`;
-    this.rows.replaceChildren(...this.entries.slice(first, first + seen).map((entry, i) => this.row(entry, first + i)));
-    if (this.at >= 0) this.element.setAttribute('aria-activedescendant', `row-${this.at}`);
-    else this.element.removeAttribute('aria-activedescendant');
-  }
-
-  row(entry, index) {
-    const folder = entry.type === 'directory';
-    const row = h('div', { class: 'entry', role: 'row', id: `row-${index}`, 'aria-rowindex': index + 1, 'aria-selected': String(this.chosen.has(index)) },
-      h('span', { role: 'gridcell', class: 'name', title: entry.name }, icon(folder ? 'directory' : 'file'),
-        h('bdi', {}, entry.name)),
-      h('span', { role: 'gridcell', class: 'figure' }, folder ? '' : size(entry.bytes)),
-      h('span', { role: 'gridcell', class: 'figure when' }, date(entry.removed || entry.modified)));
-    row.style.transform = `translateY(${index * rowHeight}px)`;
-    if (index === this.at) row.classList.add('at');
-    row.addEventListener('click', (event) => this.choose(index, event));
-    row.addEventListener('dblclick', () => this.view.open(entry));
-    return row;
-  }
-
-  choose(index, { shiftKey = false, ctrlKey = false, metaKey = false } = {}) {
-    if (index < 0 || index >= this.entries.length) return;
-    if (shiftKey && this.from >= 0) {
-      this.chosen = new Set();
-      for (let i = Math.min(this.from, index); i <= Math.max(this.from, index); ++i) this.chosen.add(i);
-    } else {
-      if (!ctrlKey && !metaKey) this.chosen = new Set([index]);
-      else if (!this.chosen.delete(index)) this.chosen.add(index);
-      this.from = index;
-    }
-    this.at = index;
-    const top = index * rowHeight;
-    if (top < this.element.scrollTop) this.element.scrollTop = top;
-    const bottom = top + rowHeight - this.element.clientHeight;
-    if (bottom > this.element.scrollTop) this.element.scrollTop = bottom;
-    this.draw();
-    this.view.selected([...this.chosen].sort((a, b) => a - b).map((i) => this.entries[i]));
-  }
-
-  press(event) {
-    const page = Math.max(1, Math.floor(this.element.clientHeight / rowHeight) - 1);
-    const to = { ArrowDown: this.at + 1, ArrowUp: Math.max(0, this.at - 1), PageDown: this.at + page, PageUp: this.at - page,
-      Home: 0, End: this.entries.length - 1 }[event.key];
-    if (to !== undefined) this.choose(Math.min(Math.max(to, 0), this.entries.length - 1), { shiftKey: event.shiftKey });
-    else if (event.key === 'Enter' && this.at >= 0) this.view.open(this.entries[this.at]);
-    else if (event.key === 'Delete' && this.chosen.size) this.view.remove([...this.chosen].map((i) => this.entries[i]));
-    else if (event.key === 'Backspace') this.view.up();
-    else if (event.key === 'Escape') this.clear();
-    else return;
-    event.preventDefault();
-  }
-
-  clear() {
-    this.chosen = new Set();
-    this.at = -1;
-    this.draw();
-    this.view.selected([]);
-  }
-}
-
-// All pages of a listing, shown as they come.
-async function readAll(path, query, signal, show) {
-  let entries = [];
-  let after;
-  for (let more = true; more;) {
-    const page = await get(path, { ...query, after }, signal);
-    entries = entries.concat(page.entries);
-    after = page.last;
-    more = page.more;
-    show(entries, more, page);
-  }
-}
+const hidden = (path, name) => (path === '/' && name.startsWith('.')) || name === '%s3-uploads' || name === '%s3-versions';
 
 // --- What is selected: preview, what can be done, and where it lies ---
 
@@ -135,39 +35,6 @@ async function preview(path, entry, place) {
   }
 }
 
-const words = { there: 'there', lost: 'lost', silent: 'no answer', missing: 'missing' };
-const blocksDrawn = 300;
-
-// Each server is a row, each block of the file a square in it.
-function shardMap(found) {
-  if (found.in_metadata) return h('p', {}, 'It is small, and lies in the metadata, on each metadata server.');
-  const servers = new Map();
-  for (const block of found.blocks.slice(0, blocksDrawn))
-    for (const shard of block.shards) {
-      const name = shard.server || 'no server';
-      if (!servers.has(name)) servers.set(name, []);
-      servers.get(name).push(shard.state);
-    }
-  const margin = Math.min(...found.blocks.map((block) => block.there - block.needed));
-  const lack = found.blocks.filter((block) => block.there < block.shards.length).length;
-  const [first] = found.blocks;
-  const state = !lack ? `${count(found.blocks.length, 'block')}, with all shards.`
-    : found.blocks.length === 1 ? `${first.there} of ${first.shards.length} shards are there, and ${first.needed} would do.`
-      : `${number(lack)} of ${count(found.blocks.length, 'block')} lack shards.`;
-  const safe = margin < 0 ? 'It cannot be read now.' : margin === 0 ? 'The next loss may make it unreadable.'
-    : lack ? `${count(margin, 'more server')} may fail.` : `Any ${count(margin, 'server')} may fail.`;
-  const rows = [...servers].sort(([a], [b]) => a.localeCompare(b, 'en', { numeric: true })).map(([name, states]) => {
-    const worst = ['silent', 'lost', 'missing'].find((state) => states.includes(state)) || 'there';
-    return h('tr', {}, h('th', { scope: 'row' }, name),
-      h('td', { class: 'squares', 'aria-hidden': 'true' }, states.map((state) => h('i', { class: state }))),
-      h('td', {}, worst === 'there' ? count(states.length, 'shard') : words[worst]));
-  });
-  return [
-    h('p', {}, `${state} ${safe}`),
-    h('table', { class: 'shards' }, h('caption', { class: 'unseen' }, 'Shards by server'), h('tbody', {}, rows)),
-    found.blocks.length > blocksDrawn ? h('p', { class: 'quiet' }, `The first ${blocksDrawn} blocks are drawn.`) : ''];
-}
-
 const fact = (name, value) => h('div', {}, h('dt', {}, name), h('dd', {}, value));
 
 export function share(path) {
@@ -178,7 +45,7 @@ export function share(path) {
       h('label', {}, h('span', { class: 'unseen' }, 'How long'),
         h('select', { name: 'seconds' }, times.map(([seconds, text]) => h('option', { value: String(seconds) }, text))))],
     verb: 'Make a link',
-    line: ({ seconds }) => `aws s3 presign --expires-in ${seconds} ${quoted(`s3:/${path}`)}`,
+    line: ({ seconds }) => s3Line('s3', 'presign', '--expires-in', seconds, `s3:/${path}`),
     act: async ({ seconds }) => {
       const link = await post('/share', { path, seconds: Number(seconds) });
       ask({ title: 'The link', verb: 'Done', act: () => {}, cancel: false,
@@ -217,7 +84,11 @@ export class Files {
     this.read();
   }
 
-  end() { this.ended.abort(); }
+  end() {
+    this.ended.abort();
+    this.reading?.abort();
+    clearTimeout(this.typed);
+  }
   focusSearch() { this.search.focus(); }
 
   bar() {
@@ -239,7 +110,14 @@ export class Files {
     this.again = setTimeout(() => this.read(), 200);
   }
 
+  // Reads anew, and selects that name.
+  reveal(name) {
+    this.wanted = name;
+    return this.read();
+  }
+
   async read() {
+    if (this.ended.signal.aborted) return;
     this.reading?.abort();
     this.reading = new AbortController();
     const { signal } = this.reading;
@@ -248,6 +126,7 @@ export class Files {
     if (!this.wanted && prefix !== (this.shown || '')) history.replaceState(null, '', address);
     this.shown = prefix;
     try {
+      this.versioning = await waiting(this.state, `Reading ${this.path}…`, versioningOf(this.path).catch(() => false));
       await waiting(this.state, `Reading ${this.path}…`, readAll('/list', { path: this.path, prefix: prefix || undefined }, signal, (all, more) => {
         const entries = all.filter((entry) => !hidden(this.path, entry.name));
         this.state.replaceChildren();
@@ -256,12 +135,21 @@ export class Files {
         if (!more && !entries.length) this.empty(prefix);
       }));
       this.chooseWanted();
+      if (prefix && this.versioning && this.table.entries[0]?.name !== prefix) this.state.append(this.versions(prefix));
     } catch (error) {
       if (error.name === 'AbortError') return;
       this.table.show([], false);
       this.count.textContent = '';
       this.state.replaceChildren(h('p', { class: 'error' }, error.message));
     }
+  }
+
+  // Also of a file that was deleted.
+  versions(name) {
+    const section = h('section', { 'aria-label': 'Versions' });
+    versionList(join(this.path, name), () => this.reveal(name)).then((list) => section.append(...list),
+      (error) => section.append(h('p', { class: 'quiet' }, sentence(error.message))));
+    return section;
   }
 
   chooseWanted() {
@@ -302,7 +190,7 @@ export class Files {
     return [h('div', { class: 'row top' }, h('h2', { class: 'grow' }, `${number(entries.length)} selected`), this.close()),
       h('p', {}, `${size(bytes)} in files`),
       h('div', { class: 'row actions' }, button('Delete', () => this.remove(entries), { icon: 'remove' })),
-      command(commandLine('rm', '-r', ...entries.slice(0, 20).map((entry) => join(this.path, entry.name))) + (entries.length > 20 ? ' …' : ''))];
+      command(this.removeLine(entries.slice(0, 20)) + (entries.length > 20 ? ' …' : ''))];
   }
 
   details(entry) {
@@ -312,9 +200,16 @@ export class Files {
     const where = h('div', {});
     const facts = h('dl', {}, folder ? null : fact('Size', h('span', { title: `${number(entry.bytes)} bytes` }, size(entry.bytes))),
       fact('Changed', date(entry.modified)), fact('Kept as', policyText(entry.policy)));
-    if (folder) {
-      get('/stat', { path }).then(({ below }) => facts.prepend(fact('Holds', `${count(below.entries, 'entry', 'entries')}, ${size(below.bytes)}`)), complain);
-    } else {
+    const settings = h('div', { class: 'settings' });
+    const again = () => this.reveal(entry.name);
+    get('/stat', { path }).then((found) => {
+      if (found.retention) facts.append(fact('Locked', ['until ', date(found.retention.until), ` (${found.retention.mode.toLowerCase()})`]));
+      if (found.legal_hold) facts.append(fact('Locked', 'by a legal hold'));
+      if (!found.below) return;
+      facts.prepend(fact('Holds', `${count(found.below.entries, 'entry', 'entries')}, ${size(found.below.bytes)}`));
+      settings.append(quotaSection(found, again), this.path === '/' ? versioningSection(found, again) : '');
+    }, (error) => settings.append(h('p', { class: 'quiet' }, sentence(error.message))));
+    if (!folder) {
       preview(path, entry, seen).catch(() => {});
       waiting(where, 'Asking the servers…', get('/shards', { path })).then((found) => where.replaceChildren(...[shardMap(found)].flat()),
         (error) => where.replaceChildren(h('p', { class: 'error' }, error.message)));
@@ -329,11 +224,13 @@ export class Files {
         folder || this.path === '/' ? null : button('Share', () => share(path), { icon: 'share' }),
         button('Delete', () => this.remove([entry]), { icon: 'remove' })),
       facts,
+      settings,
+      !folder && this.versioning && this.versions(entry.name),
       folder ? null : h('section', {}, h('h3', {}, 'Where it is'), where),
       h('section', {}, h('h3', {}, 'The same in a terminal'),
         command(folder ? commandLine('get', '-r', path, '.') : commandLine('get', path, '.')),
         folder ? null : command(commandLine('why', path)),
-        command(folder ? commandLine('rm', '-r', path) : commandLine('rm', path))),
+        command(this.removeLine([entry]))),
     ].filter(Boolean);
   }
 
@@ -343,20 +240,20 @@ export class Files {
       line: ({ name }) => commandLine('mkdir', join(this.path, name || 'NAME')),
       act: async ({ name }) => {
         await post('/directories', { path: join(this.path, name) });
-        this.wanted = name;
-        await this.read();
+        await this.reveal(name);
       },
     });
   }
 
   move(entry) {
     const from = join(this.path, entry.name);
+    const line = (to) => (this.keepsVersion(entry) ? s3Line('s3', 'mv', `s3:/${from}`, `s3:/${to}`) : commandLine('mv', from, to));
     const dialog = ask({
       title: 'Rename or move', verb: 'Move', fields: [field('New path', 'to', { required: true, value: from, dir: 'auto' })],
-      line: ({ to }) => commandLine('mv', from, to),
+      line: ({ to }) => line(to),
       act: async ({ to }) => {
         await post('/move', { from, to });
-        notice(`${from} is now ${to}`, { line: commandLine('mv', from, to), action: 'Undo',
+        notice(`${from} is now ${to}`, { line: line(to), action: 'Undo',
           act: () => post('/move', { from: to, to: from }).then(() => this.soon(), complain) });
         this.table.clear();
         if (parent(to) === this.path) this.wanted = last(to);
@@ -368,22 +265,39 @@ export class Files {
     input.setSelectionRange(from.lastIndexOf('/') + 1, dot > from.lastIndexOf('/') + 1 ? dot : from.length);
   }
 
-  // With a trash it is done at once, and can be taken back; without one it is for good.
+  keepsVersion(entry) { return Boolean(this.versioning) && entry.type === 'file'; }
+
+  removeLine(entries) {
+    const pathOf = (entry) => join(this.path, entry.name);
+    const plain = entries.filter((entry) => !this.keepsVersion(entry));
+    const lines = entries.filter((entry) => this.keepsVersion(entry)).map((entry) => s3Line('s3', 'rm', `s3:/${pathOf(entry)}`));
+    if (plain.length) lines.push(commandLine('rm', ...(plain.some((entry) => entry.type === 'directory') ? ['-r'] : []), ...plain.map(pathOf)));
+    return lines.join('\n');
+  }
+
+  // With a trash or versions it is done at once, and can be taken back; else it is for good.
   async remove(entries) {
     const paths = entries.map((entry) => join(this.path, entry.name));
     const name = entries.length === 1 ? entries[0].name : count(entries.length, 'entry', 'entries');
-    const line = commandLine('rm', ...(entries.some((entry) => entry.type === 'directory') ? ['-r'] : []), ...paths);
+    const line = this.removeLine(entries);
+    const removed = [];
+    let why = 'This cluster keeps no trash, so it cannot be taken back. To keep what is removed: dogfs trash 30d';
     const act = async () => {
       for (const [i, path] of paths.entries())
-        await call('DELETE', `/files${encoded(path)}`, { query: { recursive: entries[i].type === 'directory' || undefined } });
+        removed.push(await call('DELETE', `/files${encoded(path)}`, { query: { recursive: entries[i].type === 'directory' || undefined } }));
       this.table.clear();
       await this.read();
     };
     try {
       const { kept_seconds: kept } = await get('/trash', { limit: 1 });
-      if (kept) {
+      this.versioning = await versioningOf(this.path);
+      const versions = entries.filter((entry) => this.keepsVersion(entry)).length;
+      if (versions && this.versioning !== 'Enabled') {
+        why = 'Versions are suspended in this bucket: what was stored without a version cannot be taken back.';
+      } else if (kept || versions === entries.length) {
         await act();
-        notice(`${name} is in the trash for ${duration(kept)}`, { line, action: 'Take back', act: () => this.takeBack(paths) });
+        notice(versions ? `${name} is deleted; versions stay` : `${name} is in the trash for ${duration(kept)}`,
+          { line, action: 'Take back', act: () => this.takeBack(removed) });
         return;
       }
     } catch (error) {
@@ -392,7 +306,7 @@ export class Files {
     }
     ask({
       title: `Delete ${name} for good?`, verb: 'Delete for good', danger: true, line: () => line,
-      fields: [h('p', {}, 'This cluster keeps no trash, so it cannot be taken back. To keep what is removed: dogfs trash 30d'),
+      fields: [h('p', {}, why),
         field(`Type ${entries.length === 1 ? 'its name' : 'the number of entries'} to confirm`, 'name', { required: true, dir: 'auto' })],
       act: async ({ name: typed }) => {
         if (typed !== (entries.length === 1 ? name : String(entries.length))) throw new Error('that is not what is to be deleted');
@@ -402,63 +316,15 @@ export class Files {
     });
   }
 
-  async takeBack(paths) {
+  async takeBack(removed) {
+    const paths = removed.map((one) => one.removed);
+    const line = removed.map(({ removed: path, version }) => (version ? restoreLine(path, version) : commandLine('trash', 'restore', path))).join('\n');
     try {
-      for (const path of paths) await post('/trash/restore', { path });
-      notice(paths.length === 1 ? `${paths[0]} is back` : `${count(paths.length, 'entry', 'entries')} are back`, { line: commandLine('trash', 'restore', ...paths) });
+      for (const { removed: path, version } of removed) await post(version ? '/versions/restore' : '/trash/restore', { path, version });
+      notice(paths.length === 1 ? `${paths[0]} is back` : `${count(paths.length, 'entry', 'entries')} are back`, { line });
     } catch (error) {
       complain(error);
     }
     this.soon();
-  }
-}
-
-export class Trash {
-  constructor(place) {
-    this.aside = h('aside', { class: 'details', 'aria-label': 'Selected', hidden: true });
-    this.table = new Table(this);
-    this.state = h('div', { class: 'state', 'aria-live': 'polite' });
-    place.replaceChildren(h('div', { class: 'files' }, h('div', { class: 'main' },
-      h('div', { class: 'bar' }, h('nav', { 'aria-label': 'Path' }, h('ol', {}, h('li', {}, h('a', { href: '#/files' }, 'All files')),
-        h('li', {}, h('a', { href: '#/trash', 'aria-current': 'page' }, 'Trash'))))),
-      this.state, this.table.element), this.aside));
-    this.read();
-  }
-  end() {}
-  up() { location.hash = '#/files'; }
-  open() {}
-  remove() {}
-
-  async read() {
-    try {
-      await waiting(this.state, 'Reading the trash…', readAll('/trash', {}, undefined, (entries, more, { kept_seconds: kept }) => {
-        const newest = [...entries].reverse().map((entry) => ({ ...entry, place: entry.name, name: entry.was || entry.name }));
-        this.table.show(newest, more);
-        const text = kept ? `What is removed is kept for ${duration(kept)}.` : 'What is removed is not kept.';
-        this.state.replaceChildren(h('p', { class: 'quiet' }, entries.length ? text : `The trash is empty. ${text}`),
-          kept ? '' : command('dogfs trash 30d'));
-      }));
-    } catch (error) {
-      this.state.replaceChildren(h('p', { class: 'error' }, error.message));
-    }
-  }
-
-  selected(entries) {
-    this.aside.hidden = entries.length === 0;
-    const paths = entries.map((entry) => entry.name);
-    this.aside.replaceChildren(
-      h('div', { class: 'row top' }, h('h2', { class: 'grow' }, entries.length === 1 ? h('bdi', {}, last(paths[0])) : `${number(entries.length)} selected`),
-        h('button', { type: 'button', class: 'plain', 'aria-label': 'Close', onclick: () => this.table.clear() }, icon('close'))),
-      h('div', { class: 'row actions' }, button('Take back', async () => {
-        try {
-          for (const entry of entries) await post('/trash/restore', { path: join('/.trash', entry.place) });
-          notice(entries.length === 1 ? `${paths[0]} is back` : `${count(entries.length, 'entry', 'entries')} are back`, { line: commandLine('trash', 'restore', ...paths) });
-        } catch (error) {
-          complain(error);
-        }
-        this.table.clear();
-        this.read();
-      }, { icon: 'back' })),
-      entries.length ? command(commandLine('trash', 'restore', ...paths)) : '');
   }
 }

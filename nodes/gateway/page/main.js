@@ -1,10 +1,12 @@
 // The frame: who is logged in, the places, the sentence about the data's safety. The address names
 // the place and what is in it: #/files/photos?select=dog.jpg
 
-import { button, call, cluster, command, complain, events, field, get, h, icon, look, safety } from './common.js';
+import { button, call, cluster, command, complain, events, field, get, h, icon, look, safety, who } from './common.js';
 import { Activity } from './activity.js';
 import { Cluster } from './cluster.js';
-import { Files, Trash } from './files.js';
+import { Files } from './files.js';
+import { measure } from './traffic.js';
+import { Trash } from './trash.js';
 import { Users } from './users.js';
 
 const every = 3000;
@@ -44,7 +46,13 @@ async function logOut() {
   logIn();
 }
 
+function watch() {
+  look();
+  if (who.admin) measure();
+}
+
 function start(session) {
+  Object.assign(who, { name: session.name, admin: session.admin });
   document.querySelector('.frame')?.remove();
   document.querySelector('.login')?.remove();
   document.body.prepend(h('div', { class: 'frame' },
@@ -55,9 +63,9 @@ function start(session) {
     safe, place));
   for (const i of [1, 2]) links[i].hidden = !session.admin;  // others have no use for them
   showSafety();
-  look();
+  watch();
   clearInterval(timer);
-  timer = setInterval(() => { if (!document.hidden) look(); }, every);
+  timer = setInterval(() => { if (!document.hidden) watch(); }, every);
   go();
 }
 

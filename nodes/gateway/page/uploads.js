@@ -1,42 +1,39 @@
 // Uploads: files and folders on their way into the cluster, some at a time, with their progress. They
 // go on whatever place is shown; a tray at the lower edge tells of them.
 
-import { button, commandLine, complain, count, done, duration, events, fileAddress, h, join, parent,
-  post, quoted, refusal, sample, size } from './common.js';
+import { button, commandLine, complain, count, done, duration, h, join, last, parent, post, quoted, s3Line, sample, size, tell }
+  from './common.js';
+import { discard, isSameFile, transfer, unfinished } from './transfer.js';
+import { versioningOf } from './versions.js';
 
 const atOnce = 3;
 export const uploads = [];  // {file, path, state, sent, error}; state: waits, runs, done, exists, failed
 const tray = h('section', { class: 'tray', 'aria-label': 'Uploads', hidden: true });
 document.body.append(tray);
+const bar = h('div', { class: 'grow' });
 let seen = [];
 let left = null;
 
 const having = (...states) => uploads.filter((upload) => states.includes(upload.state));
-const tell = (name, detail) => events.dispatchEvent(new CustomEvent(name, { detail }));
 
-function send(upload) {
+async function send(upload) {
   upload.state = 'runs';
-  upload.sent = 0;
-  const request = new XMLHttpRequest();  // fetch tells nothing of an upload's progress
-  upload.request = request;
-  const end = (state, error) => {
-    upload.state = state;
-    upload.error = error;
-    if (state === 'done') tell('stored', parent(upload.path));
-    next();
-  };
-  request.open('PUT', fileAddress(upload.path));
-  request.setRequestHeader('X-Dogfs-Console', '1');
-  if (!upload.replace) request.setRequestHeader('If-None-Match', '*');
-  request.upload.onprogress = (event) => { upload.sent = event.loaded; };
-  request.onload = () => {
-    if (request.status === 200) return end('done');
-    const refused = refusal(request.status, request.responseText);
-    return end(refused.code === 'exists' ? 'exists' : 'failed', refused.message);
-  };
-  request.onerror = () => end('failed', 'the connection broke off');
-  request.onabort = () => end('stopped');
-  request.send(upload.file);
+  upload.stopper = new AbortController();
+  try {
+    await transfer(upload, upload.stopper.signal, (bytes) => { upload.sent = bytes; });
+    upload.state = 'done';
+    tell('stored', parent(upload.path));
+  } catch (error) {
+    upload.error = error.message;
+    upload.state = error.code === 'exists' ? 'exists' : 'failed';
+    if (error.name === 'AbortError') giveUp(upload);
+  }
+  next();
+}
+
+function giveUp(upload) {
+  upload.state = 'stopped';
+  discard(upload.path).catch(complain);
 }
 
 function next() {
@@ -46,7 +43,7 @@ function next() {
 
 function stop() {
   for (const upload of having('waits')) upload.state = 'stopped';
-  for (const upload of having('runs')) upload.request.abort();
+  for (const upload of having('runs')) upload.stopper.abort();
   show();
 }
 
@@ -70,7 +67,6 @@ export function uploadBar() {
   const text = open ? `Storing ${what}: ${size(sent)} of ${size(total)}${rest}` : `${what} stored, ${size(total)}`;
   return [h('p', { dir: 'auto', class: 'cut' }, text), h('progress', { max: total || 1, value: String(sent || (open ? 0 : 1)), 'aria-label': text })];
 }
-const last = (path) => path.slice(path.lastIndexOf('/') + 1);
 
 function show() {
   const { open, files } = progress();
@@ -78,14 +74,15 @@ function show() {
   tray.hidden = uploads.length === 0;
   if (tray.hidden) return;
   const close = () => { uploads.length = 0; seen = []; show(); };
+  bar.replaceChildren(...(files ? uploadBar() : [h('p', { class: 'strong' }, 'Not stored')]));
   tray.replaceChildren(
-    h('div', { class: 'row' }, h('div', { class: 'grow' }, files ? uploadBar() : null),
+    h('div', { class: 'row' }, bar,
       open ? button('Stop', stop, { class: 'plain' }) : button('Close', close, { class: 'plain' })),
     h('ul', {}, troubled.slice(0, 5).map((upload) => h('li', { class: 'row' },
       h('p', { class: 'grow', dir: 'auto' }, upload.state === 'exists'
         ? `${last(upload.path)} is there already.` : `${last(upload.path)}: ${upload.error}`),
-      button(upload.state === 'exists' ? 'Replace' : 'Try again', () => again(upload, upload.state === 'exists'), { class: 'plain strong' }),
-      button('Skip', () => { upload.state = 'stopped'; show(); }, { class: 'plain' })))),
+      button(upload.state === 'exists' ? 'Replace' : 'Resume', () => again(upload, upload.replace || upload.state === 'exists'), { class: 'plain strong' }),
+      button('Skip', () => { giveUp(upload); show(); }, { class: 'plain' })))),
     troubled.length > 5 ? h('p', { class: 'quiet' }, `and ${troubled.length - 5} more`) : '');
   if (!open && !troubled.length) {
     const names = having('done');
@@ -97,11 +94,15 @@ setInterval(() => {
   if (!having('runs').length) return;
   const { total, sent } = progress();
   left = sample(seen, total - sent);
-  show();
+  bar.replaceChildren(...uploadBar());  // the buttons stay under the pointer
 }, 300);
 
 function lineFor(stored) {
   const top = stored[0];
+  if (top.versioning) {  // only a gateway keeps the former version
+    const [name, ...deeper] = top.below.split('/');
+    return s3Line('s3', 'cp', ...(deeper.length ? ['--recursive'] : []), name, `s3:/${join(top.into, name)}`);
+  }
   return top.below.includes('/')
     ? `dogfs put -r ${quoted(top.below.split('/')[0])} ${quoted(`${top.into === '/' ? '' : top.into}/`)}`
     : commandLine('put', top.below, top.path);
@@ -116,8 +117,9 @@ export async function upload(files, into) {
   } catch (error) {
     return complain(error);
   }
+  const versioning = await versioningOf(into).catch(() => undefined);
   for (const { file, below } of files)
-    uploads.push({ file, below, into, path: join(into, below), state: 'waits', sent: 0 });
+    uploads.push({ file, below, into, versioning, path: join(into, below), state: 'waits', sent: 0 });
   if (directories.size) tell('stored', into);
   return next();
 }
@@ -149,6 +151,19 @@ export function choose(into, folder) {
   const input = h('input', { type: 'file', multiple: true, webkitdirectory: folder });
   input.addEventListener('change', () =>
     upload([...input.files].map((file) => ({ file, below: file.webkitRelativePath || file.name })), into));
+  input.click();
+}
+
+// Uploads in parts that were begun in this browser, and that the tray does not have.
+export const interrupted = () => unfinished().filter(({ path }) => !having('waits', 'runs', 'failed', 'exists').some((one) => one.path === path));
+// A page cannot open a file by itself: it has to be chosen again.
+export function resume(begun) {
+  const input = h('input', { type: 'file' });
+  input.addEventListener('change', () => {
+    const [file] = input.files;
+    if (isSameFile(begun, file)) upload([{ file, below: last(begun.path) }], parent(begun.path));
+    else complain(new Error(`this is another file, or it has changed; choose ${last(begun.path)} as it was, or discard the upload`));
+  });
   input.click();
 }
 addEventListener('beforeunload', (event) => { if (having('waits', 'runs').length) event.preventDefault(); });

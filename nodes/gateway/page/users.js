@@ -2,12 +2,13 @@
 
 import { ask, button, call, command, commandLine, complain, count, field, get, h, icon, notice, post, waiting } from './common.js';
 import { byName } from './cluster.js';
+import { policyList } from './policies.js';
 
 const meanings = {
-  admin: 'everything', readonly: 'read all files', readwrite: 'read and change all files',
-  'own-buckets': 'make buckets, and use them',
+  admin: 'do everything', readonly: 'read all files', readwrite: 'read and change all files',
+  'own-buckets': 'make buckets, and use them', metrics: 'read the metrics',
 };
-const meaning = (policy) => meanings[policy] || policy;
+const meaning = (policy) => (Object.hasOwn(meanings, policy) ? meanings[policy] : `do what ${policy} allows`);
 
 // The secret is told this once.
 function showKey(key) {
@@ -21,14 +22,17 @@ export class Users {
   constructor(place, { path }) {
     this.open = path.slice(1);
     this.list = h('section', { 'aria-label': 'Users' });
-    place.replaceChildren(h('div', { class: 'page' }, this.list));
+    this.policies = h('section', { 'aria-label': 'Policies' });
+    place.replaceChildren(h('div', { class: 'page' }, this.list, this.policies));
     this.read();
   }
   end() {}
 
   async read() {
     try {
-      this.known = await waiting(this.list, 'Reading the users…', get('/users'));
+      const [known, { policies }] = await waiting(this.list, 'Reading the users…', Promise.all([get('/users'), get('/policies')]));
+      this.known = known;
+      this.policies.replaceChildren(...policyList(policies, known.users, () => this.read()));
       this.show();
     } catch (error) {
       this.list.replaceChildren(h('p', { class: 'error' }, error.message));
