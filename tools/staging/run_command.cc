@@ -134,6 +134,8 @@ void compare(Output& output, const std::vector<Verdicts>& verdicts) {
 Result<void> run(Output& output, const RunRequest& request) {
   std::vector<sim::Scenario> scenarios;
   for (const std::string& file : request.scenarios) {
+    // So that scenarios/*.json names them all.
+    if (request.scenarios.size() > 1 && fs::path(file).filename() == "schema.json") continue;
     TRY(scenario, read_scenario(file));
     scenarios.push_back(std::move(scenario));
   }
