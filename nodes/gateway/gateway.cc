@@ -93,6 +93,7 @@ Task<> Gateway::serve(HttpExchange& exchange) {
   const HttpRequest& request = exchange.request();
   const bool own = !names_bucket(request);
   if (own && Monitoring::serves(request.path)) co_return co_await monitoring_.serve(exchange);
+  if (own && ConsolePage::serves(request)) co_return co_await page_.serve(exchange);
   const Instant begun = env_.now();
   co_await serve_client(exchange, own);
   monitoring_.record(request, env_.now() - begun);
@@ -101,7 +102,6 @@ Task<> Gateway::serve(HttpExchange& exchange) {
 Task<> Gateway::serve_client(HttpExchange& exchange, bool own) {
   const HttpRequest& request = exchange.request();
   if (own && RestService::serves(request.path)) co_return co_await rest_.serve(exchange);
-  if (own && ConsolePage::serves(request)) co_return co_await page_.serve(exchange);
   if (!wants_page(request)) co_return co_await s3_.serve(exchange);
   StrangePage page(exchange);
   co_await s3_.serve(page);

@@ -34,6 +34,11 @@ Task<Result<void>> check_watcher(Access& access, std::string header, HttpExchang
 
 }  // namespace
 
+// The files of the console lie below /-/, too.
+bool Monitoring::serves(std::string_view path) {
+  return path.starts_with(kMetricsOfServer) || (path.starts_with("/-/") && !path.contains('.'));
+}
+
 void Monitoring::record(const HttpRequest& request, Duration took) {
   const RequestNote& note = *request.note;
   const bool failed = note.status >= 500 && note.status != 501;

@@ -21,7 +21,7 @@ class Monitoring {
   };
   explicit Monitoring(const Parts& parts) : parts_(parts) {}
 
-  static bool serves(std::string_view path) { return path.starts_with("/-/"); }
+  static bool serves(std::string_view path);
   Task<> serve(HttpExchange& exchange);
   void record(const HttpRequest& request, Duration took);
 
