@@ -137,6 +137,10 @@ add_test(NAME rest_test COMMAND python3
          ${PROJECT_SOURCE_DIR}/tests/gateway/rest_test.py $<TARGET_FILE:dogfs>)
 add_test(NAME gateway_clients_test COMMAND python3
          ${PROJECT_SOURCE_DIR}/tests/gateway/clients_test.py $<TARGET_FILE:dogfs>)
+add_test(NAME gateway_s3_test COMMAND python3
+         ${PROJECT_SOURCE_DIR}/tests/gateway/s3_test.py $<TARGET_FILE:dogfs>)
+add_test(NAME monitoring_test COMMAND python3
+         ${PROJECT_SOURCE_DIR}/tests/gateway/monitoring_test.py $<TARGET_FILE:dogfs>)
 add_test(NAME console_test COMMAND python3
          ${PROJECT_SOURCE_DIR}/tests/gateway/console_test.py $<TARGET_FILE:dogfs>)
 add_test(NAME package_test COMMAND python3

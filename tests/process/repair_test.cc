@@ -83,15 +83,19 @@ TEST_CASE("what a lost chunk server had is made anew on the others") {
   check_without_two(cluster, stored);
 }
 
-TEST_CASE("all chunk servers are wiped one after the other, each once the cluster is healthy") {
+TEST_CASE("all chunk servers are wiped one after the other, each once ok-to-stop allows it") {
   const Cluster cluster({"--chunk", "5", "--policy", "rs-2-2"});
   const Stored stored = store_files(cluster);
   for (int i = 1; i <= 5; ++i) {
     const std::string server = "chunk-" + std::to_string(i);
     CAPTURE(server);
-    wait_until_healthy(cluster);
+    REQUIRE(
+        comes_true([&] { return cluster.dogfs({"admin", "ok-to-stop", server}).exit_code == 0; }));
     lose(cluster, server);
     CHECK_EQ(cluster.control({"start", server, "--replace-lost"}).exit_code, 0);
+    // Only repair goes on, so what is missing afterwards was missing when status was green.
+    if (cluster.dogfs({"status"}).out.contains("\nhealthy\n"))
+      CHECK_FALSE(cluster.dogfs({"why", "/*"}).out.contains("missing"));
   }
   wait_until_healthy(cluster);
   check_all(cluster, stored);

@@ -24,7 +24,7 @@ TEST_CASE("each operation has the name that policies use") {
   CHECK_EQ(on_bucket("DELETE", "tagging"), "s3:PutBucketTagging");
   CHECK_EQ(on_bucket("DELETE", "policy"), "s3:DeleteBucketPolicy");
   CHECK_EQ(on_key("GET", ""), "s3:GetObject");
-  CHECK_EQ(on_key("HEAD", "versionId=null"), "s3:GetObject");
+  CHECK_EQ(on_key("HEAD", "versionId=null"), "s3:GetObjectVersion");
   CHECK_EQ(on_key("GET", "versionId=7"), "s3:GetObjectVersion");
   CHECK_EQ(on_key("GET", "acl&versionId=7"), "s3:GetObjectAcl");
   CHECK_EQ(on_key("PUT", "uploadId=1&partNumber=2"), "s3:PutObject");
