@@ -88,3 +88,14 @@ class Removals(S3Case):
         version = self.put("/dir/a")
         self.gateway.ask("DELETE", f"/files{self.bucket}/dir?recursive=true")
         self.assert_kept(version)
+
+    def test_native_put_keeps_neither_the_digest_nor_the_id_of_what_it_replaces(self) -> None:
+        self.set_versioning()
+        version = self.put("/a", headers={"content-type": "text/plain"})
+        before = self.ask("HEAD", "/a").headers
+        (self.place / "new").write_text("other")
+        self.gateway.run("put", str(self.place / "new"), self.bucket + "/a")
+        after = self.ask("HEAD", "/a").headers
+        self.assertEqual(after["content-type"], "text/plain")
+        self.assertNotEqual(after["etag"], before["etag"])
+        self.ask("GET", version, status=404)

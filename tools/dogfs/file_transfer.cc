@@ -1,5 +1,7 @@
 #include "tools/dogfs/file_transfer.h"
 
+#include "core/namespace/object_names.h"
+#include "core/namespace/versions.h"
 #include "tools/dogfs/last_name.h"
 #include "tools/dogfs/local_file.h"
 #include "tools/dogfs/part_name.h"
@@ -17,6 +19,10 @@ Task<Result<nodes::PutOptions>> dress(nodes::Client& client, LocalSource& source
   if (!found) co_return fail(std::move(found).error());
   if (found->attributes.kind != metadata::EntryKind::kFile) co_return options;  // to be refused
   options.attributes = std::move(found->attributes.inode);
+  // Digests and the id of a version are those of the old bytes.
+  std::erase_if(options.attributes.labels, [](const metadata::Label& label) {
+    return metadata::speaks_of_content(label) || label.name == metadata::kVersionLabel;
+  });
   options.attributes.accessed.reset();
   co_return options;
 }
