@@ -4,6 +4,8 @@
 #include <atomic>
 #include <csignal>
 #include <future>
+#include <mutex>
+#include <set>
 
 #include <nlohmann/json.hpp>
 
