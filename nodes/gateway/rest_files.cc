@@ -31,7 +31,8 @@ void keep_harmless(std::string_view path, http::Headers& headers) {
                           http::percent_encode(path.substr(path.rfind('/') + 1))));
   headers.set("content-security-policy", "default-src 'none'; sandbox");
   headers.set("x-content-type-options", "nosniff");
-  headers.set("cache-control", "private, no-cache");
+  // Chromium cuts a range to the length of the copy it has kept, even if the file has grown since.
+  headers.set("cache-control", "no-store");
 }
 
 // Begins the answer with the first bytes: until then an error can be told.
