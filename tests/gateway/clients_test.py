@@ -111,7 +111,7 @@ class Clients(unittest.TestCase):
         bucket = self.make_bucket("of-forms")
         said = client.send_form(self.place / "small", bucket, "a form.txt")
         self.assertIn("<Key>a form.txt</Key>", said)
-        back = self.place / "back"
+        back = self.place / "form"
         client.get(bucket, "a form.txt", back)
         self.assertEqual(digest(back), digest(self.place / "small"))
 
