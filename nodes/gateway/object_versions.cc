@@ -144,14 +144,50 @@ Task<s3::Result<std::vector<FoundObject>>> former_versions(S3Call& call, std::st
   co_return out;
 }
 
-// The former ones first: a put in between then leaves one out, and shows none twice.
-Task<s3::Result<std::vector<FoundObject>>> all_versions(S3Call& call, std::string key) {
-  CO_TRY(all, co_await former_versions(call, key));
+namespace {
+
+constexpr int kVersionAttemptsMax = 16;  // others may change the same key
+
+struct KeyVersions {
+  std::optional<FoundObject> latest;
+  std::vector<FoundObject> former;
+};
+
+Task<s3::Result<std::optional<FoundObject>>> latest_if_any(S3Call& call, std::string key) {
   auto latest = co_await find_latest(call, std::move(key));
-  if (!latest && latest.error().code != ErrorCode::kNoSuchKey)
-    co_return std::unexpected(latest.error());
-  if (latest) all.insert(all.begin(), *std::move(latest));
-  co_return all;
+  if (latest) co_return *std::move(latest);
+  if (latest.error().code == ErrorCode::kNoSuchKey) co_return std::nullopt;
+  co_return std::unexpected(latest.error());
+}
+
+// Versions move between the key's path and its former ones, which are read one after the other. No
+// version is missed or seen twice if the latest one is the same before and after.
+Task<s3::Result<KeyVersions>> read_versions(S3Call& call, std::string key) {
+  const auto file_of = [](const std::optional<FoundObject>& object) {
+    return object ? object->file() : metadata::FileHandle();
+  };
+  CO_TRY(before, co_await latest_if_any(call, key));
+  for (int attempt = 1;; ++attempt) {
+    CO_TRY(former, co_await former_versions(call, key));
+    // Puts have overtaken it. They are left out, so that a busy key can be read, too.
+    const auto overtaken = std::ranges::find(former, file_of(before), &FoundObject::file);
+    if (overtaken != former.end()) {
+      former.erase(former.begin(), overtaken + 1);
+      co_return KeyVersions{std::move(before), std::move(former)};
+    }
+    CO_TRY(after, co_await latest_if_any(call, key));
+    if (file_of(after) == file_of(before) || attempt == kVersionAttemptsMax)
+      co_return KeyVersions{std::move(before), std::move(former)};
+    before = std::move(after);
+  }
+}
+
+}  // namespace
+
+Task<s3::Result<std::vector<FoundObject>>> all_versions(S3Call& call, std::string key) {
+  CO_TRY(found, co_await read_versions(call, std::move(key)));
+  if (found.latest) found.former.insert(found.former.begin(), *std::move(found.latest));
+  co_return std::move(found.former);
 }
 
 Task<> forget_null(S3Call& call, std::string key) {
@@ -166,16 +202,20 @@ Task<> forget_null(S3Call& call, std::string key) {
 }
 
 Task<s3::Result<FoundObject>> find_version(S3Call& call, std::string key, std::string id) {
-  auto latest = co_await find_latest(call, key);
-  if (latest && version_id(latest->attributes) == id) co_return latest;
-  if (!latest && latest.error().code != ErrorCode::kNoSuchKey)
-    co_return std::unexpected(latest.error());
-  CO_TRY(former, co_await former_versions(call, key));
-  const auto found = std::ranges::find_if(
-      former, [&](const FoundObject& object) { return version_id(object.attributes) == id; });
-  if (found == former.end()) co_return no_such_version();
-  CO_TRY(whole, translate(co_await call.client.stat(found->path)));  // with all its labels
-  co_return FoundObject{found->path, std::move(whole.attributes)};
+  const auto is_it = [&](const FoundObject& object) { return version_id(object.attributes) == id; };
+  CO_TRY(latest, co_await latest_if_any(call, key));
+  if (latest && is_it(*latest)) co_return *std::move(latest);
+  for (int i = 0; i < kVersionAttemptsMax; ++i) {
+    CO_TRY(all, co_await all_versions(call, key));
+    const auto found = std::ranges::find_if(all, is_it);
+    if (found == all.end()) co_return no_such_version();
+    auto whole = co_await call.client.stat(found->path);  // with all its labels
+    if (!whole && !whole.error().is(Code::kNotFound))
+      co_return std::unexpected(translate(whole.error()));
+    if (whole && version_id(whole->attributes) == id)
+      co_return FoundObject{found->path, std::move(whole->attributes)};
+  }
+  co_return s3::refuse(ErrorCode::kSlowDown, "Others change this key all the time; try again");
 }
 
 void Removal::add_to(http::Headers& headers) const {
@@ -202,6 +242,17 @@ namespace {
 
 // Nothing: the version was not where it had been a moment ago.
 using Attempt = std::optional<Removal>;
+
+// Of two who remove what hides a version, each may have seen the other's marker still there.
+Task<s3::Result<>> uncover(S3Call& call, std::string key) {
+  for (int i = 0; i < kVersionAttemptsMax; ++i) {
+    CO_TRY(found, co_await read_versions(call, key));
+    if (found.latest || found.former.empty() || is_marker(found.former.front().attributes)) break;
+    CO_TRY(path, file_path(call, key));
+    if (co_await promote(call, found.former.front().path, std::move(path), std::nullopt)) break;
+  }
+  co_return s3::Result<>();
+}
 
 // The one before takes its place, if it is no marker.
 Task<s3::Result<Attempt>> remove_current(S3Call& call, FoundObject latest,
@@ -240,16 +291,15 @@ Task<s3::Result<Attempt>> remove_former(S3Call& call, std::string key, std::stri
 }  // namespace
 
 Task<s3::Result<Removal>> remove_one(S3Call& call, std::string key, std::string id) {
-  constexpr int kAttemptsMax = 16;  // others may remove versions of the same key
-  for (int i = 0; i < kAttemptsMax; ++i) {
-    const auto latest = co_await find_latest(call, key);
-    if (!latest && latest.error().code != ErrorCode::kNoSuchKey)
-      co_return std::unexpected(latest.error());
+  for (int i = 0; i < kVersionAttemptsMax; ++i) {
+    CO_TRY(found, co_await read_versions(call, key));
+    auto& [latest, former] = found;
     const bool current = latest && version_id(latest->attributes) == id;
-    CO_TRY(former, co_await former_versions(call, key));
     CO_TRY(removed, current ? co_await remove_current(call, *latest, former)
                             : co_await remove_former(call, key, id, latest.has_value(), former));
-    if (removed) co_return *removed;
+    if (!removed) continue;
+    if (removed->marker || (current && !former.empty())) CO_TRY_VOID(co_await uncover(call, key));
+    co_return *removed;
   }
   co_return s3::refuse(ErrorCode::kServiceUnavailable,
                        "Others remove versions of this key all the time; try again");

@@ -12,17 +12,21 @@ VersionWalk::VersionWalk(S3Call& call, const WalkOptions& options)
 
 Task<s3::Result<std::optional<VersionWalk::Item>>> VersionWalk::next() {
   if (!std::exchange(begun_, true)) CO_TRY_VOID(co_await advance(true, true));
-  if (!next_latest_ && !next_former_) co_return std::nullopt;
-  const bool latest = next_latest_ && (!next_former_ || next_latest_->key <= next_former_->key);
-  Item out{.key = latest ? next_latest_->key : next_former_->key, .versions = {}};
-  const bool former = next_former_ && next_former_->key == out.key;
-  if (latest && next_latest_->attributes) out.versions.push_back(*next_latest_->attributes);
-  if (former && next_former_->attributes) {
-    CO_TRY(objects, co_await former_versions(call_, out.key));
-    for (FoundObject& object : objects) out.versions.push_back(std::move(object.attributes));
+  while (next_latest_ || next_former_) {
+    const bool latest = next_latest_ && (!next_former_ || next_latest_->key <= next_former_->key);
+    Item out{.key = latest ? next_latest_->key : next_former_->key, .versions = {}};
+    const bool former = next_former_ && next_former_->key == out.key;
+    const bool is_key = former && next_former_->attributes;
+    if (is_key) {
+      CO_TRY(objects, co_await all_versions(call_, out.key));  // the walk may be outdated
+      for (FoundObject& object : objects) out.versions.push_back(std::move(object.attributes));
+    } else if (latest && next_latest_->attributes) {
+      out.versions.push_back(*next_latest_->attributes);
+    }
+    CO_TRY_VOID(co_await advance(latest, former));
+    if (!is_key || !out.versions.empty()) co_return out;  // else it was removed meanwhile
   }
-  CO_TRY_VOID(co_await advance(latest, former));
-  co_return out;
+  co_return std::nullopt;
 }
 
 // A bucket without former versions has no directory for them.

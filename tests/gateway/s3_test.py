@@ -1,4 +1,4 @@
-"""S3 of a real gateway: locks, lifecycles, TLS, import, signatures, removals and bad input.
+"""S3 of a real gateway: locks, lifecycles, TLS, import, signatures, removals, versions, bad input.
 
 Usage: s3_test.py PROGRAM [-v] [-k PATTERN]
 """
@@ -11,7 +11,7 @@ from local_gateway import LocalGateway
 from s3_case import S3Case
 
 SUBJECTS = ["s3_bad_input", "s3_import", "s3_lifecycles", "s3_locks", "s3_removals",
-            "s3_signatures", "s3_tls"]
+            "s3_signatures", "s3_tls", "s3_versions"]
 
 
 def load_tests(loader: unittest.TestLoader, *_: object) -> unittest.TestSuite:
