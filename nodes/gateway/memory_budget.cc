@@ -48,7 +48,7 @@ void MemoryBudget::serve_line() {
     Share& share = **each;
     const bool small = share.wanted_ <= kSmallShareMax;
     const bool fits = used_ == 0 || used_ + share.wanted_ <= (small ? bytes_ : bytes_ / 8 * 7);
-    if ((small && !fits) || (share.anonymous_ && user_waits && share.wanted_ > kSmallShareMax / 16))
+    if ((small && !fits) || (share.anonymous_ && user_waits && share.wanted_ > kSmallShareMax / 32))
       return;
     if (!small && (large_waits || !fits)) {
       large_waits = true;

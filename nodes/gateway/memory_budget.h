@@ -14,9 +14,9 @@ namespace dogfs::nodes {
 // What one upload, download or listing holds at most while it runs.
 inline constexpr uint64_t kUploadMemory = 10 * limits::kMiB;
 inline constexpr uint64_t kDownloadMemory = 5 * limits::kMiB;
-inline constexpr uint64_t kListingMemory = 2 * limits::kMiB;
+inline constexpr uint64_t kListingMemory = 4 * limits::kMiB;
 // So a page of a listing ends early when its keys have so many bytes in XML.
-inline constexpr uint64_t kListedKeyBytesMax = kListingMemory / 4;
+inline constexpr uint64_t kListedKeyBytesMax = kListingMemory / 8;
 
 class MemoryBudget {
  public:
