@@ -87,6 +87,12 @@ std::string http_date(int64_t since_epoch) {
 }
 
 std::optional<int64_t> parse_http_date(std::string_view text) {
+  // As RFC 5322 writes it; botocore and s3cmd sign such dates.
+  std::string in_gmt;
+  if (text.ends_with(" +0000") || text.ends_with(" -0000")) {
+    in_gmt = std::string(text.substr(0, text.rfind(' '))) + " GMT";
+    text = in_gmt;
+  }
   // "Sun, 06 Nov 1994 08:49:37 GMT": the name of the day says nothing new.
   constexpr size_t kMonthAt = 8;
   if (text.size() != 29 || text.substr(3, 2) != ", " || !text.ends_with(" GMT"))

@@ -44,8 +44,7 @@ Result<> check_time_v2(const http::Headers& headers, const AuthorizationV2& auth
     if (http::parse_integer(*authorization.expires) >= now) return {};
     return refuse(ErrorCode::kAccessDenied, "Request has expired");
   }
-  std::string date(headers.find("x-amz-date").value_or(headers.get("date")));
-  if (date.ends_with(" +0000")) date.replace(date.size() - 5, 5, "GMT");
+  const std::string_view date(headers.find("x-amz-date").value_or(headers.get("date")));
   const int64_t time = http::parse_http_date(date).value_or(-1);
   if (time < 0)
     return refuse(ErrorCode::kAccessDenied, "A signed request needs a valid Date or x-amz-date");

@@ -22,6 +22,13 @@ class Signatures(S3Case):
                 self.expect(self.root.send("PUT", put, b"", added), 403)
             self.assertEqual(self.root.send("GET", get).body, b"kept")
 
+    def test_dates_may_name_their_zone_by_number(self) -> None:
+        for zone, status in [("-0000", 200), ("+0000", 200), ("+0100", 403)]:
+            date = email.utils.formatdate(usegmt=True).replace("GMT", zone)
+            signature = self.root.signature_v2("GET", self.bucket, date)
+            headers = {"date": date, "authorization": f"AWS {self.root.access_key}:{signature}"}
+            self.expect(self.root.send("GET", self.bucket, b"", headers), status)
+
     def test_version_2_ends(self) -> None:
         self.expect(self.root.send("GET", self.root.link_v2("GET", self.bucket, -60)), 403)
         for age, status in [(0, 200), (3600, 403), (-3600, 403)]:
