@@ -52,9 +52,11 @@ Result<> read_conditions(const pugi::xml_node& node, LifecycleRule& rule) {
   if (const pugi::xml_node prefix = xml::child(node, "Prefix")) {
     const bool plain = prefix.first_child() == prefix.last_child() &&
                        prefix.first_child().type() != pugi::node_element;
-    const bool another = !rule.prefix.empty() && rule.prefix != prefix.text().as_string();
-    if (another || !plain) return xml::malformed("a rule has one Prefix, which is text");
-    rule.prefix = prefix.text().as_string();
+    const std::string_view text = prefix.text().as_string();
+    const bool narrows = text.starts_with(rule.prefix);
+    if (!plain || !(narrows || rule.prefix.starts_with(text)))
+      return xml::malformed("a rule has one Prefix, which is text");
+    if (narrows) rule.prefix = text;
   }
   TRY(larger, xml::number_of(node, "ObjectSizeGreaterThan"));
   TRY(smaller, xml::number_of(node, "ObjectSizeLessThan"));

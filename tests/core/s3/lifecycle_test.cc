@@ -46,6 +46,21 @@ TEST_CASE("a filter that is not understood is refused, for it would choose every
   }
 }
 
+TEST_CASE("of two prefixes that both have to hold, the longer one counts") {
+  const auto with = [](std::string_view one, std::string_view other) {
+    return lifecycle_of(
+        fmt::format("<Filter><Prefix>{}</Prefix><And><Prefix>{}</Prefix></And></Filter>"
+                    "<Expiration><Days>1</Days></Expiration>",
+                    one, other));
+  };
+  for (const auto& rules : {with("logs/", "logs"), with("logs", "logs/")}) {
+    REQUIRE(rules.has_value());
+    CHECK_NE(rules->of_current({"logs/x", 1, {}}, 500).rule, "");
+    CHECK_EQ(rules->of_current({"logs.txt", 1, {}}, 500).rule, "");
+  }
+  CHECK_FALSE(with("logs", "tmp").has_value());
+}
+
 }  // namespace
 
 }  // namespace dogfs::s3
