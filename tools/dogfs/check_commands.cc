@@ -82,9 +82,36 @@ std::string describe(const ShardPlace& place) {
   return "";
 }
 
+// What has to happen to a block next: a word for scripts, and the same for people.
+struct Waiting {
+  std::string_view word;
+  std::string text;
+};
+
+Waiting waiting_of(const Names& names, const BlockShards& found) {
+  const auto& block = found.block;
+  const size_t there = found.count(ShardState::kThere);
+  const size_t silent = found.count(ShardState::kSilent);
+  if (there + silent < found.needed())
+    return {"disks", "too little is left: it waits for lost disks to be given back"};
+  if (there < found.needed()) return {"servers", "readers and repair wait for the silent servers"};
+  if (block.state == metadata::LocatedState::kAppending)
+    return {"appends", fmt::format("{} alone may append to it, at epoch {}",
+                                   names.of(found.shards.front().node), block.epoch)};
+  if (block.state == metadata::LocatedState::kSealing)
+    return {"seal", "appenders wait until its copies have agreed on its length"};
+  if (block.log) return {"conversion", "it waits to be converted to its file's policy"};
+  if (there + silent < found.shards.size()) return {"repair", "it waits for repair: dogfs status"};
+  if (silent > 0) return {"servers", "repair waits until the silent servers are back, or given up"};
+  if (std::ranges::any_of(found.shards, &ShardPlace::leaves))
+    return {"move", "a drain waits for it to be moved"};
+  return {"nothing", ""};
+}
+
 void show_block(Output& output, const Names& names, const std::string& path,
                 const BlockShards& found) {
   const auto& block = found.block;
+  const Waiting waiting = waiting_of(names, found);
   json shards = json::array();
   for (const ShardPlace& place : found.shards)
     shards.push_back({{"shard", place.index},
@@ -99,6 +126,7 @@ void show_block(Output& output, const Names& names, const std::string& path,
                  {"policy", block.policy.text()},
                  {"needed", found.needed()},
                  {"there", found.count(ShardState::kThere)},
+                 {"waits_for", waiting.word},
                  {"shards", shards}});
   const std::string bytes =
       block.open_end()
@@ -110,6 +138,7 @@ void show_block(Output& output, const Names& names, const std::string& path,
   for (const ShardPlace& place : found.shards)
     output.line(
         fmt::format("  {:>3}  {:<12} {}", place.index, names.of(place.node), describe(place)));
+  if (!waiting.text.empty()) output.line("  " + waiting.text);
 }
 
 class Why {
