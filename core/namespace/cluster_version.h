@@ -29,7 +29,7 @@ namespace dogfs::metadata {
 //   8  directories that keys of objects imply; moves and removals of one version; copies with other
 //      attributes; labels that speak of a file's bytes go when these change; former versions are
 //      kept
-//   9  object lock; a file is copied to itself as a new version
+//   9  object lock; a file is copied to itself as a new version; adoption of converted blocks
 
 // From this one on an acknowledgement of deleted shards names their generation.
 inline constexpr uint32_t kGenerationsDeletedVersion = 3;
@@ -61,6 +61,8 @@ inline constexpr uint32_t kPlacementsVersion = 7;
 inline constexpr uint32_t kObjectsVersion = 8;
 // From this one on legal holds and retentions are enforced.
 inline constexpr uint32_t kLocksVersion = 9;
+// From this one on blocks are adopted that were converted after their rows were exported.
+inline constexpr uint32_t kAdoptedConversionsVersion = 9;
 
 // The newest that this build understands.
 uint32_t newest_cluster_version();

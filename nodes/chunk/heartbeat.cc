@@ -281,6 +281,7 @@ Task<Result<void>> Heartbeat::report_page(chunk::ShardName& after, bool& last) {
     row.set_shard(name.shard);
     row.set_generation(name.generation.value);
     row.set_length(facts->shard_length);
+    row.set_block_length(facts->block_length);
     row.set_checksum(facts->checksum);
     row.set_placement_version(facts->placement.value);
   }

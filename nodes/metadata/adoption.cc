@@ -27,6 +27,7 @@ Task<> Adoption::run() {
     co_await group_.leadership();
     candidates_.clear();
     overflowed_.clear();
+    conversions_ = {};
     const Term term = group_.term();
     while (group_.leads(term) && !is_needed()) co_await env_.sleep(4 * kAdoptEvery);
     if (!group_.leads(term)) continue;
@@ -34,6 +35,7 @@ Task<> Adoption::run() {
     while (group_.leads(term)) {
       // Servers are only added meanwhile, which leaves the loop's place valid.
       for (const auto& server : candidates_) co_await adopt_from(server.first);
+      co_await adopt_conversions();
       co_await env_.sleep(kAdoptEvery);
     }
   }
@@ -43,7 +45,10 @@ void Adoption::reported(const proto::ShardReportRequest& page) {
   if (!is_needed()) return;
   const NodeId node(page.node());
   auto& waiting = candidates_[node];
-  if (page.after() == 0) waiting.clear();  // a new report: the last one may be untrue by now
+  if (page.after() == 0) {  // a new report: the last one may be untrue by now
+    waiting.clear();
+    conversions_.forget(node);
+  }
   const metadata::Tables& tables = group_.state().tables();
   for (const auto& shard : page.shards()) {
     const metadata::FoundShard found{.block = BlockId(shard.block()),
@@ -52,6 +57,8 @@ void Adoption::reported(const proto::ShardReportRequest& page) {
                                      .placement = PlacementVersion(shard.placement_version()),
                                      .node = node,
                                      .checksum = shard.checksum()};
+    if (metadata::is_converted_since(tables, found))
+      conversions_.add(found, shard.block_length(), env_.now());
     if (!metadata::is_ahead_of_row(tables, found)) continue;
     // The row takes this very file for damaged. Only reading all of it can say otherwise.
     if (tables.block(found.block)->shards[found.index].node == node) continue;
@@ -82,6 +89,17 @@ Task<> Adoption::adopt_from(NodeId node) {
     env_.log().info("{} moved shards were adopted on node {}", count, node);
   else
     reports_.want(node);
+}
+
+// A proposal that fails is made again at the next turn.
+Task<> Adoption::adopt_conversions() {
+  if (group_.state().settings().cluster_version < metadata::kAdoptedConversionsVersion) co_return;
+  for (auto& found : conversions_.due(group_.state().tables(), env_.now())) {
+    const BlockId block = found.shards.front().block;
+    if (!co_await group_.propose(std::move(found))) co_return;
+    env_.log().info("block {} was converted since its row was written: its shards are adopted",
+                    block);
+  }
 }
 
 }  // namespace dogfs::nodes

@@ -8,6 +8,7 @@
 #include <map>
 #include <set>
 
+#include "nodes/metadata/found_conversions.h"
 #include "nodes/metadata/metadata_group.h"
 
 namespace dogfs::proto {
@@ -30,11 +31,13 @@ class Adoption {
  private:
   bool is_needed() const;
   Task<> adopt_from(NodeId node);
+  Task<> adopt_conversions();
 
   Env& env_;
   MetadataGroup& group_;
   ShardReports& reports_;
   std::map<NodeId, std::deque<metadata::FoundShard>> candidates_;
+  FoundConversions conversions_;
   std::set<NodeId> overflowed_;  // these reported more than is remembered
 };
 

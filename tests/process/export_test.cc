@@ -101,6 +101,31 @@ TEST_CASE("an export is good after every shard has moved to a server that it doe
   CHECK((cluster.get("/file") == bytes));
 }
 
+TEST_CASE("an export is good after the open pack of its small files was converted") {
+  const Cluster cluster({"--chunk", "4", "--policy", "rs-2-1"});
+  const std::string bytes = noise(20'000, 1);
+  REQUIRE_EQ(cluster.put("/small", bytes).exit_code, 0);
+  const std::string text = cluster.scratch() / "namespace.jsonl";
+  REQUIRE_EQ(cluster.dogfs({"admin", "export", text}).exit_code, 0);
+  const auto block = [&] { return cluster.dogfs({"why", "/small", "--json"}).lines().at(0); };
+  REQUIRE_EQ(block().at("waits_for"), "appends");
+  const std::string holder = block().at("shards").at(1).at("server");
+  cluster.kill(holder);  // which has the pack sealed
+  REQUIRE(comes_true([&] { return block().at("waits_for") == "nothing"; }));
+
+  REQUIRE_EQ(cluster.control({"down"}).exit_code, 0);
+  found_anew(cluster);
+  REQUIRE_EQ(cluster.dogfs({"admin", "import", text}).exit_code, 0);
+  for (const char* name : {"chunk-1", "chunk-2", "chunk-3", "chunk-4"}) {
+    // As the old cluster would have done ten minutes after the conversion.
+    const fs::path logs = fs::path(cluster.directory()) / name / "data/appends";
+    fs::remove_all(logs);
+    REQUIRE_EQ(cluster.control({"start", name}).exit_code, 0);
+  }
+  CHECK(comes_true([&] { return block().at("waits_for") == "nothing"; }));
+  CHECK((cluster.get("/small") == bytes));
+}
+
 TEST_CASE("a server that is given the lost cluster's id takes its chunk servers over") {
   const Cluster cluster({"--meta", "1", "--chunk", "3", "--policy", "rs-2-1"});
   const std::string bytes = noise(1'000'000, 1);

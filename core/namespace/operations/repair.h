@@ -101,4 +101,16 @@ struct AdoptShards {
   bool operator==(const AdoptShards&) const = default;
 };
 
+// An append log that was converted after its row was exported. The row becomes that of the
+// converted block, if these shards are as many as a conversion needs. Otherwise nothing changes.
+struct AdoptConversion {
+  uint64_t length = 0;             // of the block, as the shards' files say
+  std::vector<FoundShard> shards;  // of one block and generation
+  void describe(auto& fields) {
+    fields(1, "length", length);
+    fields(2, "shards", shards, limits::kShardsMax);
+  }
+  bool operator==(const AdoptConversion&) const = default;
+};
+
 }  // namespace dogfs::metadata

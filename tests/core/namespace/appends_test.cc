@@ -647,4 +647,50 @@ TEST_CASE("an answer to a repeated request to open is the answer that was given"
   CHECK((std::get<AppendOpened>(*again) == first));
 }
 
+AdoptConversion converted_elsewhere(BlockId block, uint64_t length, uint32_t shards = 6) {
+  AdoptConversion out{.length = length, .shards = {}};
+  for (uint32_t i = 0; i < shards; ++i)
+    out.shards.push_back({block, i, Generation(2), PlacementVersion(5), NodeId(i + 1), 9});
+  return out;
+}
+
+TEST_CASE(
+    "an open block is adopted as converted only if its row is old and the shards are enough") {
+  Appends fs;
+  const BlockId block = fs.begun("/log").block.block;
+  const auto adopts = [&](const AdoptConversion& found) {
+    REQUIRE(fs.lead(found));
+    fs.check_sound();
+    return !fs.last_block("/log").log;
+  };
+  CHECK_FALSE(adopts(converted_elsewhere(block, 100)));  // the log knows all about this block
+  REQUIRE(fs.lead(RaiseIncarnation{}));
+  CHECK_FALSE(adopts(converted_elsewhere(block, 100, 4)));
+  CHECK_FALSE(adopts(converted_elsewhere(block, 0)));
+  auto crowded = converted_elsewhere(block, 100);
+  crowded.shards[0].node = crowded.shards[1].node;
+  CHECK_FALSE(adopts(crowded));
+  CHECK(adopts(converted_elsewhere(block, 100, 5)));
+  CHECK_EQ(fs.last_block("/log").length, 100u);
+  CHECK_GT(fs.last_block("/log").placement_version.value, 5u);
+  fs.sweep();
+  CHECK_EQ(fs.last_block("/log").shards.size(), 5u);
+}
+
+TEST_CASE("a generation that was given up is adopted until its deletion is ordered") {
+  for (const bool ordered : {false, true}) {
+    Appends fs;
+    const BlockId block = fs.append("/log", 100).block.block;
+    REQUIRE(fs.lead(RaiseIncarnation{}));
+    for (const uint64_t attempt : {1, 2}) REQUIRE(fs.begin(block, attempt));
+    if (ordered) fs.sweep();
+    REQUIRE(fs.lead(converted_elsewhere(block, 99)));
+    CHECK(fs.last_block("/log").log);
+    REQUIRE(fs.lead(converted_elsewhere(block, 100)));
+    fs.check_sound();
+    fs.sweep();
+    CHECK_EQ(fs.last_block("/log").log, ordered);
+  }
+}
+
 }  // namespace dogfs::metadata

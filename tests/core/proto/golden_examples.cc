@@ -258,6 +258,13 @@ void add_background(Examples<Operation>& out, Distinct& next) {
                                                            .node = next,
                                                            .checksum = next}}});
   out.emplace_back("set_strategy", SetStrategy{placement::StrategyKind::kFirstHealthy});
+  out.emplace_back("adopt_conversion", AdoptConversion{.length = 77,
+                                                       .shards = {{.block = BlockId(5),
+                                                                   .index = 4,
+                                                                   .generation = Generation(2),
+                                                                   .placement = PlacementVersion(3),
+                                                                   .node = NodeId(6),
+                                                                   .checksum = 7}}});
 }
 
 LocatedBlock located(Distinct& next) {

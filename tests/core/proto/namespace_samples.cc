@@ -138,6 +138,10 @@ std::vector<metadata::StrayShard> strays(Random& random) {
 }
 
 Operation repair_operation(size_t kind, Random& random) {
+  if (kind == 48)
+    return metadata::AdoptConversion{
+        .length = number(random),
+        .shards = std::get<metadata::AdoptShards>(repair_operation(46, random)).shards};
   if (kind == 47)
     return metadata::SetStrategy{static_cast<placement::StrategyKind>(random.below(2))};
   if (kind == 46)
