@@ -1,5 +1,7 @@
 #include "nodes/gateway/memory_budget.h"
 
+#include <algorithm>
+
 namespace dogfs::nodes {
 namespace {
 
