@@ -182,6 +182,7 @@ Response apply(Tables& tables, const EntryContext& entry, const Rename& operatio
   if (to.entry && operation.no_replace) {
     return fail(Code::kExists, "{} is there already", shown(operation.to));
   }
+  if (operation.no_replace) TRY_VOID(check_not_hidden(tables, from, operation.from));
   if (operation.version) {
     TRY_VOID(check_version(tables, to.entry, *operation.version, operation.to));
   }

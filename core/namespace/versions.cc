@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/namespace/cluster_version.h"
 #include "core/namespace/files.h"
 #include "core/namespace/garbage.h"
 #include "core/namespace/locks.h"
@@ -52,6 +53,18 @@ Result<InodeId> place_of_former(Tables& tables, const EntryContext& entry,
 
 void keep_former(Tables& tables, const EntryContext& entry, InodeId place, const DentryRow& file) {
   tables.put(place, former_name(entry, 'b'), file);
+}
+
+Result<> check_not_hidden(const Tables& tables, const Resolved& former, std::string_view path) {
+  if (tables.settings().settings.cluster_version < kLocksVersion) return {};
+  if (!path.contains(kOwnObject)) return {};
+  const auto newest = tables.next_entry(former.parent(), "");
+  if (!newest || newest->name == former.name || newest->dentry.kind != EntryKind::kFile) return {};
+  const auto labels = tables.file(newest->dentry.file())->attributes.labels;
+  if (std::ranges::find(labels, kMarkerLabel, &Label::name) == labels.end()) return {};
+  return fail(Code::kExists,
+              "{} is a version behind a delete marker; remove the marker, or copy the version",
+              shown(path));
 }
 
 Response remove_version(Tables& tables, const EntryContext& entry, const Remove& operation,

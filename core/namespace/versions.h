@@ -29,6 +29,10 @@ Result<InodeId> place_of_former(Tables& tables, const EntryContext& entry,
 // Gives the file, which has no name by now, one there.
 void keep_former(Tables& tables, const EntryContext& entry, InodeId place, const DentryRow& file);
 
+// kExists: it is a former version, and the newest one is a marker. A move to a free name would
+// bring back what that marker removed.
+Result<> check_not_hidden(const Tables& tables, const Resolved& former, std::string_view path);
+
 // A removal that keeps. It leaves a marker also when there is no file.
 Response remove_version(Tables& tables, const EntryContext& entry, const Remove& operation,
                         const Resolved& target);

@@ -41,8 +41,9 @@ Task<s3::Result<>> drop(S3Call& call, metadata::Remove remove) {
   const auto removed = co_await call.client.remove(std::move(remove));
   if (!removed && removed.error().is(Code::kPrecondition))
     co_return s3::refuse(ErrorCode::kPreconditionFailed, "The object was replaced meanwhile");
-  if (!removed && !removed.error().is(Code::kNotFound))
-    co_return std::unexpected(translate(removed.error()));
+  if (!removed && removed.error().is(Code::kNotFound))
+    co_return s3::refuse(ErrorCode::kNoSuchKey, "The object was removed meanwhile");
+  CO_TRY_VOID(translate(removed));
   co_await prune(call, path);
   co_return s3::Result<>();
 }
@@ -148,6 +149,10 @@ namespace {
 
 constexpr int kVersionAttemptsMax = 16;  // others may change the same key
 
+std::unexpected<s3::Error> key_is_busy() {
+  return s3::refuse(ErrorCode::kSlowDown, "Others change this key all the time; try again");
+}
+
 struct KeyVersions {
   std::optional<FoundObject> latest;
   std::vector<FoundObject> former;
@@ -167,7 +172,7 @@ Task<s3::Result<KeyVersions>> read_versions(S3Call& call, std::string key) {
     return object ? object->file() : metadata::FileHandle();
   };
   CO_TRY(before, co_await latest_if_any(call, key));
-  for (int attempt = 1;; ++attempt) {
+  for (int i = 0; i < kVersionAttemptsMax; ++i) {
     CO_TRY(former, co_await former_versions(call, key));
     // Puts have overtaken it. They are left out, so that a busy key can be read, too.
     const auto overtaken = std::ranges::find(former, file_of(before), &FoundObject::file);
@@ -176,10 +181,11 @@ Task<s3::Result<KeyVersions>> read_versions(S3Call& call, std::string key) {
       co_return KeyVersions{std::move(before), std::move(former)};
     }
     CO_TRY(after, co_await latest_if_any(call, key));
-    if (file_of(after) == file_of(before) || attempt == kVersionAttemptsMax)
+    if (file_of(after) == file_of(before))
       co_return KeyVersions{std::move(before), std::move(former)};
     before = std::move(after);
   }
+  co_return key_is_busy();
 }
 
 }  // namespace
@@ -215,7 +221,7 @@ Task<s3::Result<FoundObject>> find_version(S3Call& call, std::string key, std::s
     if (whole && version_id(whole->attributes) == id)
       co_return FoundObject{found->path, std::move(whole->attributes)};
   }
-  co_return s3::refuse(ErrorCode::kSlowDown, "Others change this key all the time; try again");
+  co_return key_is_busy();
 }
 
 void Removal::add_to(http::Headers& headers) const {
@@ -243,15 +249,19 @@ namespace {
 // Nothing: the version was not where it had been a moment ago.
 using Attempt = std::optional<Removal>;
 
-// Of two who remove what hides a version, each may have seen the other's marker still there.
+// The newest version gets the key's path if nothing hides it any more. The metadata refuse that
+// when a marker has come in between.
 Task<s3::Result<>> uncover(S3Call& call, std::string key) {
+  s3::Result<> promoted;
   for (int i = 0; i < kVersionAttemptsMax; ++i) {
     CO_TRY(found, co_await read_versions(call, key));
-    if (found.latest || found.former.empty() || is_marker(found.former.front().attributes)) break;
+    if (found.latest || found.former.empty() || is_marker(found.former.front().attributes))
+      co_return s3::Result<>();
     CO_TRY(path, file_path(call, key));
-    if (co_await promote(call, found.former.front().path, std::move(path), std::nullopt)) break;
+    promoted = co_await promote(call, found.former.front().path, std::move(path), std::nullopt);
+    if (promoted) break;
   }
-  co_return s3::Result<>();
+  co_return promoted;
 }
 
 // The one before takes its place, if it is no marker.
@@ -268,18 +278,11 @@ Task<s3::Result<Attempt>> remove_current(S3Call& call, FoundObject latest,
   co_return std::unexpected(removed.error());
 }
 
-Task<s3::Result<Attempt>> remove_former(S3Call& call, std::string key, std::string id, bool latest,
+Task<s3::Result<Attempt>> remove_former(S3Call& call, std::string id,
                                         std::vector<FoundObject>& former) {
   const auto found = std::ranges::find_if(
       former, [&](const FoundObject& object) { return version_id(object.attributes) == id; });
   if (found == former.end()) co_return Removal{.version = id, .marker = false};  // it is done
-  const auto next = found + 1;
-  const bool was_latest = !latest && found == former.begin();
-  if (was_latest && next != former.end() && !is_marker(next->attributes)) {
-    CO_TRY(path, file_path(call, key));
-    const auto promoted = co_await promote(call, next->path, std::move(path), std::nullopt);
-    if (!promoted) co_return std::nullopt;
-  }
   const auto removed =
       co_await call.client.remove(metadata::Remove{.path = found->path, .forever = true});
   if (!removed && removed.error().is(Code::kNotFound)) co_return std::nullopt;
@@ -296,13 +299,14 @@ Task<s3::Result<Removal>> remove_one(S3Call& call, std::string key, std::string 
     auto& [latest, former] = found;
     const bool current = latest && version_id(latest->attributes) == id;
     CO_TRY(removed, current ? co_await remove_current(call, *latest, former)
-                            : co_await remove_former(call, key, id, latest.has_value(), former));
+                            : co_await remove_former(call, id, former));
     if (!removed) continue;
-    if (removed->marker || (current && !former.empty())) CO_TRY_VOID(co_await uncover(call, key));
+    // Also when the version was gone: the request may repeat one that was cut off here.
+    if (!former.empty() && (removed->marker || current || !latest))
+      CO_TRY_VOID(co_await uncover(call, key));
     co_return *removed;
   }
-  co_return s3::refuse(ErrorCode::kServiceUnavailable,
-                       "Others remove versions of this key all the time; try again");
+  co_return key_is_busy();
 }
 
 Task<s3::Result<Removal>> remove_key(S3Call& call, std::string key,

@@ -27,3 +27,18 @@ class Versions(S3Case):
         for _ in range(ROUNDS):
             self.remove_at_once([self.mark("/a"), self.mark("/a"), self.put("/a", "other")])
             self.assert_kept("/a")
+
+    def test_a_version_that_gets_a_marker_is_removed_all_the_same(self) -> None:
+        self.set_versioning()
+        for number in range(ROUNDS):
+            version = self.put(f"/{number}")
+            self.remove_at_once([f"/{number}", version])
+            self.ask("GET", version, status=404)
+
+    def test_a_new_marker_hides_what_the_removal_of_another_uncovers(self) -> None:
+        self.set_versioning()
+        for number in range(ROUNDS):
+            key = f"/{number}"
+            self.put(key)
+            self.remove_at_once([key, self.mark(key)])
+            self.ask("GET", key, status=404)
