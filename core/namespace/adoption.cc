@@ -10,14 +10,14 @@ namespace dogfs::metadata {
 namespace {
 
 // Ends the block where the lost log had ended it. Its replicas are not asked: they may be deleted.
-void seal_at(Tables& tables, const EntryContext& entry, BlockId id, uint64_t length) {
+Response seal_at(Tables& tables, const EntryContext& entry, BlockId id, uint64_t length) {
   const FileHandle file = tables.block(id)->append->file;
-  const Response reply = apply(tables, entry, BeginSeal{.file = file, .block = id});
+  Response reply = apply(tables, entry, BeginSeal{.file = file, .block = id});
   const auto* begun = reply ? std::get_if<SealBegun>(&*reply) : nullptr;
-  if (begun == nullptr) return;
+  if (begun == nullptr) return reply;
   FixAppend fix{.file = file, .block = id, .epoch = begun->epoch, .length = length, .holders = {}};
   for (const PlacedShard& replica : begun->block.shards) fix.holders.push_back(replica.index);
-  (void)apply(tables, entry, fix);  // the row tells the outcome
+  return apply(tables, entry, fix);
 }
 
 }  // namespace
@@ -97,7 +97,7 @@ bool is_complete(const Tables& tables, const AdoptConversion& found) {
   const bool fits = row.unsealed()
                         ? append.claimed <= found.length && found.length <= append.capacity
                         : found.length == row.length;
-  return fits && found.shards.size() >= append.target.min_shards();
+  return fits && found.shards.size() >= append.target.data_shards();
 }
 
 Response apply(Tables& tables, const EntryContext& entry, const AdoptConversion& operation) {
@@ -105,7 +105,7 @@ Response apply(Tables& tables, const EntryContext& entry, const AdoptConversion&
   CommitConversion commit{.block = operation.shards.front().block,
                           .generation = operation.shards.front().generation,
                           .shards = {}};
-  seal_at(tables, entry, commit.block, operation.length);
+  if (!seal_at(tables, entry, commit.block, operation.length)) return Done{};
   auto row = tables.block(commit.block);
   if (!row || row->state != BlockState::kSealed) return Done{};  // no file has bytes in it
   AppendRow& append = *row->append;
@@ -121,7 +121,7 @@ Response apply(Tables& tables, const EntryContext& entry, const AdoptConversion&
     commit.shards.push_back({.index = shard.index, .checksum = shard.checksum});
   }
   tables.put(commit.block, *row);
-  return apply(tables, entry, commit);
+  return commit_conversion(tables, commit, append.target.data_shards());
 }
 
 }  // namespace dogfs::metadata

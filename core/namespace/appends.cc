@@ -386,8 +386,8 @@ void mark_holders(std::vector<ShardRow>& shards, const std::vector<uint32_t>& ho
 }
 
 // The shards of the next generation as they will stand in the row.
-Result<std::vector<ShardRow>> committed(const AppendRow& append,
-                                        const CommitConversion& operation) {
+Result<std::vector<ShardRow>> committed(const AppendRow& append, const CommitConversion& operation,
+                                        uint32_t needed) {
   std::vector<ShardRow> shards;
   for (const NodeId node : append.next->nodes) shards.push_back({.node = node});
   uint32_t durable = 0;
@@ -401,9 +401,9 @@ Result<std::vector<ShardRow>> committed(const AppendRow& append,
     shards[shard.index].checksum = shard.checksum;
     ++durable;
   }
-  if (durable >= append.target.min_shards()) return shards;
+  if (durable >= needed) return shards;
   return fail(Code::kPrecondition, "only {1} shards of block {0} are stored safely; {2} needs {3}",
-              operation.block, durable, append.target.text(), append.target.min_shards());
+              operation.block, durable, append.target.text(), needed);
 }
 
 }  // namespace
@@ -534,6 +534,11 @@ Response apply(Tables& tables, const EntryContext&, const BeginConversion& opera
 }
 
 Response apply(Tables& tables, const EntryContext&, const CommitConversion& operation) {
+  return commit_conversion(tables, operation, std::nullopt);
+}
+
+Response commit_conversion(Tables& tables, const CommitConversion& operation,
+                           std::optional<uint32_t> needed) {
   auto block = tables.block(operation.block);
   if (!block || block->is_garbage()) {
     return fail(Code::kNotFound, "block {} was removed", operation.block);
@@ -547,7 +552,7 @@ Response apply(Tables& tables, const EntryContext&, const CommitConversion& oper
                 operation.block, block->generation, operation.generation);
   }
   AppendRow& append = *block->append;
-  TRY(shards, committed(append, operation));
+  TRY(shards, committed(append, operation, needed.value_or(append.target.min_shards())));
   append.former.insert(append.former.begin(), FormerRow{.generation = block->generation,
                                                         .ordered = false,
                                                         .shards = std::move(block->shards),

@@ -372,10 +372,10 @@ Result<> check_known(const Contents& all) {
   return {};
 }
 
-Result<> check_blocks(const Contents& all, uint32_t inline_bytes) {
+Result<> check_blocks(const Contents& all, const ClusterSettings& settings) {
   References references;
   for (const auto& [file, row] : all.files) {
-    TRY_VOID(check_extents(all, file, row, inline_bytes, references));
+    TRY_VOID(check_extents(all, file, row, settings.inline_bytes, references));
   }
   TRY_VOID(check_referrers(all, references));
   TRY_VOID(check_known(all));
@@ -388,8 +388,9 @@ Result<> check_blocks(const Contents& all, uint32_t inline_bytes) {
     if (all.garbage.contains(id) != block.is_garbage()) {
       return broken("block {} and the outbox disagree", id);
     }
-    const size_t needed =
-        block.has_log() ? append_seal_quorum(block.shards.size()) : block.policy.min_shards();
+    const bool may_be_adopted = incarnation_of(id) < settings.incarnation;
+    const size_t shards = may_be_adopted ? block.policy.data_shards() : block.policy.min_shards();
+    const size_t needed = block.has_log() ? append_seal_quorum(block.shards.size()) : shards;
     const bool lacks_shards = block.durable_shards() + block.lost_shards() < needed;
     if (block.state == BlockState::kSealed && lacks_shards) {
       return broken("block {} is sealed with {} durable shards", id, block.durable_shards());
@@ -467,7 +468,7 @@ Result<bool> check_kind(const Contents& all, const Tables& tables, uint64_t kind
       TRY_VOID(check_packs(all, tables));
       return true;
     case 1: TRY_VOID(check_files(all)); return true;
-    case 2: TRY_VOID(check_blocks(all, tables.settings().settings.inline_bytes)); return true;
+    case 2: TRY_VOID(check_blocks(all, tables.settings().settings)); return true;
     case 3: TRY_VOID(check_ids(all, tables)); return true;
     case 4: TRY_VOID(check_outbox(all, tables)); return true;
     default: return false;

@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include "core/base/limits.h"
+#include "core/namespace/adoption.h"
 #include "core/namespace/cluster_version.h"
 
 namespace dogfs::nodes {
@@ -22,6 +23,14 @@ Duration shortened(Duration grace, Duration least, int64_t free_percent) {
   if (free_percent >= kPlentyPercent || grace <= least) return grace;
   const int64_t above = std::max(free_percent, kScarcePercent) - kScarcePercent;
   return least + (grace - least) / (kPlentyPercent - kScarcePercent) * above;
+}
+
+// This cluster's first attempt to convert an imported block has the generation of the old
+// cluster's, whose shards may be all that is left. They stay until the block is converted.
+bool awaits_adoption(const metadata::Tables& tables, BlockId block, Generation generation) {
+  return generation == metadata::kLogGeneration.next() &&
+         metadata::is_converted_since(
+             tables, {.block = block, .generation = generation, .placement = {}, .node = {}});
 }
 
 }  // namespace
@@ -104,7 +113,9 @@ Task<> Deletion::find_formers(Found& found) {
     for (const auto& former : page) {
       if (former.ordered) {
         sort_out(former.name.block, former.shards, found);
-      } else if (is_due({.name = former.name,
+      } else if (!awaits_adoption(group_.state().tables(), former.name.block,
+                                  former.name.generation) &&
+                 is_due({.name = former.name,
                          .clock = former.clock,
                          .grace = options_.grace,
                          .shards = former.shards},

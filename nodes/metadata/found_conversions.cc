@@ -6,6 +6,7 @@ namespace dogfs::nodes {
 namespace {
 
 constexpr Duration kOtherReportsWithin = std::chrono::seconds(3);
+constexpr Duration kLateServersWithin = std::chrono::seconds(15);
 
 // A move leaves a copy behind for a while: of two, the later placement counts.
 std::vector<metadata::FoundShard> one_of_each(const metadata::Tables& tables,
@@ -47,6 +48,8 @@ std::vector<metadata::AdoptConversion> FoundConversions::due(const metadata::Tab
     if (now - found.since < kOtherReportsWithin) continue;
     metadata::AdoptConversion one{.length = name.length,
                                   .shards = one_of_each(tables, found.shards)};
+    const uint32_t safe = tables.block(name.block)->append->target.min_shards();
+    if (one.shards.size() < safe && now - found.since < kLateServersWithin) continue;
     if (metadata::is_complete(tables, one)) out.push_back(std::move(one));
   }
   return out;

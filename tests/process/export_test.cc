@@ -112,11 +112,13 @@ TEST_CASE("an export is good after the open pack of its small files was converte
   const std::string holder = block().at("shards").at(1).at("server");
   cluster.kill(holder);  // which has the pack sealed
   REQUIRE(comes_true([&] { return block().at("waits_for") == "nothing"; }));
+  const std::string lost_too = block().at("shards").at(0).at("server");
 
   REQUIRE_EQ(cluster.control({"down"}).exit_code, 0);
   found_anew(cluster);
   REQUIRE_EQ(cluster.dogfs({"admin", "import", text}).exit_code, 0);
   for (const char* name : {"chunk-1", "chunk-2", "chunk-3", "chunk-4"}) {
+    if (name == lost_too) continue;
     // As the old cluster would have done ten minutes after the conversion.
     const fs::path logs = fs::path(cluster.directory()) / name / "data/appends";
     fs::remove_all(logs);

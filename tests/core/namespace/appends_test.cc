@@ -665,16 +665,16 @@ TEST_CASE(
   };
   CHECK_FALSE(adopts(converted_elsewhere(block, 100)));  // the log knows all about this block
   REQUIRE(fs.lead(RaiseIncarnation{}));
-  CHECK_FALSE(adopts(converted_elsewhere(block, 100, 4)));
+  CHECK_FALSE(adopts(converted_elsewhere(block, 100, 3)));
   CHECK_FALSE(adopts(converted_elsewhere(block, 0)));
   auto crowded = converted_elsewhere(block, 100);
   crowded.shards[0].node = crowded.shards[1].node;
   CHECK_FALSE(adopts(crowded));
-  CHECK(adopts(converted_elsewhere(block, 100, 5)));
+  CHECK(adopts(converted_elsewhere(block, 100, 4)));
   CHECK_EQ(fs.last_block("/log").length, 100u);
   CHECK_GT(fs.last_block("/log").placement_version.value, 5u);
   fs.sweep();
-  CHECK_EQ(fs.last_block("/log").shards.size(), 5u);
+  CHECK_EQ(fs.last_block("/log").shards.size(), 4u);
 }
 
 TEST_CASE("a generation that was given up is adopted until its deletion is ordered") {
