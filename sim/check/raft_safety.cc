@@ -24,6 +24,7 @@ std::optional<Term> RaftSafety::Mirror::term_at(uint64_t index) const {
 void RaftSafety::started(const raft::Member& member) { mirrors_.erase(member); }
 
 void RaftSafety::stepped(const Seen& seen, const raft::Log& log) {
+  terms_[seen.member] = seen.term;
   note_log(seen.member, log);
   note_snapshot(seen.member, log.snapshot().last);
   if (seen.role == raft::Role::kLeader) note_leader(seen, log);
@@ -35,13 +36,13 @@ void RaftSafety::note_leader(const Seen& seen, const raft::Log& log) {
     violations_.add(Oracle::kElectionSafety, "term {} has two leaders, {} and {}", seen.term,
                     known->second, seen.member);
   if (!is_new) return;
-  // Section 5.4: by log matching the newest committed entry of an earlier term stands for all
+  // Section 5.4: by log matching the newest entry committed in an earlier term stands for all
   // before it; a few more are looked at in case log matching itself is broken.
   constexpr int kLookBack = 64;
   int looked_at = 0;
   for (size_t i = ledger_.size(); i-- > 0 && looked_at < kLookBack;) {
     const auto& entry = ledger_[i];
-    if (!entry || entry->term >= seen.term) continue;
+    if (!entry || committed_in_[i] >= seen.term) continue;
     if (entry->index < log.first_index()) break;
     ++looked_at;
     if (log.term_at(entry->index) == entry->term) continue;
@@ -108,6 +109,8 @@ void RaftSafety::committed(const raft::Member& member, const raft::Entry& entry)
   }
   if (ledger_.size() < index) ledger_.resize(index);
   auto& known = ledger_[index - 1];
+  committed_in_.resize(ledger_.size());
+  if (!known) committed_in_[index - 1] = std::max(entry.term, terms_[member]);
   if (!known) known = entry;
   if (known->term == entry.term && known->kind == entry.kind && known->payload == entry.payload)
     return;

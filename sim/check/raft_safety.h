@@ -65,6 +65,8 @@ class RaftSafety {
   std::map<std::pair<LogIndex, Term>, Known> entries_;
   std::map<raft::Member, Mirror> mirrors_;
   std::vector<std::optional<raft::Entry>> ledger_;
+  std::vector<Term> committed_in_;  // beside the ledger: the term of who first committed each
+  std::map<raft::Member, Term> terms_;
   std::vector<uint64_t> digests_;
 };
 

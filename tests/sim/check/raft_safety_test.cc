@@ -116,6 +116,17 @@ TEST_CASE("a leader without a committed entry of an earlier term is incomplete")
   CHECK_EQ(watched.violations.count(Oracle::kLeaderCompleteness), 2);
 }
 
+TEST_CASE("a leader that wakes late may lack what was committed in a later term") {
+  Watched watched;
+  const auto log = log_of({1, 1, 3});
+  watched.step(1, 3, log, Role::kLeader);
+  for (const uint64_t index : {1, 2, 3}) watched.commit(1, log, index);
+  watched.step(2, 2, log_of({1, 2}), Role::kLeader);
+  CHECK_EQ(watched.violations.count(Oracle::kLeaderCompleteness), 0);
+  watched.step(3, 4, log_of({1}), Role::kLeader);
+  CHECK_EQ(watched.violations.count(Oracle::kLeaderCompleteness), 1);
+}
+
 TEST_CASE("two digests at one index are told") {
   Watched watched;
   watched.safety.applied(member(1), LogIndex(9), 1);
