@@ -12,6 +12,8 @@ namespace dogfs::nodes {
 namespace {
 
 constexpr size_t kEarlierLivesMax = 64;
+constexpr int kBookReadsMax = 10;
+constexpr Duration kReadBookAgain = std::chrono::milliseconds(100);
 constexpr std::array<std::string_view, 5> kOwnWords{"unknown", "blank", "begun", "told", "copy"};
 
 std::string_view take_word(std::string_view& line) {
@@ -31,7 +33,12 @@ T take_number(std::string_view& line, int base) {
 }  // namespace
 
 Task<Result<void>> StartBook::read() {
-  const auto read = co_await read_small_file(env_, kStartsFile);
+  auto read = co_await read_small_file(env_, kStartsFile);
+  // Without the book the others take this directory for a copy: one failed read must not do that.
+  for (int i = 1; i < kBookReadsMax && !read && read.error().is(Code::kIo); ++i) {
+    co_await env_.sleep(kReadBookAgain);
+    read = co_await read_small_file(env_, kStartsFile);
+  }
   if (!read && is_shortage(read.error())) co_return fail(read.error());
   if (!read) co_return Result<void>();
   std::string_view text = *read;
