@@ -205,6 +205,9 @@ Result<> check_understands(const Node& node, uint32_t version) {
 Result<> check_blank(const ClusterMap& map, const RegisterNode& operation,
                      std::string_view directories) {
   const Node* known = map.find(operation.name);
+  // A server that stays away counts as gone by nobody's word, and its disk may still be there.
+  for (const auto& [id, node] : map.nodes())
+    if (known == nullptr && node.name == operation.name) known = &node;
   if (operation.node || known == nullptr || known->store == operation.store) return {};
   if (known->kind != NodeKind::kChunk) return {};  // the entry refuses it
   return fail(Code::kPrecondition,

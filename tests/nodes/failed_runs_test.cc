@@ -15,9 +15,11 @@ namespace {
 // asked for its own place with a blank directory was back, and the newcomer awaited for ever.
 // 364: a repair was checked by a second one, from sources that could not be read. 16: a cluster
 // that was too small was told as a condition that did not hold. 295: a listing missed the object of
-// a directory that had just been made anew.
+// a directory that had just been made anew. 1550, 3368: one failed read made a sound directory a
+// restored copy. 3504: a blank directory took the name of a server that had just come to count as
+// gone.
 TEST_CASE("drawn runs that failed once pass") {
-  for (const uint64_t seed : {250, 527, 815, 895, 972, 1455, 364, 16, 295}) {
+  for (const uint64_t seed : {250, 527, 815, 895, 972, 1455, 364, 16, 295, 1550, 3368, 3504}) {
     const RunResult result = run_scenario(draw_scenario(seed), seed, {});
     CAPTURE(seed);
     for (const Violation& violation : result.violations)
