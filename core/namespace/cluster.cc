@@ -306,7 +306,10 @@ Response apply(Tables& tables, const EntryContext&, const RegisterNode& operatio
   if (known == nullptr && is_forgotten(tables, operation)) {
     return bring_back(tables, operation, node_of(operation, operation.node, NodeState::kLive));
   }
-  if (same_name != nullptr && known != same_name) {
+  // Whose name it is shows when an import has ended. Until then add_node has the server wait.
+  const bool waits =
+      known == nullptr && tables.settings().importing && operation.kind == NodeKind::kChunk;
+  if (same_name != nullptr && known != same_name && !waits) {
     return fail(Code::kExists, "the name {} belongs to node {}", operation.name, same_name->id);
   }
   if (known == nullptr) return add_node(tables, operation, nullptr);

@@ -94,10 +94,15 @@ TEST_CASE("an export is good after every shard has moved to a server that it doe
   for (const char* name : {"meta-1", "meta-2", "meta-3"}) cluster.kill(name);
   found_anew(cluster);
   REQUIRE_EQ(cluster.dogfs({"admin", "import", text}).exit_code, 0);
-  CHECK(comes_true([&] {
-    const auto status = cluster.dogfs({"status", "--json"});
-    return status.out.contains("SERVER_DEAD") && status.lines().at(0).at("blocks_to_repair") == 0;
-  }));
+  Outcome said;
+  const auto ask = [&](const Arguments& words) {
+    return (said = cluster.dogfs(words)).lines().at(0);
+  };
+  const bool adopted =
+      comes_true([&] { return ask({"status", "--json"}).dump().contains("SERVER_DEAD"); }) &&
+      comes_true([&] { return ask({"why", "/file", "--json"}).at("there") == 3; }) &&
+      comes_true([&] { return ask({"status", "--json"}).at("blocks_to_repair") == 0; });
+  CHECK_MESSAGE(adopted, said.out);
   CHECK((cluster.get("/file") == bytes));
 }
 

@@ -212,6 +212,20 @@ TEST_CASE("only a new cluster of the same id takes an import, and serves nothing
   CHECK_EQ(outcome(fresh.lead(exported)), "unavailable");
 }
 
+TEST_CASE("a server that replaced an exported one waits for the end of the import") {
+  OldCluster old;
+  const Export all = export_all(old.machine);
+  ClusterFixture fresh(0);
+  REQUIRE(fresh.ask(all.settings));
+  REQUIRE(fresh.ask(ImportRows{.rows = all.rows}));
+  RegisterNode successor = ClusterFixture::server(1);
+  successor.node = NodeId(limits::kFirstAssignedNode + 6);
+  successor.store = StoreId(4242);
+  CHECK_EQ(outcome(fresh.lead(successor)), "unavailable");
+  REQUIRE(finish(fresh, all.rows.size()));
+  CHECK_EQ(outcome(fresh.lead(successor)), "ok");
+}
+
 TEST_CASE("an import that was cut off is done again, and mixes with no other export") {
   OldCluster old;
   fill(old);
