@@ -205,7 +205,7 @@ Result<> check_understands(const Node& node, uint32_t version) {
 Result<> check_blank(const ClusterMap& map, const RegisterNode& operation,
                      std::string_view directories) {
   const Node* known = map.find(operation.name);
-  // A server that stays away counts as gone by nobody's word, and its disk may still be there.
+  // Gone servers count, too: the leader declares them gone by itself, and their disks may return.
   for (const auto& [id, node] : map.nodes())
     if (known == nullptr && node.name == operation.name) known = &node;
   if (operation.node || known == nullptr || known->store == operation.store) return {};
@@ -306,7 +306,7 @@ Response apply(Tables& tables, const EntryContext&, const RegisterNode& operatio
   if (known == nullptr && is_forgotten(tables, operation)) {
     return bring_back(tables, operation, node_of(operation, operation.node, NodeState::kLive));
   }
-  // Whose name it is shows when an import has ended. Until then add_node has the server wait.
+  // During an import the name may be that of a replaced server; add_node says to try again.
   const bool waits =
       known == nullptr && tables.settings().importing && operation.kind == NodeKind::kChunk;
   if (same_name != nullptr && known != same_name && !waits) {

@@ -19,7 +19,7 @@ class Tables;
 // - every block is referred to by exactly one extent, or by just the files that its set of
 // referrers
 //   names, or is garbage that the outbox names; extents are contiguous and, once published, lie in
-//   blocks sealed at min_shards or more;
+//   blocks sealed at min_shards or more (k, if older than the last import or recovery);
 // - what every directory holds is what a walk finds;
 // - no two shards of a block are on one server;
 // - ids lie below the counters of their slot;

@@ -102,7 +102,7 @@ struct AdoptShards {
 };
 
 // An append log that was converted after its row was exported. The row becomes that of the
-// converted block, if these shards are as many as a conversion needs. Otherwise nothing changes.
+// converted block, if these shards are enough to read it. Otherwise nothing changes.
 struct AdoptConversion {
   uint64_t length = 0;             // of the block, as the shards' files say
   std::vector<FoundShard> shards;  // of one block and generation
