@@ -127,8 +127,8 @@ void judge_servers(const GroupView& group, const ClusterStatus& status, Findings
   if (!silent.empty())
     out.push_back(
         {"SERVER_SILENT", false,
-         fmt::format("chunk servers that have been silent for some seconds: {}", joined(silent)),
-         "wait some seconds"});
+         fmt::format("chunk servers that do not answer: {}", joined(silent)),
+         "wait some seconds; if it lasts, check that they run and can be reached from here"});
   if (!full.empty())
     out.push_back({"SPACE_LOW", false, fmt::format("nearly full: {}", joined(full)),
                    "remove files, or add disks or chunk servers"});

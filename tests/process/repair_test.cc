@@ -65,11 +65,6 @@ void wait_until_healthy(const Cluster& cluster) {
   CHECK_EQ(outcome.exit_code, 0);
 }
 
-// A server that was killed is missed after some moments.
-void wait_until_missed(const Cluster& cluster) {
-  CHECK(comes_true([&] { return health(cluster).at("healthy") == false; }));
-}
-
 }  // namespace
 
 TEST_CASE("what a lost chunk server had is made anew on the others") {
@@ -77,7 +72,6 @@ TEST_CASE("what a lost chunk server had is made anew on the others") {
   const Stored stored = store_files(cluster);
   wait_until_healthy(cluster);
   lose(cluster, "chunk-2");
-  wait_until_missed(cluster);
   wait_until_healthy(cluster);
   CHECK_GT(health(cluster).at("blocks_repaired"), 0);
   check_without_two(cluster, stored);
@@ -99,6 +93,19 @@ TEST_CASE("all chunk servers are wiped one after the other, each once ok-to-stop
   }
   wait_until_healthy(cluster);
   check_all(cluster, stored);
+}
+
+TEST_CASE("status and ok-to-stop know of a stopped server before the leader misses it") {
+  const Cluster cluster({"--chunk", "4", "--policy", "rs-2-2"});
+  store_files(cluster);
+  wait_until_healthy(cluster);
+  CHECK_EQ(cluster.dogfs({"admin", "ok-to-stop", "chunk-3"}).exit_code, 0);
+  cluster.kill("chunk-1");
+  cluster.kill("chunk-2");
+  const Outcome third = cluster.dogfs({"admin", "ok-to-stop", "chunk-3"});
+  CHECK(finds(health(cluster), "SERVER_SILENT"));
+  CHECK_EQ(third.exit_code, 4);
+  CHECK(third.err.contains("could not be read"));
 }
 
 TEST_CASE("a chunk server is emptied, and then removed") {
@@ -130,7 +137,6 @@ TEST_CASE("a small file whose open pack loses two of its three servers is repair
   const auto block = [&] { return cluster.dogfs({"why", "/small", "--json"}).lines().at(0); };
   const auto copies = block().at("shards");
   for (const size_t i : {1, 2}) lose(cluster, copies.at(i).at("server"));
-  wait_until_missed(cluster);
   CHECK(comes_true([&] { return finds(health(cluster), "BLOCKS_AT_RISK"); }));
   wait_until_healthy(cluster);
   CHECK_EQ(block().at("there"), 4);

@@ -242,13 +242,15 @@ Task<Result<void>> remove(Session session, AdminRequest request) {
                    request.member);
   if (!chunk) co_return co_await change(session, std::move(request));
   if (request.dry_run)
-    co_return co_await tell_whether_to_stop(session.admin, session.output, {request.member});
+    co_return co_await tell_whether_to_stop(session.env, session.client, session.admin,
+                                            session.output, {request.member});
   co_return co_await remove_chunk_server(session.admin, session.output, request.member,
                                          request.lost);
 }
 
 Task<Result<void>> ok_to_stop(Session session, AdminRequest request) {
-  return tell_whether_to_stop(session.admin, session.output, std::move(request.servers));
+  return tell_whether_to_stop(session.env, session.client, session.admin, session.output,
+                              std::move(request.servers));
 }
 
 Task<Result<void>> drain_servers(Session session, AdminRequest request) {

@@ -5,10 +5,12 @@
 #include <nlohmann/json.hpp>
 
 #include "core/env/env.h"
+#include "nodes/client/client.h"
 #include "nodes/client/group_admin.h"
 #include "tools/dogfs/entry_text.h"
 #include "tools/dogfs/output.h"
 #include "tools/dogfs/quantity.h"
+#include "tools/dogfs/server_probe.h"
 
 namespace dogfs::tool {
 namespace {
@@ -140,11 +142,29 @@ Task<bool> names_a_disk(GroupAdmin& admin, std::vector<std::string> names) {
   co_return !servers && servers.error().is(Code::kNotFound);
 }
 
+// Servers that have just stopped count as stopping together with the named ones.
+Task<Result<ServersView>> effect_of_stop(Env& env, nodes::Client& client, GroupAdmin& admin,
+                                         Output& output, std::vector<std::string> servers) {
+  // The map first: a server that turns suspect in between is then probed, or known to the answer.
+  CO_TRY(status, co_await client.cluster_status());
+  CO_TRY(named, co_await admin.change_servers(servers, Action::kTell));
+  const size_t count = servers.size();
+  for (const NodeId silent : co_await probe_chunk_servers(env, admin.connections(), status.map)) {
+    if (std::ranges::count(named.servers, silent, &ServersView::Server::node) > 0) continue;
+    servers.push_back(status.map.find(silent)->name);
+    output.line(printable(servers.back()) + " does not answer, and counts as stopped");
+  }
+  if (servers.size() == count) co_return named;
+  CO_TRY(together, co_await admin.change_servers(std::move(servers), Action::kTell));
+  together.servers = std::move(named.servers);
+  co_return together;
+}
+
 }  // namespace
 
-Task<Result<void>> tell_whether_to_stop(GroupAdmin& admin, Output& output,
-                                        std::vector<std::string> servers) {
-  CO_TRY(view, co_await admin.change_servers(std::move(servers), Action::kTell));
+Task<Result<void>> tell_whether_to_stop(Env& env, nodes::Client& client, GroupAdmin& admin,
+                                        Output& output, std::vector<std::string> servers) {
+  CO_TRY(view, co_await effect_of_stop(env, client, admin, output, std::move(servers)));
   show_servers(output, view);
   if (view.unreadable > 0)
     co_return fail(Code::kPrecondition,

@@ -13,16 +13,17 @@ class Env;
 }
 
 namespace dogfs::nodes {
+class Client;
 class GroupAdmin;
-}
+}  // namespace dogfs::nodes
 
 namespace dogfs::tool {
 
 class Output;
 
 // kPrecondition when data could not be read, or nothing stored, with all of them stopped.
-Task<Result<void>> tell_whether_to_stop(nodes::GroupAdmin& admin, Output& output,
-                                        std::vector<std::string> servers);
+Task<Result<void>> tell_whether_to_stop(Env& env, nodes::Client& client, nodes::GroupAdmin& admin,
+                                        Output& output, std::vector<std::string> servers);
 
 struct DrainRequest {
   std::vector<std::string> servers;

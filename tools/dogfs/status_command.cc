@@ -1,5 +1,6 @@
 #include "tools/dogfs/status_command.h"
 
+#include <algorithm>
 #include <memory>
 
 #include <nlohmann/json.hpp>
@@ -12,6 +13,7 @@
 #include "tools/dogfs/entry_text.h"
 #include "tools/dogfs/output.h"
 #include "tools/dogfs/quantity.h"
+#include "tools/dogfs/server_probe.h"
 
 namespace dogfs::tool {
 namespace {
@@ -32,9 +34,14 @@ struct Health {
   std::vector<Finding> findings;
 };
 
-Task<Result<Health>> examine(nodes::Client& client, nodes::GroupAdmin& admin) {
+Task<Result<Health>> examine(Env& env, nodes::Client& client, nodes::GroupAdmin& admin) {
   CO_TRY(group, co_await admin.view());
   CO_TRY(status, co_await client.cluster_status());
+  for (const NodeId silent : co_await probe_chunk_servers(env, admin.connections(), status.map)) {
+    const auto report = std::ranges::find(group.disks, silent, &proto::DiskReports::node);
+    if (report != group.disks.end() && report->dead) continue;  // the leader knows more
+    CO_TRY_VOID(status.map.set_state(silent, placement::NodeState::kSuspect));
+  }
   auto found = nodes::findings(group, status);
   co_return Health{std::move(group), std::move(status), std::move(found)};
 }
@@ -78,8 +85,9 @@ void show(Output& output, const Health& health) {
   }
 }
 
-Task<Result<void>> show_once(Output& output, nodes::Client& client, nodes::GroupAdmin& admin) {
-  CO_TRY(health, co_await examine(client, admin));
+Task<Result<void>> show_once(Env& env, Output& output, nodes::Client& client,
+                             nodes::GroupAdmin& admin) {
+  CO_TRY(health, co_await examine(env, client, admin));
   show(output, health);
   co_return Result<void>();
 }
@@ -87,7 +95,7 @@ Task<Result<void>> show_once(Output& output, nodes::Client& client, nodes::Group
 Task<Result<void>> wait_until_healthy(Env& env, Output& output, nodes::Client& client,
                                       nodes::GroupAdmin& admin, std::optional<Instant> end) {
   for (;;) {
-    const auto health = co_await examine(client, admin);
+    const auto health = co_await examine(env, client, admin);
     const bool healthy = health && health->findings.empty();
     const bool over = end && env.now() >= *end;
     if (health && (healthy || over)) show(output, *health);
@@ -100,7 +108,8 @@ Task<Result<void>> wait_until_healthy(Env& env, Output& output, nodes::Client& c
 
 Task<Result<void>> answer(Context context, nodes::GroupAdmin& admin, StatusRequest request,
                           std::optional<uint64_t> timeout) {
-  if (request.wait.empty()) co_return co_await show_once(context.output, context.client, admin);
+  if (request.wait.empty())
+    co_return co_await show_once(context.env, context.output, context.client, admin);
   std::optional<Instant> end;
   if (timeout) end = context.env.now() + std::chrono::seconds(*timeout);
   co_return co_await wait_until_healthy(context.env, context.output, context.client, admin, end);
