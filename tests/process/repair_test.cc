@@ -143,6 +143,14 @@ TEST_CASE("a small file whose open pack loses two of its three servers is repair
   CHECK((cluster.get("/small") == bytes));
 }
 
+TEST_CASE("files can be read after the loss of a zone") {
+  const Cluster cluster({"--chunk", "6", "--zones", "2", "--policy", "rep-2"});
+  const Stored stored = store_files(cluster);
+  CHECK(cluster.dogfs({"admin", "export", "-"}).out.contains("zone-2"));
+  for (const char* server : {"chunk-1", "chunk-3", "chunk-5"}) lose(cluster, server);
+  check_all(cluster, stored);
+}
+
 TEST_CASE("status tells of blocks that are lost for good") {
   const Cluster cluster({"--chunk", "3", "--policy", "rs-2-1"});
   const Stored stored = store_files(cluster);

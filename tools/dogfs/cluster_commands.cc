@@ -24,6 +24,7 @@ struct ClusterRequest {
   std::optional<uint32_t> metadata;
   std::optional<uint32_t> chunk;
   std::optional<uint32_t> disks;
+  std::optional<uint32_t> zones;
   std::optional<uint64_t> block;
   std::optional<uint32_t> inline_bytes;
   std::optional<std::string> policy;
@@ -51,6 +52,7 @@ Result<void> check_same(const ClusterRequest& request, const LocalCluster& clust
   for (const auto& node : cluster.nodes()) ++(node.metadata() ? metadata : chunk);
   if (request.metadata.value_or(metadata) == metadata && request.chunk.value_or(chunk) == chunk &&
       request.disks.value_or(cluster.disks()) == cluster.disks() &&
+      request.zones.value_or(cluster.zones()) == cluster.zones() &&
       request.block.value_or(cluster.block_bytes()) == cluster.block_bytes() &&
       request.policy.value_or(cluster.policy()) == cluster.policy())
     return {};
@@ -73,6 +75,7 @@ Result<LocalCluster> create(const ClusterRequest& request, const std::filesystem
   shape.metadata = request.metadata.value_or(shape.metadata);
   shape.chunk = request.chunk.value_or(shape.chunk);
   shape.disks = request.disks.value_or(shape.disks);
+  shape.zones = request.zones.value_or(shape.zones);
   shape.block_bytes = request.block.value_or(shape.block_bytes);
   shape.inline_bytes = request.inline_bytes;
   if (!request.rebuild_after.empty()) {
@@ -194,6 +197,8 @@ void add_cluster_commands(CLI::App& app, Output& output) {
                             "Chunk servers of a new cluster, else 6");
   start_all.app->add_option("--disks", start_all.request->disks,
                             "Data directories of each chunk server (1)");
+  start_all.app->add_option("--zones", start_all.request->zones,
+                            "Zones of a new cluster, which the chunk servers join in turn");
   start_all.app
       ->add_option("--block", start_all.request->block,
                    "Bytes of a block of a new cluster, as in 16MiB (64MiB)")

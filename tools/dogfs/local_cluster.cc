@@ -1,5 +1,6 @@
 #include "tools/dogfs/local_cluster.h"
 
+#include <algorithm>
 #include <chrono>
 #include <cstdlib>
 #include <fstream>
@@ -134,6 +135,7 @@ Result<LocalCluster> LocalCluster::create(const fs::path& directory,
   cluster.cluster_ = ClusterId(random_id());
   cluster.policy_ = shape.policy;
   cluster.disks_ = shape.disks;
+  cluster.zones_ = shape.zones;
   cluster.inline_bytes_ = shape.inline_bytes;
   cluster.rebuild_after_seconds_ = shape.rebuild_after_seconds;
   cluster.block_bytes_ = shape.block_bytes == 0 ? limits::kBlockBytesDefault : shape.block_bytes;
@@ -162,6 +164,7 @@ Result<void> LocalCluster::save() const {
   json shape{{"format", kFormat}, {"cluster", fmt::format("{:016x}", cluster_.value)},
              {"policy", policy_}, {"block_bytes", block_bytes_},
              {"disks", disks_},   {"nodes", nodes}};
+  if (zones_ > 0) shape["zones"] = zones_;
   if (inline_bytes_) shape["inline_bytes"] = *inline_bytes_;
   if (rebuild_after_seconds_) shape["rebuild_after_seconds"] = *rebuild_after_seconds_;
   if (home_) shape["home"] = to_json(*home_);
@@ -206,6 +209,7 @@ Result<LocalCluster> LocalCluster::read(const fs::path& directory) {
     cluster.policy_ = value.at("policy");
     cluster.block_bytes_ = value.at("block_bytes");
     cluster.disks_ = value.value("disks", uint32_t{1});
+    cluster.zones_ = value.value("zones", 0u);
     if (value.contains("inline_bytes"))
       cluster.inline_bytes_ = value.at("inline_bytes").get<uint32_t>();
     if (value.contains("rebuild_after_seconds"))
@@ -341,6 +345,11 @@ Result<void> LocalCluster::write_server_config(const LocalNode& node, bool repla
               {"metadata", peers}};
   if (const auto more = more_directories(node); !more.empty()) config["more_data"] = more;
   if (!moved_.empty()) config["moved"] = moved_json(moved_);
+  if (zones_ > 0 && !node.metadata()) {
+    const auto place = std::ranges::find(nodes_, node.name, &LocalNode::name) - nodes_.begin();
+    config["zone"] =
+        fmt::format("zone-{}", (static_cast<size_t>(place) - peers.size()) % zones_ + 1);
+  }
   if (replace_lost && !node.metadata()) config["replace_lost"] = true;
   if (node.metadata()) {
     config["id"] = node.id.value;

@@ -39,6 +39,7 @@ struct LocalClusterShape {
   uint32_t metadata = 3;
   uint32_t chunk = 6;
   uint32_t disks = 1;  // data directories of each chunk server
+  uint32_t zones = 0;  // 0: each chunk server is a zone of its own
   std::string policy = "rs-4-2";
   uint64_t block_bytes = 0;                       // 0: the default
   std::optional<uint32_t> inline_bytes;           // files up to here live in their inode
@@ -64,6 +65,7 @@ class LocalCluster {
   ClusterId cluster() const { return cluster_; }
   const std::string& policy() const { return policy_; }
   uint64_t block_bytes() const { return block_bytes_; }
+  uint32_t zones() const { return zones_; }
   uint32_t disks() const { return disks_; }
   const std::vector<LocalNode>& nodes() const { return nodes_; }
   std::vector<Address> metadata_addresses() const;
@@ -100,6 +102,7 @@ class LocalCluster {
   std::string policy_;
   uint64_t block_bytes_ = 0;
   uint32_t disks_ = 1;
+  uint32_t zones_ = 0;
   std::optional<uint32_t> inline_bytes_;
   std::optional<uint64_t> rebuild_after_seconds_;
   std::vector<LocalNode> nodes_;

@@ -60,7 +60,6 @@ std::map<std::string, std::string> left_out(const sim::Scenario& scenario) {
     reasons["clients that append"] = "only the clients of `workload` are here";
   if (scenario.objects.clients > 0)
     reasons["clients of S3"] = "only the clients of `workload` are here";
-  if (scenario.cluster.zones > 0) reasons["zones"] = "each chunk server is a zone of its own";
   return reasons;
 }
 
