@@ -116,6 +116,14 @@ LocatedBlock located(const Tables& tables, const Extent& extent) {
   return out;
 }
 
+void drop_lost_shards(const Tables& tables, FileLocation& location) {
+  for (LocatedBlock& block : location.blocks) {
+    const auto row = tables.block(block.block);
+    std::erase_if(block.shards,
+                  [&](const LocatedShard& shard) { return row->shards[shard.index].lost; });
+  }
+}
+
 // What the file has of the block.
 std::vector<PackedRange> ranges_in(const FileRow& row, BlockId block) {
   std::set<PackedRange> out;
@@ -343,8 +351,10 @@ QueryResponse StateMachine::answer(const Query& query, const Asker* asked_by) co
     QueryResponse operator()(const ListQuery& q) { return machine.list(q, asker); }
     QueryResponse operator()(const LocateQuery& q) {
       const Range range{.offset = q.offset, .length = q.length};
-      return q.path.empty() ? machine.locate(q.file, range, asker)
-                            : machine.locate(q.path, range, asker);
+      auto found = q.path.empty() ? machine.locate(q.file, range, asker)
+                                  : machine.locate(q.path, range, asker);
+      if (found && q.without_lost) drop_lost_shards(*machine.tables_, *found);
+      return found;
     }
     QueryResponse operator()(const MapQuery& q) {
       return machine.cluster_map().changes_since(q.since);

@@ -351,11 +351,14 @@ struct LocateQuery {
   FileHandle file;  // instead of the path, when that is empty
   uint64_t offset = 0;
   uint64_t length = UINT64_MAX;
+  // For checks: without the damaged shards and copies that a reader may still try.
+  bool without_lost = false;
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
     fields(2, "file", file);
     fields(3, "offset", offset);
     fields(4, "length", length);
+    fields(5, "without_lost", without_lost);
   }
   bool operator==(const LocateQuery&) const = default;
 };

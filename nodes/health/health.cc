@@ -51,12 +51,12 @@ void judge_blocks(const GroupView& group, const ClusterStatus& status, Findings&
     return;
   }
   if (repair.lost > 0)
-    out.push_back(
-        {"DATA_LOST", true,
-         fmt::format("{} cannot be read any more: too few shards are left{}", blocks(repair.lost),
-                     files_of(repair)),
-         "dogfs fsck names all files. Give back disks that were replaced, if there are any; they "
-         "still have theirs"});
+    out.push_back({"DATA_LOST", true,
+                   fmt::format("{} cannot be read any more: too few shards are left{}",
+                               blocks(repair.lost), files_of(repair)),
+                   "dogfs fsck names all files, also in the trash. Give back disks that were "
+                   "replaced, if there are any; they "
+                   "still have theirs"});
   if (repair.unreadable > 0)
     out.push_back({"BLOCKS_UNREADABLE", true,
                    fmt::format("{} cannot be read until servers are back{}",

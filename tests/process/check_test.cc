@@ -52,7 +52,7 @@ TEST_CASE("a shard that is not where it should be is told, found and made anew")
   CHECK((cluster.get("/f") == content));
 }
 
-TEST_CASE("a deep check finds rotten bytes") {
+TEST_CASE("a deep check finds rotten bytes, and then every check knows, in the trash too") {
   const Cluster cluster({"--chunk", "3", "--policy", "rs-2-1"});
   CHECK_EQ(cluster.put("/f", noise(300'000, 3), {"--no-pack"}).exit_code, 0);
   CHECK_EQ(cluster.dogfs({"fsck", "--deep", "--names-only"}).exit_code, 0);
@@ -63,6 +63,14 @@ TEST_CASE("a deep check finds rotten bytes") {
     write_file(file.path(), bytes);
   }
   CHECK_EQ(summary_of(cluster.dogfs({"fsck", "--deep", "--json"})).at("files_lost"), 1);
+  CHECK(comes_true([&] { return cluster.dogfs({"status"}).out.contains("DATA_LOST"); }));
+  CHECK_EQ(cluster.dogfs({"why", "/f", "--json"}).lines().at(0).at("waits_for"), "disks");
+  CHECK_EQ(summary_of(cluster.dogfs({"fsck", "--json"})).at("files_lost"), 1);
+  CHECK_EQ(cluster.dogfs({"trash", "1d"}).exit_code, 0);
+  CHECK_EQ(cluster.dogfs({"rm", "/f"}).exit_code, 0);
+  const Outcome removed = cluster.dogfs({"fsck"});
+  CHECK_EQ(removed.exit_code, 7);
+  CHECK(removed.out.contains("/.trash/"));
 }
 
 TEST_CASE("a small file whose copies are gone is named, until it is removed") {

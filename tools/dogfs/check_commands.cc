@@ -74,7 +74,7 @@ std::string describe(const ShardPlace& place) {
   switch (place.state) {
     case ShardState::kThere:
       return place.leaves ? "there; to be moved, as its server is being emptied" : "there";
-    case ShardState::kNone: return "missing; it is rebuilt if enough others are there";
+    case ShardState::kNone: return "missing or damaged; it is rebuilt if enough others are there";
     case ShardState::kLost:
       return fmt::format("lost: {}; its server is going to notice, or: dogfs fsck", place.trouble);
     case ShardState::kSilent: return fmt::format("its server does not answer: {}", place.trouble);
@@ -154,7 +154,9 @@ class Why {
           fmt::format("{}: {} bytes, which lie in the metadata", printable(path), found.length));
       co_return Result<void>();
     }
-    output.line(fmt::format("{}: {} bytes in {}", printable(path), found.length,
+    const bool grows = !found.blocks.empty() && found.blocks.back().block.open_end();
+    output.line(fmt::format("{}: {} bytes{} in {}", printable(path), found.length,
+                            grows ? ", and what is being appended," : "",
                             count_text(found.blocks.size(), "block")));
     for (const BlockShards& block : found.blocks) show_block(output, names_, path, block);
     co_return Result<void>();
@@ -259,7 +261,7 @@ class Fsck {
     if (found.attributes.kind == metadata::EntryKind::kFile) {
       files.push_back(path);
     } else {
-      CO_TRY(tree, co_await walk_remote_tree(context_.env, context_.client, path));
+      CO_TRY(tree, co_await walk_remote_tree(context_.env, context_.client, path, Hidden::kListed));
       for (const TreeEntry& entry : tree)
         if (!entry.directory) files.push_back(path_below(path, entry.path));
     }

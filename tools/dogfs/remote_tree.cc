@@ -17,8 +17,8 @@ constexpr std::string_view kTrash = "/.trash";
 
 class Walk {
  public:
-  Walk(Env& env, nodes::Client& client, std::string top)
-      : client_(client), top_(std::move(top)), waiting_{""}, changed_(env) {}
+  Walk(Env& env, nodes::Client& client, std::string top, Hidden hidden)
+      : client_(client), top_(std::move(top)), hidden_(hidden), waiting_{""}, changed_(env) {}
 
   Task<> run(Nursery& children) {
     for (size_t i = 0; i < kListingsAtOnce; ++i) children.spawn(list_some());
@@ -56,7 +56,7 @@ class Walk {
       for (auto& entry : page.listing.entries) {
         after = entry.name;
         const std::string full = path_below(path, entry.name);
-        if (is_left_over(entry.name) || full == kTrash) continue;
+        if (hidden_ == Hidden::kSkipped && (is_left_over(entry.name) || full == kTrash)) continue;
         if (entry.attributes.appending) co_await measure(full, entry.attributes);
         add(directory.empty() ? entry.name : directory + "/" + entry.name, entry.attributes);
       }
@@ -88,6 +88,7 @@ class Walk {
 
   nodes::Client& client_;
   const std::string top_;
+  const Hidden hidden_;
   std::vector<std::string> waiting_;  // directories to be listed
   size_t busy_ = 0;
   std::optional<Error> failure_;
@@ -97,8 +98,9 @@ class Walk {
 
 }  // namespace
 
-Task<Result<Tree>> walk_remote_tree(Env& env, nodes::Client& client, std::string directory) {
-  Walk walk(env, client, std::move(directory));
+Task<Result<Tree>> walk_remote_tree(Env& env, nodes::Client& client, std::string directory,
+                                    Hidden hidden) {
+  Walk walk(env, client, std::move(directory), hidden);
   co_await nursery(env, [&](Nursery& children) { return walk.run(children); });
   co_return walk.take();
 }

@@ -17,8 +17,12 @@ class Client;
 
 namespace dogfs::tool {
 
-// Each directory as it was when it was listed. Without the trash, and parts of files. Errors of a
-// listing; what is removed meanwhile is left out.
-Task<Result<Tree>> walk_remote_tree(Env& env, nodes::Client& client, std::string directory);
+// The trash, and the parts that transfers have left.
+enum class Hidden { kSkipped, kListed };
+
+// Each directory as it was when it was listed. Errors of a listing; what is removed meanwhile is
+// left out.
+Task<Result<Tree>> walk_remote_tree(Env& env, nodes::Client& client, std::string directory,
+                                    Hidden hidden = Hidden::kSkipped);
 
 }  // namespace dogfs::tool
