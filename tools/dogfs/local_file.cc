@@ -16,6 +16,7 @@
 #include "core/base/limits.h"
 #include "core/env/compute.h"
 #include "core/env/env.h"
+#include "tools/dogfs/local_paths.h"
 #include "tools/dogfs/part_name.h"
 #include "tools/dogfs/system_error.h"
 
@@ -277,15 +278,21 @@ Task<Result<Buffer>> LocalSource::read(size_t max) {
 }
 
 Result<std::unique_ptr<LocalSink>> LocalSink::open(Env& env, const std::string& path,
-                                                   const std::string& name) {
-  if (path == "-") {
-    auto sink = std::unique_ptr<LocalSink>(new LocalSink(env, "standard output"));
-    sink->file_ = Descriptor::for_stream(STDOUT_FILENO, false);
+                                                   const std::string& name, Link link) {
+  std::error_code error;
+  if (link == Link::kReplaced && fs::is_symlink(path, error)) {
+    auto sink = std::unique_ptr<LocalSink>(new LocalSink(env, path));
+    TRY_VOID(sink->open_temporary());
+    return sink;
+  }
+  if (const auto fd = output_descriptor(path)) {
+    auto sink =
+        std::unique_ptr<LocalSink>(new LocalSink(env, path == "-" ? "standard output" : path));
+    sink->file_ = Descriptor::for_stream(*fd, false);
     return sink;
   }
   TRY(target, find_target(path, name));
   auto sink = std::unique_ptr<LocalSink>(new LocalSink(env, target));
-  std::error_code error;
   if (fs::exists(target, error) && !fs::is_regular_file(target, error)) {
     const int fd = ::open(target.c_str(), O_WRONLY | O_CLOEXEC);
     if (fd < 0) return fail_errno(errno, target.string());
@@ -315,7 +322,7 @@ Result<std::unique_ptr<LocalSink>> LocalSink::open_to_continue(Env& env, const s
                                                                const std::string& version) {
   TRY(target, find_target(path, name));
   std::error_code error;
-  if (path == "-" || (fs::exists(target, error) && !fs::is_regular_file(target, error)))
+  if (output_descriptor(path) || (fs::exists(target, error) && !fs::is_regular_file(target, error)))
     return fail(Code::kInvalid, "{} is not a regular file, so it cannot be continued",
                 target.string());
   auto sink = std::unique_ptr<LocalSink>(new LocalSink(env, target));
@@ -375,12 +382,18 @@ Result<void> LocalSink::open_temporary() {
   return take_mode();
 }
 
-// Like that of a file that was replaced, or of any new one.
+// Mode and owner of a file that is replaced, or the mode of any new one.
 Result<void> LocalSink::take_mode() {
   struct stat before{};
   const mode_t mask = ::umask(0);
   ::umask(mask);
-  replaces_ = ::stat(path_.c_str(), &before) == 0;
+  replaces_ = ::lstat(path_.c_str(), &before) == 0 && S_ISREG(before.st_mode);
+  // Only root gives files away (chown(2)). Others keep the group if they are in it.
+  if (replaces_ && ::fchown(file_->fd(), before.st_uid, before.st_gid) != 0) {
+    before.st_mode &= ~mode_t{S_ISUID};
+    if (::fchown(file_->fd(), static_cast<uid_t>(-1), before.st_gid) != 0)
+      before.st_mode &= ~mode_t{S_ISGID};
+  }
   if (::fchmod(file_->fd(), replaces_ ? before.st_mode & 07777 : 0666 & ~mask) != 0)
     return fail_errno(errno, path_.string());
   return {};

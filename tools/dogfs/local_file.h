@@ -68,10 +68,13 @@ class LocalSource final : public nodes::ByteSource {
 // long as it was and hold zeros.
 class LocalSink final : public nodes::ByteSink {
  public:
+  // What becomes of a symbolic link at the path.
+  enum class Link { kFollowed, kReplaced };
   // `path` may be a directory: then the file is `name` in it. kNotFound: the directory; kDenied;
   // kInvalid.
   static Result<std::unique_ptr<LocalSink>> open(Env& env, const std::string& path,
-                                                 const std::string& name);
+                                                 const std::string& name,
+                                                 Link link = Link::kFollowed);
   // The same for a regular file, whose temporary file is named by `version` of what is stored: one
   // of another version is removed. kInvalid: it is no regular file; kUnavailable: somebody else is
   // at it.

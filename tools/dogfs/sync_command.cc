@@ -303,7 +303,10 @@ class Sync {
       if (!set && set.error().is(Code::kUnsupported)) co_return;
       if (!set) done = fail(set.error().in(entry.path));
     } else {
-      done = set_local_mode(below_local(sides_.local, entry.path), mode);
+      const std::string local = below_local(sides_.local, entry.path);
+      if (std::error_code error; fs::is_symlink(local, error))
+        co_return;  // the mode is another file's
+      done = set_local_mode(local, mode);
     }
     if (!done) co_return transfers_.failed(done.error());
     ++modes_;

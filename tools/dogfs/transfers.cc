@@ -186,7 +186,8 @@ Task<> Transfers::get_one(FileCopy file) {
 }
 
 Task<Result<std::unique_ptr<LocalSink>>> Transfers::get_bytes(FileCopy file) {
-  CO_TRY(sink, LocalSink::open(context_.env, file.local, ""));
+  const auto link = file.in_tree ? LocalSink::Link::kReplaced : LocalSink::Link::kFollowed;
+  CO_TRY(sink, LocalSink::open(context_.env, file.local, "", link));
   sink->carry(file.attributes);
   nodes::GetOptions options;
   options.progress = progress_->callback();

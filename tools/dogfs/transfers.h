@@ -27,6 +27,7 @@ struct FileCopy {
   std::string path;              // in the cluster
   uint64_t bytes = 0;            // as it was seen last
   CarriedAttributes attributes;  // of the file in the cluster, for a get
+  bool in_tree = false;          // nobody named `local` itself: a link there is not written through
 };
 
 struct TransferTotals {

@@ -78,7 +78,8 @@ std::vector<FileCopy> copies_of(const Tree& tree, const std::string& local,
       files.push_back({.local = below_local(local, entry.path),
                        .path = path_below(path, entry.path),
                        .bytes = entry.bytes,
-                       .attributes = entry.attributes});
+                       .attributes = entry.attributes,
+                       .in_tree = true});
   return files;
 }
 
