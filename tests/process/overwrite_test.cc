@@ -64,5 +64,21 @@ TEST_CASE("a local file that root replaces keeps its owner" * doctest::skip(::ge
   CHECK_EQ(status.st_gid, 1001);
 }
 
+TEST_CASE("a file that cp replaces keeps its owner, unless told otherwise") {
+  const Cluster cluster = cluster_of_two();
+  for (const char* name : {"ada", "bob"}) {
+    REQUIRE_EQ(cluster.put(name, name).exit_code, 0);
+    REQUIRE_EQ(cluster.dogfs({"chown", name, name}).exit_code, 0);
+  }
+  const auto owner = [&] {
+    return cluster.dogfs({"stat", "bob", "--json"}).lines().at(0).at("owner");
+  };
+  CHECK_EQ(cluster.dogfs({"cp", "ada", "bob"}).exit_code, 0);
+  CHECK((cluster.get("bob") == "ada"));
+  CHECK_EQ(owner(), "bob");
+  CHECK_EQ(cluster.dogfs({"cp", "ada", "bob", "--as-new"}).exit_code, 0);
+  CHECK_EQ(owner(), "ada");
+}
+
 }  // namespace
 }  // namespace dogfs::test

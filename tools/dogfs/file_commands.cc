@@ -8,6 +8,7 @@
 #include "tools/dogfs/append_command.h"
 #include "tools/dogfs/client_command.h"
 #include "tools/dogfs/entry_text.h"
+#include "tools/dogfs/file_transfer.h"
 #include "tools/dogfs/inode_commands.h"
 #include "tools/dogfs/list_commands.h"
 #include "tools/dogfs/policy_command.h"
@@ -35,6 +36,7 @@ struct FileRequest {
   bool recursive = false;
   bool force = false;
   bool no_overwrite = false;
+  bool as_new = false;
   bool forever = false;
 };
 
@@ -155,11 +157,25 @@ Result<void> check_not_below(const std::string& from, const std::string& to) {
   return fail(Code::kInvalid, "{} cannot go into itself: {}", from, to);
 }
 
+// The file that is there keeps owner, mode and labels, from cluster version 8 on.
+Task<Result<nodes::Changed>> copy_over(nodes::Client& client, std::string from, std::string to) {
+  metadata::Copy copy{.from = from, .to = to, .version = {}};
+  auto found = co_await client.stat(to);
+  if (!found && !found.error().is(Code::kNotFound)) co_return fail(std::move(found).error());
+  if (found && !is_directory(*found))
+    copy.attributes = kept_attributes(std::move(found->attributes.inode));
+  auto copied = co_await client.copy(std::move(copy));
+  if (copied || !copied.error().is(Code::kUnsupported)) co_return copied;
+  co_return co_await client.copy(std::move(from), std::move(to), true);
+}
+
 // `places` is that of the whole command, here and below.
 Task<Result<void>> copy_file(Context context, FileRequest request, TakenPlaces& places,
                              std::string from, std::string to) {
   CO_TRY_VOID(places.check(to, from));
-  auto copied = co_await context.client.copy(from, to, !request.no_overwrite);
+  auto copied = co_await context.client.copy(from, to, request.as_new && !request.no_overwrite);
+  if (!copied && copied.error().is(Code::kExists) && !request.no_overwrite)
+    copied = co_await copy_over(context.client, from, to);
   if (!copied) co_return fail(std::move(copied).error());
   places.add(to, from);
   context.output.object({{"copied", from}, {"to", to}});
@@ -310,6 +326,8 @@ void add_file_commands(CLI::App& app, Output& output) {
   cp.command.arguments("FROM", cp.request->paths, kPaths)
       .option("TO", cp.request->to, kTo)
       .flag("-r,-R,--recursive", cp.request->recursive, "Directories with all that is in them")
+      .flag("--as-new", cp.request->as_new,
+            "A file that is replaced gets the owner, mode and labels of FROM")
       .flag("--no-overwrite", cp.request->no_overwrite, "Refuse when there is a file");
 
   auto rm = add_client_command(app, output, "rm", "Remove files and directories", remove);

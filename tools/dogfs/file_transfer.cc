@@ -9,6 +9,15 @@
 
 namespace dogfs::tool {
 
+metadata::InodeAttributes kept_attributes(metadata::InodeAttributes old) {
+  // Digests and the id of a version are those of the old bytes.
+  std::erase_if(old.labels, [](const metadata::Label& label) {
+    return metadata::speaks_of_content(label) || label.name == metadata::kVersionLabel;
+  });
+  old.accessed.reset();
+  return old;
+}
+
 Task<Result<nodes::PutOptions>> dress(nodes::Client& client, LocalSource& source, std::string path,
                                       Before before, nodes::PutOptions options) {
   options.attributes.mode = source.attributes().mode;
@@ -18,12 +27,7 @@ Task<Result<nodes::PutOptions>> dress(nodes::Client& client, LocalSource& source
   if (!found && found.error().is(Code::kNotFound)) co_return options;
   if (!found) co_return fail(std::move(found).error());
   if (found->attributes.kind != metadata::EntryKind::kFile) co_return options;  // to be refused
-  options.attributes = std::move(found->attributes.inode);
-  // Digests and the id of a version are those of the old bytes.
-  std::erase_if(options.attributes.labels, [](const metadata::Label& label) {
-    return metadata::speaks_of_content(label) || label.name == metadata::kVersionLabel;
-  });
-  options.attributes.accessed.reset();
+  options.attributes = kept_attributes(std::move(found->attributes.inode));
   co_return options;
 }
 

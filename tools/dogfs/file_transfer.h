@@ -20,6 +20,9 @@ enum class Before {
   kNothing,   // there is none: nobody is asked
 };
 
+// What stays of a file that gets other bytes.
+metadata::InodeAttributes kept_attributes(metadata::InodeAttributes old);
+
 // Options with the attributes and the time that a file at `path` is to have. Errors of a stat, but
 // for kNotFound.
 Task<Result<nodes::PutOptions>> dress(nodes::Client& client, LocalSource& source, std::string path,
