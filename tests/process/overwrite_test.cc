@@ -80,5 +80,17 @@ TEST_CASE("a file that cp replaces keeps its owner, unless told otherwise") {
   CHECK_EQ(owner(), "ada");
 }
 
+TEST_CASE("a pattern restores the newest of each name, also from a removed directory") {
+  const Cluster cluster = cluster_of_two();
+  REQUIRE_EQ(cluster.dogfs({"trash", "1d"}).exit_code, 0);
+  REQUIRE_EQ(cluster.dogfs({"mkdir", "-p", "/r/below"}).exit_code, 0);
+  REQUIRE_EQ(cluster.put("/r/a", "old").exit_code, 0);
+  REQUIRE_EQ(cluster.dogfs({"rm", "/r/a"}).exit_code, 0);
+  for (const char* path : {"/r/a", "/r/below/b"}) REQUIRE_EQ(cluster.put(path, "new").exit_code, 0);
+  REQUIRE_EQ(cluster.dogfs({"rm", "-r", "/r"}).exit_code, 0);
+  CHECK_EQ(cluster.dogfs({"trash", "restore", "/r/*"}).out, "/r/a\n/r/below\n");
+  for (const char* path : {"/r/a", "/r/below/b"}) CHECK((cluster.get(path) == "new"));
+}
+
 }  // namespace
 }  // namespace dogfs::test

@@ -165,6 +165,13 @@ bool matches_path(std::string_view pattern, std::string_view path) {
   return std::ranges::equal(names_of(pattern), names_of(path), matches_pattern);
 }
 
+bool may_match_below(std::string_view pattern, std::string_view directory) {
+  const auto wanted = names_of(pattern);
+  const auto names = names_of(directory);
+  return names.size() < wanted.size() &&
+         std::ranges::mismatch(wanted, names, matches_pattern).in2 == names.end();
+}
+
 PathExpansion::PathExpansion(std::string_view pattern) {
   for (const auto name : names_of(pattern)) names_.emplace_back(name);
   places_.push_back({"/", 0});

@@ -44,6 +44,8 @@ bool is_pattern(std::string_view text);
 bool matches_pattern(std::string_view pattern, std::string_view name);
 // The same for each name of two paths from remote_path().
 bool matches_path(std::string_view pattern, std::string_view path);
+// Something below the directory could match.
+bool may_match_below(std::string_view pattern, std::string_view directory);
 
 // Finds the paths that a pattern stands for, sorted. Its owner looks where next() says and tells
 // what is there:

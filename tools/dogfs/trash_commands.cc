@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <map>
 
 #include <unistd.h>
 
@@ -100,6 +101,9 @@ Result<void> check_meant(const TrashRequest& request, uint64_t seconds, uint64_t
 }
 
 Task<Result<void>> set(Context context, TrashRequest request) {
+  if (request.time == "empty")
+    co_return fail(Code::kInvalid,
+                   "'empty' is not a time; to empty the trash: dogfs rm -r /.trash");
   CO_TRY(seconds, parse_age(request.time, 's'));
   CO_TRY(status, co_await context.client.cluster_status());
   uint64_t dropped = 0;
@@ -133,19 +137,6 @@ struct Return {
 
 bool is_below(std::string_view path, std::string_view directory) {
   return path.starts_with(directory) && path.substr(directory.size()).starts_with('/');
-}
-
-// The last removed one of each path that the pattern stands for.
-std::vector<Return> matching(const std::vector<ListEntry>& entries, const std::string& pattern) {
-  std::vector<Return> out;
-  for (const auto& entry : entries) {
-    if (!entry.attributes.removed || !matches_path(pattern, entry.attributes.removed->path))
-      continue;
-    std::erase_if(
-        out, [&](const Return& before) { return before.to == entry.attributes.removed->path; });
-    out.push_back({path_below(kTrashPath, entry.name), entry.attributes.removed->path});
-  }
-  return out;
 }
 
 Task<Result<void>> put_back(Context context, Return what) {
@@ -213,9 +204,32 @@ class Contents {
       const std::string inside = place + path.substr(entry.attributes.removed->path.size());
       if (co_await context_.client.stat(inside)) co_return std::vector<Return>{{inside, path}};
     }
-    auto found = is_pattern(path) ? matching(entries_, path) : std::vector<Return>();
+    CO_TRY(found, co_await matching(path));
     if (found.empty())
       co_return fail(Code::kNotFound, "{} is not in the trash; to see what is: dogfs trash", path);
+    co_return found;
+  }
+
+  // The last removed one of each path that the pattern stands for, in removed directories too.
+  Task<Result<std::vector<Return>>> matching(std::string pattern) {
+    std::map<std::string, std::string> places;  // by the path of before
+    for (const auto& entry : entries_) {
+      if (!entry.attributes.removed) continue;
+      const std::string top = path_below(kTrashPath, entry.name);
+      const auto look = [&, top_before = entry.attributes.removed->path](const std::string& place) {
+        const std::string before = top_before + place.substr(top.size());
+        if (matches_path(pattern, before)) places[before] = place;
+        return may_match_below(pattern, before);
+      };
+      if (!look(top) || entry.attributes.kind != metadata::EntryKind::kDirectory) continue;
+      auto walked = co_await walk(context_.client, top, [&](const Visited& below) -> Result<bool> {
+        return look(below.path);
+      });
+      if (!walked && !walked.error().is(Code::kNotFound)) co_return fail(walked.error());
+    }
+    std::vector<Return> found;
+    found.reserve(places.size());
+    for (const auto& [before, place] : places) found.push_back({place, before});
     co_return found;
   }
 
