@@ -86,7 +86,7 @@ TEST_CASE("bytes go behind the end of files, small and large, new and old") {
       {{"append", "-", "/long", "--lines"},
        "short\n" + std::string(kMiB, 'x'),
        2,
-       "behind 6 bytes that are stored: a line has more than 1048575 bytes"}};
+       "after 6 bytes were appended: a line has more than 1048575 bytes"}};
   for (const auto& row : table) {
     const Outcome outcome = cluster.dogfs(row.arguments, {.input = row.input});
     CAPTURE(row.said);
@@ -150,6 +150,16 @@ TEST_CASE("a file that is being appended to comes back from an export, and goes 
   CHECK_EQ(cluster.get("/log"), "before\n");
   CHECK_EQ(append(cluster, "/log", "after\n").exit_code, 0);
   CHECK_EQ(cluster.get("/log"), "before\nafter\n");
+}
+
+TEST_CASE("an append that is refused half way does not say that nothing happened") {
+  const Cluster cluster({"--chunk", "3", "--policy", "rs-2-1", "--block", "1MiB"});
+  REQUIRE_EQ(cluster.dogfs({"mkdir", "/q"}).exit_code, 0);
+  REQUIRE_EQ(cluster.dogfs({"quota", "/q", "--bytes", "20KiB"}).exit_code, 0);
+  const std::string local = cluster.scratch() / "records";
+  write_file(local, noise(3 * kMiB, 1));
+  CHECK_EQ(cluster.dogfs({"append", local, "/q/log"}).exit_code, 8);
+  CHECK_EQ(cluster.dogfs({"append", local, "/q/log"}).exit_code, 6);
 }
 
 }  // namespace

@@ -13,6 +13,7 @@
 #include "nodes/client/client.h"
 #include "tools/dogfs/client_session.h"
 #include "tools/dogfs/cluster_target.h"
+#include "tools/dogfs/exit_code.h"
 #include "tools/dogfs/local_file.h"
 #include "tools/dogfs/output.h"
 #include "tools/dogfs/policy_option.h"
@@ -112,9 +113,11 @@ Task<Result<void>> append(Env& env, nodes::Client& client, Output& output, Appen
   Appended appended;
   auto done = co_await append_all(*file, records, progress, appended);
   if (!done) {
-    const auto before =
-        fmt::format("{}, behind {} bytes that are stored: ", request.path, appended.bytes);
-    co_return fail(Error{done.error().code, before + done.error().message});
+    // "Nothing happened, try again" would have the stored bytes appended twice.
+    const bool partly = appended.bytes > 0 && exit_code(done.error().code) == kUnavailable;
+    co_return fail(partly ? Code::kUnknown : done.error().code,
+                   "{}: stopped after {} bytes were appended: {}", request.path, appended.bytes,
+                   done.error().message);
   }
   nlohmann::json answer{
       {"appended", request.path}, {"bytes", appended.bytes}, {"records", appended.records}};
