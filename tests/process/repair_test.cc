@@ -123,6 +123,8 @@ TEST_CASE("a chunk server is emptied, and then removed") {
   const Outcome drained = admin({"drain", "chunk-2"});
   CAPTURE(drained.err);
   CHECK_EQ(drained.exit_code, 0);
+  CHECK(cluster.dogfs({"status"}).out.contains("drain    chunk-2"));
+  CHECK_EQ(cluster.control({"up"}).exit_code, 0);
   CHECK_EQ(admin({"remove", "chunk-2"}).exit_code, 4);  // it runs
   cluster.kill("chunk-2");
   CHECK(comes_true([&] { return admin({"remove", "chunk-2"}).exit_code == 0; }));

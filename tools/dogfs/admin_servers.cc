@@ -134,6 +134,23 @@ Task<Result<void>> drain_disk(Env& env, GroupAdmin& admin, Output& output, Drain
   co_return Result<void>();
 }
 
+// The drain of a single disk has its own reason, and goes on.
+Task<Result<void>> cancel_drain(GroupAdmin& admin, Output& output,
+                                std::vector<std::string> servers) {
+  CO_TRY(group, co_await admin.view());
+  CO_TRY(view, co_await admin.change_servers(std::move(servers), Action::kServe));
+  show_servers(output, view);
+  for (const auto& server : group.disks) {
+    if (std::ranges::count(view.servers, server.node, &ServersView::Server::node) == 0) continue;
+    for (const auto& disk : server.disks)
+      if (disk.draining)
+        output.line(printable(fmt::format(
+            "a disk is still being emptied; to stop that: dogfs admin drain {}:{} --cancel",
+            server.name, disk.name)));
+  }
+  co_return Result<void>();
+}
+
 // A server may have a colon in its own name.
 Task<bool> names_a_disk(GroupAdmin& admin, std::vector<std::string> names) {
   if (std::ranges::none_of(names, [](const auto& name) { return name.contains(':'); }))
@@ -168,7 +185,8 @@ Task<Result<void>> tell_whether_to_stop(Env& env, nodes::Client& client, GroupAd
   show_servers(output, view);
   if (view.unreadable > 0)
     co_return fail(Code::kPrecondition,
-                   "not now: {} blocks could not be read; dogfs status tells what is missing",
+                   "not now: without them {} blocks could not be read; stop fewer servers at a "
+                   "time, once dogfs status says healthy",
                    view.unreadable);
   if (!view.writable)
     co_return fail(
@@ -187,11 +205,7 @@ Task<Result<void>> drain(Env& env, GroupAdmin& admin, Output& output, DrainReque
     co_return fail(Code::kInvalid, "--plan and --cancel do not go together; leave one out");
   if (co_await names_a_disk(admin, request.servers))
     co_return co_await drain_disk(env, admin, output, std::move(request));
-  if (request.cancel) {
-    CO_TRY(view, co_await admin.change_servers(request.servers, Action::kServe));
-    show_servers(output, view);
-    co_return Result<void>();
-  }
+  if (request.cancel) co_return co_await cancel_drain(admin, output, std::move(request.servers));
   CO_TRY(before, co_await admin.change_servers(request.servers,
                                                request.plan ? Action::kTell : Action::kEmpty));
   show_servers(output, before);

@@ -192,6 +192,8 @@ std::string NodeView::advice() const {
   const std::string why = complaint.empty() ? "" : fmt::format("; its log: {}", complaint);
   if (now == "down") return fmt::format("dogfs cluster start {}{}", node.name, why);
   if (now == "removed") return "dogfs admin add " + node.address.to_string();
+  if (now == "draining")
+    return fmt::format("it is being emptied; dogfs admin drain {} waits for the end", node.name);
   if (now == "blank") return fmt::format("it has no vote yet{}", why);
   if (now == "joining") return fmt::format("it runs and has not joined the cluster{}", why);
   if (now == "unknown") return "no metadata server leads that could tell";
@@ -214,14 +216,15 @@ bool ClusterView::whole() const { return leader() != nullptr && status && missin
 bool ClusterView::settled() const {
   return leader() != nullptr && status && std::ranges::all_of(nodes, [](const NodeView& node) {
            const std::string state = node.state();
-           return state == "live" || state == "blank" || state == "removed";
+           return state == "live" || state == "draining" || state == "blank" || state == "removed";
          });
 }
 
 std::string ClusterView::missing() const {
   std::string text;
   for (const auto& node : nodes)
-    if (const std::string state = node.state(); state != "live" && state != "removed")
+    if (const std::string state = node.state();
+        state != "live" && state != "draining" && state != "removed")
       text += fmt::format("{}{} is {}", text.empty() ? "" : ", ", node.node.name, state);
   return text;
 }

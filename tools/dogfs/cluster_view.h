@@ -39,7 +39,7 @@ struct ClusterView {
   std::optional<nodes::ClusterStatus> status;  // when there is a leader
 
   const NodeView* leader() const;
-  // Every server runs, answers and is known as live.
+  // Every server runs, answers and is known as live or draining.
   bool whole() const;
   // The same but for what no waiting mends: blank servers.
   bool settled() const;

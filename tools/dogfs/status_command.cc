@@ -77,6 +77,13 @@ void show(Output& output, const Health& health) {
   if (const auto& repair = health.group.repair; repair.balancing > 0)
     output.line(fmt::format("balance  {} blocks get shards moved to where there is more room",
                             repair.balancing));
+  for (const auto& [id, node] : health.status.map.nodes())
+    if (node.kind == placement::NodeKind::kChunk && node.state == placement::NodeState::kDraining)
+      output.line(fmt::format("drain    {}", printable(node.name)));
+  for (const auto& server : health.group.disks)
+    for (const auto& disk : server.disks)
+      if (disk.draining)
+        output.line(printable(fmt::format("drain    {}:{}", server.name, disk.name)));
   output.line(health.findings.empty() ? "healthy" : "");
   for (const Finding& finding : health.findings) {
     output.line(fmt::format("{:<8} {}: {}", finding.error ? "ERROR" : "warning", finding.code,
