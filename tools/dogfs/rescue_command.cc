@@ -74,6 +74,7 @@ class RescuedFiles {
   Result<void> end(const RescuedBlock& block) {
     out_.close();
     if (!out_) return fail(Code::kIo, "{} cannot be written; is the disk full?", path_.string());
+    single_blocks_ += !in_file_;
     if (block.missing.empty()) return {};
     if (in_file_)
       files_[block.file].damaged = true;
@@ -102,6 +103,10 @@ class RescuedFiles {
       output.object({{"path", path.string()}, {"bytes", end}, {"whole", whole}});
       output.line(fmt::format("{}: {} bytes{}", path.string(), end, whole ? "" : ", with gaps"));
     }
+    if (single_blocks_ > 0)
+      output.line(fmt::format(
+          "{}: {} more, whose file is not known: small files, appends and older contents",
+          (directory_ / "blocks").string(), single_blocks_));
     return incomplete;
   }
   size_t count() const { return files_.size(); }
@@ -126,6 +131,7 @@ class RescuedFiles {
 
   const fs::path directory_;
   std::map<InodeId, File> files_;
+  size_t single_blocks_ = 0;
   // Of the block that is written.
   std::fstream out_;
   fs::path path_;
