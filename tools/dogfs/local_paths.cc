@@ -66,7 +66,7 @@ std::optional<int> output_descriptor(const std::string& path) {
   std::error_code error;
   std::filesystem::path link = path;
   for (int i = 0; i < kLinksMax && is_symlink(link, error); ++i) {
-    if (equivalent(link.parent_path(), "/proc/self/fd", error) && !is_directory(link, error))
+    if (equivalent(link.parent_path(), "/proc/self/fd", error) && is_regular_file(link, error))
       return std::stoi(link.filename());
     link = link.parent_path() / read_symlink(link, error);
   }
