@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "core/namespace/path.h"
+#include "core/namespace/trash_order.h"
 #include "nodes/gateway/rest_handlers.h"
 #include "nodes/gateway/rest_json.h"
 
@@ -30,7 +31,8 @@ Task<Result<Removed>> find_removed(RestCall& call, std::string path) {
       after = entry.name;
       std::string place = fmt::format("{}/{}", kTrash, entry.name);
       const std::string was = entry.attributes.removed ? entry.attributes.removed->path : "";
-      if (path == place || path == was)
+      const bool newer = !found || metadata::removed_before(found->place, place);
+      if (newer && (path == place || path == was))
         found = Removed{std::move(place), was,
                         entry.attributes.kind == metadata::EntryKind::kDirectory};
     }

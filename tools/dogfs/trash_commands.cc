@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "core/env/env.h"
+#include "core/namespace/trash_order.h"
 #include "tools/dogfs/client_command.h"
 #include "tools/dogfs/entry_text.h"
 #include "tools/dogfs/quantity.h"
@@ -35,6 +36,7 @@ Task<Result<std::vector<ListEntry>>> removed_entries(nodes::Client& client) {
     if (!page) co_return fail(std::move(page).error());
     std::ranges::move(*page, std::back_inserter(all));
   }
+  std::ranges::sort(all, metadata::removed_before, &ListEntry::name);
   co_return all;
 }
 

@@ -1,0 +1,15 @@
+#include "core/namespace/trash_order.h"
+
+#include "tests/doctest.h"
+
+namespace dogfs::metadata {
+
+TEST_CASE("names in the trash are ordered by the clock, then by the log index as a number") {
+  CHECK(removed_before("000000000000-f-z", "000000000000-10-a"));
+  CHECK(removed_before("000000000000-f~ada-z", "000000000000-10-a"));
+  CHECK(removed_before("000000000000-10-z", "000000000000-11-a"));
+  CHECK(removed_before("000000000000-100-z", "000000000001-f-a"));  // after an import
+  CHECK_FALSE(removed_before("000000000000-10-a", "000000000000-f-z"));
+}
+
+}  // namespace dogfs::metadata
