@@ -4,4 +4,4 @@
 
 #include <rapidcheck.h>
 
-#include "core/base/precompiled.h"
+#include "core/namespace/precompiled.h"

@@ -3,6 +3,6 @@
 // the libraries because tests are not optimised, and a precompiled header serves one level of
 // optimisation only.
 
-#include "core/env/precompiled.h"
+#include "nodes/transport/precompiled.h"
 
 #include "tests/precompiled.h"

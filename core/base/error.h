@@ -29,8 +29,11 @@ struct Error {
 template <class T = void>
 using Result = std::expected<T, Error>;
 
+// Failing is the rare case. The compiler is told so here and in TRY, and inlines less on that path.
 template <class... Args>
-std::unexpected<Error> fail(Code code, fmt::format_string<Args...> text, Args&&... args) {
+[[gnu::cold, gnu::noinline]] std::unexpected<Error> fail(Code code,
+                                                         fmt::format_string<Args...> text,
+                                                         Args&&... args) {
   return std::unexpected(Error{code, fmt::format(text, std::forward<Args>(args)...)});
 }
 
@@ -52,21 +55,22 @@ struct fmt::formatter<dogfs::Error> : fmt::formatter<std::string_view> {
 // TRY_VOID(expression): the same for Result<void>. CO_TRY and CO_TRY_VOID in coroutines.
 #define DOGFS_CONCAT_(a, b) a##b
 #define DOGFS_CONCAT(a, b) DOGFS_CONCAT_(a, b)
-#define DOGFS_TRY_(temporary, name, expression, leave)                     \
-  auto temporary = (expression);                                           \
-  if (!temporary) leave ::std::unexpected(::std::move(temporary).error()); \
+#define DOGFS_TRY_(temporary, name, expression, leave)       \
+  auto temporary = (expression);                             \
+  if (!temporary) [[unlikely]]                               \
+    leave ::std::unexpected(::std::move(temporary).error()); \
   auto name = ::std::move(*temporary)
 #define TRY(name, expression) \
   DOGFS_TRY_(DOGFS_CONCAT(try_result_, __LINE__), name, expression, return)
 #define CO_TRY(name, expression) \
   DOGFS_TRY_(DOGFS_CONCAT(try_result_, __LINE__), name, expression, co_return)
-#define TRY_VOID(expression)                                     \
-  do {                                                           \
-    if (auto try_result = (expression); !try_result)             \
-      return ::std::unexpected(::std::move(try_result).error()); \
+#define TRY_VOID(expression)                                      \
+  do {                                                            \
+    if (auto try_result = (expression); !try_result) [[unlikely]] \
+      return ::std::unexpected(::std::move(try_result).error());  \
   } while (false)
 #define CO_TRY_VOID(expression)                                     \
   do {                                                              \
-    if (auto try_result = (expression); !try_result)                \
+    if (auto try_result = (expression); !try_result) [[unlikely]]   \
       co_return ::std::unexpected(::std::move(try_result).error()); \
   } while (false)

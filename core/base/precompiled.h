@@ -1,6 +1,6 @@
 #pragma once
 // Precompiled for every library that cannot see the seam, never included: the standard library's
-// common headers and fmt. Nothing of DogFS is in it, so it is rebuilt only with the toolchain.
+// common headers, fmt, and what nearly every file takes of base.
 
 #include <algorithm>
 #include <array>
@@ -12,6 +12,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -20,3 +21,8 @@
 #include <vector>
 
 #include <fmt/format.h>
+
+#include "core/base/buffer.h"
+#include "core/base/error.h"
+#include "core/base/ids.h"
+#include "core/base/time.h"

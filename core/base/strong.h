@@ -4,6 +4,7 @@
 
 #include <compare>
 #include <cstdint>
+#include <type_traits>
 
 #include <fmt/format.h>
 
@@ -22,11 +23,17 @@ struct Strong {
   constexpr Strong prev() const { return Strong(value - 1); }
 };
 
+// Compiled once: inline, fmt's writer of integers would be part of every file that formats an id.
+struct StrongFormatter : fmt::formatter<uint64_t> {
+  fmt::format_context::iterator format_value(uint64_t value, fmt::format_context& context) const;
+};
+
 }  // namespace dogfs
 
 template <class Tag, class Rep>
-struct fmt::formatter<dogfs::Strong<Tag, Rep>> : fmt::formatter<Rep> {
+struct fmt::formatter<dogfs::Strong<Tag, Rep>> : dogfs::StrongFormatter {
+  static_assert(std::is_unsigned_v<Rep>);
   auto format(const dogfs::Strong<Tag, Rep>& id, format_context& context) const {
-    return formatter<Rep>::format(id.value, context);
+    return format_value(id.value, context);
   }
 };

@@ -1,6 +1,6 @@
 #pragma once
-// Precompiled for every library that can see the seam, never included: Asio's coroutines beside
-// what base has. Nothing of DogFS is in it, so it is rebuilt only with the toolchain.
+// Precompiled for every library that can see the seam, never included: Asio's coroutines and the
+// seam's most used headers, beside what base has.
 
 #include <boost/asio/any_io_executor.hpp>
 #include <boost/asio/as_tuple.hpp>
@@ -17,3 +17,7 @@
 #include <boost/asio/write.hpp>
 
 #include "core/base/precompiled.h"
+#include "core/env/env.h"
+#include "core/env/event.h"
+#include "core/env/network.h"
+#include "core/env/nursery.h"

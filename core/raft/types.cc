@@ -65,3 +65,14 @@ std::string_view role_name(Role role) {
 }
 
 }  // namespace dogfs::raft
+
+// Not in the header: format_to compiles all of fmt anew in every file that has it.
+fmt::format_context::iterator fmt::formatter<dogfs::raft::Member>::format(
+    const dogfs::raft::Member& member, format_context& context) const {
+  return fmt::format_to(context.out(), "{}/{}", member.node, member.store);
+}
+
+fmt::format_context::iterator fmt::formatter<dogfs::raft::LogPosition>::format(
+    const dogfs::raft::LogPosition& position, format_context& context) const {
+  return fmt::format_to(context.out(), "{}@{}", position.index, position.term);
+}

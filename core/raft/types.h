@@ -122,15 +122,12 @@ std::string_view role_name(Role role);
 template <>
 struct fmt::formatter<dogfs::raft::Member> : fmt::formatter<std::string_view> {
   // "3/17": node and store.
-  auto format(const dogfs::raft::Member& member, format_context& context) const {
-    return fmt::format_to(context.out(), "{}/{}", member.node, member.store);
-  }
+  format_context::iterator format(const dogfs::raft::Member& member, format_context& context) const;
 };
 
 template <>
 struct fmt::formatter<dogfs::raft::LogPosition> : fmt::formatter<std::string_view> {
   // "12@3": index and term.
-  auto format(const dogfs::raft::LogPosition& position, format_context& context) const {
-    return fmt::format_to(context.out(), "{}@{}", position.index, position.term);
-  }
+  format_context::iterator format(const dogfs::raft::LogPosition& position,
+                                  format_context& context) const;
 };

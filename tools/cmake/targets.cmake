@@ -1,7 +1,7 @@
 # dogfs_library(name folder LINK ...): all sources of one folder and those below it.
 # A folder that has no sources yet makes an empty library, so that the table above is always whole.
 # The files of a target are compiled some at a time, which takes half the time, and a third for tests.
-# Files that can include Asio share the precompiled header of the library env, others that of base.
+# They share the precompiled header of a library that they link (DOGFS_PRECOMPILED).
 
 # The sources of a folder and those below it, but for folders that are a library in a row above.
 function(dogfs_sources out folder)
@@ -26,13 +26,14 @@ function(dogfs_link target scope)
   endforeach()
 endfunction()
 
-# Whether a target can see env, and with it Asio.
-function(dogfs_sees_asio out target)
+# Whether a target is this library, or links it by any way.
+function(dogfs_sees out target library)
   get_target_property(reach ${target} LINK_LIBRARIES)
+  list(PREPEND reach ${target})
   set(${out} OFF PARENT_SCOPE)
   while(reach)
     list(POP_FRONT reach next)
-    if(next STREQUAL "asio" OR next STREQUAL "dogfs_env")
+    if(next STREQUAL "dogfs_${library}")
       set(${out} ON PARENT_SCOPE)
       return()
     endif()
@@ -73,28 +74,27 @@ function(dogfs_use_precompiled_code target)
   endif()
 endfunction()
 
+# The libraries that have a precompiled.h. A target takes the first of them that it sees.
+set(DOGFS_PRECOMPILED tool transport env namespace base)
+
 function(dogfs_precompile target folder)
-  dogfs_sees_asio(asio ${target})
-  if(target STREQUAL "dogfs_tool")
-    target_precompile_headers(${target} PRIVATE ${PROJECT_SOURCE_DIR}/${folder}/precompiled.h)
-    dogfs_use_precompiled_code(${target})
-  elseif(target STREQUAL "dogfs_tool_gateway")
-    target_precompile_headers(${target} REUSE_FROM dogfs_tool)
-  elseif(target STREQUAL "dogfs_base")
-    target_precompile_headers(dogfs_base PRIVATE ${PROJECT_SOURCE_DIR}/core/base/precompiled.h)
-  elseif(target STREQUAL "dogfs_env")
-    target_precompile_headers(dogfs_env PRIVATE ${PROJECT_SOURCE_DIR}/core/env/precompiled.h)
-  elseif(asio)
-    target_precompile_headers(${target} REUSE_FROM dogfs_env)
-  else()
-    target_precompile_headers(${target} REUSE_FROM dogfs_base)
-  endif()
+  foreach(library ${DOGFS_PRECOMPILED})
+    dogfs_sees(seen ${target} ${library})
+    if(target STREQUAL "dogfs_${library}")
+      target_precompile_headers(${target} PRIVATE ${PROJECT_SOURCE_DIR}/${folder}/precompiled.h)
+      dogfs_use_precompiled_code(${target})
+      return()
+    elseif(seen)
+      target_precompile_headers(${target} REUSE_FROM dogfs_${library})
+      return()
+    endif()
+  endforeach()
 endfunction()
 
 # What all tests share: main() and a precompiled header, with Asio or without. Tests are not optimised,
 # which halves their compile time, and a precompiled header serves one level of optimisation only.
 function(dogfs_test_frame out target)
-  dogfs_sees_asio(asio ${target})
+  dogfs_sees(asio ${target} env)
   set(frame dogfs_test_frame)
   set(header tests/precompiled.h)
   if(asio)
@@ -200,8 +200,8 @@ function(dogfs_program name folder)
   dogfs_compile_together(${name})
   target_include_directories(${name} PRIVATE ${PROJECT_SOURCE_DIR})
   dogfs_link(${name} PRIVATE ${arg_LINK})
-  if("tool" IN_LIST arg_LINK)
-    target_precompile_headers(${name} REUSE_FROM dogfs_tool)
+  if("tool" IN_LIST arg_LINK OR "sim_run" IN_LIST arg_LINK)
+    dogfs_precompile(${name} ${folder})
   endif()
 endfunction()
 

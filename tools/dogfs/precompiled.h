@@ -1,8 +1,12 @@
 #pragma once
 // Precompiled for the programs, never included: the headers of the command line and of JSON beside
-// what the seam has. Nothing of DogFS is in it, so it is rebuilt only with the toolchain.
+// what the nodes have.
+
+#include <filesystem>
+#include <thread>
 
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
-#include "core/env/precompiled.h"
+#include "nodes/client/client.h"
+#include "nodes/transport/precompiled.h"

@@ -1,0 +1,9 @@
+#pragma once
+// Precompiled for the nodes and what is built on them, never included by code: the seam, the
+// namespace and calls.
+
+#include "core/env/precompiled.h"
+#include "core/namespace/precompiled.h"
+#include "core/namespace/tables.h"
+#include "core/rpc/client.h"
+#include "core/rpc/server.h"
