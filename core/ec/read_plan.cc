@@ -46,9 +46,28 @@ Result<ReadPlan> ReadPlan::create(const StripeLayout& layout, ByteRange range,
     return plan;
   }
   plan.add_plain_reads(layout, set);
-  if (!plan.missing_.empty() && !plan.add_sources(shape.k, available))
-    return fail(Code::kUnavailable, "{} of {} shards can be read, {} are needed", available.size(),
-                shape.shard_count(), shape.k);
+  if (!plan.missing_.empty()) TRY_VOID(plan.add_sources(shape, available));
+  return plan;
+}
+
+Result<ReadPlan> ReadPlan::for_shards(const StripeLayout& layout, ByteRange range,
+                                      std::span<const uint32_t> wanted,
+                                      std::span<const uint32_t> available) {
+  const StripeShape& shape = layout.shape();
+  TRY_VOID(shard_set(wanted, shape.shard_count()));
+  TRY_VOID(shard_set(available, shape.shard_count()));
+  const uint64_t length = layout.shard_length();
+  if (range.offset > length || range.length > length - range.offset)
+    return fail(Code::kInvalid, "{} bytes at {} of a shard of {}", range.length, range.offset,
+                length);
+  ReadPlan plan;
+  plan.missing_.assign(wanted.begin(), wanted.end());
+  plan.rebuilt_ = range;
+  for (const uint32_t shard : wanted)
+    plan.pieces_.push_back({.shard = shard,
+                            .shard_offset = range.offset,
+                            .length = static_cast<uint32_t>(range.length)});
+  TRY_VOID(plan.add_sources(shape, available));
   return plan;
 }
 
@@ -73,18 +92,20 @@ void ReadPlan::add_plain_reads(const StripeLayout& layout, uint32_t available) {
 
 // Makes k of the shards cover the range that is rebuilt: those read anyway, then others. A read is
 // widened rather than doubled; the gap in between is less than a cell.
-bool ReadPlan::add_sources(uint32_t k, std::span<const uint32_t> available) {
+Result<void> ReadPlan::add_sources(const StripeShape& shape, std::span<const uint32_t> available) {
   for (ShardRead& read : reads_) {
     read.range = hull(read.range, rebuilt_);
     sources_.push_back(read.shard);
   }
   for (const uint32_t shard : available) {
-    if (sources_.size() == k) break;
+    if (sources_.size() == shape.k) break;
     if (std::ranges::find(sources_, shard) != sources_.end()) continue;
     reads_.push_back({shard, rebuilt_});
     sources_.push_back(shard);
   }
-  return sources_.size() == k;
+  if (sources_.size() == shape.k) return {};
+  return fail(Code::kUnavailable, "{} of {} shards can be read, {} are needed", available.size(),
+              shape.shard_count(), shape.k);
 }
 
 Result<std::vector<Buffer>> ReadPlan::rebuild(const Codec& codec,

@@ -4,7 +4,7 @@
 //
 // It asks for the fewest reads: at most one consecutive range per shard, only data shards that the
 // range touches as long as those are available, and k shards in all when one of them is not. When
-// a read fails, plan again without that shard.
+// a read fails, plan again without that shard. Repair plans for the bytes of shards instead.
 
 #include <cstdint>
 #include <span>
@@ -30,6 +30,12 @@ class ReadPlan {
   // kUnavailable if a shard that is touched is missing and fewer than k are there.
   static Result<ReadPlan> create(const StripeLayout& layout, ByteRange range,
                                  std::span<const uint32_t> available);
+  // For the same range of each of the shards `wanted`, data or parity, decoded from the first k of
+  // `available`. assemble() then gives one piece for each, in that order, and range() is empty.
+  // Errors as above; `range` must lie within a shard.
+  static Result<ReadPlan> for_shards(const StripeLayout& layout, ByteRange range,
+                                     std::span<const uint32_t> wanted,
+                                     std::span<const uint32_t> available);
 
   const std::vector<ShardRead>& reads() const { return reads_; }
   // Touched shards that are rebuilt from the others; empty for a plain read.
@@ -45,7 +51,7 @@ class ReadPlan {
   ReadPlan() = default;
   void read_replica(uint32_t shard);
   void add_plain_reads(const StripeLayout& layout, uint32_t available);
-  bool add_sources(uint32_t k, std::span<const uint32_t> available);
+  Result<void> add_sources(const StripeShape& shape, std::span<const uint32_t> available);
   Result<std::vector<Buffer>> rebuild(const Codec& codec, std::span<const Buffer> fetched) const;
 
   ByteRange range_;

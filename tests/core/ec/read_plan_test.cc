@@ -115,6 +115,38 @@ TEST_CASE("any range of any block reads right from any shards, or says that they
   CHECK(passed);
 }
 
+TEST_CASE("any range of any shards is decoded from any k shards, and from no fewer") {
+  const bool passed = rc::check([] {
+    const StripeShape shape{*rc::gen::inRange<uint32_t>(1, 11), *rc::gen::inRange<uint32_t>(0, 5),
+                            *rc::gen::inRange<uint32_t>(1, 70)};
+    const StoredBlock block =
+        store(shape, *rc::gen::inRange<uint64_t>(1, 3 * shape.stripe_bytes() + 2));
+    const uint64_t size = block.layout.shard_length();
+    const auto offset = *rc::gen::inRange<uint64_t>(0, size);
+    const ByteRange range{offset, *rc::gen::inRange<uint64_t>(1, size - offset + 1)};
+    Random random(*rc::gen::arbitrary<uint64_t>());
+    const auto any = [&](size_t count) {
+      std::vector<uint32_t> shards = without(shape.shard_count(), {});
+      for (size_t i = shards.size(); i > 1; --i) std::swap(shards[i - 1], shards[random.below(i)]);
+      shards.resize(count);
+      return shards;
+    };
+    const auto wanted = any(1 + random.below(shape.shard_count()));
+    const auto available = any(shape.k + random.below(shape.m + 1));
+    const ReadPlan plan = ReadPlan::for_shards(block.layout, range, wanted, available).value();
+    REQUIRE_EQ(plan.reads().size(), shape.k);
+    const auto pieces = plan.assemble(block.codec, fetch(block, plan)).value();
+    REQUIRE_EQ(pieces.size(), wanted.size());
+    for (size_t i = 0; i < wanted.size(); ++i)
+      REQUIRE_EQ(pieces[i].text(), block.shards[wanted[i]].substr(range.offset, range.length));
+    const auto too_few = ReadPlan::for_shards(block.layout, range, wanted, any(shape.k - 1));
+    REQUIRE(too_few.error().is(Code::kUnavailable));
+    const auto too_long = ReadPlan::for_shards(block.layout, {1, size}, wanted, available);
+    REQUIRE(too_long.error().is(Code::kInvalid));
+  });
+  CHECK(passed);
+}
+
 TEST_CASE("a whole read with nothing lost reads each data shard once and decodes nothing") {
   const StoredBlock block = store({4, 2, 8}, 100);
   const std::vector<uint32_t> all{5, 4, 3, 2, 1, 0};
