@@ -1,6 +1,7 @@
 #include "nodes/transport/block_reader.h"
 
 #include <algorithm>
+#include <array>
 
 #include "core/base/limits.h"
 #include "core/env/compute.h"
@@ -14,6 +15,7 @@ namespace dogfs::nodes {
 namespace {
 
 constexpr Duration kRetryPause = 200ms;
+constexpr uint64_t kSmallestPartBytes = 4 * limits::kKiB;  // below any unit of checksums in use
 
 }  // namespace
 
@@ -39,13 +41,60 @@ BlockReader::BlockReader(const Parts& parts, metadata::LocatedBlock block, ec::S
       codec_(std::make_shared<const ec::Codec>(std::move(codec))) {}
 
 Task<Result<BlockBytes>> BlockReader::read(ec::ByteRange range) {
-  Progress progress(parts_.env, range, parts_.env.now() + parts_.limit);
+  return perform(range, {}, parts_.env.now() + parts_.limit);
+}
+
+Task<Result<std::vector<Buffer>>> BlockReader::decode_shards(std::vector<uint32_t> shards,
+                                                             ec::ByteRange range) {
+  CHECK(!shards.empty());
+  CO_TRY(decoded, co_await perform(range, std::move(shards), parts_.env.now() + parts_.limit));
+  co_return std::move(decoded.pieces);
+}
+
+Result<ec::ReadPlan> BlockReader::plan_for(const Progress& progress,
+                                           std::span<const uint32_t> usable) const {
+  if (progress.shards.empty()) return ec::ReadPlan::create(layout_, progress.range, usable);
+  return ec::ReadPlan::for_shards(layout_, progress.range, progress.shards, usable);
+}
+
+Task<Result<BlockBytes>> BlockReader::perform(ec::ByteRange range, std::vector<uint32_t> shards,
+                                              Instant deadline) {
+  Progress progress(parts_.env, range, deadline);
+  progress.shards = std::move(shards);
   Result<ec::ReadPlan> gathered = fail(Code::kUnavailable, "not read");
   // What is still asked for when enough has come is cancelled with the nursery.
   co_await nursery(parts_.env,
                    [&](Nursery& children) { return gather(children, progress, gathered); });
-  if (!gathered) co_return fail(std::move(gathered).error());
-  co_return co_await assemble(*std::move(gathered), progress);
+  if (gathered) co_return co_await assemble(*std::move(gathered), progress);
+  const auto split = split_point(progress);
+  if (!split || parts_.env.now() >= deadline) co_return fail(std::move(gathered).error());
+  co_return co_await perform_in_parts(progress, *split);
+}
+
+// Where to divide a read that met damage in several shards: between cells, as long as it has more
+// than one.
+std::optional<uint64_t> BlockReader::split_point(const Progress& progress) const {
+  if (progress.damaged.size() < 2) return std::nullopt;
+  const ec::ByteRange range = progress.range;
+  if (progress.shards.empty()) {
+    const auto pieces = layout_.pieces(range);
+    if (pieces.size() > 1) return pieces[pieces.size() / 2].block_offset;
+  }
+  if (range.length <= kSmallestPartBytes) return std::nullopt;
+  return range.offset + range.length / 2;
+}
+
+Task<Result<BlockBytes>> BlockReader::perform_in_parts(Progress& progress, uint64_t split) {
+  const ec::ByteRange range = progress.range;
+  CO_TRY(bytes, co_await perform({range.offset, split - range.offset}, progress.shards,
+                                 progress.deadline));
+  CO_TRY(rest, co_await perform({split, range.end() - split}, progress.shards, progress.deadline));
+  bytes.rebuilt_bytes += rest.rebuilt_bytes;
+  if (progress.shards.empty())
+    bytes.pieces.insert(bytes.pieces.end(), rest.pieces.begin(), rest.pieces.end());
+  for (size_t i = 0; i < progress.shards.size(); ++i)
+    bytes.pieces[i] = Buffer::join(std::array{bytes.pieces[i], rest.pieces[i]});
+  co_return bytes;
 }
 
 // Until there is enough of the shards, or none left to ask.
@@ -65,8 +114,9 @@ Task<> BlockReader::gather(Nursery& children, Progress& progress, Result<ec::Rea
       co_await progress.changed.wait_until(std::min(next_late(progress), progress.deadline));
       if (parts_.env.now() < progress.deadline) continue;
     }
-    if (is_hopeless(progress) || parts_.env.now() + kRetryPause >= progress.deadline) {
-      gathered = fail(too_few());
+    if (is_hopeless(progress) || split_point(progress) ||
+        parts_.env.now() + kRetryPause >= progress.deadline) {
+      gathered = fail(too_few(progress));
       co_return;
     }
     // All that are left could not be read just now: ask them again.
@@ -79,7 +129,8 @@ Task<> BlockReader::gather(Nursery& children, Progress& progress, Result<ec::Rea
 bool BlockReader::is_hopeless(const Progress& progress) const {
   const auto left = std::ranges::count_if(block_.shards, [&](const metadata::LocatedShard& shard) {
     const bool gone = shard.state == placement::NodeState::kGone;
-    return !lost_.contains(shard.index) && !(gone && progress.failed.contains(shard.index));
+    return !missing_.contains(shard.index) && !progress.damaged.contains(shard.index) &&
+           !(gone && progress.failed.contains(shard.index));
   });
   return static_cast<uint32_t>(left) < layout_.shape().k;
 }
@@ -88,7 +139,7 @@ bool BlockReader::is_hopeless(const Progress& progress) const {
 // or under way of a shard is asked for along with the rest: so each answer covers those before, and
 // a plan never finds that the one before has cost it what it needs.
 Result<bool> BlockReader::ask(Nursery& children, Progress& progress) {
-  const auto plan = ec::ReadPlan::create(layout_, progress.range, candidates(progress));
+  const auto plan = plan_for(progress, candidates(progress));
   if (!plan && plan.error().is(Code::kUnavailable)) return false;
   if (!plan) return fail(plan.error());
   for (const ec::ShardRead& read : plan->reads()) {
@@ -109,20 +160,23 @@ Result<bool> BlockReader::ask(Nursery& children, Progress& progress) {
   return true;
 }
 
-// Shards to plan with, the best first. Those at doubtful servers, and those whose answer is late,
-// only when there are too few others.
+// Shards to plan with, the best first. Those at doubtful servers, those damaged elsewhere, and
+// those whose answer is late, only when there are too few others.
 std::vector<uint32_t> BlockReader::candidates(const Progress& progress) const {
   std::vector<uint32_t> sound;
   std::vector<uint32_t> doubtful;
   for (const auto& shard : block_.shards) {
-    if (lost_.contains(shard.index) || progress.failed.contains(shard.index)) continue;
+    if (missing_.contains(shard.index) || progress.damaged.contains(shard.index) ||
+        progress.failed.contains(shard.index))
+      continue;
     const bool silent = shard.state == placement::NodeState::kSuspect ||
                         shard.state == placement::NodeState::kDead ||
                         shard.state == placement::NodeState::kGone;
     const auto [begin, end] = progress.under_way.equal_range(shard.index);
     const bool late = std::any_of(begin, end, [](const auto& each) { return each.second.late; });
     const bool known = begin != end || progress.fetched.contains(shard.index);
-    const bool doubted = silent || parts_.health.doubtful_for_reads(shard.node, parts_.env.now());
+    const bool doubted = silent || damaged_.contains(shard.index) ||
+                         parts_.health.doubtful_for_reads(shard.node, parts_.env.now());
     (late || (doubted && !known) ? doubtful : sound).push_back(shard.index);
   }
   while (sound.size() < layout_.shape().k && !doubtful.empty()) {
@@ -137,7 +191,7 @@ std::optional<ec::ReadPlan> BlockReader::complete(const Progress& progress) cons
   std::vector<uint32_t> usable;
   for (const auto& [shard, bytes] : progress.fetched) usable.push_back(shard);
   for (;;) {
-    auto plan = ec::ReadPlan::create(layout_, progress.range, usable);
+    auto plan = plan_for(progress, usable);
     if (!plan) return std::nullopt;
     const auto short_of = [&](const ec::ShardRead& read) {
       return !progress.fetched.at(read.shard).first.contains(read.range);
@@ -218,7 +272,7 @@ void BlockReader::failed(Progress& progress, const metadata::LocatedShard& shard
   parts_.env.log().info("shard {} of block {} at node {}: {}", shard.index, block_.block,
                         shard.node, error);
   if (error.is(Code::kNotFound)) {
-    lost_.emplace(shard.index, Loss::kMissing);
+    missing_.insert(shard.index);
   } else if (block_.log && error.is(Code::kInvalid)) {
     progress.failed.insert(shard.index);  // it has not got so much of an open block yet
   } else if (error.is(Code::kIo)) {
@@ -229,7 +283,8 @@ void BlockReader::failed(Progress& progress, const metadata::LocatedShard& shard
     progress.failed.insert(shard.index);
     parts_.health.failed(shard.node, parts_.env.now());
   } else {
-    lost_.emplace(shard.index, Loss::kDamaged);
+    damaged_.insert(shard.index);
+    progress.damaged.insert(shard.index);
   }
 }
 
@@ -268,17 +323,14 @@ BlockBytes BlockReader::slices(ec::ByteRange range, const Progress& progress) co
   return out;
 }
 
-bool BlockReader::misplaced() const {
-  return !unreadable_.empty() ||
-         std::ranges::any_of(lost_, [](const auto& each) { return each.second == Loss::kMissing; });
-}
+bool BlockReader::misplaced() const { return !unreadable_.empty() || !missing_.empty(); }
 
 // What keeps a shard from being read; nothing: it can be, as far as is known.
-BlockReader::Trouble BlockReader::trouble_of(const metadata::LocatedShard& shard) const {
-  const auto lost = lost_.find(shard.index);
-  if (lost != lost_.end() && lost->second == Loss::kDamaged) return {"is damaged at", true};
+BlockReader::Trouble BlockReader::trouble_of(const Progress& progress,
+                                             const metadata::LocatedShard& shard) const {
+  if (progress.damaged.contains(shard.index)) return {"is damaged at", true};
   if (shard.state == placement::NodeState::kGone) return {"went with", true};
-  if (lost != lost_.end()) return {"is gone from", true};
+  if (missing_.contains(shard.index)) return {"is gone from", true};
   if (unreadable_.contains(shard.index)) return {"is on a failed or missing disk of", false};
   const bool silent = shard.state == placement::NodeState::kDead ||
                       parts_.health.doubtful(shard.node, parts_.env.now());
@@ -286,13 +338,13 @@ BlockReader::Trouble BlockReader::trouble_of(const metadata::LocatedShard& shard
 }
 
 // Lost for good, or only out of reach for now: and whose shards are missing in either case.
-Error BlockReader::too_few() const {
+Error BlockReader::too_few(const Progress& progress) const {
   const uint32_t k = layout_.shape().k;
   size_t readable = 0;
   size_t lost = layout_.shape().shard_count() - block_.shards.size();
   std::string troubles = lost == 0 ? "" : fmt::format("; {} are on no server", lost);
   for (const auto& shard : block_.shards) {
-    const Trouble trouble = trouble_of(shard);
+    const Trouble trouble = trouble_of(progress, shard);
     if (trouble.text.empty()) ++readable;
     if (trouble.for_good) ++lost;
     if (!trouble.text.empty())

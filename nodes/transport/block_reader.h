@@ -4,6 +4,9 @@
 // counts. An error of one server never ends a read while k shards can be read. Shared by the reads
 // of one get; remembers which shards are of no use. One thread.
 //
+// Damage counts for the range in which it was met. A read that meets it in too many shards is done
+// in parts, since it may lie at another place in each.
+//
 // Every byte was checked against its cell's checksum by the chunk server that sent it, and that
 // one by way of the shard's checksum in the block's row; and against the frame's on arrival.
 
@@ -58,13 +61,16 @@ class BlockReader {
   // kCorrupt when too few are left that ever can be. Both name the servers of the others. Within
   // Parts::limit.
   Task<Result<BlockBytes>> read(ec::ByteRange range);
+  // The same range of each of these shards, decoded from any k. Errors as read().
+  Task<Result<std::vector<Buffer>>> decode_shards(std::vector<uint32_t> shards,
+                                                  ec::ByteRange range);
 
+  const ec::StripeLayout& layout() const { return layout_; }
   const metadata::LocatedBlock& block() const { return block_; }
   // A server has not got its shard, or cannot tell: the location may be out of date.
   bool misplaced() const;
 
  private:
-  enum class Loss { kMissing, kDamaged };
   // What one read has asked for and got so far.
   struct Progress {
     struct UnderWay {
@@ -75,16 +81,23 @@ class BlockReader {
     Progress(Env& env, ec::ByteRange wanted, Instant limit)
         : range(wanted), deadline(limit), changed(env) {}
     const ec::ByteRange range;
+    std::vector<uint32_t> shards;  // whose range it is; none: the block's
     const Instant deadline;
     using Asked = std::multimap<uint32_t, UnderWay>;
     Asked under_way;                                               // by shard
     std::map<uint32_t, std::pair<ec::ByteRange, Buffer>> fetched;  // by shard
-    std::set<uint32_t> failed;  // could not be read just now; asked again after a pause
+    std::set<uint32_t> failed;   // could not be read just now; asked again after a pause
+    std::set<uint32_t> damaged;  // somewhere in what was asked of them
     Event changed;
   };
 
   BlockReader(const Parts& parts, metadata::LocatedBlock block, ec::StripeLayout layout,
               ec::Codec codec);
+  Task<Result<BlockBytes>> perform(ec::ByteRange range, std::vector<uint32_t> shards,
+                                   Instant deadline);
+  std::optional<uint64_t> split_point(const Progress& progress) const;
+  Task<Result<BlockBytes>> perform_in_parts(Progress& progress, uint64_t split);
+  Result<ec::ReadPlan> plan_for(const Progress& progress, std::span<const uint32_t> usable) const;
   Task<> gather(Nursery& children, Progress& progress, Result<ec::ReadPlan>& gathered);
   bool is_hopeless(const Progress& progress) const;
   Result<bool> ask(Nursery& children, Progress& progress);
@@ -101,15 +114,16 @@ class BlockReader {
     std::string_view text;  // empty: none
     bool for_good = false;
   };
-  Trouble trouble_of(const metadata::LocatedShard& shard) const;
-  Error too_few() const;
+  Trouble trouble_of(const Progress& progress, const metadata::LocatedShard& shard) const;
+  Error too_few(const Progress& progress) const;
   const metadata::LocatedShard* shard(uint32_t index) const;
 
   const Parts parts_;
   const metadata::LocatedBlock block_;
   const ec::StripeLayout layout_;
   const std::shared_ptr<const ec::Codec> codec_;
-  std::map<uint32_t, Loss> lost_;  // shards of no use for this get
+  std::set<uint32_t> missing_;     // their servers have not got them
+  std::set<uint32_t> damaged_;     // somewhere: they are asked last
   std::set<uint32_t> unreadable_;  // their disks could not read them when they were asked last
 };
 

@@ -105,6 +105,19 @@ TEST_CASE("a flipped bit anywhere in a shard file is never read, and becomes kno
   }
 }
 
+TEST_CASE("a block is read around damage in all its shards, unless too much lies at one place") {
+  constexpr uint64_t kCell = 16 * limits::kKiB;
+  DamageWorld world({});
+  world.put("/f", 7);
+  const auto rot = [&](int server, uint64_t offset) {
+    REQUIRE(world.cluster.chunk(server).disk_image().rot(world.shards(server).at(0), offset, 2));
+  };
+  for (int server = 1; server <= 6; ++server) rot(server, server % 3 * kCell + 100);
+  CHECK(world.reads_right("/f", 7));
+  rot(1, 100);
+  CHECK_FALSE(world.reads_right("/f", 7));
+}
+
 TEST_CASE("the scrub finds damage that nobody reads, and its repair would be known") {
   DamageWorld world(
       {.disks = 2, .scrub = {.bytes_per_second = limits::kMiB, .delay = 2s, .every = 10s}});
