@@ -185,22 +185,24 @@ Task<> Rebuilder::rebuild_guarded(Nursery& children, Work& work, Result<void>& r
 }
 
 Task<Result<void>> Rebuilder::rebuild(Nursery& children, Work& work) {
-  const BlockReader::Parts reading{parts_.env, parts_.rpc, health_, kSourceHedge, kSourceLimit};
-  CO_TRY(reader, BlockReader::create(reading, work.block, work.block.cell_bytes));
   metadata::PlacedBlock placed{.block = work.block.block,
                                .generation = work.block.generation,
                                .file_offset = work.block.file_offset,
                                .length = work.block.block_length,
                                .shards = {}};
-  for (const auto& shard : work.task.shards)
+  std::vector<uint32_t> wanted;
+  for (const auto& shard : work.task.shards) {
     placed.shards.push_back({.index = shard.index, .node = shard.node, .address = shard.address});
+    wanted.push_back(shard.index);
+  }
   const auto writer = std::make_shared<BlockWriter>(
       ShardSender::Parts{parts_.env, parts_.rpc, health_, copied_bytes_}, kTargetLag, work.format,
       std::move(placed));
   children.spawn(BlockWriter::run(writer));
-  auto copied = co_await read_all(reader, work.format.shape.stripe_bytes(), [&](Buffer stripes) {
-    return writer->write(std::move(stripes));
-  });
+  auto copied = co_await decode_all(work.block, std::move(wanted),
+                                    [&](std::vector<Buffer> shards, uint64_t block_bytes) {
+                                      return writer->write_encoded(std::move(shards), block_bytes);
+                                    });
   if (copied) {
     writer->end();
     auto settled = co_await writer->settle();
@@ -213,16 +215,21 @@ Task<Result<void>> Rebuilder::rebuild(Nursery& children, Work& work) {
   co_return copied;
 }
 
-Task<Result<void>> Rebuilder::read_all(std::shared_ptr<BlockReader> reader, size_t stripe_bytes,
-                                       Consume consume) {
-  const uint64_t length = reader->block().block_length;
+// Some whole stripes at a time.
+Task<Result<void>> Rebuilder::decode_all(metadata::LocatedBlock sources,
+                                         std::vector<uint32_t> shards, Consume consume) {
+  const BlockReader::Parts reading{parts_.env, parts_.rpc, health_, kSourceHedge, kSourceLimit};
+  CO_TRY(reader, BlockReader::create(reading, sources, sources.cell_bytes));
+  const ec::StripeLayout& layout = reader->layout();
+  const uint64_t k = layout.shape().k;
+  const uint64_t stripe_bytes = layout.shape().stripe_bytes();
   const uint64_t batch = std::max<uint64_t>(1, kRebuildBatchBytes / stripe_bytes) * stripe_bytes;
-  for (uint64_t at = 0; at < length; at += batch) {
-    const uint64_t count = std::min(batch, length - at);
+  for (uint64_t at = 0; at < layout.block_length(); at += batch) {
+    const uint64_t count = std::min(batch, layout.block_length() - at);
     co_await pace_.wait(count);
     const Instant begin = parts_.env.now();
-    CO_TRY(bytes, co_await reader->read({at, count}));
-    CO_TRY_VOID(co_await consume(Buffer::join(bytes.pieces)));
+    CO_TRY(decoded, co_await reader->decode_shards(shards, {at / k, (count + k - 1) / k}));
+    CO_TRY_VOID(co_await consume(std::move(decoded), count));
     co_await pace_.give_way(parts_.env.now() - begin);
   }
   co_return Result<void>();
@@ -249,25 +256,25 @@ Task<Result<void>> Rebuilder::prove(Work& work) {
 // Gives the checksums of the shards whose row has none.
 Task<Result<std::map<uint32_t, uint32_t>>> Rebuilder::compute_again(
     Work& work, metadata::LocatedBlock sources) {
-  const BlockReader::Parts reading{parts_.env, parts_.rpc, health_, kSourceHedge, kSourceLimit};
-  CO_TRY(reader, BlockReader::create(reading, sources, sources.cell_bytes));
-  std::map<uint32_t, chunk::ShardChecksum> running;
-  for (const auto& [index, node, address, proven] : work.task.shards)
-    if (!proven)
-      running.emplace(
-          index, chunk::ShardIdentity{parts_.cluster, {sources.block, index, sources.generation}});
-  const size_t stripe_bytes = work.format.shape.stripe_bytes();
-  const auto add = [&](const Buffer& stripes) {
-    for (uint64_t at = 0; at < stripes.size(); at += stripe_bytes) {
-      const uint64_t length = std::min<uint64_t>(stripe_bytes, stripes.size() - at);
-      const auto cells = work.format.codec->encode_stripe(stripes.slice(at, length));
-      for (auto& [index, checksum] : running) checksum.add_cell(cells[index].view());
-    }
+  std::vector<uint32_t> unproven;
+  std::vector<chunk::ShardChecksum> running;
+  for (const auto& [index, node, address, proven] : work.task.shards) {
+    if (proven) continue;
+    unproven.push_back(index);
+    running.emplace_back(
+        chunk::ShardIdentity{parts_.cluster, {sources.block, index, sources.generation}});
+  }
+  const uint64_t cell_bytes = sources.cell_bytes;
+  const auto add = [&](const std::vector<Buffer>& shards, uint64_t) {
+    for (size_t i = 0; i < shards.size(); ++i)
+      for (uint64_t at = 0; at < shards[i].size(); at += cell_bytes)
+        running[i].add_cell(
+            shards[i].view().subspan(at, std::min<uint64_t>(cell_bytes, shards[i].size() - at)));
     return done();
   };
-  CO_TRY_VOID(co_await read_all(reader, stripe_bytes, add));
+  CO_TRY_VOID(co_await decode_all(std::move(sources), unproven, add));
   std::map<uint32_t, uint32_t> checksums;
-  for (const auto& [index, checksum] : running) checksums[index] = checksum.value();
+  for (size_t i = 0; i < unproven.size(); ++i) checksums[unproven[i]] = running[i].value();
   co_return checksums;
 }
 

@@ -1,6 +1,6 @@
 #pragma once
 // Rebuilder: what a chunk server does for a block that lacks shards, or has some that are to lie
-// elsewhere. It reads the block from whichever k shards there are, verified, encodes those that are
+// elsewhere. It reads whichever k shards there are, verified, decodes only those that are
 // missing, stores each where the leader said (the first one here), and tells the log, which takes
 // them only if the block's row is still what the repair was decided by (CommitRepair). Shards that
 // are there, and only to be moved, are copied (shard_copier.h); if that fails, they are made anew.
@@ -45,7 +45,7 @@ class MetadataCalls;
 
 struct RebuilderOptions {
   size_t at_once = 3;                              // blocks
-  uint64_t bytes_per_second = 200 * limits::kMiB;  // of blocks, all together
+  uint64_t bytes_per_second = 800 * limits::kMiB;  // of blocks, all together
 };
 
 class Rebuilder {
@@ -72,7 +72,8 @@ class Rebuilder {
 
  private:
   struct Work;
-  using Consume = std::function<Task<Result<void>>(Buffer stripes)>;
+  using Consume =
+      std::function<Task<Result<void>>(std::vector<Buffer> shards, uint64_t block_bytes)>;
 
   void update_pace();
   Task<> work_off();
@@ -80,8 +81,8 @@ class Rebuilder {
   Task<bool> copy_all(Work& work);
   Task<> rebuild_guarded(Nursery& children, Work& work, Result<void>& rebuilt);
   Task<Result<void>> rebuild(Nursery& children, Work& work);
-  Task<Result<void>> read_all(std::shared_ptr<BlockReader> reader, size_t stripe_bytes,
-                              Consume consume);
+  Task<Result<void>> decode_all(metadata::LocatedBlock sources, std::vector<uint32_t> shards,
+                                Consume consume);
   Task<Result<void>> prove(Work& work);
   Task<Result<std::map<uint32_t, uint32_t>>> compute_again(Work& work,
                                                            metadata::LocatedBlock sources);

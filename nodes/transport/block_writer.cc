@@ -106,6 +106,25 @@ Task<Result<void>> BlockWriter::write(Buffer stripes) {
   co_return co_await wait_for_room();
 }
 
+// The checksums are computed here: a repair's few cells are not worth another thread.
+Task<Result<void>> BlockWriter::write_encoded(std::vector<Buffer> shards, uint64_t block_bytes) {
+  CHECK(shards.size() == senders_.size());
+  CO_TRY_VOID(check_enough());
+  const uint64_t cell_bytes = format_.shape.cell_bytes;
+  const uint64_t offset = written_ / format_.shape.k;
+  for (size_t i = 0; i < shards.size(); ++i) {
+    const chunk::ShardIdentity identity{format_.cluster,
+                                        {placed_.block, senders_[i]->index(), placed_.generation}};
+    for (uint64_t at = 0; at < shards[i].size(); at += cell_bytes) {
+      const uint64_t length = std::min<uint64_t>(cell_bytes, shards[i].size() - at);
+      auto cell = checked(identity, offset + at, shards[i].slice(at, length));
+      senders_[i]->push(std::move(cell.bytes), cell.checksum);
+    }
+  }
+  written_ += block_bytes;
+  co_return co_await wait_for_room();
+}
+
 Task<Result<void>> BlockWriter::wait_for_room() {
   if (MUTANT("M101")) co_return Result<void>();
   const Instant since = env_.now();

@@ -49,6 +49,8 @@ class BlockWriter {
   // count have room for more. kUnavailable: too few of them are left; kNoSpace: so it is because
   // the disks of the others are full.
   Task<Result<void>> write(Buffer stripes);
+  // The same for `block_bytes` that are encoded already: whole cells of each placed shard.
+  Task<Result<void>> write_encoded(std::vector<Buffer> shards, uint64_t block_bytes);
   // No more bytes.
   void end();
   // After end(): waits until the shards are durable, all of them or enough. Errors as write().

@@ -232,7 +232,7 @@ void add_chunk_flags(CLI::App& command, ServerFlags& flags) {
       ->check(CLI::Range(uint64_t{0}, uint64_t{1} << 30));
   command
       .add_option("--repair-mib", flags.repair_mib,
-                  "MiB that this server reads per second at most to repair and move shards (200)")
+                  "MiB that this server reads per second at most to repair and move shards (800)")
       ->check(CLI::Range(uint64_t{1}, uint64_t{1} << 20));
   command.add_flag("--replace-lost", flags.replace_lost,
                    "Blank data directories take the place of those that are missing");
