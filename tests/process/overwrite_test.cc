@@ -17,6 +17,14 @@ namespace fs = std::filesystem;
 
 Cluster cluster_of_two() { return Cluster({"--meta", "1", "--chunk", "1", "--policy", "rep-1"}); }
 
+TEST_CASE("rm refuses a path that ends with a dot") {
+  const Cluster cluster({"--meta", "1", "--chunk", "3", "--policy", "rs-2-1"});
+  REQUIRE_EQ(cluster.dogfs({"mkdir", "/kept"}).exit_code, 0);
+  for (const char* path : {"/kept/.", "/kept/./", "dogfs:kept/."})
+    CHECK_EQ(cluster.dogfs({"rm", "-r", path}).exit_code, 2);
+  CHECK_EQ(cluster.dogfs({"stat", "/kept"}).exit_code, 0);
+}
+
 TEST_CASE("a tree that is fetched replaces a link, and not the file behind it") {
   const Cluster cluster = cluster_of_two();
   const fs::path tree = cluster.scratch() / "tree";

@@ -5,6 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "core/namespace/path.h"
 #include "tools/dogfs/append_command.h"
 #include "tools/dogfs/client_command.h"
 #include "tools/dogfs/entry_text.h"
@@ -292,8 +293,14 @@ Task<Result<void>> remove_path(Context context, FileRequest request, std::string
 }
 
 Task<Result<void>> remove(Context context, FileRequest request) {
+  // As POSIX has it: in a script, "$directory/$name" must not come to mean the directory.
+  for (const std::string& typed : request.paths)
+    if (ends_with_dot(typed))
+      co_return fail(Code::kInvalid,
+                     "{} ends with \".\", so nothing was removed; name the directory itself",
+                     metadata::shown(typed));
   const bool forgiving = request.force;
-  return for_each_path(
+  co_return co_await for_each_path(
       context.client, context.output, request.paths,
       [=](std::string path) { return remove_path(context, request, std::move(path)); }, forgiving);
 }

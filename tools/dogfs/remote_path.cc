@@ -114,6 +114,11 @@ Result<std::string> remote_path(std::string_view typed) {
   return path;
 }
 
+bool ends_with_dot(std::string_view typed) {
+  const auto names = names_of(without_prefix(typed));
+  return !names.empty() && names.back() == ".";
+}
+
 bool names_directory(std::string_view typed) {
   const std::string_view path = without_prefix(typed);
   return path.ends_with('/') || path.ends_with("/.") || path == ".";

@@ -28,6 +28,8 @@ Result<std::string> remote_path(std::string_view typed);
 
 // A directory is meant, and nothing else: there is a slash at the end.
 bool names_directory(std::string_view typed);
+// Its last name is ".".
+bool ends_with_dot(std::string_view typed);
 
 // "/a" and "b", or "b/c", as the cluster knows them, give "/a/b" or "/a/b/c"; "" below anything is
 // that itself.
