@@ -242,6 +242,8 @@ Task<Result<void>> remove(Session session, AdminRequest request) {
                    request.member);
   if (!chunk) co_return co_await change(session, std::move(request));
   if (request.dry_run)
+    CO_TRY_VOID(co_await check_removable(session.admin, request.member, request.lost));
+  if (request.dry_run)
     co_return co_await tell_whether_to_stop(session.env, session.client, session.admin,
                                             session.output, {request.member});
   co_return co_await remove_chunk_server(session.admin, session.output, request.member,

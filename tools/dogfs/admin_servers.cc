@@ -196,7 +196,7 @@ Task<Result<void>> tell_whether_to_stop(Env& env, nodes::Client& client, GroupAd
     output.line(fmt::format("yes, for a short time: the next loss would make {} blocks unreadable",
                             view.at_risk));
   else
-    output.line("yes: everything can be read and written without them");
+    output.line("yes: all that can be read now can be read without them, and files can be written");
   co_return Result<void>();
 }
 
@@ -231,6 +231,18 @@ Task<Result<void>> drain(Env& env, GroupAdmin& admin, Output& output, DrainReque
   }
   output.object({{"empty", true}});
   output.line(fmt::format("empty: stop {0}, and then: dogfs admin remove {0}", names_of(before)));
+  co_return Result<void>();
+}
+
+Task<Result<void>> check_removable(GroupAdmin& admin, std::string server, bool lost) {
+  CO_TRY(view, co_await admin.change_servers({server}, Action::kTell));
+  if (view.shards() > 0 && !lost)
+    co_return fail(Code::kPrecondition,
+                   "{0} would not be removed, as it has shards: dogfs admin drain {0}, or --lost",
+                   server);
+  if (!view.servers.at(0).silent)
+    co_return fail(Code::kPrecondition, "{} would not be removed, as it still runs: stop it first",
+                   server);
   co_return Result<void>();
 }
 
