@@ -148,6 +148,12 @@ Task<Result<std::unique_ptr<Appender>>> Client::open_append(std::string path,
   co_return std::move(appender);
 }
 
+Task<Result<metadata::Attributes>> Client::attributes(std::string path) {
+  CO_TRY(found,
+         co_await session_->query_for<metadata::Attributes>(metadata::StatQuery{std::move(path)}));
+  co_return std::move(found.value);
+}
+
 Task<Result<StatResult>> Client::stat(std::string path) {
   CO_TRY(found, co_await session_->query_for<metadata::Attributes>(metadata::StatQuery{path}));
   if (!found.value.appending) co_return StatResult{std::move(found.value), found.position};
@@ -315,7 +321,8 @@ Task<Result<Changed>> Client::Parts::change_whole(Session& session, metadata::Op
     for (const std::string& file : files) {
       auto closed = co_await close_tail({env, rpc, calls}, questions, file, deadline - env.now());
       if (closed) continue;
-      if (closed.error().is(Code::kUnavailable)) co_return fail(closed.error().in(file));
+      if (closed.error().is(Code::kUnavailable) || closed.error().is(Code::kCorrupt))
+        co_return fail(closed.error().in(file));
       co_return changed;
     }
   }

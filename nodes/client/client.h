@@ -213,8 +213,10 @@ class Client {
   // or the file and !create; kPrecondition: it is a directory; kDenied; kNoSpace: a quota.
   Task<Result<std::unique_ptr<Appender>>> open_append(std::string path, AppendOptions options);
 
-  // kNotFound.
+  // kNotFound; kCorrupt: it was being appended to, and its end is lost.
   Task<Result<StatResult>> stat(std::string path);
+  // The same without asking chunk servers: the length leaves out an open block of appends.
+  Task<Result<metadata::Attributes>> attributes(std::string path);
   // Up to `count` entries named after `after` ("" from the start), by name. kNotFound;
   // kPrecondition: it is a file.
   Task<Result<ListResult>> list(std::string path, std::string after, size_t count);

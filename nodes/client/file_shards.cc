@@ -36,28 +36,25 @@ class ShardQuestions {
     if (shard.state == NodeState::kGone) co_return;
     place.leaves = shard.state == NodeState::kDraining;
     const bool heard = place.leaves || shard.state == NodeState::kLive;
-    // A log that was just opened may not exist yet: its server is taken at the leader's word.
-    if (block_.open_end()) {
-      place.state = heard ? State::kThere : State::kSilent;
-      if (!heard) place.trouble = placement::state_name(shard.state);
-      co_return;
-    }
     const auto address = Address::parse(shard.address);
     proto::ShardStatRequest question;
     question.mutable_name()->set_block(block_.block.value);
     question.mutable_name()->set_shard(shard.index);
     question.mutable_name()->set_generation(block_.generation.value);
-    question.set_verify(verify_);
+    question.set_verify(verify_ && !block_.open_end());
     Result<rpc::Reply> reply = fail(Code::kUnavailable, "it has no address");
     if (address)
       reply = co_await rpc_.call(*address, rpc::Method::kShardStat, rpc::serialize(question),
                                  verify_ && heard ? kVerifyShardLimit : kAskShardLimit);
     proto::ShardStatReply facts;
-    if (!reply) {
-      const Error& error = reply.error();
-      const bool silent = error.is(Code::kUnavailable) || error.is(Code::kUnknown);
+    const bool silent =
+        !reply && (reply.error().is(Code::kUnavailable) || reply.error().is(Code::kUnknown));
+    if (block_.open_end() && !silent) {
+      // A log that was just opened may not exist yet: it is there by the leader's word.
+      place.state = State::kThere;
+    } else if (!reply) {
       place.state = silent ? State::kSilent : State::kLost;
-      place.trouble = error.message;
+      place.trouble = reply.error().message;
     } else if (!rpc::parse(reply->message, facts) || facts.checksum() != shard.checksum) {
       place.state = State::kLost;
       place.trouble = "it has another checksum than the metadata say";

@@ -45,6 +45,14 @@ struct AppendSealer::Round {
   bool all_said() const {
     return lengths.size() + cut.size() + without.size() == begun.block.shards.size();
   }
+  // Replicas that have spoken, or may yet. A log is given up only once its loss is recorded.
+  size_t left(const std::set<NodeId>& gone) const {
+    return std::ranges::count_if(begun.block.shards, [&](const metadata::PlacedShard& shard) {
+      if (lengths.contains(shard.index) || cut.contains(shard.index)) return true;
+      const bool recorded = std::ranges::count(begun.lost, shard.index) > 0;
+      return !gone.contains(shard.node) && !(recorded && without.contains(shard.index));
+    });
+  }
   // Sound logs count first; others when there are too few of them.
   void choose() {
     if (lengths.size() < quorum()) lengths.insert(damaged.begin(), damaged.end());
@@ -67,13 +75,15 @@ struct AppendSealer::Round {
   Event changed;
 };
 
-Task<Result<void>> AppendSealer::seal(metadata::FileHandle file, BlockId block, Duration limit) {
+Task<Result<void>> AppendSealer::seal(metadata::FileHandle file, BlockId block, Duration limit,
+                                      std::set<NodeId> gone) {
   const Instant deadline = parts_.env.now() + limit;
   for (Duration pause = kPause;; pause = std::min(2 * pause, kSealPauseMax)) {
     const Duration left = deadline - parts_.env.now();
-    auto sealed = co_await try_once(file, block, std::max(left, kSealTryLimit));
+    auto sealed = co_await try_once(file, block, std::max(left, kSealTryLimit), gone);
     if (sealed && *sealed) co_return Result<void>();
     if (!sealed && sealed.error().is(Code::kNotFound)) co_return Result<void>();
+    if (!sealed && sealed.error().is(Code::kCorrupt)) co_return fail(std::move(sealed).error());
     if (parts_.env.now() + pause + kSealTryLimit > deadline)
       co_return fail(Code::kUnavailable, "append block {} is not sealed: {}", block,
                      sealed ? "too few of the chunk servers that have its bytes answer; start them "
@@ -84,8 +94,8 @@ Task<Result<void>> AppendSealer::seal(metadata::FileHandle file, BlockId block, 
 }
 
 // False: too few replicas had something to say.
-Task<Result<bool>> AppendSealer::try_once(metadata::FileHandle file, BlockId block,
-                                          Duration limit) {
+Task<Result<bool>> AppendSealer::try_once(metadata::FileHandle file, BlockId block, Duration limit,
+                                          std::set<NodeId> gone) {
   CO_TRY(reply, co_await execute_openly(parts_.calls,
                                         metadata::BeginSeal{.file = file, .block = block}, limit));
   if (std::holds_alternative<metadata::Done>(reply)) co_return true;
@@ -96,6 +106,11 @@ Task<Result<bool>> AppendSealer::try_once(metadata::FileHandle file, BlockId blo
   auto round = std::make_shared<Round>(parts_.env, std::move(*begun));
   co_await nursery(parts_.env, [&](Nursery& children) { return ask_all(children, round); });
   round->choose();
+  if (const size_t left = round->left(gone); left < round->quorum())
+    co_return fail(Code::kCorrupt,
+                   "append block {} is lost: {} of its {} copies are left, and {} are needed to "
+                   "find its end. Give back the lost disks, or replace or remove the file",
+                   block, left, round->begun.block.shards.size(), round->quorum());
   if (round->lengths.size() < round->quorum()) co_return false;
   round->length = round->lengths.at(round->longest().index);
   if (MUTANT("M37"))

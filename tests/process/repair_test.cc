@@ -119,6 +119,8 @@ TEST_CASE("a chunk server is emptied, and then removed") {
   CHECK_EQ(admin({"ok-to-stop", "chunk-2"}).exit_code, 0);
   CHECK_EQ(admin({"drain", "chunk-1", "chunk-2"}).exit_code, 4);  // four are needed
   CHECK_EQ(admin({"remove", "chunk-2"}).exit_code, 4);            // it has shards
+  CHECK_EQ(admin({"remove", "chunk-2", "--dry-run"}).exit_code, 4);
+  CHECK_EQ(admin({"remove", "chunk-2", "--lost", "--dry-run"}).exit_code, 4);  // it runs
   CHECK_EQ(admin({"drain", "chunk-2", "--plan"}).exit_code, 0);
   const Outcome drained = admin({"drain", "chunk-2"});
   CAPTURE(drained.err);
@@ -162,6 +164,31 @@ TEST_CASE("status tells of blocks that are lost for good") {
   CHECK(comes_true([&] { return finds(status = health(cluster), "DATA_LOST"); }));
   CHECK_EQ(status.at("blocks_lost"), stored.size());
   CHECK_FALSE(status.at("healthy"));
+  CHECK(comes_true([&] { return cluster.dogfs({"status"}).out.contains("/file-0"); }));
+}
+
+TEST_CASE("a lost file of appends is called lost, and can be replaced") {
+  const Cluster cluster({"--chunk", "5", "--policy", "rs-2-2"});
+  REQUIRE_EQ(cluster.dogfs({"append", "-", "/log"}, {.input = "a line\n"}).exit_code, 0);
+  const auto block = [&] { return cluster.dogfs({"why", "/log", "--json"}).lines().at(0); };
+  const auto copies = block().at("shards");
+  for (const size_t i : {0, 1}) lose(cluster, copies.at(i).at("server"));
+  CHECK_EQ(block().at("there"), 1);
+  SUBCASE("its servers start blank") {
+    CHECK_EQ(cluster.control({"up", "--replace-lost"}).exit_code, 0);
+  }
+  SUBCASE("its servers are removed") {
+    for (const size_t i : {0, 1}) {
+      const Arguments remove{"admin", "remove", copies.at(i).at("server"), "--lost"};
+      CHECK(comes_true([&] { return cluster.dogfs(remove).exit_code == 0; }));
+    }
+  }
+  CHECK(comes_true([&] { return finds(health(cluster), "DATA_LOST"); }));
+  CHECK_EQ(cluster.dogfs({"cat", "/log"}).exit_code, 7);
+  CHECK_EQ(cluster.dogfs({"cp", "/log", "/copy"}).exit_code, 7);
+  CHECK_EQ(cluster.dogfs({"append", "-", "/log"}, {.input = "more\n"}).exit_code, 7);
+  CHECK_EQ(cluster.put("/log", "anew").exit_code, 0);
+  CHECK_EQ(cluster.get("/log"), "anew");
 }
 
 }  // namespace dogfs::test

@@ -256,9 +256,9 @@ class Fsck {
   }
 
   Task<Result<void>> check_below(std::string path) {
-    CO_TRY(found, co_await context_.client.stat(path));
+    CO_TRY(found, co_await context_.client.attributes(path));
     std::vector<std::string> files;
-    if (found.attributes.kind == metadata::EntryKind::kFile) {
+    if (found.kind == metadata::EntryKind::kFile) {
       files.push_back(path);
     } else {
       CO_TRY(tree, co_await walk_remote_tree(context_.env, context_.client, path, Hidden::kListed));

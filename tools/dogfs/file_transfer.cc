@@ -23,11 +23,11 @@ Task<Result<nodes::PutOptions>> dress(nodes::Client& client, LocalSource& source
   options.attributes.mode = source.attributes().mode;
   options.modified = source.attributes().modified;
   if (before != Before::kKept) co_return options;
-  auto found = co_await client.stat(path);
+  auto found = co_await client.attributes(path);
   if (!found && found.error().is(Code::kNotFound)) co_return options;
   if (!found) co_return fail(std::move(found).error());
-  if (found->attributes.kind != metadata::EntryKind::kFile) co_return options;  // to be refused
-  options.attributes = kept_attributes(std::move(found->attributes.inode));
+  if (found->kind != metadata::EntryKind::kFile) co_return options;  // to be refused
+  options.attributes = kept_attributes(std::move(found->inode));
   co_return options;
 }
 

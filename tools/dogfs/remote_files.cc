@@ -140,7 +140,7 @@ Task<> DirectoryReader::measure(std::vector<metadata::ListEntry>& entries) {
     if (found && found->attributes.id == entry.attributes.id)
       entry.attributes.length = found->attributes.length;
     // The others would be waited for as long.
-    if (!found && !is_gone(found.error())) co_return;
+    if (!found && !is_gone(found.error()) && !found.error().is(Code::kCorrupt)) co_return;
   }
 }
 
