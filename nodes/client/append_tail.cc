@@ -43,13 +43,6 @@ Task<Result<uint64_t>> open_length(AppendSealer::Parts parts, metadata::FileHand
   }
 }
 
-std::set<NodeId> gone_servers(const metadata::LocatedBlock& block) {
-  std::set<NodeId> gone;
-  for (const metadata::LocatedShard& replica : block.shards)
-    if (replica.state == placement::NodeState::kGone) gone.insert(replica.node);
-  return gone;
-}
-
 }  // namespace
 
 Task<Result<std::pair<LogIndex, metadata::FileLocation>>> locate_with_tail(
@@ -69,8 +62,7 @@ Task<Result<std::pair<LogIndex, metadata::FileLocation>>> locate_with_tail(
         co_return std::pair(located.position, std::move(location));
       }
     }
-    CO_TRY_VOID(co_await sealer.seal(location.file, tail.block, deadline - parts.env.now(),
-                                     gone_servers(tail)));
+    CO_TRY_VOID(co_await sealer.seal(location.file, tail.block, deadline - parts.env.now()));
   }
 }
 
@@ -81,8 +73,7 @@ Task<Result<void>> close_tail(AppendSealer::Parts parts, Session& session, std::
   const metadata::FileLocation& location = located.value;
   if (location.blocks.empty() || !location.blocks.back().open_end()) co_return Result<void>();
   AppendSealer sealer(parts);
-  const metadata::LocatedBlock& tail = location.blocks.back();
-  co_return co_await sealer.seal(location.file, tail.block, limit, gone_servers(tail));
+  co_return co_await sealer.seal(location.file, location.blocks.back().block, limit);
 }
 
 }  // namespace dogfs::nodes

@@ -12,6 +12,7 @@
 #include "nodes/transport/append_replica.h"
 #include "nodes/transport/metadata_calls.h"
 #include "nodes/transport/open_commands.h"
+#include "nodes/transport/session.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -22,6 +23,21 @@ constexpr Duration kCatchUpLimit = 20s;
 constexpr Duration kPause = 200ms;  // doubled each time: each try costs log entries
 constexpr Duration kSealPauseMax = 1s;
 constexpr Duration kSealTryLimit = 200ms;
+
+// Those of the block's servers that have left the cluster; none if the leader does not say soon.
+Task<std::set<NodeId>> gone_servers(AppendSealer::Parts parts, metadata::FileHandle file,
+                                    BlockId block) {
+  Session session(parts.env, parts.calls, kSealTryLimit, std::nullopt);
+  const auto located = co_await session.query_for<metadata::FileLocation>(
+      metadata::LocateQuery{.path = {}, .file = file, .offset = UINT64_MAX, .length = 0});
+  std::set<NodeId> gone;
+  if (!located || located->value.blocks.empty()) co_return gone;
+  const metadata::LocatedBlock& tail = located->value.blocks.back();
+  for (const metadata::LocatedShard& replica : tail.shards)
+    if (tail.block == block && replica.state == placement::NodeState::kGone)
+      gone.insert(replica.node);
+  co_return gone;
+}
 
 }  // namespace
 
@@ -75,12 +91,11 @@ struct AppendSealer::Round {
   Event changed;
 };
 
-Task<Result<void>> AppendSealer::seal(metadata::FileHandle file, BlockId block, Duration limit,
-                                      std::set<NodeId> gone) {
+Task<Result<void>> AppendSealer::seal(metadata::FileHandle file, BlockId block, Duration limit) {
   const Instant deadline = parts_.env.now() + limit;
   for (Duration pause = kPause;; pause = std::min(2 * pause, kSealPauseMax)) {
     const Duration left = deadline - parts_.env.now();
-    auto sealed = co_await try_once(file, block, std::max(left, kSealTryLimit), gone);
+    auto sealed = co_await try_once(file, block, std::max(left, kSealTryLimit));
     if (sealed && *sealed) co_return Result<void>();
     if (!sealed && sealed.error().is(Code::kNotFound)) co_return Result<void>();
     if (!sealed && sealed.error().is(Code::kCorrupt)) co_return fail(std::move(sealed).error());
@@ -94,8 +109,8 @@ Task<Result<void>> AppendSealer::seal(metadata::FileHandle file, BlockId block, 
 }
 
 // False: too few replicas had something to say.
-Task<Result<bool>> AppendSealer::try_once(metadata::FileHandle file, BlockId block, Duration limit,
-                                          std::set<NodeId> gone) {
+Task<Result<bool>> AppendSealer::try_once(metadata::FileHandle file, BlockId block,
+                                          Duration limit) {
   CO_TRY(reply, co_await execute_openly(parts_.calls,
                                         metadata::BeginSeal{.file = file, .block = block}, limit));
   if (std::holds_alternative<metadata::Done>(reply)) co_return true;
@@ -106,12 +121,14 @@ Task<Result<bool>> AppendSealer::try_once(metadata::FileHandle file, BlockId blo
   auto round = std::make_shared<Round>(parts_.env, std::move(*begun));
   co_await nursery(parts_.env, [&](Nursery& children) { return ask_all(children, round); });
   round->choose();
-  if (const size_t left = round->left(gone); left < round->quorum())
+  if (round->lengths.size() < round->quorum()) {
+    const size_t left = round->left(co_await gone_servers(parts_, file, block));
+    if (left >= round->quorum()) co_return false;
     co_return fail(Code::kCorrupt,
-                   "append block {} is lost: {} of its {} copies are left, and {} are needed to "
-                   "find its end. Give back the lost disks, or replace or remove the file",
+                   "append block {} is lost: {} of its {} copies left, and {} are needed to find "
+                   "its end. Give back the lost disks, or replace or remove the file",
                    block, left, round->begun.block.shards.size(), round->quorum());
-  if (round->lengths.size() < round->quorum()) co_return false;
+  }
   round->length = round->lengths.at(round->longest().index);
   if (MUTANT("M37"))
     for (const auto& [index, length] : round->lengths)

@@ -12,7 +12,6 @@
 
 #include <map>
 #include <memory>
-#include <set>
 
 #include "core/base/error.h"
 #include "core/base/time.h"
@@ -41,16 +40,13 @@ class AppendSealer {
   explicit AppendSealer(const Parts& parts) : parts_(parts) {}
 
   // Done: the block is sealed, or it is gone with its file. kUnavailable: not within `limit`,
-  // naming what its replicas said. kCorrupt, at once: too many of them are lost. Those on the
-  // servers `gone`, which have left the cluster, count as lost unless they answer.
-  Task<Result<void>> seal(metadata::FileHandle file, BlockId block, Duration limit,
-                          std::set<NodeId> gone = {});
+  // naming what its replicas said. kCorrupt, at once: too many of them are lost.
+  Task<Result<void>> seal(metadata::FileHandle file, BlockId block, Duration limit);
 
  private:
   // One round of questions.
   struct Round;
-  Task<Result<bool>> try_once(metadata::FileHandle file, BlockId block, Duration limit,
-                              std::set<NodeId> gone);
+  Task<Result<bool>> try_once(metadata::FileHandle file, BlockId block, Duration limit);
   Task<> ask_all(Nursery& children, std::shared_ptr<Round> round);
   Task<> ask(std::shared_ptr<Round> round, metadata::PlacedShard replica);
   Task<> catch_up_all(Nursery& children, std::shared_ptr<Round> round);

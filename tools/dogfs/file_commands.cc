@@ -141,9 +141,9 @@ Task<Result<Target>> find_target(nodes::Client& client, std::string typed, bool 
   CO_TRY(path, remote_path(typed));
   Target target{.path = path, .into = names_directory(typed)};
   if (target.into) co_return target;
-  auto found = co_await client.stat(path);
+  auto found = co_await client.attributes(path);
   if (!found && !found.error().is(Code::kNotFound)) co_return fail(std::move(found).error());
-  target.into = found && is_directory(*found);
+  target.into = found && found->kind == metadata::EntryKind::kDirectory;
   if (several && found && !target.into)
     co_return fail(Code::kPrecondition, "{} is a file: several things cannot go there", path);
   if (several && !found)
@@ -161,10 +161,10 @@ Result<void> check_not_below(const std::string& from, const std::string& to) {
 // The file that is there keeps owner, mode and labels, from cluster version 8 on.
 Task<Result<nodes::Changed>> copy_over(nodes::Client& client, std::string from, std::string to) {
   metadata::Copy copy{.from = from, .to = to, .version = {}};
-  auto found = co_await client.stat(to);
+  auto found = co_await client.attributes(to);
   if (!found && !found.error().is(Code::kNotFound)) co_return fail(std::move(found).error());
-  if (found && !is_directory(*found))
-    copy.attributes = kept_attributes(std::move(found->attributes.inode));
+  if (found && found->kind == metadata::EntryKind::kFile)
+    copy.attributes = kept_attributes(std::move(found->inode));
   auto copied = co_await client.copy(std::move(copy));
   if (copied || !copied.error().is(Code::kUnsupported)) co_return copied;
   co_return co_await client.copy(std::move(from), std::move(to), true);

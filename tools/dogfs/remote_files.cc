@@ -23,9 +23,9 @@ bool is_directory(const metadata::Attributes& attributes) {
 Task<Result<void>> look(nodes::Client& client, PathExpansion& expansion, PathExpansion::Look place,
                         bool directories) {
   if (!place.lists) {
-    auto found = co_await client.stat(place.path);
+    auto found = co_await client.attributes(place.path);
     if (!found && !is_gone(found.error())) co_return fail(std::move(found).error());
-    if (found && (!directories || is_directory(found->attributes))) expansion.found(place);
+    if (found && (!directories || is_directory(*found))) expansion.found(place);
     co_return Result<void>();
   }
   DirectoryReader reader(client, place.path);
@@ -82,11 +82,11 @@ Task<Result<std::vector<std::string>>> expand_path(nodes::Client& client, std::s
   const bool directory = names_directory(typed) && path != "/";
   const bool pattern = is_pattern(path);
   if (directory || pattern) {
-    auto found = co_await client.stat(path);
+    auto found = co_await client.attributes(path);
     if (!found && pattern && is_gone(found.error()))
       co_return co_await expand_pattern(client, path, directory);
     if (!found) co_return fail(std::move(found).error());
-    if (directory && !is_directory(found->attributes))
+    if (directory && !is_directory(*found))
       co_return fail(Code::kPrecondition,
                      "{} is a file, not a directory; leave out the slash at its end", path);
   }

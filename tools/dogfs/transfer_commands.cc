@@ -95,16 +95,16 @@ struct Place {
 Task<Result<Place>> find_place(nodes::Client& client, std::string typed) {
   CO_TRY(path, remote_path(typed));
   if (names_directory(typed)) co_return Place{path, true};
-  auto found = co_await client.stat(path);
+  auto found = co_await client.attributes(path);
   if (!found && !found.error().is(Code::kNotFound)) co_return fail(std::move(found).error());
-  co_return Place{path, found && found->attributes.kind == metadata::EntryKind::kDirectory};
+  co_return Place{path, found && found->kind == metadata::EntryKind::kDirectory};
 }
 
 // The same for several things, or a directory.
 Task<Result<Place>> find_directory(nodes::Client& client, std::string typed, bool several) {
   CO_TRY(place, co_await find_place(client, typed));
   if (place.into) co_return place;
-  const auto found = co_await client.stat(place.path);
+  const auto found = co_await client.attributes(place.path);
   if (found)
     co_return fail(Code::kExists, "{} is a file: several things, or a directory, cannot go there",
                    place.path);
