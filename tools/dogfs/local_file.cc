@@ -16,7 +16,6 @@
 #include "core/base/limits.h"
 #include "core/env/compute.h"
 #include "core/env/env.h"
-#include "tools/dogfs/local_paths.h"
 #include "tools/dogfs/part_name.h"
 #include "tools/dogfs/system_error.h"
 
@@ -25,8 +24,25 @@ namespace dogfs::tool {
 namespace fs = std::filesystem;
 
 namespace {
+
 constexpr int64_t kNanoseconds = 1'000'000'000;  // of a second
+
+// The inherited descriptor that a path stands for: "-", /dev/stdout, /dev/fd/3, or a link to such a
+// one, if a regular file is behind it. That must not be replaced, since others write to it, too.
+std::optional<int> output_descriptor(const std::string& path) {
+  if (path == "-") return STDOUT_FILENO;
+  constexpr int kLinksMax = 40;  // path_resolution(7)
+  std::error_code error;
+  fs::path link = path;
+  for (int i = 0; i < kLinksMax && is_symlink(link, error); ++i) {
+    if (equivalent(link.parent_path(), "/proc/self/fd", error) && is_regular_file(link, error))
+      return std::stoi(link.filename());
+    link = link.parent_path() / read_symlink(link, error);
+  }
+  return std::nullopt;
 }
+
+}  // namespace
 
 // An open file, closed by the last of those who use it.
 class Descriptor {

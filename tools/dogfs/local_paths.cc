@@ -5,7 +5,6 @@
 
 #include <glob.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "tools/dogfs/system_error.h"
 
@@ -58,19 +57,6 @@ Result<uint64_t> local_file_bytes(const std::string& path) {
   struct stat status{};
   if (::stat(path.c_str(), &status) != 0) return fail_errno(errno, path);
   return static_cast<uint64_t>(status.st_size);
-}
-
-std::optional<int> output_descriptor(const std::string& path) {
-  if (path == "-") return STDOUT_FILENO;
-  constexpr int kLinksMax = 40;  // path_resolution(7)
-  std::error_code error;
-  std::filesystem::path link = path;
-  for (int i = 0; i < kLinksMax && is_symlink(link, error); ++i) {
-    if (equivalent(link.parent_path(), "/proc/self/fd", error) && is_regular_file(link, error))
-      return std::stoi(link.filename());
-    link = link.parent_path() / read_symlink(link, error);
-  }
-  return std::nullopt;
 }
 
 }  // namespace dogfs::tool

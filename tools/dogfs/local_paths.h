@@ -23,8 +23,4 @@ bool is_local_directory(const std::string& path);
 
 Result<uint64_t> local_file_bytes(const std::string& path);
 
-// The inherited descriptor that a path stands for: "-", /dev/stdout, /dev/fd/3, or a link to such a
-// one, if a regular file is behind it. That must not be replaced, since others write to it, too.
-std::optional<int> output_descriptor(const std::string& path);
-
 }  // namespace dogfs::tool
