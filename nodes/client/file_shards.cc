@@ -49,10 +49,12 @@ class ShardQuestions {
     proto::ShardStatReply facts;
     const bool silent =
         !reply && (reply.error().is(Code::kUnavailable) || reply.error().is(Code::kUnknown));
+    // A log that was just opened may not exist yet: it is there by the leader's word.
     if (block_.open_end() && !silent) {
-      // A log that was just opened may not exist yet: it is there by the leader's word.
       place.state = State::kThere;
-    } else if (!reply) {
+      co_return;
+    }
+    if (!reply) {
       place.state = silent ? State::kSilent : State::kLost;
       place.trouble = reply.error().message;
     } else if (!rpc::parse(reply->message, facts) || facts.checksum() != shard.checksum) {
