@@ -19,6 +19,7 @@
 #include "sim/run/load.h"
 #include "sim/run/object_load.h"
 #include "sim/run/raft_watch.h"
+#include "sim/world/disk_image.h"
 #include "sim/world/fabric.h"
 #include "sim/world/host.h"
 #include "sim/world/world.h"
@@ -190,7 +191,17 @@ class Run {
                       *scenario_.expect.elections_max);
     for (const std::string& name : cluster_.unexplained_ends())
       violations_.add(Oracle::kCrash, "{} ended, and its disk gave it no reason", name);
+    check_failed_syncs();
     if (MUTANT("CANARY")) violations_.add(Oracle::kCanary, "the canary sings");
+  }
+
+  // A log that goes on behind a failed sync has a hole, whether or not a restart comes to show it.
+  void check_failed_syncs() {
+    for (Host* host : cluster_.metadata())
+      for (const std::string& path : host->disk_image().synced_after_failure())
+        if (path.contains("/wal-"))
+          violations_.add(Oracle::kPersistence, "{} goes on with {} after a sync of it failed",
+                          host->name(), path);
   }
 
   // The leader refuses for want of space only while some disk is full. A put may also be refused by

@@ -13,6 +13,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -44,6 +45,10 @@ class DiskImage {
   uint64_t sync_mark(const Content& file) const { return file->mark(); }
   void sync(const Content& file, uint64_t mark) { file->sync(mark, counts_); }
   void fail_sync(const Content& file, uint64_t mark, Random& random);
+  // Files that were synced again, through the handle of a sync that had failed. That can succeed
+  // without the pages that the first one dropped.
+  void note_sync_after_failure(const std::string& path) { synced_after_failure_.insert(path); }
+  const std::set<std::string>& synced_after_failure() const { return synced_after_failure_; }
 
   // Names.
   Result<void> rename(const std::string& from, const std::string& to);
@@ -129,6 +134,7 @@ class DiskImage {
   std::vector<Change> changes_;  // not durable yet, in order
   uint64_t next_change_ = 0;
   DiskFaultCounts counts_;
+  std::set<std::string> synced_after_failure_;
 };
 
 }  // namespace dogfs::sim

@@ -244,6 +244,7 @@ class SimFile final : public File {
   Content content_;
   std::string path_;
   OpenMode mode_;
+  std::shared_ptr<bool> sync_failed_ = std::make_shared<bool>(false);
 };
 
 Task<Result<Buffer>> SimFile::read(uint64_t offset, size_t length) {
@@ -311,16 +312,19 @@ Task<Result<void>> SimFile::write(uint64_t offset, Buffer bytes) {
 }
 
 Task<Result<void>> SimFile::sync() {
-  return perform<void>(
-      queue_, Request{.operation = DiskOperation::kSync, .path = path_, .file = content_},
-      [queue = queue_, file = content_, path = path_](Fate fate, uint64_t mark) -> Result<void> {
-        if (fate == Fate::kHappens) {
-          queue->image.sync(file, mark);
-          return {};
-        }
-        queue->image.fail_sync(file, mark, queue->model.random());
-        return fail(io_error(path));
-      });
+  return perform<void>(queue_,
+                       Request{.operation = DiskOperation::kSync, .path = path_, .file = content_},
+                       [queue = queue_, file = content_, path = path_, failed = sync_failed_](
+                           Fate fate, uint64_t mark) -> Result<void> {
+                         if (*failed) queue->image.note_sync_after_failure(path);
+                         if (fate == Fate::kHappens) {
+                           queue->image.sync(file, mark);
+                           return {};
+                         }
+                         *failed = true;
+                         queue->image.fail_sync(file, mark, queue->model.random());
+                         return fail(io_error(path));
+                       });
 }
 
 Task<Result<void>> SimFile::truncate(uint64_t size) {
