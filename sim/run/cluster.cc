@@ -235,6 +235,18 @@ bool Cluster::is_excused(const Host& host) const { return excused_.contains(host
 
 void Cluster::give_up(const Host& host) { blank_.insert(host.name()); }
 
+void Cluster::bring_back_disks() {
+  const auto stays_away = [this](const Host* host) { return is_excused(*host); };
+  if (shape_.disks <= 1 || std::ranges::none_of(chunk_, stays_away)) return;
+  for (Host* host : chunk_) {
+    if (!host->up() || stays_away(host) || is_given_up(*host) || disk_trouble(*host) == 0) continue;
+    world_.trace().act(host->name(), "is restarted, to use all its disks again");
+    host->crash();
+    host->boot();
+    changed_();
+  }
+}
+
 bool Cluster::caught_up() const {
   for (const auto* hosts : {&metadata_, &chunk_})
     for (Host* host : *hosts)

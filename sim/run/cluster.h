@@ -60,6 +60,9 @@ class Cluster {
   const std::vector<std::string>& unexplained_ends() const { return unexplained_ends_; }
   // Nothing is expected of this server any more: what it held is lost.
   void give_up(const Host& host);
+  // A server does without a disk that gave errors, until it starts again. Beside a chunk server
+  // that stays away, that can be more than a block survives: then such servers are restarted.
+  void bring_back_disks();
   // Called when a server ended by itself, and when it is started again.
   void on_change(std::function<void()> changed) { changed_ = std::move(changed); }
   // This server stays broken to the end: nobody waits for it.

@@ -93,6 +93,17 @@ class Run {
     }
     return true;
   }
+  // The same for a last check. If it takes half its time, an operator comes.
+  template <class Condition>
+  bool await_verified(std::string_view what, Condition condition) {
+    const Instant half = world_.now() + kVerifiedWithin / 2;
+    bool came = false;
+    return await(kVerifiedWithin, what, [&] {
+      if (condition()) return true;
+      if (world_.now() >= half && !std::exchange(came, true)) cluster_.bring_back_disks();
+      return false;
+    });
+  }
   // False when the bound on events is reached: something spins.
   bool advance_to(Instant until) {
     while (world_.now() < until && world_.events() < options_.events_max)
@@ -143,15 +154,13 @@ class Run {
                [&] { return load_.brought_back() && cluster_.caught_up(); }))
       return;
     appends_.verify();
-    if (!await(kVerifiedWithin, "every file was appended to and read",
-               [&] { return appends_.verified(); }))
+    if (!await_verified("every file was appended to and read", [&] { return appends_.verified(); }))
       return;
     objects_.verify();
-    if (!await(kVerifiedWithin, "every object was read", [&] { return objects_.verified(); }))
-      return;
+    if (!await_verified("every object was read", [&] { return objects_.verified(); })) return;
     load_.verify();
-    await(kVerifiedWithin, "every operation works, every file was read, no garbage is left",
-          [&] { return load_.verified(); });
+    await_verified("every operation works, every file was read, no garbage is left",
+                   [&] { return load_.verified(); });
   }
 
   void judge() {

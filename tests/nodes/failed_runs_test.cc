@@ -17,9 +17,10 @@ namespace {
 // that was too small was told as a condition that did not hold. 295: a listing missed the object of
 // a directory that had just been made anew. 1550, 3368: one failed read made a sound directory a
 // restored copy. 3504: a blank directory took the name of a server that had just come to count as
-// gone.
+// gone. 4036: a disk that was given up after passing errors was needed beside a paused server.
 TEST_CASE("drawn runs that failed once pass") {
-  for (const uint64_t seed : {250, 527, 815, 895, 972, 1455, 364, 16, 295, 1550, 3368, 3504}) {
+  for (const uint64_t seed :
+       {250, 527, 815, 895, 972, 1455, 364, 16, 295, 1550, 3368, 3504, 4036}) {
     const RunResult result = run_scenario(draw_scenario(seed), seed, {});
     CAPTURE(seed);
     for (const Violation& violation : result.violations)
