@@ -87,6 +87,34 @@ Task<> Nursery::join() {
   while (!state_->children.empty()) co_await state_->changed.wait();
 }
 
+Task<> nursery(Env& env, std::move_only_function<Task<>(Nursery&)> body) {
+  namespace this_coro = asio::this_coro;
+  Nursery children(env);
+  std::exception_ptr thrown;
+  try {
+    co_await body(children);
+  } catch (...) {
+    thrown = std::current_exception();
+  }
+  // A cancelled task's every further co_await throws, even one of a clean-up coroutine before that
+  // is entered. So this is switched off, here, until the children have ended. A cancellation that
+  // comes meanwhile interrupts one wait; the task's state remembers it as it does an earlier one.
+  const bool throws = co_await this_coro::throw_if_cancelled();
+  co_await this_coro::throw_if_cancelled(false);
+  children.stop();
+  while (children.size() > 0) {
+    try {
+      co_await children.join();
+    } catch (const boost::system::system_error&) {
+      continue;
+    }
+  }
+  co_await this_coro::throw_if_cancelled(throws);
+  if (thrown) std::rethrow_exception(thrown);
+  if ((co_await this_coro::cancellation_state).cancelled() != asio::cancellation_type::none)
+    throw boost::system::system_error(asio::error::operation_aborted);
+}
+
 void start_root(Env& env, Task<> root, std::move_only_function<void()> done) {
   Operations& operations = env.operations();
   operations.as_task(operations.new_task(), [&] {

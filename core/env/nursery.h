@@ -9,6 +9,7 @@
 // exception that leaves a child is a bug and stops the program.
 
 #include <exception>
+#include <functional>
 #include <list>
 #include <memory>
 
@@ -41,34 +42,7 @@ class Nursery {
   std::shared_ptr<State> state_;
 };
 
-template <class Body>
-Task<> nursery(Env& env, Body body) {
-  namespace this_coro = asio::this_coro;
-  Nursery children(env);
-  std::exception_ptr thrown;
-  try {
-    co_await body(children);
-  } catch (...) {
-    thrown = std::current_exception();
-  }
-  // A cancelled task's every further co_await throws, even one of a clean-up coroutine before that
-  // is entered. So this is switched off, here, until the children have ended. A cancellation that
-  // comes meanwhile interrupts one wait; the task's state remembers it as it does an earlier one.
-  const bool throws = co_await this_coro::throw_if_cancelled();
-  co_await this_coro::throw_if_cancelled(false);
-  children.stop();
-  while (children.size() > 0) {
-    try {
-      co_await children.join();
-    } catch (const boost::system::system_error&) {
-      continue;
-    }
-  }
-  co_await this_coro::throw_if_cancelled(throws);
-  if (thrown) std::rethrow_exception(thrown);
-  if ((co_await this_coro::cancellation_state).cancelled() != asio::cancellation_type::none)
-    throw boost::system::system_error(asio::error::operation_aborted);
-}
+Task<> nursery(Env& env, std::move_only_function<Task<>(Nursery&)> body);
 
 // Runs a task of its own without a parent: a node's main. The world keeps it; `done` runs when it
 // has ended by itself. Only worlds and tests call this.
