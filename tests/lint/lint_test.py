@@ -17,7 +17,7 @@ dogfs_library(base      core/base  LINK fmt::fmt)
 dogfs_library(raft      core/raft  LINK base)
 dogfs_library(env       core/env   LINK base asio)
 dogfs_protocol(proto    core/proto LINK base)
-dogfs_library(rpc       core/rpc   LINK env proto)
+dogfs_library(rpc       core/rpc   LINK env proto_generated)
 dogfs_library(nodes     nodes      LINK rpc raft proto)
 dogfs_library(sim_world sim/world  LINK env)
 dogfs_library(sim_run   sim/run    LINK sim_world nodes nlohmann_json::nlohmann_json)
@@ -74,6 +74,7 @@ class LayerTest(Table):
         ("layer", "core/raft/a.cc", '#include "core/raft/b.h"\n#include "core/raft/a.h"\n'),
         ("layer", "sim/run/a.h", HEADER + "#include <nlohmann/json.hpp>\n"),
         ("layer", "core/rpc/a.h", HEADER + '#include "core/proto/wire.pb.h"\n'),
+        ("layer", "core/rpc/a.cc", '#include "core/proto/raft_codec.h"\n'),
         ("layer", "core/cache/a.cc", "int x;\n"),
     ]
     good = [

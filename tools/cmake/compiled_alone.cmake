@@ -1,5 +1,6 @@
 # Files of a target are compiled several at a time (dogfs_compile_together), these alone: another file
-# of the target has a private name that they have, too; and the one that tests/previous replaces.
+# of the target has a private name that they have, too, or their headers need the product's CHECK, which
+# doctest displaces (tests/doctest.h); and the one that tests/previous replaces.
 set(DOGFS_ALONE
   core/chunk/append_file.cc
   core/chunk/store_identity.cc
@@ -22,6 +23,9 @@ set(DOGFS_ALONE
   sim/check/command_origin.cc
   sim/check/linearizability.cc
   sim/run/injector.cc
+  tests/conformance/file_system_test.cc
+  tests/conformance/net_test.cc
+  tests/conformance/real_world.cc
   tests/core/chunk/append_logs_test.cc
   tests/core/chunk/disks_test.cc
   tests/core/chunk/store_test.cc

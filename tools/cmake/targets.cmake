@@ -205,6 +205,18 @@ function(dogfs_program name folder)
   endif()
 endfunction()
 
+# dogfs_optimise_lightly: for targets that read command lines and print. The bytes of files pass through
+# other libraries. It takes a third off their compile time.
+function(dogfs_optimise_lightly)
+  if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+    return()
+  endif()
+  foreach(target ${ARGN})
+    target_compile_options(${target} PRIVATE
+      "$<$<CONFIG:Release>:-O1;SHELL:-mllvm -inline-threshold=25>")
+  endforeach()
+endfunction()
+
 # dogfs_optional: the program has this library of its row only if the option is on; its sources see the
 # option as a macro.
 function(dogfs_optional program library option)

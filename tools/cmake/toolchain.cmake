@@ -36,7 +36,13 @@ if(LLD_PROGRAM)
 endif()
 find_program(CCACHE_PROGRAM ccache)
 if(CCACHE_PROGRAM)
-  set(launcher ${CMAKE_COMMAND} -E env
+  # The compiler is a tenth faster with this malloc. In depend mode a miss runs no extra preprocessor.
+  find_library(COMPILER_MALLOC mimalloc)
+  set(launcher ${CMAKE_COMMAND} -E env)
+  if(COMPILER_MALLOC AND NOT CMAKE_CROSSCOMPILING)
+    list(APPEND launcher LD_PRELOAD=${COMPILER_MALLOC})
+  endif()
+  list(APPEND launcher CCACHE_DEPEND=1
       CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime
       CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 ${CCACHE_PROGRAM})
   set(CMAKE_C_COMPILER_LAUNCHER ${launcher})

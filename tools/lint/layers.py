@@ -6,7 +6,7 @@ import re
 # What a third-party header needs on the LINK line (any one of the names).
 _THIRD_PARTY = [
     (re.compile(r"boost/(asio|beast)"), ("asio",)),
-    (re.compile(r"google/protobuf/"), ("proto", "protobuf::libprotobuf-lite")),
+    (re.compile(r"google/protobuf/"), ("proto", "proto_generated", "protobuf::libprotobuf-lite")),
     (re.compile(r"nlohmann/"), ("nlohmann_json::nlohmann_json",)),
     (re.compile(r"CLI/"), ("CLI11::CLI11",)),
     (re.compile(r"spdlog/"), ("spdlog::spdlog",)),
@@ -78,7 +78,8 @@ def check_table(table):
         for link in links:
             if link in table.rows and name in table.reach(link):
                 yield line, f"{name} and {link} link each other", "break the cycle"
-        if name in _PURE and reached & {"asio", "proto", "protobuf::libprotobuf-lite"}:
+        if name in _PURE and reached & {"asio", "proto", "proto_generated",
+                                        "protobuf::libprotobuf-lite"}:
             yield line, f"{name} is pure but reaches Asio or protobuf", "keep pure folders pure"
         if folder.startswith("tests/"):
             continue
@@ -121,6 +122,8 @@ def _project(include, source, table, name):
         return f'"{path}"', "include project headers from the root, as in core/base/error.h; " \
             "third-party headers take < >"
     if owner in table.reach(name):
+        return None
+    if path.endswith(".pb.h") and f"{owner}_generated" in table.reach(name):
         return None
     return f'"{path}" (library {owner}) from library {name}', \
         f"{name} does not LINK {owner}: move the code, or pass what is needed in from above"
