@@ -161,7 +161,8 @@ void judge_disk(const std::string& server, const proto::DiskReport& disk, Findin
     out.push_back({"DISK_NOT_MOUNTED", false, unused, "mount it, and start the server again"});
   else if (!disk.failure.empty())
     out.push_back({"DISK_FAILED", false, unused,
-                   "replace it, and start the server once with --replace-lost"});
+                   "if the cause is mended, restart the server; else replace the disk, and start "
+                   "the server once with --replace-lost"});
   else if (disk.doubted >= kFailingShards)
     out.push_back(
         {"DISK_FAILING", false,

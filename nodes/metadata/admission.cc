@@ -100,7 +100,7 @@ Task<> Admission::ask() {
   if (!reply && blank)
     complaint_.say(
         "this server has a blank data directory and is not admitted to the group yet: {}. It goes "
-        "on asking",
+        "on asking. If it had data, see whether its disk is mounted",
         reason_of(reply.error()));
   if (!reply) co_return;
   for (const auto& row : reply->members()) {

@@ -130,6 +130,7 @@ TEST_CASE("a chunk server is emptied, and then removed") {
   CHECK_EQ(admin({"remove", "chunk-2"}).exit_code, 4);  // it runs
   cluster.kill("chunk-2");
   CHECK(comes_true([&] { return admin({"remove", "chunk-2"}).exit_code == 0; }));
+  CHECK(cluster.control({"status"}).out.contains("chunk-2 is down: the cluster does without it"));
   wait_until_healthy(cluster);
   check_without_two(cluster, stored);
 }

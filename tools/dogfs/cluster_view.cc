@@ -190,6 +190,10 @@ std::string NodeView::advice() const {
   const std::string now = state();
   if (now == "live") return "";
   const std::string why = complaint.empty() ? "" : fmt::format("; its log: {}", complaint);
+  const bool unused = led && (!known || known->state == placement::NodeState::kGone);
+  if (now == "down" && unused && !node.metadata())
+    return fmt::format("the cluster does without it; to use it: dogfs cluster start {}{}",
+                       node.name, why);
   if (now == "down") return fmt::format("dogfs cluster start {}{}", node.name, why);
   if (now == "removed") return "dogfs admin add " + node.address.to_string();
   if (now == "draining")
