@@ -131,6 +131,7 @@ Result<void> take_target(FileRequest& request) {
   if (request.paths.size() < 2)
     return fail(Code::kInvalid, "TO is required: name the place where {} shall go",
                 request.paths[0]);
+  TRY_VOID(check_all_remote(request.paths));
   request.to = std::move(request.paths.back());
   request.paths.pop_back();
   return {};
@@ -151,6 +152,16 @@ Task<Result<Target>> find_target(nodes::Client& client, std::string typed, bool 
                    "{} is no directory to put several things into; make it with: dogfs mkdir {}",
                    path, path);
   co_return target;
+}
+
+// As POSIX has it: in a script, "$directory/$name" must not come to mean the directory.
+Result<void> check_not_dotted(const std::vector<std::string>& paths, std::string_view done) {
+  for (const std::string& typed : paths)
+    if (ends_with_dot(typed))
+      return fail(Code::kInvalid,
+                  "{} ends with \".\", so nothing was {}; name the directory itself",
+                  metadata::shown(typed), done);
+  return {};
 }
 
 Result<void> check_not_below(const std::string& from, const std::string& to) {
@@ -226,6 +237,7 @@ Task<Result<void>> move_directory(Context context, std::string from, std::string
 
 Task<Result<void>> move(Context context, FileRequest request) {
   CO_TRY_VOID(take_target(request));
+  CO_TRY_VOID(check_not_dotted(request.paths, "moved"));
   CO_TRY(paths, co_await expand_paths(context.client, request.paths));
   CO_TRY(target, co_await find_target(context.client, request.to, paths.size() > 1));
   if (paths.size() == 1 && target.into && !names_directory(request.to)) {
@@ -240,40 +252,52 @@ Task<Result<void>> move(Context context, FileRequest request) {
 
 // What lies below a directory, too: directories first, so that the files have a place.
 Task<Result<void>> copy_tree(Context context, FileRequest request, TakenPlaces& places,
-                             std::string from, std::string to) {
+                             std::string from, std::string to, metadata::InodeAttributes top) {
   CO_TRY_VOID(check_not_below(from, to));
-  std::vector<std::string> directories{""};
+  std::vector<std::pair<std::string, metadata::InodeAttributes>> directories{{"", std::move(top)}};
   std::vector<std::string> files;
   CO_TRY_VOID(co_await walk(context.client, from, [&](const Visited& visited) -> Result<bool> {
-    auto& among = visited.directory() ? directories : files;
-    among.push_back(visited.path.substr(from == "/" ? 0 : from.size()));
+    std::string below = visited.path.substr(from.size());
+    if (visited.directory())
+      directories.emplace_back(std::move(below), visited.entry.attributes.inode);
+    else
+      files.push_back(std::move(below));
     return true;
   }));
-  for (const auto& below : directories) {
-    auto made = co_await context.client.make_directory(to + below, true, std::nullopt);
-    if (!made) co_return fail(std::move(made).error());
-  }
+  const auto place = [&](const std::string& below) {
+    return to == "/" && !below.empty() ? below : to + below;
+  };
+  for (const auto& [below, like] : directories)
+    CO_TRY_VOID(co_await make_directory_like(context.client, place(below), like));
   co_return co_await for_all(context.output, std::move(files), [&](std::string below) {
-    return copy_file(context, request, places, from + below, to + below);
+    return copy_file(context, request, places, from + below, place(below));
   });
 }
 
-Task<Result<void>> copy_path(Context context, FileRequest request, Target target,
-                             TakenPlaces& places, std::string from) {
-  const std::string to = target.of(from);
-  if (!request.recursive) co_return co_await copy_file(context, request, places, from, to);
+Task<Result<void>> copy_path(Context context, FileRequest request, TakenPlaces& places,
+                             std::string from, std::string to) {
+  if (!request.recursive) {
+    auto copied = co_await copy_file(context, request, places, from, to);
+    if (copied || !copied.error().is(Code::kPrecondition)) co_return copied;
+    const auto found = co_await context.client.attributes(from);
+    if (!found || found->kind != metadata::EntryKind::kDirectory) co_return copied;
+    co_return fail(Code::kPrecondition, "{} is a directory; to copy all that is in it: dogfs cp -r",
+                   from);
+  }
   CO_TRY(found, co_await context.client.stat(from));
   if (!is_directory(found)) co_return co_await copy_file(context, request, places, from, to);
-  co_return co_await copy_tree(context, request, places, from, to);
+  co_return co_await copy_tree(context, request, places, from, to, found.attributes.inode);
 }
 
 Task<Result<void>> copy(Context context, FileRequest request) {
   CO_TRY_VOID(take_target(request));
   CO_TRY(paths, co_await expand_paths(context.client, request.paths));
   CO_TRY(target, co_await find_target(context.client, request.to, paths.size() > 1));
+  CO_TRY(dotted, co_await dotted_paths(context.client, request.paths));
   TakenPlaces places;
   co_return co_await for_all(context.output, std::move(paths), [&](std::string path) {
-    return copy_path(context, request, target, places, std::move(path));
+    std::string to = dotted.contains(path) ? target.path : target.of(path);
+    return copy_path(context, request, places, std::move(path), std::move(to));
   });
 }
 
@@ -293,12 +317,7 @@ Task<Result<void>> remove_path(Context context, FileRequest request, std::string
 }
 
 Task<Result<void>> remove(Context context, FileRequest request) {
-  // As POSIX has it: in a script, "$directory/$name" must not come to mean the directory.
-  for (const std::string& typed : request.paths)
-    if (ends_with_dot(typed))
-      co_return fail(Code::kInvalid,
-                     "{} ends with \".\", so nothing was removed; name the directory itself",
-                     metadata::shown(typed));
+  CO_TRY_VOID(check_not_dotted(request.paths, "removed"));
   const bool forgiving = request.force;
   co_return co_await for_each_path(
       context.client, context.output, request.paths,

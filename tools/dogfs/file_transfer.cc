@@ -18,6 +18,25 @@ metadata::InodeAttributes kept_attributes(metadata::InodeAttributes old) {
   return old;
 }
 
+Task<Result<void>> make_directory_like(nodes::Client& client, std::string path,
+                                       metadata::InodeAttributes like) {
+  bool is_new = false;
+  if (!like.owner.empty() || !like.group.empty() || like.mode) {
+    const auto found = co_await client.attributes(path);
+    if (!found && !found.error().is(Code::kNotFound)) co_return fail(found.error());
+    is_new = !found;
+  }
+  CO_TRY_VOID(co_await client.make_directory(path, true, std::nullopt));
+  if (!is_new) co_return Result<void>();
+  metadata::SetAttributes changes{.path = path};
+  changes.owner = std::move(like.owner);
+  changes.group = std::move(like.group);
+  changes.mode = like.mode;
+  const auto changed = co_await client.set_attributes(std::move(changes));
+  if (!changed) co_return fail(changed.error().in(path));
+  co_return Result<void>();
+}
+
 Task<Result<nodes::PutOptions>> dress(nodes::Client& client, LocalSource& source, std::string path,
                                       Before before, nodes::PutOptions options) {
   options.attributes.mode = source.attributes().mode;

@@ -23,6 +23,11 @@ enum class Before {
 // What stays of a file that gets other bytes.
 metadata::InodeAttributes kept_attributes(metadata::InodeAttributes old);
 
+// Makes the directory and those above it. If it is new, it gets the owner, group and mode of
+// `like`.
+Task<Result<void>> make_directory_like(nodes::Client& client, std::string path,
+                                       metadata::InodeAttributes like);
+
 // Options with the attributes and the time that a file at `path` is to have. Errors of a stat, but
 // for kNotFound.
 Task<Result<nodes::PutOptions>> dress(nodes::Client& client, LocalSource& source, std::string path,

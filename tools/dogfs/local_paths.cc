@@ -29,6 +29,11 @@ Result<std::vector<std::string>> expand(const std::string& pattern) {
 }  // namespace
 
 Result<void> check_local_path(const std::string& path) {
+  if (path.starts_with("dogfs:") && !is_there(path.substr(0, path.find('/'))))
+    return fail(Code::kInvalid,
+                "{} is a path of the cluster, and a local one belongs in its place; to copy within "
+                "the cluster: dogfs cp",
+                path);
   if (!path.empty()) return {};
   return fail(Code::kInvalid,
               "the local path is empty; write one like photos, or . for this directory");
@@ -51,6 +56,12 @@ Result<std::vector<std::string>> expand_local_paths(const std::vector<std::strin
 bool is_local_directory(const std::string& path) {
   std::error_code error;
   return path != "-" && std::filesystem::is_directory(path, error);
+}
+
+Result<void> check_not_special(const std::string& path) {
+  std::error_code error;
+  if (!std::filesystem::is_other(path, error)) return {};
+  return fail(Code::kUnsupported, "{} is neither file nor directory: left out", path);
 }
 
 Result<uint64_t> local_file_bytes(const std::string& path) {

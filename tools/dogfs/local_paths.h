@@ -15,11 +15,15 @@ namespace dogfs::tool {
 // kInvalid: an empty one.
 Result<std::vector<std::string>> expand_local_paths(const std::vector<std::string>& typed);
 
-// kInvalid: it is empty.
+// kInvalid: it is empty, or begins with dogfs: and nothing here has that name.
 Result<void> check_local_path(const std::string& path);
 
 // Behind a link, too.
 bool is_local_directory(const std::string& path);
+
+// kUnsupported: a pipe, socket or device is there. Among several files, none of these is opened: it
+// could hold up the others for ever.
+Result<void> check_not_special(const std::string& path);
 
 Result<uint64_t> local_file_bytes(const std::string& path);
 

@@ -35,9 +35,17 @@ inline std::string_view part_version(std::string_view begin, std::string_view pa
 }
 
 // What programs leave beside files that they have not all of yet; no tree is copied with it.
+// Behind the suffix may stand the offset of a piece, or the mark of a record or a replaced entry.
 inline bool is_left_over(std::string_view name) {
-  return name.starts_with(".dogfs-get.") ||
-         (name.starts_with('.') && name.find(kPartSuffix) != std::string_view::npos);
+  constexpr std::string_view kTemporary = ".dogfs-get.XXXXXX";
+  if (name.size() == kTemporary.size() && name.starts_with(".dogfs-get.")) return true;
+  const size_t suffix = name.rfind(kPartSuffix);
+  if (!name.starts_with('.') || suffix == name.npos) return false;
+  if (name.substr(0, suffix).find('.', 1) == name.npos) return false;  // no version
+  const std::string_view rest = name.substr(suffix + kPartSuffix.size());
+  return rest.empty() || rest == ".durable" || rest == ".old" ||
+         (rest.size() > 1 && rest[0] == '.' &&
+          rest.find_first_not_of("0123456789abcdef", 1) == rest.npos);
 }
 
 }  // namespace dogfs::tool

@@ -103,6 +103,13 @@ Task<Result<std::vector<std::string>>> expand_paths(nodes::Client& client,
   co_return all;
 }
 
+Task<Result<std::set<std::string>>> dotted_paths(nodes::Client& client,
+                                                 std::vector<std::string> typed) {
+  std::erase_if(typed, [](const std::string& path) { return !ends_with_dot(path); });
+  CO_TRY(paths, co_await expand_paths(client, std::move(typed)));
+  co_return std::set<std::string>(paths.begin(), paths.end());
+}
+
 Task<Result<void>> for_all(Output& output, std::vector<std::string> paths, PerPath perform) {
   std::vector<Item> items;
   items.reserve(paths.size());

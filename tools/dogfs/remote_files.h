@@ -3,6 +3,7 @@
 // done for each of several paths, and walks through directories.
 
 #include <functional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -21,6 +22,10 @@ Task<Result<std::vector<std::string>>> expand_path(nodes::Client& client, std::s
 // All that several arguments stand for; the first error ends it.
 Task<Result<std::vector<std::string>>> expand_paths(nodes::Client& client,
                                                     std::vector<std::string> typed);
+
+// Those among them that were typed with "." at the end: what is in them is meant.
+Task<Result<std::set<std::string>>> dotted_paths(nodes::Client& client,
+                                                 std::vector<std::string> typed);
 
 // Does something for each of several paths. One that fails is told at once and the others go on; at
 // the end it is said how many failed. Nothing more is tried when the cluster does not answer. The

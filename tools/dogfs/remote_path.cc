@@ -35,6 +35,17 @@ std::vector<std::string_view> names_of(std::string_view path) {
   return names;
 }
 
+// "dogfs://host:7000/photos", as HDFS has it.
+bool names_server(std::string_view typed) {
+  constexpr std::string_view kBegin = "dogfs://";
+  if (!typed.starts_with(kBegin)) return false;
+  typed.remove_prefix(kBegin.size());
+  const std::string_view first = typed.substr(0, typed.find('/'));
+  const size_t colon = first.rfind(':');
+  return colon != first.npos && colon + 1 < first.size() &&
+         first.find_first_not_of("0123456789", colon + 1) == first.npos;
+}
+
 // Takes the first character away; a byte that begins none counts as one.
 std::string_view take_character(std::string_view& text) {
   const size_t length = std::max<size_t>(1, metadata::utf8_length(text));
@@ -98,6 +109,10 @@ Result<std::string> remote_path(std::string_view typed) {
   if (is_address(typed))
     return fail(Code::kInvalid, "{} is no path of the cluster; write one like /photos/dog.jpg",
                 shown(typed));
+  if (names_server(typed))
+    return fail(Code::kInvalid,
+                "{} names a server; give that with --cluster, and the path as in dogfs:/photos",
+                shown(typed));
   std::string path;
   for (const auto name : names_of(without_prefix(typed))) {
     if (name == ".") continue;
@@ -112,6 +127,19 @@ Result<std::string> remote_path(std::string_view typed) {
   if (path.empty()) return "/";
   TRY_VOID(metadata::parse_path(path));
   return path;
+}
+
+Result<void> check_all_remote(std::span<const std::string> typed) {
+  const auto prefixed = [](const std::string& path) { return path.starts_with(kPrefix); };
+  const bool any_prefixed = std::ranges::any_of(typed, prefixed);
+  for (const std::string& path : typed)
+    if (!prefixed(path) && (any_prefixed || path == "." || path.starts_with("./")))
+      return fail(
+          Code::kInvalid,
+          "{} looks like a local path, and this command works within the cluster. For local "
+          "files use dogfs put or dogfs get; else write dogfs: before each path",
+          shown(path));
+  return {};
 }
 
 bool ends_with_dot(std::string_view typed) {

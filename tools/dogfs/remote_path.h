@@ -11,6 +11,7 @@
 
 #include <cstddef>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -25,6 +26,10 @@ inline constexpr std::string_view kTrashPath = "/.trash";
 
 // The path as the cluster knows it: "/", or "/name/name". kInvalid, kTooLarge: why it can be none.
 Result<std::string> remote_path(std::string_view typed);
+
+// For commands that `aws s3` and `mc` also use for local files. kInvalid: a path seems to be meant
+// as a local one, for it begins with "." as a name, or lacks the dogfs: that another has.
+Result<void> check_all_remote(std::span<const std::string> typed);
 
 // A directory is meant, and nothing else: there is a slash at the end.
 bool names_directory(std::string_view typed);

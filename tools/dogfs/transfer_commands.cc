@@ -248,6 +248,11 @@ struct Get {
 
   const std::string& local() const { return others.back(); }
   bool prints_bytes() const { return local() == "-"; }
+  std::vector<std::string> sources() const {
+    std::vector<std::string> typed{path};
+    typed.insert(typed.end(), others.begin(), others.end() - 1);
+    return typed;
+  }
 };
 
 Task<Result<void>> get_one(Context context, Get request, std::string path,
@@ -279,6 +284,10 @@ Task<Result<void>> get_one(Context context, Get request, std::string path,
 
 // Several things go into a local directory; a single one may become what is named.
 Task<Result<void>> get_many(Context context, Get request, std::vector<std::string> paths) {
+  if (request.prints_bytes())
+    co_return fail(
+        Code::kInvalid,
+        "standard output takes one file; for several, use dogfs cat or name a directory");
   if (request.continues || request.offset || request.length)
     co_return fail(Code::kInvalid,
                    "--continue, --offset and --length are for single files; what is missing of a "
@@ -287,11 +296,13 @@ Task<Result<void>> get_many(Context context, Get request, std::vector<std::strin
   const bool into = is_local_directory(local) || local.ends_with('/');
   if (!into && paths.size() > 1)
     co_return fail(Code::kNotFound, "{} is no directory to put several things into", local);
+  CO_TRY(dotted, co_await dotted_paths(context.client, request.sources()));
   Transfers transfers(context, paths.size());
   std::vector<FileCopy> files;
   for (const std::string& path : paths) {
     const auto found = co_await context.client.stat(path);
-    const std::string to = into ? below_local(local, path == "/" ? "" : last_name(path)) : local;
+    const bool by_name = into && path != "/" && !dotted.contains(path);
+    const std::string to = by_name ? below_local(local, last_name(path)) : local;
     if (!found) {
       transfers.failed(found.error());
     } else if (found->attributes.kind == metadata::EntryKind::kFile) {
@@ -316,9 +327,7 @@ Task<Result<void>> get_many(Context context, Get request, std::vector<std::strin
 
 Task<Result<void>> get(Context context, Get request) {
   CO_TRY_VOID(check_local_path(request.local()));
-  std::vector<std::string> typed{request.path};
-  typed.insert(typed.end(), request.others.begin(), request.others.end() - 1);
-  CO_TRY(paths, co_await expand_paths(context.client, typed));
+  CO_TRY(paths, co_await expand_paths(context.client, request.sources()));
   if (paths.size() > 1) co_return co_await get_many(context, request, std::move(paths));
   CO_TRY(found, co_await context.client.stat(paths[0]));
   const bool tree = found.attributes.kind == metadata::EntryKind::kDirectory && request.recursive;

@@ -13,6 +13,7 @@
 #include "core/env/compute.h"
 #include "core/env/env.h"
 #include "tools/dogfs/local_file.h"
+#include "tools/dogfs/local_paths.h"
 #include "tools/dogfs/output.h"
 #include "tools/dogfs/progress_text.h"
 
@@ -150,6 +151,7 @@ Task<> Transfers::put_one(FileCopy file, Before before, nodes::PutOptions option
 
 Task<Result<uint64_t>> Transfers::put_bytes(FileCopy file, Before before,
                                             nodes::PutOptions options) {
+  if (!file.in_tree) CO_TRY_VOID(check_not_special(file.local));
   CO_TRY(source, LocalSource::open(context_.env, file.local));
   options.size = source->size();
   options.progress = progress_->callback();
@@ -186,6 +188,9 @@ Task<> Transfers::get_one(FileCopy file) {
 }
 
 Task<Result<std::unique_ptr<LocalSink>>> Transfers::get_bytes(FileCopy file) {
+  std::error_code error;
+  if (!file.in_tree || !std::filesystem::is_symlink(file.local, error))
+    CO_TRY_VOID(check_not_special(file.local));
   const auto link = file.in_tree ? LocalSink::Link::kReplaced : LocalSink::Link::kFollowed;
   CO_TRY(sink, LocalSink::open(context_.env, file.local, "", link));
   sink->carry(file.attributes);

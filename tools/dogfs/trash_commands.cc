@@ -10,6 +10,7 @@
 #include "core/namespace/trash_order.h"
 #include "tools/dogfs/client_command.h"
 #include "tools/dogfs/entry_text.h"
+#include "tools/dogfs/file_transfer.h"
 #include "tools/dogfs/quantity.h"
 #include "tools/dogfs/remote_files.h"
 #include "tools/dogfs/remote_path.h"
@@ -24,6 +25,7 @@ struct TrashRequest {
   std::vector<std::string> paths;
   std::string time;
   std::string to;
+  bool merge = false;
 };
 
 // What lies in the trash, the oldest first.
@@ -106,6 +108,8 @@ Task<Result<void>> set(Context context, TrashRequest request) {
   if (request.time == "empty")
     co_return fail(Code::kInvalid,
                    "'empty' is not a time; to empty the trash: dogfs rm -r /.trash");
+  if (request.time == "ls")
+    co_return fail(Code::kInvalid, "'ls' is not a time; to see the trash: dogfs trash list");
   CO_TRY(seconds, parse_age(request.time, 's'));
   CO_TRY(status, co_await context.client.cluster_status());
   uint64_t dropped = 0;
@@ -141,15 +145,56 @@ bool is_below(std::string_view path, std::string_view directory) {
   return path.starts_with(directory) && path.substr(directory.size()).starts_with('/');
 }
 
-Task<Result<void>> put_back(Context context, Return what) {
-  auto made = co_await context.client.make_directory(parent_path(what.to), true, std::nullopt);
-  if (!made) co_return fail(std::move(made).error());
+// Of a part of a removed directory: those above it are made like their twins in the trash.
+Task<Result<void>> make_parents(nodes::Client& client, Return what) {
+  const Return above{.from = parent_path(what.from), .to = parent_path(what.to)};
+  if (!is_below(above.from, kTrashPath) || above.to == "/")
+    co_return co_await make_directory_like(client, above.to, {});
+  if (co_await client.attributes(above.to)) co_return Result<void>();
+  CO_TRY_VOID(co_await make_parents(client, above));
+  CO_TRY(removed, co_await client.attributes(above.from));
+  co_return co_await make_directory_like(client, above.to, std::move(removed.inode));
+}
+
+Task<bool> are_directories(nodes::Client& client, Return what) {
+  for (const std::string& path : {what.from, what.to}) {
+    const auto found = co_await client.attributes(path);
+    if (!found || found->kind != metadata::EntryKind::kDirectory) co_return false;
+  }
+  co_return true;
+}
+
+Task<Result<void>> put_back(Context context, Return what, bool merge);
+
+// Each entry goes back by itself. What cannot stays in the trash, with its directory.
+Task<Result<void>> merge_back(Context context, Return what) {
+  Result<void> failed;
+  DirectoryReader reader(context.client, what.from);
+  while (!reader.at_end()) {
+    CO_TRY(page, co_await reader.next());
+    for (const ListEntry& entry : page) {
+      auto done = co_await put_back(
+          context, {path_below(what.from, entry.name), path_below(what.to, entry.name)}, true);
+      if (done) continue;
+      if (done.error().is(Code::kUnavailable)) co_return done;
+      if (!failed) context.output.error(failed.error());
+      failed = std::move(done);
+    }
+  }
+  if (failed) CO_TRY_VOID(co_await context.client.remove(what.from, false, true));
+  co_return failed;
+}
+
+Task<Result<void>> put_back(Context context, Return what, bool merge) {
   auto moved = co_await context.client.rename(what.from, what.to, true);
-  if (!moved && moved.error().is(Code::kExists))
+  if (!moved && moved.error().is(Code::kExists)) {
+    const bool directories = co_await are_directories(context.client, what);
+    if (directories && merge) co_return co_await merge_back(context, what);
     co_return fail(Code::kExists,
                    "{} is there already; to have the removed one beside it, name another place: "
-                   "dogfs trash restore {} --to PATH",
-                   what.to, what.from);
+                   "dogfs trash restore {} --to PATH{}",
+                   what.to, what.from, directories ? "; or join the two with --merge" : "");
+  }
   if (!moved) co_return fail(std::move(moved).error());
   show_row(context.output, {{"restored", what.to}, {"from", what.from}});
   context.output.line(printable(what.to));
@@ -159,15 +204,16 @@ Task<Result<void>> put_back(Context context, Return what) {
 // What lay in the trash when the command began.
 class Contents {
  public:
-  Contents(Context context, std::vector<ListEntry> entries)
-      : context_(context), entries_(std::move(entries)) {}
+  Contents(Context context, std::vector<ListEntry> entries, bool merge)
+      : context_(context), entries_(std::move(entries)), merge_(merge) {}
 
   Task<Result<void>> restore(std::string typed) {
     CO_TRY(path, remote_path(typed));
     CO_TRY(found, co_await find(path));
     Result<void> failed;
     for (auto& what : found) {
-      auto done = co_await put_back(context_, std::move(what));
+      auto done = co_await make_parents(context_.client, what);
+      if (done) done = co_await put_back(context_, std::move(what), merge_);
       if (done) continue;
       if (!failed) context_.output.error(failed.error());
       failed = std::move(done);
@@ -187,7 +233,8 @@ class Contents {
                        found.size());
       what.from = found[0].from;
     }
-    co_return co_await put_back(context_, std::move(what));
+    CO_TRY_VOID(co_await make_directory_like(context_.client, parent_path(to), {}));
+    co_return co_await put_back(context_, std::move(what), merge_);
   }
 
  private:
@@ -237,11 +284,12 @@ class Contents {
 
   const Context context_;
   const std::vector<ListEntry> entries_;
+  const bool merge_;
 };
 
 Task<Result<void>> restore(Context context, TrashRequest request) {
   CO_TRY(entries, co_await removed_entries(context.client));
-  Contents contents(context, std::move(entries));
+  Contents contents(context, std::move(entries), request.merge);
   if (!request.to.empty() && request.paths.size() != 1)
     co_return fail(Code::kInvalid, "--to names the place of one path, and {} are given",
                    request.paths.size());
@@ -267,6 +315,8 @@ void add_trash_commands(CLI::App& app, Output& output) {
                          "Put removed files and directories back to where they were", restore);
   back.command
       .arguments("PATH", back.request->paths, "Where they were, also patterns in quotes: '/logs/*'")
+      .flag("--merge", back.request->merge,
+            "Put the entries of a directory into one that is there; no file is replaced")
       .option("--to", back.request->to,
               "Another place for a single one. With a slash at its end: into it");
 }
