@@ -208,7 +208,7 @@ endfunction()
 # dogfs_optimise_lightly: for targets that read command lines and print. The bytes of files pass through
 # other libraries. It takes a third off their compile time.
 function(dogfs_optimise_lightly)
-  if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+  if(DOGFS_SANITIZE OR NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
     return()
   endif()
   foreach(target ${ARGN})
