@@ -29,7 +29,7 @@ Result<std::vector<std::string>> expand(const std::string& pattern) {
 }  // namespace
 
 Result<void> check_local_path(const std::string& path) {
-  if (path.starts_with("dogfs:") && !is_there(path.substr(0, path.find('/'))))
+  if (path.starts_with("dogfs:/") && !is_there("dogfs:"))
     return fail(Code::kInvalid,
                 "{} is a path of the cluster, and a local one belongs in its place; to copy within "
                 "the cluster: dogfs cp",

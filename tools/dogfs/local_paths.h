@@ -15,7 +15,7 @@ namespace dogfs::tool {
 // kInvalid: an empty one.
 Result<std::vector<std::string>> expand_local_paths(const std::vector<std::string>& typed);
 
-// kInvalid: it is empty, or begins with dogfs: and nothing here has that name.
+// kInvalid: it is empty, or begins with "dogfs:/" and nothing here is called "dogfs:".
 Result<void> check_local_path(const std::string& path);
 
 // Behind a link, too.
