@@ -244,9 +244,11 @@ void report_mutant(Output& output, const sim::Mutant& mutant, const MutantOutcom
           ? fmt::format("killed after {} seeds by {} (seed {})", outcome.seeds, outcome.oracle,
                         outcome.killed_by_seed)
           : fmt::format("LIVES after {} seeds", outcome.seeds);
-  output.line(fmt::format(
-      "{:<7} {:<58} {}; visited {} times{}", mutant.id, mutant.what, verdict, outcome.visits,
-      mutant.needs.empty() ? "" : fmt::format(", {} x {}", mutant.needs, outcome.fault)));
+  std::string counts = fmt::format("visited {} times", outcome.visits);
+  if (!mutant.needs.empty()) counts += fmt::format(", {} x {}", mutant.needs, outcome.fault);
+  if (outcome.oracle == sim::oracle_name(sim::Oracle::kCrash))
+    counts += " (the run that crashed left no counts)";
+  output.line(fmt::format("{:<7} {:<58} {}; {}", mutant.id, mutant.what, verdict, counts));
 }
 
 // The unmutated build must pass the seeds that a mutant was killed with.
