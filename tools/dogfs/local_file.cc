@@ -390,7 +390,8 @@ Result<void> LocalSink::open_partial(const std::string& version) {
 }
 
 Result<void> LocalSink::open_temporary() {
-  std::string pattern = (path_.parent_path() / ".dogfs-get.XXXXXX").string();
+  std::string pattern = (path_.parent_path() / kTemporaryPrefix).string();
+  pattern.append(kTemporaryLetters, 'X');
   const int fd = ::mkostemp(pattern.data(), O_CLOEXEC);
   if (fd < 0) return fail_errno(errno, path_.string());
   file_ = std::make_shared<const Descriptor>(fd, true);

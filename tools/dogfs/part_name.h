@@ -14,6 +14,9 @@ namespace dogfs::tool {
 inline constexpr std::string_view kPartSuffix = ".dogfs-part";
 inline constexpr size_t kPartDigestDigits = 32;
 inline constexpr size_t kPartRestBytesMax = 64;  // dots, version, suffix and what follows it
+// A get that cannot be continued writes to this name and the letters that mkostemp draws.
+inline constexpr std::string_view kTemporaryPrefix = ".dogfs-get.";
+inline constexpr size_t kTemporaryLetters = 6;
 
 inline std::string part_digest(std::string_view text) {
   return Sha256::of(text).text().substr(0, kPartDigestDigits);
@@ -37,8 +40,9 @@ inline std::string_view part_version(std::string_view begin, std::string_view pa
 // What programs leave beside files that they have not all of yet; no tree is copied with it.
 // Behind the suffix may stand the offset of a piece, or the mark of a record or a replaced entry.
 inline bool is_left_over(std::string_view name) {
-  constexpr std::string_view kTemporary = ".dogfs-get.XXXXXX";
-  if (name.size() == kTemporary.size() && name.starts_with(".dogfs-get.")) return true;
+  if (name.starts_with(kTemporaryPrefix) &&
+      name.size() == kTemporaryPrefix.size() + kTemporaryLetters)
+    return true;
   const size_t suffix = name.rfind(kPartSuffix);
   if (!name.starts_with('.') || suffix == name.npos) return false;
   if (name.substr(0, suffix).find('.', 1) == name.npos) return false;  // no version
