@@ -45,6 +45,13 @@ class Squatter {
   Squatter(const Squatter&) = delete;
   Squatter& operator=(const Squatter&) = delete;
 
+  uint16_t port() const {
+    sockaddr_in address{};
+    socklen_t length = sizeof address;
+    REQUIRE_EQ(::getsockname(socket_, reinterpret_cast<sockaddr*>(&address), &length), 0);
+    return ntohs(address.sin_port);
+  }
+
  private:
   int socket_;
 };
@@ -304,6 +311,18 @@ TEST_CASE("a server whose port somebody took is not said to have started") {
     }
   }
   CHECK_EQ(cluster.control({"start", "chunk-1"}).exit_code, 0);
+}
+
+TEST_CASE("a stranger who listens on the gateway's address is not taken for the gateway") {
+  const Cluster cluster({"--meta", "1", "--chunk", "3", "--policy", "rs-2-1"});
+  const Squatter squatter(0);
+  const std::string address = "127.0.0.1:" + std::to_string(squatter.port());
+  std::filesystem::create_directory(cluster.directory() + "/gateway");
+  write_file(cluster.directory() + "/gateway/address", address + "\n");
+  const Outcome up = cluster.control({"up", "--gateway"});
+  INFO(up.out, up.err);
+  CHECK_NE(up.exit_code, 0);
+  CHECK(up.err.contains("another process listens on its address " + address));
 }
 
 TEST_CASE("a server whose first thread has ended runs until the others have") {

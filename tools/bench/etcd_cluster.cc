@@ -46,7 +46,7 @@ Result<EtcdCluster> EtcdCluster::start(const fs::path& directory) {
                 "there is no etcd here to measure against; install it with: apt-get install "
                 "--no-install-recommends etcd-server etcd-client");
   EtcdCluster cluster;
-  TRY(ports, free_ports(2 * kMembers));
+  TRY(ports, PortAllocator().take(2 * kMembers));
   for (size_t i = 0; i < kMembers; ++i) {
     const fs::path place = directory / fmt::format("etcd-{}", i + 1);
     fs::create_directories(place, error);

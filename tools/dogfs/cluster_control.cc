@@ -23,7 +23,6 @@ constexpr Duration kListenLimit = 20s;
 constexpr Duration kWholeLimit = 40s;
 constexpr Duration kJoinLimit = 20s;
 constexpr Duration kStopLimit = 10s;
-constexpr Duration kVacateLimit = 2s;
 constexpr Duration kLook = 20ms;
 
 std::string log_of(const LocalCluster& cluster, const LocalNode& node) {
@@ -40,21 +39,8 @@ std::unexpected<Error> ended(const LocalCluster& cluster, const LocalNode& node)
               process.log_tail());
 }
 
-// A server that was killed a moment ago may still be about to leave its port.
-Result<void> wait_until_vacated(const LocalNode& node) {
-  for (Duration waited{}; !port_is_free(node.address.port); waited += kLook) {
-    if (waited >= kVacateLimit)
-      return fail(Code::kExists,
-                  "{} cannot start: another process listens on its address {}; stop that one (ss "
-                  "-ltnp shows it)",
-                  node.name, node.address.to_string());
-    std::this_thread::sleep_for(kLook);
-  }
-  return {};
-}
-
 Result<void> start_process(LocalCluster& cluster, const LocalNode& node, bool replace_lost) {
-  if (!cluster.process(node).running()) TRY_VOID(wait_until_vacated(node));
+  if (!cluster.process(node).running()) TRY_VOID(wait_until_vacated(node.name, node.address));
   return cluster.start(node, replace_lost);
 }
 

@@ -86,7 +86,7 @@ Result<std::vector<Address>> addresses_of(const LocalClusterShape& shape) {
     CHECK(shape.addresses.size() == servers, "{} addresses", shape.addresses.size());
     return shape.addresses;
   }
-  TRY(ports, free_ports(servers));
+  TRY(ports, PortAllocator().take(servers));
   std::vector<Address> addresses;
   for (const uint16_t port : ports) addresses.push_back({"127.0.0.1", port});
   return addresses;
@@ -267,7 +267,7 @@ Result<void> LocalCluster::part_from_original() {
   std::set<uint16_t> others;
   for (const auto& node : nodes_) others.insert(node.address.port);
   for (const auto& [before, now] : moved_) others.insert(before.port);
-  TRY(ports, free_ports(nodes_.size(), others));
+  TRY(ports, PortAllocator().take(nodes_.size(), others));
   std::map<Address, Address> moved;
   for (size_t i = 0; i < nodes_.size(); ++i) {
     const Address now{"127.0.0.1", ports[i]};

@@ -26,13 +26,13 @@ constexpr auto kLookAgain = std::chrono::milliseconds(20);
 fs::path home_of(const LocalCluster& cluster) { return cluster.directory() / "gateway"; }
 
 // Kept, so that clients find it again.
-Result<Address> address_in(const fs::path& home) {
+Result<Address> address_in(const fs::path& home, PortAllocator& ports) {
   std::ifstream file(home / "address");
   std::string text;
   if (std::getline(file, text)) return Address::parse(text);
   uint16_t port = kPort;
   if (!port_is_free(port)) {
-    TRY(free, free_ports(1));
+    TRY(free, ports.take(1));
     port = free.front();
   }
   Address address{"127.0.0.1", port};
@@ -62,10 +62,12 @@ Result<LocalGateway> start_gateway(const LocalCluster& cluster) {
   std::error_code error;
   fs::create_directories(home, error);
   if (error) return fail_errno(error.value(), fmt::format("cannot make {}", home.string()));
-  TRY(address, address_in(home));
+  PortAllocator ports;  // kept until it listens, or two gateways could both find kPort free
+  TRY(address, address_in(home, ports));
   TRY(root, read_root_key(home / "root-key.json"));
   ServerProcess process(home);
   if (!process.running()) {
+    TRY_VOID(wait_until_vacated("the gateway", address));
     TRY(program, server_program());
     TRY_VOID(process.start(program,
                            {"gateway", "--cluster", cluster.directory().string(), "--listen",

@@ -1,9 +1,19 @@
 #include "tools/dogfs/port.h"
 
+#include <array>
+#include <cerrno>
+#include <charconv>
+#include <chrono>
 #include <random>
+#include <string>
+#include <thread>
+#include <tuple>
 
 #include <arpa/inet.h>
+#include <fcntl.h>
+#include <sys/file.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 namespace dogfs::tool {
@@ -11,6 +21,9 @@ namespace {
 
 constexpr uint32_t kLow = 20'000;
 constexpr uint32_t kHigh = 32'000;
+constexpr std::chrono::milliseconds kLook{20};
+constexpr std::chrono::seconds kVacateLimit{2};
+constexpr std::chrono::seconds kTurnLimit{5};  // the allocator before may have been suspended
 
 class LoopbackSocket {
  public:
@@ -37,19 +50,70 @@ class LoopbackSocket {
   sockaddr_in address_{};
 };
 
+bool wait_for_lock(int fd) {
+  for (std::chrono::milliseconds waited{}; waited < kTurnLimit; waited += kLook) {
+    if (::flock(fd, LOCK_EX | LOCK_NB) == 0) return true;
+    if (errno != EWOULDBLOCK) return false;
+    std::this_thread::sleep_for(kLook);
+  }
+  return false;
+}
+
+// Everybody may write to its directory, so only a plain file of this user with one name counts.
+int open_record() {
+  const std::string path = "/var/tmp/dogfs-next-port-" + std::to_string(::geteuid());
+  const int fd = ::open(path.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0600);
+  if (fd < 0) return -1;
+  struct stat status{};
+  if (::fstat(fd, &status) == 0 && S_ISREG(status.st_mode) && status.st_uid == ::geteuid() &&
+      status.st_nlink == 1 && wait_for_lock(fd))
+    return fd;
+  ::close(fd);
+  return -1;
+}
+
+uint32_t next_port_in(int record) {
+  std::array<char, 8> text{};
+  uint32_t port = 0;
+  if (record >= 0 && ::pread(record, text.data(), text.size(), 0) > 0)
+    std::from_chars(text.data(), text.data() + text.size(), port);
+  return port >= kLow && port < kHigh ? port : kLow + std::random_device()() % (kHigh - kLow);
+}
+
 }  // namespace
 
 bool port_is_free(uint16_t port) { return LoopbackSocket(port).bind(); }
 
 bool port_answers(uint16_t port) { return LoopbackSocket(port).connect(); }
 
-Result<std::vector<uint16_t>> free_ports(size_t count, const std::set<uint16_t>& avoided) {
+Result<void> wait_until_vacated(std::string_view server, const Address& address) {
+  for (std::chrono::milliseconds waited{}; !port_is_free(address.port); waited += kLook) {
+    if (waited >= kVacateLimit)
+      return fail(Code::kExists,
+                  "{} cannot start: another process listens on its address {}; stop that one (ss "
+                  "-ltnp shows it)",
+                  server, address.to_string());
+    std::this_thread::sleep_for(kLook);
+  }
+  return {};
+}
+
+PortAllocator::PortAllocator() : record_(open_record()) {}
+
+PortAllocator::~PortAllocator() {
+  if (record_ >= 0) ::close(record_);
+}
+
+Result<std::vector<uint16_t>> PortAllocator::take(size_t count, const std::set<uint16_t>& avoided) {
   std::vector<uint16_t> ports;
-  const uint32_t start = std::random_device()() % (kHigh - kLow);
+  uint32_t next = next_port_in(record_);
   for (uint32_t i = 0; i < kHigh - kLow && ports.size() < count; ++i) {
-    const auto port = static_cast<uint16_t>(kLow + (start + i) % (kHigh - kLow));
+    const auto port = static_cast<uint16_t>(next);
+    if (++next == kHigh) next = kLow;
     if (!avoided.contains(port) && port_is_free(port)) ports.push_back(port);
   }
+  const std::string text = std::to_string(next) + '\n';
+  if (record_ >= 0) std::ignore = ::pwrite(record_, text.data(), text.size(), 0);
   if (ports.size() < count)
     return fail(Code::kUnavailable,
                 "{} free ports are needed between {} and {} of 127.0.0.1, and there are {}; stop "
