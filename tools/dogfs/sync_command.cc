@@ -21,6 +21,7 @@
 #include "tools/dogfs/sync_plan.h"
 #include "tools/dogfs/transfers.h"
 #include "tools/dogfs/tree_copy.h"
+#include "tools/dogfs/writable_directories.h"
 
 namespace dogfs::tool {
 namespace {
@@ -110,12 +111,14 @@ class Sync {
       announce();
       co_return Result<void>();
     }
+    if (!sides_.upload) make_writable(to);
     CO_TRY_VOID(co_await copy(sides_, top_, std::move(plan_.directories), std::move(plan_.files)));
     co_await replace_all();
     if (all_is_well())
       co_await remove(plan_.extra);
     else if (removes())
       refuse_removals();
+    writable_.restore();
     co_await perform_all(context_.env, kComparedAtOnce, plan_.modes.size(),
                          [&](size_t i) { return set_mode(plan_.modes[i]); });
     tell();
@@ -130,6 +133,16 @@ class Sync {
     transfers_.failed(
         {Code::kPrecondition, fmt::format("{} {} removed, for there were errors", what,
                                           request_.dry_run ? "would be" : "was")});
+  }
+
+  // The top directory's mode is not carried: if its original is writable, the user has protected
+  // it.
+  void make_writable(const Tree& local) {
+    if (plan_.directories.empty() && plan_.files.empty() && !removes()) return;
+    if (is_read_only(top_)) writable_.add(sides_.local);
+    for (const TreeEntry& entry : local)
+      if (entry.directory && is_read_only(entry.attributes))
+        writable_.add(below_local(sides_.local, entry.path));
   }
 
   // One side as it is. What is not there yet, and is to be made, is empty.
@@ -344,6 +357,7 @@ class Sync {
   CarriedAttributes top_;        // of the directory that is copied
   std::set<std::string> links_;  // to directories, where it is copied to
   SyncPlan plan_;
+  WritableDirectories writable_;
   uint64_t removed_ = 0;
   uint64_t modes_ = 0;  // that were set
 };

@@ -7,6 +7,7 @@
 #include "tools/dogfs/perform_all.h"
 #include "tools/dogfs/remote_path.h"
 #include "tools/dogfs/remote_tree.h"
+#include "tools/dogfs/writable_directories.h"
 
 namespace dogfs::tool {
 namespace {
@@ -135,6 +136,11 @@ Task<Result<void>> get_tree(Transfers& transfers, std::string path, std::string 
   const Context& context = transfers.context();
   CO_TRY(tree, co_await walk_remote_tree(context.env, context.client, path));
   CO_TRY(top, co_await top_attributes(context.client, path));
+  WritableDirectories writable;
+  if (is_read_only(top)) writable.add(local);
+  for (const TreeEntry& entry : tree)
+    if (entry.directory && is_read_only(entry.attributes))
+      writable.add(below_local(local, entry.path));
   CO_TRY(made, co_await make_local_directories(transfers, local, top, directories_of(tree)));
   co_await transfers.get(copies_of(tree, local, path));
   co_return co_await finish_local_directories(context.env, local, std::move(made));
