@@ -67,7 +67,9 @@ Result<LocalGateway> start_gateway(const LocalCluster& cluster) {
   TRY(root, read_root_key(home / "root-key.json"));
   ServerProcess process(home);
   if (!process.running()) {
-    TRY_VOID(wait_until_vacated("the gateway", address));
+    if (const auto vacated = wait_until_vacated("the gateway", address); !vacated)
+      return fail(vacated.error().code, "{}, or write another address into {}",
+                  vacated.error().message, (home / "address").string());
     TRY(program, server_program());
     TRY_VOID(process.start(program,
                            {"gateway", "--cluster", cluster.directory().string(), "--listen",
