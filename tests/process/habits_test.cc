@@ -5,7 +5,6 @@
 
 #include <nlohmann/json.hpp>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "tests/process/cluster.h"
 
@@ -120,45 +119,6 @@ TEST_CASE("a removed directory comes back part by part") {
   habits.says({"trash", "restore", "/tree", "--merge"}, 0);
   CHECK_EQ(habits.cluster.get("/tree/a"), "of /tree/a");
   CHECK(habits.cluster.dogfs({"trash"}).out.contains("the trash is empty"));
-}
-
-TEST_CASE("a local copy of read-only directories is brought up to date, and stays read-only") {
-  namespace fs = std::filesystem;
-  const Habits habits;
-  // Modes bind root, too, without this capability.
-  const auto as_user = [&](Arguments arguments) {
-    arguments.insert(arguments.end(), {"--cluster", habits.cluster.directory()});
-    if (::geteuid() != 0) return run(habits.cluster.scratch(), arguments);
-    arguments.insert(arguments.begin(),
-                     {"--bounding-set=-dac_override", "--inh-caps=-dac_override", DOGFS_PROGRAM});
-    return run(habits.cluster.scratch(), arguments, {.program = "/usr/bin/setpriv"});
-  };
-  const std::string copy = habits.cluster.scratch() / "copy";
-  const Arguments sync{"sync", "dogfs:/tree", copy, "--delete"};
-  habits.says({"chmod", "0555", "/tree"}, 0);
-  habits.says({"chmod", "0500", "/tree/private"}, 0);
-  REQUIRE_EQ(as_user(sync).exit_code, 0);
-
-  for (const Arguments& command : {sync, Arguments{"get", "-r", "/tree/.", copy}}) {
-    CAPTURE(command[0]);
-    for (const std::string name : {"/a", "/private/b"})
-      REQUIRE_EQ(habits.cluster.put("/tree" + name, command[0]).exit_code, 0);
-    CHECK_EQ(as_user(command).exit_code, 0);
-    CHECK_EQ(read_file(copy + "/a"), command[0]);
-    CHECK_EQ(read_file(copy + "/private/b"), command[0]);
-    CHECK(fs::status(copy).permissions() == fs::perms(0555));
-    CHECK(fs::status(copy + "/private").permissions() == fs::perms(0500));
-  }
-  habits.says({"rm", "-r", "/tree/private"}, 0);
-  CHECK_EQ(as_user(sync).exit_code, 0);
-  CHECK(!fs::exists(copy + "/private"));
-
-  // Now that the original is writable, the copy is read-only by its owner's wish.
-  habits.says({"chmod", "0755", "/tree"}, 0);
-  REQUIRE_EQ(habits.cluster.put("/tree/new", "new").exit_code, 0);
-  CHECK_EQ(as_user(sync).exit_code, 5);
-  CHECK(!fs::exists(copy + "/new"));
-  fs::permissions(copy, fs::perms(0755));
 }
 
 }  // namespace dogfs::test

@@ -55,7 +55,7 @@ Task<Result<void>> get_further(Env& env, nodes::Client& client, Output& output, 
          LocalSink::open_to_continue(env, local, last_name(path),
                                      fmt::format("{:x}-{}", version.file.value, version.changes)));
   const KeptPart kept(output, *sink);
-  sink->carry({.mode = attributes.inode.mode, .modified = attributes.modified});
+  CO_TRY_VOID(sink->carry({.mode = attributes.inode.mode, .modified = attributes.modified}));
   const uint64_t length = attributes.length;
   nodes::GetOptions options;
   options.offset = sink->begins_at();

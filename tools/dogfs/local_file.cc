@@ -416,6 +416,15 @@ Result<void> LocalSink::take_mode() {
   return {};
 }
 
+Result<void> LocalSink::carry(CarriedAttributes attributes) {
+  attributes_ = attributes;
+  if (temporary_.empty() || replaces_ || !attributes.mode) return {};
+  // Its owner has to open a part again, to go on with it.
+  if (::fchmod(file_->fd(), (*attributes.mode & 0666) | 0600) != 0)
+    return fail_errno(errno, path_.string());
+  return {};
+}
+
 // Nobody gets a program that runs as its owner by getting a file.
 Result<void> LocalSink::set_attributes() const {
   if (attributes_.mode && !replaces_ && ::fchmod(file_->fd(), *attributes_.mode & 0777) != 0)

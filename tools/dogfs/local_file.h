@@ -84,8 +84,9 @@ class LocalSink final : public nodes::ByteSink {
   ~LocalSink() override;
 
   Task<Result<void>> write(Buffer bytes) override;
-  // What the file is to carry, but for the mode of one that it replaces.
-  void carry(CarriedAttributes attributes) { attributes_ = attributes; }
+  // What the file is to carry, but for the mode of one that it replaces. Before any bytes
+  // are written: others may read those only if they may read the file.
+  Result<void> carry(CarriedAttributes attributes);
   // Brings its bytes to the disk, off the event loop: then commit() has little to wait for.
   Task<Result<void>> sync();
   // Done: the file and its name outlast a power cut.

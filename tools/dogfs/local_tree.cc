@@ -113,7 +113,7 @@ Task<Result<WalkedTree>> walk_local_tree(Env& env, std::string directory) {
   return offload(env, 0, [directory = std::move(directory)] { return Walk(directory).run(); });
 }
 
-Result<bool> make_local_directory(const std::string& path) {
+Result<bool> make_local_directory(const std::string& path, std::optional<uint16_t> mode) {
   fs::path directory = path;
   if (!directory.has_filename()) directory = directory.parent_path();  // a slash at the end
   const fs::path above = directory.parent_path();
@@ -122,9 +122,10 @@ Result<bool> make_local_directory(const std::string& path) {
     if (auto made = make_local_directory(above); !made) return made;
     TRY_VOID(sync_directory(above.parent_path()));
   }
-  const bool made = fs::create_directory(directory, error);
-  if (error) return fail_errno(error.value(), path);
-  return made;
+  if (::mkdir(directory.c_str(), (mode.value_or(0777) & 0777) | S_IRWXU) == 0) return true;
+  const int failure = errno;
+  if (failure == EEXIST && fs::is_directory(directory, error)) return false;
+  return fail_errno(failure, path);
 }
 
 Task<Result<void>> finish_local_directories(Env& env, std::string top, Tree directories) {

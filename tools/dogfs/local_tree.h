@@ -26,8 +26,9 @@ struct WalkedTree {
 // neither file nor directory. kNotFound, kDenied: the directory itself.
 Task<Result<WalkedTree>> walk_local_tree(Env& env, std::string directory);
 
-// Also those above, whose names are on the disk then. False: it was there.
-Result<bool> make_local_directory(const std::string& path);
+// Also those above, whose names are on the disk then. False: it was there. Others get no more
+// than `mode` allows; its owner may do all, until finish_local_directories().
+Result<bool> make_local_directory(const std::string& path, std::optional<uint16_t> mode = {});
 
 // Gives directories what they carry, the lower ones first, and then brings their names to the disk:
 // until then their files may still be coming. The path of `top` itself is "".

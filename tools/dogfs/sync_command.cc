@@ -21,7 +21,6 @@
 #include "tools/dogfs/sync_plan.h"
 #include "tools/dogfs/transfers.h"
 #include "tools/dogfs/tree_copy.h"
-#include "tools/dogfs/writable_directories.h"
 
 namespace dogfs::tool {
 namespace {
@@ -118,7 +117,7 @@ class Sync {
       co_await remove(plan_.extra);
     else if (removes())
       refuse_removals();
-    writable_.restore();
+    transfers_.writable().restore();
     co_await perform_all(context_.env, kComparedAtOnce, plan_.modes.size(),
                          [&](size_t i) { return set_mode(plan_.modes[i]); });
     tell();
@@ -139,10 +138,10 @@ class Sync {
   // it.
   void make_writable(const Tree& local) {
     if (plan_.directories.empty() && plan_.files.empty() && !removes()) return;
-    if (is_read_only(top_)) writable_.add(sides_.local);
+    if (is_read_only(top_)) transfers_.writable().add(sides_.local);
     for (const TreeEntry& entry : local)
       if (entry.directory && is_read_only(entry.attributes))
-        writable_.add(below_local(sides_.local, entry.path));
+        transfers_.writable().add(below_local(sides_.local, entry.path));
   }
 
   // One side as it is. What is not there yet, and is to be made, is empty.
@@ -357,7 +356,6 @@ class Sync {
   CarriedAttributes top_;        // of the directory that is copied
   std::set<std::string> links_;  // to directories, where it is copied to
   SyncPlan plan_;
-  WritableDirectories writable_;
   uint64_t removed_ = 0;
   uint64_t modes_ = 0;  // that were set
 };

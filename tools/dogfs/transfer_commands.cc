@@ -269,7 +269,7 @@ Task<Result<void>> get_one(Context context, Get request, std::string path,
   options.offset = request.offset.value_or(0);
   options.length = request.length.value_or(UINT64_MAX);
   if (!request.offset && !request.length)
-    sink->carry({.mode = attributes.inode.mode, .modified = attributes.modified});
+    CO_TRY_VOID(sink->carry({.mode = attributes.inode.mode, .modified = attributes.modified}));
   const uint64_t behind = attributes.length - std::min(options.offset, attributes.length);
   Progress progress(context.env, context.output, std::min(options.length, behind));
   options.progress = progress.callback();

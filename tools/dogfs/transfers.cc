@@ -193,7 +193,7 @@ Task<Result<std::unique_ptr<LocalSink>>> Transfers::get_bytes(FileCopy file) {
     CO_TRY_VOID(check_not_special(file.local));
   const auto link = file.in_tree ? LocalSink::Link::kReplaced : LocalSink::Link::kFollowed;
   CO_TRY(sink, LocalSink::open(context_.env, file.local, "", link));
-  sink->carry(file.attributes);
+  CO_TRY_VOID(sink->carry(file.attributes));
   nodes::GetOptions options;
   options.progress = progress_->callback();
   auto got = co_await context_.client.get(file.path, *sink, std::move(options));

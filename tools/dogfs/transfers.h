@@ -17,6 +17,7 @@
 #include "tools/dogfs/perform_all.h"
 #include "tools/dogfs/progress.h"
 #include "tools/dogfs/tree.h"
+#include "tools/dogfs/writable_directories.h"
 
 namespace dogfs::tool {
 
@@ -60,6 +61,7 @@ class Transfers {
   Task<> get(std::vector<FileCopy> files);
 
   const Context& context() const { return context_; }
+  WritableDirectories& writable() { return writable_; }
   // Something else that went wrong with a file or directory.
   void failed(const Error& error);
   const TransferTotals& totals() const { return totals_; }
@@ -88,6 +90,7 @@ class Transfers {
   TakenPlaces places_;  // of several sources
   Budget memory_;
   std::unique_ptr<Progress> progress_;
+  WritableDirectories writable_;  // outlives arrived_, whose temporary files are removed there
   std::vector<Arrived> arrived_;
   bool landing_ = false;  // some that had arrived
   Event landed_;

@@ -1,13 +1,13 @@
 #include "tools/dogfs/tree_copy.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <utility>
 
 #include "tools/dogfs/local_tree.h"
 #include "tools/dogfs/perform_all.h"
 #include "tools/dogfs/remote_path.h"
 #include "tools/dogfs/remote_tree.h"
-#include "tools/dogfs/writable_directories.h"
 
 namespace dogfs::tool {
 namespace {
@@ -49,6 +49,26 @@ Task<> make_or_tell(Transfers& transfers, Directory directory) {
 
 size_t depth_of(const TreeEntry& entry) {
   return static_cast<size_t>(std::ranges::count(entry.path, '/'));
+}
+
+// The tree without those directories, and all below them, in whose local place there is a link.
+Tree without_linked(Transfers& transfers, Tree tree, const std::string& local) {
+  Tree rest;
+  std::string link;
+  for (TreeEntry& entry : tree) {
+    if (!link.empty() && is_below(entry.path, link)) continue;
+    const std::string place = below_local(local, entry.path);
+    if (std::error_code error; entry.directory && std::filesystem::is_symlink(place, error)) {
+      link = entry.path;
+      transfers.failed(
+          {Code::kExists, fmt::format("{} is a link, where a directory is to come; remove it, or "
+                                      "get that directory by a command of its own",
+                                      place)});
+    } else {
+      rest.push_back(std::move(entry));
+    }
+  }
+  return rest;
 }
 
 }  // namespace
@@ -121,11 +141,12 @@ Task<Result<void>> put_tree(Transfers& transfers, std::string local, std::string
 
 Task<Result<Tree>> make_local_directories(Transfers& transfers, std::string local,
                                           CarriedAttributes top, Tree directories) {
-  CO_TRY(top_is_new, make_local_directory(local));
+  CO_TRY(top_is_new, make_local_directory(local, top.mode));
   Tree made;
   if (top_is_new) made.push_back({.path = "", .directory = true, .attributes = top});
   for (TreeEntry& directory : directories) {
-    const auto is_new = make_local_directory(below_local(local, directory.path));
+    const auto is_new =
+        make_local_directory(below_local(local, directory.path), directory.attributes.mode);
     if (!is_new) transfers.failed(is_new.error());
     if (is_new && *is_new) made.push_back(std::move(directory));
   }
@@ -136,13 +157,15 @@ Task<Result<void>> get_tree(Transfers& transfers, std::string path, std::string 
   const Context& context = transfers.context();
   CO_TRY(tree, co_await walk_remote_tree(context.env, context.client, path));
   CO_TRY(top, co_await top_attributes(context.client, path));
-  WritableDirectories writable;
+  tree = without_linked(transfers, std::move(tree), local);
+  WritableDirectories& writable = transfers.writable();
   if (is_read_only(top)) writable.add(local);
   for (const TreeEntry& entry : tree)
     if (entry.directory && is_read_only(entry.attributes))
       writable.add(below_local(local, entry.path));
   CO_TRY(made, co_await make_local_directories(transfers, local, top, directories_of(tree)));
   co_await transfers.get(copies_of(tree, local, path));
+  writable.restore();
   co_return co_await finish_local_directories(context.env, local, std::move(made));
 }
 
