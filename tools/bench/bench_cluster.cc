@@ -4,8 +4,8 @@
 
 #include "core/env/env.h"
 #include "nodes/client/client.h"
-#include "tools/dogfs/cluster_control.h"
-#include "tools/dogfs/cluster_target.h"
+#include "tools/dogfs/cluster_commands/cluster_control.h"
+#include "tools/dogfs/session/cluster_target.h"
 
 namespace dogfs::tool {
 namespace {

@@ -10,8 +10,8 @@
 #include "tools/bench/load.h"
 #include "tools/bench/metadata_scripts.h"
 #include "tools/bench/workplace.h"
-#include "tools/dogfs/client_session.h"
-#include "tools/dogfs/local_cluster.h"
+#include "tools/dogfs/local_cluster/local_cluster.h"
+#include "tools/dogfs/session/client_session.h"
 
 namespace dogfs::tool {
 

@@ -13,7 +13,7 @@
 #include "tools/bench/namespace_bench.h"
 #include "tools/bench/repair_bench.h"
 #include "tools/bench/trees_bench.h"
-#include "tools/dogfs/output.h"
+#include "tools/dogfs/cli/output.h"
 
 namespace dogfs::tool {
 namespace {

@@ -6,9 +6,9 @@
 #include "tools/bench/data_parts.h"
 #include "tools/bench/data_scene.h"
 #include "tools/bench/workplace.h"
-#include "tools/dogfs/cluster_control.h"
-#include "tools/dogfs/held_signals.h"
-#include "tools/dogfs/output.h"
+#include "tools/dogfs/cli/held_signals.h"
+#include "tools/dogfs/cli/output.h"
+#include "tools/dogfs/cluster_commands/cluster_control.h"
 
 namespace dogfs::tool {
 namespace {

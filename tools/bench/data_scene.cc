@@ -8,9 +8,9 @@
 #include "nodes/client/client.h"
 #include "tools/bench/process_usage.h"
 #include "tools/bench/server_figures.h"
-#include "tools/dogfs/allocator.h"
-#include "tools/dogfs/held_signals.h"
-#include "tools/dogfs/output.h"
+#include "tools/dogfs/cli/allocator.h"
+#include "tools/dogfs/cli/held_signals.h"
+#include "tools/dogfs/cli/output.h"
 
 namespace dogfs::tool {
 namespace {

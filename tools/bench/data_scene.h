@@ -15,7 +15,7 @@
 #include "tools/bench/null_system.h"
 #include "tools/bench/pattern.h"
 #include "tools/bench/timed_work.h"
-#include "tools/dogfs/local_cluster.h"
+#include "tools/dogfs/local_cluster/local_cluster.h"
 
 namespace dogfs::tool {
 

@@ -7,8 +7,8 @@
 
 #include "tools/bench/data_parts.h"
 #include "tools/bench/data_scene.h"
-#include "tools/dogfs/cluster_control.h"
-#include "tools/dogfs/output.h"
+#include "tools/dogfs/cli/output.h"
+#include "tools/dogfs/cluster_commands/cluster_control.h"
 
 namespace dogfs::tool {
 namespace {

@@ -8,8 +8,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "tools/dogfs/port.h"
-#include "tools/dogfs/system_error.h"
+#include "tools/dogfs/cli/system_error.h"
+#include "tools/dogfs/local_cluster/port.h"
 
 namespace dogfs::tool {
 namespace {

@@ -9,7 +9,7 @@
 
 #include "core/base/error.h"
 #include "core/env/network.h"
-#include "tools/dogfs/server_process.h"
+#include "tools/dogfs/local_cluster/server_process.h"
 
 namespace dogfs::tool {
 

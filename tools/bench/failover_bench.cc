@@ -10,9 +10,9 @@
 #include "core/env/env.h"
 #include "nodes/client/client.h"
 #include "tools/bench/bench_cluster.h"
-#include "tools/dogfs/cluster_control.h"
-#include "tools/dogfs/held_signals.h"
-#include "tools/dogfs/output.h"
+#include "tools/dogfs/cli/held_signals.h"
+#include "tools/dogfs/cli/output.h"
+#include "tools/dogfs/cluster_commands/cluster_control.h"
 
 namespace dogfs::tool {
 namespace {

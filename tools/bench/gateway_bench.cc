@@ -15,11 +15,11 @@
 #include "tools/bench/s3_load.h"
 #include "tools/bench/timed_work.h"
 #include "tools/bench/workplace.h"
-#include "tools/dogfs/cluster_control.h"
-#include "tools/dogfs/held_signals.h"
-#include "tools/dogfs/local_gateway.h"
-#include "tools/dogfs/output.h"
-#include "tools/dogfs/server_process.h"
+#include "tools/dogfs/cli/held_signals.h"
+#include "tools/dogfs/cli/output.h"
+#include "tools/dogfs/cluster_commands/cluster_control.h"
+#include "tools/dogfs/local_cluster/local_gateway.h"
+#include "tools/dogfs/local_cluster/server_process.h"
 
 namespace dogfs::tool {
 namespace {

@@ -12,9 +12,9 @@
 #include "tools/bench/bench_cluster.h"
 #include "tools/bench/process_usage.h"
 #include "tools/bench/server_figures.h"
-#include "tools/dogfs/cluster_control.h"
-#include "tools/dogfs/held_signals.h"
-#include "tools/dogfs/output.h"
+#include "tools/dogfs/cli/held_signals.h"
+#include "tools/dogfs/cli/output.h"
+#include "tools/dogfs/cluster_commands/cluster_control.h"
 
 namespace dogfs::tool {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "tools/bench/data_parts.h"
 #include "tools/bench/data_scene.h"
-#include "tools/dogfs/output.h"
+#include "tools/dogfs/cli/output.h"
 
 namespace dogfs::tool {
 namespace {

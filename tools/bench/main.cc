@@ -1,7 +1,7 @@
 // The program `dogfs-bench`, which `dogfs bench` starts.
 
 #include "tools/bench/bench_commands.h"
-#include "tools/dogfs/program.h"
+#include "tools/dogfs/cli/program.h"
 
 int main(int argc, char** argv) {
   return dogfs::tool::run_program({.name = "dogfs bench",

@@ -12,8 +12,8 @@
 #include "tools/bench/etcd_dialect.h"
 #include "tools/bench/null_log.h"
 #include "tools/bench/server_figures.h"
-#include "tools/dogfs/held_signals.h"
-#include "tools/dogfs/output.h"
+#include "tools/dogfs/cli/held_signals.h"
+#include "tools/dogfs/cli/output.h"
 
 namespace dogfs::tool {
 namespace {

@@ -15,8 +15,8 @@
 #include "core/namespace/state_machine.h"
 #include "core/namespace/tables.h"
 #include "tools/bench/process_usage.h"
-#include "tools/dogfs/allocator.h"
-#include "tools/dogfs/output.h"
+#include "tools/dogfs/cli/allocator.h"
+#include "tools/dogfs/cli/output.h"
 
 namespace dogfs::tool {
 namespace {

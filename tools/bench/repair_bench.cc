@@ -14,11 +14,11 @@
 #include "tools/bench/pattern.h"
 #include "tools/bench/timed_work.h"
 #include "tools/bench/workplace.h"
-#include "tools/dogfs/client_session.h"
-#include "tools/dogfs/cluster_control.h"
-#include "tools/dogfs/cluster_target.h"
-#include "tools/dogfs/held_signals.h"
-#include "tools/dogfs/output.h"
+#include "tools/dogfs/cli/held_signals.h"
+#include "tools/dogfs/cli/output.h"
+#include "tools/dogfs/cluster_commands/cluster_control.h"
+#include "tools/dogfs/session/client_session.h"
+#include "tools/dogfs/session/cluster_target.h"
 
 namespace dogfs::tool {
 namespace {

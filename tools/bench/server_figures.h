@@ -1,6 +1,6 @@
 #pragma once
 // What the servers of a local cluster have used so far: CPU time as the kernel counts it, and what
-// they write to their usage files when SIGUSR1 asks for it (tools/dogfs/server_commands.cc).
+// they write to their usage files when SIGUSR1 asks for it (tools/dogfs/server/server_commands.cc).
 
 #include <cstdint>
 #include <vector>
@@ -8,7 +8,7 @@
 #include <sys/types.h>
 
 #include "core/base/error.h"
-#include "tools/dogfs/local_cluster.h"
+#include "tools/dogfs/local_cluster/local_cluster.h"
 
 namespace dogfs::tool {
 

@@ -14,7 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "tools/dogfs/held_signals.h"
+#include "tools/dogfs/cli/held_signals.h"
 
 namespace dogfs::tool {
 namespace {

@@ -8,8 +8,8 @@
 #include "core/env/env.h"
 #include "core/env/nursery.h"
 #include "nodes/client/client.h"
-#include "tools/dogfs/client_session.h"
-#include "tools/dogfs/cluster_target.h"
+#include "tools/dogfs/session/client_session.h"
+#include "tools/dogfs/session/cluster_target.h"
 
 namespace dogfs::tool {
 namespace {

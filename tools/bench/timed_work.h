@@ -10,7 +10,7 @@
 
 #include "core/base/error.h"
 #include "core/env/task.h"
-#include "tools/dogfs/local_cluster.h"
+#include "tools/dogfs/local_cluster/local_cluster.h"
 
 namespace dogfs {
 class Env;

@@ -12,10 +12,10 @@
 #include "tools/bench/pattern.h"
 #include "tools/bench/timed_command.h"
 #include "tools/bench/workplace.h"
-#include "tools/dogfs/cluster_control.h"
-#include "tools/dogfs/companion.h"
-#include "tools/dogfs/held_signals.h"
-#include "tools/dogfs/output.h"
+#include "tools/dogfs/cli/companion.h"
+#include "tools/dogfs/cli/held_signals.h"
+#include "tools/dogfs/cli/output.h"
+#include "tools/dogfs/cluster_commands/cluster_control.h"
 
 namespace dogfs::tool {
 namespace {

@@ -5,7 +5,7 @@
 #include <filesystem>
 
 #include "core/base/error.h"
-#include "tools/dogfs/local_cluster.h"
+#include "tools/dogfs/local_cluster/local_cluster.h"
 
 namespace dogfs::tool {
 

@@ -51,5 +51,5 @@ set(DOGFS_ALONE
   tests/sim/check/raft_safety_test.cc
   tools/bench/namespace_bench.cc
   tools/bench/pattern.cc
-  tools/dogfs/cluster_commands.cc
+  tools/dogfs/cluster_commands/cluster_commands.cc
 )

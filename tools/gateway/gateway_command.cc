@@ -12,13 +12,13 @@
 #include "net/runtime.h"
 #include "net/tls/tls_context.h"
 #include "nodes/gateway/gateway.h"
-#include "tools/dogfs/cluster_target.h"
-#include "tools/dogfs/log_file.h"
-#include "tools/dogfs/output.h"
-#include "tools/dogfs/quantity.h"
-#include "tools/dogfs/root_key.h"
-#include "tools/dogfs/server_config.h"
-#include "tools/dogfs/service_notice.h"
+#include "tools/dogfs/cli/output.h"
+#include "tools/dogfs/cli/quantity.h"
+#include "tools/dogfs/local_cluster/root_key.h"
+#include "tools/dogfs/server/log_file.h"
+#include "tools/dogfs/server/server_config.h"
+#include "tools/dogfs/server/service_notice.h"
+#include "tools/dogfs/session/cluster_target.h"
 
 namespace dogfs::tool {
 namespace {

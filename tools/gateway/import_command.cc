@@ -8,8 +8,8 @@
 
 #include "net/tls/tls_context.h"
 #include "nodes/gateway/s3_import.h"
-#include "tools/dogfs/client_command.h"
-#include "tools/dogfs/quantity.h"
+#include "tools/dogfs/cli/quantity.h"
+#include "tools/dogfs/session/client_command.h"
 
 namespace dogfs::tool {
 namespace {

@@ -8,9 +8,9 @@
 #include <nlohmann/json.hpp>
 
 #include "nodes/gateway/users.h"
-#include "tools/dogfs/client_command.h"
-#include "tools/dogfs/cluster_target.h"
-#include "tools/dogfs/root_key.h"
+#include "tools/dogfs/local_cluster/root_key.h"
+#include "tools/dogfs/session/client_command.h"
+#include "tools/dogfs/session/cluster_target.h"
 
 namespace dogfs::tool {
 namespace {

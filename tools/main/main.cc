@@ -3,19 +3,21 @@
 
 #include <CLI/CLI.hpp>
 
-#include "tools/dogfs/admin_commands.h"
-#include "tools/dogfs/check_commands.h"
-#include "tools/dogfs/client_session.h"
-#include "tools/dogfs/cluster_commands.h"
-#include "tools/dogfs/companion.h"
-#include "tools/dogfs/export_commands.h"
-#include "tools/dogfs/file_commands.h"
-#include "tools/dogfs/logs_command.h"
-#include "tools/dogfs/output.h"
-#include "tools/dogfs/program.h"
-#include "tools/dogfs/rescue_command.h"
-#include "tools/dogfs/server_commands.h"
-#include "tools/dogfs/status_command.h"
+#include "tools/dogfs/admin/admin_commands.h"
+#include "tools/dogfs/admin/check_commands.h"
+#include "tools/dogfs/admin/logs_command.h"
+#include "tools/dogfs/admin/status_command.h"
+#include "tools/dogfs/cli/companion.h"
+#include "tools/dogfs/cli/output.h"
+#include "tools/dogfs/cli/program.h"
+#include "tools/dogfs/cluster_commands/cluster_commands.h"
+#include "tools/dogfs/files/file_commands.h"
+#include "tools/dogfs/recovery/export_commands.h"
+#include "tools/dogfs/recovery/recover_command.h"
+#include "tools/dogfs/recovery/rescue_command.h"
+#include "tools/dogfs/server/init_command.h"
+#include "tools/dogfs/server/server_commands.h"
+#include "tools/dogfs/session/client_session.h"
 #include "tools/gateway/gateway_command.h"
 #include "tools/gateway/import_command.h"
 #include "tools/gateway/user_commands.h"
@@ -48,7 +50,9 @@ void add_commands(CLI::App& app, Output& output) {
   add_server_commands(app, output);
   CLI::App& admin = *app.add_subcommand("admin", "Look after a cluster");
   admin.require_subcommand(1);
+  add_init_command(admin, output);
   add_admin_commands(admin, output);
+  add_recover_command(admin, output);
   add_gateway_commands(app, admin, output);
   add_export_commands(admin, output);
   add_rescue_command(admin, output);

@@ -9,7 +9,7 @@
 set(package ${PROJECT_SOURCE_DIR}/tools/package)
 
 install(TARGETS dogfs DESTINATION bin COMPONENT programs)
-if(DOGFS_COMPANIONS)  # dogfs finds them there (tools/dogfs/companion.h)
+if(DOGFS_COMPANIONS)  # dogfs finds them there (tools/dogfs/cli/companion.h)
   install(TARGETS dogfs-sim dogfs-bench DESTINATION libexec/dogfs COMPONENT programs)
 endif()
 

@@ -2,7 +2,7 @@
 
 #include <string_view>
 
-#include "tools/dogfs/program.h"
+#include "tools/dogfs/cli/program.h"
 #include "tools/sim/sim_commands.h"
 #include "tools/sim/zone_loss_command.h"
 #include "tools/staging/run_command.h"

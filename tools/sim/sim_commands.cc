@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "sim/run/mutants.h"
-#include "tools/dogfs/output.h"
+#include "tools/dogfs/cli/output.h"
 #include "tools/sim/seed_runs.h"
 #include "tools/staging/scenario_file.h"
 

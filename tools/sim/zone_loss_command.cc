@@ -8,8 +8,8 @@
 #include <nlohmann/json.hpp>
 
 #include "sim/run/zone_loss.h"
-#include "tools/dogfs/command.h"
-#include "tools/dogfs/output.h"
+#include "tools/dogfs/cli/command.h"
+#include "tools/dogfs/cli/output.h"
 
 namespace dogfs::tool {
 namespace {

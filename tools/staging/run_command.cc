@@ -14,8 +14,8 @@
 #include <nlohmann/json.hpp>
 
 #include "sim/run/run.h"
-#include "tools/dogfs/output.h"
-#include "tools/dogfs/system_error.h"
+#include "tools/dogfs/cli/output.h"
+#include "tools/dogfs/cli/system_error.h"
 #include "tools/staging/scenario_file.h"
 #include "tools/staging/staged_faults.h"
 #include "tools/staging/staged_run.h"

@@ -3,8 +3,8 @@
 #include <csignal>
 #include <fstream>
 
-#include "tools/dogfs/cluster_control.h"
-#include "tools/dogfs/system_error.h"
+#include "tools/dogfs/cli/system_error.h"
+#include "tools/dogfs/cluster_commands/cluster_control.h"
 
 namespace dogfs::tool {
 

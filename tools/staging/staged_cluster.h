@@ -13,7 +13,7 @@
 #include "core/base/error.h"
 #include "core/base/random.h"
 #include "sim/run/scenario.h"
-#include "tools/dogfs/local_cluster.h"
+#include "tools/dogfs/local_cluster/local_cluster.h"
 #include "tools/staging/staged_disks.h"
 #include "tools/staging/staged_network.h"
 

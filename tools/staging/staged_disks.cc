@@ -7,7 +7,7 @@
 #include <sys/mount.h>
 #include <sys/statvfs.h>
 
-#include "tools/dogfs/system_error.h"
+#include "tools/dogfs/cli/system_error.h"
 
 namespace dogfs::tool {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "core/base/error.h"
 #include "sim/check/linearizability.h"
-#include "tools/dogfs/local_cluster.h"
+#include "tools/dogfs/local_cluster/local_cluster.h"
 
 namespace dogfs::tool {
 

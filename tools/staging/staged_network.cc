@@ -11,7 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "tools/dogfs/system_error.h"
+#include "tools/dogfs/cli/system_error.h"
 
 namespace dogfs::tool {
 namespace {

@@ -12,7 +12,7 @@
 #include "sim/run/group_operator.h"
 #include "sim/run/scenario.h"
 #include "sim/run/server_operator.h"
-#include "tools/dogfs/local_cluster.h"
+#include "tools/dogfs/local_cluster/local_cluster.h"
 
 namespace dogfs::tool {
 

@@ -11,7 +11,7 @@
 #include "sim/check/linearizability.h"
 #include "sim/check/repair_order.h"
 #include "tools/client/client_program.h"
-#include "tools/dogfs/cluster_view.h"
+#include "tools/dogfs/cluster_commands/cluster_view.h"
 #include "tools/staging/group_watch.h"
 #include "tools/staging/staged_clients.h"
 #include "tools/staging/staged_faults.h"

@@ -1,4 +1,4 @@
-#include "tools/dogfs/port.h"
+#include "tools/dogfs/local_cluster/port.h"
 
 #include <set>
 

@@ -1,4 +1,4 @@
-#include "tools/dogfs/remote_path.h"
+#include "tools/dogfs/transfer/remote_path.h"
 
 #include <map>
 #include <string>

@@ -1,4 +1,4 @@
-#include "tools/dogfs/room.h"
+#include "tools/dogfs/files/room.h"
 
 #include "tests/doctest.h"
 

@@ -1,4 +1,4 @@
-#include "tools/dogfs/sync_plan.h"
+#include "tools/dogfs/transfer/sync_plan.h"
 
 #include <map>
 

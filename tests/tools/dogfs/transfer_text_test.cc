@@ -1,6 +1,6 @@
-#include "tools/dogfs/local_file.h"
-#include "tools/dogfs/part_name.h"
-#include "tools/dogfs/progress_text.h"
+#include "tools/dogfs/cli/progress_text.h"
+#include "tools/dogfs/transfer/local_file.h"
+#include "tools/dogfs/transfer/part_name.h"
 
 #include "tests/doctest.h"
 

@@ -1,0 +1,383 @@
+#include "tools/dogfs/admin/admin_commands.h"
+
+#include <algorithm>
+#include <memory>
+#include <string>
+
+#include <CLI/CLI.hpp>
+#include <nlohmann/json.hpp>
+
+#include "nodes/client/group_admin.h"
+#include "tools/dogfs/admin/admin_disks.h"
+#include "tools/dogfs/admin/admin_servers.h"
+#include "tools/dogfs/admin/admin_session.h"
+#include "tools/dogfs/cli/output.h"
+#include "tools/dogfs/files/policy_command.h"
+#include "tools/dogfs/session/cluster_target.h"
+
+namespace dogfs::tool {
+namespace {
+
+using nlohmann::json;
+using nodes::GroupAdmin;
+using nodes::GroupMember;
+using nodes::GroupView;
+
+constexpr Duration kWaitLimit = std::chrono::minutes(5);
+constexpr Duration kStartLimit = std::chrono::seconds(5);
+constexpr Duration kLookEvery = std::chrono::milliseconds(200);
+
+struct AdminRequest {
+  std::string cluster;
+  std::string member;
+  std::string address;
+  bool dry_run = false;
+  bool no_wait = false;
+  std::vector<std::string> servers;  // chunk servers
+  bool cancel = false;
+  bool lost = false;
+};
+
+// What a command works with; all of it outlives the command.
+struct Session {
+  Env& env;
+  nodes::Client& client;
+  GroupAdmin& admin;
+  Output& output;
+};
+
+const char* role_of(const GroupView& view, const GroupMember& member) {
+  return member.node == view.leader ? "leader" : "follower";
+}
+
+// Entries that the member does not have yet.
+uint64_t lag_of(const GroupView& view, const GroupMember& member) {
+  return view.last.value - std::min(member.match, view.last).value;
+}
+
+json as_json(const GroupView& view, const GroupMember& member) {
+  json row{{"id", member.node.value},
+           {"name", member.name},
+           {"store", fmt::format("{:016x}", member.store.value)},
+           {"address", member.address},
+           {"role", role_of(view, member)},
+           {"part", member.part},
+           {"heard", member.heard},
+           {"match", member.match.value},
+           {"lag", lag_of(view, member)},
+           {"progress", member.progress},
+           {"disk_full", member.short_of_space}};
+  if (member.snapshot_bytes > 0)
+    row["snapshot"] = {{"sent", member.snapshot_sent}, {"bytes", member.snapshot_bytes}};
+  return row;
+}
+
+void show(Output& output, const GroupView& view) {
+  json members = json::array();
+  for (const auto& member : view.members) members.push_back(as_json(view, member));
+  output.object({{"leader", view.leader.value},
+                 {"term", view.term.value},
+                 {"commit", view.commit.value},
+                 {"last", view.last.value},
+                 {"snapshot", view.snapshot.value},
+                 {"changing", !view.settled()},
+                 {"whole", view.silent().empty()},
+                 {"members", members}});
+  output.line(fmt::format("term {}, log to {}, committed to {}, snapshot at {}{}", view.term,
+                          view.last, view.commit, view.snapshot,
+                          view.settled() ? "" : "; a change of the members is under way"));
+  output.line(fmt::format("{:<10} {:>4}  {:<16}  {:<21} {:<8} {:<8} {:>10} {:>8}  {}", "NAME", "ID",
+                          "STORE", "ADDRESS", "ROLE", "PART", "MATCH", "LAG", "STATE"));
+  for (const auto& member : view.members) {
+    std::string state = member.node == view.leader ? "" : member.progress;
+    if (member.snapshot_bytes > 0)
+      state += fmt::format(" {}%", 100 * member.snapshot_sent / member.snapshot_bytes);
+    if (!member.heard) state += state.empty() ? "silent" : ", silent";
+    if (member.short_of_space) state += state.empty() ? "disk full" : ", disk full";
+    output.line(fmt::format("{:<10} {:>4}  {:016x}  {:<21} {:<8} {:<8} {:>10} {:>8}  {}",
+                            member.name, member.node, member.store.value, member.address,
+                            role_of(view, member), member.part, member.match, lag_of(view, member),
+                            state));
+  }
+  const std::string silent = view.silent();
+  if (!silent.empty())
+    output.line(
+        fmt::format("the group is not whole: {} not heard; the log there says why", silent));
+}
+
+void show_plan(Output& output, const std::vector<std::string>& plan, bool dry_run) {
+  output.object({{"plan", plan}, {"dry_run", dry_run}});
+  for (const auto& line : plan) output.line(line);
+  if (dry_run) output.line("nothing was done: --dry-run");
+}
+
+Task<Result<void>> group(Session session, AdminRequest) {
+  CO_TRY(view, co_await session.admin.view());
+  show(session.output, view);
+  co_return Result<void>();
+}
+
+Task<Result<void>> disks(Session session, AdminRequest) {
+  CO_TRY(view, co_await session.admin.view());
+  CO_TRY(status, co_await session.client.cluster_status());
+  show_disks(session.output, std::move(view.disks), status.map);
+  co_return Result<void>();
+}
+
+// For this change alone: another may be under way, for as long as a newcomer is silent.
+Task<Result<void>> wait_until_done(Env& env, GroupAdmin& admin, Output& output,
+                                   nodes::GroupChange change) {
+  const Instant end = env.now() + kWaitLimit;
+  while (env.now() < end) {
+    const auto view = co_await admin.view();
+    if (view && change.done_in(*view)) {
+      output.object({{"done", true}});
+      output.line("done");
+      co_return Result<void>();
+    }
+    co_await env.sleep(kLookEvery);
+  }
+  co_return fail(Code::kUnavailable,
+                 "the change goes on, but was not done within {} s; see: dogfs admin group",
+                 to_ms(kWaitLimit) / 1000);
+}
+
+bool gives_no_answer(const Error& error) {
+  return error.is(Code::kUnavailable) || error.is(Code::kUnknown);
+}
+
+// A new server may have been started a moment ago. Until it has found its cluster it has no store;
+// then it closes its connections and begins anew.
+Task<Result<GroupMember>> wait_until_started(Env& env, GroupAdmin& admin, Address address) {
+  const Instant end = env.now() + kStartLimit;
+  for (;;) {
+    auto there = co_await admin.meant({.add = address, .remove = {}});
+    if (there && there->add.store) co_return std::move(there->add);
+    if (!there && !gives_no_answer(there.error())) co_return fail(there.error());
+    if (env.now() >= end && !there)
+      co_return fail(Code::kUnavailable,
+                     "no metadata server answers at {}: start it there, with --join ({})",
+                     address.to_string(), there.error().message);
+    if (env.now() >= end)
+      co_return fail(Code::kUnavailable,
+                     "the server at {} belongs to no cluster yet: its --join names no metadata "
+                     "server that answers; its log tells more",
+                     address.to_string());
+    co_await env.sleep(kLookEvery);
+  }
+}
+
+Task<Result<nodes::GroupChange>> find_both(Env& env, GroupAdmin& admin, GroupAdmin::Change change) {
+  nodes::GroupChange meant;
+  if (!change.remove.empty()) {
+    CO_TRY(found, co_await admin.meant({.add = {}, .remove = change.remove}));
+    meant.remove = std::move(found.remove);
+  }
+  if (change.add) {
+    CO_TRY(started, co_await wait_until_started(env, admin, *change.add));
+    meant.add = std::move(started);
+  }
+  co_return meant;
+}
+
+// A server that joins by itself changes the group, too: then this change waits for its turn.
+Task<Result<std::vector<std::string>>> begin(Env& env, GroupAdmin& admin,
+                                             GroupAdmin::Change change) {
+  const Instant end = env.now() + kStartLimit;
+  for (;;) {
+    auto plan = co_await admin.change(change);
+    const bool waits = !plan && plan.error().is(Code::kUnavailable) && change.add;
+    if (!waits || env.now() >= end) co_return plan;
+    co_await env.sleep(kLookEvery);
+  }
+}
+
+// What the group would do, and nobody can have meant, or would refuse with less of a name. A server
+// that joined by itself a moment ago made the number of voters even; then one may go for it. Of an
+// odd number, a vote would be lost.
+Result<void> check_meant(const GroupView& view, const nodes::GroupChange& meant) {
+  const auto& [add, remove] = meant;
+  if (!remove.node) return {};
+  const auto is = [](const GroupMember& one) {
+    return [&one](const GroupMember& m) { return m.node == one.node && m.store == one.store; };
+  };
+  std::vector<GroupMember> voters = view.members;
+  std::erase_if(voters, [](const GroupMember& member) { return member.part != "voter"; });
+  if (!add.node && voters.size() == 1 && is(remove)(voters.front()) && !remove.name.empty())
+    return fail(Code::kPrecondition, "{} is the last voter; a group needs one", remove.name);
+  const auto added = std::ranges::find_if(voters, is(add));
+  if (added == voters.end() || is(add)(remove) || voters.size() % 2 == 0) return {};
+  return fail(Code::kExists, "{} is a member already; to take {} out: dogfs admin remove {}",
+              added->name, remove.name, remove.name);
+}
+
+Task<Result<void>> change(Session session, AdminRequest request) {
+  auto& [env, client, admin, output] = session;
+  GroupAdmin::Change change{.add = {}, .remove = request.member, .dry_run = request.dry_run};
+  if (!request.address.empty()) {
+    CO_TRY(address, Address::parse(request.address));
+    change.add = address;
+  }
+  CO_TRY(meant, co_await find_both(env, admin, change));
+  CO_TRY(view, co_await admin.view());
+  CO_TRY_VOID(check_meant(view, meant));
+  CO_TRY(plan, co_await begin(env, admin, std::move(change)));
+  show_plan(output, plan, request.dry_run);
+  if (request.dry_run || request.no_wait) co_return Result<void>();
+  co_return co_await wait_until_done(env, admin, output, std::move(meant));
+}
+
+Task<Result<bool>> is_chunk_server(nodes::Client& client, std::string name) {
+  CO_TRY(status, co_await client.cluster_status());
+  const placement::Node* node = status.map.find(std::string_view(name));
+  co_return node != nullptr && node->kind == placement::NodeKind::kChunk;
+}
+
+Task<Result<void>> remove(Session session, AdminRequest request) {
+  CO_TRY(chunk, co_await is_chunk_server(session.client, request.member));
+  if (!chunk && request.lost)
+    co_return fail(Code::kInvalid, "--lost goes with a chunk server, and {} is none",
+                   request.member);
+  if (!chunk) co_return co_await change(session, std::move(request));
+  if (request.dry_run)
+    CO_TRY_VOID(co_await check_removable(session.admin, request.member, request.lost));
+  if (request.dry_run)
+    co_return co_await tell_whether_to_stop(session.env, session.client, session.admin,
+                                            session.output, {request.member});
+  co_return co_await remove_chunk_server(session.admin, session.output, request.member,
+                                         request.lost);
+}
+
+Task<Result<void>> ok_to_stop(Session session, AdminRequest request) {
+  return tell_whether_to_stop(session.env, session.client, session.admin, session.output,
+                              std::move(request.servers));
+}
+
+Task<Result<void>> drain_servers(Session session, AdminRequest request) {
+  return drain(session.env, session.admin, session.output,
+               {.servers = std::move(request.servers),
+                .plan = request.dry_run,
+                .cancel = request.cancel,
+                .no_wait = request.no_wait});
+}
+
+Task<Result<void>> transfer(Session session, AdminRequest request) {
+  Output& output = session.output;
+  CO_TRY(plan, co_await session.admin.transfer(request.member, request.dry_run));
+  show_plan(output, plan, request.dry_run);
+  if (request.dry_run) co_return Result<void>();
+  output.object({{"done", true}});
+  output.line("done");
+  co_return Result<void>();
+}
+
+Task<Result<void>> upgrade(Session session, AdminRequest request) {
+  CO_TRY(plan, co_await session.admin.upgrade(request.dry_run));
+  show_plan(session.output, plan, request.dry_run);
+  co_return Result<void>();
+}
+
+using Perform = Task<Result<void>> (*)(Session, AdminRequest);
+
+void run(Output& output, const AdminRequest& request, Perform perform) {
+  run_admin_command(output, request.cluster, [&](Context context, GroupAdmin& admin) {
+    return perform({context.env, context.client, admin, output}, request);
+  });
+}
+
+struct AdminCommand {
+  CLI::App* app;
+  std::shared_ptr<AdminRequest> request;
+};
+
+AdminCommand add(CLI::App& admin, Output& output, const std::string& name, const std::string& what,
+                 Perform perform) {
+  AdminCommand command{admin.add_subcommand(name, what), std::make_shared<AdminRequest>()};
+  output.add_json_option(*command.app);
+  add_cluster_option(*command.app, command.request->cluster);
+  command.app->callback(
+      [&output, request = command.request, perform] { run(output, *request, perform); });
+  return command;
+}
+
+std::string must_say_something(const std::string& text) {
+  return text.empty() ? "must not be empty" : "";
+}
+
+void add_member(const AdminCommand& command, const std::string& what) {
+  command.app->add_option("MEMBER", command.request->member, what)
+      ->required()
+      ->check(must_say_something);
+}
+
+void add_address(const AdminCommand& command) {
+  command.app
+      ->add_option("ADDRESS", command.request->address,
+                   "host:port of a metadata server that runs and is no member")
+      ->required()
+      ->check(must_say_something);
+}
+
+void add_dry_run(const AdminCommand& command, bool waits) {
+  command.app->add_flag("--dry-run", command.request->dry_run,
+                        "Show what would be done, and do nothing");
+  if (waits)
+    command.app->add_flag("--no-wait", command.request->no_wait,
+                          "Return when the change has begun");
+}
+
+void add_servers(const AdminCommand& command) {
+  command.app->add_option("SERVER", command.request->servers, "Chunk servers: chunk-2")->required();
+}
+
+void add_chunk_commands(CLI::App& admin, Output& output) {
+  const AdminCommand stop =
+      add(admin, output, "ok-to-stop",
+          "Tell whether data can be read and written without chunk servers", ok_to_stop);
+  add_servers(stop);
+  const AdminCommand empty =
+      add(admin, output, "drain", "Empty chunk servers, or one disk given as SERVER:DIRECTORY",
+          drain_servers);
+  add_servers(empty);
+  empty.app->add_flag("--plan,--dry-run", empty.request->dry_run,
+                      "Show what would be moved, and do nothing");
+  empty.app->add_flag("--cancel", empty.request->cancel, "Stop it; they take shards again");
+  empty.app->add_flag("--no-wait", empty.request->no_wait, "Return when it has begun");
+}
+
+}  // namespace
+
+void add_admin_commands(CLI::App& admin, Output& output) {
+  add(admin, output, "group", "Show the metadata servers: roles, log, lag", group);
+
+  add(admin, output, "disks", "Show the disks of the chunk servers: state, space, shards", disks);
+
+  const AdminCommand enter =
+      add(admin, output, "add", "Add a metadata server to the group", change);
+  add_address(enter);
+  add_dry_run(enter, true);
+  const AdminCommand leave =
+      add(admin, output, "remove", "Remove a metadata or chunk server", remove);
+  add_member(leave, "Name or id: meta-3, 3, chunk-2");
+  add_dry_run(leave, true);
+  leave.app->add_flag("--lost", leave.request->lost,
+                      "A chunk server that never comes back: its shards are made anew at once");
+  add_chunk_commands(admin, output);
+  const AdminCommand swap =
+      add(admin, output, "replace", "Put a metadata server in the place of another", change);
+  add_member(swap, "Name or id of the one that leaves");
+  add_address(swap);
+  add_dry_run(swap, true);
+  const AdminCommand lead =
+      add(admin, output, "transfer", "Hand leadership to another metadata server", transfer);
+  add_member(lead, "Name or id of the one that is to lead");
+  add_dry_run(lead, false);
+  const AdminCommand raise =
+      add(admin, output, "upgrade", "Allow what came with this build, when all servers run it",
+          upgrade);
+  add_dry_run(raise, false);
+  add_policy_command(admin, output);
+  add_placement_command(admin, output);
+}
+
+}  // namespace dogfs::tool

@@ -1,0 +1,118 @@
+#include "tools/dogfs/admin/admin_disks.h"
+
+#include <algorithm>
+#include <string>
+#include <tuple>
+
+#include <nlohmann/json.hpp>
+
+#include "core/base/limits.h"
+#include "tools/dogfs/cli/output.h"
+
+namespace dogfs::tool {
+namespace {
+
+using placement::NodeState;
+
+bool is_silent(NodeState state) {
+  return state == NodeState::kSuspect || state == NodeState::kDead;
+}
+
+// The leader tells by two states since when a server is silent, and by no time.
+const char* silence(NodeState state) {
+  return state == NodeState::kDead ? "does not answer, and counts as dead"
+                                   : "does not answer, for some seconds now";
+}
+
+// "37 of 1200 in pass 3, 52 logs, 1 doubted".
+std::string scrub_text(const proto::DiskReport& disk) {
+  return fmt::format("{} of {} in pass {}{}{}", std::min(disk.scrubbed, disk.shards), disk.shards,
+                     disk.scrub_passes + 1,
+                     disk.logs_scrubbed == 0 ? "" : fmt::format(", {} logs", disk.logs_scrubbed),
+                     disk.doubted == 0 ? "" : fmt::format(", {} doubted", disk.doubted));
+}
+
+void show_disk(Output& output, const proto::DiskReports& server, const proto::DiskReport& disk,
+               NodeState state) {
+  const bool failed = !disk.failure.empty();
+  const bool silent = is_silent(state);
+  const bool draining = disk.draining || state == NodeState::kDraining;
+  output.object({{"server", server.name},
+                 {"directory", disk.name},
+                 {"state", placement::state_name(state)},
+                 {"answers", !silent},
+                 {"failed", failed},
+                 {"draining", draining},
+                 {"failure", disk.failure},
+                 {"capacity_bytes", disk.capacity_bytes},
+                 {"used_bytes", disk.used_bytes},
+                 {"shards", disk.shards},
+                 {"scrub_passes", disk.scrub_passes},
+                 {"scrubbed", disk.scrubbed},
+                 {"logs_scrubbed", disk.logs_scrubbed},
+                 {"doubted", disk.doubted},
+                 {"foreign_files", disk.foreign_files},
+                 {"server_waiting_bytes", server.freeing.waiting_bytes},
+                 {"server_ordered_bytes", server.freeing.ordered_bytes},
+                 {"server_next_ordered_seconds", server.freeing.next_seconds},
+                 {"server_last_ordered_seconds", server.freeing.last_seconds}});
+  std::string remark = failed ? disk.failure : scrub_text(disk);
+  if (disk.foreign_files > 0) remark += fmt::format(", {} foreign files", disk.foreign_files);
+  if (silent) remark = silence(state) + (failed ? "; " + disk.failure : std::string());
+  output.line(fmt::format("{:<12} {:<32} {:<7} {:>10} {:>10} {:>9}  {}", server.name,
+                          disk.name.empty() ? "-" : disk.name,
+                          failed     ? "FAILED"
+                          : silent   ? "silent"
+                          : draining ? "drains"
+                                     : "works",
+                          disk.capacity_bytes / limits::kMiB, disk.used_bytes / limits::kMiB,
+                          disk.shards, remark));
+}
+
+// What leaves the disks of a server by itself; nothing when nothing does.
+void show_freeing(Output& output, const proto::DiskReports& server) {
+  const proto::FreeingReport& freeing = server.freeing;
+  if (freeing.waiting_bytes == 0 && freeing.ordered_bytes == 0) return;
+  const auto mib = [](uint64_t bytes) { return (bytes + limits::kMiB - 1) / limits::kMiB; };
+  output.line(fmt::format("{:<12} frees {} MiB now, and {} MiB within {} s", server.name,
+                          mib(freeing.ordered_bytes), mib(freeing.waiting_bytes),
+                          freeing.last_seconds));
+}
+
+void add_unheard(std::vector<proto::DiskReports>& servers, const placement::ClusterMap& map) {
+  for (const auto& [id, node] : map.nodes()) {
+    if (node.kind != placement::NodeKind::kChunk || !is_silent(node.state)) continue;
+    if (std::ranges::count(servers, id, &proto::DiskReports::node) > 0) continue;
+    servers.push_back({.node = id,
+                       .name = node.name,
+                       .disks = {{.name = "",
+                                  .failure = "",
+                                  .capacity_bytes = node.capacity_bytes,
+                                  .used_bytes = node.used_bytes}},
+                       .compacted = {}});
+  }
+}
+
+// chunk-2 before chunk-10.
+auto order(const proto::DiskReports& server) {
+  const size_t digits = server.name.find_last_not_of("0123456789") + 1;
+  return std::tuple(server.name.substr(0, digits), server.name.size(), server.name);
+}
+
+}  // namespace
+
+void show_disks(Output& output, std::vector<proto::DiskReports> servers,
+                const placement::ClusterMap& map) {
+  add_unheard(servers, map);
+  std::ranges::sort(servers, {}, order);
+  output.line(fmt::format("{:<12} {:<32} {:<7} {:>10} {:>10} {:>9}  {}", "SERVER", "DIRECTORY",
+                          "STATE", "SIZE MiB", "USED MiB", "SHARDS", "SCRUB"));
+  for (const auto& server : servers) {
+    const placement::Node* node = map.find(server.node);
+    const NodeState state = node == nullptr ? NodeState::kLive : node->state;
+    for (const auto& disk : server.disks) show_disk(output, server, disk, state);
+  }
+  for (const auto& server : servers) show_freeing(output, server);
+}
+
+}  // namespace dogfs::tool

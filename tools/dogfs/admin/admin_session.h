@@ -1,0 +1,21 @@
+#pragma once
+// What commands do that ask the metadata leader about the cluster itself: they get, beside a
+// client, a GroupAdmin, whose connections live as long as the command.
+
+#include <functional>
+#include <string>
+
+#include "nodes/client/client.h"
+#include "nodes/client/group_admin.h"
+#include "tools/dogfs/cli/context.h"
+
+namespace dogfs::tool {
+
+class Output;
+
+using AdminBody = std::function<Task<Result<void>>(Context, nodes::GroupAdmin&)>;
+
+// As run_command(), with a GroupAdmin whose connections are kept as long as the body runs.
+void run_admin_command(Output& output, const std::string& cluster, const AdminBody& body);
+
+}  // namespace dogfs::tool

@@ -1,0 +1,268 @@
+#include "tools/dogfs/cli/command_line.h"
+
+#include <algorithm>
+#include <array>
+#include <iterator>
+#include <span>
+
+#include <CLI/CLI.hpp>
+
+#include "tools/dogfs/cli/nearest_word.h"
+
+namespace dogfs::tool {
+namespace {
+
+// What other tools call the same thing.
+constexpr std::array<std::pair<std::string_view, std::string_view>, 21> kOtherNames{
+    {{"copy", "cp"},        {"delete", "rm"},    {"del", "rm"},          {"remove", "rm"},
+     {"dir", "ls"},         {"list", "ls"},      {"move", "mv"},         {"rename", "mv"},
+     {"fetch", "get"},      {"download", "get"}, {"upload", "put"},      {"store", "put"},
+     {"info", "stat"},      {"checksum", "sum"}, {"stop", "down"},       {"create", "up"},
+     {"restart", "start"},  {"simulate", "sim"}, {"benchmark", "bench"}, {"undelete", "restore"},
+     {"recover", "restore"}}};
+
+// Ends a word that is to be read as it is: no argument of a program can hold it.
+constexpr char kWhole = '\0';
+
+void mark_whole(std::string& word) {
+  if (word.ends_with(']') || word == "++") word += kWhole;
+}
+
+void take_mark(std::string& word) {
+  if (word.ends_with(kWhole)) word.pop_back();
+}
+
+bool is_option(std::string_view word) { return word.size() > 1 && word.starts_with('-'); }
+
+std::vector<CLI::App*> commands_of(CLI::App& app) {
+  return app.get_subcommands([](CLI::App*) { return true; });
+}
+
+CLI::App* find_command(CLI::App& app, const std::string& name) {
+  const auto commands = commands_of(app);
+  const auto found =
+      std::ranges::find_if(commands, [&](const CLI::App* one) { return one->get_name() == name; });
+  return found == commands.end() ? nullptr : *found;
+}
+
+// Every command of this name, wherever it is.
+void find_everywhere(CLI::App& app, const std::string& name, std::vector<std::string>& found) {
+  for (CLI::App* command : commands_of(app)) {
+    if (command->get_name() == name) found.push_back(full_name(*command));
+    find_everywhere(*command, name, found);
+  }
+}
+
+std::string other_name(const std::string& word) {
+  for (const auto& [theirs, ours] : kOtherNames)
+    if (theirs == word) return std::string(ours);
+  return word;
+}
+
+// The command that was meant by a word that there is not: the same one elsewhere, or one that is
+// called so by others, or one whose name is near.
+std::string meant_command(CLI::App& root, CLI::App& level, const std::string& word) {
+  std::vector<std::string> found;
+  const std::string ours = other_name(word);
+  if (find_command(level, ours) != nullptr) return full_name(level) + " " + ours;
+  find_everywhere(root, ours, found);
+  if (!found.empty()) return found.front();
+  std::vector<std::string> names;
+  for (const CLI::App* command : commands_of(level)) names.push_back(command->get_name());
+  const std::string near = nearest_word(word, names);
+  return near.empty() ? "" : full_name(level) + " " + near;
+}
+
+// What is wrong, what was probably meant, and where help is.
+std::string advise(const std::string& wrong, const std::string& meant, const CLI::App& command) {
+  const std::string help = full_name(command) + " --help";
+  if (meant.empty()) return fmt::format("{}; see: {}", wrong, help);
+  return fmt::format("{}; did you mean `{}`? See: {}", wrong, meant, help);
+}
+
+// An option of this command or of one below it.
+const CLI::Option* find_option(CLI::App& app, const std::string& name) {
+  if (const auto* option = app.get_option_no_throw(name)) return option;
+  for (CLI::App* command : commands_of(app))
+    if (const auto* option = find_option(*command, name)) return option;
+  return nullptr;
+}
+
+// "--cluster" of "--cluster=x", "-l" of "-lh".
+std::string option_name(const std::string& word) {
+  return word.starts_with("--") ? word.substr(0, word.find('=')) : word.substr(0, 2);
+}
+
+bool takes_value(const CLI::Option* option) {
+  return option != nullptr && option->get_items_expected_max() > 0;
+}
+
+bool takes_next(const CLI::Option* option, const std::string& word) {
+  return takes_value(option) && word.size() == option_name(word).size();
+}
+
+// The same for an option of this command that may be the last of several letters: "-fn".
+bool takes_next(const CLI::App& command, const std::string& word) {
+  if (!is_option(word)) return false;
+  if (word.starts_with("--")) return takes_next(command.get_option_no_throw(word), word);
+  size_t at = 1;
+  while (at + 1 < word.size() && !takes_value(command.get_option_no_throw({'-', word[at]}))) ++at;
+  return at + 1 == word.size() && takes_value(command.get_option_no_throw({'-', word[at]}));
+}
+
+bool needs_command(const CLI::App& level) { return level.get_require_subcommand_min() > 0; }
+
+// An option that stands before a command, which it may belong to; with its value.
+struct Early {
+  std::string name;
+  std::vector<std::string> words;
+};
+
+// What follows an option that nobody knows is its value if it can be nothing else.
+Early take_option(CLI::App& level, const std::vector<std::string>& words, size_t& at) {
+  const std::string& word = words[at++];
+  Early option{.name = option_name(word), .words = {word}};
+  const CLI::Option* known = find_option(level, option.name);
+  const bool has_next = at < words.size();
+  const bool stray = has_next && known == nullptr && needs_command(level) &&
+                     !is_option(words[at]) && find_command(level, words[at]) == nullptr;
+  if (has_next && (stray || takes_next(known, word))) option.words.push_back(words[at++]);
+  return option;
+}
+
+// On the way from a level to a command below it: options that only the upper one has are its own.
+void settle(CLI::App& level, CLI::App& command, std::vector<Early>& early,
+            std::vector<std::string>& arranged) {
+  std::vector<Early> still;
+  for (Early& option : early) {
+    const bool upper = level.get_option_no_throw(option.name) != nullptr &&
+                       find_option(command, option.name) == nullptr;
+    if (upper)
+      std::ranges::move(option.words, std::back_inserter(arranged));
+    else
+      still.push_back(std::move(option));
+  }
+  early = std::move(still);
+}
+
+// "-name" is "--name", and "-5" is "-n 5", where they can be nothing else.
+std::vector<std::string> as_long_option(const CLI::App& command, const std::string& word) {
+  if (!is_option(word) || word.starts_with("--") || word.size() < 3) return {word};
+  const bool letters = command.get_option_no_throw(word.substr(0, 2)) != nullptr;
+  if (!letters && command.get_option_no_throw("-" + word.substr(0, word.find('='))) != nullptr)
+    return {"-" + word};
+  return {word};
+}
+
+std::vector<std::string> as_line_count(const CLI::App& command, const std::string& word) {
+  const bool number = is_option(word) && word.find_first_not_of("0123456789", 1) == word.npos;
+  if (!number || command.get_option_no_throw("-n") == nullptr) return as_long_option(command, word);
+  return {"-n", word.substr(1)};
+}
+
+std::vector<std::string> option_names(const CLI::App& command) {
+  std::vector<std::string> names;
+  for (const CLI::Option* option : command.get_options())
+    for (const auto& name : option->get_lnames()) names.push_back("--" + name);
+  return names;
+}
+
+const CLI::App& last_command(const CLI::App& app) {
+  const auto commands = app.get_subcommands();
+  return commands.empty() ? app : last_command(*commands.front());
+}
+
+std::string no_option(const CLI::App& command, const std::string& word) {
+  const std::string name = word.substr(0, word.find('='));
+  const bool one_dash = !name.starts_with("--") && name.size() > 2;
+  return advise(fmt::format("{} has no option {}", full_name(command), name),
+                nearest_word((one_dash ? "-" : "") + name, option_names(command)), command);
+}
+
+// The rest of a command line, where no more commands follow. What an option takes stays as it is:
+// "-n -5".
+std::vector<std::string> arrange_rest(const CLI::App& command, std::span<const std::string> words) {
+  std::vector<std::string> arranged;
+  size_t at = 0;
+  while (at < words.size() && words[at] != "--") {
+    std::ranges::move(as_line_count(command, words[at++]), std::back_inserter(arranged));
+    if (at < words.size() && takes_next(command, arranged.back())) arranged.push_back(words[at++]);
+  }
+  arranged.insert(arranged.end(), words.begin() + static_cast<ptrdiff_t>(at), words.end());
+  return arranged;
+}
+
+}  // namespace
+
+std::string full_name(const CLI::App& app) {
+  const std::string above = app.get_parent() == nullptr ? "" : full_name(*app.get_parent()) + " ";
+  return above + app.get_name();
+}
+
+Result<std::vector<std::string>> arrange_words(CLI::App& app, std::vector<std::string> words) {
+  std::vector<std::string> arranged;
+  std::vector<Early> early;
+  CLI::App* level = &app;
+  bool wants_help = false;
+  size_t at = 0;
+  while (at < words.size() && words[at] != "--" && !commands_of(*level).empty()) {
+    const std::string& word = words[at];
+    if (is_option(word)) {
+      early.push_back(take_option(*level, words, at));
+    } else if (CLI::App* command = find_command(*level, word)) {
+      settle(*level, *command, early, arranged);
+      arranged.push_back(word);
+      level = command;
+      ++at;
+    } else if (needs_command(*level) && word == "help") {
+      wants_help = true;
+      ++at;
+    } else if (needs_command(*level)) {
+      return fail({Code::kInvalid,
+                   advise(fmt::format("there is no command `{} {}`", full_name(*level), word),
+                          meant_command(app, *level, word), *level)});
+    } else {
+      break;
+    }
+  }
+  const bool verbatim = level->get_prefix_command();
+  for (Early& option : early) {
+    if (!verbatim && find_option(*level, option.name) == nullptr)
+      return fail({Code::kInvalid, no_option(*level, option.words[0])});
+    std::ranges::move(option.words, std::back_inserter(arranged));
+  }
+  const std::span<const std::string> rest = std::span(words).subspan(at);
+  if (wants_help) arranged.emplace_back("--help");
+  std::ranges::move(verbatim ? std::vector(rest.begin(), rest.end()) : arrange_rest(*level, rest),
+                    std::back_inserter(arranged));
+  if (!verbatim) std::ranges::for_each(arranged, mark_whole);
+  return arranged;
+}
+
+void take_words_whole(CLI::App& app) {
+  const CLI::Validator whole(
+      [](std::string& text) {
+        take_mark(text);
+        return std::string();
+      },
+      "");
+  for (CLI::Option* option : app.get_options()) option->transform(whole);
+  for (CLI::App* command : commands_of(app)) take_words_whole(*command);
+}
+
+std::string explain_usage(const CLI::App& app, const CLI::ParseError& wrong) {
+  const CLI::App& command = last_command(app);
+  auto extra = dynamic_cast<const CLI::ExtrasError*>(&wrong) == nullptr ? std::vector<std::string>()
+                                                                        : app.remaining(true);
+  std::ranges::for_each(extra, take_mark);
+  const auto option = std::ranges::find_if(extra, is_option);
+  if (option != extra.end()) return no_option(command, *option);
+  const std::string what = wrong.what();
+  if (what.ends_with(" missing"))  // "--lines: 1 required UINT missing"
+    return advise(what.substr(0, what.find(':')) + " needs a value", "", command);
+  if (extra.empty()) return advise(what, "", command);
+  return advise(fmt::format("'{}' is more than {} takes", extra.front(), full_name(command)), "",
+                command);
+}
+
+}  // namespace dogfs::tool

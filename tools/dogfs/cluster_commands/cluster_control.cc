@@ -1,0 +1,256 @@
+#include "tools/dogfs/cluster_commands/cluster_control.h"
+
+#include <algorithm>
+#include <chrono>
+#include <csignal>
+#include <set>
+#include <thread>
+
+#include "core/env/env.h"
+#include "core/env/nursery.h"
+#include "tools/dogfs/cluster_commands/cluster_joining.h"
+#include "tools/dogfs/cluster_commands/cluster_log.h"
+#include "tools/dogfs/cluster_commands/cluster_view.h"
+#include "tools/dogfs/local_cluster/directory_lock.h"
+#include "tools/dogfs/local_cluster/port.h"
+#include "tools/dogfs/session/client_session.h"
+#include "tools/dogfs/session/cluster_target.h"
+
+namespace dogfs::tool {
+namespace {
+
+constexpr Duration kListenLimit = 20s;
+constexpr Duration kWholeLimit = 40s;
+constexpr Duration kJoinLimit = 20s;
+constexpr Duration kStopLimit = 10s;
+constexpr Duration kLook = 20ms;
+
+std::string log_of(const LocalCluster& cluster, const LocalNode& node) {
+  return (cluster.directory() / node.name / "server.log").string();
+}
+
+// In its own words, if it had time for them.
+std::unexpected<Error> ended(const LocalCluster& cluster, const LocalNode& node) {
+  const ServerProcess process = cluster.process(node);
+  if (const auto reason = reason_of_end(process))
+    return fail(reason->code, "{} ended: {}; its log: {}", node.name, reason->message,
+                log_of(cluster, node));
+  return fail(Code::kIo, "{} ended; the end of {}:\n{}", node.name, log_of(cluster, node),
+              process.log_tail());
+}
+
+Result<void> start_process(LocalCluster& cluster, const LocalNode& node, bool replace_lost) {
+  if (!cluster.process(node).running()) TRY_VOID(wait_until_vacated(node.name, node.address));
+  return cluster.start(node, replace_lost);
+}
+
+Result<void> wait_until_listening(const LocalCluster& cluster, const LocalNode& node) {
+  for (Duration waited{}; waited < kListenLimit; waited += kLook) {
+    if (!cluster.process(node).running()) return ended(cluster, node);
+    if (port_answers(node.address.port)) return {};
+    std::this_thread::sleep_for(kLook);
+  }
+  return fail(Code::kDeadline,
+              "{} runs, but does not listen on {} after {} ms; its log tells why: {}", node.name,
+              node.address.to_string(), to_ms(kListenLimit), log_of(cluster, node));
+}
+
+Error process_not_known(const LocalCluster& cluster, const LocalNode& node) {
+  const std::string directory = (cluster.directory() / node.name).string();
+  return {Code::kPrecondition,
+          fmt::format("a process that {}/pid does not name uses the data of {}; stop it by hand "
+                      "(fuser {}/data shows its number)",
+                      directory, node.name, directory)};
+}
+
+// Waits for one that was asked to stop, and kills it when `left` is over; tells how it ended.
+Result<std::string> stop(ServerProcess process, Duration left) {
+  if (process.wait_until_gone(std::max(left, Duration(0)))) return "stopped";
+  // It may be gone by now; whether it is, the wait tells.
+  (void)process.signal(SIGKILL);
+  TRY_VOID(process.wait_until_gone(kStopLimit));
+  return "killed: it did not stop when asked";
+}
+
+// "chunk-1 runs, but has not joined the cluster: no leader answers".
+std::string has_not_joined(const LocalCluster& cluster, const ClusterJoining& joining) {
+  const LocalNode& node = joining.missing().back();
+  const std::string why = last_complaint(cluster.process(node));
+  return fmt::format("{} runs, but has not joined the cluster{}{}", node.name,
+                     why.empty() ? "" : ": ", why);
+}
+
+// What the cluster knows of a server that has not joined is of its life before.
+Task<Result<void>> wait_until_settled(Env& env, nodes::Client& client, ClusterJoining& joining,
+                                      LocalCluster cluster, Report report) {
+  const Instant end = env.now() + kWholeLimit;
+  const Instant joined = env.now() + kJoinLimit;
+  for (;;) {
+    const bool all_joined = co_await joining.done();
+    const ClusterView view = co_await observe(env, client, cluster);
+    if (all_joined && view.whole()) co_return Result<void>();
+    // Who lost its directory joins by itself; who was removed from the group does not.
+    if (all_joined && view.settled() && env.now() >= joined) {
+      for (const auto& node : view.nodes)
+        if (node.state() == "blank") report(node.node, "has no vote: dogfs admin add");
+      co_return Result<void>();
+    }
+    for (const auto& node : view.nodes)
+      if (!node.pid) co_return ended(cluster, node.node);
+    if (env.now() >= end) {
+      std::string missing = view.missing();
+      if (missing.empty()) missing = all_joined ? "no leader" : has_not_joined(cluster, joining);
+      co_return fail(Code::kDeadline,
+                     "the servers run, but the cluster is not whole after {} s: {}; dogfs cluster "
+                     "status and {}/*/server.log tell more",
+                     kWholeLimit / 1s, missing, cluster.directory().string());
+    }
+    co_await env.sleep(100ms);
+  }
+}
+
+// Without a leader a chunk server waits, and joins when there is one.
+bool may_lead(const LocalCluster& cluster) {
+  int servers = 0;
+  int running = 0;
+  for (const auto& node : cluster.nodes()) {
+    if (!node.metadata()) continue;
+    ++servers;
+    if (cluster.process(node).running()) ++running;
+  }
+  return running > servers / 2;
+}
+
+Task<Result<void>> wait_until_joined(Env& env, ClusterJoining& joining, LocalCluster cluster,
+                                     LocalNode node) {
+  const Instant end = env.now() + kJoinLimit;
+  while (!co_await joining.done()) {
+    if (!cluster.process(node).running()) co_return ended(cluster, node);
+    if (!may_lead(cluster)) break;
+    if (env.now() >= end)
+      co_return fail(Code::kDeadline, "after {} s {}; its log: {}", kJoinLimit / 1s,
+                     has_not_joined(cluster, joining), log_of(cluster, node));
+    co_await env.sleep(kLook);
+  }
+  co_return Result<void>();
+}
+
+using Wait = std::function<Task<Result<void>>(Env&, nodes::Client&, ClusterJoining&)>;
+
+Task<> run_beside(Nursery& children, ClusterJoining& joining, Task<Result<void>> wait,
+                  Result<void>& result) {
+  children.spawn(joining.run());
+  result = co_await std::move(wait);
+}
+
+Task<Result<void>> run_joining(Env& env, nodes::Client& client, LocalCluster cluster,
+                               std::vector<LocalNode> started, Wait wait) {
+  ClusterJoining joining(env, cluster, std::move(started));
+  Result<void> result;
+  co_await nursery(env, [&](Nursery& children) {
+    return run_beside(children, joining, wait(env, client, joining), result);
+  });
+  co_return result;
+}
+
+Result<void> wait_for(const LocalCluster& cluster, const std::vector<LocalNode>& started,
+                      const Wait& wait) {
+  ClusterTarget target;
+  target.metadata = cluster.metadata_addresses();
+  target.local = cluster;
+  int signal = 0;
+  TRY_VOID(run_with_client(
+      target.client_options(),
+      [&](Env& env, nodes::Client& client) {
+        return run_joining(env, client, cluster, started, wait);
+      },
+      &signal, cluster.moved()));
+  if (signal != 0)
+    return fail(Code::kUnavailable,
+                "interrupted before the cluster was whole; the servers stay up, and `dogfs cluster "
+                "status` shows them");
+  return {};
+}
+
+}  // namespace
+
+Result<void> bring_up(LocalCluster& cluster, const Report& report, bool replace_lost) {
+  TRY(lock, DirectoryLock::take(cluster.directory()));
+  const auto start = [&](const LocalNode& node) -> Result<void> {
+    TRY_VOID(start_process(cluster, node, replace_lost));
+    report(node, fmt::format("started on {}", node.address.to_string()));
+    return {};
+  };
+  std::set<std::string> ran;
+  for (const auto& node : cluster.nodes()) {
+    if (const auto pid = cluster.process(node).running()) {
+      report(node, fmt::format("runs already, process {}", *pid));
+      ran.insert(node.name);
+    } else {
+      TRY_VOID(start(node));
+    }
+  }
+  for (const auto& node : cluster.nodes()) {
+    auto listens = wait_until_listening(cluster, node);
+    // It was killed a moment ago, and only not gone yet.
+    if (!listens && ran.contains(node.name) && !cluster.process(node).running()) {
+      TRY_VOID(start(node));
+      listens = wait_until_listening(cluster, node);
+    }
+    TRY_VOID(listens);
+  }
+  return wait_for(cluster, cluster.nodes(),
+                  [&](Env& env, nodes::Client& client, ClusterJoining& joining) {
+                    return wait_until_settled(env, client, joining, cluster, report);
+                  });
+}
+
+Result<void> start_server(LocalCluster& cluster, const LocalNode& node, bool replace_lost) {
+  TRY(lock, DirectoryLock::take(cluster.directory()));
+  TRY_VOID(start_process(cluster, node, replace_lost));
+  TRY_VOID(wait_until_listening(cluster, node));
+  return wait_for(cluster, {node}, [&](Env& env, nodes::Client&, ClusterJoining& joining) {
+    return wait_until_joined(env, joining, cluster, node);
+  });
+}
+
+Result<void> kill_server(const LocalCluster& cluster, const LocalNode& node) {
+  ServerProcess process = cluster.process(node);
+  if (!process.running())
+    return fail(Code::kPrecondition, "{} does not run; dogfs cluster status shows what does",
+                node.name);
+  TRY_VOID(process.signal(SIGKILL));
+  return process.wait_until_gone(kStopLimit);
+}
+
+Result<void> bring_down(const LocalCluster& cluster, const Report& report) {
+  TRY(lock, DirectoryLock::take(cluster.directory()));
+  std::vector<LocalNode> asked;
+  std::vector<Error> running_on;
+  const auto runs_on = [&](const LocalNode& node, const Error& why) {
+    report(node, fmt::format("runs on: {}", why.message));
+    running_on.push_back(why);
+  };
+  for (const auto& node : cluster.nodes()) {
+    const auto signalled = cluster.process(node).signal(SIGTERM);
+    if (signalled)
+      asked.push_back(node);
+    else if (!signalled.error().is(Code::kNotFound))
+      runs_on(node, signalled.error());
+    else if (cluster.data_in_use(node))
+      runs_on(node, process_not_known(cluster, node));
+  }
+  const auto end = std::chrono::steady_clock::now() + kStopLimit;
+  for (const auto& node : asked) {
+    const auto stopped = stop(cluster.process(node), end - std::chrono::steady_clock::now());
+    if (stopped)
+      report(node, *stopped);
+    else
+      runs_on(node, stopped.error());
+  }
+  if (running_on.empty()) return {};
+  return fail(running_on.front().code, "the cluster is not down, {} of {} servers run on: {}",
+              running_on.size(), cluster.nodes().size(), running_on.front().message);
+}
+
+}  // namespace dogfs::tool

@@ -1,0 +1,372 @@
+#include "tools/dogfs/files/file_commands.h"
+
+#include <algorithm>
+#include <string>
+
+#include <nlohmann/json.hpp>
+
+#include "core/namespace/path.h"
+#include "tools/dogfs/cli/entry_text.h"
+#include "tools/dogfs/cli/policy_option.h"
+#include "tools/dogfs/files/append_command.h"
+#include "tools/dogfs/files/inode_commands.h"
+#include "tools/dogfs/files/list_commands.h"
+#include "tools/dogfs/files/policy_command.h"
+#include "tools/dogfs/files/read_commands.h"
+#include "tools/dogfs/files/space_commands.h"
+#include "tools/dogfs/files/sum_command.h"
+#include "tools/dogfs/files/trash_commands.h"
+#include "tools/dogfs/session/client_command.h"
+#include "tools/dogfs/transfer/file_transfer.h"
+#include "tools/dogfs/transfer/remote_files.h"
+#include "tools/dogfs/transfer/remote_path.h"
+#include "tools/dogfs/transfer/transfers.h"
+
+namespace dogfs::tool {
+namespace {
+
+using nlohmann::json;
+
+// What the command line said; which fields count depends on the command.
+struct FileRequest {
+  std::string cluster;
+  std::vector<std::string> paths;
+  std::string to;
+  std::string policy;
+  bool parents = false;
+  bool recursive = false;
+  bool force = false;
+  bool no_overwrite = false;
+  bool as_new = false;
+  bool forever = false;
+};
+
+bool is_directory(const nodes::StatResult& found) {
+  return found.attributes.kind == metadata::EntryKind::kDirectory;
+}
+
+// --- stat ---
+
+std::string version_text(const metadata::FileVersion& version) {
+  return fmt::format("{:x}-{}", version.file.value, version.changes);
+}
+
+std::string_view label_group(metadata::LabelKind kind) {
+  switch (kind) {
+    case metadata::LabelKind::kXattr: return "xattrs";
+    case metadata::LabelKind::kHeader: return "headers";
+    case metadata::LabelKind::kTag: return "tags";
+  }
+  return "labels";
+}
+
+json stat_row(const std::string& path, const metadata::Attributes& attributes) {
+  json row{{"path", path}};
+  for (const auto& [key, value] : entry_row(attributes))
+    std::visit([&row, &key](const auto& given) { row[key] = given; }, value);
+  if (attributes.kind == metadata::EntryKind::kFile)
+    row["version"] = version_text(attributes.version());
+  if (attributes.inode.accessed) row["accessed"] = utc(*attributes.inode.accessed);
+  for (const auto& label : attributes.inode.labels)
+    row[std::string(label_group(label.kind))][label.name] = label.value;
+  add_layout(path, attributes, row);
+  return row;
+}
+
+Task<Result<void>> show_path(Context context, bool& first, std::string path) {
+  CO_TRY(found, co_await context.client.stat(path));
+  const json row = stat_row(path, found.attributes);
+  Output& output = context.output;
+  output.object(row);
+  if (!std::exchange(first, false)) output.line("");
+  output.line(fmt::format("path      {}", printable(path)));
+  show_layout(output, row);
+  for (const auto* key : {"type", "bytes", "blocks", "inline", "appending", "modified", "version",
+                          "owner", "group", "mode", "accessed", "xattrs", "headers", "tags"})
+    if (row.contains(key))
+      output.line(fmt::format(
+          "{:<9} {}", key, row[key].is_string() ? row[key].get<std::string>() : row[key].dump()));
+  co_return Result<void>();
+}
+
+Task<Result<void>> show(Context context, FileRequest request) {
+  bool first = true;
+  co_return co_await for_each_path(
+      context.client, context.output, request.paths,
+      [&](std::string path) { return show_path(context, first, std::move(path)); });
+}
+
+// --- mkdir ---
+
+Task<Result<void>> make_one(Context context, FileRequest request,
+                            std::optional<placement::Policy> policy, std::string typed) {
+  CO_TRY(path, remote_path(typed));
+  auto made = co_await context.client.make_directory(path, request.parents, policy);
+  if (!made) co_return fail(std::move(made).error());
+  context.output.object({{"made", path}});
+  co_return Result<void>();
+}
+
+Task<Result<void>> make_directories(Context context, FileRequest request) {
+  CO_TRY(policy, parse_policy(request.policy));
+  co_return co_await for_all(context.output, request.paths, [&](std::string typed) {
+    return make_one(context, request, policy, std::move(typed));
+  });
+}
+
+// --- mv and cp ---
+
+// Where things go: to a path of that name, or each by its own name into a directory.
+struct Target {
+  std::string path;
+  bool into = false;
+
+  std::string of(const std::string& from) const {
+    return into ? path_below(path, from.substr(from.rfind('/') + 1)) : path;
+  }
+};
+
+// What reads the command line gives all paths to FROM: the last one is TO.
+Result<void> take_target(FileRequest& request) {
+  if (request.paths.size() < 2)
+    return fail(Code::kInvalid, "TO is required: name the place where {} shall go",
+                request.paths[0]);
+  TRY_VOID(check_all_remote(request.paths));
+  request.to = std::move(request.paths.back());
+  request.paths.pop_back();
+  return {};
+}
+
+// `several`: only a directory will do.
+Task<Result<Target>> find_target(nodes::Client& client, std::string typed, bool several) {
+  CO_TRY(path, remote_path(typed));
+  Target target{.path = path, .into = names_directory(typed)};
+  if (target.into) co_return target;
+  auto found = co_await client.attributes(path);
+  if (!found && !found.error().is(Code::kNotFound)) co_return fail(std::move(found).error());
+  target.into = found && found->kind == metadata::EntryKind::kDirectory;
+  if (several && found && !target.into)
+    co_return fail(Code::kPrecondition, "{} is a file: several things cannot go there", path);
+  if (several && !found)
+    co_return fail(Code::kNotFound,
+                   "{} is no directory to put several things into; make it with: dogfs mkdir {}",
+                   path, path);
+  co_return target;
+}
+
+// As POSIX has it: in a script, "$directory/$name" must not come to mean the directory.
+Result<void> check_not_dotted(const std::vector<std::string>& paths, std::string_view done) {
+  for (const std::string& typed : paths)
+    if (ends_with_dot(typed))
+      return fail(Code::kInvalid,
+                  "{} ends with \".\", so nothing was {}; name the directory itself",
+                  metadata::shown(typed), done);
+  return {};
+}
+
+Result<void> check_not_below(const std::string& from, const std::string& to) {
+  if (from != "/" && !to.starts_with(from + "/")) return {};
+  return fail(Code::kInvalid, "{} cannot go into itself: {}", from, to);
+}
+
+// The file that is there keeps owner, mode and labels, from cluster version 8 on.
+Task<Result<nodes::Changed>> copy_over(nodes::Client& client, std::string from, std::string to) {
+  metadata::Copy copy{.from = from, .to = to, .version = {}};
+  auto found = co_await client.attributes(to);
+  if (!found && !found.error().is(Code::kNotFound)) co_return fail(std::move(found).error());
+  if (found && found->kind == metadata::EntryKind::kFile)
+    copy.attributes = kept_attributes(std::move(found->inode));
+  auto copied = co_await client.copy(std::move(copy));
+  if (copied || !copied.error().is(Code::kUnsupported)) co_return copied;
+  co_return co_await client.copy(std::move(from), std::move(to), true);
+}
+
+// `places` is that of the whole command, here and below.
+Task<Result<void>> copy_file(Context context, FileRequest request, TakenPlaces& places,
+                             std::string from, std::string to) {
+  CO_TRY_VOID(places.check(to, from));
+  auto copied = co_await context.client.copy(from, to, request.as_new && !request.no_overwrite);
+  if (!copied && copied.error().is(Code::kExists) && !request.no_overwrite)
+    copied = co_await copy_over(context.client, from, to);
+  if (!copied) co_return fail(std::move(copied).error());
+  places.add(to, from);
+  context.output.object({{"copied", from}, {"to", to}});
+  co_return Result<void>();
+}
+
+Task<Result<void>> move_path(Context context, Target target, TakenPlaces& places,
+                             std::string from) {
+  const std::string to = target.of(from);
+  CO_TRY_VOID(check_not_below(from, to));
+  CO_TRY_VOID(places.check(to, from));
+  CO_TRY_VOID(co_await context.client.rename(from, to));
+  places.add(to, from);
+  context.output.object({{"moved", from}, {"to", to}});
+  co_return Result<void>();
+}
+
+// What a directory says of itself, and not one above it.
+Task<Result<bool>> has_quota_or_layout(nodes::Client& client, std::string path) {
+  CO_TRY(found, co_await client.stat(path));
+  const auto own = static_cast<uint32_t>(1 + std::ranges::count(path, '/'));
+  const metadata::LayoutLevels& from = found.attributes.layout_from;
+  for (const uint32_t level : {from.policy, from.block_bytes, from.cell_bytes, from.content_mode})
+    if (level == own) co_return true;
+  const auto used = co_await client.use(path);
+  if (!used && !used.error().is(Code::kUnsupported)) co_return fail(used.error());
+  co_return used && used->use.quota != metadata::Quota();
+}
+
+// Of one directory moved to another without a slash behind it: it takes the other's place if that
+// is empty, as rename() does.
+Task<Result<void>> move_directory(Context context, std::string from, std::string to) {
+  CO_TRY(would_lose, co_await has_quota_or_layout(context.client, to));
+  if (would_lose && from != to)
+    co_return fail(Code::kPrecondition,
+                   "{} has a quota or a policy of its own, which would be lost if {} took its "
+                   "place; to move it into that directory: dogfs mv {} {}/",
+                   to, from, from, to);
+  auto moved = co_await context.client.rename(from, to);
+  if (!moved && moved.error().is(Code::kPrecondition))
+    co_return fail(Code::kPrecondition, "{}; to move it into that directory: dogfs mv {} {}/",
+                   moved.error().message, from, to);
+  if (!moved) co_return fail(std::move(moved).error());
+  context.output.object({{"moved", from}, {"to", to}});
+  co_return Result<void>();
+}
+
+Task<Result<void>> move(Context context, FileRequest request) {
+  CO_TRY_VOID(take_target(request));
+  CO_TRY_VOID(check_not_dotted(request.paths, "moved"));
+  CO_TRY(paths, co_await expand_paths(context.client, request.paths));
+  CO_TRY(target, co_await find_target(context.client, request.to, paths.size() > 1));
+  if (paths.size() == 1 && target.into && !names_directory(request.to)) {
+    CO_TRY(found, co_await context.client.stat(paths[0]));
+    if (is_directory(found)) co_return co_await move_directory(context, paths[0], target.path);
+  }
+  TakenPlaces places;
+  co_return co_await for_all(context.output, std::move(paths), [&](std::string path) {
+    return move_path(context, target, places, std::move(path));
+  });
+}
+
+// What lies below a directory, too: directories first, so that the files have a place.
+Task<Result<void>> copy_tree(Context context, FileRequest request, TakenPlaces& places,
+                             std::string from, std::string to, metadata::InodeAttributes top) {
+  CO_TRY_VOID(check_not_below(from, to));
+  std::vector<std::pair<std::string, metadata::InodeAttributes>> directories{{"", std::move(top)}};
+  std::vector<std::string> files;
+  CO_TRY_VOID(co_await walk(context.client, from, [&](const Visited& visited) -> Result<bool> {
+    std::string below = visited.path.substr(from.size());
+    if (visited.directory())
+      directories.emplace_back(std::move(below), visited.entry.attributes.inode);
+    else
+      files.push_back(std::move(below));
+    return true;
+  }));
+  const auto place = [&](const std::string& below) {
+    return to == "/" && !below.empty() ? below : to + below;
+  };
+  for (const auto& [below, like] : directories)
+    CO_TRY_VOID(co_await make_directory_like(context.client, place(below), like));
+  co_return co_await for_all(context.output, std::move(files), [&](std::string below) {
+    return copy_file(context, request, places, from + below, place(below));
+  });
+}
+
+Task<Result<void>> copy_path(Context context, FileRequest request, TakenPlaces& places,
+                             std::string from, std::string to) {
+  if (!request.recursive) {
+    auto copied = co_await copy_file(context, request, places, from, to);
+    if (copied || !copied.error().is(Code::kPrecondition)) co_return copied;
+    const auto found = co_await context.client.attributes(from);
+    if (!found || found->kind != metadata::EntryKind::kDirectory) co_return copied;
+    co_return fail(Code::kPrecondition, "{} is a directory; to copy all that is in it: dogfs cp -r",
+                   from);
+  }
+  CO_TRY(found, co_await context.client.stat(from));
+  if (!is_directory(found)) co_return co_await copy_file(context, request, places, from, to);
+  co_return co_await copy_tree(context, request, places, from, to, found.attributes.inode);
+}
+
+Task<Result<void>> copy(Context context, FileRequest request) {
+  CO_TRY_VOID(take_target(request));
+  CO_TRY(paths, co_await expand_paths(context.client, request.paths));
+  CO_TRY(target, co_await find_target(context.client, request.to, paths.size() > 1));
+  CO_TRY(dotted, co_await dotted_paths(context.client, request.paths));
+  TakenPlaces places;
+  co_return co_await for_all(context.output, std::move(paths), [&](std::string path) {
+    std::string to = dotted.contains(path) ? target.path : target.of(path);
+    return copy_path(context, request, places, std::move(path), std::move(to));
+  });
+}
+
+// --- rm ---
+
+Task<Result<void>> remove_path(Context context, FileRequest request, std::string path) {
+  auto removed = co_await context.client.remove(path, request.recursive, request.forever);
+  if (!removed && removed.error().is(Code::kPrecondition) && !request.recursive) {
+    const auto found = co_await context.client.stat(path);
+    if (found && is_directory(*found))
+      co_return fail(Code::kPrecondition, "{}; to remove it with all that is in it: dogfs rm -r {}",
+                     removed.error().message, path);
+  }
+  if (!removed) co_return fail(std::move(removed).error());
+  context.output.object({{"removed", path}});
+  co_return Result<void>();
+}
+
+Task<Result<void>> remove(Context context, FileRequest request) {
+  CO_TRY_VOID(check_not_dotted(request.paths, "removed"));
+  const bool forgiving = request.force;
+  co_return co_await for_each_path(
+      context.client, context.output, request.paths,
+      [=](std::string path) { return remove_path(context, request, std::move(path)); }, forgiving);
+}
+
+constexpr const char* kPaths = "Also patterns in quotes: '/photos/*.jpg'";
+constexpr const char* kTo =
+    "Its new path; a file there is replaced. A directory, or with a slash at its end: into it";
+
+}  // namespace
+
+void add_file_commands(CLI::App& app, Output& output) {
+  add_transfer_commands(app, output);
+  add_read_commands(app, output);
+  add_list_commands(app, output);
+
+  auto stat = add_client_command(app, output, "stat", "Show all that is known of paths", show);
+  stat.command.arguments("PATH", stat.request->paths, kPaths);
+
+  auto mkdir = add_client_command(app, output, "mkdir", "Make directories", make_directories);
+  mkdir.command.arguments("PATH", mkdir.request->paths)
+      .flag("-p,--parents", mkdir.request->parents,
+            "Also those above; one that is there is no error");
+  add_policy_option(mkdir.command.app(), mkdir.request->policy, "Policy of new files in it");
+
+  auto mv = add_client_command(app, output, "mv", "Move or rename files and directories", move);
+  mv.command.arguments("FROM", mv.request->paths, kPaths).option("TO", mv.request->to, kTo);
+
+  auto cp = add_client_command(app, output, "cp",
+                               "Copy files within the cluster, without moving their bytes", copy);
+  cp.command.arguments("FROM", cp.request->paths, kPaths)
+      .option("TO", cp.request->to, kTo)
+      .flag("-r,-R,--recursive", cp.request->recursive, "Directories with all that is in them")
+      .flag("--as-new", cp.request->as_new,
+            "A file that is replaced gets the owner, mode and labels of FROM")
+      .flag("--no-overwrite", cp.request->no_overwrite, "Refuse when there is a file");
+
+  auto rm = add_client_command(app, output, "rm", "Remove files and directories", remove);
+  rm.command.arguments("PATH", rm.request->paths, kPaths)
+      .flag("-r,-R,--recursive", rm.request->recursive, "Directories with all that is in them")
+      .flag("-f,--force", rm.request->force, "What is not there is no error")
+      .flag("--forever", rm.request->forever, "Not into the trash, if there is one");
+
+  add_space_commands(app, output);
+  add_trash_commands(app, output);
+  add_inode_commands(app, output);
+  add_append_command(app, output);
+  add_sum_command(app, output);
+}
+
+}  // namespace dogfs::tool

@@ -1,0 +1,228 @@
+#include "tools/dogfs/files/space_commands.h"
+
+#include <algorithm>
+
+#include "tools/dogfs/cli/entry_text.h"
+#include "tools/dogfs/cli/quantity.h"
+#include "tools/dogfs/files/room.h"
+#include "tools/dogfs/session/client_command.h"
+#include "tools/dogfs/transfer/remote_files.h"
+#include "tools/dogfs/transfer/remote_path.h"
+
+namespace dogfs::tool {
+namespace {
+
+// --- du ---
+
+struct UseRequest {
+  std::string cluster;
+  std::vector<std::string> paths;
+  std::optional<uint64_t> depth;
+  bool summary = false;
+  bool human = false;
+
+  std::string size(uint64_t bytes) const {
+    return human ? short_bytes(bytes) : fmt::to_string(bytes);
+  }
+};
+
+void show_use(Output& output, const UseRequest& request, const std::string& path,
+              const metadata::DirectoryUse& found) {
+  const auto& [use, quota] = found;
+  Row row{{"path", path}, {"bytes", use.bytes}, {"entries", use.entries}};
+  if (quota.bytes) row.emplace_back("quota_bytes", *quota.bytes);
+  if (quota.entries) row.emplace_back("quota_entries", *quota.entries);
+  show_row(output, row);
+  output.line(fmt::format(
+      "{:>14}{}{}  {:>10}{} {}  {}", request.size(use.bytes),
+      quota.bytes ? " of " + request.size(*quota.bytes) : "", request.human ? "" : " bytes",
+      use.entries, quota.entries ? fmt::format(" of {}", *quota.entries) : "",
+      quota.entries.value_or(use.entries) == 1 ? "entry  " : "entries", printable(path)));
+}
+
+// What lies in a directory before the directory itself, which so is its sum. Only a directory has a
+// line; one that is gone meanwhile has none. The trash has one for all that is in it.
+Task<Result<void>> measure(Context context, UseRequest request, std::string path, uint64_t depth) {
+  if (depth > 0) {
+    DirectoryReader reader(context.client, path);
+    while (!reader.at_end()) {
+      auto page = co_await reader.next();
+      if (!page && page.error().is(Code::kPrecondition)) break;  // a file
+      if (!page) co_return fail(std::move(page).error());
+      for (const auto& entry : *page) {
+        if (entry.attributes.kind != metadata::EntryKind::kDirectory) continue;
+        const std::string below = path_below(path, entry.name);
+        auto done = co_await measure(context, request, below, below == kTrashPath ? 0 : depth - 1);
+        if (!done && !done.error().is(Code::kNotFound)) co_return done;
+      }
+    }
+  }
+  CO_TRY(found, co_await context.client.use(path));
+  show_use(context.output, request, path, found.use);
+  co_return Result<void>();
+}
+
+// A script gets the one line that it asks for, unless it says how deep it wants to look.
+Task<Result<void>> measure_all(Context context, UseRequest request) {
+  const bool one = request.summary || (context.output.json() && !request.depth);
+  const uint64_t depth = one ? 0 : request.depth.value_or(UINT64_MAX);
+  co_return co_await for_each_path(
+      context.client, context.output, request.paths,
+      [&](std::string path) { return measure(context, request, std::move(path), depth); });
+}
+
+// --- df ---
+
+struct SpaceRequest {
+  std::string cluster;
+  std::string path;
+  bool human = false;
+};
+
+struct Room {
+  uint64_t bytes = 0;
+  uint32_t needed = 0;  // servers, to store anything
+  uint32_t live = 0;
+};
+
+Room room_for(const placement::Policy& policy, const placement::ClusterMap& map) {
+  std::vector<uint64_t> free;
+  for (const auto& [id, node] : map.nodes())
+    if (node.kind == placement::NodeKind::kChunk && node.state == placement::NodeState::kLive)
+      free.push_back(node.free_bytes());
+  const auto live = static_cast<uint32_t>(free.size());
+  const bool enough_joined = map.registered(placement::NodeKind::kChunk) >= policy.width();
+  const uint32_t needed = enough_joined ? policy.min_shards() : policy.width();
+  const uint64_t shards = shard_room(std::move(free), policy.width(), needed);
+  return {shards * policy.data_shards(), needed, live};
+}
+
+Task<Result<void>> show_space(Context context, SpaceRequest request) {
+  CO_TRY(path, remote_path(request.path));
+  CO_TRY(found, co_await context.client.stat(path));
+  CO_TRY(status, co_await context.client.cluster_status());
+  uint64_t capacity = 0;
+  uint64_t free = 0;
+  uint64_t servers = 0;
+  std::vector<std::string> silent;
+  for (const auto& [id, node] : status.map.nodes()) {
+    if (node.kind != placement::NodeKind::kChunk || node.state == placement::NodeState::kGone)
+      continue;
+    // It takes nothing, and nothing can be freed there.
+    if (node.state == placement::NodeState::kSuspect || node.state == placement::NodeState::kDead) {
+      silent.push_back(node.name);
+      continue;
+    }
+    ++servers;
+    capacity += node.capacity_bytes;
+    free += node.free_bytes();
+  }
+  const auto& policy = found.attributes.policy;
+  const Room room = room_for(policy, status.map);
+  show_row(context.output, {{"servers", servers},
+                            {"silent_servers", silent.size()},
+                            {"capacity_bytes", capacity},
+                            {"used_bytes", capacity - free},
+                            {"free_bytes", free},
+                            {"file_bytes", status.file_bytes},
+                            {"path", path},
+                            {"policy", policy.text()},
+                            {"room_bytes", room.bytes}});
+  const auto size = [&](uint64_t bytes) {
+    return request.human ? short_bytes(bytes) : fmt::to_string(bytes);
+  };
+  Output& output = context.output;
+  output.line(
+      fmt::format("{:>16} {:>16} {:>16} {:>5}  {}", "SIZE", "USED", "FREE", "USED", "DISKS OF"));
+  output.line(fmt::format("{:>16} {:>16} {:>16} {:>4}%  {} chunk servers", size(capacity),
+                          size(capacity - free), size(free),
+                          capacity == 0 ? 0 : (capacity - free) / (capacity / 100 + 1), servers));
+  if (!silent.empty())
+    output.line(fmt::format("no answer comes from {}: not counted above", fmt::join(silent, ", ")));
+  const std::string files = fmt::format("files have {} bytes; ", size(status.file_bytes));
+  if (room.live < room.needed)
+    output.line(files + fmt::format("nothing fits: {} needs {} servers, and {} {} live",
+                                    policy.text(), room.needed, room.live,
+                                    room.live == 1 ? "is" : "are"));
+  else
+    output.line(files + fmt::format("{} more fit into {}, stored as {}", size(room.bytes),
+                                    printable(path), policy.text()));
+  co_return Result<void>();
+}
+
+// --- quota ---
+
+struct QuotaRequest {
+  std::string cluster;
+  std::string path;
+  std::optional<std::string> bytes;
+  std::optional<std::string> entries;
+};
+
+// What is not given stays as it is; "none" takes the limit away.
+Result<std::optional<uint64_t>> new_limit(const std::optional<std::string>& text,
+                                          std::optional<uint64_t> now) {
+  if (!text) return now;
+  if (*text == "none") return std::nullopt;
+  TRY(limit, parse_bytes(*text));
+  return limit;
+}
+
+void show_quota(Output& output, const std::string& path, const metadata::DirectoryUse& found) {
+  const auto& [use, quota] = found;
+  Row row{{"quota", path}, {"used_bytes", use.bytes}, {"used_entries", use.entries}};
+  if (quota.bytes) row.emplace_back("bytes", *quota.bytes);
+  if (quota.entries) row.emplace_back("entries", *quota.entries);
+  show_row(output, row);
+  const auto line = [&](const char* what, uint64_t used, const std::optional<uint64_t>& most) {
+    output.line(fmt::format("{:<8} {} used, {}", what, used,
+                            most ? fmt::format("at most {}", *most) : "no limit"));
+  };
+  output.line(fmt::format("{:<8} {}", "path", printable(path)));
+  line("bytes", use.bytes, quota.bytes);
+  line("entries", use.entries, quota.entries);
+}
+
+Task<Result<void>> quota(Context context, QuotaRequest request) {
+  CO_TRY(path, remote_path(request.path));
+  CO_TRY(found, co_await context.client.use(path));
+  if (!request.bytes && !request.entries) {
+    show_quota(context.output, path, found.use);
+    co_return Result<void>();
+  }
+  CO_TRY(bytes, new_limit(request.bytes, found.use.quota.bytes));
+  CO_TRY(entries, new_limit(request.entries, found.use.quota.entries));
+  auto set = co_await context.client.set_quota(path, {.bytes = bytes, .entries = entries});
+  if (!set) co_return fail(std::move(set).error());
+  Row row{{"quota", path}};
+  if (bytes) row.emplace_back("bytes", *bytes);
+  if (entries) row.emplace_back("entries", *entries);
+  show_row(context.output, row);
+  co_return Result<void>();
+}
+
+}  // namespace
+
+void add_space_commands(CLI::App& app, Output& output) {
+  auto du =
+      add_client_command(app, output, "du", "Show how much lies below directories", measure_all);
+  du.command.arguments("PATH", du.request->paths, "Also patterns in quotes", "/")
+      .flag("-s,--summary", du.request->summary, "One line for each PATH, not for those below")
+      .human_option(du.request->human)
+      .number("-d,--depth", du.request->depth,
+              "So many levels below PATH; else all, and with --json none");
+
+  auto df = add_client_command(app, output, "df", "Show how full the disks are", show_space);
+  df.command
+      .argument("PATH", df.request->path, "The directory whose policy says how much fits", "/")
+      .human_option(df.request->human);
+
+  auto limits =
+      add_client_command(app, output, "quota", "Show or limit what a directory may hold", quota);
+  limits.command.argument("PATH", limits.request->path)
+      .option("--bytes", limits.request->bytes, "At most, as in 10GiB; none: no limit")
+      .option("--entries", limits.request->entries,
+              "Files and directories at most; none: no limit");
+}
+
+}  // namespace dogfs::tool

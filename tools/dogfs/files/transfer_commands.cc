@@ -1,0 +1,433 @@
+#include <algorithm>
+#include <charconv>
+#include <cstdio>
+#include <filesystem>
+#include <optional>
+#include <string>
+
+#include <CLI/CLI.hpp>
+#include <nlohmann/json.hpp>
+
+#include "tools/dogfs/cli/last_name.h"
+#include "tools/dogfs/cli/output.h"
+#include "tools/dogfs/cli/policy_option.h"
+#include "tools/dogfs/cli/progress.h"
+#include "tools/dogfs/files/file_commands.h"
+#include "tools/dogfs/files/sync_command.h"
+#include "tools/dogfs/session/client_session.h"
+#include "tools/dogfs/session/cluster_target.h"
+#include "tools/dogfs/transfer/continued_get.h"
+#include "tools/dogfs/transfer/continued_put.h"
+#include "tools/dogfs/transfer/file_transfer.h"
+#include "tools/dogfs/transfer/local_file.h"
+#include "tools/dogfs/transfer/local_paths.h"
+#include "tools/dogfs/transfer/remote_files.h"
+#include "tools/dogfs/transfer/remote_path.h"
+#include "tools/dogfs/transfer/transfers.h"
+#include "tools/dogfs/transfer/tree_copy.h"
+
+namespace dogfs::tool {
+namespace {
+
+// --- put ---
+
+struct Put {
+  std::string cluster;
+  std::string local;
+  std::vector<std::string> others;  // further files, and behind them where to
+  LayoutText layout;
+  bool recursive = false;
+  bool no_overwrite = false;
+  bool as_new = false;
+  bool no_pack = false;
+  bool continues = false;
+  std::optional<std::string> if_version;  // "" is a mistake, not a wish for none
+  uint64_t piece_bytes = 256 * limits::kMiB;
+
+  static bool prints_bytes() { return false; }
+  const std::string& path() const { return others.back(); }
+  Before before() const { return as_new ? Before::kReplaced : Before::kKept; }
+};
+
+// As `stat` shows it: the file's id, a dash, and how often it was changed.
+Result<std::optional<metadata::FileVersion>> parse_version(
+    const std::optional<std::string>& given) {
+  if (!given) return std::nullopt;
+  const std::string& text = *given;
+  const size_t dash = text.find('-');
+  metadata::FileVersion version;
+  const char* const end = text.data() + text.size();
+  const char* const middle = text.data() + std::min(dash, text.size());
+  const auto file = std::from_chars(text.data(), middle, version.file.value, 16);
+  const auto changes = dash == text.npos ? std::from_chars_result{end, std::errc::invalid_argument}
+                                         : std::from_chars(middle + 1, end, version.changes);
+  const bool good = file.ec == std::errc() && file.ptr == middle && changes.ec == std::errc() &&
+                    changes.ptr == end;
+  if (good) return version;
+  return fail(Code::kInvalid, "'{}' is not a version; `dogfs stat` shows the version of a file",
+              text);
+}
+
+Result<nodes::PutOptions> put_options(const Put& request) {
+  TRY(layout, parse_layout(request.layout));
+  TRY(version, parse_version(request.if_version));
+  nodes::PutOptions options;
+  options.policy = layout.policy;
+  options.block_bytes = layout.block_bytes.value_or(0);
+  options.cell_bytes = layout.cell_bytes.value_or(0);
+  options.overwrite = !request.no_overwrite;
+  options.pack = !request.no_pack;
+  options.version = version;
+  return options;
+}
+
+// Where things go: into the directory that was named, or, of a single one, to become that.
+struct Place {
+  std::string path;
+  bool into = false;
+  std::string of(const std::string& local) const {
+    const std::string name = last_name(local);
+    const bool nameless = name.empty() || name == "." || name == "..";  // all that is in it
+    return into && !nameless ? path_below(path, name) : path;
+  }
+};
+
+Task<Result<Place>> find_place(nodes::Client& client, std::string typed) {
+  CO_TRY(path, remote_path(typed));
+  if (names_directory(typed)) co_return Place{path, true};
+  auto found = co_await client.attributes(path);
+  if (!found && !found.error().is(Code::kNotFound)) co_return fail(std::move(found).error());
+  co_return Place{path, found && found->kind == metadata::EntryKind::kDirectory};
+}
+
+// The same for several things, or a directory.
+Task<Result<Place>> find_directory(nodes::Client& client, std::string typed, bool several) {
+  CO_TRY(place, co_await find_place(client, typed));
+  if (place.into) co_return place;
+  const auto found = co_await client.attributes(place.path);
+  if (found)
+    co_return fail(Code::kExists, "{} is a file: several things, or a directory, cannot go there",
+                   place.path);
+  if (several)
+    co_return fail(Code::kNotFound,
+                   "{} is no directory to put several things into; make it with: dogfs mkdir {}",
+                   place.path, place.path);
+  co_return place;
+}
+
+// `put a.txt b.txt` may be meant to store both, in a place that was forgotten.
+void tell_place(const Put& request, const std::string& local, const std::string& path) {
+  const std::string& typed = request.path();
+  std::error_code error;
+  const bool is_here = typed != local && !typed.starts_with('/') && !typed.starts_with("dogfs:") &&
+                       std::filesystem::exists(typed, error);
+  if (!is_here) return;
+  fmt::print(stderr,
+             "dogfs: stored as {}. There is a {} here, too; to store both, name a directory of the "
+             "cluster behind them: dogfs put {} {} /\n",
+             path, typed, local, typed);
+}
+
+// Tells, when a put that can go on ends without its file, that it need not begin anew. Also when it
+// is cancelled.
+class KeptPieces {
+ public:
+  KeptPieces(const Output& output, std::string path) : output_(output), path_(std::move(path)) {}
+  ~KeptPieces() {
+    if (!any_ || output_.json()) return;
+    fmt::print(stderr,
+               "dogfs: the pieces of {} that were stored are kept; the same command goes on "
+               "behind them\n",
+               path_);
+  }
+  KeptPieces(const KeptPieces&) = delete;
+  KeptPieces& operator=(const KeptPieces&) = delete;
+  void set_any(bool any) { any_ = any; }
+
+ private:
+  const Output& output_;
+  const std::string path_;
+  bool any_ = false;
+};
+
+Task<Result<void>> put_one(Context context, Put request, std::string local,
+                           nodes::PutOptions options) {
+  CO_TRY(source, LocalSource::open(context.env, local));
+  CO_TRY(place, co_await find_place(context.client, request.path()));
+  if (local == "-" && place.into)
+    co_return fail(Code::kInvalid,
+                   "{} is a directory, and standard input has no name: name the file to be stored",
+                   place.path);
+  const std::string path = place.of(local);
+  KeptPieces kept(context.output, path);
+  Progress progress(context.env, context.output, source->size());
+  options.size = source->size();
+  options.progress = progress.callback();
+  if (request.continues) {
+    options.progress = [&, show = options.progress](uint64_t bytes) {
+      kept.set_any(bytes > request.piece_bytes);
+      if (show) show(bytes);
+    };
+    CO_TRY(done, co_await put_further(context.client, *source, path, request.before(),
+                                      request.piece_bytes, std::move(options)));
+    kept.set_any(false);
+    context.output.object({{"put", path},
+                           {"bytes", done.bytes},
+                           {"begun_at", done.begun_at},
+                           {"blocks_below_full_width", done.blocks_below_full_width},
+                           {"deduplicated_bytes", done.deduplicated_bytes}});
+    if (!place.into) tell_place(request, local, path);
+    co_return Result<void>();
+  }
+  CO_TRY(stored,
+         co_await put_file(context.client, *source, path, request.before(), std::move(options)));
+  co_await remove_parts(context.client, path);
+  context.output.object({{"put", path},
+                         {"bytes", stored.bytes},
+                         {"blocks_below_full_width", stored.blocks_below_full_width},
+                         {"deduplicated_bytes", stored.deduplicated_bytes}});
+  if (!place.into) tell_place(request, local, path);
+  co_return Result<void>();
+}
+
+Error needs_recursion(const std::string& local) {
+  return {Code::kInvalid,
+          fmt::format("{} is a directory; to store all that is in it: dogfs put -r", local)};
+}
+
+Task<Result<void>> put_many(Context context, Put request, std::vector<std::string> locals,
+                            nodes::PutOptions options) {
+  if (request.continues || request.if_version)
+    co_return fail(Code::kInvalid,
+                   "--continue and --if-version are for single files; what is missing of a "
+                   "directory is stored by: dogfs sync");
+  CO_TRY(place, co_await find_directory(context.client, request.path(), locals.size() > 1));
+  Transfers transfers(context, locals.size());
+  std::vector<FileCopy> files;
+  for (const std::string& local : locals) {
+    const auto bytes = local_file_bytes(local);
+    if (!bytes) {
+      transfers.failed(bytes.error());
+    } else if (!is_local_directory(local)) {
+      files.push_back({.local = local, .path = place.of(local), .bytes = *bytes, .attributes = {}});
+    } else if (!request.recursive) {
+      transfers.failed(needs_recursion(local));
+    } else {
+      const auto done =
+          co_await put_tree(transfers, local, place.of(local), request.before(), options);
+      if (!done) transfers.failed(done.error());
+    }
+  }
+  if (!files.empty()) co_await transfers.put(std::move(files), request.before(), options);
+  transfers.tell("stored");
+  co_return Result<void>();
+}
+
+Task<Result<void>> put(Context context, Put request) {
+  CO_TRY(options, put_options(request));
+  std::vector<std::string> typed{request.local};
+  typed.insert(typed.end(), request.others.begin(), request.others.end() - 1);
+  CO_TRY(locals, expand_local_paths(typed));
+  const bool tree = is_local_directory(locals[0]);
+  if (locals.size() == 1 && tree && !request.recursive) co_return fail(needs_recursion(locals[0]));
+  if (locals.size() > 1 || tree)
+    co_return co_await put_many(context, request, std::move(locals), std::move(options));
+  co_return co_await put_one(context, request, locals[0], std::move(options));
+}
+
+// --- get ---
+
+struct Get {
+  std::string cluster;
+  std::string path;
+  std::vector<std::string> others;  // further paths, and behind them where to
+  bool recursive = false;
+  std::optional<uint64_t> offset;
+  std::optional<uint64_t> length;
+  bool continues = false;
+
+  const std::string& local() const { return others.back(); }
+  bool prints_bytes() const { return local() == "-"; }
+  std::vector<std::string> sources() const {
+    std::vector<std::string> typed{path};
+    typed.insert(typed.end(), others.begin(), others.end() - 1);
+    return typed;
+  }
+};
+
+Task<Result<void>> get_one(Context context, Get request, std::string path,
+                           metadata::Attributes attributes) {
+  if (attributes.kind == metadata::EntryKind::kDirectory)
+    co_return fail(Code::kPrecondition, "{} is a directory; to get all that is in it: dogfs get -r",
+                   path);
+  if (request.continues)
+    co_return co_await get_further(context.env, context.client, context.output, path,
+                                   request.local());
+  // What surely fails, fails before a local file is made.
+  CO_TRY(sink, LocalSink::open(context.env, request.local(), last_name(path)));
+  nodes::GetOptions options;
+  options.offset = request.offset.value_or(0);
+  options.length = request.length.value_or(UINT64_MAX);
+  if (!request.offset && !request.length)
+    CO_TRY_VOID(sink->carry({.mode = attributes.inode.mode, .modified = attributes.modified}));
+  const uint64_t behind = attributes.length - std::min(options.offset, attributes.length);
+  Progress progress(context.env, context.output, std::min(options.length, behind));
+  options.progress = progress.callback();
+  auto read = co_await context.client.get(path, *sink, std::move(options));
+  if (!read) co_return fail(read.error().in(path));
+  CO_TRY_VOID(co_await sink->sync());
+  CO_TRY_VOID(sink->commit());
+  if (!request.offset && !request.length && request.local() != "-") sink->remove_parts();
+  show_got(context.output, path, *sink, *read);
+  co_return Result<void>();
+}
+
+// Several things go into a local directory; a single one may become what is named.
+Task<Result<void>> get_many(Context context, Get request, std::vector<std::string> paths) {
+  if (request.prints_bytes())
+    co_return fail(
+        Code::kInvalid,
+        "standard output takes one file; for several, use dogfs cat or name a directory");
+  if (request.continues || request.offset || request.length)
+    co_return fail(Code::kInvalid,
+                   "--continue, --offset and --length are for single files; what is missing of a "
+                   "directory is fetched by: dogfs sync");
+  const std::string local = request.local();
+  const bool into = is_local_directory(local) || local.ends_with('/');
+  if (!into && paths.size() > 1)
+    co_return fail(Code::kNotFound, "{} is no directory to put several things into", local);
+  CO_TRY(dotted, co_await dotted_paths(context.client, request.sources()));
+  Transfers transfers(context, paths.size());
+  std::vector<FileCopy> files;
+  for (const std::string& path : paths) {
+    const auto found = co_await context.client.stat(path);
+    const bool by_name = into && path != "/" && !dotted.contains(path);
+    const std::string to = by_name ? below_local(local, last_name(path)) : local;
+    if (!found) {
+      transfers.failed(found.error());
+    } else if (found->attributes.kind == metadata::EntryKind::kFile) {
+      files.push_back({.local = to,
+                       .path = path,
+                       .bytes = found->attributes.length,
+                       .attributes = {.mode = found->attributes.inode.mode,
+                                      .modified = found->attributes.modified}});
+    } else if (!request.recursive) {
+      transfers.failed(
+          {Code::kPrecondition,
+           fmt::format("{} is a directory; to get all that is in it: dogfs get -r", path)});
+    } else {
+      const auto done = co_await get_tree(transfers, path, to);
+      if (!done) transfers.failed(done.error());
+    }
+  }
+  if (!files.empty()) co_await transfers.get(std::move(files));
+  transfers.tell("fetched");
+  co_return Result<void>();
+}
+
+Task<Result<void>> get(Context context, Get request) {
+  CO_TRY_VOID(check_local_path(request.local()));
+  CO_TRY(paths, co_await expand_paths(context.client, request.sources()));
+  if (paths.size() > 1) co_return co_await get_many(context, request, std::move(paths));
+  CO_TRY(found, co_await context.client.stat(paths[0]));
+  const bool tree = found.attributes.kind == metadata::EntryKind::kDirectory && request.recursive;
+  if (tree) co_return co_await get_many(context, request, std::move(paths));
+  co_return co_await get_one(context, request, paths[0], found.attributes);
+}
+
+template <class Request>
+std::shared_ptr<Request> add(CLI::App& app, Output& output, CLI::App*& command,
+                             const std::string& name, const std::string& what,
+                             Task<Result<void>> (*perform)(Context, Request)) {
+  auto request = std::make_shared<Request>();
+  command = app.add_subcommand(name, what);
+  output.add_json_option(*command);
+  add_cluster_option(*command, request->cluster);
+  command->callback([&output, request, perform] {
+    if (request->prints_bytes()) output.give_up_stdout();
+    run_command(output, request->cluster, [&](Env& env, nodes::Client& client) {
+      return perform({env, client, output}, *request);
+    });
+  });
+  return request;
+}
+
+void add_put(CLI::App& app, Output& output) {
+  CLI::App* command = nullptr;
+  const auto request = add(app, output, command, "put", "Store local files and directories", put);
+  command
+      ->add_option("LOCAL", request->local,
+                   "A file, or a pattern in quotes; - is standard input. Others may follow")
+      ->required();
+  command
+      ->add_option("PATH", request->others,
+                   "Where to; a file there is replaced. With a slash at its end: the directory")
+      ->required();
+  command->add_flag("-r,-R,--recursive", request->recursive,
+                    "Directories with all that is in them");
+  add_layout_options(*command, request->layout, "How its bytes become shards");
+  CLI::Option* const no_overwrite =
+      command->add_flag("--no-overwrite", request->no_overwrite, "Refuse when there is a file");
+  command->add_flag("--as-new", request->as_new,
+                    "Owner, mode and labels of a file that is replaced do not stay");
+  command->add_flag("--no-pack", request->no_pack,
+                    "Give it blocks of its own, however small it is");
+  CLI::Option* const version = command->add_option_function<std::string>(
+      "--if-version", [request](const std::string& text) { request->if_version = text; },
+      "Refuse unless the file there has this version, by stat");
+  version->excludes(no_overwrite);
+  CLI::Option* const continues =
+      command->add_flag("--continue", request->continues,
+                        "Keep what was stored when it is cut off, and go on there the next time");
+  continues->excludes(no_overwrite)->excludes(version);
+  command
+      ->add_option("--piece", request->piece_bytes,
+                   "With --continue: bytes that are lost at most when it is cut off")
+      ->transform(CLI::AsSizeValue(false))
+      ->needs(continues);
+}
+
+// The options that were added go to `offset` and `length`.
+void add_range(CLI::App& command, Get& request, CLI::Option*& offset, CLI::Option*& length) {
+  offset = command.add_option("--offset", request.offset, "First byte, as in 0 or 10MiB")
+               ->transform(CLI::AsSizeValue(false));
+  length = command
+               .add_option("--length", request.length,
+                           "So many bytes, or what there is of them; else all that follow")
+               ->transform(CLI::AsSizeValue(false));
+}
+
+void add_get(CLI::App& app, Output& output) {
+  CLI::App* command = nullptr;
+  const auto request =
+      add(app, output, command, "get", "Fetch files and directories of the cluster", get);
+  command
+      ->add_option("PATH", request->path,
+                   "A file, or a pattern in quotes. Others may follow, and then LOCAL")
+      ->required();
+  request->others = {"."};
+  command
+      ->add_option("LOCAL", request->others,
+                   "File or directory; - is standard output, and then JSON goes to stderr")
+      ->default_str(".");
+  command->add_flag("-r,-R,--recursive", request->recursive,
+                    "Directories with all that is in them");
+  CLI::Option* offset = nullptr;
+  CLI::Option* length = nullptr;
+  add_range(*command, *request, offset, length);
+  command
+      ->add_flag("--continue", request->continues,
+                 "Keep what came when it is cut off, and go on there the next time")
+      ->excludes(offset)
+      ->excludes(length);
+}
+
+}  // namespace
+
+void add_transfer_commands(CLI::App& app, Output& output) {
+  add_put(app, output);
+  add_get(app, output);
+  add_sync_command(app, output);
+}
+
+}  // namespace dogfs::tool

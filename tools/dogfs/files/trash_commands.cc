@@ -1,0 +1,324 @@
+#include "tools/dogfs/files/trash_commands.h"
+
+#include <algorithm>
+#include <iterator>
+#include <map>
+
+#include <unistd.h>
+
+#include "core/env/env.h"
+#include "core/namespace/trash_order.h"
+#include "tools/dogfs/cli/entry_text.h"
+#include "tools/dogfs/cli/quantity.h"
+#include "tools/dogfs/session/client_command.h"
+#include "tools/dogfs/transfer/file_transfer.h"
+#include "tools/dogfs/transfer/remote_files.h"
+#include "tools/dogfs/transfer/remote_path.h"
+
+namespace dogfs::tool {
+namespace {
+
+using metadata::ListEntry;
+
+struct TrashRequest {
+  std::string cluster;
+  std::vector<std::string> paths;
+  std::string time;
+  std::string to;
+  bool merge = false;
+};
+
+// What lies in the trash, the oldest first.
+Task<Result<std::vector<ListEntry>>> removed_entries(nodes::Client& client) {
+  std::vector<ListEntry> all;
+  DirectoryReader reader(client, std::string(kTrashPath));
+  while (!reader.at_end()) {
+    auto page = co_await reader.next();
+    if (!page && page.error().is(Code::kNotFound)) break;  // nothing was ever removed
+    if (!page) co_return fail(std::move(page).error());
+    std::ranges::move(*page, std::back_inserter(all));
+  }
+  std::ranges::sort(all, metadata::removed_before, &ListEntry::name);
+  co_return all;
+}
+
+// --- What there is ---
+
+void show_removed(Output& output, const ListEntry& entry) {
+  const std::string path = path_below(kTrashPath, entry.name);
+  Row row = entry_row(entry.attributes);
+  row.emplace_back("path", path);
+  if (entry.attributes.removed) {
+    row.emplace_back("was", entry.attributes.removed->path);
+    row.emplace_back("removed", utc(entry.attributes.removed->at));
+  }
+  show_row(output, row);
+  const bool directory = entry.attributes.kind == metadata::EntryKind::kDirectory;
+  output.line(fmt::format(
+      "{:<20}  {:>12}  {}", entry.attributes.removed ? utc(entry.attributes.removed->at) : "",
+      directory ? "-" : fmt::to_string(entry.attributes.length),
+      printable(entry.attributes.removed ? entry.attributes.removed->path : path)));
+}
+
+Task<Result<void>> show(Context context, TrashRequest) {
+  CO_TRY(status, co_await context.client.cluster_status());
+  CO_TRY(entries, co_await removed_entries(context.client));
+  for (const auto& entry : entries) show_removed(context.output, entry);
+  const uint64_t kept = status.settings.trash_seconds;
+  context.output.line(
+      kept == 0 ? "what is removed is not kept; to keep it: dogfs trash 30d"
+                : fmt::format("{}what is removed is kept for {}; to have it back: dogfs trash "
+                              "restore PATH",
+                              entries.empty() ? "the trash is empty; " : "", long_age(kept)));
+  co_return Result<void>();
+}
+
+// --- How long it is kept ---
+
+// So many are removed for good once the trash keeps things no longer than that.
+uint64_t count_older(const std::vector<ListEntry>& entries, uint64_t seconds, WallTime now) {
+  return static_cast<uint64_t>(std::ranges::count_if(entries, [&](const ListEntry& entry) {
+    if (!entry.attributes.removed) return seconds == 0;
+    const int64_t since = now.nanoseconds - entry.attributes.removed->at.nanoseconds;
+    return static_cast<uint64_t>(std::max<int64_t>(since, 0)) / 1'000'000'000 >= seconds;
+  }));
+}
+
+std::string entries_text(uint64_t count) {
+  return fmt::format("{} {}", count, count == 1 ? "entry" : "entries");
+}
+
+// At the prompt of a shell, which makes every command the leader of a group. Those of a script are
+// in the script's.
+bool is_typed() { return ::isatty(STDIN_FILENO) == 1 && ::getpgrp() == ::getpid(); }
+
+// A script may mean seconds by a number alone, which is what it always meant. A person who writes
+// `dogfs trash 30` rather means days.
+Result<void> check_meant(const TrashRequest& request, uint64_t seconds, uint64_t dropped) {
+  const bool number = request.time.find_first_not_of("0123456789") == std::string::npos;
+  if (!number || seconds == 0 || dropped == 0 || !is_typed()) return {};
+  return fail(
+      Code::kPrecondition,
+      "{0} without a unit are seconds, and {1} in the trash would be removed for good. Write "
+      "{0}d for days, or {0}s if you mean it",
+      request.time, entries_text(dropped));
+}
+
+Task<Result<void>> set(Context context, TrashRequest request) {
+  if (request.time == "empty")
+    co_return fail(Code::kInvalid,
+                   "'empty' is not a time; to empty the trash: dogfs rm -r /.trash");
+  if (request.time == "ls")
+    co_return fail(Code::kInvalid, "'ls' is not a time; to see the trash: dogfs trash list");
+  CO_TRY(seconds, parse_age(request.time, 's'));
+  CO_TRY(status, co_await context.client.cluster_status());
+  uint64_t dropped = 0;
+  if (seconds < status.settings.trash_seconds) {
+    CO_TRY(entries, co_await removed_entries(context.client));
+    dropped = count_older(entries, seconds, context.env.wall_now());
+  }
+  CO_TRY_VOID(check_meant(request, seconds, dropped));
+  CO_TRY_VOID(co_await context.client.set_trash(seconds));
+  show_row(context.output, {{"trash_seconds", seconds}, {"dropped", dropped}});
+  context.output.line(
+      fmt::format("from now on, what is removed is {}{}",
+                  seconds == 0 ? "not kept" : "kept for " + long_age(seconds),
+                  dropped == 0 ? ""
+                               : fmt::format("; {} in the trash {} now removed for good",
+                                             entries_text(dropped), dropped == 1 ? "is" : "are")));
+  co_return Result<void>();
+}
+
+Task<Result<void>> set_or_show(Context context, TrashRequest request) {
+  return request.time.empty() ? show(context, std::move(request))
+                              : set(context, std::move(request));
+}
+
+// --- Back to where it was ---
+
+struct Return {
+  std::string from;  // in the trash
+  std::string to;
+};
+
+bool is_below(std::string_view path, std::string_view directory) {
+  return path.starts_with(directory) && path.substr(directory.size()).starts_with('/');
+}
+
+// Of a part of a removed directory: those above it are made like their twins in the trash.
+Task<Result<void>> make_parents(nodes::Client& client, Return what) {
+  const Return above{.from = parent_path(what.from), .to = parent_path(what.to)};
+  if (!is_below(above.from, kTrashPath) || above.to == "/")
+    co_return co_await make_directory_like(client, above.to, {});
+  if (co_await client.attributes(above.to)) co_return Result<void>();
+  CO_TRY_VOID(co_await make_parents(client, above));
+  CO_TRY(removed, co_await client.attributes(above.from));
+  co_return co_await make_directory_like(client, above.to, std::move(removed.inode));
+}
+
+Task<bool> are_directories(nodes::Client& client, Return what) {
+  for (const std::string& path : {what.from, what.to}) {
+    const auto found = co_await client.attributes(path);
+    if (!found || found->kind != metadata::EntryKind::kDirectory) co_return false;
+  }
+  co_return true;
+}
+
+Task<Result<void>> put_back(Context context, Return what, bool merge);
+
+// Each entry goes back by itself. What cannot stays in the trash, with its directory.
+Task<Result<void>> merge_back(Context context, Return what) {
+  Result<void> failed;
+  DirectoryReader reader(context.client, what.from);
+  while (!reader.at_end()) {
+    CO_TRY(page, co_await reader.next());
+    for (const ListEntry& entry : page) {
+      auto done = co_await put_back(
+          context, {path_below(what.from, entry.name), path_below(what.to, entry.name)}, true);
+      if (done) continue;
+      if (done.error().is(Code::kUnavailable)) co_return done;
+      if (!failed) context.output.error(failed.error());
+      failed = std::move(done);
+    }
+  }
+  if (failed) CO_TRY_VOID(co_await context.client.remove(what.from, false, true));
+  co_return failed;
+}
+
+Task<Result<void>> put_back(Context context, Return what, bool merge) {
+  auto moved = co_await context.client.rename(what.from, what.to, true);
+  if (!moved && moved.error().is(Code::kExists)) {
+    const bool directories = co_await are_directories(context.client, what);
+    if (directories && merge) co_return co_await merge_back(context, what);
+    co_return fail(Code::kExists,
+                   "{} is there already; to have the removed one beside it, name another place: "
+                   "dogfs trash restore {} --to PATH{}",
+                   what.to, what.from, directories ? "; or join the two with --merge" : "");
+  }
+  if (!moved) co_return fail(std::move(moved).error());
+  show_row(context.output, {{"restored", what.to}, {"from", what.from}});
+  context.output.line(printable(what.to));
+  co_return Result<void>();
+}
+
+// What lay in the trash when the command began.
+class Contents {
+ public:
+  Contents(Context context, std::vector<ListEntry> entries, bool merge)
+      : context_(context), entries_(std::move(entries)), merge_(merge) {}
+
+  Task<Result<void>> restore(std::string typed) {
+    CO_TRY(path, remote_path(typed));
+    CO_TRY(found, co_await find(path));
+    Result<void> failed;
+    for (auto& what : found) {
+      auto done = co_await make_parents(context_.client, what);
+      if (done) done = co_await put_back(context_, std::move(what), merge_);
+      if (done) continue;
+      if (!failed) context_.output.error(failed.error());
+      failed = std::move(done);
+    }
+    co_return failed;
+  }
+
+  // Also what the trash does not know the place of.
+  Task<Result<void>> restore_to(std::string typed, std::string place) {
+    CO_TRY(path, remote_path(typed));
+    CO_TRY(to, remote_destination(place, path));
+    Return what{.from = path, .to = to};
+    if (!is_below(path, kTrashPath)) {
+      CO_TRY(found, co_await find(path));
+      if (found.size() != 1)
+        co_return fail(Code::kInvalid, "--to names the place of one path; {} stands for {}", path,
+                       found.size());
+      what.from = found[0].from;
+    }
+    CO_TRY_VOID(co_await make_directory_like(context_.client, parent_path(to), {}));
+    co_return co_await put_back(context_, std::move(what), merge_);
+  }
+
+ private:
+  // By the path of before, or that in the trash. What was removed with its directory is in that.
+  Task<Result<std::vector<Return>>> find(std::string path) {
+    for (size_t i = entries_.size(); i > 0; --i) {
+      const auto& entry = entries_[i - 1];
+      const std::string place = path_below(kTrashPath, entry.name);
+      if (path == place && !entry.attributes.removed)
+        co_return fail(Code::kNotFound,
+                       "it is not known where {} was before; name a place with --to PATH", path);
+      if (!entry.attributes.removed) continue;
+      if (path == place || path == entry.attributes.removed->path)
+        co_return std::vector<Return>{{place, entry.attributes.removed->path}};
+      if (!is_below(path, entry.attributes.removed->path)) continue;
+      const std::string inside = place + path.substr(entry.attributes.removed->path.size());
+      if (co_await context_.client.stat(inside)) co_return std::vector<Return>{{inside, path}};
+    }
+    CO_TRY(found, co_await matching(path));
+    if (found.empty())
+      co_return fail(Code::kNotFound, "{} is not in the trash; to see what is: dogfs trash", path);
+    co_return found;
+  }
+
+  // The last removed one of each path that the pattern stands for, in removed directories too.
+  Task<Result<std::vector<Return>>> matching(std::string pattern) {
+    std::map<std::string, std::string> places;  // by the path of before
+    for (const auto& entry : entries_) {
+      if (!entry.attributes.removed) continue;
+      const std::string top = path_below(kTrashPath, entry.name);
+      const auto look = [&, top_before = entry.attributes.removed->path](const std::string& place) {
+        const std::string before = top_before + place.substr(top.size());
+        if (matches_path(pattern, before)) places[before] = place;
+        return may_match_below(pattern, before);
+      };
+      if (!look(top) || entry.attributes.kind != metadata::EntryKind::kDirectory) continue;
+      auto walked = co_await walk(context_.client, top, [&](const Visited& below) -> Result<bool> {
+        return look(below.path);
+      });
+      if (!walked && !walked.error().is(Code::kNotFound)) co_return fail(walked.error());
+    }
+    std::vector<Return> found;
+    found.reserve(places.size());
+    for (const auto& [before, place] : places) found.push_back({place, before});
+    co_return found;
+  }
+
+  const Context context_;
+  const std::vector<ListEntry> entries_;
+  const bool merge_;
+};
+
+Task<Result<void>> restore(Context context, TrashRequest request) {
+  CO_TRY(entries, co_await removed_entries(context.client));
+  Contents contents(context, std::move(entries), request.merge);
+  if (!request.to.empty() && request.paths.size() != 1)
+    co_return fail(Code::kInvalid, "--to names the place of one path, and {} are given",
+                   request.paths.size());
+  if (!request.to.empty()) co_return co_await contents.restore_to(request.paths[0], request.to);
+  co_return co_await for_all(context.output, request.paths, [&contents](std::string typed) {
+    return contents.restore(std::move(typed));
+  });
+}
+
+}  // namespace
+
+void add_trash_commands(CLI::App& app, Output& output) {
+  auto trash = add_client_command(
+      app, output, "trash", "Show what was removed, and set how long it is kept", set_or_show);
+  trash.command.may_have_subcommand().option(
+      "SECONDS", trash.request->time,
+      "How long, as in 12h or 30d; a number alone: seconds; 0: not at all");
+
+  (void)add_client_command(trash.command.app(), output, "list", "Show what was removed", show);
+
+  auto back =
+      add_client_command(trash.command.app(), output, "restore",
+                         "Put removed files and directories back to where they were", restore);
+  back.command
+      .arguments("PATH", back.request->paths, "Where they were, also patterns in quotes: '/logs/*'")
+      .flag("--merge", back.request->merge,
+            "Put the entries of a directory into one that is there; no file is replaced")
+      .option("--to", back.request->to,
+              "Another place for a single one. With a slash at its end: into it");
+}
+
+}  // namespace dogfs::tool

@@ -1,0 +1,103 @@
+#include "tools/dogfs/local_cluster/local_gateway.h"
+
+#include <chrono>
+#include <csignal>
+#include <fstream>
+#include <thread>
+#include <tuple>
+
+#include "tools/dogfs/cli/companion.h"
+#include "tools/dogfs/cli/system_error.h"
+#include "tools/dogfs/cli/text_file.h"
+#include "tools/dogfs/local_cluster/port.h"
+#include "tools/dogfs/local_cluster/root_key.h"
+#include "tools/dogfs/local_cluster/server_process.h"
+
+namespace dogfs::tool {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr uint16_t kPort = 9000;  // where such gateways usually are
+constexpr Duration kServesWithin = 20s;
+constexpr Duration kStopsWithin = 10s;
+constexpr auto kLookAgain = std::chrono::milliseconds(20);
+
+fs::path home_of(const LocalCluster& cluster) { return cluster.directory() / "gateway"; }
+
+// Kept, so that clients find it again.
+Result<Address> address_in(const fs::path& home, PortAllocator& ports) {
+  std::ifstream file(home / "address");
+  std::string text;
+  if (std::getline(file, text)) return Address::parse(text);
+  uint16_t port = kPort;
+  if (!port_is_free(port)) {
+    TRY(free, ports.take(1));
+    port = free.front();
+  }
+  Address address{"127.0.0.1", port};
+  TRY_VOID(replace_file(home / "address", address.to_string() + '\n'));
+  return address;
+}
+
+Result<void> wait_until_serving(const ServerProcess& process, const Address& address) {
+  for (Duration waited{}; waited < kServesWithin; waited += kLookAgain) {
+    if (!process.running())
+      return fail(Code::kIo, "the gateway ended; the end of its log:\n{}", process.log_tail());
+    if (port_answers(address.port)) return {};
+    std::this_thread::sleep_for(kLookAgain);
+  }
+  return fail(Code::kDeadline, "the gateway runs, but does not listen on {}", address.to_string());
+}
+
+}  // namespace
+
+bool has_gateway(const LocalCluster& cluster) {
+  std::error_code error;
+  return fs::exists(home_of(cluster), error);
+}
+
+Result<LocalGateway> start_gateway(const LocalCluster& cluster) {
+  const fs::path home = home_of(cluster);
+  std::error_code error;
+  fs::create_directories(home, error);
+  if (error) return fail_errno(error.value(), fmt::format("cannot make {}", home.string()));
+  PortAllocator ports;  // kept until it listens, or two gateways could both find kPort free
+  TRY(address, address_in(home, ports));
+  TRY(root, read_root_key(home / "root-key.json"));
+  ServerProcess process(home);
+  if (!process.running()) {
+    if (const auto vacated = wait_until_vacated("the gateway", address); !vacated)
+      return fail(vacated.error().code, "{}, or write another address into {}",
+                  vacated.error().message, (home / "address").string());
+    TRY(program, server_program());
+    TRY_VOID(process.start(program,
+                           {"gateway", "--cluster", cluster.directory().string(), "--listen",
+                            address.to_string(), "--root-key", (home / "root-key.json").string(),
+                            "--audit-log", (home / "audit.log").string()}));
+  }
+  TRY_VOID(wait_until_serving(process, address));
+  return LocalGateway{address, root.key};
+}
+
+Result<bool> stop_gateway(const LocalCluster& cluster) {
+  ServerProcess process(home_of(cluster));
+  if (!process.running()) return false;
+  TRY_VOID(process.signal(SIGTERM));
+  if (process.wait_until_gone(kStopsWithin)) return true;
+  std::ignore = process.signal(SIGKILL);  // it may have ended just now
+  TRY_VOID(process.wait_until_gone(kStopsWithin));
+  return true;
+}
+
+Result<void> forget_gateway(const fs::path& directory) {
+  const fs::path home = directory / "gateway";
+  std::error_code error;
+  if (!fs::exists(home, error)) return {};
+  TRY_VOID(ServerProcess(home).forget());
+  fs::remove(home / "address", error);
+  if (error) return fail_errno(error.value(), (home / "address").string());
+  return {};
+}
+
+}  // namespace dogfs::tool

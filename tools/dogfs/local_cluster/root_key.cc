@@ -1,0 +1,67 @@
+#include "tools/dogfs/local_cluster/root_key.h"
+
+#include <fstream>
+#include <random>
+
+#include <nlohmann/json.hpp>
+#include <sys/stat.h>
+
+#include "tools/dogfs/cli/system_error.h"
+#include "tools/dogfs/cli/text_file.h"
+
+namespace dogfs::tool {
+namespace {
+
+namespace fs = std::filesystem;
+using nlohmann::json;
+
+// Of the same form as those of AWS: clients and their configuration files take nothing else for
+// granted.
+constexpr size_t kIdLength = 20;
+constexpr size_t kSecretLength = 40;
+constexpr std::string_view kUpper = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
+constexpr std::string_view kAny =
+    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+
+// From the kernel, by std::random_device.
+std::string drawn(size_t length, std::string_view letters) {
+  std::random_device device;
+  std::string out;
+  while (out.size() < length) out += letters[device() % letters.size()];
+  return out;
+}
+static_assert(kUpper.size() == 32 && kAny.size() == 64, "no letter is more frequent than another");
+
+Result<RootKey> make_key(const fs::path& file) {
+  RootKey root{.key = {.id = drawn(kIdLength, kUpper), .secret = drawn(kSecretLength, kAny)},
+               .made = true};
+  const json text{{"access_key", root.key.id}, {"secret_key", root.key.secret}};
+  const mode_t before = ::umask(S_IRWXG | S_IRWXO);
+  const auto written = replace_file(file, text.dump(2) + '\n');
+  ::umask(before);
+  if (!written) return fail(written.error());
+  return root;
+}
+
+}  // namespace
+
+Result<RootKey> read_root_key(const fs::path& path) {
+  std::error_code error;
+  if (!fs::exists(path, error) && !error) return make_key(path);
+  std::ifstream file(path);
+  if (!file) return fail_errno(errno, fmt::format("cannot read the root key {}", path.string()));
+  const json text = json::parse(file, nullptr, false);
+  const auto member = [&](const char* name) {
+    return text.is_object() && text.contains(name) && text.at(name).is_string()
+               ? text.at(name).get<std::string>()
+               : std::string();
+  };
+  RootKey root{.key = {.id = member("access_key"), .secret = member("secret_key")}};
+  if (!root.key.id.empty() && !root.key.secret.empty()) return root;
+  return fail(Code::kInvalid,
+              "{} holds no key; it has to look like {{\"access_key\": \"...\", \"secret_key\": "
+              "\"...\"}}. Without the file a new key is made",
+              path.string());
+}
+
+}  // namespace dogfs::tool

@@ -1,0 +1,203 @@
+#include "tools/dogfs/recovery/rescue_command.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <fstream>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <fcntl.h>
+#include <nlohmann/json.hpp>
+#include <unistd.h>
+
+#include "core/base/error.h"
+#include "tools/dogfs/cli/command.h"
+#include "tools/dogfs/cli/output.h"
+#include "tools/dogfs/cli/system_error.h"
+#include "tools/dogfs/recovery/rescue.h"
+
+namespace dogfs::tool {
+namespace {
+
+namespace fs = std::filesystem;
+
+struct RescueRequest {
+  std::vector<std::string> sources;
+  std::string into;
+};
+
+// The files that come out of it. A file gets the newest blocks that were written for it; what lies
+// below these is kept as a block of its own, and so is what no file is known for.
+class RescuedFiles {
+ public:
+  explicit RescuedFiles(fs::path directory) : directory_(std::move(directory)) {}
+
+  Result<void> make() const {
+    std::error_code error;
+    if (fs::exists(directory_, error) && !fs::is_empty(directory_, error))
+      return fail(Code::kExists, "{} is not empty; name a new directory", directory_.string());
+    for (const char* name : {"files", "blocks"}) {
+      fs::create_directories(directory_ / name, error);
+      if (error) return fail(Code::kIo, "{}: {}", (directory_ / name).string(), error.message());
+    }
+    return {};
+  }
+
+  Result<void> begin(const RescuedBlock& block) {
+    const ec::ByteRange range{block.file_offset, block.length};
+    const auto known = files_.find(block.file);
+    const bool covered =
+        known != files_.end() && std::ranges::any_of(known->second.there, [&](ec::ByteRange other) {
+          return other.offset < range.end() && range.offset < other.end();
+        });
+    in_file_ = block.file && !covered;
+    if (in_file_) files_[block.file].there.push_back(range);
+    path_ = in_file_ ? path_of(block.file) : directory_ / "blocks" / hex(block.block.value);
+    offset_ = in_file_ ? block.file_offset : 0;
+    // Opened for reading too, it is not cut.
+    if (!fs::exists(path_)) std::ofstream(path_, std::ios::binary).flush();
+    out_ = std::fstream(path_, std::ios::binary | std::ios::in | std::ios::out);
+    if (!out_) return fail(Code::kIo, "{} cannot be written", path_.string());
+    return {};
+  }
+
+  Result<void> write(uint64_t offset, ByteView bytes) {
+    out_.seekp(static_cast<std::streamoff>(offset_ + offset));
+    out_.write(reinterpret_cast<const char*>(bytes.data()),
+               static_cast<std::streamsize>(bytes.size()));
+    if (out_) return {};
+    return fail(Code::kIo, "{} cannot be written; is the disk full?", path_.string());
+  }
+
+  Result<void> end(const RescuedBlock& block) {
+    out_.close();
+    if (!out_) return fail(Code::kIo, "{} cannot be written; is the disk full?", path_.string());
+    single_blocks_ += !in_file_;
+    if (block.missing.empty()) return {};
+    if (in_file_)
+      files_[block.file].damaged = true;
+    else
+      fs::rename(path_, path_.string() + ".incomplete");
+    return {};
+  }
+
+  // Files with gaps are called so. Gives the number of those.
+  size_t finish(Output& output) {
+    size_t incomplete = 0;
+    for (auto& [id, file] : files_) {
+      std::ranges::sort(file.there, {}, &ec::ByteRange::offset);
+      uint64_t end = 0;
+      bool whole = !file.damaged;
+      for (const ec::ByteRange& range : file.there) {
+        whole = whole && range.offset == end;
+        end = range.end();
+      }
+      fs::path path = path_of(id);
+      if (!whole) {
+        fs::rename(path, path.string() + ".incomplete");
+        path += ".incomplete";
+        ++incomplete;
+      }
+      output.object({{"path", path.string()}, {"bytes", end}, {"whole", whole}});
+      output.line(fmt::format("{}: {} bytes{}", path.string(), end, whole ? "" : ", with gaps"));
+    }
+    if (single_blocks_ > 0)
+      output.line(fmt::format(
+          "{}: {} more, whose file is not known: small files, appends and older contents",
+          (directory_ / "blocks").string(), single_blocks_));
+    return incomplete;
+  }
+  size_t count() const { return files_.size(); }
+
+  // All of it is on the disk.
+  Result<void> sync() const {
+    const int directory = ::open(directory_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    const bool synced = directory >= 0 && ::syncfs(directory) == 0;
+    const int code = errno;
+    if (directory >= 0) ::close(directory);
+    if (synced) return {};
+    return fail_errno(code, directory_.string());
+  }
+
+ private:
+  struct File {
+    std::vector<ec::ByteRange> there;
+    bool damaged = false;
+  };
+  static std::string hex(uint64_t id) { return fmt::format("{:016x}", id); }
+  fs::path path_of(InodeId file) const { return directory_ / "files" / hex(file.value); }
+
+  const fs::path directory_;
+  std::map<InodeId, File> files_;
+  size_t single_blocks_ = 0;
+  // Of the block that is written.
+  std::fstream out_;
+  fs::path path_;
+  uint64_t offset_ = 0;
+  bool in_file_ = false;
+};
+
+void tell_trouble(Output& output, BlockId block, const std::string& what) {
+  output.object({{"block", fmt::format("{:016x}", block.value)}, {"trouble", what}});
+  output.line(fmt::format("block {:016x}: {}", block.value, what));
+}
+
+Result<void> rescue(Output& output, const RescueRequest& request) {
+  if (request.into.empty())
+    return fail(Code::kInvalid, "say where the files are to go: --into DIRECTORY");
+  TRY(blocks, find_blocks(request.sources));
+  RescuedFiles files(request.into);
+  TRY_VOID(files.make());
+  size_t lost = 0, damaged = 0;
+  for (const auto& [id, found] : blocks) {
+    const auto rescued = rescue_block(
+        id, found, [&](const RescuedBlock& block) { return files.begin(block); },
+        [&](uint64_t offset, ByteView bytes) { return files.write(offset, bytes); });
+    if (rescued) {
+      TRY_VOID(files.end(*rescued));
+      damaged += !rescued->missing.empty();
+      if (!rescued->missing.empty())
+        tell_trouble(
+            output, id,
+            fmt::format("{} pieces are lost: {}", rescued->missing.size(), rescued->trouble));
+      continue;
+    }
+    if (!rescued.error().is(Code::kCorrupt)) return fail(rescued.error());
+    ++lost;
+    tell_trouble(output, id, "lost: " + rescued.error().message);
+  }
+  const size_t incomplete = files.finish(output);
+  TRY_VOID(files.sync());
+  output.object({{"files", files.count()},
+                 {"files_incomplete", incomplete},
+                 {"blocks", blocks.size()},
+                 {"blocks_damaged", damaged},
+                 {"blocks_lost", lost}});
+  output.line(
+      fmt::format("{} files in {}, {} of them with gaps; of {} blocks {} are lost and {} "
+                  "damaged",
+                  files.count(), request.into, incomplete, blocks.size(), lost, damaged));
+  if (incomplete + lost + damaged > 0) output.set_exit_code(exit_code(Code::kCorrupt));
+  return {};
+}
+
+}  // namespace
+
+void add_rescue_command(CLI::App& admin, Output& output) {
+  const auto request = std::make_shared<RescueRequest>();
+  Command command(admin, "rescue",
+                  "Bring back the bytes of files from chunk servers' data directories alone, when "
+                  "all metadata are lost; names are not in there");
+  output.add_json_option(command.app());
+  command
+      .arguments("DIRECTORY", request->sources,
+                 "Data directories of chunk servers, or what holds them; they are only read")
+      .option("--into", request->into, "A new directory for the files")
+      .on_run([&output, request] {
+        if (const auto rescued = rescue(output, *request); !rescued) output.error(rescued.error());
+      });
+}
+
+}  // namespace dogfs::tool

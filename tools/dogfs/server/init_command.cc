@@ -1,0 +1,110 @@
+#include "tools/dogfs/server/init_command.h"
+
+#include <memory>
+#include <string>
+
+#include <CLI/CLI.hpp>
+#include <nlohmann/json.hpp>
+
+#include "core/env/nursery.h"
+#include "core/placement/policy.h"
+#include "nodes/client/group_admin.h"
+#include "tools/dogfs/cli/output.h"
+#include "tools/dogfs/server/server_flags.h"
+#include "tools/dogfs/session/client_session.h"
+
+namespace dogfs::tool {
+namespace {
+
+constexpr Duration kStartsLimit = std::chrono::seconds(5);
+constexpr Duration kLeadsLimit = std::chrono::seconds(20);
+constexpr Duration kLookEvery = std::chrono::milliseconds(100);
+
+struct Founding {
+  Address address;
+  std::string policy;
+  ClusterId cluster;
+};
+
+Result<Founding> parse(const std::string& address, const std::string& policy,
+                       const std::string& cluster) {
+  Founding founding{.address = {}, .policy = policy, .cluster = {}};
+  TRY(server, Address::parse(address));
+  founding.address = server;
+  if (!policy.empty()) TRY_VOID(placement::Policy::parse(policy));
+  if (!cluster.empty()) {
+    TRY(id, parse_cluster_id(cluster));
+    founding.cluster = id;
+  }
+  return founding;
+}
+
+// The server may have been started a moment ago.
+Task<Result<std::vector<std::string>>> begin(Env& env, nodes::GroupAdmin& admin,
+                                             Founding founding) {
+  const Instant end = env.now() + kStartsLimit;
+  for (;;) {
+    auto plan = co_await admin.found(founding.policy, founding.cluster);
+    if (plan || !plan.error().is(Code::kUnavailable)) co_return plan;
+    if (env.now() >= end)
+      co_return fail(Code::kUnavailable,
+                     "no metadata server answers at {}: start it there, with --join ({})",
+                     founding.address.to_string(), plan.error().message);
+    co_await env.sleep(kLookEvery);
+  }
+}
+
+// Returns when the cluster works.
+Task<> found(Env& env, Nursery& children, nodes::GroupAdmin& admin, Output& output,
+             Founding founding, Result<void>& result) {
+  children.spawn(admin.run());
+  const auto plan = co_await begin(env, admin, founding);
+  if (!plan) {
+    result = fail(plan.error());
+    co_return;
+  }
+  output.object({{"plan", *plan}});
+  for (const auto& line : *plan) output.line(line);
+  const Instant end = env.now() + kLeadsLimit;
+  while (env.now() < end) {
+    if (co_await admin.view()) co_return;
+    co_await env.sleep(kLookEvery);
+  }
+  result = fail(Code::kUnavailable, "it was founded, but does not lead yet; see the log of {}",
+                founding.address.to_string());
+}
+
+Task<Result<void>> init(Env& env, Output& output, Founding founding) {
+  nodes::GroupAdmin admin(env, {founding.address}, {});
+  Result<void> result;
+  co_await nursery(env, [&](Nursery& children) {
+    return found(env, children, admin, output, founding, result);
+  });
+  co_return result;
+}
+
+}  // namespace
+
+void add_init_command(CLI::App& admin, Output& output) {
+  struct InitRequest {
+    std::string address, policy, cluster;
+  };
+  CLI::App& command = *admin.add_subcommand(
+      "init", "Found a new cluster on a metadata server that was started with --join");
+  const auto request = std::make_shared<InitRequest>();
+  output.add_json_option(command);
+  command.add_option("ADDRESS", request->address, "host:port of one of the metadata servers")
+      ->required();
+  command.add_option("--policy", request->policy,
+                     "Policy of the cluster: rs-k-m or rep-N; else that of the server's command");
+  command.add_option("--cluster-id", request->cluster,
+                     "Id of the new cluster, to import the names of a lost one of that id");
+  command.callback([&output, request] {
+    const auto founding = parse(request->address, request->policy, request->cluster);
+    if (!founding) return output.error(founding.error());
+    run_command(output, request->address,
+                [&](Env& env, nodes::Client&) { return init(env, output, *founding); });
+  });
+}
+
+}  // namespace dogfs::tool

@@ -1,0 +1,291 @@
+#include "tools/dogfs/server/server_flags.h"
+
+#include <algorithm>
+#include <charconv>
+#include <filesystem>
+
+#include <CLI/CLI.hpp>
+#include <arpa/inet.h>
+
+#include "core/base/limits.h"
+#include "core/chunk/store_identity.h"
+#include "core/namespace/path.h"
+#include "nodes/data_directory.h"
+#include "nodes/metadata/directory_check.h"
+#include "nodes/metadata/entrance.h"
+#include "nodes/metadata/peer_file.h"
+#include "tools/dogfs/cli/quantity.h"
+#include "tools/dogfs/cli/system_error.h"
+#include "tools/dogfs/server/server_config.h"
+#include "tools/dogfs/server/service_notice.h"
+
+namespace dogfs::tool {
+namespace {
+
+void add_common_flags(CLI::App& command, ServerFlags& flags) {
+  command.add_option("--config", flags.config,
+                     "server.json of this server, instead of all other flags but those of logs");
+  command.add_option("--log-level", flags.log_level,
+                     "What the log is told: debug, info, warning or error (info)");
+  command
+      .add_option("--join", flags.join, "Metadata servers of the cluster, host:port[,host:port]")
+      ->delimiter(',');
+  command.add_option("--name", flags.name, "Name of this server, else its kind and id");
+  command.add_option("--listen", flags.listen, "host:port to serve on");
+  command.add_option("--advertise", flags.advertise,
+                     "host:port at which others reach it, else that of --listen");
+  command
+      .add_option("--data", flags.data,
+                  "Data directory; made if it is missing. A chunk server may have several, one for "
+                  "each disk")
+      ->allow_extra_args(false);
+}
+
+Result<void> check(const ServerFlags& flags, bool metadata) {
+  if (flags.listen.empty() || flags.data.empty())
+    return fail(
+        Code::kInvalid,
+        "give --listen and --data, or --config: where it serves and where it keeps its data");
+  if (flags.bootstrap == !flags.join.empty())
+    return fail(Code::kInvalid, "give {}--join", metadata ? "one of --bootstrap and " : "");
+  if (metadata && flags.data.size() > 1)
+    return fail(Code::kInvalid, "a metadata server has one --data; {} were given",
+                flags.data.size());
+  if (flags.data.size() > chunk::kDisksMax)
+    return fail(Code::kInvalid, "{} data directories; at most {}", flags.data.size(),
+                chunk::kDisksMax);
+  if (metadata && (flags.id == 0 || flags.id >= limits::kFirstAssignedNode))
+    return fail(Code::kInvalid, "give --id, a number from 1 to {}", limits::kFirstAssignedNode - 1);
+  if (!flags.bootstrap && !flags.cluster_id.empty())
+    return fail(Code::kInvalid, "--cluster-id goes with --bootstrap");
+  if (!metadata && flags.name.empty()) return fail(Code::kInvalid, "give --name");
+  return {};
+}
+
+// The shell takes quotes away; a file of variables, as docker reads it, keeps them.
+Result<void> check_unquoted(const char* option, const std::string& text) {
+  const bool quoted = text.size() > 1 && text.front() == text.back() &&
+                      (text.front() == '"' || text.front() == '\'');
+  if (!quoted) return {};
+  return fail(Code::kInvalid,
+              "{} {} begins and ends with quotes, which would be a part of it; "
+              "write it without them",
+              option, text);
+}
+
+// The cluster refuses such a name, too, but later.
+Result<void> check_printable(const std::string& name) {
+  constexpr size_t kNameBytesMax = 255;
+  const auto wrong = std::ranges::find_if(name, [](char c) { return c <= ' ' || c >= 0x7f; });
+  if (wrong == name.end() && name.size() <= kNameBytesMax) return {};
+  std::string why = fmt::format("has {} characters", name.size());
+  if (wrong != name.end())
+    why = *wrong == ' '
+              ? "has a space in it"
+              : fmt::format("has the character \\x{:02x} in it", static_cast<uint8_t>(*wrong));
+  return fail(Code::kInvalid,
+              "--name {} {}; a name has 1 to {} printable ASCII characters, and no spaces",
+              metadata::shown(name), why, kNameBytesMax);
+}
+
+// Of a new server: one that has its data under such a name goes on.
+Result<void> check_names(const ServerFlags& flags, const std::string& name) {
+  std::error_code error;
+  for (const auto& directory : flags.data)
+    if (std::filesystem::exists(std::filesystem::path(directory) / "identity", error)) return {};
+  TRY_VOID(check_unquoted("--name", name));
+  for (const auto& directory : flags.data) TRY_VOID(check_unquoted("--data", directory));
+  return check_printable(name);
+}
+
+// It is written down for all others, who would reach themselves.
+Result<void> check_reachable(const Address& advertise) {
+  in_addr address{};
+  const bool zero = ::inet_aton(advertise.host.c_str(), &address) != 0 && address.s_addr == 0;
+  const bool anywhere = zero || advertise.host == "::";
+  if (!anywhere && advertise.port != 0) return {};
+  return fail(Code::kInvalid, "others cannot reach {}; give --advertise with this host's address",
+              advertise.to_string());
+}
+
+Result<void> make_directory(const std::string& path) {
+  std::error_code error;
+  std::filesystem::create_directories(path, error);
+  if (error)
+    return fail_errno(error.value(), fmt::format("cannot make the data directory {}", path));
+  return {};
+}
+
+Result<void> check_repair_settings(const ServerConfig& config) {
+  constexpr uint64_t kSecondsMax = uint64_t{10} * 365 * 24 * 3600;
+  if (std::max({config.suspect_after_seconds, config.dead_after_seconds,
+                config.rebuild_after_seconds}) > kSecondsMax)
+    return fail(Code::kInvalid,
+                "--suspect-after, --dead-after and --rebuild-after can be ten years at most");
+  const nodes::LivenessOptions times = config.metadata_options().liveness;
+  if (times.suspect_after < 1s)
+    return fail(Code::kInvalid,
+                "--suspect-after must be at least 1s: heartbeats come twice a second");
+  if (times.dead_after <= times.suspect_after)
+    return fail(Code::kInvalid, "--dead-after ({} ms) must be longer than --suspect-after ({} ms)",
+                to_ms(times.dead_after), to_ms(times.suspect_after));
+  if (config.repair_bytes_per_second == 0u)
+    return fail(
+        Code::kInvalid,
+        "repair_bytes_per_second is 0, so nothing would be repaired; leave it out, or raise it");
+  return {};
+}
+
+Result<ServerConfig> config_of_flags(const ServerFlags& flags, bool metadata) {
+  TRY_VOID(check(flags, metadata));
+  ServerConfig config;
+  config.id = NodeId(flags.id);
+  config.name = flags.name.empty() ? fmt::format("meta-{}", flags.id) : flags.name;
+  TRY_VOID(check_names(flags, config.name));
+  config.data_directory = flags.data.front();
+  config.more_directories.assign(flags.data.begin() + 1, flags.data.end());
+  config.replace_lost = flags.replace_lost;
+  config.bootstraps = flags.bootstrap;
+  if (flags.scrub_kib) config.scrub_bytes_per_second = *flags.scrub_kib * limits::kKiB;
+  config.zone = flags.zone;
+  config.lease_drift_percent = flags.lease_drift_percent;
+  for (const auto& [text, time] : {std::pair(flags.rebuild_after, &config.rebuild_after_seconds),
+                                   std::pair(flags.suspect_after, &config.suspect_after_seconds),
+                                   std::pair(flags.dead_after, &config.dead_after_seconds)}) {
+    if (text.empty()) continue;
+    TRY(seconds, parse_age(text, 's'));
+    *time = seconds;
+  }
+  if (flags.repair_mib) config.repair_bytes_per_second = *flags.repair_mib * limits::kMiB;
+  if (!flags.cluster_id.empty()) {
+    TRY(founds, parse_cluster_id(flags.cluster_id));
+    config.founds = founds;
+  }
+  TRY(listen, Address::parse(flags.listen));
+  config.listen = config.advertise = listen;
+  if (!flags.advertise.empty()) {
+    TRY(advertise, Address::parse(flags.advertise));
+    config.advertise = advertise;
+  }
+  TRY_VOID(check_reachable(config.advertise));
+  for (const auto& text : flags.join) {
+    TRY(address, Address::parse(text));
+    config.seeds.push_back(address);
+  }
+  TRY(policy, placement::Policy::parse(flags.policy));
+  config.founding.policy = policy;
+  for (const auto& directory : flags.data) {
+    const auto made = make_directory(directory);
+    if (!made && flags.data.size() == 1) return fail(made.error());
+  }
+  return config;
+}
+
+}  // namespace
+
+Result<ClusterId> parse_cluster_id(const std::string& text) {
+  ClusterId id;
+  const char* end = text.data() + text.size();
+  const auto [rest, error] = std::from_chars(text.data(), end, id.value, 16);
+  if (error != std::errc() || rest != end || !id)
+    return fail(Code::kInvalid, "--cluster-id {}: not an id of 1 to 16 hexadecimal digits", text);
+  return id;
+}
+
+void add_metadata_flags(CLI::App& command, ServerFlags& flags) {
+  add_common_flags(command, flags);
+  command.add_flag("--bootstrap", flags.bootstrap,
+                   "Found a new cluster, unless the directory belongs to one, or one knows this "
+                   "server; better: --join, and once dogfs admin init");
+  command.add_option("--cluster-id", flags.cluster_id,
+                     "Id of the new cluster, to import the names of a lost one of that id");
+  command.add_option("--audit-log", flags.audit_log,
+                     "File that gets a line for each change: who, what, from where, outcome");
+  command.add_option("--id", flags.id, "Number of this metadata server, unique in the cluster");
+  command.add_option("--policy", flags.policy, "Policy of a new cluster: rs-k-m or rep-N");
+  command
+      .add_option("--lease-drift-percent", flags.lease_drift_percent,
+                  "Leader lease: reads without asking a majority, while no clock of a metadata "
+                  "server is faster than another by more than this. The same for all, and changed "
+                  "only while all are down; not where machines are suspended. Without it there is "
+                  "no lease")
+      ->check(CLI::Range(0, 1000));
+  command.add_option(
+      "--rebuild-after", flags.rebuild_after,
+      "So long a dead chunk server may come back before its shards are made anew, as "
+      "in 30s or 10m (10m). Those of blocks that the next loss would end do not "
+      "wait. The same for all metadata servers");
+  command.add_option(
+      "--suspect-after", flags.suspect_after,
+      "A chunk server that is silent for so long gets no new shards, as in 5s (1.5 seconds)");
+  command.add_option("--dead-after", flags.dead_after,
+                     "A chunk server that is silent for so long counts as dead, as in 1m (15s)");
+}
+
+void add_chunk_flags(CLI::App& command, ServerFlags& flags) {
+  add_common_flags(command, flags);
+  command.add_option("--zone", flags.zone, "Failure domain; empty: one of its own");
+  command
+      .add_option("--scrub-kib", flags.scrub_kib,
+                  "KiB of each disk that are read per second to find damage; 0: none. Without it "
+                  "2048, or as many as a pass in 30 days needs")
+      ->check(CLI::Range(uint64_t{0}, uint64_t{1} << 30));
+  command
+      .add_option("--repair-mib", flags.repair_mib,
+                  "MiB that this server reads per second at most to repair and move shards (800)")
+      ->check(CLI::Range(uint64_t{1}, uint64_t{1} << 20));
+  command.add_flag("--replace-lost", flags.replace_lost,
+                   "Blank data directories take the place of those that are missing");
+}
+
+Result<ServerConfig> config_of(const ServerFlags& flags, bool metadata) {
+  TRY(config,
+      flags.config.empty() ? config_of_flags(flags, metadata) : read_server_config(flags.config));
+  TRY_VOID(check_repair_settings(config));
+  config.audit_log = flags.audit_log;
+  if (flags.log_level.empty()) return config;
+  TRY(log_level, parse_log_level(flags.log_level));
+  config.log_level = log_level;
+  return config;
+}
+
+Task<Result<void>> find_identity(Env& env, ServerConfig& config) {
+  if (config.cluster) co_return Result<void>();
+  // Nobody is healed by asking himself.
+  std::erase(config.seeds, config.advertise);
+  CO_TRY_VOID(co_await nodes::check_complete(env, config.data_directory));
+  CO_TRY(known, co_await nodes::known_identity(env));
+  if (known) {
+    config.cluster = known->cluster;
+    if (config.founds && config.founds != known->cluster)
+      co_return fail(
+          Code::kPrecondition,
+          "{} belongs to cluster {:016x}; leave --cluster-id away to start it there, or give a "
+          "blank directory",
+          config.data_directory, known->cluster.value);
+    co_return Result<void>();
+  }
+  // A directory that was set aside as damaged still knows where the others are.
+  for (const auto& [node, address] : co_await nodes::read_peer_file(env))
+    if (node != config.id) config.seeds.push_back(address);
+  CO_TRY(entry,
+         co_await nodes::find_entry(env, {.node = config.id,
+                                          .listen = config.listen,
+                                          .advertise = config.advertise,
+                                          .directory = config.data_directory,
+                                          .others = config.seeds,
+                                          .founds = config.bootstraps && config.seeds.empty(),
+                                          .cluster = config.founds,
+                                          .listening = [] { tell_service_manager("READY=1"); }}));
+  config.cluster = entry.cluster;
+  config.seeds.insert(config.seeds.end(), entry.others.begin(), entry.others.end());
+  if (entry.founds) {
+    const StoreId store(env.random().next() | 1);
+    config.bootstrap = nodes::Bootstrap{store, {{config.id, store}}};
+    if (entry.policy) config.founding.policy = *entry.policy;
+  }
+  env.log().info("{} cluster {:016x}", entry.founds ? "founds" : "joins", config.cluster.value);
+  co_return Result<void>();
+}
+
+}  // namespace dogfs::tool

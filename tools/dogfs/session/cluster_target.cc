@@ -1,0 +1,113 @@
+#include "tools/dogfs/session/cluster_target.h"
+
+#include <algorithm>
+#include <cstdlib>
+
+#include <CLI/CLI.hpp>
+
+namespace dogfs::tool {
+namespace {
+
+bool is_directory(const std::string& text) {
+  std::error_code error;
+  return !text.empty() && std::filesystem::is_directory(text, error);
+}
+
+// A variable from a file with line ends of Windows has one at its end.
+std::string without_line_end(std::string text) {
+  while (!is_directory(text) && (text.ends_with('\r') || text.ends_with('\n'))) text.pop_back();
+  return text;
+}
+
+Result<ClusterTarget> local_target(const std::filesystem::path& directory) {
+  TRY(cluster, LocalCluster::open(directory));
+  ClusterTarget target;
+  target.metadata = cluster.metadata_addresses();
+  target.local = std::move(cluster);
+  return target;
+}
+
+}  // namespace
+
+nodes::ClientOptions ClusterTarget::client_options() const {
+  nodes::ClientOptions options;
+  options.metadata = metadata;
+  options.refused_limit = 1500ms;  // a person waits; servers that are starting need less
+  if (local) options.cluster = local->cluster();
+  return options;
+}
+
+std::map<Address, Address> ClusterTarget::moved() const {
+  return local ? local->moved() : std::map<Address, Address>();
+}
+
+Error ClusterTarget::explain(Error error) const {
+  if (!local && error.is(Code::kUnsupported))
+    error.message += "; --cluster takes the addresses of metadata servers";
+  if (!local || (error.code != Code::kUnavailable && error.code != Code::kUnknown)) return error;
+  uint32_t voters = 0;
+  uint32_t running = 0;
+  for (const auto& node : local->nodes()) {
+    if (!node.metadata()) continue;
+    ++voters;
+    if (local->process(node).running()) ++running;
+  }
+  if (running > voters / 2) return error;
+  error.message +=
+      fmt::format("; {} of {} metadata servers run, {} are needed: dogfs cluster up --dir {}",
+                  running, voters, voters / 2 + 1, local->directory().string());
+  return error;
+}
+
+void add_cluster_option(CLI::App& command, std::string& text) {
+  command.add_option("--cluster", text,
+                     "Metadata servers as host:port[,host:port], or the directory of a local "
+                     "cluster; else that of the last `cluster up`");
+}
+
+Result<ClusterTarget> find_cluster(const std::string& given) {
+  const std::string text = without_line_end(given);
+  if (text.empty()) {
+    TRY(directory, find_cluster_directory(text));
+    return local_target(directory);
+  }
+  const bool may_be_host = text.find('/') == std::string::npos && text != "." && text != "..";
+  if (text.find(':') == std::string::npos && may_be_host && !is_directory(text))
+    return fail(Code::kInvalid,
+                "--cluster {}: there is no such directory, and an address needs its port, as in "
+                "{}:7000",
+                text, text);
+  if (is_directory(text) || text.find(':') == std::string::npos) return local_target(text);
+  ClusterTarget target;
+  for (const auto& part : CLI::detail::split(text, ',')) {
+    auto address = Address::parse(part);
+    if (!address)
+      return fail(Code::kInvalid,
+                  "--cluster {}: '{}' is not host:port; give the addresses of metadata servers "
+                  "with their ports, or the directory of a local cluster",
+                  text, part);
+    target.metadata.push_back(*address);
+  }
+  return target;
+}
+
+Result<std::filesystem::path> find_cluster_directory(const std::string& text) {
+  if (!text.empty()) return text;
+  const char* value = std::getenv("DOGFS_CLUSTER");
+  const std::string variable = without_line_end(value == nullptr ? "" : value);
+  if (!variable.empty()) {
+    // Never another cluster than the one that was meant.
+    if (is_directory(variable)) return variable;
+    return fail(Code::kInvalid,
+                "DOGFS_CLUSTER={} is no directory of a local cluster; name one with --dir. Servers "
+                "that are known by their addresses are shown by: dogfs admin group",
+                variable);
+  }
+  const auto last = last_cluster_directory();
+  if (!last.empty()) return last;
+  return fail(Code::kInvalid,
+              "which cluster? Start one with: dogfs cluster up --dir DIR; or name one with "
+              "--cluster host:port or DOGFS_CLUSTER");
+}
+
+}  // namespace dogfs::tool

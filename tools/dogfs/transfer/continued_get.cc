@@ -1,0 +1,84 @@
+#include "tools/dogfs/transfer/continued_get.h"
+
+#include <algorithm>
+#include <cstdio>
+
+#include <nlohmann/json.hpp>
+
+#include "tools/dogfs/cli/last_name.h"
+#include "tools/dogfs/cli/output.h"
+#include "tools/dogfs/cli/progress.h"
+#include "tools/dogfs/transfer/local_file.h"
+
+namespace dogfs::tool {
+
+namespace {
+
+// Tells, when a get ends without its file, that it need not begin anew. Also when it is cancelled.
+class KeptPart {
+ public:
+  KeptPart(const Output& output, const LocalSink& sink) : output_(output), sink_(sink) {}
+  ~KeptPart() {
+    if (!sink_.leaves_part() || output_.json()) return;
+    fmt::print(stderr, "dogfs: what has come of {} is kept; the same command goes on there\n",
+               sink_.path());
+  }
+  KeptPart(const KeptPart&) = delete;
+  KeptPart& operator=(const KeptPart&) = delete;
+
+ private:
+  const Output& output_;
+  const LocalSink& sink_;
+};
+
+}  // namespace
+
+void show_got(Output& output, const std::string& path, const LocalSink& sink,
+              const nodes::GetResult& read) {
+  output.object({{"got", path},
+                 {"local", sink.path()},
+                 {"bytes", read.bytes},
+                 {"begun_at", sink.begins_at()},
+                 {"rebuilt_bytes", read.rebuilt_bytes}});
+}
+
+// What is there already counts only if it is of the same version as what follows: a file that is
+// changed meanwhile makes all of it worthless.
+Task<Result<void>> get_further(Env& env, nodes::Client& client, Output& output, std::string path,
+                               std::string local) {
+  CO_TRY(found, co_await client.stat(path));
+  const metadata::Attributes& attributes = found.attributes;
+  if (attributes.kind == metadata::EntryKind::kDirectory)
+    co_return fail(Code::kPrecondition, "{} is a directory; --continue is for files", path);
+  const metadata::FileVersion version = attributes.version();
+  CO_TRY(sink,
+         LocalSink::open_to_continue(env, local, last_name(path),
+                                     fmt::format("{:x}-{}", version.file.value, version.changes)));
+  const KeptPart kept(output, *sink);
+  CO_TRY_VOID(sink->carry({.mode = attributes.inode.mode, .modified = attributes.modified}));
+  const uint64_t length = attributes.length;
+  nodes::GetOptions options;
+  options.offset = sink->begins_at();
+  options.length = length - std::min(length, sink->begins_at());  // it may be appended to
+  Progress progress(env, output, options.length);
+  options.progress = progress.callback();
+  auto read = co_await client.get(path, *sink, std::move(options));
+  const auto after = co_await client.stat(path);
+  if (after ? after->attributes.version() != version : after.error().is(Code::kNotFound)) {
+    sink->give_up();
+    co_return fail(Code::kUnavailable, "{} was changed while it was read; get it again", path);
+  }
+  if (!read) co_return fail(read.error().in(path));
+  if (!after) co_return fail(after.error().in(path));
+  if (sink->begins_at() + read->bytes != length) {
+    sink->give_up();
+    co_return fail(Code::kCorrupt, "{} of {} bytes were there already; get it again",
+                   sink->begins_at(), length);
+  }
+  CO_TRY_VOID(co_await sink->sync());
+  CO_TRY_VOID(sink->commit());
+  show_got(output, path, *sink, *read);
+  co_return Result<void>();
+}
+
+}  // namespace dogfs::tool

@@ -1,0 +1,43 @@
+#pragma once
+// put_file and get_file: one file between this machine and the cluster, with its mode and its
+// modification time.
+
+#include <string>
+
+#include "core/base/error.h"
+#include "core/env/task.h"
+#include "nodes/client/client.h"
+#include "tools/dogfs/transfer/tree.h"
+
+namespace dogfs::tool {
+
+class LocalSource;
+
+// What the file at a path that is put to was, and the new one is to be.
+enum class Before {
+  kKept,      // owner, group, mode and labels stay
+  kReplaced,  // nothing of it stays
+  kNothing,   // there is none: nobody is asked
+};
+
+// What stays of a file that gets other bytes.
+metadata::InodeAttributes kept_attributes(metadata::InodeAttributes old);
+
+// Makes the directory and those above it. If it is new, it gets the owner, group and mode of
+// `like`.
+Task<Result<void>> make_directory_like(nodes::Client& client, std::string path,
+                                       metadata::InodeAttributes like);
+
+// Options with the attributes and the time that a file at `path` is to have. Errors of a stat, but
+// for kNotFound.
+Task<Result<nodes::PutOptions>> dress(nodes::Client& client, LocalSource& source, std::string path,
+                                      Before before, nodes::PutOptions options);
+
+// Errors of Client::put, and of a stat.
+Task<Result<nodes::PutResult>> put_file(nodes::Client& client, LocalSource& source,
+                                        std::string path, Before before, nodes::PutOptions options);
+
+// What a put that can go on has left of the same file, which is whole now.
+Task<> remove_parts(nodes::Client& client, std::string path);
+
+}  // namespace dogfs::tool

@@ -1,0 +1,161 @@
+#include "tools/dogfs/transfer/local_tree.h"
+
+#include <cerrno>
+#include <filesystem>
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "core/env/compute.h"
+#include "core/env/env.h"
+#include "tools/dogfs/cli/system_error.h"
+#include "tools/dogfs/transfer/local_file.h"
+#include "tools/dogfs/transfer/part_name.h"
+
+namespace dogfs::tool {
+namespace {
+
+namespace fs = std::filesystem;
+
+CarriedAttributes attributes_of(const struct stat& status) {
+  return {.mode = static_cast<uint16_t>(status.st_mode & 07777),
+          .modified = to_wall_time(status.st_mtim)};
+}
+
+class Walk {
+ public:
+  explicit Walk(fs::path top) : top_(std::move(top)) {}
+
+  Result<WalkedTree> run() {
+    struct stat status{};
+    if (::stat(top_.c_str(), &status) == 0) found_.top = attributes_of(status);
+    std::vector<std::string> directories{""};
+    while (!directories.empty()) {
+      const std::string below = std::move(directories.back());
+      directories.pop_back();
+      std::error_code error;
+      fs::directory_iterator entries(top_ / below, error);
+      for (; !error && entries != fs::directory_iterator(); entries.increment(error))
+        if (auto directory = add(below, entries->path().filename().string()))
+          directories.push_back(*std::move(directory));
+      if (!error) continue;
+      const auto failure =
+          fail_errno(error.value(), (below.empty() ? top_ : top_ / below).string());
+      if (below.empty()) return failure;
+      found_.problems.push_back(failure.error());
+    }
+    sort_tree(found_.tree);
+    return std::move(found_);
+  }
+
+ private:
+  // Its path below the top when it is a directory.
+  std::optional<std::string> add(const std::string& below, const std::string& name) {
+    if (is_left_over(name)) return std::nullopt;
+    const std::string path = below.empty() ? name : below + "/" + name;
+    const std::string full = (top_ / path).string();
+    struct stat own{};
+    struct stat meant{};
+    const bool there = ::lstat(full.c_str(), &own) == 0;
+    if (there && S_ISLNK(own.st_mode) && ::access(full.c_str(), F_OK) != 0 && errno == ENOENT)
+      return skip(full, "is a link that leads nowhere");
+    if (!there || ::stat(full.c_str(), &meant) != 0) {
+      found_.problems.push_back(fail_errno(errno, full).error());
+      return std::nullopt;
+    }
+    const bool directory = S_ISDIR(meant.st_mode);
+    if (directory && S_ISLNK(own.st_mode)) {
+      found_.links.push_back({.path = path, .attributes = {}});
+      return skip(full, "is a link to a directory");
+    }
+    if (!directory && !S_ISREG(meant.st_mode)) return skip(full, "is neither file nor directory");
+    found_.tree.push_back({.path = path,
+                           .directory = directory,
+                           .bytes = directory ? 0 : static_cast<uint64_t>(meant.st_size),
+                           .attributes = attributes_of(meant)});
+    return directory ? std::optional(path) : std::nullopt;
+  }
+
+  std::nullopt_t skip(const std::string& path, std::string_view why) {
+    found_.problems.push_back({Code::kUnsupported, fmt::format("{} {}: left out", path, why)});
+    return std::nullopt;
+  }
+
+  const fs::path top_;
+  WalkedTree found_;
+};
+
+Result<void> finish_directories(const fs::path& top, const Tree& directories) {
+  for (auto entry = directories.rbegin(); entry != directories.rend(); ++entry) {
+    const fs::path path = entry->path.empty() ? top : top / entry->path;
+    TRY_VOID(sync_directory(path));
+    const auto& [mode, modified] = entry->attributes;
+    if (mode && ::chmod(path.c_str(), *mode & 0777) != 0) return fail_errno(errno, path.string());
+    if (!modified) continue;
+    const timespec times[] = {{.tv_sec = 0, .tv_nsec = UTIME_OMIT}, to_timespec(*modified)};
+    if (::utimensat(AT_FDCWD, path.c_str(), times, 0) != 0) return fail_errno(errno, path.string());
+  }
+  TRY_VOID(sync_directory(top));
+  return sync_directory(top.parent_path());
+}
+
+Result<void> remove_now(const std::string& path) {
+  std::error_code error;
+  fs::remove_all(path, error);
+  if (error) return fail_errno(error.value(), path);
+  return {};
+}
+
+}  // namespace
+
+Task<Result<WalkedTree>> walk_local_tree(Env& env, std::string directory) {
+  return offload(env, 0, [directory = std::move(directory)] { return Walk(directory).run(); });
+}
+
+Result<bool> make_local_directory(const std::string& path, std::optional<uint16_t> mode) {
+  fs::path directory = path;
+  if (!directory.has_filename()) directory = directory.parent_path();  // a slash at the end
+  const fs::path above = directory.parent_path();
+  std::error_code error;
+  if (!above.empty() && !fs::exists(above, error)) {
+    if (auto made = make_local_directory(above); !made) return made;
+    TRY_VOID(sync_directory(above.parent_path()));
+  }
+  if (::mkdir(directory.c_str(), (mode.value_or(0777) & 0777) | S_IRWXU) == 0) return true;
+  const int failure = errno;
+  if (failure == EEXIST && fs::is_directory(directory, error)) return false;
+  return fail_errno(failure, path);
+}
+
+Task<Result<void>> finish_local_directories(Env& env, std::string top, Tree directories) {
+  return offload(env, 0, [top = std::move(top), directories = std::move(directories)] {
+    return finish_directories(top, directories);
+  });
+}
+
+Result<void> set_local_mode(const std::string& path, uint16_t mode) {
+  if (::chmod(path.c_str(), mode) == 0 || errno == EPERM) return {};
+  return fail_errno(errno, path);
+}
+
+Task<Result<void>> remove_local(Env& env, std::string path) {
+  return offload(env, 0, [path = std::move(path)] { return remove_now(path); });
+}
+
+Task<Result<void>> replace_local(Env& env, std::string from, std::string path) {
+  return offload(env, 0, [from = std::move(from), path = std::move(path)]() -> Result<void> {
+    const std::string old = from + ".old";
+    TRY_VOID(remove_now(old));
+    if (::rename(path.c_str(), old.c_str()) != 0) return fail_errno(errno, path);
+    if (::rename(from.c_str(), path.c_str()) != 0) {
+      const int error = errno;
+      (void)::rename(old.c_str(), path.c_str());
+      return fail_errno(error, path);
+    }
+    TRY_VOID(sync_directory(fs::path(path).parent_path()));
+    return remove_now(old);
+  });
+}
+
+}  // namespace dogfs::tool

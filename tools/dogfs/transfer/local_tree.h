@@ -1,0 +1,45 @@
+#pragma once
+// What lies below a local directory, and the making and removing of local directories: all that a
+// copy of a tree does here beside the files. Off the event loop where it may take long.
+
+#include <string>
+#include <vector>
+
+#include "core/base/error.h"
+#include "core/env/task.h"
+#include "tools/dogfs/transfer/tree.h"
+
+namespace dogfs {
+class Env;
+}
+
+namespace dogfs::tool {
+
+struct WalkedTree {
+  Tree tree;
+  CarriedAttributes top;        // of the directory itself
+  std::vector<Error> problems;  // what is not in the tree, and why
+  Tree links;                   // to directories: they are problems, too
+};
+
+// Links to files are followed. Problems: what cannot be read, links to directories, and what is
+// neither file nor directory. kNotFound, kDenied: the directory itself.
+Task<Result<WalkedTree>> walk_local_tree(Env& env, std::string directory);
+
+// Also those above, whose names are on the disk then. False: it was there. Others get no more
+// than `mode` allows; its owner may do all, until finish_local_directories().
+Result<bool> make_local_directory(const std::string& path, std::optional<uint16_t> mode = {});
+
+// Gives directories what they carry, the lower ones first, and then brings their names to the disk:
+// until then their files may still be coming. The path of `top` itself is "".
+Task<Result<void>> finish_local_directories(Env& env, std::string top, Tree directories);
+
+// Nine bits. Of a file that is another's it stays as it is.
+Result<void> set_local_mode(const std::string& path, uint16_t mode);
+
+// A file, or a directory with all that is in it.
+Task<Result<void>> remove_local(Env& env, std::string path);
+// Likewise, and `from`, which is in the same directory, gets its name. It stays when that fails.
+Task<Result<void>> replace_local(Env& env, std::string from, std::string path);
+
+}  // namespace dogfs::tool

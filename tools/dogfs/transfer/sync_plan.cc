@@ -1,0 +1,111 @@
+#include "tools/dogfs/transfer/sync_plan.h"
+
+#include <array>
+
+namespace dogfs::tool {
+namespace {
+
+// Nanoseconds: as NTFS, network file systems, exFAT and old ones count.
+constexpr std::array<int64_t, 4> kSteps{100, 1'000, 10'000'000, 1'000'000'000};
+
+bool is_cut_from(int64_t coarse, int64_t fine) {
+  return std::ranges::any_of(kSteps, [&](int64_t step) {
+    const int64_t rest = (fine % step + step) % step;
+    return coarse == fine - rest;
+  });
+}
+
+bool is_same(const TreeEntry& a, const TreeEntry& b) {
+  const auto& [x, y] = std::pair(a.attributes.modified, b.attributes.modified);
+  return a.bytes == b.bytes && x && y && is_same_time(*x, *y);
+}
+
+// Where both are known. Nobody gets a program that runs as its owner by a sync.
+bool has_other_mode(const TreeEntry& a, const TreeEntry& b) {
+  const auto& [x, y] = std::pair(a.attributes.mode, b.attributes.mode);
+  return x && y && ((*x ^ *y) & 0777) != 0;
+}
+
+class Planner {
+ public:
+  Planner(const Tree& to, const SyncRules& rules) : to_(to), rules_(rules) {}
+
+  SyncPlan plan(const Tree& from) {
+    for (const TreeEntry& entry : from) {
+      if (!blocked_.empty() && is_below(entry.path, blocked_)) continue;
+      skip_before(entry.path);
+      const bool there = next_ < to_.size() && to_[next_].path == entry.path;
+      if (there)
+        meet(entry, to_[next_++]);
+      else
+        add(entry);
+    }
+    while (next_ < to_.size()) leave(to_[next_++]);
+    return std::move(plan_);
+  }
+
+ private:
+  void skip_before(const std::string& path) {
+    while (next_ < to_.size() && in_tree_order(to_[next_].path, path)) leave(to_[next_++]);
+  }
+
+  // It is only in the second tree.
+  void leave(const TreeEntry& entry) {
+    if (!rules_.remove || (!removed_.empty() && is_below(entry.path, removed_))) return;
+    removed_ = entry.path;
+    plan_.extra.push_back(entry);
+  }
+
+  void add(const TreeEntry& entry) {
+    const bool replaces =
+        !replaced_.empty() && (entry.path == replaced_ || is_below(entry.path, replaced_));
+    if (replaces)
+      plan_.instead.push_back(entry);
+    else
+      (entry.directory ? plan_.directories : plan_.files).push_back(entry);
+  }
+
+  void meet(const TreeEntry& entry, const TreeEntry& there) {
+    if (entry.directory != there.directory) return replace(entry, there);
+    if (has_other_mode(entry, there)) plan_.modes.push_back(entry);
+    if (entry.directory) return;
+    if (rules_.compare_bytes && entry.bytes == there.bytes)
+      plan_.compared.push_back(entry);
+    else if (!rules_.compare_bytes && is_same(entry, there))
+      ++plan_.same;
+    else
+      plan_.files.push_back(entry);
+  }
+
+  void replace(const TreeEntry& entry, const TreeEntry& there) {
+    if (!rules_.remove) {
+      plan_.blocked.push_back(entry);
+      blocked_ = entry.path;
+      return;
+    }
+    plan_.in_the_way.push_back(there);
+    removed_ = replaced_ = there.path;
+    add(entry);
+  }
+
+  const Tree& to_;
+  const SyncRules rules_;
+  SyncPlan plan_;
+  size_t next_ = 0;       // of to_
+  std::string removed_;   // the last one: with it goes what is below
+  std::string replaced_;  // the last one that was in the way
+  std::string blocked_;   // likewise
+};
+
+}  // namespace
+
+bool is_same_time(WallTime a, WallTime b) {
+  return a == b || is_cut_from(a.nanoseconds, b.nanoseconds) ||
+         is_cut_from(b.nanoseconds, a.nanoseconds);
+}
+
+SyncPlan plan_sync(const Tree& from, const Tree& to, const SyncRules& rules) {
+  return Planner(to, rules).plan(from);
+}
+
+}  // namespace dogfs::tool

@@ -1,0 +1,229 @@
+#include "tools/dogfs/transfer/transfers.h"
+
+#include <algorithm>
+#include <atomic>
+#include <cstdio>
+#include <filesystem>
+#include <map>
+#include <thread>
+#include <utility>
+
+#include <nlohmann/json.hpp>
+
+#include "core/env/compute.h"
+#include "core/env/env.h"
+#include "tools/dogfs/cli/output.h"
+#include "tools/dogfs/cli/progress_text.h"
+#include "tools/dogfs/transfer/local_file.h"
+#include "tools/dogfs/transfer/local_paths.h"
+
+namespace dogfs::tool {
+namespace {
+
+constexpr size_t kFilesAtOnce = 64;
+constexpr uint64_t kMemoryBytes = 160 * limits::kMiB;
+// Of a large file: ClientOptions::write_memory, or ::read_ahead, and what is being made of it.
+constexpr uint64_t kPutBytesMax = 80 * limits::kMiB;
+constexpr uint64_t kGetBytesMax = 16 * limits::kMiB;
+// So many files in a row that no server takes: the others would wait as long, each.
+constexpr size_t kRefusedInARowMax = 2 * kFilesAtOnce;
+constexpr uint64_t kErrorsShownMax = 20;
+
+// Files come to the disk together: it works on many syncs at a time, and one name is as much work
+// for it as a hundred of one directory.
+constexpr size_t kLandedAtOnce = 128;
+constexpr size_t kSyncThreads = 16;
+
+using Sinks = std::vector<std::unique_ptr<LocalSink>>;
+
+std::vector<Result<void>> land_all(const Sinks& sinks) {
+  std::vector<Result<void>> results(sinks.size());
+  std::atomic<size_t> next = 0;
+  const auto work = [&] {
+    for (size_t i = next++; i < sinks.size(); i = next++) results[i] = sinks[i]->commit_file();
+  };
+  {
+    std::vector<std::jthread> threads;
+    for (size_t i = 1; i < std::min(kSyncThreads, sinks.size()); ++i) threads.emplace_back(work);
+    work();
+  }
+  std::map<std::filesystem::path, Result<void>> directories;
+  for (size_t i = 0; i < sinks.size(); ++i) {
+    const auto directory = std::filesystem::path(sinks[i]->path()).parent_path();
+    const auto [known, added] = directories.try_emplace(directory);
+    if (added) known->second = sync_directory(directory);
+    if (results[i]) results[i] = known->second;
+  }
+  return results;
+}
+
+}  // namespace
+
+Result<void> TakenPlaces::check(const std::string& to, const std::string& from) const {
+  const auto taken = taken_.find(to);
+  if (taken == taken_.end() || taken->second == from) return {};
+  return fail(Code::kExists, "will not overwrite {} with {}: this command has just made it from {}",
+              to, from, taken->second);
+}
+
+Transfers::Transfers(const Context& context, size_t sources)
+    : context_(context),
+      several_(sources > 1),
+      memory_(context.env, kMemoryBytes),
+      landed_(context.env) {}
+
+Transfers::~Transfers() = default;
+
+void Transfers::begin(const std::vector<FileCopy>& files) {
+  uint64_t bytes = 0;
+  for (const FileCopy& file : files) bytes += file.bytes;
+  progress_ = std::make_unique<Progress>(context_.env, context_.output, bytes, files.size());
+}
+
+void Transfers::done(uint64_t bytes) {
+  ++totals_.files;
+  totals_.bytes += bytes;
+  refused_in_a_row_ = 0;
+  progress_->file_done();
+}
+
+void Transfers::failed(const Error& error) {
+  const bool refused = error.is(Code::kUnavailable) || error.is(Code::kUnknown);
+  refused_in_a_row_ = refused ? refused_in_a_row_ + 1 : 0;
+  if (progress_) progress_->wipe();
+  Output& output = context_.output;
+  const int worst = std::max<int>(output.exit_code(), exit_code(error.code));
+  if (++totals_.failed <= kErrorsShownMax || output.json()) output.error(error);
+  output.set_exit_code(worst);
+}
+
+bool Transfers::may_go(const std::string& to, const std::string& from) {
+  if (!several_) return true;
+  const auto may = places_.check(to, from);
+  if (!may) failed(may.error());
+  if (may) places_.add(to, from);
+  return may.has_value();
+}
+
+bool Transfers::gives_up() {
+  if (refused_in_a_row_ < kRefusedInARowMax) return false;
+  ++totals_.not_tried;
+  return true;
+}
+
+void Transfers::tell(std::string_view verb) {
+  progress_.reset();
+  Output& output = context_.output;
+  output.object({{"files", totals_.files},
+                 {"bytes", totals_.bytes},
+                 {"failed", totals_.failed},
+                 {"not_tried", totals_.not_tried}});
+  output.line(
+      fmt::format("{} {}, {}", verb, count_text(totals_.files, "file"), size_text(totals_.bytes)));
+  if (totals_.failed == 0 || output.json()) return;
+  std::string text = count_text(totals_.failed, "error");
+  if (totals_.failed > kErrorsShownMax)
+    text += fmt::format(", of which these are the first {}", kErrorsShownMax);
+  if (totals_.not_tried > 0)
+    text += fmt::format("; not tried any more: {}", count_text(totals_.not_tried, "file"));
+  fmt::print(stderr, "dogfs: {}\n", text);
+}
+
+// --- To the cluster ---
+
+Task<> Transfers::put(std::vector<FileCopy> files, Before before, nodes::PutOptions options) {
+  std::erase_if(files, [&](const FileCopy& file) { return !may_go(file.path, file.local); });
+  begin(files);
+  co_await perform_all(context_.env, kFilesAtOnce, files.size(),
+                       [&](size_t i) { return put_one(files[i], before, options); });
+}
+
+Task<> Transfers::put_one(FileCopy file, Before before, nodes::PutOptions options) {
+  if (gives_up()) co_return;
+  const uint64_t memory = std::min(file.bytes, kPutBytesMax);
+  co_await memory_.take(memory);
+  const auto bytes = co_await put_bytes(file, before, std::move(options));
+  memory_.give_back(memory);
+  if (!bytes) co_return failed(bytes.error());
+  done(*bytes);
+  context_.output.object({{"put", file.path}, {"bytes", *bytes}});
+}
+
+Task<Result<uint64_t>> Transfers::put_bytes(FileCopy file, Before before,
+                                            nodes::PutOptions options) {
+  if (!file.in_tree) CO_TRY_VOID(check_not_special(file.local));
+  CO_TRY(source, LocalSource::open(context_.env, file.local));
+  options.size = source->size();
+  options.progress = progress_->callback();
+  auto stored = co_await put_file(context_.client, *source, file.path, before, std::move(options));
+  if (!stored) co_return fail(stored.error().in(file.path));
+  co_return stored->bytes;
+}
+
+// --- From the cluster ---
+
+Task<> Transfers::get(std::vector<FileCopy> files) {
+  std::erase_if(files, [&](const FileCopy& file) { return !may_go(file.local, file.path); });
+  begin(files);
+  co_await perform_all(context_.env, kFilesAtOnce, files.size(),
+                       [&](size_t i) { return get_one(files[i]); });
+  co_await land();
+}
+
+Task<> Transfers::get_one(FileCopy file) {
+  if (gives_up()) co_return;
+  const uint64_t memory = std::min(file.bytes, kGetBytesMax);
+  co_await memory_.take(memory);
+  auto sink = co_await get_bytes(file);
+  memory_.give_back(memory);
+  if (!sink) co_return failed(sink.error());
+  arrived_.push_back({std::move(file), *std::move(sink)});
+  while (arrived_.size() >= kLandedAtOnce) {
+    // One batch at a time: each file that has not landed is an open one.
+    if (landing_)
+      co_await landed_.wait();
+    else
+      co_await land();
+  }
+}
+
+Task<Result<std::unique_ptr<LocalSink>>> Transfers::get_bytes(FileCopy file) {
+  std::error_code error;
+  if (!file.in_tree || !std::filesystem::is_symlink(file.local, error))
+    CO_TRY_VOID(check_not_special(file.local));
+  const auto link = file.in_tree ? LocalSink::Link::kReplaced : LocalSink::Link::kFollowed;
+  CO_TRY(sink, LocalSink::open(context_.env, file.local, "", link));
+  CO_TRY_VOID(sink->carry(file.attributes));
+  nodes::GetOptions options;
+  options.progress = progress_->callback();
+  auto got = co_await context_.client.get(file.path, *sink, std::move(options));
+  if (!got) co_return fail(got.error().in(file.path));
+  co_return std::move(sink);
+}
+
+Task<> Transfers::land() {
+  auto arrived = std::exchange(arrived_, {});
+  if (arrived.empty()) co_return;
+  landing_ = true;
+  // Shared with the job, which may go on when this has ended.
+  const auto sinks = std::make_shared<Sinks>();
+  std::vector<FileCopy> files;
+  for (auto& [file, sink] : arrived) {
+    files.push_back(std::move(file));
+    sinks->push_back(std::move(sink));
+  }
+  const auto results = co_await offload(context_.env, 0, [sinks] { return land_all(*sinks); });
+  landing_ = false;
+  landed_.notify();
+  for (size_t i = 0; i < results.size(); ++i) {
+    if (!results[i]) {
+      failed(results[i].error());
+      continue;
+    }
+    done(files[i].bytes);
+    context_.output.object(
+        {{"got", files[i].path}, {"local", (*sinks)[i]->path()}, {"bytes", files[i].bytes}});
+  }
+}
+
+}  // namespace dogfs::tool

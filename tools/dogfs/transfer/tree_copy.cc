@@ -1,0 +1,172 @@
+#include "tools/dogfs/transfer/tree_copy.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <utility>
+
+#include "tools/dogfs/cli/perform_all.h"
+#include "tools/dogfs/transfer/local_tree.h"
+#include "tools/dogfs/transfer/remote_path.h"
+#include "tools/dogfs/transfer/remote_tree.h"
+
+namespace dogfs::tool {
+namespace {
+
+constexpr size_t kDirectoriesAtOnce = 32;
+
+struct Directory {
+  std::string path;
+  CarriedAttributes attributes;
+};
+
+// Absent: it was there.
+enum class Made { kNow, kBefore };
+
+Task<Result<Made>> make_remote(nodes::Client& client, Directory directory, bool parents) {
+  auto made = co_await client.make_directory(directory.path, false, std::nullopt);
+  if (!made && made.error().is(Code::kNotFound) && parents)
+    made = co_await client.make_directory(directory.path, true, std::nullopt);
+  if (!made && !made.error().is(Code::kExists)) co_return fail(std::move(made).error());
+  if (!made) {
+    CO_TRY(found, co_await client.stat(directory.path));
+    if (found.attributes.kind == metadata::EntryKind::kDirectory) co_return Made::kBefore;
+    co_return fail(Code::kExists, "{} is a file, where a directory is to come", directory.path);
+  }
+  metadata::SetAttributes changes{.path = directory.path};
+  changes.mode = directory.attributes.mode;
+  changes.modified = directory.attributes.modified;
+  if (!changes.mode && !changes.modified) co_return Made::kNow;
+  const auto changed = co_await client.set_attributes(std::move(changes));
+  if (!changed && !changed.error().is(Code::kUnsupported))
+    co_return fail(changed.error().in(directory.path));
+  co_return Made::kNow;
+}
+
+Task<> make_or_tell(Transfers& transfers, Directory directory) {
+  const auto made = co_await make_remote(transfers.context().client, std::move(directory), false);
+  if (!made) transfers.failed(made.error());
+}
+
+size_t depth_of(const TreeEntry& entry) {
+  return static_cast<size_t>(std::ranges::count(entry.path, '/'));
+}
+
+// The tree without those directories, and all below them, in whose local place there is a link.
+Tree without_linked(Transfers& transfers, Tree tree, const std::string& local) {
+  Tree rest;
+  std::string link;
+  for (TreeEntry& entry : tree) {
+    if (!link.empty() && is_below(entry.path, link)) continue;
+    const std::string place = below_local(local, entry.path);
+    if (std::error_code error; entry.directory && std::filesystem::is_symlink(place, error)) {
+      link = entry.path;
+      transfers.failed(
+          {Code::kExists, fmt::format("{} is a link, where a directory is to come; remove it, or "
+                                      "get that directory by a command of its own",
+                                      place)});
+    } else {
+      rest.push_back(std::move(entry));
+    }
+  }
+  return rest;
+}
+
+}  // namespace
+
+Tree directories_of(const Tree& tree) {
+  Tree out;
+  std::ranges::copy_if(tree, std::back_inserter(out), &TreeEntry::directory);
+  return out;
+}
+
+Task<Result<CarriedAttributes>> top_attributes(nodes::Client& client, std::string path) {
+  if (path == "/") co_return CarriedAttributes();
+  CO_TRY(found, co_await client.stat(path));
+  co_return CarriedAttributes{.mode = found.attributes.inode.mode,
+                              .modified = found.attributes.modified};
+}
+
+std::string below_local(const std::string& directory, const std::string& path) {
+  if (path.empty()) return directory;
+  return directory.ends_with('/') ? directory + path : directory + "/" + path;
+}
+
+std::vector<FileCopy> copies_of(const Tree& tree, const std::string& local,
+                                const std::string& path) {
+  std::vector<FileCopy> files;
+  for (const TreeEntry& entry : tree)
+    if (!entry.directory)
+      files.push_back({.local = below_local(local, entry.path),
+                       .path = path_below(path, entry.path),
+                       .bytes = entry.bytes,
+                       .attributes = entry.attributes,
+                       .in_tree = true});
+  return files;
+}
+
+// Those of one depth beside each other.
+Task<Result<bool>> make_remote_directories(Transfers& transfers, std::string path,
+                                           CarriedAttributes top, Tree directories) {
+  Made top_made = Made::kBefore;
+  if (path != "/") {
+    CO_TRY(made, co_await make_remote(transfers.context().client, {path, top}, true));
+    top_made = made;
+  }
+  std::ranges::sort(directories, {}, depth_of);
+  for (auto begin = directories.begin(); begin != directories.end();) {
+    const auto end = std::find_if(begin, directories.end(), [&](const TreeEntry& entry) {
+      return depth_of(entry) != depth_of(*begin);
+    });
+    co_await perform_all(transfers.context().env, kDirectoriesAtOnce,
+                         static_cast<size_t>(end - begin), [&](size_t i) {
+                           const TreeEntry& entry = begin[static_cast<std::ptrdiff_t>(i)];
+                           return make_or_tell(transfers,
+                                               {path_below(path, entry.path), entry.attributes});
+                         });
+    begin = end;
+  }
+  co_return top_made == Made::kNow;
+}
+
+Task<Result<void>> put_tree(Transfers& transfers, std::string local, std::string path,
+                            Before before, nodes::PutOptions options) {
+  CO_TRY(walked, co_await walk_local_tree(transfers.context().env, local));
+  for (const Error& problem : walked.problems) transfers.failed(problem);
+  CO_TRY(is_new, co_await make_remote_directories(transfers, path, walked.top,
+                                                  directories_of(walked.tree)));
+  co_await transfers.put(copies_of(walked.tree, local, path), is_new ? Before::kNothing : before,
+                         std::move(options));
+  co_return Result<void>();
+}
+
+Task<Result<Tree>> make_local_directories(Transfers& transfers, std::string local,
+                                          CarriedAttributes top, Tree directories) {
+  CO_TRY(top_is_new, make_local_directory(local, top.mode));
+  Tree made;
+  if (top_is_new) made.push_back({.path = "", .directory = true, .attributes = top});
+  for (TreeEntry& directory : directories) {
+    const auto is_new =
+        make_local_directory(below_local(local, directory.path), directory.attributes.mode);
+    if (!is_new) transfers.failed(is_new.error());
+    if (is_new && *is_new) made.push_back(std::move(directory));
+  }
+  co_return made;
+}
+
+Task<Result<void>> get_tree(Transfers& transfers, std::string path, std::string local) {
+  const Context& context = transfers.context();
+  CO_TRY(tree, co_await walk_remote_tree(context.env, context.client, path));
+  CO_TRY(top, co_await top_attributes(context.client, path));
+  tree = without_linked(transfers, std::move(tree), local);
+  WritableDirectories& writable = transfers.writable();
+  if (is_read_only(top)) writable.add(local);
+  for (const TreeEntry& entry : tree)
+    if (entry.directory && is_read_only(entry.attributes))
+      writable.add(below_local(local, entry.path));
+  CO_TRY(made, co_await make_local_directories(transfers, local, top, directories_of(tree)));
+  co_await transfers.get(copies_of(tree, local, path));
+  writable.restore();
+  co_return co_await finish_local_directories(context.env, local, std::move(made));
+}
+
+}  // namespace dogfs::tool

@@ -1,0 +1,42 @@
+#pragma once
+// Copies of whole directories, both ways. An error of a single file or directory is told and
+// counted by Transfers, and ends nothing else.
+
+#include <string>
+#include <vector>
+
+#include "core/base/error.h"
+#include "core/env/task.h"
+#include "nodes/client/client.h"
+#include "tools/dogfs/transfer/transfers.h"
+#include "tools/dogfs/transfer/tree.h"
+
+namespace dogfs::tool {
+
+// All that is below a local directory becomes what is below `path`, which is made if need be. What
+// is there already stays, or is replaced by a file of the same name. kNotFound, kDenied: the local
+// directory; errors of making the other.
+Task<Result<void>> put_tree(Transfers& transfers, std::string local, std::string path,
+                            Before before, nodes::PutOptions options);
+// Likewise in the other direction.
+Task<Result<void>> get_tree(Transfers& transfers, std::string path, std::string local);
+
+// The parts of these, for whoever has the trees. `top` is what the directory at `path` gets if it
+// is made; `directories` has the upper ones first. True: the directory at `path` was made just now,
+// so that nothing was below it.
+Task<Result<bool>> make_remote_directories(Transfers& transfers, std::string path,
+                                           CarriedAttributes top, Tree directories);
+// Those that were made; finish_local_directories() is to follow when their files are there.
+Task<Result<Tree>> make_local_directories(Transfers& transfers, std::string local,
+                                          CarriedAttributes top, Tree directories);
+Tree directories_of(const Tree& tree);
+// The files of a tree, with their places on both sides.
+std::vector<FileCopy> copies_of(const Tree& tree, const std::string& local,
+                                const std::string& path);
+
+// What a copy of that directory of the cluster gets; nothing from the root, which nobody has made.
+Task<Result<CarriedAttributes>> top_attributes(nodes::Client& client, std::string path);
+
+std::string below_local(const std::string& directory, const std::string& path);
+
+}  // namespace dogfs::tool
