@@ -1,0 +1,26 @@
+#pragma once
+// Counts, sizes and times in messages for people, each in one form, so that the status, plans and
+// errors agree. Pure.
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace dogfs {
+
+// "1 block", "2 blocks". `plural` is for nouns that do not just take an s: "copy", "copies".
+std::string counted(uint64_t count, std::string_view singular, std::string_view plural = {});
+
+// The form of a verb or pronoun that agrees with a count: agreeing(count, "is", "are").
+inline std::string_view agreeing(uint64_t count, std::string_view singular,
+                                 std::string_view plural) {
+  return count == 1 ? singular : plural;
+}
+
+// "1 byte", "900 bytes", "1.5 KiB", "12.0 GiB".
+std::string size_in_words(uint64_t bytes);
+
+// "1 second", "9 minutes", "3 hours", "2 days": rounded to the largest unit that fits twice.
+std::string seconds_in_words(uint64_t seconds);
+
+}  // namespace dogfs
