@@ -51,5 +51,8 @@ set(DOGFS_ALONE
   tests/sim/check/raft_safety_test.cc
   tools/bench/namespace_bench.cc
   tools/bench/pattern.cc
-  tools/dogfs/cluster_commands/cluster_commands.cc
+  tools/dogfs/files/read_commands.cc
+  tools/dogfs/local_cluster/local_cluster.cc
+  tools/dogfs/local_cluster/port.cc
+  tools/dogfs/transfer/continued_put.cc
 )
