@@ -24,6 +24,8 @@ Task<Result<void>> File::extend(uint64_t from, uint64_t to) {
   co_return Result<void>();
 }
 
+Task<Result<void>> Disk::reattach() { co_return Result<void>(); }
+
 namespace {
 
 bool valid_part(std::string_view part) {

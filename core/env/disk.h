@@ -72,6 +72,10 @@ struct DirectoryEntry {
 struct Space {
   uint64_t total_bytes = 0;
   uint64_t free_bytes = 0;
+  // Inodes; the maximum where the file system does not count them.
+  uint64_t free_files = UINT64_MAX;
+  uint64_t device = 0;  // equal for directories of one file system of this machine; 0: not known
+  bool read_only = false;
 };
 
 class Disk {
@@ -92,6 +96,9 @@ class Disk {
   // For one that hangs: what is under way below this directory ("" is the root), and perhaps more
   // that is on the same disk, ends now with kIo for those who wait. It may still happen.
   virtual void abandon(const std::string& directory) = 0;
+  // Before an abandoned disk is used again. kUnavailable while an abandoned operation may still
+  // happen. The root is looked up anew, since a file system may have been mounted there.
+  virtual Task<Result<void>> reattach();
 };
 
 // For worlds: what no disk takes is kInvalid. A path has no empty part, no "." or "..", no zero

@@ -33,24 +33,20 @@ Result<> check_avoided(const std::vector<NodeId>& avoid) {
 }
 
 // At most `count` live servers, those that the sender reaches first: a primary is among the first.
-std::vector<NodeId> reachable_first(const Tables& tables, uint32_t count,
-                                    const std::vector<NodeId>& avoid, uint64_t seed) {
-  if (avoid.empty()) {
-    return tables.strategy().choose(tables.map(), {.count = count, .exclude = {}, .seed = seed});
-  }
+std::vector<NodeId> reachable_first(const Tables& tables, placement::Choice choice,
+                                    const std::vector<NodeId>& avoid) {
+  if (avoid.empty()) return tables.strategy().choose(tables.map(), choice);
   placement::ClusterMap map = tables.map();
   for (const NodeId node : avoid) {
     const auto* known = map.find(node);
     if (known == nullptr || known->state != NodeState::kLive) continue;
     CHECK(map.set_state(node, NodeState::kSuspect).has_value());
   }
-  auto chosen = tables.strategy().choose(map, {.count = count, .exclude = {}, .seed = seed});
-  if (chosen.size() == count) return chosen;
-  const uint32_t missing = count - static_cast<uint32_t>(chosen.size());
-  for (const NodeId node : tables.strategy().choose(
-           tables.map(), {.count = missing, .exclude = chosen, .seed = seed})) {
-    chosen.push_back(node);
-  }
+  auto chosen = tables.strategy().choose(map, choice);
+  if (chosen.size() == choice.count) return chosen;
+  choice.count -= static_cast<uint32_t>(chosen.size());
+  choice.exclude = chosen;
+  for (const NodeId node : tables.strategy().choose(tables.map(), choice)) chosen.push_back(node);
   return chosen;
 }
 
@@ -356,7 +352,12 @@ Result<std::vector<NodeId>> place_next(const Tables& tables, const BlockRow& blo
                                        Generation generation, const BeginConversion& operation) {
   const placement::Policy& target = block.append->target;
   const uint64_t seed = operation.block.value + (generation.value << kCounterBits);
-  auto nodes = reachable_first(tables, target.width(), operation.avoid, seed);
+  auto nodes = reachable_first(tables,
+                               {.count = target.width(),
+                                .exclude = {},
+                                .seed = seed,
+                                .shard_bytes = block.length / target.data_shards()},
+                               operation.avoid);
   if (nodes.size() < target.min_shards()) {
     return fail(Code::kUnavailable,
                 "too few chunk servers for {}: {} needed and {} live; start more and try again",
@@ -416,7 +417,8 @@ Response apply(Tables& tables, const EntryContext& entry, const OpenAppend& oper
   TRY_VOID(check_may_grow(tables, target));
   const Slot slot = slot_of(target.made ? target.place.parent() : target.file.home);
   const uint64_t seed = uint64_t{slot.value} << kCounterBits | tables.slot(slot).next_block;
-  const auto servers = reachable_first(tables, replicas_wanted(row), operation.avoid, seed);
+  const auto servers = reachable_first(
+      tables, {.count = replicas_wanted(row), .exclude = {}, .seed = seed}, operation.avoid);
   if (servers.size() < replicas_needed(row)) {
     return fail(row.pack ? Code::kPrecondition : Code::kUnavailable,
                 "only {} chunk servers are live; appends to {} with policy {} need {}; start more",

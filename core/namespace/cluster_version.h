@@ -30,6 +30,7 @@ namespace dogfs::metadata {
 //      attributes; labels that speak of a file's bytes go when these change; former versions are
 //      kept
 //   9  object lock; a file is copied to itself as a new version; adoption of converted blocks
+//  10  placement by machines and by room; a rollback of the metadata is recorded
 
 // From this one on an acknowledgement of deleted shards names their generation.
 inline constexpr uint32_t kGenerationsDeletedVersion = 3;
@@ -63,6 +64,10 @@ inline constexpr uint32_t kObjectsVersion = 8;
 inline constexpr uint32_t kLocksVersion = 9;
 // From this one on blocks are adopted that were converted after their rows were exported.
 inline constexpr uint32_t kAdoptedConversionsVersion = 9;
+
+// From this one on placement knows machines and full servers, a rollback of the metadata is
+// recorded, and blocks with damage in many shards are repaired.
+inline constexpr uint32_t kTrustedStatusVersion = 10;
 
 // The newest that this build understands.
 uint32_t newest_cluster_version();

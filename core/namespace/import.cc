@@ -69,12 +69,14 @@ Result<> check_id(const Tables& tables, uint64_t id) {
 // Ids given from here on have never been given, neither here nor, up to `before` and below
 // `next_node`, elsewhere.
 Result<> raise_incarnation(SettingsRow& row, Incarnation before, uint32_t next_node) {
-  const uint32_t incarnation = uint32_t{std::max(row.settings.incarnation, before).value} + 1;
+  const Incarnation highest = std::max({row.settings.incarnation, before, row.rolled_back_from});
+  const uint32_t incarnation = uint32_t{highest.value} + 1;
   if (incarnation >= 1u << kIncarnationBits) {
     return fail(Code::kTooLarge, "the cluster was founded or recovered {} times, which is the most",
                 incarnation - 1);
   }
   row.settings.incarnation = Incarnation(static_cast<uint16_t>(incarnation));
+  row.rolled_back_from = {};
   row.next_client = std::max(row.next_client, uint64_t{incarnation} << kClientIncarnationShift);
   const uint32_t room = UINT32_MAX - kNodesSkipped;
   row.next_node = std::min(std::max(row.next_node, next_node), room) + kNodesSkipped;
@@ -208,6 +210,17 @@ Response apply(Tables& tables, const EntryContext& entry, const BeginImport& ope
 Response apply(Tables& tables, const EntryContext&, const RaiseIncarnation&) {
   SettingsRow row = tables.settings();
   TRY_VOID(raise_incarnation(row, row.settings.incarnation, row.next_node));
+  tables.put(row);
+  return Done{};
+}
+
+Response apply(Tables& tables, const EntryContext&, const RecordRollback& operation) {
+  SettingsRow row = tables.settings();
+  if (operation.seen.value >= 1u << kIncarnationBits)
+    return fail(Code::kInvalid, "there is no incarnation {}", operation.seen);
+  // The incarnation was raised while this entry was on its way: the rollback is accepted.
+  if (operation.seen < row.settings.incarnation) return Done{};
+  row.rolled_back_from = std::max(row.rolled_back_from, operation.seen);
   tables.put(row);
   return Done{};
 }

@@ -20,5 +20,6 @@ Response apply(Tables& tables, const EntryContext& entry, const BeginImport& ope
 Response apply(Tables& tables, const EntryContext& entry, const ImportRows& operation);
 Response apply(Tables& tables, const EntryContext& entry, const FinishImport& operation);
 Response apply(Tables& tables, const EntryContext& entry, const RaiseIncarnation& operation);
+Response apply(Tables& tables, const EntryContext& entry, const RecordRollback& operation);
 
 }  // namespace dogfs::metadata

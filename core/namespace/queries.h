@@ -134,12 +134,16 @@ struct LocatedShard {
   std::string address;
   placement::NodeState state = placement::NodeState::kLive;
   uint32_t checksum = 0;
+  // Of the server, for messages; cut so that a location fits a frame. Older leaders send none.
+  static constexpr size_t kNameBytesMax = 128;
+  std::string name{};
   void describe(auto& fields) {
     fields(1, "index", index);
     fields(2, "node", node);
     fields(3, "address", address);
     fields(4, "state", state);
     fields.fixed(5, "checksum", checksum);
+    fields(6, "name", name);
   }
   bool operator==(const LocatedShard&) const = default;
 };

@@ -470,6 +470,7 @@ std::string encode(const SettingsRow& row_of_cluster) {
   // The default is left out, so that older builds read the row.
   if (settings.strategy != placement::StrategyKind::kWeightedSpread)
     out.u8(static_cast<uint8_t>(settings.strategy));
+  if (row_of_cluster.rolled_back_from) out.id(row_of_cluster.rolled_back_from);
   return std::move(out).take();
 }
 
@@ -495,7 +496,12 @@ Result<SettingsRow> decode(std::string_view bytes) {
   row.next_client = in.plain().u64();
   row.next_node = in.plain().u32();
   constexpr auto kOther = placement::StrategyKind::kFirstHealthy;
-  if (in.plain().remaining() > 0) row.settings.strategy = in.choice(kOther, kOther);
+  // The length of the rest tells which of the two fields, of one byte and of two, are there.
+  if (in.plain().remaining() % 2 == 1) row.settings.strategy = in.choice(kOther, kOther);
+  if (in.plain().remaining() > 0) {
+    row.rolled_back_from = in.plain().id<Incarnation>();
+    if (!row.rolled_back_from) in.refuse();
+  }
   return in.finish(row, "settings");
 }
 

@@ -277,6 +277,7 @@ struct SettingsRow {
   uint64_t checked_steps = 0;  // of the check of those that were imported
   uint64_t next_client = 1;
   uint32_t next_node = 0;
+  Incarnation rolled_back_from{};  // as RecordRollback::seen; 0: no rollback is recorded
   bool operator==(const SettingsRow&) const = default;
 };
 

@@ -4,6 +4,7 @@
 
 #include "core/base/check.h"
 #include "core/base/limits.h"
+#include "core/namespace/cluster_version.h"
 #include "core/namespace/lock_labels.h"
 #include "core/namespace/response_coding.h"
 
@@ -299,6 +300,13 @@ BlockId Tables::new_block(Slot slot_number) {
 
 // Directories spread over all slots, whatever their parent, so that slots can be moved to other
 // groups as load asks. Only counters of the parent's slot take part in the choice.
+const placement::Strategy& Tables::strategy() const {
+  const ClusterSettings& cluster = settings().settings;
+  const bool current = cluster.cluster_version >= kTrustedStatusVersion;
+  return placement::strategy_of(cluster.strategy, current ? placement::Rules::kMachinesAndRoom
+                                                          : placement::Rules::kZonesOnly);
+}
+
 Slot Tables::new_directory_slot(Slot parent) {
   SlotRow row = slot(parent);
   Slot chosen;

@@ -45,9 +45,7 @@ class Tables {
   const SettingsRow& settings() const { return settings_; }
   bool created() const { return static_cast<bool>(settings_.settings.cluster); }
   const placement::ClusterMap& map() const { return map_; }
-  const placement::Strategy& strategy() const {
-    return placement::strategy_of(settings().settings.strategy);
-  }
+  const placement::Strategy& strategy() const;
   // The first dentry of a directory whose name sorts after `after`; nothing behind the last.
   struct Entry {
     std::string name;

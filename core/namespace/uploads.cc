@@ -255,9 +255,12 @@ Response apply(Tables& tables, const EntryContext& entry, const AllocateBlocks& 
   }
   const uint64_t first = tables.slot(slot).next_block;
   std::vector<std::vector<NodeId>> servers;
+  placement::Planned planned;
   for (size_t i = 0; i < operation.lengths.size(); ++i) {
     const uint64_t seed = uint64_t{slot.value} << kCounterBits | (first + i);
-    TRY(choice, placement::place_block(tables.strategy(), tables.map(), row.policy, seed));
+    TRY(choice,
+        placement::place_block(tables.strategy(), tables.map(), row.policy,
+                               {.seed = seed, .bytes = operation.lengths[i], .planned = &planned}));
     servers.push_back(std::move(choice));
   }
   give_back(tables, entry, operation.file, row, kept);

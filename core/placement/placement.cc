@@ -2,11 +2,16 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "core/base/limits.h"
+#include "core/base/mutation.h"
 #include "core/base/random.h"
+#include "core/placement/failure_domains.h"
+#include "core/placement/room.h"
 
 namespace dogfs::placement {
 namespace {
@@ -15,22 +20,37 @@ struct Candidate {
   NodeId id;
   uint64_t weight = 1;
   size_t zone = 0;  // index into a table of shards per zone
+  Room room = Room::kAmple;
 };
 
-bool eligible(const Node& node, const Choice& choice) {
+Room room_of(const Node& node, const Choice& choice, Rules rules) {
+  if (rules == Rules::kZonesOnly) return Room::kAmple;
+  uint64_t used = node.used_bytes;
+  if (choice.planned != nullptr)
+    if (const auto more = choice.planned->find(node.id); more != choice.planned->end())
+      used += more->second;
+  return room_for(choice.shard_bytes, node.capacity_bytes, used);
+}
+
+bool eligible(const Node& node, const Choice& choice, Rules rules) {
   return node.kind == NodeKind::kChunk && node.state == NodeState::kLive &&
-         std::ranges::find(choice.exclude, node.id) == choice.exclude.end();
+         std::ranges::find(choice.exclude, node.id) == choice.exclude.end() &&
+         !(choice.only_with_room && room_of(node, choice, rules) == Room::kNone);
 }
 
 // Shards of one block per zone. Shards on excluded servers count: the new ones shun their zones.
 class ZoneLoad {
  public:
-  ZoneLoad(const ClusterMap& map, const Choice& choice) {
+  ZoneLoad(const ClusterMap& map, const Choice& choice, Rules rules) {
+    // Planted bug M164: servers of one machine count as independent.
+    if (rules == Rules::kMachinesAndRoom && !MUTANT("M164"))
+      shards_.resize(domains_.emplace(map).count());
     for (const NodeId id : choice.exclude) {
-      if (const Node* node = map.find(id)) ++shards_[zone_index(*node)];
+      if (const Node* node = map.find(id)) add(zone_index(*node));
     }
   }
   size_t zone_index(const Node& node) {
+    if (domains_) return domains_->of(node.id);
     const auto [it, fresh] = index_.try_emplace(zone_of(node), shards_.size());
     if (fresh) shards_.push_back(0);
     return it->second;
@@ -39,19 +59,21 @@ class ZoneLoad {
   void add(size_t zone) { ++shards_[zone]; }
 
  private:
-  std::map<std::string, size_t> index_;
+  std::optional<FailureDomains> domains_;
+  std::map<std::string, size_t> index_;  // without `domains_`
   std::vector<uint32_t> shards_;
 };
 
-// The position of a candidate drawn by weight among those in the least loaded zones.
+// The position of a candidate drawn by weight: among those with most room, in the least loaded
+// zones.
 size_t draw(const std::vector<Candidate>& candidates, const ZoneLoad& load, Random& random) {
-  uint32_t least = UINT32_MAX;
-  for (const auto& c : candidates) least = std::min(least, load.shards(c.zone));
+  const auto rank = [&](const Candidate& c) { return std::pair(c.room, load.shards(c.zone)); };
+  const auto best = rank(*std::ranges::min_element(candidates, {}, rank));
   uint64_t total = 0;
-  for (const auto& c : candidates) total += load.shards(c.zone) == least ? c.weight : 0;
+  for (const auto& c : candidates) total += rank(c) == best ? c.weight : 0;
   uint64_t ticket = random.below(total);
   for (size_t i = 0; i < candidates.size(); ++i) {
-    if (load.shards(candidates[i].zone) != least) continue;
+    if (rank(candidates[i]) != best) continue;
     if (ticket < candidates[i].weight) return i;
     ticket -= candidates[i].weight;
   }
@@ -81,14 +103,14 @@ std::string what_fits(const Policy& wanted, uint32_t servers) {
 }  // namespace
 
 std::vector<NodeId> WeightedSpread::choose(const ClusterMap& map, const Choice& choice) const {
-  ZoneLoad load(map, choice);
+  ZoneLoad load(map, choice, rules_);
   std::vector<Candidate> candidates;
   for (const auto& [id, node] : map.nodes()) {
-    if (!eligible(node, choice)) continue;
+    if (!eligible(node, choice, rules_)) continue;
     // In MiB, so that the weights of kNodesMax servers add up without overflow; at least 1, so
     // that a full cluster still answers (and its disks refuse).
     const uint64_t weight = 1 + std::min<uint64_t>(node.free_bytes() / limits::kMiB, 1ull << 44);
-    candidates.push_back({id, weight, load.zone_index(node)});
+    candidates.push_back({id, weight, load.zone_index(node), room_of(node, choice, rules_)});
   }
   Random random(choice.seed);
   std::vector<NodeId> chosen;
@@ -103,24 +125,35 @@ std::vector<NodeId> WeightedSpread::choose(const ClusterMap& map, const Choice& 
 
 std::vector<NodeId> FirstHealthy::choose(const ClusterMap& map, const Choice& choice) const {
   std::vector<NodeId> chosen;
-  for (const auto& [id, node] : map.nodes()) {
-    if (chosen.size() == choice.count) break;
-    if (eligible(node, choice)) chosen.push_back(id);
+  for (const bool full : {false, true}) {
+    for (const auto& [id, node] : map.nodes()) {
+      if (chosen.size() == choice.count) break;
+      const bool is_full = room_of(node, choice, rules_) == Room::kNone;
+      if (is_full == full && eligible(node, choice, rules_)) chosen.push_back(id);
+    }
   }
   return chosen;
 }
 
-const Strategy& strategy_of(StrategyKind kind) {
+const Strategy& strategy_of(StrategyKind kind, Rules rules) {
   static constexpr WeightedSpread kSpread;
+  static constexpr WeightedSpread kSpreadByZones(Rules::kZonesOnly);
   static constexpr FirstHealthy kFirst;
-  if (kind == StrategyKind::kFirstHealthy) return kFirst;
-  return kSpread;
+  static constexpr FirstHealthy kFirstWhateverRoom(Rules::kZonesOnly);
+  const bool current = rules == Rules::kMachinesAndRoom;
+  if (kind == StrategyKind::kFirstHealthy) return current ? kFirst : kFirstWhateverRoom;
+  return current ? kSpread : kSpreadByZones;
 }
 
 Result<std::vector<NodeId>> place_block(const Strategy& strategy, const ClusterMap& map,
-                                        const Policy& policy, uint64_t seed) {
+                                        const Policy& policy, const NewBlock& block) {
   TRY_VOID(check_fits(map, policy));
-  auto chosen = strategy.choose(map, {.count = policy.width(), .exclude = {}, .seed = seed});
+  const uint64_t shard_bytes = block.bytes / policy.data_shards();
+  auto chosen = strategy.choose(map, {.count = policy.width(),
+                                      .exclude = {},
+                                      .seed = block.seed,
+                                      .shard_bytes = shard_bytes,
+                                      .planned = block.planned});
   CHECK(chosen.size() <= policy.width());
   if (chosen.size() < policy.min_shards()) {
     return fail(Code::kUnavailable,
@@ -130,6 +163,8 @@ Result<std::vector<NodeId>> place_block(const Strategy& strategy, const ClusterM
   auto sorted = chosen;
   std::ranges::sort(sorted);
   CHECK(std::ranges::adjacent_find(sorted) == sorted.end(), "two shards on one server");
+  if (block.planned != nullptr)
+    for (const NodeId node : chosen) (*block.planned)[node] += shard_bytes;
   chosen.resize(policy.width());
   return chosen;
 }

@@ -8,6 +8,7 @@
 // gated by the cluster version.
 
 #include <cstdint>
+#include <map>
 #include <vector>
 
 #include "core/base/error.h"
@@ -18,10 +19,23 @@
 
 namespace dogfs::placement {
 
+// Bytes that are promised to servers, and not yet in the map.
+using Planned = std::map<NodeId, uint64_t>;
+
 struct Choice {
   uint32_t count = 0;           // servers wanted
   std::vector<NodeId> exclude;  // servers that hold or lost a shard of the block already
   uint64_t seed = 0;            // spreads blocks; the same seed chooses the same servers
+  uint64_t shard_bytes = 0;     // that each server is to get; 0: not known
+  const Planned* planned = nullptr;
+  // The map may be out of date, so full servers are still chosen, last. With this they never are.
+  bool only_with_room = false;
+};
+
+// Which rules a strategy follows. Clusters before version 10 replay their logs with the first.
+enum class Rules : uint8_t {
+  kZonesOnly,        // a server without a zone is a zone of its own; a full server counts as any
+  kMachinesAndRoom,  // failure_domains.h, room.h
 };
 
 class Strategy {
@@ -31,26 +45,45 @@ class Strategy {
   virtual std::vector<NodeId> choose(const ClusterMap& map, const Choice& choice) const = 0;
 };
 
-// Draws servers in proportion to their free bytes, from the zones that have the fewest shards of
-// this block so far. The default.
+// Draws servers in proportion to their free bytes: among those with most room, from the failure
+// domains that have the fewest shards of this block so far. The default.
 class WeightedSpread final : public Strategy {
  public:
+  constexpr explicit WeightedSpread(Rules rules = Rules::kMachinesAndRoom) : rules_(rules) {}
   std::vector<NodeId> choose(const ClusterMap& map, const Choice& choice) const override;
+
+ private:
+  Rules rules_;
 };
 
-// The first live servers by id, whatever their zones and space: one knows where a shard will be.
+// The first live servers by id that have room, whatever their zones: the place of a shard is easy
+// to predict.
 class FirstHealthy final : public Strategy {
  public:
+  constexpr explicit FirstHealthy(Rules rules = Rules::kMachinesAndRoom) : rules_(rules) {}
   std::vector<NodeId> choose(const ClusterMap& map, const Choice& choice) const override;
+
+ private:
+  Rules rules_;
 };
 
-const Strategy& strategy_of(StrategyKind kind);
+const Strategy& strategy_of(StrategyKind kind, Rules rules = Rules::kMachinesAndRoom);
+
+struct NewBlock {
+  uint64_t seed = 0;
+  uint64_t bytes = 0;          // 0: not known
+  Planned* planned = nullptr;  // of blocks placed before; the shards of this block are added
+};
 
 // The server of each shard of a new block: width() entries, of which the trailing ones are zero
 // (unplaced) when fewer servers than width() but at least min_shards() are live.
 // kUnavailable below that, naming both numbers; kPrecondition as check_fits().
 Result<std::vector<NodeId>> place_block(const Strategy& strategy, const ClusterMap& map,
-                                        const Policy& policy, uint64_t seed);
+                                        const Policy& policy, const NewBlock& block);
+inline Result<std::vector<NodeId>> place_block(const Strategy& strategy, const ClusterMap& map,
+                                               const Policy& policy, uint64_t seed) {
+  return place_block(strategy, map, policy, NewBlock{.seed = seed});
+}
 
 // Refuses a policy that needs more chunk servers than are registered: no waiting would help.
 Result<> check_fits(const ClusterMap& map, const Policy& policy);

@@ -34,7 +34,8 @@ DiskReport to_report(const DiskStatus& disk) {
                     .logs_scrubbed = disk.logs_scrubbed(),
                     .foreign_files = disk.foreign_files(),
                     .unmounted = disk.unmounted(),
-                    .draining = disk.draining()};
+                    .draining = disk.draining(),
+                    .no_room = disk.no_room().substr(0, kDiskTextMax)};
   if (disk.failed() && report.failure.empty()) report.failure = "it failed";
   return report;
 }
@@ -97,6 +98,7 @@ void encode(const DiskReport& report, DiskStatus& out) {
   out.set_foreign_files(report.foreign_files);
   out.set_unmounted(report.unmounted);
   out.set_draining(report.draining);
+  out.set_no_room(report.no_room.substr(0, kDiskTextMax));
 }
 
 void encode(const CompactionReport& report, Compacted& out) {
@@ -130,9 +132,26 @@ void encode(const RepairReport& report, RepairStatus& out) {
   out.set_repaired(report.repaired);
   out.set_moving(report.moving);
   out.set_balancing(report.balancing);
+  out.set_without_room(report.without_room);
+  out.set_damaged(report.damaged);
+  out.set_failing(report.failing);
+  out.set_trouble(report.trouble);
+  out.set_exposed(report.exposed);
+  out.set_exposed_to(report.exposed_to);
+  out.set_margin(report.margin);
+  out.set_rollback(report.rollback);
+  for (const AbsenceReport& absence : report.absences) {
+    auto& row = *out.add_absences();
+    row.set_node(absence.node.value);
+    row.set_since_wall_seconds(absence.since_wall_seconds);
+    row.set_rebuild_in_seconds(absence.rebuild_in_seconds);
+  }
 }
 
 RepairReport decode(const RepairStatus& message) {
+  std::vector<AbsenceReport> absences;
+  for (const auto& row : message.absences())
+    absences.push_back({NodeId(row.node()), row.since_wall_seconds(), row.rebuild_in_seconds()});
   return {
       .surveyed = message.surveyed(),
       .blocks = message.blocks(),
@@ -144,7 +163,16 @@ RepairReport decode(const RepairStatus& message) {
       .repaired = message.repaired(),
       .moving = message.moving(),
       .balancing = message.balancing(),
-      .unreadable_files = {message.unreadable_files().begin(), message.unreadable_files().end()}};
+      .unreadable_files = {message.unreadable_files().begin(), message.unreadable_files().end()},
+      .without_room = message.without_room(),
+      .damaged = message.damaged(),
+      .failing = message.failing(),
+      .trouble = message.trouble(),
+      .exposed = message.exposed(),
+      .exposed_to = message.exposed_to(),
+      .margin = message.margin(),
+      .absences = std::move(absences),
+      .rollback = message.rollback()};
 }
 
 void encode(const FreeingReport& report, Freeing& out) {
@@ -167,6 +195,7 @@ void encode(const DiskReports& reports, ServerDisks& out) {
   encode(reports.freeing, *out.mutable_freeing());
   out.set_clock_ahead_seconds(reports.clock_ahead_seconds);
   out.set_dead(reports.dead);
+  out.set_unchecked(reports.unchecked);
 }
 
 DiskReports decode(const ServerDisks& message) {
@@ -176,7 +205,8 @@ DiskReports decode(const ServerDisks& message) {
                       decode(message.compacted()),
                       decode(message.freeing()),
                       message.clock_ahead_seconds(),
-                      message.dead()};
+                      message.dead(),
+                      message.unchecked()};
   for (const auto& disk : message.disks()) reports.disks.push_back(to_report(disk));
   return reports;
 }

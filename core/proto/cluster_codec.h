@@ -39,6 +39,9 @@ struct DiskReport {
   uint64_t foreign_files = 0;  // among the shards
   bool unmounted = false;      // why it failed: it is blank, or was not given
   bool draining = false;
+  // Why it takes no new shards though it has bytes left: "it has no free inodes". All its bytes
+  // then count as used.
+  std::string no_room{};
   bool operator==(const DiskReport&) const = default;
 };
 
@@ -62,6 +65,14 @@ struct FreeingReport {
   bool operator==(const FreeingReport&) const = default;
 };
 
+// A chunk server that the leader does not hear.
+struct AbsenceReport {
+  NodeId node;
+  uint32_t since_wall_seconds = 0;
+  uint64_t rebuild_in_seconds = 0;  // 0: its shards are not waited for any more
+  bool operator==(const AbsenceReport&) const = default;
+};
+
 // Blocks that lack shards or have some on silent servers, as the leader found them when it last
 // looked at all, and what became of them.
 struct RepairReport {
@@ -76,6 +87,15 @@ struct RepairReport {
   uint64_t moving = 0;         // others, which lack nothing, from servers that are emptied
   uint64_t balancing = 0;      // likewise, to another zone, or a server that is less full
   std::vector<std::string> unreadable_files = {};  // paths of some
+  uint64_t without_room = 0;    // of those without a place: there are servers, but they are full
+  uint64_t damaged = 0;         // too many shards are damaged, perhaps at different places
+  uint64_t failing = 0;         // whose repair or move has failed several times
+  std::string trouble = {};     // the last failure that a worker told of
+  uint64_t exposed = 0;         // the loss of one zone or machine would make them unreadable
+  std::string exposed_to = {};  // one such zone or machine
+  uint32_t margin = 0;          // the smallest of blocks that lack something and can be read
+  std::vector<AbsenceReport> absences = {};
+  std::string rollback = {};  // the evidence that the metadata went back in time; empty: none
   bool operator==(const RepairReport&) const = default;
 };
 
@@ -88,6 +108,7 @@ struct DiskReports {
   FreeingReport freeing = {};
   int64_t clock_ahead_seconds = 0;  // of the leader's wall clock
   bool dead = false;                // silent for long, whatever its state in the cluster map
+  bool unchecked = false;  // it knows, or may find, losses that the leader has not recorded
   bool operator==(const DiskReports&) const = default;
 };
 

@@ -12,6 +12,7 @@ std::string_view method_name(Method method) {
     case Method::kMetadataExport: return "metadata_export";
     case Method::kMetadataStaleQuery: return "metadata_stale_query";
     case Method::kDrainDisk: return "drain_disk";
+    case Method::kChunkStatus: return "chunk_status";
     case Method::kShardBegin: return "shard_begin";
     case Method::kShardWrite: return "shard_write";
     case Method::kShardFinish: return "shard_finish";

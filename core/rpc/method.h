@@ -28,6 +28,7 @@ enum class Method : uint16_t {
   kShardStat = 305,
   kShardDelete = 306,
   kDrainDisk = 310,
+  kChunkStatus = 311,  // whether the leader knows all that this server knows
 
   // Append blocks on chunk servers, 32x.
   kAppendRecord = 320,

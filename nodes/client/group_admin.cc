@@ -222,7 +222,10 @@ Task<Result<ServersView>> GroupAdmin::change_servers(std::vector<std::string> se
                    .writable = reply.writable(),
                    .targets = {reply.targets().begin(), reply.targets().end()},
                    .bytes_per_second = reply.bytes_per_second(),
-                   .obstacle = reply.obstacle()};
+                   .obstacle = reply.obstacle(),
+                   .exposed = reply.exposed(),
+                   .lost = reply.lost(),
+                   .unchecked = {reply.unchecked().begin(), reply.unchecked().end()}};
   for (const auto& row : reply.servers())
     view.servers.push_back({.node = NodeId(row.node()),
                             .name = row.name(),
@@ -235,6 +238,14 @@ Task<Result<ServersView>> GroupAdmin::change_servers(std::vector<std::string> se
                             .address = row.address(),
                             .silent = row.silent()});
   co_return view;
+}
+
+Task<Result<void>> GroupAdmin::accept_rollback() {
+  proto::ChangeServersRequest request;
+  request.set_action(proto::ACCEPT_ROLLBACK);
+  CO_TRY_VOID(
+      co_await calls_.ask(rpc::Method::kChangeServers, rpc::serialize(request), kChangeLimit));
+  co_return Result<void>();
 }
 
 Task<Result<DiskView>> GroupAdmin::change_disk(ServersView::Server server, std::string directory,

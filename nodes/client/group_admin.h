@@ -72,9 +72,14 @@ struct ServersView {
   std::vector<std::string> targets;  // servers that take shards
   uint64_t bytes_per_second = 0;     // the sum of their limits
   std::string obstacle;              // why that would be refused
+  uint64_t exposed = 0;  // blocks that would then not survive the loss of a zone or machine
+  // If they were lost for good: blocks that could never be read again, and now can, or may.
+  uint64_t lost = 0;
+  // Other servers whose shards are being checked, by name: the counts above may be too low.
+  std::vector<std::string> unchecked = {};
 
   uint64_t shards() const;
-  bool may_stop() const { return unreadable == 0 && writable; }
+  bool may_stop() const { return unreadable == 0 && writable && unchecked.empty(); }
 };
 
 // One data directory of a chunk server, and what emptying it takes.
@@ -134,6 +139,9 @@ class GroupAdmin {
   // refused, with the reason; kNoSpace.
   Task<Result<ServersView>> change_servers(std::vector<std::string> servers, ServersAction action,
                                            bool lost = false);
+  // Ends the read-only state after metadata servers were restored from old copies, and gives up
+  // all that happened since the copies. kPrecondition: no rollback was found.
+  Task<Result<void>> accept_rollback();
   enum class DiskAction { kTell, kPlan, kEmpty, kServe };
   // The same for one data directory, of a server that change_servers() told of, which is asked
   // itself. Harmless when done twice.

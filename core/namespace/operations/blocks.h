@@ -26,10 +26,12 @@ struct PlacedShard {
   uint32_t index = 0;
   NodeId node;
   std::string address;  // as the cluster map has it when the answer is given
+  std::string name{};   // of the server, likewise; for messages. Older leaders send none.
   void describe(auto& fields) {
     fields(1, "index", index);
     fields(2, "node", node);
     fields(3, "address", address);
+    fields(4, "name", name);
   }
   bool operator==(const PlacedShard&) const = default;
 };

@@ -16,7 +16,7 @@
 namespace dogfs::metadata {
 
 // The highest version of commands that this build knows (cluster_version.h).
-inline constexpr uint32_t kLatestClusterVersion = 9;
+inline constexpr uint32_t kLatestClusterVersion = 10;
 
 // The first entry of a new cluster. kExists when it is one already with another id.
 struct CreateCluster {
@@ -105,10 +105,19 @@ struct SetNodeSpace {
 };
 
 // The first entry after a forced recovery (nodes/metadata/forced_recovery.h): no id given from here
-// on was ever given by what was lost. Twice, it raises twice.
+// on was ever given by what was lost. Twice, it raises twice. It also ends a recorded rollback.
 struct RaiseIncarnation {
   void describe(auto&) {}
   bool operator==(const RaiseIncarnation&) const = default;
+};
+
+// A chunk server has seen more of the log than the metadata servers have: they run from old copies
+// (nodes/metadata/rollback_guard.h). The cluster is read-only until RaiseIncarnation, which then
+// goes above `seen`, the highest incarnation that a chunk server knows.
+struct RecordRollback {
+  Incarnation seen;
+  void describe(auto& fields) { fields(1, "seen", seen); }
+  bool operator==(const RecordRollback&) const = default;
 };
 
 // Opens a session. A repeated one opens another, and the unused one expires.

@@ -138,6 +138,8 @@ std::vector<metadata::StrayShard> strays(Random& random) {
 }
 
 Operation repair_operation(size_t kind, Random& random) {
+  if (kind == 49)
+    return metadata::RecordRollback{Incarnation(static_cast<uint16_t>(small(random)))};
   if (kind == 48)
     return metadata::AdoptConversion{
         .length = number(random),

@@ -1,0 +1,38 @@
+#include "core/placement/failure_domains.h"
+
+#include <set>
+#include <utility>
+
+namespace dogfs::placement {
+
+std::string machine_of(std::string_view address) {
+  std::string host(address.substr(0, address.rfind(':')));
+  for (char& letter : host)
+    if (letter >= 'A' && letter <= 'Z') letter = static_cast<char>(letter - 'A' + 'a');
+  if (host.ends_with('.')) host.pop_back();
+  return host == "localhost" || host == "[::1]" || host == "::1" ? "127.0.0.1" : host;
+}
+
+FailureDomains::FailureDomains(const ClusterMap& map) {
+  std::set<std::string> machines;
+  for (const auto& [id, node] : map.nodes())
+    if (machines.size() < 2 && node.kind == NodeKind::kChunk && node.state != NodeState::kGone)
+      machines.insert(machine_of(node.address));
+  one_machine_ = machines.size() < 2;
+
+  std::map<std::string, size_t> numbers;
+  for (const auto& [id, node] : map.nodes()) {
+    if (node.zone.empty() && one_machine_) {
+      domains_[id] = names_.size();
+      names_.push_back(node.name);
+      continue;
+    }
+    std::string name =
+        node.zone.empty() ? "machine " + machine_of(node.address) : "zone " + node.zone;
+    const auto [known, added] = numbers.try_emplace(name, names_.size());
+    if (added) names_.push_back(std::move(name));
+    domains_[id] = known->second;
+  }
+}
+
+}  // namespace dogfs::placement

@@ -1,0 +1,39 @@
+#pragma once
+// FailureDomains: which chunk servers may fail together. A server is in the zone that it names.
+// Servers without a zone are grouped by machine, which is the host in their address. If all chunk
+// servers share one machine, grouping would say nothing, and each is a domain of its own. A value,
+// made from one state of the cluster map. Pure.
+
+#include <cstddef>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/ids.h"
+#include "core/placement/cluster_map.h"
+
+namespace dogfs::placement {
+
+// The host of "host:port", in lower case; "localhost" and "[::1]" are 127.0.0.1.
+std::string machine_of(std::string_view address);
+
+class FailureDomains {
+ public:
+  explicit FailureDomains(const ClusterMap& map);
+
+  // Domains are numbered from 0. The node is in the map.
+  size_t count() const { return names_.size(); }
+  size_t of(NodeId node) const { return domains_.at(node); }
+  // "zone a", "machine 10.0.0.5", or the name of the server.
+  const std::string& name(size_t domain) const { return names_.at(domain); }
+  // All chunk servers that are not gone run on one machine.
+  bool one_machine() const { return one_machine_; }
+
+ private:
+  std::map<NodeId, size_t> domains_;
+  std::vector<std::string> names_;
+  bool one_machine_ = true;
+};
+
+}  // namespace dogfs::placement
