@@ -51,8 +51,10 @@ set(DOGFS_ALONE
   tests/sim/check/raft_safety_test.cc
   tools/bench/namespace_bench.cc
   tools/bench/pattern.cc
+  tools/dogfs/files/policy_command.cc
   tools/dogfs/files/read_commands.cc
   tools/dogfs/local_cluster/local_cluster.cc
   tools/dogfs/local_cluster/port.cc
   tools/dogfs/transfer/continued_put.cc
+  tools/dogfs/transfer/local_tree.cc
 )
