@@ -50,6 +50,8 @@ if(CCACHE_PROGRAM)
   add_compile_options($<$<COMPILE_LANGUAGE:CXX>:SHELL:-Xclang\ -fno-pch-timestamp>)
 endif()
 
+include(${CMAKE_CURRENT_LIST_DIR}/system_changes.cmake)
+
 find_package(PkgConfig REQUIRED)
 find_package(Threads REQUIRED)
 find_package(fmt REQUIRED)
