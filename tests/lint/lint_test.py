@@ -5,11 +5,13 @@ import os
 import sys
 import tempfile
 import unittest
+import unittest.mock
 
 ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
 sys.path.insert(0, os.path.join(ROOT, "tools", "lint"))
 
 import lint  # noqa: E402
+import linters  # noqa: E402
 from source import Source  # noqa: E402
 
 CMAKE = """
@@ -261,6 +263,20 @@ class AllowedTest(unittest.TestCase):
                      "clock | core/base/a.cc | mutex | why\n", "nonsense\n"):
             rules = [f.rule for f in lint.apply_allowed([self.finding], text, "allowed.txt")]
             self.assertEqual(rules, ["thread", "allowed"])
+
+
+class NewFilesTest(unittest.TestCase):
+    def test_a_moved_file_is_not_new_but_its_namesake_is(self):
+        old = {"tools/a/main.cc", "tools/a/kept.cc", "tools/a/deleted.cc"}
+        files = {"tools/a/b/main.cc", "tools/c/main.cc", "tools/a/kept.cc", "core/kept.cc"}
+        self.assertEqual(linters.added(files, old), {"tools/c/main.cc", "core/kept.cc"})
+
+    def test_new_files_are_known_without_git(self):
+        with unittest.mock.patch.dict(os.environ, PATH=""):
+            names = {str(path.relative_to(linters.ROOT)) for path in linters.new_files()}
+        self.assertIn("tools/lint/linters.py", names)
+        self.assertNotIn("tools/lint/layers.py", names)
+        self.assertNotIn("tools/dogfs/cli/output.cc", names)
 
 
 class TreeTest(unittest.TestCase):

@@ -1,5 +1,6 @@
 """The usual linters, on files that were added since the first release: clang-tidy, shellcheck,
-ruff, and mypy on Python outside of tests. Older files keep the form that they have.
+ruff, and mypy on Python outside of tests. Older files keep the form that they have, also
+when they move; first_release.txt lists them, so that no git history is needed.
 
     python3 tools/lint/linters.py [FILE ...]      all new files, if none is named
 
@@ -19,7 +20,7 @@ import sys
 import tempfile
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-FIRST_RELEASE = "de32b9c"
+FIRST_RELEASE = ROOT / "tools/lint/first_release.txt"
 PYTHON_TOOLS = ROOT / "build/linters"
 PASSED = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache",
                       "dogfs/clang-tidy.json")
@@ -31,14 +32,28 @@ COMPILER = ["-std=c++2b", "-DBOOST_ASIO_SEPARATE_COMPILATION", "-DBOOST_ASIO_NO_
             f"-I{ROOT}", f"-I{ROOT}/tools/client"]
 
 
+def files_in(root: pathlib.Path) -> set[str]:
+    found = set()
+    for folder, folders, files in os.walk(root):
+        folders[:] = [name for name in folders if name == ".ci" or
+                      not (name.startswith(".") or name in ("build", "__pycache__"))]
+        found |= {os.path.relpath(os.path.join(folder, name), root) for name in files}
+    return found
+
+
+def added(files: set[str], old: set[str]) -> set[str]:
+    """An old file that is gone has moved to the nearest unlisted file of its name."""
+    new = files - old
+    for gone in sorted(old - files):
+        namesakes = [path for path in new if os.path.basename(path) == os.path.basename(gone)]
+        if namesakes:
+            new.remove(max((len(os.path.commonpath([path, gone])), path) for path in namesakes)[1])
+    return new
+
+
 def new_files() -> list[pathlib.Path]:
-    listed = subprocess.run(
-        ["git", "-C", ROOT, "diff", "--name-only", "--diff-filter=A", "-M", FIRST_RELEASE],
-        capture_output=True, text=True, check=False)
-    if listed.returncode != 0:
-        sys.exit(f"linters: cannot tell which files are new: {listed.stderr.strip()}\n"
-                 "The whole history is needed: git fetch --unshallow")
-    return [ROOT / name for name in listed.stdout.splitlines() if (ROOT / name).is_file()]
+    old = {line for line in FIRST_RELEASE.read_text().splitlines() if not line.startswith("#")}
+    return [ROOT / name for name in sorted(added(files_in(ROOT), old)) if (ROOT / name).is_file()]
 
 
 def is_script(path: pathlib.Path, interpreter: bytes) -> bool:
