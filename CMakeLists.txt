@@ -6,8 +6,9 @@ project(dogfs VERSION 0.1.0 LANGUAGES C CXX)
 option(DOGFS_PROGRAMS "build dogfs itself, not only the client library" ${PROJECT_IS_TOP_LEVEL})
 option(DOGFS_TESTS "build the tests" ${PROJECT_IS_TOP_LEVEL})
 option(DOGFS_MUTANTS "compile the planted bugs in, for dogfs sim mutants" OFF)
-option(DOGFS_COMPANIONS "build dogfs-sim and dogfs-bench whenever dogfs is built" ON)
+option(DOGFS_COMPANIONS "install dogfs-sim and dogfs-bench with dogfs, and build them for its tests" ON)
 option(DOGFS_GATEWAY "build the gateway (S3, REST, console) into dogfs" ON)
+option(DOGFS_INCREMENTAL "make the build after an edit fast, not the first build (preset dev)" OFF)
 set(DOGFS_SANITIZE "" CACHE STRING "sanitizers, as -fsanitize takes them")
 
 include(tools/cmake/toolchain.cmake)
@@ -85,9 +86,6 @@ dogfs_program(dogfs-bench tools/bench      LINK cluster_commands nodes gateway)
 dogfs_optimise_lightly(dogfs_cli dogfs_cli_headers dogfs_cluster_commands dogfs_local_cluster dogfs_session
                        dogfs_transfer dogfs_files dogfs_admin dogfs_recovery dogfs_server dogfs_tool_gateway
                        dogfs_staging dogfs-sim)
-if(DOGFS_COMPANIONS)
-  add_dependencies(dogfs dogfs-sim dogfs-bench)
-endif()
 include(tools/package/package.cmake)
 
 if(NOT DOGFS_TESTS)
@@ -126,6 +124,9 @@ dogfs_test(tools_test       tests/tools            LINK files local_cluster)
 dogfs_test(process_test     tests/process          TOGETHER EACH LINK base s3 nlohmann_json::nlohmann_json)
 if(TARGET process_test)
   add_dependencies(process_test dogfs)
+  if(DOGFS_COMPANIONS)
+    add_dependencies(process_test dogfs-sim dogfs-bench)
+  endif()
   target_sources(dogfs_previous PRIVATE ${PROJECT_SOURCE_DIR}/tools/main/main.cc)
   add_dependencies(process_test dogfs_previous)
   add_dependencies(process_test dogfs_example)
@@ -135,33 +136,27 @@ if(TARGET process_test)
                              DOGFS_PREVIOUS="$<TARGET_FILE:dogfs_previous>")
 endif()
 
-add_test(NAME quickstart_test COMMAND python3
-         ${PROJECT_SOURCE_DIR}/tests/process/quickstart_test.py $<TARGET_FILE:dogfs>)
-add_test(NAME hosts_test COMMAND python3
-         ${PROJECT_SOURCE_DIR}/tests/process/hosts_test.py $<TARGET_FILE:dogfs>)
-add_test(NAME matrix_test COMMAND python3
-         ${PROJECT_SOURCE_DIR}/tests/process/matrix_test.py $<TARGET_FILE:dogfs>)
-add_test(NAME formats_test COMMAND python3
-         ${PROJECT_SOURCE_DIR}/tests/formats/formats_test.py $<TARGET_FILE:dogfs>)
-add_test(NAME manual_test COMMAND python3
-         ${PROJECT_SOURCE_DIR}/tests/process/manual_test.py $<TARGET_FILE:dogfs>)
-add_test(NAME rest_test COMMAND python3
-         ${PROJECT_SOURCE_DIR}/tests/gateway/rest_test.py $<TARGET_FILE:dogfs>)
-add_test(NAME gateway_clients_test COMMAND python3
-         ${PROJECT_SOURCE_DIR}/tests/gateway/clients_test.py $<TARGET_FILE:dogfs>)
-add_test(NAME gateway_s3_test COMMAND python3
-         ${PROJECT_SOURCE_DIR}/tests/gateway/s3_test.py $<TARGET_FILE:dogfs>)
-add_test(NAME monitoring_test COMMAND python3
-         ${PROJECT_SOURCE_DIR}/tests/gateway/monitoring_test.py $<TARGET_FILE:dogfs>)
-add_test(NAME console_test COMMAND python3
-         ${PROJECT_SOURCE_DIR}/tests/gateway/console_test.py $<TARGET_FILE:dogfs>)
-add_test(NAME package_test COMMAND python3
-         ${PROJECT_SOURCE_DIR}/tests/process/package_test.py ${PROJECT_BINARY_DIR})
-add_test(NAME install_test COMMAND python3
-         ${PROJECT_SOURCE_DIR}/tests/install/install_test.py $<TARGET_FILE:dogfs> ${PROJECT_BINARY_DIR})
-add_test(NAME lint COMMAND python3 ${PROJECT_SOURCE_DIR}/tools/lint/lint.py ${PROJECT_SOURCE_DIR})
-add_test(NAME lint_test COMMAND python3 ${PROJECT_SOURCE_DIR}/tests/lint/lint_test.py)
+# Tests in Python. Those with a LABEL belong to the second tier of tools/test, to its part of that name
+# (`lint`: to linters).
+set(program $<TARGET_FILE:dogfs>)
+dogfs_script_test(quickstart_test      tests/process/quickstart_test.py ${program})
+dogfs_script_test(hosts_test           tests/process/hosts_test.py      ${program})
+dogfs_script_test(matrix_test          tests/process/matrix_test.py     ${program})
+dogfs_script_test(formats_test         tests/formats/formats_test.py    ${program})
+dogfs_script_test(manual_test          tests/process/manual_test.py     ${program})
+dogfs_script_test(rest_test            tests/gateway/rest_test.py       ${program})
+dogfs_script_test(gateway_s3_test      tests/gateway/s3_test.py         ${program})
+dogfs_script_test(gateway_rclone_test  tests/gateway/rclone_test.py     ${program})
+dogfs_script_test(system_changes_test  tests/cmake/system_changes_test.py)
+dogfs_script_test(testing_test         tests/testing/testing_test.py)
+dogfs_script_test(gateway_clients_test tests/gateway/clients_test.py    ${program} LABEL outside)
+dogfs_script_test(monitoring_test      tests/gateway/monitoring_test.py ${program} LABEL outside)
+dogfs_script_test(console_test         tests/gateway/console_test.py    ${program} LABEL outside)
+dogfs_script_test(package_test         tests/process/package_test.py    ${PROJECT_BINARY_DIR} LABEL outside)
+dogfs_script_test(install_test         tests/install/install_test.py    ${program} ${PROJECT_BINARY_DIR} LABEL outside)
+dogfs_script_test(lint                 tools/lint/lint.py               ${PROJECT_SOURCE_DIR} LABEL lint)
+dogfs_script_test(lint_test            tests/lint/lint_test.py          LABEL lint)
 
 # The longest first, so that none is left to run alone.
-set_tests_properties(install_test package_test gateway_clients_test sim_test chunk_test
-                     PROPERTIES COST 1000)
+set_tests_properties(install_test package_test gateway_clients_test manual_test hosts_test
+                     process_test.staging process_test.bench sim_test chunk_test PROPERTIES COST 1000)

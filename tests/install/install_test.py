@@ -73,9 +73,18 @@ class Install(unittest.TestCase):
         self.check_coroutines(build)
 
     def test_built_from_a_repository(self) -> None:
-        commit = run("git", "-C", SOURCE, "rev-parse", "HEAD").strip()
+        # A repository of its own: the sources may have come from an archive.
+        repository = self.place / "repository"
+        shutil.copytree(SOURCE, repository, symlinks=True,
+                        ignore=lambda at, _: ["build", ".git"] if at == str(SOURCE) else [])
+        git = ("git", "-C", repository, "-c", "user.name=Test", "-c", "user.email=test@localhost",
+               "-c", "commit.gpgsign=false")
+        run(*git, "init")
+        run(*git, "add", "--all")
+        run(*git, "commit", "--no-verify", "--message", "sources")
+        commit = run(*git, "rev-parse", "HEAD").strip()
         build = self.build("fetched", "-DCMAKE_CXX_COMPILER=clang++-19",
-                           "-DCMAKE_C_COMPILER=clang-19", f"-DDOGFS_REPOSITORY={SOURCE}",
+                           "-DCMAKE_C_COMPILER=clang-19", f"-DDOGFS_REPOSITORY={repository}",
                            f"-DDOGFS_COMMIT={commit}")
         self.check_plain(build)
         self.check_coroutines(build)

@@ -1,0 +1,114 @@
+"""tools/test and .ci/run: which tests a change picks, and how results and skips are counted. The
+scripts run on a small project whose tests do as they are told.
+
+    python3 tests/testing/testing_test.py
+"""
+
+import os
+import pathlib
+import runpy
+import shutil
+import subprocess
+import tempfile
+import unittest
+
+SOURCE = pathlib.Path(__file__).resolve().parents[2]
+
+PRESETS = """{"version": 6,
+"configurePresets": [{"name": "release", "generator": "Ninja", "binaryDir": "build/release"}],
+"buildPresets": [{"name": "release", "configurePreset": "release"}]}"""
+PROJECT = """
+cmake_minimum_required(VERSION 3.25)
+project(small NONE)
+enable_testing()
+foreach(target dogfs dogfs-sim dogfs-bench dogfs_example_blocking process_test unit_test)
+  add_custom_target(${target})
+endforeach()
+function(add name label)
+  add_test(NAME ${name} COMMAND ${ARGN} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+  set_tests_properties(${name} PROPERTIES LABELS "${label}")
+endfunction()
+add(unit_test unit true)
+add(process_test.staging "" sh -c "printf '\\\\33\\\\377' && test ! -e broken")
+add(some_test "" python3 cases.py -v)
+add(none_test "" python3 cases.py -v -k absent)
+add(console_test outside false)
+"""
+CASES = """
+import unittest
+class Cases(unittest.TestCase):
+    def test_present(self): pass
+    def test_absent(self): self.skipTest("there's no such thing here")
+unittest.main()
+"""
+# tools/install_packages for a user who may not install.
+DENIED = """#!/bin/sh
+case "$*" in --missing) echo iproute2 ;; "--build --check") ;; *) exit 3 ;; esac
+"""
+
+
+class Changed(unittest.TestCase):
+    def picked(self, *files):
+        tests_of = runpy.run_path(str(SOURCE / "tools/testing/changed_tests.py"))["tests_of"]
+        return tests_of(list(files), (SOURCE / "CMakeLists.txt").read_text())
+
+    def test_a_library_picks_what_links_it_and_its_own_test_first(self):
+        picked = self.picked("core/raft/log.cc")
+        self.assertEqual(picked[0], "raft_test")
+        self.assertLessEqual({"sim_test", "programs"}, set(picked))
+        self.assertNotIn("ec_test", picked)
+
+    def test_a_test_picks_itself(self):
+        self.assertEqual(self.picked("tests/core/ec/codec_test.cc"), ["ec_test", "lint"])
+        self.assertEqual(self.picked("tests/process/tree_test.cc"), ["programs", "lint"])
+
+    def test_files_that_are_no_sources(self):
+        self.assertEqual(self.picked(), [])
+        self.assertEqual(self.picked("tools/manual/s3.md"), ["programs", "lint"])
+        self.assertIn("rpc_test", self.picked("core/proto/wire.proto"))
+        self.assertIn("sim_test", self.picked("scenarios/schema.json"))
+        self.assertIn("base_test", self.picked("tools/cmake/targets.cmake"))
+
+
+class Counts(unittest.TestCase):
+    def setUp(self):
+        self.place = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="dogfs ")))
+        for name in ("tools/test", "tools/build", "tools/testing/results.py", ".ci/run"):
+            (self.place / name).parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(SOURCE / name, self.place / name)
+        for name, text in (("CMakePresets.json", PRESETS), ("CMakeLists.txt", PROJECT),
+                           ("cases.py", CASES), ("tools/install_packages", DENIED)):
+            self.write(name, text)
+
+    def write(self, name, text):
+        (self.place / name).write_text(text)
+        os.chmod(self.place / name, 0o755)
+
+    def check(self, command, code, last_line):
+        done = subprocess.run(command, shell=True, cwd=self.place, capture_output=True, text=True,
+                              errors="replace", timeout=300, check=False)
+        self.assertEqual((done.returncode, done.stdout.splitlines()[-1]), (code, last_line),
+                         done.stdout + done.stderr)
+        return done.stdout
+
+    def test_skips_are_named_and_are_no_passes(self):
+        said = self.check("tools/test --part packages --part release", 0,
+                          "3 passed, 0 failed, 3 skipped")
+        self.assertIn("skipped none_test: test_absent: there's no such thing here\n", said)
+        self.assertIn("skipped process_test.staging: the package iproute2 is not installed\n", said)
+
+    def test_a_failure_counts_and_the_rest_runs(self):
+        self.write("broken", "")
+        self.check("tools/test --part release", 1, "2 passed, 1 failed, 2 skipped")
+        self.check("tools/test --quick", 0, "2 passed, 0 failed")
+
+    def test_ci_adds_both_tiers(self):
+        tiers = '#!/bin/sh\nif [ -z "$1" ]; then echo "3 passed, 0 failed"; else {}; fi\n'
+        self.write("tools/test", tiers.format('echo "4 passed, 0 failed, 1 skipped"'))
+        self.check(".ci/run", 0, "7 passed, 0 failed, 1 skipped")
+        self.write("tools/test", tiers.format("exit 9"))
+        self.check(".ci/run", 1, "3 passed, 1 failed")
+
+
+if __name__ == "__main__":
+    unittest.main()
