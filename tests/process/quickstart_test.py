@@ -1,11 +1,13 @@
 """tools/quickstart, with a program that is built already, as a person runs it: the file comes back,
-and what it leaves behind is nothing, or with --keep a cluster that its own words tell how to use.
+the simulator repeats the failure, and what it leaves behind is nothing, or with --keep a cluster
+that its own words tell how to use.
 
     python3 tests/process/quickstart_test.py PROGRAM
 """
 
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -26,7 +28,10 @@ class Quickstart(unittest.TestCase):
         shutil.copytree(SOURCE / "tools", self.place / "tools")
         for directory in (self.home, self.temporary, self.place / "bin"):
             directory.mkdir()
-        (self.place / "bin/cmake").symlink_to("/bin/true")  # there is nothing to build
+        (self.place / "scenarios").symlink_to(SOURCE / "scenarios")
+        cmake = self.place / "bin/cmake"  # there is nothing to build
+        cmake.write_text('#!/bin/sh\necho "$@" >>cmake.log\n')
+        cmake.chmod(0o755)
 
     def environment(self):
         found = {k: v for k, v in os.environ.items() if k != "XDG_STATE_HOME"}
@@ -50,9 +55,20 @@ class Quickstart(unittest.TestCase):
     def test_leaves_nothing_behind(self):
         done = self.run_quickstart()
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        self.assertIn("SHA-256 is the same", done.stdout)
+        self.assertRegex(done.stdout, "(?s)SHA-256 is the same.*building the rest")
+        first, second = re.findall(r"trace hash.* ([0-9a-f]{8,})\n", done.stdout)
+        self.assertEqual(first, second)
+        self.assertRegex((self.place / "cmake.log").read_text(),
+                         "--preset release\n.* -- dogfs dogfs-sim dogfs-bench\n$")
         self.assertEqual(list(self.temporary.iterdir()), [])
         self.assertEqual(list(self.home.iterdir()), [])
+
+    def test_gateway_is_started_for_the_cluster(self):
+        done = self.run_quickstart("--gateway")
+        self.addCleanup(self.stop)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        (address,) = self.temporary.glob("*/cluster/gateway/address")
+        self.assertIn(f"http://{address.read_text().strip()}", done.stdout)
 
     def test_keep_tells_how_to_go_on(self):
         done = self.run_quickstart("--keep")
