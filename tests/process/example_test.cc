@@ -1,4 +1,4 @@
-// The C++ programs that the README shows, as they are.
+// The C++ programs that the manual shows, as they are.
 
 #include <string>
 
@@ -11,11 +11,11 @@
 namespace dogfs::test {
 namespace {
 
-TEST_CASE("the program that the README shows does what the README says") {
+TEST_CASE("the program that the manual shows does what the manual says") {
   const std::filesystem::path sources = DOGFS_SOURCES;
-  const std::string readme = read_file(sources / "README.md");
+  const std::string page = read_file(sources / "tools/manual/library.md");
   for (const char* name : {"tests/example/example.cc", "tests/example/blocking/example.cc"})
-    CHECK(readme.find("```cpp\n" + read_file(sources / name) + "```\n") != std::string::npos);
+    CHECK(page.find("```cpp\n" + read_file(sources / name) + "```\n") != std::string::npos);
 
   const Cluster cluster({"--chunk", "4", "--policy", "rs-2-1"});
   const auto shape =

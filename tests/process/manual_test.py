@@ -36,6 +36,8 @@ PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve()
 PAGES = [SOURCE / "README.md", *sorted((SOURCE / "tools/manual").glob("*.md"))]
 
 SHOWN = {"text", "cpp", "cmake", "json", "ini"}  # blocks without commands
+# Programs that pages may name though the first tier of tests does not install them.
+NOT_INSTALLED = {"aws", "s3cmd", "s3fs", "restic", "promtool", "rsync", "ssh", "scp", "sudo"}
 HOSTS = ("hosta", "hostb", "hostc", "hostd")
 DIRECTORIES = ("/tmp/dogs", "/var/lib/dogfs")
 LOOKS = re.compile(r"dogfs (admin (group|disks)|cluster status|df|stat|ls|trash list)\b")
@@ -309,7 +311,7 @@ class Vocabulary:
                 self.check_script(program, rest)
                 if program == "tools/build":
                     self.check_preset(rest[0])
-            elif not shutil.which(program):
+            elif program not in NOT_INSTALLED and not shutil.which(program):
                 raise AssertionError(f"there is no program {program}")
 
 
@@ -367,6 +369,21 @@ class Manual(unittest.TestCase):
                              f"{page.relative_to(SOURCE)}:{number}")
                 found += 1
         self.assertGreater(found, 0)
+
+    def test_links_lead_to_files_and_the_index_has_every_page(self) -> None:
+        index = SOURCE / "tools/manual/README.md"
+        manual = set(index.parent.glob("*.md"))
+        linked = {page: {(page.parent / target).resolve() for target in
+                         re.findall(r"\]\((?!https?:)([^)#]+)", running_text(page))}
+                  for page in {*manual, SOURCE / "README.md"}}
+        self.assertEqual(manual - linked[index], {index})
+        self.assertEqual([(page.name, target) for page, targets in linked.items()
+                          for target in targets if not target.exists()], [])
+
+    def test_the_picture_is_what_its_script_draws(self) -> None:
+        script = SOURCE / "tools/manual/picture.py"
+        drawn = subprocess.run([sys.executable, script], capture_output=True, check=True).stdout
+        self.assertTrue(drawn == script.with_suffix(".svg").read_bytes(), f"run {script}")
 
     def look_up(self, words: Vocabulary, text: str, place: str) -> None:
         wrong = ""

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""The lint: reads the tree and reports what breaks DESIGN and STYLE, as file:line, what was found
-and what to do. Runs as the test `lint`; by hand: tools/lint/lint.py [ROOT]. README.md beside this
-file lists the rules; allowed.txt holds the exceptions, each with its reason."""
+"""The lint: reads the tree and reports what breaks design and style (tools/manual/design.md,
+contributing.md), as file:line, what was found and what to do. Runs as the test `lint`; by hand:
+tools/lint/lint.py [ROOT]. README.md beside this file lists the rules; allowed.txt holds the
+exceptions, each with its reason."""
 
 import os
 import shutil

@@ -1,4 +1,4 @@
-"""The shape of files (STYLE.md): lengths, nesting, names, how headers open, what comments hold."""
+"""The shape of files (tools/manual/contributing.md): lengths, nesting, names, headers, comments."""
 
 import ast
 import os
