@@ -4,14 +4,13 @@
 #include <string_view>
 #include <utility>
 
+#include "nodes/client/directory_pages.h"
 #include "tools/dogfs/cli/last_name.h"
 #include "tools/dogfs/transfer/local_file.h"
 #include "tools/dogfs/transfer/part_name.h"
 
 namespace dogfs::tool {
 namespace {
-
-constexpr size_t kPartsListed = 1000;
 
 bool all_hexadecimal(std::string_view text) {
   return text.find_first_not_of("0123456789abcdef") == std::string_view::npos;
@@ -113,21 +112,22 @@ class Further {
 
   // Parts of what the local file was at other times.
   Task<Result<void>> remove_others() {
-    for (std::string after = begin_;;) {
-      CO_TRY(page,
-             co_await client_.list(directory_.empty() ? "/" : directory_, after, kPartsListed));
-      for (const auto& entry : page.listing.entries) {
-        after = entry.name;
-        if (!after.starts_with(begin_)) co_return Result<void>();
-        const std::string other = directory_ + "/" + after;
+    nodes::DirectoryPages pages(client_,
+                                {.path = directory_.empty() ? "/" : directory_, .after = begin_});
+    while (!pages.at_end()) {
+      CO_TRY(page, co_await pages.next());
+      for (const auto& entry : page) {
+        const std::string& name = entry.name;
+        if (!name.starts_with(begin_)) co_return Result<void>();
+        const std::string other = directory_ + "/" + name;
         const bool file = entry.attributes.kind == metadata::EntryKind::kFile;
-        if (!file || other.starts_with(part_) || !is_part(after.substr(begin_.size()))) continue;
+        if (!file || other.starts_with(part_) || !is_part(name.substr(begin_.size()))) continue;
         auto removed = co_await client_.remove(other, false, true);
         if (!removed && !removed.error().is(Code::kNotFound))
           co_return fail(std::move(removed).error());
       }
-      if (!page.listing.more) co_return Result<void>();
     }
+    co_return Result<void>();
   }
 
   // The next piece. No last one is so short that it would be stored without blocks, which cannot

@@ -2,6 +2,7 @@
 
 #include "core/namespace/object_names.h"
 #include "core/namespace/versions.h"
+#include "nodes/client/directory_pages.h"
 #include "tools/dogfs/cli/last_name.h"
 #include "tools/dogfs/transfer/local_file.h"
 #include "tools/dogfs/transfer/part_name.h"
@@ -66,24 +67,24 @@ Task<Result<nodes::PutResult>> put_file(nodes::Client& client, LocalSource& sour
 }
 
 Task<> remove_parts(nodes::Client& client, std::string path) {
-  constexpr size_t kListed = 8;  // mostly there is none
+  constexpr uint32_t kListed = 8;  // mostly there is none
   const std::string directory = parent_path(path);
   const std::string begin = part_begin(last_name(path));
-  for (std::string after = begin;;) {
-    const auto page = co_await client.list(directory, after, kListed);
+  nodes::DirectoryPages pages(client, {.path = directory, .after = begin, .limit = kListed});
+  while (!pages.at_end()) {
+    const auto page = co_await pages.next();
     if (!page) co_return;
-    for (const auto& entry : page->listing.entries) {
-      after = entry.name;
-      if (!after.starts_with(begin)) co_return;
-      const size_t suffix = after.find(kPartSuffix, begin.size());
-      if (suffix == after.npos) continue;
+    for (const auto& entry : *page) {
+      const std::string& name = entry.name;
+      if (!name.starts_with(begin)) co_return;
+      const size_t suffix = name.find(kPartSuffix, begin.size());
+      if (suffix == name.npos) continue;
       // Behind the suffix a piece has its offset.
-      const std::string_view part = std::string_view(after).substr(0, suffix + kPartSuffix.size());
+      const std::string_view part = std::string_view(name).substr(0, suffix + kPartSuffix.size());
       const bool is_part = part_version(begin, part).size() == kPartDigestDigits;
       if (is_part && entry.attributes.kind == metadata::EntryKind::kFile)
-        (void)co_await client.remove(path_below(directory, after), false, true);
+        (void)co_await client.remove(path_below(directory, name), false, true);
     }
-    if (!page->listing.more) co_return;
   }
 }
 

@@ -5,7 +5,6 @@
 #include <iterator>
 #include <optional>
 
-#include "core/base/limits.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/transfer/remote_path.h"
 
@@ -132,10 +131,7 @@ Task<Result<void>> for_each_path(nodes::Client& client, Output& output,
 }
 
 Task<Result<std::vector<metadata::ListEntry>>> DirectoryReader::next() {
-  CO_TRY(page, co_await client_.list(path_, after_, limits::kListPageMax));
-  auto entries = std::move(page.listing.entries);
-  more_ = page.listing.more && !entries.empty();
-  if (more_) after_ = entries.back().name;
+  CO_TRY(entries, co_await pages_.next());
   co_await measure(entries);
   co_return entries;
 }

@@ -9,6 +9,7 @@
 
 #include "core/namespace/queries.h"
 #include "nodes/client/client.h"
+#include "nodes/client/directory_pages.h"
 
 namespace dogfs::tool {
 
@@ -43,18 +44,17 @@ Task<Result<void>> for_each_path(nodes::Client& client, Output& output,
 class DirectoryReader {
  public:
   DirectoryReader(nodes::Client& client, std::string path)
-      : client_(client), path_(std::move(path)) {}
+      : client_(client), path_(std::move(path)), pages_(client, path_) {}
   // Empty at the end. Errors of Client::list.
   Task<Result<std::vector<metadata::ListEntry>>> next();
-  bool at_end() const { return !more_; }
+  bool at_end() const { return pages_.at_end(); }
 
  private:
   Task<> measure(std::vector<metadata::ListEntry>& entries);
 
   nodes::Client& client_;
   const std::string path_;
-  std::string after_;
-  bool more_ = true;
+  nodes::DirectoryPages pages_;
 };
 
 struct Visited {

@@ -6,6 +6,7 @@
 #include "core/env/event.h"
 #include "core/env/nursery.h"
 #include "nodes/client/client.h"
+#include "nodes/client/directory_pages.h"
 #include "tools/dogfs/transfer/part_name.h"
 #include "tools/dogfs/transfer/remote_path.h"
 
@@ -50,17 +51,14 @@ class Walk {
 
   Task<Result<void>> list(std::string directory) {
     const std::string path = path_below(top_, directory);
-    std::string after;
-    for (bool more = true; more;) {
-      CO_TRY(page, co_await client_.list(path, after, limits::kListPageMax));
-      for (auto& entry : page.listing.entries) {
-        after = entry.name;
+    for (nodes::DirectoryPages pages(client_, path); !pages.at_end();) {
+      CO_TRY(page, co_await pages.next());
+      for (auto& entry : page) {
         const std::string full = path_below(path, entry.name);
         if (hidden_ == Hidden::kSkipped && (is_left_over(entry.name) || full == kTrash)) continue;
         if (entry.attributes.appending) co_await measure(full, entry.attributes);
         add(directory.empty() ? entry.name : directory + "/" + entry.name, entry.attributes);
       }
-      more = page.listing.more && !page.listing.entries.empty();
     }
     co_return Result<void>();
   }
