@@ -74,8 +74,8 @@ TEST_CASE("policies, blocks and cells are set by directory and by file, shown, a
   CHECK_EQ(in_force(cluster, "/a/b"), "rep-3 /, 67108864 cluster, 16384 /a/b");
   CHECK_EQ(policy(cluster, {"/", "--inherit"}).exit_code, 0);
   const Outcome shown = policy(cluster, {"/a/b"});
-  CHECK(shown.out.find("policy    rs-2-1     from cluster") != std::string::npos);
-  CHECK(shown.out.find("cell      16 KiB     from /a/b") != std::string::npos);
+  CHECK(shown.out.find("policy   rs-2-1  from cluster") != std::string::npos);
+  CHECK(shown.out.find("cell     16 KiB  from /a/b") != std::string::npos);
 }
 
 TEST_CASE("what the topology cannot hold is refused, saying what it can") {

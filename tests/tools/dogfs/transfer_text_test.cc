@@ -1,4 +1,5 @@
 #include "tools/dogfs/cli/progress_text.h"
+#include "tools/dogfs/cli/terminal_text.h"
 #include "tools/dogfs/transfer/local_file.h"
 #include "tools/dogfs/transfer/part_name.h"
 
@@ -21,19 +22,41 @@ TEST_CASE("times that no WallTime can hold become the last and the first that it
 }
 
 TEST_CASE("progress tells how much of how much, how fast and how long still") {
-  CHECK_EQ(transfer_text({.bytes = 100 * kMiB,
-                          .total_bytes = 400 * kMiB,
-                          .files = 0,
-                          .total_files = 0,
-                          .elapsed = 2s}),
-           "100 of 400 MiB, 25 %, 50 MiB/s, 6 s left");
-  CHECK_EQ(transfer_text({.bytes = 10 * kMiB, .total_bytes = {}, .elapsed = 5s}),
-           "10 MiB, 2 MiB/s");
+  CHECK_EQ(transfer_text({.bytes = 100 * kMiB, .total_bytes = 400 * kMiB, .elapsed = 2s}, 80),
+           "[##--------] 25 %, 100.0 MiB of 400.0 MiB, 6 s left, 50.0 MiB/s");
+  CHECK_EQ(transfer_text({.bytes = 10 * kMiB, .total_bytes = {}, .elapsed = 5s}, 80),
+           "10.0 MiB, 2.0 MiB/s");
   // Small files take the time of a file, not of their bytes.
-  CHECK_EQ(transfer_text(
-               {.bytes = 0, .total_bytes = 0, .files = 250, .total_files = 1000, .elapsed = 100s}),
-           "250 of 1000 files, 0 of 0 MiB, 25 %, 0 MiB/s, 5 min 0 s left");
-  CHECK_EQ(transfer_text({.bytes = 0, .total_bytes = 0, .elapsed = 0s}), "0 MiB, 0 MiB/s");
+  CHECK_EQ(
+      transfer_text({.total_bytes = {}, .files = 250, .total_files = 1000, .elapsed = 100s}, 80),
+      "[##--------] 25 %, 250 of 1000 files, 5 min 0 s left");
+  CHECK_EQ(transfer_text({.bytes = 0, .total_bytes = 0, .elapsed = 0s}, 80),
+           "0 bytes of 0 bytes, 0 bytes/s");
+}
+
+TEST_CASE("the progress bar never wraps") {
+  const TransferState state{.bytes = 100 * kMiB,
+                            .total_bytes = 400 * kMiB,
+                            .files = 2500,
+                            .total_files = 10000,
+                            .elapsed = 2s};
+  for (size_t columns = 1; columns < 120; ++columns)
+    CHECK_LT(transfer_text(state, columns).size(), columns);
+  CHECK_EQ(transfer_text(state, 80),
+           "[##--------] 25 %, 2500 of 10000 files, 100.0 MiB of 400.0 MiB, 6 s left");
+}
+
+TEST_CASE("controls and broken UTF-8 are escaped for a terminal, and other text is not") {
+  const auto escaped = [](std::string_view text) {
+    return terminal_text(text, LineBreaks::kEscaped);
+  };
+  CHECK_EQ(escaped("a\x1b[2J\r\n\t\x7f"), "a\\x1b[2J\\x0d\\x0a\\x09\\x7f");
+  CHECK_EQ(escaped("\xc2\x9b \x9b \xc0\x9b \xe2\x80"), "\\u009b \\x9b \\xc0\\x9b \\xe2\\x80");
+  CHECK_EQ(escaped("\u202egpj\u202c \u2066\u2069 \u200f \u061c"),
+           "\\u202egpj\\u202c \\u2066\\u2069 \\u200f \\u061c");
+  const std::string plain = "caf\u00e9\u00a0\u05d0 \U0001f415 back\\slash";
+  CHECK_EQ(escaped(plain), plain);
+  CHECK_EQ(terminal_text("a\n\r", LineBreaks::kKept), "a\n\\x0d");
 }
 
 TEST_CASE("the part of a file is told from those of files with similar names") {
@@ -53,14 +76,9 @@ TEST_CASE("the names of parts are names, however long the file's is") {
   }
 }
 
-TEST_CASE("numbers agree with their words, and sizes have a unit that fits") {
+TEST_CASE("numbers agree with their words") {
   CHECK_EQ(count_text(1, "file"), "1 file");
   CHECK_EQ(count_text(0, "error"), "0 errors");
-  CHECK_EQ(size_text(1), "1 byte");
-  CHECK_EQ(size_text(1023), "1023 bytes");
-  CHECK_EQ(size_text(1024), "1 KiB");
-  CHECK_EQ(size_text(limits::kMiB - 1), "1023 KiB");
-  CHECK_EQ(size_text(5 * limits::kGiB), "5120 MiB");
 }
 
 }  // namespace

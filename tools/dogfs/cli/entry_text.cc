@@ -1,12 +1,12 @@
 #include "tools/dogfs/cli/entry_text.h"
 
-#include <algorithm>
 #include <ctime>
 
 #include <fmt/chrono.h>
 #include <unistd.h>
 
 #include "core/namespace/path.h"
+#include "tools/dogfs/cli/terminal_text.h"
 
 namespace dogfs::tool {
 
@@ -44,9 +44,7 @@ bool is_utf8(std::string_view text) {
 
 std::string printable(std::string name) {
   if (::isatty(STDOUT_FILENO) == 0) return name;
-  const auto control = [](unsigned char c) { return c < 0x20 || c == 0x7f; };
-  std::replace_if(name.begin(), name.end(), control, '?');
-  return name;
+  return terminal_text(name, LineBreaks::kEscaped);
 }
 
 Row entry_row(const metadata::Attributes& attributes) {

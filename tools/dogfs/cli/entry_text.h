@@ -17,7 +17,8 @@ std::string utc(WallTime time);
 std::string mode_text(const metadata::Attributes& attributes);
 // "0640".
 std::string octal_mode(uint16_t mode);
-// A name as one line of text: a terminal must not obey what somebody put into a name.
+// A name as one line, if stdout is a terminal. Output escapes all controls but line breaks itself;
+// this is for lists, where a line break would forge an entry, and for text that bypasses Output.
 std::string printable(std::string name);
 // Without that, it cannot stand in JSON.
 bool is_utf8(std::string_view text);

@@ -3,6 +3,9 @@
 // --json, one JSON object a line on stdout, errors included. Carries the exit code of the worst
 // error, the highest, to the end of main(); an answer that cannot be written is one. Lives in
 // main(); one thread.
+//
+// No control character reaches a terminal from here (terminal_text.h). A pipe or a file gets lines
+// unchanged, so that scripts can read names; errors and notes are escaped wherever they go.
 
 #include <cstdio>
 #include <string_view>
@@ -32,6 +35,12 @@ class Output {
   void line(std::string_view text);
   // {"error": {"code", "message", "exit_code"}}, or "dogfs: message" on stderr.
   void error(const Error& error);
+  // "dogfs: text" on stderr, not with --json. The exit code stays as it is.
+  void note(std::string_view text);
+
+  // Draws over the last line of stderr, which is a terminal. Any other output wipes that line.
+  void show_progress(std::string_view text);
+  void wipe_progress();
 
   int exit_code() const { return exit_code_; }
   void set_exit_code(int code) { exit_code_ = code; }
@@ -42,6 +51,7 @@ class Output {
 
   bool json_ = false;
   bool stdout_taken_ = false;
+  bool progress_shown_ = false;
   int exit_code_ = kOk;
 };
 

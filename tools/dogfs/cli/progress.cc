@@ -1,17 +1,26 @@
 #include "tools/dogfs/cli/progress.h"
 
-#include <cstdio>
-
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "core/env/env.h"
 #include "tools/dogfs/cli/output.h"
 
 namespace dogfs::tool {
+namespace {
 
-Progress::Progress(Env& env, const Output& output, std::optional<uint64_t> total_bytes,
-                   uint64_t files)
+size_t stderr_columns() {
+  constexpr size_t kUsualColumns = 80;
+  winsize size{};
+  const bool known = ::ioctl(STDERR_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0;
+  return known ? size.ws_col : kUsualColumns;
+}
+
+}  // namespace
+
+Progress::Progress(Env& env, Output& output, std::optional<uint64_t> total_bytes, uint64_t files)
     : env_(env),
+      output_(output),
       visible_(!output.json() && ::isatty(STDERR_FILENO)),
       begin_(env.now()),
       shown_(begin_) {
@@ -19,12 +28,7 @@ Progress::Progress(Env& env, const Output& output, std::optional<uint64_t> total
   state_.total_files = files;
 }
 
-Progress::~Progress() { wipe(); }
-
-void Progress::wipe() {
-  if (any_) fmt::print(stderr, "\r\033[K");
-  any_ = false;
-}
+Progress::~Progress() { output_.wipe_progress(); }
 
 std::function<void(uint64_t bytes)> Progress::callback() {
   if (!visible_) return {};
@@ -44,10 +48,8 @@ void Progress::show() {
   const Instant now = env_.now();
   if (now - shown_ < 100ms) return;
   shown_ = now;
-  any_ = true;
   state_.elapsed = now - begin_;
-  fmt::print(stderr, "\r\033[K{}", transfer_text(state_));
-  std::fflush(stderr);
+  output_.show_progress(transfer_text(state_, stderr_columns()));
 }
 
 }  // namespace dogfs::tool

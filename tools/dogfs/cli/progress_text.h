@@ -12,19 +12,18 @@
 namespace dogfs::tool {
 
 struct TransferState {
-  uint64_t bytes = 0;  // so far
-  std::optional<uint64_t> total_bytes;
+  uint64_t bytes = 0;                   // so far
+  std::optional<uint64_t> total_bytes;  // absent: unknown, or with `total_files`: no bytes move
   uint64_t files = 0;
   uint64_t total_files = 0;  // 0: it is about one
   Duration elapsed{};
 };
 
-// "120 of 400 MiB, 30 %, 55 MiB/s, 5 s left", behind "812 of 10000 files, " when there are many.
-std::string transfer_text(const TransferState& state);
+// "[###-------] 30 %, 812 of 10000 files, 120.0 MiB of 400.0 MiB, 5 s left, 55.0 MiB/s". The line
+// is shorter than `columns`, or it would wrap: the last parts are left out if they do not fit.
+std::string transfer_text(const TransferState& state, size_t columns);
 
 // "1 file", "2 files".
 std::string count_text(uint64_t count, std::string_view what);
-// "812 bytes", "39 KiB", "2048 MiB": rounded down.
-std::string size_text(uint64_t bytes);
 
 }  // namespace dogfs::tool

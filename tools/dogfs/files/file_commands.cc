@@ -8,6 +8,7 @@
 #include "core/namespace/path.h"
 #include "tools/dogfs/cli/entry_text.h"
 #include "tools/dogfs/cli/policy_option.h"
+#include "tools/dogfs/cli/table.h"
 #include "tools/dogfs/files/append_command.h"
 #include "tools/dogfs/files/inode_commands.h"
 #include "tools/dogfs/files/list_commands.h"
@@ -73,19 +74,23 @@ json stat_row(const std::string& path, const metadata::Attributes& attributes) {
   return row;
 }
 
+// Labels hold any bytes, such as the checksums of a multipart upload.
+std::string field_text(const json& value) {
+  if (value.is_string()) return value.get<std::string>();
+  return value.dump(-1, ' ', false, json::error_handler_t::replace);
+}
+
 Task<Result<void>> show_path(Context context, bool& first, std::string path) {
   CO_TRY(found, co_await context.client.stat(path));
   const json row = stat_row(path, found.attributes);
   Output& output = context.output;
   output.object(row);
   if (!std::exchange(first, false)) output.line("");
-  output.line(fmt::format("path      {}", printable(path)));
-  show_layout(output, row);
+  Table table = layout_table(row);
   for (const auto* key : {"type", "bytes", "blocks", "inline", "appending", "modified", "version",
                           "owner", "group", "mode", "accessed", "xattrs", "headers", "tags"})
-    if (row.contains(key))
-      output.line(fmt::format(
-          "{:<9} {}", key, row[key].is_string() ? row[key].get<std::string>() : row[key].dump()));
+    if (row.contains(key)) table.add({key, printable(field_text(row[key]))});
+  table.print(output);
   co_return Result<void>();
 }
 

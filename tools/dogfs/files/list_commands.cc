@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <deque>
 
+#include "core/base/words.h"
 #include "core/env/env.h"
 #include "tools/dogfs/cli/entry_text.h"
 #include "tools/dogfs/cli/quantity.h"
@@ -47,7 +48,7 @@ void show_entry(Output& output, const ListRequest& request, const std::string& p
   const std::string shown = printable(entry.name) + (directory ? "/" : "");
   if (!request.detailed) return output.line(shown);
   const auto& inode = attributes.inode;
-  const auto known = [](const std::string& text) { return text.empty() ? "-" : text; };
+  const auto known = [](const std::string& text) { return text.empty() ? "-" : printable(text); };
   const std::string bytes = directory       ? "-"
                             : request.human ? short_bytes(attributes.length)
                                             : fmt::to_string(attributes.length);
@@ -160,12 +161,9 @@ Task<Result<void>> draw_tree(Context context, TreeRequest request, std::string p
     draw(context.output, drawing, visited);
     return !request.depth || visited.depth < *request.depth;
   }));
-  const auto count = [](uint64_t number, const char* one, const char* more) {
-    return fmt::format("{} {}", number, number == 1 ? one : more);
-  };
   context.output.line(fmt::format("\n{}, {}",
-                                  count(drawing.directories, "directory", "directories"),
-                                  count(drawing.files, "file", "files")));
+                                  counted(drawing.directories, "directory", "directories"),
+                                  counted(drawing.files, "file")));
   co_return Result<void>();
 }
 

@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "core/base/limits.h"
+#include "tools/dogfs/cli/entry_text.h"
 #include "tools/dogfs/cli/policy_option.h"
 #include "tools/dogfs/session/client_command.h"
 #include "tools/dogfs/transfer/remote_path.h"
@@ -25,10 +26,6 @@ std::string size_text(uint64_t bytes) {
   return fmt::format("{} bytes", bytes);
 }
 
-void show_part(Output& output, const char* name, const std::string& value, const json& from) {
-  output.line(fmt::format("{:<9} {:<10} from {}", name, value, from.get<std::string>()));
-}
-
 Task<Result<void>> policy(Context context, PolicyRequest request) {
   CO_TRY(path, remote_path(request.path));
   CO_TRY(layout, parse_layout(request.layout));
@@ -39,8 +36,7 @@ Task<Result<void>> policy(Context context, PolicyRequest request) {
   json row{{"path", path}, {"policy", found.attributes.policy.text()}};
   add_layout(path, found.attributes, row);
   context.output.object(row);
-  context.output.line(fmt::format("{:<9} {}", "path", path));
-  show_layout(context.output, row);
+  layout_table(row).print(context.output);
   co_return Result<void>();
 }
 
@@ -82,11 +78,15 @@ void add_layout(const std::string& path, const metadata::Attributes& attributes,
   row["content_from"] = layout_source(path, attributes.layout_from.content_mode);
 }
 
-void show_layout(Output& output, const json& row) {
-  show_part(output, "policy", row.at("policy"), row.at("policy_from"));
-  show_part(output, "block", size_text(row.at("block_bytes")), row.at("block_from"));
-  show_part(output, "cell", size_text(row.at("cell_bytes")), row.at("cell_from"));
-  show_part(output, "content", row.at("content"), row.at("content_from"));
+Table layout_table(const json& row) {
+  const auto from = [&](const char* key) { return "from " + printable(row.at(key)); };
+  Table table(std::vector<Table::Column>(3));
+  table.add({"path", printable(row.at("path"))});
+  table.add({"policy", row.at("policy").get<std::string>(), from("policy_from")});
+  table.add({"block", size_text(row.at("block_bytes")), from("block_from")});
+  table.add({"cell", size_text(row.at("cell_bytes")), from("cell_from")});
+  table.add({"content", row.at("content").get<std::string>(), from("content_from")});
+  return table;
 }
 
 void add_policy_command(CLI::App& admin, Output& output) {

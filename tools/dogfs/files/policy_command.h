@@ -9,6 +9,7 @@
 
 #include "core/namespace/queries.h"
 #include "tools/dogfs/cli/output.h"
+#include "tools/dogfs/cli/table.h"
 
 namespace CLI {
 class App;
@@ -24,6 +25,7 @@ std::string layout_source(const std::string& path, uint32_t level);
 // Adds block and cell sizes and the mode of content, and where they and the policy come from.
 void add_layout(const std::string& path, const metadata::Attributes& attributes,
                 nlohmann::json& row);
-void show_layout(Output& output, const nlohmann::json& row);
+// The path and the layout of such a row, for people.
+Table layout_table(const nlohmann::json& row);
 
 }  // namespace dogfs::tool

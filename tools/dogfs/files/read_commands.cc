@@ -1,10 +1,10 @@
 #include "tools/dogfs/files/read_commands.h"
 
 #include <algorithm>
-#include <cstdio>
 
 #include "core/env/env.h"
 #include "nodes/client/memory_stream.h"
+#include "tools/dogfs/cli/entry_text.h"
 #include "tools/dogfs/cli/progress.h"
 #include "tools/dogfs/cli/quantity.h"
 #include "tools/dogfs/cli/row.h"
@@ -130,7 +130,8 @@ class Titles {
     const std::string before = last_.empty() ? "" : "\n";
     last_ = std::move(path);
     if (!wanted_) co_return Result<void>();
-    co_return co_await out.write(Buffer::take(fmt::format("{}==> {} <==\n", before, last_)));
+    co_return co_await out.write(
+        Buffer::take(fmt::format("{}==> {} <==\n", before, printable(last_))));
   }
   // The file whose bytes come last.
   const std::string& last() const { return last_; }
@@ -279,24 +280,20 @@ Task<Result<void>> print_tail(Context context, Part part, Titles& titles,
   co_return Result<void>();
 }
 
-void remark(const Context& context, const std::string& text) {
-  if (!context.output.json()) fmt::print(stderr, "dogfs: {}\n", text);
-}
-
 // What came behind the end since the last time. A file that was replaced or cut is read from its
 // start, one that is gone is waited for: that is how logs are rotated.
 Task<Result<void>> look_again(Context context, Titles& titles, Followed& file) {
   const auto found = co_await context.client.stat(file.path);
   if (!found) {
     if (!std::exchange(file.gone, true))
-      remark(context, fmt::format("{}; waiting for it", found.error().message));
+      context.output.note(fmt::format("{}; waiting for it", found.error().message));
     co_return Result<void>();
   }
   file.gone = false;
   const auto& attributes = found->attributes;
   CO_TRY_VOID(refuse_directory(*found, file.path));
   if (attributes.version().file != file.version.file || attributes.length < file.position) {
-    remark(context, file.path + " was replaced or cut; here it is from its start");
+    context.output.note(file.path + " was replaced or truncated; reading from its start");
     file.position = 0;
   }
   file.version = attributes.version();

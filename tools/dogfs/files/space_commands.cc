@@ -2,8 +2,10 @@
 
 #include <algorithm>
 
+#include "core/base/words.h"
 #include "tools/dogfs/cli/entry_text.h"
 #include "tools/dogfs/cli/quantity.h"
+#include "tools/dogfs/cli/table.h"
 #include "tools/dogfs/files/room.h"
 #include "tools/dogfs/session/client_command.h"
 #include "tools/dogfs/transfer/remote_files.h"
@@ -132,11 +134,13 @@ Task<Result<void>> show_space(Context context, SpaceRequest request) {
     return request.human ? short_bytes(bytes) : fmt::to_string(bytes);
   };
   Output& output = context.output;
-  output.line(
-      fmt::format("{:>16} {:>16} {:>16} {:>5}  {}", "SIZE", "USED", "FREE", "USED", "DISKS OF"));
-  output.line(fmt::format("{:>16} {:>16} {:>16} {:>4}%  {} chunk servers", size(capacity),
-                          size(capacity - free), size(free),
-                          capacity == 0 ? 0 : (capacity - free) / (capacity / 100 + 1), servers));
+  constexpr auto kRight = Table::Align::kRight;
+  Table table(
+      {{"SIZE", kRight}, {"USED", kRight}, {"FREE", kRight}, {"USED", kRight}, {"DISKS OF"}});
+  const uint64_t percent = (capacity - free) / (capacity / 100 + 1);
+  table.add({size(capacity), size(capacity - free), size(free), fmt::format("{}%", percent),
+             counted(servers, "chunk server")});
+  table.print(output);
   if (!silent.empty())
     output.line(fmt::format("no answer comes from {}: not counted above", fmt::join(silent, ", ")));
   const std::string files = fmt::format("files have {} bytes; ", size(status.file_bytes));
@@ -174,13 +178,14 @@ void show_quota(Output& output, const std::string& path, const metadata::Directo
   if (quota.bytes) row.emplace_back("bytes", *quota.bytes);
   if (quota.entries) row.emplace_back("entries", *quota.entries);
   show_row(output, row);
-  const auto line = [&](const char* what, uint64_t used, const std::optional<uint64_t>& most) {
-    output.line(fmt::format("{:<8} {} used, {}", what, used,
-                            most ? fmt::format("at most {}", *most) : "no limit"));
+  const auto usage = [](uint64_t used, const std::optional<uint64_t>& most) {
+    return fmt::format("{} used, {}", used, most ? fmt::format("at most {}", *most) : "no limit");
   };
-  output.line(fmt::format("{:<8} {}", "path", printable(path)));
-  line("bytes", use.bytes, quota.bytes);
-  line("entries", use.entries, quota.entries);
+  Table table(std::vector<Table::Column>(2));
+  table.add({"path", printable(path)});
+  table.add({"bytes", usage(use.bytes, quota.bytes)});
+  table.add({"entries", usage(use.entries, quota.entries)});
+  table.print(output);
 }
 
 Task<Result<void>> quota(Context context, QuotaRequest request) {

@@ -8,6 +8,7 @@
 
 #include "core/base/sha256.h"
 #include "nodes/client/client.h"
+#include "tools/dogfs/cli/entry_text.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/progress.h"
 #include "tools/dogfs/session/client_session.h"
@@ -64,7 +65,7 @@ Task<Result<void>> sum(Env& env, nodes::Client& client, Output& output, SumReque
   nlohmann::json row{{"path", request.path}, {"bytes", read->bytes}, {"sha256", value}};
   if (request.local.empty()) {
     output.object(row);
-    output.line(fmt::format("{}  {}", value, request.path));
+    output.line(fmt::format("{}  {}", value, printable(request.path)));
     co_return Result<void>();
   }
   CO_TRY(local, co_await sum_local(env, request.local));
@@ -72,7 +73,8 @@ Task<Result<void>> sum(Env& env, nodes::Client& client, Output& output, SumReque
   row["local_sha256"] = local;
   row["same"] = local == value;
   output.object(row);
-  output.line(fmt::format("{}  {}\n{}  {}", value, request.path, local, request.local));
+  output.line(fmt::format("{}  {}\n{}  {}", value, printable(request.path), local,
+                          printable(request.local)));
   output.line(local == value ? "the same" : "NOT the same");
   if (local != value) output.set_exit_code(kFailed);
   co_return Result<void>();

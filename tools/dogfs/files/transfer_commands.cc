@@ -1,6 +1,5 @@
 #include <algorithm>
 #include <charconv>
-#include <cstdio>
 #include <filesystem>
 #include <optional>
 #include <string>
@@ -116,36 +115,35 @@ Task<Result<Place>> find_directory(nodes::Client& client, std::string typed, boo
 }
 
 // `put a.txt b.txt` may be meant to store both, in a place that was forgotten.
-void tell_place(const Put& request, const std::string& local, const std::string& path) {
+void tell_place(Output& output, const Put& request, const std::string& local,
+                const std::string& path) {
   const std::string& typed = request.path();
   std::error_code error;
   const bool is_here = typed != local && !typed.starts_with('/') && !typed.starts_with("dogfs:") &&
                        std::filesystem::exists(typed, error);
   if (!is_here) return;
-  fmt::print(stderr,
-             "dogfs: stored as {}. There is a {} here, too; to store both, name a directory of the "
-             "cluster behind them: dogfs put {} {} /\n",
-             path, typed, local, typed);
+  output.note(
+      fmt::format("stored as {}. A local file {} exists, too; to store both files, add a directory "
+                  "of the cluster: dogfs put {} {} /",
+                  path, typed, local, typed));
 }
 
 // Tells, when a put that can go on ends without its file, that it need not begin anew. Also when it
 // is cancelled.
 class KeptPieces {
  public:
-  KeptPieces(const Output& output, std::string path) : output_(output), path_(std::move(path)) {}
+  KeptPieces(Output& output, std::string path) : output_(output), path_(std::move(path)) {}
   ~KeptPieces() {
-    if (!any_ || output_.json()) return;
-    fmt::print(stderr,
-               "dogfs: the pieces of {} that were stored are kept; the same command goes on "
-               "behind them\n",
-               path_);
+    if (!any_) return;
+    output_.note(
+        fmt::format("the stored pieces of {} are kept; run the same command to continue", path_));
   }
   KeptPieces(const KeptPieces&) = delete;
   KeptPieces& operator=(const KeptPieces&) = delete;
   void set_any(bool any) { any_ = any; }
 
  private:
-  const Output& output_;
+  Output& output_;
   const std::string path_;
   bool any_ = false;
 };
@@ -176,7 +174,7 @@ Task<Result<void>> put_one(Context context, Put request, std::string local,
                            {"begun_at", done.begun_at},
                            {"blocks_below_full_width", done.blocks_below_full_width},
                            {"deduplicated_bytes", done.deduplicated_bytes}});
-    if (!place.into) tell_place(request, local, path);
+    if (!place.into) tell_place(context.output, request, local, path);
     co_return Result<void>();
   }
   CO_TRY(stored,
@@ -186,7 +184,7 @@ Task<Result<void>> put_one(Context context, Put request, std::string local,
                          {"bytes", stored.bytes},
                          {"blocks_below_full_width", stored.blocks_below_full_width},
                          {"deduplicated_bytes", stored.deduplicated_bytes}});
-  if (!place.into) tell_place(request, local, path);
+  if (!place.into) tell_place(context.output, request, local, path);
   co_return Result<void>();
 }
 

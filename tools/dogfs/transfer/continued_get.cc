@@ -1,7 +1,6 @@
 #include "tools/dogfs/transfer/continued_get.h"
 
 #include <algorithm>
-#include <cstdio>
 
 #include <nlohmann/json.hpp>
 
@@ -17,17 +16,17 @@ namespace {
 // Tells, when a get ends without its file, that it need not begin anew. Also when it is cancelled.
 class KeptPart {
  public:
-  KeptPart(const Output& output, const LocalSink& sink) : output_(output), sink_(sink) {}
+  KeptPart(Output& output, const LocalSink& sink) : output_(output), sink_(sink) {}
   ~KeptPart() {
-    if (!sink_.leaves_part() || output_.json()) return;
-    fmt::print(stderr, "dogfs: what has come of {} is kept; the same command goes on there\n",
-               sink_.path());
+    if (!sink_.leaves_part()) return;
+    output_.note(fmt::format("the fetched part of {} is kept; run the same command to continue",
+                             sink_.path()));
   }
   KeptPart(const KeptPart&) = delete;
   KeptPart& operator=(const KeptPart&) = delete;
 
  private:
-  const Output& output_;
+  Output& output_;
   const LocalSink& sink_;
 };
 

@@ -1,7 +1,6 @@
 #include "tools/dogfs/transfer/remote_files.h"
 
 #include <algorithm>
-#include <cstdio>
 #include <iterator>
 #include <optional>
 
@@ -69,8 +68,7 @@ Task<Result<void>> perform_each(Output& output, std::vector<Item> items, PerPath
     output.error(done.error());
     ++failed;
   }
-  if (failed > 0 && !output.json())
-    fmt::print(stderr, "dogfs: {} of {} failed\n", failed, items.size());
+  if (failed > 0) output.note(fmt::format("{} of {} failed", failed, items.size()));
   co_return Result<void>();
 }
 

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <atomic>
-#include <cstdio>
 #include <filesystem>
 #include <map>
 #include <thread>
@@ -10,10 +9,10 @@
 
 #include <nlohmann/json.hpp>
 
+#include "core/base/words.h"
 #include "core/env/compute.h"
 #include "core/env/env.h"
 #include "tools/dogfs/cli/output.h"
-#include "tools/dogfs/cli/progress_text.h"
 #include "tools/dogfs/transfer/local_file.h"
 #include "tools/dogfs/transfer/local_paths.h"
 
@@ -90,7 +89,6 @@ void Transfers::done(uint64_t bytes) {
 void Transfers::failed(const Error& error) {
   const bool refused = error.is(Code::kUnavailable) || error.is(Code::kUnknown);
   refused_in_a_row_ = refused ? refused_in_a_row_ + 1 : 0;
-  if (progress_) progress_->wipe();
   Output& output = context_.output;
   const int worst = std::max<int>(output.exit_code(), exit_code(error.code));
   if (++totals_.failed <= kErrorsShownMax || output.json()) output.error(error);
@@ -119,14 +117,14 @@ void Transfers::tell(std::string_view verb) {
                  {"failed", totals_.failed},
                  {"not_tried", totals_.not_tried}});
   output.line(
-      fmt::format("{} {}, {}", verb, count_text(totals_.files, "file"), size_text(totals_.bytes)));
-  if (totals_.failed == 0 || output.json()) return;
-  std::string text = count_text(totals_.failed, "error");
+      fmt::format("{} {}, {}", verb, counted(totals_.files, "file"), size_in_words(totals_.bytes)));
+  if (totals_.failed == 0) return;
+  std::string text = counted(totals_.failed, "error");
   if (totals_.failed > kErrorsShownMax)
     text += fmt::format(", of which these are the first {}", kErrorsShownMax);
   if (totals_.not_tried > 0)
-    text += fmt::format("; not tried any more: {}", count_text(totals_.not_tried, "file"));
-  fmt::print(stderr, "dogfs: {}\n", text);
+    text += fmt::format("; {} not tried", counted(totals_.not_tried, "file"));
+  output.note(text);
 }
 
 // --- To the cluster ---
