@@ -96,7 +96,7 @@ void check_variables(const Cluster& cluster) {
   check_fails(cluster, {"rm", "-rf", "dogfs:"}, 2, "dogfs:/ for the root");
   check_fails(cluster, {"sync", "--delete", cluster.scratch().path().string(), "dogfs:"}, 2,
               "dogfs:/ for the root");
-  check_fails(cluster, {"get", "s3://photos/a.jpg"}, 2, "no path of the cluster");
+  check_fails(cluster, {"get", "s3://photos/a.jpg"}, 2, "not a path of the cluster");
   const auto with = [&](const std::string& variable, Arguments arguments) {
     arguments.insert(arguments.end(), {"--cluster", cluster.directory()});
     return run(cluster.scratch(), arguments, {.environment = variable});

@@ -112,7 +112,7 @@ TEST_CASE("a removed directory comes back part by part") {
   habits.check_private("/tree/private");
   habits.says({"trash", "restore", "/tree"}, 4, "--merge");
   REQUIRE_EQ(habits.cluster.put("/tree/a", "newer").exit_code, 0);
-  habits.says({"trash", "restore", "/tree", "--merge"}, 4, "/tree/a is there already");
+  habits.says({"trash", "restore", "/tree", "--merge"}, 4, "/tree/a already exists");
   CHECK_EQ(habits.cluster.get("/tree/a"), "newer");
   CHECK_EQ(habits.cluster.get("/tree/private/c"), "of /tree/private/c");
   habits.says({"rm", "--forever", "/tree/a"}, 0);

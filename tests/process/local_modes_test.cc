@@ -107,12 +107,14 @@ TEST_CASE("a local copy of read-only directories is brought up to date, and stay
     CHECK_EQ(local_mode(tree.copy + "/private"), 0500);
   }
   tree.must({"rm", "-r", "/tree/private"});
+  CHECK_EQ(tree.exit_code({"sync", "dogfs:/tree", tree.copy, "--delete", "--dry-run"}), 0);
   CHECK_EQ(tree.exit_code(tree.sync), 0);
   CHECK(!fs::exists(tree.copy + "/private"));
 
   // Now that the original is writable, the copy is read-only by its owner's wish.
   tree.must({"chmod", "0755", "/tree"});
   REQUIRE_EQ(tree.cluster.put("/tree/new", "new").exit_code, 0);
+  CHECK_EQ(tree.exit_code({"sync", "dogfs:/tree", tree.copy, "--dry-run"}), 5);
   CHECK_EQ(tree.exit_code(tree.sync), 5);
   CHECK(!fs::exists(tree.copy + "/new"));
 }

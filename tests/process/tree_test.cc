@@ -354,16 +354,14 @@ TEST_CASE("sync removes what is in the way once the other has come, and not befo
   CHECK(failed.err.find("nothing was removed") != std::string::npos);
   CHECK_EQ(crossed.cat("/there/x"), "old");
   CHECK_EQ(crossed.cat("/there/y/below/1"), "old");
-  fs::remove(bad);
 
   // Nor does a dry run speak of what would not be done.
-  fs::create_directory_symlink("x", crossed.here / "link");
   Arguments dry = up;
   dry.emplace_back("--dry-run");
   const Outcome told = trees.cluster.dogfs(dry);
   CHECK_EQ(told.out.find("remove"), std::string::npos);
   CHECK(told.err.find("nothing would be removed") != std::string::npos);
-  fs::remove(crossed.here / "link");
+  fs::remove(bad);
   CHECK(trees.must(dry).out.find("remove y/\n") != std::string::npos);
 
   trees.must(up);

@@ -58,7 +58,7 @@ TEST_CASE("what can be no path is refused with the reason") {
   CHECK(why("dogfs:").message.find("dogfs:/ for the root") != std::string::npos);
   for (const char* typed : {"s3://photos/dog.jpg", "file:///home"}) {
     CHECK(why(typed).message.find(typed) != std::string::npos);
-    CHECK(why(typed).message.find("no path of the cluster") != std::string::npos);
+    CHECK(why(typed).message.find("not a path of the cluster") != std::string::npos);
   }
   CHECK(why("/a/../b").message.find("/a/../b") != std::string::npos);
   CHECK(why("/broken\xff").message.find("UTF-8") != std::string::npos);

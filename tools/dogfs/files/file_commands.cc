@@ -1,6 +1,7 @@
 #include "tools/dogfs/files/file_commands.h"
 
 #include <algorithm>
+#include <map>
 #include <string>
 
 #include <nlohmann/json.hpp>
@@ -8,6 +9,7 @@
 #include "core/namespace/path.h"
 #include "tools/dogfs/cli/entry_text.h"
 #include "tools/dogfs/cli/policy_option.h"
+#include "tools/dogfs/cli/progress.h"
 #include "tools/dogfs/cli/table.h"
 #include "tools/dogfs/files/append_command.h"
 #include "tools/dogfs/files/inode_commands.h"
@@ -17,10 +19,15 @@
 #include "tools/dogfs/files/space_commands.h"
 #include "tools/dogfs/files/sum_command.h"
 #include "tools/dogfs/files/trash_commands.h"
+#include "tools/dogfs/files/tree_options.h"
 #include "tools/dogfs/session/client_command.h"
 #include "tools/dogfs/transfer/file_transfer.h"
 #include "tools/dogfs/transfer/remote_files.h"
 #include "tools/dogfs/transfer/remote_path.h"
+#include "tools/dogfs/transfer/remote_tree.h"
+#include "tools/dogfs/transfer/reserved_names.h"
+#include "tools/dogfs/transfer/selection.h"
+#include "tools/dogfs/transfer/sync_plan.h"
 #include "tools/dogfs/transfer/transfers.h"
 
 namespace dogfs::tool {
@@ -34,6 +41,7 @@ struct FileRequest {
   std::vector<std::string> paths;
   std::string to;
   std::string policy;
+  TreeOptions tree;
   bool parents = false;
   bool recursive = false;
   bool force = false;
@@ -126,8 +134,11 @@ struct Target {
   std::string path;
   bool into = false;
 
-  std::string of(const std::string& from) const {
-    return into ? path_below(path, from.substr(from.rfind('/') + 1)) : path;
+  Result<std::string> of(const std::string& from) const {
+    if (!into) return path;
+    std::string to = path_below(path, from.substr(from.rfind('/') + 1));
+    if (from != "/") TRY_VOID(check_not_bookkeeping(from, to));
+    return to;
   }
 };
 
@@ -151,11 +162,12 @@ Task<Result<Target>> find_target(nodes::Client& client, std::string typed, bool 
   if (!found && !found.error().is(Code::kNotFound)) co_return fail(std::move(found).error());
   target.into = found && found->kind == metadata::EntryKind::kDirectory;
   if (several && found && !target.into)
-    co_return fail(Code::kPrecondition, "{} is a file: several things cannot go there", path);
+    co_return fail(Code::kPrecondition, "{} is a file; several sources need a directory", path);
   if (several && !found)
-    co_return fail(Code::kNotFound,
-                   "{} is no directory to put several things into; make it with: dogfs mkdir {}",
-                   path, path);
+    co_return fail(
+        Code::kNotFound,
+        "{} is not a directory, and several sources need a directory; make it with: dogfs mkdir {}",
+        path, path);
   co_return target;
 }
 
@@ -196,12 +208,14 @@ Task<Result<void>> copy_file(Context context, FileRequest request, TakenPlaces& 
   if (!copied) co_return fail(std::move(copied).error());
   places.add(to, from);
   context.output.object({{"copied", from}, {"to", to}});
+  if (request.tree.verbose)
+    context.output.line(printable(fmt::format("copied {} to {}", from, to)));
   co_return Result<void>();
 }
 
 Task<Result<void>> move_path(Context context, Target target, TakenPlaces& places,
                              std::string from) {
-  const std::string to = target.of(from);
+  CO_TRY(to, target.of(from));
   CO_TRY_VOID(check_not_below(from, to));
   CO_TRY_VOID(places.check(to, from));
   CO_TRY_VOID(co_await context.client.rename(from, to));
@@ -255,54 +269,82 @@ Task<Result<void>> move(Context context, FileRequest request) {
   });
 }
 
+struct CopiedTree {
+  Tree entries;
+  std::map<std::string, metadata::InodeAttributes> directories;  // by their paths in the tree
+};
+
+Task<Result<CopiedTree>> find_copied(Context context, std::string from, std::string to,
+                                     PathFilter filter) {
+  const Selection selection(std::move(filter), to);
+  CopiedTree found;
+  CO_TRY_VOID(co_await walk(context.client, from, [&](const Visited& visited) -> Result<bool> {
+    const std::string below = visited.path.substr(from.size() + 1);
+    const auto free = check_not_bookkeeping(visited.path, path_below(to, below));
+    if (!free && selection.filter().takes(below, visited.directory()))
+      context.output.error(free.error());
+    found.entries.push_back({.path = below, .directory = visited.directory(), .attributes = {}});
+    if (visited.directory()) found.directories.emplace(below, visited.entry.attributes.inode);
+    return visited.directory() && selection.enters(below);
+  }));
+  found.entries = selection.to_copy(std::move(found.entries));
+  co_return found;
+}
+
+Task<Result<void>> count_file(Progress& progress, Task<Result<void>> work) {
+  auto done = co_await std::move(work);
+  if (done) progress.file_done();
+  co_return done;
+}
+
 // What lies below a directory, too: directories first, so that the files have a place.
 Task<Result<void>> copy_tree(Context context, FileRequest request, TakenPlaces& places,
-                             std::string from, std::string to, metadata::InodeAttributes top) {
+                             std::string from, std::string to, PathFilter filter,
+                             metadata::InodeAttributes top) {
   CO_TRY_VOID(check_not_below(from, to));
-  std::vector<std::pair<std::string, metadata::InodeAttributes>> directories{{"", std::move(top)}};
+  CO_TRY(tree, co_await find_copied(context, from, to, std::move(filter)));
+  CO_TRY_VOID(co_await make_directory_like(context.client, to, std::move(top)));
   std::vector<std::string> files;
-  CO_TRY_VOID(co_await walk(context.client, from, [&](const Visited& visited) -> Result<bool> {
-    std::string below = visited.path.substr(from.size());
-    if (visited.directory())
-      directories.emplace_back(std::move(below), visited.entry.attributes.inode);
+  for (const TreeEntry& entry : tree.entries) {
+    if (entry.directory)
+      CO_TRY_VOID(co_await make_directory_like(context.client, path_below(to, entry.path),
+                                               tree.directories.at(entry.path)));
     else
-      files.push_back(std::move(below));
-    return true;
-  }));
-  const auto place = [&](const std::string& below) {
-    return to == "/" && !below.empty() ? below : to + below;
-  };
-  for (const auto& [below, like] : directories)
-    CO_TRY_VOID(co_await make_directory_like(context.client, place(below), like));
-  co_return co_await for_all(context.output, std::move(files), [&](std::string below) {
-    return copy_file(context, request, places, from + below, place(below));
+      files.push_back(entry.path);
+  }
+  Progress progress(context.env, context.output, std::nullopt, files.size());
+  co_return co_await for_all(context.output, std::move(files), [&](const std::string& below) {
+    return count_file(progress, copy_file(context, request, places, path_below(from, below),
+                                          path_below(to, below)));
   });
 }
 
-Task<Result<void>> copy_path(Context context, FileRequest request, TakenPlaces& places,
-                             std::string from, std::string to) {
-  if (!request.recursive) {
-    auto copied = co_await copy_file(context, request, places, from, to);
-    if (copied || !copied.error().is(Code::kPrecondition)) co_return copied;
-    const auto found = co_await context.client.attributes(from);
-    if (!found || found->kind != metadata::EntryKind::kDirectory) co_return copied;
-    co_return fail(Code::kPrecondition, "{} is a directory; to copy all that is in it: dogfs cp -r",
+// `to` is not looked at if the filter leaves `from` out.
+Task<Result<void>> copy_path(Context context, FileRequest request, SourceFilter filter,
+                             TakenPlaces& places, std::string from, Result<std::string> to) {
+  CO_TRY(found, co_await context.client.attributes(from));
+  const bool directory = found.kind == metadata::EntryKind::kDirectory;
+  if (directory ? !filter.below(from).enters("") : !filter.takes_file(from))
+    co_return Result<void>();
+  if (!to) co_return fail(to.error());
+  if (!directory) co_return co_await copy_file(context, request, places, from, *to);
+  if (!request.recursive)
+    co_return fail(Code::kPrecondition, "{} is a directory; to copy its contents: dogfs cp -r",
                    from);
-  }
-  CO_TRY(found, co_await context.client.stat(from));
-  if (!is_directory(found)) co_return co_await copy_file(context, request, places, from, to);
-  co_return co_await copy_tree(context, request, places, from, to, found.attributes.inode);
+  co_return co_await copy_tree(context, request, places, from, *to, filter.below(from),
+                               std::move(found.inode));
 }
 
 Task<Result<void>> copy(Context context, FileRequest request) {
   CO_TRY_VOID(take_target(request));
+  CO_TRY(filter, SourceFilter::parse(request.tree, request.paths));
   CO_TRY(paths, co_await expand_paths(context.client, request.paths));
   CO_TRY(target, co_await find_target(context.client, request.to, paths.size() > 1));
   CO_TRY(dotted, co_await dotted_paths(context.client, request.paths));
   TakenPlaces places;
   co_return co_await for_all(context.output, std::move(paths), [&](std::string path) {
-    std::string to = dotted.contains(path) ? target.path : target.of(path);
-    return copy_path(context, request, places, std::move(path), std::move(to));
+    auto to = dotted.contains(path) ? Result<std::string>(target.path) : target.of(path);
+    return copy_path(context, request, filter, places, std::move(path), std::move(to));
   });
 }
 
@@ -313,20 +355,55 @@ Task<Result<void>> remove_path(Context context, FileRequest request, std::string
   if (!removed && removed.error().is(Code::kPrecondition) && !request.recursive) {
     const auto found = co_await context.client.stat(path);
     if (found && is_directory(*found))
-      co_return fail(Code::kPrecondition, "{}; to remove it with all that is in it: dogfs rm -r {}",
+      co_return fail(Code::kPrecondition, "{}; to remove it with its contents: dogfs rm -r {}",
                      removed.error().message, path);
   }
   if (!removed) co_return fail(std::move(removed).error());
   context.output.object({{"removed", path}});
+  if (request.tree.verbose) context.output.line("removed " + printable(path));
   co_return Result<void>();
+}
+
+// A directory goes as a whole if nothing in it has to stay.
+Task<Result<void>> remove_selected(Context context, FileRequest request, SourceFilter filter,
+                                   std::string path) {
+  CO_TRY(found, co_await context.client.attributes(path));
+  const PathFilter below = filter.below(path);
+  const bool directory = found.kind == metadata::EntryKind::kDirectory;
+  bool whole = directory ? below.takes("", true) : filter.takes_file(path);
+  std::vector<std::string> paths;
+  if (directory && request.recursive && below.enters("")) {
+    const Selection selection(below, path);
+    CO_TRY(tree, co_await walk_remote_tree(context.env, context.client, path, Hidden::kListed,
+                                           selection));
+    selection.mark_kept(tree);
+    whole = whole && path != "/" && std::ranges::none_of(tree, &TreeEntry::kept);
+    for (const TreeEntry& entry : plan_sync({}, tree, {.remove = true}).extra)
+      paths.push_back(path_below(path, entry.path));
+  } else if (directory && !whole && below.enters("")) {
+    co_return fail(Code::kPrecondition,
+                   "{} is a directory; to remove the matching files in it: dogfs rm -r", path);
+  }
+  if (whole) paths = {path};
+  co_return co_await for_all(context.output, std::move(paths), [&](std::string selected) {
+    return remove_path(context, request, std::move(selected));
+  });
 }
 
 Task<Result<void>> remove(Context context, FileRequest request) {
   CO_TRY_VOID(check_not_dotted(request.paths, "removed"));
-  const bool forgiving = request.force;
-  co_return co_await for_each_path(
-      context.client, context.output, request.paths,
-      [=](std::string path) { return remove_path(context, request, std::move(path)); }, forgiving);
+  CO_TRY(filter, SourceFilter::parse(request.tree, request.paths));
+  if (filter.rules().leaves_rest_open())
+    co_return fail(
+        Code::kInvalid,
+        "nothing was removed: the rules do not say what happens to files that match none of them. "
+        "Add --exclude '*' to keep those files, or --include '*' to remove them");
+  const auto remove_one = [&](std::string path) {
+    return filter.rules().empty() ? remove_path(context, request, std::move(path))
+                                  : remove_selected(context, request, filter, std::move(path));
+  };
+  co_return co_await for_each_path(context.client, context.output, request.paths, remove_one,
+                                   request.force);
 }
 
 constexpr const char* kPaths = "Also patterns in quotes: '/photos/*.jpg'";
@@ -340,13 +417,12 @@ void add_file_commands(CLI::App& app, Output& output) {
   add_read_commands(app, output);
   add_list_commands(app, output);
 
-  auto stat = add_client_command(app, output, "stat", "Show all that is known of paths", show);
+  auto stat = add_client_command(app, output, "stat", "Show the attributes of paths", show);
   stat.command.arguments("PATH", stat.request->paths, kPaths);
 
   auto mkdir = add_client_command(app, output, "mkdir", "Make directories", make_directories);
   mkdir.command.arguments("PATH", mkdir.request->paths)
-      .flag("-p,--parents", mkdir.request->parents,
-            "Also those above; one that is there is no error");
+      .flag("-p,--parents", mkdir.request->parents, "Also parents; existing ones are no error");
   add_policy_option(mkdir.command.app(), mkdir.request->policy, "Policy of new files in it");
 
   auto mv = add_client_command(app, output, "mv", "Move or rename files and directories", move);
@@ -356,16 +432,18 @@ void add_file_commands(CLI::App& app, Output& output) {
                                "Copy files within the cluster, without moving their bytes", copy);
   cp.command.arguments("FROM", cp.request->paths, kPaths)
       .option("TO", cp.request->to, kTo)
-      .flag("-r,-R,--recursive", cp.request->recursive, "Directories with all that is in them")
+      .flag("-r,-R,--recursive", cp.request->recursive, "Directories with their contents")
       .flag("--as-new", cp.request->as_new,
             "A file that is replaced gets the owner, mode and labels of FROM")
-      .flag("--no-overwrite", cp.request->no_overwrite, "Refuse when there is a file");
+      .flag("--no-overwrite", cp.request->no_overwrite, "Refuse to replace a file");
+  add_tree_options(cp.command.app(), cp.request->tree);
 
   auto rm = add_client_command(app, output, "rm", "Remove files and directories", remove);
   rm.command.arguments("PATH", rm.request->paths, kPaths)
-      .flag("-r,-R,--recursive", rm.request->recursive, "Directories with all that is in them")
-      .flag("-f,--force", rm.request->force, "What is not there is no error")
-      .flag("--forever", rm.request->forever, "Not into the trash, if there is one");
+      .flag("-r,-R,--recursive", rm.request->recursive, "Directories with their contents")
+      .flag("-f,--force", rm.request->force, "A missing path is no error")
+      .flag("--forever", rm.request->forever, "Bypass the trash");
+  add_tree_options(rm.command.app(), rm.request->tree);
 
   add_space_commands(app, output);
   add_trash_commands(app, output);

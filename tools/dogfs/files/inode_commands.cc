@@ -122,7 +122,7 @@ constexpr const char* kChangedPaths = "Also patterns in quotes: '/photos/*.jpg'"
 }  // namespace
 
 void add_inode_commands(CLI::App& app, Output& output) {
-  auto chmod = add_client_command(app, output, "chmod", "Change who may do what", change_mode);
+  auto chmod = add_client_command(app, output, "chmod", "Change permissions", change_mode);
   chmod.command.argument("MODE", chmod.request->value, "Octal, as in 0640")
       .arguments("PATH", chmod.request->paths, kChangedPaths);
 
@@ -130,8 +130,7 @@ void add_inode_commands(CLI::App& app, Output& output) {
   chown.command.argument("OWNER", chown.request->value, "OWNER, OWNER:GROUP or :GROUP")
       .arguments("PATH", chown.request->paths, kChangedPaths);
 
-  auto labels =
-      add_client_command(app, output, "label", "Set or remove what is noted on a file", label);
+  auto labels = add_client_command(app, output, "label", "Set or remove labels of a file", label);
   labels.request->paths.resize(1);
   labels.command.argument("PATH", labels.request->paths[0])
       .arguments("LABEL", labels.request->values,
@@ -144,7 +143,7 @@ void add_inode_commands(CLI::App& app, Output& output) {
   auto concat = add_client_command(app, output, "concat", "Append files to a file, moving no bytes",
                                    concatenate);
   concat.command.argument("PATH", concat.request->path, "Grows by the others")
-      .arguments("SOURCE", concat.request->values, "Are no more then");
+      .arguments("SOURCE", concat.request->values, "Removed afterwards");
 }
 
 }  // namespace dogfs::tool

@@ -10,6 +10,7 @@
 #include "tools/dogfs/session/client_command.h"
 #include "tools/dogfs/transfer/remote_files.h"
 #include "tools/dogfs/transfer/remote_path.h"
+#include "tools/dogfs/transfer/reserved_names.h"
 
 namespace dogfs::tool {
 namespace {
@@ -77,7 +78,7 @@ Task<Result<void>> list_directory(Context context, ListRequest request, std::str
     for (const auto& entry : entries) {
       const std::string place = path_below(path, entry.name);
       show_entry(context.output, request, place, entry);
-      if (request.recursive && is_directory(entry.attributes) && place != kTrashPath)
+      if (request.recursive && is_directory(entry.attributes) && !is_bookkeeping(place))
         directories.push_back(place);
     }
   };
@@ -271,18 +272,18 @@ void add_list_commands(CLI::App& app, Output& output) {
       .flag("-t,--by-time", ls.request->by_time, "Newest first")
       .flag("-S,--by-size", ls.request->by_size, "Largest first")
       .flag("-r,--reverse", ls.request->reversed, "In the opposite order")
-      .flag("-R,--recursive", ls.request->recursive, "Also what lies in directories below")
+      .flag("-R,--recursive", ls.request->recursive, "Also list subdirectories")
       .flag("-a,--all", ls.request->all, "As without it: names that begin with a dot are shown")
       .flag("-1", ls.request->lines, "As without it: a name on each line");
 
-  auto drawn = add_client_command(app, output, "tree", "Draw what lies below a directory", tree);
+  auto drawn = add_client_command(app, output, "tree", "Draw a directory tree", tree);
   drawn.command.arguments("PATH", drawn.request->paths, kListedPaths, "/")
       .number("-L,--depth", drawn.request->depth, "So many levels at most");
 
   auto found = add_client_command(app, output, "find",
                                   "Find files and directories by name, type, size and age", find);
   found.command.arguments("PATH", found.request->paths, kListedPaths, "/")
-      .option("--name", found.request->name, "What the name is like: '*.jpg'")
+      .option("--name", found.request->name, "A pattern for the name: '*.jpg'")
       .option("--type", found.request->type, "f: only files; d: only directories")
       .option("--size", found.request->size, "+10MiB: larger files; -1KiB: smaller; 0: just that")
       .option("--age,--mtime", found.request->age,

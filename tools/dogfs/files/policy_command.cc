@@ -95,10 +95,9 @@ void add_policy_command(CLI::App& admin, Output& output) {
       "Show or set how files are stored that are made in a directory and below", policy);
   made.command.argument("PATH", made.request->path,
                         "A directory to set it for; / sets it for the cluster");
-  add_layout_options(made.command.app(), made.request->layout, "What files get there");
+  add_layout_options(made.command.app(), made.request->layout, "The layout of new files");
   add_content_option(made.command.app(), made.request->layout);
-  made.command.flag("--inherit", made.request->inherit,
-                    "Forget what the directory says so far: as above it");
+  made.command.flag("--inherit", made.request->inherit, "Use the settings of the parent directory");
 }
 
 void add_placement_command(CLI::App& admin, Output& output) {

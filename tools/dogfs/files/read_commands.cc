@@ -50,7 +50,7 @@ Result<Part> parse_part(const EndRequest& request) {
   part.count.side = take_side(text);
   const auto value = parse_bytes(text);  // "1K" may be lines, too
   if (!value)
-    return fail(Code::kInvalid, "--{}: '{}' is not a number; write one like 10",
+    return fail(Code::kInvalid, "--{}: '{}' is not a number; write for example 10",
                 part.lines ? "lines" : "bytes", text);
   part.count.value = *value;
   return part;
@@ -325,8 +325,7 @@ void add_read_commands(CLI::App& app, Output& output) {
   auto whole = add_client_command(app, output, "cat", "Print files", cat);
   whole.command.arguments("PATH", whole.request->paths, kPaths)
       .size("--offset", whole.request->offset, "First byte, as in 0 or 10MiB")
-      .size("--length", whole.request->length,
-            "So many bytes, or what there is of them; else all that follow");
+      .size("--length", whole.request->length, "At most so many bytes");
 
   auto begin = add_client_command(app, output, "head", "Print how files begin", head);
   begin.command.arguments("PATH", begin.request->paths, kPaths)
@@ -337,7 +336,7 @@ void add_read_commands(CLI::App& app, Output& output) {
   end.command.arguments("PATH", end.request->paths, kPaths)
       .option("-n,--lines", end.request->lines, "So many lines; else 10; +5: from the fifth on")
       .option("-c,--bytes", end.request->bytes, "So many bytes instead, as in 100 or 4KiB")
-      .flag("-f,--follow", end.request->follows, "Go on with what is appended, until stopped");
+      .flag("-f,--follow", end.request->follows, "Print appended bytes until stopped");
 }
 
 }  // namespace dogfs::tool

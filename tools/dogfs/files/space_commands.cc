@@ -10,6 +10,7 @@
 #include "tools/dogfs/session/client_command.h"
 #include "tools/dogfs/transfer/remote_files.h"
 #include "tools/dogfs/transfer/remote_path.h"
+#include "tools/dogfs/transfer/reserved_names.h"
 
 namespace dogfs::tool {
 namespace {
@@ -43,7 +44,7 @@ void show_use(Output& output, const UseRequest& request, const std::string& path
 }
 
 // What lies in a directory before the directory itself, which so is its sum. Only a directory has a
-// line; one that is gone meanwhile has none. The trash has one for all that is in it.
+// line; one that is gone meanwhile has none. A directory of bookkeeping has a single line.
 Task<Result<void>> measure(Context context, UseRequest request, std::string path, uint64_t depth) {
   if (depth > 0) {
     DirectoryReader reader(context.client, path);
@@ -54,7 +55,8 @@ Task<Result<void>> measure(Context context, UseRequest request, std::string path
       for (const auto& entry : *page) {
         if (entry.attributes.kind != metadata::EntryKind::kDirectory) continue;
         const std::string below = path_below(path, entry.name);
-        auto done = co_await measure(context, request, below, below == kTrashPath ? 0 : depth - 1);
+        auto done =
+            co_await measure(context, request, below, is_bookkeeping(below) ? 0 : depth - 1);
         if (!done && !done.error().is(Code::kNotFound)) co_return done;
       }
     }
@@ -209,8 +211,7 @@ Task<Result<void>> quota(Context context, QuotaRequest request) {
 }  // namespace
 
 void add_space_commands(CLI::App& app, Output& output) {
-  auto du =
-      add_client_command(app, output, "du", "Show how much lies below directories", measure_all);
+  auto du = add_client_command(app, output, "du", "Show the size of directories", measure_all);
   du.command.arguments("PATH", du.request->paths, "Also patterns in quotes", "/")
       .flag("-s,--summary", du.request->summary, "One line for each PATH, not for those below")
       .human_option(du.request->human)
@@ -223,7 +224,7 @@ void add_space_commands(CLI::App& app, Output& output) {
       .human_option(df.request->human);
 
   auto limits =
-      add_client_command(app, output, "quota", "Show or limit what a directory may hold", quota);
+      add_client_command(app, output, "quota", "Show or set the quota of a directory", quota);
   limits.command.argument("PATH", limits.request->path)
       .option("--bytes", limits.request->bytes, "At most, as in 10GiB; none: no limit")
       .option("--entries", limits.request->entries,

@@ -1,7 +1,9 @@
 #include "tools/dogfs/files/sync_command.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <filesystem>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -9,7 +11,11 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
+#include "core/base/words.h"
+#include "tools/dogfs/cli/entry_text.h"
 #include "tools/dogfs/cli/output.h"
+#include "tools/dogfs/cli/system_error.h"
+#include "tools/dogfs/files/tree_options.h"
 #include "tools/dogfs/session/client_session.h"
 #include "tools/dogfs/session/cluster_target.h"
 #include "tools/dogfs/transfer/local_file.h"
@@ -18,6 +24,7 @@
 #include "tools/dogfs/transfer/part_name.h"
 #include "tools/dogfs/transfer/remote_path.h"
 #include "tools/dogfs/transfer/remote_tree.h"
+#include "tools/dogfs/transfer/selection.h"
 #include "tools/dogfs/transfer/sync_plan.h"
 #include "tools/dogfs/transfer/transfers.h"
 #include "tools/dogfs/transfer/tree_copy.h"
@@ -35,6 +42,8 @@ struct SyncRequest {
   std::string from;
   std::string to;
   SyncRules rules;
+  TreeOptions tree;
+  std::optional<uint64_t> removals_max;
   bool dry_run = false;
 };
 
@@ -51,14 +60,16 @@ Result<Sides> sides_of(const SyncRequest& request) {
   const bool to_cluster = request.to.starts_with(kClusterPrefix);
   if (from_cluster && to_cluster)
     return fail(Code::kInvalid,
-                "both are in the cluster; to copy a directory there: dogfs cp -r FROM TO");
+                "both paths are in the cluster; to copy a directory there: dogfs cp -r FROM TO");
   if (!from_cluster && !to_cluster)
     return fail(Code::kInvalid,
-                "which of the two is in the cluster? Its path begins with dogfs:, as in: "
-                "dogfs sync photos dogfs:/photos");
+                "neither path is in the cluster; write dogfs: before that path, as in: dogfs sync "
+                "photos dogfs:/photos");
   TRY(path, remote_path(from_cluster ? request.from : request.to));
   const std::string& local = from_cluster ? request.to : request.from;
   TRY_VOID(check_local_path(local));
+  if (to_cluster && (path == kTrashPath || is_below(path, kTrashPath)))
+    return fail(Code::kInvalid, "{} holds only removed files; name another directory", kTrashPath);
   return Sides{.local = local, .path = path, .upload = to_cluster};
 }
 
@@ -85,32 +96,26 @@ class Comparison final : public nodes::ByteSink {
 
 class Sync {
  public:
-  Sync(Context context, SyncRequest request, Sides sides)
+  Sync(Context context, SyncRequest request, Sides sides, PathFilter filter,
+       const TransferOptions& options)
       : context_(context),
         request_(std::move(request)),
         sides_(std::move(sides)),
-        transfers_({context.env, context.client, context.output}) {}
+        selection_(std::move(filter), sides_.path),
+        transfers_(context, options) {}
 
   Task<Result<void>> run() {
-    CO_TRY(from, co_await look(sides_.upload, true));
-    CO_TRY(to, co_await look(!sides_.upload, false));
-    plan_ = plan_sync(from, to, request_.rules);
-    std::erase_if(plan_.extra, [&](const TreeEntry& entry) { return links_.contains(entry.path); });
-    if (removes() && std::ranges::all_of(from, &TreeEntry::directory))
-      co_return fail(Code::kPrecondition,
-                     "there is no file in {}, and what is in {} would be removed. Is something not "
-                     "mounted? If that is what you want, remove it yourself",
-                     sides_.from(), sides_.to());
-    for (const TreeEntry& entry : plan_.blocked)
-      transfers_.failed(
-          {Code::kExists, fmt::format("{}: a {} is in the way; --delete replaces it", entry.path,
-                                      entry.directory ? "file or link" : "directory")});
+    CO_TRY(from, co_await look_at_source());
+    CO_TRY(to, co_await look_at_target());
+    CO_TRY_VOID(make_plan(from, to));
     co_await compare();
     if (request_.dry_run) {
+      foresee_errors();
       announce();
       co_return Result<void>();
     }
-    if (!sides_.upload) make_writable(to);
+    const bool writes = !plan_.directories.empty() || !plan_.files.empty() || removes();
+    if (!sides_.upload && writes) transfers_.writable().unlock(sides_.local, top_, to);
     CO_TRY_VOID(co_await copy(sides_, top_, std::move(plan_.directories), std::move(plan_.files)));
     co_await replace_all();
     if (all_is_well())
@@ -125,53 +130,84 @@ class Sync {
   }
 
  private:
-  bool all_is_well() const { return transfers_.totals().failed == 0; }
+  // An entry that is left out by its kind hides nothing but its own path, which is spared.
+  bool all_is_well() const { return transfers_.totals().failed == transfers_.totals().left_out; }
   bool removes() const { return !plan_.extra.empty() || !plan_.in_the_way.empty(); }
+  std::string_view was() const { return request_.dry_run ? "would be" : "was"; }
   void refuse_removals() {
     const std::string_view what = removed_ == 0 ? "nothing" : "nothing else";
+    transfers_.failed({Code::kPrecondition,
+                       fmt::format("{} {} removed, because there were errors", what, was())});
+  }
+
+  Result<void> make_plan(const Tree& from, const Tree& to) {
+    plan_ = plan_sync(from, to, request_.rules);
+    std::erase_if(plan_.extra, [&](const TreeEntry& entry) { return links_.contains(entry.path); });
+    if (removes() && !source_has_files_)
+      return fail(Code::kPrecondition,
+                  "{} has no files, so the files in {} would be removed. Is a disk not mounted? To "
+                  "remove them all, use rm",
+                  sides_.from(), sides_.to());
+    const std::string_view advice =
+        request_.rules.remove ? "it stays, because it is or holds an excluded or reserved file"
+                              : "--delete replaces it";
+    for (const TreeEntry& entry : plan_.blocked)
+      transfers_.failed(
+          {Code::kExists, fmt::format("{}: a {} is in the way; {}", entry.path,
+                                      entry.directory ? "file or link" : "directory", advice)});
+    const size_t removals = count_removals(plan_, to);
+    if (removals <= request_.removals_max.value_or(UINT64_MAX)) return {};
     transfers_.failed(
-        {Code::kPrecondition, fmt::format("{} {} removed, for there were errors", what,
-                                          request_.dry_run ? "would be" : "was")});
+        {Code::kPrecondition, fmt::format("nothing {} removed: {} only in {}, and --max-delete "
+                                          "allows {}. --dry-run without --max-delete lists them",
+                                          was(), counted(removals, "file is", "files are"),
+                                          sides_.to(), request_.removals_max.value_or(0))});
+    plan_.extra = plan_.in_the_way = plan_.instead = {};
+    return {};
   }
 
-  // The top directory's mode is not carried: if its original is writable, the user has protected
-  // it.
-  void make_writable(const Tree& local) {
-    if (plan_.directories.empty() && plan_.files.empty() && !removes()) return;
-    if (is_read_only(top_)) transfers_.writable().add(sides_.local);
-    for (const TreeEntry& entry : local)
-      if (entry.directory && is_read_only(entry.attributes))
-        transfers_.writable().add(below_local(sides_.local, entry.path));
-  }
-
-  // One side as it is. What is not there yet, and is to be made, is empty.
-  Task<Result<Tree>> look(bool local, bool is_source) {
-    CO_TRY_VOID(co_await check_directory(local, is_source));
-    if (local) co_return co_await look_here(is_source);
-    auto tree = co_await walk_remote_tree(context_.env, context_.client, sides_.path);
-    if (!tree && tree.error().is(Code::kNotFound) && !is_source) co_return Tree();
-    if (!tree || !is_source) co_return std::move(tree);
+  // The entries to be copied.
+  Task<Result<Tree>> look_at_source() {
+    CO_TRY_VOID(co_await check_directory(sides_.upload, true));
+    if (sides_.upload) {
+      CO_TRY(walked, co_await walk_local_tree(context_.env, sides_.local, selection_));
+      top_ = walked.top;
+      source_has_files_ = !std::ranges::all_of(walked.tree, &TreeEntry::directory);
+      for (const SpecialEntry& entry : walked.special) spared_.insert(entry.path);
+      co_return storable_entries(transfers_, sides_.local, walked, selection_);
+    }
+    CO_TRY(tree, co_await walk_cluster());
     CO_TRY(top, co_await top_attributes(context_.client, sides_.path));
     top_ = top;
+    source_has_files_ = !std::ranges::all_of(tree, &TreeEntry::directory);
+    co_return selection_.to_copy(std::move(tree));
+  }
+
+  // A target that does not exist yet is empty.
+  Task<Result<Tree>> look_at_target() {
+    CO_TRY_VOID(co_await check_directory(!sides_.upload, false));
+    auto tree = co_await (sides_.upload ? walk_cluster() : walk_local_target());
+    if (!tree && tree.error().is(Code::kNotFound)) co_return Tree();
+    if (tree) selection_.mark_kept(*tree, spared_);
     co_return std::move(tree);
   }
 
-  Task<Result<Tree>> look_here(bool is_source) {
-    auto walked = co_await walk_local_tree(context_.env, sides_.local);
-    if (!walked && walked.error().is(Code::kNotFound) && !is_source) co_return Tree();
-    if (!walked) co_return fail(std::move(walked).error());
-    if (is_source) {
-      top_ = walked->top;
-      for (const Error& problem : walked->problems) transfers_.failed(problem);
-      co_return std::move(walked->tree);
+  Task<Result<Tree>> walk_cluster() {
+    return walk_remote_tree(context_.env, context_.client, sides_.path, Hidden::kSkipped,
+                            selection_);
+  }
+
+  // Nothing is written through a link: it is in the way of a directory, as a file is. An excluded
+  // pipe or device keeps its directory from being removed.
+  Task<Result<Tree>> walk_local_target() {
+    CO_TRY(walked, co_await walk_local_tree(context_.env, sides_.local, selection_));
+    for (const SpecialEntry& entry : walked.special) {
+      if (entry.links_to_directory) links_.insert(entry.path);
+      if (entry.links_to_directory || !selection_.filter().takes(entry.path, false))
+        walked.tree.push_back({.path = entry.path, .attributes = {}});
     }
-    // Nothing is written through a link: it is in the way of a directory, as a file is.
-    for (TreeEntry& link : walked->links) {
-      links_.insert(link.path);
-      walked->tree.push_back(std::move(link));
-    }
-    sort_tree(walked->tree);
-    co_return std::move(walked->tree);
+    sort_tree(walked.tree);
+    co_return std::move(walked.tree);
   }
 
   Task<Result<void>> check_directory(bool local, bool is_source) {
@@ -184,7 +220,7 @@ class Sync {
     }
     if (!is_file) co_return Result<void>();
     if (!is_source)
-      co_return fail(Code::kExists, "{} is a file, where a directory is to come", sides_.to());
+      co_return fail(Code::kExists, "{} is a file, but a directory is needed there", sides_.to());
     co_return fail(Code::kInvalid,
                    "{} is a file, and sync is for directories; for a single file: dogfs {} {} {}",
                    sides_.from(), sides_.upload ? "put" : "get", sides_.from(), sides_.to());
@@ -207,6 +243,7 @@ class Sync {
 
   Task<Result<bool>> is_same(TreeEntry entry) {
     CO_TRY(source, LocalSource::open(context_.env, below_local(sides_.local, entry.path)));
+    source->limit(transfers_.throttle());
     Comparison comparison(*source);
     const std::string path = path_below(sides_.path, entry.path);
     const auto got = co_await context_.client.get(path, comparison, {});
@@ -279,20 +316,34 @@ class Sync {
       CO_TRY_VOID(co_await replace_local(context_.env, below_local(sides_.local, beside),
                                          below_local(sides_.local, old.path)));
     }
-    ++removed_;
-    context_.output.object({{"removed", old.path}});
+    count_removed(old);
     context_.output.object({{"moved", beside}, {"to", old.path}});
+    if (request_.tree.verbose)
+      context_.output.line(
+          printable(fmt::format("moved {} to {}", in_target(beside), in_target(old.path))));
     co_return Result<void>();
   }
 
   Task<> remove(Tree entries) {
     for (const TreeEntry& entry : entries) {
       const auto removed = co_await remove_one(entry, false);
-      if (!removed) transfers_.failed(removed.error());
-      if (!removed) continue;
-      ++removed_;
-      context_.output.object({{"removed", entry.path}});
+      if (removed)
+        count_removed(entry);
+      else
+        transfers_.failed(removed.error());
     }
+  }
+
+  std::string in_target(const std::string& path) const {
+    return sides_.upload ? path_below(sides_.path, path) : below_local(sides_.local, path);
+  }
+
+  void count_removed(const TreeEntry& entry) {
+    ++removed_;
+    context_.output.object({{"removed", entry.path}});
+    if (request_.tree.verbose)
+      context_.output.line(fmt::format("removed {}{}", printable(in_target(entry.path)),
+                                       entry.directory ? "/" : ""));
   }
 
   // With all that is in it; `forever`: it is not for the trash.
@@ -323,12 +374,41 @@ class Sync {
     if (!done) co_return transfers_.failed(done.error());
     ++modes_;
     context_.output.object({{"mode", fmt::format("{:04o}", mode)}, {"of", entry.path}});
+    if (request_.tree.verbose)
+      context_.output.line("changed the mode of " + printable(in_target(entry.path)));
+  }
+
+  // Reports the local errors that the real run would meet, and takes those entries off the plan.
+  void foresee_errors() {
+    for (Tree* entries : {&plan_.directories, &plan_.files, &plan_.instead})
+      std::erase_if(*entries, [&](const TreeEntry& entry) {
+        return fails(check_copy(entry, entries == &plan_.instead));
+      });
+  }
+
+  bool fails(const Result<void>& outcome) {
+    if (!outcome) transfers_.failed(outcome.error());
+    return !outcome;
+  }
+
+  Result<void> check_copy(const TreeEntry& entry, bool replaces) const {
+    const std::string local = below_local(sides_.local, entry.path);
+    if (sides_.upload) {
+      if (!entry.directory) TRY_VOID(LocalSource::open(context_.env, local));
+      return {};
+    }
+    std::error_code error;
+    const fs::file_status there = fs::symlink_status(local, error);
+    if (!replaces && entry.directory && fs::exists(there)) return fail_errno(EEXIST, local);
+    if (!replaces && !fs::is_symlink(there)) TRY_VOID(check_not_special(local));
+    return check_writable_place(sides_.local, top_, entry.path);
   }
 
   void announce() {
     const auto say = [&](const char* act, const Tree& entries) {
       for (const TreeEntry& entry : entries) {
-        context_.output.line(fmt::format("{} {}{}", act, entry.path, entry.directory ? "/" : ""));
+        context_.output.line(
+            fmt::format("{} {}{}", act, printable(entry.path), entry.directory ? "/" : ""));
         context_.output.object({{act, entry.path}, {"bytes", entry.bytes}});
       }
     };
@@ -338,6 +418,10 @@ class Sync {
     if (!all_is_well() && removes()) return refuse_removals();
     say("remove", plan_.in_the_way);
     for (const TreeEntry& entry : plan_.instead) say(entry.directory ? "make" : "copy", {entry});
+    if (!sides_.upload)
+      std::erase_if(plan_.extra, [&](const TreeEntry& entry) {
+        return fails(check_writable_place(sides_.local, top_, entry.path));
+      });
     say("remove", plan_.extra);
   }
 
@@ -352,9 +436,12 @@ class Sync {
   const Context context_;
   const SyncRequest request_;
   const Sides sides_;
+  const Selection selection_;
   Transfers transfers_;
-  CarriedAttributes top_;        // of the directory that is copied
-  std::set<std::string> links_;  // to directories, where it is copied to
+  bool source_has_files_ = false;  // excluded files count: they show that a disk is mounted
+  std::set<std::string> spared_;   // left out of the source, and so not removed from the target
+  CarriedAttributes top_;          // of the directory that is copied
+  std::set<std::string> links_;    // to directories, where it is copied to
   SyncPlan plan_;
   uint64_t removed_ = 0;
   uint64_t modes_ = 0;  // that were set
@@ -362,7 +449,10 @@ class Sync {
 
 Task<Result<void>> sync(Context context, SyncRequest request) {
   CO_TRY(sides, sides_of(request));
-  Sync job(context, std::move(request), std::move(sides));
+  CO_TRY(filter, PathFilter::parse(request.tree.rules));
+  CO_TRY(rate, parse_rate(request.tree.rate));
+  const TransferOptions options{.verbose = request.tree.verbose, .bytes_per_second = rate};
+  Sync job(context, std::move(request), std::move(sides), std::move(filter), options);
   co_return co_await job.run();
 }
 
@@ -370,18 +460,18 @@ Task<Result<void>> sync(Context context, SyncRequest request) {
 
 void add_sync_command(CLI::App& app, Output& output) {
   const auto request = std::make_shared<SyncRequest>();
-  CLI::App& command = *app.add_subcommand(
-      "sync", "Make a directory like another one, of which one is here and one in the cluster");
+  CLI::App& command = *app.add_subcommand("sync", "Mirror a directory to or from the cluster");
   output.add_json_option(command);
   add_cluster_option(command, request->cluster);
-  command.add_option("FROM", request->from, "A directory; dogfs:/PATH is one of the cluster")
-      ->required();
-  command
-      .add_option("TO", request->to, "Likewise; it gets what differs by size or modification time")
-      ->required();
+  command.add_option("FROM", request->from, "A local directory, or dogfs:/PATH")->required();
+  command.add_option("TO", request->to, "Gets the files whose size or time differs")->required();
   command.add_flag("--checksum", request->rules.compare_bytes, "Compare the bytes, not the times");
-  command.add_flag("--delete", request->rules.remove, "Remove what is only in TO");
-  command.add_flag("-n,--dry-run", request->dry_run, "Say what would be done, and do nothing");
+  command.add_flag("--delete", request->rules.remove, "Remove files that are only in TO");
+  command.add_option("--max-delete", request->removals_max,
+                     "Remove nothing if more files would go");
+  command.add_flag("-n,--dry-run", request->dry_run, "Only list the changes");
+  add_tree_options(command, request->tree);
+  add_bwlimit_option(command, request->tree);
   command.callback([&output, request] {
     run_command(output, request->cluster, [&](Env& env, nodes::Client& client) {
       return sync({env, client, output}, *request);

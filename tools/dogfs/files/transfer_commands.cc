@@ -7,12 +7,14 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
+#include "tools/dogfs/cli/entry_text.h"
 #include "tools/dogfs/cli/last_name.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/policy_option.h"
 #include "tools/dogfs/cli/progress.h"
 #include "tools/dogfs/files/file_commands.h"
 #include "tools/dogfs/files/sync_command.h"
+#include "tools/dogfs/files/tree_options.h"
 #include "tools/dogfs/session/client_session.h"
 #include "tools/dogfs/session/cluster_target.h"
 #include "tools/dogfs/transfer/continued_get.h"
@@ -22,11 +24,26 @@
 #include "tools/dogfs/transfer/local_paths.h"
 #include "tools/dogfs/transfer/remote_files.h"
 #include "tools/dogfs/transfer/remote_path.h"
+#include "tools/dogfs/transfer/reserved_names.h"
+#include "tools/dogfs/transfer/throttle.h"
 #include "tools/dogfs/transfer/transfers.h"
 #include "tools/dogfs/transfer/tree_copy.h"
 
 namespace dogfs::tool {
 namespace {
+
+// What the options of a put or a get come to.
+struct TransferRules {
+  SourceFilter filter;
+  TransferOptions transfers;
+};
+
+Result<TransferRules> parse_rules(const TreeOptions& options,
+                                  const std::vector<std::string>& typed) {
+  TRY(filter, SourceFilter::parse(options, typed));
+  TRY(rate, parse_rate(options.rate));
+  return TransferRules{std::move(filter), {.verbose = options.verbose, .bytes_per_second = rate}};
+}
 
 // --- put ---
 
@@ -35,6 +52,7 @@ struct Put {
   std::string local;
   std::vector<std::string> others;  // further files, and behind them where to
   LayoutText layout;
+  TreeOptions tree;
   bool recursive = false;
   bool no_overwrite = false;
   bool as_new = false;
@@ -84,10 +102,12 @@ Result<nodes::PutOptions> put_options(const Put& request) {
 struct Place {
   std::string path;
   bool into = false;
-  std::string of(const std::string& local) const {
+  Result<std::string> of(const std::string& local) const {
     const std::string name = last_name(local);
     const bool nameless = name.empty() || name == "." || name == "..";  // all that is in it
-    return into && !nameless ? path_below(path, name) : path;
+    if (!into || nameless) return path;
+    TRY_VOID(check_not_bookkeeping(local, path_below(path, name)));
+    return path_below(path, name);
   }
 };
 
@@ -105,12 +125,13 @@ Task<Result<Place>> find_directory(nodes::Client& client, std::string typed, boo
   if (place.into) co_return place;
   const auto found = co_await client.attributes(place.path);
   if (found)
-    co_return fail(Code::kExists, "{} is a file: several things, or a directory, cannot go there",
+    co_return fail(Code::kExists, "{} is a file; several sources, or a directory, need a directory",
                    place.path);
   if (several)
-    co_return fail(Code::kNotFound,
-                   "{} is no directory to put several things into; make it with: dogfs mkdir {}",
-                   place.path, place.path);
+    co_return fail(
+        Code::kNotFound,
+        "{} is not a directory, and several sources need a directory; make it with: dogfs mkdir {}",
+        place.path, place.path);
   co_return place;
 }
 
@@ -148,7 +169,7 @@ class KeptPieces {
   bool any_ = false;
 };
 
-Task<Result<void>> put_one(Context context, Put request, std::string local,
+Task<Result<void>> put_one(Context context, Put request, TransferRules rules, std::string local,
                            nodes::PutOptions options) {
   CO_TRY(source, LocalSource::open(context.env, local));
   CO_TRY(place, co_await find_place(context.client, request.path()));
@@ -156,16 +177,16 @@ Task<Result<void>> put_one(Context context, Put request, std::string local,
     co_return fail(Code::kInvalid,
                    "{} is a directory, and standard input has no name: name the file to be stored",
                    place.path);
-  const std::string path = place.of(local);
+  if (local != "-" && !rules.filter.takes_file(local)) co_return Result<void>();
+  CO_TRY(path, place.of(local));
   KeptPieces kept(context.output, path);
   Progress progress(context.env, context.output, source->size());
   options.size = source->size();
-  options.progress = progress.callback();
+  Throttle throttle(context.env, rules.transfers.bytes_per_second);
+  source->limit(throttle);
+  source->watch(progress.callback());
   if (request.continues) {
-    options.progress = [&, show = options.progress](uint64_t bytes) {
-      kept.set_any(bytes > request.piece_bytes);
-      if (show) show(bytes);
-    };
+    options.progress = [&](uint64_t bytes) { kept.set_any(bytes > request.piece_bytes); };
     CO_TRY(done, co_await put_further(context.client, *source, path, request.before(),
                                       request.piece_bytes, std::move(options)));
     kept.set_any(false);
@@ -174,45 +195,50 @@ Task<Result<void>> put_one(Context context, Put request, std::string local,
                            {"begun_at", done.begun_at},
                            {"blocks_below_full_width", done.blocks_below_full_width},
                            {"deduplicated_bytes", done.deduplicated_bytes}});
-    if (!place.into) tell_place(context.output, request, local, path);
-    co_return Result<void>();
+  } else {
+    CO_TRY(stored,
+           co_await put_file(context.client, *source, path, request.before(), std::move(options)));
+    co_await remove_parts(context.client, path);
+    context.output.object({{"put", path},
+                           {"bytes", stored.bytes},
+                           {"blocks_below_full_width", stored.blocks_below_full_width},
+                           {"deduplicated_bytes", stored.deduplicated_bytes}});
   }
-  CO_TRY(stored,
-         co_await put_file(context.client, *source, path, request.before(), std::move(options)));
-  co_await remove_parts(context.client, path);
-  context.output.object({{"put", path},
-                         {"bytes", stored.bytes},
-                         {"blocks_below_full_width", stored.blocks_below_full_width},
-                         {"deduplicated_bytes", stored.deduplicated_bytes}});
+  if (request.tree.verbose) context.output.line("stored " + printable(path));
   if (!place.into) tell_place(context.output, request, local, path);
   co_return Result<void>();
 }
 
 Error needs_recursion(const std::string& local) {
   return {Code::kInvalid,
-          fmt::format("{} is a directory; to store all that is in it: dogfs put -r", local)};
+          fmt::format("{} is a directory; to store its contents: dogfs put -r", local)};
 }
 
-Task<Result<void>> put_many(Context context, Put request, std::vector<std::string> locals,
-                            nodes::PutOptions options) {
+Task<Result<void>> put_many(Context context, Put request, TransferRules rules,
+                            std::vector<std::string> locals, nodes::PutOptions options) {
   if (request.continues || request.if_version)
     co_return fail(Code::kInvalid,
-                   "--continue and --if-version are for single files; what is missing of a "
-                   "directory is stored by: dogfs sync");
+                   "--continue and --if-version are for single files; to store the missing files "
+                   "of a directory: dogfs sync");
   CO_TRY(place, co_await find_directory(context.client, request.path(), locals.size() > 1));
-  Transfers transfers(context, locals.size());
+  rules.transfers.sources = locals.size();
+  Transfers transfers(context, rules.transfers);
   std::vector<FileCopy> files;
   for (const std::string& local : locals) {
+    const bool directory = is_local_directory(local);
+    if (directory ? !rules.filter.below(local).enters("") : !rules.filter.takes_file(local))
+      continue;
     const auto bytes = local_file_bytes(local);
-    if (!bytes) {
-      transfers.failed(bytes.error());
-    } else if (!is_local_directory(local)) {
-      files.push_back({.local = local, .path = place.of(local), .bytes = *bytes, .attributes = {}});
+    const auto path = place.of(local);
+    if (!bytes || !path) {
+      transfers.failed(bytes ? path.error() : bytes.error());
+    } else if (!directory) {
+      files.push_back({.local = local, .path = *path, .bytes = *bytes, .attributes = {}});
     } else if (!request.recursive) {
       transfers.failed(needs_recursion(local));
     } else {
-      const auto done =
-          co_await put_tree(transfers, local, place.of(local), request.before(), options);
+      const auto done = co_await put_tree(transfers, local, *path, rules.filter.below(local),
+                                          request.before(), options);
       if (!done) transfers.failed(done.error());
     }
   }
@@ -225,12 +251,14 @@ Task<Result<void>> put(Context context, Put request) {
   CO_TRY(options, put_options(request));
   std::vector<std::string> typed{request.local};
   typed.insert(typed.end(), request.others.begin(), request.others.end() - 1);
+  CO_TRY(rules, parse_rules(request.tree, typed));
   CO_TRY(locals, expand_local_paths(typed));
   const bool tree = is_local_directory(locals[0]);
   if (locals.size() == 1 && tree && !request.recursive) co_return fail(needs_recursion(locals[0]));
   if (locals.size() > 1 || tree)
-    co_return co_await put_many(context, request, std::move(locals), std::move(options));
-  co_return co_await put_one(context, request, locals[0], std::move(options));
+    co_return co_await put_many(context, request, std::move(rules), std::move(locals),
+                                std::move(options));
+  co_return co_await put_one(context, request, std::move(rules), locals[0], std::move(options));
 }
 
 // --- get ---
@@ -239,6 +267,7 @@ struct Get {
   std::string cluster;
   std::string path;
   std::vector<std::string> others;  // further paths, and behind them where to
+  TreeOptions tree;
   bool recursive = false;
   std::optional<uint64_t> offset;
   std::optional<uint64_t> length;
@@ -253,16 +282,31 @@ struct Get {
   }
 };
 
-Task<Result<void>> get_one(Context context, Get request, std::string path,
+// The bytes may have gone to standard output, by "-" or by a name like /dev/stdout.
+void tell_fetched(Output& output, const Get& request, const std::string& path) {
+  if (!request.tree.verbose) return;
+  const bool stream = request.prints_bytes() || request.local().starts_with("/dev/") ||
+                      request.local().starts_with("/proc/");
+  if (stream) return output.note("fetched " + path);
+  output.line("fetched " + printable(path));
+}
+
+Task<Result<void>> get_one(Context context, Get request, TransferRules rules, std::string path,
                            metadata::Attributes attributes) {
   if (attributes.kind == metadata::EntryKind::kDirectory)
-    co_return fail(Code::kPrecondition, "{} is a directory; to get all that is in it: dogfs get -r",
+    co_return fail(Code::kPrecondition, "{} is a directory; to fetch its contents: dogfs get -r",
                    path);
-  if (request.continues)
-    co_return co_await get_further(context.env, context.client, context.output, path,
-                                   request.local());
+  if (!rules.filter.takes_file(path)) co_return Result<void>();
+  Throttle throttle(context.env, rules.transfers.bytes_per_second);
+  if (request.continues) {
+    CO_TRY_VOID(co_await get_further(context.env, context.client, context.output, path,
+                                     request.local(), throttle));
+    tell_fetched(context.output, request, path);
+    co_return Result<void>();
+  }
   // What surely fails, fails before a local file is made.
   CO_TRY(sink, LocalSink::open(context.env, request.local(), last_name(path)));
+  sink->limit(throttle);
   nodes::GetOptions options;
   options.offset = request.offset.value_or(0);
   options.length = request.length.value_or(UINT64_MAX);
@@ -270,32 +314,36 @@ Task<Result<void>> get_one(Context context, Get request, std::string path,
     CO_TRY_VOID(sink->carry({.mode = attributes.inode.mode, .modified = attributes.modified}));
   const uint64_t behind = attributes.length - std::min(options.offset, attributes.length);
   Progress progress(context.env, context.output, std::min(options.length, behind));
-  options.progress = progress.callback();
+  sink->watch(progress.callback());
   auto read = co_await context.client.get(path, *sink, std::move(options));
   if (!read) co_return fail(read.error().in(path));
   CO_TRY_VOID(co_await sink->sync());
   CO_TRY_VOID(sink->commit());
   if (!request.offset && !request.length && request.local() != "-") sink->remove_parts();
   show_got(context.output, path, *sink, *read);
+  tell_fetched(context.output, request, path);
   co_return Result<void>();
 }
 
 // Several things go into a local directory; a single one may become what is named.
-Task<Result<void>> get_many(Context context, Get request, std::vector<std::string> paths) {
+Task<Result<void>> get_many(Context context, Get request, TransferRules rules,
+                            std::vector<std::string> paths) {
   if (request.prints_bytes())
     co_return fail(
         Code::kInvalid,
         "standard output takes one file; for several, use dogfs cat or name a directory");
   if (request.continues || request.offset || request.length)
     co_return fail(Code::kInvalid,
-                   "--continue, --offset and --length are for single files; what is missing of a "
-                   "directory is fetched by: dogfs sync");
+                   "--continue, --offset and --length are for single files; to fetch the missing "
+                   "files of a directory: dogfs sync");
   const std::string local = request.local();
   const bool into = is_local_directory(local) || local.ends_with('/');
   if (!into && paths.size() > 1)
-    co_return fail(Code::kNotFound, "{} is no directory to put several things into", local);
+    co_return fail(Code::kNotFound, "{} is not a directory, and several sources need a directory",
+                   local);
   CO_TRY(dotted, co_await dotted_paths(context.client, request.sources()));
-  Transfers transfers(context, paths.size());
+  rules.transfers.sources = paths.size();
+  Transfers transfers(context, rules.transfers);
   std::vector<FileCopy> files;
   for (const std::string& path : paths) {
     const auto found = co_await context.client.stat(path);
@@ -304,17 +352,20 @@ Task<Result<void>> get_many(Context context, Get request, std::vector<std::strin
     if (!found) {
       transfers.failed(found.error());
     } else if (found->attributes.kind == metadata::EntryKind::kFile) {
+      if (!rules.filter.takes_file(path)) continue;
       files.push_back({.local = to,
                        .path = path,
                        .bytes = found->attributes.length,
                        .attributes = {.mode = found->attributes.inode.mode,
                                       .modified = found->attributes.modified}});
+    } else if (!rules.filter.below(path).enters("")) {
+      continue;
     } else if (!request.recursive) {
       transfers.failed(
           {Code::kPrecondition,
-           fmt::format("{} is a directory; to get all that is in it: dogfs get -r", path)});
+           fmt::format("{} is a directory; to fetch its contents: dogfs get -r", path)});
     } else {
-      const auto done = co_await get_tree(transfers, path, to);
+      const auto done = co_await get_tree(transfers, path, to, rules.filter.below(path));
       if (!done) transfers.failed(done.error());
     }
   }
@@ -325,12 +376,13 @@ Task<Result<void>> get_many(Context context, Get request, std::vector<std::strin
 
 Task<Result<void>> get(Context context, Get request) {
   CO_TRY_VOID(check_local_path(request.local()));
+  CO_TRY(rules, parse_rules(request.tree, request.sources()));
   CO_TRY(paths, co_await expand_paths(context.client, request.sources()));
-  if (paths.size() > 1) co_return co_await get_many(context, request, std::move(paths));
+  if (paths.size() > 1) co_return co_await get_many(context, request, rules, std::move(paths));
   CO_TRY(found, co_await context.client.stat(paths[0]));
   const bool tree = found.attributes.kind == metadata::EntryKind::kDirectory && request.recursive;
-  if (tree) co_return co_await get_many(context, request, std::move(paths));
-  co_return co_await get_one(context, request, paths[0], found.attributes);
+  if (tree) co_return co_await get_many(context, request, rules, std::move(paths));
+  co_return co_await get_one(context, request, rules, paths[0], found.attributes);
 }
 
 template <class Request>
@@ -361,11 +413,12 @@ void add_put(CLI::App& app, Output& output) {
       ->add_option("PATH", request->others,
                    "Where to; a file there is replaced. With a slash at its end: the directory")
       ->required();
-  command->add_flag("-r,-R,--recursive", request->recursive,
-                    "Directories with all that is in them");
+  command->add_flag("-r,-R,--recursive", request->recursive, "Directories with their contents");
+  add_tree_options(*command, request->tree);
+  add_bwlimit_option(*command, request->tree);
   add_layout_options(*command, request->layout, "How its bytes become shards");
   CLI::Option* const no_overwrite =
-      command->add_flag("--no-overwrite", request->no_overwrite, "Refuse when there is a file");
+      command->add_flag("--no-overwrite", request->no_overwrite, "Refuse to replace a file");
   command->add_flag("--as-new", request->as_new,
                     "Owner, mode and labels of a file that is replaced do not stay");
   command->add_flag("--no-pack", request->no_pack,
@@ -375,12 +428,9 @@ void add_put(CLI::App& app, Output& output) {
       "Refuse unless the file there has this version, by stat");
   version->excludes(no_overwrite);
   CLI::Option* const continues =
-      command->add_flag("--continue", request->continues,
-                        "Keep what was stored when it is cut off, and go on there the next time");
+      command->add_flag("--continue", request->continues, "Resume an interrupted put");
   continues->excludes(no_overwrite)->excludes(version);
-  command
-      ->add_option("--piece", request->piece_bytes,
-                   "With --continue: bytes that are lost at most when it is cut off")
+  command->add_option("--piece", request->piece_bytes, "With --continue: most bytes to send again")
       ->transform(CLI::AsSizeValue(false))
       ->needs(continues);
 }
@@ -389,9 +439,7 @@ void add_put(CLI::App& app, Output& output) {
 void add_range(CLI::App& command, Get& request, CLI::Option*& offset, CLI::Option*& length) {
   offset = command.add_option("--offset", request.offset, "First byte, as in 0 or 10MiB")
                ->transform(CLI::AsSizeValue(false));
-  length = command
-               .add_option("--length", request.length,
-                           "So many bytes, or what there is of them; else all that follow")
+  length = command.add_option("--length", request.length, "At most so many bytes")
                ->transform(CLI::AsSizeValue(false));
 }
 
@@ -408,14 +456,13 @@ void add_get(CLI::App& app, Output& output) {
       ->add_option("LOCAL", request->others,
                    "File or directory; - is standard output, and then JSON goes to stderr")
       ->default_str(".");
-  command->add_flag("-r,-R,--recursive", request->recursive,
-                    "Directories with all that is in them");
+  command->add_flag("-r,-R,--recursive", request->recursive, "Directories with their contents");
+  add_tree_options(*command, request->tree);
+  add_bwlimit_option(*command, request->tree);
   CLI::Option* offset = nullptr;
   CLI::Option* length = nullptr;
   add_range(*command, *request, offset, length);
-  command
-      ->add_flag("--continue", request->continues,
-                 "Keep what came when it is cut off, and go on there the next time")
+  command->add_flag("--continue", request->continues, "Resume an interrupted get")
       ->excludes(offset)
       ->excludes(length);
 }

@@ -191,7 +191,7 @@ Task<Result<void>> put_back(Context context, Return what, bool merge) {
     const bool directories = co_await are_directories(context.client, what);
     if (directories && merge) co_return co_await merge_back(context, what);
     co_return fail(Code::kExists,
-                   "{} is there already; to have the removed one beside it, name another place: "
+                   "{} already exists; to keep both, name another place: "
                    "dogfs trash restore {} --to PATH{}",
                    what.to, what.from, directories ? "; or join the two with --merge" : "");
   }
@@ -245,7 +245,7 @@ class Contents {
       const std::string place = path_below(kTrashPath, entry.name);
       if (path == place && !entry.attributes.removed)
         co_return fail(Code::kNotFound,
-                       "it is not known where {} was before; name a place with --to PATH", path);
+                       "the original path of {} is unknown; name a place with --to PATH", path);
       if (!entry.attributes.removed) continue;
       if (path == place || path == entry.attributes.removed->path)
         co_return std::vector<Return>{{place, entry.attributes.removed->path}};
@@ -255,7 +255,8 @@ class Contents {
     }
     CO_TRY(found, co_await matching(path));
     if (found.empty())
-      co_return fail(Code::kNotFound, "{} is not in the trash; to see what is: dogfs trash", path);
+      co_return fail(Code::kNotFound, "{} is not in the trash; to list the trash: dogfs trash",
+                     path);
     co_return found;
   }
 
@@ -302,13 +303,13 @@ Task<Result<void>> restore(Context context, TrashRequest request) {
 }  // namespace
 
 void add_trash_commands(CLI::App& app, Output& output) {
-  auto trash = add_client_command(
-      app, output, "trash", "Show what was removed, and set how long it is kept", set_or_show);
+  auto trash = add_client_command(app, output, "trash",
+                                  "List the trash, or set how long it keeps files", set_or_show);
   trash.command.may_have_subcommand().option(
       "SECONDS", trash.request->time,
       "How long, as in 12h or 30d; a number alone: seconds; 0: not at all");
 
-  (void)add_client_command(trash.command.app(), output, "list", "Show what was removed", show);
+  (void)add_client_command(trash.command.app(), output, "list", "List the trash", show);
 
   auto back =
       add_client_command(trash.command.app(), output, "restore",
@@ -317,8 +318,7 @@ void add_trash_commands(CLI::App& app, Output& output) {
       .arguments("PATH", back.request->paths, "Where they were, also patterns in quotes: '/logs/*'")
       .flag("--merge", back.request->merge,
             "Put the entries of a directory into one that is there; no file is replaced")
-      .option("--to", back.request->to,
-              "Another place for a single one. With a slash at its end: into it");
+      .option("--to", back.request->to, "Another path; with a final slash, a directory");
 }
 
 }  // namespace dogfs::tool

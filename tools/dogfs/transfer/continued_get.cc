@@ -44,7 +44,7 @@ void show_got(Output& output, const std::string& path, const LocalSink& sink,
 // What is there already counts only if it is of the same version as what follows: a file that is
 // changed meanwhile makes all of it worthless.
 Task<Result<void>> get_further(Env& env, nodes::Client& client, Output& output, std::string path,
-                               std::string local) {
+                               std::string local, Throttle& throttle) {
   CO_TRY(found, co_await client.stat(path));
   const metadata::Attributes& attributes = found.attributes;
   if (attributes.kind == metadata::EntryKind::kDirectory)
@@ -53,6 +53,7 @@ Task<Result<void>> get_further(Env& env, nodes::Client& client, Output& output, 
   CO_TRY(sink,
          LocalSink::open_to_continue(env, local, last_name(path),
                                      fmt::format("{:x}-{}", version.file.value, version.changes)));
+  sink->limit(throttle);
   const KeptPart kept(output, *sink);
   CO_TRY_VOID(sink->carry({.mode = attributes.inode.mode, .modified = attributes.modified}));
   const uint64_t length = attributes.length;
@@ -60,7 +61,7 @@ Task<Result<void>> get_further(Env& env, nodes::Client& client, Output& output, 
   options.offset = sink->begins_at();
   options.length = length - std::min(length, sink->begins_at());  // it may be appended to
   Progress progress(env, output, options.length);
-  options.progress = progress.callback();
+  sink->watch(progress.callback());
   auto read = co_await client.get(path, *sink, std::move(options));
   const auto after = co_await client.stat(path);
   if (after ? after->attributes.version() != version : after.error().is(Code::kNotFound)) {

@@ -16,11 +16,12 @@ namespace dogfs::tool {
 
 class LocalSink;
 class Output;
+class Throttle;
 
 // `local` as LocalSink::open_to_continue has it. kUnavailable: the file was changed meanwhile;
 // kCorrupt: more of it was there than it has. Errors of a get.
 Task<Result<void>> get_further(Env& env, nodes::Client& client, Output& output, std::string path,
-                               std::string local);
+                               std::string local, Throttle& throttle);
 
 // The answer of every get of one file.
 void show_got(Output& output, const std::string& path, const LocalSink& sink,

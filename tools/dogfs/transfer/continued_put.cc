@@ -67,7 +67,7 @@ class Further {
     done_.begun_at = there.value_or(0);
     for (;;) {
       if (there.value_or(0) > size_)
-        co_return fail(Code::kCorrupt, "{} is longer than what it is a part of", part_);
+        co_return fail(Code::kCorrupt, "the part {} is longer than the whole file", part_);
       if (there == size_) break;
       CO_TRY_VOID(co_await add(there));
       CO_TRY(longer, co_await length());
@@ -107,7 +107,7 @@ class Further {
     // Another one that did the same was quicker.
     const auto found = co_await client_.stat(path_);
     if (found && found->attributes.id == file_) co_return Result<void>();
-    co_return fail(Code::kUnavailable, "somebody removed {}; put it again", part_);
+    co_return fail(Code::kUnavailable, "{} was removed meanwhile; run the put again", part_);
   }
 
   // Parts of what the local file was at other times.

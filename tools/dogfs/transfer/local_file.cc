@@ -18,6 +18,7 @@
 #include "core/env/env.h"
 #include "tools/dogfs/cli/system_error.h"
 #include "tools/dogfs/transfer/part_name.h"
+#include "tools/dogfs/transfer/throttle.h"
 
 namespace dogfs::tool {
 
@@ -276,18 +277,20 @@ Result<void> LocalSource::check_end() const {
   const bool cut = at_ < file_->size() && file_->has_blocks();
   if (!cut && (may_grow_ || !file_->was_written())) return {};
   return fail(Code::kUnavailable,
-              "{} was changed while it was read; try again when nobody writes to it, or take what "
-              "comes of it, as in: cat FILE | dogfs put - PATH",
+              "{} was changed while it was read; try again when nobody writes to it, or store the "
+              "bytes as they come: cat FILE | dogfs put - PATH",
               path_);
 }
 
 Task<Result<Buffer>> LocalSource::read(size_t max) {
-  const size_t size = std::min(max, kReadBytesMax);
+  const size_t size = std::min({max, kReadBytesMax, throttle_ ? throttle_->step_bytes() : max});
   for (;;) {
     const Piece piece =
         co_await offload(env_, size, [file = file_, size] { return read_piece(*file, size); });
     if (piece.error != 0) co_return fail_errno(piece.error, path_);
     at_ += piece.bytes.size();
+    if (throttle_ && !piece.bytes.empty()) co_await throttle_->pass(piece.bytes.size());
+    if (progress_) progress_(at_);
     if (piece.end) CO_TRY_VOID(check_end());
     if (piece.end || !piece.bytes.empty()) co_return piece.bytes;
   }
@@ -373,7 +376,7 @@ Result<void> LocalSink::open_partial(const std::string& version) {
   if (fd < 0) return fail_errno(errno, path_.string());
   file_ = std::make_shared<const Descriptor>(fd, true);
   if (::flock(fd, LOCK_EX | LOCK_NB) != 0)
-    return fail(Code::kUnavailable, "somebody else is getting {}", path_.string());
+    return fail(Code::kUnavailable, "another command is fetching {}", path_.string());
   const int record = ::open(record_path().c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
   if (record < 0) return fail_errno(errno, path_.string());
   record_ = std::make_shared<const PartRecord>(record);
@@ -451,10 +454,14 @@ fs::path LocalSink::record_path() const { return fs::path(temporary_).concat(kRe
 Task<Result<void>> LocalSink::write(Buffer bytes) {
   synced_ = false;
   while (!bytes.empty()) {
+    const Buffer step =
+        bytes.slice(0, std::min(bytes.size(), throttle_ ? throttle_->step_bytes() : SIZE_MAX));
     const Written written = co_await offload(
-        env_, bytes.size(), [file = file_, bytes] { return write_piece(*file, bytes); });
+        env_, step.size(), [file = file_, step] { return write_piece(*file, step); });
     if (written.error != 0) co_return fail_errno(written.error, path_.string());
+    if (throttle_) co_await throttle_->pass(written.size);
     written_ += written.size;
+    if (progress_) progress_(written_ - begins_at_);
     bytes = bytes.suffix(written.size);
   }
   const bool due = written_ - written_down_ >= kUnrecordedBytesMax ||

@@ -4,6 +4,7 @@
 // be named by a pipe or a terminal: waiting for it never keeps the program from ending.
 
 #include <filesystem>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -22,6 +23,7 @@ namespace dogfs::tool {
 
 class Descriptor;
 class PartRecord;
+class Throttle;
 
 class LocalSource final : public nodes::ByteSource {
  public:
@@ -36,6 +38,10 @@ class LocalSource final : public nodes::ByteSource {
   Task<Result<Buffer>> read(size_t max) override;
   // Others may put more behind its end meanwhile: what came until then is sound all the same.
   void let_grow() { may_grow_ = true; }
+  // The throttle outlives all reads.
+  void limit(Throttle& throttle) { throttle_ = &throttle; }
+  // `progress`, unless empty, is called with the position after each read.
+  void watch(std::function<void(uint64_t bytes)> progress) { progress_ = std::move(progress); }
 
   const std::string& path() const { return path_; }
   // Of a regular file: reads on from there.
@@ -58,6 +64,8 @@ class LocalSource final : public nodes::ByteSource {
   std::string state_;
   uint64_t at_ = 0;  // of a regular file, standard input or not
   bool may_grow_ = false;
+  Throttle* throttle_ = nullptr;
+  std::function<void(uint64_t bytes)> progress_;
 };
 
 // A new regular file appears whole, by commit(), or not at all: until then its bytes are in a
@@ -84,6 +92,10 @@ class LocalSink final : public nodes::ByteSink {
   ~LocalSink() override;
 
   Task<Result<void>> write(Buffer bytes) override;
+  // The throttle outlives all writes.
+  void limit(Throttle& throttle) { throttle_ = &throttle; }
+  // `progress`, unless empty, is called with the bytes written since the sink was opened.
+  void watch(std::function<void(uint64_t bytes)> progress) { progress_ = std::move(progress); }
   // What the file is to carry, but for the mode of one that it replaces. Before any bytes
   // are written: others may read those only if they may read the file.
   Result<void> carry(CarriedAttributes attributes);
@@ -130,6 +142,8 @@ class LocalSink final : public nodes::ByteSink {
   uint64_t written_ = 0;                      // of that: all of it, what was there included
   uint64_t written_down_ = 0;
   Instant written_down_at_;
+  Throttle* throttle_ = nullptr;
+  std::function<void(uint64_t bytes)> progress_;
 };
 
 timespec to_timespec(WallTime time);

@@ -31,12 +31,12 @@ Result<std::vector<std::string>> expand(const std::string& pattern) {
 Result<void> check_local_path(const std::string& path) {
   if (path.starts_with("dogfs:/") && !is_there("dogfs:"))
     return fail(Code::kInvalid,
-                "{} is a path of the cluster, and a local one belongs in its place; to copy within "
+                "{} is a path of the cluster, but a local path is needed here; to copy within "
                 "the cluster: dogfs cp",
                 path);
   if (!path.empty()) return {};
   return fail(Code::kInvalid,
-              "the local path is empty; write one like photos, or . for this directory");
+              "the local path is empty; write a path like photos, or . for this directory");
 }
 
 Result<std::vector<std::string>> expand_local_paths(const std::vector<std::string>& typed) {

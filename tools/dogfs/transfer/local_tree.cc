@@ -25,7 +25,8 @@ CarriedAttributes attributes_of(const struct stat& status) {
 
 class Walk {
  public:
-  explicit Walk(fs::path top) : top_(std::move(top)) {}
+  Walk(fs::path top, Selection selection)
+      : top_(std::move(top)), selection_(std::move(selection)) {}
 
   Result<WalkedTree> run() {
     struct stat status{};
@@ -43,14 +44,14 @@ class Walk {
       const auto failure =
           fail_errno(error.value(), (below.empty() ? top_ : top_ / below).string());
       if (below.empty()) return failure;
-      found_.problems.push_back(failure.error());
+      found_.unreadable.push_back(failure.error());
     }
     sort_tree(found_.tree);
     return std::move(found_);
   }
 
  private:
-  // Its path below the top when it is a directory.
+  // Its path below the top when it is a directory to be entered.
   std::optional<std::string> add(const std::string& below, const std::string& name) {
     if (is_left_over(name)) return std::nullopt;
     const std::string path = below.empty() ? name : below + "/" + name;
@@ -59,30 +60,31 @@ class Walk {
     struct stat meant{};
     const bool there = ::lstat(full.c_str(), &own) == 0;
     if (there && S_ISLNK(own.st_mode) && ::access(full.c_str(), F_OK) != 0 && errno == ENOENT)
-      return skip(full, "is a link that leads nowhere");
+      return skip(path, "is a link that leads nowhere");
     if (!there || ::stat(full.c_str(), &meant) != 0) {
-      found_.problems.push_back(fail_errno(errno, full).error());
+      const int error = errno;
+      if (selection_.enters(path)) found_.unreadable.push_back(fail_errno(error, full).error());
       return std::nullopt;
     }
     const bool directory = S_ISDIR(meant.st_mode);
-    if (directory && S_ISLNK(own.st_mode)) {
-      found_.links.push_back({.path = path, .attributes = {}});
-      return skip(full, "is a link to a directory");
-    }
-    if (!directory && !S_ISREG(meant.st_mode)) return skip(full, "is neither file nor directory");
+    if (directory && S_ISLNK(own.st_mode)) return skip(path, "is a link to a directory", true);
+    if (!directory && !S_ISREG(meant.st_mode)) return skip(path, "is neither file nor directory");
     found_.tree.push_back({.path = path,
                            .directory = directory,
                            .bytes = directory ? 0 : static_cast<uint64_t>(meant.st_size),
                            .attributes = attributes_of(meant)});
-    return directory ? std::optional(path) : std::nullopt;
+    return directory && selection_.enters(path) ? std::optional(path) : std::nullopt;
   }
 
-  std::nullopt_t skip(const std::string& path, std::string_view why) {
-    found_.problems.push_back({Code::kUnsupported, fmt::format("{} {}: left out", path, why)});
+  std::nullopt_t skip(const std::string& path, std::string_view why,
+                      bool links_to_directory = false) {
+    const std::string text = fmt::format("{} {}: left out", (top_ / path).string(), why);
+    found_.special.push_back({path, {Code::kUnsupported, text}, links_to_directory});
     return std::nullopt;
   }
 
   const fs::path top_;
+  const Selection selection_;
   WalkedTree found_;
 };
 
@@ -109,8 +111,10 @@ Result<void> remove_now(const std::string& path) {
 
 }  // namespace
 
-Task<Result<WalkedTree>> walk_local_tree(Env& env, std::string directory) {
-  return offload(env, 0, [directory = std::move(directory)] { return Walk(directory).run(); });
+Task<Result<WalkedTree>> walk_local_tree(Env& env, std::string directory, Selection selection) {
+  return offload(env, 0, [directory = std::move(directory), selection = std::move(selection)] {
+    return Walk(directory, selection).run();
+  });
 }
 
 Result<bool> make_local_directory(const std::string& path, std::optional<uint16_t> mode) {

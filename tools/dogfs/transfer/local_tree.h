@@ -7,6 +7,7 @@
 
 #include "core/base/error.h"
 #include "core/env/task.h"
+#include "tools/dogfs/transfer/selection.h"
 #include "tools/dogfs/transfer/tree.h"
 
 namespace dogfs {
@@ -15,16 +16,23 @@ class Env;
 
 namespace dogfs::tool {
 
-struct WalkedTree {
-  Tree tree;
-  CarriedAttributes top;        // of the directory itself
-  std::vector<Error> problems;  // what is not in the tree, and why
-  Tree links;                   // to directories: they are problems, too
+// A link to a directory or to nothing, a pipe, a socket or a device: no tree is copied with these.
+struct SpecialEntry {
+  std::string path;  // below the directory
+  Error reason;
+  bool links_to_directory = false;
 };
 
-// Links to files are followed. Problems: what cannot be read, links to directories, and what is
-// neither file nor directory. kNotFound, kDenied: the directory itself.
-Task<Result<WalkedTree>> walk_local_tree(Env& env, std::string directory);
+struct WalkedTree {
+  Tree tree;
+  CarriedAttributes top;  // of the directory itself
+  std::vector<Error> unreadable;
+  std::vector<SpecialEntry> special;
+};
+
+// Links to files are followed. A directory that the selection does not enter is in the tree,
+// without its contents. kNotFound, kDenied: the directory itself.
+Task<Result<WalkedTree>> walk_local_tree(Env& env, std::string directory, Selection selection);
 
 // Also those above, whose names are on the disk then. False: it was there. Others get no more
 // than `mode` allows; its owner may do all, until finish_local_directories().

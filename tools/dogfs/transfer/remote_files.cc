@@ -6,6 +6,7 @@
 
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/transfer/remote_path.h"
+#include "tools/dogfs/transfer/reserved_names.h"
 
 namespace dogfs::tool {
 namespace {
@@ -32,6 +33,7 @@ Task<Result<void>> look(nodes::Client& client, PathExpansion& expansion, PathExp
     if (!page && is_gone(page.error())) break;
     if (!page) co_return fail(std::move(page).error());
     for (const auto& entry : *page) {
+      if (is_reserved(path_below(place.path, entry.name))) continue;
       const bool directory = is_directory(entry.attributes);
       if (directory || !directories) expansion.found_entry(place, entry.name, directory);
     }
@@ -152,7 +154,7 @@ Task<Result<void>> walk(nodes::Client& client, std::string directory, Visit visi
     if (!page && depth > 1 && is_gone(page.error())) co_return Result<void>();
     if (!page) co_return fail(std::move(page).error());
     std::erase_if(*page, [&](const metadata::ListEntry& entry) {
-      return path_below(directory, entry.name) == kTrashPath;
+      return is_bookkeeping(path_below(directory, entry.name));
     });
     for (const auto& entry : *page) {
       const Visited visited{.path = path_below(directory, entry.name),

@@ -17,7 +17,8 @@ class Output;
 
 // What one argument stands for: the path, or all that match the pattern, sorted. A path that is
 // there counts as itself, whatever its name holds. With a slash at its end it stands for
-// directories only. kNotFound: nothing matches; kPrecondition: a file with a slash behind it.
+// directories only. No pattern matches a reserved name (reserved_names.h).
+// kNotFound: nothing matches; kPrecondition: a file with a slash behind it.
 Task<Result<std::vector<std::string>>> expand_path(nodes::Client& client, std::string typed);
 
 // All that several arguments stand for; the first error ends it.
@@ -66,7 +67,7 @@ struct Visited {
 };
 // Called for each entry below a directory, before what is in it. The answer: whether to go there.
 using Visit = std::function<Result<bool>(const Visited&)>;
-// What is removed meanwhile is passed by, and so is the trash.
+// What is removed meanwhile is passed by, and so is the cluster's bookkeeping.
 Task<Result<void>> walk(nodes::Client& client, std::string directory, Visit visit,
                         uint32_t depth = 1);
 

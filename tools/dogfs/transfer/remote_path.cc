@@ -101,14 +101,14 @@ bool match_one(std::string_view& pattern, std::string_view character) {
 Result<std::string> remote_path(std::string_view typed) {
   if (typed.empty())
     return fail(Code::kInvalid,
-                "the path is empty; write one like /photos, or / for the root directory");
+                "the path is empty; write a path like /photos, or / for the root directory");
   if (typed == kPrefix)
     return fail(Code::kInvalid,
                 "no path follows dogfs: (is a variable in it not set?); write dogfs:/ for the root "
                 "directory");
   if (is_address(typed))
-    return fail(Code::kInvalid, "{} is no path of the cluster; write one like /photos/dog.jpg",
-                shown(typed));
+    return fail(Code::kInvalid,
+                "{} is not a path of the cluster; write a path like /photos/dog.jpg", shown(typed));
   if (names_server(typed))
     return fail(Code::kInvalid,
                 "{} names a server; give that with --cluster, and the path as in dogfs:/photos",

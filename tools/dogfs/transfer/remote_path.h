@@ -20,8 +20,7 @@
 
 namespace dogfs::tool {
 
-// What was removed, until it is dropped. What looks through directories leaves it out unless it is
-// named: removing something there is for ever.
+// Holds removed files until they expire. Removing a file there is final.
 inline constexpr std::string_view kTrashPath = "/.trash";
 
 // The path as the cluster knows it: "/", or "/name/name". kInvalid, kTooLarge: why it can be none.

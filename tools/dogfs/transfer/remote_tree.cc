@@ -14,12 +14,17 @@ namespace dogfs::tool {
 namespace {
 
 constexpr size_t kListingsAtOnce = 16;
-constexpr std::string_view kTrash = "/.trash";
 
 class Walk {
  public:
-  Walk(Env& env, nodes::Client& client, std::string top, Hidden hidden)
-      : client_(client), top_(std::move(top)), hidden_(hidden), waiting_{""}, changed_(env) {}
+  Walk(Env& env, nodes::Client& client, std::string top, Hidden hidden,
+       std::optional<Selection> selection)
+      : client_(client),
+        top_(std::move(top)),
+        hidden_(hidden),
+        selection_(std::move(selection)),
+        waiting_{""},
+        changed_(env) {}
 
   Task<> run(Nursery& children) {
     for (size_t i = 0; i < kListingsAtOnce; ++i) children.spawn(list_some());
@@ -55,7 +60,7 @@ class Walk {
       CO_TRY(page, co_await pages.next());
       for (auto& entry : page) {
         const std::string full = path_below(path, entry.name);
-        if (hidden_ == Hidden::kSkipped && (is_left_over(entry.name) || full == kTrash)) continue;
+        if (hidden_ == Hidden::kSkipped && is_left_over(entry.name)) continue;
         if (entry.attributes.appending) co_await measure(full, entry.attributes);
         add(directory.empty() ? entry.name : directory + "/" + entry.name, entry.attributes);
       }
@@ -73,8 +78,10 @@ class Walk {
 
   void add(std::string path, const metadata::Attributes& attributes) {
     const bool directory = attributes.kind == metadata::EntryKind::kDirectory;
-    if (directory) waiting_.push_back(path);
-    if (directory) changed_.notify();
+    if (directory && (!selection_ || selection_->enters(path))) {
+      waiting_.push_back(path);
+      changed_.notify();
+    }
     // What could not be measured is taken for changed.
     CarriedAttributes carried{.mode = attributes.inode.mode, .modified = attributes.modified};
     if (attributes.appending) carried.modified.reset();
@@ -87,6 +94,7 @@ class Walk {
   nodes::Client& client_;
   const std::string top_;
   const Hidden hidden_;
+  const std::optional<Selection> selection_;
   std::vector<std::string> waiting_;  // directories to be listed
   size_t busy_ = 0;
   std::optional<Error> failure_;
@@ -97,8 +105,8 @@ class Walk {
 }  // namespace
 
 Task<Result<Tree>> walk_remote_tree(Env& env, nodes::Client& client, std::string directory,
-                                    Hidden hidden) {
-  Walk walk(env, client, std::move(directory), hidden);
+                                    Hidden hidden, std::optional<Selection> selection) {
+  Walk walk(env, client, std::move(directory), hidden, std::move(selection));
   co_await nursery(env, [&](Nursery& children) { return walk.run(children); });
   co_return walk.take();
 }

@@ -2,10 +2,12 @@
 // What lies below a directory of the cluster, by many listings at once. The tree was never there as
 // a whole when others change it meanwhile.
 
+#include <optional>
 #include <string>
 
 #include "core/base/error.h"
 #include "core/env/task.h"
+#include "tools/dogfs/transfer/selection.h"
 #include "tools/dogfs/transfer/tree.h"
 
 namespace dogfs {
@@ -17,12 +19,13 @@ class Client;
 
 namespace dogfs::tool {
 
-// The trash, and the parts that transfers have left.
+// The parts that transfers have left.
 enum class Hidden { kSkipped, kListed };
 
 // Each directory as it was when it was listed. Errors of a listing; what is removed meanwhile is
-// left out.
+// left out. A directory that the selection does not enter is in the tree, without its contents.
+// Without a selection every directory is entered, the cluster's bookkeeping included.
 Task<Result<Tree>> walk_remote_tree(Env& env, nodes::Client& client, std::string directory,
-                                    Hidden hidden = Hidden::kSkipped);
+                                    Hidden hidden, std::optional<Selection> selection = {});
 
 }  // namespace dogfs::tool

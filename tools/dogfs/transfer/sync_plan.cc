@@ -51,7 +51,8 @@ class Planner {
 
   // It is only in the second tree.
   void leave(const TreeEntry& entry) {
-    if (!rules_.remove || (!removed_.empty() && is_below(entry.path, removed_))) return;
+    if (!rules_.remove || entry.kept) return;
+    if (is_below(entry.path, removed_) || is_below(entry.path, blocked_)) return;
     removed_ = entry.path;
     plan_.extra.push_back(entry);
   }
@@ -78,7 +79,7 @@ class Planner {
   }
 
   void replace(const TreeEntry& entry, const TreeEntry& there) {
-    if (!rules_.remove) {
+    if (!rules_.remove || there.kept) {
       plan_.blocked.push_back(entry);
       blocked_ = entry.path;
       return;
@@ -102,6 +103,19 @@ class Planner {
 bool is_same_time(WallTime a, WallTime b) {
   return a == b || is_cut_from(a.nanoseconds, b.nanoseconds) ||
          is_cut_from(b.nanoseconds, a.nanoseconds);
+}
+
+size_t count_removals(const SyncPlan& plan, const Tree& to) {
+  size_t count = 0;
+  for (const Tree* tops : {&plan.in_the_way, &plan.extra}) {
+    for (const TreeEntry& top : *tops) {
+      auto entry = std::ranges::lower_bound(to, top.path, in_tree_order, &TreeEntry::path);
+      for (; entry != to.end() && (entry->path == top.path || is_below(entry->path, top.path));
+           ++entry)
+        if (entry + 1 == to.end() || !is_below(entry[1].path, entry->path)) ++count;
+    }
+  }
+  return count;
 }
 
 SyncPlan plan_sync(const Tree& from, const Tree& to, const SyncRules& rules) {

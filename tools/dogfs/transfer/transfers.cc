@@ -12,6 +12,7 @@
 #include "core/base/words.h"
 #include "core/env/compute.h"
 #include "core/env/env.h"
+#include "tools/dogfs/cli/entry_text.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/transfer/local_file.h"
 #include "tools/dogfs/transfer/local_paths.h"
@@ -65,9 +66,10 @@ Result<void> TakenPlaces::check(const std::string& to, const std::string& from) 
               to, from, taken->second);
 }
 
-Transfers::Transfers(const Context& context, size_t sources)
+Transfers::Transfers(const Context& context, const TransferOptions& options)
     : context_(context),
-      several_(sources > 1),
+      options_(options),
+      throttle_(context.env, options.bytes_per_second),
       memory_(context.env, kMemoryBytes),
       landed_(context.env) {}
 
@@ -83,7 +85,6 @@ void Transfers::done(uint64_t bytes) {
   ++totals_.files;
   totals_.bytes += bytes;
   refused_in_a_row_ = 0;
-  progress_->file_done();
 }
 
 void Transfers::failed(const Error& error) {
@@ -95,8 +96,13 @@ void Transfers::failed(const Error& error) {
   output.set_exit_code(worst);
 }
 
+void Transfers::left_out(const Error& reason) {
+  ++totals_.left_out;
+  failed(reason);
+}
+
 bool Transfers::may_go(const std::string& to, const std::string& from) {
-  if (!several_) return true;
+  if (options_.sources <= 1) return true;
   const auto may = places_.check(to, from);
   if (!may) failed(may.error());
   if (may) places_.add(to, from);
@@ -144,7 +150,9 @@ Task<> Transfers::put_one(FileCopy file, Before before, nodes::PutOptions option
   memory_.give_back(memory);
   if (!bytes) co_return failed(bytes.error());
   done(*bytes);
+  progress_->file_done();
   context_.output.object({{"put", file.path}, {"bytes", *bytes}});
+  if (options_.verbose) context_.output.line("stored " + printable(file.path));
 }
 
 Task<Result<uint64_t>> Transfers::put_bytes(FileCopy file, Before before,
@@ -152,7 +160,8 @@ Task<Result<uint64_t>> Transfers::put_bytes(FileCopy file, Before before,
   if (!file.in_tree) CO_TRY_VOID(check_not_special(file.local));
   CO_TRY(source, LocalSource::open(context_.env, file.local));
   options.size = source->size();
-  options.progress = progress_->callback();
+  source->limit(throttle_);
+  source->watch(progress_->callback());
   auto stored = co_await put_file(context_.client, *source, file.path, before, std::move(options));
   if (!stored) co_return fail(stored.error().in(file.path));
   co_return stored->bytes;
@@ -175,6 +184,7 @@ Task<> Transfers::get_one(FileCopy file) {
   auto sink = co_await get_bytes(file);
   memory_.give_back(memory);
   if (!sink) co_return failed(sink.error());
+  progress_->file_done();  // now, for it may wait long for the others of its batch
   arrived_.push_back({std::move(file), *std::move(sink)});
   while (arrived_.size() >= kLandedAtOnce) {
     // One batch at a time: each file that has not landed is an open one.
@@ -192,9 +202,9 @@ Task<Result<std::unique_ptr<LocalSink>>> Transfers::get_bytes(FileCopy file) {
   const auto link = file.in_tree ? LocalSink::Link::kReplaced : LocalSink::Link::kFollowed;
   CO_TRY(sink, LocalSink::open(context_.env, file.local, "", link));
   CO_TRY_VOID(sink->carry(file.attributes));
-  nodes::GetOptions options;
-  options.progress = progress_->callback();
-  auto got = co_await context_.client.get(file.path, *sink, std::move(options));
+  sink->limit(throttle_);
+  sink->watch(progress_->callback());
+  auto got = co_await context_.client.get(file.path, *sink, {});
   if (!got) co_return fail(got.error().in(file.path));
   co_return std::move(sink);
 }
@@ -219,6 +229,7 @@ Task<> Transfers::land() {
       continue;
     }
     done(files[i].bytes);
+    if (options_.verbose) context_.output.line("fetched " + printable(files[i].path));
     context_.output.object(
         {{"got", files[i].path}, {"local", (*sinks)[i]->path()}, {"bytes", files[i].bytes}});
   }

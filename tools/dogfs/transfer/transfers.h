@@ -16,6 +16,7 @@
 #include "tools/dogfs/cli/perform_all.h"
 #include "tools/dogfs/cli/progress.h"
 #include "tools/dogfs/transfer/file_transfer.h"
+#include "tools/dogfs/transfer/throttle.h"
 #include "tools/dogfs/transfer/tree.h"
 #include "tools/dogfs/transfer/writable_directories.h"
 
@@ -34,8 +35,15 @@ struct FileCopy {
 struct TransferTotals {
   uint64_t files = 0;
   uint64_t bytes = 0;
-  uint64_t failed = 0;  // files and directories
+  uint64_t failed = 0;    // files and directories
+  uint64_t left_out = 0;  // of the failed: entries that no run can copy
   uint64_t not_tried = 0;
+};
+
+struct TransferOptions {
+  size_t sources = 1;  // how many things the command copies; the files of one never meet each other
+  bool verbose = false;
+  uint64_t bytes_per_second = 0;  // 0: no limit
 };
 
 // Where the files of one command went, and what came there. Of two that would go to one place only
@@ -52,8 +60,7 @@ class TakenPlaces {
 
 class Transfers {
  public:
-  // `sources`: how many things the command copies. The files of one never meet each other.
-  explicit Transfers(const Context& context, size_t sources = 1);
+  Transfers(const Context& context, const TransferOptions& options);
   ~Transfers();
 
   Task<> put(std::vector<FileCopy> files, Before before, nodes::PutOptions options);
@@ -62,10 +69,13 @@ class Transfers {
 
   const Context& context() const { return context_; }
   WritableDirectories& writable() { return writable_; }
+  Throttle& throttle() { return throttle_; }
   // Something else that went wrong with a file or directory.
   void failed(const Error& error);
+  // The same for an entry of a kind that is never copied, such as a link to a directory.
+  void left_out(const Error& reason);
   const TransferTotals& totals() const { return totals_; }
-  // "stored 10000 files, 39 MiB", and how many errors there were, if any.
+  // "stored 10000 files, 39.1 MiB", and how many errors there were, if any.
   void tell(std::string_view verb);
 
  private:
@@ -86,7 +96,8 @@ class Transfers {
   };
 
   const Context context_;
-  const bool several_;
+  const TransferOptions options_;
+  Throttle throttle_;
   TakenPlaces places_;  // of several sources
   Budget memory_;
   std::unique_ptr<Progress> progress_;

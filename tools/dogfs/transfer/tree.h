@@ -25,6 +25,7 @@ struct TreeEntry {
   bool directory = false;
   uint64_t bytes = 0;  // of a file
   CarriedAttributes attributes;
+  bool kept = false;  // it must not be removed, or it holds such an entry
   bool operator==(const TreeEntry&) const = default;
 };
 

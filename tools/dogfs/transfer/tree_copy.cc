@@ -4,10 +4,12 @@
 #include <filesystem>
 #include <utility>
 
+#include "core/namespace/path.h"
 #include "tools/dogfs/cli/perform_all.h"
 #include "tools/dogfs/transfer/local_tree.h"
 #include "tools/dogfs/transfer/remote_path.h"
 #include "tools/dogfs/transfer/remote_tree.h"
+#include "tools/dogfs/transfer/reserved_names.h"
 
 namespace dogfs::tool {
 namespace {
@@ -30,7 +32,7 @@ Task<Result<Made>> make_remote(nodes::Client& client, Directory directory, bool 
   if (!made) {
     CO_TRY(found, co_await client.stat(directory.path));
     if (found.attributes.kind == metadata::EntryKind::kDirectory) co_return Made::kBefore;
-    co_return fail(Code::kExists, "{} is a file, where a directory is to come", directory.path);
+    co_return fail(Code::kExists, "{} is a file, but a directory is needed there", directory.path);
   }
   metadata::SetAttributes changes{.path = directory.path};
   changes.mode = directory.attributes.mode;
@@ -61,8 +63,8 @@ Tree without_linked(Transfers& transfers, Tree tree, const std::string& local) {
     if (std::error_code error; entry.directory && std::filesystem::is_symlink(place, error)) {
       link = entry.path;
       transfers.failed(
-          {Code::kExists, fmt::format("{} is a link, where a directory is to come; remove it, or "
-                                      "get that directory by a command of its own",
+          {Code::kExists, fmt::format("{} is a link, but a directory is needed there; remove the "
+                                      "link, or get that directory with a separate command",
                                       place)});
     } else {
       rest.push_back(std::move(entry));
@@ -128,13 +130,41 @@ Task<Result<bool>> make_remote_directories(Transfers& transfers, std::string pat
   co_return top_made == Made::kNow;
 }
 
+Tree storable_entries(Transfers& transfers, const std::string& local, const WalkedTree& walked,
+                      const Selection& selection) {
+  const PathFilter& filter = selection.filter();
+  for (const Error& error : walked.unreadable) transfers.failed(error);
+  for (const SpecialEntry& entry : walked.special)
+    if (entry.links_to_directory ? filter.enters(entry.path) : filter.takes(entry.path, false))
+      transfers.left_out(entry.reason);
+  for (const TreeEntry& entry : walked.tree) {
+    const auto free =
+        check_not_bookkeeping(below_local(local, entry.path), selection.cluster_path(entry.path));
+    if (!free && filter.takes(entry.path, entry.directory)) transfers.left_out(free.error());
+  }
+  Tree storable;
+  std::string refused;  // the last one: nothing below it can be stored either
+  for (TreeEntry& entry : selection.to_copy(walked.tree)) {
+    if (is_below(entry.path, refused)) continue;
+    const std::string path = selection.cluster_path(entry.path);
+    if (const auto valid = metadata::parse_path(path); !valid) {
+      transfers.failed(valid.error());
+      refused = entry.path;
+    } else {
+      storable.push_back(std::move(entry));
+    }
+  }
+  return storable;
+}
+
 Task<Result<void>> put_tree(Transfers& transfers, std::string local, std::string path,
-                            Before before, nodes::PutOptions options) {
-  CO_TRY(walked, co_await walk_local_tree(transfers.context().env, local));
-  for (const Error& problem : walked.problems) transfers.failed(problem);
-  CO_TRY(is_new, co_await make_remote_directories(transfers, path, walked.top,
-                                                  directories_of(walked.tree)));
-  co_await transfers.put(copies_of(walked.tree, local, path), is_new ? Before::kNothing : before,
+                            PathFilter filter, Before before, nodes::PutOptions options) {
+  const Selection selection(std::move(filter), path);
+  CO_TRY(walked, co_await walk_local_tree(transfers.context().env, local, selection));
+  const Tree tree = storable_entries(transfers, local, walked, selection);
+  CO_TRY(is_new,
+         co_await make_remote_directories(transfers, path, walked.top, directories_of(tree)));
+  co_await transfers.put(copies_of(tree, local, path), is_new ? Before::kNothing : before,
                          std::move(options));
   co_return Result<void>();
 }
@@ -153,19 +183,18 @@ Task<Result<Tree>> make_local_directories(Transfers& transfers, std::string loca
   co_return made;
 }
 
-Task<Result<void>> get_tree(Transfers& transfers, std::string path, std::string local) {
+Task<Result<void>> get_tree(Transfers& transfers, std::string path, std::string local,
+                            PathFilter filter) {
   const Context& context = transfers.context();
-  CO_TRY(tree, co_await walk_remote_tree(context.env, context.client, path));
+  const Selection selection(std::move(filter), path);
+  CO_TRY(tree,
+         co_await walk_remote_tree(context.env, context.client, path, Hidden::kSkipped, selection));
   CO_TRY(top, co_await top_attributes(context.client, path));
-  tree = without_linked(transfers, std::move(tree), local);
-  WritableDirectories& writable = transfers.writable();
-  if (is_read_only(top)) writable.add(local);
-  for (const TreeEntry& entry : tree)
-    if (entry.directory && is_read_only(entry.attributes))
-      writable.add(below_local(local, entry.path));
+  tree = without_linked(transfers, selection.to_copy(std::move(tree)), local);
+  transfers.writable().unlock(local, top, tree);
   CO_TRY(made, co_await make_local_directories(transfers, local, top, directories_of(tree)));
   co_await transfers.get(copies_of(tree, local, path));
-  writable.restore();
+  transfers.writable().restore();
   co_return co_await finish_local_directories(context.env, local, std::move(made));
 }
 

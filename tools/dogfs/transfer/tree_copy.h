@@ -8,18 +8,25 @@
 #include "core/base/error.h"
 #include "core/env/task.h"
 #include "nodes/client/client.h"
+#include "tools/dogfs/transfer/local_tree.h"
+#include "tools/dogfs/transfer/selection.h"
 #include "tools/dogfs/transfer/transfers.h"
 #include "tools/dogfs/transfer/tree.h"
 
 namespace dogfs::tool {
 
-// All that is below a local directory becomes what is below `path`, which is made if need be. What
-// is there already stays, or is replaced by a file of the same name. kNotFound, kDenied: the local
-// directory; errors of making the other.
+// Copies the entries that the filter takes from below a local directory to below `path`, which is
+// made if need be. Files that are there stay, or are replaced by files of the same name. kNotFound,
+// kDenied: the local directory; errors of making the other.
 Task<Result<void>> put_tree(Transfers& transfers, std::string local, std::string path,
-                            Before before, nodes::PutOptions options);
+                            PathFilter filter, Before before, nodes::PutOptions options);
 // Likewise in the other direction.
-Task<Result<void>> get_tree(Transfers& transfers, std::string path, std::string local);
+Task<Result<void>> get_tree(Transfers& transfers, std::string path, std::string local,
+                            PathFilter filter);
+
+// The selected entries of the tree at `local` that the cluster can store. The others are reported.
+Tree storable_entries(Transfers& transfers, const std::string& local, const WalkedTree& walked,
+                      const Selection& selection);
 
 // The parts of these, for whoever has the trees. `top` is what the directory at `path` gets if it
 // is made; `directories` has the upper ones first. True: the directory at `path` was made just now,

@@ -7,12 +7,10 @@
 
 #include <sys/types.h>
 
+#include "core/base/error.h"
 #include "tools/dogfs/transfer/tree.h"
 
 namespace dogfs::tool {
-
-// Whether the owner of what has these attributes may not write to it.
-bool is_read_only(const CarriedAttributes& attributes);
 
 // Local directories that their owner may write to while this exists. Then they get their modes
 // back, unless they were removed or replaced.
@@ -23,12 +21,15 @@ class WritableDirectories {
   WritableDirectories(const WritableDirectories&) = delete;
   WritableDirectories& operator=(const WritableDirectories&) = delete;
 
-  // What is missing, no directory or another user's is left alone: writing there says what is
-  // wrong.
-  void add(const std::string& path);
+  // Unlocks `top` if its original is read-only, and below it the directories that are read-only in
+  // `tree`. If the original of `top` is writable, the user has protected `top`, and it stays so. A
+  // path that is missing, no directory or another user's is left alone: writing there says why.
+  void unlock(const std::string& top, const CarriedAttributes& original, const Tree& tree);
   void restore();
 
  private:
+  void add(const std::string& path);
+
   struct Changed {
     std::string path;
     ino_t inode;
@@ -36,5 +37,10 @@ class WritableDirectories {
   };
   std::vector<Changed> changed_;
 };
+
+// For a dry run: the error of making or removing `path` below `top`, after unlock() with the local
+// tree. Changes nothing.
+Result<void> check_writable_place(const std::string& top, const CarriedAttributes& original,
+                                  const std::string& path);
 
 }  // namespace dogfs::tool

@@ -1,0 +1,47 @@
+#pragma once
+// The options that put, get, cp, sync and rm share: --exclude, --include, -v and --bwlimit.
+// They are kept as text until the command runs, so that a bad pattern or rate is an ordinary error.
+// Plain values, owned by the request of one command.
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "core/base/error.h"
+#include "tools/dogfs/transfer/path_filter.h"
+
+namespace CLI {
+class App;
+}
+
+namespace dogfs::tool {
+
+// As they were typed. They live as long as the command.
+struct TreeOptions {
+  std::vector<FilterRule> rules;
+  bool verbose = false;
+  std::string rate = "off";
+};
+
+void add_tree_options(CLI::App& command, TreeOptions& options);
+void add_bwlimit_option(CLI::App& command, TreeOptions& options);
+
+// The filter of a command, for each of its sources.
+class SourceFilter {
+ public:
+  // Judges names if there are several `typed` sources, or if a pattern stands for them: then the
+  // user has not chosen each directory. kInvalid: a bad rule.
+  static Result<SourceFilter> parse(const TreeOptions& options,
+                                    const std::vector<std::string>& typed);
+
+  const PathFilter& rules() const { return filter_; }
+  bool takes_file(const std::string& source) const;
+  // For the contents of a directory. If it does not enter "", the directory is left out.
+  PathFilter below(const std::string& source) const;
+
+ private:
+  PathFilter filter_;
+  bool judges_names_ = false;
+};
+
+}  // namespace dogfs::tool

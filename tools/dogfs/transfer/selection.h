@@ -1,0 +1,40 @@
+#pragma once
+// Selection: the entries of a tree that a command may copy or remove, by the user's filter and by
+// the cluster's reserved names. The same value judges a local tree and its twin in the cluster.
+// Pure.
+
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "tools/dogfs/transfer/path_filter.h"
+#include "tools/dogfs/transfer/tree.h"
+
+namespace dogfs::tool {
+
+class Selection {
+ public:
+  // `top`: the directory of the cluster to which paths are relative.
+  Selection(PathFilter filter, std::string top)
+      : filter_(std::move(filter)), top_(std::move(top)) {}
+
+  const PathFilter& filter() const { return filter_; }
+  std::string cluster_path(std::string_view path) const;
+
+  // Whether a walk lists this directory.
+  bool enters(std::string_view directory) const;
+
+  // Of a walked tree: the entries that are taken, and the directories above them.
+  Tree to_copy(Tree tree) const;
+
+  // Sets TreeEntry::kept for entries that are reserved, not taken, or at or below a path of
+  // `spared`, and for the directories above them.
+  void mark_kept(Tree& tree, const std::set<std::string>& spared = {}) const;
+
+ private:
+  PathFilter filter_;
+  std::string top_;
+};
+
+}  // namespace dogfs::tool

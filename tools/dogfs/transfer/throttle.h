@@ -1,0 +1,39 @@
+#pragma once
+// Throttle: keeps all files of one command together below a rate (--bwlimit). It counts the bytes
+// of files, not parity and headers. Owned by the command; one thread.
+
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+
+#include "core/base/error.h"
+#include "core/base/time.h"
+#include "core/env/task.h"
+
+namespace dogfs {
+class Env;
+}
+
+namespace dogfs::tool {
+
+// "10M" or "1.5MiB/s" as bytes a second. A number alone counts KiB, as in rsync and rclone. "0" and
+// "off" give 0, which means no limit. kInvalid.
+Result<uint64_t> parse_rate(std::string_view text);
+
+class Throttle {
+ public:
+  // 0: no limit.
+  Throttle(Env& env, uint64_t bytes_per_second);
+
+  // So many bytes at a time keep the flow even.
+  size_t step_bytes() const;
+  // Returns when these bytes, and all that passed before, have had their time.
+  Task<> pass(size_t bytes);
+
+ private:
+  Env& env_;
+  const uint64_t bytes_per_second_;
+  Instant free_at_;
+};
+
+}  // namespace dogfs::tool
