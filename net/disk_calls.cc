@@ -46,6 +46,12 @@ void DiskCalls::let_go(std::shared_ptr<const void> owned) {
 void DiskCalls::abandon() {
   for (const OperationRef op : std::exchange(under_way_, {}))
     operations_.complete(op, {}, kAbandoned);
+  abandoned_.emplace_back(std::exchange(token_, std::make_shared<const bool>()));
+}
+
+bool DiskCalls::abandoned_may_happen() {
+  std::erase_if(abandoned_, [](const auto& token) { return token.expired(); });
+  return !abandoned_.empty();
 }
 
 bool DiskCalls::end(Deadline until) { return gate_->shut_and_wait(until); }

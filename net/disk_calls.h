@@ -36,6 +36,8 @@ class DiskCalls {
   void let_go(std::shared_ptr<const void> owned);
   // Ends those under way for whoever waits for them.
   void abandon();
+  // Whether a call that abandon() ended may still happen.
+  bool abandoned_may_happen();
   // No further call begins. False: one that had begun is not over at `until`.
   bool end(Deadline until);
 
@@ -53,6 +55,9 @@ class DiskCalls {
   std::shared_ptr<Gate> gate_;
   BlockingPool threads_;
   std::vector<OperationRef> under_way_;  // and some that have ended
+  // Each call holds a share of the token until it has run; abandon() begins a new token.
+  std::shared_ptr<const bool> token_ = std::make_shared<const bool>();
+  std::vector<std::weak_ptr<const bool>> abandoned_;
 };
 
 template <class F>
@@ -64,8 +69,10 @@ struct DiskCalls::Call final : Job {
     } catch (const std::bad_alloc&) {
       result.emplace(fail(Code::kUnavailable, "this machine has no memory left"));
     }
+    token.reset();
   }
   F function;
+  std::shared_ptr<const bool> token;
   std::optional<std::invoke_result_t<F>> result;
 };
 
@@ -73,6 +80,7 @@ template <class F>
 Task<std::invoke_result_t<F>> DiskCalls::make(F call) {
   const auto job = std::make_shared<Call<F>>(std::move(call));  // shared: the frame may die first
   for (int attempt = 1;; ++attempt) {
+    job->token = token_;
     const size_t ended = co_await suspend(operations_, [&](OperationRef op) { begin(job, op); });
     if (ended == kAbandoned) co_return fail(Code::kIo, "the disk gives no answer");
     auto& result = *job->result;

@@ -111,4 +111,13 @@ Task<Result<Space>> FileDisk::space() {
   co_return root_->space();
 }
 
+Task<Result<void>> FileDisk::reattach() {
+  if (calls_->abandoned_may_happen())
+    co_return fail(Code::kUnavailable, "the disk has not answered earlier calls yet");
+  CO_TRY(root, co_await calls_->make(
+                   [root = root_, path = path_] { return RootDirectory::reopen(root, path); }));
+  root_ = std::move(root);
+  co_return Result<void>();
+}
+
 }  // namespace dogfs::net

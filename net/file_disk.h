@@ -14,8 +14,9 @@ namespace dogfs::net {
 
 class FileDisk final : public Disk {
  public:
-  FileDisk(std::shared_ptr<RootDirectory> root, std::unique_ptr<DiskCalls> calls)
-      : root_(std::move(root)), calls_(std::move(calls)) {}
+  // `path` is where the root is looked up again; it need not have been opened from there.
+  FileDisk(std::string path, std::shared_ptr<RootDirectory> root, std::unique_ptr<DiskCalls> calls)
+      : path_(std::move(path)), root_(std::move(root)), calls_(std::move(calls)) {}
 
   Task<Result<std::unique_ptr<File>>> open(std::string path, OpenMode mode) override;
   Task<Result<void>> rename(std::string from, std::string to) override;
@@ -25,6 +26,7 @@ class FileDisk final : public Disk {
   Task<Result<void>> sync_directory(std::string directory) override;
   Task<Result<Space>> space() override;
   void abandon(const std::string&) override { calls_->abandon(); }
+  Task<Result<void>> reattach() override;
 
   // Of files and directories, begun so far.
   uint64_t syncs() const { return syncs_; }
@@ -35,6 +37,7 @@ class FileDisk final : public Disk {
   }
 
  private:
+  const std::string path_;
   std::shared_ptr<RootDirectory> root_;
   std::unique_ptr<DiskCalls> calls_;
   uint64_t syncs_ = 0;

@@ -74,8 +74,9 @@ Result<void> Process::open_disk(const std::string& directory, bool required) {
     root = none;
   }
   disks_.push_back(std::make_unique<FileDisk>(
-      *root, std::make_unique<DiskCalls>(*this, *clock_, std::make_shared<Gate>(*this, loop_.io()),
-                                         loop_.disk_threads(), *root)));
+      directory, *root,
+      std::make_unique<DiskCalls>(*this, *clock_, std::make_shared<Gate>(*this, loop_.io()),
+                                  loop_.disk_threads(), *root)));
   return {};
 }
 

@@ -113,6 +113,17 @@ Result<std::shared_ptr<RootDirectory>> RootDirectory::open(std::string path) {
   return std::shared_ptr<RootDirectory>(new RootDirectory(std::move(root)));
 }
 
+Result<std::shared_ptr<RootDirectory>> RootDirectory::reopen(std::shared_ptr<RootDirectory> known,
+                                                             std::string path) {
+  struct stat now{};
+  if (stat(path.c_str(), &now) != 0) return system_failure(errno, "look at", path);
+  struct stat before{};
+  const bool same = known->root_ && fstat(known->root_->descriptor(), &before) == 0 &&
+                    before.st_dev == now.st_dev && before.st_ino == now.st_ino;
+  if (same) return known;
+  return open(std::move(path));
+}
+
 RootDirectory::RootDirectory(std::shared_ptr<OpenFile> root)
     : root_(std::move(root)), is_local_(!root_ || asks_nobody(root_->path())) {}
 
@@ -235,11 +246,16 @@ Result<void> RootDirectory::sync_directory(std::string path) const {
 Result<Space> RootDirectory::space() const {
   TRY_VOID(check_root());
   struct statvfs status{};
-  if (fstatvfs(root_->descriptor(), &status) != 0)
+  struct stat root{};
+  if (fstatvfs(root_->descriptor(), &status) != 0 || fstat(root_->descriptor(), &root) != 0)
     return system_failure(errno, "look at the file system of", full(""));
   const uint64_t used_blocks = status.f_blocks - status.f_bfree;
   return Space{.total_bytes = (used_blocks + status.f_bavail) * status.f_frsize,
-               .free_bytes = uint64_t{status.f_bavail} * status.f_frsize};
+               .free_bytes = uint64_t{status.f_bavail} * status.f_frsize,
+               // File systems without a fixed number of inodes, such as btrfs, say 0 of 0.
+               .free_files = status.f_files == 0 ? UINT64_MAX : uint64_t{status.f_favail},
+               .device = root.st_dev,
+               .read_only = (status.f_flag & ST_RDONLY) != 0};
 }
 
 }  // namespace dogfs::net

@@ -18,6 +18,10 @@ class RootDirectory {
   // kUnavailable while another process uses it. With an empty path every later call fails: a
   // process without a disk.
   static Result<std::shared_ptr<RootDirectory>> open(std::string path);
+  // `known` if the path still leads to that directory, else the directory that is there now. Makes
+  // none.
+  static Result<std::shared_ptr<RootDirectory>> reopen(std::shared_ptr<RootDirectory> known,
+                                                       std::string path);
 
   // Lets another process have the directory; for one that lives on after its death.
   void unlock();

@@ -1,7 +1,10 @@
 #include "core/chunk/append_disks.h"
 
+#include <algorithm>
+
 #include "core/chunk/disks.h"
 #include "core/env/nursery.h"
+#include "core/env/shortage.h"
 
 namespace dogfs::chunk {
 namespace {
@@ -50,6 +53,11 @@ Task<> AppendDisks::run() {
 }
 
 Task<> AppendDisks::keep(Nursery& children) {
+  struct Leave {
+    AppendDisks& disks;
+    ~Leave() { disks.children_ = nullptr; }
+  } leave{*this};
+  children_ = &children;
   for (size_t i = 0; i < logs_.size(); ++i)
     children.spawn(logs_[i] ? logs_[i]->run() : open_late(children, i));
   Event never(env_);
@@ -57,9 +65,9 @@ Task<> AppendDisks::keep(Nursery& children) {
 }
 
 Task<> AppendDisks::open_late(Nursery& children, size_t disk) {
-  while (!disks_.failed(disk)) {
+  while (!disks_.failed(disk) && !logs_[disk]) {
     auto logs = co_await open_logs(env_, disks_, disk, 1);
-    if (logs) {
+    if (logs && !disks_.failed(disk) && !logs_[disk]) {
       logs_[disk] = std::move(*logs);
       logs_[disk]->when_in_doubt(doubt_);
       children.spawn(logs_[disk]->run());
@@ -102,10 +110,12 @@ Task<Result<std::shared_ptr<AppendLog>>> AppendDisks::find_or_create(AppendOrigi
   co_return co_await logs->find_or_create(origin);
 }
 
-Task<Result<void>> AppendDisks::verify(ShardName name, AppendLog::Pause pause) {
+Task<Result<void>> AppendDisks::verify(ShardName name, AppendLog::Pause pause, bool may_doubt) {
   AppendLogs* logs = holder(name);
   if (logs == nullptr) co_return fail(not_here(name));
-  co_return co_await logs->verify(name, std::move(pause));
+  auto sound = co_await logs->verify(name, std::move(pause));
+  if (!sound && may_doubt && doubt_ && !is_shortage(sound.error())) doubt_(name);
+  co_return sound;
 }
 
 void AppendDisks::condemn(const ShardName& name, Error damage) {
@@ -127,6 +137,63 @@ Task<Result<void>> AppendDisks::remove(ShardName name) {
   AppendLogs* logs = holder(name);
   if (logs == nullptr) co_return fail(not_here(name));
   co_return co_await logs->remove(name);
+}
+
+void AppendDisks::remove_on_return(const ShardName& name) {
+  for (size_t i = 0; i < logs_.size(); ++i)
+    if (logs_[i] && disks_.failed(i) && logs_[i]->contains(name)) unwanted_.insert(name);
+}
+
+Task<Result<std::vector<ShardName>>> AppendDisks::reopen(size_t disk) {
+  CO_TRY(logs, co_await open_logs(env_, disks_, disk));
+  if (children_ == nullptr) co_return fail(Code::kUnavailable, "this server is stopping");
+  std::set<ShardName> names;
+  for (const ShardName& name : logs->names()) names.insert(name);
+  if (logs_[disk]) {
+    for (const ShardName& name : logs_[disk]->names()) names.insert(name);
+    logs_[disk]->forget_all();
+    former_.push_back(std::move(logs_[disk]));
+  }
+  logs_[disk] = std::move(logs);
+  logs_[disk]->when_in_doubt(doubt_);
+  children_->spawn(logs_[disk]->run());
+  co_await env_.sleep(kOpenPause);  // run() has begun then
+  co_return std::vector(names.begin(), names.end());
+}
+
+bool AppendDisks::is_settled(size_t disk) const {
+  return std::ranges::none_of(logs_[disk]->names(), [this](const ShardName& name) {
+    return contains(name) || unwanted_.contains(name);
+  });
+}
+
+Task<Result<void>> AppendDisks::settle_stand_ins(size_t disk) {
+  AppendLogs& returned = *logs_[disk];
+  for (const ShardName& name : returned.names()) {
+    if (unwanted_.contains(name)) {
+      CO_TRY_VOID(co_await returned.remove(name));
+      unwanted_.erase(name);
+    } else if (AppendLogs* stand_in = holder(name)) {
+      CO_TRY_VOID(co_await settle(returned, *stand_in, name));
+    }
+  }
+  co_return Result<void>();
+}
+
+// Logs of one name hold the same entries as far as the shorter one goes. So the longer one has all
+// that this server acknowledged, and with the higher seal it refuses all that was promised.
+Task<Result<void>> AppendDisks::settle(AppendLogs& returned, AppendLogs& stand_in, ShardName name) {
+  const auto older = co_await returned.find(name);
+  if (!older && is_shortage(older.error())) co_return fail(older.error());
+  if (!older) co_return co_await returned.remove(name);
+  CO_TRY(newer, co_await stand_in.find(name));
+  for (;;) {
+    const bool older_stays = (*older)->entries() > newer->entries();
+    AppendLog& stays = older_stays ? **older : *newer;
+    const Epoch seal = std::max((*older)->sealed(), newer->sealed());
+    if (stays.sealed() >= seal) co_return co_await (older_stays ? stand_in : returned).remove(name);
+    CO_TRY_VOID(co_await stays.seal(seal));
+  }
 }
 
 }  // namespace dogfs::chunk

@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <memory>
+#include <set>
 #include <vector>
 
 #include "core/chunk/append_logs.h"
@@ -30,12 +31,25 @@ class AppendDisks {
   // On a disk that Disks::choose gives for a log of `bytes`.
   Task<Result<std::shared_ptr<AppendLog>>> find_or_create(AppendOrigin origin, uint64_t bytes);
   Task<Result<void>> remove(ShardName name);
-  Task<Result<void>> verify(ShardName name, AppendLog::Pause pause = {});
+  // With `may_doubt`, damage is told to whoever hears of doubts.
+  Task<Result<void>> verify(ShardName name, AppendLog::Pause pause = {}, bool may_doubt = false);
   void condemn(const ShardName& name, Error damage);
   void when_in_doubt(std::function<void(const ShardName&)> doubt);
   // Those on that disk, as far as it said which it has.
   std::vector<ShardName> names(size_t disk) const;
   bool contains(const ShardName& name) const { return holder(name) != nullptr; }
+
+  // The log was ordered deleted. If it lies on a failed disk, it is removed when that disk returns.
+  void remove_on_return(const ShardName& name);
+  // Between Disks::reopen and Disks::take_back, while run() runs: finds the disk's logs anew. Gives
+  // the names of all logs that it has or had, for the caller to doubt.
+  Task<Result<std::vector<ShardName>>> reopen(size_t disk);
+  // Also between them, with nothing awaited before take_back. True when no log of the disk has a
+  // stand-in on another disk or is to be removed; else settle_stand_ins() is to be called.
+  bool is_settled(size_t disk) const;
+  // A log that was asked for while its disk was away was made anew on another one. The longer of
+  // the two stays, sealed as high as either.
+  Task<Result<void>> settle_stand_ins(size_t disk);
 
  private:
   AppendDisks(Env& env, Disks& disks) : env_(env), disks_(disks) {}
@@ -43,6 +57,7 @@ class AppendDisks {
   AppendLogs* holder(const ShardName& name) const;
   Task<> keep(Nursery& children);
   Task<> open_late(Nursery& children, size_t disk);
+  Task<Result<void>> settle(AppendLogs& returned, AppendLogs& stand_in, ShardName name);
   // The error of a log that no disk has.
   Error not_here(const ShardName& name) const;
 
@@ -50,6 +65,10 @@ class AppendDisks {
   Disks& disks_;
   std::function<void(const ShardName&)> doubt_;
   std::vector<std::unique_ptr<AppendLogs>> logs_;  // by disk; null: it could not be used so far
+  // Of disks before they failed: tasks may still refer to them.
+  std::vector<std::unique_ptr<AppendLogs>> former_;
+  std::set<ShardName> unwanted_;  // see remove_on_return()
+  Nursery* children_ = nullptr;   // while run() runs
 };
 
 }  // namespace dogfs::chunk

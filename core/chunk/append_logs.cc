@@ -204,6 +204,15 @@ Task<Result<std::shared_ptr<AppendLog>>> AppendLogs::find_or_create(AppendOrigin
 }
 
 Task<Result<void>> AppendLogs::verify(ShardName name, AppendLog::Pause pause) {
+  auto sound = co_await verify_log(name, std::move(pause));
+  if (sound) co_return sound;
+  while (busy_.contains(name)) co_await idle_.wait();
+  if (!logs_.contains(name))
+    co_return fail(Code::kNotFound, "the log of {} is not here", describe(name));
+  co_return sound;
+}
+
+Task<Result<void>> AppendLogs::verify_log(ShardName name, AppendLog::Pause pause) {
   while (busy_.contains(name)) co_await idle_.wait();
   if (const auto open = find_open(name)) co_return co_await open->verify(std::move(pause));
   if (co_await scan(name, pause)) co_return Result<void>();
@@ -230,6 +239,11 @@ Task<Result<void>> AppendLogs::remove(ShardName name) {
     co_return fail(Code::kNotFound, "the log of {} is not here", describe(name));
   CO_TRY_VOID(co_await in_turn(&AppendLogs::remove_one, {.identity = {cluster_, name}}));
   co_return Result<void>();
+}
+
+void AppendLogs::forget_all() {
+  for (const auto& [name, entry] : std::exchange(logs_, {}))
+    if (entry.log) entry.log->close();
 }
 
 std::vector<ShardName> AppendLogs::names() const {

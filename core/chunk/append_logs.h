@@ -41,7 +41,8 @@ class AppendLogs {
   // AppendLog::create.
   Task<Result<std::shared_ptr<AppendLog>>> find_or_create(AppendOrigin origin);
   // Reads all of it that is durable, verified, as AppendLog::verify; changes nothing, and opens
-  // none that looks sound. Errors as find, kCorrupt and kIo of what is found.
+  // none that looks sound. Errors as find, kCorrupt and kIo of what is found. A log that is removed
+  // meanwhile is kNotFound and no longer contained.
   Task<Result<void>> verify(ShardName name, AppendLog::Pause pause = {});
   // Called when somebody stumbles over damage in a log.
   void when_in_doubt(std::function<void(const ShardName&)> doubt) { doubt_ = std::move(doubt); }
@@ -49,6 +50,9 @@ class AppendLogs {
   void condemn(const ShardName& name, Error damage);
   // Removes it, durably, and closes it. kNotFound; kIo: it may be there or gone, try again.
   Task<Result<void>> remove(ShardName name);
+
+  // For a disk that was given up: closes all logs, and forgets them.
+  void forget_all();
 
   // Those that could not be removed for sure are among them.
   bool contains(const ShardName& name) const { return logs_.contains(name); }
@@ -68,6 +72,7 @@ class AppendLogs {
   Task<Result<void>> recover();
   std::shared_ptr<AppendLog> find_open(ShardName name);
   Task<Log> in_turn(Work work, AppendOrigin origin);
+  Task<Result<void>> verify_log(ShardName name, AppendLog::Pause pause);
   Task<Result<void>> scan(ShardName name, AppendLog::Pause pause);
   Task<> do_work(Work work, AppendOrigin origin, std::unique_ptr<Turn> turn);
   Task<Log> open_one(AppendOrigin origin);

@@ -53,6 +53,7 @@ Task<Result<T>> DiskGuard::guarded(Kind kind, Task<Result<T>> operation) {
   if (result) co_return result;
   const bool harmless = is_shortage(result.error()) || result.error().is(Code::kExists);
   if (result.error().is(Code::kIo) || (kind == Kind::kMustWork && !harmless)) on_trouble_();
+  if (result.error().is(Code::kNoSpace)) on_refusal_();
   co_return result;
 }
 
@@ -97,9 +98,11 @@ class DiskGuard::GuardedFile final : public File {
 };
 
 Task<Result<std::unique_ptr<File>>> DiskGuard::open(std::string path, OpenMode mode) {
-  CO_TRY(file, co_await guarded(must_exist(mode) ? Kind::kMayFail : Kind::kMustWork,
-                                disk_.open(std::move(path), mode)));
-  co_return std::make_unique<GuardedFile>(*this, std::move(file));
+  auto file = co_await guarded(must_exist(mode) ? Kind::kMayFail : Kind::kMustWork,
+                               disk_.open(std::move(path), mode));
+  if (file) co_return std::make_unique<GuardedFile>(*this, *std::move(file));
+  if (mode == OpenMode::kCreate && !file.error().is(Code::kUnavailable)) on_refusal_();
+  co_return file;
 }
 
 Task<Result<void>> DiskGuard::rename(std::string from, std::string to) {

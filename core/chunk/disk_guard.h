@@ -20,15 +20,18 @@ namespace dogfs::chunk {
 class DiskGuard final : public Disk {
  public:
   // Of the files below `directory`. `on_trouble` is called at each error that a sound disk does not
-  // give.
-  DiskGuard(Env& env, Disk& disk, std::string directory, std::function<void()> on_trouble)
+  // give, `on_refusal` when the disk had no space or could not create a file.
+  DiskGuard(Env& env, Disk& disk, std::string directory, std::function<void()> on_trouble,
+            std::function<void()> on_refusal)
       : env_(env),
         disk_(disk),
         directory_(std::move(directory)),
-        on_trouble_(std::move(on_trouble)) {}
+        on_trouble_(std::move(on_trouble)),
+        on_refusal_(std::move(on_refusal)) {}
 
   // From here on every operation is refused with kIo, those that are under way among them.
   void give_up();
+  bool given_up() const { return given_up_; }
   // It was asked for something so long ago and has not given it, whether or not somebody still
   // waits for that.
   bool owes_answer(Duration since) const;
@@ -62,6 +65,7 @@ class DiskGuard final : public Disk {
   Disk& disk_;
   const std::string directory_;
   const std::function<void()> on_trouble_;
+  const std::function<void()> on_refusal_;
   std::list<Instant> under_way_;  // when each was begun, the oldest first
   // When the first of those was begun for which somebody waited in vain, since something was made
   // durable. Callers have less patience than a disk may need.

@@ -4,8 +4,9 @@
 #include <numeric>
 
 #include "core/base/check.h"
+#include "core/base/digest.h"
 #include "core/base/limits.h"
-#include "core/chunk/disk_guard.h"
+#include "core/chunk/disks_directory.h"
 #include "core/env/deadline.h"
 #include "core/env/nursery.h"
 #include "core/env/shortage.h"
@@ -53,41 +54,6 @@ Task<Result<void>> write_and_read(Disk& disk, std::string path, Buffer bytes) {
 
 }  // namespace
 
-// One data directory: the guard on its disk, and the env that has this disk.
-struct Disks::Directory {
-  Directory(Env& env, DataDirectory where, uint64_t number)
-      : place(std::move(where)),
-        name(!place.name.empty()   ? place.name
-             : !place.path.empty() ? place.path
-                                   : fmt::format("disk {}", number + 1)),
-        guard(env, place.disk != nullptr ? *place.disk : env.disk(), place.path,
-              [this] { suspected.set(); }),
-        own_env({.operations = env.operations(),
-                 .clock = env.clock(),
-                 .network = env.network(),
-                 .disk = guard,
-                 .compute = env.compute(),
-                 .log = env.log(),
-                 .buggify = nullptr},
-                env.random().fork("data-directory", number)),
-        suspected(env) {}
-
-  bool failed() const { return !failure.empty(); }
-
-  const DataDirectory place;
-  const std::string name;
-  DiskGuard guard;
-  Env own_env;
-  Event suspected;
-  Result<StoreIdentity> identity = fail(Code::kNotFound, "the directory was not checked yet");
-  bool blank = false;
-  bool unmounted = false;
-  bool draining = false;
-  std::string failure;
-  std::unique_ptr<Store> store;
-  Space space;  // when it was looked at last, less what is reserved
-};
-
 Disks::Disks(Env& env, DisksOptions options)
     : env_(env),
       options_(std::move(options)),
@@ -107,7 +73,7 @@ size_t Disks::failures() const {
 }
 const std::string& Disks::failure(size_t index) const { return directories_[index]->failure; }
 const std::string& Disks::name(size_t index) const { return directories_[index]->name; }
-Env& Disks::env(size_t index) { return directories_[index]->own_env; }
+Env& Disks::env(size_t index) { return directories_[index]->use->env; }
 const std::string& Disks::path(size_t index) const { return directories_[index]->place.path; }
 std::string Disks::path(size_t index, std::string_view file) const {
   return path_below(path(index), file);
@@ -169,7 +135,7 @@ Task<Result<T>> Disks::in_time(Act act) {
 // The identity of a metadata server's directory is read like that of a chunk server's.
 Task<Result<void>> Disks::check_kind(Directory& directory) {
   const auto entries = co_await in_time<std::vector<DirectoryEntry>>(
-      [&] { return directory.own_env.disk().list(directory.place.path); });
+      [&] { return directory.use->env.disk().list(directory.place.path); });
   if (!entries || std::ranges::count(*entries, kMetadataLog, &DirectoryEntry::name) == 0)
     co_return Result<void>();
   co_return fail(Code::kPrecondition,
@@ -183,7 +149,7 @@ Task<Result<std::optional<StoreIdentity>>> Disks::identify() {
   const Directory* unreadable = nullptr;
   for (auto& directory : directories_) {
     directory->identity = co_await in_time<StoreIdentity>(
-        [&] { return Store::identify(directory->own_env, directory->place.path); });
+        [&] { return Store::identify(directory->use->env, directory->place.path); });
     const auto& identity = directory->identity;
     directory->blank = !identity && identity.error().is(Code::kNotFound);
     if (identity && known == nullptr) known = directory.get();
@@ -202,7 +168,7 @@ Task<Result<std::optional<StoreIdentity>>> Disks::identify() {
 Task<Result<void>> Disks::prepare() {
   for (auto& directory : directories_) {
     const auto ready = co_await insist(
-        env_, [&] { return Store::prepare(directory->own_env, directory->place.path); });
+        env_, [&] { return Store::prepare(directory->use->env, directory->place.path); });
     if (!ready) co_return fail(ready.error().in(directory->name));
     co_await look_at_space(*directory);
   }
@@ -214,7 +180,7 @@ Task<Result<void>> Disks::prepare() {
 Task<Result<void>> Disks::format(StoreIdentity identity) {
   Directory& first = *directories_.front();
   CO_TRY_VOID(co_await insist(
-      env_, [&] { return Store::format(first.own_env, first.place.path, identity); }));
+      env_, [&] { return Store::format(first.use->env, first.place.path, identity); }));
   first.identity = identity;
   first.blank = false;
   co_return Result<void>();
@@ -226,6 +192,7 @@ Task<Result<void>> Disks::open(StoreIdentity identity) {
     if (!directory->identity && !directory->blank) give_up(*directory, directory->identity.error());
   co_await take_in_blank();
   co_await open_stores();
+  warn_of_shared_disks();
   co_return check_any_left();
 }
 
@@ -294,7 +261,7 @@ Task<> Disks::take_in(Directory& directory, Names& all) {
   own.directories.push_back(own.directory);
   std::ranges::sort(own.directories);
   const auto made = co_await in_time<void>(
-      [&] { return Store::format(directory.own_env, directory.place.path, own); });
+      [&] { return Store::format(directory.use->env, directory.place.path, own); });
   if (!made) {
     give_up(directory, made.error());
     co_return;
@@ -313,8 +280,9 @@ Task<> Disks::update_identities(Names all) {
     if (identity.directories == all) continue;
     identity.directory = identity.own();
     identity.directories = all;
-    const auto written = co_await in_time<void>(
-        [&] { return Store::write_identity(directory->own_env, directory->place.path, identity); });
+    const auto written = co_await in_time<void>([&] {
+      return Store::write_identity(directory->use->env, directory->place.path, identity);
+    });
     if (!written) give_up(*directory, written.error());
   }
 }
@@ -331,7 +299,7 @@ Task<> Disks::open_store(Directory& directory) {
     if (!works) co_return give_up(directory, works.error());
   }
   auto opened = co_await patiently<std::unique_ptr<Store>>([&] {
-    return Store::open(directory.own_env, directory.place.path, identity_.cluster, identity_.node);
+    return Store::open(directory.use->env, directory.place.path, identity_.cluster, identity_.node);
   });
   if (!opened) {
     give_up(directory, opened.error());
@@ -343,31 +311,36 @@ Task<> Disks::open_store(Directory& directory) {
 }
 
 void Disks::give_up(Directory& directory, const Error& error) {
-  if (directory.failed()) return;
+  if (directory.use->guard.given_up()) return;
   directory.failure = error.message.empty() ? "it failed" : error.message;
-  directory.guard.give_up();
+  directory.use->guard.give_up();
   directory.space = {};
+  directory.refusal.clear();
   env_.log().error("data directory {} is not used: {}", directory.name, directory.failure);
+  tell_of_change();
   if (!check_any_left()) all_failed_.set();
 }
 
 Task<Result<void>> Disks::run() {
   co_await nursery(env_, [this](Nursery& children) {
-    for (auto& directory : directories_)
-      if (!directory->failed()) children.spawn(watch(*directory));
+    for (auto& directory : directories_) {
+      children.spawn(watch(*directory));
+      children.spawn(watch_room(*directory));
+    }
     return all_failed_.wait();
   });
   co_return check_any_left();
 }
 
 Task<> Disks::watch(Directory& directory) {
-  while (!directory.failed()) {
+  for (;;) {
+    while (directory.use->guard.given_up()) co_await directory.reopened.wait();
     const bool suspected = co_await directory.suspected.wait_for(kLookEvery);
-    if (!suspected && !directory.guard.owes_answer(kSlowAfter)) continue;
+    if (!suspected && !directory.use->guard.owes_answer(kSlowAfter)) continue;
     directory.suspected.reset();
     const auto works = co_await probe(directory, kProbes);
     if (works)
-      directory.guard.answered();
+      directory.use->guard.answered();
     else
       give_up(directory, works.error());
   }
@@ -380,13 +353,13 @@ Task<Result<void>> Disks::probe(Directory& directory, uint32_t attempts) {
     const Instant begun = env_.now();
     auto works = co_await within(env_, kAnswerLimit, try_out(directory, attempts));
     if (works || !works.error().is(Code::kDeadline)) co_return works;
-    if (directory.guard.last_durable() < begun) co_return fail(no_answer());
+    if (directory.use->guard.last_durable() < begun) co_return fail(no_answer());
   }
 }
 
 // Whether files can be written, kept and named. A full disk works.
 Task<Result<void>> Disks::try_out(Directory& directory, uint32_t attempts) {
-  Disk& disk = directory.guard.disk();
+  Disk& disk = directory.use->guard.disk();
   const std::string& path = directory.place.path;
   Result<void> works;
   for (uint32_t i = 0; i < attempts; ++i) {
@@ -401,13 +374,15 @@ Task<Result<void>> Disks::try_out(Directory& directory, uint32_t attempts) {
 
 Task<std::optional<Space>> Disks::look_at_space(Directory& directory) {
   if (directory.failed()) co_return std::nullopt;
-  auto look = directory.store ? directory.store->space() : directory.own_env.disk().space();
+  auto look = directory.store ? directory.store->space() : directory.use->env.disk().space();
   // One that hangs must not keep the server from telling of the others.
   auto space = co_await (directories_.size() > 1 ? within(env_, kSpaceLimit, std::move(look))
                                                  : std::move(look));
   if (!space && space.error().is(Code::kDeadline)) space = directory.space;
   if (!space || directory.failed()) co_return std::nullopt;
   directory.space = *space;
+  // A server's only disk is left to be read until a write fails.
+  if (space->read_only && directories_.size() > 1) directory.suspected.set();
   co_return *space;
 }
 
@@ -423,8 +398,11 @@ Task<std::vector<Disks::Status>> Disks::status() {
       status.foreign_files = directory->store->foreign_count();
     }
     status.unmounted = directory->unmounted;
+    status.no_room = directory->no_room();
+    if (!status.no_room.empty()) status.space.free_bytes = 0;
     all.push_back(std::move(status));
   }
+  divide_shared_space(all);
   co_return all;
 }
 
@@ -433,10 +411,10 @@ std::vector<uint64_t> Disks::weigh(uint64_t bytes) const {
   std::vector<uint64_t> all;
   std::vector<uint64_t> prompt;
   for (const auto& directory : directories_) {
-    const bool fits =
-        !directory->failed() && !draining(all.size()) && directory->space.free_bytes >= bytes;
-    all.push_back(fits ? directory->space.free_bytes / kWeightUnit + 1 : 0);
-    prompt.push_back(directory->guard.owes_answer(kSlowAfter) ? 0 : all.back());
+    const uint64_t free = has_room(all.size()) ? directory->space.free_bytes : 0;
+    const bool fits = !directory->failed() && !draining(all.size()) && free >= bytes;
+    all.push_back(fits ? free / kWeightUnit + 1 : 0);
+    prompt.push_back(directory->use->guard.owes_answer(kSlowAfter) ? 0 : all.back());
   }
   return std::ranges::max(prompt) > 0 ? prompt : all;
 }
@@ -470,18 +448,22 @@ Task<Result<std::unique_ptr<ShardWriter>>> Disks::begin(ShardName name, StripeSh
     if (!directory->failed() && directory->store->superseded(name))
       co_return fail(Code::kPrecondition, "this server has a newer generation than {}",
                      describe(name));
-  if (const auto held = holders(name); !held.empty())
-    co_return co_await held.front()->begin(name, shape, expected_bytes, origin);
+  for (const auto& directory : directories_)
+    if (!directory->failed() && directory->store->contains(name))
+      co_return co_await directory->begin(name, shape, expected_bytes, origin);
   // What is known of the space of a single disk may be old: its store looks.
   if (directories_.size() == 1) {
     CO_TRY_VOID(check_any_left());
-    co_return co_await directories_[0]->store->begin(name, shape, expected_bytes, origin);
+    co_return co_await directories_[0]->begin(name, shape, expected_bytes, origin);
   }
   for (std::optional<Error> refused;;) {
     const auto index = choose(expected_bytes);
-    if (!index) co_return fail(refused.value_or(index.error()));
+    if (!index) {
+      directories_.front()->refused.set();  // so that the leader hears of the space that is left
+      co_return fail(refused.value_or(index.error()));
+    }
     Directory& directory = *directories_[*index];
-    auto writer = co_await directory.store->begin(name, shape, expected_bytes, origin);
+    auto writer = co_await directory.begin(name, shape, expected_bytes, origin);
     if (writer || !(writer.error().is(Code::kNoSpace) || writer.error().is(Code::kIo)))
       co_return writer;
     directory.space.free_bytes = 0;  // until it is looked at again
@@ -578,6 +560,16 @@ Task<Result<void>> Disks::remove(ShardName name, PlacementVersion until) {
     if (removed) result = removed;
   }
   co_return result;
+}
+
+uint64_t Disks::stamp(const ShardName& name) const {
+  Digest digest;
+  for (size_t i = 0; i < count(); ++i) {
+    const Directory& directory = *directories_[i];
+    const uint64_t stamp = directory.failed() ? 0 : directory.store->stamp(name);
+    if (stamp != 0) digest.add(uint64_t{i}).add(uint64_t{directory.former_uses.size()}).add(stamp);
+  }
+  return digest.value();
 }
 
 size_t Disks::shard_count() const {

@@ -10,7 +10,8 @@
 // A disk fails when its directory cannot be used at the start, or when, after an error that a sound
 // disk does not give, it cannot be written to for a few seconds, or when it gives no answer for
 // half a minute. Its space does not count from then on, and the other disks go on. It stays out
-// until the next start. What is not found may lie there, or in a missing directory: it is not gone.
+// until its owner takes it back (disks_return.cc). What is not found may lie there, or in a missing
+// directory: it is not gone. A disk that works and takes no shard is full (disks_room.cc).
 //
 // Promises are those of Store (store.h), for the disks that have not failed.
 
@@ -92,7 +93,11 @@ class Disks {
   Task<std::vector<Store::Listed>> list(ShardName after, size_t count);
   Task<> look_again();
   Task<Result<void>> remove(ShardName name, PlacementVersion until = kAnyPlacement);
+  // Changes whenever a file of this shard comes, goes or is replaced.
+  uint64_t stamp(const ShardName& name) const;
   size_t shard_count() const;
+  // Called when a disk fails, returns or refuses a shard; until another is set.
+  void when_changed(std::function<void()> changed) { changed_ = std::move(changed); }
   // Called when a read fails for the shard's sake, or it was asked for and is not here; until
   // another is set. Whoever sets it finds out what is true of the shard.
   void when_in_doubt(std::function<void(const ShardName&)> doubt) { doubt_ = std::move(doubt); }
@@ -110,13 +115,15 @@ class Disks {
   Env& env(size_t index);
   const std::string& path(size_t index) const;
   std::string path(size_t index, std::string_view file) const;
-  // Null when it failed.
+  // Null when it failed. A store outlives the failure of its disk, and refuses everything then.
   Store* store(size_t index);
   // A disk that is being emptied is not chosen, unless all others have failed.
   void set_draining(size_t index, bool draining);
   bool draining(size_t index) const;
   // As status() saw it last; nothing of a disk that failed.
   Space space(size_t index) const;
+  // False when it takes no shard, whatever its space: see Status::no_room.
+  bool has_room(size_t index) const;
   // Which disk shall take a new object of so many bytes: drawn, weighed by free space. kNoSpace
   // when none has room; kIo when all have failed.
   Result<size_t> choose(uint64_t bytes);
@@ -128,9 +135,27 @@ class Disks {
     uint64_t shards = 0;
     uint64_t foreign_files = 0;
     bool unmounted = false;  // it failed because it is blank in the place of a missing one
+    std::string no_room{};   // why it takes no shard though it works; no byte counts as free then
   };
-  // Looks at the space of each.
+  // Looks at the space of each. Directories of one file system get equal parts of its space.
   Task<std::vector<Status>> status();
+
+  // --- A disk that has failed, in this order ---
+
+  // Whether it is the directory that it was, or one that this server misses, and can be written.
+  // Writes to no other directory.
+  Task<Result<void>> probe_failed(size_t index);
+  // Finds its shards anew, as a start does. From here on env() works, and the disk is watched; it
+  // still counts as failed. Whatever was opened on it before stays refused.
+  Task<Result<void>> reopen(size_t index);
+  // It is used again. kIo: it has failed once more.
+  Result<void> take_back(size_t index);
+  // Instead of take_back(), and after an error of reopen().
+  void leave_out(size_t index, const Error& error);
+
+  // Removes this disk's copy of a shard if another disk has a sound one of a later placement, as
+  // repair leaves it while a disk is away. Whether it did. `pause` as of Store::verify.
+  Task<bool> remove_if_replaced(size_t index, ShardName name, Store::Pause pause);
 
  private:
   struct Directory;
@@ -151,6 +176,12 @@ class Disks {
   Task<Result<void>> try_out(Directory& directory, uint32_t attempts);
   void give_up(Directory& directory, const Error& error);
   Task<std::optional<Space>> look_at_space(Directory& directory);
+  Task<Result<void>> check_own(Directory& directory);
+  Task<> watch_room(Directory& directory);
+  Task<std::string> find_refusal(Directory& directory);
+  void warn_of_shared_disks() const;
+  static void divide_shared_space(std::vector<Status>& all);
+  void tell_of_change() const;
   std::vector<uint64_t> weigh(uint64_t bytes) const;
   std::vector<Store*> holders(const ShardName& name) const;
   template <class T, class Act>
@@ -170,6 +201,7 @@ class Disks {
   Random random_;
   Event all_failed_;
   std::function<void(const ShardName&)> doubt_;
+  std::function<void()> changed_;
 };
 
 }  // namespace dogfs::chunk

@@ -341,6 +341,22 @@ Task<Result<ShardOrigin>> Store::origin(ShardName name) {
 }
 
 Task<Result<ShardFacts>> Store::verify(ShardName name, Pause pause) {
+  for (;;) {
+    const uint64_t before = stamp(name);
+    auto facts = co_await verify_file(name, pause);
+    if (facts) co_return facts;
+    // A file is gone or replaced before its entry says so.
+    while (busy_.contains(name)) co_await idle_.wait();
+    if (stamp(name) == before) co_return facts;
+  }
+}
+
+uint64_t Store::stamp(const ShardName& name) const {
+  const auto known = shards_.find(name);
+  return known == shards_.end() ? 0 : known->second.writing + 1;
+}
+
+Task<Result<ShardFacts>> Store::verify_file(ShardName name, Pause pause) {
   if (!shards_.contains(name)) co_return fail(Code::kNotFound, "{} is not here", describe(name));
   CO_TRY(shard, co_await OpenShard::open(env_.disk(), path(file_name(name)), identity_of(name),
                                          OpenMode::kReadDevice));
@@ -422,6 +438,21 @@ Task<Result<Space>> Store::space() {
   CO_TRY(disk_space, co_await env_.disk().space());
   disk_space.free_bytes -= std::min(disk_space.free_bytes, reserved_bytes_);
   co_return disk_space;
+}
+
+// Under the name of a shard that is being written, so that a start removes what a crash leaves.
+Task<Result<void>> Store::try_room(uint64_t bytes) {
+  const std::string name = temporary_name({BlockId(1), 0, Generation(1)}, next_temporary_++);
+  CO_TRY(file, co_await env_.disk().open(path(name), OpenMode::kCreate));
+  const auto extended = co_await file->extend(0, bytes);
+  file.reset();
+  co_await discard(name);
+  co_return extended;
+}
+
+void Store::forget_all() {
+  open_shards_ = {};
+  if (busy_.empty()) shards_.clear();  // remove() holds on to an entry
 }
 
 uint64_t Store::known_bytes() const {

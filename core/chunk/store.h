@@ -75,7 +75,8 @@ class Store {
   Task<Result<ShardOrigin>> origin(ShardName name);
   // Reads all of it from the device, verified, whatever the machine has in memory, and gives what
   // it is; for scrubbing. `pause` is told of the bytes after each read and may take its time.
-  // Errors as read().
+  // Errors as read(). A shard that is removed meanwhile is kNotFound and no longer contained; one
+  // that is replaced is read anew.
   using Pause = std::function<Task<>(uint64_t bytes)>;
   Task<Result<ShardFacts>> verify(ShardName name, Pause pause = {});
 
@@ -100,6 +101,8 @@ class Store {
   // The first one after that in the order of names, the first of all for a default name.
   std::optional<ShardName> next(const ShardName& after) const;
   bool contains(const ShardName& name) const { return shards_.contains(name); }
+  // Changes whenever the shard's file is replaced; 0 while there is none.
+  uint64_t stamp(const ShardName& name) const;
   // A higher generation of the shard is here.
   bool superseded(const ShardName& name) const;
   size_t shard_count() const { return shards_.size(); }
@@ -110,6 +113,10 @@ class Store {
   size_t writer_count() const { return writers_.size(); }
   // Of the disk, less what writers have reserved.
   Task<Result<Space>> space();
+  // Creates a file of so many bytes where shards are written, and removes it.
+  Task<Result<void>> try_room(uint64_t bytes);
+  // For a store whose disk was given up: frees its memory and open files. It holds no shards then.
+  void forget_all();
 
  private:
   friend class ShardWriter;
@@ -128,6 +135,7 @@ class Store {
   Task<Result<void>> recover();
   Task<> sweep();
   Task<Result<std::shared_ptr<OpenShard>>> open_shard(ShardName name);
+  Task<Result<ShardFacts>> verify_file(ShardName name, Pause pause);
   Entry* unchanged(const ShardName& name, uint64_t writing);
   Task<Result<void>> check_same_content(ShardFacts facts);
   // Gives the writer's file, which is synced, its name. An error: it may have it or not, and is

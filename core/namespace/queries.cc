@@ -101,7 +101,13 @@ LocatedBlock located(const Tables& tables, const Extent& extent) {
     out.ordinal = block->append->ordinal;
   }
   // When there are too few others, a lost shard may still have the cells that are asked for.
-  const bool short_of = block->durable_shards() < block->policy.data_shards();
+  const auto within_reach = std::ranges::count_if(block->shards, [&](const ShardRow& shard) {
+    const auto* node = tables.map().find(shard.node);
+    return shard.durable && node != nullptr &&
+           (node->state == placement::NodeState::kLive ||
+            node->state == placement::NodeState::kDraining);
+  });
+  const bool short_of = static_cast<uint32_t>(within_reach) < block->policy.data_shards();
   for (uint32_t i = 0; i < block->shards.size(); ++i) {
     const ShardRow& shard = block->shards[i];
     const bool listed = shard.durable || (shard.lost && short_of);
@@ -110,6 +116,7 @@ LocatedBlock located(const Tables& tables, const Extent& extent) {
     if (const auto* node = tables.map().find(shard.node)) {
       place.address = node->address;
       place.state = node->state;
+      place.name = node->name.substr(0, LocatedShard::kNameBytesMax);
     }
     out.shards.push_back(std::move(place));
   }

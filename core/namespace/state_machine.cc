@@ -52,7 +52,10 @@ class AddressWriter {
     for (Member& member : list) fill(member);
   }
   void fill(PlacedShard& shard) {
-    if (const auto* node = map_.find(shard.node)) shard.address = node->address;
+    const auto* node = map_.find(shard.node);
+    if (node == nullptr) return;
+    shard.address = node->address;
+    shard.name = node->name;
   }
   const placement::ClusterMap& map_;
 };

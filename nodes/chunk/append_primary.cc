@@ -10,6 +10,7 @@
 #include "core/rpc/client.h"
 #include "nodes/transport/append_replica.h"
 #include "nodes/transport/open_commands.h"
+#include "nodes/transport/server_name.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -296,7 +297,7 @@ Task<> AppendPrimary::feed(std::shared_ptr<Replica> replica) {
         stored.error().is(Code::kUnavailable) || stored.error().is(Code::kUnknown);
     const Duration since = parts_.env.now() - replica->last_progress;
     if (!transient || since >= kReplicaLag)
-      close(fmt::format("replica {} at node {}: {}", replica->shard.index, replica->shard.node,
+      close(fmt::format("replica {} at {}: {}", replica->shard.index, server_name(replica->shard),
                         stored.error()));
     if (!closed_) co_await parts_.env.sleep(kStorePause);
   }
@@ -378,7 +379,8 @@ Task<> AppendPrimary::watch() {
     for (const auto& replica : replicas_) {
       const bool behind = replica->stored < first_entry_ + entries_.size();
       if (behind && now - replica->last_progress >= kReplicaLag)
-        close(fmt::format("replica {} at node {} lags", replica->shard.index, replica->shard.node));
+        close(fmt::format("replica {} at {} lags", replica->shard.index,
+                          server_name(replica->shard)));
     }
     if (now - last_record_ >= parts_.idle) close("nobody appends");
   }

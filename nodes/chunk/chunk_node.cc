@@ -10,6 +10,8 @@
 #include "nodes/chunk/client_activity.h"
 #include "nodes/chunk/directory_starts.h"
 #include "nodes/chunk/disk_balancer.h"
+#include "nodes/chunk/disk_returns.h"
+#include "nodes/chunk/heartbeat_trigger.h"
 #include "nodes/chunk/shard_service.h"
 #include "nodes/chunk/shard_uploads.h"
 #include "nodes/chunk/shard_verdicts.h"
@@ -51,7 +53,8 @@ struct ChunkNode::Parts {
           starts(std::move(opened.starts)),
           uploads(env, disks, kUploadSilence),
           clients(env),
-          service(env, disks, *logs, uploads, clients),
+          trigger(env),
+          service(env, disks, *logs, uploads, clients, trigger),
           worker({.env = env,
                   .rpc = rpc,
                   .metadata = metadata,
@@ -72,14 +75,16 @@ struct ChunkNode::Parts {
                      .cluster = disks.identity().cluster,
                      .clients = clients,
                      .disks = disks,
+                     .trigger = trigger,
                      .options = options.repair}),
-          verdicts(env, disks, *logs),
+          verdicts(env, disks, *logs, trigger),
           balancer(env, {disks, *logs, verdicts, rebuilder.pace()}),
           scrub(env, {disks, *logs, verdicts}, options.scrub),
           heartbeat(env,
                     {metadata, disks, *logs, uploads, worker, compactor, rebuilder, verdicts, scrub,
-                     *starts, clients},
+                     *starts, clients, trigger},
                     std::move(registration)),
+          returns(env, {disks, *logs, *starts, heartbeat, balancer, verdicts}),
           server(env,
                  {.cluster = disks.identity().cluster,
                   .node = disks.identity().node,
@@ -90,13 +95,19 @@ struct ChunkNode::Parts {
       appends.register_with(server);
       balancer.register_with(server);
       rpc::serve_telemetry(env, server, [this](Metrics& metrics) { rebuilder.describe(metrics); });
-      for (const auto& name : starts->lost_logs()) verdicts.doubt(name);
+      for (const auto& name : starts->take_lost_logs()) verdicts.doubt(name);
+      disks.when_changed([this] { trigger.request(); });
     }
+    ~Serving() { disks.when_changed({}); }
+    Serving(const Serving&) = delete;
+    Serving& operator=(const Serving&) = delete;
+
     chunk::Disks& disks;
     std::unique_ptr<chunk::AppendDisks> logs;
     std::unique_ptr<DirectoryStarts> starts;
     ShardUploads uploads;
     ClientActivity clients;
+    HeartbeatTrigger trigger;
     ShardService service;
     AppendWorker worker;
     AppendService appends;
@@ -106,6 +117,7 @@ struct ChunkNode::Parts {
     DiskBalancer balancer;
     Scrub scrub;
     Heartbeat heartbeat;
+    DiskReturns returns;
     rpc::Server server;
   };
 
@@ -169,6 +181,7 @@ Task<> ChunkNode::serve(Nursery& children, std::optional<chunk::StoreIdentity> i
   children.spawn(parts_->serving->verdicts.run());
   children.spawn(parts_->serving->scrub.run());
   children.spawn(parts_->serving->balancer.run());
+  children.spawn(parts_->serving->returns.run());
   children.spawn(stay_known());
   while (!failure_) co_await failed_.wait();
 }

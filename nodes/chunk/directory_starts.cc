@@ -79,19 +79,34 @@ Task<std::vector<placement::DirectoryStart>> DirectoryStarts::count() {
   std::vector<placement::DirectoryStart> all;
   for (size_t i = 0; i < disks_.count(); ++i) {
     if (disks_.failed(i)) continue;
-    const auto identity = co_await insist(
-        env_, [&] { return chunk::Store::identify(disks_.env(i), disks_.path(i)); });
-    if (identity) names_[i] = identity->own();
-    const auto known = known_.find(names_[i]);
-    const uint64_t above = known == known_.end() ? 0 : known->second;
-    const auto counted = identity ? co_await insist(env_, [&] { return count(i, above); })
-                                  : Result<uint64_t>(fail(identity.error()));
+    const auto counted = co_await count_disk(i, life_);
     if (counted)
-      all.push_back({names_[i], *counted, life_});
+      all.push_back(*counted);
     else
       env_.log().warning("{}: this start is not counted: {}", disks_.name(i), counted.error());
   }
   co_return all;
+}
+
+Task<Result<placement::DirectoryStart>> DirectoryStarts::count_return(size_t disk) {
+  const uint64_t life = env_.random().next();
+  return_lives_.insert(life);
+  return count_disk(disk, life);
+}
+
+bool DirectoryStarts::is_own(const placement::DirectoryStart& start) const {
+  return start.life == life_ || return_lives_.contains(start.life);
+}
+
+Task<Result<placement::DirectoryStart>> DirectoryStarts::count_disk(size_t disk, uint64_t life) {
+  CO_TRY(identity, co_await insist(env_, [&] {
+           return chunk::Store::identify(disks_.env(disk), disks_.path(disk));
+         }));
+  names_[disk] = identity.own();
+  const auto known = known_.find(names_[disk]);
+  const uint64_t above = known == known_.end() ? 0 : known->second;
+  CO_TRY(counted, co_await insist(env_, [&] { return count(disk, above); }));
+  co_return placement::DirectoryStart{names_[disk], counted, life};
 }
 
 Task<Result<uint64_t>> DirectoryStarts::count(size_t disk, uint64_t above) {

@@ -10,6 +10,8 @@
 // after a crash it joins as the same server.
 
 #include <map>
+#include <set>
+#include <utility>
 #include <vector>
 
 #include "core/base/error.h"
@@ -35,18 +37,25 @@ class DirectoryStarts {
   // Counts this start (again), durably, in each directory, and says so. One where that fails is
   // left out, and stays as it was.
   Task<std::vector<placement::DirectoryStart>> count();
+  // The same for one disk that was reopened after a failure. It counts as a life of its own: the
+  // cluster takes a count that it knows, of the same life, for a request that was repeated.
+  Task<Result<placement::DirectoryStart>> count_return(size_t disk);
+  // Whether this process counted it.
+  bool is_own(const placement::DirectoryStart& start) const;
   // The cluster had counted these before. Durable when it returns; the next count() is above them.
   Task<Result<void>> distrust(std::vector<placement::DirectoryStart> restored);
-  // The append logs that were set aside.
-  const std::vector<chunk::ShardName>& lost_logs() const { return lost_logs_; }
+  // The append logs that were set aside since the last call.
+  std::vector<chunk::ShardName> take_lost_logs() { return std::exchange(lost_logs_, {}); }
 
  private:
+  Task<Result<placement::DirectoryStart>> count_disk(size_t disk, uint64_t life);
   Task<Result<uint64_t>> count(size_t disk, uint64_t above);
   Task<Result<void>> set_logs_aside(size_t disk, uint64_t count);
 
   Env& env_;
   chunk::Disks& disks_;
   const uint64_t life_;
+  std::set<uint64_t> return_lives_;
   std::vector<StoreId> names_;         // by disk; 0: it failed
   std::map<StoreId, uint64_t> known_;  // what the cluster had counted
   std::vector<chunk::ShardName> lost_logs_;

@@ -38,12 +38,15 @@ void DiskBalancer::register_with(rpc::Server& server) {
 Task<> DiskBalancer::recover() {
   chunk::Disks& disks = parts_.disks;
   if (disks.count() == 1) co_return;
-  for (size_t i = 0; i < disks.count(); ++i) {
-    if (disks.failed(i)) continue;
-    const auto mark =
-        co_await disks.env(i).disk().open(disks.path(i, kDrainingFile), OpenMode::kRead);
-    disks.set_draining(i, mark.has_value());
-  }
+  for (size_t i = 0; i < disks.count(); ++i)
+    if (!disks.failed(i)) co_await recover(i);
+}
+
+Task<> DiskBalancer::recover(size_t disk) {
+  chunk::Disks& disks = parts_.disks;
+  const auto mark =
+      co_await disks.env(disk).disk().open(disks.path(disk, kDrainingFile), OpenMode::kRead);
+  disks.set_draining(disk, mark.has_value());
 }
 
 Task<> DiskBalancer::run() {
@@ -58,7 +61,7 @@ Task<> DiskBalancer::run() {
 }
 
 bool DiskBalancer::takes_shards(size_t disk) const {
-  return !parts_.disks.failed(disk) && !parts_.disks.draining(disk);
+  return !parts_.disks.failed(disk) && !parts_.disks.draining(disk) && parts_.disks.has_room(disk);
 }
 
 std::optional<DiskBalancer::Move> DiskBalancer::next_move() const {

@@ -42,6 +42,8 @@ class DiskBalancer {
   void register_with(rpc::Server& server);
   // Before anything is stored: finds the disks that are being emptied.
   Task<> recover();
+  // The same for one disk, which may have been reopened after a failure.
+  Task<> recover(size_t disk);
   // Until cancelled.
   Task<> run();
 

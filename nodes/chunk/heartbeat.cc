@@ -1,5 +1,7 @@
 #include "nodes/chunk/heartbeat.h"
 
+#include <algorithm>
+
 #include "core/base/limits.h"
 #include "core/base/mutation.h"
 #include "core/chunk/append_disks.h"
@@ -15,6 +17,7 @@
 #include "nodes/chunk/client_activity.h"
 #include "nodes/chunk/compactor.h"
 #include "nodes/chunk/directory_starts.h"
+#include "nodes/chunk/heartbeat_trigger.h"
 #include "nodes/chunk/rebuilder.h"
 #include "nodes/chunk/scrub.h"
 #include "nodes/chunk/shard_uploads.h"
@@ -51,7 +54,8 @@ Task<> describe_disks(chunk::Disks& disks, const Scrub* scrub, Request& request)
         .shards = status.shards,
         .foreign_files = status.foreign_files,
         .unmounted = status.unmounted,
-        .draining = disks.draining(static_cast<size_t>(request.disks_size()))};
+        .draining = disks.draining(static_cast<size_t>(request.disks_size())),
+        .no_room = status.no_room};
     if (scrub != nullptr) {
       const auto& progress = scrub->progress(static_cast<size_t>(request.disks_size()));
       report.scrub_passes = progress.passes;
@@ -122,17 +126,30 @@ Task<> Heartbeat::keep(Nursery& children, Result<void>& ended) {
       ended = co_await register_again();
       if (!ended) co_return;
     }
-    const Instant begun = env_.now();
-    if (auto beaten = co_await beat(); !beaten) env_.log().debug("heartbeat: {}", beaten.error());
-    co_await env_.sleep_until(begun +
-                              (parts_.rebuilder.expects_more() ? kRepairInterval : kInterval));
+    parts_.trigger.begin();
+    const auto beaten = co_await beat();
+    if (!beaten) env_.log().debug("heartbeat: {}", beaten.error());
+    parts_.trigger.end(beaten.has_value());
+    co_await parts_.trigger.wait(parts_.rebuilder.expects_more() ? kRepairInterval : kInterval);
   }
 }
 
-// Its starts are those that it had said: higher ones are of a copy of its directories.
+Task<Result<void>> Heartbeat::announce(size_t disk) {
+  for (Registration registration = registration_;;) {
+    CO_TRY(start, co_await parts_.starts.count_return(disk));
+    registration.starts = {start};
+    CO_TRY(known, co_await register_node(env_, parts_.metadata, parts_.disks, registration));
+    if (known.restored.empty()) co_return Result<void>();
+    CO_TRY_VOID(co_await parts_.starts.distrust(std::move(known.restored)));
+  }
+}
+
+// Its starts are those that it had said: higher ones are of a disk that has returned since, or of a
+// copy of its directories.
 Task<Result<void>> Heartbeat::register_again() {
   CO_TRY(again, co_await register_node(env_, parts_.metadata, parts_.disks, registration_));
-  if (!again.restored.empty())
+  const auto is_own = [this](const auto& start) { return parts_.starts.is_own(start); };
+  if (!std::ranges::all_of(again.restored, is_own))
     co_return fail(
         Code::kPrecondition,
         "another server was started as {} from a copy of this one's data directory: stop "
@@ -171,6 +188,10 @@ Task<Result<void>> Heartbeat::beat() {
   request.set_serves_clients(parts_.clients.recent());
   for (const auto& verdict : parts_.verdicts.pending())
     proto::encode(verdict, *request.add_verdicts());
+  request.set_doubts(parts_.verdicts.unsettled());
+  request.set_repair_trouble(parts_.rebuilder.trouble());
+  const std::vector<BlockId> unsalvageable = parts_.rebuilder.unsalvageable();
+  for (const BlockId block : unsalvageable) request.add_unsalvageable(block.value);
   if (parts_.disks.failures() > std::exchange(failed_disks_, parts_.disks.failures()))
     report_wanted_.set();
   auto answer =
@@ -182,6 +203,7 @@ Task<Result<void>> Heartbeat::beat() {
   }
   proto::HeartbeatReply reply;
   CO_TRY_VOID(rpc::parse(answer->body, reply));
+  parts_.rebuilder.reported(unsalvageable);
   co_return take(reply);
 }
 
@@ -228,6 +250,7 @@ Task<> Heartbeat::delete_ordered() {
 // What could not be deleted is ordered again by a later reply.
 Task<> Heartbeat::delete_shard(chunk::ShardName name, PlacementVersion until) {
   parts_.uploads.abort(name, until);
+  parts_.logs.remove_on_return(name);
   if (MUTANT(parts_.logs.contains(name) ? "M102" : "M119")) {
     ordered_.erase(name);
     deleted_.insert(name);

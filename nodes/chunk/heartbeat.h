@@ -5,7 +5,7 @@
 // names them in its heartbeats until the leader confirms; so it does with its verdicts on doubtful
 // shards. It reports all its shards at its start, when a disk has failed and when asked. While it
 // lives its starts are counted on (directory_starts.h). Owned by the chunk node, which runs run();
-// one thread.
+// one thread. Other parts of the server can have a heartbeat sent at once (heartbeat_trigger.h).
 
 #include <map>
 #include <set>
@@ -39,6 +39,7 @@ class AppendWorker;
 class ClientActivity;
 class Compactor;
 class DirectoryStarts;
+class HeartbeatTrigger;
 class MetadataCalls;
 class Rebuilder;
 class Scrub;
@@ -82,6 +83,7 @@ class Heartbeat {
     const Scrub& scrub;
     DirectoryStarts& starts;
     const ClientActivity& clients;
+    HeartbeatTrigger& trigger;
   };
   static constexpr Duration kInterval = 500ms;
 
@@ -92,6 +94,12 @@ class Heartbeat {
   Task<Result<void>> run();
 
   const placement::ClusterMap& cluster_map() const { return map_; }
+
+  // Counts the start of a disk that was reopened, and has the cluster compare the count. The append
+  // logs of a restored copy are set aside when it returns.
+  Task<Result<void>> announce(size_t disk);
+  // Has all shards reported.
+  void report_soon() { report_wanted_.set(); }
 
  private:
   Task<> keep(Nursery& children, Result<void>& ended);

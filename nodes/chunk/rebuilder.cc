@@ -1,6 +1,7 @@
 #include "nodes/chunk/rebuilder.h"
 
 #include <algorithm>
+#include <deque>
 #include <map>
 #include <vector>
 
@@ -11,8 +12,11 @@
 #include "core/env/nursery.h"
 #include "core/proto/chunk.pb.h"
 #include "core/rpc/client.h"
+#include "nodes/chunk/heartbeat_trigger.h"
+#include "nodes/chunk/rebuilt_shards.h"
 #include "nodes/chunk/shard_copier.h"
 #include "nodes/transport/open_commands.h"
+#include "nodes/transport/server_name.h"
 #include "nodes/transport/session.h"
 
 namespace dogfs::nodes {
@@ -23,11 +27,29 @@ constexpr Duration kRepairCommitLimit = 10s;
 constexpr Duration kSourceHedge = 1s;
 constexpr Duration kSourceLimit = 15s;
 constexpr Duration kStatLimit = 2s;
-constexpr Duration kTargetLag = 10s;  // then a target is given up
 constexpr size_t kRebuildBatchBytes = 1 * limits::kMiB;
+constexpr size_t kBatchesAtOnce = 2;  // one is read while the other is decoded and sent
 constexpr size_t kRepairsMax = 64;
+constexpr size_t kTroubleBytesMax = 512;
+constexpr size_t kUnsalvageableMax = 1000;  // others are handed out, and found, again
 
 Task<Result<void>> done() { co_return Result<void>(); }
+
+// Some whole stripes of a block, decoded by a task of their own.
+struct DecodedBatch {
+  DecodedBatch(Env& env, uint64_t bytes) : block_bytes(bytes), done(env) {}
+  const uint64_t block_bytes;
+  Result<std::vector<Buffer>> shards;
+  Event done;
+};
+
+Task<> decode_batch(std::shared_ptr<BlockReader> reader, std::vector<uint32_t> shards,
+                    uint64_t block_offset, std::shared_ptr<DecodedBatch> batch) {
+  const uint64_t k = reader->layout().shape().k;
+  batch->shards = co_await reader->decode_shards(
+      std::move(shards), {block_offset / k, (batch->block_bytes + k - 1) / k});
+  batch->done.set();
+}
 
 }  // namespace
 
@@ -83,13 +105,36 @@ Task<> Rebuilder::work_off() {
     under_way_.insert(block);
     const bool urgent = task.urgent;
     urgent_under_way_ += urgent;
-    if (auto done = co_await perform(std::move(task)); !done)
-      parts_.env.log().info("repair of block {}: {}", block, done.error());
+    const auto done = co_await perform(std::move(task));
+    if (!done) parts_.env.log().info("repair of block {}: {}", block, done.error());
+    trouble_ = done ? "" : done.error().message.substr(0, kTroubleBytesMax);
     under_way_.erase(block);
     last_done_ = parts_.env.now();
     urgent_under_way_ -= urgent;
     update_pace();
+    if (tasks_.size() < parts_.options.at_once) parts_.trigger.request();
   }
+}
+
+std::vector<BlockId> Rebuilder::unsalvageable() const {
+  return {unsalvageable_.begin(), unsalvageable_.end()};
+}
+
+void Rebuilder::reported(const std::vector<BlockId>& blocks) {
+  for (const BlockId block : blocks) unsalvageable_.erase(block);
+}
+
+// A shard that is both a source and to be replaced is a damaged one, so all that is left of the
+// block was tried. Other repairs were not offered the damaged shards, and prove nothing.
+void Rebuilder::note_failure(const Work& work, const Error& error) {
+  const auto is_source = [&](const metadata::RepairShard& wanted) {
+    return std::ranges::any_of(work.block.shards, [&](const metadata::LocatedShard& source) {
+      return source.index == wanted.index && source.node == wanted.node;
+    });
+  };
+  const bool salvage = std::ranges::any_of(work.task.shards, is_source);
+  if (salvage && error.is(Code::kCorrupt) && unsalvageable_.size() < kUnsalvageableMax)
+    unsalvageable_.insert(work.block.block);
 }
 
 Task<Result<void>> Rebuilder::perform(metadata::RepairTask task) {
@@ -112,8 +157,7 @@ Task<Result<void>> Rebuilder::perform(metadata::RepairTask task) {
                  .shape = {policy.data_shards(), policy.parity_shards(), work.block.cell_bytes},
                  .codec = std::make_shared<const ec::Codec>(std::move(codec)),
                  .file = {origin.home, origin.file},
-                 .placement = work.task.placement.next(),
-                 .needed = work.task.shards.size()};
+                 .placement = work.task.placement.next()};
   if (co_await copy_all(work)) co_return co_await commit(work);
   Result<void> rebuilt;
   co_await nursery(parts_.env,
@@ -148,8 +192,8 @@ Task<bool> Rebuilder::copy_all(Work& work) {
     auto copied = co_await copy_shard({parts_.env, parts_.rpc, health_, copied_bytes_}, pace_,
                                       *from, block.block_length, std::move(to));
     if (!copied) {
-      parts_.env.log().info("shard {} of block {} could not be copied from node {}: {}",
-                            wanted.index, block.block, from->node, copied.error());
+      parts_.env.log().info("shard {} of block {} could not be copied from {}: {}", wanted.index,
+                            block.block, server_name(*from), copied.error());
       co_return false;
     }
     stored.push_back(*copied);
@@ -192,44 +236,68 @@ Task<Result<void>> Rebuilder::rebuild(Nursery& children, Work& work) {
                                .shards = {}};
   std::vector<uint32_t> wanted;
   for (const auto& shard : work.task.shards) {
-    placed.shards.push_back({.index = shard.index, .node = shard.node, .address = shard.address});
+    // A task does not say the names of its servers.
+    placed.shards.push_back({.index = shard.index,
+                             .node = shard.node,
+                             .address = shard.address,
+                             .name = shard.address});
     wanted.push_back(shard.index);
   }
-  const auto writer = std::make_shared<BlockWriter>(
-      ShardSender::Parts{parts_.env, parts_.rpc, health_, copied_bytes_}, kTargetLag, work.format,
-      std::move(placed));
-  children.spawn(BlockWriter::run(writer));
-  auto copied = co_await decode_all(work.block, std::move(wanted),
-                                    [&](std::vector<Buffer> shards, uint64_t block_bytes) {
-                                      return writer->write_encoded(std::move(shards), block_bytes);
-                                    });
-  if (copied) {
-    writer->end();
-    auto settled = co_await writer->settle();
-    if (settled)
-      work.stored = std::move(settled->shards);
-    else
-      copied = fail(std::move(settled).error());
+  RebuiltShards targets({parts_.env, parts_.rpc, health_, copied_bytes_}, parts_.disks, work.format,
+                        std::move(placed));
+  CO_TRY_VOID(co_await targets.begin(children));
+  const auto decoded = co_await decode_all(work.block, std::move(wanted),
+                                           [&](std::vector<Buffer> shards, uint64_t block_bytes) {
+                                             return targets.write(std::move(shards), block_bytes);
+                                           });
+  if (!decoded) {
+    note_failure(work, decoded.error());
+    co_await targets.abort();
+    co_return decoded;
   }
-  writer->stop();
-  co_return copied;
+  CO_TRY(stored, co_await targets.finish());
+  work.stored = std::move(stored);
+  co_return Result<void>();
 }
 
-// Some whole stripes at a time.
 Task<Result<void>> Rebuilder::decode_all(metadata::LocatedBlock sources,
                                          std::vector<uint32_t> shards, Consume consume) {
   const BlockReader::Parts reading{parts_.env, parts_.rpc, health_, kSourceHedge, kSourceLimit};
   CO_TRY(reader, BlockReader::create(reading, sources, sources.cell_bytes));
-  const ec::StripeLayout& layout = reader->layout();
-  const uint64_t k = layout.shape().k;
-  const uint64_t stripe_bytes = layout.shape().stripe_bytes();
-  const uint64_t batch = std::max<uint64_t>(1, kRebuildBatchBytes / stripe_bytes) * stripe_bytes;
-  for (uint64_t at = 0; at < layout.block_length(); at += batch) {
-    const uint64_t count = std::min(batch, layout.block_length() - at);
-    co_await pace_.wait(count);
+  Result<void> decoded;
+  co_await nursery(parts_.env, [&](Nursery& children) {
+    return decode_beside(children, reader, shards, consume, decoded);
+  });
+  co_return decoded;
+}
+
+Task<> Rebuilder::decode_beside(Nursery& children, std::shared_ptr<BlockReader> reader,
+                                std::vector<uint32_t> shards, Consume consume,
+                                Result<void>& decoded) {
+  decoded =
+      co_await decode_batches(children, std::move(reader), std::move(shards), std::move(consume));
+}
+
+// While clients are served nothing is read ahead: it would fill the pauses that are meant for them.
+Task<Result<void>> Rebuilder::decode_batches(Nursery& children, std::shared_ptr<BlockReader> reader,
+                                             std::vector<uint32_t> shards, Consume consume) {
+  const uint64_t length = reader->layout().block_length();
+  const uint64_t stripe_bytes = reader->layout().shape().stripe_bytes();
+  const uint64_t most = std::max<uint64_t>(1, kRebuildBatchBytes / stripe_bytes) * stripe_bytes;
+  std::deque<std::shared_ptr<DecodedBatch>> batches;
+  for (uint64_t at = 0; at < length || !batches.empty(); batches.pop_front()) {
+    for (; at < length && batches.size() < (parts_.clients.recent() ? 1 : kBatchesAtOnce);
+         at += most) {
+      const uint64_t count = std::min(most, length - at);
+      co_await pace_.wait(count);
+      batches.push_back(std::make_shared<DecodedBatch>(parts_.env, count));
+      children.spawn(decode_batch(reader, shards, at, batches.back()));
+    }
     const Instant begin = parts_.env.now();
-    CO_TRY(decoded, co_await reader->decode_shards(shards, {at / k, (count + k - 1) / k}));
-    CO_TRY_VOID(co_await consume(std::move(decoded), count));
+    DecodedBatch& batch = *batches.front();
+    co_await batch.done.wait();
+    CO_TRY(decoded, std::move(batch.shards));
+    CO_TRY_VOID(co_await consume(std::move(decoded), batch.block_bytes));
     co_await pace_.give_way(parts_.env.now() - begin);
   }
   co_return Result<void>();

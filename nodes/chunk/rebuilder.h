@@ -8,16 +8,20 @@
 // deleted by the leader.
 //
 // A shard of which the row has no checksum is computed a second time before that, without one of
-// the sources of the first if there are others.
+// the sources of the first if there are others. A block with fewer than k sound shards is salvaged
+// from the sound cells of its damaged shards (README.md).
 //
-// Tasks come from the leader, by heartbeats; each is harmless when it fails, is cut off, late, or
-// done by two. Owned by the chunk node, which runs run(); one thread, some blocks at a time.
+// Tasks come from the leader in replies to heartbeats, and a server that runs low on tasks sends a
+// heartbeat at once. Each is harmless when it fails, is cut off, late, or done by two. Owned by the
+// chunk node, which runs run(); one thread, some blocks at a time.
 
 #include <deque>
 #include <functional>
 #include <map>
 #include <memory>
 #include <set>
+#include <string>
+#include <vector>
 
 #include "core/base/error.h"
 #include "core/base/limits.h"
@@ -41,6 +45,7 @@ class Disks;
 
 namespace dogfs::nodes {
 
+class HeartbeatTrigger;
 class MetadataCalls;
 
 struct RebuilderOptions {
@@ -57,6 +62,7 @@ class Rebuilder {
     ClusterId cluster;
     const ClientActivity& clients;
     chunk::Disks& disks;
+    HeartbeatTrigger& trigger;
     RebuilderOptions options;
   };
   explicit Rebuilder(const Parts& parts);
@@ -66,6 +72,11 @@ class Rebuilder {
   void add(metadata::RepairTask task);
   // It has work, or had some a moment ago: the leader may have more.
   bool expects_more() const;
+  // Blocks whose salvage met a stripe with too few sound cells, until the leader has heard of them.
+  std::vector<BlockId> unsalvageable() const;
+  void reported(const std::vector<BlockId>& blocks);
+  // Why the last repair failed; empty when it succeeded.
+  const std::string& trouble() const { return trouble_; }
   void describe(Metrics& metrics) const;
   // Of all that this server moves.
   RepairPace& pace() { return pace_; }
@@ -83,6 +94,11 @@ class Rebuilder {
   Task<Result<void>> rebuild(Nursery& children, Work& work);
   Task<Result<void>> decode_all(metadata::LocatedBlock sources, std::vector<uint32_t> shards,
                                 Consume consume);
+  Task<> decode_beside(Nursery& children, std::shared_ptr<BlockReader> reader,
+                       std::vector<uint32_t> shards, Consume consume, Result<void>& decoded);
+  Task<Result<void>> decode_batches(Nursery& children, std::shared_ptr<BlockReader> reader,
+                                    std::vector<uint32_t> shards, Consume consume);
+  void note_failure(const Work& work, const Error& error);
   Task<Result<void>> prove(Work& work);
   Task<Result<std::map<uint32_t, uint32_t>>> compute_again(Work& work,
                                                            metadata::LocatedBlock sources);
@@ -94,6 +110,8 @@ class Rebuilder {
   uint64_t copied_bytes_ = 0;
   std::deque<metadata::RepairTask> tasks_;
   std::set<BlockId> under_way_;
+  std::set<BlockId> unsalvageable_;
+  std::string trouble_;
   size_t urgent_under_way_ = 0;
   std::optional<Instant> last_done_;
   RepairPace pace_;

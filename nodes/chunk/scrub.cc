@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/mutation.h"
 #include "core/chunk/append_disks.h"
 #include "core/chunk/disks.h"
 #include "core/env/nursery.h"
@@ -13,10 +14,12 @@ namespace {
 constexpr uint64_t kSmallShardBytes = 4096;  // what one costs at least: it has to be looked for
 constexpr std::string_view kCheckpointFile = "scrub";
 constexpr size_t kCheckpointBytesMax = 256;
+constexpr Duration kLookForReturnEvery = 10s;
 
-// Others are what passes: too much is in use, or a disk is full.
+// Of a file that should be there. Others are what passes: too much is in use, or a disk is full.
 bool is_damage(Code code) {
-  return code == Code::kCorrupt || code == Code::kUnsupported || code == Code::kIo;
+  return code == Code::kCorrupt || code == Code::kUnsupported || code == Code::kIo ||
+         code == Code::kNotFound;
 }
 
 }  // namespace
@@ -38,38 +41,39 @@ Task<> Scrub::run() {
   });
 }
 
+// A disk that returns has another store.
 Task<> Scrub::scrub_disk(size_t disk) {
-  while (!parts_.disks.failed(disk)) {
+  for (bool resume = !parts_.disks.failed(disk);; resume = false) {
+    while (parts_.disks.failed(disk)) co_await env_.sleep(kLookForReturnEvery);
+    const chunk::Store* store = parts_.disks.store(disk);
     const Instant next = env_.now() + options_.every;
-    co_await pass(disk);
-    ++progress_[disk].passes;
-    while (env_.now() < next && !parts_.disks.failed(disk)) {
+    if (co_await pass(disk, resume)) ++progress_[disk].passes;
+    while (env_.now() < next && parts_.disks.store(disk) == store) {
       co_await pass_logs_when_due(disk);
-      co_await env_.sleep_until(std::min(next, logs_due_[disk]));
+      co_await env_.sleep_until(
+          std::min({next, logs_due_[disk], env_.now() + kLookForReturnEvery}));
     }
     progress_[disk].checked = 0;
   }
 }
 
-// In the order of names; what comes meanwhile with a lower one waits for the next pass.
-Task<> Scrub::pass(size_t disk) {
-  if (chunk::Store* store = parts_.disks.store(disk)) (void)co_await store->look_again();
+// In the order of names; what comes meanwhile with a lower one waits for the next pass. False when
+// the disk failed before the end.
+Task<bool> Scrub::pass(size_t disk, bool resume) {
+  chunk::Store& store = *parts_.disks.store(disk);
+  (void)co_await store.look_again();
   co_await adjust_rate(disk);
   chunk::ShardName at;
-  if (progress_[disk].passes == 0) at = co_await read_checkpoint(disk);
+  if (resume) at = co_await read_checkpoint(disk);
   bool checkpointed = at != chunk::ShardName();
   for (Instant checkpoint_due = env_.now() + options_.checkpoint_every;;) {
     co_await pass_logs_when_due(disk);
-    chunk::Store* store = parts_.disks.store(disk);
-    if (store == nullptr) co_return;
-    const auto next = store->next(at);
+    if (parts_.disks.store(disk) != &store) co_return false;
+    const auto next = store.next(at);
     if (!next) break;
     at = *next;
-    const auto facts =
-        co_await store->verify(at, [this, disk](uint64_t bytes) { return pause(disk, bytes); });
+    co_await check(disk, store, at);
     ++progress_[disk].checked;
-    const bool vanished = !facts && facts.error().is(Code::kNotFound) && store->contains(at);
-    if (vanished || (!facts && is_damage(facts.error().code))) doubt(disk, at);
     co_await pause(disk, kSmallShardBytes);
     if (env_.now() < checkpoint_due) continue;
     co_await write_checkpoint(disk, chunk::file_name(at));
@@ -78,6 +82,16 @@ Task<> Scrub::pass(size_t disk) {
     checkpoint_due = env_.now() + options_.checkpoint_every;
   }
   if (checkpointed) co_await write_checkpoint(disk, "");
+  co_return true;
+}
+
+Task<> Scrub::check(size_t disk, chunk::Store& store, chunk::ShardName name) {
+  if (name.shard % 2 == 1 && MUTANT("M150")) co_return;
+  const auto paced = [this, disk](uint64_t bytes) { return pause(disk, bytes); };
+  if (co_await parts_.disks.remove_if_replaced(disk, name, paced)) co_return;
+  const auto facts = co_await store.verify(name, paced);
+  if (name.shard == 0 && MUTANT("M151")) doubt(disk, name);
+  if (!facts && store.contains(name) && is_damage(facts.error().code)) doubt(disk, name);
 }
 
 Task<chunk::ShardName> Scrub::read_checkpoint(size_t disk) {
@@ -113,7 +127,7 @@ Task<> Scrub::pass_logs_when_due(size_t disk) {
     const auto sound = co_await parts_.logs.verify(
         name, [this, disk](uint64_t bytes) { return pause(disk, bytes); });
     ++progress_[disk].logs;
-    if (!sound && is_damage(sound.error().code)) doubt(disk, name);
+    if (!sound && parts_.logs.contains(name) && is_damage(sound.error().code)) doubt(disk, name);
     co_await pause(disk, kSmallShardBytes);
   }
   const Instant end = env_.now();

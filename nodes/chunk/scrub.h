@@ -7,7 +7,9 @@
 // shards. They take half of the time at most.
 //
 // The name of the last shard that was read stands in the file "scrub" of each data directory, and
-// a pass goes on there after a restart. Without a readable one it starts over.
+// a pass goes on there after a restart. Without a readable one it starts over. A disk that returns
+// after a failure gets a whole pass at once. A shard that is removed, replaced or moved while it is
+// read is no damage. A copy that repair has replaced on another disk is removed.
 
 #include <cstdint>
 #include <string>
@@ -62,7 +64,8 @@ class Scrub {
 
  private:
   Task<> scrub_disk(size_t disk);
-  Task<> pass(size_t disk);
+  Task<bool> pass(size_t disk, bool resume);
+  Task<> check(size_t disk, chunk::Store& store, chunk::ShardName name);
   Task<> pass_logs_when_due(size_t disk);
   void doubt(size_t disk, const chunk::ShardName& name);
   Task<chunk::ShardName> read_checkpoint(size_t disk);

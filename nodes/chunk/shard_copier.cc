@@ -8,6 +8,7 @@
 #include "core/proto/chunk.pb.h"
 #include "core/rpc/client.h"
 #include "nodes/chunk/repair_pace.h"
+#include "nodes/transport/server_name.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -59,8 +60,8 @@ class ShardCopy {
       co_await pace_.give_way(parts_.env.now() - begin);
     }
     if (sender_.checksum() != from_.checksum)
-      co_return fail(Code::kCorrupt, "node {} sent other bytes than the block's row says",
-                     from_.node);
+      co_return fail(Code::kCorrupt, "{} sent other bytes than the block's row says",
+                     server_name(from_));
     sender_.end(block_length_);
     co_return co_await durable();
   }
@@ -76,7 +77,7 @@ class ShardCopy {
     CO_TRY(reply, co_await parts_.rpc.call(address, rpc::Method::kShardRead,
                                            rpc::serialize(request), kCopyReadLimit));
     if (reply.bulk.size() != length)
-      co_return fail(Code::kCorrupt, "node {} sent another number of bytes", from_.node);
+      co_return fail(Code::kCorrupt, "{} sent another number of bytes", server_name(from_));
     co_return std::move(reply.bulk);
   }
 

@@ -7,6 +7,7 @@
 #include "core/proto/chunk.pb.h"
 #include "core/rpc/server.h"
 #include "nodes/chunk/client_activity.h"
+#include "nodes/chunk/heartbeat_trigger.h"
 #include "nodes/chunk/shard_uploads.h"
 
 namespace dogfs::nodes {
@@ -44,6 +45,15 @@ ShardService::Answered<Message> ShardService::timed(rpc::Peer peer, Answered<Mes
   co_return answer;
 }
 
+// A failed read has raised a doubt. The leader hears of it first, so that a status which the reader
+// asks for afterwards is not "healthy".
+template <class Message>
+ShardService::Answered<Message> ShardService::reporting_damage(Answered<Message> work) {
+  auto answer = co_await std::move(work);
+  if (!answer && !answer.error().is(Code::kInvalid)) co_await trigger_.delivered();
+  co_return answer;
+}
+
 void ShardService::register_with(rpc::Server& server) {
   using rpc::Call;
   using rpc::Method;
@@ -67,11 +77,12 @@ void ShardService::register_with(rpc::Server& server) {
       [this](proto::ShardAbortRequest request, Call) { return abort(std::move(request)); });
   server.handle<proto::ShardReadRequest>(
       Method::kShardRead, [this](proto::ShardReadRequest request, Call call) {
-        return timed(std::move(call.peer), read(std::move(request)));
+        return reporting_damage(timed(std::move(call.peer), read(std::move(request))));
       });
-  server.handle<proto::ShardStatRequest>(
-      Method::kShardStat,
-      [this](proto::ShardStatRequest request, Call) { return stat(std::move(request)); });
+  server.handle<proto::ShardStatRequest>(Method::kShardStat,
+                                         [this](proto::ShardStatRequest request, Call) {
+                                           return reporting_damage(stat(std::move(request)));
+                                         });
 }
 
 // What is wrong with a name or a shape is the store's to say.
@@ -147,7 +158,7 @@ ShardService::Answered<proto::ShardStatReply> ShardService::stat(proto::ShardSta
   const chunk::ShardName name = name_of(request.name());
   rpc::Answer<proto::ShardStatReply> answer;
   if (logs_.contains(name)) {
-    if (request.verify()) CO_TRY_VOID(co_await logs_.verify(name));
+    if (request.verify()) CO_TRY_VOID(co_await logs_.verify(name, {}, /*may_doubt=*/true));
     CO_TRY(log, co_await logs_.find(name));
     answer.message.set_length(log->length());
     co_return answer;

@@ -37,13 +37,19 @@ class ShardWriteRequest;
 namespace dogfs::nodes {
 
 class ClientActivity;
+class HeartbeatTrigger;
 class ShardUploads;
 
 class ShardService {
  public:
   ShardService(Env& env, chunk::Disks& disks, chunk::AppendDisks& logs, ShardUploads& uploads,
-               ClientActivity& clients)
-      : env_(env), disks_(disks), logs_(logs), uploads_(uploads), clients_(clients) {}
+               ClientActivity& clients, HeartbeatTrigger& trigger)
+      : env_(env),
+        disks_(disks),
+        logs_(logs),
+        uploads_(uploads),
+        clients_(clients),
+        trigger_(trigger) {}
 
   void register_with(rpc::Server& server);
 
@@ -53,6 +59,8 @@ class ShardService {
 
   template <class Message>
   Answered<Message> timed(rpc::Peer peer, Answered<Message> work);
+  template <class Message>
+  Answered<Message> reporting_damage(Answered<Message> work);
   Answered<proto::ShardBeginReply> begin(proto::ShardBeginRequest request,
                                          chunk::CheckedBytes bytes);
   Answered<proto::ShardWriteReply> write(proto::ShardWriteRequest request,
@@ -68,6 +76,7 @@ class ShardService {
   chunk::AppendDisks& logs_;
   ShardUploads& uploads_;
   ClientActivity& clients_;
+  HeartbeatTrigger& trigger_;
 };
 
 }  // namespace dogfs::nodes

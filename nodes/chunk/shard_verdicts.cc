@@ -7,6 +7,7 @@
 #include "core/chunk/append_disks.h"
 #include "core/chunk/disks.h"
 #include "core/env/env.h"
+#include "nodes/chunk/heartbeat_trigger.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -18,8 +19,9 @@ constexpr Duration kReadAgainAfter = 500ms;
 
 }  // namespace
 
-ShardVerdicts::ShardVerdicts(Env& env, chunk::Disks& disks, chunk::AppendDisks& logs)
-    : env_(env), disks_(disks), logs_(logs), changed_(env) {
+ShardVerdicts::ShardVerdicts(Env& env, chunk::Disks& disks, chunk::AppendDisks& logs,
+                             HeartbeatTrigger& trigger)
+    : env_(env), disks_(disks), logs_(logs), trigger_(trigger), changed_(env) {
   const auto hear = [this](const chunk::ShardName& name) { doubt(name); };
   disks.when_in_doubt(hear);
   logs.when_in_doubt(hear);
@@ -32,7 +34,7 @@ ShardVerdicts::~ShardVerdicts() {
 
 void ShardVerdicts::doubt(const chunk::ShardName& name) {
   if (doubted_.size() >= kDoubtsMax) return;
-  doubted_.insert(name);
+  if (doubted_.insert(name).second) trigger_.request();
   changed_.notify();
 }
 
@@ -40,14 +42,30 @@ Task<> ShardVerdicts::wait_for_room() {
   while (doubted_.size() >= kDoubtsMax / 2) co_await changed_.wait();
 }
 
-std::vector<metadata::ShardVerdict> ShardVerdicts::pending() const {
-  const size_t count = std::min(verdicts_.size(), limits::kVerdictsPerEntry);
-  return {verdicts_.begin(), verdicts_.begin() + static_cast<ptrdiff_t>(count)};
+bool ShardVerdicts::doubt_if_outdated(const Judged& judged) {
+  if (disks_.stamp(judged.name) == judged.stamp) return false;
+  doubt(judged.name);
+  return true;
 }
 
+std::vector<metadata::ShardVerdict> ShardVerdicts::pending() {
+  std::vector<metadata::ShardVerdict> current;
+  auto each = verdicts_.begin();
+  while (each != verdicts_.end() && current.size() < limits::kVerdictsPerEntry) {
+    if (doubt_if_outdated(*each))
+      each = verdicts_.erase(each);
+    else
+      current.push_back((each++)->verdict);
+  }
+  return current;
+}
+
+// A repair may have replaced a file while the verdict on it was under way.
 void ShardVerdicts::recorded(size_t count) {
   count = std::min(count, verdicts_.size());
-  verdicts_.erase(verdicts_.begin(), verdicts_.begin() + static_cast<ptrdiff_t>(count));
+  if (count == 0) return;
+  for (; count > 0; --count, verdicts_.pop_front()) doubt_if_outdated(verdicts_.front());
+  trigger_.request();
   changed_.notify();
 }
 
@@ -55,10 +73,12 @@ Task<> ShardVerdicts::run() {
   for (;;) {
     while (doubted_.empty() || verdicts_.size() >= kVerdictsMax) co_await changed_.wait();
     const chunk::ShardName name = *doubted_.begin();
+    const uint64_t stamp = disks_.stamp(name);
     const auto verdict = co_await judge(name);
     doubted_.erase(name);
+    trigger_.request();
     if (!verdict) continue;
-    verdicts_.push_back(*verdict);
+    verdicts_.push_back({name, stamp, *verdict});
     if (!verdict->sound) ++lost_;
   }
 }
@@ -76,10 +96,11 @@ Task<std::optional<metadata::ShardVerdict>> ShardVerdicts::judge(chunk::ShardNam
     env_.log().warning("lost: {}", checksum.error());
     logs_.condemn(name, checksum.error());
   }
+  const bool slandered = MUTANT("M118") || (name.shard == 0 && MUTANT("M151"));
   co_return metadata::ShardVerdict{.block = name.block,
                                    .index = name.shard,
                                    .generation = name.generation,
-                                   .sound = checksum.has_value() && !MUTANT("M118"),
+                                   .sound = checksum.has_value() && !slandered,
                                    .checksum = checksum.value_or(0)};
 }
 

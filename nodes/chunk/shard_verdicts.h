@@ -26,10 +26,12 @@ class Disks;
 
 namespace dogfs::nodes {
 
+class HeartbeatTrigger;
+
 class ShardVerdicts {
  public:
   // Hears of the doubts of `disks` and `logs` from then on.
-  ShardVerdicts(Env& env, chunk::Disks& disks, chunk::AppendDisks& logs);
+  ShardVerdicts(Env& env, chunk::Disks& disks, chunk::AppendDisks& logs, HeartbeatTrigger& trigger);
   ~ShardVerdicts();
   ShardVerdicts(const ShardVerdicts&) = delete;
   ShardVerdicts& operator=(const ShardVerdicts&) = delete;
@@ -37,25 +39,37 @@ class ShardVerdicts {
   // Until cancelled.
   Task<> run();
 
+  // The leader hears at once that there is a doubt, and again when there is a verdict.
   void doubt(const chunk::ShardName& name);
   // Until a page of doubts fits: for a report, whose doubts nobody else would raise again soon.
   Task<> wait_for_room();
-  // Those not yet recorded, the oldest first; at most kVerdictsPerEntry.
-  std::vector<metadata::ShardVerdict> pending() const;
+  // Those not yet recorded, the oldest first; at most kVerdictsPerEntry. A verdict on a file that
+  // was replaced since is withdrawn, and the new file is judged. Call once for each heartbeat.
+  std::vector<metadata::ShardVerdict> pending();
+  // Shards that are doubted, or whose verdict is not recorded yet.
+  size_t unsettled() const { return doubted_.size() + verdicts_.size(); }
   // So many of those are recorded.
   void recorded(size_t count);
   // Shards that were found damaged or missing by this process.
   uint64_t lost() const { return lost_; }
 
  private:
+  struct Judged {
+    chunk::ShardName name;
+    uint64_t stamp = 0;  // of its files, before they were read (Disks::stamp)
+    metadata::ShardVerdict verdict;
+  };
+  // Doubts the shard again if its files have changed since; whether they have.
+  bool doubt_if_outdated(const Judged& judged);
   Task<std::optional<metadata::ShardVerdict>> judge(chunk::ShardName name);
   Task<Result<uint32_t>> verify(chunk::ShardName name);
 
   Env& env_;
   chunk::Disks& disks_;
   chunk::AppendDisks& logs_;
+  HeartbeatTrigger& trigger_;
   std::set<chunk::ShardName> doubted_;
-  std::deque<metadata::ShardVerdict> verdicts_;
+  std::deque<Judged> verdicts_;
   Event changed_;
   uint64_t lost_ = 0;
 };

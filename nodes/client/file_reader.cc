@@ -12,6 +12,7 @@ namespace {
 constexpr uint64_t kPieceBytes = 2 * limits::kMiB;
 static_assert(kPieceBytes <= limits::kShardReadBytesMax, "a replica is read in such pieces");
 constexpr int kRelocationsMax = 2;
+constexpr Duration kVerdictsTake = 500ms;
 constexpr Duration kDisownLimit = 5s;
 
 // Where the piece that begins at `offset` of the block ends: at a boundary of stripes.
@@ -187,7 +188,14 @@ Result<std::shared_ptr<BlockReader>> FileReader::make_reader(
 Task<> FileReader::fetch(std::shared_ptr<Piece> piece) {
   for (int relocations = 0;; ++relocations) {
     auto bytes = co_await piece->reader->read(piece->range);
-    const bool again = !bytes && piece->reader->misplaced() && relocations < kRelocationsMax;
+    // Shards that are known as damaged are named only once too few others count as sound, which
+    // takes the verdicts that this read has caused.
+    const metadata::LocatedBlock& block = piece->reader->block();
+    const bool some_unnamed =
+        !bytes && bytes.error().is(Code::kCorrupt) && block.shards.size() < block.policy.width();
+    const bool again =
+        !bytes && (some_unnamed || piece->reader->misplaced()) && relocations < kRelocationsMax;
+    if (again && some_unnamed) co_await parts_.env.sleep(kVerdictsTake);
     const Relocated place = again ? co_await relocate(*piece) : Relocated::kWhereItWas;
     if (place == Relocated::kMoved) continue;
     if (place == Relocated::kFileChanged) bytes = fail(changed_meanwhile("changed"));

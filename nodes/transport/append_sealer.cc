@@ -12,6 +12,7 @@
 #include "nodes/transport/append_replica.h"
 #include "nodes/transport/metadata_calls.h"
 #include "nodes/transport/open_commands.h"
+#include "nodes/transport/server_name.h"
 #include "nodes/transport/session.h"
 
 namespace dogfs::nodes {
@@ -75,6 +76,22 @@ struct AppendSealer::Round {
     if (lengths.size() < quorum() && all_said()) lengths.insert(cut.begin(), cut.end());
     damaged.insert(cut.begin(), cut.end());
   }
+  // The servers that did not say that they have all of it.
+  std::string lacking() const {
+    std::string names;
+    for (const metadata::PlacedShard& shard : begun.block.shards) {
+      const auto held = lengths.find(shard.index);
+      if (held != lengths.end() && held->second >= length) continue;
+      names += (names.empty() ? "" : ", ") + server_name(shard);
+    }
+    return names;
+  }
+  Error too_few() const {
+    return {Code::kUnavailable,
+            fmt::format("too few of the chunk servers that have its bytes answer; start them and "
+                        "try again: {}",
+                        lacking())};
+  }
   proto::AppendReplica name(const metadata::PlacedShard& shard) const {
     return append_replica(begun.block.block, begun.block.generation, shard.index, shard.node);
   }
@@ -96,24 +113,22 @@ Task<Result<void>> AppendSealer::seal(metadata::FileHandle file, BlockId block, 
   for (Duration pause = kPause;; pause = std::min(2 * pause, kSealPauseMax)) {
     const Duration left = deadline - parts_.env.now();
     auto sealed = co_await try_once(file, block, std::max(left, kSealTryLimit));
-    if (sealed && *sealed) co_return Result<void>();
-    if (!sealed && sealed.error().is(Code::kNotFound)) co_return Result<void>();
-    if (!sealed && sealed.error().is(Code::kCorrupt)) co_return fail(std::move(sealed).error());
+    if (sealed) co_return Result<void>();
+    if (sealed.error().is(Code::kNotFound)) co_return Result<void>();
+    if (sealed.error().is(Code::kCorrupt)) co_return fail(std::move(sealed).error());
     if (parts_.env.now() + pause + kSealTryLimit > deadline)
       co_return fail(Code::kUnavailable, "append block {} is not sealed: {}", block,
-                     sealed ? "too few of the chunk servers that have its bytes answer; start them "
-                              "and try again"
-                            : sealed.error().message);
+                     sealed.error().message);
     co_await parts_.env.sleep(pause);
   }
 }
 
-// False: too few replicas had something to say.
-Task<Result<bool>> AppendSealer::try_once(metadata::FileHandle file, BlockId block,
+// kUnavailable: too few replicas had something to say.
+Task<Result<void>> AppendSealer::try_once(metadata::FileHandle file, BlockId block,
                                           Duration limit) {
   CO_TRY(reply, co_await execute_openly(parts_.calls,
                                         metadata::BeginSeal{.file = file, .block = block}, limit));
-  if (std::holds_alternative<metadata::Done>(reply)) co_return true;
+  if (std::holds_alternative<metadata::Done>(reply)) co_return Result<void>();
   auto* begun = std::get_if<metadata::SealBegun>(&reply);
   if (begun == nullptr || begun->block.shards.empty())
     co_return fail(Code::kCorrupt,
@@ -123,11 +138,12 @@ Task<Result<bool>> AppendSealer::try_once(metadata::FileHandle file, BlockId blo
   round->choose();
   if (round->lengths.size() < round->quorum()) {
     const size_t left = round->left(co_await gone_servers(parts_, file, block));
-    if (left >= round->quorum()) co_return false;
+    if (left >= round->quorum()) co_return fail(round->too_few());
     co_return fail(Code::kCorrupt,
                    "append block {} is lost: {} of its {} copies left, and {} are needed to find "
-                   "its end. Give back the lost disks, or replace or remove the file",
-                   block, left, round->begun.block.shards.size(), round->quorum());
+                   "its end. Give back the lost disks, or replace or remove the file. Missing: {}",
+                   block, left, round->begun.block.shards.size(), round->quorum(),
+                   round->lacking());
   }
   round->length = round->lengths.at(round->longest().index);
   if (MUTANT("M37"))
@@ -141,9 +157,9 @@ Task<Result<bool>> AppendSealer::try_once(metadata::FileHandle file, BlockId blo
                           .holders = {}};
   for (const auto& [index, length] : round->lengths)
     if (length >= round->length) fix.holders.push_back(index);
-  if (fix.holders.size() < round->quorum()) co_return false;
+  if (fix.holders.size() < round->quorum()) co_return fail(round->too_few());
   CO_TRY_VOID(co_await execute_openly(parts_.calls, std::move(fix), limit));
-  co_return true;
+  co_return Result<void>();
 }
 
 Task<> AppendSealer::ask_all(Nursery& children, std::shared_ptr<Round> round) {
@@ -178,8 +194,9 @@ Task<> AppendSealer::ask(std::shared_ptr<Round> round, metadata::PlacedShard rep
     auto& lengths = answer->message.damaged() ? round->damaged : others;
     lengths[replica.index] = answer->message.length();
   } else {
-    parts_.env.log().info("append block {}, sealing: replica {} at node {}: {}",
-                          round->begun.block.block, replica.index, replica.node, answer.error());
+    parts_.env.log().info("append block {}, sealing: replica {} at {}: {}",
+                          round->begun.block.block, replica.index, server_name(replica),
+                          answer.error());
   }
   ++round->answers;
   round->changed.notify();

@@ -46,7 +46,7 @@ class AppendSealer {
  private:
   // One round of questions.
   struct Round;
-  Task<Result<bool>> try_once(metadata::FileHandle file, BlockId block, Duration limit);
+  Task<Result<void>> try_once(metadata::FileHandle file, BlockId block, Duration limit);
   Task<> ask_all(Nursery& children, std::shared_ptr<Round> round);
   Task<> ask(std::shared_ptr<Round> round, metadata::PlacedShard replica);
   Task<> catch_up_all(Nursery& children, std::shared_ptr<Round> round);

@@ -7,6 +7,7 @@
 #include "core/proto/append.pb.h"
 #include "core/rpc/client.h"
 #include "nodes/transport/append_replica.h"
+#include "nodes/transport/server_name.h"
 #include "nodes/transport/session.h"
 
 namespace dogfs::nodes {
@@ -315,7 +316,7 @@ Task<> Appender::after_failure(Attempt& attempt, Place here, Error error) {
     attempt.fail_with(std::move(error));
     co_return;
   }
-  attempt.trouble = std::move(error.message);
+  attempt.trouble = error.in(server_name(here->block.shards.front())).message;
   const Instant now = parts_.env.now();
   if (place_ == here && !first_failure_) first_failure_ = now;
   const bool patient = first_failure_ && now - *first_failure_ < kPrimaryPatience;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "core/base/checksum_combine.h"
 #include "core/base/limits.h"
 #include "core/env/compute.h"
 #include "core/env/env.h"
@@ -10,12 +11,21 @@
 #include "core/proto/chunk.pb.h"
 #include "core/rpc/client.h"
 #include "nodes/transport/server_health.h"
+#include "nodes/transport/server_name.h"
 
 namespace dogfs::nodes {
 namespace {
 
 constexpr Duration kRetryPause = 200ms;
-constexpr uint64_t kSmallestPartBytes = 4 * limits::kKiB;  // below any unit of checksums in use
+
+// The boundary between units of this size that is nearest to the middle of a range which is not
+// empty; nothing when the range lies in one unit.
+std::optional<uint64_t> middle_boundary(ec::ByteRange range, uint64_t unit) {
+  const uint64_t first = range.offset / unit;
+  const uint64_t last = (range.end() - 1) / unit;
+  if (first == last) return std::nullopt;
+  return (first + last + 1) / 2 * unit;
+}
 
 }  // namespace
 
@@ -71,17 +81,25 @@ Task<Result<BlockBytes>> BlockReader::perform(ec::ByteRange range, std::vector<u
   co_return co_await perform_in_parts(progress, *split);
 }
 
-// Where to divide a read that met damage in several shards: between cells, as long as it has more
-// than one.
+// Where to divide a read that met damage or bad sectors in several shards: between cells, as long
+// as it has more than one, then between units of checksums. A unit is sound or damaged as a whole.
 std::optional<uint64_t> BlockReader::split_point(const Progress& progress) const {
-  if (progress.damaged.size() < 2) return std::nullopt;
   const ec::ByteRange range = progress.range;
+  if (progress.damaged.size() + progress.unreadable.size() < 2 || range.empty())
+    return std::nullopt;
+  const uint64_t cell_bytes = layout_.shape().cell_bytes;
+  uint64_t shard_offset = range.offset;
   if (progress.shards.empty()) {
     const auto pieces = layout_.pieces(range);
     if (pieces.size() > 1) return pieces[pieces.size() / 2].block_offset;
+    shard_offset = pieces.front().shard_offset;
+  } else if (const auto between_cells = middle_boundary(range, cell_bytes)) {
+    return between_cells;
   }
-  if (range.length <= kSmallestPartBytes) return std::nullopt;
-  return range.offset + range.length / 2;
+  const uint64_t in_cell = shard_offset % cell_bytes;
+  const auto between_units = middle_boundary({in_cell, range.length}, kChecksumPieceBytes);
+  if (!between_units) return std::nullopt;
+  return range.offset + (*between_units - in_cell);
 }
 
 Task<Result<BlockBytes>> BlockReader::perform_in_parts(Progress& progress, uint64_t split) {
@@ -209,8 +227,8 @@ void BlockReader::mark_late(Progress& progress) {
     if (asked.late || now - asked.begun < usual) continue;
     asked.late = true;
     parts_.health.was_slow(shard(index)->node, now);
-    parts_.env.log().info("shard {} of block {} at node {} is late", index, block_.block,
-                          shard(index)->node);
+    parts_.env.log().info("shard {} of block {} at {} is late", index, block_.block,
+                          server_name(*shard(index)));
   }
 }
 
@@ -237,6 +255,7 @@ Task<> BlockReader::fetch(Progress& progress, Progress::Asked::iterator asked) {
     parts_.health.took(parts_.env.now() - begun);
     unreadable_.erase(index);
     progress.failed.erase(index);
+    progress.unreadable.erase(index);
     auto& [known, held] = progress.fetched[index];
     if (held.empty() || range.contains(known)) {
       known = range;
@@ -269,8 +288,8 @@ Task<Result<Buffer>> BlockReader::call(uint32_t index, ec::ByteRange range, Dura
 
 void BlockReader::failed(Progress& progress, const metadata::LocatedShard& shard,
                          const Error& error) {
-  parts_.env.log().info("shard {} of block {} at node {}: {}", shard.index, block_.block,
-                        shard.node, error);
+  parts_.env.log().info("shard {} of block {} at {}: {}", shard.index, block_.block,
+                        server_name(shard), error);
   if (error.is(Code::kNotFound)) {
     missing_.insert(shard.index);
   } else if (block_.log && error.is(Code::kInvalid)) {
@@ -278,6 +297,7 @@ void BlockReader::failed(Progress& progress, const metadata::LocatedShard& shard
   } else if (error.is(Code::kIo)) {
     // Its disk said no. It may read it yet, and until then nobody knows that the bytes are damaged.
     progress.failed.insert(shard.index);
+    progress.unreadable.insert(shard.index);
     unreadable_.insert(shard.index);
   } else if (error.is(Code::kUnavailable) || error.is(Code::kUnknown)) {
     progress.failed.insert(shard.index);
@@ -348,8 +368,8 @@ Error BlockReader::too_few(const Progress& progress) const {
     if (trouble.text.empty()) ++readable;
     if (trouble.for_good) ++lost;
     if (!trouble.text.empty())
-      troubles += fmt::format("; shard {} {} chunk server {} ({})", shard.index, trouble.text,
-                              shard.node, shard.address);
+      troubles += fmt::format("; shard {} {} {} ({})", shard.index, trouble.text,
+                              server_name(shard), shard.address);
   }
   const bool for_good = layout_.shape().shard_count() - lost < k;
   return {for_good ? Code::kCorrupt : Code::kUnavailable,

@@ -86,8 +86,9 @@ class BlockReader {
     using Asked = std::multimap<uint32_t, UnderWay>;
     Asked under_way;                                               // by shard
     std::map<uint32_t, std::pair<ec::ByteRange, Buffer>> fetched;  // by shard
-    std::set<uint32_t> failed;   // could not be read just now; asked again after a pause
-    std::set<uint32_t> damaged;  // somewhere in what was asked of them
+    std::set<uint32_t> failed;      // could not be read just now; asked again after a pause
+    std::set<uint32_t> damaged;     // somewhere in what was asked of them
+    std::set<uint32_t> unreadable;  // likewise: their disks gave an error
     Event changed;
   };
 

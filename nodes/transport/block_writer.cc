@@ -6,6 +6,7 @@
 #include "core/base/mutation.h"
 #include "core/env/compute.h"
 #include "core/env/nursery.h"
+#include "nodes/transport/server_name.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -211,10 +212,11 @@ Result<void> BlockWriter::check_enough() const {
   if (left >= needed()) return {};
   Error why{Code::kUnavailable, "too few servers were live"};
   size_t full = 0;
-  for (const auto& sender : senders_) {
-    if (sender->state() != ShardSender::State::kGivenUp) continue;
-    if (sender->failure().is(Code::kNoSpace)) ++full;
-    if (!why.is(Code::kNoSpace)) why = sender->failure();
+  for (size_t i = 0; i < senders_.size(); ++i) {
+    if (senders_[i]->state() != ShardSender::State::kGivenUp) continue;
+    const Error& failure = senders_[i]->failure();
+    if (failure.is(Code::kNoSpace)) ++full;
+    if (!why.is(Code::kNoSpace)) why = failure.in(server_name(placed_.shards[i]));
   }
   const bool for_want_of_space = left + full >= needed();
   return fail(for_want_of_space ? Code::kNoSpace : Code::kUnavailable,

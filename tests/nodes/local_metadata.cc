@@ -152,6 +152,7 @@ Task<Result<rpc::Reply>> LocalMetadata::heartbeat(rpc::Call call) {
     if (block.ordered) order(block.block, block.placement_version, block.shards);
   for (const auto& former : model_.machine.formers({}, 100))
     if (former.ordered) order(former.name.block, former.placement_version, former.shards);
+  if (model_.on_heartbeat) model_.on_heartbeat(request, reply);
   if (model_.hands_out_appends) hand_out_appends(id, reply);
   if (model_.compacts)
     for (const auto& block : model_.machine.sparse_blocks({}, 100))

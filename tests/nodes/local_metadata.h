@@ -15,7 +15,8 @@
 
 namespace dogfs::proto {
 class HeartbeatReply;
-}
+class HeartbeatRequest;
+}  // namespace dogfs::proto
 
 namespace dogfs::nodes::testing {
 
@@ -40,6 +41,8 @@ struct MetadataModel {
   std::map<NodeId, proto::CompactionReport> compacted;  // as each server said last
   // What a client sends, changed before it is executed, as one that lies would have said it.
   std::function<void(metadata::Operation&)> falsify = [](metadata::Operation&) {};
+  // Sees each heartbeat, and may add to the reply.
+  std::function<void(const proto::HeartbeatRequest&, proto::HeartbeatReply&)> on_heartbeat;
 };
 
 class LocalMetadata {

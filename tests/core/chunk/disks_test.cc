@@ -11,6 +11,7 @@
 #include "core/env/nursery.h"
 #include "sim/world/disk_image.h"
 
+#include "tests/core/chunk/append_world.h"
 #include "tests/core/chunk/store_world.h"
 
 #include "tests/doctest.h"
@@ -49,7 +50,7 @@ class OwnDisk final : public Disk {
   }
   Task<Result<Space>> space() override {
     CO_TRY_VOID(co_await watched_.space());
-    co_return Space{free_bytes * 2, free_bytes};
+    co_return Space{free_bytes * 2, free_bytes, free_files, device};
   }
   void abandon(const std::string& directory) override { watched_.abandon(directory); }
   // Every operation, from now on.
@@ -58,6 +59,8 @@ class OwnDisk final : public Disk {
   }
 
   uint64_t free_bytes;
+  uint64_t free_files = UINT64_MAX;
+  uint64_t device = 0;
   DiskWatch watch;
 
  private:
@@ -578,6 +581,181 @@ TEST_CASE("a shard that is written again replaces itself, on whichever disk it l
       CHECK_EQ(code_of(co_await put(disks, {BlockId(block), 1, Generation(1)}, kShape, kBlock)),
                "precondition");
     }
+  });
+}
+
+// Runs the script while the disks are watched.
+DisksWorld::Script while_watched(DisksWorld::Script script) {
+  return [script](Env& env, Disks& disks, OwnDisks& own) -> Task<> {
+    std::string ended = "runs";
+    co_await nursery(env, [&](Nursery& children) {
+      children.spawn(end_when_failed(disks, ended));
+      return script(env, disks, own);
+    });
+    CHECK_EQ(ended, "runs");
+  };
+}
+
+Task<> fail_second(Env& env, Disks& disks, OwnDisks& own) {
+  own[1]->fail(Code::kIo);
+  co_await disks.status();
+  co_await env.sleep(10s);
+  CHECK(disks.failed(1));
+  CHECK_EQ(code_of(co_await disks.probe_failed(1)), "io");
+}
+
+Task<> reopen_second(Disks& disks, OwnDisks& own) {
+  own[1]->watch.decide = {};
+  CHECK_EQ(code_of(co_await disks.probe_failed(1)), "ok");
+  CHECK_EQ(code_of(co_await disks.reopen(1)), "ok");
+}
+
+TEST_CASE("a disk that is taken back has its shards, and refuses what was begun before") {
+  DisksWorld world;
+  world.run({"0", "1"}, put_forty);
+  world.run({"0", "1"}, while_watched([](Env& env, Disks& disks, OwnDisks& own) -> Task<> {
+              for (int round = 0; round < 2; ++round) {
+                auto writer = (co_await disks.store(1)->begin(shard(90), kShape, 0)).value();
+                co_await fail_second(env, disks, own);
+                co_await reopen_second(disks, own);
+                CHECK(disks.failed(1));
+                CHECK_EQ(code_of(disks.take_back(1)), "ok");
+                CHECK_EQ(co_await count_right(disks, 41), 40u);
+                CHECK_EQ(code_of(co_await writer->append(Buffer::copy("late"))), "io");
+              }
+            }));
+}
+
+TEST_CASE("only the directory that is missed is taken back, and no other is written to") {
+  DisksWorld world;
+  world.run({"0", "1"}, put_forty);
+  world.run({"2"}, [](Env&, Disks&, OwnDisks&) -> Task<> { co_return; }, false, ClusterId(8));
+  world.run({"0", "3"}, [&](Env& env, Disks& disks, OwnDisks&) -> Task<> {
+    Disk& disk = env.disk();
+    CHECK_EQ(code_of(co_await disks.probe_failed(1)), "not_found");
+    CHECK(co_await disk.make_directory("3"));
+    for (const std::string other : {"2", "0"}) {
+      CHECK(co_await disk.rename(other + "/identity", "3/identity"));
+      CHECK_EQ(code_of(co_await disks.probe_failed(1)), "precondition");
+      CHECK(co_await disk.rename("3/identity", other + "/identity"));
+    }
+    CHECK_EQ((co_await disk.list("3")).value().size(), 0u);
+    CHECK(co_await disk.make_directory("3/shards"));
+    CHECK(co_await disk.rename("1/identity", "3/identity"));
+    CHECK_EQ(code_of(co_await disks.probe_failed(1)), "ok");
+  });
+}
+
+Task<> put_placed(Store& store, uint64_t block, uint64_t placement) {
+  const std::string bytes = shard_bytes(kShape, "a short block", 1);
+  ShardOrigin origin;
+  origin.placement = PlacementVersion(placement);
+  auto writer = (co_await store.begin(shard(block), kShape, 0, origin)).value();
+  CHECK(co_await writer->append(Buffer::copy(bytes)));
+  CHECK(co_await writer->finish({13, {}}));
+}
+
+TEST_CASE("of two files of a shard the older goes, but only for a sound one") {
+  DisksWorld world;
+  world.run({"0", "1"}, [&](Env&, Disks& disks, OwnDisks&) -> Task<> {
+    for (const uint64_t block : {1, 2, 3}) {
+      co_await put_placed(*disks.store(0), block, block == 3 ? 2 : 3);
+      co_await put_placed(*disks.store(1), block, 2);
+    }
+    CHECK(world.world.host().disk_image().rot("0/shards/" + file_name(shard(2)), 1, 1));
+    for (const uint64_t block : {1, 2, 3}) {
+      CHECK_FALSE(co_await disks.remove_if_replaced(0, shard(block), {}));
+      CHECK_EQ(co_await disks.remove_if_replaced(1, shard(block), {}), block == 1);
+    }
+    CHECK_EQ(disks.shard_count(), 5u);
+  });
+}
+
+// Two logs of five entries on the second disk, which fails. Meanwhile one of them is sealed, which
+// makes a stand-in, and the other is ordered deleted.
+Task<> miss_seal_and_deletion(Env& env, Disks& disks, OwnDisks& own, AppendDisks& logs) {
+  disks.set_draining(0, true);
+  const auto entries = draw_entries(kOrigin, 6, 1);
+  const auto before = (co_await logs.find_or_create(kOrigin, 1)).value();
+  for (size_t i = 0; i < 5; ++i)
+    CHECK(co_await before->append({entries[i].entry}, kOrigin.epoch, kOrigin.activation));
+  const AppendOrigin unwanted = origin_of(0xb4);
+  CHECK(co_await logs.find_or_create(unwanted, 1));
+  co_await fail_second(env, disks, own);
+  const auto stand_in = (co_await logs.find_or_create({.identity = kOrigin.identity}, 0)).value();
+  CHECK(co_await stand_in->seal(Epoch(3)));
+  logs.remove_on_return(unwanted.identity.name);
+  co_await reopen_second(disks, own);
+  CHECK_EQ((co_await logs.reopen(1)).value().size(), 2u);
+  CHECK_FALSE(logs.is_settled(1));
+  CHECK(co_await logs.settle_stand_ins(1));
+  CHECK(logs.is_settled(1));
+  CHECK(disks.take_back(1));
+  CHECK_EQ(logs.names(0).size(), 0u);
+  CHECK_EQ(logs.names(1).size(), 1u);
+  const auto after = (co_await logs.find(kOrigin.identity.name)).value();
+  CHECK_EQ(after->length(), length_of(entries, 5));
+  CHECK_EQ(code_of(co_await after->append({entries[5].entry}, kOrigin.epoch, kOrigin.activation)),
+           "precondition");
+}
+
+TEST_CASE("append logs of a disk that returns catch up on the seals and deletions they missed") {
+  DisksWorld world;
+  world.run({"0", "1"}, while_watched([](Env& env, Disks& disks, OwnDisks& own) -> Task<> {
+              const auto logs = (co_await AppendDisks::open(env, disks)).value();
+              co_await nursery(env, [&](Nursery& children) -> Task<> {
+                children.spawn(logs->run());
+                co_await env.sleep(1ms);
+                co_await miss_seal_and_deletion(env, disks, own, *logs);
+              });
+            }));
+}
+
+TEST_CASE("a disk without inodes is full, and another one takes the shards") {
+  DisksWorld world;
+  world.run({"0", "1"}, [](Env&, Disks& disks, OwnDisks& own) -> Task<> {
+    own[1]->free_files = 0;
+    const auto status = co_await disks.status();
+    CHECK_EQ(status[1].space.free_bytes, 0u);
+    CHECK(status[1].no_room.contains("inodes"));
+    CHECK_EQ(status[0].no_room, "");
+    for (int i = 0; i < 100; ++i) CHECK_EQ(disks.choose(1000).value(), 0u);
+    own[1]->free_files = 1000;
+    CHECK_EQ((co_await disks.status())[1].space.free_bytes, limits::kGiB);
+  });
+}
+
+TEST_CASE("a disk that refuses shards though bytes are free is full for as long as it does") {
+  DisksWorld world;
+  world.run({"0"}, while_watched([](Env& env, Disks& disks, OwnDisks& own) -> Task<> {
+              int changes = 0;
+              disks.when_changed([&changes] { ++changes; });
+              own[0]->watch.decide = [](uint64_t, Act act) -> std::optional<DiskWatch::Fault> {
+                if (act == Act::kWrite) return DiskWatch::Fault{{Code::kNoSpace, "over quota"}};
+                return std::nullopt;
+              };
+              CHECK_EQ(code_of(co_await put(disks, shard(1), kShape, kBlock)), "no_space");
+              co_await env.sleep(50ms);
+              CHECK_GT(changes, 0);
+              const auto status = co_await disks.status();
+              CHECK_EQ(status[0].no_room, "over quota");
+              CHECK_EQ(status[0].space.free_bytes, 0u);
+              own[0]->watch.decide = {};
+              co_await env.sleep(5s);
+              CHECK_EQ((co_await disks.status())[0].no_room, "");
+              disks.when_changed({});
+            }));
+}
+
+TEST_CASE("the space of a file system counts once, however many directories lie on it") {
+  DisksWorld world;
+  world.run({"0", "1", "2"}, [](Env&, Disks& disks, OwnDisks& own) -> Task<> {
+    own[0]->device = own[2]->device = 7;
+    own[1]->device = 8;
+    const auto status = co_await disks.status();
+    CHECK_EQ(status[0].space.total_bytes + status[2].space.total_bytes, 2 * limits::kGiB);
+    CHECK_EQ(status[0].space.free_bytes + status[2].space.free_bytes, limits::kGiB);
+    CHECK_EQ(status[1].space.free_bytes, limits::kGiB);
   });
 }
 

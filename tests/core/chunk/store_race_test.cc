@@ -40,6 +40,35 @@ TEST_CASE("a shard that is removed while it is written does not appear") {
   world.run(remove_what_is_written);
 }
 
+// The file is gone already, and its entry waits for the sync of the directory.
+Task<> verify_in_removal(Nursery& children, Env& env, DiskWatch& watch, Store& store) {
+  CHECK(co_await put(store, kName, kReplicas, "bytes"));
+  Event go(env);
+  std::string removed, verified;
+  watch.hold_next(Act::kSyncNames, go);
+  children.spawn(note(store.remove(kName), removed));
+  co_await env.sleep(10ms);
+  children.spawn(note(store.verify(kName), verified));
+  co_await env.sleep(10ms);
+  CHECK_EQ(verified, "");  // else the shard would be missing and contained: vanished
+  go.set();
+  co_await children.join();
+  CHECK_EQ(verified, "not_found");
+  CHECK_FALSE(store.contains(kName));
+}
+
+TEST_CASE("a shard that is removed while it is verified has not vanished") {
+  StoreWorld world;
+  world.run([](Env& plain) -> Task<> {
+    DiskWatch watch;
+    WatchedEnv watched(plain, watch);
+    Env& env = watched.env();
+    const auto store = co_await format_and_open(env);
+    co_await nursery(
+        env, [&](Nursery& children) { return verify_in_removal(children, env, watch, *store); });
+  });
+}
+
 Task<> remove_in_finish(Nursery& children, Env& env, DiskWatch& watch, Store& store, Act act) {
   auto writer = (co_await store.begin(kName, kReplicas, 0)).value();
   CHECK(co_await writer->append(Buffer::copy("bytes")));

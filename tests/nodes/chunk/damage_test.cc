@@ -1,9 +1,12 @@
 // Bytes on the disks of chunk servers change behind their backs: what is read is right, or an
 // error, and the damage becomes known to the metadata.
+#include <set>
 #include <string>
 #include <vector>
 
 #include "core/chunk/shard_file.h"
+#include "core/namespace/cluster_version.h"
+#include "core/proto/cluster.pb.h"
 
 #include "tests/nodes/local_cluster.h"
 
@@ -190,6 +193,199 @@ TEST_CASE("what lay on a disk that failed is known as lost, and as there when it
   world.cluster.world.run_for(15s);
   CHECK_EQ(world.narrow(), during - there);
   for (uint64_t i = 0; i < 12; ++i) CHECK(world.reads_right(fmt::format("/f{}", i), i));
+}
+
+// Server 2 has two disks, of which the second fails with some shards on it.
+class FailedDiskWorld : public DamageWorld {
+ public:
+  FailedDiskWorld() : DamageWorld({.disks = 2}) {
+    const NodeId server = cluster.metadata.machine.cluster_map().find("chunk-2")->id;
+    cluster.metadata.on_heartbeat = [this, server](const proto::HeartbeatRequest& request, auto&) {
+      if (NodeId(request.node()) == server) failed = request.disks(1).failed();
+    };
+    for (uint64_t i = 0; i < 8; ++i) put(fmt::format("/f{}", i), i);
+  }
+  sim::DiskModel& model() { return cluster.chunk(2).disk_model(); }
+  // Until the server has noticed.
+  void use_until_failed() {
+    for (int i = 0; i < 60 && !failed; ++i) {
+      put(fmt::format("/more-{}", ++puts_), 1);
+      cluster.world.run_for(1s);
+    }
+    REQUIRE(failed);
+  }
+
+  bool failed = false;
+
+ private:
+  int puts_ = 0;
+};
+
+TEST_CASE("a disk that works again is used again without a restart") {
+  for (const bool hangs : {false, true}) {
+    CAPTURE(hangs);
+    FailedDiskWorld world;
+    hangs ? world.model().hang_below("disk-2") : world.model().kill_below("disk-2");
+    world.use_until_failed();
+    world.cluster.world.run_for(60s);
+    CHECK(world.failed);
+    const uint64_t during = world.narrow();
+    const auto* process = world.cluster.chunk(2).process();
+    world.model().revive();
+    world.cluster.world.run_for(30s);
+    CHECK_FALSE(world.failed);
+    CHECK_LT(world.narrow(), during);
+    // The starts that it counts later are not taken for those of a copy.
+    world.cluster.world.run_for(11min);
+    CHECK_EQ(world.cluster.chunk(2).process(), process);
+    CHECK_FALSE(process->ended());
+    for (uint64_t i = 0; i < 8; ++i) CHECK(world.reads_right(fmt::format("/f{}", i), i));
+  }
+}
+
+TEST_CASE("a disk that comes and goes stays out, and longer after each failure") {
+  FailedDiskWorld world;
+  world.model().kill_below("disk-2");
+  world.use_until_failed();
+  for (int i = 0; i < 10; ++i) {
+    world.model().revive();
+    world.cluster.world.run_for(8s);
+    CHECK(world.failed);
+    world.model().kill_below("disk-2");
+    world.cluster.world.run_for(3s);
+  }
+  world.model().revive();
+  world.cluster.world.run_for(17s);
+  REQUIRE_FALSE(world.failed);
+  world.model().kill_below("disk-2");
+  world.use_until_failed();
+  world.model().revive();
+  world.cluster.world.run_for(17s);
+  CHECK(world.failed);
+  world.cluster.world.run_for(12s);
+  CHECK_FALSE(world.failed);
+}
+
+TEST_CASE("the leader has heard of damage when the reader has its answer") {
+  for (uint64_t seed = 1; seed <= 5; ++seed) {
+    DamageWorld world({.seed = seed, .chunks = 1, .policy = "rep-1"});
+    world.put("/f", 7);
+    uint64_t doubts = 0;
+    bool heard = false;
+    world.cluster.metadata.on_heartbeat = [&](const proto::HeartbeatRequest& request, auto&) {
+      doubts = request.doubts();
+      heard = heard || doubts > 0;
+    };
+    REQUIRE(world.cluster.chunk(1).disk_image().rot(world.shards(1).at(0), 100, 2));
+    REQUIRE(world.cluster.run([&](Env&, Client& client) -> Task<> {
+      MemorySink sink;
+      CHECK_FALSE((co_await client.get("/f", sink, {.length = 1000})).has_value());
+      CHECK(heard);
+    }));
+    world.cluster.world.run_for(100ms);
+    CHECK_EQ(doubts, 0u);
+    CHECK_EQ(world.narrow(), 1u);
+  }
+}
+
+TEST_CASE("a put that a full server refuses goes on with others") {
+  DamageWorld world({.chunks = 4, .policy = "rs-2-1"});
+  auto& model = world.cluster.metadata;
+  model.on_heartbeat = [&](const proto::HeartbeatRequest& request, auto&) {
+    const proto::DiskTotals space = proto::disk_totals(request);
+    model.apply(
+        metadata::SetNodeSpace{NodeId(request.node()), space.capacity_bytes, space.used_bytes});
+  };
+  auto& image = world.cluster.chunk(1).disk_image();
+  const uint64_t capacity = image.capacity();
+  for (uint64_t i = 0; i < 6; ++i) {
+    image.set_capacity(capacity);
+    world.cluster.world.run_for(1s);
+    image.set_capacity(capacity - image.space().free_bytes);
+    const Instant begun = world.cluster.world.now();
+    world.put(fmt::format("/f{}", i), i);
+    CHECK_LT(to_ms(world.cluster.world.now() - begun), 600);  // placed anew once at most
+  }
+  CHECK_EQ(world.narrow(), 0u);
+}
+
+// One block of rs-2-1, whose first two shards a test spoils; the leader's part is played here.
+class SalvageWorld : public DamageWorld {
+ public:
+  SalvageWorld() : DamageWorld({.chunks = 3, .policy = "rs-2-1", .cell_bytes = 64 * limits::kKiB}) {
+    // So that shards are written with units of checksums.
+    cluster.metadata.on_heartbeat = [](const auto&, proto::HeartbeatReply& reply) {
+      reply.set_cluster_version(metadata::kPlacementsVersion);
+    };
+    cluster.world.run_for(1s);
+    put("/f", 7);
+    block_ = cluster.metadata.machine.locate("/f", {0, 1})->blocks.at(0);
+    cluster.metadata.on_heartbeat = [this](const auto& request, auto& reply) {
+      unsalvageable.insert(request.unsalvageable().begin(), request.unsalvageable().end());
+      if (NodeId(request.node()) == block_.shards[0].node && std::exchange(due_, false))
+        proto::encode(task(), *reply.add_repair_tasks());
+    };
+  }
+  int server(uint32_t shard) const { return block_.shards[shard].name.back() - '0'; }
+  sim::DiskImage& image(uint32_t shard) { return cluster.chunk(server(shard)).disk_image(); }
+  std::string path(uint32_t shard) { return shards(server(shard)).at(0); }
+  void salvage() {
+    for (const uint32_t shard : {0, 1})
+      cluster.metadata.apply(metadata::JudgeShards{
+          block_.shards[shard].node,
+          {{.block = block_.block, .index = shard, .generation = block_.generation}}});
+    REQUIRE_EQ(narrow(), 1u);
+    due_ = true;
+    cluster.world.run_for(20s);
+  }
+
+  std::set<uint64_t> unsalvageable;
+
+ private:
+  metadata::RepairTask task() const {
+    metadata::RepairTask task{
+        .block = block_.block, .placement = block_.placement_version, .shards = {}};
+    for (const uint32_t shard : {0, 1})
+      task.shards.push_back({shard, block_.shards[shard].node, block_.shards[shard].address, true});
+    return task;
+  }
+
+  metadata::LocatedBlock block_;
+  bool due_ = false;
+};
+
+TEST_CASE("more than m shards that are damaged at different places are repaired in place") {
+  constexpr uint64_t kUnit = 32 * limits::kKiB;
+  // In different cells, and on both sides of a boundary between units of checksums.
+  for (const auto& [first, second] :
+       {std::pair<uint64_t, uint64_t>{100, 70'000}, {kUnit - 1, kUnit}})
+    for (const bool bad_sectors : {false, true}) {
+      CAPTURE(first);
+      CAPTURE(bad_sectors);
+      SalvageWorld world;
+      const auto spoil = [&](uint32_t shard, uint64_t at) {
+        auto& image = world.image(shard);
+        REQUIRE((bad_sectors ? image.add_latent_error(world.path(shard), at)
+                             : image.rot(world.path(shard), at, 2)));
+      };
+      spoil(0, first);
+      spoil(1, second);
+      world.salvage();
+      CHECK_EQ(world.narrow(), 0u);
+      CHECK(world.unsalvageable.empty());
+      world.cluster.chunk(world.server(2)).crash();
+      CHECK(world.reads_right("/f", 7));
+    }
+}
+
+TEST_CASE("a block with too few sound cells in one stripe is reported, and its files stay") {
+  SalvageWorld world;
+  for (const uint32_t shard : {0, 1}) REQUIRE(world.image(shard).rot(world.path(shard), 70'000, 2));
+  const std::string before = *world.image(0).durable_bytes(world.path(0));
+  world.salvage();
+  CHECK_EQ(world.unsalvageable.size(), 1u);
+  CHECK_EQ(world.narrow(), 1u);
+  CHECK((*world.image(0).durable_bytes(world.path(0)) == before));
 }
 
 // Whole files in each other's places, and parts of one over another, all the swaps there are.

@@ -387,7 +387,7 @@ TEST_CASE("what can never be read again is lost, not unavailable, and says with 
   // Whoever is only silent may come back.
   const auto away = get_after({Loss::kMissing, Loss::kMissing, Loss::kDead}, bytes);
   CHECK_EQ(away.code, "unavailable");
-  CHECK_NE(away.said.find("waits for an answer of chunk server 102"), std::string::npos);
+  CHECK_NE(away.said.find("waits for an answer of chunk-3 ("), std::string::npos);
 }
 
 }  // namespace

@@ -1,0 +1,55 @@
+#pragma once
+// DiskReturns: takes a failed disk back once it works again. The disk must pass every probe for ten
+// seconds, and for twice as long after each further failure, so that a disk that comes and goes
+// stays out. Then it goes through what a start does: its shards and append logs are found anew, and
+// the cluster says whether it is a copy that was put back (directory_starts.h). Only then it is
+// used. Its append logs are all verified, its shards reported and scrubbed.
+//
+// Owned by the chunk node, which runs run(); one thread, a task for each disk.
+
+#include <cstddef>
+
+#include "core/base/error.h"
+#include "core/base/time.h"
+#include "core/env/task.h"
+
+namespace dogfs {
+class Env;
+}
+namespace dogfs::chunk {
+class AppendDisks;
+class Disks;
+}  // namespace dogfs::chunk
+
+namespace dogfs::nodes {
+
+class DirectoryStarts;
+class DiskBalancer;
+class Heartbeat;
+class ShardVerdicts;
+
+class DiskReturns {
+ public:
+  struct Parts {
+    chunk::Disks& disks;
+    chunk::AppendDisks& logs;
+    DirectoryStarts& starts;
+    Heartbeat& heartbeat;
+    DiskBalancer& balancer;
+    ShardVerdicts& verdicts;
+  };
+  DiskReturns(Env& env, const Parts& parts) : env_(env), parts_(parts) {}
+
+  // Until cancelled.
+  Task<> run();
+
+ private:
+  Task<> watch(size_t disk);
+  Task<> wait_until_well(size_t disk, Duration probation);
+  Task<Result<void>> take_back(size_t disk);
+
+  Env& env_;
+  const Parts parts_;
+};
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,51 @@
+#pragma once
+// RebuiltShards: stores the shards that one repair decodes. This server's own shard goes straight
+// to its disk, the others to their servers. A server that fails holds up no other: the repair goes
+// on while one shard is left. Lives in the frame of the repair's task; one thread.
+
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "core/base/buffer.h"
+#include "core/base/error.h"
+#include "core/chunk/shard_writer.h"
+#include "core/env/task.h"
+#include "nodes/transport/block_writer.h"
+
+namespace dogfs::chunk {
+class Disks;
+}
+
+namespace dogfs::nodes {
+
+class RebuiltShards {
+ public:
+  RebuiltShards(const ShardSender::Parts& parts, chunk::Disks& disks, BlockFormat format,
+                metadata::PlacedBlock placed);
+
+  // `children` runs what is sent to other servers.
+  Task<Result<void>> begin(Nursery& children);
+  // Whole cells of each placed shard, in their order, for so many bytes of the block.
+  Task<Result<void>> write(std::vector<Buffer> shards, uint64_t block_bytes);
+  // The shards that are durable; one at least.
+  Task<Result<std::vector<metadata::DurableShard>>> finish();
+  // Instead of finish().
+  Task<> abort();
+
+ private:
+  Task<> write_own(Buffer cells);
+  void give_up_others(Error error);
+  Result<void> check_any_left() const;
+
+  const ShardSender::Parts parts_;
+  chunk::Disks& disks_;
+  const BlockFormat format_;
+  const metadata::PlacedBlock placed_;
+  std::optional<size_t> own_place_;                             // among the placed shards
+  std::unique_ptr<chunk::ShardWriter> own_;                     // null: none, or given up
+  std::shared_ptr<BlockWriter> others_;                         // likewise
+  Error failure_{Code::kInvalid, "the repair names no shard"};  // the last one
+};
+
+}  // namespace dogfs::nodes
