@@ -1,8 +1,9 @@
 """The directory of a local cluster as a text file that is small enough for the tree (README.md).
 
 Its lines, in this order: a JSON object on the cluster; one for each thing that was stored in it;
-one for each folder and file of the directory; then the bytes of those files one after the other,
-each up to its last one that is not zero, compressed together by xz, in base64.
+one for each request to S3 with its answer; one for each folder and file of the directory; then the
+bytes of those files one after the other, each up to its last one that is not zero, compressed
+together by xz, in base64.
 """
 
 import base64
@@ -11,7 +12,7 @@ import lzma
 import pathlib
 import typing
 
-_LEFT_OUT = ("server.log",)
+_LEFT_OUT = ("server.log", "audit.log")
 _CHARACTERS = 100  # of a line of base64
 
 Row = dict[str, typing.Any]
@@ -20,6 +21,7 @@ Row = dict[str, typing.Any]
 class Text(typing.NamedTuple):
     about: Row  # "version" of the cluster, "directory": where it was
     stored: list[Row]
+    requests: list[Row]
     entries: list[Row]
     content: bytes
 
@@ -49,7 +51,7 @@ def load(text: pathlib.Path) -> Text:
     about, *rows = [json.loads(line) for line in lines if line.startswith("{")]
     packed = "".join(line for line in lines if not line.startswith("{"))
     return Text(about, [row for row in rows if "stat" in row],
-                [row for row in rows if "stat" not in row],
+                [row for row in rows if "get" in row], [row for row in rows if "mode" in row],
                 lzma.decompress(base64.b64decode(packed)))
 
 

@@ -14,12 +14,14 @@ import time
 import unittest
 
 import cluster_text
+import objects
 from cluster import GROWING, GROWING_LINES, GROWING_SINCE, Cluster, lines
 
 PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve()
 TEXTS = {path.stem: cluster_text.load(path)
          for path in sorted(pathlib.Path(__file__).resolve().parent.glob("*.txt"))}
 VERSIONS = {text.about["version"] for text in TEXTS.values()}
+RELEASED_VERSION = 9  # the newest cluster version of the latest release
 
 # These change by themselves when append blocks are sealed and converted.
 PASSING = {"appending", "blocks"}
@@ -43,6 +45,11 @@ class Formats(unittest.TestCase):
             now = cluster.stored(path)["stat"]
             self.assertEqual({name: now.get(name) for name in names},
                              {name: row["stat"][name] for name in names}, path)
+        self.assertEqual(bool(text.requests), text.about["version"] >= objects.OBJECTS_SINCE)
+        for request in text.requests:
+            now = objects.answer_to(cluster, request)
+            self.assertEqual({name: now.get(name) for name in request["answer"]},
+                             request["answer"], request["get"])
 
     def check_growing(self, cluster: Cluster) -> None:
         """What was confirmed is there, perhaps more of what was on its way, and it grows on."""
@@ -100,7 +107,7 @@ class Formats(unittest.TestCase):
         self.check_stored(cluster, text)
 
     def test_clusters_of_all_versions_are_here(self) -> None:
-        self.assertEqual(VERSIONS, set(range(1, max(VERSIONS) + 1)))
+        self.assertEqual(VERSIONS, set(range(1, RELEASED_VERSION + 1)))
 
 
 for stem, text in TEXTS.items():

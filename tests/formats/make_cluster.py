@@ -5,6 +5,7 @@
 
 import contextlib
 import itertools
+import os
 import pathlib
 import shutil
 import subprocess
@@ -14,10 +15,13 @@ import threading
 import time
 
 import cluster_text
+import objects
 from cluster import GROWING, GROWING_LINES, GROWING_SINCE, Cluster, lines
 
 # Names and sizes of the local files that are put: in the inode, in a pack, in blocks of their own.
-SIZES = {"empty": 0, "small": 3000, "medium": 100_000, "large": 1_300_000}
+SIZES = {"empty": 0, "small": 3000, "medium": 100_000, "large": 1_300_000, "dated": 20}
+DATED = 1_000_000_000  # when the file "dated" was modified
+REPAIR_SINCE = 7
 FILLER = 64 << 10  # bytes of the files that fill the log; the most that an inode takes
 
 # What is stored, each with the cluster version that it needs.
@@ -43,6 +47,7 @@ BEFORE_THE_SNAPSHOT = (
     (4, "admin policy /shared --content dedup"),
     (4, "put --no-pack @medium /shared/one"),
     (4, "put --no-pack @medium /shared/other"),
+    (6, "put @dated /dated"),
 )
 BEHIND_THE_SNAPSHOT = (
     (1, "put @small /replaced"),
@@ -57,6 +62,8 @@ BEHIND_THE_SNAPSHOT = (
     (2, "trash 3000000000"),  # 95 years, or the test would find nothing one day
     (2, "put @medium /kept"),
     (2, "rm /kept"),
+    (6, "put @small /deep/größe/removed"),
+    (6, "rm /deep/größe/removed"),
 )
 
 
@@ -83,6 +90,22 @@ def fill_log(cluster: Cluster, place: pathlib.Path) -> None:
     else:
         sys.exit(f"there is nothing in {snapshots}")
     cluster.dogfs("rm", "/filler")
+
+
+def rebuild_shards(cluster: Cluster) -> None:
+    """A chunk server loses its disks, so that its shards are those that a repair writes."""
+    cluster.dogfs("status", "--wait", "healthy")
+    cluster.control("kill", "chunk-1")
+    for disk in (cluster.directory / "chunk-1").glob("data*"):
+        shutil.rmtree(disk)
+    cluster.control("start", "chunk-1", "--replace-lost")
+    for _ in range(100):
+        if any((cluster.directory / "chunk-1").glob("data*/shards/*")):
+            break
+        time.sleep(0.3)
+    else:
+        sys.exit("no shard was rebuilt")
+    cluster.dogfs("status", "--wait", "healthy")
 
 
 def feed(appender: subprocess.Popen[bytes]) -> None:
@@ -127,11 +150,18 @@ def main() -> None:
     try:
         for name, size in (SIZES | {"filler": FILLER}).items():
             (place / name).write_bytes(content(name, size))
+        os.utime(place / "dated", (DATED, DATED))
         cluster.control("up", "--chunk", 3, "--policy", "rs-2-1", "--inline", FILLER, *shape)
         perform(cluster, place, BEFORE_THE_SNAPSHOT)
+        version, requests = cluster.version(), []
+        if version >= objects.OBJECTS_SINCE:
+            cluster.control("up", "--gateway")
+            requests = objects.store_objects(cluster, content("object", SIZES["medium"]))
         fill_log(cluster, place)
+        if version >= REPAIR_SINCE:
+            rebuild_shards(cluster)
         perform(cluster, place, BEHIND_THE_SNAPSHOT)
-        version, stored = cluster.version(), list(cluster.all_stored())
+        stored = [*cluster.all_stored(), *requests]
         if version >= GROWING_SINCE:
             kill_servers_under_appends(cluster)
         else:
