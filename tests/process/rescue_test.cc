@@ -57,7 +57,34 @@ TEST_CASE("files come back from the directories of chunk servers, without any me
   const Outcome lost =
       cluster.dogfs({"admin", "rescue", cluster.directory(), "--into", cluster.scratch() / "less"});
   CHECK_EQ(lost.exit_code, 7);
-  CHECK_NE(lost.out.find("1 shards are there, and 2 are needed"), std::string::npos);
+  CHECK_NE(lost.out.find("1 of the 2 needed shards is there"), std::string::npos);
+}
+
+TEST_CASE("pieces of a joined file are called pieces, and their names sort in their order") {
+  const Cluster cluster({"--meta", "1", "--chunk", "3", "--policy", "rs-2-1"});
+  const std::string bytes = noise(12 * kMiB, 3);
+  write_file(cluster.scratch() / "film", bytes);
+  REQUIRE_EQ(
+      cluster.dogfs({"put", cluster.scratch() / "film", "/film", "--continue", "--piece", "4MiB"})
+          .exit_code,
+      0);
+  cluster.kill_all();
+
+  const std::string into = cluster.scratch() / "rescued";
+  const Outcome rescued = cluster.dogfs({"admin", "rescue", cluster.directory(), "--into", into});
+  CAPTURE(rescued.out);
+  CHECK_EQ(rescued.exit_code, 0);
+  CHECK(rescued.out.contains("3 files or pieces in"));
+  for (const char* cause : {"put --continue", "multipart upload", "concat"}) {
+    CHECK(rescued.out.contains(cause));
+    CHECK(read_file(into + "/README.txt").contains(cause));
+  }
+  std::string joined;
+  for (const auto& [name, piece] : contents_of(into + "/files")) joined += piece;
+  CHECK((joined == bytes));
+  const Outcome lines =
+      cluster.dogfs({"admin", "rescue", cluster.directory(), "--into", into + "2", "--json"});
+  CHECK(lines.lines().back().at("note").get<std::string>().contains("piece"));
 }
 
 TEST_CASE("what holds no data directory is refused") {

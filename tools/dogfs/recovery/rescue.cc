@@ -6,6 +6,7 @@
 #include <optional>
 #include <set>
 
+#include "core/base/words.h"
 #include "core/chunk/store_identity.h"
 #include "core/ec/codec.h"
 #include "tools/dogfs/recovery/inspected_log.h"
@@ -76,7 +77,8 @@ class ShardedBlock {
     if (block.readers_.empty()) return std::nullopt;
     const uint32_t k = block.facts().shape.k;
     if (numbers.size() >= k) return block;
-    trouble = fmt::format("{} shards are there, and {} are needed", numbers.size(), k);
+    trouble = fmt::format("{} of the {} needed shards {} there", numbers.size(), k,
+                          agreeing(numbers.size(), "is", "are"));
     return std::nullopt;
   }
 

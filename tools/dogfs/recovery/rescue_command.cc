@@ -13,15 +13,27 @@
 #include <unistd.h>
 
 #include "core/base/error.h"
+#include "core/base/words.h"
 #include "tools/dogfs/cli/command.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/system_error.h"
+#include "tools/dogfs/cli/text_file.h"
 #include "tools/dogfs/recovery/rescue.h"
 
 namespace dogfs::tool {
 namespace {
 
 namespace fs = std::filesystem;
+
+// A shard names the file that its block was first written for. Joining files changes only the
+// metadata, so a piece cannot be told from a whole file.
+constexpr const char* kPiecesNote =
+    "A rescued file may be only one piece of a stored file. Files that were stored with\n"
+    "put --continue, by an S3 multipart upload or with concat come back as one file for\n"
+    "each piece, because only the metadata recorded how the pieces were joined. The names\n"
+    "sort in the order in which the pieces were created. That is the right order for\n"
+    "put --continue; parts of a multipart upload may have been sent in any order. Join\n"
+    "the pieces with cat, and check the result.";
 
 struct RescueRequest {
   std::vector<std::string> sources;
@@ -101,12 +113,12 @@ class RescuedFiles {
         ++incomplete;
       }
       output.object({{"path", path.string()}, {"bytes", end}, {"whole", whole}});
-      output.line(fmt::format("{}: {} bytes{}", path.string(), end, whole ? "" : ", with gaps"));
+      output.line(
+          fmt::format("{}: {}{}", path.string(), size_in_words(end), whole ? "" : ", with gaps"));
     }
     if (single_blocks_ > 0)
-      output.line(fmt::format(
-          "{}: {} more, whose file is not known: small files, appends and older contents",
-          (directory_ / "blocks").string(), single_blocks_));
+      output.line(fmt::format("{}: {} of no known file: small files, appends and older contents",
+                              (directory_ / "blocks").string(), counted(single_blocks_, "block")));
     return incomplete;
   }
   size_t count() const { return files_.size(); }
@@ -159,9 +171,9 @@ Result<void> rescue(Output& output, const RescueRequest& request) {
       TRY_VOID(files.end(*rescued));
       damaged += !rescued->missing.empty();
       if (!rescued->missing.empty())
-        tell_trouble(
-            output, id,
-            fmt::format("{} pieces are lost: {}", rescued->missing.size(), rescued->trouble));
+        tell_trouble(output, id,
+                     fmt::format("{} lost: {}", counted(rescued->missing.size(), "stripe"),
+                                 rescued->trouble));
       continue;
     }
     if (!rescued.error().is(Code::kCorrupt)) return fail(rescued.error());
@@ -169,16 +181,20 @@ Result<void> rescue(Output& output, const RescueRequest& request) {
     tell_trouble(output, id, "lost: " + rescued.error().message);
   }
   const size_t incomplete = files.finish(output);
+  const bool any = files.count() > 0;
+  if (any)
+    TRY_VOID(replace_file(fs::path(request.into) / "README.txt", std::string(kPiecesNote) + '\n'));
   TRY_VOID(files.sync());
+  if (any) output.line(kPiecesNote);
   output.object({{"files", files.count()},
                  {"files_incomplete", incomplete},
                  {"blocks", blocks.size()},
                  {"blocks_damaged", damaged},
-                 {"blocks_lost", lost}});
-  output.line(
-      fmt::format("{} files in {}, {} of them with gaps; of {} blocks {} are lost and {} "
-                  "damaged",
-                  files.count(), request.into, incomplete, blocks.size(), lost, damaged));
+                 {"blocks_lost", lost},
+                 {"note", any ? kPiecesNote : ""}});
+  output.line(fmt::format("{} in {}, {} with gaps; {}, {} lost and {} damaged",
+                          counted(files.count(), "file or piece", "files or pieces"), request.into,
+                          incomplete, counted(blocks.size(), "block"), lost, damaged));
   if (incomplete + lost + damaged > 0) output.set_exit_code(exit_code(Code::kCorrupt));
   return {};
 }
