@@ -13,6 +13,7 @@
 #include "core/namespace/cluster_version.h"
 #include "tools/dogfs/cli/allocator.h"
 #include "tools/dogfs/cli/command_line.h"
+#include "tools/dogfs/cli/help_text.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/variables.h"
 
@@ -73,6 +74,9 @@ int run_program(const Program& program, int argc, char** argv) {
   occupy_standard_streams();
   Output output;
   CLI::App app(program.what, program.name);
+  app.formatter_fn([](const CLI::App* command, const std::string&, CLI::AppFormatMode) {
+    return help_text(*command);
+  });
   app.require_subcommand(1);
   app.set_version_flag("--version", version_text, "Print the version and exit");
   program.add_commands(app, output);

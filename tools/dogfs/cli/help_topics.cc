@@ -1,0 +1,180 @@
+#include "tools/dogfs/cli/help_topics.h"
+
+#include <vector>
+
+namespace dogfs::tool {
+namespace {
+
+struct CommandExamples {
+  std::string_view command;
+  std::string_view examples;
+  std::string_view page = {};  // if it is not the page of the group
+};
+
+struct CommandGroup {
+  std::string_view heading;
+  std::string_view page;
+  std::vector<CommandExamples> commands;
+};
+
+// clang-format off
+const std::vector<CommandGroup> kCommandGroups{
+  {"", "README.md", {
+    {"dogfs", "dogfs cluster up --dir /tmp/dogs --gateway\n"
+              "dogfs put dog.jpg /dog.jpg\n"
+              "dogfs help put"}}},
+  {"Store and fetch files", "files.md", {
+    {"dogfs put", "dogfs put dog.jpg /photos/dog.jpg\n"
+                  "dogfs put -r holiday /photos/\n"
+                  "dogfs put --continue film.mkv /film.mkv"},
+    {"dogfs get", "dogfs get /photos/dog.jpg dog.jpg\n"
+                  "dogfs get -r /photos/holiday ."},
+    {"dogfs sync", "dogfs sync holiday dogfs:/photos/holiday\n"
+                   "dogfs sync --delete --dry-run dogfs:/photos photos"},
+    {"dogfs append", "dogfs append --lines today.log /logs/app.log"},
+    {"dogfs cat", "dogfs cat /logs/app.log"},
+    {"dogfs head", "dogfs head -n 5 /logs/app.log"},
+    {"dogfs tail", "dogfs tail -f /logs/app.log"},
+    {"dogfs import", "dogfs import s3 https://s3.example.org/photos", "s3.md"}}},
+  {"Look at files", "files.md", {
+    {"dogfs ls", "dogfs ls -lh /photos"},
+    {"dogfs tree", "dogfs tree -L 2 /photos"},
+    {"dogfs find", "dogfs find /photos --name '*.jpg' --size +10MiB"},
+    {"dogfs stat", "dogfs stat /photos/dog.jpg"},
+    {"dogfs sum", "dogfs sum /photos/dog.jpg dog.jpg"}}},
+  {"Change files", "files.md", {
+    {"dogfs mkdir", "dogfs mkdir -p /photos/2026"},
+    {"dogfs mv", "dogfs mv /dog.jpg /photos/"},
+    {"dogfs cp", "dogfs cp -r /photos /photos-before-edit"},
+    {"dogfs rm", "dogfs rm /photos/dog.jpg\n"
+                 "dogfs rm '/logs/*.log'"},
+    {"dogfs trash", "dogfs trash 30d\n"
+                    "dogfs trash list"},
+    {"dogfs chmod", "dogfs chmod 0640 /photos/dog.jpg"},
+    {"dogfs chown", "dogfs chown ada:staff /photos/dog.jpg"},
+    {"dogfs label", "dogfs label /photos/dog.jpg header:Content-Type=image/jpeg"},
+    {"dogfs truncate", "dogfs truncate /logs/app.log 10MiB"},
+    {"dogfs concat", "dogfs concat /film.mkv /film.part2 /film.part3"}}},
+  {"Watch space", "files.md", {
+    {"dogfs du", "dogfs du -sh /photos"},
+    {"dogfs df", "dogfs df -h"},
+    {"dogfs quota", "dogfs quota /photos --bytes 10GiB"}}},
+  {"Check a cluster", "runbook.md", {
+    {"dogfs status", "dogfs status\n"
+                     "dogfs status --wait healthy --timeout 10m"},
+    {"dogfs logs", "dogfs logs --follow --level warning", "monitoring.md"},
+    {"dogfs why", "dogfs why /photos/dog.jpg"},
+    {"dogfs fsck", "dogfs fsck --deep /photos"}}},
+  {"Run servers", "cluster.md", {
+    {"dogfs cluster", "dogfs cluster up --dir /tmp/dogs\n"
+                      "dogfs cluster status"},
+    {"dogfs meta", "dogfs meta --id 1 --listen hosta:7000 --data /srv/meta \\\n"
+                   "    --join hosta:7000,hostb:7000,hostc:7000"},
+    {"dogfs chunk", "dogfs chunk --name chunk-a --listen hosta:7001 --zone rack-1 \\\n"
+                    "    --join hosta:7000,hostb:7000,hostc:7000 \\\n"
+                    "    --data /srv/disk1/dogfs --data /srv/disk2/dogfs"},
+    {"dogfs gateway", "dogfs gateway --cluster hosta:7000,hostb:7000 --listen 10.0.0.5:9000",
+     "s3.md"},
+    {"dogfs admin", "dogfs admin disks\n"
+                    "dogfs admin drain chunk-2 --plan"}}},
+  {"Test and measure", "simulator.md", {
+    {"dogfs sim", "dogfs sim run --seeds 1..10"},
+    {"dogfs bench", "dogfs bench data --parts small", "benchmarks.md"}}},
+
+  {"", "files.md", {
+    {"dogfs trash list", "dogfs trash list"},
+    {"dogfs trash restore", "dogfs trash restore /photos/dog.jpg"},
+    {"dogfs import s3", "dogfs import s3 https://s3.example.org/photos --latest", "s3.md"},
+    {"dogfs chunk inspect", "dogfs chunk inspect /srv/disk1/dogfs", "disaster.md"}}},
+  {"", "cluster.md", {
+    {"dogfs cluster up", "dogfs cluster up --dir /tmp/dogs --gateway\n"
+                         "dogfs cluster up --dir /tmp/small --meta 1 --chunk 3 --policy rs-2-1"},
+    {"dogfs cluster status", "dogfs cluster status"},
+    {"dogfs cluster kill", "dogfs cluster kill chunk-2"},
+    {"dogfs cluster start", "dogfs cluster start chunk-2\n"
+                            "dogfs cluster start gateway"},
+    {"dogfs cluster down", "dogfs cluster down"},
+    {"dogfs cluster run", "dogfs cluster run scenarios/members-come-and-go.json", "simulator.md"}}},
+
+  {"Look at the cluster", "runbook.md", {
+    {"dogfs admin status", "dogfs admin status"},
+    {"dogfs admin group", "dogfs admin group"},
+    {"dogfs admin disks", "dogfs admin disks"},
+    {"dogfs admin ok-to-stop", "dogfs admin ok-to-stop chunk-2 chunk-5"}}},
+  {"Add and remove servers", "cluster.md", {
+    {"dogfs admin init", "dogfs admin init hosta:7000 --policy rs-4-2"},
+    {"dogfs admin add", "dogfs admin add hostd:7000"},
+    {"dogfs admin replace", "dogfs admin replace meta-3 hostd:7000"},
+    {"dogfs admin transfer", "dogfs admin transfer meta-2"},
+    {"dogfs admin drain", "dogfs admin drain chunk-2 --plan\n"
+                          "dogfs admin drain chunk-2:/srv/disk1/dogfs", "repair.md"},
+    {"dogfs admin remove", "dogfs admin remove meta-3\n"
+                           "dogfs admin remove chunk-2 --lost --dry-run"},
+    {"dogfs admin upgrade", "dogfs admin upgrade --dry-run", "upgrade.md"}}},
+  {"Choose how files are stored", "files.md", {
+    {"dogfs admin policy", "dogfs admin policy /archive --policy rs-6-3"},
+    {"dogfs admin placement", "dogfs admin placement --strategy weighted-spread", "repair.md"}}},
+  {"Manage the users of S3 and the console", "s3.md", {
+    {"dogfs admin user", "dogfs admin user add alice --policies own-buckets"},
+    {"dogfs admin user-group", "dogfs admin user-group add staff"},
+    {"dogfs admin user-policy", "dogfs admin user-policy list"}}},
+  {"Back up and recover", "disaster.md", {
+    {"dogfs admin export", "dogfs admin export names.jsonl"},
+    {"dogfs admin import", "dogfs admin import names.jsonl"},
+    {"dogfs admin recover", "dogfs admin recover /srv/meta --dry-run"},
+    {"dogfs admin rescue", "dogfs admin rescue /mnt/chunk-1 /mnt/chunk-2 --into /srv/rescued"}}},
+  {"", "s3.md", {
+    {"dogfs admin user list", "dogfs admin user list"},
+    {"dogfs admin user add", "dogfs admin user add alice --policies own-buckets"},
+    {"dogfs admin user remove", "dogfs admin user remove alice"},
+    {"dogfs admin user disable", "dogfs admin user disable alice"},
+    {"dogfs admin user enable", "dogfs admin user enable alice"},
+    {"dogfs admin user key", "dogfs admin user key add alice"},
+    {"dogfs admin user key add", "dogfs admin user key add alice"},
+    {"dogfs admin user key remove", "dogfs admin user key remove EXAMPLEKEY234567ABCD"},
+    {"dogfs admin user-group list", "dogfs admin user-group list"},
+    {"dogfs admin user-group add", "dogfs admin user-group add staff --policies own-buckets"},
+    {"dogfs admin user-group remove", "dogfs admin user-group remove staff"},
+    {"dogfs admin user-group join", "dogfs admin user-group join staff alice"},
+    {"dogfs admin user-group leave", "dogfs admin user-group leave staff alice"},
+    {"dogfs admin user-policy list", "dogfs admin user-policy list"},
+    {"dogfs admin user-policy show", "dogfs admin user-policy show own-buckets"},
+    {"dogfs admin user-policy add", "dogfs admin user-policy add read-photos policy.json"},
+    {"dogfs admin user-policy remove", "dogfs admin user-policy remove read-photos"},
+    {"dogfs admin user-policy attach", "dogfs admin user-policy attach read-photos --user alice"},
+    {"dogfs admin user-policy detach", "dogfs admin user-policy detach read-photos --user alice"}}},
+
+  {"", "simulator.md", {
+    {"dogfs sim run", "dogfs sim run --seeds 1..100\n"
+                      "dogfs sim run scenarios/power-loss-of-every-machine.json --seeds 1..2"},
+    {"dogfs sim replay", "dogfs sim replay --seed 3"},
+    {"dogfs sim mutants", "dogfs sim mutants --only M1,M5"},
+    {"dogfs sim zone-loss", "dogfs sim zone-loss --servers 30 --blocks 100000", "benchmarks.md"}}},
+  {"Files and objects", "benchmarks.md", {
+    {"dogfs bench data", "dogfs bench data --parts large --size 256MiB --rounds 1"},
+    {"dogfs bench trees", "dogfs bench trees --files 1000 --large 256MiB"},
+    {"dogfs bench gateway", "dogfs bench gateway --rounds 1"}}},
+  {"Metadata", "benchmarks.md", {
+    {"dogfs bench meta", "dogfs bench meta --operations create,stat --in-flight 1,64"},
+    {"dogfs bench namespace", "dogfs bench namespace --files 20000"},
+    {"dogfs bench growth", "dogfs bench growth --files 100000"}}},
+  {"Failures", "benchmarks.md", {
+    {"dogfs bench failover", "dogfs bench failover --rounds 3"},
+    {"dogfs bench repair", "dogfs bench repair --size 512MiB"}}},
+};
+// clang-format on
+
+}  // namespace
+
+HelpTopic help_topic(std::string_view command) {
+  size_t rank = 0;
+  for (const CommandGroup& group : kCommandGroups)
+    for (const CommandExamples& row : group.commands) {
+      ++rank;
+      if (row.command == command)
+        return {rank, group.heading, row.page.empty() ? group.page : row.page, row.examples};
+    }
+  return {.rank = rank + 1, .group = "Other", .page = "README.md", .examples = {}};
+}
+
+}  // namespace dogfs::tool
