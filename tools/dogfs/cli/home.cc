@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 
+#include "tools/dogfs/cli/settings_file.h"
 #include "tools/dogfs/cli/system_error.h"
 
 namespace dogfs::tool {
@@ -30,11 +31,11 @@ nlohmann::json to_json(const Home& home) {
           {"born", fmt::to_string(home.born)}};
 }
 
-Home home_from(const nlohmann::json& value) {
-  return {.path = value.at("path"),
-          .device = value.at("device"),
-          .inode = std::stoull(value.at("inode").get<std::string>()),
-          .born = std::stoll(value.at("born").get<std::string>())};
+Home home_from(const Settings& settings) {
+  return {.path = settings.text("path"),
+          .device = settings.number("device"),
+          .inode = settings.digits("inode", 10),
+          .born = static_cast<int64_t>(settings.digits("born", 10))};
 }
 
 }  // namespace dogfs::tool

@@ -12,6 +12,8 @@
 
 namespace dogfs::tool {
 
+class Settings;
+
 struct Home {
   std::string path;
   uint64_t device = 0;
@@ -28,7 +30,6 @@ struct Home {
 };
 
 nlohmann::json to_json(const Home& home);
-// Throws as nlohmann::json does.
-Home home_from(const nlohmann::json& value);
+Home home_from(const Settings& settings);
 
 }  // namespace dogfs::tool

@@ -15,6 +15,7 @@
 #include "tools/dogfs/cli/command_line.h"
 #include "tools/dogfs/cli/help_text.h"
 #include "tools/dogfs/cli/output.h"
+#include "tools/dogfs/cli/setting_checks.h"
 #include "tools/dogfs/cli/variables.h"
 
 namespace dogfs::tool {
@@ -72,6 +73,7 @@ std::string version_text() {
 int run_program(const Program& program, int argc, char** argv) {
   set_up_allocator();
   occupy_standard_streams();
+  trim_variables();
   Output output;
   CLI::App app(program.what, program.name);
   app.formatter_fn([](const CLI::App* command, const std::string&, CLI::AppFormatMode) {
@@ -81,6 +83,7 @@ int run_program(const Program& program, int argc, char** argv) {
   app.set_version_flag("--version", version_text, "Print the version and exit");
   program.add_commands(app, output);
   name_variables(app);
+  add_setting_checks(app);
   refuse_negative_numbers(app);
   take_words_whole(app);
   auto words = read_words(program, app, {argv + std::min(argc, 1), argv + argc});

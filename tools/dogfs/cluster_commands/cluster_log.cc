@@ -16,7 +16,7 @@ std::string last_complaint(const ServerProcess& process) {
       const size_t text = line.find(": ", level == std::string::npos ? level : level + mark.size());
       if (text != std::string::npos) last = line.substr(text + 2);
     }
-    if (line.starts_with("dogfs: ")) last = line.substr(7);
+    if (line.starts_with("dogfs: ") && !line.starts_with("dogfs: warning: ")) last = line.substr(7);
   }
   return last;
 }

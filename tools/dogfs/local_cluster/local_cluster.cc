@@ -16,6 +16,7 @@
 #include "core/placement/policy.h"
 #include "tools/dogfs/cli/companion.h"
 #include "tools/dogfs/cli/entry_text.h"
+#include "tools/dogfs/cli/settings_file.h"
 #include "tools/dogfs/cli/system_error.h"
 #include "tools/dogfs/cli/text_file.h"
 #include "tools/dogfs/local_cluster/directory_lock.h"
@@ -90,6 +91,17 @@ Result<std::vector<Address>> addresses_of(const LocalClusterShape& shape) {
   std::vector<Address> addresses;
   for (const uint16_t port : ports) addresses.push_back({"127.0.0.1", port});
   return addresses;
+}
+
+// The name decides the kind of the server, and is the name of its directory.
+Result<std::string> check_node_name(const std::string& name, const std::vector<LocalNode>& before) {
+  const size_t number = name.find('-') + 1;
+  if ((!name.starts_with("meta-") && !name.starts_with("chunk-")) || number == name.size() ||
+      name.find_first_not_of("0123456789", number) != std::string::npos)
+    return fail(Code::kInvalid, "{} is neither meta-N nor chunk-N", metadata::shown(name));
+  if (std::ranges::count(before, name, &LocalNode::name) > 0)
+    return fail(Code::kInvalid, "two servers are called {}", name);
+  return name;
 }
 
 // Makes it if it is missing.
@@ -195,46 +207,49 @@ Result<LocalCluster> LocalCluster::read(const fs::path& directory) {
   LocalCluster cluster;
   cluster.directory_ = normal(directory);
   const fs::path path = cluster.directory_ / "cluster.json";
-  std::ifstream file(path);
+  const auto damaged = [&](const Error& why) {
+    return fail(Code::kCorrupt,
+                "{} is damaged: {}; correct the file or put a good copy back, the servers' data "
+                "does not depend on it",
+                path.string(), why.message);
+  };
+  const auto file = SettingsFile::read(path);
+  if (!file && file.error().is(Code::kInvalid)) return damaged(file.error());
+  if (!file && holds_cluster(directory)) return fail(file.error());
   if (!file)
     return fail(Code::kNotFound, "{} holds no cluster; make one with: dogfs cluster up --dir {}",
                 directory.string(), directory.string());
-  try {
-    const json value = json::parse(file);
-    if (value.at("format") != kFormat)
-      return fail(Code::kUnsupported,
-                  "{} has format {}, which this program does not know; use a newer one",
-                  path.string(), value.at("format").dump());
-    cluster.cluster_ = ClusterId(std::stoull(value.at("cluster").get<std::string>(), nullptr, 16));
-    cluster.policy_ = value.at("policy");
-    cluster.block_bytes_ = value.at("block_bytes");
-    cluster.disks_ = value.value("disks", uint32_t{1});
-    cluster.zones_ = value.value("zones", 0u);
-    if (value.contains("inline_bytes"))
-      cluster.inline_bytes_ = value.at("inline_bytes").get<uint32_t>();
-    if (value.contains("rebuild_after_seconds"))
-      cluster.rebuild_after_seconds_ = value.at("rebuild_after_seconds").get<uint64_t>();
-    if (value.contains("home")) cluster.home_ = home_from(value.at("home"));
-    for (const auto& [from, to] : value.value("moved", std::map<std::string, std::string>())) {
-      TRY(before, Address::parse(from));
-      TRY(now, Address::parse(to));
-      cluster.moved_.emplace(before, now);
-    }
-    for (const auto& row : value.at("nodes")) {
-      TRY(address, Address::parse(row.at("address").get<std::string>()));
-      cluster.nodes_.push_back({.name = row.at("name"),
-                                .id = NodeId(row.at("id")),
-                                .first_store = StoreId(std::stoull(
-                                    row.at("first_store").get<std::string>(), nullptr, 16)),
-                                .address = address});
-    }
-  } catch (const std::exception& wrong) {
-    return fail(Code::kCorrupt,
-                "{} is damaged: {}; put a good copy of this file back, the servers' data does not "
-                "depend on it",
-                path.string(), wrong.what());
-  }
+  const Settings settings = (*file)->root();
+  if (const uint64_t format = settings.number("format", {.min = kFormat}); format != kFormat)
+    return fail(Code::kUnsupported,
+                "{} has format {}, which this program does not know; use a newer program",
+                path.string(), format);
+  cluster.read_keys(settings);
+  const auto warnings = (*file)->finish();
+  if (!warnings) return damaged(warnings.error());
+  for (const std::string& warning : *warnings)
+    cluster.warnings_.push_back(fmt::format("{}: {}", path.string(), warning));
   return cluster;
+}
+
+void LocalCluster::read_keys(const Settings& settings) {
+  constexpr NumberRange kAny32{0, std::numeric_limits<uint32_t>::max()};
+  cluster_ = ClusterId(settings.digits("cluster", 16));
+  policy_ = settings.text("policy");
+  settings.parsed("policy", placement::Policy::parse(policy_));
+  block_bytes_ = settings.number("block_bytes", {limits::kBlockBytesMin, limits::kBlockBytesMax});
+  disks_ = static_cast<uint32_t>(settings.optional_number("disks", {1, kDisksMax}).value_or(1));
+  zones_ = static_cast<uint32_t>(settings.optional_number("zones", kAny32).value_or(0));
+  if (const auto bytes = settings.optional_number("inline_bytes", {0, limits::kInlineBytesMax}))
+    inline_bytes_ = static_cast<uint32_t>(*bytes);
+  rebuild_after_seconds_ = settings.optional_number("rebuild_after_seconds");
+  if (settings.has("home")) home_ = home_from(settings.object("home"));
+  if (settings.has("moved")) moved_ = settings.address_map("moved");
+  for (const Settings& row : settings.objects("nodes"))
+    nodes_.push_back({.name = row.parsed("name", check_node_name(row.text("name"), nodes_)),
+                      .id = NodeId(static_cast<uint32_t>(row.number("id", kAny32))),
+                      .first_store = StoreId(row.digits("first_store", 16)),
+                      .address = row.address("address")});
 }
 
 // What is written here is another directory's, which may be in use.
@@ -302,7 +317,8 @@ Result<LocalNode> LocalCluster::find(std::string_view name) const {
     if (node.name == name) return node;
     names += (names.empty() ? "" : ", ") + node.name;
   }
-  return fail(Code::kNotFound, "there is no server '{}'; there are {}", name, names);
+  if (has_gateway(*this)) names += fmt::format(", {}", kGatewayName);
+  return fail(Code::kNotFound, "there is no server {}; there are {}", metadata::shown(name), names);
 }
 
 ServerProcess LocalCluster::process(const LocalNode& node) const {

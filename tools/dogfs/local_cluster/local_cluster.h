@@ -71,6 +71,8 @@ class LocalCluster {
   std::vector<Address> metadata_addresses() const;
   // Where its servers were while it was another's directory, and where they are.
   const std::map<Address, Address>& moved() const { return moved_; }
+  // About unknown keys in cluster.json.
+  const std::vector<std::string>& warnings() const { return warnings_; }
   // kNotFound, naming those there are.
   Result<LocalNode> find(std::string_view name) const;
   ServerProcess process(const LocalNode& node) const;
@@ -87,6 +89,7 @@ class LocalCluster {
 
  private:
   static Result<LocalCluster> read(const std::filesystem::path& directory);
+  void read_keys(const Settings& settings);
   Result<void> save() const;
   bool is_copy() const;
   std::filesystem::path started_last_at() const;
@@ -108,6 +111,7 @@ class LocalCluster {
   std::vector<LocalNode> nodes_;
   std::optional<Home> home_;  // where cluster.json was written; older ones do not say
   std::map<Address, Address> moved_;
+  std::vector<std::string> warnings_;
 };
 
 bool holds_cluster(const std::filesystem::path& directory);

@@ -7,6 +7,7 @@
 #include <tuple>
 
 #include "tools/dogfs/cli/companion.h"
+#include "tools/dogfs/cli/setting_text.h"
 #include "tools/dogfs/cli/system_error.h"
 #include "tools/dogfs/cli/text_file.h"
 #include "tools/dogfs/local_cluster/port.h"
@@ -23,13 +24,22 @@ constexpr Duration kServesWithin = 20s;
 constexpr Duration kStopsWithin = 10s;
 constexpr auto kLookAgain = std::chrono::milliseconds(20);
 
-fs::path home_of(const LocalCluster& cluster) { return cluster.directory() / "gateway"; }
+fs::path home_of(const LocalCluster& cluster) { return cluster.directory() / kGatewayName; }
+
+// kNotFound: the gateway has no address yet.
+Result<Address> kept_address(const fs::path& home) {
+  const fs::path path = home / "address";
+  std::ifstream file(path);
+  std::string text;
+  if (!std::getline(file, text)) return fail(Code::kNotFound, "{} is missing", path.string());
+  auto address = parse_address_setting(trimmed_setting(text));
+  if (!address) return fail(address.error().in(path.string()));
+  return address;
+}
 
 // Kept, so that clients find it again.
 Result<Address> address_in(const fs::path& home, PortAllocator& ports) {
-  std::ifstream file(home / "address");
-  std::string text;
-  if (std::getline(file, text)) return Address::parse(text);
+  if (auto kept = kept_address(home); kept || !kept.error().is(Code::kNotFound)) return kept;
   uint16_t port = kPort;
   if (!port_is_free(port)) {
     TRY(free, ports.take(1));
@@ -55,6 +65,18 @@ Result<void> wait_until_serving(const ServerProcess& process, const Address& add
 bool has_gateway(const LocalCluster& cluster) {
   std::error_code error;
   return fs::exists(home_of(cluster), error);
+}
+
+ServerProcess gateway_process(const LocalCluster& cluster) {
+  return ServerProcess(home_of(cluster));
+}
+
+std::optional<GatewayState> gateway_state(const LocalCluster& cluster) {
+  if (!has_gateway(cluster)) return std::nullopt;
+  GatewayState state{.pid = gateway_process(cluster).running(), .address = {}, .listens = false};
+  if (const auto address = kept_address(home_of(cluster))) state.address = *address;
+  state.listens = state.pid && state.address && port_answers(state.address->port);
+  return state;
 }
 
 Result<LocalGateway> start_gateway(const LocalCluster& cluster) {
@@ -91,7 +113,7 @@ Result<bool> stop_gateway(const LocalCluster& cluster) {
 }
 
 Result<void> forget_gateway(const fs::path& directory) {
-  const fs::path home = directory / "gateway";
+  const fs::path home = directory / kGatewayName;
   std::error_code error;
   if (!fs::exists(home, error)) return {};
   TRY_VOID(ServerProcess(home).forget());

@@ -5,6 +5,7 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "core/base/error.h"
 #include "tools/dogfs/local_cluster/local_cluster.h"
@@ -12,12 +13,24 @@
 
 namespace dogfs::tool {
 
+// In commands that take the name of a server.
+inline constexpr std::string_view kGatewayName = "gateway";
+
 struct LocalGateway {
   Address address;
   RootKey::Pair key;
 };
 
+struct GatewayState {
+  std::optional<int> pid;          // when it runs
+  std::optional<Address> address;  // none before its first start, also in a copied cluster
+  bool listens = false;
+};
+
 bool has_gateway(const LocalCluster& cluster);
+ServerProcess gateway_process(const LocalCluster& cluster);
+// None if the cluster has no gateway.
+std::optional<GatewayState> gateway_state(const LocalCluster& cluster);
 // Starts it if it does not run, and waits until it serves. The first time it gets an address and a
 // root key.
 Result<LocalGateway> start_gateway(const LocalCluster& cluster);

@@ -70,8 +70,9 @@ Task<> found(Env& env, Nursery& children, nodes::GroupAdmin& admin, Output& outp
     if (co_await admin.view()) co_return;
     co_await env.sleep(kLookEvery);
   }
-  result = fail(Code::kUnavailable, "it was founded, but does not lead yet; see the log of {}",
-                founding.address.to_string());
+  result =
+      fail(Code::kUnavailable, "the cluster was created, but has no leader yet; see the log of {}",
+           founding.address.to_string());
 }
 
 Task<Result<void>> init(Env& env, Output& output, Founding founding) {
@@ -90,13 +91,14 @@ void add_init_command(CLI::App& admin, Output& output) {
     std::string address, policy, cluster;
   };
   CLI::App& command = *admin.add_subcommand(
-      "init", "Found a new cluster on a metadata server that was started with --join");
+      "init", "Create a new cluster on a metadata server that was started with --join");
   const auto request = std::make_shared<InitRequest>();
   output.add_json_option(command);
   command.add_option("ADDRESS", request->address, "host:port of one of the metadata servers")
       ->required();
-  command.add_option("--policy", request->policy,
-                     "Policy of the cluster: rs-k-m or rep-N; else that of the server's command");
+  command.add_option(
+      "--policy", request->policy,
+      "Storage policy of the cluster: rs-k-m or rep-N; else that of the server's command");
   command.add_option("--cluster-id", request->cluster,
                      "Id of the new cluster, to import the names of a lost one of that id");
   command.callback([&output, request] {

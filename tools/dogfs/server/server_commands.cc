@@ -122,6 +122,7 @@ Result<int> serve(const ServerConfig& config, RunServer run) {
   if (!made) return fail(explain(std::move(made).error(), config));
   const auto runtime = *std::move(made);
   Log& log = runtime->env().log();
+  for (const auto& text : config.warnings) log.warning("{}", text);
   warn_of_network_file_systems(config, log);
   for (const auto& text : owned_by_others(directories_of(config))) log.warning("{}", text);
   Result<void> ended;
@@ -144,14 +145,28 @@ struct Kind {
   RunServer run;
 };
 
+// Options and variables that --config makes void.
+void warn_of_unused_options(const CLI::App& command, ServerConfig& config) {
+  for (const CLI::Option* option : command.get_options()) {
+    const std::string name = option->get_name();
+    if (option->count() == 0 || name == "--config" || name == "--log-level" ||
+        name == "--audit-log")
+      continue;
+    config.warnings.push_back(
+        fmt::format("{} ({}) is ignored, because --config is given; put the setting into that file",
+                    name, option->get_envname()));
+  }
+}
+
 CLI::App& add_server(CLI::App& app, Output& output, const Kind& kind) {
   CLI::App* command = app.add_subcommand(kind.name, kind.what);
   auto flags = std::make_shared<ServerFlags>();
   kind.add_flags(*command, *flags);
   command->callback([&output, flags, kind, command] {
     if (!command->get_subcommands().empty()) return;
-    const auto config = config_of(*flags, kind.metadata);
+    auto config = config_of(*flags, kind.metadata);
     if (!config) return output.error(config.error());
+    if (!flags->config.empty()) warn_of_unused_options(*command, *config);
     if (const auto code = serve(*config, kind.run))
       output.set_exit_code(*code);
     else

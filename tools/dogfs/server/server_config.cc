@@ -1,86 +1,76 @@
 #include "tools/dogfs/server/server_config.h"
 
-#include <cerrno>
-#include <fstream>
-
-#include <nlohmann/json.hpp>
-
+#include "core/base/limits.h"
 #include "tools/dogfs/cli/home.h"
 #include "tools/dogfs/cli/quantity.h"
-#include "tools/dogfs/cli/system_error.h"
+#include "tools/dogfs/cli/settings_file.h"
 #include "tools/dogfs/cli/text_file.h"
+#include "tools/dogfs/server/server_names.h"
 #include "tools/dogfs/server/service_notice.h"
 
 namespace dogfs::tool {
 namespace {
-using nlohmann::json;
 
-// Ids travel as hexadecimal text: JSON numbers are exact only up to 2^53.
-uint64_t hex(const json& value) { return std::stoull(value.get<std::string>(), nullptr, 16); }
+NodeId metadata_id(const Settings& settings) {
+  return NodeId(static_cast<uint32_t>(settings.number("id", {1, limits::kFirstAssignedNode - 1})));
+}
 
-Result<nodes::Bootstrap> read_bootstrap(const json& value) {
+nodes::Bootstrap read_bootstrap(const Settings& settings) {
   nodes::Bootstrap bootstrap;
-  bootstrap.store = StoreId(hex(value.at("store")));
-  for (const auto& row : value.at("voters"))
-    bootstrap.voters.push_back(
-        {NodeId(row.at("id").get<uint32_t>()), StoreId(hex(row.at("store")))});
+  bootstrap.store = StoreId(settings.digits("store", 16));
+  for (const Settings& row : settings.objects("voters"))
+    bootstrap.voters.push_back({metadata_id(row), StoreId(row.digits("store", 16))});
   return bootstrap;
 }
 
-Result<ServerConfig> read(const json& value) {
-  ServerConfig config;
-  config.id = NodeId(value.value("id", uint32_t{0}));
-  config.name = value.at("name");
-  config.cluster = ClusterId(hex(value.at("cluster")));
-  config.data_directory = value.at("data");
-  config.more_directories = value.value("more_data", std::vector<std::string>());
-  config.replace_lost = value.value("replace_lost", false);
-  if (value.contains("scrub_bytes_per_second"))
-    config.scrub_bytes_per_second = value.at("scrub_bytes_per_second").get<uint64_t>();
-  TRY(log_level, parse_log_level(value.value("log_level", "info")));
-  config.log_level = log_level;
-  config.usage_file = value.value("usage", "");
-  config.zone = value.value("zone", "");
-  TRY(listen, Address::parse(value.at("listen").get<std::string>()));
-  config.listen = listen;
-  for (const auto& row : value.at("metadata")) {
-    TRY(address, Address::parse(row.at("address").get<std::string>()));
-    config.metadata.push_back({NodeId(row.at("id").get<uint32_t>()), row.at("name"), address});
-  }
-  for (const auto& [from, to] : value.value("moved", std::map<std::string, std::string>())) {
-    TRY(before, Address::parse(from));
-    TRY(now, Address::parse(to));
-    config.moved.emplace(before, now);
-  }
-  if (value.contains("policy")) {
-    TRY(policy, placement::Policy::parse(value.at("policy").get<std::string>()));
-    config.founding.policy = policy;
-    config.founding.block_bytes = value.at("block_bytes");
-    config.founding.inline_bytes = value.value("inline_bytes", config.founding.inline_bytes);
-  }
-  if (value.contains("lease_drift_percent"))
-    config.lease_drift_percent = value.at("lease_drift_percent").get<uint64_t>();
-  for (const auto& [key, number] :
-       {std::pair("rebuild_after_seconds", &config.rebuild_after_seconds),
-        std::pair("suspect_after_seconds", &config.suspect_after_seconds),
-        std::pair("dead_after_seconds", &config.dead_after_seconds),
-        std::pair("repair_bytes_per_second", &config.repair_bytes_per_second)})
-    if (value.contains(key)) *number = value.at(key).get<uint64_t>();
-  if (value.contains("bootstrap")) {
-    TRY(bootstrap, read_bootstrap(value.at("bootstrap")));
-    config.bootstrap = bootstrap;
-    config.founded_file = value.value("founded", "");
-  }
-  return config;
+void read_common_keys(const Settings& settings, ServerConfig& config) {
+  config.name = settings.text("name");
+  config.cluster = ClusterId(settings.digits("cluster", 16));
+  config.data_directory = settings.text("data");
+  config.listen = settings.address("listen");
+  if (settings.has("log_level"))
+    config.log_level = settings.parsed("log_level", parse_log_level(settings.text("log_level")));
+  if (settings.has("usage")) config.usage_file = settings.text("usage");
+  for (const Settings& row : settings.objects("metadata"))
+    config.metadata.push_back({metadata_id(row), row.text("name"), row.address("address")});
+  if (settings.has("moved")) config.moved = settings.address_map("moved");
+}
+
+void read_metadata_keys(const Settings& settings, ServerConfig& config) {
+  config.id = metadata_id(settings);
+  nodes::Founding& founding = config.founding;
+  if (settings.has("policy"))
+    founding.policy = settings.parsed("policy", placement::Policy::parse(settings.text("policy")),
+                                      founding.policy);
+  if (const auto bytes =
+          settings.optional_number("block_bytes", {limits::kBlockBytesMin, limits::kBlockBytesMax}))
+    founding.block_bytes = *bytes;
+  if (const auto bytes = settings.optional_number("inline_bytes", {0, limits::kInlineBytesMax}))
+    founding.inline_bytes = static_cast<uint32_t>(*bytes);
+  config.lease_drift_percent = settings.optional_number("lease_drift_percent", {0, 1000});
+  config.rebuild_after_seconds = settings.optional_number("rebuild_after_seconds");
+  config.suspect_after_seconds = settings.optional_number("suspect_after_seconds");
+  config.dead_after_seconds = settings.optional_number("dead_after_seconds");
+  const std::string founded = settings.has("founded") ? settings.text("founded") : "";
+  if (!settings.has("bootstrap")) return;
+  config.bootstrap = read_bootstrap(settings.object("bootstrap"));
+  config.founded_file = founded;
+}
+
+void read_chunk_keys(const Settings& settings, ServerConfig& config) {
+  if (settings.has("more_data")) config.more_directories = settings.texts("more_data");
+  if (settings.has("zone")) config.zone = settings.text("zone");
+  config.replace_lost = settings.has("replace_lost") && settings.flag("replace_lost");
+  config.scrub_bytes_per_second = settings.optional_number("scrub_bytes_per_second");
+  config.repair_bytes_per_second = settings.optional_number("repair_bytes_per_second");
 }
 
 // In a copied cluster the paths and ports are those of the original, which may be running. A copy
 // of this file alone, without the data beside it, still means the same server.
-Result<void> check_home(const json& value, const std::filesystem::path& path) {
-  if (!value.contains("home")) return {};  // written by an older version
-  const Home home = home_from(value.at("home"));
+Result<void> check_home(const Home& home, const ServerConfig& config,
+                        const std::filesystem::path& path) {
   const auto directory = std::filesystem::absolute(path).parent_path();
-  const auto data = std::filesystem::path(value.at("data").get<std::string>()).filename();
+  const auto data = std::filesystem::path(config.data_directory).filename();
   std::error_code error;
   if (!std::filesystem::exists(directory / data, error)) return {};
   TRY(here, Home::of(directory));
@@ -89,6 +79,23 @@ Result<void> check_home(const json& value, const std::filesystem::path& path) {
               "it was copied from {}, and names that server's data and ports; start the servers of "
               "a copied cluster with: dogfs cluster up --dir {}",
               home.path, directory.parent_path().string());
+}
+
+Result<ServerConfig> read_config_file(SettingsFile& file, const std::filesystem::path& path,
+                                      bool metadata) {
+  const Settings settings = file.root();
+  ServerConfig config;
+  read_common_keys(settings, config);
+  (metadata ? read_metadata_keys : read_chunk_keys)(settings, config);
+  std::optional<Home> home;  // an older version wrote none
+  if (settings.has("home")) home = home_from(settings.object("home"));
+  TRY(warnings, file.finish());
+  config.warnings = std::move(warnings);
+  if (home) TRY_VOID(check_home(*home, config, path));
+  TRY_VOID(check_server_names(config, ConfigSource::kFile));
+  for (std::string& warning : config.warnings)
+    warning = fmt::format("{}: {}", path.string(), warning);
+  return config;
 }
 
 }  // namespace
@@ -141,18 +148,12 @@ nodes::ChunkNodeOptions ServerConfig::chunk_options(const std::vector<Disk*>& di
   return options;
 }
 
-Result<ServerConfig> read_server_config(const std::filesystem::path& path) {
-  std::ifstream file(path);
-  if (!file) return fail_errno(errno, fmt::format("cannot read {}", path.string()));
-  try {
-    const json value = json::parse(file);
-    const auto at_home = check_home(value, path);
-    auto config = at_home ? read(value) : fail(at_home.error());
-    if (!config) return fail(config.error().in(path.string()));
-    return config;
-  } catch (const std::exception& wrong) {
-    return fail(Code::kInvalid, "{}: {}", path.string(), wrong.what());
-  }
+Result<ServerConfig> read_server_config(const std::filesystem::path& path, bool metadata) {
+  const auto file = SettingsFile::read(path);
+  if (!file && !file.error().is(Code::kInvalid)) return fail(file.error());
+  auto config = file ? read_config_file(**file, path, metadata) : fail(file.error());
+  if (!config) return fail(config.error().in(path.string()));
+  return config;
 }
 
 }  // namespace dogfs::tool

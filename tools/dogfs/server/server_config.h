@@ -43,6 +43,7 @@ struct ServerConfig {
   std::optional<uint64_t> suspect_after_seconds;    // that it is silent
   std::optional<uint64_t> dead_after_seconds;       // likewise
   std::optional<uint64_t> repair_bytes_per_second;  // of a chunk server
+  std::vector<std::string> warnings;  // about the configuration itself, for the server's log
 
   nodes::MetadataNodeOptions metadata_options() const;
   // `disks`: of the data directories, in order.
@@ -52,7 +53,8 @@ struct ServerConfig {
 // "debug", "info", "warning" or "error"; kInvalid.
 Result<LogLevel> parse_log_level(std::string_view text);
 // kNotFound, kDenied, or kInvalid naming the file and what is wrong with it; kPrecondition when it
-// was copied from the directory of another server.
-Result<ServerConfig> read_server_config(const std::filesystem::path& path);
+// was copied from the directory of another server. A key that this kind of server does not read
+// gets a warning.
+Result<ServerConfig> read_server_config(const std::filesystem::path& path, bool metadata);
 
 }  // namespace dogfs::tool

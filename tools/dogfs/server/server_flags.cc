@@ -9,14 +9,15 @@
 
 #include "core/base/limits.h"
 #include "core/chunk/store_identity.h"
-#include "core/namespace/path.h"
 #include "nodes/data_directory.h"
 #include "nodes/metadata/directory_check.h"
 #include "nodes/metadata/entrance.h"
 #include "nodes/metadata/peer_file.h"
 #include "tools/dogfs/cli/quantity.h"
+#include "tools/dogfs/cli/setting_text.h"
 #include "tools/dogfs/cli/system_error.h"
 #include "tools/dogfs/server/server_config.h"
+#include "tools/dogfs/server/server_names.h"
 #include "tools/dogfs/server/service_notice.h"
 
 namespace dogfs::tool {
@@ -26,7 +27,7 @@ void add_common_flags(CLI::App& command, ServerFlags& flags) {
   command.add_option("--config", flags.config,
                      "server.json of this server, instead of all other flags but those of logs");
   command.add_option("--log-level", flags.log_level,
-                     "What the log is told: debug, info, warning or error (info)");
+                     "Lowest level that is logged: debug, info, warning or error (info)");
   command
       .add_option("--join", flags.join, "Metadata servers of the cluster, host:port[,host:port]")
       ->delimiter(',');
@@ -35,9 +36,10 @@ void add_common_flags(CLI::App& command, ServerFlags& flags) {
   command.add_option("--advertise", flags.advertise,
                      "host:port at which others reach it, else that of --listen");
   command
-      .add_option("--data", flags.data,
-                  "Data directory; made if it is missing. A chunk server may have several, one for "
-                  "each disk")
+      .add_option(
+          "--data", flags.data,
+          "Data directory; created if it is missing. For a chunk server with several disks, "
+          "give the option once for each")
       ->allow_extra_args(false);
 }
 
@@ -60,42 +62,6 @@ Result<void> check(const ServerFlags& flags, bool metadata) {
     return fail(Code::kInvalid, "--cluster-id goes with --bootstrap");
   if (!metadata && flags.name.empty()) return fail(Code::kInvalid, "give --name");
   return {};
-}
-
-// The shell takes quotes away; a file of variables, as docker reads it, keeps them.
-Result<void> check_unquoted(const char* option, const std::string& text) {
-  const bool quoted = text.size() > 1 && text.front() == text.back() &&
-                      (text.front() == '"' || text.front() == '\'');
-  if (!quoted) return {};
-  return fail(Code::kInvalid,
-              "{} {} begins and ends with quotes, which would be a part of it; "
-              "write it without them",
-              option, text);
-}
-
-// The cluster refuses such a name, too, but later.
-Result<void> check_printable(const std::string& name) {
-  constexpr size_t kNameBytesMax = 255;
-  const auto wrong = std::ranges::find_if(name, [](char c) { return c <= ' ' || c >= 0x7f; });
-  if (wrong == name.end() && name.size() <= kNameBytesMax) return {};
-  std::string why = fmt::format("has {} characters", name.size());
-  if (wrong != name.end())
-    why = *wrong == ' '
-              ? "has a space in it"
-              : fmt::format("has the character \\x{:02x} in it", static_cast<uint8_t>(*wrong));
-  return fail(Code::kInvalid,
-              "--name {} {}; a name has 1 to {} printable ASCII characters, and no spaces",
-              metadata::shown(name), why, kNameBytesMax);
-}
-
-// Of a new server: one that has its data under such a name goes on.
-Result<void> check_names(const ServerFlags& flags, const std::string& name) {
-  std::error_code error;
-  for (const auto& directory : flags.data)
-    if (std::filesystem::exists(std::filesystem::path(directory) / "identity", error)) return {};
-  TRY_VOID(check_unquoted("--name", name));
-  for (const auto& directory : flags.data) TRY_VOID(check_unquoted("--data", directory));
-  return check_printable(name);
 }
 
 // It is written down for all others, who would reach themselves.
@@ -141,13 +107,13 @@ Result<ServerConfig> config_of_flags(const ServerFlags& flags, bool metadata) {
   ServerConfig config;
   config.id = NodeId(flags.id);
   config.name = flags.name.empty() ? fmt::format("meta-{}", flags.id) : flags.name;
-  TRY_VOID(check_names(flags, config.name));
   config.data_directory = flags.data.front();
   config.more_directories.assign(flags.data.begin() + 1, flags.data.end());
   config.replace_lost = flags.replace_lost;
   config.bootstraps = flags.bootstrap;
   if (flags.scrub_kib) config.scrub_bytes_per_second = *flags.scrub_kib * limits::kKiB;
   config.zone = flags.zone;
+  TRY_VOID(check_server_names(config, ConfigSource::kFlags));
   config.lease_drift_percent = flags.lease_drift_percent;
   for (const auto& [text, time] : {std::pair(flags.rebuild_after, &config.rebuild_after_seconds),
                                    std::pair(flags.suspect_after, &config.suspect_after_seconds),
@@ -161,17 +127,20 @@ Result<ServerConfig> config_of_flags(const ServerFlags& flags, bool metadata) {
     TRY(founds, parse_cluster_id(flags.cluster_id));
     config.founds = founds;
   }
-  TRY(listen, Address::parse(flags.listen));
+  TRY(listen, parse_address_setting(flags.listen));
   config.listen = config.advertise = listen;
   if (!flags.advertise.empty()) {
-    TRY(advertise, Address::parse(flags.advertise));
+    TRY(advertise, parse_address_setting(flags.advertise));
     config.advertise = advertise;
   }
   TRY_VOID(check_reachable(config.advertise));
-  for (const auto& text : flags.join) {
-    TRY(address, Address::parse(text));
-    config.seeds.push_back(address);
-  }
+  for (const auto& list : flags.join)
+    for (const auto& text : list_items(list)) {
+      TRY(address, parse_address_setting(text));
+      config.seeds.push_back(address);
+    }
+  if (!flags.bootstrap && config.seeds.empty())
+    return fail(Code::kInvalid, "--join names no metadata server; write HOST:PORT[,HOST:PORT]");
   TRY(policy, placement::Policy::parse(flags.policy));
   config.founding.policy = policy;
   for (const auto& directory : flags.data) {
@@ -195,14 +164,14 @@ Result<ClusterId> parse_cluster_id(const std::string& text) {
 void add_metadata_flags(CLI::App& command, ServerFlags& flags) {
   add_common_flags(command, flags);
   command.add_flag("--bootstrap", flags.bootstrap,
-                   "Found a new cluster, unless the directory belongs to one, or one knows this "
-                   "server; better: --join, and once dogfs admin init");
+                   "Create a new cluster, unless this server already belongs to a cluster. Prefer "
+                   "--join, followed by dogfs admin init");
   command.add_option("--cluster-id", flags.cluster_id,
                      "Id of the new cluster, to import the names of a lost one of that id");
   command.add_option("--audit-log", flags.audit_log,
                      "File that gets a line for each change: who, what, from where, outcome");
   command.add_option("--id", flags.id, "Number of this metadata server, unique in the cluster");
-  command.add_option("--policy", flags.policy, "Policy of a new cluster: rs-k-m or rep-N");
+  command.add_option("--policy", flags.policy, "Storage policy of a new cluster: rs-k-m or rep-N");
   command
       .add_option("--lease-drift-percent", flags.lease_drift_percent,
                   "Leader lease: reads without asking a majority, while no clock of a metadata "
@@ -212,9 +181,8 @@ void add_metadata_flags(CLI::App& command, ServerFlags& flags) {
       ->check(CLI::Range(0, 1000));
   command.add_option(
       "--rebuild-after", flags.rebuild_after,
-      "So long a dead chunk server may come back before its shards are made anew, as "
-      "in 30s or 10m (10m). Those of blocks that the next loss would end do not "
-      "wait. The same for all metadata servers");
+      "How long a dead chunk server may stay away before its shards are rebuilt, as in 30s or 10m "
+      "(10m). Blocks without margin are repaired at once. The same for all metadata servers");
   command.add_option(
       "--suspect-after", flags.suspect_after,
       "A chunk server that is silent for so long gets no new shards, as in 5s (1.5 seconds)");
@@ -224,7 +192,7 @@ void add_metadata_flags(CLI::App& command, ServerFlags& flags) {
 
 void add_chunk_flags(CLI::App& command, ServerFlags& flags) {
   add_common_flags(command, flags);
-  command.add_option("--zone", flags.zone, "Failure domain; empty: one of its own");
+  command.add_option("--zone", flags.zone, "Failure domain, such as a rack");
   command
       .add_option("--scrub-kib", flags.scrub_kib,
                   "KiB of each disk that are read per second to find damage; 0: none. Without it "
@@ -235,12 +203,12 @@ void add_chunk_flags(CLI::App& command, ServerFlags& flags) {
                   "MiB that this server reads per second at most to repair and move shards (800)")
       ->check(CLI::Range(uint64_t{1}, uint64_t{1} << 20));
   command.add_flag("--replace-lost", flags.replace_lost,
-                   "Blank data directories take the place of those that are missing");
+                   "Empty data directories replace those that are missing");
 }
 
 Result<ServerConfig> config_of(const ServerFlags& flags, bool metadata) {
-  TRY(config,
-      flags.config.empty() ? config_of_flags(flags, metadata) : read_server_config(flags.config));
+  TRY(config, flags.config.empty() ? config_of_flags(flags, metadata)
+                                   : read_server_config(flags.config, metadata));
   TRY_VOID(check_repair_settings(config));
   config.audit_log = flags.audit_log;
   if (flags.log_level.empty()) return config;
@@ -260,8 +228,8 @@ Task<Result<void>> find_identity(Env& env, ServerConfig& config) {
     if (config.founds && config.founds != known->cluster)
       co_return fail(
           Code::kPrecondition,
-          "{} belongs to cluster {:016x}; leave --cluster-id away to start it there, or give a "
-          "blank directory",
+          "{} belongs to cluster {:016x}; leave --cluster-id out to start it there, or give an "
+          "empty directory",
           config.data_directory, known->cluster.value);
     co_return Result<void>();
   }

@@ -5,6 +5,9 @@
 
 #include <CLI/CLI.hpp>
 
+#include "tools/dogfs/cli/setting_text.h"
+#include "tools/dogfs/cli/warning.h"
+
 namespace dogfs::tool {
 namespace {
 
@@ -13,14 +16,9 @@ bool is_directory(const std::string& text) {
   return !text.empty() && std::filesystem::is_directory(text, error);
 }
 
-// A variable from a file with line ends of Windows has one at its end.
-std::string without_line_end(std::string text) {
-  while (!is_directory(text) && (text.ends_with('\r') || text.ends_with('\n'))) text.pop_back();
-  return text;
-}
-
 Result<ClusterTarget> local_target(const std::filesystem::path& directory) {
   TRY(cluster, LocalCluster::open(directory));
+  for (const std::string& warning : cluster.warnings()) warn(warning);
   ClusterTarget target;
   target.metadata = cluster.metadata_addresses();
   target.local = std::move(cluster);
@@ -66,7 +64,7 @@ void add_cluster_option(CLI::App& command, std::string& text) {
 }
 
 Result<ClusterTarget> find_cluster(const std::string& given) {
-  const std::string text = without_line_end(given);
+  const std::string text = is_directory(given) ? given : std::string(trimmed_setting(given));
   if (text.empty()) {
     TRY(directory, find_cluster_directory(text));
     return local_target(directory);
@@ -79,8 +77,8 @@ Result<ClusterTarget> find_cluster(const std::string& given) {
                 text, text);
   if (is_directory(text) || text.find(':') == std::string::npos) return local_target(text);
   ClusterTarget target;
-  for (const auto& part : CLI::detail::split(text, ',')) {
-    auto address = Address::parse(part);
+  for (const auto& part : list_items(text)) {
+    auto address = parse_address_setting(part);
     if (!address)
       return fail(Code::kInvalid,
                   "--cluster {}: '{}' is not host:port; give the addresses of metadata servers "
@@ -94,7 +92,7 @@ Result<ClusterTarget> find_cluster(const std::string& given) {
 Result<std::filesystem::path> find_cluster_directory(const std::string& text) {
   if (!text.empty()) return text;
   const char* value = std::getenv("DOGFS_CLUSTER");
-  const std::string variable = without_line_end(value == nullptr ? "" : value);
+  const std::string variable = value == nullptr ? "" : value;
   if (!variable.empty()) {
     // Never another cluster than the one that was meant.
     if (is_directory(variable)) return variable;
