@@ -140,7 +140,7 @@ TEST_CASE("up says whether it founded a cluster or started one") {
   const Outcome founded = run(scratch, up);
   const Outcome again = run(scratch, up);
   CHECK_EQ(run(scratch, {"cluster", "down", "--dir", directory}).exit_code, 0);
-  CHECK(founded.out.find("a new cluster was founded in " + directory) != std::string::npos);
+  CHECK(founded.out.find("a new cluster was created in " + directory) != std::string::npos);
   CHECK(again.out.find("the cluster in " + directory + " is up") != std::string::npos);
 }
 

@@ -9,6 +9,7 @@
 
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/quantity.h"
+#include "tools/dogfs/cli/warning.h"
 #include "tools/dogfs/cluster_commands/cluster_control.h"
 #include "tools/dogfs/cluster_commands/cluster_view.h"
 #include "tools/dogfs/local_cluster/local_gateway.h"
@@ -33,16 +34,26 @@ struct ClusterRequest {
   bool gateway = false;
 };
 
+void report_step(Output& output, std::string_view name, const std::string& done) {
+  output.object({{"name", name}, {"done", done}});
+  output.line(fmt::format("{:<10} {}", name, done));
+}
+
 Report report_to(Output& output) {
   return [&output](const LocalNode& node, const std::string& done) {
-    output.object({{"name", node.name}, {"done", done}});
-    output.line(fmt::format("{:<10} {}", node.name, done));
+    report_step(output, node.name, done);
   };
+}
+
+Result<LocalCluster> open_and_warn(const std::filesystem::path& directory) {
+  TRY(cluster, LocalCluster::open(directory));
+  for (const std::string& warning : cluster.warnings()) warn(warning);
+  return cluster;
 }
 
 Result<LocalCluster> open_cluster(const ClusterRequest& request) {
   TRY(directory, find_cluster_directory(request.directory));
-  return LocalCluster::open(directory);
+  return open_and_warn(directory);
 }
 
 // A cluster never changes its shape by `up`: to be told otherwise is a mistake.
@@ -59,13 +70,13 @@ Result<void> check_same(const ClusterRequest& request, const LocalCluster& clust
   return fail(
       Code::kPrecondition,
       "{} holds a cluster of {} metadata and {} chunk servers with policy {}, and `up` does "
-      "not change it; leave the options away, or give another directory",
+      "not change it; leave the options out, or give another directory",
       cluster.directory().string(), metadata, chunk, cluster.policy());
 }
 
 Result<LocalCluster> open_same(const ClusterRequest& request,
                                const std::filesystem::path& directory) {
-  TRY(cluster, LocalCluster::open(directory));
+  TRY(cluster, open_and_warn(directory));
   TRY_VOID(check_same(request, cluster));
   return cluster;
 }
@@ -89,9 +100,12 @@ Result<LocalCluster> create(const ClusterRequest& request, const std::filesystem
 // As clients of AWS take it from a shell.
 void show_gateway(Output& output, const LocalGateway& gateway) {
   const std::string url = "http://" + gateway.address.to_string();
-  output.object(
-      {{"gateway", url}, {"access_key", gateway.key.id}, {"secret_key", gateway.key.secret}});
-  output.line(fmt::format("S3 is served on {}:", url));
+  output.object({{"gateway", url},
+                 {"console", url + "/"},
+                 {"access_key", gateway.key.id},
+                 {"secret_key", gateway.key.secret}});
+  output.line(fmt::format("S3 is served on {}", url));
+  output.line(fmt::format("The web console is at {}/ (log in with the key below)", url));
   output.line(fmt::format("export AWS_ENDPOINT_URL={} AWS_DEFAULT_REGION=us-east-1", url));
   output.line(fmt::format("export AWS_ACCESS_KEY_ID={} AWS_SECRET_ACCESS_KEY={}", gateway.key.id,
                           gateway.key.secret));
@@ -105,7 +119,7 @@ Result<void> up(Output& output, const ClusterRequest& request) {
   remember_last_cluster(cluster.directory());
   const std::string place = cluster.directory().string();
   output.object({{"up", place}, {"founded", founded}});
-  const std::string done = founded ? "a new cluster was founded in " + place
+  const std::string done = founded ? "a new cluster was created in " + place
                                    : fmt::format("the cluster in {} is up", place);
   output.line(fmt::format("{}: export DOGFS_CLUSTER={}", done, place));
   if (!request.gateway && !has_gateway(cluster)) return {};
@@ -124,7 +138,8 @@ Task<Result<void>> show_status(Env& env, nodes::Client& client, Output& output,
 }
 
 Result<void> status(Output& output, const ClusterRequest& request) {
-  TRY(cluster, open_cluster(request));
+  TRY(directory, find_cluster_directory(request.directory));
+  TRY(cluster, LocalCluster::open(directory));  // run_command() prints its warnings
   run_command(output, cluster.directory().string(), [&](Env& env, nodes::Client& client) {
     return show_status(env, client, output, cluster);
   });
@@ -133,14 +148,28 @@ Result<void> status(Output& output, const ClusterRequest& request) {
 
 Result<void> kill(Output& output, const ClusterRequest& request) {
   TRY(cluster, open_cluster(request));
-  TRY(node, cluster.find(request.node));
-  TRY_VOID(kill_server(cluster, node));
-  report_to(output)(node, "killed");
+  if (request.node == kGatewayName) {
+    TRY_VOID(kill_gateway(cluster));
+  } else {
+    TRY(node, cluster.find(request.node));
+    TRY_VOID(kill_server(cluster, node));
+  }
+  report_step(output, request.node, "killed");
+  return {};
+}
+
+Result<void> start_and_show_gateway(Output& output, const LocalCluster& cluster) {
+  if (gateway_process(cluster).running())
+    return fail(Code::kExists, "{} is running already", kGatewayName);
+  TRY(gateway, start_gateway(cluster));
+  report_step(output, kGatewayName, fmt::format("started on {}", gateway.address.to_string()));
+  show_gateway(output, gateway);
   return {};
 }
 
 Result<void> start(Output& output, const ClusterRequest& request) {
   TRY(cluster, open_cluster(request));
+  if (request.node == kGatewayName) return start_and_show_gateway(output, cluster);
   TRY(node, cluster.find(request.node));
   TRY_VOID(start_server(cluster, node, request.replace_lost));
   report_to(output)(node, fmt::format("started on {}", node.address.to_string()));
@@ -150,6 +179,7 @@ Result<void> start(Output& output, const ClusterRequest& request) {
 Result<void> down(Output& output, const ClusterRequest& request) {
   TRY(cluster, open_cluster(request));
   const auto gateway = stop_gateway(cluster);
+  if (gateway.value_or(false)) report_step(output, kGatewayName, "stopped");
   TRY_VOID(bring_down(cluster, report_to(output)));
   TRY_VOID(gateway);
   output.object({{"down", cluster.directory().string()}});
@@ -166,8 +196,8 @@ struct Command {
 
 void add_replace_lost(const Command& command) {
   command.app->add_flag("--replace-lost", command.request->replace_lost,
-                        "Chunk servers whose data directory is blank take the place of those that "
-                        "the cluster knows; what was stored there is lost to it");
+                        "Empty data directories of chunk servers replace those that the cluster "
+                        "knows. The shards in the old directories count as lost");
 }
 
 Command add(CLI::App& cluster, Output& output, const std::string& name, const std::string& what,
@@ -190,7 +220,7 @@ void add_cluster_commands(CLI::App& app, Output& output) {
   cluster.require_subcommand(1);
 
   const Command start_all =
-      add(cluster, output, "up", "Start a cluster, or what of it is down", up);
+      add(cluster, output, "up", "Create and start a cluster, or start its stopped servers", up);
   start_all.app->add_option("--meta", start_all.request->metadata,
                             "Metadata servers of a new cluster: an odd number, else 3");
   start_all.app->add_option("--chunk", start_all.request->chunk,
@@ -206,20 +236,22 @@ void add_cluster_commands(CLI::App& app, Output& output) {
   start_all.app->add_option("--inline", start_all.request->inline_bytes,
                             "Bytes of files that live in their inode, in a new cluster (4096)");
   start_all.app->add_option("--policy", start_all.request->policy,
-                            "Policy of a new cluster: rs-k-m or rep-N, else rs-4-2");
+                            "Storage policy of a new cluster: rs-k-m or rep-N, else rs-4-2");
   start_all.app->add_option("--rebuild-after", start_all.request->rebuild_after,
-                            "In a new cluster: so long a dead chunk server may come back before "
-                            "its shards are made anew, as in 30s or 10m (10m)");
-  start_all.app->add_flag("--gateway", start_all.request->gateway,
-                          "Start a gateway, too, which serves the S3 API; from then on it starts "
-                          "and stops with the cluster");
+                            "In a new cluster: how long a dead chunk server may stay away before "
+                            "its shards are rebuilt, as in 30s or 10m (10m)");
+  start_all.app->add_flag(
+      "--gateway", start_all.request->gateway,
+      "Start a gateway, too, which serves S3 and the console; from then on it starts "
+      "and stops with the cluster");
   add_replace_lost(start_all);
 
   add(cluster, output, "status", "Show every server and what the cluster holds", status);
   const Command end = add(cluster, output, "kill", "Kill a server as kill -9 does", kill);
-  end.app->add_option("NODE", end.request->node, "meta-1, chunk-3")->required();
+  end.app->add_option("NODE", end.request->node, "As in meta-1, chunk-3 or gateway")->required();
   const Command begin = add(cluster, output, "start", "Start a server that is down", start);
-  begin.app->add_option("NODE", begin.request->node, "meta-1, chunk-3")->required();
+  begin.app->add_option("NODE", begin.request->node, "As in meta-1, chunk-3 or gateway")
+      ->required();
   add_replace_lost(begin);
   add(cluster, output, "down", "Stop every server; files stay", down);
 }

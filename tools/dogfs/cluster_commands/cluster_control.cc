@@ -12,6 +12,7 @@
 #include "tools/dogfs/cluster_commands/cluster_log.h"
 #include "tools/dogfs/cluster_commands/cluster_view.h"
 #include "tools/dogfs/local_cluster/directory_lock.h"
+#include "tools/dogfs/local_cluster/local_gateway.h"
 #include "tools/dogfs/local_cluster/port.h"
 #include "tools/dogfs/session/client_session.h"
 #include "tools/dogfs/session/cluster_target.h"
@@ -70,6 +71,14 @@ Result<std::string> stop(ServerProcess process, Duration left) {
   (void)process.signal(SIGKILL);
   TRY_VOID(process.wait_until_gone(kStopLimit));
   return "killed: it did not stop when asked";
+}
+
+Result<void> kill_process(ServerProcess process, std::string_view name) {
+  if (!process.running())
+    return fail(Code::kPrecondition, "{} does not run; dogfs cluster status lists the servers",
+                name);
+  TRY_VOID(process.signal(SIGKILL));
+  return process.wait_until_gone(kStopLimit);
 }
 
 // "chunk-1 runs, but has not joined the cluster: no leader answers".
@@ -215,12 +224,14 @@ Result<void> start_server(LocalCluster& cluster, const LocalNode& node, bool rep
 }
 
 Result<void> kill_server(const LocalCluster& cluster, const LocalNode& node) {
-  ServerProcess process = cluster.process(node);
-  if (!process.running())
-    return fail(Code::kPrecondition, "{} does not run; dogfs cluster status shows what does",
-                node.name);
-  TRY_VOID(process.signal(SIGKILL));
-  return process.wait_until_gone(kStopLimit);
+  return kill_process(cluster.process(node), node.name);
+}
+
+Result<void> kill_gateway(const LocalCluster& cluster) {
+  if (!has_gateway(cluster))
+    return fail(Code::kNotFound, "this cluster has no gateway; add it with: dogfs cluster start {}",
+                kGatewayName);
+  return kill_process(gateway_process(cluster), kGatewayName);
 }
 
 Result<void> bring_down(const LocalCluster& cluster, const Report& report) {

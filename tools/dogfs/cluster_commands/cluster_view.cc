@@ -4,9 +4,12 @@
 
 #include <nlohmann/json.hpp>
 
+#include "core/base/words.h"
 #include "core/env/deadline.h"
 #include "tools/dogfs/cli/output.h"
+#include "tools/dogfs/cli/table.h"
 #include "tools/dogfs/cluster_commands/cluster_log.h"
+#include "tools/dogfs/local_cluster/local_gateway.h"
 
 namespace dogfs::tool {
 namespace {
@@ -40,69 +43,104 @@ std::optional<double> pack_garbage(const metadata::Counters& count) {
   return 1 - static_cast<double>(live) / static_cast<double>(count.pack_bytes);
 }
 
-void show_space(Output& output, const nodes::ClusterStatus& status) {
+void add_contents(Table& summary, const nodes::ClusterStatus& status) {
+  const auto& count = status.counters;
+  summary.add({"files", fmt::format("{} in {}", count.files,
+                                    counted(count.directories, "directory", "directories"))});
+  summary.add(
+      {"blocks", fmt::format("{}, {} below full width; up to {} to be deleted", count.blocks,
+                             count.blocks_below_full_width, size_in_words(count.garbage_bytes))});
   const auto more = amplification(status);
-  const auto garbage = pack_garbage(status.counters);
+  const auto garbage = pack_garbage(count);
   if (!more) return;
-  output.line(
-      fmt::format("space    {} bytes of files, {} in blocks, space amplification {:.2f}{}",
-                  status.file_bytes, status.counters.block_bytes, *more,
-                  garbage ? fmt::format("; {:.0f}% of packs is garbage", 100 * *garbage) : ""));
+  summary.add(
+      {"space",
+       fmt::format("{} of files, {} in blocks, space amplification {:.2f}{}",
+                   size_in_words(status.file_bytes), size_in_words(count.block_bytes), *more,
+                   garbage ? fmt::format("; {:.0f}% of packs is garbage", 100 * *garbage) : "")});
 }
 
 // Space that comes back by itself.
-void show_freeing(Output& output, const NodeView* leader) {
-  if (leader == nullptr) return;
-  const auto& status = *leader->metadata;
+void add_freeing(Table& summary, const nodes::MetadataServerStatus& status) {
   if (status.waiting_bytes > 0)
-    output.line(fmt::format(
-        "removed  {} bytes on disks will be freed: the first in {} s, the last "
-        "in {} s, sooner when space is short",
-        status.waiting_bytes, status.next_ordered_seconds, status.last_ordered_seconds));
-  if (status.ordered_bytes > 0)
-    output.line(fmt::format("         {} bytes are being freed now", status.ordered_bytes));
+    summary.add(
+        {"removed",
+         fmt::format("{} on disks will be freed, from {} to {} from now; sooner if space is short",
+                     size_in_words(status.waiting_bytes),
+                     seconds_in_words(status.next_ordered_seconds),
+                     seconds_in_words(status.last_ordered_seconds))});
+  if (status.ordered_bytes > 0) summary.add({"freeing", size_in_words(status.ordered_bytes)});
+  if (status.compacted_blocks > 0)
+    summary.add({"packs", fmt::format("{} compacted and {} moved since the servers started",
+                                      counted(status.compacted_blocks, "block"),
+                                      size_in_words(status.compacted_bytes))});
 }
 
-void show_advice(Output& output, const ClusterView& view) {
+void show_summary(Output& output, const LocalCluster& cluster, const ClusterView& view) {
+  Table summary({Table::Column{}, Table::Column{}});
+  const std::string version =
+      view.status ? fmt::format(", version {}", view.status->settings.cluster_version) : "";
+  summary.add(
+      {"cluster", fmt::format("{:016x}, policy {}, blocks of {}{}, in {}", cluster.cluster().value,
+                              cluster.policy(), size_in_words(cluster.block_bytes()), version,
+                              cluster.directory().string())});
+  const NodeView* leader = view.leader();
+  summary.add({"leader", leader == nullptr ? "none"
+                                           : fmt::format("{}, term {}", leader->node.name,
+                                                         leader->metadata->term)});
+  if (view.status) add_contents(summary, *view.status);
+  if (leader != nullptr) add_freeing(summary, *leader->metadata);
+  summary.print(output);
+}
+
+std::string state_of(const GatewayState& gateway) {
+  if (!gateway.pid) return "down";
+  return gateway.listens ? "live" : "silent";
+}
+
+// Empty when the gateway is live.
+std::string advice_for(const GatewayState& gateway, const LocalCluster& cluster) {
+  if (gateway.listens) return "";
+  const std::string complaint = last_complaint(gateway_process(cluster));
+  const std::string why = complaint.empty() ? "" : fmt::format("; its log: {}", complaint);
+  if (gateway.pid) return "it runs, but does not listen" + why;
+  return fmt::format("dogfs cluster start {}{}", kGatewayName, why);
+}
+
+void show_servers(Output& output, const LocalCluster& cluster, const ClusterView& view) {
+  constexpr auto kRight = Table::Align::kRight;
+  const auto pid_text = [](std::optional<int> pid) { return pid ? fmt::to_string(*pid) : "-"; };
+  Table servers(
+      {{"NAME"}, {"PID", kRight}, {"ROLE"}, {"STATE"}, {"ADDRESS"}, {"DISK FREE", kRight}});
+  for (const auto& node : view.nodes)
+    servers.add(
+        {node.node.name, pid_text(node.pid), node.role(), node.state(),
+         node.node.address.to_string(),
+         node.known && !node.node.metadata() ? size_in_words(node.known->free_bytes()) : "-"});
+  const auto gateway = gateway_state(cluster);
+  if (gateway)
+    servers.add({std::string(kGatewayName), pid_text(gateway->pid), "gateway", state_of(*gateway),
+                 gateway->address ? gateway->address->to_string() : "-", "-"});
+  servers.print(output);
+  show_failed_disks(output, view);
   for (const auto& node : view.nodes)
     if (const std::string advice = node.advice(); !advice.empty())
       output.line(fmt::format("{} is {}: {}", node.node.name, node.state(), advice));
+  if (gateway && !gateway->listens)
+    output.line(fmt::format("{} is {}: {}", kGatewayName, state_of(*gateway),
+                            advice_for(*gateway, cluster)));
 }
 
-void show_table(Output& output, const LocalCluster& cluster, const ClusterView& view) {
-  const auto mib = [](uint64_t bytes) { return bytes / limits::kMiB; };
-  const std::string version =
-      view.status ? fmt::format(", version {}", view.status->settings.cluster_version) : "";
-  output.line(fmt::format("cluster  {:016x}, policy {}, blocks of {} MiB{}, in {}",
-                          cluster.cluster().value, cluster.policy(), mib(cluster.block_bytes()),
-                          version, cluster.directory().string()));
-  if (const NodeView* leader = view.leader())
-    output.line(fmt::format("leader   {}, term {}", leader->node.name, leader->metadata->term));
-  else
-    output.line("leader   none");
-  if (view.status) {
-    const auto& count = view.status->counters;
-    output.line(fmt::format("files    {} in {} directories", count.files, count.directories));
-    output.line(fmt::format("blocks   {}, {} below full width; up to {} bytes await deletion",
-                            count.blocks, count.blocks_below_full_width, count.garbage_bytes));
-    show_space(output, *view.status);
-  }
-  show_freeing(output, view.leader());
-  if (const NodeView* leader = view.leader();
-      leader != nullptr && leader->metadata->compacted_blocks > 0)
-    output.line(fmt::format("packs    {} blocks compacted, {} bytes moved, by servers as they run",
-                            leader->metadata->compacted_blocks, leader->metadata->compacted_bytes));
-  output.line(fmt::format("\n{:<10} {:>8}  {:<13} {:<9} {:<21} {:>9}", "NAME", "PID", "ROLE",
-                          "STATE", "ADDRESS", "DISK FREE"));
-  for (const auto& node : view.nodes)
-    output.line(fmt::format("{:<10} {:>8}  {:<13} {:<9} {:<21} {:>9}", node.node.name,
-                            node.pid ? fmt::to_string(*node.pid) : "-", node.role(), node.state(),
-                            node.node.address.to_string(),
-                            node.known && !node.node.metadata()
-                                ? fmt::format("{} GiB", node.known->free_bytes() / limits::kGiB)
-                                : "-"));
-  show_failed_disks(output, view);
-  show_advice(output, view);
+// Not of type "node": scripts take those lines for the metadata and chunk servers.
+json gateway_line(const GatewayState& gateway, const LocalCluster& cluster) {
+  return {{"type", "gateway"},
+          {"name", kGatewayName},
+          {"running", gateway.pid.has_value()},
+          {"pid", gateway.pid ? json(*gateway.pid) : json()},
+          {"role", "gateway"},
+          {"state", state_of(gateway)},
+          {"advice", advice_for(gateway, cluster)},
+          {"address", gateway.address ? json(gateway.address->to_string()) : json()}};
 }
 
 json cluster_line(const LocalCluster& cluster, const ClusterView& view) {
@@ -262,9 +300,15 @@ Task<ClusterView> observe(Env& env, nodes::Client& client, LocalCluster cluster)
 }
 
 void show(Output& output, const LocalCluster& cluster, const ClusterView& view) {
-  if (!output.json()) return show_table(output, cluster, view);
+  if (!output.json()) {
+    show_summary(output, cluster, view);
+    output.line("");
+    show_servers(output, cluster, view);
+    return;
+  }
   output.object(cluster_line(cluster, view));
   for (const auto& node : view.nodes) output.object(node_line(node));
+  if (const auto gateway = gateway_state(cluster)) output.object(gateway_line(*gateway, cluster));
 }
 
 }  // namespace dogfs::tool

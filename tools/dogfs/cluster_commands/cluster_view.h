@@ -51,7 +51,7 @@ struct ClusterView {
 Task<ClusterView> observe(Env& env, nodes::Client& client, LocalCluster cluster);
 
 // A table for a person; with --json a line of type "cluster" and one of type "node" for each
-// server.
+// server, and one of type "gateway" if the cluster has a gateway.
 void show(Output& output, const LocalCluster& cluster, const ClusterView& view);
 
 }  // namespace dogfs::tool
