@@ -1,5 +1,5 @@
 """The Debian package on a fresh Debian 12: installed, it runs a cluster by the command lines of its
-units; upgraded, it loses nothing; removed, it leaves nothing but what people stored.
+units; upgraded, it loses nothing; purged, it leaves nothing but stored data and its user.
 
     python3 tests/process/package_test.py BUILD_DIRECTORY
 
@@ -7,6 +7,7 @@ The Debian is a folder that debootstrap fills from the mirror of this machine's 
 as a machine without a network. Skipped, saying so, without root's rights or debootstrap.
 """
 
+import gzip
 import json
 import os
 import pathlib
@@ -22,6 +23,9 @@ import unittest
 BUILD = pathlib.Path(sys.argv.pop(1)).resolve()
 RELEASE = "bookworm"
 META = "127.0.0.1:7000"
+MANUAL = pathlib.Path(__file__).resolve().parents[2] / "tools/manual"
+UNITS = ["dogfs-meta.service", "dogfs-chunk.service", "dogfs-gateway.service"]
+ACCOUNT_FILES = ["/etc/group", "/etc/gshadow", "/etc/passwd", "/etc/shadow"]
 
 
 def run(*command, **options):
@@ -212,7 +216,50 @@ class Package(unittest.TestCase):
         self.doCleanups()
         shutil.rmtree(self.machine.file("/var/lib/dogfs"))
         self.machine.run("dpkg", "--purge", "dogfs")
-        self.assertEqual(self.traces(), "")
+        # The user stays, since it may own data on other disks.
+        self.assertEqual(sorted(self.traces().split()), ACCOUNT_FILES)
+
+    def write_script(self, path, text):
+        script = self.machine.file(path)
+        script.write_text(f"#!/bin/sh\n{text}\n")
+        script.chmod(0o755)
+        self.addCleanup(script.unlink, missing_ok=True)
+
+    def service_calls(self):
+        """What systemctl was asked to do to units since the last call."""
+        calls = self.machine.file("/tmp/systemctl-calls")
+        lines = calls.read_text().splitlines()
+        calls.write_text("")
+        return [line for line in lines if "daemon-reload" not in line]
+
+    def test_scripts_treat_services_as_debian_does(self):
+        """A script that records its arguments stands in for systemctl."""
+        self.write_script("/usr/bin/systemctl", 'echo "$@" >>/tmp/systemctl-calls')
+        booted = self.machine.file("/run/systemd/system")
+        booted.mkdir(parents=True)
+        self.addCleanup(booted.rmdir)
+        link = self.machine.file("/etc/systemd/system/multi-user.target.wants/dogfs-chunk.service")
+        self.install(self.package)
+        self.assertEqual(self.service_calls(), [])
+        self.assertFalse(link.is_symlink())
+        link.parent.mkdir(parents=True, exist_ok=True)
+        link.symlink_to("/lib/systemd/system/dogfs-chunk.service")  # as systemctl enable does
+
+        self.install(self.package)
+        self.assertEqual(self.service_calls(), [f"try-restart {unit}" for unit in UNITS])
+        self.machine.run("dpkg", "--remove", "dogfs")
+        self.assertEqual(self.service_calls(), [f"stop {unit}" for unit in reversed(UNITS)])
+        self.assertTrue(link.is_symlink())
+
+        self.write_script("/usr/sbin/policy-rc.d", "exit 101")
+        self.install(self.package)
+        self.install(self.package)
+        self.assertTrue(link.is_symlink())
+        self.machine.run("install", "--directory", "--owner=dogfs", "/srv/disk1")
+        self.machine.run("dpkg", "--purge", "dogfs")
+        self.assertEqual(self.service_calls(), [])
+        self.assertFalse(link.is_symlink())
+        self.assertEqual(self.machine.run("stat", "--format=%U", "/srv/disk1"), "dogfs\n")
 
     def test_has_what_people_look_for(self):
         self.install(self.package)
@@ -222,6 +269,14 @@ class Package(unittest.TestCase):
         manual = self.machine.run("zcat", "/usr/share/man/man1/dogfs.1.gz")
         self.assertIn('.SS "dogfs cluster up"', manual)
         self.assertTrue(self.machine.file("/usr/share/doc/dogfs/monitoring/alerts.yml").is_file())
+        docs = self.machine.file("/usr/share/doc/dogfs")
+        self.assertEqual({page.name for page in (docs / "manual").iterdir()},
+                         {page.name for page in [*MANUAL.glob("*.md"), *MANUAL.glob("*.svg")]})
+        named = re.search(r"Manual: (\S+)", self.machine.run("dogfs", "--help"))
+        self.assertTrue(self.machine.file(named.group(1)).is_file())
+        version = run("dpkg-deb", "--field", self.package, "Version").strip()
+        self.assertIn(f"dogfs ({version}) ",
+                      gzip.decompress((docs / "changelog.gz").read_bytes()).decode())
         offered = self.machine.run(
             "bash", "-c", ". /usr/share/bash-completion/completions/dogfs; COMP_CWORD=2; "
             "COMP_WORDS=(dogfs cluster st); _dogfs; echo ${COMPREPLY[@]}")

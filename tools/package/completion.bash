@@ -15,7 +15,7 @@ _dogfs() {
     mapfile -t COMPREPLY < <(compgen -W "$(grep -oE '^  (-[a-z],)?--[a-z-]+' <<<"$help" |
       grep -oE -- '--[a-z-]+')" -- "$word")
   elif [[ $help == *Subcommands:* ]]; then
-    mapfile -t COMPREPLY < <(compgen -W "$(sed -n '/^Subcommands:/,$s/^  \([a-z-]*\)  .*/\1/p' \
+    mapfile -t COMPREPLY < <(compgen -W "$(sed -n '/^Subcommands:/,$s/^  \([a-z][a-z-]*\)  .*/\1/p' \
       <<<"$help")" -- "$word")
   fi
 }

@@ -14,7 +14,7 @@ if [[ $PREFIX == -* ]]; then
   options=(${(f)"$(grep -oE '^  (-[a-z],)?--[a-z-]+' <<<$help | grep -oE -- '--[a-z-]+')"})
   compadd -a options
 elif [[ $help == *Subcommands:* ]]; then
-  found=(${(f)"$(sed -n '/^Subcommands:/,$s/^  \([a-z-]*\)  *\(.*\)/\1:\2/p' <<<$help)"})
+  found=(${(f)"$(sed -n '/^Subcommands:/,$s/^  \([a-z][a-z-]*\)   *\(.*\)/\1:\2/p' <<<$help)"})
   _describe command found
 else
   _files

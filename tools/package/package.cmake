@@ -1,7 +1,7 @@
 # The Debian packages, built by: cmake --workflow --preset package
 #
 #   dogfs          what a machine of a cluster needs: the programs (the component `programs`), and units,
-#                  configuration, manual page and completion (`debian`, left out by cmake --install)
+#                  configuration, manuals and completion (`debian`, left out by cmake --install)
 #   libdogfs-dev   the client library (`library`), where the project has install rules for it
 #
 # Included when all install rules are known.
@@ -17,7 +17,11 @@ set(manual ${PROJECT_BINARY_DIR}/dogfs.1.gz)
 add_custom_command(OUTPUT ${manual}
   COMMAND ${package}/manual $<TARGET_FILE:dogfs> ${PROJECT_VERSION} ${manual}
   DEPENDS ${package}/manual dogfs dogfs-sim dogfs-bench)
-add_custom_target(dogfs_manual ALL DEPENDS ${manual})
+set(changelog ${PROJECT_BINARY_DIR}/changelog.gz)
+add_custom_command(OUTPUT ${changelog}
+  COMMAND gzip -9nc ${package}/changelog > ${changelog}
+  DEPENDS ${package}/changelog)
+add_custom_target(dogfs_manual ALL DEPENDS ${manual} ${changelog})
 
 function(dogfs_debian_files destination)
   install(FILES ${ARGN} DESTINATION ${destination} COMPONENT debian EXCLUDE_FROM_ALL)
@@ -29,6 +33,11 @@ dogfs_debian_files(share/bash-completion/completions ${package}/completion.bash 
 dogfs_debian_files(share/zsh/vendor-completions ${package}/completion.zsh RENAME _dogfs)
 dogfs_debian_files(share/man/man1 ${manual})
 dogfs_debian_files(share/doc/dogfs ${PROJECT_SOURCE_DIR}/LICENSE RENAME copyright)
+dogfs_debian_files(share/doc/dogfs ${changelog})
+# The folders keep their names from tools/, so that links between them work. --help names this place.
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/tools/manual DESTINATION share/doc/dogfs
+        COMPONENT debian EXCLUDE_FROM_ALL FILES_MATCHING PATTERN *.md PATTERN *.svg)
+dogfs_debian_files(share/doc/dogfs/package ${package}/README.md)
 foreach(file README.md prometheus.yml alerts.yml dashboard.json)
   dogfs_debian_files(share/doc/dogfs/monitoring ${PROJECT_SOURCE_DIR}/tools/monitoring/${file})
 endforeach()
@@ -48,7 +57,7 @@ set(CPACK_DEBIAN_DOGFS_PACKAGE_NAME dogfs)
 set(CPACK_DEBIAN_DOGFS_PACKAGE_SECTION admin)
 set(CPACK_DEBIAN_DOGFS_DESCRIPTION "distributed file and object store")
 set(CPACK_DEBIAN_DOGFS_PACKAGE_SHLIBDEPS ON)
-set(CPACK_DEBIAN_DOGFS_PACKAGE_DEPENDS passwd)
+set(CPACK_DEBIAN_DOGFS_PACKAGE_DEPENDS "init-system-helpers, passwd")
 set(CPACK_DEBIAN_DOGFS_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 set(CPACK_DEBIAN_DOGFS_PACKAGE_CONTROL_EXTRA
     ${package}/postinst ${package}/prerm ${package}/postrm ${package}/conffiles)
