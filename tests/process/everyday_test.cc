@@ -280,7 +280,7 @@ void check_trash_time(const Cluster& cluster) {
     return at_terminal("exec " + std::string(DOGFS_PROGRAM) + " " + words);
   };
   const auto removed = [&] { return cluster.dogfs({"trash", "list", "--json"}).lines().size(); };
-  check_out(cluster, {"trash", "36h"}, "from now on, what is removed is kept for 36 hours\n");
+  check_out(cluster, {"trash", "36h"}, "from now on, removed files are kept for 36 hours\n");
   const size_t before = removed();
   REQUIRE(before > 1);
   std::this_thread::sleep_for(std::chrono::milliseconds(1100));  // all are older than a second
@@ -291,7 +291,7 @@ void check_trash_time(const Cluster& cluster) {
   CHECK_EQ(typed("trash 3600").exit_code, 0);  // costs nothing
   const Outcome script = at_terminal(std::string(DOGFS_PROGRAM) + " trash 1 || exit 1; exit 0");
   CHECK_EQ(script.exit_code, 0);
-  CHECK(script.out.find("is kept for 1 second; " + std::to_string(before) +
+  CHECK(script.out.find("are kept for 1 second; " + std::to_string(before) +
                         " entries in the trash are now removed for good") != std::string::npos);
   CHECK_EQ(typed("trash 0").exit_code, 0);
 }

@@ -6,10 +6,12 @@
 
 #include <unistd.h>
 
+#include "core/base/words.h"
 #include "core/env/env.h"
 #include "core/namespace/trash_order.h"
 #include "tools/dogfs/cli/entry_text.h"
 #include "tools/dogfs/cli/quantity.h"
+#include "tools/dogfs/cli/table.h"
 #include "tools/dogfs/session/client_command.h"
 #include "tools/dogfs/transfer/file_transfer.h"
 #include "tools/dogfs/transfer/remote_files.h"
@@ -53,21 +55,34 @@ void show_removed(Output& output, const ListEntry& entry) {
     row.emplace_back("removed", utc(entry.attributes.removed->at));
   }
   show_row(output, row);
-  const bool directory = entry.attributes.kind == metadata::EntryKind::kDirectory;
-  output.line(fmt::format(
-      "{:<20}  {:>12}  {}", entry.attributes.removed ? utc(entry.attributes.removed->at) : "",
-      directory ? "-" : fmt::to_string(entry.attributes.length),
-      printable(entry.attributes.removed ? entry.attributes.removed->path : path)));
+}
+
+// The paths stay outside the table, which would drop a blank at the end of a name.
+void list_removed(Output& output, const std::vector<ListEntry>& entries) {
+  Table table({{"", Table::Align::kLeft}, {"", Table::Align::kRight}});
+  for (const ListEntry& entry : entries) {
+    const metadata::Attributes& attributes = entry.attributes;
+    const bool directory = attributes.kind == metadata::EntryKind::kDirectory;
+    table.add({attributes.removed ? utc(attributes.removed->at) : "",
+               directory ? "-" : fmt::to_string(attributes.length)});
+  }
+  const std::vector<std::string> lines = table.lines();
+  for (size_t i = 0; i < entries.size(); ++i) {
+    const auto& removed = entries[i].attributes.removed;
+    show_removed(output, entries[i]);
+    output.line(lines[i] + "  " +
+                printable(removed ? removed->path : path_below(kTrashPath, entries[i].name)));
+  }
 }
 
 Task<Result<void>> show(Context context, TrashRequest) {
   CO_TRY(status, co_await context.client.cluster_status());
   CO_TRY(entries, co_await removed_entries(context.client));
-  for (const auto& entry : entries) show_removed(context.output, entry);
+  list_removed(context.output, entries);
   const uint64_t kept = status.settings.trash_seconds;
   context.output.line(
-      kept == 0 ? "what is removed is not kept; to keep it: dogfs trash 30d"
-                : fmt::format("{}what is removed is kept for {}; to have it back: dogfs trash "
+      kept == 0 ? "removed files are not kept; to keep them: dogfs trash 30d"
+                : fmt::format("{}removed files are kept for {}; to restore a file: dogfs trash "
                               "restore PATH",
                               entries.empty() ? "the trash is empty; " : "", long_age(kept)));
   co_return Result<void>();
@@ -84,9 +99,7 @@ uint64_t count_older(const std::vector<ListEntry>& entries, uint64_t seconds, Wa
   }));
 }
 
-std::string entries_text(uint64_t count) {
-  return fmt::format("{} {}", count, count == 1 ? "entry" : "entries");
-}
+std::string entries_text(uint64_t count) { return counted(count, "entry", "entries"); }
 
 // At the prompt of a shell, which makes every command the leader of a group. Those of a script are
 // in the script's.
@@ -121,7 +134,7 @@ Task<Result<void>> set(Context context, TrashRequest request) {
   CO_TRY_VOID(co_await context.client.set_trash(seconds));
   show_row(context.output, {{"trash_seconds", seconds}, {"dropped", dropped}});
   context.output.line(
-      fmt::format("from now on, what is removed is {}{}",
+      fmt::format("from now on, removed files are {}{}",
                   seconds == 0 ? "not kept" : "kept for " + long_age(seconds),
                   dropped == 0 ? ""
                                : fmt::format("; {} in the trash {} now removed for good",
