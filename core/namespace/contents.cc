@@ -15,6 +15,7 @@
 #include "core/namespace/path.h"
 #include "core/namespace/permissions.h"
 #include "core/namespace/quota.h"
+#include "core/namespace/trash.h"
 #include "core/namespace/versions.h"
 
 namespace dogfs::metadata {
@@ -38,6 +39,7 @@ Result<Found> find_file(const Tables& tables, const EntryContext& entry, std::st
   auto row = tables.file(place.entry->file());
   CHECK(row.has_value(), "file {} has a name and no row", place.entry->id);
   TRY_VOID(check_access(entry.asker, row->attributes, EntryKind::kFile, access, path));
+  if (access == Access::kWrite) TRY_VOID(check_not_removed(tables, path));
   if (access == Access::kWrite) TRY_VOID(check_unlocked(tables, entry, place.entry, path));
   return Found{std::move(place), place.entry->file(), *std::move(row)};
 }

@@ -172,6 +172,7 @@ Response apply(Tables& tables, const EntryContext& entry, const Rename& operatio
   if (to.root()) return fail(Code::kExists, "the root directory cannot be replaced");
   if (from.parent() == to.parent() && from.name == to.name) return Done{};
   TRY_VOID(check_not_trash(entry.asker, operation.from));
+  TRY_VOID(check_trash_stays(tables, operation.from));
   TRY_VOID(check_not_in_trash(tables, operation.to));
   if (tables.packs()) TRY_VOID(check_not_in_packs(tables, operation.from));
   TRY_VOID(check_not_in_packs(tables, operation.to));

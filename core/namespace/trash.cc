@@ -9,6 +9,7 @@
 #include "core/namespace/garbage.h"
 #include "core/namespace/locks.h"
 #include "core/namespace/path.h"
+#include "core/namespace/trash_origin.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -23,6 +24,11 @@ std::optional<InodeId> find_trash(const Tables& tables) {
   const auto entry = tables.dentry(kRootDirectory, kName);
   if (!entry || entry->kind != EntryKind::kDirectory) return std::nullopt;
   return entry->id;
+}
+
+// Entries name their origin, and the trash is neither moved nor written to.
+bool is_guarded(const Tables& tables) {
+  return tables.settings().settings.cluster_version >= kTrustedStatusVersion;
 }
 
 Result<> check_no_file(const Tables& tables) {
@@ -46,12 +52,15 @@ std::string remover(const Asker* asker) {
   }
   return out;
 }
-static_assert(3 * limits::kUserNameBytesMax + kClockDigits + 20 < limits::kNameBytesMax);
+static_assert(3 * limits::kUserNameBytesMax + kClockDigits + 20 + 17 < limits::kNameBytesMax);
 
 // As much of the name as fits, by whole characters.
-std::string name_in_trash(const Tables& tables, const EntryContext& entry, std::string_view name) {
-  std::string out = fmt::format("{:0{}x}-{:x}{}-", tables.settings().trash_clock, kClockDigits,
-                                entry.index.value, remover(entry.asker));
+std::string name_in_trash(const Tables& tables, const EntryContext& entry, const Resolved& target) {
+  const bool has_origin = is_guarded(tables) && target.directories.size() > 1;
+  std::string out = fmt::format(
+      "{:0{}x}-{:x}{}{}-", tables.settings().trash_clock, kClockDigits, entry.index.value,
+      has_origin ? trash_origin_text(target.directories[1]) : "", remover(entry.asker));
+  std::string_view name = target.name;
   while (!name.empty()) {
     const size_t length = std::max<size_t>(1, utf8_length(name));
     if (out.size() + length > limits::kNameBytesMax) break;
@@ -75,6 +84,8 @@ std::optional<uint64_t> clock_of(std::string_view name) {
 std::string_view remover_of(std::string_view name) {
   name.remove_prefix(kClockDigits + 1);
   name.remove_prefix(std::min(name.find_first_not_of(kHex), name.size()));
+  if (name.starts_with(kTrashOriginSign))
+    name.remove_prefix(std::min(name.find_first_not_of(kHex, 1), name.size()));
   return name.substr(0, name.find('-'));
 }
 
@@ -151,6 +162,20 @@ Result<> check_not_trash(const Asker* asker, std::string_view path) {
               shown(asker->user), kPath);
 }
 
+Result<> check_trash_stays(const Tables& tables, std::string_view path) {
+  if (path != kPath || !is_guarded(tables) || !find_trash(tables)) return {};
+  return fail(Code::kInvalid,
+              "{0} is the trash and cannot be moved; restore entries with: dogfs trash restore "
+              "PATH, or empty it with: dogfs rm -r {0}",
+              kPath);
+}
+
+Result<> check_not_removed(const Tables& tables, std::string_view path) {
+  if (!is_guarded(tables) || path == kPath || check_not_in_trash(tables, path)) return {};
+  return fail(Code::kInvalid, "{} is in the trash and cannot be changed; restore it first",
+              shown(path));
+}
+
 Result<> check_removed_by(const Asker* asker, const std::vector<std::string_view>& names,
                           std::string_view path) {
   if (asker == nullptr || names.size() < 2 || names[0] != kName || !clock_of(names[1])) return {};
@@ -182,7 +207,7 @@ void move_to_trash(Tables& tables, const EntryContext& entry, const Resolved& ta
   if (tables.settings().settings.cluster_version >= kOriginsVersion) {
     removed.removed = Removal{.path = std::string(path), .at = entry.wall};
   }
-  tables.put(trash, name_in_trash(tables, entry, target.name), removed);
+  tables.put(trash, name_in_trash(tables, entry, target), removed);
 }
 
 bool trash_pending(const Tables& tables) {

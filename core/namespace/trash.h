@@ -3,6 +3,7 @@
 // or to go for good. An entry is called "clock-index-name", or "clock-index~user-name" when it was
 // removed by somebody who was checked: the trash's clock and the log index at which it was removed,
 // in hexadecimal, so that the oldest come first. Beside its name it says where it was (Removal).
+// From cluster version 10 on "+id" of its top directory follows the index (trash_origin.h).
 //
 // It belongs to nobody, like /tmp with its sticky bit: all may list it, and what one removed is
 // reached, taken back and removed for good only by that one, or by the cluster's own. The name is
@@ -23,6 +24,10 @@ namespace dogfs::metadata {
 Result<> check_not_in_trash(const Tables& tables, std::string_view path);
 // kDenied when the asker, if there is one, would move, remove or change the trash itself.
 Result<> check_not_trash(const Asker* asker, std::string_view path);
+// From cluster version 10 on, kInvalid for a move of the trash itself, whoever asks.
+Result<> check_trash_stays(const Tables& tables, std::string_view path);
+// From cluster version 10 on, kInvalid for a file in the trash that is to be cut or extended.
+Result<> check_not_removed(const Tables& tables, std::string_view path);
 // kDenied when the path leads to or through what somebody else removed.
 Result<> check_removed_by(const Asker* asker, const std::vector<std::string_view>& names,
                           std::string_view path);

@@ -5,12 +5,13 @@
 #include <string_view>
 #include <tuple>
 
+#include "core/namespace/trash_origin.h"
+
 namespace dogfs::metadata {
 
 inline bool removed_before(std::string_view one, std::string_view other) {
   const auto rank = [](std::string_view name) {
-    const size_t clock_end = name.find('-');
-    return std::tuple(name.substr(0, clock_end), name.find_first_of("-~", clock_end + 1), name);
+    return std::tuple(name.substr(0, name.find('-')), trash_stamp_end(name), name);
   };
   return rank(one) < rank(other);
 }

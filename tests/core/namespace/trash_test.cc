@@ -2,6 +2,7 @@
 #include <vector>
 
 #include "core/namespace/cluster_version.h"
+#include "core/namespace/trash_origin.h"
 
 #include "tests/core/namespace/cluster_fixture.h"
 
@@ -221,6 +222,40 @@ TEST_CASE("nothing is made or moved into the trash by hand, nor in its place") {
   CHECK_EQ(outcome(fs.make_directory("/.trash/x", true)), "invalid");
   CHECK_EQ(outcome(fs.make_directory("/.trashy")), "ok");
   CHECK_EQ(outcome(fs.make_directory("/d/.trash")), "ok");
+}
+
+TEST_CASE("from cluster version 10 on the trash is not moved, and its files are not changed") {
+  for (const uint32_t version : {kTrustedStatusVersion - 1, kTrustedStatusVersion}) {
+    ClusterFixture fs(6, "rs-4-2", version);
+    turn_on(fs, 100);
+    REQUIRE(fs.put_inline("/f", "xy").has_value());
+    REQUIRE(fs.put_inline("/g", "z").has_value());
+    REQUIRE_EQ(outcome(fs.remove("/f")), "ok");
+    const std::string path = "/.trash/" + only_name(fs, "/.trash");
+    const std::string expected = version < kTrustedStatusVersion ? "ok" : "invalid";
+    CHECK_EQ(outcome(fs.ask(Truncate{.path = path, .length = 1})), expected);
+    CHECK_EQ(outcome(fs.ask(Concatenate{.path = path, .sources = {"/g"}})), expected);
+    CHECK_EQ(outcome(fs.move("/.trash", "/elsewhere")), expected);
+  }
+}
+
+const Asker kRemover{.user = "ada", .groups = {}};
+
+TEST_CASE("from cluster version 10 on an entry names the top directory that it was removed from") {
+  for (const uint32_t version : {kTrustedStatusVersion - 1, kTrustedStatusVersion}) {
+    ClusterFixture fs(6, "rs-4-2", version);
+    turn_on(fs, 100);
+    REQUIRE(fs.make_directory("/top/deep/d+1", true).has_value());
+    REQUIRE_EQ(outcome(ask_as(fs, kRemover, Remove{.path = "/top/deep/d+1"})), "ok");
+    const std::string name = only_name(fs, "/.trash");
+    if (version < kTrustedStatusVersion)
+      CHECK_FALSE(trash_origin(name).has_value());
+    else
+      CHECK(trash_origin(name) == fs.machine.stat("/top")->id);
+    CHECK_EQ(outcome(ask_as(fs, kRemover, Rename{.from = "/.trash/" + name, .to = "/back"})), "ok");
+    REQUIRE_EQ(outcome(fs.remove("/top", true)), "ok");
+    CHECK_FALSE(trash_origin(only_name(fs, "/.trash")).has_value());
+  }
 }
 
 TEST_CASE("a file in the place of the trash makes no removal final: it is refused") {
