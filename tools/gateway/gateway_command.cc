@@ -1,6 +1,7 @@
 #include "tools/gateway/gateway_command.h"
 
 #include <csignal>
+#include <filesystem>
 #include <memory>
 #include <string>
 #include <thread>
@@ -12,6 +13,7 @@
 #include "net/runtime.h"
 #include "net/tls/tls_context.h"
 #include "nodes/gateway/gateway.h"
+#include "tools/dogfs/cli/exit_code.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/quantity.h"
 #include "tools/dogfs/local_cluster/root_key.h"
@@ -58,6 +60,7 @@ Result<nodes::GatewayOptions> gateway_options(const GatewayRequest& request) {
   if (memory < kMemoryMin) return fail(Code::kInvalid, "--memory must be at least 128MiB");
   if (day == 0 || day > s3::kDaySeconds)
     return fail(Code::kInvalid, "--lifecycle-day must be from 1s to 1d");
+  if (request.root_key.empty()) return fail(Code::kInvalid, "--root-key must name a file");
   if (request.tls_cert.empty() != request.tls_key.empty())
     return fail(Code::kInvalid, "give both --tls-cert and --tls-key, or neither");
   // A quarter is left to the allocator.
@@ -67,17 +70,30 @@ Result<nodes::GatewayOptions> gateway_options(const GatewayRequest& request) {
                                .lifecycle_day_seconds = static_cast<int64_t>(day)};
 }
 
-Result<int> serve(Output& output, const GatewayRequest& request) {
-  TRY(target, find_cluster(request.cluster));
-  TRY(gateway, gateway_options(request));
-  TRY(level, parse_log_level(request.log_level));
-  TRY(root, read_root_key(request.root_key));
-  if (root.made) {
-    output.object({{"access_key", root.key.id}, {"secret_key", root.key.secret}});
-    output.line(fmt::format("a new root key, kept in {}:", request.root_key));
-    output.line(fmt::format("AWS_ACCESS_KEY_ID={}\nAWS_SECRET_ACCESS_KEY={}", root.key.id,
-                            root.key.secret));
-  }
+// The service manager never restarts a gateway that ends as after a wrong command line. But a
+// certificate, a key file or a host name that is wrong now may be right in a minute.
+Error may_pass(Error error) {
+  if (exit_code(error.code) == kUsage) error.code = Code::kUnavailable;
+  return error;
+}
+
+Result<RootKey> load_root_key(Output& output, const std::string& file) {
+  std::error_code error;
+  const std::filesystem::path path = std::filesystem::absolute(file, error);
+  if (error) return fail(Code::kIo, "cannot find the root key {}: {}", file, error.message());
+  TRY(root, read_root_key(path));
+  if (!root.made) return root;
+  output.object({{"access_key", root.key.id}, {"secret_key", root.key.secret}});
+  output.line(fmt::format("a new root key, kept in {}:", path.string()));
+  output.line(fmt::format("AWS_ACCESS_KEY_ID={}", root.key.id));
+  output.line(fmt::format("AWS_SECRET_ACCESS_KEY={}", root.key.secret));
+  return root;
+}
+
+// The options are valid: any error comes from the machine, the files or the cluster.
+Result<int> serve(Output& output, const GatewayRequest& request, const ClusterTarget& target,
+                  nodes::GatewayOptions gateway, LogLevel level) {
+  TRY(root, load_root_key(output, request.root_key));
   (void)std::signal(SIGPIPE, SIG_IGN);  // it outlives whoever reads what it says
   net::Runtime::Options options;
   options.process.name = "gateway";
@@ -95,6 +111,18 @@ Result<int> serve(Output& output, const GatewayRequest& request) {
   tell_service_manager("STOPPING=1");
   if (signal != 0) return kOk;
   return fail(ended ? Error{Code::kClosed, "the gateway ended by itself"} : ended.error());
+}
+
+Result<int> check_and_serve(Output& output, const GatewayRequest& request) {
+  TRY(gateway, gateway_options(request));
+  TRY(level, parse_log_level(request.log_level));
+  auto target = find_cluster(request.cluster);
+  // A directory may be mounted or filled later; a list of addresses stays as it is.
+  if (!target && request.cluster.contains('/')) return fail(may_pass(target.error()));
+  TRY_VOID(target);
+  const auto code = serve(output, request, *target, std::move(gateway), level);
+  if (!code) return fail(may_pass(code.error()));
+  return code;
 }
 
 }  // namespace
@@ -116,7 +144,7 @@ void add_gateway_command(CLI::App& app, Output& output) {
                      "Host below which buckets have names of their own: BUCKET.s3.example.org");
   command
       .add_option("--log-level", request->log_level,
-                  "What the log is told: debug, info, warning or error")
+                  "Lowest level to log: debug, info, warning or error")
       ->capture_default_str();
   command.add_option("--audit-log", request->audit_log,
                      "File that gets a line for each change: who, what, from where, outcome");
@@ -133,7 +161,7 @@ void add_gateway_command(CLI::App& app, Output& output) {
           "Length of a day for lifecycle rules. For test clusters only: objects expire sooner")
       ->capture_default_str();
   command.callback([&output, request] {
-    if (const auto code = serve(output, *request))
+    if (const auto code = check_and_serve(output, *request))
       output.set_exit_code(*code);
     else
       output.error(code.error());

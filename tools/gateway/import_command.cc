@@ -6,9 +6,9 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
+#include "core/base/words.h"
 #include "net/tls/tls_context.h"
 #include "nodes/gateway/s3_import.h"
-#include "tools/dogfs/cli/quantity.h"
 #include "tools/dogfs/session/client_command.h"
 
 namespace dogfs::tool {
@@ -62,19 +62,19 @@ void tell(Output& output, const nodes::ImportCounts& counts) {
                  {"failed", counts.failed},
                  {"failures", counts.failures}});
   for (const std::string& failure : counts.failures) output.line("not copied: " + failure);
-  output.line(fmt::format("{} objects copied ({}), {} were there already, {} failed",
-                          counts.objects, short_bytes(counts.bytes), counts.left_alone,
+  output.line(fmt::format("{} copied ({}), {} {} there already, {} failed",
+                          counted(counts.objects, "object"), size_in_words(counts.bytes),
+                          counts.left_alone, agreeing(counts.left_alone, "was", "were"),
                           counts.failed));
   if (counts.unlocked > 0)
     output.line(
-        fmt::format("{} of them have a lock there and none here; set it with put-object-retention "
-                    "or put-object-legal-hold",
-                    counts.unlocked));
+        fmt::format("{} {} locked in the other store but not here; use put-object-retention or "
+                    "put-object-legal-hold",
+                    counted(counts.unlocked, "object"), agreeing(counts.unlocked, "is", "are")));
   if (counts.without_digest > 0)
-    output.line(
-        fmt::format("{} of them were compared by length alone: the store has no MD5 of "
-                    "objects that came in parts",
-                    counts.without_digest));
+    output.line(fmt::format(
+        "{} {} compared by length only: the other store has no MD5 of multipart uploads",
+        counted(counts.without_digest, "object"), agreeing(counts.without_digest, "was", "were")));
 }
 
 Task<Result<void>> import_s3(Context context, ImportS3Request request) {
@@ -99,8 +99,8 @@ Task<Result<void>> import_s3(Context context, ImportS3Request request) {
   CO_TRY(counts, std::move(done));
   tell(context.output, counts);
   if (counts.failed == 0) co_return Result<void>();
-  co_return fail(Code::kUnavailable,
-                 "{} objects were not copied; the same command tries them again", counts.failed);
+  co_return fail(Code::kUnavailable, "{} {} not copied; run the same command to try again",
+                 counted(counts.failed, "object"), agreeing(counts.failed, "was", "were"));
 }
 
 }  // namespace
@@ -109,11 +109,11 @@ void add_import_command(CLI::App& app, Output& output) {
   CLI::App& group = *app.add_subcommand("import", "Take over data of another store");
   group.require_subcommand(1);
   const auto made = add_client_command<ImportS3Request>(
-      group, output, "s3", "Copy a bucket of another S3 store, or what is missing of it",
+      group, output, "s3", "Copy the missing and changed objects of a bucket in another S3 store",
       import_s3);
   CLI::App& command = made.command.app();
   command.add_option("URL", made.request->url, "http[s]://HOST[:PORT]/BUCKET[/PREFIX]")->required();
-  command.add_option("BUCKET", made.request->to, "Bucket here, if it is to have another name");
+  command.add_option("BUCKET", made.request->to, "Name of the bucket here, if it differs");
   command.add_option("--region", made.request->region, "Region of the other store")
       ->capture_default_str();
   command.add_option("--ca-file", made.request->authorities,

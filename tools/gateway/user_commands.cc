@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "nodes/gateway/users.h"
+#include "tools/dogfs/cli/table.h"
 #include "tools/dogfs/local_cluster/root_key.h"
 #include "tools/dogfs/session/client_command.h"
 #include "tools/dogfs/session/cluster_target.h"
@@ -85,17 +86,15 @@ Result<std::string> text_of_file(const std::string& path) {
 
 void show_new_key(Output& output, const nodes::UserKey& key) {
   output.object({{"user", key.user}, {"access_key", key.key.id}, {"secret_key", key.key.secret}});
-  output.line(
-      fmt::format("AWS_ACCESS_KEY_ID={}\nAWS_SECRET_ACCESS_KEY={}", key.key.id, key.key.secret));
+  output.line(fmt::format("AWS_ACCESS_KEY_ID={}", key.key.id));
+  output.line(fmt::format("AWS_SECRET_ACCESS_KEY={}", key.key.secret));
 }
 
 Task<Result<void>> list_users(Context context, UserRequest) {
   Users users(context.env, context.client, "");
   CO_TRY(all, co_await users.list_users());
   CO_TRY(keys, co_await users.list_keys());
-  if (!all.empty())
-    context.output.line(fmt::format("{:<20}  {:<8}  {:<20}  {:<20}  {}", "USER", "STATE", "GROUPS",
-                                    "POLICIES", "KEYS"));
+  Table table({{"USER"}, {"STATE"}, {"GROUPS"}, {"POLICIES"}, {"KEYS"}});
   for (const User& user : all) {
     NameList own;
     for (const nodes::UserKey& key : keys)
@@ -107,10 +106,10 @@ Task<Result<void>> list_users(Context context, UserRequest) {
                            {"groups", user.groups},
                            {"policies", user.policies},
                            {"access_keys", own}});
-    context.output.line(fmt::format("{:<20}  {:<8}  {:<20}  {:<20}  {}", user.name,
-                                    user.disabled ? "disabled" : "active", with_commas(user.groups),
-                                    with_commas(user.policies), with_commas(own)));
+    table.add({user.name, user.disabled ? "disabled" : "active", with_commas(user.groups),
+               with_commas(user.policies), with_commas(own)});
   }
+  if (!table.empty()) table.print(context.output);
   co_return Result<void>();
 }
 
@@ -164,10 +163,12 @@ Task<Result<void>> enable_user(Context context, UserRequest request) {
 Task<Result<void>> list_keys(Context context, UserRequest) {
   Users users(context.env, context.client, "");
   CO_TRY(keys, co_await users.list_keys());
+  Table table({{""}, {""}});
   for (const nodes::UserKey& key : keys) {
     context.output.object({{"access_key", key.key.id}, {"user", key.user}});
-    context.output.line(fmt::format("{:<20}  {}", key.key.id, key.user));
+    table.add({key.key.id, key.user});
   }
+  table.print(context.output);
   co_return Result<void>();
 }
 
@@ -190,17 +191,16 @@ Task<Result<void>> list_user_groups(Context context, UserRequest) {
   Users users(context.env, context.client, "");
   CO_TRY(groups, co_await users.list_groups());
   CO_TRY(all, co_await users.list_users());
-  if (!groups.empty())
-    context.output.line(fmt::format("{:<20}  {:<20}  {}", "GROUP", "POLICIES", "USERS"));
+  Table table({{"GROUP"}, {"POLICIES"}, {"USERS"}});
   for (const UserGroup& group : groups) {
     NameList members;
     for (const User& user : all)
       if (std::ranges::count(user.groups, group.name) > 0) members.push_back(user.name);
     context.output.object(
         {{"group", group.name}, {"policies", group.policies}, {"users", members}});
-    context.output.line(fmt::format("{:<20}  {:<20}  {}", group.name, with_commas(group.policies),
-                                    with_commas(members)));
+    table.add({group.name, with_commas(group.policies), with_commas(members)});
   }
+  if (!table.empty()) table.print(context.output);
   co_return Result<void>();
 }
 
@@ -238,11 +238,12 @@ Task<Result<void>> leave_group(Context context, UserRequest request) {
 Task<Result<void>> list_user_policies(Context context, UserRequest) {
   Users users(context.env, context.client, "");
   CO_TRY(policies, co_await users.list_policies());
+  Table table({{""}, {""}});
   for (const nodes::UserPolicy& policy : policies) {
     context.output.object({{"policy", policy.name}, {"built_in", policy.built_in}});
-    context.output.line(
-        fmt::format("{:<20}  {}", policy.name, policy.built_in ? "always there" : ""));
+    table.add({policy.name, policy.built_in ? "built in" : ""});
   }
+  table.print(context.output);
   co_return Result<void>();
 }
 
@@ -268,7 +269,7 @@ Task<Result<void>> remove_user_policy(Context context, UserRequest request) {
 Task<Result<void>> change_holder(Context context, UserRequest request,
                                  std::function<void(NameList&)> change) {
   if (request.user.empty() == request.group.empty())
-    co_return fail(Code::kInvalid, "name one of them: --user NAME or --group NAME");
+    co_return fail(Code::kInvalid, "give either --user NAME or --group NAME");
   Users users(context.env, context.client, "");
   if (!request.group.empty())
     co_return co_await users.change_group(request.group,
@@ -296,23 +297,24 @@ using UserCommand = ClientCommand<UserRequest>;
 void add_key_options(UserCommand& made) {
   made.command
       .option("--root-key", made.request->root_key,
-              "File with the root key of the gateways; of a local cluster it is known")
-      .option("--access-key", made.request->access_key, "One that clients have already")
-      .option("--secret-key", made.request->secret_key, "The secret of that");
+              "File with the gateways' root key; not needed for a local cluster")
+      .option("--access-key", made.request->access_key,
+              "Use this access key instead of a new random key")
+      .option("--secret-key", made.request->secret_key, "The secret key for --access-key");
 }
 
 void add_single_users(CLI::App& admin, Output& output) {
-  auto users = add_client_command(admin, output, "user",
-                                  "Show who may use the gateways, or change it", list_users);
+  auto users = add_client_command(admin, output, "user", "List or change the users of the gateways",
+                                  list_users);
   users.command.may_have_subcommand();
   CLI::App& app = users.command.app();
   (void)add_client_command(app, output, "list", "Show the users", list_users);
-  auto add = add_client_command(app, output, "add",
-                                "Add a user, and print a new access key, this once", add_user);
+  auto add = add_client_command(app, output, "add", "Add a user and print the new access key once",
+                                add_user);
   add.command.argument("NAME", add.request->name)
-      .option("--policies", add.request->policies, "Policies to have, separated by commas")
-      .option("--groups", add.request->groups, "Groups to be in, separated by commas")
-      .option("--mail", add.request->mail, "Address that ACLs may name the user by");
+      .option("--policies", add.request->policies, "Access policies to attach, separated by commas")
+      .option("--groups", add.request->groups, "Groups to join, separated by commas")
+      .option("--mail", add.request->mail, "Email address by which ACLs may name the user");
   add_key_options(add);
   auto remove = add_client_command(app, output, "remove",
                                    "Remove a user with its keys; its buckets stay", remove_user);
@@ -320,17 +322,18 @@ void add_single_users(CLI::App& admin, Output& output) {
   auto disable =
       add_client_command(app, output, "disable", "Refuse all keys of a user", disable_user);
   disable.command.argument("NAME", disable.request->name);
-  auto enable = add_client_command(app, output, "enable", "Accept them again", enable_user);
+  auto enable =
+      add_client_command(app, output, "enable", "Accept the keys of a user again", enable_user);
   enable.command.argument("NAME", enable.request->name);
   auto keys =
       add_client_command(app, output, "key", "Show the access keys, or change them", list_keys);
   keys.command.may_have_subcommand();
   auto add_one = add_client_command(keys.command.app(), output, "add",
-                                    "Make one more for a user, and print it, this once", add_key);
+                                    "Add an access key to a user and print it once", add_key);
   add_one.command.argument("USER", add_one.request->name);
   add_key_options(add_one);
   auto remove_one =
-      add_client_command(keys.command.app(), output, "remove", "Remove one", remove_key);
+      add_client_command(keys.command.app(), output, "remove", "Remove an access key", remove_key);
   remove_one.command.argument("KEY", remove_one.request->name, "The access key, not its secret");
 }
 
@@ -342,7 +345,8 @@ void add_groups(CLI::App& admin, Output& output) {
   (void)add_client_command(app, output, "list", "Show the groups", list_user_groups);
   auto add = add_client_command(app, output, "add", "Add a group", add_user_group);
   add.command.argument("NAME", add.request->name)
-      .option("--policies", add.request->policies, "Policies to have, separated by commas");
+      .option("--policies", add.request->policies,
+              "Access policies to attach, separated by commas");
   auto remove =
       add_client_command(app, output, "remove", "Remove a group without users", remove_user_group);
   remove.command.argument("NAME", remove.request->name);
@@ -354,31 +358,31 @@ void add_groups(CLI::App& admin, Output& output) {
 
 void add_holder_options(UserCommand& made) {
   made.command.argument("NAME", made.request->name)
-      .option("--user", made.request->user, "The user")
-      .option("--group", made.request->group, "Or the group");
+      .option("--user", made.request->user, "Name of a user")
+      .option("--group", made.request->group, "Name of a group, instead of a user");
 }
 
 void add_policies(CLI::App& admin, Output& output) {
-  auto policies = add_client_command(
-      admin, output, "user-policy",
-      "Show the policies that users and groups can have, or change them", list_user_policies);
+  auto policies = add_client_command(admin, output, "user-policy",
+                                     "List or change the access policies for users and groups",
+                                     list_user_policies);
   policies.command.may_have_subcommand();
   CLI::App& app = policies.command.app();
-  (void)add_client_command(app, output, "list", "Show their names", list_user_policies);
+  (void)add_client_command(app, output, "list", "List the access policies", list_user_policies);
   auto show = add_client_command(app, output, "show", "Print a policy", show_user_policy);
   show.command.argument("NAME", show.request->name);
   auto add = add_client_command(app, output, "add", "Add a policy", add_user_policy);
   add.command.argument("NAME", add.request->name)
-      .argument("FILE", add.request->other, "With the policy, in the language of S3 (IAM)")
-      .flag("--replace", add.request->replace, "Also when there is one of that name");
-  auto remove = add_client_command(app, output, "remove", "Remove a policy that nobody has",
+      .argument("FILE", add.request->other, "File with the policy in the JSON of AWS IAM")
+      .flag("--replace", add.request->replace, "Replace a policy of the same name");
+  auto remove = add_client_command(app, output, "remove", "Remove a policy that is not attached",
                                    remove_user_policy);
   remove.command.argument("NAME", remove.request->name);
-  auto attach =
-      add_client_command(app, output, "attach", "Give a policy to a user or group", attach_policy);
+  auto attach = add_client_command(app, output, "attach", "Attach a policy to a user or group",
+                                   attach_policy);
   add_holder_options(attach);
-  auto detach =
-      add_client_command(app, output, "detach", "Take it from a user or group", detach_policy);
+  auto detach = add_client_command(app, output, "detach", "Detach a policy from a user or group",
+                                   detach_policy);
   add_holder_options(detach);
 }
 
