@@ -32,13 +32,16 @@ std::string take_value(std::string_view& text) {
 }
 
 // Browsers write a quote, and the end of a line, as %22, %0D and %0A.
-std::string unescaped(std::string text) {
+std::string unescaped(std::string_view text) {
   constexpr std::pair<std::string_view, char> kEscaped[] = {
       {"%22", '"'}, {"%0D", '\r'}, {"%0A", '\n'}};
-  for (const auto& [code, letter] : kEscaped)
-    for (size_t at = text.find(code); at != text.npos; at = text.find(code, at + 1))
-      text.replace(at, code.size(), 1, letter);
-  return text;
+  std::string out;
+  for (const char c : text) {
+    out += c;
+    for (const auto& [code, letter] : kEscaped)
+      if (out.ends_with(code)) out.replace(out.size() - code.size(), code.size(), 1, letter);
+  }
+  return out;
 }
 
 // `form-data; name="a"; filename="b.txt"`, with `each(name, value)` for what follows the first
@@ -73,11 +76,11 @@ std::optional<FormPart> read_disposition(std::string_view value) {
   std::optional<std::string> name;
   std::optional<std::string> filename;
   std::optional<std::string> extended;
-  read_parameters(value, [&](const std::string& key, std::string text) {
+  read_parameters(value, [&](const std::string& key, const std::string& text) {
     if (key == "name")
-      name = unescaped(std::move(text));
+      name = unescaped(text);
     else if (key == "filename")
-      filename = unescaped(std::move(text));
+      filename = unescaped(text);
     else if (key == "filename*")
       extended = extended_value(text);
   });

@@ -19,12 +19,19 @@ struct Header {
 std::string lower_case(std::string_view text);
 // Without spaces and tabs around it.
 std::string_view trimmed(std::string_view text);
+// Whether the text can be the name of a header (RFC 9110, 5.6.2).
+bool is_token(std::string_view text);
 // All of the text, but for spaces around it, in decimal digits.
 std::optional<int64_t> parse_integer(std::string_view text);
 
+// Of one request. It also bounds lists that name or become headers, whose readers compare each
+// item with each header.
+inline constexpr size_t kHeadersMax = 256;
+
 class Headers {
  public:
-  // A value cannot end its line: control characters become spaces.
+  // A value cannot end its line: control characters become spaces. The name is not checked; who
+  // writes a message leaves out names that are no tokens.
   void add(std::string_view name, std::string_view value);
   // Instead of all others of that name.
   void set(std::string_view name, std::string_view value);

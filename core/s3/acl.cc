@@ -163,6 +163,8 @@ Result<Acl> read_acl_headers(const http::Headers& headers, const std::string& ow
   for (const PermissionName& row : kPermissions)
     if (const auto value = headers.find(fmt::format("{}{}", kGrantHeader, row.header)))
       TRY_VOID(read_grant_header(*value, row.permission, out));
+  if (out.grants.size() > kGrantsMax)
+    return refuse(ErrorCode::kInvalidArgument, "An ACL has at most {} grants", kGrantsMax);
   const auto canned = headers.find("x-amz-acl");
   if (canned && !out.grants.empty())
     return refuse(ErrorCode::kInvalidRequest,
@@ -275,7 +277,9 @@ Result<std::string> read_ownership(std::string_view xml) {
   TRY(root, setting_document(document, xml, "OwnershipControls"));
   std::string text = acl_child(acl_child(root, "Rule"), "ObjectOwnership").text().get();
   if (is_ownership(text)) return text;
-  return refuse(ErrorCode::kMalformedXml, "ObjectOwnership is none of S3's three words");
+  return refuse(ErrorCode::kMalformedXml,
+                "ObjectOwnership must be BucketOwnerEnforced, BucketOwnerPreferred"
+                " or ObjectWriter");
 }
 
 }  // namespace dogfs::s3

@@ -22,7 +22,7 @@ Result<ListedPage> read_listing(std::string_view xml) {
   const pugi::xml_node versions = document.child("ListVersionsResult");
   const pugi::xml_node root = versions ? versions : document.child("ListBucketResult");
   if (!parsed || !root)
-    return refuse(ErrorCode::kMalformedXml, "The server's listing is not one of S3: {}",
+    return refuse(ErrorCode::kMalformedXml, "The server's answer is not an S3 listing: {}",
                   parsed.description());
   const bool encoded = text_at(root, "EncodingType") == "url";
   const auto key_at = [&](const pugi::xml_node& node, const char* name) {
@@ -52,7 +52,7 @@ Result<ListedPage> read_listing(std::string_view xml) {
                  {"version-id-marker", text_at(root, "NextVersionIdMarker")}};
   if (page.next.front().second.empty())
     return refuse(ErrorCode::kMalformedXml,
-                  "The server's listing is cut off, and does not say where it goes on");
+                  "The server's listing is truncated and has no continuation marker");
   return page;
 }
 

@@ -11,7 +11,7 @@ constexpr size_t kTrailersMax = 32;
 constexpr std::string_view kTrailerSignature = "x-amz-trailer-signature";
 
 std::unexpected<Error> broken(std::string_view why) {
-  return refuse(ErrorCode::kIncompleteBody, "The body is not in chunks as it says: {}", why);
+  return refuse(ErrorCode::kIncompleteBody, "The aws-chunked body is malformed: {}", why);
 }
 
 std::unexpected<Error> wrong_signature() {
@@ -23,7 +23,7 @@ std::unexpected<Error> wrong_signature() {
 
 Result<> ChunkedBody::add(const Buffer& bytes, std::vector<Buffer>& out) {
   for (size_t at = 0; at < bytes.size();) {
-    if (state_ == State::kEnded) return broken("there is more behind the last one");
+    if (state_ == State::kEnded) return broken("data follow the last chunk");
     if (state_ == State::kData) {
       const size_t length = std::min<uint64_t>(left_, bytes.size() - at);
       Buffer piece = bytes.slice(at, length);
@@ -90,7 +90,7 @@ Result<> ChunkedBody::end_chunk() {
 Result<> ChunkedBody::take_trailer() {
   const size_t colon = line_.find(':');
   if (colon == line_.npos || trailers_.size() >= kTrailersMax)
-    return broken("what follows the last one is no header");
+    return broken("a trailer is not a header");
   const std::string name = http::lower_case(line_.substr(0, colon));
   const std::string value(http::trimmed(std::string_view(line_).substr(colon + 1)));
   if (name != kTrailerSignature) trailer_text_ += name + ':' + value + '\n';

@@ -26,20 +26,25 @@ bool fits(std::string_view pattern, std::string_view text) {
   return text.size() + 1 >= pattern.size() && text.starts_with(before) && text.ends_with(behind);
 }
 
-bool allows_header(const CorsRule& rule, std::string_view name) {
-  return std::ranges::any_of(rule.headers, [&](const std::string& pattern) {
-    return fits(http::lower_case(pattern), http::lower_case(name));
-  });
-}
-
-bool allows_headers(const CorsRule& rule, std::string_view names) {
+// In lower case. Nothing: they are more than a request may have.
+std::optional<std::vector<std::string>> asked_header_names(std::string_view names) {
+  std::vector<std::string> out;
   while (!names.empty()) {
     const size_t comma = std::min(names.find(','), names.size());
     const std::string_view name = http::trimmed(names.substr(0, comma));
     names.remove_prefix(std::min(comma + 1, names.size()));
-    if (!name.empty() && !allows_header(rule, name)) return false;
+    if (!name.empty()) out.push_back(http::lower_case(name));
+    if (out.size() > http::kHeadersMax) return std::nullopt;
   }
-  return true;
+  return out;
+}
+
+bool allows_headers(const CorsRule& rule, std::vector<std::string_view> names) {
+  for (const std::string& header : rule.headers) {
+    const std::string pattern = http::lower_case(header);
+    std::erase_if(names, [&](std::string_view name) { return fits(pattern, name); });
+  }
+  return names.empty();
 }
 
 std::string listed(const std::vector<std::string>& words) {
@@ -116,11 +121,13 @@ std::string write_cors(const std::vector<CorsRule>& rules) {
 }
 
 const CorsRule* find_rule(const std::vector<CorsRule>& rules, const CorsRequest& request) {
+  const auto names = asked_header_names(request.headers);
+  if (!names) return nullptr;
   const auto found = std::ranges::find_if(rules, [&](const CorsRule& rule) {
     return std::ranges::count(rule.methods, request.method) > 0 &&
            std::ranges::any_of(rule.origins,
                                [&](const std::string& one) { return fits(one, request.origin); }) &&
-           allows_headers(rule, request.headers);
+           allows_headers(rule, {names->begin(), names->end()});
   });
   return found == rules.end() ? nullptr : &*found;
 }

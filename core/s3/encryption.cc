@@ -13,7 +13,8 @@ std::string_view encryption_mistake(std::string_view method, const http::Headers
     return headers.get(fmt::format("x-amz-server-side-encryption{}", end));
   };
   const std::string_view kind = get("");
-  if (!kind.empty() && (method == "GET" || method == "HEAD")) return "a read cannot ask for it";
+  if (!kind.empty() && (method == "GET" || method == "HEAD"))
+    return "a read cannot ask for encryption";
   if (!kind.empty() && kind != "AES256" && !kind.starts_with("aws:kms"))
     return "its method is unknown";
   if (kind.starts_with("aws:kms") == get("-aws-kms-key-id").empty())

@@ -8,6 +8,7 @@
 #include "core/http/date.h"
 #include "core/http/headers.h"
 #include "core/s3/digest.h"
+#include "core/s3/json_reader.h"
 
 namespace dogfs::s3 {
 namespace {
@@ -39,7 +40,8 @@ class Conditions {
   Result<> add(const json& condition) {
     if (condition.is_object() && !condition.empty()) {
       for (const auto& [name, value] : condition.items()) {
-        if (!value.is_string()) return invalid_policy("a condition has a value that is no text");
+        if (!value.is_string())
+          return invalid_policy("a condition has a value that is not a string");
         if (auto checked = check("eq", name, value.get<std::string>()); !checked) return checked;
       }
       return {};
@@ -52,7 +54,8 @@ class Conditions {
       return invalid_policy("a condition is neither eq, starts-with nor content-length-range");
     if (!condition[1].is_string() || !condition[2].is_string() ||
         !condition[1].get<std::string>().starts_with('$'))
-      return invalid_policy("a condition needs the name of a field, with a $ in front, and a text");
+      return invalid_policy(
+          "a condition needs the name of a field, with a $ in front, and a string");
     return check(word, condition[1].get<std::string>().substr(1), condition[2].get<std::string>());
   }
 
@@ -101,8 +104,10 @@ std::string_view field(const FormFields& fields, std::string_view name) {
 
 Result<FormBounds> check_form(const FormFields& fields, std::string_view policy, int64_t now) {
   const auto text = from_base64(policy);
-  const json document = json::parse(text.value_or(""), nullptr, false);
-  if (!document.is_object()) return invalid_policy("it is no JSON object in base64");
+  if (!text) return invalid_policy("the policy is not in base64");
+  const auto read = read_json_object(*text);
+  if (!read) return invalid_policy("the policy " + read.error());
+  const json& document = *read;
   const auto expiration = document.find("expiration");
   const auto conditions = document.find("conditions");
   if (expiration == document.end() || !expiration->is_string())

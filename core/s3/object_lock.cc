@@ -54,10 +54,13 @@ XmlWriter LockConfiguration::document() const {
 Result<LockConfiguration> read_lock_configuration(std::string_view text) {
   pugi::xml_document document;
   TRY(root, xml::parse(document, text, "ObjectLockConfiguration"));
+  TRY_VOID(xml::check_supported(root, {"ObjectLockEnabled", "Rule"}));
   if (xml::text_of(root, "ObjectLockEnabled") != "Enabled")
     return xml::malformed("ObjectLockEnabled must be Enabled");
   if (!xml::child(root, "Rule")) return LockConfiguration();
   const pugi::xml_node retention = xml::child(xml::child(root, "Rule"), "DefaultRetention");
+  TRY_VOID(xml::check_supported(xml::child(root, "Rule"), {"DefaultRetention"}));
+  TRY_VOID(xml::check_supported(retention, {"Mode", "Days", "Years"}));
   TRY(mode, retention_mode_in(retention));
   TRY(days, xml::number_of(retention, "Days"));
   TRY(years, xml::number_of(retention, "Years"));
@@ -72,6 +75,7 @@ Result<LockConfiguration> read_lock_configuration(std::string_view text) {
 Result<metadata::RetentionRequest> read_retention(std::string_view text, int64_t now) {
   pugi::xml_document document;
   TRY(root, xml::parse(document, text, "Retention"));
+  TRY_VOID(xml::check_supported(root, {"Mode", "RetainUntilDate"}));
   if (!xml::child(root, "Mode") && !xml::child(root, "RetainUntilDate"))
     return metadata::RetentionRequest();
   TRY(mode, retention_mode_in(root));
@@ -81,6 +85,7 @@ Result<metadata::RetentionRequest> read_retention(std::string_view text, int64_t
 Result<metadata::Label> read_legal_hold(std::string_view text) {
   pugi::xml_document document;
   TRY(root, xml::parse(document, text, "LegalHold"));
+  TRY_VOID(xml::check_supported(root, {"Status"}));
   return legal_hold(xml::text_of(root, "Status"), ErrorCode::kMalformedXml);
 }
 

@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <array>
 #include <optional>
-#include <set>
 
 #include <nlohmann/json.hpp>
 
 #include "core/base/error.h"
 #include "core/http/headers.h"
+#include "core/s3/json_reader.h"
 #include "core/s3/policy_condition.h"
 
 namespace dogfs::s3 {
@@ -42,34 +42,18 @@ namespace {
 using Json = nlohmann::json;
 
 constexpr size_t kStatementsMax = 100;
-constexpr int kDepthMax = 8;
 constexpr std::string_view kArn = "arn:aws:s3:::";
 
 std::unexpected<Error> malformed_policy(std::string_view why) {
   return refuse(ErrorCode::kMalformedPolicy, "{}", why);
 }
 
-// A name that is there twice would hide the first one.
 Result<Json> parse_policy(std::string_view text) {
   if (text.size() > kPolicyBytesMax)
     return refuse(ErrorCode::kMalformedPolicy, "A policy has {} bytes at most", kPolicyBytesMax);
-  std::vector<std::set<std::string>> names;
-  bool twice = false;
-  bool deep = false;
-  const auto look = [&](int depth, Json::parse_event_t event, const Json& value) {
-    deep = deep || depth > kDepthMax;
-    if (event == Json::parse_event_t::object_start) names.emplace_back();
-    if (event == Json::parse_event_t::object_end) names.pop_back();
-    if (event == Json::parse_event_t::key)
-      twice = twice || !names.back().insert(value.get<std::string>()).second;
-    return true;
-  };
-  Json json = Json::parse(text, look, false);
-  if (json.is_discarded() || !json.is_object())
-    return malformed_policy("Policies must be valid JSON and the first byte must be '{'");
-  if (deep) return malformed_policy("The policy is nested too deeply");
-  if (twice) return malformed_policy("A name stands twice in one object of the policy");
-  return json;
+  auto json = read_json_object(text);
+  if (!json) return refuse(ErrorCode::kMalformedPolicy, "The policy {}", json.error());
+  return *std::move(json);
 }
 
 // One text or a list of them.
@@ -216,7 +200,7 @@ Result<PolicyStatement> read_statement(const Json& json, std::string_view bucket
     TRY(read, read_principals(*principals));
     out.principals = std::move(read);
     if (out.not_principals && out.allows)
-      return malformed_policy("Allow with NotPrincipal would allow it to all the world");
+      return malformed_policy("Allow with NotPrincipal would allow public access");
   } else if (out.not_principals || json.contains("Principal")) {
     return malformed_policy("Only the policy of a bucket names principals");
   }

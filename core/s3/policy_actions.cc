@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <set>
 
 namespace dogfs::s3 {
 namespace {
@@ -95,16 +94,6 @@ constexpr std::array<std::string_view, 13> kAboutObjects = {
     "s3:RestoreObject"};
 
 }  // namespace
-
-bool names_several(const http::Query& query) {
-  std::set<std::string_view> named;
-  for (const auto& [name, value] : query) {
-    const bool operation = std::ranges::count(kActions, name, &ActionRow::parameter) > 0;
-    if (name == "list-type" || (operation && !name.empty() && name != "versionId"))
-      named.insert(name);
-  }
-  return named.size() > 1;
-}
 
 std::string action_of(std::string_view method, bool on_bucket, bool on_key,
                       const http::Query& query) {

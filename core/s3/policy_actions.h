@@ -11,8 +11,6 @@
 
 namespace dogfs::s3 {
 
-// Whether a request names more than one operation: then it would not be sure which one is judged.
-bool names_several(const http::Query& query);
 // "s3:GetObject" for GET of a key. What is not known is "s3:Other", which owners may do.
 std::string action_of(std::string_view method, bool on_bucket, bool on_key,
                       const http::Query& query);

@@ -57,10 +57,11 @@ std::string policy_key(std::string_view spelled) {
 }
 
 PolicyPattern::PolicyPattern(std::string_view text, Kind kind, bool variables) {
+  const size_t closed = text.rfind('}') + 1;  // no variable begins behind it; 0 without a brace
   for (size_t i = 0; i < text.size(); ++i) {
     const char c = text[i];
     const size_t end =
-        variables && text.substr(i).starts_with("${") ? text.find('}', i) : text.npos;
+        variables && i < closed && text.substr(i).starts_with("${") ? text.find('}', i) : text.npos;
     if (end != text.npos) {
       const std::string_view name = text.substr(i + 2, end - i - 2);
       if (name == "*" || name == "?" || name == "$") {

@@ -39,7 +39,7 @@ Result<std::vector<Tag>> checked(std::vector<Tag> tags, size_t most) {
                     "A tag has a name of 1 to {} characters and a value of at most {}", kTagNameMax,
                     kTagValueMax);
     if (std::ranges::count(tags, tag.name, &Tag::name) > 1)
-      return refuse(ErrorCode::kInvalidTag, "The tag {} is there twice", tag.name);
+      return refuse(ErrorCode::kInvalidTag, "The tag {} occurs twice", tag.name);
   }
   return tags;
 }
@@ -58,6 +58,10 @@ Result<std::vector<CompletedPart>> read_completion(std::string_view xml) {
                        .checksum = {}};
     if (part.number == 0 || part.number > kPartsMax || part.tag.empty())
       return xml::malformed("a part has no PartNumber from 1 to 10000, or no ETag");
+    // Clients send back Size and LastModified from ListParts.
+    TRY_VOID(xml::check_supported(
+        node, {"PartNumber", "ETag", "Size", "LastModified", "ChecksumCRC32", "ChecksumCRC32C",
+               "ChecksumCRC64NVME", "ChecksumSHA1", "ChecksumSHA256"}));
     for (const pugi::xml_node& field : node.children()) {
       constexpr std::string_view kChecksum = "Checksum";
       const std::string_view name = xml::local_name(field);
@@ -81,10 +85,12 @@ Result<Deletion> read_deletion(std::string_view xml) {
   pugi::xml_document document;
   const auto root = xml::parse(document, xml, "Delete");
   if (!root) return std::unexpected(root.error());
+  TRY_VOID(xml::check_supported(*root, {"Quiet", "Object"}));
   Deletion out;
   out.quiet = xml::child(*root, "Quiet").text().as_bool();
   for (const pugi::xml_node& node : root->children()) {
     if (xml::local_name(node) != "Object") continue;
+    TRY_VOID(xml::check_supported(node, {"Key", "VersionId", "ETag", "Size", "LastModifiedTime"}));
     DeletedKey key{
         .key = xml::text_of(node, "Key"), .version = xml::text_of(node, "VersionId"), .tag = {}};
     if (const auto tag = xml::child(node, "ETag")) key.tag = unquoted(tag.text().as_string());
@@ -127,6 +133,7 @@ Result<std::string> read_location(std::string_view xml) {
   pugi::xml_document document;
   const auto root = xml::parse(document, xml, "CreateBucketConfiguration");
   if (!root) return std::unexpected(root.error());
+  TRY_VOID(xml::check_supported(*root, {"LocationConstraint"}));
   return xml::text_of(*root, "LocationConstraint");
 }
 
@@ -134,9 +141,14 @@ Result<std::string> read_versioning(std::string_view xml) {
   pugi::xml_document document;
   const auto root = xml::parse(document, xml, "VersioningConfiguration");
   if (!root) return std::unexpected(root.error());
+  TRY_VOID(xml::check_supported(*root, {"Status", "MfaDelete", "MFADelete"}));
+  if (xml::text_of(*root, "MfaDelete") == "Enabled" ||
+      xml::text_of(*root, "MFADelete") == "Enabled")
+    return refuse(ErrorCode::kNotImplemented,
+                  "MFA delete is not supported. Protect versions with object lock instead.");
   std::string status = xml::text_of(*root, "Status");
   if (status != "Enabled" && status != "Suspended")
-    return xml::malformed("Status says neither word");
+    return xml::malformed("Status must be Enabled or Suspended");
   return status;
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "core/base/error.h"
 #include "core/http/date.h"
 #include "core/s3/digest.h"
 
@@ -39,6 +40,17 @@ Result<> read_credential(std::string_view text, Authorization& out) {
   return {};
 }
 
+// Each name brings the header's value into the text that is signed, so a repeated name would
+// multiply the work.
+Result<> check_header_names(std::vector<std::string> names) {
+  std::ranges::sort(names);
+  if (names.size() <= http::kHeadersMax && std::ranges::adjacent_find(names) == names.end())
+    return {};
+  return refuse(ErrorCode::kAuthorizationHeaderMalformed,
+                "SignedHeaders must name each header once, and at most {} headers",
+                http::kHeadersMax);
+}
+
 // "Credential=..., SignedHeaders=a;b, Signature=..."
 Result<> read_header(std::string_view text, Authorization& out) {
   std::string_view credential;
@@ -56,6 +68,7 @@ Result<> read_header(std::string_view text, Authorization& out) {
   if (credential.empty() || out.signed_headers.empty() || out.signature.empty())
     return refuse(ErrorCode::kAuthorizationHeaderMalformed,
                   "The header Authorization lacks Credential, SignedHeaders or Signature");
+  TRY_VOID(check_header_names(out.signed_headers));
   return read_credential(credential, out);
 }
 
@@ -80,6 +93,7 @@ Result<> read_query(const SignedRequest& request, Authorization& out) {
   out.expires = seconds;
   const std::string_view payload = request.headers.get("x-amz-content-sha256");
   out.payload = payload.empty() ? kUnsigned : payload;
+  TRY_VOID(check_header_names(out.signed_headers));
   return read_credential(get("X-Amz-Credential"), out);
 }
 
@@ -150,10 +164,11 @@ Result<> check_time(const Authorization& authorization, int64_t now) {
     return {};
   }
   if (age > kSkewMax || age < -kSkewMax)
-    return refuse(ErrorCode::kRequestTimeTooSkewed,
-                  "The request was signed at {}, and here it is {}: set the clock of one of the "
-                  "two machines right",
-                  authorization.time, http::compact_date(now));
+    return refuse(
+        ErrorCode::kRequestTimeTooSkewed,
+        "The request was signed at {}, and the gateway's time is {}: correct the clock of the "
+        "client or the gateway",
+        authorization.time, http::compact_date(now));
   return {};
 }
 

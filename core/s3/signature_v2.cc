@@ -50,8 +50,8 @@ Result<> check_time_v2(const http::Headers& headers, const AuthorizationV2& auth
     return refuse(ErrorCode::kAccessDenied, "A signed request needs a valid Date or x-amz-date");
   if (std::abs(time - now) <= kSkewSecondsMax) return {};
   return refuse(ErrorCode::kRequestTimeTooSkewed,
-                "The request was signed at {}, and here it is {}: set the clocks right", date,
-                http::http_date(now));
+                "The request was signed at {}, and the gateway's time is {}: correct the clocks",
+                date, http::http_date(now));
 }
 
 }  // namespace

@@ -1,8 +1,10 @@
 #include "core/s3/xml_reader.h"
 
+#include <algorithm>
 #include <charconv>
 
 #include "core/http/headers.h"
+#include "core/http/percent.h"
 #include "core/s3/xml.h"
 
 namespace dogfs::s3::xml {
@@ -56,6 +58,18 @@ Result<pugi::xml_node> parse(pugi::xml_document& document, std::string_view xml,
   const pugi::xml_node node = document.document_element();
   if (local_name(node) != root) return malformed(fmt::format("{} was expected", root));
   return node;
+}
+
+Result<> check_supported(const pugi::xml_node& node,
+                         std::initializer_list<std::string_view> known) {
+  constexpr size_t kShownBytesMax = 100;
+  for (const pugi::xml_node& one : node.children())
+    if (one.first_child() && std::ranges::count(known, local_name(one)) == 0)
+      return refuse(ErrorCode::kNotImplemented,
+                    "The element {} in {} is not supported. Send the request without it.",
+                    http::percent_encode(local_name(one).substr(0, kShownBytesMax)),
+                    local_name(node));
+  return {};
 }
 
 Result<std::optional<int64_t>> number_of(const pugi::xml_node& node, std::string_view name) {

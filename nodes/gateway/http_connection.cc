@@ -23,8 +23,7 @@ namespace beast_http = boost::beast::http;
 constexpr auto kAsTuple = asio::as_tuple(asio::use_awaitable);
 constexpr size_t kReadBytes = 2 * limits::kMiB;  // at once, of a body: what a put encodes at once
 constexpr size_t kChunkReadBytes = 64 * limits::kKiB;  // as much as Beast gives
-constexpr size_t kHeadersMax = 256;
-constexpr uint64_t kModestRate = 64 * limits::kKiB;  // a second
+constexpr uint64_t kModestRate = 64 * limits::kKiB;    // a second
 constexpr Duration kBehindMax = 5s;
 // What is left of a body is read and dropped, so that the client sees the answer before the end.
 constexpr uint64_t kDroppedMax = 64 * limits::kMiB;
@@ -135,7 +134,7 @@ Task<bool> HttpConnection::read_header() {
   else if (error.category() ==
                beast_http::make_error_code(beast_http::error::bad_target).category() &&
            error != beast_http::error::end_of_stream && error != beast_http::error::partial_message)
-    (void)co_await refuse(400, "This is no request of HTTP/1.1");
+    (void)co_await refuse(400, "This is not an HTTP/1.1 request");
   co_return false;
 }
 
@@ -164,8 +163,8 @@ Result<void> HttpConnection::take_header() {
   begin_request();
   for (const auto& field : message)
     request_.headers.add(text(field.name(), field.name_string()), field.value());
-  if (request_.headers.size() > kHeadersMax)
-    return fail(Code::kInvalid, "The request has more than {} headers", kHeadersMax);
+  if (request_.headers.size() > http::kHeadersMax)
+    return fail(Code::kInvalid, "The request has more than {} headers", http::kHeadersMax);
   if (request_.headers.has("transfer-encoding") && !parser_->message->chunked())
     return fail(Code::kInvalid, "The only Transfer-Encoding that is understood is chunked");
   keeps_ = message.keep_alive();
@@ -199,7 +198,7 @@ std::string HttpConnection::head_of(const HttpResponse& response, uint64_t lengt
   const std::array<const http::Headers*, 2> all = {&response.headers, request_.of_answer.get()};
   for (const http::Headers* headers : all)
     for (const http::Header& header : *headers)
-      head += fmt::format("{}: {}\r\n", header.name, header.value);
+      if (http::is_token(header.name)) head += fmt::format("{}: {}\r\n", header.name, header.value);
   const bool bodiless = response.status == 204 || response.status == 304;
   if (!bodiless && !response.headers.has("content-length"))
     head += fmt::format("content-length: {}\r\n", length);

@@ -157,7 +157,7 @@ s3::Result<size_t> joined_so_far(const std::vector<uint64_t>& sizes, uint64_t le
   }
   if (joined > 0) return joined;
   return s3::refuse(ErrorCode::kInternalError,
-                    "The parts of this upload were changed by somebody; abort it and begin anew");
+                    "The parts of this upload were changed; abort the upload and start again");
 }
 
 // Appends all parts to the first one, as many at once as one log entry may. It says how long that

@@ -72,8 +72,14 @@ s3::Result<> ObjectBody::read_digests(const http::Headers& headers, Expected& ou
   for (const http::Header& header : headers) {
     const bool trailer = header.name == "x-amz-trailer";
     const std::string name = http::lower_case(trailer ? header.value : header.name);
-    if (!name.starts_with(kChecksumHeader)) continue;
-    const auto algorithm = s3::parse_checksum_name(name.substr(kChecksumHeader.size()));
+    const auto algorithm = name.starts_with(kChecksumHeader)
+                               ? s3::parse_checksum_name(name.substr(kChecksumHeader.size()))
+                               : std::nullopt;
+    if (!algorithm && trailer)
+      return s3::refuse(ErrorCode::kNotImplemented,
+                        "The trailer {} is not supported. Use a checksum of the type CRC32, "
+                        "CRC32C, CRC64NVME, SHA1 or SHA256.",
+                        http::percent_encode(name));
     if (!algorithm) continue;  // such as x-amz-checksum-algorithm
     if (out.checksum)
       return s3::refuse(
@@ -158,7 +164,7 @@ Task<s3::Result<>> ObjectBody::fetch(size_t max) {
                          expected_.bounds.most);
   if (bytes_ > expected_.length.value_or(kObjectBytesMax))
     co_return s3::refuse(ErrorCode::kIncompleteBody,
-                         "The body has more bytes than the request said it would");
+                         "The body is longer than the length in the request's headers");
   co_return s3::Result<>();
 }
 

@@ -24,6 +24,11 @@ constexpr std::array<std::string_view, 7> kKept = {"cache-control",
                                                    "content-type",
                                                    "expires",
                                                    "x-amz-website-redirect-location"};
+// They speak of the answer or of the site, not of the object. A native client can store any label.
+constexpr std::array<std::string_view, 11> kNeverSent = {
+    "connection",       "content-length",    "content-range", "keep-alive",
+    "proxy-connection", "set-cookie",        "set-cookie2",   "te",
+    "trailer",          "transfer-encoding", "upgrade"};
 constexpr std::string_view kDefaultType = "binary/octet-stream";
 
 // How the body was sent is no property of the object.
@@ -86,7 +91,8 @@ s3::Result<Labels> labels_of(const http::Headers& headers) {
 
 void add_headers(const Labels& labels, http::Headers& out) {
   for (const Label& label : labels)
-    if (label.kind == LabelKind::kHeader && !metadata::speaks_of_content(label))
+    if (label.kind == LabelKind::kHeader && !metadata::speaks_of_content(label) &&
+        std::ranges::count(kNeverSent, http::lower_case(label.name)) == 0)
       out.set(label.name, label.value);
   if (!out.has("content-type")) out.add("content-type", kDefaultType);
   if (const size_t tags = tags_of(labels).size(); tags > 0)

@@ -158,7 +158,7 @@ Task<s3::Result<metadata::Attributes>> copy(S3Call& call, CopySource& source, La
   if (source.object.is_directory())
     co_return s3::refuse(
         ErrorCode::kNotImplemented,
-        "A key with a slash at its end and no bytes cannot be copied; put it anew");
+        "Copying a directory marker is not supported. Create the new marker with PutObject.");
   std::string reached = path;
   CO_TRY_VOID(co_await place(call, path, condition.version.has_value(), [&](std::string at) {
     reached = at;

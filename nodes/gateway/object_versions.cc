@@ -76,7 +76,7 @@ Task<s3::Result<>> change_versioning(S3Call& call, bool enabled) {
   CO_TRY(lock, co_await bucket_label(call, std::string(kLockConfigurationLabel)));
   if (!lock.empty() && !enabled)
     co_return s3::refuse(ErrorCode::kInvalidBucketState,
-                         "The bucket has object lock, so its versions cannot be suspended");
+                         "The bucket has object lock, so versioning cannot be suspended");
   co_return co_await set_bucket_label(call, std::string(kVersioningLabel),
                                       enabled ? "Enabled" : "Suspended");
 }
@@ -150,7 +150,7 @@ namespace {
 constexpr int kVersionAttemptsMax = 16;  // others may change the same key
 
 std::unexpected<s3::Error> key_is_busy() {
-  return s3::refuse(ErrorCode::kSlowDown, "Others change this key all the time; try again");
+  return s3::refuse(ErrorCode::kSlowDown, "Other requests keep changing this key; try again");
 }
 
 struct KeyVersions {

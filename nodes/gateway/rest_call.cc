@@ -6,12 +6,14 @@
 
 #include "core/namespace/path.h"
 #include "core/s3/digest.h"
+#include "core/s3/json_reader.h"
 #include "core/s3/key_path.h"
 
 namespace dogfs::nodes {
 namespace {
 
 constexpr size_t kJsonBytesMax = 512 * limits::kKiB;  // the tags of 10,000 parts
+constexpr size_t kLogInBytesMax = 4 * limits::kKiB;   // anybody may send it
 constexpr std::string_view kUnsignedPayload = "UNSIGNED-PAYLOAD";
 
 Task<s3::Result<metadata::Attributes>> given_attributes(metadata::Attributes attributes) {
@@ -69,7 +71,7 @@ Task<Result<void>> RestCall::may(std::string action, std::string of,
   if (allowed) co_return Result<void>();
   if (allowed.error().code != s3::ErrorCode::kAccessDenied)
     co_return fail(Code::kNotFound, "there is no {}", metadata::shown(of));
-  co_return fail(Code::kDenied, "no policy lets {} do this with {}: {}", caller.name,
+  co_return fail(Code::kDenied, "no access policy lets {} do this with {}: {}", caller.name,
                  metadata::shown(of), action);
 }
 
@@ -116,25 +118,24 @@ Task<Result<std::string>> RestCall::read_body(size_t most) {
 }
 
 Task<Result<nlohmann::json>> RestCall::read_json() {
-  CO_TRY(text, co_await read_body(kJsonBytesMax));
+  CO_TRY(text, co_await read_body(caller.anonymous() ? kLogInBytesMax : kJsonBytesMax));
   const bool as_signed = payload.empty() || payload == kUnsignedPayload ||
                          payload == s3::to_hex(s3::Digest::of(s3::Algorithm::kSha256, text));
-  if (!as_signed) co_return fail(Code::kDenied, "the body is not the one that was signed");
-  // No body has a use for depth, and copies recurse.
-  const auto shallow = [](int depth, auto, auto&) { return depth < 8; };
-  auto body = nlohmann::json::parse(text, shallow, false);
-  if (!body.is_object())
-    co_return fail(Code::kInvalid,
-                   "the body must be an object in JSON, as /api/v1/openapi.json "
-                   "describes it");
-  exchange.request().note->detail = audited_part(body);
-  co_return body;
+  if (!as_signed)
+    co_return fail(Code::kDenied, "the body does not match the signed x-amz-content-sha256");
+  auto body = s3::read_json_object(text);
+  if (!body)
+    co_return fail(Code::kInvalid, "the body {}; /api/v1/openapi.json describes the body",
+                   body.error());
+  exchange.request().note->detail = audited_part(*body);
+  if (input) CO_TRY_VOID(check_members(*input, *body));
+  co_return *std::move(body);
 }
 
 Result<std::string> text_of(const nlohmann::json& body, const char* name) {
   const auto found = body.find(name);
   if (found != body.end() && found->is_string()) return found->get<std::string>();
-  return fail(Code::kInvalid, "the body must have the member \"{}\", a text", name);
+  return fail(Code::kInvalid, "the body must have the member \"{}\", a string", name);
 }
 
 bool flag_of(const nlohmann::json& body, const char* name) {

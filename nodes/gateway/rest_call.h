@@ -14,6 +14,7 @@
 #include "nodes/client/group_admin.h"
 #include "nodes/gateway/access.h"
 #include "nodes/gateway/http_exchange.h"
+#include "nodes/gateway/rest_input.h"
 #include "nodes/gateway/session.h"
 
 namespace dogfs::nodes {
@@ -33,7 +34,8 @@ struct RestCall {
   Caller caller = {};       // who asks
   std::string secret = {};  // of its access key
   WebSession session = {};
-  std::string payload = {};  // of a signed request: what it says of its body
+  std::string payload = {};             // of a signed request: what it says of its body
+  std::optional<RestInput> input = {};  // of the route; absent: any member is taken
 
   const http::Headers& headers() const { return exchange.request().headers; }
   std::string parameter(std::string_view name, std::string_view otherwise = "") const;
@@ -58,7 +60,8 @@ struct RestCall {
   Result<void> check_body_unsigned() const;
   // kTooLarge.
   Task<Result<std::string>> read_body(size_t most);
-  // The body of the request, which is an object. kInvalid, kTooLarge.
+  // The body of the request, an object with the members that the route understands. kInvalid,
+  // kTooLarge, kUnsupported.
   Task<Result<nlohmann::json>> read_json();
 };
 

@@ -143,7 +143,7 @@ Task<Result<void>> read_file(RestCall& call) {
   CO_TRY(found, co_await find_readable(call, call.path, call.parameter("version")));
   const metadata::Attributes& attributes = found.attributes;
   if (attributes.kind == EntryKind::kDirectory)
-    co_return fail(Code::kPrecondition, "{} is a directory; GET /api/v1/list tells what is in it",
+    co_return fail(Code::kPrecondition, "{} is a directory; GET /api/v1/list lists its entries",
                    metadata::shown(call.path));
   http::ByteRange bytes;
   HttpResponse response = describe_file(call, attributes, bytes);
@@ -318,7 +318,7 @@ Task<Result<void>> append_record(RestCall& call) {
   CO_TRY(version, co_await version_at(call, call.path));
   if (version.keep)
     co_return fail(Code::kPrecondition,
-                   "{} is in a bucket with versions, which never change; upload it anew",
+                   "{} is in a bucket with versions, which never change; upload a new version",
                    metadata::shown(call.path));
   CO_TRY(record, co_await call.read_body(limits::kAppendRecordBytesMax));
   const size_t bytes = record.size();

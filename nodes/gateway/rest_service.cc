@@ -26,47 +26,53 @@ struct RestRoute {
   std::string_view method;
   std::string_view path;  // behind kRoot; with "/*" at its end: also all below it
   RestHandler handler;
+  RestInput input = {};  // of routes that write
 };
+// clang-format off
 constexpr std::array kRestRoutes = {
     RestRoute{"GET", "files/*", rest::read_file},
     RestRoute{"HEAD", "files/*", rest::read_file},
-    RestRoute{"PUT", "files/*", rest::store_file},
-    RestRoute{"DELETE", "files/*", rest::remove_path},
+    RestRoute{"PUT", "files/*", rest::store_file, {"", "", "if-none-match=*"}},
+    RestRoute{"DELETE", "files/*", rest::remove_path,
+              {"recursive=true recursive=false forever=true forever=false"}},
     RestRoute{"GET", "stat", rest::stat_path},
     RestRoute{"GET", "list", rest::list_directory},
-    RestRoute{"POST", "directories", rest::make_directory},
-    RestRoute{"POST", "move", rest::move_path},
-    RestRoute{"POST", "copy", rest::copy_file},
-    RestRoute{"POST", "share", rest::share_file},
+    RestRoute{"POST", "directories", rest::make_directory, {"", "path:string parents:boolean"}},
+    RestRoute{"POST", "move", rest::move_path, {"", "from:string to:string replace:boolean"}},
+    RestRoute{"POST", "copy", rest::copy_file, {"", "from:string to:string replace:boolean"}},
+    RestRoute{"POST", "share", rest::share_file, {"", "path:string seconds:number"}},
     RestRoute{"GET", "shards", rest::find_file_shards},
     RestRoute{"GET", "trash", rest::list_trash},
-    RestRoute{"POST", "trash/restore", rest::restore_path},
+    RestRoute{"POST", "trash/restore", rest::restore_path, {"", "path:string to:string"}},
     RestRoute{"GET", "status", rest::cluster_status},
     RestRoute{"GET", "servers", rest::list_servers},
     RestRoute{"GET", "group", rest::show_group},
-    RestRoute{"POST", "drain", rest::drain_servers},
-    RestRoute{"POST", "drain/cancel", rest::keep_servers},
+    RestRoute{"POST", "drain", rest::drain_servers, {"", "servers:array plan:boolean"}},
+    RestRoute{"POST", "drain/cancel", rest::keep_servers, {"", "servers:array"}},
     RestRoute{"GET", "users", rest::list_users},
-    RestRoute{"POST", "users", rest::add_user},
-    RestRoute{"PUT", "users/*", rest::change_user},
+    RestRoute{"POST", "users", rest::add_user, {"", "name:string policies:array"}},
+    RestRoute{"PUT", "users/*", rest::change_user, {"", "policies:array disabled:boolean"}},
     RestRoute{"DELETE", "users/*", rest::remove_user},
-    RestRoute{"POST", "keys", rest::add_key},
+    RestRoute{"POST", "keys", rest::add_key, {"", "user:string"}},
     RestRoute{"DELETE", "keys/*", rest::remove_key},
     RestRoute{"POST", "append/*", rest::append_record},
-    RestRoute{"PUT", "quota", rest::set_quota},
+    RestRoute{"PUT", "quota", rest::set_quota, {"", "path:string bytes:number entries:number"}},
     RestRoute{"GET", "versions", rest::list_versions},
-    RestRoute{"POST", "versions/restore", rest::restore_version},
-    RestRoute{"PUT", "versioning", rest::set_versioning},
-    RestRoute{"POST", "uploads", rest::begin_upload},
+    RestRoute{"POST", "versions/restore", rest::restore_version,
+              {"", "path:string version:string"}},
+    RestRoute{"PUT", "versioning", rest::set_versioning, {"", "path:string enabled:boolean"}},
+    RestRoute{"POST", "uploads", rest::begin_upload, {"path type"}},
     RestRoute{"GET", "uploads", rest::show_upload},
-    RestRoute{"PUT", "uploads", rest::store_upload_part},
-    RestRoute{"POST", "uploads/complete", rest::complete_upload},
-    RestRoute{"DELETE", "uploads", rest::abort_upload},
+    RestRoute{"PUT", "uploads", rest::store_upload_part, {"path upload part"}},
+    RestRoute{"POST", "uploads/complete", rest::complete_upload,
+              {"path upload", "etags:array replace:boolean"}},
+    RestRoute{"DELETE", "uploads", rest::abort_upload, {"path upload"}},
     RestRoute{"GET", "traffic", rest::show_traffic},
     RestRoute{"GET", "policies", rest::list_policies},
-    RestRoute{"PUT", "policies/*", rest::store_policy},
+    RestRoute{"PUT", "policies/*", rest::store_policy, {"", "text:string replace:boolean"}},
     RestRoute{"DELETE", "policies/*", rest::remove_policy},
 };
+// clang-format on
 
 bool leads_to(const RestRoute& route, std::string_view path) {
   if (!route.path.ends_with("/*")) return path == route.path;
@@ -168,10 +174,13 @@ Task<Result<void>> RestService::handle(HttpExchange& exchange) {
   if (path == "session" && request.method == "GET")
     co_return co_await call.answer(session_json(call));
   if (route == kRestRoutes.end())
-    co_return fail(Code::kNotFound, "there is no {} {}{}; what there is: /api/v1/openapi.json",
+    co_return fail(Code::kNotFound,
+                   "there is no route {} {}{}; /api/v1/openapi.json lists the routes",
                    request.method, kRoot, path);
   if (route->path.ends_with("/*")) call.path = path.substr(route->path.size() - 2);
   request.note->path = call.path;
+  CO_TRY_VOID(check_request(route->input, request, call.query));
+  call.input = route->input;
   co_return co_await route->handler(call);
 }
 
@@ -182,10 +191,9 @@ Task<Result<void>> RestService::log_in(RestCall& call) {
   CO_TRY(secret, text_of(body, "secret_key"));
   auto caller = co_await access_.log_in(access_key, secret);
   if (!caller) {
-    co_await tell_error(
-        call.exchange,
-        {Code::kDenied, "this access key and secret do not belong together, or are not known here"},
-        401);
+    co_await tell_error(call.exchange,
+                        {Code::kDenied, "the access key is unknown, or the secret key is wrong"},
+                        401);
     co_return Result<void>();
   }
   call.caller = *std::move(caller);

@@ -1,6 +1,8 @@
 // Uploads over REST that go on after an interruption. They are the uploads in parts of S3, named
 // by the parameters path and upload.
 
+#include <algorithm>
+
 #include <nlohmann/json.hpp>
 
 #include "nodes/gateway/multipart.h"
@@ -23,7 +25,10 @@ Task<Result<std::unique_ptr<InternalCall>>> upload_target(RestCall& call) {
 Task<Result<void>> begin_upload(RestCall& call) {
   CO_TRY(object, co_await upload_target(call));
   Labels labels;
-  if (std::string type = call.parameter("type"); !type.empty())
+  std::string type = call.parameter("type");
+  if (std::ranges::any_of(type, [](char c) { return static_cast<unsigned char>(c) < 0x20; }))
+    co_return fail(Code::kInvalid, "type has a control character; give a type such as video/mp4");
+  if (!type.empty())
     set_label(labels, metadata::LabelKind::kHeader, "content-type", std::move(type));
   CO_TRY(id, from_s3(co_await s3api::begin_upload(object->call, std::move(labels))));
   co_return co_await call.answer({{"upload", id}});

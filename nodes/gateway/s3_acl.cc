@@ -126,6 +126,14 @@ Task<s3::Result<>> prepare_ownership(S3Call& call, http::Headers headers) {
   co_return Done();
 }
 
+Task<s3::Result<>> check_expected_owner(S3Call& call, std::string header) {
+  const auto expected = call.headers().find(header);
+  if (!expected || call.bucket.empty()) co_return Done();
+  CO_TRY(bucket, co_await call.access->bucket(call.bucket));
+  if (bucket.owner == *expected) co_return Done();
+  co_return s3::refuse(ErrorCode::kAccessDenied, "Access Denied: the bucket has another owner");
+}
+
 Task<s3::Result<s3::Acl>> resolve_grantees(S3Call& call, s3::Acl acl) {
   Users& users = call.access->users();
   for (s3::Grant& grant : acl.grants) {

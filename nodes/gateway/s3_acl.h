@@ -18,6 +18,9 @@ Task<s3::Result<>> prepare_ownership(S3Call& call, http::Headers headers);
 // Those that speak of ACLs.
 http::Headers acl_headers(const http::Headers& headers);
 
+// kAccessDenied when the request has this header, and it names another owner than the bucket's.
+Task<s3::Result<>> check_expected_owner(S3Call& call, std::string header);
+
 // An ACL with addresses of mail as ids. kInvalidArgument: there is no such user;
 // kUnresolvableGrantByEmailAddress.
 Task<s3::Result<s3::Acl>> resolve_grantees(S3Call& call, s3::Acl acl);

@@ -55,7 +55,8 @@ Task<s3::Result<Labels>> new_bucket_labels(S3Call& call) {
   const std::string ownership(call.headers().get("x-amz-object-ownership"));
   if (!ownership.empty() && !s3::is_ownership(ownership))
     co_return s3::refuse(ErrorCode::kInvalidArgument,
-                         "x-amz-object-ownership is none of S3's words");
+                         "x-amz-object-ownership must be BucketOwnerEnforced, "
+                         "BucketOwnerPreferred or ObjectWriter");
   if (ownership == s3::kOwnerEnforced && acl != s3::private_acl(owner))
     co_return s3::refuse(ErrorCode::kInvalidBucketAclWithObjectOwnership,
                          "Bucket cannot have ACLs set with ObjectOwnership's BucketOwnerEnforced "
@@ -106,7 +107,8 @@ Task<Done> list_buckets(S3Call& call) {
   std::string after = call.parameter("continuation-token");
   std::string last;
   uint64_t told = 0;
-  bool more = true;
+  const std::string region = call.parameter("bucket-region");
+  bool more = region.empty() || region == call.region;  // all buckets are in one region
   s3::XmlWriter xml("ListAllMyBucketsResult");
   call.write_owner(xml);
   {

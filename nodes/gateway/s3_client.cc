@@ -102,7 +102,7 @@ Task<Result<S3Answer>> S3Client::exchange(std::string head, Buffer body, bool bo
   Connection& connection = *connection_;
   const Deadline deadline(env_, connection.stream, limit_);
   const auto broken = [&](std::string_view what) {
-    return fail(Code::kUnknown, "{} {}; what was asked for may have been done",
+    return fail(Code::kUnknown, "{} {}; the request may have taken effect",
                 endpoint_.address.to_string(), deadline.expired() ? "takes too long" : what);
   };
   const std::array buffers = {asio::const_buffer(head.data(), head.size()),
@@ -114,7 +114,7 @@ Task<Result<S3Answer>> S3Client::exchange(std::string head, Buffer body, bool bo
   parser.skip(bodiless);
   const auto [error, read] =
       co_await beast_http::async_read(connection.stream, connection.buffer, parser, kTuple);
-  if (error) co_return broken("did not answer as HTTP has it");
+  if (error) co_return broken("did not send a valid HTTP answer");
   S3Answer answer{.status = static_cast<int>(parser.get().result_int()), .headers = {}, .body = {}};
   for (const auto& field : parser.get()) answer.headers.add(field.name_string(), field.value());
   answer.body = std::move(parser.get().body());

@@ -12,6 +12,7 @@
 #include "nodes/gateway/s3_acl.h"
 #include "nodes/gateway/s3_handlers.h"
 #include "nodes/gateway/s3_locks.h"
+#include "nodes/gateway/s3_routes.h"
 
 namespace dogfs::nodes::s3api {
 namespace {
@@ -27,6 +28,18 @@ std::unexpected<s3::Error> broken_form() {
                     "The body of your POST request is not well-formed multipart/form-data.");
 }
 
+// Fields become headers of the upload, and x-amz-meta-* headers of later answers. Other fields,
+// such as "user[name]", are only compared with the policy.
+s3::Result<> check_field_name(std::string_view name) {
+  const bool control = std::ranges::any_of(
+      name, [](char c) { return static_cast<unsigned char>(c) < 0x20 || c == 0x7f; });
+  if (!control && (http::is_token(name) || !name.starts_with("x-amz-"))) return {};
+  return s3::refuse(ErrorCode::kInvalidArgument,
+                    "The form field {} has a character that is not allowed in the name of a "
+                    "header. Use letters, digits and dashes.",
+                    http::percent_encode(name));
+}
+
 // The form as it comes, and, once its fields were read, a request that puts the file: the fields
 // are its headers, and the file its body.
 class FormExchange final : public HttpExchange {
@@ -38,7 +51,7 @@ class FormExchange final : public HttpExchange {
   Task<s3::Result<s3::FormFields>> read_fields() {
     s3::FormFields fields;
     std::string* value = nullptr;
-    for (size_t bytes = 0; bytes <= kFieldsBytesMax;) {
+    for (size_t bytes = 0, parts = 0; bytes <= kFieldsBytesMax && parts <= http::kHeadersMax;) {
       switch (reader_.next()) {
         case FormReader::Event::kWaits:
           if (!co_await more(kFieldsReadAtOnce)) co_return broken_form();
@@ -46,6 +59,8 @@ class FormExchange final : public HttpExchange {
         case FormReader::Event::kPart: {
           const std::string name = http::lower_case(reader_.part().name);
           if (name == "file") co_return fields;
+          CO_TRY_VOID(check_field_name(name));
+          ++parts;
           value = &fields[name];
           value->clear();
           bytes += name.size();
@@ -89,8 +104,10 @@ class FormExchange final : public HttpExchange {
         .memory = request_.memory,
         .secure = request_.secure};
     request_.headers.add("host", host);
+    if (const auto owner = form_.request().headers.find("x-amz-expected-bucket-owner"))
+      request_.headers.add("x-amz-expected-bucket-owner", *owner);
     for (const auto& [name, value] : fields)
-      request_.headers.add(name == "acl" ? "x-amz-acl" : name, value);
+      if (http::is_token(name)) request_.headers.add(name == "acl" ? "x-amz-acl" : name, value);
   }
 
   const HttpRequest& request() const override { return request_; }
@@ -167,6 +184,7 @@ Task<s3::Result<>> admit(S3Call& call, s3::FormFields& fields) {
   note.user = call.caller.name;
   note.path = call.bucket_path() + '/' + call.key;
   CO_TRY_VOID(co_await call.may("s3:PutObject", call.key));
+  CO_TRY_VOID(co_await check_expected_owner(call, "x-amz-expected-bucket-owner"));
   CO_TRY_VOID(co_await authorize_lock_headers(call));
   CO_TRY_VOID(s3::check_no_encryption("PUT", call.headers()));
   co_return co_await prepare_ownership(call, acl_headers(call.headers()));
@@ -207,13 +225,14 @@ Task<s3::Result<>> answer_form(S3Call& call, s3::FormFields fields, std::string 
 
 bool is_form(const S3Call& call) {
   const HttpRequest& request = call.exchange.request();
-  return request.method == "POST" && call.key.empty() &&
+  return request.method == "POST" && !call.bucket.empty() && call.key.empty() &&
+         !call.has("delete") &&
          request.headers.get("content-type").starts_with("multipart/form-data");
 }
 
 Task<Done> post_form(S3Call& call) {
   const auto boundary = FormReader::boundary(call.headers().get("content-type"));
-  if (!boundary || call.bucket.empty()) co_return broken_form();
+  if (!boundary) co_return broken_form();
   FormExchange form(call.exchange, *boundary);
   CO_TRY(fields, co_await form.read_fields());
   AccessExchange::Hook label;  // sets the ACL; a redirection is an answer, too
@@ -232,6 +251,7 @@ Task<Done> post_form(S3Call& call) {
   put.key = fields["key"] = std::move(key);
   fields["bucket"] = call.bucket;
   form.put(put, fields);
+  CO_TRY_VOID(check_form_fields(put.headers()));
   CO_TRY_VOID(co_await admit(put, fields));
   ObjectBody::Expected expected;
   if (const std::string_view policy = s3::field(fields, "policy"); !policy.empty()) {

@@ -254,7 +254,7 @@ Task<Result<void>> S3Import::copy_key(S3Client& client, Versions versions) {
     CO_TRY(version, from_s3(co_await new_version(call, call.key)));
     if (!version.keep && !there.empty() && was_written_since(there.front().attributes, object))
       co_return fail(Code::kExists,
-                     "a newer object was written here; remove that to import this one");
+                     "the object here is newer; remove it to import the older object");
     if (versions_) version.id = object.version == "null" ? "" : object.version;
     if (object.marker && version.keep)
       CO_TRY_VOID(from_s3(co_await remove_latest(call, call.key, version)));

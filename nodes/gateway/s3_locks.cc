@@ -122,7 +122,7 @@ Task<Done> put_lock_configuration(S3Call& call) {
   CO_TRY(versioning, co_await versioning_of(call));
   if (versioning != Versioning::kEnabled)
     co_return s3::refuse(ErrorCode::kInvalidBucketState,
-                         "Object lock needs versions; enable them with PutBucketVersioning");
+                         "Object lock needs versioning; enable it with PutBucketVersioning");
   CO_TRY_VOID(co_await check_cluster_locks(call));
   CO_TRY_VOID(co_await set_bucket_label(call, std::string(kLockConfigurationLabel),
                                         asked.document().end()));

@@ -42,6 +42,16 @@ Task<s3::Result<>> put_marker(S3Call& call, Labels labels) {
   co_return s3::Result<>();
 }
 
+// A copy shares the blocks of its source, so no other checksum is computed.
+s3::Result<> check_copied_checksum(const S3Call& call, const Labels& source) {
+  const std::string_view asked = call.headers().get("x-amz-checksum-algorithm");
+  const auto checksum = checksum_of(source);
+  if (asked.empty() || (checksum && s3::parse_checksum_name(asked) == checksum->first)) return {};
+  return s3::refuse(ErrorCode::kNotImplemented,
+                    "CopyObject with another checksum algorithm than the source's is not "
+                    "supported. Copy without the algorithm, or upload the object again.");
+}
+
 }  // namespace
 
 Task<Done> put_object(S3Call& call) {
@@ -81,6 +91,7 @@ Task<Done> put_object(S3Call& call) {
 
 Task<Done> copy_object(S3Call& call) {
   CO_TRY(source, co_await find_copy_source(call));
+  CO_TRY_VOID(check_copied_checksum(call, source.object.attributes.inode.labels));
   const std::string_view directive = call.headers().get("x-amz-metadata-directive");
   const std::string_view tag_directive = call.headers().get("x-amz-tagging-directive");
   const bool itself = source.bucket == call.bucket && source.key == call.key &&

@@ -249,7 +249,7 @@ Task<Done> get_attributes(S3Call& call) {
   const std::string asked = http::lower_case(call.headers().get("x-amz-object-attributes"));
   if (asked.empty())
     co_return s3::refuse(ErrorCode::kInvalidArgument,
-                         "The header x-amz-object-attributes must name what is wanted");
+                         "The header x-amz-object-attributes must name at least one attribute");
   const auto wants = [&](std::string_view name) { return asked.find(name) != asked.npos; };
   const metadata::Attributes& attributes = found.attributes;
   s3::XmlWriter xml("GetObjectAttributesResponse");

@@ -55,7 +55,7 @@ Task<s3::Result<Removal>> remove_object(S3Call& call, s3::DeletedKey key) {
     auto removed = co_await remove_key(call, key.key, *std::move(found), has_conditions(key));
     if (removed || removed.error().code != ErrorCode::kPreconditionFailed) co_return removed;
   }
-  co_return s3::refuse(ErrorCode::kSlowDown, "Others change this key all the time; try again");
+  co_return s3::refuse(ErrorCode::kSlowDown, "Other requests keep changing this key; try again");
 }
 
 s3::Result<s3::DeletedKey> deleted_key_of(const S3Call& call) {

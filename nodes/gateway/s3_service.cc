@@ -8,8 +8,10 @@
 #include "core/s3/policy_actions.h"
 #include "core/s3/requests.h"
 #include "core/s3/signature_v2.h"
+#include "nodes/gateway/object_labels.h"
 #include "nodes/gateway/s3_acl.h"
 #include "nodes/gateway/s3_cors.h"
+#include "nodes/gateway/s3_forms.h"
 #include "nodes/gateway/s3_locks.h"
 #include "nodes/gateway/s3_routes.h"
 
@@ -21,12 +23,9 @@ constexpr size_t kSigningKeysMax = 256;
 namespace {
 
 // Who sends a form says in it who that is, and a browser that asks what it may send says nothing:
-// their handlers look themselves. A form has no query: that could name another operation.
+// their handlers look themselves.
 bool names_nobody(const S3Call& call) {
-  const HttpRequest& request = call.exchange.request();
-  const bool form = request.method == "POST" && call.key.empty() && call.query.empty() &&
-                    request.headers.get("content-type").starts_with("multipart/form-data");
-  return form || request.method == "OPTIONS";
+  return s3api::is_form(call) || call.exchange.request().method == "OPTIONS";
 }
 
 // The object that a request copies from, of another bucket perhaps.
@@ -43,8 +42,9 @@ Task<s3::Result<>> check_copy_source(S3Call& call) {
   const std::string version(query == header.npos ? "" : header.substr(header.find('=', query) + 1));
   S3Call other = call;
   other.bucket = source.substr(0, slash);
-  co_return co_await other.may(version.empty() ? "s3:GetObject" : "s3:GetObjectVersion",
-                               source.substr(slash + 1), version);
+  CO_TRY_VOID(co_await other.may(version.empty() ? "s3:GetObject" : "s3:GetObjectVersion",
+                                 source.substr(slash + 1), version));
+  co_return co_await s3api::check_expected_owner(other, "x-amz-source-expected-bucket-owner");
 }
 
 // One that may not be deleted is enough: then nothing is.
@@ -54,14 +54,6 @@ Task<s3::Result<>> check_deletions(S3Call& call, std::string xml) {
     CO_TRY_VOID(co_await call.may(
         one.version.empty() ? "s3:DeleteObject" : "s3:DeleteObjectVersion", one.key, one.version));
   co_return s3::Result<>();
-}
-
-Task<s3::Result<>> check_expected_owner(S3Call& call) {
-  const auto expected = call.headers().find("x-amz-expected-bucket-owner");
-  if (!expected || call.bucket.empty()) co_return s3::Result<>();
-  CO_TRY(bucket, co_await call.access->bucket(call.bucket));
-  if (bucket.owner == *expected) co_return s3::Result<>();
-  co_return s3::refuse(ErrorCode::kAccessDenied, "Access Denied: the bucket has another owner");
 }
 
 Task<s3::Result<>> authenticate_v2(S3Call& call, s3::SignedRequest request,
@@ -75,15 +67,19 @@ Task<s3::Result<>> authenticate_v2(S3Call& call, s3::SignedRequest request,
   co_return s3::Result<>();
 }
 
-// A presigned URL may have headers in its query. SDKs also put the checksum of an empty body there,
-// whatever will be sent.
+// SDKs put the checksum of an empty body into a presigned URL, whatever will be sent.
+bool is_checksum_of_nothing(std::string_view name, std::string_view value) {
+  if (!name.starts_with(kChecksumHeader)) return false;
+  const auto algorithm = s3::parse_checksum_name(name.substr(kChecksumHeader.size()));
+  return algorithm && value == s3::to_base64(s3::Digest::of(*algorithm, ""));
+}
+
+// A presigned URL may have headers in its query.
 void take_headers_from_query(const S3Call& call, AccessExchange& gate) {
   for (const auto& [parameter, value] : call.query) {
     const std::string name = http::lower_case(parameter);
-    const bool token =
-        name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_.") == name.npos;
-    if (token && name.starts_with("x-amz-") && !name.starts_with("x-amz-checksum-") &&
-        !call.headers().has(name))
+    if (http::is_token(name) && name.starts_with("x-amz-") &&
+        !is_checksum_of_nothing(name, value) && !call.headers().has(name))
       gate.add_request_header(name, value);
   }
 }
@@ -143,11 +139,7 @@ Task<s3::Result<>> S3Service::handle(HttpExchange& exchange) {
   if (!names_nobody(call)) CO_TRY_VOID(co_await authenticate(call));
   take_headers_from_query(call, gate);
   exchange.request().note->user = call.caller.name;
-  const S3Handler handler = find_handler(call);
-  if (handler == nullptr)
-    co_return s3::refuse(ErrorCode::kNotImplemented,
-                         "A header or query you provided implies functionality that is not "
-                         "implemented. What is stands in the README of the gateway");
+  CO_TRY(handler, find_handler(call));
   if (!names_nobody(call)) CO_TRY_VOID(co_await authorize(call));
   CO_TRY_VOID(s3::check_no_encryption(exchange.request().method, call.headers()));
   co_return co_await handler(call);
@@ -159,6 +151,9 @@ s3::Result<> S3Service::find_target(S3Call& call) const {
   const auto path = http::percent_decode(request.path);
   if (!query || !path)
     return s3::refuse(ErrorCode::kInvalidUri, "Couldn't parse the specified URI.");
+  if (query->size() > http::kHeadersMax)
+    return s3::refuse(ErrorCode::kInvalidUri, "The query has more than {} parameters.",
+                      http::kHeadersMax);
   call.query = *std::move(query);
   std::string_view rest(*path);
   rest.remove_prefix(std::min<size_t>(1, rest.size()));
@@ -210,9 +205,6 @@ Task<s3::Result<>> S3Service::authenticate(S3Call& call) {
 }
 
 Task<s3::Result<>> S3Service::authorize(S3Call& call) {
-  if (s3::names_several(call.query))
-    co_return s3::refuse(ErrorCode::kInvalidArgument,
-                         "Conflicting query string parameters: they name several operations");
   const std::string action = s3::action_of(call.exchange.request().method, !call.bucket.empty(),
                                            !call.key.empty(), call.query);
   const bool deletes = action == "s3:DeleteObject" && call.key.empty();
@@ -221,7 +213,7 @@ Task<s3::Result<>> S3Service::authorize(S3Call& call) {
   else
     CO_TRY_VOID(co_await call.may(action, call.key));
   if (call.headers().has("x-amz-copy-source")) CO_TRY_VOID(co_await check_copy_source(call));
-  CO_TRY_VOID(co_await check_expected_owner(call));
+  CO_TRY_VOID(co_await s3api::check_expected_owner(call, "x-amz-expected-bucket-owner"));
   if (action.starts_with("s3:ListBucket") || action == "s3:ListMultipartUploadParts") {
     CO_TRY(bucket, co_await access_.bucket(call.bucket));
     call.owner = bucket.owner;

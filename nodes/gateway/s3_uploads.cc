@@ -86,6 +86,12 @@ s3::Result<std::pair<uint64_t, uint64_t>> copied_range(const S3Call& call, uint6
   return std::pair<uint64_t, uint64_t>(first, last - first + 1);
 }
 
+// Up to the first delimiter behind the prefix; empty when the key has none.
+std::string common_prefix(const std::string& key, size_t prefix_size, std::string_view delimiter) {
+  const size_t at = delimiter.empty() ? key.npos : key.find(delimiter, prefix_size);
+  return at == key.npos ? "" : key.substr(0, at + delimiter.size());
+}
+
 }  // namespace
 
 Task<Done> create_upload(S3Call& call) {
@@ -179,19 +185,31 @@ Task<Done> list_uploads(S3Call& call) {
   // Without an id the marker stands for all uploads of its key.
   const auto behind = marker.second.empty() ? std::pair(marker.first, std::string("~")) : marker;
   auto next = marker.first.empty() ? uploads.begin() : uploads.upper_bound(behind);
-  uint64_t told = 0;
-  for (; next != uploads.end() && told < std::min<uint64_t>(most, 1000); ++next, ++told) {
+  const std::string delimiter = call.parameter("delimiter");
+  if (!delimiter.empty()) xml.text("Delimiter", delimiter);
+  std::vector<std::string> prefixes;
+  std::pair<std::string, std::string> last = marker;  // a key with its id, or a common prefix
+  for (uint64_t told = 0; next != uploads.end(); ++next) {
+    const std::string common = common_prefix(next->first.first, prefix.size(), delimiter);
+    if (!common.empty() && common == last.first) continue;
+    if (told++ == std::min<uint64_t>(most, 1000)) break;
+    last = common.empty() ? next->first : std::pair(common, std::string());
+    if (!common.empty()) {
+      prefixes.push_back(common);
+      continue;
+    }
     const auto element = xml.in("Upload");
-    xml.text("Key", next->first.first).text("UploadId", next->first.second);
-    xml.text("StorageClass", "STANDARD");
+    xml.text("Key", last.first).text("UploadId", last.second).text("StorageClass", "STANDARD");
     write_upload_owner(call, xml, next->second.inode.labels);
     xml.text("Initiated", http::iso_date(modified_of(next->second)));
   }
-  xml.flag("IsTruncated", next != uploads.end());
-  if (next != uploads.end() && told > 0) {
-    const auto last = std::prev(next);
-    xml.text("NextKeyMarker", last->first.first).text("NextUploadIdMarker", last->first.second);
+  for (const std::string& common : prefixes) {
+    const auto element = xml.in("CommonPrefixes");
+    xml.text("Prefix", common);
   }
+  xml.flag("IsTruncated", next != uploads.end());
+  if (next != uploads.end() && most > 0)
+    xml.text("NextKeyMarker", last.first).text("NextUploadIdMarker", last.second);
   co_return co_await call.answer(std::move(xml));
 }
 

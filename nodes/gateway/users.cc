@@ -53,10 +53,11 @@ Result<void> check_user_name(std::string_view what, std::string_view name) {
   const bool plain = !name.empty() && name.size() <= kUserNameMax && name.front() != '.' &&
                      std::ranges::all_of(name, right);
   if (plain && name != "root") return {};
-  return fail(Code::kInvalid,
-              "the name of a {} has 1 to {} letters, digits and signs of {}, does not begin with a "
-              "dot, and is not root",
-              what, kUserNameMax, kSigns);
+  return fail(
+      Code::kInvalid,
+      "the name of a {} has 1 to {} letters, digits and the characters {}, does not begin with a "
+      "dot, and is not root",
+      what, kUserNameMax, kSigns);
 }
 
 // Absent, or of a later build: empty.
@@ -130,7 +131,7 @@ Result<void> check_key(const AccessKey& key) {
   return fail(
       Code::kInvalid,
       "an access key has 3 to 128 letters, digits, dots and dashes, and its secret at least "
-      "{} signs",
+      "{} characters",
       kSecretMin);
 }
 
@@ -222,7 +223,7 @@ Task<Result<UserKey>> Users::add_key(std::string user, std::optional<AccessKey> 
   constexpr size_t kLength = 20;
   CO_TRY(found, co_await find_user(user));
   if (root_secret_.empty())
-    co_return fail(Code::kInvalid, "to make an access key takes the secret of the root key");
+    co_return fail(Code::kInvalid, "creating an access key needs the secret of the root key");
   AccessKey key = given.value_or(AccessKey());
   if (!given) {
     while (key.id.size() < kLength) key.id += kLetters[env_.random().below(kLetters.size())];
@@ -304,7 +305,7 @@ Task<Result<void>> Users::remove_group(std::string name) {
 Task<Result<void>> Users::add_policy(std::string name, std::string text, bool replace) {
   CO_TRY_VOID(check_user_name("policy", name));
   if (find_built_in(name) != nullptr)
-    co_return fail(Code::kExists, "the policy {} is always there, and cannot be another", name);
+    co_return fail(Code::kExists, "the policy {} is built in and cannot be replaced", name);
   if (text.size() > kPolicyTextMax)
     co_return fail(Code::kTooLarge, "a policy has at most {} bytes here", kPolicyTextMax);
   const auto policy = s3::Policy::of_user(text);
@@ -342,7 +343,8 @@ Task<Result<void>> Users::remove_policy(std::string name) {
   CO_TRY(users, co_await list_users());
   CO_TRY(groups, co_await list_groups());
   const std::string holders = holders_of(name, users, groups);
-  if (policy.built_in) co_return fail(Code::kPrecondition, "the policy {} is always there", name);
+  if (policy.built_in)
+    co_return fail(Code::kPrecondition, "the policy {} is built in and cannot be removed", name);
   if (!holders.empty())
     co_return fail(Code::kPrecondition, "the policy {} is in use: {}", name, holders);
   CO_TRY_VOID(co_await records_.remove(std::string(kPolicyKind), name));

@@ -123,6 +123,10 @@ class Clients(unittest.TestCase):
         again = client.run("rclone", "sync", "--dry-run", "--verbose", SOURCE / "core", there)
         self.assertNotIn("Skipped copy", again)
 
+    def test_every_operation_of_botocore_is_understood_or_refused(self) -> None:
+        client = self.client(clients.Boto3)
+        client.run(client.program, clients.HERE / "with_service_model.py")
+
     def test_restic_backs_up_and_restores(self) -> None:
         client = self.client(clients.Restic)
         bucket = self.make_bucket("of-backups")

@@ -181,6 +181,25 @@ class Rest(unittest.TestCase):
         self.assertEqual(self.gateway.ask("GET", "/stat?path=%zz").status, 400)
         self.assertEqual(self.gateway.ask("GET", "/nothing").status, 404)
 
+    def test_04_what_is_not_understood_changes_nothing(self) -> None:
+        self.ask("PUT", "/files/precious", b"kept")
+        for query in ("version=1", "dry_run=true", "forever=yes"):
+            self.ask("DELETE", f"/files/precious?{query}", status=501)
+        self.ask("DELETE", "/files/precious", status=501, If_Match='"other"')
+        self.ask("PUT", "/files/precious?offset=4", b"more", 501)
+        self.ask("PUT", "/files/precious", b"pt", 501, Content_Range="bytes 2-3/4")
+        self.ask("PUT", "/files/precious", b"new", 501, If_None_Match='"other"')
+        self.ask("POST", "/move", {"from": "/precious", "to": "/away", "dry_run": True}, 501)
+        self.ask("POST", "/move", b'{"from": "/precious", "to": "/a1", "to": "/a2"}', 400)
+        self.ask("POST", "/drain", {"servers": ["chunk-3"], "plan": "true"}, 400)
+        self.ask("POST", "/drain", {"servers": ["chunk-3", 4]}, 400)
+        self.ask("PUT", "/quota", {"path": "/", "byte": 1}, 501)
+        self.ask("POST", "/uploads?path=/a/b&type=a%0D%0Ab", status=400)
+        self.assertEqual(self.ask("GET", "/files/precious?unknown=1").body, b"kept")
+        states = {s["name"]: s["state"] for s in self.ask("GET", "/servers").json["servers"]}
+        self.assertEqual(states["chunk-3"], "live")
+        self.ask("DELETE", "/files/precious?forever=true&x-trace=1")
+
     def test_05_the_page_is_for_browsers(self) -> None:
         page = self.gateway.request("GET", "/", None, {"Accept": "text/html"})
         self.assertIn(b"<!doctype html>", page.body)

@@ -25,6 +25,9 @@ TEST_CASE("the first rule that fits counts") {
   CHECK_EQ(find("https://a.example.org", "PUT"), first);
   CHECK_EQ(find("https://a.example.org", "PUT", "X-Amz-Date, x-amz-acl"), first);
   CHECK_EQ(find("https://a.example.org", "PUT", "X-Amz-Date,Range"), nullptr);
+  std::string many;
+  for (size_t i = 0; i <= http::kHeadersMax; ++i) many += "x-amz-a,";
+  CHECK_EQ(find("https://a.example.org", "PUT", many), nullptr);
   CHECK_EQ(find("https://.example.org", "GET"), first);
   CHECK_EQ(find("https://example.org", "GET"), first + 1);
   CHECK_EQ(find("https://example.org", "PUT"), nullptr);

@@ -32,18 +32,6 @@ TEST_CASE("each operation has the name that policies use") {
   CHECK_EQ(on_key("PATCH", ""), "s3:Other");
 }
 
-TEST_CASE("a request names one operation") {
-  const auto several = [](std::string_view query) {
-    return names_several(http::parse_query(query).value());
-  };
-  CHECK_FALSE(several(""));
-  CHECK_FALSE(several("acl&versionId=7"));
-  CHECK_FALSE(several("uploadId=1&partNumber=2&x-id=UploadPart"));
-  CHECK_FALSE(several("list-type=2&prefix=acl&max-keys=3"));
-  CHECK(several("list-type=2&accelerate"));
-  CHECK(several("versioning&acl"));
-}
-
 TEST_CASE("grants of ACLs allow what S3 says") {
   CHECK_FALSE(grant_needed("s3:ListBucket")->of_object);
   CHECK(grant_needed("s3:GetObject")->of_object);

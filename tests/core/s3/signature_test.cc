@@ -52,6 +52,16 @@ Result<> check(const Example& example, int64_t later = 0) {
                 *http::parse_compact_date(kTime) + later);
 }
 
+TEST_CASE("a signature names each header once") {
+  Example example = get_object();
+  example.headers.set("x-amz-content-sha256", kEmpty);
+  example.headers.set("authorization", "AWS4-HMAC-SHA256 Credential=KEY/" + kScope.text() +
+                                           ", SignedHeaders=host;range;range, Signature=0");
+  const auto read = read_authorization(example.request());
+  REQUIRE_FALSE(read.has_value());
+  CHECK(read.error().code == ErrorCode::kAuthorizationHeaderMalformed);
+}
+
 TEST_CASE("the examples of the reference are right") {
   CHECK(check(get_object()));
   Example list{.method = "GET", .path = "/", .query = "max-keys=2&prefix=J", .headers = {}};
