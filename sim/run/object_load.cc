@@ -1,6 +1,7 @@
 #include "sim/run/object_load.h"
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 
 #include "core/env/nursery.h"
@@ -109,8 +110,10 @@ Task<> ObjectLoad::run_client(Env& env, uint32_t number) {
   nodes::S3Client client(env, gateway(number), kAnswerWithin, kAnswerMax);
   while (!stopping_ && world_.now() < Instant(load_.until)) {
     const std::string name = key(random.below(load_.keys));
-    const uint64_t act = random.below(20);
-    if (act < 7)
+    const uint64_t act = random.below(21);
+    if (act == 20)
+      co_await ask_unknown(client, name, random.next());
+    else if (act < 7)
       co_await write(client, name, random.below(load_.size_max), random.chance(1, 3));
     else if (act < 10)
       co_await remove(client, name);
@@ -191,6 +194,30 @@ Task<> ObjectLoad::remove(nodes::S3Client& client, std::string key) {
   const size_t request = begin(ObjectAct::kRemove, key, 0);
   end_write(request,
             co_await client.ask({.method = "DELETE", .path = fmt::format("{}/{}", kBucket, key)}));
+}
+
+// It must change nothing, so the history has no request for it: if it runs as a plain PUT or
+// DELETE, later reads see bytes of no write, or miss the object.
+Task<> ObjectLoad::ask_unknown(nodes::S3Client& client, std::string key, uint64_t choice) {
+  struct Unknown {
+    std::string_view method;
+    std::string_view parameter;
+    std::string_view header;
+  };
+  constexpr std::array kUnknown = {Unknown{"PUT", "annotation", ""},
+                                   Unknown{"DELETE", "annotation", ""},
+                                   Unknown{"PUT", "renameObject", "x-amz-rename-source"},
+                                   Unknown{"PUT", "partNumber", ""},
+                                   Unknown{"DELETE", "notInventedYet", ""},
+                                   Unknown{"PUT", "", "x-amz-write-offset-bytes"},
+                                   Unknown{"DELETE", "", "x-amz-if-not-invented-yet"}};
+  const Unknown unknown = kUnknown[choice % kUnknown.size()];
+  nodes::S3Request request{.method = std::string(unknown.method),
+                           .path = fmt::format("{}/{}", kBucket, key)};
+  if (!unknown.parameter.empty()) request.query.emplace_back(unknown.parameter, "");
+  if (!unknown.header.empty()) request.headers.add(unknown.header, "1");
+  if (unknown.method == "PUT") request.body = Buffer::take(std::string("of an unknown operation"));
+  (void)co_await client.ask(std::move(request));
 }
 
 // False: no answer that says anything.

@@ -47,6 +47,7 @@ class ObjectLoad {
   Task<> write(nodes::S3Client& client, std::string key, uint64_t size, bool if_absent);
   Task<> upload_parts(nodes::S3Client& client, std::string key);
   Task<> remove(nodes::S3Client& client, std::string key);
+  Task<> ask_unknown(nodes::S3Client& client, std::string key, uint64_t choice);
   Task<bool> read(nodes::S3Client& client, std::string key);
   Task<> list(nodes::S3Client& client);
   size_t begin(ObjectAct act, std::string key, uint64_t content);
