@@ -98,11 +98,9 @@ class DiskGuard::GuardedFile final : public File {
 };
 
 Task<Result<std::unique_ptr<File>>> DiskGuard::open(std::string path, OpenMode mode) {
-  auto file = co_await guarded(must_exist(mode) ? Kind::kMayFail : Kind::kMustWork,
-                               disk_.open(std::move(path), mode));
-  if (file) co_return std::make_unique<GuardedFile>(*this, *std::move(file));
-  if (mode == OpenMode::kCreate && !file.error().is(Code::kUnavailable)) on_refusal_();
-  co_return file;
+  CO_TRY(file, co_await guarded(must_exist(mode) ? Kind::kMayFail : Kind::kMustWork,
+                                disk_.open(std::move(path), mode)));
+  co_return std::make_unique<GuardedFile>(*this, std::move(file));
 }
 
 Task<Result<void>> DiskGuard::rename(std::string from, std::string to) {

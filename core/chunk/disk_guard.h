@@ -20,7 +20,7 @@ namespace dogfs::chunk {
 class DiskGuard final : public Disk {
  public:
   // Of the files below `directory`. `on_trouble` is called at each error that a sound disk does not
-  // give, `on_refusal` when the disk had no space or could not create a file.
+  // give, `on_refusal` when the disk had no space.
   DiskGuard(Env& env, Disk& disk, std::string directory, std::function<void()> on_trouble,
             std::function<void()> on_refusal)
       : env_(env),

@@ -4,7 +4,9 @@
 // a Use.
 
 #include <memory>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/chunk/disk_guard.h"
@@ -53,6 +55,8 @@ struct Disks::Directory {
   // Store::begin, noting what was asked for and whether it was refused.
   Task<Result<std::unique_ptr<ShardWriter>>> begin(ShardName shard, StripeShape shape,
                                                    uint64_t expected_bytes, ShardOrigin origin);
+  // Does again what was refused, with a file that is removed at once.
+  Task<Result<void>> try_room(uint64_t bytes);
 
   const DataDirectory place;
   const uint64_t number;
@@ -72,6 +76,7 @@ struct Disks::Directory {
   std::string failure;
   std::string refusal;       // why a file as large as the last shard cannot be made
   uint64_t shard_bytes = 0;  // of the last shard that was begun
+  std::optional<std::pair<ShardName, StripeShape>> uncreated;  // it, if its file could not be made
   std::unique_ptr<Store> store;
   Space space;  // when it was looked at last, less what is reserved
 };

@@ -10,6 +10,7 @@
 namespace dogfs::chunk {
 namespace {
 
+constexpr std::string_view kRoomFile = "probe.room";
 constexpr uint64_t kFreeFilesMin = 4;  // for shards that are begun before the next look
 constexpr uint64_t kTrialBytesMin = 4 * limits::kKiB;
 constexpr int kRoomTrials = 3;  // all must fail
@@ -30,8 +31,26 @@ Task<Result<std::unique_ptr<ShardWriter>>> Disks::Directory::begin(ShardName sha
                                                                    ShardOrigin origin) {
   shard_bytes = std::min<uint64_t>(expected_bytes, limits::kBlockBytesMax);
   auto writer = co_await store->begin(shard, shape, expected_bytes, std::move(origin));
-  if (!writer && writer.error().is(Code::kNoSpace)) refused.set();
+  uncreated.reset();
+  if (!writer && writer.error().is(Code::kIo)) uncreated.emplace(shard, shape);
+  if (uncreated || (!writer && writer.error().is(Code::kNoSpace))) refused.set();
   co_return writer;
+}
+
+// The file loses its name before it grows, so that a crash leaves no bytes behind.
+Task<Result<void>> Disks::Directory::try_room(uint64_t bytes) {
+  if (uncreated) {
+    const auto writer = co_await store->begin(uncreated->first, uncreated->second, 0);
+    if (!writer && writer.error().is(Code::kIo)) co_return fail(writer.error());
+    uncreated.reset();
+    if (writer) co_await (*writer)->abort();
+  }
+  Disk& guarded = use->guard;
+  const std::string path =
+      place.path.empty() ? std::string(kRoomFile) : fmt::format("{}/{}", place.path, kRoomFile);
+  CO_TRY(file, co_await guarded.open(path, OpenMode::kAlways));
+  CO_TRY_VOID(co_await guarded.remove(path));
+  co_return co_await file->extend(0, bytes);
 }
 
 bool Disks::has_room(size_t index) const { return directories_[index]->no_room().empty(); }
@@ -65,7 +84,7 @@ Task<std::string> Disks::find_refusal(Directory& directory) {
     if (!space || space->read_only || space->free_files < kFreeFilesMin ||
         space->free_bytes < 2 * bytes)
       co_return "";
-    made = co_await directory.store->try_room(bytes);
+    made = co_await directory.try_room(bytes);
     if (made || made.error().is(Code::kUnavailable)) co_return "";
   }
   // A disk that cannot be written at all is about to fail; it is not full.

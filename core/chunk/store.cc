@@ -440,16 +440,6 @@ Task<Result<Space>> Store::space() {
   co_return disk_space;
 }
 
-// Under the name of a shard that is being written, so that a start removes what a crash leaves.
-Task<Result<void>> Store::try_room(uint64_t bytes) {
-  const std::string name = temporary_name({BlockId(1), 0, Generation(1)}, next_temporary_++);
-  CO_TRY(file, co_await env_.disk().open(path(name), OpenMode::kCreate));
-  const auto extended = co_await file->extend(0, bytes);
-  file.reset();
-  co_await discard(name);
-  co_return extended;
-}
-
 void Store::forget_all() {
   open_shards_ = {};
   if (busy_.empty()) shards_.clear();  // remove() holds on to an entry

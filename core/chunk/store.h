@@ -113,8 +113,6 @@ class Store {
   size_t writer_count() const { return writers_.size(); }
   // Of the disk, less what writers have reserved.
   Task<Result<Space>> space();
-  // Creates a file of so many bytes where shards are written, and removes it.
-  Task<Result<void>> try_room(uint64_t bytes);
   // For a store whose disk was given up: frees its memory and open files. It holds no shards then.
   void forget_all();
 
