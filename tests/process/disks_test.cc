@@ -173,6 +173,27 @@ TEST_CASE("a blank directory is taken for a new disk, not in the place of one th
   CHECK((cluster.get("/f") == content));
 }
 
+TEST_CASE("a disk that is mounted after the start of its server is used without a restart") {
+  const Cluster cluster({"--meta", "1", "--chunk", "1", "--policy", "rep-1", "--disks", "2"});
+  const std::string content = noise(100'000, 7);
+  CHECK_EQ(cluster.put("/f", content, {"--no-pack"}).exit_code, 0);
+  const fs::path server = fs::path(cluster.directory()) / "chunk-1";
+  cluster.kill("chunk-1");
+  const fs::path late = server / (shard_files(server / "data") > 0 ? "data" : "data-2");
+  fs::rename(late, server / "elsewhere");
+  cluster.up();
+  const auto has_failed = [&] {
+    const auto rows = disks_of(cluster, "chunk-1");
+    return rows.contains(late.filename()) && rows.at(late.filename()).failed;
+  };
+  REQUIRE(comes_true(has_failed));
+  fs::rename(late, server / "mount-point");
+  fs::rename(server / "elsewhere", late);
+  CHECK(comes_true([&] { return !has_failed(); }));
+  CHECK((cluster.get("/f") == content));
+  CHECK(fs::is_empty(server / "mount-point"));
+}
+
 TEST_CASE("what lies in a directory that was not given cannot be read now, and is not lost") {
   const Cluster cluster({"--meta", "1", "--chunk", "1", "--policy", "rep-1", "--disks", "2"});
   const std::string content = noise(100'000, 7);

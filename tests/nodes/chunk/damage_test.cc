@@ -1,9 +1,11 @@
 // Bytes on the disks of chunk servers change behind their backs: what is read is right, or an
 // error, and the damage becomes known to the metadata.
+#include <algorithm>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "core/chunk/append_file.h"
 #include "core/chunk/shard_file.h"
 #include "core/namespace/cluster_version.h"
 #include "core/proto/cluster.pb.h"
@@ -266,6 +268,48 @@ TEST_CASE("a disk that comes and goes stays out, and longer after each failure")
   CHECK_FALSE(world.failed);
 }
 
+TEST_CASE("the append logs of a disk that returns as an older copy are set aside") {
+  for (const bool is_copy : {false, true}) {
+    FailedDiskWorld world;
+    auto& image = world.cluster.chunk(2).disk_image();
+    const std::string starts = *image.durable_bytes("disk-2/starts");
+    world.restart(2);
+    world.cluster.world.run_for(3s);
+    world.model().kill_below("disk-2");
+    world.use_until_failed();
+    const std::string log = chunk::append_file_name({BlockId(0xa3), 1, Generation(1)});
+    REQUIRE(image.open("disk-2/appends/" + log, OpenMode::kCreate));
+    if (is_copy)
+      CHECK(image.write(image.open("disk-2/starts", OpenMode::kWrite).value(), 0,
+                        Buffer::copy(starts)));
+    world.model().revive();
+    world.cluster.world.run_for(30s);
+    CHECK_FALSE(world.failed);
+    const auto aside = [](const std::string& path) { return path.starts_with("disk-2/restored-"); };
+    CHECK_EQ(std::ranges::any_of(image.files(), aside), is_copy);
+  }
+}
+
+TEST_CASE("files that are removed while the scrub reads them are no damage") {
+  DamageWorld world(
+      {.disks = 2, .scrub = {.bytes_per_second = limits::kGiB, .delay = 1s, .every = 20ms}});
+  uint64_t doubted = 0;
+  world.cluster.metadata.on_heartbeat = [&](const proto::HeartbeatRequest& request, auto&) {
+    for (const auto& disk : request.disks()) doubted += disk.doubted();
+  };
+  for (uint64_t i = 0; i < 30; ++i) world.put(fmt::format("/f{}", i), i);
+  // A removal waits for the sync of its directory, and many reads fit into that.
+  for (int server = 1; server <= 6; ++server)
+    world.cluster.chunk(server).disk_model().set_slow_factor(50);
+  REQUIRE(world.cluster.run([](Env&, Client& client) -> Task<> {
+    for (uint64_t i = 0; i < 30; ++i)
+      CHECK((co_await client.remove(fmt::format("/f{}", i), false)).has_value());
+  }));
+  world.cluster.world.run_for(5s);
+  CHECK_EQ(world.cluster.shards_on_disks(), 0u);
+  CHECK_EQ(doubted, 0u);
+}
+
 TEST_CASE("the leader has heard of damage when the reader has its answer") {
   for (uint64_t seed = 1; seed <= 5; ++seed) {
     DamageWorld world({.seed = seed, .chunks = 1, .policy = "rep-1"});
@@ -376,6 +420,27 @@ TEST_CASE("more than m shards that are damaged at different places are repaired 
       world.cluster.chunk(world.server(2)).crash();
       CHECK(world.reads_right("/f", 7));
     }
+}
+
+TEST_CASE("a server that has run out of repairs asks for more at once") {
+  SalvageWorld world;
+  auto& model = world.cluster.metadata;
+  Instant committed = kNever;
+  Instant asked = kNever;
+  NodeId worker;
+  model.falsify = [&](metadata::Operation& operation) {
+    const auto* commit = std::get_if<metadata::CommitRepair>(&operation);
+    if (commit == nullptr) return;
+    committed = world.cluster.world.now();
+    worker = commit->shards.at(0).node;
+  };
+  model.on_heartbeat = [&, lead = model.on_heartbeat](const auto& request, auto& reply) {
+    if (NodeId(request.node()) == worker) asked = std::min(asked, world.cluster.world.now());
+    lead(request, reply);
+  };
+  world.salvage();
+  REQUIRE((asked != kNever));
+  CHECK_LT(to_ms(asked - committed), 20);
 }
 
 TEST_CASE("a block with too few sound cells in one stripe is reported, and its files stay") {
