@@ -141,6 +141,20 @@ uint32_t replicas_needed(const FileRow& row) {
   return row.pack ? wanted : std::clamp(2 * survived, 1u, wanted);
 }
 
+// Full servers are left out as long as enough others remain. Else the writer hears from them.
+std::vector<NodeId> place_log(const Tables& tables, const FileRow& row,
+                              const std::vector<NodeId>& avoid, uint64_t seed) {
+  placement::Choice choice{.count = replicas_wanted(row),
+                           .exclude = {},
+                           .seed = seed,
+                           .shard_bytes = limits::kBlockBytesMin,
+                           .only_with_room = true};
+  auto servers = reachable_first(tables, choice, avoid);
+  if (servers.size() >= replicas_needed(row)) return servers;
+  choice.only_with_room = false;
+  return reachable_first(tables, choice, avoid);
+}
+
 AppendOpened opened(const FileRow& row, FileHandle file, BlockId id, const BlockRow& block) {
   return {.file = file,
           .policy = row.policy,
@@ -417,8 +431,7 @@ Response apply(Tables& tables, const EntryContext& entry, const OpenAppend& oper
   TRY_VOID(check_may_grow(tables, target));
   const Slot slot = slot_of(target.made ? target.place.parent() : target.file.home);
   const uint64_t seed = uint64_t{slot.value} << kCounterBits | tables.slot(slot).next_block;
-  const auto servers = reachable_first(
-      tables, {.count = replicas_wanted(row), .exclude = {}, .seed = seed}, operation.avoid);
+  const auto servers = place_log(tables, row, operation.avoid, seed);
   if (servers.size() < replicas_needed(row)) {
     return fail(row.pack ? Code::kPrecondition : Code::kUnavailable,
                 "only {} chunk servers are live; appends to {} with policy {} need {}; start more",

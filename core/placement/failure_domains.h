@@ -22,8 +22,9 @@ class FailureDomains {
  public:
   explicit FailureDomains(const ClusterMap& map);
 
-  // Domains are numbered from 0. The node is in the map.
+  // Domains are numbered from 0. of() needs a node that is known: one of the map.
   size_t count() const { return names_.size(); }
+  bool knows(NodeId node) const { return domains_.contains(node); }
   size_t of(NodeId node) const { return domains_.at(node); }
   // "zone a", "machine 10.0.0.5", or the name of the server.
   const std::string& name(size_t domain) const { return names_.at(domain); }

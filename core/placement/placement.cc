@@ -10,6 +10,7 @@
 #include "core/base/limits.h"
 #include "core/base/mutation.h"
 #include "core/base/random.h"
+#include "core/base/words.h"
 #include "core/placement/failure_domains.h"
 #include "core/placement/room.h"
 
@@ -24,7 +25,8 @@ struct Candidate {
 };
 
 Room room_of(const Node& node, const Choice& choice, Rules rules) {
-  if (rules == Rules::kZonesOnly) return Room::kAmple;
+  // Mutant M164: a full server is chosen like any other.
+  if (rules == Rules::kZonesOnly || (!choice.only_with_room && MUTANT("M164"))) return Room::kAmple;
   uint64_t used = node.used_bytes;
   if (choice.planned != nullptr)
     if (const auto more = choice.planned->find(node.id); more != choice.planned->end())
@@ -42,9 +44,7 @@ bool eligible(const Node& node, const Choice& choice, Rules rules) {
 class ZoneLoad {
  public:
   ZoneLoad(const ClusterMap& map, const Choice& choice, Rules rules) {
-    // Planted bug M164: servers of one machine count as independent.
-    if (rules == Rules::kMachinesAndRoom && !MUTANT("M164"))
-      shards_.resize(domains_.emplace(map).count());
+    if (rules == Rules::kMachinesAndRoom) shards_.resize(domains_.emplace(map).count());
     for (const NodeId id : choice.exclude) {
       if (const Node* node = map.find(id)) add(zone_index(*node));
     }
@@ -172,12 +172,11 @@ Result<std::vector<NodeId>> place_block(const Strategy& strategy, const ClusterM
 Result<> check_fits(const ClusterMap& map, const Policy& policy) {
   const uint32_t servers = map.registered(NodeKind::kChunk);
   if (servers >= policy.width()) return {};
-  return fail(
-      Code::kPrecondition,
-      "the cluster is too small for {}: it needs {} chunk servers and has {} ({} live, in {} "
-      "zones); {}",
-      policy.text(), policy.width(), servers, map.count(NodeKind::kChunk, NodeState::kLive),
-      live_zones(map), what_fits(policy, servers));
+  return fail(Code::kPrecondition,
+              "the cluster is too small for {}: it needs {} and has {} ({} live, in {}); {}",
+              policy.text(), counted(policy.width(), "chunk server"), servers,
+              map.count(NodeKind::kChunk, NodeState::kLive), counted(live_zones(map), "zone"),
+              what_fits(policy, servers));
 }
 
 }  // namespace dogfs::placement

@@ -6,6 +6,7 @@
 #include <cstdint>
 
 #include "core/base/limits.h"
+#include "core/placement/cluster_map.h"
 
 namespace dogfs::placement {
 
@@ -16,7 +17,8 @@ enum class Room : uint8_t {
   kNone,
 };
 
-// The headroom is for writes that the last heartbeat did not show yet.
+// The headroom is for writes that the last heartbeat did not show yet. The cluster map may also lag
+// by an eighth of the free bytes.
 constexpr Room room_for(uint64_t shard_bytes, uint64_t capacity_bytes, uint64_t used_bytes) {
   constexpr uint64_t kFileOverhead = 16 * limits::kKiB;  // header, footer, directory entry
   constexpr uint64_t kHeadroomMax = 1024 * limits::kMiB;
@@ -24,7 +26,23 @@ constexpr Room room_for(uint64_t shard_bytes, uint64_t capacity_bytes, uint64_t 
   const uint64_t free = capacity_bytes - std::min(used_bytes, capacity_bytes);
   if (free < shard_bytes + kFileOverhead) return Room::kNone;
   const uint64_t headroom = std::min(capacity_bytes / 20, kHeadroomMax);
-  return free - shard_bytes >= headroom ? Room::kAmple : Room::kTight;
+  return free - free / 8 >= shard_bytes + headroom ? Room::kAmple : Room::kTight;
+}
+
+// Of an ordinary small file.
+inline constexpr uint64_t kSmallShardBytes = 64 * limits::kKiB;
+
+inline bool takes_shards(const Node& node, uint64_t shard_bytes = kSmallShardBytes) {
+  return room_for(shard_bytes, node.capacity_bytes, node.used_bytes) != Room::kNone;
+}
+
+// The live chunk servers that take such shards.
+inline uint32_t servers_with_room(const ClusterMap& map, uint64_t shard_bytes = kSmallShardBytes) {
+  return static_cast<uint32_t>(std::ranges::count_if(map.nodes(), [&](const auto& entry) {
+    const Node& node = entry.second;
+    return node.kind == NodeKind::kChunk && node.state == NodeState::kLive &&
+           takes_shards(node, shard_bytes);
+  }));
 }
 
 }  // namespace dogfs::placement

@@ -2,10 +2,11 @@
 
 #include <algorithm>
 #include <numeric>
-#include <string>
 #include <utility>
 
 #include "core/base/mutation.h"
+#include "core/placement/failure_domains.h"
+#include "core/placement/room.h"
 
 namespace dogfs::repair {
 namespace {
@@ -18,8 +19,9 @@ uint64_t permille_of(const Space& space) {
   return std::min(space.used_bytes, space.capacity_bytes) / (space.capacity_bytes / 1000 + 1);
 }
 
-uint64_t shard_bytes(const BlockRow& row) {
-  return row.length / std::max(1u, row.policy.data_shards());
+bool has_ample_room(const Space& space, uint64_t bytes) {
+  return placement::room_for(bytes, space.capacity_bytes, space.used_bytes) ==
+         placement::Room::kAmple;
 }
 
 }  // namespace
@@ -27,16 +29,15 @@ uint64_t shard_bytes(const BlockRow& row) {
 Balance::Balance(const placement::ClusterMap& map, const std::map<NodeId, Space>& space,
                  uint32_t apart_percent)
     : apart_permille_(uint64_t{apart_percent} * 10) {
-  std::map<std::string, size_t> zones;
+  const placement::FailureDomains domains(map);
   for (const auto& [id, node] : map.nodes()) {
     if (node.kind != NodeKind::kChunk || node.state != NodeState::kLive) continue;
-    const size_t zone = zones.try_emplace(placement::zone_of(node), zones.size()).first->second;
-    Server server{.id = id, .zone = zone, .space = {}};
+    Server server{.id = id, .zone = domains.of(id), .space = {}};
     if (const auto known = space.find(id); known != space.end()) server.space = known->second;
     server.permille = permille_of(server.space);
     servers_.push_back(server);
   }
-  in_zone_.resize(zones.size());
+  in_zone_.resize(domains.count());
   emptiest_.resize(servers_.size());
   std::iota(emptiest_.begin(), emptiest_.end(), 0);
   sort();
@@ -76,6 +77,8 @@ std::optional<Target> Balance::spread(const BlockRow& row) {
   for (const size_t place : emptiest_) {
     Server& server = servers_[place];
     if (in_zone_[server.zone] + 2 > most || std::ranges::count(holders_, &server) > 0) continue;
+    if (server.space.capacity_bytes > 0 && !has_ample_room(server.space, shard_bytes(row)))
+      continue;
     if (to == nullptr || in_zone_[server.zone] < in_zone_[to->zone]) to = &server;
   }
   if (to == nullptr) return std::nullopt;
@@ -92,12 +95,21 @@ std::optional<Target> Balance::level(const BlockRow& row) {
     Server& to = servers_[place];
     if (to.permille + apart_permille_ >= used) return std::nullopt;
     const bool spread = to.zone == (*from)->zone || in_zone_[to.zone] < in_zone_[(*from)->zone];
-    const bool takes = to.space.capacity_bytes > 0 && std::ranges::count(holders_, &to) == 0;
-    if (!spread || !takes) continue;
+    const bool takes =
+        has_ample_room(to.space, shard_bytes(row)) && std::ranges::count(holders_, &to) == 0;
+    if (!spread || !takes || overshoots(**from, to, shard_bytes(row))) continue;
     move(**from, to, shard_bytes(row));
     return Target{static_cast<uint32_t>(from - holders_.begin()), to.id};
   }
   return std::nullopt;
+}
+
+// The move would call for its own reverse. Each move that does not lowers the sum of used² /
+// capacity over the servers, so moves come to an end.
+bool Balance::overshoots(const Server& from, const Server& to, uint64_t bytes) const {
+  const uint64_t left = from.space.used_bytes - std::min(from.space.used_bytes, bytes);
+  return permille_of({to.space.capacity_bytes, to.space.used_bytes + bytes}) >=
+         permille_of({from.space.capacity_bytes, left}) + apart_permille_;
 }
 
 void Balance::move(Server& from, Server& to, uint64_t bytes) {

@@ -42,6 +42,7 @@ class Balance {
   Server* find(NodeId id);
   std::optional<Target> spread(const metadata::BlockRow& row);
   std::optional<Target> level(const metadata::BlockRow& row);
+  bool overshoots(const Server& from, const Server& to, uint64_t bytes) const;
   void move(Server& from, Server& to, uint64_t bytes);
 
   const uint64_t apart_permille_;

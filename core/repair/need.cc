@@ -1,9 +1,11 @@
 #include "core/repair/need.h"
 
 #include <algorithm>
+#include <map>
 
 #include "core/base/mutation.h"
 #include "core/namespace/commands.h"
+#include "core/placement/room.h"
 
 namespace dogfs::repair {
 namespace {
@@ -24,6 +26,24 @@ int needed_of(const BlockRow& row) {
 bool holds_bytes(const BlockRow& row) {
   if (row.state == metadata::BlockState::kSealed) return true;
   return row.unsealed() && row.append && row.append->begun;
+}
+
+// With these the block would have as many shards as it takes to read it, or there are none.
+std::vector<uint32_t> salvageable(const BlockRow& row, const ClusterMap& map, int margin) {
+  std::vector<uint32_t> damaged;
+  for (uint32_t i = 0; i < row.shards.size(); ++i)
+    if (row.shards[i].lost && state_of(map, row.shards[i].node) == NodeState::kLive)
+      damaged.push_back(i);
+  // A stripe with a damaged cell needs one shard more than that.
+  if (margin + std::ssize(damaged) < 1) damaged.clear();
+  return damaged;
+}
+
+bool has_room(const ClusterMap& map, NodeId id, uint64_t bytes, const placement::Planned* planned) {
+  const placement::Node& node = *map.find(id);
+  const uint64_t coming = planned != nullptr && planned->contains(id) ? planned->at(id) : 0;
+  return placement::room_for(bytes, node.capacity_bytes, node.used_bytes + coming) !=
+         placement::Room::kNone;
 }
 
 }  // namespace
@@ -57,15 +77,39 @@ Need need_of(const BlockRow& row, const ClusterMap& map, const Silence& silence)
       need.rebuild.push_back(i);
   }
   need.margin = readable - needed_of(row);
-  need.lacks = readable < std::ssize(row.shards);
+  need.lacks = readable < std::ssize(row.shards) || is_narrow(row);
   need.lost = need.margin + silent < 0;
   // The next loss would be one too many.
-  if (need.margin <= 0) need.rebuild.insert(need.rebuild.end(), unhurried.begin(), unhurried.end());
+  if (need.margin <= 0 && !MUTANT("M165"))
+    need.rebuild.insert(need.rebuild.end(), unhurried.begin(), unhurried.end());
   if (need.margin < 0 || row.has_log()) {
     need.rebuild.clear();
     need.move.clear();
   }
+  if (need.margin < 0 && !row.has_log()) need.salvage = salvageable(row, map, need.margin);
   return need;
+}
+
+bool is_narrow(const BlockRow& row) {
+  if (!row.append || !row.has_log()) return false;
+  const size_t wanted =
+      std::min<size_t>(limits::kAppendReplicas, row.append->target.parity_shards() + 1);
+  return row.shards.size() < wanted;
+}
+
+std::optional<size_t> exposed_to(const BlockRow& row, const placement::FailureDomains& domains) {
+  if (!holds_bytes(row)) return std::nullopt;
+  const int survived = static_cast<int>(row.shards.size()) - needed_of(row);
+  if (survived < 1) return std::nullopt;
+  std::map<size_t, int> shards;
+  for (const ShardRow& shard : row.shards)
+    if (domains.knows(shard.node) && ++shards[domains.of(shard.node)] > survived)
+      return domains.of(shard.node);
+  return std::nullopt;
+}
+
+uint64_t shard_bytes(const BlockRow& row) {
+  return row.length / std::max(1u, row.policy.data_shards());
 }
 
 std::vector<NodeId> nodes_of(const BlockRow& row) {
@@ -79,19 +123,25 @@ std::vector<NodeId> nodes_of(const BlockRow& row) {
 
 std::vector<Target> targets_for(const BlockRow& row, const Need& need, const ClusterMap& map,
                                 const placement::Strategy& strategy, BlockId block,
-                                uint32_t attempt) {
+                                uint32_t attempt, const placement::Planned* planned) {
   std::vector<uint32_t> shards = need.rebuild.empty() ? need.move : need.rebuild;
   std::vector<Target> targets;
   // The file of a shard that was found damaged is replaced, where its server still is.
   std::erase_if(shards, [&](uint32_t index) {
     const ShardRow& shard = row.shards[index];
     const bool stays = !shard.durable && shard.node && attempt == 0 &&
-                       state_of(map, shard.node) == NodeState::kLive;
+                       state_of(map, shard.node) == NodeState::kLive &&
+                       has_room(map, shard.node, shard_bytes(row), planned);
     if (stays) targets.push_back({index, shard.node});
     return stays;
   });
   if (shards.empty()) return targets;
-  placement::Choice choice{.count = static_cast<uint32_t>(shards.size()), .exclude = {}, .seed = 0};
+  placement::Choice choice{.count = static_cast<uint32_t>(shards.size()),
+                           .exclude = {},
+                           .seed = 0,
+                           .shard_bytes = shard_bytes(row),
+                           .planned = planned,
+                           .only_with_room = true};
   for (uint32_t i = 0; i < row.shards.size(); ++i) {
     const bool goes = std::ranges::find(shards, i) != shards.end();
     // One that is to be replaced leaves its zone free, and its server takes no part.
@@ -101,8 +151,24 @@ std::vector<Target> targets_for(const BlockRow& row, const Need& need, const Clu
   // Planted bug M22: any server will do.
   const auto chosen =
       MUTANT("M22") ? placement::FirstHealthy().choose(map, choice) : strategy.choose(map, choice);
+  // A server that is chosen and has a damaged shard of the block gets that very shard: the log
+  // takes no second one for it.
+  for (size_t i = 0; i < chosen.size(); ++i) {
+    const auto own = std::ranges::find(shards, chosen[i],
+                                       [&](uint32_t index) { return row.shards[index].node; });
+    if (own != shards.end()) std::iter_swap(own, shards.begin() + static_cast<ptrdiff_t>(i));
+  }
   for (size_t i = 0; i < chosen.size(); ++i) targets.push_back({shards[i], chosen[i]});
   return targets;
+}
+
+bool lacks_only_room(const BlockRow& row, const ClusterMap& map) {
+  return std::ranges::any_of(map.nodes(), [&](const auto& entry) {
+    const placement::Node& node = entry.second;
+    const auto held = std::ranges::find(row.shards, node.id, &ShardRow::node);
+    return node.kind == placement::NodeKind::kChunk && node.state == NodeState::kLive &&
+           (held == row.shards.end() || !held->durable);
+  });
 }
 
 }  // namespace dogfs::repair

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/check.h"
+#include "core/base/mutation.h"
 
 namespace dogfs::repair {
 namespace {
@@ -26,12 +27,14 @@ int margin_of(const BlockRow& row, const ClusterMap& map, const Silence& silence
 }  // namespace
 
 StopEffect::StopEffect(const ClusterMap& map, const std::set<NodeId>& servers, Silence silence)
-    : silence_(std::move(silence)), now_(map), then_(map) {
+    : silence_(std::move(silence)), now_(map), then_(map), without_(map) {
   for (const NodeId server : servers) {
     use_[server] = {};
     const auto* node = map.find(server);
     const bool there = node != nullptr && node->state != NodeState::kGone;
-    if (there) CHECK(then_.set_state(server, NodeState::kDead), "a server cannot stop");
+    if (!there) continue;
+    CHECK(then_.set_state(server, NodeState::kDead), "a server cannot stop");
+    CHECK(without_.set_state(server, NodeState::kGone), "a server cannot leave");
   }
   live_ = then_.count(NodeKind::kChunk, NodeState::kLive);
 }
@@ -44,12 +47,19 @@ void StopEffect::add(const BlockRow& row) {
     if (use == use_.end()) continue;
     concerned = true;
     ++use->second.shards;
-    use->second.bytes += row.length / std::max(1u, row.policy.data_shards());
+    use->second.bytes += shard_bytes(row);
   }
   if (!concerned || row.state == metadata::BlockState::kOpen) return;
   const int before = margin_of(row, now_, silence_);
   const int after = margin_of(row, then_, silence_);
-  unreadable_ += after < 0 && after < before && !need_of(row, now_, silence_).lost;
+  const Need now = need_of(row, now_, silence_);
+  // Shards with damage at different places may be all that a block has.
+  const bool hopeless = now.lost && now.salvage.empty();
+  const bool worse = after < before || !now.salvage.empty();
+  // Mutant M162: what a block lacks already is overlooked.
+  const bool overlooked = now.lacks && MUTANT("M162");
+  unreadable_ += after < 0 && worse && !hopeless && !overlooked;
+  lost_ += !hopeless && need_of(row, without_, silence_).lost;
   stuck_ += before < 0;
   at_risk_ += after == 0 && before > 0;
   without_place_ += row.policy.width() > live_;

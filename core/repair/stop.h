@@ -9,6 +9,7 @@
 #include "core/base/ids.h"
 #include "core/namespace/schema.h"
 #include "core/placement/cluster_map.h"
+#include "core/placement/room.h"
 #include "core/repair/need.h"
 
 namespace dogfs::repair {
@@ -33,18 +34,24 @@ class StopEffect {
   uint64_t without_place() const { return without_place_; }
   // Blocks that cannot be moved now, for too few of their shards are left.
   uint64_t stuck() const { return stuck_; }
+  // Blocks that could never be read again if the servers were lost for good, and are not lost now.
+  uint64_t lost() const { return lost_; }
   // Chunk servers that would be left for new shards.
   uint32_t live() const { return live_; }
+  // Of those, the servers that are not full.
+  uint32_t with_room() const { return placement::servers_with_room(then_); }
 
  private:
   const Silence silence_;
   const placement::ClusterMap now_;
   placement::ClusterMap then_;
+  placement::ClusterMap without_;  // they are gone
   std::map<NodeId, Use> use_;
   uint32_t live_ = 0;
   uint64_t unreadable_ = 0;
   uint64_t at_risk_ = 0;
   uint64_t stuck_ = 0;
+  uint64_t lost_ = 0;
   uint64_t without_place_ = 0;
 };
 

@@ -94,6 +94,7 @@ struct ChunkNode::Parts {
       service.register_with(server);
       appends.register_with(server);
       balancer.register_with(server);
+      heartbeat.register_with(server);
       rpc::serve_telemetry(env, server, [this](Metrics& metrics) { rebuilder.describe(metrics); });
       for (const auto& name : starts->take_lost_logs()) verdicts.doubt(name);
       disks.when_changed([this] { trigger.request(); });

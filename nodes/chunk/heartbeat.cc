@@ -13,6 +13,7 @@
 #include "core/proto/cluster.pb.h"
 #include "core/proto/cluster_codec.h"
 #include "core/rpc/message_codec.h"
+#include "core/rpc/server.h"
 #include "nodes/chunk/append_worker.h"
 #include "nodes/chunk/client_activity.h"
 #include "nodes/chunk/compactor.h"
@@ -31,6 +32,7 @@ constexpr Duration kRegisterLimit = 5s;
 constexpr Duration kRepairInterval = 100ms;  // tasks come with the replies
 constexpr Duration kReportLimit = 10s;
 constexpr Duration kCountAgainEvery = 10min;
+constexpr int kBlocksToldMax = 64;
 constexpr size_t kReportPage = 1000;
 constexpr size_t kDeletesAtOnce = 16;  // they share the syncs of the directory
 static_assert(kReportPage <= limits::kListPageMax);
@@ -108,7 +110,27 @@ Heartbeat::Heartbeat(Env& env, const Parts& parts, Registration registration)
       parts_(parts),
       registration_(std::move(registration)),
       orders_came_(env),
-      report_wanted_(env) {}
+      report_wanted_(env),
+      witness_(env, parts.disks) {
+  report_soon();
+}
+
+void Heartbeat::report_soon() {
+  ++changes_;
+  report_wanted_.set();
+}
+
+void Heartbeat::register_with(rpc::Server& server) {
+  server.handle_directly(rpc::Method::kChunkStatus,
+                         [this](const rpc::Call&, rpc::Responder respond) {
+                           proto::ChunkStatusReply reply;
+                           reply.set_store(registration_.store.value);
+                           reply.set_doubts(parts_.verdicts.unsettled());
+                           reply.set_report_due(report_due() || changes_told_ < changes_ ||
+                                                parts_.disks.failures() > failed_disks_);
+                           respond(rpc::Reply{rpc::serialize(reply), {}});
+                         });
+}
 
 Task<Result<void>> Heartbeat::run() {
   Result<void> ended;
@@ -120,7 +142,8 @@ Task<> Heartbeat::keep(Nursery& children, Result<void>& ended) {
   children.spawn(delete_ordered());
   children.spawn(report_when_wanted());
   children.spawn(count_again());
-  report_wanted_.set();
+  co_await witness_.recall();
+  children.spawn(witness_.run());
   for (;;) {
     if (!registered_ || std::exchange(counted_, false)) {
       ended = co_await register_again();
@@ -155,7 +178,7 @@ Task<Result<void>> Heartbeat::register_again() {
         "another server was started as {} from a copy of this one's data directory: stop "
         "the one that has the older copy",
         registration_.name);
-  if (!std::exchange(registered_, true)) report_wanted_.set();
+  if (!std::exchange(registered_, true)) report_soon();
   co_return Result<void>();
 }
 
@@ -193,7 +216,10 @@ Task<Result<void>> Heartbeat::beat() {
   const std::vector<BlockId> unsalvageable = parts_.rebuilder.unsalvageable();
   for (const BlockId block : unsalvageable) request.add_unsalvageable(block.value);
   if (parts_.disks.failures() > std::exchange(failed_disks_, parts_.disks.failures()))
-    report_wanted_.set();
+    report_soon();
+  request.set_report_due(report_due());
+  const uint64_t changes = changes_;
+  testify(request);
   auto answer =
       co_await parts_.metadata.ask(rpc::Method::kHeartbeat, rpc::serialize(request), 4 * kInterval);
   if (!answer) {
@@ -204,7 +230,17 @@ Task<Result<void>> Heartbeat::beat() {
   proto::HeartbeatReply reply;
   CO_TRY_VOID(rpc::parse(answer->body, reply));
   parts_.rebuilder.reported(unsalvageable);
+  changes_told_ = changes;
   co_return take(reply);
+}
+
+// The blocks that were stored last: they may be younger than the place in the log that is known.
+void Heartbeat::testify(proto::HeartbeatRequest& request) const {
+  witness_.tell(*request.mutable_furthest());
+  for (const BlockId block : parts_.uploads.latest_blocks()) request.add_latest_blocks(block.value);
+  for (size_t disk = 0; disk < parts_.disks.count(); ++disk)
+    for (const chunk::ShardName& log : parts_.logs.names(disk))
+      if (request.latest_blocks_size() < kBlocksToldMax) request.add_latest_blocks(log.block.value);
 }
 
 Result<void> Heartbeat::take(const proto::HeartbeatReply& reply) {
@@ -225,6 +261,7 @@ Result<void> Heartbeat::take(const proto::HeartbeatReply& reply) {
     if (auto decoded = proto::decode(task)) parts_.rebuilder.add(std::move(*decoded));
   parts_.verdicts.recorded(reply.verdicts_recorded());
   if (reply.cluster_version() >= metadata::kPlacementsVersion) parts_.disks.use_newest_format();
+  if (reply.has_applied()) witness_.see(reply.applied());
   if (reply.report_wanted()) report_wanted_.set();
   if (!reply.has_map()) return {};
   TRY(changes, proto::decode(reply.map()));
@@ -280,9 +317,11 @@ Task<> Heartbeat::report_when_wanted() {
 
 Task<Result<void>> Heartbeat::report() {
   ++reports_;
+  const uint64_t changes = changes_;
   co_await parts_.disks.look_again();
   chunk::ShardName after;
   for (bool last = false; !last;) CO_TRY_VOID(co_await report_page(after, last));
+  if (std::exchange(changes_reported_, changes) != changes) parts_.trigger.request();
   co_return Result<void>();
 }
 
@@ -315,9 +354,12 @@ Task<Result<void>> Heartbeat::report_page(chunk::ShardName& after, bool& last) {
                                               kReportLimit));
   proto::ShardReportReply reply;
   CO_TRY_VOID(rpc::parse(answer.body, reply));
-  for (const auto& doubtful : reply.doubtful())
-    parts_.verdicts.doubt(
-        {BlockId(doubtful.block()), doubtful.shard(), Generation(doubtful.generation())});
+  for (const auto& doubtful : reply.doubtful()) {
+    const chunk::ShardName name{BlockId(doubtful.block()), doubtful.shard(),
+                                Generation(doubtful.generation())};
+    // The leader names every append log that should be here.
+    if (!parts_.logs.contains(name)) parts_.verdicts.doubt(name);
+  }
   if (reply.checked() == 0) co_return Result<void>();
   after = {BlockId(reply.checked()), UINT32_MAX, Generation(UINT64_MAX)};
   last = false;

@@ -19,6 +19,7 @@
 #include "core/env/event.h"
 #include "core/env/network.h"
 #include "core/placement/cluster_map.h"
+#include "nodes/chunk/log_witness.h"
 
 namespace dogfs {
 class Nursery;
@@ -27,6 +28,9 @@ namespace dogfs::chunk {
 class AppendDisks;
 class Disks;
 }  // namespace dogfs::chunk
+namespace dogfs::rpc {
+class Server;
+}
 namespace dogfs::proto {
 class DiskStatus;
 class HeartbeatReply;
@@ -93,19 +97,25 @@ class Heartbeat {
   // good (the error).
   Task<Result<void>> run();
 
+  // Answers whether the leader knows all that this server knows of its shards.
+  void register_with(rpc::Server& server);
+
   const placement::ClusterMap& cluster_map() const { return map_; }
 
   // Counts the start of a disk that was reopened, and has the cluster compare the count. The append
   // logs of a restored copy are set aside when it returns.
   Task<Result<void>> announce(size_t disk);
-  // Has all shards reported.
-  void report_soon() { report_wanted_.set(); }
+  // Has all shards reported, because the disks have changed. Until then the report is due, and the
+  // cluster is not called healthy.
+  void report_soon();
 
  private:
   Task<> keep(Nursery& children, Result<void>& ended);
   Task<Result<void>> register_again();
   Task<> count_again();
   Task<Result<void>> beat();
+  void testify(proto::HeartbeatRequest& request) const;
+  bool report_due() const { return changes_reported_ < changes_; }
   Result<void> take(const proto::HeartbeatReply& reply);
   Task<> delete_ordered();
   Task<> delete_shard(chunk::ShardName name, PlacementVersion until);
@@ -124,8 +134,12 @@ class Heartbeat {
   std::set<chunk::ShardName> deleted_;  // and not yet confirmed
   Event orders_came_;
   Event report_wanted_;
+  LogWitness witness_;
   uint64_t reports_ = 0;
-  size_t failed_disks_ = 0;  // when it was looked last
+  uint64_t changes_ = 0;           // of the disks; the start is the first
+  uint64_t changes_reported_ = 0;  // before the last whole report began
+  uint64_t changes_told_ = 0;      // before the last heartbeat that was answered
+  size_t failed_disks_ = 0;        // when it was looked last
 };
 
 }  // namespace dogfs::nodes

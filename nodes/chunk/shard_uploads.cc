@@ -183,7 +183,12 @@ Task<Result<chunk::ShardFacts>> ShardUploads::finish(uint64_t number, chunk::Sha
   }
   while (!upload->ended()) co_await upload->changed.wait();
   upload->last_heard = env_.now();
-  if (upload->finished) co_return *upload->finished;
+  if (upload->finished) {
+    constexpr size_t kLatestBlocks = 4;
+    latest_blocks_.push_back(upload->name.block);
+    if (latest_blocks_.size() > kLatestBlocks) latest_blocks_.pop_front();
+    co_return *upload->finished;
+  }
   if (upload->failure) co_return fail(*upload->failure);
   co_return fail(Code::kNotFound, "upload {} was given up", number);
 }

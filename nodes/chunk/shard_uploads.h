@@ -9,6 +9,7 @@
 // replaces the first.
 
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <memory>
 
@@ -60,6 +61,8 @@ class ShardUploads {
 
   size_t count() const { return uploads_.size(); }
   size_t queued_bytes() const { return queued_bytes_; }
+  // A few blocks of which shards were stored last.
+  const std::deque<BlockId>& latest_blocks() const { return latest_blocks_; }
 
  private:
   class Upload;
@@ -76,7 +79,8 @@ class ShardUploads {
   chunk::Disks& disks_;
   const Duration silence_;
   Nursery* children_ = nullptr;  // while run() runs
-  uint64_t last_upload_;         // starts anywhere: numbers of an earlier process mean nothing
+  std::deque<BlockId> latest_blocks_;
+  uint64_t last_upload_;  // starts anywhere: numbers of an earlier process mean nothing
   std::map<uint64_t, std::shared_ptr<Upload>> uploads_;
   size_t queued_bytes_ = 0;
 };

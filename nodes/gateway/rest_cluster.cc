@@ -97,7 +97,9 @@ Task<Result<void>> cluster_status(RestCall& call) {
   CO_TRY(status, co_await call.client.cluster_status());
   json answer = status_json(group, status);
   if (!call.is_admin("admin:ServerInfo")) {  // names of servers and files are not for everybody
+    answer["summary"] = "";
     answer["findings"] = json::array();
+    answer["notes"] = json::array();
     answer["unreadable_files"] = json::array();
   }
   co_return co_await call.answer(std::move(answer));

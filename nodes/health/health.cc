@@ -5,9 +5,14 @@
 
 #include <nlohmann/json.hpp>
 
+#include "core/base/mutation.h"
+#include "core/base/words.h"
 #include "core/namespace/cluster_version.h"
+#include "core/placement/failure_domains.h"
+#include "core/placement/room.h"
 #include "nodes/client/client.h"
 #include "nodes/client/group_admin.h"
+#include "nodes/health/summary.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -25,8 +30,11 @@ std::string joined(const std::vector<std::string>& names) {
   return fmt::format("{}", fmt::join(names, ", "));
 }
 
-std::string blocks(uint64_t count) {
-  return fmt::format("{} {}", count, count == 1 ? "block" : "blocks");
+std::string blocks(uint64_t count) { return counted(count, "block"); }
+
+// "2 blocks lack", "1 block lacks".
+std::string blocks(uint64_t count, std::string_view singular, std::string_view plural) {
+  return fmt::format("{} {}", blocks(count), agreeing(count, singular, plural));
 }
 
 // The files of a finding, or where they are named.
@@ -35,49 +43,110 @@ std::string files_of(const proto::RepairReport& repair) {
   return fmt::format(". Files, some or all: {}", joined(repair.unreadable_files));
 }
 
-void judge_blocks(const GroupView& group, const ClusterStatus& status, Findings& out) {
-  const proto::RepairReport& repair = group.repair;
-  if (status.settings.cluster_version < metadata::kPlacementsVersion) {
-    out.push_back({"REPAIR_OFF", false,
-                   "lost shards are not made anew: the cluster still runs as an older version",
-                   "dogfs admin upgrade, once all servers run this build"});
-    return;
+// Losses may not be recorded yet: of servers that have just started, or that doubt shards.
+std::vector<std::string> unchecked_servers(const GroupView& group, const ClusterStatus& status) {
+  std::vector<std::string> names;
+  for (const auto& [id, node] : status.map.nodes()) {
+    const bool serves = node.state == NodeState::kLive || node.state == NodeState::kDraining;
+    if (node.kind != NodeKind::kChunk || !serves || is_dead(group, node)) continue;
+    const auto report = std::ranges::find(group.disks, id, &proto::DiskReports::node);
+    if (report == group.disks.end() || report->unchecked) names.push_back(node.name);
   }
-  if (!repair.surveyed) {
-    out.push_back(
-        {"BLOCKS_UNCHECKED", false,
-         "the leader is looking at all blocks, because it is new, or servers have come or gone",
-         "wait some seconds"});
-    return;
-  }
+  return names;
+}
+
+// What happens to blocks that lack shards, by itself or not.
+std::string repair_advice(const proto::RepairReport& repair) {
+  if (!repair.rollback.empty() || repair.without_place + repair.failing > 0)
+    return "repair cannot finish by itself; see the other findings";
+  const auto awaited =
+      std::ranges::max_element(repair.absences, {}, &proto::AbsenceReport::rebuild_in_seconds);
+  if (repair.under_way > 0 || awaited == repair.absences.end() || awaited->rebuild_in_seconds == 0)
+    return "no action is needed: repair is under way";
+  return fmt::format(
+      "no action is needed: repair starts within {}, unless the silent servers return",
+      seconds_in_words(awaited->rebuild_in_seconds));
+}
+
+void judge_losses(const proto::RepairReport& repair, Findings& out) {
   if (repair.lost > 0)
     out.push_back({"DATA_LOST", true,
                    fmt::format("{} cannot be read any more: too few shards are left{}",
                                blocks(repair.lost), files_of(repair)),
-                   "dogfs fsck names all files, also in the trash. Give back disks that were "
-                   "replaced, if there are any; they "
-                   "still have theirs"});
+                   "dogfs fsck names all files, also in the trash. If disks were replaced, put the "
+                   "old disks back: they still have their shards"});
   if (repair.unreadable > 0)
     out.push_back({"BLOCKS_UNREADABLE", true,
                    fmt::format("{} cannot be read until servers are back{}",
                                blocks(repair.unreadable), repair.lost > 0 ? "" : files_of(repair)),
                    "start the chunk servers that are silent"});
+  if (repair.damaged > 0)
+    out.push_back({"BLOCKS_DAMAGED", true,
+                   blocks(repair.damaged, "has", "have") +
+                       " more damaged shards than the storage policy allows",
+                   "repair rebuilds them from the sound parts, if enough are left; stop no chunk "
+                   "server until then"});
   if (repair.at_risk > 0)
     out.push_back({"BLOCKS_AT_RISK", true,
                    fmt::format("the next loss may make {} unreadable", blocks(repair.at_risk)),
-                   "they are repaired first; stop and replace no chunk server until then"});
-  const uint64_t worse = repair.lost + repair.unreadable + repair.at_risk;
+                   "stop and replace no chunk server until they are repaired"});
+  const uint64_t worse = repair.lost + repair.unreadable + repair.damaged + repair.at_risk;
   if (repair.blocks > worse)
-    out.push_back(
-        {"BLOCKS_DEGRADED", false,
-         fmt::format("{} lack shards, or have some on silent servers; {} are being repaired",
-                     blocks(repair.blocks - worse), repair.under_way),
-         "nothing: they are repaired by themselves"});
-  if (repair.without_place > 0)
-    out.push_back(
-        {"NO_PLACE_FOR_SHARDS", false,
-         fmt::format("no chunk server can take what {} lack", blocks(repair.without_place)),
-         "start silent chunk servers, or add some: each shard of a block needs another"});
+    out.push_back({"BLOCKS_DEGRADED", false,
+                   blocks(repair.blocks - worse, "lacks shards, or has", "lack shards, or have") +
+                       " some on silent servers",
+                   repair_advice(repair)});
+}
+
+// Repairs and moves that do not go on.
+void judge_work(const proto::RepairReport& repair, Findings& out) {
+  if (repair.without_room > 0)
+    out.push_back({"NO_ROOM_FOR_SHARDS", false,
+                   fmt::format("the chunk servers that could take shards of {} are full",
+                               blocks(repair.without_room)),
+                   "remove files, or add disks or chunk servers"});
+  if (repair.without_place > repair.without_room)
+    out.push_back({"NO_PLACE_FOR_SHARDS", false,
+                   fmt::format("no chunk server is left for shards of {}",
+                               blocks(repair.without_place - repair.without_room)),
+                   "start silent chunk servers, or add some: each shard of a block needs a server "
+                   "of its own"});
+  if (repair.failing > 0)
+    out.push_back({"REPAIR_FAILING", false,
+                   fmt::format("the repair or move of {} keeps failing{}{}", blocks(repair.failing),
+                               repair.trouble.empty() ? "" : "; last on ", repair.trouble),
+                   "it is tried again, with longer pauses; dogfs logs shows the errors"});
+}
+
+void judge_blocks(const GroupView& group, const ClusterStatus& status, Findings& out) {
+  const proto::RepairReport& repair = group.repair;
+  if (!repair.rollback.empty())
+    out.push_back({"METADATA_ROLLED_BACK", true,
+                   "the metadata were restored from an old copy: " + repair.rollback +
+                       ". The cluster is read-only and deletes nothing",
+                   "start the metadata servers from their current disks, or give up the newer "
+                   "changes: dogfs admin accept-rollback"});
+  if (status.settings.cluster_version < metadata::kPlacementsVersion) {
+    out.push_back({"REPAIR_OFF", false,
+                   "lost shards are not rebuilt: the cluster still runs as an older version",
+                   "dogfs admin upgrade, once all servers run this build"});
+    return;
+  }
+  const auto unchecked = unchecked_servers(group, status);
+  if (!repair.surveyed) {
+    out.push_back({"BLOCKS_UNCHECKED", false,
+                   "the leader is looking at all blocks, because it is new, or servers or shards "
+                   "have come or gone",
+                   "wait some seconds"});
+    return;
+  }
+  if (!unchecked.empty() && !MUTANT("M161"))
+    out.push_back({"BLOCKS_UNCHECKED", false,
+                   fmt::format("the shards of {} are being checked, after a start or an error",
+                               joined(unchecked)),
+                   "wait; a large server takes some minutes"});
+  judge_losses(repair, out);
+  judge_work(repair, out);
 }
 
 void judge_metadata(const GroupView& group, Findings& out) {
@@ -110,49 +179,99 @@ void judge_servers(const GroupView& group, const ClusterStatus& status, Findings
   std::vector<std::string> full;
   for (const auto& [id, node] : status.map.nodes()) {
     if (node.kind != NodeKind::kChunk) continue;
-    const auto report = std::ranges::find(group.disks, id, &proto::DiskReports::node);
-    const bool died_draining =
-        node.state == NodeState::kDraining && report != group.disks.end() && report->dead;
-    if (node.state == NodeState::kDead || died_draining) dead.push_back(node.name);
+    if (is_dead(group, node)) dead.push_back(node.name);
     if (node.state == NodeState::kSuspect) silent.push_back(node.name);
     const bool takes = node.state == NodeState::kLive && node.capacity_bytes > 0;
-    const uint64_t percent = node.used_bytes / (node.capacity_bytes / 100 + 1);
+    const uint64_t percent =
+        node.free_bytes() == 0 ? 100 : node.used_bytes / (node.capacity_bytes / 100 + 1);
     if (takes && percent >= kFullPercent)
       full.push_back(fmt::format("{} ({} % used)", node.name, percent));
   }
   if (!dead.empty())
-    out.push_back({"SERVER_DEAD", false,
-                   fmt::format("chunk servers that are dead: {}", joined(dead)),
-                   "start them again; what they have is made anew if they stay away"});
+    out.push_back(
+        {"SERVER_DEAD", false,
+         fmt::format("{} {} dead", joined(dead), agreeing(dead.size(), "is", "are")),
+         fmt::format(
+             "start {} again; the shards of a server that stays away are rebuilt on the others",
+             agreeing(dead.size(), "it", "them"))});
   if (!silent.empty())
     out.push_back(
         {"SERVER_SILENT", false,
-         fmt::format("chunk servers that do not answer: {}", joined(silent)),
-         "wait some seconds; if it lasts, check that they run and can be reached from here"});
+         fmt::format("{} {} not answer", joined(silent), agreeing(silent.size(), "does", "do")),
+         "wait some seconds; if it lasts, check that each runs and can be reached from here"});
   if (!full.empty())
     out.push_back({"SPACE_LOW", false, fmt::format("nearly full: {}", joined(full)),
                    "remove files, or add disks or chunk servers"});
 }
 
-// A server without a zone is a zone of its own, so this is said only where zones were named.
-void judge_zones(const ClusterStatus& status, Findings& out) {
-  std::map<std::string, uint32_t> zones;
+// Whether a put with the cluster's storage policy would succeed, with all its shards.
+void judge_puts(const ClusterStatus& status, Findings& out) {
+  const placement::ClusterMap& map = status.map;
+  const placement::Policy& policy = status.settings.policy;
+  const uint32_t registered = map.registered(NodeKind::kChunk);
+  const uint32_t staying = registered - map.count(NodeKind::kChunk, NodeState::kDraining);
+  const uint32_t live = map.count(NodeKind::kChunk, NodeState::kLive);
+  const uint32_t with_room = placement::servers_with_room(map);
+  const std::string needs =
+      fmt::format("{} needs {}", policy.text(), counted(policy.width(), "chunk server"));
+  if (staying < policy.width()) {
+    const bool refused = registered < policy.width() || staying < policy.min_shards();
+    out.push_back(
+        {"TOO_FEW_SERVERS", refused,
+         fmt::format("{}: {}, and the cluster has {}{}",
+                     refused ? "puts fail" : "new files lack shards", needs, staying,
+                     staying < registered ? " that are not drained" : ""),
+         "start more chunk servers, or choose a narrower storage policy: dogfs admin policy"});
+  } else if (live < policy.min_shards()) {
+    out.push_back({"PUTS_FAIL", true,
+                   fmt::format("puts fail: {} needs {} that answer, and there {} {}", policy.text(),
+                               counted(policy.min_shards(), "chunk server"),
+                               agreeing(live, "is", "are"), live),
+                   "start the chunk servers that are silent"});
+  } else if (with_room < std::min(live, policy.width())) {
+    const bool refused = with_room < policy.min_shards();
+    out.push_back(
+        {"NO_ROOM_FOR_PUTS", refused,
+         fmt::format("{}: {} with room, and there {} {}",
+                     refused ? "puts fail" : "new files lack shards", needs,
+                     agreeing(with_room, "is", "are"), with_room),
+         "remove files, or add disks or chunk servers; dogfs admin disks shows which are full"});
+  }
+}
+
+// Of new blocks by the servers that would take them, and of stored blocks by where they lie.
+void judge_zones(const GroupView& group, const ClusterStatus& status, Findings& out) {
+  const placement::FailureDomains domains(status.map);
+  std::map<size_t, uint32_t> zones;
   uint32_t servers = 0;
   for (const auto& [id, node] : status.map.nodes()) {
-    if (node.kind != NodeKind::kChunk || node.state == NodeState::kGone) continue;
-    ++zones[placement::zone_of(node)];
+    if (node.kind != NodeKind::kChunk || node.state >= NodeState::kDraining) continue;
+    ++zones[domains.of(id)];
     ++servers;
   }
   const placement::Policy& policy = status.settings.policy;
   uint32_t room = 0;
   for (const auto& [zone, count] : zones)
     room += std::min(count, std::max(1u, policy.parity_shards()));
-  if (room >= std::min(servers, policy.width())) return;
-  out.push_back({"TOO_FEW_ZONES", false,
-                 fmt::format("the loss of one zone can make files unreadable: {} survives {} lost "
-                             "shards, and some zone has to hold more",
-                             policy.text(), policy.parity_shards()),
-                 "add chunk servers in other zones (--zone)"});
+  if (room < std::min(servers, policy.width())) {
+    const auto largest =
+        std::ranges::max_element(zones, {}, [](const auto& zone) { return zone.second; });
+    out.push_back({"TOO_FEW_ZONES", false,
+                   fmt::format("the loss of {} can make files unreadable: {} survives {}, and some "
+                               "zone or machine has to hold more",
+                               domains.name(largest->first), policy.text(),
+                               counted(policy.parity_shards(), "lost shard")),
+                   "add chunk servers on other machines, or in other zones (--zone)"});
+  } else if (group.repair.surveyed && group.repair.exposed > 0) {
+    const bool moves = group.repair.balancing + group.repair.moving > 0;
+    out.push_back({"BLOCKS_NOT_SPREAD", false,
+                   fmt::format("{} would not survive the loss of one zone or machine, such as {}",
+                               blocks(group.repair.exposed), group.repair.exposed_to),
+                   moves ? "no action is needed: shards are being moved"
+                   : status.settings.strategy == placement::StrategyKind::kFirstHealthy
+                       ? "dogfs admin placement --strategy weighted-spread"
+                       : "make room or add chunk servers in other zones, or on other machines"});
+  }
 }
 
 void judge_disk(const std::string& server, const proto::DiskReport& disk, Findings& out) {
@@ -161,8 +280,12 @@ void judge_disk(const std::string& server, const proto::DiskReport& disk, Findin
     out.push_back({"DISK_NOT_MOUNTED", false, unused, "mount it, and start the server again"});
   else if (!disk.failure.empty())
     out.push_back({"DISK_FAILED", false, unused,
-                   "if the cause is mended, restart the server; else replace the disk, and start "
+                   "the server uses the disk again once it works; else replace the disk, and start "
                    "the server once with --replace-lost"});
+  else if (!disk.no_room.empty())
+    out.push_back({"DISK_FULL", false,
+                   fmt::format("{}: {} takes no new shards: {}", server, disk.name, disk.no_room),
+                   "remove the cause; the server then stores shards there again"});
   else if (disk.doubted >= kFailingShards)
     out.push_back(
         {"DISK_FAILING", false,
@@ -188,13 +311,20 @@ void judge_disks(const GroupView& group, const ClusterStatus& status, Findings& 
 
 }  // namespace
 
+bool is_dead(const GroupView& group, const placement::Node& node) {
+  if (node.state != NodeState::kDraining) return node.state == NodeState::kDead;
+  const auto report = std::ranges::find(group.disks, node.id, &proto::DiskReports::node);
+  return report != group.disks.end() && report->dead;
+}
+
 Findings findings(const GroupView& group, const ClusterStatus& status) {
   Findings out;
-  judge_blocks(group, status, out);
   judge_metadata(group, out);
   judge_servers(group, status, out);
-  judge_zones(status, out);
   judge_disks(group, status, out);
+  judge_blocks(group, status, out);
+  judge_zones(group, status, out);
+  judge_puts(status, out);
   Findings errors_first;
   for (const bool error : {true, false})
     for (const Finding& finding : out)
@@ -214,7 +344,9 @@ json status_json(const GroupView& group, const ClusterStatus& status) {
   const auto known = [&](uint64_t count) { return repair.surveyed ? json(count) : json(); };
   const metadata::Counters& counters = status.counters;
   return {{"healthy", all.empty()},
+          {"summary", summary(group, status)},
           {"findings", found},
+          {"notes", notes(group, status)},
           {"version", status.settings.cluster_version},
           {"leader", group.leader.value},
           {"term", group.term.value},
@@ -226,6 +358,8 @@ json status_json(const GroupView& group, const ClusterStatus& status) {
           {"blocks_at_risk", known(repair.at_risk)},
           {"blocks_unreadable", known(repair.unreadable)},
           {"blocks_lost", known(repair.lost)},
+          {"blocks_damaged", known(repair.damaged)},
+          {"blocks_not_spread", known(repair.exposed)},
           {"unreadable_files", repair.unreadable_files},
           {"blocks_under_repair", known(repair.under_way)},
           {"blocks_to_move", known(repair.moving)},

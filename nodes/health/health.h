@@ -8,6 +8,10 @@
 
 #include <nlohmann/json_fwd.hpp>
 
+namespace dogfs::placement {
+struct Node;
+}
+
 namespace dogfs::nodes {
 
 struct ClusterStatus;
@@ -20,8 +24,12 @@ struct Finding {
   std::string next;  // what to do about it
 };
 
-// Errors first. Empty: everything is as it should be.
+// Errors first. Empty means healthy: every acknowledged byte has its full redundancy, over the
+// zones and machines where it lies, and a put with the cluster's storage policy would succeed.
 std::vector<Finding> findings(const GroupView& group, const ClusterStatus& status);
+
+// A chunk server that dies while it is drained keeps that state in the map.
+bool is_dead(const GroupView& group, const placement::Node& node);
 
 // What `dogfs status --json` prints.
 nlohmann::json status_json(const GroupView& group, const ClusterStatus& status);

@@ -2,6 +2,10 @@
 
 #include <algorithm>
 
+#include "core/namespace/tables.h"
+#include "core/placement/room.h"
+#include "core/repair/need.h"
+
 namespace dogfs::nodes {
 namespace {
 
@@ -79,7 +83,7 @@ bool AppendTasks::needs_work(const AppendBlock& block, Watched& watched) {
 
 // An open block that lost a replica could lose what is acknowledged with the next one.
 bool AppendTasks::needs_sealing(const AppendBlock& block, Watched& watched) {
-  if (block.damaged) return true;
+  if (block.damaged || could_be_wider(block)) return true;
   NodeState worst = NodeState::kLive;
   for (const auto& shard : block.shards) worst = std::max(worst, state_of(shard.node));
   if (worst > NodeState::kSuspect) return true;
@@ -90,6 +94,16 @@ bool AppendTasks::needs_sealing(const AppendBlock& block, Watched& watched) {
   }
   const Duration open = env_.now() - watched.since;
   return open >= kOpenAfter || (block.activation == 0 && open >= kUnusedAfter);
+}
+
+// It was opened while servers were away or full, and they are back.
+bool AppendTasks::could_be_wider(const AppendBlock& block) const {
+  const auto& state = group_.state();
+  if (block.shards.size() >= limits::kAppendReplicas) return false;
+  const auto row = state.tables().block(block.block);
+  if (!row || !repair::is_narrow(*row)) return false;
+  return placement::servers_with_room(state.cluster_map(), limits::kBlockBytesMin) >
+         block.shards.size();
 }
 
 bool AppendTasks::is_given(const Watched& watched) const {

@@ -38,6 +38,7 @@ class AppendTasks {
   void look();
   bool needs_work(const metadata::AppendBlock& block, Watched& watched);
   bool needs_sealing(const metadata::AppendBlock& block, Watched& watched);
+  bool could_be_wider(const metadata::AppendBlock& block) const;
   bool is_given(const Watched& watched) const;
   void give(const metadata::AppendBlock& block, Watched& watched);
   NodeId chosen(const metadata::AppendBlock& block, NodeId before) const;

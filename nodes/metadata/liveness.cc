@@ -43,7 +43,7 @@ Task<> Liveness::propose_state(NodeId id) {
   if (node == nullptr) co_return;
   const auto change = judge(*node);
   if (!change) co_return;
-  env_.log().info("node {} is {}", id, placement::state_name(change->state));
+  env_.log().info("{} is {}", node->name, placement::state_name(change->state));
   // A refusal means that the node or the leader changed meanwhile: the next look sees it.
   if (auto done = co_await group_.propose(*change); !done)
     env_.log().debug("state of node {}: {}", id, done.error());

@@ -4,6 +4,7 @@
 // state changes of the cluster map; the entries decide. Owned by the metadata node, which runs
 // run().
 
+#include <algorithm>
 #include <map>
 
 #include "core/base/time.h"
@@ -29,6 +30,11 @@ class Liveness {
   bool dead(NodeId node) const { return silence(node) >= options_.dead_after; }
   // For longer than a server that runs.
   bool silent(NodeId node) const { return silence(node) >= options_.suspect_after; }
+  // Since its last heartbeat, or since the election.
+  Duration silence(NodeId node) const;
+  Duration until_dead(NodeId node) const {
+    return std::max(options_.dead_after - silence(node), Duration());
+  }
   // Waits for a heartbeat of this node, as long as one may take.
   Task<bool> answers(NodeId node);
 
@@ -36,7 +42,6 @@ class Liveness {
   static constexpr Duration kHeartbeatWithin = 750ms;
   static constexpr Duration kLookEvery = 250ms;
 
-  Duration silence(NodeId node) const;
   Task<> watch(Term term);
   Task<> propose_state(NodeId id);
   std::optional<metadata::SetNodeState> judge(const placement::Node& node);

@@ -12,6 +12,7 @@
 #include "nodes/metadata/greetings.h"
 #include "nodes/metadata/group_service.h"
 #include "nodes/metadata/metadata_service.h"
+#include "nodes/metadata/rollback_guard.h"
 #include "nodes/metadata/server_service.h"
 #include "nodes/metadata/shard_reports.h"
 #include "nodes/metadata/strays.h"
@@ -25,6 +26,7 @@ struct MetadataNode::Parts {
         MetadataState& state, SelfDescription self, std::vector<Address> seeds, PeerAddresses known)
       : raft(std::move(opened)),
         group(env, raft->host(), state),
+        rollback(env, group),
         liveness(env, group, options.liveness),
         expiry(env, options.expiry, group),
         deletion(env, options.deletion, group),
@@ -39,9 +41,9 @@ struct MetadataNode::Parts {
         exports(env, group),
         service(options.raft.cluster,
                 {env, group, raft->peers(), liveness, expiry, deletion, append_tasks, compaction,
-                 exports, repair, strays, reports, adoption, unreadable_files}),
+                 exports, repair, strays, reports, adoption, unreadable_files, rollback}),
         group_service(env, group, raft->peers(), raft->client(), raft->starts()),
-        server_service(env, group, raft->peers(), liveness, reports, repair),
+        server_service(env, group, raft->peers(), liveness, reports, repair, rollback),
         greetings(env, *raft, self),
         admission(env, *raft, state.machine(), std::move(self), std::move(seeds), std::move(known)),
         server(env, raft->identity()) {
@@ -60,6 +62,7 @@ struct MetadataNode::Parts {
 
   std::unique_ptr<RaftServer> raft;
   MetadataGroup group;
+  RollbackGuard rollback;
   Liveness liveness;
   Expiry expiry;
   Deletion deletion;
@@ -129,6 +132,7 @@ Task<Result<void>> MetadataNode::check_not_lost() {
 
 Task<> MetadataNode::serve(Nursery& children, std::unique_ptr<Listener> listener) {
   children.spawn(parts_->server.serve(std::move(listener)));
+  children.spawn(parts_->rollback.run());
   children.spawn(parts_->liveness.run());
   children.spawn(parts_->expiry.run());
   children.spawn(parts_->deletion.run());

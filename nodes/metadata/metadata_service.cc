@@ -12,6 +12,7 @@
 #include "nodes/metadata/leader_replies.h"
 #include "nodes/metadata/registration.h"
 #include "nodes/metadata/repair.h"
+#include "nodes/metadata/rollback_guard.h"
 #include "nodes/metadata/shard_comparison.h"
 #include "nodes/metadata/shard_reports.h"
 #include "nodes/metadata/strays.h"
@@ -29,6 +30,18 @@ std::optional<metadata::SetNodeSpace> space_news(const placement::Node& known,
   if (apart <= known.free_bytes() / 8 && now.capacity_bytes == known.capacity_bytes)
     return std::nullopt;
   return metadata::SetNodeSpace{known.id, now.capacity_bytes, now.used_bytes};
+}
+
+Testimony testimony_of(const proto::HeartbeatRequest& request) {
+  constexpr uint32_t kIncarnationMax = (1u << kIncarnationBits) - 1;
+  const proto::LogMark& mark = request.furthest();
+  Testimony testimony{.node = NodeId(request.node()),
+                      .incarnation = Incarnation(
+                          static_cast<uint16_t>(std::min(mark.incarnation(), kIncarnationMax))),
+                      .furthest = {.index = LogIndex(mark.index()), .term = Term(mark.term())},
+                      .blocks = {}};
+  for (const uint64_t block : request.latest_blocks()) testimony.blocks.emplace_back(block);
+  return testimony;
 }
 
 // A node may speak only for itself.
@@ -84,6 +97,8 @@ void MetadataService::execute(rpc::Call call, rpc::Responder respond) {
   if (auto founded = check_founded(); !founded) return respond(fail(std::move(founded).error()));
   if (auto allowed = parts_.group.check_version(*command); !allowed)
     return respond(fail(std::move(allowed).error()));
+  if (auto safe = parts_.rollback.check(command->operation); !safe)
+    return respond(fail(std::move(safe).error()));
   if (metadata::needs_room(command->operation) && !parts_.group.host().core().has_room())
     return respond(fail(Code::kNoSpace,
                         "the disks of the metadata servers are full: until there is space, only "
@@ -163,6 +178,7 @@ Task<Result<rpc::Reply>> MetadataService::status(rpc::Call) {
   if (parts_.group.leading()) {
     describe_disks(reply);
     proto::encode(parts_.repair.report(), *reply.mutable_repair());
+    reply.mutable_repair()->set_rollback(parts_.rollback.evidence());
     for (const std::string& path : parts_.unreadable_files.paths())
       reply.mutable_repair()->add_unreadable_files(path);
   }
@@ -176,6 +192,7 @@ void MetadataService::describe_disks(proto::MetadataStatusReply& reply) const {
     auto& row = *reply.add_disks();
     proto::encode(disks, row);
     row.set_dead(parts_.liveness.dead(id));
+    row.set_unchecked(parts_.reports.unchecked(id));
     proto::encode(parts_.deletion.freeing(id), *row.mutable_freeing());
   }
 }
@@ -209,10 +226,13 @@ Task<Result<rpc::Reply>> MetadataService::register_node(rpc::Call call) {
   CO_TRY_VOID(rpc::parse(call.message, request));
   CO_TRY_VOID(check_sender(call.peer, request.node()));
   if (!parts_.group.leading()) co_return redirect();
+  const bool blank = request.node() == 0;
   const auto reply =
       co_await register_chunk_server(parts_.group, parts_.liveness, std::move(request));
   if (!reply && reply.error().is(Code::kNotLeader)) co_return redirect();
   if (!reply) co_return fail(reply.error());
+  parts_.reports.set_unchecked(NodeId(reply->node()), true);
+  if (blank) parts_.rollback.joined(NodeId(reply->node()));
   co_return leader_reply(parts_.group.host().applied(), reply->SerializeAsString());
 }
 
@@ -222,37 +242,58 @@ Task<Result<rpc::Reply>> MetadataService::heartbeat(rpc::Call call) {
   CO_TRY_VOID(check_sender(call.peer, request.node()));
   if (!parts_.group.leading()) co_return redirect();
   const NodeId node(request.node());
+  CO_TRY_VOID(co_await parts_.rollback.hear(testimony_of(request)));
   const placement::Node* known = parts_.group.state().cluster_map().find(node);
   if (known == nullptr || known->store.value != request.store())
     co_return fail(Code::kPrecondition, "node {} with this store is not registered", node);
-  parts_.liveness.heard(node);
-  const proto::DiskTotals space = proto::disk_totals(request);
-  parts_.repair.heard(node, {space.capacity_bytes, space.used_bytes}, request.serves_clients(),
-                      request.repair_bytes_per_second());
-  disks_[node] = {node, known->name, proto::disk_reports(request),
-                  proto::decode(request.compacted())};
-  if (request.wall_seconds() != 0)
-    disks_[node].clock_ahead_seconds =
-        static_cast<int32_t>(request.wall_seconds() - proto::wall_seconds(parts_.env.wall_now()));
-  if (const auto news = space_news(*known, space))
+  note(*known, request);
+  if (const auto news = space_news(*known, proto::disk_totals(request)))
     co_await parts_.group.propose(*news);  // refused or not: the next heartbeat says it again
   proto::HeartbeatReply reply;
   if (request.deleted_size() > 0 && co_await record_deleted({node, proto::deleted_shards(request)}))
     *reply.mutable_confirmed() = request.deleted();
-  add_orders(node, reply);
-  for (const auto& task : parts_.append_tasks.take(node))
-    proto::encode(task, *reply.add_append_tasks());
-  for (const BlockId block : parts_.compaction.take(node)) reply.add_sparse_blocks(block.value);
-  for (const auto& task : parts_.repair.take(node)) proto::encode(task, *reply.add_repair_tasks());
+  parts_.repair.hold(!parts_.rollback.trusted());
+  if (parts_.rollback.trusted()) add_work(node, reply);
   if (request.verdicts_size() > 0)
     reply.set_verdicts_recorded(
         static_cast<uint32_t>(co_await record_verdicts(node, proto::shard_verdicts(request))));
+  const LogIndex applied = parts_.group.host().applied();
+  const auto term = parts_.group.host().core().log().term_at(applied);
+  if (term && parts_.rollback.vouches()) {
+    reply.mutable_applied()->set_incarnation(parts_.group.state().settings().incarnation.value);
+    reply.mutable_applied()->set_index(applied.value);
+    reply.mutable_applied()->set_term(term->value);
+  }
   reply.set_cluster_version(parts_.group.state().settings().cluster_version);
   reply.set_report_wanted(parts_.reports.take_wanted(node));
   const auto& map = parts_.group.state().cluster_map();
   if (map.version() != MapVersion(request.map_version()))
     proto::encode(map.changes_since(MapVersion(request.map_version())), *reply.mutable_map());
   co_return leader_reply(parts_.group.host().applied(), reply.SerializeAsString());
+}
+
+void MetadataService::note(const placement::Node& node, const proto::HeartbeatRequest& request) {
+  const NodeId id = node.id;
+  parts_.liveness.heard(id);
+  parts_.rollback.heard_heartbeat(id, request.report_due());
+  parts_.reports.set_unchecked(id, request.report_due() || request.doubts() > 0);
+  const proto::DiskTotals space = proto::disk_totals(request);
+  parts_.repair.heard(id, {space.capacity_bytes, space.used_bytes}, request.serves_clients(),
+                      request.repair_bytes_per_second());
+  if (!request.repair_trouble().empty()) parts_.repair.failed(id, request.repair_trouble());
+  for (const uint64_t block : request.unsalvageable()) parts_.repair.unsalvageable(BlockId(block));
+  disks_[id] = {id, node.name, proto::disk_reports(request), proto::decode(request.compacted())};
+  if (request.wall_seconds() != 0)
+    disks_[id].clock_ahead_seconds =
+        static_cast<int32_t>(request.wall_seconds() - proto::wall_seconds(parts_.env.wall_now()));
+}
+
+void MetadataService::add_work(NodeId node, proto::HeartbeatReply& reply) {
+  add_orders(node, reply);
+  for (const auto& task : parts_.append_tasks.take(node))
+    proto::encode(task, *reply.add_append_tasks());
+  for (const BlockId block : parts_.compaction.take(node)) reply.add_sparse_blocks(block.value);
+  for (const auto& task : parts_.repair.take(node)) proto::encode(task, *reply.add_repair_tasks());
 }
 
 // Garbage first; what no row names waits for as long as there is some.
@@ -295,6 +336,9 @@ Task<size_t> MetadataService::record_verdicts(NodeId node,
                                    .index = verdict.index,
                                    .generation = verdict.generation,
                                    .until = {}});
+  // An earlier proposal of the same verdicts may have been applied after it timed out.
+  if (!std::ranges::all_of(verdicts, &metadata::ShardVerdict::sound))
+    parts_.repair.shards_changed();
   std::erase_if(verdicts, [&](const metadata::ShardVerdict& verdict) {
     return !metadata::judged(parts_.group.state().tables(), node, verdict);
   });
@@ -315,8 +359,12 @@ Task<Result<rpc::Reply>> MetadataService::shard_report(rpc::Call call) {
   if (!parts_.group.leading()) co_return redirect();
   proto::ShardReportReply reply;
   const NodeId node(request.node());
-  for (const auto& stray : compare(parts_.group.state().tables(), request, reply))
+  Testimony testimony{.node = node, .incarnation = {}, .furthest = {}, .blocks = {}};
+  for (const auto& stray : compare(parts_.group.state().tables(), request, reply)) {
     parts_.strays.suspect(node, stray);
+    testimony.blocks.push_back(stray.block);
+  }
+  CO_TRY_VOID(co_await parts_.rollback.hear(std::move(testimony)));
   parts_.adoption.reported(request);
   const bool whole = request.last() && reply.checked() == 0;
   parts_.reports.add(node, request.report(), reply.missing(), reply.unknown(), whole);

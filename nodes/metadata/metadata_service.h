@@ -19,6 +19,7 @@
 
 namespace dogfs::proto {
 class HeartbeatReply;
+class HeartbeatRequest;
 class MemberStatus;
 class MetadataStatusReply;
 }  // namespace dogfs::proto
@@ -26,6 +27,7 @@ class MetadataStatusReply;
 namespace dogfs::nodes {
 
 class Adoption;
+class RollbackGuard;
 class ShardReports;
 class UnreadableFiles;
 
@@ -46,6 +48,7 @@ class MetadataService {
     ShardReports& reports;
     Adoption& adoption;
     const UnreadableFiles& unreadable_files;
+    RollbackGuard& rollback;
   };
   MetadataService(ClusterId cluster, const Parts& parts) : cluster_(cluster), parts_(parts) {}
 
@@ -61,6 +64,8 @@ class MetadataService {
   Task<Result<rpc::Reply>> heartbeat(rpc::Call call);
   Task<Result<rpc::Reply>> shard_report(rpc::Call call);
   Task<bool> record_deleted(metadata::AckDeleted deleted);
+  void note(const placement::Node& node, const proto::HeartbeatRequest& request);
+  void add_work(NodeId node, proto::HeartbeatReply& reply);
   void add_orders(NodeId node, proto::HeartbeatReply& reply) const;
 
   rpc::Reply redirect() const;

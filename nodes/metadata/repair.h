@@ -16,6 +16,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -55,7 +56,14 @@ class Repair {
   uint64_t bytes_per_second(NodeId node) const;
   // Shards were recorded as lost, or as found.
   void shards_changed() { ++shard_changes_; }
-  // What this chunk server is to do and was not told of yet. Only the leader has any.
+  // A worker says why its last repair failed.
+  void failed(NodeId node, std::string_view trouble);
+  // A worker found a stripe of this block with too few sound cells.
+  void unsalvageable(BlockId block);
+  // While held, no work is handed out and no server is given up; the survey goes on.
+  void hold(bool held) { held_ = held; }
+  // What this chunk server is to do and was not told of yet, with new work in the place of what it
+  // has finished. Only the leader has any.
   std::vector<metadata::RepairTask> take(NodeId node);
   // Some of the blocks that cannot be read, by the last look at all of them.
   const std::set<BlockId>& unreadable() const { return unreadable_; }
@@ -68,6 +76,7 @@ class Repair {
     std::vector<repair::Target> before;  // where copies stay behind
     Instant at{};
     int margin = 0;
+    uint64_t shard_bytes = 0;
     size_t weight = 0;   // its share of what a server takes on
     bool moves = false;  // what lacks nothing
     bool taken = false;
@@ -76,6 +85,7 @@ class Repair {
   // What a look at all blocks finds.
   struct Survey {
     repair::Balance balance;
+    placement::FailureDomains domains;
     Queue queue;
     std::map<BlockId, repair::Target> moves;
     std::set<BlockId> unreadable;
@@ -95,16 +105,20 @@ class Repair {
 
   void look_at_servers();
   bool survey_due() const;
+  uint64_t server_signs() const;
   uint64_t signs() const;
   Task<> survey(Term term);
   repair::Balance balance();
   void count(BlockId block, const metadata::BlockRow& row, Survey& found);
+  void count_need(BlockId block, const repair::Need& need, Survey& found);
+  repair::Need need_of(BlockId block, const metadata::BlockRow& row) const;
+  std::vector<proto::AbsenceReport> absences() const;
   Task<> forget_empty();
   uint32_t attempts(BlockId block) const;
   void review();
   bool is_abandoned(BlockId block, const Given& given) const;
   void finish(BlockId block, const Given& given);
-  void dispatch();
+  void dispatch(size_t looks_max);
   bool give(BlockId block, int rank);
   bool has_capacity(const repair::Need& need, NodeId worker) const;
   std::vector<repair::Target> targets_of(BlockId block, const metadata::BlockRow& row,
@@ -127,7 +141,13 @@ class Repair {
   std::map<BlockId, uint32_t> attempts_;  // as attempts()
   std::map<NodeId, size_t> at_work_;      // the weights of what each was given
   size_t all_at_work_ = 0;
+  placement::Planned planned_;       // what they are to store
   std::set<BlockId> without_place_;  // out of the queue until the next survey
+  std::set<BlockId> without_room_;   // of those: there are servers, but they are full
+  std::set<BlockId> unsalvageable_;  // until servers come or go
+  uint64_t server_signs_seen_ = 0;   // when that was emptied last
+  std::string trouble_;
+  bool held_ = false;
   proto::RepairReport report_;
   Instant surveyed_at_{};
   Duration survey_took_{};

@@ -2,6 +2,7 @@
 
 #include <charconv>
 
+#include "core/base/words.h"
 #include "core/namespace/cluster_version.h"
 #include "core/proto/metadata.pb.h"
 #include "core/repair/rows.h"
@@ -9,6 +10,7 @@
 #include "nodes/metadata/leader_replies.h"
 #include "nodes/metadata/liveness.h"
 #include "nodes/metadata/repair.h"
+#include "nodes/metadata/rollback_guard.h"
 #include "nodes/metadata/shard_reports.h"
 
 namespace dogfs::nodes {
@@ -45,25 +47,34 @@ Task<Result<rpc::Reply>> ServerService::change(rpc::Call call) {
   CO_TRY_VOID(rpc::parse(call.message, request));
   if (!group_.leading()) co_return redirection(group_.host().core(), peers_);
   CO_TRY_VOID(co_await group_.host().read_barrier());
+  if (request.action() == proto::ACCEPT_ROLLBACK) {
+    CO_TRY_VOID(co_await rollback_.accept());
+    co_return leader_reply(group_.host().applied(), "");
+  }
   CO_TRY(servers, find(request));
-  StopEffect effect(group_.state().cluster_map(), servers, silence());
-  CO_TRY_VOID(co_await look_at_blocks(effect));
+  const auto& map = group_.state().cluster_map();
+  Outlook outlook{.stop = {map, servers, silence()},
+                  .drain = {map, servers, silence(),
+                            placement::strategy_of(group_.state().settings().strategy)}};
+  CO_TRY_VOID(co_await look_at_blocks(outlook));
   switch (request.action()) {
+    case proto::TELL: break;
     case proto::EMPTY:
-      CO_TRY_VOID(check_empty(servers, effect));
+      CO_TRY_VOID(check_empty(outlook));
       CO_TRY_VOID(co_await set_state(std::move(servers), NodeState::kDraining));
       break;
     case proto::SERVE: CO_TRY_VOID(co_await set_state(std::move(servers), NodeState::kLive)); break;
     case proto::REMOVE:
-      CO_TRY_VOID(check_remove(effect, request.lost()));
+      CO_TRY_VOID(check_remove(outlook.stop, request.lost()));
       CO_TRY_VOID(co_await set_state(std::move(servers), NodeState::kGone));
       break;
     case proto::REPORT:
       for (const NodeId server : servers) reports_.want(server);
       break;
-    default: break;
+    default:
+      co_return fail(Code::kUnsupported, "this leader does not know the request; upgrade it");
   }
-  co_return answer(effect);
+  co_return answer(outlook);
 }
 
 Result<std::set<NodeId>> ServerService::find(const proto::ChangeServersRequest& request) const {
@@ -89,19 +100,22 @@ repair::Silence ServerService::silence() const {
   return silence;
 }
 
-Task<Result<void>> ServerService::look_at_blocks(StopEffect& effect) {
+Task<Result<void>> ServerService::look_at_blocks(Outlook& outlook) {
   const Term term = group_.term();
   for (BlockId after;;) {
     after = repair::visit_blocks(group_.state(), after,
-                                 [&](BlockId, const metadata::BlockRow& row) { effect.add(row); });
+                                 [&](BlockId block, const metadata::BlockRow& row) {
+                                   outlook.stop.add(row);
+                                   outlook.drain.add(block, row);
+                                 });
     if (!after) co_return Result<void>();
     co_await env_.sleep(kPauseBetweenPages);
     if (!group_.leads(term)) co_return fail(new_leader());
   }
 }
 
-Result<void> ServerService::check_empty(const std::set<NodeId>& servers,
-                                        const StopEffect& effect) const {
+Result<void> ServerService::check_empty(const Outlook& outlook) const {
+  const StopEffect& effect = outlook.stop;
   const auto& state = group_.state();
   if (state.settings().cluster_version < metadata::kPlacementsVersion)
     return fail(
@@ -110,32 +124,47 @@ Result<void> ServerService::check_empty(const std::set<NodeId>& servers,
         "servers run this build",
         state.settings().cluster_version);
   if (effect.without_place() > 0)
-    return fail(
-        Code::kPrecondition,
-        "{} blocks have more shards than the {} chunk servers that would be left can take, one "
-        "each; add chunk servers first",
-        effect.without_place(), effect.live());
-  uint64_t needed = 0;
-  uint64_t free = 0;
-  for (const auto& [node, use] : effect.use()) needed += use.bytes;
-  for (const auto& [id, node] : state.cluster_map().nodes())
-    if (node.kind == NodeKind::kChunk && node.state == NodeState::kLive && !servers.contains(id))
-      free += node.free_bytes();
-  if (needed <= free) return {};
-  return fail(Code::kNoSpace,
-              "{} bytes are to be moved, and the others have {} left; add disks first", needed,
-              free);
+    return fail(Code::kPrecondition,
+                "{} {} more shards than the {} that would be left can take, one each; add chunk "
+                "servers first",
+                counted(effect.without_place(), "block"),
+                agreeing(effect.without_place(), "has", "have"),
+                counted(effect.live(), "chunk server"));
+  if (outlook.drain.without_room() == 0) return {};
+  return fail(
+      Code::kNoSpace,
+      "the servers that could take shards of {} lack room for {}; add disks or chunk servers first",
+      counted(outlook.drain.without_room(), "block"),
+      size_in_words(outlook.drain.bytes_without_room()));
+}
+
+// Why a drain would be refused, or stands still.
+std::string ServerService::obstacle(const Outlook& outlook) const {
+  if (!rollback_.evidence().empty())
+    return "no shard is moved while the metadata are rolled back; see dogfs status";
+  if (const auto possible = check_empty(outlook); !possible) return possible.error().message;
+  if (const uint64_t stuck = outlook.stop.stuck(); stuck > 0)
+    return fmt::format(
+        "{} {} too few shards left to be moved; start the silent chunk servers, or remove the "
+        "files that dogfs fsck names",
+        counted(stuck, "block"), agreeing(stuck, "has", "have"));
+  const bool under_way = std::ranges::all_of(outlook.stop.use(), [this](const auto& server) {
+    return group_.state().cluster_map().find(server.first)->state == NodeState::kDraining;
+  });
+  const proto::RepairReport report = repair_.report();
+  if (!under_way || report.failing == 0) return "";
+  return fmt::format("the move of {} keeps failing. {}", counted(report.failing, "block"),
+                     report.trouble);
 }
 
 Result<void> ServerService::check_remove(const StopEffect& effect, bool lost) const {
   for (const auto& [id, use] : effect.use()) {
     const std::string& name = group_.state().cluster_map().find(id)->name;
     if (use.shards > 0 && !lost)
-      return fail(
-          Code::kPrecondition,
-          "{} has shards of {} blocks: empty it first (dogfs admin drain {}), or say that it "
-          "is lost for good (--lost)",
-          name, use.shards, name);
+      return fail(Code::kPrecondition,
+                  "{} has shards of {}: empty it first (dogfs admin drain {}), or say that it "
+                  "is lost for good (--lost)",
+                  name, counted(use.shards, "block"), name);
     if (!liveness_.silent(id))
       return fail(Code::kPrecondition, "{} still runs: stop it first, or it would join again",
                   name);
@@ -154,7 +183,8 @@ Task<Result<void>> ServerService::set_state(std::set<NodeId> servers, NodeState 
   co_return Result<void>();
 }
 
-rpc::Reply ServerService::answer(const StopEffect& effect) const {
+rpc::Reply ServerService::answer(const Outlook& outlook) const {
+  const StopEffect& effect = outlook.stop;
   const auto& state = group_.state();
   proto::ChangeServersReply reply;
   std::set<NodeId> servers;
@@ -175,22 +205,20 @@ rpc::Reply ServerService::answer(const StopEffect& effect) const {
     row.set_unknown(told.unknown);
   }
   for (const auto& [id, node] : state.cluster_map().nodes()) {
-    if (node.kind != NodeKind::kChunk || node.state != NodeState::kLive || servers.contains(id))
-      continue;
+    if (node.kind != NodeKind::kChunk || servers.contains(id)) continue;
+    const bool counts = node.state == NodeState::kLive || node.state == NodeState::kDraining;
+    if (counts && !liveness_.silent(id) && reports_.unchecked(id)) reply.add_unchecked(node.name);
+    if (node.state != NodeState::kLive || !placement::takes_shards(node)) continue;
     reply.add_targets(node.name);
     reply.set_bytes_per_second(reply.bytes_per_second() + repair_.bytes_per_second(id));
   }
-  if (const auto possible = check_empty(servers, effect); !possible)
-    reply.set_obstacle(possible.error().message);
-  else if (effect.stuck() > 0)
-    reply.set_obstacle(
-        fmt::format("{} blocks have too few shards left to be moved; start the silent chunk "
-                    "servers, or remove the files that dogfs fsck names",
-                    effect.stuck()));
+  reply.set_obstacle(obstacle(outlook));
+  reply.set_exposed(outlook.drain.exposed());
+  reply.set_lost(effect.lost());
   reply.set_unreadable(effect.unreadable());
   reply.set_at_risk(effect.at_risk());
   reply.set_without_place(effect.without_place());
-  reply.set_writable(effect.live() >= state.settings().policy.min_shards());
+  reply.set_writable(effect.with_room() >= state.settings().policy.min_shards());
   return leader_reply(group_.host().applied(), reply.SerializeAsString());
 }
 

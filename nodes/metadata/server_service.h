@@ -1,12 +1,14 @@
 #pragma once
 // ServerService: what an operator asks of the leader about chunk servers: whether they may stop,
-// and to empty or remove them. Emptying is a state in the cluster map, which repair acts on
-// (repair.h), so it goes on under the next leader. Owned by the metadata node; one thread.
+// and to empty or remove them, or to give up what they have seen after a rollback. Emptying is a
+// state in the cluster map, which repair acts on (repair.h), so it goes on under the next leader.
+// Owned by the metadata node; one thread.
 
 #include <map>
 #include <set>
 #include <string>
 
+#include "core/repair/drain_plan.h"
 #include "core/repair/stop.h"
 #include "core/rpc/server.h"
 #include "nodes/metadata/metadata_group.h"
@@ -20,30 +22,38 @@ namespace dogfs::nodes {
 
 class Liveness;
 class Repair;
+class RollbackGuard;
 class ShardReports;
 
 class ServerService {
  public:
   ServerService(Env& env, MetadataGroup& group, RaftPeers& peers, Liveness& liveness,
-                ShardReports& reports, const Repair& repair)
+                ShardReports& reports, const Repair& repair, RollbackGuard& rollback)
       : env_(env),
         group_(group),
         peers_(peers),
         liveness_(liveness),
         reports_(reports),
-        repair_(repair) {}
+        repair_(repair),
+        rollback_(rollback) {}
 
   void register_with(rpc::Server& server);
 
  private:
+  struct Outlook {
+    repair::StopEffect stop;
+    repair::DrainPlan drain;
+  };
+
   Task<Result<rpc::Reply>> change(rpc::Call call);
   Result<std::set<NodeId>> find(const proto::ChangeServersRequest& request) const;
   repair::Silence silence() const;
-  Task<Result<void>> look_at_blocks(repair::StopEffect& effect);
-  Result<void> check_empty(const std::set<NodeId>& servers, const repair::StopEffect& effect) const;
+  Task<Result<void>> look_at_blocks(Outlook& outlook);
+  Result<void> check_empty(const Outlook& outlook) const;
+  std::string obstacle(const Outlook& outlook) const;
   Result<void> check_remove(const repair::StopEffect& effect, bool lost) const;
   Task<Result<void>> set_state(std::set<NodeId> servers, placement::NodeState state);
-  rpc::Reply answer(const repair::StopEffect& effect) const;
+  rpc::Reply answer(const Outlook& outlook) const;
 
   Env& env_;
   MetadataGroup& group_;
@@ -51,6 +61,7 @@ class ServerService {
   Liveness& liveness_;
   ShardReports& reports_;
   const Repair& repair_;
+  RollbackGuard& rollback_;
 };
 
 }  // namespace dogfs::nodes

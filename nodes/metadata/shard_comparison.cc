@@ -2,6 +2,7 @@
 
 #include <map>
 
+#include "core/base/mutation.h"
 #include "core/proto/cluster.pb.h"
 
 namespace dogfs::nodes {
@@ -23,9 +24,27 @@ Named named_in(const proto::ShardReportRequest& page) {
   return named;
 }
 
+void add_doubtful(BlockId id, const BlockRow& row, uint32_t index, proto::ShardReportReply& reply) {
+  auto& doubtful = *reply.add_doubtful();
+  doubtful.set_block(id.value);
+  doubtful.set_shard(index);
+  doubtful.set_generation(row.generation.value);
+}
+
+// Reports do not name append logs. They are few, so the server is told of each that it must have.
+void ask_for_logs(BlockId id, const BlockRow& row, NodeId node, proto::ShardReportReply& reply) {
+  if (row.is_garbage() || MUTANT("M160")) return;
+  for (uint32_t i = 0; i < row.shards.size(); ++i) {
+    const ShardRow& copy = row.shards[i];
+    const bool held = row.unsealed() ? row.append->begun && !copy.lost : copy.durable;
+    if (copy.node == node && held) add_doubtful(id, row, i, reply);
+  }
+}
+
 void compare_block(BlockId id, const BlockRow& row, NodeId node, const Named& named,
                    proto::ShardReportReply& reply) {
-  if (row.state != metadata::BlockState::kSealed || row.has_log()) return;
+  if (row.has_log()) return ask_for_logs(id, row, node, reply);
+  if (row.state != metadata::BlockState::kSealed) return;
   for (uint32_t i = 0; i < row.shards.size(); ++i) {
     const ShardRow& shard = row.shards[i];
     if (shard.node != node || !(shard.durable || shard.lost)) continue;
@@ -33,10 +52,7 @@ void compare_block(BlockId id, const BlockRow& row, NodeId node, const Named& na
     const bool there = found != named.end() && found->second == shard.checksum;
     if (there == shard.durable) continue;
     if (!there) reply.set_missing(reply.missing() + 1);
-    auto& doubtful = *reply.add_doubtful();
-    doubtful.set_block(id.value);
-    doubtful.set_shard(i);
-    doubtful.set_generation(row.generation.value);
+    add_doubtful(id, row, i, reply);
   }
 }
 

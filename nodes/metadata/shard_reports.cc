@@ -20,10 +20,9 @@ void ShardReports::add(NodeId node, uint64_t report, uint64_t missing, uint64_t 
 }
 
 bool ShardReports::take_wanted(NodeId node) {
-  const auto [at, added] = servers_.try_emplace(node);
-  Server& server = at->second;
-  if (added) server.since = env_.now();
-  const bool due = env_.now() - server.since >= every_;
+  Server& server = servers_[node];
+  if (!server.since) server.since = env_.now();
+  const bool due = env_.now() - *server.since >= every_;
   if (due) server.since = env_.now();
   return std::exchange(server.wanted, false) || due;
 }

@@ -4,6 +4,7 @@
 // Known to one leader alone. Owned by the metadata node; one thread.
 
 #include <map>
+#include <optional>
 
 #include "core/base/ids.h"
 #include "core/base/time.h"
@@ -27,6 +28,13 @@ class ShardReports {
   // Whether this server is to begin a report now; says so once.
   bool take_wanted(NodeId node);
   Told told(NodeId node) const;
+  // Whether the server knows of losses, or may find some, that are not recorded yet. So it is until
+  // a heartbeat says otherwise.
+  void set_unchecked(NodeId node, bool unchecked) { servers_[node].unchecked = unchecked; }
+  bool unchecked(NodeId node) const {
+    const auto known = servers_.find(node);
+    return known == servers_.end() || known->second.unchecked;
+  }
 
  private:
   struct Server {
@@ -34,7 +42,8 @@ class ShardReports {
     uint64_t report = 0;  // that is coming in
     Told under_way;
     bool wanted = false;
-    Instant since;  // the last one, or this leader, began
+    bool unchecked = true;
+    std::optional<Instant> since;  // the last one, or this leader, began
   };
 
   Env& env_;

@@ -46,7 +46,7 @@ TEST_CASE("a shard that is not where it should be is told, found and made anew")
   const Outcome damaged = cluster.dogfs({"fsck"});
   CAPTURE(damaged.out);
   CHECK_EQ(damaged.exit_code, 7);
-  CHECK_NE(damaged.out.find("1 shards are not there and should be"), std::string::npos);
+  CHECK_NE(damaged.out.find("1 shard missing"), std::string::npos);
   CHECK_EQ(cluster.dogfs({"status", "--wait", "healthy", "--timeout", "2m"}).exit_code, 0);
   CHECK(comes_true([&] { return cluster.dogfs({"fsck"}).exit_code == 0; }));
   CHECK((cluster.get("/f") == content));

@@ -139,6 +139,22 @@ TEST_CASE("after the incarnation was raised no id is given twice") {
   CHECK(check_invariants(fs.machine).has_value());
 }
 
+TEST_CASE("a recorded rollback ends with an incarnation above all that chunk servers have seen") {
+  ClusterFixture fs;
+  REQUIRE(fs.lead(RecordRollback{Incarnation(3)}));
+  SettingsRow row = fs.machine.tables().settings();
+  CHECK_EQ(row.rolled_back_from, Incarnation(3));
+  for (const auto strategy :
+       {placement::StrategyKind::kWeightedSpread, placement::StrategyKind::kFirstHealthy}) {
+    row.settings.strategy = strategy;
+    CHECK((decode<SettingsRow>(encode(row)).value() == row));
+  }
+  REQUIRE(fs.lead(RaiseIncarnation()));
+  CHECK_EQ(fs.machine.settings().incarnation, Incarnation(4));
+  REQUIRE(fs.lead(RecordRollback{Incarnation(3)}));  // it comes late
+  CHECK_FALSE(fs.machine.tables().settings().rolled_back_from);
+}
+
 TEST_CASE("there is an end to incarnations, and it is refused, not wrapped around") {
   ClusterFixture fs;
   int raised = 0;

@@ -9,6 +9,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/random.h"
+#include "core/placement/failure_domains.h"
 
 #include "tests/doctest.h"
 
@@ -153,6 +154,68 @@ TEST_CASE("a server with more free space gets more blocks") {
     CHECK_GT(blocks[NodeId(id)], 1100);
     CHECK_LT(blocks[NodeId(id)], 1500);
   }
+}
+
+// Two servers without a zone on each machine.
+ClusterMap on_machines(uint32_t machines) {
+  ClusterMap map = cluster(2 * machines);
+  for (auto [id, node] : std::map(map.nodes())) {
+    node.address = fmt::format("{}-{}:{}", id.value % 2 == 0 ? "HOST" : "host", (id.value + 1) / 2,
+                               7000 + id.value);
+    REQUIRE(map.put(node).has_value());
+  }
+  return map;
+}
+
+TEST_CASE("servers of one machine share a failure domain, unless all do or zones say otherwise") {
+  ClusterMap map = on_machines(3);
+  const auto machines_of = [&](const Strategy& strategy, uint64_t seed) {
+    std::set<uint32_t> machines;
+    const auto chosen = place_block(strategy, map, policy("rs-2-1"), seed);
+    for (const NodeId node : chosen.value()) machines.insert((node.value + 1) / 2);
+    return machines.size();
+  };
+  size_t fewest_before = 3;
+  for (uint64_t seed = 0; seed < 100; ++seed) {
+    CHECK_EQ(machines_of(WeightedSpread(), seed), 3);
+    fewest_before = std::min(fewest_before, machines_of(WeightedSpread(Rules::kZonesOnly), seed));
+  }
+  CHECK_EQ(fewest_before, 2);
+  CHECK_EQ(FailureDomains(map).name(FailureDomains(map).of(NodeId(2))), "machine host-1");
+
+  Node zoned = *map.find(NodeId(2));
+  zoned.zone = "cellar";
+  REQUIRE(map.put(zoned).has_value());
+  CHECK_EQ(FailureDomains(map).count(), 4);
+  CHECK(FailureDomains(cluster(6)).one_machine());
+  CHECK_EQ(FailureDomains(cluster(6)).count(), 6);
+}
+
+TEST_CASE("a full server is chosen last, also when it is alone in its zone") {
+  ClusterMap map = cluster(4, 3);
+  REQUIRE(map.set_space(NodeId(2), 10 * limits::kMiB, 9 * limits::kMiB).has_value());
+  const NewBlock block{.seed = 1, .bytes = 4 * limits::kMiB};
+  for (const StrategyKind kind : {StrategyKind::kWeightedSpread, StrategyKind::kFirstHealthy}) {
+    const auto shards_on_it = [&](const char* text, Rules rules) {
+      return std::ranges::count(
+          place_block(strategy_of(kind, rules), map, policy(text), block).value(), NodeId(2));
+    };
+    CHECK_EQ(shards_on_it("rs-2-1", Rules::kMachinesAndRoom), 0);
+    CHECK_EQ(shards_on_it("rs-2-2", Rules::kMachinesAndRoom), 1);
+    CHECK_EQ(shards_on_it("rs-2-1", Rules::kZonesOnly), 1);  // as old logs were applied
+  }
+}
+
+TEST_CASE("blocks that are placed together do not overfill a server") {
+  ClusterMap map = cluster(4, 3);
+  REQUIRE(map.set_space(NodeId(2), 10 * limits::kMiB, 0).has_value());
+  Planned planned;
+  for (uint64_t seed = 0; seed < 20; ++seed)
+    REQUIRE(place_block(WeightedSpread(), map, policy("rs-2-1"),
+                        {.seed = seed, .bytes = 4 * limits::kMiB, .planned = &planned})
+                .has_value());
+  CHECK_GT(planned[NodeId(2)], 0);
+  CHECK_LT(planned[NodeId(2)], 10 * limits::kMiB);
 }
 
 }  // namespace

@@ -134,5 +134,32 @@ TEST_CASE("any cluster comes to rest, spread and level") {
   }
 }
 
+TEST_CASE("moves come to an end, whatever the sizes of shards and disks") {
+  for (uint64_t seed = 0; seed < 200; ++seed) {
+    CAPTURE(seed);
+    Random random(seed);
+    Servers scene;
+    for (uint32_t i = 1; i <= 6; ++i) {
+      scene.add_server("");
+      scene.space[NodeId(i)].capacity_bytes = kCapacity * random.between(1, 3);
+    }
+    for (uint64_t i = random.between(1, 3); i > 0; --i)
+      scene.add_block({1, 2, 3, 4}, kCapacity / 100 * random.between(1, 30));
+    int looks = 0;
+    while (looks < 30 && scene.look(10) > 0) ++looks;
+    CHECK_LT(looks, 30);
+  }
+}
+
+TEST_CASE("no shard moves to a full server, though its zone has none") {
+  Servers scene;
+  for (const char* zone : {"a", "a", "b", "b"}) scene.add_server(zone);
+  scene.add_server("c", kCapacity - 1000);
+  scene.add_block({1, 2, 3, 4}, 1 << 20);
+  CHECK_EQ(scene.look(10), 0);
+  scene.space[NodeId(5)].used_bytes = 0;
+  CHECK_EQ(scene.look(10), 1);
+}
+
 }  // namespace
 }  // namespace dogfs::repair

@@ -168,5 +168,45 @@ TEST_CASE("new places are on other servers, in zones that have no shard of the b
   CHECK(scene.targets().empty());
 }
 
+TEST_CASE("no shard is sent to a full server") {
+  Scene scene;
+  scene.lose(0);
+  for (const uint32_t node : {1, 7, 8, 9})
+    REQUIRE(scene.map.set_space(NodeId(node), 1 << 30, 1 << 30));
+  CHECK_EQ((scene.targets()), (std::vector<Target>{{0, NodeId(10)}}));
+  REQUIRE(scene.map.set_space(NodeId(10), 1 << 30, 1 << 30));
+  CHECK(scene.targets().empty());
+  CHECK(lacks_only_room(scene.row, scene.map));
+}
+
+TEST_CASE("a block with too many damaged shards is tried from their sound parts") {
+  Scene scene;
+  scene.lose(0);
+  scene.lose(1);
+  CHECK(need_of(scene.row, scene.map).salvage.empty());
+  scene.lose(2);
+  CHECK_EQ(need_of(scene.row, scene.map).salvage, (std::vector<uint32_t>{0, 1, 2}));
+  scene.set(1, NodeState::kGone);
+  scene.set(2, NodeState::kGone);
+  CHECK(need_of(scene.row, scene.map).salvage.empty());  // four are left, and one is damaged
+}
+
+TEST_CASE("a block is exposed to the zone that holds more than it can lose") {
+  Scene scene("rs-2-1");
+  const placement::FailureDomains domains(scene.map);
+  CHECK_EQ(domains.name(exposed_to(scene.row, domains).value()), "zone zone-1");
+  scene.row.shards[1].node = NodeId(5);
+  CHECK_FALSE(exposed_to(scene.row, domains));
+}
+
+TEST_CASE("a log that was opened on too few servers lacks a copy") {
+  Scene scene("rep-2");
+  scene.row.state = BlockState::kAppending;
+  scene.row.append = metadata::AppendRow{.target = scene.row.policy, .begun = true};
+  CHECK_FALSE(need_of(scene.row, scene.map).lacks);
+  scene.row.append->target = placement::Policy::parse("rs-4-2").value();
+  CHECK(need_of(scene.row, scene.map).lacks);
+}
+
 }  // namespace
 }  // namespace dogfs::repair

@@ -1,5 +1,7 @@
 #include "core/repair/stop.h"
 
+#include "core/repair/drain_plan.h"
+
 #include "tests/doctest.h"
 
 namespace dogfs::repair {
@@ -86,6 +88,32 @@ TEST_CASE("of the replicas of an append log a majority has to stay") {
   last.add(row);
   CHECK_EQ(last.unreadable(), 1);
   CHECK_EQ(last.stuck(), 1);
+}
+
+TEST_CASE("a block that waits for silent servers is lost with one of them") {
+  auto map = seven_servers();
+  for (const uint32_t node : {1, 2}) REQUIRE(map.set_state(NodeId(node), NodeState::kGone));
+  REQUIRE(map.set_state(NodeId(3), NodeState::kDead));
+  StopEffect effect(map, {NodeId(3)}, {});
+  effect.add(block_on({1, 2, 3, 4, 5, 6}));
+  effect.add(block_on({2, 3, 4, 5, 6, 7}));
+  CHECK_EQ(effect.unreadable(), 0);
+  CHECK_EQ(effect.lost(), 1);
+}
+
+TEST_CASE("a drain plan counts only the room of servers that may take the shards") {
+  auto map = seven_servers();
+  for (uint32_t node = 1; node <= 6; ++node) REQUIRE(map.set_space(NodeId(node), 1 << 30, 0));
+  auto block = block_on({1, 2, 3, 4, 5, 6});
+  block.length = 4 << 20;
+  const auto without_room = [&](uint64_t capacity_of_seventh) {
+    REQUIRE(map.set_space(NodeId(7), capacity_of_seventh, 0));
+    DrainPlan plan(map, {NodeId(1)}, {}, placement::strategy_of({}));
+    for (uint64_t id = 1; id <= 8; ++id) plan.add(BlockId(id), block);
+    return plan.without_room();
+  };
+  CHECK_EQ(without_room(9 << 20), 0);
+  CHECK_EQ(without_room(4 << 20), 5);
 }
 
 }  // namespace dogfs::repair

@@ -3,6 +3,7 @@
 #include "core/namespace/cluster_version.h"
 #include "nodes/client/client.h"
 #include "nodes/client/group_admin.h"
+#include "nodes/health/summary.h"
 
 #include "tests/doctest.h"
 
@@ -67,9 +68,77 @@ TEST_CASE("status warns of a clock that is off in either direction") {
 TEST_CASE("status names a server that died while it was emptied") {
   Examined cluster;
   REQUIRE(cluster.status.map.set_state(NodeId(1), placement::NodeState::kDraining));
+  cluster.status.settings.policy = placement::Policy::parse("rs-3-2").value();
   CHECK_EQ(cluster.codes(), "");
   cluster.group.disks[0].dead = true;
   CHECK_EQ(cluster.codes(), "SERVER_DEAD");
+}
+
+TEST_CASE("status is not healthy while a put would fail, or lack shards") {
+  Examined cluster;
+  placement::ClusterMap& map = cluster.status.map;
+  SUBCASE("too few servers") {
+    cluster.status.settings.policy = placement::Policy::parse("rs-5-2").value();
+    CHECK_EQ(cluster.codes(), "TOO_FEW_SERVERS");
+  }
+  SUBCASE("full servers") {
+    REQUIRE(map.set_space(NodeId(1), 1 << 30, 1 << 30));
+    CHECK_EQ(cluster.codes(), "SPACE_LOWNO_ROOM_FOR_PUTS");
+    REQUIRE(map.set_space(NodeId(2), 1 << 30, 1 << 30));
+    CHECK_EQ(cluster.codes(), "NO_ROOM_FOR_PUTSSPACE_LOW");  // an error now
+  }
+  SUBCASE("silent servers") {
+    for (const uint32_t node : {1, 2})
+      REQUIRE(map.set_state(NodeId(node), placement::NodeState::kSuspect));
+    CHECK_EQ(cluster.codes(), "PUTS_FAILSERVER_SILENT");
+  }
+}
+
+TEST_CASE("status waits for servers whose shards are not checked") {
+  Examined cluster;
+  SUBCASE("one says so") { cluster.group.disks[2].unchecked = true; }
+  SUBCASE("the leader has not heard one") { cluster.group.disks.pop_back(); }
+  CHECK_EQ(cluster.codes(), "BLOCKS_UNCHECKED");
+}
+
+TEST_CASE("status judges machines where no zones are named, and exempts a single one") {
+  Examined cluster;
+  const auto move_to = [&](uint32_t machines) {
+    for (auto [id, node] : std::map(cluster.status.map.nodes())) {
+      node.zone.clear();
+      node.address = fmt::format("10.0.0.{}:{}", id.value % machines, 7000 + id.value);
+      REQUIRE(cluster.status.map.put(node));
+    }
+  };
+  move_to(2);
+  CHECK_EQ(cluster.codes(), "TOO_FEW_ZONES");
+  move_to(3);
+  CHECK_EQ(cluster.codes(), "");
+  CHECK(notes(cluster.group, cluster.status).empty());
+  move_to(1);
+  CHECK_EQ(cluster.codes(), "");
+  CHECK_EQ(notes(cluster.group, cluster.status).size(), 1);
+  cluster.group.repair.exposed = 1;
+  CHECK_EQ(cluster.codes(), "BLOCKS_NOT_SPREAD");
+}
+
+TEST_CASE("status names the cause, then the margin, then what happens when") {
+  Examined cluster;
+  CHECK_EQ(summary(cluster.group, cluster.status), "");
+  REQUIRE(cluster.status.map.set_state(NodeId(3), placement::NodeState::kDead));
+  proto::RepairReport& repair = cluster.group.repair;
+  repair.blocks = 7;
+  repair.margin = 1;
+  repair.absences = {{.node = NodeId(3),
+                      .since_wall_seconds = 86400 + 5 * 3600 + 8 * 60,
+                      .rebuild_in_seconds = 540}};
+  CHECK_EQ(
+      summary(cluster.group, cluster.status),
+      "chunk-3 is dead since 05:08 UTC. One more server may fail. Rebuilding starts in 9 minutes.");
+  repair.without_place = repair.without_room = 7;
+  CHECK(summary(cluster.group, cluster.status).ends_with("Rebuilding waits for room."));
+  for (const Finding& finding : findings(cluster.group, cluster.status))
+    CHECK_FALSE(finding.next.contains("no action"));
 }
 
 }  // namespace

@@ -12,6 +12,7 @@
 #include "tools/dogfs/admin/admin_servers.h"
 #include "tools/dogfs/admin/admin_session.h"
 #include "tools/dogfs/cli/output.h"
+#include "tools/dogfs/cli/table.h"
 #include "tools/dogfs/files/policy_command.h"
 #include "tools/dogfs/session/cluster_target.h"
 
@@ -86,19 +87,28 @@ void show(Output& output, const GroupView& view) {
   output.line(fmt::format("term {}, log to {}, committed to {}, snapshot at {}{}", view.term,
                           view.last, view.commit, view.snapshot,
                           view.settled() ? "" : "; a change of the members is under way"));
-  output.line(fmt::format("{:<10} {:>4}  {:<16}  {:<21} {:<8} {:<8} {:>10} {:>8}  {}", "NAME", "ID",
-                          "STORE", "ADDRESS", "ROLE", "PART", "MATCH", "LAG", "STATE"));
+  constexpr auto kRight = Table::Align::kRight;
+  Table table({{"NAME"},
+               {"ID", kRight},
+               {"STORE"},
+               {"ADDRESS"},
+               {"ROLE"},
+               {"PART"},
+               {"MATCH", kRight},
+               {"LAG", kRight},
+               {"STATE"}});
   for (const auto& member : view.members) {
     std::string state = member.node == view.leader ? "" : member.progress;
     if (member.snapshot_bytes > 0)
       state += fmt::format(" {}%", 100 * member.snapshot_sent / member.snapshot_bytes);
     if (!member.heard) state += state.empty() ? "silent" : ", silent";
     if (member.short_of_space) state += state.empty() ? "disk full" : ", disk full";
-    output.line(fmt::format("{:<10} {:>4}  {:016x}  {:<21} {:<8} {:<8} {:>10} {:>8}  {}",
-                            member.name, member.node, member.store.value, member.address,
-                            role_of(view, member), member.part, member.match, lag_of(view, member),
-                            state));
+    table.add({member.name, fmt::to_string(member.node.value),
+               fmt::format("{:016x}", member.store.value), member.address, role_of(view, member),
+               member.part, fmt::to_string(member.match.value),
+               fmt::to_string(lag_of(view, member)), state});
   }
+  table.print(output);
   const std::string silent = view.silent();
   if (!silent.empty())
     output.line(
@@ -240,10 +250,8 @@ Task<Result<void>> remove(Session session, AdminRequest request) {
                    request.member);
   if (!chunk) co_return co_await change(session, std::move(request));
   if (request.dry_run)
-    CO_TRY_VOID(co_await check_removable(session.admin, request.member, request.lost));
-  if (request.dry_run)
-    co_return co_await tell_whether_to_stop(session.env, session.client, session.admin,
-                                            session.output, {request.member});
+    co_return co_await tell_whether_to_remove(session.env, session.client, session.admin,
+                                              session.output, request.member, request.lost);
   co_return co_await remove_chunk_server(session.admin, session.output, request.member,
                                          request.lost);
 }
@@ -274,6 +282,22 @@ Task<Result<void>> transfer(Session session, AdminRequest request) {
 Task<Result<void>> upgrade(Session session, AdminRequest request) {
   CO_TRY(plan, co_await session.admin.upgrade(request.dry_run));
   show_plan(session.output, plan, request.dry_run);
+  co_return Result<void>();
+}
+
+Task<Result<void>> accept_rollback(Session session, AdminRequest request) {
+  CO_TRY(view, co_await session.admin.view());
+  if (view.repair.rollback.empty())
+    co_return fail(Code::kPrecondition,
+                   "there is no rollback to accept; dogfs status shows the state");
+  if (!request.dry_run) CO_TRY_VOID(co_await session.admin.accept_rollback());
+  show_plan(session.output,
+            {"found: " + view.repair.rollback,
+             "given up: every change since the copy of the metadata was made",
+             "kept: the shards of newer files, without names; dogfs admin rescue reads them",
+             "then: the cluster takes writes again, and no block number is used twice",
+             "never start the metadata servers from their newer disks afterwards"},
+            request.dry_run);
   co_return Result<void>();
 }
 
@@ -361,7 +385,7 @@ void add_admin_commands(CLI::App& admin, Output& output) {
   add_member(leave, "Name or id: meta-3, 3, chunk-2");
   add_dry_run(leave, true);
   leave.app->add_flag("--lost", leave.request->lost,
-                      "A chunk server that never comes back: its shards are made anew at once");
+                      "A chunk server that never comes back: its shards are rebuilt at once");
   add_chunk_commands(admin, output);
   const AdminCommand swap =
       add(admin, output, "replace", "Put a metadata server in the place of another", change);
@@ -376,6 +400,9 @@ void add_admin_commands(CLI::App& admin, Output& output) {
       add(admin, output, "upgrade", "Allow what came with this build, when all servers run it",
           upgrade);
   add_dry_run(raise, false);
+  add_dry_run(add(admin, output, "accept-rollback",
+                  "Go on with metadata that were restored from an old copy", accept_rollback),
+              false);
   add_policy_command(admin, output);
   add_placement_command(admin, output);
 }

@@ -6,8 +6,9 @@
 
 #include <nlohmann/json.hpp>
 
-#include "core/base/limits.h"
+#include "core/base/words.h"
 #include "tools/dogfs/cli/output.h"
+#include "tools/dogfs/cli/table.h"
 
 namespace dogfs::tool {
 namespace {
@@ -28,12 +29,12 @@ const char* silence(NodeState state) {
 std::string scrub_text(const proto::DiskReport& disk) {
   return fmt::format("{} of {} in pass {}{}{}", std::min(disk.scrubbed, disk.shards), disk.shards,
                      disk.scrub_passes + 1,
-                     disk.logs_scrubbed == 0 ? "" : fmt::format(", {} logs", disk.logs_scrubbed),
+                     disk.logs_scrubbed == 0 ? "" : ", " + counted(disk.logs_scrubbed, "log"),
                      disk.doubted == 0 ? "" : fmt::format(", {} doubted", disk.doubted));
 }
 
-void show_disk(Output& output, const proto::DiskReports& server, const proto::DiskReport& disk,
-               NodeState state) {
+void show_disk(Output& output, Table& table, const proto::DiskReports& server,
+               const proto::DiskReport& disk, NodeState state) {
   const bool failed = !disk.failure.empty();
   const bool silent = is_silent(state);
   const bool draining = disk.draining || state == NodeState::kDraining;
@@ -44,6 +45,7 @@ void show_disk(Output& output, const proto::DiskReports& server, const proto::Di
                  {"failed", failed},
                  {"draining", draining},
                  {"failure", disk.failure},
+                 {"no_room", disk.no_room},
                  {"capacity_bytes", disk.capacity_bytes},
                  {"used_bytes", disk.used_bytes},
                  {"shards", disk.shards},
@@ -57,26 +59,22 @@ void show_disk(Output& output, const proto::DiskReports& server, const proto::Di
                  {"server_next_ordered_seconds", server.freeing.next_seconds},
                  {"server_last_ordered_seconds", server.freeing.last_seconds}});
   std::string remark = failed ? disk.failure : scrub_text(disk);
-  if (disk.foreign_files > 0) remark += fmt::format(", {} foreign files", disk.foreign_files);
+  if (disk.foreign_files > 0) remark += ", " + counted(disk.foreign_files, "foreign file");
+  if (!disk.no_room.empty()) remark += "; " + disk.no_room;
   if (silent) remark = silence(state) + (failed ? "; " + disk.failure : std::string());
-  output.line(fmt::format("{:<12} {:<32} {:<7} {:>10} {:>10} {:>9}  {}", server.name,
-                          disk.name.empty() ? "-" : disk.name,
-                          failed     ? "FAILED"
-                          : silent   ? "silent"
-                          : draining ? "drains"
-                                     : "works",
-                          disk.capacity_bytes / limits::kMiB, disk.used_bytes / limits::kMiB,
-                          disk.shards, remark));
+  const char* const word = failed ? "FAILED" : silent ? "silent" : draining ? "drains" : "works";
+  table.add({server.name, disk.name.empty() ? "-" : disk.name, word,
+             size_in_words(disk.capacity_bytes), size_in_words(disk.used_bytes),
+             fmt::to_string(disk.shards), remark});
 }
 
 // What leaves the disks of a server by itself; nothing when nothing does.
 void show_freeing(Output& output, const proto::DiskReports& server) {
   const proto::FreeingReport& freeing = server.freeing;
   if (freeing.waiting_bytes == 0 && freeing.ordered_bytes == 0) return;
-  const auto mib = [](uint64_t bytes) { return (bytes + limits::kMiB - 1) / limits::kMiB; };
-  output.line(fmt::format("{:<12} frees {} MiB now, and {} MiB within {} s", server.name,
-                          mib(freeing.ordered_bytes), mib(freeing.waiting_bytes),
-                          freeing.last_seconds));
+  output.line(fmt::format(
+      "{} frees {} now, and {} within {}", server.name, size_in_words(freeing.ordered_bytes),
+      size_in_words(freeing.waiting_bytes), seconds_in_words(freeing.last_seconds)));
 }
 
 void add_unheard(std::vector<proto::DiskReports>& servers, const placement::ClusterMap& map) {
@@ -105,13 +103,20 @@ void show_disks(Output& output, std::vector<proto::DiskReports> servers,
                 const placement::ClusterMap& map) {
   add_unheard(servers, map);
   std::ranges::sort(servers, {}, order);
-  output.line(fmt::format("{:<12} {:<32} {:<7} {:>10} {:>10} {:>9}  {}", "SERVER", "DIRECTORY",
-                          "STATE", "SIZE MiB", "USED MiB", "SHARDS", "SCRUB"));
+  constexpr auto kRight = Table::Align::kRight;
+  Table table({{"SERVER"},
+               {"DIRECTORY"},
+               {"STATE"},
+               {"SIZE", kRight},
+               {"USED", kRight},
+               {"SHARDS", kRight},
+               {"SCRUB"}});
   for (const auto& server : servers) {
     const placement::Node* node = map.find(server.node);
     const NodeState state = node == nullptr ? NodeState::kLive : node->state;
-    for (const auto& disk : server.disks) show_disk(output, server, disk, state);
+    for (const auto& disk : server.disks) show_disk(output, table, server, disk, state);
   }
+  table.print(output);
   for (const auto& server : servers) show_freeing(output, server);
 }
 

@@ -4,13 +4,14 @@
 
 #include <nlohmann/json.hpp>
 
+#include "core/base/words.h"
 #include "core/env/env.h"
 #include "nodes/client/client.h"
 #include "nodes/client/group_admin.h"
-#include "tools/dogfs/admin/server_probe.h"
+#include "nodes/health/examination.h"
 #include "tools/dogfs/cli/entry_text.h"
 #include "tools/dogfs/cli/output.h"
-#include "tools/dogfs/cli/quantity.h"
+#include "tools/dogfs/cli/table.h"
 
 namespace dogfs::tool {
 namespace {
@@ -21,6 +22,8 @@ using nodes::ServersView;
 using Action = GroupAdmin::ServersAction;
 
 constexpr Duration kLookAtMovesEvery = 1s;
+constexpr Duration kServersCheckedWithin = 10s;
+constexpr Duration kLookAtChecksEvery = 250ms;
 
 json as_json(const ServersView& view) {
   json servers = json::array();
@@ -35,14 +38,39 @@ json as_json(const ServersView& view) {
           {"blocks_unreadable", view.unreadable},
           {"blocks_at_risk", view.at_risk},
           {"blocks_without_place", view.without_place},
+          {"blocks_lost_without", view.lost},
+          {"blocks_not_spread", view.exposed},
+          {"unchecked", view.unchecked},
           {"writable", view.writable}};
 }
 
 void show_servers(Output& output, const ServersView& view) {
   output.object(as_json(view));
+  Table table({{}, {}});
   for (const auto& server : view.servers)
-    output.line(fmt::format("{:<12} {}, {} shards, {} bytes", server.name,
-                            placement::state_name(server.state), server.shards, server.bytes));
+    table.add(
+        {server.name, fmt::format("{}, {}, {}", placement::state_name(server.state),
+                                  counted(server.shards, "shard"), size_in_words(server.bytes))});
+  table.print(output);
+}
+
+// As a shell reads it back.
+std::string shell_word(const std::string& name) {
+  constexpr std::string_view kPlain =
+      "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.:/@+";
+  if (name.find_first_not_of(kPlain) == std::string::npos) return name;
+  std::string quoted = "'";
+  for (const char letter : name) quoted += letter == '\'' ? "'\\''" : std::string(1, letter);
+  return quoted + "'";
+}
+
+// `admin remove` takes one server at a time.
+std::string removal_of(const ServersView& view) {
+  std::vector<std::string> commands;
+  commands.reserve(view.servers.size());
+  for (const auto& server : view.servers)
+    commands.push_back("dogfs admin remove " + shell_word(server.name));
+  return fmt::format("{}", fmt::join(commands, " && "));
 }
 
 std::string names_of(const ServersView& view) {
@@ -56,10 +84,10 @@ void show_plan(Output& output, uint64_t bytes, const std::vector<std::string>& t
   const uint64_t seconds = bytes_per_second == 0 ? 1 : bytes / bytes_per_second + 1;
   output.object({{"bytes", bytes}, {"targets", targets}, {"seconds_min", seconds}});
   output.line(
-      printable(fmt::format("move     {} to {}", short_bytes(bytes), fmt::join(targets, ", "))));
+      printable(fmt::format("move     {} to {}", size_in_words(bytes), fmt::join(targets, ", "))));
   output.line(fmt::format(
-      "time     at least {} s, by the limit --repair-mib; longer while clients are served",
-      seconds));
+      "time     at least {}, by the limit --repair-mib; longer while clients are served",
+      seconds_in_words(seconds)));
 }
 
 // A server that restarts, or a new leader, goes on with it.
@@ -107,8 +135,8 @@ Task<Result<void>> drain_disk(Env& env, GroupAdmin& admin, Output& output, Drain
                  {"draining", disk.draining},
                  {"shards", disk.shards},
                  {"logs", disk.logs}});
-  output.line(fmt::format("{} {}, {} shards, {} append logs", name,
-                          disk.draining ? "draining" : "live", disk.shards, disk.logs));
+  output.line(fmt::format("{} {}, {}, {}", name, disk.draining ? "draining" : "live",
+                          counted(disk.shards, "shard"), counted(disk.logs, "append log")));
   if (!request.cancel) show_plan(output, disk.bytes, disk.targets, disk.bytes_per_second);
   if (request.plan) output.line("this is possible; nothing was done");
   if (action != DiskAction::kEmpty || request.no_wait) co_return Result<void>();
@@ -159,22 +187,43 @@ Task<bool> names_a_disk(GroupAdmin& admin, std::vector<std::string> names) {
   co_return !servers && servers.error().is(Code::kNotFound);
 }
 
-// Servers that have just stopped count as stopping together with the named ones.
+// Servers that have just started are done with their check within moments, mostly.
 Task<Result<ServersView>> effect_of_stop(Env& env, nodes::Client& client, GroupAdmin& admin,
                                          Output& output, std::vector<std::string> servers) {
-  // The map first: a server that turns suspect in between is then probed, or known to the answer.
-  CO_TRY(status, co_await client.cluster_status());
-  CO_TRY(named, co_await admin.change_servers(servers, Action::kTell));
-  const size_t count = servers.size();
-  for (const NodeId silent : co_await probe_chunk_servers(env, admin.connections(), status.map)) {
-    if (std::ranges::count(named.servers, silent, &ServersView::Server::node) > 0) continue;
-    servers.push_back(status.map.find(silent)->name);
-    output.line(printable(servers.back()) + " does not answer, and counts as stopped");
+  const Instant end = env.now() + kServersCheckedWithin;
+  for (;;) {
+    CO_TRY(outlook, co_await nodes::examine_stop(env, client, admin, servers));
+    if (outlook.view.unchecked.empty() || env.now() >= end) {
+      for (const std::string& name : outlook.stopped)
+        output.line(printable(name) + " does not answer, and counts as stopped");
+      show_servers(output, outlook.view);
+      co_return std::move(outlook.view);
+    }
+    co_await env.sleep(kLookAtChecksEvery);
   }
-  if (servers.size() == count) co_return named;
-  CO_TRY(together, co_await admin.change_servers(std::move(servers), Action::kTell));
-  together.servers = std::move(named.servers);
-  co_return together;
+}
+
+Result<void> judge_stop(Output& output, const ServersView& view) {
+  if (view.unreadable > 0)
+    return fail(Code::kPrecondition,
+                "not now: without {}, {} could not be read; stop fewer servers at a time, once "
+                "dogfs status says healthy",
+                names_of(view), counted(view.unreadable, "block"));
+  if (!view.writable)
+    return fail(
+        Code::kPrecondition,
+        "not now: all could be read, but too few chunk servers would be left to store files");
+  if (!view.unchecked.empty())
+    return fail(
+        Code::kPrecondition,
+        "not now: the shards of {} are still being checked; wait with dogfs status --wait healthy",
+        fmt::join(view.unchecked, ", "));
+  if (view.at_risk > 0)
+    output.line(fmt::format("yes, for a short time: the next loss would make {} unreadable",
+                            counted(view.at_risk, "block")));
+  else
+    output.line("yes: all that can be read now can still be read, and files can be written");
+  return {};
 }
 
 }  // namespace
@@ -182,22 +231,7 @@ Task<Result<ServersView>> effect_of_stop(Env& env, nodes::Client& client, GroupA
 Task<Result<void>> tell_whether_to_stop(Env& env, nodes::Client& client, GroupAdmin& admin,
                                         Output& output, std::vector<std::string> servers) {
   CO_TRY(view, co_await effect_of_stop(env, client, admin, output, std::move(servers)));
-  show_servers(output, view);
-  if (view.unreadable > 0)
-    co_return fail(Code::kPrecondition,
-                   "not now: without them {} blocks could not be read; stop fewer servers at a "
-                   "time, once dogfs status says healthy",
-                   view.unreadable);
-  if (!view.writable)
-    co_return fail(
-        Code::kPrecondition,
-        "not now: all could be read, but too few chunk servers would be left to store files");
-  if (view.at_risk > 0)
-    output.line(fmt::format("yes, for a short time: the next loss would make {} blocks unreadable",
-                            view.at_risk));
-  else
-    output.line("yes: all that can be read now can be read without them, and files can be written");
-  co_return Result<void>();
+  co_return judge_stop(output, view);
 }
 
 Task<Result<void>> drain(Env& env, GroupAdmin& admin, Output& output, DrainRequest request) {
@@ -214,6 +248,10 @@ Task<Result<void>> drain(Env& env, GroupAdmin& admin, Output& output, DrainReque
   uint64_t bytes = 0;
   for (const auto& server : before.servers) bytes += server.bytes;
   show_plan(output, bytes, before.targets, before.bytes_per_second);
+  if (before.exposed > 0)
+    output.line(
+        fmt::format("warning  afterwards {} would not survive the loss of one zone or machine",
+                    counted(before.exposed, "block")));
   if (request.plan) output.line("this is possible; nothing was done");
   if (request.plan || request.no_wait) co_return Result<void>();
   DrainNews news(output);
@@ -230,12 +268,13 @@ Task<Result<void>> drain(Env& env, GroupAdmin& admin, Output& output, DrainReque
     empty = view->shards() == 0;
   }
   output.object({{"empty", true}});
-  output.line(fmt::format("empty: stop {0}, and then: dogfs admin remove {0}", names_of(before)));
+  output.line(fmt::format("empty: stop {}, and then: {}", names_of(before), removal_of(before)));
   co_return Result<void>();
 }
 
-Task<Result<void>> check_removable(GroupAdmin& admin, std::string server, bool lost) {
-  CO_TRY(view, co_await admin.change_servers({server}, Action::kTell));
+Task<Result<void>> tell_whether_to_remove(Env& env, nodes::Client& client, GroupAdmin& admin,
+                                          Output& output, std::string server, bool lost) {
+  CO_TRY(view, co_await effect_of_stop(env, client, admin, output, {server}));
   if (view.shards() > 0 && !lost)
     co_return fail(Code::kPrecondition,
                    "{0} would not be removed, as it has shards: dogfs admin drain {0}, or --lost",
@@ -243,14 +282,25 @@ Task<Result<void>> check_removable(GroupAdmin& admin, std::string server, bool l
   if (!view.servers.at(0).silent)
     co_return fail(Code::kPrecondition, "{} would not be removed, as it still runs: stop it first",
                    server);
-  co_return Result<void>();
+  if (view.lost > 0)
+    co_return fail(Code::kPrecondition,
+                   "no: without {}, {} would be lost for good; start the server again if you can. "
+                   "Without --dry-run it is removed all the same",
+                   server, counted(view.lost, "block"));
+  co_return judge_stop(output, view);
 }
 
 Task<Result<void>> remove_chunk_server(GroupAdmin& admin, Output& output, std::string server,
                                        bool lost) {
   CO_TRY(view, co_await admin.change_servers({std::move(server)}, Action::kRemove, lost));
-  output.object({{"done", true}, {"removed", view.servers.front().name}});
+  output.object(
+      {{"done", true}, {"removed", view.servers.front().name}, {"blocks_lost", view.lost}});
   output.line(fmt::format("{} is removed", view.servers.front().name));
+  if (view.lost > 0)
+    output.line(
+        fmt::format("warning: {} cannot be read without it. Keep its disks: started with them, "
+                    "the server returns with its shards",
+                    counted(view.lost, "block")));
   co_return Result<void>();
 }
 

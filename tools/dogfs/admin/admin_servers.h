@@ -33,8 +33,9 @@ struct DrainRequest {
 };
 Task<Result<void>> drain(Env& env, nodes::GroupAdmin& admin, Output& output, DrainRequest request);
 
-// For a dry run. kPrecondition: the leader would refuse to remove it.
-Task<Result<void>> check_removable(nodes::GroupAdmin& admin, std::string server, bool lost);
+// For a dry run. kPrecondition: the leader would refuse to remove it, or data would be lost.
+Task<Result<void>> tell_whether_to_remove(Env& env, nodes::Client& client, nodes::GroupAdmin& admin,
+                                          Output& output, std::string server, bool lost);
 
 Task<Result<void>> remove_chunk_server(nodes::GroupAdmin& admin, Output& output, std::string server,
                                        bool lost);

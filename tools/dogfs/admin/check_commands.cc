@@ -9,6 +9,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "core/base/words.h"
 #include "core/env/env.h"
 #include "nodes/client/client.h"
 #include "nodes/client/group_admin.h"
@@ -17,7 +18,7 @@
 #include "tools/dogfs/cli/entry_text.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/perform_all.h"
-#include "tools/dogfs/cli/progress_text.h"
+#include "tools/dogfs/cli/table.h"
 #include "tools/dogfs/session/client_session.h"
 #include "tools/dogfs/transfer/remote_files.h"
 #include "tools/dogfs/transfer/remote_path.h"
@@ -135,9 +136,10 @@ void show_block(Output& output, const Names& names, const std::string& path,
   output.line(fmt::format("block {}, {}: {} of {} {} are there, and {} would do", block.block,
                           bytes, found.count(ShardState::kThere), found.shards.size(),
                           block.log ? "copies" : "shards", found.needed()));
+  Table table({{.heading = "", .align = Table::Align::kRight}, {}, {}});
   for (const ShardPlace& place : found.shards)
-    output.line(
-        fmt::format("  {:>3}  {:<12} {}", place.index, names.of(place.node), describe(place)));
+    table.add({fmt::to_string(place.index), names.of(place.node), describe(place)});
+  for (const std::string& line : table.lines()) output.line("    " + line);
   if (!waiting.text.empty()) output.line("  " + waiting.text);
 }
 
@@ -157,7 +159,7 @@ class Why {
     const bool grows = !found.blocks.empty() && found.blocks.back().block.open_end();
     output.line(fmt::format("{}: {} bytes{} in {}", printable(path), found.length,
                             grows ? ", and what is being appended," : "",
-                            count_text(found.blocks.size(), "block")));
+                            counted(found.blocks.size(), "block")));
     for (const BlockShards& block : found.blocks) show_block(output, names_, path, block);
     co_return Result<void>();
   }
@@ -249,9 +251,8 @@ class Fsck {
       context_.output.object({{"server", server.name},
                               {"shards_missing", server.missing},
                               {"shards_unknown", server.unknown}});
-      context_.output.line(fmt::format(
-          "{}: {} shards are not there and should be, {} are there and no file needs them",
-          server.name, server.missing, server.unknown));
+      context_.output.line(fmt::format("{}: {} missing, and {} that no file needs", server.name,
+                                       counted(server.missing, "shard"), server.unknown));
     }
   }
 
@@ -315,8 +316,8 @@ class Fsck {
                             {"shards_missing", missing_},
                             {"shards_unknown", unknown_},
                             {"whole", whole}});
-    context_.output.line(fmt::format("{} in {} checked: {}", count_text(files_, "file"),
-                                     count_text(blocks_, "block"),
+    context_.output.line(fmt::format("{} in {} checked: {}", counted(files_, "file"),
+                                     counted(blocks_, "block"),
                                      whole ? "all have what they should" : summary()));
     if (!known_.verify) context_.output.line("their bytes were not read; --deep does that");
     if (!lost_.empty() || missing_ > 0 || !degraded_.empty())
@@ -334,7 +335,7 @@ class Fsck {
       text += fmt::format("; silent: {}", fmt::join(silent_servers_, ", "));
     if (!lost_.empty())
       return text + ". Give back disks that were replaced, or store the lost files again";
-    return text + ". What is missing is made anew by itself: dogfs status --wait healthy";
+    return text + ". Repair rebuilds the missing shards: dogfs status --wait healthy";
   }
 
   const Context context_;

@@ -5,10 +5,11 @@
 
 #include <nlohmann/json.hpp>
 
+#include "core/base/words.h"
 #include "core/env/env.h"
-#include "nodes/health/health.h"
+#include "nodes/health/examination.h"
+#include "nodes/health/summary.h"
 #include "tools/dogfs/admin/admin_session.h"
-#include "tools/dogfs/admin/server_probe.h"
 #include "tools/dogfs/cli/command.h"
 #include "tools/dogfs/cli/entry_text.h"
 #include "tools/dogfs/cli/output.h"
@@ -19,32 +20,20 @@ namespace dogfs::tool {
 namespace {
 
 using nodes::Finding;
+using nodes::Health;
 
-constexpr Duration kAskAgainEvery = 500ms;
+constexpr Duration kAskAgainEvery = 250ms;
+constexpr Duration kCheckAwaited = 3s;  // by a status that does not --wait
+
+// The exit codes of --check, as monitoring plugins have them.
+enum CheckCode : uint8_t { kCheckOk, kCheckWarning, kCheckCritical, kCheckUnknown };
 
 struct StatusRequest {
   std::string cluster;
   std::string wait;
   std::string timeout;
+  bool check = false;
 };
-
-struct Health {
-  nodes::GroupView group;
-  nodes::ClusterStatus status;
-  std::vector<Finding> findings;
-};
-
-Task<Result<Health>> examine(Env& env, nodes::Client& client, nodes::GroupAdmin& admin) {
-  CO_TRY(group, co_await admin.view());
-  CO_TRY(status, co_await client.cluster_status());
-  for (const NodeId silent : co_await probe_chunk_servers(env, admin.connections(), status.map)) {
-    const auto report = std::ranges::find(group.disks, silent, &proto::DiskReports::node);
-    if (report != group.disks.end() && report->dead) continue;  // the leader knows more
-    CO_TRY_VOID(status.map.set_state(silent, placement::NodeState::kSuspect));
-  }
-  auto found = nodes::findings(group, status);
-  co_return Health{std::move(group), std::move(status), std::move(found)};
-}
 
 // "5 of 6": that answer.
 std::string present(const Health& health, placement::NodeKind kind) {
@@ -65,18 +54,25 @@ std::string present(const Health& health, placement::NodeKind kind) {
 
 void show(Output& output, const Health& health) {
   output.object(status_json(health.group, health.status));
+  if (const std::string text = summary(health.group, health.status); !text.empty()) {
+    output.line(printable(text));
+    output.line("");
+  }
   const metadata::Counters& counters = health.status.counters;
   output.line(fmt::format("servers  {} metadata, {} chunk",
                           present(health, placement::NodeKind::kMetadata),
                           present(health, placement::NodeKind::kChunk)));
-  output.line(fmt::format("files    {} in {} directories, {} bytes in {} blocks", counters.files,
-                          counters.directories, health.status.file_bytes, counters.blocks));
+  output.line(fmt::format("files    {} in {}, {} in {}", counters.files,
+                          counted(counters.directories, "directory", "directories"),
+                          size_in_words(health.status.file_bytes),
+                          counted(counters.blocks, "block")));
   if (const auto& repair = health.group.repair; repair.repaired + repair.under_way > 0)
-    output.line(fmt::format("repair   {} blocks under way, {} done since the leader was elected",
-                            repair.under_way, repair.repaired));
+    output.line(fmt::format("repair   {} under way, {} done since the leader was elected",
+                            counted(repair.under_way, "block"), repair.repaired));
   if (const auto& repair = health.group.repair; repair.balancing > 0)
-    output.line(fmt::format("balance  {} blocks get shards moved to where there is more room",
-                            repair.balancing));
+    output.line(
+        fmt::format("balance  shards of {} move to other zones, or to servers with more room",
+                    counted(repair.balancing, "block")));
   for (const auto& [id, node] : health.status.map.nodes())
     if (node.kind == placement::NodeKind::kChunk && node.state == placement::NodeState::kDraining)
       output.line(fmt::format("drain    {}", printable(node.name)));
@@ -84,6 +80,8 @@ void show(Output& output, const Health& health) {
     for (const auto& disk : server.disks)
       if (disk.draining)
         output.line(printable(fmt::format("drain    {}:{}", server.name, disk.name)));
+  for (const std::string& note : notes(health.group, health.status))
+    output.line("note     " + printable(note));
   output.line(health.findings.empty() ? "healthy" : "");
   for (const Finding& finding : health.findings) {
     output.line(fmt::format("{:<8} {}: {}", finding.error ? "ERROR" : "warning", finding.code,
@@ -92,11 +90,21 @@ void show(Output& output, const Health& health) {
   }
 }
 
-Task<Result<void>> show_once(Env& env, Output& output, nodes::Client& client,
-                             nodes::GroupAdmin& admin) {
-  CO_TRY(health, co_await examine(env, client, admin));
-  show(output, health);
-  co_return Result<void>();
+// A check that is under way mostly ends within a moment, and then there is more to say.
+Task<Result<void>> show_once(Context context, nodes::GroupAdmin& admin, CheckCode& verdict) {
+  const Instant end = context.env.now() + kCheckAwaited;
+  for (;;) {
+    CO_TRY(health, co_await examine(context.env, context.client, admin));
+    const auto& found = health.findings;
+    if (std::ranges::count(found, "BLOCKS_UNCHECKED", &Finding::code) > 0 &&
+        context.env.now() < end) {
+      co_await context.env.sleep(kAskAgainEvery);
+      continue;
+    }
+    show(context.output, health);
+    verdict = found.empty() ? kCheckOk : found.front().error ? kCheckCritical : kCheckWarning;
+    co_return Result<void>();
+  }
 }
 
 Task<Result<void>> wait_until_healthy(Env& env, Output& output, nodes::Client& client,
@@ -114,9 +122,8 @@ Task<Result<void>> wait_until_healthy(Env& env, Output& output, nodes::Client& c
 }
 
 Task<Result<void>> answer(Context context, nodes::GroupAdmin& admin, StatusRequest request,
-                          std::optional<uint64_t> timeout) {
-  if (request.wait.empty())
-    co_return co_await show_once(context.env, context.output, context.client, admin);
+                          std::optional<uint64_t> timeout, CheckCode& verdict) {
+  if (request.wait.empty()) co_return co_await show_once(context, admin, verdict);
   std::optional<Instant> end;
   if (timeout) end = context.env.now() + std::chrono::seconds(*timeout);
   co_return co_await wait_until_healthy(context.env, context.output, context.client, admin, end);
@@ -125,6 +132,8 @@ Task<Result<void>> answer(Context context, nodes::GroupAdmin& admin, StatusReque
 Result<std::optional<uint64_t>> timeout_of(const StatusRequest& request) {
   if (!request.wait.empty() && request.wait != "healthy")
     return fail(Code::kInvalid, "--wait {}: one can wait for `healthy` only", request.wait);
+  if (request.check && !request.wait.empty())
+    return fail(Code::kInvalid, "--check and --wait do not go together; leave one out");
   if (request.timeout.empty()) return std::optional<uint64_t>();
   if (request.wait.empty()) return fail(Code::kInvalid, "--timeout goes with --wait healthy");
   TRY(seconds, parse_age(request.timeout, 's'));
@@ -134,9 +143,11 @@ Result<std::optional<uint64_t>> timeout_of(const StatusRequest& request) {
 void run(Output& output, const StatusRequest& request) {
   const auto timeout = timeout_of(request);
   if (!timeout) return output.error(timeout.error());
+  CheckCode verdict = kCheckUnknown;
   run_admin_command(output, request.cluster, [&](Context context, nodes::GroupAdmin& admin) {
-    return answer(context, admin, request, *timeout);
+    return answer(context, admin, request, *timeout, verdict);
   });
+  if (request.check) output.set_exit_code(verdict);
 }
 
 }  // namespace
@@ -147,6 +158,8 @@ void add_status_command(CLI::App& app, Output& output) {
   add_session_options(command.app(), output, request->cluster);
   command.option("--wait", request->wait, "healthy: return once it is, for scripts")
       .option("--timeout", request->timeout, "Exit with 6 when that took so long, as in 10m")
+      .flag("--check", request->check,
+            "Exit with 0 if healthy, 1 for a warning, 2 for an error, 3 without an answer")
       .on_run([&output, request] { run(output, *request); });
 }
 

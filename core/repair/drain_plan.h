@@ -1,0 +1,47 @@
+#pragma once
+// DrainPlan: whether the shards of some chunk servers would find places elsewhere. It plays the
+// drain through on a copy of the cluster map, with the functions that repair itself uses (need.h),
+// and charges each target with the shards that it gets. Work that repair has to do anyway competes
+// for the same room. The caller adds the row of every block. Pure.
+
+#include <cstdint>
+#include <set>
+
+#include "core/base/ids.h"
+#include "core/namespace/schema.h"
+#include "core/placement/cluster_map.h"
+#include "core/placement/failure_domains.h"
+#include "core/placement/placement.h"
+#include "core/repair/need.h"
+
+namespace dogfs::repair {
+
+class DrainPlan {
+ public:
+  // `strategy` outlives the plan.
+  DrainPlan(const placement::ClusterMap& map, std::set<NodeId> servers, Silence silence,
+            const placement::Strategy& strategy);
+  void add(BlockId block, const metadata::BlockRow& row);
+
+  // Blocks on these servers for which only full servers are left, and their bytes that cannot move.
+  uint64_t without_room() const { return without_room_; }
+  uint64_t bytes_without_room() const { return bytes_without_room_; }
+  // Blocks that survive the loss of any zone or machine now, and would not afterwards.
+  uint64_t exposed() const { return exposed_; }
+
+ private:
+  void convert(BlockId block, const metadata::BlockRow& row);
+  void charge(NodeId node, uint64_t bytes);
+
+  const std::set<NodeId> servers_;
+  Silence silence_;
+  const placement::Strategy& strategy_;
+  placement::ClusterMap then_;
+  const placement::FailureDomains domains_;
+  placement::Planned planned_;
+  uint64_t without_room_ = 0;
+  uint64_t bytes_without_room_ = 0;
+  uint64_t exposed_ = 0;
+};
+
+}  // namespace dogfs::repair

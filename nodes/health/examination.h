@@ -1,0 +1,34 @@
+#pragma once
+// The questions that an operator acts on: is the cluster healthy, and may these servers stop? The
+// command line and the simulator's operator ask through these same functions.
+//
+// The chunk servers are asked first and the leader last. So every loss that some server knew of
+// when the question was put is either in the leader's answer, or makes the answer "unchecked".
+
+#include <string>
+#include <vector>
+
+#include "core/base/error.h"
+#include "nodes/client/client.h"
+#include "nodes/client/group_admin.h"
+#include "nodes/health/health.h"
+
+namespace dogfs::nodes {
+
+struct Health {
+  GroupView group;
+  ClusterStatus status;
+  std::vector<Finding> findings;
+};
+
+Task<Result<Health>> examine(Env& env, Client& client, GroupAdmin& admin);
+
+struct StopOutlook {
+  ServersView view;                  // its `servers` are the named ones
+  std::vector<std::string> stopped;  // others that do not answer, and count as stopping with them
+};
+
+Task<Result<StopOutlook>> examine_stop(Env& env, Client& client, GroupAdmin& admin,
+                                       std::vector<std::string> servers);
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,25 @@
+#pragma once
+// Asks the chunk servers themselves whether they run, and whether they know of losses that the
+// leader has not recorded. The leader learns both only after some heartbeats, and a script that
+// stops a server or finds damage asks its next question sooner.
+
+#include <set>
+
+#include "core/base/ids.h"
+#include "core/env/env.h"
+#include "core/placement/cluster_map.h"
+#include "core/rpc/client.h"
+
+namespace dogfs::nodes {
+
+// A server of an older build that answers is in none of the sets.
+struct Probed {
+  std::set<NodeId> silent;
+  std::set<NodeId> unchecked;
+  std::set<NodeId> checked;  // all that it knew when it answered is in the log
+};
+
+// Of the chunk servers that are live or draining in the map. All are asked at once.
+Task<Probed> probe_chunk_servers(Env& env, rpc::Client& connections, placement::ClusterMap map);
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,19 @@
+#pragma once
+// The state of a cluster in a few sentences, and remarks on its layout that do not count against
+// its health. Pure.
+
+#include <string>
+#include <vector>
+
+namespace dogfs::nodes {
+
+struct ClusterStatus;
+struct GroupView;
+
+// The cause, then the margin, then what happens when: "chunk-3 is dead since 05:08 UTC. One more
+// server may fail. Rebuilding starts in 9 minutes." Empty when no server, disk or block is amiss.
+std::string summary(const GroupView& group, const ClusterStatus& status);
+
+std::vector<std::string> notes(const GroupView& group, const ClusterStatus& status);
+
+}  // namespace dogfs::nodes
