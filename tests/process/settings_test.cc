@@ -98,7 +98,7 @@ TEST_CASE("a misspelt variable is named, with the variable that was probably mea
   const auto said = [&](const Arguments& words, const std::string& variable) {
     return run(scratch, words, with_variable(variable)).err;
   };
-  CHECK(said({"chunk"}, "DOGFS_ZONES=1")
+  CHECK(said({"chunk"}, "DOGFS_ZONES=a")
             .contains("\"DOGFS_ZONES\" and ignores it; did you mean DOGFS_ZONE?"));
   CHECK(said({"chunk"}, "dogfs_zone=a").contains("did you mean DOGFS_ZONE?"));
   CHECK(said({"chunk"},
@@ -108,6 +108,7 @@ TEST_CASE("a misspelt variable is named, with the variable that was probably mea
   CHECK(said({"chunk"}, "DOGFS_RACK=a").contains("DOGFS_RACK"));
   CHECK(said({"gateway"}, "DOGFS_JOIN=a:1").contains("DOGFS_JOIN"));
   CHECK(said({"ls"}, "DOGFS_CLUSTR=a:1").contains("did you mean DOGFS_CLUSTER?"));
+  CHECK(said({"ls"}, "DOGFS_ID=of-another-command").contains("which cluster?"));
   CHECK_FALSE(said({"ls"}, "DOGFS_SERVICE_HOST=a").contains("warning"));
   CHECK_FALSE(said({"chunk"}, "DOGFS_CLUSTER=a:1").contains("warning"));
 }

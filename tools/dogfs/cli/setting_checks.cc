@@ -89,9 +89,8 @@ void add_value_checks(CLI::App& command) {
       continue;
     if (option->get_items_expected_max() > 1 && std::ranges::count(kSingleWords, variable) > 0)
       option->delimiter(',');
-    // CLI11 reads the variables of all commands, not only those of the chosen command.
     const auto check = [&command, option](std::string& text) {
-      return command.parsed() ? check_setting(command, *option, text) : std::string();
+      return check_setting(command, *option, text);
     };
     option->transform(CLI::Validator(check, ""));
   }
@@ -99,22 +98,35 @@ void add_value_checks(CLI::App& command) {
     add_value_checks(*below);
 }
 
-struct KnownVariables {
-  std::set<std::string> all;
-  std::set<std::string> of_chosen;  // of the chosen command and the commands above it
-  const CLI::App* chosen = nullptr;
-};
-
-void collect_variables(const CLI::App& command, KnownVariables& known) {
-  if (command.parsed()) known.chosen = &command;
-  for (const CLI::Option* option : command.get_options()) {
-    const std::string variable = option->get_envname();
-    if (variable.empty()) continue;
-    known.all.insert(variable);
-    if (command.parsed()) known.of_chosen.insert(variable);
+// CLI11 reads the variables of all commands, and would refuse `dogfs chunk` for a value that does
+// not suit `dogfs cluster up`. So a command gets its variables back only when it is chosen.
+void defer_variables(CLI::App& command, std::set<std::string>& all) {
+  std::vector<std::pair<CLI::Option*, std::string>> named;
+  for (CLI::Option* option : command.get_options()) {
+    if (option->get_envname().empty()) continue;
+    all.insert(option->get_envname());
+    named.emplace_back(option, option->get_envname());
+    option->envname("");
   }
-  for (const CLI::App* below : command.get_subcommands([](const CLI::App*) { return true; }))
-    collect_variables(*below, known);
+  command.preparse_callback([named = std::move(named)](size_t) {
+    for (const auto& [option, variable] : named) option->envname(variable);
+  });
+  for (CLI::App* below : command.get_subcommands([](CLI::App*) { return true; }))
+    defer_variables(*below, all);
+}
+
+const CLI::App& chosen_command(const CLI::App& app) {
+  const auto below = app.get_subcommands();
+  return below.empty() ? app : chosen_command(*below.front());
+}
+
+// Also those of the commands above it.
+std::set<std::string> variables_of_command(const CLI::App& command) {
+  std::set<std::string> variables;
+  for (const CLI::App* level = &command; level != nullptr; level = level->get_parent())
+    for (const CLI::Option* option : level->get_options())
+      if (!option->get_envname().empty()) variables.insert(option->get_envname());
+  return variables;
 }
 
 // The common prefix would make all names look near.
@@ -129,20 +141,19 @@ std::string nearest_variable(std::string_view name, const std::set<std::string>&
 
 // A server starts unattended, so it names every variable that it does not know. Other commands run
 // in the user's whole environment, and name only what is near to a variable of their own.
-void warn_of_ignored_variables(const CLI::App& app) {
-  KnownVariables known{.all = {}, .of_chosen = {}, .chosen = &app};
-  collect_variables(app, known);
-  const bool server = is_server_command(*known.chosen);
+void warn_of_ignored_variables(const CLI::App& command, const std::set<std::string>& all) {
+  const std::set<std::string> own = variables_of_command(command);
+  const bool server = is_server_command(command);
   for (const auto& [name, value] : process_variables()) {
     std::string plain(trimmed_setting(name));
     for (char& c : plain) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
-    if (!plain.starts_with(kVariablePrefix) || value.empty() || known.of_chosen.contains(name) ||
+    if (!plain.starts_with(kVariablePrefix) || value.empty() || own.contains(name) ||
         std::ranges::count(kSessionVariables, name) > 0)
       continue;
-    if (!server && known.all.contains(name)) continue;
-    const std::string meant = nearest_variable(plain, known.of_chosen);
+    if (!server && all.contains(name)) continue;
+    const std::string meant = nearest_variable(plain, own);
     if (meant.empty() && !server) continue;
-    warn(fmt::format("{} does not know the variable {} and ignores it{}", full_name(*known.chosen),
+    warn(fmt::format("{} does not know the variable {} and ignores it{}", full_name(command),
                      metadata::shown(name),
                      meant.empty() ? "" : fmt::format("; did you mean {}?", meant)));
   }
@@ -160,7 +171,10 @@ void trim_variables() {
 
 void add_setting_checks(CLI::App& app) {
   add_value_checks(app);
-  app.parse_complete_callback([&app] { warn_of_ignored_variables(app); });
+  std::set<std::string> all;
+  defer_variables(app, all);
+  app.parse_complete_callback(
+      [&app, all = std::move(all)] { warn_of_ignored_variables(chosen_command(app), all); });
 }
 
 }  // namespace dogfs::tool
