@@ -41,8 +41,10 @@ constexpr std::string_view kConditionHeaders = "if-match if-none-match";
 constexpr std::string_view kBypassHeader = "x-amz-bypass-governance-retention";
 // It asks for the status of restores from archives, which no object has.
 constexpr std::string_view kListHeader = "x-amz-optional-object-attributes";
+// After an upload from a form, the gateway adds bucket, key and etag to the address that it
+// redirects to, and that may be an object or a listing.
 constexpr std::string_view kReadParameters =
-    "versionId partNumber response-cache-control response-content-disposition "
+    "bucket key etag versionId partNumber response-cache-control response-content-disposition "
     "response-content-encoding response-content-language response-content-type response-expires";
 
 struct S3Route {
@@ -106,7 +108,7 @@ constexpr std::array kBucketRoutes = {
             "prefix delimiter encoding-type max-keys continuation-token start-after fetch-owner "
             "metadata=true", {kListHeader}},
     S3Route{"ListObjects", "GET", "", s3api::list_objects,
-            "prefix delimiter encoding-type max-keys marker", {kListHeader}},
+            "prefix delimiter encoding-type max-keys marker bucket key etag", {kListHeader}},
     S3Route{"HeadBucket", "HEAD", "", s3api::head_bucket},
     S3Route{"CreateBucket", "PUT", "", s3api::create_bucket, "",
             {kAclHeaders, "x-amz-bucket-object-lock-enabled x-amz-object-ownership "

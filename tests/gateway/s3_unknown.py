@@ -71,6 +71,13 @@ class Unknown(S3Case):
             "X-Amz-Content-Sha256": "UNSIGNED-PAYLOAD", "x-id": "PutObject"}))
         self.expect(self.root.send("PUT", link, b"kept"), 200)
 
+    def test_a_form_may_redirect_to_the_gateway(self) -> None:
+        self.ask("PUT", "?acl", "", {"x-amz-acl": "public-read-write"})
+        for page in ("", "/a"):
+            origin = self.gateway.address + self.bucket
+            sent = send_form(self, {"key": "b", "success_action_redirect": origin + page})
+            self.ask("GET", self.expect(sent, 303).headers["location"].removeprefix(origin))
+
     def test_listings_follow_their_parameters(self) -> None:
         for key in ("/d/1", "/d/2", "/e", "/f/1"):
             self.ask("POST", key + "?uploads")
