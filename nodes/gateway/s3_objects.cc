@@ -42,6 +42,18 @@ Task<s3::Result<>> put_marker(S3Call& call, Labels labels) {
   co_return s3::Result<>();
 }
 
+// Checked before the write, not with it: directories have no versions to compare.
+Task<s3::Result<>> check_marker_conditions(S3Call& call) {
+  CO_TRY(condition, co_await write_condition(call));
+  if (!condition.absent) co_return s3::Result<>();
+  const auto found = co_await find_latest(call, call.key);
+  if (found)
+    co_return s3::refuse(ErrorCode::kPreconditionFailed,
+                         "At least one of the pre-conditions you specified did not hold");
+  if (found.error().code != ErrorCode::kNoSuchKey) co_return std::unexpected(found.error());
+  co_return s3::Result<>();
+}
+
 // A copy shares the blocks of its source, so no other checksum is computed.
 s3::Result<> check_copied_checksum(const S3Call& call, const Labels& source) {
   const std::string_view asked = call.headers().get("x-amz-checksum-algorithm");
@@ -66,6 +78,7 @@ Task<Done> put_object(S3Call& call) {
   http::Headers headers;
   if (marker) {
     CO_TRY_VOID(co_await check_bucket(call));
+    CO_TRY_VOID(co_await check_marker_conditions(call));
     const auto none = co_await body.read(1);
     if (!none) co_return std::unexpected(body.refusal().value_or(translate(none.error())));
     CO_TRY_VOID(co_await put_marker(call, std::move(labels)));

@@ -30,6 +30,9 @@ class Unknown(S3Case):
                         {"x-amz-trailer": "x-amz-checksum-xxhash3"}]:
             self.ask("PUT", "/a", "other", headers, 501)
         self.ask("DELETE", "/a", "", {"if-none-match": "*"}, 501)
+        self.ask("PUT", "/folder/", "", {"if-match": "*"}, 404)
+        for status in (200, 412):
+            self.ask("PUT", "/folder/", "", {"if-none-match": "*"}, status)
         self.put("/b", "other")
         for name, value, status in [("x-amz-checksum-algorithm", "SHA256", 501),
                                     ("x-amz-metadata-directive", "MERGE", 501),
