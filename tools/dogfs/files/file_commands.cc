@@ -279,6 +279,7 @@ Task<Result<CopiedTree>> find_copied(Context context, std::string from, std::str
   const Selection selection(std::move(filter), to);
   CopiedTree found;
   CO_TRY_VOID(co_await walk(context.client, from, [&](const Visited& visited) -> Result<bool> {
+    if (is_bookkeeping(visited.path)) return false;
     const std::string below = visited.path.substr(from.size() + 1);
     const auto free = check_not_bookkeeping(visited.path, path_below(to, below));
     if (!free && selection.filter().takes(below, visited.directory()))

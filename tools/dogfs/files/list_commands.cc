@@ -10,7 +10,6 @@
 #include "tools/dogfs/session/client_command.h"
 #include "tools/dogfs/transfer/remote_files.h"
 #include "tools/dogfs/transfer/remote_path.h"
-#include "tools/dogfs/transfer/reserved_names.h"
 
 namespace dogfs::tool {
 namespace {
@@ -78,7 +77,7 @@ Task<Result<void>> list_directory(Context context, ListRequest request, std::str
     for (const auto& entry : entries) {
       const std::string place = path_below(path, entry.name);
       show_entry(context.output, request, place, entry);
-      if (request.recursive && is_directory(entry.attributes) && !is_bookkeeping(place))
+      if (request.recursive && is_directory(entry.attributes) && place != kTrashPath)
         directories.push_back(place);
     }
   };

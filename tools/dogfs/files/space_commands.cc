@@ -10,7 +10,6 @@
 #include "tools/dogfs/session/client_command.h"
 #include "tools/dogfs/transfer/remote_files.h"
 #include "tools/dogfs/transfer/remote_path.h"
-#include "tools/dogfs/transfer/reserved_names.h"
 
 namespace dogfs::tool {
 namespace {
@@ -44,7 +43,7 @@ void show_use(Output& output, const UseRequest& request, const std::string& path
 }
 
 // What lies in a directory before the directory itself, which so is its sum. Only a directory has a
-// line; one that is gone meanwhile has none. A directory of bookkeeping has a single line.
+// line; one that is gone meanwhile has none. The trash has one for all that is in it.
 Task<Result<void>> measure(Context context, UseRequest request, std::string path, uint64_t depth) {
   if (depth > 0) {
     DirectoryReader reader(context.client, path);
@@ -55,8 +54,7 @@ Task<Result<void>> measure(Context context, UseRequest request, std::string path
       for (const auto& entry : *page) {
         if (entry.attributes.kind != metadata::EntryKind::kDirectory) continue;
         const std::string below = path_below(path, entry.name);
-        auto done =
-            co_await measure(context, request, below, is_bookkeeping(below) ? 0 : depth - 1);
+        auto done = co_await measure(context, request, below, below == kTrashPath ? 0 : depth - 1);
         if (!done && !done.error().is(Code::kNotFound)) co_return done;
       }
     }

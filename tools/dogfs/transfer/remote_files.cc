@@ -154,7 +154,7 @@ Task<Result<void>> walk(nodes::Client& client, std::string directory, Visit visi
     if (!page && depth > 1 && is_gone(page.error())) co_return Result<void>();
     if (!page) co_return fail(std::move(page).error());
     std::erase_if(*page, [&](const metadata::ListEntry& entry) {
-      return is_bookkeeping(path_below(directory, entry.name));
+      return path_below(directory, entry.name) == kTrashPath;
     });
     for (const auto& entry : *page) {
       const Visited visited{.path = path_below(directory, entry.name),

@@ -67,7 +67,7 @@ struct Visited {
 };
 // Called for each entry below a directory, before what is in it. The answer: whether to go there.
 using Visit = std::function<Result<bool>(const Visited&)>;
-// What is removed meanwhile is passed by, and so is the cluster's bookkeeping.
+// What is removed meanwhile is passed by, and so is the trash.
 Task<Result<void>> walk(nodes::Client& client, std::string directory, Visit visit,
                         uint32_t depth = 1);
 

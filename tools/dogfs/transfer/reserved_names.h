@@ -1,6 +1,6 @@
 #pragma once
 // Names that the cluster and its gateway give to files, and no user. A path that is typed out
-// reaches them; walks of trees and patterns follow the rules below. Pure.
+// reaches them; patterns, and walks that copy or remove, follow the rules below. Pure.
 
 #include <string_view>
 
