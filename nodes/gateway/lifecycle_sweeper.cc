@@ -4,6 +4,7 @@
 
 #include "core/env/telemetry.h"
 #include "core/namespace/path.h"
+#include "nodes/client/directory_pages.h"
 #include "nodes/gateway/bucket_labels.h"
 #include "nodes/gateway/internal_call.h"
 #include "nodes/gateway/multipart.h"
@@ -122,13 +123,10 @@ Task<Result<std::vector<std::string>>> buckets_with_lifecycle(Client& client) {
   std::vector<std::string> out;
   metadata::ListQuery query{.path = "/", .after = {}, .limit = 100};
   query.labels = {std::string(kLifecycleLabel)};
-  for (bool more = true; more;) {
-    CO_TRY(listed, co_await client.list(query));
-    for (const metadata::ListEntry& entry : listed.listing.entries) {
-      query.after = entry.name;
+  for (DirectoryPages pages(client, query); !pages.at_end();) {
+    CO_TRY(entries, co_await pages.next());
+    for (const metadata::ListEntry& entry : entries)
       if (!entry.attributes.inode.labels.empty()) out.push_back(entry.name);
-    }
-    more = listed.listing.more;
   }
   co_return out;
 }

@@ -5,6 +5,7 @@
 #include "core/namespace/versions.h"
 #include "core/s3/key_path.h"
 #include "core/s3/object_lock.h"
+#include "nodes/client/directory_pages.h"
 #include "nodes/gateway/object_store.h"
 #include "nodes/gateway/object_versions.h"
 
@@ -325,21 +326,17 @@ Task<s3::Result<Upload>> find_open_upload(S3Call& call) {
 
 Task<s3::Result<Parts>> read_parts(S3Call& call, std::string upload) {
   Parts out;
-  std::string after;
-  for (bool more = true; more;) {
-    metadata::ListQuery query{.path = upload, .after = after, .limit = limits::kListPageMax};
-    query.labels = {"etag",
-                    "x-amz-checksum-crc32",
-                    "x-amz-checksum-crc32c",
-                    "x-amz-checksum-crc64nvme",
-                    "x-amz-checksum-sha1",
-                    "x-amz-checksum-sha256"};
-    CO_TRY(listed, translate(co_await call.client.list(std::move(query))));
-    for (metadata::ListEntry& entry : listed.listing.entries) {
-      after = entry.name;
+  metadata::ListQuery query{.path = upload, .after = {}};
+  query.labels = {"etag",
+                  "x-amz-checksum-crc32",
+                  "x-amz-checksum-crc32c",
+                  "x-amz-checksum-crc64nvme",
+                  "x-amz-checksum-sha1",
+                  "x-amz-checksum-sha256"};
+  for (DirectoryPages pages(call.client, query); !pages.at_end();) {
+    CO_TRY(entries, translate(co_await pages.next()));
+    for (metadata::ListEntry& entry : entries)
       out.emplace(std::strtoull(entry.name.c_str(), nullptr, 10), std::move(entry.attributes));
-    }
-    more = listed.listing.more;
   }
   co_return out;
 }
@@ -354,21 +351,17 @@ Task<s3::Result<>> store_part(S3Call& call, Upload& upload, uint64_t number, Obj
 
 Task<s3::Result<Uploads>> open_uploads(S3Call& call, std::string prefix) {
   Uploads uploads;
-  std::string after;
-  for (bool more = true; more;) {
-    metadata::ListQuery query{
-        .path = uploads_path(call), .after = after, .limit = limits::kListPageMax};
-    query.labels = {std::string(kKeyLabel), std::string(kAclLabel)};
-    auto listed = co_await call.client.list(std::move(query));
+  metadata::ListQuery query{.path = uploads_path(call), .after = {}};
+  query.labels = {std::string(kKeyLabel), std::string(kAclLabel)};
+  for (DirectoryPages pages(call.client, query); !pages.at_end();) {
+    auto listed = co_await pages.next();
     if (!listed && listed.error().is(Code::kNotFound)) break;
     CO_TRY_VOID(translate(listed));
-    for (metadata::ListEntry& entry : listed->listing.entries) {
-      after = entry.name;
+    for (metadata::ListEntry& entry : *listed) {
       const auto key = find_label(entry.attributes.inode.labels, LabelKind::kXattr, kKeyLabel);
       if (key && key->starts_with(prefix))
         uploads.emplace(std::pair(*key, entry.name), std::move(entry.attributes));
     }
-    more = listed->listing.more;
   }
   co_return uploads;
 }

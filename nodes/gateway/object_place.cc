@@ -1,6 +1,7 @@
 #include "nodes/gateway/object_place.h"
 
 #include "core/http/etag.h"
+#include "nodes/client/directory_pages.h"
 #include "nodes/gateway/bucket_labels.h"
 #include "nodes/gateway/object_labels.h"
 #include "nodes/gateway/object_versions.h"
@@ -141,12 +142,10 @@ Task<> prune(S3Call& call, std::string path) {
 }
 
 Task<> prune_below(S3Call& call, std::string path) {
-  std::string after;
-  for (bool more = true; more;) {
-    const auto listed = co_await call.client.list(path, after, limits::kListPageMax);
+  for (DirectoryPages pages(call.client, path); !pages.at_end();) {
+    const auto listed = co_await pages.next();
     if (!listed) co_return;
-    for (const metadata::ListEntry& entry : listed->listing.entries) {
-      after = entry.name;
+    for (const metadata::ListEntry& entry : *listed) {
       if (entry.attributes.kind != EntryKind::kDirectory) continue;
       const std::string below = fmt::format("{}/{}", path, entry.name);
       co_await prune_below(call, below);
@@ -154,7 +153,6 @@ Task<> prune_below(S3Call& call, std::string path) {
       if (directory && is_implied(directory->attributes))
         (void)co_await call.client.remove(below, false, true);
     }
-    more = listed->listing.more;
   }
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/namespace/lock_labels.h"
+#include "nodes/client/directory_pages.h"
 #include "nodes/gateway/bucket_labels.h"
 #include "nodes/gateway/object_labels.h"
 #include "nodes/gateway/s3_locks.h"
@@ -126,21 +127,17 @@ Task<s3::Result<NewVersion>> new_version(S3Call& call, std::string key) {
 Task<s3::Result<std::vector<FoundObject>>> former_versions(S3Call& call, std::string key) {
   CO_TRY(directory, former_path(call, key));
   std::vector<FoundObject> out;
-  std::string after;
-  for (bool more = true; more;) {
-    metadata::ListQuery query{.path = directory, .after = after, .limit = limits::kListPageMax};
-    query.labels = {"etag", std::string(metadata::kVersionLabel),
-                    std::string(metadata::kMarkerLabel)};
-    auto listed = co_await call.client.list(std::move(query));
+  metadata::ListQuery query{.path = directory, .after = {}};
+  query.labels = {"etag", std::string(metadata::kVersionLabel),
+                  std::string(metadata::kMarkerLabel)};
+  for (DirectoryPages pages(call.client, query); !pages.at_end();) {
+    auto listed = co_await pages.next();
     const bool none =
         !listed && (listed.error().is(Code::kNotFound) || listed.error().is(Code::kPrecondition));
     if (none) co_return out;
     if (!listed) co_return std::unexpected(translate(listed.error()));
-    for (metadata::ListEntry& entry : listed->listing.entries) {
-      after = entry.name;
+    for (metadata::ListEntry& entry : *listed)
       out.push_back({directory + '/' + entry.name, std::move(entry.attributes)});
-    }
-    more = listed->listing.more;
   }
   co_return out;
 }

@@ -7,6 +7,7 @@
 #include "core/namespace/path.h"
 #include "core/namespace/trash_order.h"
 #include "core/namespace/trash_origin.h"
+#include "nodes/client/directory_pages.h"
 #include "nodes/gateway/rest_handlers.h"
 #include "nodes/gateway/rest_json.h"
 
@@ -83,12 +84,9 @@ std::string place_in_trash(const metadata::ListEntry& entry) {
 // By its place in the trash, or by the path of before: then the one removed last is meant.
 Task<Result<metadata::ListEntry>> find_removed(RestCall& call, TrashView& view, std::string path) {
   std::optional<metadata::ListEntry> found;
-  std::string after;
-  for (bool more = true; more;) {
-    CO_TRY(page, co_await call.client.list(std::string(kTrash), after, limits::kListPageMax));
-    more = page.listing.more;
-    for (const auto& entry : page.listing.entries) {
-      after = entry.name;
+  for (DirectoryPages pages(call.client, std::string(kTrash)); !pages.at_end();) {
+    CO_TRY(entries, co_await pages.next());
+    for (const auto& entry : entries) {
       const auto& removed = entry.attributes.removed;
       if (path != place_in_trash(entry) && (!removed || path != removed->path)) continue;
       CO_TRY(shown, co_await view.shows(entry));

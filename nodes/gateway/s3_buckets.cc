@@ -7,6 +7,7 @@
 #include "core/s3/key_path.h"
 #include "core/s3/object_lock.h"
 #include "core/s3/requests.h"
+#include "nodes/client/directory_pages.h"
 #include "nodes/gateway/bucket_labels.h"
 #include "nodes/gateway/key_walk.h"
 #include "nodes/gateway/object_labels.h"
@@ -104,7 +105,9 @@ Task<Done> list_buckets(S3Call& call) {
   constexpr uint64_t kBucketsMax = 10'000;
   CO_TRY(most, call.number("max-buckets", UINT32_MAX, kBucketsMax));
   const std::string prefix = call.parameter("prefix");
-  std::string after = call.parameter("continuation-token");
+  metadata::ListQuery query{.path = "/", .after = call.parameter("continuation-token")};
+  query.labels = {std::string(kAclLabel)};
+  DirectoryPages pages(call.client, query);
   std::string last;
   uint64_t told = 0;
   const std::string region = call.parameter("bucket-region");
@@ -114,12 +117,9 @@ Task<Done> list_buckets(S3Call& call) {
   {
     const auto buckets = xml.in("Buckets");
     while (more && told < most) {
-      metadata::ListQuery query{.path = "/", .after = after, .limit = limits::kListPageMax};
-      query.labels = {std::string(kAclLabel)};
-      CO_TRY(listed, translate(co_await call.client.list(std::move(query))));
-      more = listed.listing.more;
-      for (const metadata::ListEntry& entry : listed.listing.entries) {
-        after = entry.name;
+      CO_TRY(entries, translate(co_await pages.next()));
+      more = !pages.at_end();
+      for (const metadata::ListEntry& entry : entries) {
         if (!is_listed(call, entry, prefix)) continue;
         more = more || told == most;
         if (told == most) break;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "nodes/client/directory_pages.h"
 #include "nodes/client/memory_stream.h"
 
 namespace dogfs::nodes {
@@ -36,17 +37,14 @@ Task<Result<UsersRecord>> UsersRecords::read(std::string kind, std::string name)
 
 Task<Result<std::vector<UsersRecord>>> UsersRecords::list(std::string kind) {
   std::vector<UsersRecord> out;
-  for (bool more = true; more;) {
-    metadata::ListQuery query{.path = home_of_kind(kind),
-                              .after = out.empty() ? "" : out.back().name,
-                              .limit = limits::kListPageMax};
-    query.labels = {std::string(kRecordLabel)};
-    auto listed = co_await client_.list(std::move(query));
+  metadata::ListQuery query{.path = home_of_kind(kind), .after = {}};
+  query.labels = {std::string(kRecordLabel)};
+  for (DirectoryPages pages(client_, query); !pages.at_end();) {
+    auto listed = co_await pages.next();
     if (!listed && listed.error().is(Code::kNotFound)) break;  // there was never one
     CO_TRY_VOID(listed);
-    for (const metadata::ListEntry& entry : listed->listing.entries)
+    for (const metadata::ListEntry& entry : *listed)
       out.push_back(record_of(entry.name, entry.attributes));
-    more = listed->listing.more;
   }
   co_return out;
 }

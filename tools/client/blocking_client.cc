@@ -19,13 +19,13 @@
 #include "net/process.h"
 #include "nodes/client/appender.h"
 #include "nodes/client/client.h"
+#include "nodes/client/directory_pages.h"
 #include "nodes/client/memory_stream.h"
 
 namespace dogfs {
 namespace {
 
 constexpr size_t kPieceBytes = 2 * limits::kMiB;
-constexpr size_t kListedAtOnce = 1000;
 
 Result<std::vector<Address>> parse_servers(std::string_view text) {
   std::vector<Address> servers;
@@ -234,15 +234,14 @@ uint64_t BlockingClient::append(const std::string& path, std::string_view record
 
 std::vector<BlockingClient::Entry> BlockingClient::list(const std::string& path) {
   std::vector<Entry> entries;
-  bool more = true;
-  while (more) {
-    const std::string after = entries.empty() ? "" : entries.back().name;
-    const auto page = worker_->call(
-        [&](Worker& worker) { return worker.client().list(path, after, kListedAtOnce); });
-    for (const auto& entry : page.listing.entries)
+  std::optional<nodes::DirectoryPages> pages;  // made on the thread of the client
+  const auto next_page = [&](Worker& worker) {
+    if (!pages) pages.emplace(worker.client(), path);
+    return pages->next();
+  };
+  while (!pages || !pages->at_end())
+    for (const auto& entry : worker_->call(next_page))
       entries.push_back(entry_of(entry.name, entry.attributes));
-    more = page.listing.more;
-  }
   return entries;
 }
 
