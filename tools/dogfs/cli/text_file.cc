@@ -47,7 +47,7 @@ Result<void> replace_file(const std::filesystem::path& path, std::string_view te
   if (error != 0)
     ::unlink(temporary.c_str());
   else
-    error = sync_names_in(path.parent_path());
+    error = sync_names_in(path.has_parent_path() ? path.parent_path() : ".");
   if (error != 0) return fail_errno(error, fmt::format("cannot write {}", path.string()));
   return {};
 }
