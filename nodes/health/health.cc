@@ -125,7 +125,7 @@ void judge_blocks(const GroupView& group, const ClusterStatus& status, Findings&
                    "the metadata were restored from an old copy: " + repair.rollback +
                        ". The cluster is read-only and deletes nothing",
                    "start the metadata servers from their current disks, or give up the newer "
-                   "changes: dogfs admin accept-rollback"});
+                   "changes: dogfs admin accept-loss"});
   if (status.settings.cluster_version < metadata::kPlacementsVersion) {
     out.push_back({"REPAIR_OFF", false,
                    "lost shards are not rebuilt: the cluster still runs as an older version",
@@ -277,7 +277,9 @@ void judge_zones(const GroupView& group, const ClusterStatus& status, Findings& 
 void judge_disk(const std::string& server, const proto::DiskReport& disk, Findings& out) {
   const std::string unused = fmt::format("{}: {} is not used: {}", server, disk.name, disk.failure);
   if (disk.unmounted)
-    out.push_back({"DISK_NOT_MOUNTED", false, unused, "mount it, and start the server again"});
+    out.push_back(
+        {"DISK_NOT_MOUNTED", false, unused,
+         "mount it; the server then uses it again, or needs a restart if it was not given"});
   else if (!disk.failure.empty())
     out.push_back({"DISK_FAILED", false, unused,
                    "the server uses the disk again once it works; else replace the disk, and start "

@@ -18,7 +18,7 @@ constexpr Duration kReportAwaited = 2s;
 
 constexpr std::string_view kWaysOut =
     "Start the metadata servers from their current disks, or give up the newer changes: dogfs "
-    "admin accept-rollback";
+    "admin accept-loss";
 
 }  // namespace
 

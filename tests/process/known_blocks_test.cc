@@ -1,5 +1,7 @@
 // Blocks that are known by their content, on a real cluster.
 
+#include <regex>
+
 #include <nlohmann/json.hpp>
 
 #include "tests/process/cluster.h"
@@ -27,7 +29,7 @@ TEST_CASE("what is put twice where content is known is stored once, and counted"
   CHECK_EQ(set.lines().at(0).at("content_from"), "/v");
   CHECK_EQ(cluster.dogfs({"admin", "policy", "/v", "--content", "some"}).exit_code, 2);
   const Outcome shown = cluster.dogfs({"stat", "/v"});
-  CHECK(shown.out.find("content   dedup      from /v") != std::string::npos);
+  CHECK(std::regex_search(shown.out, std::regex("content +dedup +from /v")));
 
   const std::string bytes = noise(5'000'000, 1);
   CHECK_EQ(put(cluster, "/v/f", bytes).at("deduplicated_bytes"), 0);

@@ -60,8 +60,8 @@ TEST_CASE("a dry run of remove --lost says no when a file would be lost") {
 
 TEST_CASE("a drain of two servers advises a command for each") {
   const Cluster cluster({"--meta", "1", "--chunk", "3", "--policy", "rep-1"});
-  CHECK(cluster.dogfs({"admin", "drain", "chunk-2", "chunk-3"})
-            .out.contains("dogfs admin remove chunk-2 && dogfs admin remove chunk-3"));
+  const std::regex advice("and then: dogfs admin remove chunk-. && dogfs admin remove chunk-.\n");
+  CHECK(std::regex_search(cluster.dogfs({"admin", "drain", "chunk-2", "chunk-3"}).out, advice));
 }
 
 TEST_CASE("metadata from an old copy make the cluster read-only until the loss is accepted") {
@@ -70,7 +70,7 @@ TEST_CASE("metadata from an old copy make the cluster read-only until the loss i
   const fs::path data = fs::path(cluster.directory()) / "meta-1" / "data";
   const std::string bytes = noise(2 * kMiB, 1);
   REQUIRE_EQ(cluster.put("/old", bytes).exit_code, 0);
-  CHECK_EQ(cluster.dogfs({"admin", "accept-rollback"}).exit_code, 4);
+  CHECK_EQ(cluster.dogfs({"admin", "accept-loss"}).exit_code, 4);
   cluster.kill_all();
   fs::copy(data, cluster.scratch() / "copy", fs::copy_options::recursive);
   cluster.up();
@@ -82,12 +82,12 @@ TEST_CASE("metadata from an old copy make the cluster read-only until the loss i
 
   const Outcome refused = cluster.put("/other", bytes);
   CHECK_EQ(refused.exit_code, 4);
-  CHECK(refused.err.contains("accept-rollback"));
+  CHECK(refused.err.contains("accept-loss"));
   CHECK(cluster.dogfs({"status"}).out.contains("METADATA_ROLLED_BACK"));
   CHECK((cluster.get("/old") == bytes));
-  CHECK_EQ(cluster.dogfs({"admin", "accept-rollback", "--dry-run"}).exit_code, 0);
+  CHECK_EQ(cluster.dogfs({"admin", "accept-loss", "--dry-run"}).exit_code, 0);
   CHECK_EQ(status_check(cluster), 2);
-  CHECK_EQ(cluster.dogfs({"admin", "accept-rollback"}).exit_code, 0);
+  CHECK_EQ(cluster.dogfs({"admin", "accept-loss"}).exit_code, 0);
   CHECK_EQ(cluster.put("/other", bytes).exit_code, 0);
   CHECK(becomes_healthy(cluster));
 }

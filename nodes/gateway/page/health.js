@@ -25,7 +25,7 @@ const remedies = {
   BLOCKS_DAMAGED: [repair],
   NO_PLACE_FOR_SHARDS: [startSilent],
   PUTS_FAIL: [startSilent],
-  METADATA_ROLLED_BACK: [run('dogfs admin accept-rollback --dry-run')],
+  METADATA_ROLLED_BACK: [run('dogfs admin accept-loss --dry-run')],
   DISK_FULL: [disks],
   METADATA_SILENT: [start],
   METADATA_NO_MARGIN: [start],

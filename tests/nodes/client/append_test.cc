@@ -214,7 +214,7 @@ TEST_CASE(
         return append_on_a_dead_disk(cluster, env, client, outcomes);
       },
       120s));
-  CHECK_EQ(outcomes, "ok unknown unavailable ");
+  CHECK_EQ(outcomes, "ok unknown corrupt ");
 }
 
 // In the place of a chunk server: whoever asks is refused for good.

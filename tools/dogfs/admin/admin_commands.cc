@@ -400,7 +400,7 @@ void add_admin_commands(CLI::App& admin, Output& output) {
       add(admin, output, "upgrade", "Allow what came with this build, when all servers run it",
           upgrade);
   add_dry_run(raise, false);
-  add_dry_run(add(admin, output, "accept-rollback",
+  add_dry_run(add(admin, output, "accept-loss",
                   "Go on with metadata that were restored from an old copy", accept_rollback),
               false);
   add_policy_command(admin, output);

@@ -61,7 +61,8 @@ const std::vector<CommandGroup> kCommandGroups{
     {"dogfs quota", "dogfs quota /photos --bytes 10GiB"}}},
   {"Check a cluster", "runbook.md", {
     {"dogfs status", "dogfs status\n"
-                     "dogfs status --wait healthy --timeout 10m"},
+                     "dogfs status --wait healthy --timeout 10m\n"
+                     "dogfs status --check"},
     {"dogfs logs", "dogfs logs --follow --level warning", "monitoring.md"},
     {"dogfs why", "dogfs why /photos/dog.jpg"},
     {"dogfs fsck", "dogfs fsck --deep /photos"}}},
@@ -122,6 +123,7 @@ const std::vector<CommandGroup> kCommandGroups{
     {"dogfs admin export", "dogfs admin export names.jsonl"},
     {"dogfs admin import", "dogfs admin import names.jsonl"},
     {"dogfs admin recover", "dogfs admin recover /srv/meta --dry-run"},
+    {"dogfs admin accept-loss", "dogfs admin accept-loss --dry-run"},
     {"dogfs admin rescue", "dogfs admin rescue /mnt/chunk-1 /mnt/chunk-2 --into /srv/rescued"}}},
   {"", "s3.md", {
     {"dogfs admin user list", "dogfs admin user list"},
