@@ -231,7 +231,7 @@ Task<> Disks::take_in_blank() {
     directory->unmounted = missing > 0 && !options_.replace_lost;
     if (directory->unmounted)
       give_up(*directory, {Code::kPrecondition,
-                           fmt::format("it is blank, and {} of this server's directories are "
+                           fmt::format("it is empty, and {} of this server's directories are "
                                        "missing: mount them, or start once with --replace-lost",
                                        missing)});
     else

@@ -82,7 +82,7 @@ Task<> mend_identity(Env& env, std::string directory, StoreIdentity identity) {
     const auto written =
         co_await write_one_identity(env.disk(), directory, std::string(name), identity);
     env.log().warning("{} was damaged: {}", join(directory, name),
-                      written ? "written anew" : written.error().message);
+                      written ? "rewritten" : written.error().message);
   }
 }
 
@@ -121,7 +121,7 @@ Task<Result<void>> Store::prepare(Env& env, std::string directory) {
   if (files > 0)
     co_return fail(
         Code::kPrecondition,
-        "it is not blank: it has shards (files: {}) and no identity, so it is left as it "
+        "it is not empty: it has shards (files: {}) and no identity, so it is left as it "
         "is; put its file `identity` back (`identity.copy` is the same), or name another "
         "directory",
         files);
@@ -421,7 +421,7 @@ Task<Result<void>> Store::remove(ShardName name, PlacementVersion until) {
     if (!facts && !facts.error().is(Code::kCorrupt) && !facts.error().is(Code::kNotFound))
       co_return fail(facts.error());
     if (facts && facts->placement > until)
-      co_return fail(Code::kNotFound, "{} was put here anew", describe(name));
+      co_return fail(Code::kNotFound, "{} was put here again", describe(name));
   }
   const auto before = directory_sync_.mark();
   open_shards_.drop(name);

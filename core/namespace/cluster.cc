@@ -108,8 +108,8 @@ Response add_node(Tables& tables, const RegisterNode& operation, const Node* rep
   if (operation.node.value >= tables.settings().next_node) {
     // A server of the cluster that this one is to become, by an import.
     return fail(Code::kUnavailable,
-                "node {} is not known here: this cluster has not given that id; if it was founded "
-                "anew, import the namespace of the old one",
+                "node {} is not known here: this cluster has not given that id; if it was created "
+                "again, import the namespace of the old one",
                 operation.node);
   }
   // Whatever its id: the rows of servers come one after another.
@@ -211,7 +211,7 @@ Result<> check_blank(const ClusterMap& map, const RegisterNode& operation,
   if (operation.node || known == nullptr || known->store == operation.store) return {};
   if (known->kind != NodeKind::kChunk) return {};  // the entry refuses it
   return fail(Code::kPrecondition,
-              "{} is blank, but the cluster knows {} (node {}), which had a data directory: if its "
+              "{} is empty, but the cluster knows {} (node {}), which had a data directory: if its "
               "disk is not mounted, mount it and start again; if that is lost for good, start once "
               "with --replace-lost; if this is a new server, give it another name",
               directories, known->name, known->id);

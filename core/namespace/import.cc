@@ -28,7 +28,7 @@ Result<> check_no_servers(const Tables& tables) {
     return fail(
         Code::kPrecondition,
         "chunk server {} joined before the import and got node id {}, which the export may use for "
-        "another server; found the cluster again, and import before new chunk servers join",
+        "another server; create the cluster again, and import before new chunk servers join",
         node.name, id);
   }
   return {};
@@ -72,7 +72,7 @@ Result<> raise_incarnation(SettingsRow& row, Incarnation before, uint32_t next_n
   const Incarnation highest = std::max({row.settings.incarnation, before, row.rolled_back_from});
   const uint32_t incarnation = uint32_t{highest.value} + 1;
   if (incarnation >= 1u << kIncarnationBits) {
-    return fail(Code::kTooLarge, "the cluster was founded or recovered {} times, which is the most",
+    return fail(Code::kTooLarge, "the cluster was created or recovered {} times, which is the most",
                 incarnation - 1);
   }
   row.settings.incarnation = Incarnation(static_cast<uint16_t>(incarnation));
@@ -173,7 +173,7 @@ Response apply(Tables& tables, const EntryContext& entry, const BeginImport& ope
   ClusterSettings& settings = row.settings;
   if (settings.cluster != operation.cluster) {
     return fail(Code::kPrecondition,
-                "this is cluster {:016x}, but the export is from cluster {:016x}; found a cluster "
+                "this is cluster {:016x}, but the export is from cluster {:016x}; create a cluster "
                 "with that id: dogfs meta --bootstrap --cluster-id",
                 settings.cluster.value, operation.cluster.value);
   }

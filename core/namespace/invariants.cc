@@ -579,7 +579,7 @@ Result<> ImportCheck::read_some(const Tables& tables, uint64_t rows_expected) {
   if (p.rows != rows_expected) {
     return broken(
         "{} rows are here, {} were imported: some came twice, or are left of an import of another "
-        "export; found the cluster anew",
+        "export; create the cluster again",
         p.rows, rows_expected);
   }
   p.all_read = true;

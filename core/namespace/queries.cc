@@ -379,7 +379,7 @@ QueryResponse StateMachine::answer(const Query& query, const Asker* asked_by) co
     }
   };
   if (!tables_->created()) {
-    return fail(Code::kUnavailable, "the cluster is still being founded; try again in a moment");
+    return fail(Code::kUnavailable, "the cluster is still being created; try again in a moment");
   }
   const bool of_cluster =
       std::holds_alternative<MapQuery>(query) || std::holds_alternative<StatusQuery>(query);

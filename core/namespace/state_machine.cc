@@ -68,7 +68,7 @@ Response execute(Tables& tables, const EntryContext& entry, const Operation& ope
 Response respond(Tables& tables, LogIndex index, const Command& command) {
   const bool create = std::holds_alternative<CreateCluster>(command.operation);
   if (!tables.created() && !create) {
-    return fail(Code::kUnavailable, "the cluster is still being founded; try again in a moment");
+    return fail(Code::kUnavailable, "the cluster is still being created; try again in a moment");
   }
   const uint32_t version = tables.created() ? tables.settings().settings.cluster_version : 0;
   const EntryContext entry{.index = index,

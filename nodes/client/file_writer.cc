@@ -384,7 +384,7 @@ Task<Result<void>> FileWriter::write_again(Nursery& children, Error why) {
   for (;;) {
     const bool kept = std::ranges::all_of(blocks_, &Block::kept);
     if (!kept || ++attempts_ > kAttemptsMax) co_return fail(std::move(why));
-    parts_.env.log().info("a block is placed anew: {}", why);
+    parts_.env.log().info("a block is placed again: {}", why);
     for (Block& block : blocks_) block.writer->stop();
     co_await parts_.env.sleep(kFirstPause * (1 << (attempts_ - 1)));
     CO_TRY_VOID(co_await place_again(children));

@@ -99,7 +99,7 @@ Task<> Admission::ask() {
   const auto reply = co_await ask_leader(blank, false);
   if (!reply && blank)
     complaint_.say(
-        "this server has a blank data directory and is not admitted to the group yet: {}. It goes "
+        "this server has an empty data directory and is not admitted to the group yet: {}. It goes "
         "on asking. If it had data, see whether its disk is mounted",
         reason_of(reply.error()));
   if (!reply) co_return;

@@ -44,13 +44,13 @@ Task<Result<void>> check_complete(Env& env, std::string place) {
         "{0} is incomplete: it has the file 'identity' and no log, for {0}/{1} is missing or "
         "empty. Nothing was changed. If {1} is a disk or a directory of its own, mount it or put "
         "it back. If it is lost, and other metadata servers run, move 'identity' away: this server "
-        "then starts blank, and they send it what they have",
+        "then starts empty, and they send it what they have",
         place, kWalDirectory);
   co_return fail(
       Code::kPrecondition,
       "{0} is incomplete: it has {1} and no file 'identity'. Nothing was changed. Put 'identity' "
       "back, from where it was moved to or from a copy of this directory. If it is lost, and other "
-      "metadata servers run, move {2} and {3} away: this server then starts blank, and they send "
+      "metadata servers run, move {2} and {3} away: this server then starts empty, and they send "
       "it what they have",
       place, log ? "a log" : "snapshots", kWalDirectory, kSnapshotDirectory);
 }

@@ -130,8 +130,8 @@ void Entrance::say_what_it_waits_for() {
   for (const Address& other : options_.others)
     others += (others.empty() ? "" : ", ") + other.to_string();
   env_.log().warning(
-      "{} is blank. If this server had data, its disk is not mounted: stop it and mount it. "
-      "Otherwise it joins as soon as a metadata server of a cluster answers at {}. To found a new "
+      "{} is empty. If this server had data, its disk is not mounted: stop it and mount it. "
+      "Otherwise it joins as soon as a metadata server of a cluster answers at {}. To create a new "
       "cluster, once, and on one server: dogfs admin init {}",
       options_.directory, others.empty() ? "another address" : others,
       options_.advertise.to_string());
@@ -235,9 +235,9 @@ Task<Result<rpc::Reply>> Entrance::found(rpc::Call call) {
   // One of the others may have become the founder a moment ago.
   if (!options_.others.empty()) co_await ask_others();
   if (outcome_)
-    co_return fail(Code::kExists, "this server joins a cluster already: another one was founded");
+    co_return fail(Code::kExists, "this server joins a cluster already: another one was created");
   proto::ChangeGroupReply reply;
-  reply.add_plan(fmt::format("cluster {:016x} is founded by {}; the other metadata servers join it",
+  reply.add_plan(fmt::format("cluster {:016x} is created by {}; the other metadata servers join it",
                              entry.cluster.value, options_.advertise.to_string()));
   enter(std::move(entry));
   co_return leader_reply({}, reply.SerializeAsString());

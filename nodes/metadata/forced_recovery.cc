@@ -117,7 +117,7 @@ std::vector<std::string> describe(const Survivor& survivor) {
                   survivor.last.index),
       "kept: all entries of this log, also such as had not been acknowledged to anybody",
       "the incarnation is raised: no id given out after this was ever given out before",
-      fmt::format("then: a group of node {} alone; start it, and let others join with blank "
+      fmt::format("then: a group of node {} alone; start it, and let others join with empty "
                   "directories",
                   survivor.self.node)};
 }

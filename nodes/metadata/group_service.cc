@@ -110,7 +110,7 @@ rpc::Reply GroupService::members(StoreId in_its_place) const {
 Task<Result<rpc::Reply>> GroupService::greet(raft::Member member, proto::JoinGroupRequest request) {
   learn_addresses(request);
   if (core().configuration().empty())
-    co_return fail(Code::kUnavailable, "this server is blank and waits to be admitted itself");
+    co_return fail(Code::kUnavailable, "this server is empty and waits to be admitted itself");
   const proto::MemberStart& told = request.start();
   std::vector<uint64_t> earlier(told.earlier_lives().begin(), told.earlier_lives().end());
   CO_TRY(newest, co_await starts_.hear(member, {told.number(), told.life()}, std::move(earlier)));

@@ -123,8 +123,8 @@ Task<Result<void>> MetadataNode::check_not_lost() {
   CO_TRY_VOID(co_await check_complete(env_, options_.raft.directory));
   co_return fail(
       Code::kPrecondition,
-      "{} is blank, and there is no other metadata server that has what it held. If its disk is "
-      "not mounted, mount it and start this server again. If it is lost, found the cluster anew "
+      "{} is empty, and there is no other metadata server that has what it held. If its disk is "
+      "not mounted, mount it and start this server again. If it is lost, create the cluster again "
       "with: dogfs meta --bootstrap --cluster-id {:016x}; and bring the names back with: dogfs "
       "admin import",
       options_.raft.directory, options_.raft.cluster.value);

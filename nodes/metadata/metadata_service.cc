@@ -83,7 +83,7 @@ rpc::Reply MetadataService::redirect() const {
 // log has it, it is no answer: the client asks again.
 Result<void> MetadataService::check_founded() const {
   if (parts_.group.state().settings().cluster) return {};
-  return fail(Code::kUnavailable, "the cluster is still being founded; try again in a moment");
+  return fail(Code::kUnavailable, "the cluster is still being created; try again in a moment");
 }
 
 void MetadataService::execute(rpc::Call call, rpc::Responder respond) {

@@ -82,7 +82,7 @@ Task<Result<ClusterId>> cluster_of_most(Env& env, std::vector<Address> servers, 
   if (named.size() < 2) co_return chosen;
   co_return fail(Code::kPrecondition,
                  "these servers are of different clusters, and which one is meant cannot be told: "
-                 "{}. Give the addresses of one cluster only. If one was founded by mistake, stop "
+                 "{}. Give the addresses of one cluster only. If one was created by mistake, stop "
                  "its server, mount its disk or else move its data directory away, and start it "
                  "again",
                  fmt::join(named, ", "));

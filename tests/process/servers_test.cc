@@ -281,7 +281,7 @@ TEST_CASE("a server that the cluster refuses is not said to have started") {
     const Outcome refused = cluster.control(command);
     CAPTURE(refused.err);
     CHECK_EQ(refused.exit_code, 4);
-    for (const char* text : {"chunk-1 ended", "is blank, but the cluster knows chunk-1"})
+    for (const char* text : {"chunk-1 ended", "is empty, but the cluster knows chunk-1"})
       CHECK(refused.err.find(text) != std::string::npos);
     std::filesystem::remove_all(data);
     std::filesystem::rename(data + "-away", data);

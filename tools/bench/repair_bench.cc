@@ -196,7 +196,7 @@ class RepairBench {
                     {"mib_per_s", mib / progress.seconds()},
                     {"ratio_to_null", ratio}});
     output_.line(
-        fmt::format("{} lost, no other load: {:.0f} MiB of shards made anew in {:.1f} s, {:.1f} "
+        fmt::format("{} lost, no other load: {:.0f} MiB of shards rebuilt in {:.1f} s, {:.1f} "
                     "MiB/s, {:.2f} of "
                     "null; begun after {:.1f} s",
                     options_.lost, mib, progress.seconds(), mib / progress.seconds(), ratio,

@@ -144,7 +144,7 @@ Task<> heal_after_kill(Stage& stage) {
 }
 
 TEST_CASE(
-    "a set-aside that is cut off anywhere ends in a blank directory, never in one that seems "
+    "a set-aside that is cut off anywhere ends in an empty directory, never in one that seems "
     "whole") {
   for (uint64_t events = 1; events < 240; events += 7) {
     CAPTURE(events);

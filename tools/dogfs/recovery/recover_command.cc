@@ -54,7 +54,7 @@ void recover(Output& output, const RecoverRequest& request) {
 
 void add_recover_command(CLI::App& admin, Output& output) {
   CLI::App& command = *admin.add_subcommand(
-      "recover", "Start the metadata anew from one survivor, when a majority is lost for good");
+      "recover", "Start the metadata again from one survivor, when a majority is lost for good");
   const auto request = std::make_shared<RecoverRequest>();
   output.add_json_option(command);
   command
