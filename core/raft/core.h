@@ -99,6 +99,8 @@ class Core {
   PersistNumber persist_issued() const { return persist_issued_; }
   PersistNumber persist_done() const { return persist_done_; }
   uint64_t ignored_messages() const { return ignored_messages_; }
+  // So many more ticks end the lease, if nothing renews it; 0 when this member has none.
+  uint64_t lease_ticks_left() const;
 
   // Names a snapshot of the state at `applied`, which must have been handed out and not be
   // forgotten: what Compact takes.

@@ -99,7 +99,10 @@ void Core::campaign(bool transfer) {
   hard_state_ = {term().next(), options_.self};
   hard_state_changed_ = true;
   held_.clear();
-  role_ = Candidate{.own_vote = persist_issued_.next()};
+  Candidate candidate{.own_vote = persist_issued_.next()};
+  if (const auto* before = std::get_if<PreCandidate>(&role_); before && MUTANT("M132"))
+    candidate.votes = before->votes;
+  role_ = std::move(candidate);
   // A request that was sent before the own vote and the log behind it are durable could be granted
   // to this candidate's next life, which has forgotten both.
   for (const Member& voter : configuration().members()) {

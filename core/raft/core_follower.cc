@@ -92,6 +92,7 @@ void Core::append_missing(const AppendRequest& request, Follower& follower) {
 LogIndex Core::own_match(const Follower& follower) const {
   const LogIndex known = std::max(follower.verified, log_.commit());
   if (MUTANT("M5")) return known;
+  if (MUTANT("M131")) return log_.durable();
   return std::min(known, log_.durable());
 }
 

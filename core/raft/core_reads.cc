@@ -51,6 +51,8 @@ void Core::finish_read_round() {
 // A follower counts its promise from when the heartbeat came, the leader from when it was sent. A
 // wait of n ticks may be as short as n - 1 periods.
 uint64_t Core::lease_ticks() const {
+  if (MUTANT("M130")) return options_.election_ticks - 1;
+  if (MUTANT("M133")) return options_.election_ticks + 1;
   return (options_.election_ticks - 1) * 100 / (100 + *options_.lease_drift_percent);
 }
 
@@ -80,6 +82,10 @@ void Core::renew_lease() {
 bool Core::lease_holds() const {
   const Leader& leader = leading();
   return !leader.lease.revoked && log_.commit() >= leader.term_start && now_ < leader.lease.until;
+}
+
+uint64_t Core::lease_ticks_left() const {
+  return role() == Role::kLeader && lease_holds() ? leading().lease.until - now_ : 0;
 }
 
 void Core::refuse_read(ReadId id, Refusal reason) {

@@ -35,11 +35,14 @@ using Found = std::map<RecordName, uint64_t>;  // offsets
 // What one read holds, once its own faults are told.
 Found look_through(const AppendedRead& read, Violations& violations) {
   Found found;
-  if (!read.wrong.empty()) violations.add(Oracle::kWrongBytes, "{}: {}", read.path, read.wrong);
+  if (!read.wrong.empty())
+    violations.add({.oracle = Oracle::kWrongBytes, .when = read.began}, "{}: {}", read.path,
+                   read.wrong);
   for (const auto& [offset, name] : read.records)
     if (!found.emplace(name, offset).second)
-      violations.add(Oracle::kExactlyOnce, "{} holds {} twice, at {} and {}", read.path,
-                     describe(name), found[name], offset);
+      violations.add({.oracle = Oracle::kExactlyOnce, .when = read.began},
+                     "{} holds {} twice, at {} and {}", read.path, describe(name), found[name],
+                     offset);
   return found;
 }
 
@@ -48,8 +51,8 @@ void check_refused(const AppendHistory& history, const AppendedRead& read, const
   for (const AppendedOperation& append : history.appends)
     if (append.path == read.path && append.outcome == Outcome::kRefused &&
         found.contains(append.name))
-      violations.add(Oracle::kExactlyOnce, "{} holds {}, which was refused", read.path,
-                     describe(append.name));
+      violations.add({.oracle = Oracle::kExactlyOnce, .when = read.began},
+                     "{} holds {}, which was refused", read.path, describe(append.name));
 }
 
 void check_acknowledged(const AppendHistory& history, const AppendedRead& read, const Found& found,
@@ -59,12 +62,14 @@ void check_acknowledged(const AppendHistory& history, const AppendedRead& read, 
       continue;
     const auto at = found.find(append.name);
     if (at == found.end())
-      violations.add(oracle, "{} lacks {}, acknowledged at {} ms, in a read begun at {} ms",
-                     read.path, describe(append.name), to_ms(append.ended.time_since_epoch()),
+      violations.add({.oracle = oracle, .when = read.began},
+                     "{} lacks {}, acknowledged at {} ms, in a read begun at {} ms", read.path,
+                     describe(append.name), to_ms(append.ended.time_since_epoch()),
                      to_ms(read.began.time_since_epoch()));
     else if (at->second != append.offset)
-      violations.add(oracle, "{} has {} at {}, not at {} as was said", read.path,
-                     describe(append.name), at->second, append.offset);
+      violations.add({.oracle = oracle, .when = read.began},
+                     "{} has {} at {}, not at {} as was said", read.path, describe(append.name),
+                     at->second, append.offset);
   }
 }
 

@@ -36,7 +36,9 @@ class Calm {
  private:
   Instant gap(Instant last, Instant next) {
     if (next - last > rules_.answered_within)
-      violations_.add(Oracle::kLiveness,
+      violations_.add({.oracle = Oracle::kLiveness,
+                       .when = last + rules_.answered_within,
+                       .limit = limit_text(rules_.answered_within)},
                       "a majority of the metadata servers was well, and answered nobody for {} ms, "
                       "until {} ms",
                       to_ms(next - last), to_ms(next.time_since_epoch()));
@@ -60,7 +62,7 @@ Duration check_stability(const std::vector<Disturbance>& disturbances,
     for (const Disturbance& disturbance : disturbances)
       if (disturbance.when <= election) last = disturbance;
     if (last.well && election - last.when > rules.settled_within)
-      violations.add(Oracle::kLiveness,
+      violations.add({.oracle = Oracle::kLiveness, .when = election},
                      "a leader was replaced at {} ms, {} ms after anything had happened to the "
                      "metadata servers",
                      to_ms(election.time_since_epoch()), to_ms(election - last.when));
@@ -105,7 +107,11 @@ void check_write_gap(const History& history, Instant load_ends, Duration longest
   std::ranges::sort(ends);
   for (size_t i = 1; i < ends.size(); ++i)
     if (const Duration gap = ends[i] - ends[i - 1]; gap > longest)
-      violations.add(Oracle::kLiveness, "no change was done for {} ms, until {} ms", to_ms(gap),
+      violations.add({.oracle = Oracle::kLiveness,
+                      .when = ends[i - 1] + longest,
+                      .expectation = "write_gap_max",
+                      .limit = limit_text(longest)},
+                     "no change was done for {} ms, until {} ms", to_ms(gap),
                      to_ms(ends[i].time_since_epoch()));
 }
 

@@ -162,8 +162,8 @@ void check_damage(const History& history, Violations& violations) {
              touches(other, get.path);
     });
     if (!disturbed)
-      violations.add(Oracle::kDurability, "damage beyond repair, within the budget: {}",
-                     describe(get));
+      violations.add({.oracle = Oracle::kDurability, .when = get.ended},
+                     "damage beyond repair, within the budget: {}", describe(get));
   }
 }
 
@@ -179,8 +179,9 @@ void check_bytes(const History& history, const std::vector<Pieces>& made, Violat
     const auto put = written.find(operation.read);
     if (put != written.end() && put->second <= operation.ended) continue;
     if (std::ranges::none_of(made, [&](const Pieces& each) { return each.are(operation.read); }))
-      violations.add(Oracle::kWrongBytes, "nobody wrote these {} bytes ({:016x}): {}",
-                     operation.read.length, operation.read.digest, describe(operation));
+      violations.add({.oracle = Oracle::kWrongBytes, .when = operation.ended},
+                     "nobody wrote these {} bytes ({:016x}): {}", operation.read.length,
+                     operation.read.digest, describe(operation));
   }
 }
 

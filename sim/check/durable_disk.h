@@ -17,6 +17,7 @@ class DurableDisk {
     // Bytes of it were spoiled behind the server's back (bit rot, unreadable sectors, misdirected
     // writes) and not written over since.
     bool spoiled = false;
+    bool unreadable = false;  // a sector of it
   };
 
   virtual ~DurableDisk() = default;
@@ -27,8 +28,9 @@ class DurableDisk {
   // One of several disks of the machine was not used for a while, or at all: what was deleted
   // meanwhile lies there still, and is an orphan when it comes back.
   virtual bool was_away() const { return false; }
-  // Whether anything but crashes ever happened to it that may cost a shard, or hide one.
-  virtual bool has_suffered() const { return true; }
+  // Whether the server had reason to take this very file for lost: it read the file while that was
+  // spoiled, or got an error for it, or the file lay in a data directory that failed as a whole.
+  virtual bool gave_trouble(const std::string& /*path*/) const { return true; }
   virtual std::optional<File> find(const std::string& path) const = 0;
   // The paths of all files, in one order on every call.
   virtual std::vector<std::string> files() const = 0;

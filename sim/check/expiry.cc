@@ -98,7 +98,8 @@ void ExpiryJudge::check_end(const CommittedCommand& committed, const Appended& a
   const Duration silence = session != nullptr ? rules.session_silence : rules.lease_silence;
   const Duration least = scaled(silence, -static_cast<int64_t>(rules.drift_ppm_max)) - kSlack;
   if (appended.when - since >= least) return;
-  violations.add(Oracle::kExpiry, "{} at {} came {} ms after the last sign of life, not {} ms",
+  violations.add({.oracle = Oracle::kExpiry, .when = appended.when},
+                 "{} at {} came {} ms after the last sign of life, not {} ms",
                  metadata::operation_name(committed.command.operation), committed.position,
                  to_ms(appended.when - since), to_ms(silence));
 }

@@ -332,10 +332,11 @@ class Search {
       return;
     }
     counts_.operations += part.operations.size();
-    if (result.verdict == Verdict::kRefuted)
-      violations_.add(
-          Oracle::kLinearizationSearch, "no order of the {} operations around {} explains: {}",
-          part.operations.size(), name, describe(*part.operations[result.stuck.value_or(0)].asked));
+    if (result.verdict != Verdict::kRefuted) return;
+    const Operation& stuck = *part.operations[result.stuck.value_or(0)].asked;
+    violations_.add({.oracle = Oracle::kLinearizationSearch, .when = stuck.ended},
+                    "no order of the {} operations around {} explains: {}", part.operations.size(),
+                    name, describe(stuck));
   }
 
   uint64_t hint(const Operation& operation) const {

@@ -209,15 +209,16 @@ void Checker::place_operations() {
       // A refused put was perhaps refused at an earlier step than its publication.
       if (operation.outcome == Outcome::kDone ||
           (operation.act != Act::kPut && !says_nothing(operation)))
-        violations_.add(Oracle::kLinearizability, "no such request in the log there: {}",
-                        describe(operation));
+        violations_.add({.oracle = Oracle::kLinearizability, .when = operation.ended},
+                        "no such request in the log there: {}", describe(operation));
       continue;
     }
     const auto& command = commands_[found->second].command;
     const size_t first = first_.at({command.client, command.request});
     positions_[i] = commands_[first].position;
     if (!claimed_.emplace(first, i).second)
-      violations_.add(Oracle::kExactlyOnce, "one request answers two operations: {}, and {}",
+      violations_.add({.oracle = Oracle::kExactlyOnce, .when = operation.ended},
+                      "one request answers two operations: {}, and {}",
                       describe(operations_[claimed_[first]]), describe(operation));
   }
 }
@@ -274,7 +275,7 @@ void Checker::check_order(size_t number) {
       command == at_position_.end() ? claimed_.end() : claimed_.find(command->second);
   const bool changed = claim != claimed_.end() && claim->second == number;
   if (changed ? positions_[number] > low : positions_[number] >= low) return;
-  violations_.add(Oracle::kLinearizability,
+  violations_.add({.oracle = Oracle::kLinearizability, .when = operation.ended},
                   "it stands before position {}, which was answered before it began: {}", low,
                   describe(operation));
 }
@@ -291,8 +292,8 @@ void Checker::check_refused_put(size_t number) {
            committed.position > bounds_[number].low && committed.position <= bounds_[number].high;
   });
   if (!said)
-    violations_.add(Oracle::kLinearizability, "the log refused nothing like it: {}",
-                    describe(operation));
+    violations_.add({.oracle = Oracle::kLinearizability, .when = operation.ended},
+                    "the log refused nothing like it: {}", describe(operation));
 }
 
 void Checker::sort_reads() {
@@ -445,13 +446,14 @@ bool Checker::lease_lost(const CommittedCommand& committed, const Publish& publi
 
 void Checker::compare_answer(const Operation& told, const metadata::Response& response) {
   if (told.outcome == Outcome::kRefused && response)
-    violations_.add(Oracle::kExactlyOnce, "refused, but it was applied: {}", describe(told));
+    violations_.add({.oracle = Oracle::kExactlyOnce, .when = told.ended},
+                    "refused, but it was applied: {}", describe(told));
   if (told.outcome == Outcome::kRefused && !response && told.code != response.error().code)
-    violations_.add(Oracle::kLinearizability, "the log says {}: {}", response.error(),
-                    describe(told));
+    violations_.add({.oracle = Oracle::kLinearizability, .when = told.ended}, "the log says {}: {}",
+                    response.error(), describe(told));
   if (told.outcome == Outcome::kDone && !response)
-    violations_.add(Oracle::kLinearizability, "done, but the log says {}: {}", response.error(),
-                    describe(told));
+    violations_.add({.oracle = Oracle::kLinearizability, .when = told.ended},
+                    "done, but the log says {}: {}", response.error(), describe(told));
 }
 
 Result<> Checker::apply(const metadata::Operation& command, const std::vector<size_t>& asked) {
@@ -499,8 +501,8 @@ void Checker::check_id(const Operation& stat) {
   const auto [by_id, new_id] = numbers_.try_emplace(stat.is.file, number);
   const auto [by_number, new_number] = ids_.try_emplace(number, stat.is.file);
   if (by_id->second != number || by_number->second != stat.is.file)
-    violations_.add(Oracle::kLinearizability, "the id {} is or was that of another file: {}",
-                    stat.is.file, describe(stat));
+    violations_.add({.oracle = Oracle::kLinearizability, .when = stat.ended},
+                    "the id {} is or was that of another file: {}", stat.is.file, describe(stat));
 }
 
 void Checker::note_made(const std::string& path) {
@@ -543,7 +545,9 @@ void Checker::answer_reads_below(LogIndex position) {
     const Operation& operation = operations_[reads_[next_read_]];
     if (operation.position >= position) return;
     const auto why = contradiction(operation);
-    if (why) violations_.add(Oracle::kLinearizability, "{}: {}", describe(operation), *why);
+    if (why)
+      violations_.add({.oracle = Oracle::kLinearizability, .when = operation.ended}, "{}: {}",
+                      describe(operation), *why);
     const bool names_version = operation.act == Act::kStat && operation.is.file;
     if (!why && operation.outcome == Outcome::kDone && names_version) check_id(operation);
   }
@@ -602,8 +606,9 @@ Result<const TreeModel::Entry*> Checker::look(const Operation& read) const {
 }
 
 void Checker::report_unexplained(size_t number) {
-  violations_.add(Oracle::kLinearizability, "no state between {} and {} explains: {}",
-                  bounds_[number].low, bounds_[number].high, describe(operations_[number]));
+  violations_.add({.oracle = Oracle::kLinearizability, .when = operations_[number].ended},
+                  "no state between {} and {} explains: {}", bounds_[number].low,
+                  bounds_[number].high, describe(operations_[number]));
 }
 
 }  // namespace

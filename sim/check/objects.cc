@@ -84,7 +84,7 @@ uint64_t check_objects(const ObjectHistory& history, Violations& violations) {
     undecided += result.verdict == Verdict::kUndecided ? 1 : 0;
     if (result.verdict != Verdict::kRefuted) continue;
     const ObjectRequest& stuck = *requests[*result.stuck];
-    violations.add(Oracle::kLinearizationSearch,
+    violations.add({.oracle = Oracle::kLinearizationSearch, .when = stuck.ended},
                    "no order of the {} requests for the object {} explains: {} {} from {} ms to {} "
                    "ms{}",
                    requests.size(), key, act_name(stuck.act), stuck.content,

@@ -61,7 +61,7 @@ void check_repair_order(const std::vector<CommittedCommand>& commands, Violation
       ++(at_risk ? urgent : others);
       if (const BlockId waiting = at_risk ? BlockId() : first_at_risk(state))
         violations.add(
-            Oracle::kRedundancy,
+            {.oracle = Oracle::kRedundancy, .expectation = "riskiest_first"},
             "block {} has a margin, and was repaired at index {} before block {}, which has none",
             repair->block, committed.position, waiting);
     }
@@ -69,7 +69,7 @@ void check_repair_order(const std::vector<CommittedCommand>& commands, Violation
     std::ignore = state.apply(committed.position, committed.command);
   }
   if (urgent == 0 || others == 0)
-    violations.add(Oracle::kRedundancy,
+    violations.add({.oracle = Oracle::kRedundancy, .expectation = "riskiest_first"},
                    "the order of repairs was not shown: {} blocks without a margin were repaired, "
                    "and {} with one",
                    urgent, others);

@@ -27,6 +27,25 @@ struct Demand {
   uint32_t checksum = 0;
 };
 
+ec::StripeShape shape_of_block(const metadata::StateMachine& state, const BlockRow& row) {
+  return {row.policy.data_shards(), row.policy.parity_shards(),
+          row.cell_bytes == 0 ? state.settings().cell_bytes : row.cell_bytes};
+}
+
+Demand demand_of(const metadata::StateMachine& state, const BlockRow& row,
+                 const chunk::ShardName& name) {
+  return {{state.settings().cluster, name},
+          shape_of_block(state, row),
+          row.length,
+          row.shards[name.shard].checksum};
+}
+
+// Of a sound file.
+bool has_split_cells(const ShardIdentity& identity, ByteView file) {
+  const auto facts = chunk::decode_footer(file.last(chunk::kShardFooterBytes), identity);
+  return facts && facts->units().per_cell() > 1 && facts->units().count() > 1;
+}
+
 Result<void> check_cells(const Demand& demand, ByteView shard, ByteView table,
                          const chunk::ShardFacts& facts) {
   TRY(checksums, chunk::decode_table(table, demand.identity.cluster, facts));
@@ -93,16 +112,52 @@ const DurableDisk* ShardCensus::disk_of(NodeId node) const {
   return found == disks_.end() ? nullptr : *found;
 }
 
-void ShardCensus::check_blocks() {
-  const auto& rows = state_.tables().rows();
-  for (auto at = rows.seek(""); at.valid(); at.next()) {
+std::vector<BlockId> ShardCensus::blocks() const {
+  std::vector<BlockId> ids;
+  for (auto at = state_.tables().rows().seek(""); at.valid(); at.next()) {
     const auto parsed = metadata::key::parse(at.key());
-    if (!parsed || parsed->tag != metadata::Tag::kBlock) continue;
-    const BlockId id(parsed->id);
+    if (parsed && parsed->tag == metadata::Tag::kBlock) ids.emplace_back(parsed->id);
+  }
+  return ids;
+}
+
+void ShardCensus::check_blocks() {
+  for (const BlockId id : blocks()) {
     const auto row = state_.tables().block(id);
     // Append logs are no shard files.
     if (row->state == BlockState::kSealed) check_block(id, *row);
   }
+}
+
+const DurableDisk* ShardCensus::holder_of(const BlockRow& row, uint32_t shard) const {
+  const bool in_use = row.state == BlockState::kSealed && !row.has_log() && !row.is_garbage();
+  if (!in_use || shard >= row.shards.size() || !row.shards[shard].durable) return nullptr;
+  const NodeId node = row.shards[shard].node;
+  const DurableDisk* disk = disk_of(node);
+  return disk == nullptr || (disk->was_lost() && node_on(*disk) != node) ? nullptr : disk;
+}
+
+std::vector<HeldShard> ShardCensus::held_shards() const {
+  std::vector<HeldShard> held;
+  for (const BlockId id : blocks()) {
+    const auto row = state_.tables().block(id);
+    for (uint32_t i = 0; i < row->shards.size(); ++i)
+      if (const DurableDisk* disk = holder_of(*row, i))
+        held.push_back({{id, i, row->generation}, disk});
+  }
+  return held;
+}
+
+// A fault that left the bytes as they were is no damage.
+bool ShardCensus::is_damaged(const HeldShard& shard) const {
+  const auto row = state_.tables().block(shard.name.block);
+  if (!row || row->generation != shard.name.generation ||
+      holder_of(*row, shard.name.shard) != shard.disk)
+    return false;
+  const auto file = shard.disk->find(path_of(shard.name));
+  if (!file || !file->spoiled) return false;
+  return file->unreadable ||
+         !read_shard(demand_of(state_, *row, shard.name), as_bytes(file->bytes));
 }
 
 void ShardCensus::check_sealed(BlockId id) {
@@ -130,15 +185,17 @@ void ShardCensus::check_acknowledged(metadata::FileHandle file) {
 
 void ShardCensus::check_verdicts(const metadata::JudgeShards& judge) {
   const DurableDisk* disk = disk_of(judge.node);
-  if (disk == nullptr || disk->has_suffered()) return;
+  if (disk == nullptr || (disk->was_lost() && node_on(*disk) != judge.node)) return;
   for (const metadata::ShardVerdict& verdict : judge.shards) {
     const auto row = state_.tables().block(verdict.block);
     // Append logs have an oracle of their own.
     if (verdict.sound || !row || (row->append && verdict.generation == metadata::kLogGeneration))
       continue;
     const chunk::ShardName name{verdict.block, verdict.index, verdict.generation};
-    violations_.add(Oracle::kDurability,
-                    "{} was recorded as lost on {}, whose disk had no fault; its file is {}",
+    ++counts_.verdicts;
+    if (disk->gave_trouble(path_of(name))) continue;
+    violations_.add(Oracle::kVerdict,
+                    "{} was recorded as lost on {}, and no fault had touched its file, which is {}",
                     chunk::describe(name), disk->name(),
                     disk->find(path_of(name)) ? "there" : "gone");
   }
@@ -216,9 +273,6 @@ uint32_t ShardCensus::check_logs(BlockId id, const BlockRow& row) {
 
 uint32_t ShardCensus::check_block(BlockId id, const BlockRow& row) {
   if (row.has_log()) return check_logs(id, row);
-  const auto& settings = state_.settings();
-  const ec::StripeShape shape{row.policy.data_shards(), row.policy.parity_shards(),
-                              row.cell_bytes == 0 ? settings.cell_bytes : row.cell_bytes};
   std::vector<Sound> sound;
   uint32_t excused = 0;
   for (uint32_t i = 0; i < row.shards.size(); ++i) {
@@ -233,10 +287,12 @@ uint32_t ShardCensus::check_block(BlockId id, const BlockRow& row) {
       ++excused;
       continue;
     }
+    const Demand demand = demand_of(state_, row, name);
     const auto bytes =
-        file ? read_shard({{settings.cluster, name}, shape, row.length, shard.checksum},
-                          as_bytes(file->bytes))
+        file ? read_shard(demand, as_bytes(file->bytes))
              : Result<ByteView>(fail(Code::kNotFound, "no durable file has its name"));
+    if (bytes && has_split_cells(demand.identity, as_bytes(file->bytes)))
+      ++counts_.shards_with_split_cells;
     if (bytes)
       sound.push_back({i, *bytes});
     else
@@ -246,7 +302,7 @@ uint32_t ShardCensus::check_block(BlockId id, const BlockRow& row) {
   }
   counts_.shards += sound.size();
   counts_.excused += excused;
-  check_code(id, shape, sound);
+  check_code(id, shape_of_block(state_, row), sound);
   return static_cast<uint32_t>(sound.size()) + excused;
 }
 

@@ -37,7 +37,15 @@ struct CensusCounts {
   uint64_t stripes = 0;  // whose sound cells were seen to be one code word
   uint64_t excused = 0;  // shards
   uint64_t orphans = 0;
-  uint64_t logs = 0;  // of append blocks, found sound
+  uint64_t logs = 0;                     // of append blocks, found sound
+  uint64_t verdicts = 0;                 // of loss, that were judged
+  uint64_t shards_with_split_cells = 0;  // sound ones, of which a cell has several checksum units
+};
+
+// A shard that the metadata call durable on this disk, of a block that is in use.
+struct HeldShard {
+  chunk::ShardName name;
+  const DurableDisk* disk = nullptr;
 };
 
 class ShardCensus {
@@ -59,9 +67,12 @@ class ShardCensus {
   // An append block, at the moment that its length is fixed: its holders have its bytes and the
   // epoch of its seal durably (kDurability, kPersistence) and alike (kInvariants).
   void check_sealed(BlockId id);
-  // Verdicts that were recorded. kDurability when a disk that has not suffered is said to have lost
-  // a shard: either that is sound, or it was deleted, or never stored.
+  // Verdicts that were recorded. kVerdict when a shard is said to be lost whose own file gave no
+  // trouble: either the file is sound, or it was deleted, or never stored.
   void check_verdicts(const metadata::JudgeShards& judge);
+  std::vector<HeldShard> held_shards() const;
+  // Whether a scrub has still to find it: its file is damaged, and it is still held there.
+  bool is_damaged(const HeldShard& shard) const;
   // kInvariants for a shard file that should not be. `commands` is the log that made the state.
   void check_files(const std::vector<CommittedCommand>& commands);
 
@@ -71,6 +82,8 @@ class ShardCensus {
     ByteView bytes;  // without table and footer
   };
 
+  std::vector<BlockId> blocks() const;
+  const DurableDisk* holder_of(const metadata::BlockRow& row, uint32_t shard) const;
   // Shards that are sound or excused.
   uint32_t check_block(BlockId id, const metadata::BlockRow& row);
   // Nothing when there is an excuse for whatever is there.

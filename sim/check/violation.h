@@ -3,13 +3,17 @@
 // one run, bounded: after the first few of one oracle the rest only count.
 
 #include <cstdint>
+#include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include <fmt/format.h>
+
+#include "core/base/time.h"
 
 namespace dogfs::sim {
 
@@ -18,12 +22,17 @@ enum class Oracle : uint8_t {
   kLogMatching,          // (index, term) names one entry and one history before it
   kLeaderCompleteness,   // a leader has every entry committed in earlier terms
   kCommittedLedger,      // what was committed at an index never changes
+  kVotes,                // a leader has the durable votes of a quorum, of its term
+  kMatchIndex,           // a follower holds durably what its leader believes it to
+  kLease,                // nobody is elected while a leader's lease runs
   kStateDigest,          // one digest per applied index, on every replica
   kLinearizability,      // results agree with one order that respects real time
   kLinearizationSearch,  // the same, found without the log
   kExactlyOnce,          // no request applied twice, no refused one applied
   kDurability,           // what was acknowledged is there
   kWrongBytes,           // a read returned what nobody wrote
+  kScrub,                // a pass of the scrub finds every spoiled shard
+  kVerdict,              // a shard counts as lost only if that very file is spoiled
   kInvariants,           // placement and references
   kPersistence,          // a member keeps what it promised, over restarts, too
   kQuorumIntersection,   // members change so that quorums meet
@@ -32,6 +41,7 @@ enum class Oracle : uint8_t {
   kIdentity,             // a server is replaced only when its disk is lost
   kRedundancy,           // a healed cluster has all shards of every block, where they should lie
   kLiveness,             // progress once the faults stop
+  kSituation,            // a scenario reaches the situation that it is about
   kDeterminism,          // the same capsule, the same trace hash
   kCrash,                // the product's own CHECK, or a signal
   kCanary,               // always fails when planted
@@ -41,18 +51,36 @@ std::string_view oracle_name(Oracle oracle);  // "election_safety", ...
 
 struct Violation {
   Oracle oracle;
-  std::string text;
+  std::string text = {};
+  // Virtual time: of the operation or event that broke the promise, or else when it was noticed.
+  std::optional<Instant> when = {};
+  std::string expectation = {};  // the member of a scenario's `expect` that was not met, if any
+  std::string limit = {};        // "8s", "300"; empty: the promise has none
   bool operator==(const Violation&) const = default;
 };
+
+// "expect.write_gap_max (liveness), limit 2s, at 12.500000 s: no change was done for ...".
+std::string describe(const Violation& violation);
+// As a scenario writes it: "8s", "1500ms".
+std::string limit_text(Duration limit);
 
 class Violations {
  public:
   static constexpr size_t kKeptPerOracle = 3;
 
+  Violations() = default;
+  // `now` dates the violations that name no time of their own.
+  explicit Violations(std::function<Instant()> now) : now_(std::move(now)) {}
+
+  template <class... Args>
+  void add(Violation violation, fmt::format_string<Args...> text, Args&&... args) {
+    if (counts_[violation.oracle]++ >= kKeptPerOracle) return;
+    violation.text = fmt::format(text, std::forward<Args>(args)...);
+    keep(std::move(violation));
+  }
   template <class... Args>
   void add(Oracle oracle, fmt::format_string<Args...> text, Args&&... args) {
-    if (counts_[oracle]++ < kKeptPerOracle)
-      kept_.push_back({oracle, fmt::format(text, std::forward<Args>(args)...)});
+    add(Violation{.oracle = oracle}, text, std::forward<Args>(args)...);
   }
   bool empty() const { return kept_.empty(); }
   const std::vector<Violation>& kept() const { return kept_; }
@@ -62,6 +90,9 @@ class Violations {
   }
 
  private:
+  void keep(Violation violation);
+
+  std::function<Instant()> now_;
   std::vector<Violation> kept_;
   std::map<Oracle, uint64_t> counts_;
 };

@@ -6,6 +6,7 @@
 #include "core/namespace/tables.h"
 #include "core/proto/namespace_codec.h"
 #include "sim/check/redundancy.h"
+#include "sim/check/shard_place.h"
 #include "sim/run/cluster.h"
 #include "sim/run/image_disk.h"
 #include "sim/run/raft_watch.h"
@@ -80,6 +81,16 @@ std::string CensusTaker::lack() {
   return find_lack(shadow_.state());
 }
 
+std::vector<HeldShard> CensusTaker::held_shards() {
+  follow();
+  return ShardCensus(shadow_.state(), disks_, counts_, violations_).held_shards();
+}
+
+bool CensusTaker::is_damaged(const HeldShard& shard) {
+  follow();
+  return ShardCensus(shadow_.state(), disks_, counts_, violations_).is_damaged(shard);
+}
+
 void CensusTaker::follow() {
   shadow_.follow();
   const auto& commands = shadow_.commands();
@@ -130,6 +141,7 @@ SpaceRecount CensusTaker::check_space() {
 }
 
 const ShadowReplica& CensusTaker::finish() {
+  follow();
   shadow_.finish();
   check_invariants();
   (void)check_space();
@@ -168,6 +180,10 @@ void CensusTaker::count(Tally& tally) const {
   tally["census_excused"] = counts_.excused + counts_puts_.excused;
   tally["census_orphans"] = counts_.orphans;
   tally["census_logs"] = counts_.logs + counts_seals_.logs;
+  tally["census_split_cells"] =
+      counts_.shards_with_split_cells + counts_puts_.shards_with_split_cells;
+  tally["servers_gone"] = nodes_given_up(shadow_.commands()).size();
+  tally["verdicts_judged"] = counts_seals_.verdicts;
   tally["logs_lost"] = logs_lost_;
   tally["servers_replaced"] = replacements_.replaced();
   uint64_t& lost = tally["shards_lost"];

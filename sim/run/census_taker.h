@@ -40,6 +40,9 @@ class CensusTaker {
   std::string lack();
   // No block of a pack is to be compacted, by that state.
   bool compacted();
+  // As ShardCensus, by that state.
+  std::vector<HeldShard> held_shards();
+  bool is_damaged(const HeldShard& shard);
   // At the end. The shadow then has applied the whole ledger, if that is in order.
   const ShadowReplica& finish();
   // Behind finish(): no block of a pack may have been sparse for so long.

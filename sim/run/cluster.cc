@@ -19,6 +19,9 @@ constexpr uint16_t kMetadataPort = 7001;
 constexpr uint16_t kChunkPort = 7002;
 constexpr Duration kSuperviseEvery = 250ms;
 constexpr Duration kRestartAfter = 1s;
+// A chunk server gives a disk up that has not answered for so long (core/chunk/disks.h).
+constexpr Duration kHungAfter = 25s;
+constexpr int64_t kPpmInOne = 1'000'000;
 constexpr uint64_t kUnevenDisksFrom = uint64_t{256} << 20;
 
 std::string metadata_name(uint32_t number) { return fmt::format("meta-{}", number); }
@@ -52,7 +55,7 @@ uint64_t disk_trouble(Host& host) {
        {DiskFault::kReadError, DiskFault::kWriteError, DiskFault::kSyncError,
         DiskFault::kMetadataError, DiskFault::kNoSpace, DiskFault::kDroppedPages,
         DiskFault::kLatentError, DiskFault::kBitRot, DiskFault::kMisdirectedWrite,
-        DiskFault::kDeadDisk, DiskFault::kStall})
+        DiskFault::kDeadDisk})
     sum += counts[fault].took_effect;
   return sum;
 }
@@ -65,11 +68,9 @@ Cluster::Cluster(World& world, const ClusterShape& shape, RaftWatch& watch)
   for (uint32_t i = 1; i <= shape.chunk; ++i) add_chunk(i);
 }
 
-Host& Cluster::add_host(const std::string& name, uint64_t disk_bytes) {
-  HostOptions options;
-  options.disk_bytes = disk_bytes;
+Host& Cluster::add_host(const std::string& name, HostOptions options) {
   options.buggify = shape_.buggify;
-  if (shape_.drift_ppm_max > 0) {
+  if (shape_.drift_ppm_max > 0 && options.drift_ppm == 0) {
     Random random = world_.random("drift", world_.hosts().size());
     const auto most = static_cast<uint64_t>(shape_.drift_ppm_max);
     options.drift_ppm = static_cast<int>(random.below(2 * most + 1)) - shape_.drift_ppm_max;
@@ -110,8 +111,12 @@ void Cluster::add_metadata(uint32_t number) {
   bootstrap.store = StoreId(100 + number);
   options.raft.bootstrap = std::move(bootstrap);
 
-  Host& host = add_host(metadata_name(number));
-  options.raft.observer = watch_.observer(host.name());
+  HostOptions machine;
+  const bool slow = number == world_.random("slow clock").between(1, shape_.metadata);
+  machine.drift_ppm = slow ? -shape_.metadata_drift_ppm : shape_.metadata_drift_ppm;
+  Host& host = add_host(metadata_name(number), machine);
+  const Duration true_tick = shape_.tick * kPpmInOne / (kPpmInOne + host.options().drift_ppm);
+  options.raft.observer = watch_.observer(host.name(), true_tick);
   host.set_main([options](Env& env) mutable {
     auto task = metadata_main(env, options);
     options.raft.bootstrap.reset();
@@ -130,16 +135,16 @@ void Cluster::add_chunk(uint32_t number) {
   options.metadata = metadata_addresses();
   options.scrub = {.bytes_per_second = shape_.scrub_bytes_per_second,
                    .delay = 3s,
-                   .every = 12s,
+                   .every = kScrubEvery,
                    .logs_every = 4s};
   options.append_idle = shape_.append_idle;
   options.compaction.bytes_per_second = shape_.compaction_bytes_per_second;
   options.directories.clear();
   for (const auto& directory : data_directories())
     options.directories.push_back({.path = directory});
-  const uint64_t disk_bytes =
-      shape_.uneven_disks ? kUnevenDisksFrom << number % 3 : HostOptions().disk_bytes;
-  Host& host = add_host(options.name, disk_bytes);
+  HostOptions machine;
+  if (shape_.uneven_disks) machine.disk_bytes = kUnevenDisksFrom << number % 3;
+  Host& host = add_host(options.name, machine);
   // An operator says so when a disk was lost, not when it is merely not there.
   host.set_main([options, &host](Env& env) mutable {
     const bool lost = host.disk_image().counts()[DiskFault::kLostDisk].took_effect > 0;
@@ -189,7 +194,17 @@ void Cluster::start() {
   supervise();
 }
 
+void Cluster::note_stall(Host& host) {
+  if (host.disk_model().stalled_until() <= world_.now()) {
+    stalled_since_.erase(host.name());
+    return;
+  }
+  const Instant since = stalled_since_.try_emplace(host.name(), world_.now()).first->second;
+  if (world_.now() - since + 2 * kSuperviseEvery >= kHungAfter) hung_.insert(host.name());
+}
+
 void Cluster::supervise() {
+  for (Host* host : chunk_) note_stall(*host);
   for (const auto* hosts : {&metadata_, &chunk_})
     for (Host* host : *hosts) restart_if_ended(*host);
   world_.after(kSuperviseEvery, [this] { supervise(); });
@@ -204,7 +219,9 @@ void Cluster::restart_if_ended(Host& host) {
   ++ends_;
   without_disk_ += host.mounted() ? 0 : 1;
   const uint64_t trouble = disk_trouble(host);
-  if (!blank_.contains(host.name()) && host.mounted() && trouble == trouble_seen_[host.name()])
+  const bool hung = hung_.erase(host.name()) > 0;
+  const bool troubled = hung || trouble != trouble_seen_[host.name()];
+  if (!blank_.contains(host.name()) && host.mounted() && !troubled)
     unexplained_ends_.push_back(host.name());
   trouble_seen_[host.name()] = trouble;
   changed_();
@@ -234,18 +251,6 @@ bool Cluster::is_given_up(const Host& host) const { return blank_.contains(host.
 bool Cluster::is_excused(const Host& host) const { return excused_.contains(host.name()); }
 
 void Cluster::give_up(const Host& host) { blank_.insert(host.name()); }
-
-void Cluster::bring_back_disks() {
-  const auto stays_away = [this](const Host* host) { return is_excused(*host); };
-  if (shape_.disks <= 1 || std::ranges::none_of(chunk_, stays_away)) return;
-  for (Host* host : chunk_) {
-    if (!host->up() || stays_away(host) || is_given_up(*host) || disk_trouble(*host) == 0) continue;
-    world_.trace().act(host->name(), "is restarted, to use all its disks again");
-    host->crash();
-    host->boot();
-    changed_();
-  }
-}
 
 bool Cluster::caught_up() const {
   for (const auto* hosts : {&metadata_, &chunk_})

@@ -31,6 +31,8 @@ class World;
 
 class Cluster {
  public:
+  static constexpr Duration kScrubEvery = 12s;  // from the beginning of one pass to the next
+
   Cluster(World& world, const ClusterShape& shape, RaftWatch& watch);
   Cluster(const Cluster&) = delete;
   Cluster& operator=(const Cluster&) = delete;
@@ -60,9 +62,6 @@ class Cluster {
   const std::vector<std::string>& unexplained_ends() const { return unexplained_ends_; }
   // Nothing is expected of this server any more: what it held is lost.
   void give_up(const Host& host);
-  // A server does without a disk that gave errors, until it starts again. Beside a chunk server
-  // that stays away, that can be more than a block survives: then such servers are restarted.
-  void bring_back_disks();
   // Called when a server ended by itself, and when it is started again.
   void on_change(std::function<void()> changed) { changed_ = std::move(changed); }
   // This server stays broken to the end: nobody waits for it.
@@ -73,10 +72,11 @@ class Cluster {
   bool caught_up() const;
 
  private:
-  Host& add_host(const std::string& name, uint64_t disk_bytes = HostOptions().disk_bytes);
+  Host& add_host(const std::string& name, HostOptions options = {});
   void add_metadata(uint32_t number);
   void add_chunk(uint32_t number);
   void supervise();
+  void note_stall(Host& host);
   void restart_if_ended(Host& host);
 
   World& world_;
@@ -90,6 +90,8 @@ class Cluster {
   uint64_t ends_ = 0;
   uint64_t without_disk_ = 0;
   std::map<std::string, uint64_t> trouble_seen_;  // by host, when it last ended
+  std::map<std::string, Instant> stalled_since_;  // of chunk servers whose disks hang now
+  std::set<std::string> hung_;  // for so long that they may end, since they last did
   std::vector<std::string> unexplained_ends_;
 };
 

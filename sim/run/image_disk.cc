@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "sim/check/shard_place.h"
 #include "sim/world/disk_model.h"
 
 namespace dogfs::sim {
@@ -26,14 +27,29 @@ bool ImageDisk::was_away() const {
       [&](DiskFault fault) { return counts[fault].took_effect > 0; });
 }
 
-bool ImageDisk::has_suffered() const {
-  const auto& counts = image_.counts();
-  return std::ranges::any_of(
-      std::array{DiskFault::kReadError, DiskFault::kWriteError, DiskFault::kSyncError,
-                 DiskFault::kMetadataError, DiskFault::kLatentError, DiskFault::kBitRot,
-                 DiskFault::kMisdirectedWrite, DiskFault::kStall, DiskFault::kLostDisk,
-                 DiskFault::kDeadDisk},
-      [&](DiskFault fault) { return counts[fault].injected + counts[fault].took_effect > 0; });
+bool ImageDisk::gave_trouble(const std::string& path) const {
+  return std::ranges::any_of(directories_, [&](const std::string& directory) {
+    const std::string whole = prefix(directory) + path;
+    return image_.troubled().contains(whole) ||
+           (image_.was_published(whole) && may_have_failed(directory));
+  });
+}
+
+// A server judges a directory by the directory's own files, not by shards and logs; one of the two
+// copies of its identity is enough. Without its only directory a server does not run.
+bool ImageDisk::may_have_failed(const std::string& directory) const {
+  if (directories_.size() < 2) return false;
+  const std::string begins = prefix(directory);
+  const auto& troubled = image_.troubled();
+  if (troubled.contains(directory)) return true;
+  if (troubled.contains(begins + "identity") && troubled.contains(begins + "identity.copy"))
+    return true;
+  return std::ranges::any_of(troubled, [&](std::string_view path) {
+    if (!path.starts_with(begins)) return false;
+    path.remove_prefix(begins.size());
+    return !path.starts_with(kShardsFolder) && !path.starts_with(kLogsFolder) &&
+           path != "identity" && path != "identity.copy";
+  });
 }
 
 // Of several, one that was not spoiled.
@@ -42,7 +58,8 @@ std::optional<DurableDisk::File> ImageDisk::find(const std::string& path) const 
   for (const auto& directory : directories_) {
     const DiskContent* content = image_.find_durable(prefix(directory) + path);
     if (content == nullptr) continue;
-    if (!found || found->spoiled) found = File{content->durable(), content->spoiled()};
+    if (!found || found->spoiled)
+      found = File{content->durable(), content->spoiled(), content->unreadable()};
   }
   return found;
 }

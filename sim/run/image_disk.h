@@ -29,7 +29,7 @@ class ImageDisk final : public DurableDisk {
   const std::string& name() const override { return name_; }
   bool was_lost() const override { return image_.counts()[DiskFault::kLostDisk].took_effect > 0; }
   bool was_away() const override;
-  bool has_suffered() const override;
+  bool gave_trouble(const std::string& path) const override;
   std::optional<File> find(const std::string& path) const override;
   std::vector<std::string> files() const override;
 
@@ -37,6 +37,7 @@ class ImageDisk final : public DurableDisk {
   static std::string prefix(const std::string& directory) {
     return directory.empty() ? "" : directory + "/";
   }
+  bool may_have_failed(const std::string& directory) const;
 
   const std::string name_;
   const DiskImage& image_;

@@ -37,6 +37,9 @@ constexpr Duration kSpaceIsNoticed = 5s;
 // How long a machine that is to go down at a disk operation is waited for.
 constexpr Duration kTrapPatience = 8s;
 
+constexpr std::string_view kDrainingServer = "chunk:draining";
+constexpr Duration kLookForDrain = 50ms;
+
 bool has(const std::vector<Host*>& hosts, const Host& host) {
   return std::ranges::count(hosts, &host) > 0;
 }
@@ -77,8 +80,27 @@ void Injector::start() {
 void Injector::arm_or_inject(const Fault& fault) {
   if (fault.after_election || fault.after_reconfiguration)
     armed_.push_back(&fault);
+  else if (fault.victim == kDrainingServer)
+    await_disk_drain(fault);
   else
     inject(fault);
+}
+
+void Injector::await_disk_drain(const Fault& fault) {
+  if (healed_) return;
+  if (role(fault.victim) != nullptr) return inject(fault);
+  world_.after(kLookForDrain, [this, &fault] { await_disk_drain(fault); });
+}
+
+// On those of its disks that are being emptied.
+uint64_t Injector::shards_to_move(Host& host) const {
+  uint64_t shards = 0;
+  for (const std::string& directory : cluster_.data_directories()) {
+    if (host.disk_image().find_durable(directory + "/draining") == nullptr) continue;
+    const auto files = host.disk_image().list(directory + "/shards");
+    shards += files ? files->size() : 0;
+  }
+  return shards;
 }
 
 // From inside the node that was elected or changes the group: what comes, comes as an event of the
@@ -120,7 +142,10 @@ void Injector::inject_into(const Fault& fault, Host& host) {
   if (!end) return;
   if (fault.amount == 0 || !goes_down(fault.kind)) add(injected_, name, 1);
   if (fault.direction != Direction::kBoth) add(injected_, name + "_one_way", 1);
-  active_.emplace(number, Active{&host, fault.kind, impairs(fault.kind), std::move(end)});
+  const bool small = fault.kind == FaultKind::kDiskFull && fault.amount > 0;
+  if (small) add(injected_, "small_disk", 1);
+  if (fault.victim == kDrainingServer) add(injected_, name + "_in_disk_drain", 1);
+  active_.emplace(number, Active{&host, fault.kind, impairs(fault.kind) && !small, std::move(end)});
   if (has(cluster_.metadata(), host)) note_disturbance();
   const bool trap = fault.amount > 0 && goes_down(fault.kind);
   const auto duration = trap ? std::optional(kTrapPatience) : fault.duration;
@@ -204,6 +229,11 @@ Host* Injector::role(const std::string& name) {
   if (name == "metadata:any") return any(cluster_.metadata());
   if (name == "chunk:any") return any(cluster_.chunk());
   if (name == "chunk:damaged") return damaged_;
+  if (name == kDrainingServer) {
+    std::vector<Host*> draining = cluster_.chunk();
+    std::erase_if(draining, [this](Host* host) { return shards_to_move(*host) == 0; });
+    return any(draining);
+  }
   if (name == "client:any") return any(cluster_.clients());
   if (name != "metadata:follower") return nullptr;
   std::vector<Host*> followers = cluster_.metadata();
@@ -263,7 +293,9 @@ Injector::End Injector::begin(const Fault& fault, Host& host, uint64_t number) {
     case FaultKind::kBitRot:
     case FaultKind::kSectorErrors: spoil(fault, host); return {};
     case FaultKind::kDeadDisk:
-      if (kill_disk(host)) add(injected_, std::string(fault_name(fault.kind)), 1);
+      if (!kill_disk(host)) return {};
+      if (fault.duration) return [&host] { host.disk_model().revive(); };
+      add(injected_, std::string(fault_name(fault.kind)), 1);
       return {};
     case FaultKind::kWallClock:
       host.set_wall_offset(host.wall_offset() +
@@ -398,21 +430,23 @@ Injector::End Injector::begin_clog(const Fault& fault, Host& host) {
   return [set] { set(Duration{}); };
 }
 
+Injector::End Injector::begin_disk_errors(const Fault& fault, Host& host) {
+  const auto rate = static_cast<uint32_t>(std::min<uint64_t>(fault.amount, 1'000'000));
+  const bool misdirects = scenario_.within_budget && &host == damaged_;
+  if (misdirects) cluster_.give_up(host);
+  host.disk_model().set_rates({.read_error = rate / 4,
+                               .write_error = rate,
+                               .sync_error = rate,
+                               .metadata_error = rate / 4,
+                               .misdirected_write = misdirects ? rate : 0});
+  return [&host] { host.disk_model().set_rates({}); };
+}
+
 Injector::End Injector::begin_disk(const Fault& fault, Host& host) {
   if (under_way(fault.kind, host)) return {};
   DiskModel& model = host.disk_model();
   world_.trace().act(host.name(), "has trouble with its disk: {}", fault_name(fault.kind));
-  if (fault.kind == FaultKind::kDiskErrors) {
-    const auto rate = static_cast<uint32_t>(std::min<uint64_t>(fault.amount, 1'000'000));
-    const bool misdirects = scenario_.within_budget && &host == damaged_;
-    if (misdirects) cluster_.give_up(host);
-    model.set_rates({.read_error = rate / 4,
-                     .write_error = rate,
-                     .sync_error = rate,
-                     .metadata_error = rate / 4,
-                     .misdirected_write = misdirects ? rate : 0});
-    return [&model] { model.set_rates({}); };
-  }
+  if (fault.kind == FaultKind::kDiskErrors) return begin_disk_errors(fault, host);
   if (fault.kind == FaultKind::kDiskSlow) {
     model.set_slow_factor(static_cast<uint32_t>(fault.amount));
     return [&model] { model.set_slow_factor(1); };
@@ -421,7 +455,7 @@ Injector::End Injector::begin_disk(const Fault& fault, Host& host) {
     DiskImage& image = host.disk_image();
     const uint64_t capacity = image.capacity();
     const Space space = image.space();
-    image.set_capacity(space.total_bytes - space.free_bytes);
+    image.set_capacity(space.total_bytes - space.free_bytes + fault.amount);
     if (!has(cluster_.metadata(), host))
       return [&image, capacity] { image.set_capacity(capacity); };
     full_.push_back({world_.now(), kNever});
@@ -434,7 +468,7 @@ Injector::End Injector::begin_disk(const Fault& fault, Host& host) {
   return [this, &model] { model.stall_until(world_.now()); };
 }
 
-// For good, and one of them at most: a server without any disk is one that lost all, and that is
+// One of them at most: a server without any disk is one that lost all, and that is
 // another fault. Nor one that nobody knows to be the server's yet.
 bool Injector::kill_disk(Host& host) {
   const auto directories = cluster_.data_directories();
@@ -445,7 +479,7 @@ bool Injector::kill_disk(Host& host) {
   const std::string& victim = directories[random_.below(directories.size())];
   host.disk_model().kill_below(victim);
   host.disk_image().counts().inject(DiskFault::kDeadDisk);
-  world_.trace().act(host.name(), "loses {} for good", victim);
+  world_.trace().act(host.name(), "loses {}", victim);
   return true;
 }
 

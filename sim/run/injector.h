@@ -37,6 +37,8 @@ class Injector {
   const std::vector<Disturbance>& disturbances() const { return disturbances_; }
   // Whether a metadata server's disk was full then, or had been a moment before.
   bool metadata_disk_was_full(Instant from, Instant until) const;
+  // The one chunk server whose durable bytes may suffer within the budget.
+  Host& damaged() const { return *damaged_; }
   // Adds how often each kind was injected, and how often it took effect.
   void count(Tally& tally) const;
 
@@ -54,6 +56,7 @@ class Injector {
   using Awaited = std::optional<Duration> Fault::*;
   void release(Awaited awaited);
   void reconfigured();
+  void await_disk_drain(const Fault& fault);
   void inject(const Fault& fault);
   void note_disturbance();
   bool is_well(Host& host) const;
@@ -72,6 +75,8 @@ class Injector {
   End begin_partition(const Fault& fault, Host& host);
   End begin_clog(const Fault& fault, Host& host);
   End begin_disk(const Fault& fault, Host& host);
+  End begin_disk_errors(const Fault& fault, Host& host);
+  uint64_t shards_to_move(Host& host) const;
   bool under_way(FaultKind kind, const Host& host) const;
   bool kill_disk(Host& host);
   void spoil(const Fault& fault, Host& host);

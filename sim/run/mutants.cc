@@ -171,8 +171,10 @@ std::vector<Mutant> corner_mutants() {
        "partition"},
       {"M118",
        "a sound shard that a report left out counts as lost",
-       {Oracle::kDurability},
+       {Oracle::kVerdict},
        "shards_lost"},
+      {"M150", "the scrub skips some shards", {Oracle::kScrub}, "disk.bit_rot"},
+      {"M151", "the scrub has a sound shard recorded as lost", {Oracle::kVerdict}, "shards_lost"},
       {"M119",
        "a deletion is confirmed, and the shard stays",
        {Oracle::kInvariants, Oracle::kSpace},
@@ -219,6 +221,25 @@ std::vector<Mutant> storage_mutants() {
   };
 }
 
+// Of what a leader believes.
+std::vector<Mutant> leadership_mutants() {
+  return {
+      {"M130",
+       "a lease makes no allowance for the drift of clocks",
+       {Oracle::kLease},
+       "leases_judged"},
+      {"M131",
+       "a follower acknowledges entries that its leader has not verified",
+       {Oracle::kMatchIndex},
+       "elections"},
+      {"M133",
+       "a lease outlasts the promise of the followers by a tick",
+       {Oracle::kLease},
+       "leases_judged"},
+      {"M132", "pre-votes are kept as votes of the next term", {Oracle::kVotes}, "elections"},
+  };
+}
+
 std::vector<Mutant> all_mutants() {
   std::vector<Mutant> all = first_mutants();
   for (const Mutant& mutant : later_mutants()) all.push_back(mutant);
@@ -226,6 +247,7 @@ std::vector<Mutant> all_mutants() {
   for (const Mutant& mutant : storage_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : gateway_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : corner_mutants()) all.push_back(mutant);
+  for (const Mutant& mutant : leadership_mutants()) all.push_back(mutant);
   return all;
 }
 

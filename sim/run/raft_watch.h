@@ -12,6 +12,7 @@
 
 #include "nodes/metadata/raft_observer.h"
 #include "sim/check/expiry.h"
+#include "sim/check/raft_leadership.h"
 #include "sim/check/raft_membership.h"
 #include "sim/check/raft_persistence.h"
 #include "sim/check/raft_safety.h"
@@ -24,12 +25,14 @@ class RaftWatch {
   RaftWatch(const Scheduler& world, Violations& violations);
   ~RaftWatch();
 
-  // The observer to give to the server on this host; it lives as long as this.
-  metadata::RaftObserver* observer(const std::string& host);
+  // The observer to give to the server on this host; it lives as long as this. `tick` is the true
+  // time between two ticks of that server, whose clock may drift.
+  metadata::RaftObserver* observer(const std::string& host, Duration tick);
 
   const RaftSafety& safety() const { return safety_; }
   const RaftPersistence& persistence() const { return persistence_; }
   const RaftMembership& membership() const { return membership_; }
+  const RaftLeadership& leadership() const { return leadership_; }
   ExpiryJudge& expiry() { return expiry_; }
   const ExpiryJudge& expiry() const { return expiry_; }
   // The host whose member leads the highest term anybody led; none before the first election.
@@ -61,6 +64,7 @@ class RaftWatch {
   RaftSafety safety_;
   RaftPersistence persistence_;
   RaftMembership membership_;
+  RaftLeadership leadership_;
   ExpiryJudge expiry_;
   std::map<std::string, Seen> hosts_;
   std::optional<std::string> leader_;

@@ -1,12 +1,15 @@
 #include "sim/run/run.h"
 
 #include <algorithm>
+#include <deque>
 #include <optional>
+#include <tuple>
 #include <utility>
 
 #include "core/base/mutation.h"
 #include "sim/check/appends.h"
 #include "sim/check/durability.h"
+#include "sim/check/expectations.h"
 #include "sim/check/final_tree.h"
 #include "sim/check/history_search.h"
 #include "sim/check/linearizability.h"
@@ -19,6 +22,7 @@
 #include "sim/run/load.h"
 #include "sim/run/object_load.h"
 #include "sim/run/raft_watch.h"
+#include "sim/run/scrub_trial.h"
 #include "sim/world/disk_image.h"
 #include "sim/world/fabric.h"
 #include "sim/world/host.h"
@@ -43,6 +47,7 @@ class Run {
   Run(const Scenario& scenario, uint64_t seed, const RunOptions& options)
       : scenario_(scenario),
         options_(options),
+        violations_([this] { return world_.now(); }),
         world_(seed),
         watch_(world_, violations_),
         cluster_(world_, scenario.cluster, watch_),
@@ -50,13 +55,14 @@ class Run {
         load_(world_, cluster_, scenario_),
         appends_(world_, cluster_, scenario_.appending),
         objects_(world_, cluster_, scenario_.objects),
-        injector_(world_, cluster_, watch_, scenario_) {
+        injector_(world_, cluster_, watch_, scenario_),
+        scrub_(world_, cluster_, census_, violations_) {
     load_.on_done([this](const Operation& operation) { census_.acknowledged(operation); });
     appends_.on_done([this] { census_.follow(); });
     load_.on_operator([this] { injector_.note_by_hand(); });
     load_.on_redundancy([this] { return census_.lack(); });
     if (compacts_soon()) load_.on_compaction([this] { return census_.compacted(); });
-    if (options.trace) world_.trace().set_sink(options.trace_level, options.trace);
+    if (options.trace) trace_with_marks();
     NetworkOptions network;
     network.latency_max = scenario.cluster.latency_max;
     network.timeout = scenario.cluster.connection_timeout;
@@ -72,8 +78,10 @@ class Run {
     result.events = world_.events();
     result.simulated = world_.now().time_since_epoch();
     result.operations = load_.record().done;
-    result.violations = violations_.kept();
     count(result.tally);
+    check_situation(scenario_.expect.situation, result.tally, violations_);
+    result.violations = violations_.kept();
+    mark_before(kNever);
     result.last_lines.assign(world_.trace().kept().begin(), world_.trace().kept().end());
     // Frames refer to the load and the cluster, which die before the world.
     for (const auto& host : world_.hosts()) host->destroy();
@@ -81,28 +89,38 @@ class Run {
   }
 
  private:
-  // True when it holds within the time; otherwise the run has hung.
+  void trace_with_marks() {
+    marks_.assign(options_.marks.begin(), options_.marks.end());
+    std::erase_if(marks_, [](const Violation& mark) { return !mark.when; });
+    std::ranges::sort(marks_, {}, [](const Violation& mark) {
+      return std::tie(mark.when, mark.oracle, mark.text);
+    });
+    world_.trace().set_sink(options_.trace_level, [this](std::string_view line) {
+      mark_before(world_.now());
+      options_.trace(line);
+    });
+  }
+  void mark_before(Instant now) {
+    for (; !marks_.empty() && marks_.front().when < now; marks_.pop_front())
+      options_.trace(">>>> FAILED HERE: " + describe(marks_.front()));
+  }
+
+  // True when it holds within the time; otherwise the run has hung. `expectation` names the member
+  // of the scenario's `expect` that gives the limit, if one does.
   template <class Condition>
-  bool await(Duration limit, std::string_view what, Condition condition) {
+  bool await(Duration limit, std::string_view what, Condition condition,
+             std::string_view expectation = {}) {
     const Instant deadline = world_.now() + limit;
     while (!condition()) {
       if (world_.now() >= deadline || !advance_to(world_.now() + kLook)) {
-        violations_.add(Oracle::kLiveness, "{} not within {} s", what, to_ms(limit) / 1000);
+        violations_.add({.oracle = Oracle::kLiveness,
+                         .expectation = std::string(expectation),
+                         .limit = limit_text(limit)},
+                        "waited in vain until {}", what);
         return false;
       }
     }
     return true;
-  }
-  // The same for a last check. If it takes half its time, an operator comes.
-  template <class Condition>
-  bool await_verified(std::string_view what, Condition condition) {
-    const Instant half = world_.now() + kVerifiedWithin / 2;
-    bool came = false;
-    return await(kVerifiedWithin, what, [&] {
-      if (condition()) return true;
-      if (world_.now() >= half && !std::exchange(came, true)) cluster_.bring_back_disks();
-      return false;
-    });
   }
   // False when the bound on events is reached: something spins.
   bool advance_to(Instant until) {
@@ -137,30 +155,58 @@ class Run {
     world_.after(kLookAtInvariants, [this] { look_at_invariants(); });
   }
 
+  bool await_operations(Duration limit) {
+    const Instant deadline = world_.now() + limit;
+    const uint64_t least = scenario_.expect.operations_min;
+    while (load_.record().done < least && world_.now() < deadline &&
+           advance_to(world_.now() + kLook)) {
+    }
+    if (load_.record().done >= least) return true;
+    violations_.add({.oracle = Oracle::kLiveness,
+                     .expectation = "operations_min",
+                     .limit = std::to_string(least)},
+                    "only {} operations were done", load_.record().done);
+    return false;
+  }
+
   void settle() {
-    const auto enough = [&] { return load_.record().done >= scenario_.expect.operations_min; };
     const Duration rest = scenario_.until - world_.now().time_since_epoch();
-    if (!advance_to(Instant(scenario_.until)) ||
-        !await(std::max(rest, 2 * scenario_.expect.heals_within), "enough operations were done",
-               enough))
+    if (!advance_to(Instant(scenario_.until))) {
+      violations_.add(Oracle::kLiveness, "{} events and no end", world_.events());
       return;
+    }
+    if (!await_operations(std::max(rest, 2 * scenario_.expect.heals_within))) return;
     load_.stop();
     appends_.stop();
     objects_.stop();
     if (!await(kLoadEndsWithin, "the last operations ended",
                [&] { return load_.clients_ended() && appends_.ended() && objects_.ended(); }))
       return;
-    if (!await(scenario_.expect.heals_within, "all servers are members, run and have caught up",
-               [&] { return load_.brought_back() && cluster_.caught_up(); }))
+    if (!await(
+            scenario_.expect.heals_within, "all servers are members, run and have caught up",
+            [&] { return load_.brought_back() && cluster_.caught_up(); }, "heals_within"))
       return;
     appends_.verify();
-    if (!await_verified("every file was appended to and read", [&] { return appends_.verified(); }))
+    if (!await(kVerifiedWithin, "every file was appended to and read",
+               [&] { return appends_.verified(); }))
       return;
     objects_.verify();
-    if (!await_verified("every object was read", [&] { return objects_.verified(); })) return;
+    if (!await(kVerifiedWithin, "every object was read", [&] { return objects_.verified(); }))
+      return;
+    try_scrub();
     load_.verify();
-    await_verified("every operation works, every file was read, no garbage is left",
-                   [&] { return load_.verified(); });
+    await(kVerifiedWithin, "every operation works, every file was read, no garbage is left",
+          [&] { return load_.verified(); });
+  }
+
+  // Before the checker reads everything and waits for repairs.
+  void try_scrub() {
+    if (scenario_.cluster.scrub_bytes_per_second == 0) return;
+    if (scenario_.within_budget && !cluster_.is_excused(injector_.damaged()))
+      scrub_.spoil(injector_.damaged());
+    scrub_.begin(scenario_.cluster.scrub_bytes_per_second);
+    while (!scrub_.over() && advance_to(world_.now() + 10 * kLook)) {
+    }
   }
 
   void judge() {
@@ -194,10 +240,7 @@ class Run {
     if (scenario_.expect.write_gap_max)
       check_write_gap(history, load_ends(), *scenario_.expect.write_gap_max, violations_);
     check_room(history);
-    if (const uint64_t won = watch_.safety().elections();
-        won > scenario_.expect.elections_max.value_or(UINT64_MAX))
-      violations_.add(Oracle::kLiveness, "{} elections were won, {} expected at most", won,
-                      *scenario_.expect.elections_max);
+    check_elections(watch_.safety().elections(), scenario_.expect.elections_max, violations_);
     for (const std::string& name : cluster_.unexplained_ends())
       violations_.add(Oracle::kCrash, "{} ended, and its disk gave it no reason", name);
     check_failed_syncs();
@@ -231,7 +274,8 @@ class Run {
     const ExpiryRules rules{
         .session_silence = scenario_.cluster.session_silence,
         .lease_silence = scenario_.cluster.lease_silence,
-        .drift_ppm_max = static_cast<uint32_t>(scenario_.cluster.drift_ppm_max)};
+        .drift_ppm_max = static_cast<uint32_t>(
+            std::max(scenario_.cluster.drift_ppm_max, scenario_.cluster.metadata_drift_ppm))};
     watch_.expiry().judge(watch_.safety().ledger(), shadow.commands(), rules, violations_);
     if (load_.verified())
       watch_.expiry().judge_overdue(shadow.state(), rules, world_.now(), violations_);
@@ -291,6 +335,7 @@ class Run {
     const Record& record = load_.record();
     injector_.count(tally);
     census_.count(tally);
+    scrub_.count(tally);
     count_rarer_acts(tally);
     tally["operations.done"] = record.done;
     tally["operations.refused"] = record.history.count(Outcome::kRefused);
@@ -310,6 +355,9 @@ class Run {
     tally["search_steps"] = searched_.steps;
     tally["search_undecided"] = searched_.undecided;
     tally["restarts_judged"] = watch_.persistence().restarts_judged();
+    tally["votes_judged"] = watch_.leadership().counts().elections;
+    tally["matches_judged"] = watch_.leadership().counts().matches;
+    tally["leases_judged"] = watch_.leadership().counts().leases;
     tally["transfers"] = load_.operator_counts().transfers;
     tally["members_added"] = load_.operator_counts().additions;
     tally["members_removed"] = load_.operator_counts().removals;
@@ -345,6 +393,8 @@ class Run {
   AppendLoad appends_;
   ObjectLoad objects_;
   Injector injector_;
+  ScrubTrial scrub_;
+  std::deque<Violation> marks_;  // still to come in the trace
   uint64_t final_files_checked_ = 0;
   uint64_t objects_undecided_ = 0;
   SearchCounts searched_;

@@ -21,6 +21,8 @@ namespace dogfs::sim {
 struct RunOptions {
   Trace::Sink trace;  // gets every line of the run, if given
   LogLevel trace_level = LogLevel::kInfo;
+  // Of an earlier run of the same scenario and seed: the trace marks the moment of each.
+  std::vector<Violation> marks = {};
   uint64_t events_max = 60'000'000;
 };
 

@@ -4,7 +4,8 @@
 // the two. Scenarios come from a file (scenario_json.h) or are drawn from the seed (swarm.h).
 //
 // A fault names its victim as a host ("chunk-2") or as a role that is looked up when the fault
-// comes: "metadata:leader", "metadata:follower", "chunk:any", or "all".
+// comes: "metadata:leader", "metadata:follower", "chunk:any", or "all". A fault of
+// "chunk:draining" waits until a chunk server empties one of its disks.
 
 #include <cstdint>
 #include <map>
@@ -44,6 +45,8 @@ struct ClusterShape {
   Duration latency_max = 500us;
   Duration connection_timeout = 20s;  // that a sender retransmits into silence
   int32_t drift_ppm_max = 0;
+  // Instead, for metadata servers: the clock of one is so much too slow, the others too fast.
+  int32_t metadata_drift_ppm = 0;
   std::optional<uint64_t> lease_drift_percent;  // absent: no leader lease
   bool pack = false;                            // clients put small files into packs
   bool known_content = false;                   // two directories share blocks, one has digests
@@ -121,8 +124,8 @@ enum class FaultKind : uint8_t {
   kBitRot,        // `amount` bits flip and stay so
   kSectorErrors,  // `amount` sectors cannot be read any more
   kLostDisk,      // with power: the next boot finds an empty one
-  kDeadDisk,      // one of several of a chunk server fails for good
-  kDiskFull,
+  kDeadDisk,      // one of several of a chunk server fails: for good, unless it has a duration
+  kDiskFull,      // or small: `amount` bytes are left
   kWallClock,     // jumps by `amount` milliseconds
   kMissingMount,  // a server starts without its disk, which is mounted later
 };
@@ -154,6 +157,8 @@ struct Expectation {
   std::optional<Duration> write_gap_max;  // between changes that are done, under load
   std::optional<uint64_t> elections_max;  // won, that of the new cluster included
   Duration heals_within = 60s;            // every kind of operation works again
+  // The least of figures of the run, which show that its faults took effect.
+  std::map<std::string, uint64_t, std::less<>> situation;
   bool operator==(const Expectation&) const = default;
 };
 

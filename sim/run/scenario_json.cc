@@ -73,6 +73,7 @@ ClusterShape read_cluster(const json& from) {
   read_duration(from, "operation_limit", shape.operation_limit);
   read_number(from, "removal_step", shape.removal_step);
   read_number(from, "drift_ppm", shape.drift_ppm_max);
+  read_number(from, "metadata_drift_ppm", shape.metadata_drift_ppm);
   if (from.contains("lease_drift_percent"))
     shape.lease_drift_percent = from.at("lease_drift_percent").get<uint64_t>();
   return shape;
@@ -167,6 +168,7 @@ void read_disk(const json& from, Fault& fault) {
     fault.kind = FaultKind::kMissingMount;
   } else {
     fault.kind = FaultKind::kDiskFull;
+    fault.amount = from.contains("room") ? size_of(from.at("room")) : 0;
   }
 }
 
@@ -216,12 +218,14 @@ Expectation read_expectation(const json& from) {
   if (from.contains("elections_max"))
     expect.elections_max = from.at("elections_max").get<uint64_t>();
   read_duration(from, "heals_within", expect.heals_within);
+  for (const json& least : from.value("situation", json::array()))
+    expect.situation[least.at("figure").get<std::string>()] = least.at("min").get<uint64_t>();
   return expect;
 }
 
-constexpr std::string_view kRoles[] = {"metadata:leader", "metadata:follower", "metadata:any",
-                                       "metadata:all",    "chunk:any",         "chunk:all",
-                                       "client:any",      "client:all",        "all"};
+constexpr std::string_view kRoles[] = {
+    "metadata:leader", "metadata:follower", "metadata:any", "metadata:all", "chunk:any",
+    "chunk:all",       "client:any",        "client:all",   "all",          "chunk:draining"};
 
 // What the schema cannot say. The mismatch that is found first.
 class Sense {

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "core/base/limits.h"
 #include "core/base/random.h"
 
 namespace dogfs::sim {
@@ -458,6 +459,73 @@ void draw_content(Random random, Scenario& scenario) {
   scenario.workload.front().contents = static_cast<uint32_t>(random.between(1, 6));
 }
 
+// In most runs with leases the clocks of the metadata servers are as far apart as the lease allows,
+// or nearly: (1 + drift) / (1 - drift) = 1 + percent / 100.
+void draw_lease_drift(Random random, ClusterShape& shape) {
+  if (!shape.lease_drift_percent || !random.chance(3, 4)) return;
+  if (random.chance(1, 2)) shape.lease_drift_percent = random.between(20, 50);
+  const uint64_t percent = *shape.lease_drift_percent;
+  const uint64_t most = 1'000'000 * percent / (200 + percent);
+  shape.metadata_drift_ppm =
+      static_cast<int32_t>(random.chance(2, 3) ? most : random.between(most / 2, most));
+}
+
+// Some runs have the product's cells, and a client whose files are long enough for a cell to have
+// several checksum units.
+void draw_default_cells(Random random, Scenario& scenario) {
+  if (!random.chance(1, 8)) return;
+  scenario.cluster.cell_bytes = limits::kCellBytesDefault;
+  Workload load = scenario.workload.front();
+  load.clients = load.at_once = 1;
+  load.mix = {.put = 1, .get = 2};
+  load.size_min = 256 << 10;
+  load.size_max = 5 << 18;
+  load.think = 500ms;
+  scenario.workload.push_back(load);
+}
+
+// In some runs the disks of all chunk servers, or of some, are so small that the load fills them;
+// they get room when the faults end. A chunk server that stays broken may stay full instead.
+void draw_small_disks(Random random, Scenario& scenario) {
+  if (!scenario.lasting.empty() && random.chance(1, 6)) {
+    scenario.lasting.front().kind = FaultKind::kDiskFull;
+    scenario.lasting.front().direction = Direction::kBoth;
+  }
+  if (!random.chance(1, 8)) return;
+  const bool all = random.chance(1, 2);
+  for (uint32_t i = 1; i <= scenario.cluster.chunk; ++i)
+    if (all || random.chance(1, 3))
+      scenario.faults.push_back({.at = kFaultsFrom,
+                                 .kind = FaultKind::kDiskFull,
+                                 .victim = fmt::format("chunk-{}", i),
+                                 .peer = {},
+                                 .amount = uint64_t{32} << random.between(10, 17),
+                                 .exempt = true});
+}
+
+// Half of the runs with drains have servers of two disks. While a disk is emptied, it gives errors
+// or its server goes down. The moves begin within a second.
+void draw_troubled_moves(Random random, Scenario& scenario) {
+  if (scenario.drain_every == 0s) return;
+  if (random.chance(1, 4)) scenario.cluster.disks = 2;
+  if (scenario.cluster.disks < 2) return;
+  // The operator empties a disk in one turn of eight.
+  if (random.chance(2, 3)) scenario.drain_every = draw_duration(random, 200ms, 600ms);
+  constexpr FaultKind kKinds[] = {FaultKind::kDiskErrors, FaultKind::kDiskErrors,
+                                  FaultKind::kPowerLoss, FaultKind::kKill};
+  for (uint64_t i = random.between(2, 4); i > 0; --i) {
+    const FaultKind kind = kKinds[random.below(std::size(kKinds))];
+    const bool errors = kind == FaultKind::kDiskErrors;
+    scenario.faults.push_back(
+        {.at = draw_duration(random, kFaultsFrom, kFaultsUntil / 2),
+         .kind = kind,
+         .victim = "chunk:draining",
+         .peer = {},
+         .amount = errors ? random.between(10'000, 200'000) : random.between(1, 300),
+         .duration = errors ? draw_duration(random, 1500ms, 3s) : draw_duration(random, 50ms, 1s)});
+  }
+}
+
 }  // namespace
 
 Scenario draw_scenario(uint64_t seed) {
@@ -487,6 +555,10 @@ Scenario draw_scenario(uint64_t seed) {
   draw_zone_outage(random.fork("zone outage"), scenario);
   draw_large_puts(random.fork("large puts"), scenario);
   draw_readers(random.fork("readers"), scenario);
+  draw_lease_drift(random.fork("lease drift"), scenario.cluster);
+  draw_default_cells(random.fork("default cells"), scenario);
+  draw_small_disks(random.fork("small disks"), scenario);
+  draw_troubled_moves(random.fork("troubled moves"), scenario);
   for (size_t i = 0; i < std::size(kTroubles); ++i)
     draw_trouble(kTroubles[i], random.fork("trouble", i), scenario.faults);
   std::ranges::sort(scenario.faults, {}, [](const Fault& fault) {

@@ -55,6 +55,7 @@ class DiskContent {
   // The offset must lie within the durable bytes.
   void rot(uint64_t offset, uint32_t bit);
   const std::string& durable() const { return durable_; }
+  bool unreadable() const { return !unreadable_.empty(); }  // some sector of it
   // Some of it is not what was synced, by a fault that nothing has mended.
   bool spoiled() const { return !unreadable_.empty() || !rotten_.empty() || !misdirected_.empty(); }
 

@@ -151,6 +151,7 @@ Result<void> DiskImage::rename(const std::string& from, const std::string& to) {
     old->second.file->set_linked(false);
     used_bytes_ -= old->second.file->size();
   }
+  published_.insert(to);
   change({.from = source.directory,
           .from_name = source.name,
           .to = target.directory,

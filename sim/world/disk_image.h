@@ -87,6 +87,12 @@ class DiskImage {
   // its files, and one of them (null when it has no such name).
   std::vector<std::string> durable_paths() const;
   const DiskContent* find_durable(std::string_view path) const;
+  // The paths on which an operation failed or was abandoned, or at which a spoiled file was read:
+  // a process has reason to distrust these and no others.
+  void note_trouble(const std::string& path) { troubled_.insert(path); }
+  const std::set<std::string>& troubled() const { return troubled_; }
+  // Whether a file was ever renamed to this path.
+  bool was_published(const std::string& path) const { return published_.contains(path); }
   DiskFaultCounts& counts() { return counts_; }
   const DiskFaultCounts& counts() const { return counts_; }
 
@@ -135,6 +141,8 @@ class DiskImage {
   uint64_t next_change_ = 0;
   DiskFaultCounts counts_;
   std::set<std::string> synced_after_failure_;
+  std::set<std::string> troubled_;
+  std::set<std::string> published_;
 };
 
 }  // namespace dogfs::sim

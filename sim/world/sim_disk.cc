@@ -146,11 +146,15 @@ void SimDisk::Queue::run_next() {
   under_way_.erase(under_way_.begin());
   if (model.hangs(request.path)) {
     image.counts().take_effect(DiskFault::kDeadDisk);
+    image.note_trouble(request.path);
     return hanging_.push_back(std::move(request));
   }
   // Cancelled, but perhaps it was too late for that.
   if (!operations_.pending(request.op) && model.random().chance(1, 2)) return;
-  request.act(draw_fate(request, !passed), request.mark);
+  const Fate fate = draw_fate(request, !passed);
+  const bool reads_spoiled = request.operation == DiskOperation::kRead && request.file->spoiled();
+  if (fate == Fate::kFails || reads_spoiled) image.note_trouble(request.path);
+  request.act(fate, request.mark);
   operations_.complete(request.op, {});
 }
 
@@ -174,6 +178,7 @@ Fate SimDisk::Queue::draw_fate(const Request& request, bool failed) {
 
 // Those who waited go on; what they asked for may happen in its turn.
 void SimDisk::Queue::abandon(std::string_view directory) {
+  if (model.stalled_until() > scheduler_.now()) image.note_trouble(std::string(directory));
   for (const auto& [turn, request] : under_way_)
     if (is_below(request.path, directory)) operations_.complete(request.op, {});
   for (const Request& request : hanging_)

@@ -22,6 +22,23 @@ uint64_t parse_hex(const std::string& text) {
   return value;
 }
 
+sim::Violation read_violation(const json& from) {
+  sim::Violation violation{.oracle = oracle_of(from.at("oracle").get<std::string>()),
+                           .text = from.at("text").get<std::string>(),
+                           .expectation = from.value("expectation", ""),
+                           .limit = from.value("limit", "")};
+  if (from.contains("at_ns")) violation.when = Instant(Duration(from.at("at_ns").get<int64_t>()));
+  return violation;
+}
+
+json violation_json(const sim::Violation& violation) {
+  json out = {{"oracle", sim::oracle_name(violation.oracle)}, {"text", violation.text}};
+  if (violation.when) out["at_ns"] = violation.when->time_since_epoch().count();
+  if (!violation.expectation.empty()) out["expectation"] = violation.expectation;
+  if (!violation.limit.empty()) out["limit"] = violation.limit;
+  return out;
+}
+
 RunLine read(const json& from) {
   RunLine line;
   sim::RunResult& result = line.result;
@@ -31,8 +48,7 @@ RunLine read(const json& from) {
   result.simulated = std::chrono::milliseconds(from.at("simulated_ms").get<int64_t>());
   result.operations = from.at("operations").get<uint64_t>();
   for (const json& violation : from.at("violations"))
-    result.violations.push_back({oracle_of(violation.at("oracle").get<std::string>()),
-                                 violation.at("text").get<std::string>()});
+    result.violations.push_back(read_violation(violation));
   for (const auto& [name, count] : from.at("figures").items())
     result.tally[name] = count.get<uint64_t>();
   line.mutant_visits = from.value("mutant_visits", uint64_t{0});
@@ -45,8 +61,7 @@ std::string format_run(const RunLine& line) {
   const sim::RunResult& result = line.result;
   json violations = json::array();
   for (const sim::Violation& violation : result.violations)
-    violations.push_back(
-        {{"oracle", sim::oracle_name(violation.oracle)}, {"text", violation.text}});
+    violations.push_back(violation_json(violation));
   json out = {{"type", "run"},
               {"seed", result.seed},
               {"ok", result.ok()},

@@ -12,15 +12,16 @@
 #include <nlohmann/json.hpp>
 #include <unistd.h>
 
+#include "core/base/words.h"
 #include "sim/run/mutants.h"
 #include "tools/dogfs/cli/output.h"
+#include "tools/dogfs/cli/table.h"
+#include "tools/sim/run_report.h"
 #include "tools/sim/seed_runs.h"
 #include "tools/staging/scenario_file.h"
 
 namespace dogfs::tool {
 namespace {
-
-using nlohmann::json;
 
 struct SimOptions {
   std::string scenario;  // a file; empty: drawn
@@ -28,6 +29,7 @@ struct SimOptions {
   uint64_t seed = 1;
   uint32_t jobs = 0;  // 0: one per processor
   std::string level = "info";
+  bool figures = false;
   std::string mutant;             // planted in a replay; empty: none
   std::vector<std::string> only;  // of the mutants; empty: all
 };
@@ -40,88 +42,6 @@ uint32_t workers_of(const SimOptions& options) {
 Result<std::optional<sim::Scenario>> load_scenario(const std::string& file) {
   if (file.empty()) return std::nullopt;
   return read_scenario(file);
-}
-
-std::string replay_command(const SimOptions& options, uint64_t seed) {
-  std::string command = "dogfs sim replay";
-  if (!options.scenario.empty()) command += " " + options.scenario;
-  command += fmt::format(" --seed {}", seed);
-  if (!options.mutant.empty()) command += " --mutant " + options.mutant;
-  return command;
-}
-
-double seconds(std::chrono::nanoseconds time) { return static_cast<double>(time.count()) / 1e9; }
-
-// What was injected, and what it did: one row of the report.
-struct FigureRow {
-  std::string name;
-  uint64_t count;
-};
-
-// Figures out of bounds.
-struct Bounds {
-  std::vector<sim::Shortfall> below, above;
-  bool kept() const { return below.empty() && above.empty(); }
-};
-
-json bounds_of(const std::vector<sim::Shortfall>& figures, const char* bound) {
-  json rows = json::array();
-  for (const auto& figure : figures)
-    rows.push_back(
-        {{"figure", figure.figure}, {"reached", figure.reached}, {bound, figure.demanded}});
-  return rows;
-}
-
-json summary_of(const Totals& totals, const Bounds& bounds) {
-  const double real = std::max(seconds(totals.real), 1e-9);
-  return {{"type", "summary"},
-          {"seeds", totals.seeds},
-          {"failed", totals.failed},
-          {"ok", totals.failed == 0 && bounds.kept()},
-          {"seconds", real},
-          {"seeds_per_second", static_cast<double>(totals.seeds) / real},
-          {"simulated_seconds_per_second", seconds(totals.simulated) / real},
-          {"events_per_second", static_cast<double>(totals.events) / real},
-          {"figures", totals.figures},
-          {"below_floor", bounds_of(bounds.below, "demanded")},
-          {"above_ceiling", bounds_of(bounds.above, "allowed")}};
-}
-
-void print_summary(Output& output, const Totals& totals, const Bounds& bounds) {
-  const double real = std::max(seconds(totals.real), 1e-9);
-  output.line("");
-  output.line("  figure                            over all seeds");
-  for (const auto& [name, count] : totals.figures)
-    output.line(fmt::format("  {:<32} {:>15}", name, count));
-  output.line("");
-  output.line(
-      fmt::format("{} seeds, {} failed, in {:.1f} s: {:.2f} seeds/s, {:.0f} simulated "
-                  "seconds per second, {:.0f} events/s",
-                  totals.seeds, totals.failed, real, static_cast<double>(totals.seeds) / real,
-                  seconds(totals.simulated) / real, static_cast<double>(totals.events) / real));
-  for (const auto& figure : bounds.below)
-    output.line(fmt::format("below its floor: {} is {}, {} demanded", figure.figure, figure.reached,
-                            figure.demanded));
-  for (const auto& figure : bounds.above)
-    output.line(fmt::format("above its ceiling: {} is {}, {} allowed", figure.figure,
-                            figure.reached, figure.demanded));
-}
-
-void report_failure(Output& output, const SimOptions& options, const sim::RunResult& result) {
-  output.line(fmt::format("seed {} FAILED", result.seed));
-  for (const sim::Violation& violation : result.violations)
-    output.line(fmt::format("  {}: {}", sim::oracle_name(violation.oracle), violation.text));
-  output.line("  replay it: " + replay_command(options, result.seed));
-}
-
-void report_run(Output& output, const SimOptions& options, const RunLine& line) {
-  if (output.json()) {
-    json object = json::parse(format_run(line));
-    if (!line.result.ok()) object["replay"] = replay_command(options, line.result.seed);
-    output.object(object);
-  } else if (!line.result.ok()) {
-    report_failure(output, options, line.result);
-  }
 }
 
 // A progress line on stderr, for people.
@@ -140,10 +60,11 @@ Result<void> run_command(Output& output, const SimOptions& options) {
   runs.scenario = std::move(scenario);
   runs.workers = workers_of(options);
   runs.mutant = options.mutant;
+  RunReport report(output, options.scenario, options.mutant);
   uint64_t done = 0, failed = 0;
   TRY(totals, run_seeds(runs, [&](const RunLine& line) {
         failed += line.result.ok() ? 0 : 1;
-        report_run(output, options, line);
+        report.add(line);
         show_progress(output, ++done, failed, range.size());
         return true;
       }));
@@ -153,8 +74,9 @@ Result<void> run_command(Output& output, const SimOptions& options) {
     bounds.below = sim::below_floors(totals.figures, totals.seeds);
     bounds.above = sim::above_ceilings(totals.figures, totals.seeds);
   }
-  output.object(summary_of(totals, bounds));
-  print_summary(output, totals, bounds);
+  if (options.figures) report.print_figures(totals.figures);
+  report.print_summary(totals, bounds);
+  report.print_failures();
   if (totals.failed > 0 || !bounds.kept()) output.set_exit_code(kFailed);
   return {};
 }
@@ -165,23 +87,43 @@ LogLevel level_of(const std::string& name) {
   return LogLevel::kInfo;
 }
 
+// Most oracles judge when a run is over, so a replay learns the moments to mark from a run before.
+// That one has a process of its own: if it crashes, the replay still shows the way there.
+Result<std::vector<sim::Violation>> violations_of(SeedRunsOptions runs, uint64_t seed) {
+  runs.seeds = {seed, seed};
+  std::vector<sim::Violation> violations;
+  TRY_VOID(run_seeds(runs, [&](const RunLine& line) {
+    violations = line.result.violations;
+    return true;
+  }));
+  return violations;
+}
+
 // In this process, so that a debugger and a crash show what happens.
 Result<void> replay_command_run(Output& output, const SimOptions& options) {
   SeedRunsOptions runs;
   TRY(scenario, load_scenario(options.scenario));
   runs.scenario = std::move(scenario);
+  runs.mutant = options.mutant;
+  sim::RunOptions run_options;
+  if (!output.json()) {
+    TRY(marks, violations_of(runs, options.seed));
+    run_options.marks = std::move(marks);
+  }
   plant(options.mutant);
   const sim::Scenario replayed = scenario_of(runs, options.seed);
   for (const sim::Fault& fault : replayed.faults) output.line("planned: " + describe(fault));
-  sim::RunOptions run_options;
   run_options.trace_level = level_of(options.level);
   if (!output.json()) run_options.trace = [&output](std::string_view line) { output.line(line); };
   const RunLine line{.result = sim::run_scenario(replayed, options.seed, run_options),
                      .mutant_visits = 0};
-  report_run(output, options, line);
+  RunReport report(output, options.scenario, options.mutant);
+  output.json() ? report.add(line) : report.note(line.result);
+  if (options.figures) report.print_figures(line.result.tally);
   output.line(fmt::format("seed {}: {}, trace hash {:016x}, {} events, {} operations done",
                           options.seed, line.result.ok() ? "passed" : "FAILED",
                           line.result.trace_hash, line.result.events, line.result.operations));
+  report.print_failures();
   if (!line.result.ok()) output.set_exit_code(kFailed);
   return {};
 }
@@ -226,7 +168,8 @@ Result<MutantOutcome> hunt(const SimOptions& options, const SeedRange& range,
   return outcome;
 }
 
-void report_mutant(Output& output, const sim::Mutant& mutant, const MutantOutcome& outcome) {
+void report_mutant(Output& output, Table& table, const sim::Mutant& mutant,
+                   const MutantOutcome& outcome) {
   output.object({{"type", "mutant"},
                  {"id", mutant.id},
                  {"what", mutant.what},
@@ -239,16 +182,18 @@ void report_mutant(Output& output, const sim::Mutant& mutant, const MutantOutcom
                  {"visits", outcome.visits},
                  {"needs", mutant.needs},
                  {"needs_count", outcome.fault}});
-  const std::string verdict =
-      outcome.killed_by_seed > 0
-          ? fmt::format("killed after {} seeds by {} (seed {})", outcome.seeds, outcome.oracle,
-                        outcome.killed_by_seed)
-          : fmt::format("LIVES after {} seeds", outcome.seeds);
-  std::string counts = fmt::format("visited {} times", outcome.visits);
-  if (!mutant.needs.empty()) counts += fmt::format(", {} x {}", mutant.needs, outcome.fault);
+  const bool killed = outcome.killed_by_seed > 0;
+  // A hunt takes long, so each tells its end at once.
+  output.line(killed
+                  ? fmt::format("{}: killed by seed {}", mutant.id, outcome.killed_by_seed)
+                  : fmt::format("{}: LIVES after {}", mutant.id, counted(outcome.seeds, "seed")));
+  std::string came =
+      mutant.needs.empty() ? "" : fmt::format("{} x {}", mutant.needs, outcome.fault);
   if (outcome.oracle == sim::oracle_name(sim::Oracle::kCrash))
-    counts += " (the run that crashed left no counts)";
-  output.line(fmt::format("{:<7} {:<58} {}; {}", mutant.id, mutant.what, verdict, counts));
+    came += " (the run that crashed left no counts)";
+  table.add({std::string(mutant.id), std::to_string(outcome.seeds),
+             killed ? outcome.oracle : "LIVES", std::to_string(outcome.visits), came,
+             std::string(mutant.what)});
 }
 
 // The unmutated build must pass the seeds that a mutant was killed with.
@@ -258,21 +203,23 @@ Result<bool> clean_passes(Output& output, const SimOptions& options, const SeedR
   runs.scenario = std::move(scenario);
   runs.seeds = range;
   runs.workers = workers_of(options);
+  RunReport report(output, options.scenario, "");
   TRY(totals, run_seeds(runs, [&](const RunLine& line) {
-        if (!line.result.ok()) report_failure(output, options, line.result);
+        report.note(line.result);
         return true;
       }));
   output.object({{"type", "unmutated"}, {"seeds", totals.seeds}, {"failed", totals.failed}});
-  output.line(
-      fmt::format("without a planted bug: {} seeds, {} failed", totals.seeds, totals.failed));
+  output.line(fmt::format("without a planted bug: {}, {} failed", counted(totals.seeds, "seed"),
+                          totals.failed));
+  report.print_failures();
   return totals.failed == 0;
 }
 
 Result<void> mutants_command(Output& output, const SimOptions& options) {
   if (!kBugsCanBePlanted)
     return fail(Code::kInvalid,
-                "no bugs can be planted in this build: cmake --preset mutants && ninja -C "
-                "build/mutants dogfs && build/mutants/dogfs sim mutants");
+                "no bugs can be planted in this build: tools/build mutants dogfs "
+                "dogfs-sim && build/mutants/dogfs sim mutants");
   TRY(range, SeedRange::parse(options.seeds));
   TRY(scenario, load_scenario(options.scenario));
   std::vector<std::string> only = options.only;
@@ -283,12 +230,20 @@ Result<void> mutants_command(Output& output, const SimOptions& options) {
   for (const sim::Mutant& mutant : sim::mutants())
     if ((only.empty() && !scenario && !mutant.staged) || std::ranges::count(only, mutant.id) > 0)
       planted.push_back(&mutant);
+  Table table({{"BUG"},
+               {"SEEDS", Table::Align::kRight},
+               {"KILLED BY"},
+               {"VISITS", Table::Align::kRight},
+               {"ITS FAULT CAME"},
+               {"WHAT"}});
   for (const sim::Mutant* mutant : planted) {
     TRY(outcome, hunt(options, range, *mutant));
-    report_mutant(output, *mutant, outcome);
+    report_mutant(output, table, *mutant, outcome);
     good &= outcome.killed_by_seed > 0;
     last_killer = std::max(last_killer, outcome.killed_by_seed);
   }
+  output.line("");
+  table.print(output);
   TRY(clean, clean_passes(output, options, {range.first, last_killer}));
   if (!good || !clean) output.set_exit_code(kFailed);
   return {};
@@ -324,6 +279,7 @@ void add_sim_commands(CLI::App& app, Output& output) {
   run->add_option("--seeds", options->seeds, "First and last seed, such as 1..1000")
       ->capture_default_str();
   run->add_option("--jobs", options->jobs, "Worker processes; 0: one per processor");
+  run->add_flag("--figures", options->figures, "Also print all counters, summed over the seeds");
 
   CLI::App* replay = add_command(app, output, options, "replay", "Run one seed and print its trace",
                                  replay_command_run);
@@ -332,6 +288,7 @@ void add_sim_commands(CLI::App& app, Output& output) {
   replay->add_option("--level", options->level, "Least level of the lines shown")
       ->check(CLI::IsMember({"debug", "info", "warning"}))
       ->capture_default_str();
+  replay->add_flag("--figures", options->figures, "Also print all counters of the run");
   replay->add_option("--mutant", options->mutant, "Plant this bug (mutation build)")
       ->check(CLI::IsMember(mutant_ids()));
 

@@ -16,6 +16,7 @@
 #include "sim/run/run.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/system_error.h"
+#include "tools/dogfs/cli/table.h"
 #include "tools/staging/scenario_file.h"
 #include "tools/staging/staged_faults.h"
 #include "tools/staging/staged_run.h"
@@ -69,7 +70,7 @@ void report(Output& output, const sim::Scenario& scenario, bool simulated,
   for (const auto& violation : result.violations) {
     violations.push_back(
         {{"oracle", sim::oracle_name(violation.oracle)}, {"text", violation.text}});
-    output.line(fmt::format("  {}: {}", sim::oracle_name(violation.oracle), violation.text));
+    output.line("  " + describe(violation));
   }
   output.object({{"type", "staged"},
                  {"name", scenario.name},
@@ -88,8 +89,7 @@ void report(Output& output, const sim::Scenario& scenario, bool simulated,
 bool simulate(Output& output, const sim::Scenario& scenario, uint64_t seed) {
   const sim::RunResult result = sim::run_scenario(scenario, seed, {});
   for (const auto& violation : result.violations)
-    output.line(fmt::format("  in the simulator: {}: {}", sim::oracle_name(violation.oracle),
-                            violation.text));
+    output.line("  in the simulator: " + describe(violation));
   return result.ok();
 }
 
@@ -122,11 +122,11 @@ Result<Verdicts> run_one(Output& output, const sim::Scenario& scenario, const st
 
 void compare(Output& output, const std::vector<Verdicts>& verdicts) {
   const auto word = [](bool passed) { return passed ? "passed" : "FAILED"; };
-  output.line(
-      fmt::format("\n{:<10} {:<10} {:>8}  {}", "SIMULATOR", "SERVERS", "LEFT OUT", "SCENARIO"));
+  Table table({{"SIMULATOR"}, {"SERVERS"}, {"LEFT OUT", Table::Align::kRight}, {"SCENARIO"}});
   for (const Verdicts& one : verdicts)
-    output.line(fmt::format("{:<10} {:<10} {:>8}  {}", word(one.simulated), word(one.staged),
-                            one.left_out, one.name));
+    table.add({word(one.simulated), word(one.staged), std::to_string(one.left_out), one.name});
+  output.line("");
+  table.print(output);
 }
 
 // An error ends it: what keeps one cluster from being judged would keep the next one, too.

@@ -34,6 +34,8 @@ const char* cannot_be_staged(const Fault& fault, const sim::Scenario& scenario) 
     return "the clients are one process";
   if (down && fault.amount > 0) return "a real disk does not count its operations";
   if (fault.after_reconfiguration) return "a change of the members is seen too late";
+  if (fault.victim == "chunk:draining") return "a move between disks is seen too late";
+  if (fault.kind == FaultKind::kDiskFull && fault.amount > 0) return "disks are filled wholly";
   switch (fault.kind) {
     case FaultKind::kKill:
     case FaultKind::kPowerLoss:

@@ -7,6 +7,7 @@
 #include "core/env/compute.h"
 #include "core/env/deadline.h"
 #include "sim/check/availability.h"
+#include "sim/check/expectations.h"
 #include "sim/check/history_search.h"
 #include "sim/check/linearizability.h"
 #include "sim/check/repair_order.h"
@@ -249,9 +250,7 @@ class Run {
       sim::check_durability(history, clients_.final_reads(), violations_);
     if (scenario_.expect.write_gap_max)
       sim::check_write_gap(history, load_ends(), *scenario_.expect.write_gap_max, violations_);
-    if (log && log->elections > scenario_.expect.elections_max.value_or(UINT64_MAX))
-      violations_.add(Oracle::kLiveness, "{} elections were won, {} expected at most",
-                      log->elections, *scenario_.expect.elections_max);
+    if (log) sim::check_elections(log->elections, scenario_.expect.elections_max, violations_);
     return {};
   }
 

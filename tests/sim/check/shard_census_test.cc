@@ -130,6 +130,22 @@ class Forgery {
     ShardCensus(machine_.state(), views_, counts_, violations).check_acknowledged(file_);
     return violations.count(Oracle::kDurability);
   }
+  // Violations of a verdict that this shard is lost.
+  uint64_t false_losses(uint32_t shard) {
+    Violations violations;
+    ShardCensus(machine_.state(), views_, counts_, violations).check_verdicts(loss_of(shard));
+    return violations.count(Oracle::kVerdict);
+  }
+  void record_loss(uint32_t shard) { REQUIRE(machine_.lead(loss_of(shard))); }
+  // The shards that a scrub has still to find.
+  std::vector<uint32_t> unfound() {
+    Violations violations;
+    const ShardCensus census(machine_.state(), views_, counts_, violations);
+    std::vector<uint32_t> shards;
+    for (const HeldShard& shard : census.held_shards())
+      if (census.is_damaged(shard)) shards.push_back(shard.name.shard);
+    return shards;
+  }
   uint64_t strays() {
     Violations violations;
     ShardCensus(machine_.state(), views_, counts_, violations).check_files(machine_.log());
@@ -173,6 +189,10 @@ class Forgery {
   }
 
  private:
+  metadata::JudgeShards loss_of(uint32_t shard) const {
+    return {.node = block_.shards[shard].node,
+            .shards = {{.block = block_.block, .index = shard, .generation = block_.generation}}};
+  }
   void encode_block() {
     const auto codec = ec::Codec::create(kShape.k, kShape.m).value();
     std::string content(kLength, '\0');
@@ -208,6 +228,47 @@ TEST_CASE("a block whose shards all lie where its row says has no violation") {
   CHECK_EQ(forgery.lies(), 0);
   CHECK_EQ(forgery.strays(), 0);
   CHECK_EQ(forgery.counts().excused, 0);
+}
+
+TEST_CASE("a shard counts as lost only if that very file gave trouble") {
+  Forgery forgery;
+  CHECK_EQ(forgery.false_losses(1), 1);
+  REQUIRE(forgery.image(1).rot("identity", 3, 0));
+  forgery.image(1).note_trouble("identity");
+  forgery.image(1).note_trouble(forgery.path(2));
+  CHECK_EQ(forgery.false_losses(1), 1);
+  forgery.image(1).note_trouble(forgery.path(1));
+  CHECK_EQ(forgery.false_losses(1), 0);
+  CHECK_EQ(forgery.false_losses(2), 1);
+}
+
+TEST_CASE("a data directory that fails excuses the files in it, and no others") {
+  DiskImage image(1 << 20);
+  for (const std::string directory : {"a", "b"}) {
+    REQUIRE(image.make_directory(directory));
+    REQUIRE(image.make_directory(directory + "/shards"));
+    Forgery::write(image, "new", "bytes");
+    REQUIRE(image.rename("new", directory + "/shards/" + directory));
+  }
+  const ImageDisk disk("chunk-1", image, {"a", "b"});
+  image.note_trouble("a/shards/other");
+  image.note_trouble("a/identity");
+  CHECK_FALSE(disk.gave_trouble("shards/a"));
+  image.note_trouble("a/probe");
+  CHECK(disk.gave_trouble("shards/a"));
+  CHECK_FALSE(disk.gave_trouble("shards/b"));
+}
+
+TEST_CASE("a spoiled shard is for the scrub to find until its loss is recorded") {
+  Forgery forgery;
+  CHECK(forgery.unfound().empty());
+  REQUIRE(forgery.image(3).rot(forgery.path(3), kCellBytes, 2));
+  REQUIRE(forgery.image(0).add_latent_error(forgery.path(0), 0));
+  CHECK((forgery.unfound() == std::vector<uint32_t>{0, 3}));
+  forgery.record_loss(0);
+  CHECK((forgery.unfound() == std::vector<uint32_t>{3}));
+  REQUIRE(forgery.image(3).rot(forgery.path(3), kCellBytes, 2));  // flipped back
+  CHECK(forgery.unfound().empty());
 }
 
 TEST_CASE("a shard that is missing is found, though the block is readable") {

@@ -29,7 +29,8 @@ constexpr std::string_view kWhole = R"({
               "newcomers": 1, "newcomers_at": "9s",
               "disks": 2, "inline": "8KiB", "scrub": "3MiB", "tick": "60ms", "cell": "64KiB",
               "snapshot_after": "32KiB", "lease_drift_percent": 3,
-              "log_tail": 7, "latency_max": "5ms", "drift_ppm": 100, "session_silence": "20s",
+              "log_tail": 7, "latency_max": "5ms", "drift_ppm": 100, "metadata_drift_ppm": 200,
+              "session_silence": "20s",
               "lease_silence": "10s", "operation_limit": "2s", "removal_step": 3},
   "workload": [{"from": "1s", "until": "30s", "clients": 8,
                 "mix": {"put": 3, "get": 5, "stat": 1, "list": 1, "mkdir": 1, "rename": 1,
@@ -60,7 +61,8 @@ constexpr std::string_view kWhole = R"({
     {"at": "19s", "pause": "meta-1", "for": "1s", "after_election": "7s",
      "after_reconfiguration": "8s"},
     {"at": "20s", "partition": {"isolate": "meta-1"}, "for": "1s", "after_election": "9s",
-     "after_reconfiguration": "10s"}],
+     "after_reconfiguration": "10s"},
+    {"at": "21s", "disk": {"node": "chunk:draining", "fault": "full", "room": "1MiB"}}],
   "operator_every": "2s", "drain_every": "4s",
   "lasting": [{"kill": "meta-4"},
               {"partition": {"isolate": "metadata:follower", "direction": "in"}},
@@ -68,7 +70,8 @@ constexpr std::string_view kWhole = R"({
               {"disk": {"node": "chunk-3", "fault": "stall"}}],
   "faults_until": "39s", "until": "70s",
   "expect": {"linearizable": false, "durable": false, "operations_min": 50, "write_gap_max": "3s",
-             "elections_max": 9, "riskiest_first": true, "heals_within": "20s"}})";
+             "elections_max": 9, "riskiest_first": true, "heals_within": "20s",
+             "situation": [{"figure": "kill", "min": 2}]}})";
 
 TEST_CASE("a scenario that says everything is read as it is meant") {
   const auto read = parse_scenario(kWhole, "whole");
@@ -88,7 +91,7 @@ TEST_CASE("a scenario that says everything is read as it is meant") {
   CHECK_EQ(read->workload[0].mix.concatenate, 4);
   CHECK_EQ(read->workload[0].size_max, 4 << 20);
   CHECK(read->workload[0].think == 50ms);
-  REQUIRE_EQ(read->faults.size(), 15);
+  REQUIRE_EQ(read->faults.size(), 16);
   CHECK(read->faults[0].kind == FaultKind::kPartition);
   CHECK(read->faults[0].direction == Direction::kOut);
   CHECK(read->faults[0].duration == 10s);
@@ -144,7 +147,8 @@ TEST_CASE("a mistake is refused with the place and what was expected") {
            "x.json: $: expected a member \"name\", found an object");
   CHECK_EQ(complaint(R"("zones")", R"("zone")"),
            "x.json: $.cluster.zone: expected one of block, cell, chunk, disks, drift_ppm, inline, "
-           "latency_max, lease_drift_percent, lease_silence, log_tail, metadata, newcomers, "
+           "latency_max, lease_drift_percent, lease_silence, log_tail, metadata, "
+           "metadata_drift_ppm, newcomers, "
            "newcomers_at, operation_limit, policy, removal_step, scrub, session_silence, "
            "snapshot_after, "
            "tick, zones, found \"zone\"");
@@ -165,7 +169,7 @@ TEST_CASE("a mistake is refused with the place and what was expected") {
            R"(x.json: $.faults[5]: expected a member "for", found {"at":"11s","pause":"meta-5"})");
   CHECK(complaint(R"("kill")", R"("murder")").find("$.faults[3]: expected at, and one of kill") !=
         std::string::npos);
-  CHECK(complaint(R"("workload": [)", R"("workload": [,)").find("x.json: line 10, column ") == 0);
+  CHECK(complaint(R"("workload": [)", R"("workload": [,)").find("x.json: line 11, column ") == 0);
 }
 
 using nlohmann::json;

@@ -47,7 +47,7 @@ TEST_CASE("every drawn scenario can be run, and over many all kinds of faults co
     for (const Fault& fault : scenario.lasting) lasting.insert(fault.kind);
   }
   CHECK(runs_with_lasting > 70);
-  CHECK_EQ(lasting.size(), 5);
+  CHECK_EQ(lasting.size(), 6);
   CHECK(kinds.size() >= 13);
   CHECK(counts.size() > 20);
 }
@@ -81,6 +81,20 @@ TEST_CASE("in a third of the drawn runs servers are emptied, of which there are 
   CHECK_GT(draining, 70);
   CHECK_GT(zones, 15);
   CHECK_GT(uneven, 15);
+}
+
+TEST_CASE("clocks are drawn as far apart as a lease allows, and no further") {
+  int at_the_limit = 0;
+  for (uint64_t seed = 1; seed <= 300; ++seed) {
+    const ClusterShape shape = draw_scenario(seed).cluster;
+    const auto apart = [&](int64_t ppm) {
+      const auto percent = static_cast<int64_t>(shape.lease_drift_percent.value_or(0));
+      return 100 * (1'000'000 + ppm) > (100 + percent) * (1'000'000 - ppm);
+    };
+    CHECK_FALSE(apart(shape.metadata_drift_ppm));
+    at_the_limit += shape.lease_drift_percent && apart(shape.metadata_drift_ppm + 1) ? 1 : 0;
+  }
+  CHECK_GT(at_the_limit, 30);
 }
 
 TEST_CASE("half of the drawn runs cut or join files, a quarter none, a quarter have quotas") {

@@ -1,0 +1,20 @@
+#pragma once
+// Expectations of a scenario that are judged by counts alone, when its run is over. Each violation
+// names the member of `expect` and its limit. Pure.
+
+#include <cstdint>
+#include <optional>
+
+#include "sim/check/floors.h"
+#include "sim/check/violation.h"
+
+namespace dogfs::sim {
+
+// kLiveness when more elections were won than `most`.
+void check_elections(uint64_t won, std::optional<uint64_t> most, Violations& violations);
+
+// kSituation for each figure that stayed below its minimum: the run did not reach the situation
+// that its scenario is about, so its passing says nothing.
+void check_situation(const Tally& least, const Tally& reached, Violations& violations);
+
+}  // namespace dogfs::sim

@@ -1,0 +1,94 @@
+#include "sim/run/scrub_trial.h"
+
+#include <algorithm>
+#include <string>
+
+#include "sim/check/shard_place.h"
+#include "sim/run/census_taker.h"
+#include "sim/run/cluster.h"
+#include "sim/world/disk_image.h"
+#include "sim/world/host.h"
+#include "sim/world/world.h"
+
+namespace dogfs::sim {
+namespace {
+
+constexpr uint64_t kShardsSpoiledMax = 12;
+// From a verdict to its log entry: a heartbeat or two, and the commit.
+constexpr Duration kRecordedWithin = 5s;
+// A file that gives errors is read several times before it is judged, one such file after another.
+// Each may come before the shard that is awaited, also if it is garbage or an append log.
+constexpr Duration kUnreadableJudgedWithin = 2s;
+// The scrub's pause behind each file, in bytes, and its time to open and read a small one.
+constexpr uint64_t kFileCostBytes = 4096;
+constexpr Duration kFileCost = 1ms;
+
+// Of the fullest disk at most. Passes over append logs may take half of the time.
+Duration pass_time(const DiskImage& image, uint64_t bytes_per_second) {
+  const Space space = image.space();
+  const uint64_t files = image.files().size();
+  const uint64_t bytes = space.total_bytes - space.free_bytes + files * kFileCostBytes;
+  return 2 * (std::chrono::milliseconds(1000 * bytes / bytes_per_second) +
+              static_cast<int64_t>(files) * kFileCost);
+}
+
+Duration judging_time(const DiskImage& image) {
+  const auto unreadable = [&](const std::string& path) {
+    return image.find_durable(path)->unreadable();
+  };
+  return std::ranges::count_if(image.durable_paths(), unreadable) * kUnreadableJudgedWithin;
+}
+
+}  // namespace
+
+void ScrubTrial::spoil(Host& host) {
+  Random random = world_.random("scrub trial");
+  std::vector<HeldShard> shards = census_.held_shards();
+  std::erase_if(shards, [&](const HeldShard& shard) { return shard.disk->name() != host.name(); });
+  for (uint64_t i = random.between(1, kShardsSpoiledMax); i > 0 && !shards.empty(); --i) {
+    std::swap(shards[random.below(shards.size())], shards.back());
+    const std::string file = std::string(kShardsFolder) + chunk::file_name(shards.back().name);
+    shards.pop_back();
+    for (const std::string& directory : cluster_.data_directories()) {
+      const std::string path = directory.empty() ? file : fmt::format("{}/{}", directory, file);
+      const std::string* bytes = host.disk_image().durable_bytes(path);
+      if (bytes == nullptr || bytes->empty()) continue;
+      const uint64_t offset = random.below(bytes->size());
+      host.disk_image().rot(path, offset, static_cast<uint32_t>(random.below(8)));
+      world_.trace().act(host.name(), "has a bit flipped at {} of {}, for the scrub", offset, path);
+    }
+  }
+}
+
+// A shard that the pass under way has just left behind waits for the end of the next.
+void ScrubTrial::begin(uint64_t scrub_bytes_per_second) {
+  began_ = world_.now();
+  Duration pass{};
+  Duration judging{};
+  for (const HeldShard& shard : census_.held_shards()) {
+    Host* host = cluster_.find(shard.disk->name());
+    if (cluster_.is_excused(*host) || !census_.is_damaged(shard)) continue;
+    unfound_.push_back(shard);
+    pass = std::max(pass, pass_time(host->disk_image(), scrub_bytes_per_second));
+    judging = std::max(judging, judging_time(host->disk_image()));
+  }
+  spoiled_ = unfound_.size();
+  limit_ = std::max(Cluster::kScrubEvery, pass) + pass + judging + kRecordedWithin;
+}
+
+bool ScrubTrial::over() {
+  std::erase_if(unfound_, [this](const HeldShard& shard) { return !census_.is_damaged(shard); });
+  if (unfound_.empty()) return true;
+  if (world_.now() - began_ < limit_) return false;
+  for (const HeldShard& shard : unfound_)
+    violations_.add({.oracle = Oracle::kScrub, .limit = limit_text(limit_)},
+                    "{} is spoiled on {}, and still counts as durable after a pass of the scrub",
+                    chunk::describe(shard.name), shard.disk->name());
+  return true;
+}
+
+void ScrubTrial::count(Tally& tally) const {
+  tally["scrub_shards_found"] = spoiled_ - unfound_.size();
+}
+
+}  // namespace dogfs::sim

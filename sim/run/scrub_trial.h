@@ -1,0 +1,47 @@
+#pragma once
+// ScrubTrial: judges the scrub, at a time when no client reads and so nothing else stumbles over
+// damage. Every shard whose file is spoiled must be recorded as lost within one pass. In a
+// randomised run the trial first flips bits in some shards of the one server whose bytes may
+// suffer. That no sound shard is lost meanwhile is the business of ShardCensus::check_verdicts.
+// Owned by the run.
+
+#include <cstdint>
+#include <vector>
+
+#include "core/base/time.h"
+#include "sim/check/floors.h"
+#include "sim/check/shard_census.h"
+
+namespace dogfs::sim {
+
+class CensusTaker;
+class Cluster;
+class Host;
+class World;
+
+class ScrubTrial {
+ public:
+  // All outlive it.
+  ScrubTrial(World& world, const Cluster& cluster, CensusTaker& census, Violations& violations)
+      : world_(world), cluster_(cluster), census_(census), violations_(violations) {}
+
+  // Flips a bit in each of a few shard files that the metadata call durable on this host.
+  void spoil(Host& host);
+  // Notes what is spoiled now on servers that run, and how long their scrub may take for it.
+  void begin(uint64_t scrub_bytes_per_second);
+  // True when all of that is found, or gone; or when its time is over, which is a violation.
+  bool over();
+  void count(Tally& tally) const;
+
+ private:
+  World& world_;
+  const Cluster& cluster_;
+  CensusTaker& census_;
+  Violations& violations_;
+  std::vector<HeldShard> unfound_;
+  Instant began_;
+  Duration limit_{};
+  uint64_t spoiled_ = 0;
+};
+
+}  // namespace dogfs::sim

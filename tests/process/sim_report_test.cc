@@ -1,0 +1,44 @@
+// What `dogfs sim` prints when a run fails.
+
+#include <string>
+
+#include <nlohmann/json.hpp>
+
+#include "tests/process/program.h"
+
+#include "tests/doctest.h"
+
+namespace dogfs::test {
+namespace {
+
+TEST_CASE("a failing simulation ends with what failed, and its replay marks the moment") {
+  const TemporaryDirectory scratch;
+  const std::string file = scratch / "no pause.json";
+  write_file(file, R"({"name": "no pause when the leader is killed",
+    "cluster": {"metadata": 3, "chunk": 3, "policy": "rs-2-1"},
+    "workload": [{"clients": 1, "until": "6s", "mix": {"put": 1}, "think": "20ms"}],
+    "faults": [{"at": "3s", "kill": "metadata:leader"}], "faults_until": "5s", "until": "6s",
+    "expect": {"write_gap_max": "300ms"}})");
+  const std::string failed = "expect.write_gap_max (liveness), limit 300ms, at 3.";
+  const std::string last = "  replay it: dogfs sim replay '" + file + "' --seed 1\n";
+
+  const Outcome ran = run(scratch, {"sim", "run", file, "--seeds", "1"});
+  CHECK_EQ(ran.exit_code, 1);
+  CHECK_MESSAGE((ran.out.contains(failed) && ran.out.ends_with(last)), ran.out);
+  CHECK_FALSE(ran.out.contains("operations.done"));
+  const Outcome counted = run(scratch, {"sim", "run", file, "--seeds", "1", "--figures"});
+  CHECK((counted.out.contains("operations.done") && counted.out.ends_with(last)));
+
+  const Outcome replayed = run(scratch, {"sim", "replay", file, "--seed", "1"});
+  CHECK(replayed.out.ends_with(last));
+  CHECK_LT(replayed.out.find(">>>> FAILED HERE: " + failed), replayed.out.find("all faults end"));
+
+  const Outcome told = run(scratch, {"sim", "run", file, "--seeds", "1", "--json"});
+  const auto line = nlohmann::json::parse(told.out.substr(0, told.out.find('\n')));
+  CHECK(line.at("figures").contains("operations.done"));
+  CHECK_EQ(line.at("violations").back().value("expectation", ""), "write_gap_max");
+  CHECK_EQ(line.at("violations").back().value("limit", ""), "300ms");
+}
+
+}  // namespace
+}  // namespace dogfs::test

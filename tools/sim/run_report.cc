@@ -1,0 +1,118 @@
+#include "tools/sim/run_report.h"
+
+#include <algorithm>
+#include <cctype>
+#include <chrono>
+#include <iterator>
+
+#include <nlohmann/json.hpp>
+
+#include "core/base/words.h"
+#include "tools/dogfs/cli/output.h"
+#include "tools/dogfs/cli/table.h"
+
+namespace dogfs::tool {
+namespace {
+
+constexpr size_t kFailuresShownMax = 5;
+
+double in_seconds(std::chrono::nanoseconds time) {
+  return std::chrono::duration<double>(time).count();
+}
+
+nlohmann::json bounds_of(const std::vector<sim::Shortfall>& figures, const char* bound) {
+  nlohmann::json rows = nlohmann::json::array();
+  for (const auto& figure : figures)
+    rows.push_back(
+        {{"figure", figure.figure}, {"reached", figure.reached}, {bound, figure.demanded}});
+  return rows;
+}
+
+// So that the command can be pasted into a shell.
+std::string as_shell_word(const std::string& text) {
+  const auto plain = [](unsigned char c) {
+    return std::isalnum(c) != 0 || std::string_view("/._-+").contains(static_cast<char>(c));
+  };
+  if (std::ranges::all_of(text, plain)) return text;
+  std::string word = "'";
+  for (const char c : text) word += c == '\'' ? std::string("'\\''") : std::string(1, c);
+  return word + "'";
+}
+
+}  // namespace
+
+std::string RunReport::replay_command(uint64_t seed) const {
+  std::string command = "dogfs sim replay";
+  if (!scenario_.empty()) command += " " + as_shell_word(scenario_);
+  command += fmt::format(" --seed {}", seed);
+  if (!mutant_.empty()) command += " --mutant " + mutant_;
+  return command;
+}
+
+void RunReport::note(const sim::RunResult& result) {
+  if (result.ok()) return;
+  ++failed_;
+  failures_[result.seed] = result.violations;
+  if (failures_.size() > kFailuresShownMax) failures_.erase(std::prev(failures_.end()));
+}
+
+void RunReport::add(const RunLine& line) {
+  const sim::RunResult& result = line.result;
+  note(result);
+  if (output_.json()) {
+    nlohmann::json object = nlohmann::json::parse(format_run(line));
+    if (!result.ok()) object["replay"] = replay_command(result.seed);
+    output_.object(object);
+  } else if (!result.ok()) {
+    output_.line(fmt::format("seed {} FAILED: {}", result.seed,
+                             sim::oracle_name(result.violations.front().oracle)));
+  }
+}
+
+void RunReport::print_figures(const sim::Tally& figures) const {
+  Table table({{"FIGURE"}, {"COUNT", Table::Align::kRight}});
+  for (const auto& [name, count] : figures) table.add({name, std::to_string(count)});
+  table.print(output_);
+  output_.line("");
+}
+
+void RunReport::print_summary(const Totals& totals, const Bounds& bounds) const {
+  const double real = std::max(in_seconds(totals.real), 1e-9);
+  const double seeds = static_cast<double>(totals.seeds) / real;
+  const double simulated = in_seconds(totals.simulated) / real;
+  const double events = static_cast<double>(totals.events) / real;
+  output_.object({{"type", "summary"},
+                  {"seeds", totals.seeds},
+                  {"failed", totals.failed},
+                  {"ok", totals.failed == 0 && bounds.kept()},
+                  {"seconds", real},
+                  {"seeds_per_second", seeds},
+                  {"simulated_seconds_per_second", simulated},
+                  {"events_per_second", events},
+                  {"figures", totals.figures},
+                  {"below_floor", bounds_of(bounds.below, "demanded")},
+                  {"above_ceiling", bounds_of(bounds.above, "allowed")}});
+  output_.line(
+      fmt::format("{}, {} failed, in {:.1f} s: {:.2f} seeds/s, {:.0f} simulated "
+                  "seconds per second, {:.0f} events/s",
+                  counted(totals.seeds, "seed"), totals.failed, real, seeds, simulated, events));
+  for (const auto& figure : bounds.below)
+    output_.line(fmt::format("below its floor: {} is {}, {} demanded", figure.figure,
+                             figure.reached, figure.demanded));
+  for (const auto& figure : bounds.above)
+    output_.line(fmt::format("above its ceiling: {} is {}, {} allowed", figure.figure,
+                             figure.reached, figure.demanded));
+}
+
+void RunReport::print_failures() const {
+  if (failed_ > failures_.size())
+    output_.line(fmt::format("The first {} failures follow; --json has all.", failures_.size()));
+  for (const auto& [seed, violations] : failures_) {
+    output_.line("");
+    output_.line(fmt::format("seed {} FAILED", seed));
+    for (const sim::Violation& violation : violations) output_.line("  " + describe(violation));
+    output_.line("  replay it: " + replay_command(seed));
+  }
+}
+
+}  // namespace dogfs::tool

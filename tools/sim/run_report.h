@@ -1,0 +1,48 @@
+#pragma once
+// What `dogfs sim run` and `replay` tell of runs, for people and as JSON. The text for people ends
+// with what failed: each broken promise by name, with its limit and its time, and the command that
+// replays the run.
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "tools/sim/seed_runs.h"
+
+namespace dogfs::tool {
+
+class Output;
+
+// Figures out of bounds.
+struct Bounds {
+  std::vector<sim::Shortfall> below, above;
+  bool kept() const { return below.empty() && above.empty(); }
+};
+
+class RunReport {
+ public:
+  // `scenario` is the file, `mutant` the planted bug; either may be empty.
+  RunReport(Output& output, std::string scenario, std::string mutant)
+      : output_(output), scenario_(std::move(scenario)), mutant_(std::move(mutant)) {}
+
+  // A run has ended: its JSON, or one line if it failed.
+  void add(const RunLine& line);
+  // Keeps a failure for print_failures(), and prints nothing.
+  void note(const sim::RunResult& result);
+  void print_figures(const sim::Tally& figures) const;
+  void print_summary(const Totals& totals, const Bounds& bounds) const;
+  // Of the lowest seeds that failed; nothing if none did.
+  void print_failures() const;
+
+ private:
+  std::string replay_command(uint64_t seed) const;
+
+  Output& output_;
+  const std::string scenario_;
+  const std::string mutant_;
+  std::map<uint64_t, std::vector<sim::Violation>> failures_;  // by seed, bounded
+  uint64_t failed_ = 0;
+};
+
+}  // namespace dogfs::tool
