@@ -5,6 +5,7 @@
 #include "core/env/nursery.h"
 #include "nodes/chunk/chunk_node.h"
 #include "nodes/client/client.h"
+#include "nodes/client/group_admin.h"
 #include "nodes/metadata/metadata_node.h"
 #include "sim/world/host.h"
 #include "sim/world/world.h"
@@ -18,7 +19,7 @@ namespace {
 
 constexpr ClusterId kCluster{9};
 constexpr uint32_t kMetadata = 3;
-constexpr int kChunk = 6;
+constexpr int kChunk = 7;
 
 std::string metadata_name(uint32_t number) { return fmt::format("meta-{}", number); }
 
@@ -38,7 +39,7 @@ class Bench {
  public:
   using Script = std::function<Task<>(Client&)>;
 
-  Bench() : world_(3), client_(world_.add_host("client", {})) {
+  explicit Bench(uint64_t seed = 3) : world_(seed), client_(world_.add_host("client", {})) {
     for (uint32_t i = 1; i <= kMetadata; ++i) {
       metadata_.push_back(&world_.add_host(metadata_name(i), {}));
       metadata_.back()->set_main([this, i](Env& env) { return metadata_main(env, i); });
@@ -72,6 +73,18 @@ class Bench {
   }
 
   void wait(Duration time) { world_.run_for(time); }
+  sim::Host& chunk(int number) { return *chunk_.at(static_cast<size_t>(number - 1)); }
+
+  // Does that to chunk-1; how many shards the metadata have there.
+  uint64_t change_first_server(GroupAdmin::ServersAction action) {
+    uint64_t shards = 0;
+    if (client_.up()) client_.crash();
+    client_.set_main([&](Env& env) { return admin_main(env, action, shards); });
+    client_.boot();
+    for (int i = 0; i < 60'000 && !client_.process()->ended(); ++i) world_.run_for(1ms);
+    REQUIRE(client_.process()->ended());
+    return shards;
+  }
 
  private:
   static Address address(uint32_t number) { return {metadata_name(number), 7000}; }
@@ -104,6 +117,22 @@ class Bench {
     ChunkNode node(env, options);
     auto ended = co_await node.run();
     FAIL_CHECK("a chunk server ended: " << ended.error().message);
+  }
+
+  static Task<> admin_main(Env& env, GroupAdmin::ServersAction action, uint64_t& shards) {
+    GroupAdmin admin(env, {address(1), address(2), address(3)}, kCluster);
+    co_await nursery(env, [&](Nursery& children) {
+      children.spawn(admin.run());
+      return change_server(admin, action, shards);
+    });
+  }
+
+  static Task<> change_server(GroupAdmin& admin, GroupAdmin::ServersAction action,
+                              uint64_t& shards) {
+    const std::vector<std::string> names{"chunk-1"};
+    const auto view = co_await admin.change_servers(names, action);
+    REQUIRE_MESSAGE(view.has_value(), view.error().message);
+    shards = view->shards();
   }
 
   static Task<> client_main(Env& env, Script script, bool& ended) {
@@ -181,6 +210,41 @@ TEST_CASE("files are read back after every metadata disk was destroyed and an ex
   bench.run([&](Client& client) { return put_all(client, later); });
   bench.run([&](Client& client) { return get_all(client, later); });
   bench.run([&](Client& client) { return get_all(client, files); });
+}
+
+// The export names shards on the drained server that were moved and deleted since, and knows
+// nothing of their new places.
+TEST_CASE("an export that was made during a drain is imported, and all redundancy comes back") {
+  using Action = GroupAdmin::ServersAction;
+  Files files;
+  for (uint64_t i = 0; i < 60; ++i) files[fmt::format("/d/{}", i)] = pattern(10'000 + i, i);
+  for (uint64_t seed = 1; seed <= 4; ++seed) {
+    CAPTURE(seed);
+    Bench bench(seed);
+    Collected collected;
+    bench.run([&](Client& client) { return put_all(client, files); });
+    // The shards that have to go to this server stay where they are.
+    bench.chunk(kChunk).disk_model().stall_until(kNever);
+    const uint64_t before = bench.change_first_server(Action::kEmpty);
+    for (int i = 0; i < 200 && bench.change_first_server(Action::kTell) >= before; ++i)
+      bench.wait(100ms);
+    bench.run([&](Client& client) { return export_all(client, collected); });
+    const uint64_t left = bench.change_first_server(Action::kTell);
+    REQUIRE_GT(left, 0);
+    REQUIRE_LT(left, before);
+    bench.chunk(kChunk).disk_model().stall_until(Instant());
+    if (seed % 2 == 0) bench.wait(30s);  // the drain ends before the metadata are lost
+
+    bench.found();
+    bench.run([&](Client& client) { return import_all(client, collected); });
+    bench.wait(10s);
+    bench.run([&](Client& client) { return get_all(client, files); });
+    bench.wait(120s);
+    bench.chunk(2).power_off();
+    bench.chunk(3).power_off();
+    bench.wait(5s);
+    bench.run([&](Client& client) { return get_all(client, files); });
+  }
 }
 
 }  // namespace
