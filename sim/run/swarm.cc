@@ -511,10 +511,9 @@ void draw_troubled_moves(Random random, Scenario& scenario) {
   if (scenario.cluster.disks < 2) return;
   // The operator empties a disk in one turn of eight.
   if (random.chance(2, 3)) scenario.drain_every = draw_duration(random, 200ms, 600ms);
-  constexpr FaultKind kKinds[] = {FaultKind::kDiskErrors, FaultKind::kDiskErrors,
-                                  FaultKind::kPowerLoss, FaultKind::kKill};
+  constexpr FaultKind kKinds[] = {FaultKind::kDiskErrors, FaultKind::kPowerLoss, FaultKind::kKill};
   for (uint64_t i = random.between(2, 4); i > 0; --i) {
-    const FaultKind kind = kKinds[random.below(std::size(kKinds))];
+    const FaultKind kind = kKinds[(i - 1) % std::size(kKinds)];
     const bool errors = kind == FaultKind::kDiskErrors;
     scenario.faults.push_back(
         {.at = draw_duration(random, kFaultsFrom, kFaultsUntil / 2),
