@@ -69,10 +69,12 @@ void ShardVerdicts::recorded(size_t count) {
   changed_.notify();
 }
 
+// In turn, so that files which are doubted again and again keep no other waiting.
 Task<> ShardVerdicts::run() {
-  for (;;) {
+  for (chunk::ShardName name;;) {
     while (doubted_.empty() || verdicts_.size() >= kVerdictsMax) co_await changed_.wait();
-    const chunk::ShardName name = *doubted_.begin();
+    const auto next = doubted_.upper_bound(name);
+    name = next == doubted_.end() ? *doubted_.begin() : *next;
     const uint64_t stamp = disks_.stamp(name);
     const auto verdict = co_await judge(name);
     doubted_.erase(name);
