@@ -55,7 +55,11 @@ void StopEffect::add(const BlockRow& row) {
   const Need now = need_of(row, now_, silence_);
   // Shards with damage at different places may be all that a block has.
   const bool hopeless = now.lost && now.salvage.empty();
-  const bool worse = after < before || !now.salvage.empty();
+  // A server that the leader does not hear may still serve clients, so its shard counts, too.
+  const bool worse =
+      !now.salvage.empty() || std::ranges::any_of(row.shards, [&](const metadata::ShardRow& shard) {
+        return use_.contains(shard.node) && (row.unsealed() ? !shard.lost : shard.durable);
+      });
   // Mutant M162: what a block lacks already is overlooked.
   const bool overlooked = now.lacks && MUTANT("M162");
   unreadable_ += after < 0 && worse && !hopeless && !overlooked;

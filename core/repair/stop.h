@@ -26,7 +26,7 @@ class StopEffect {
 
   // What each of them has.
   const std::map<NodeId, Use>& use() const { return use_; }
-  // Blocks of which too few shards would be left to read them, and fewer than now.
+  // Blocks of which too few shards would be left to read them, and some lie on these servers.
   uint64_t unreadable() const { return unreadable_; }
   // Blocks that the next loss would make unreadable, and now would not.
   uint64_t at_risk() const { return at_risk_; }

@@ -28,6 +28,9 @@ std::string_view oracle_name(Oracle oracle) {
     case Oracle::kExpiry: return "expiry";
     case Oracle::kIdentity: return "identity";
     case Oracle::kRedundancy: return "redundancy";
+    case Oracle::kStatus: return "status";
+    case Oracle::kRepairBound: return "repair_bound";
+    case Oracle::kRollback: return "rollback";
     case Oracle::kLiveness: return "liveness";
     case Oracle::kSituation: return "situation";
     case Oracle::kDeterminism: return "determinism";

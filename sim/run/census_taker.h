@@ -38,6 +38,11 @@ class CensusTaker {
   // The first block that lacks shards, or has them where they should not be, by that state; empty:
   // none.
   std::string lack();
+  // The metadata as far as any server has committed them.
+  const metadata::StateMachine& state() {
+    follow();
+    return shadow_.state();
+  }
   // No block of a pack is to be compacted, by that state.
   bool compacted();
   // As ShardCensus, by that state.

@@ -89,7 +89,7 @@ void Cluster::add_metadata(uint32_t number) {
   options.compaction = {.sparse_for = shape_.compact_after,
                         .again_after = 3 * shape_.compact_after,
                         .look_every = std::min<Duration>(5s, shape_.compact_after / 4)};
-  options.repair.rebuild_after = 3s;
+  options.repair.rebuild_after = shape_.rebuild_after;
   options.repair.survey_every = 5s;
   options.report_every = 20s;
   if (shape_.uneven_disks) options.repair.apart_percent = 1;

@@ -191,6 +191,10 @@ std::vector<Mutant> gateway_mutants() {
           {"M111",
            "a file in the way of a key is dropped, not moved into the directory",
            {Oracle::kLinearizationSearch, Oracle::kInvariants},
+           "objects"},
+          {"M120",
+           "a gateway ignores a query parameter that it does not know",
+           {Oracle::kWrongBytes, Oracle::kLinearizationSearch},
            "objects"}};
 }
 
@@ -221,6 +225,31 @@ std::vector<Mutant> storage_mutants() {
   };
 }
 
+// Of what an operator is told.
+std::vector<Mutant> operations_mutants() {
+  return {
+      {"M160", "shard reports leave append logs out", {Oracle::kStatus}, "drill_disks_replaced"},
+      {"M161",
+       "the status does not wait for the report of a restarted server",
+       {Oracle::kStatus},
+       "drill_disks_replaced"},
+      {"M162",
+       "ok-to-stop overlooks what a block lacks already",
+       {Oracle::kStatus},
+       "stops_allowed"},
+      {"M163", "a drain plan ignores how full its targets are", {Oracle::kStatus}, "status_whole"},
+      {"M164",
+       "a full server is chosen for new shards like any other",
+       {Oracle::kStatus},
+       "status_whole"},
+      {"M165",
+       "a block without a margin waits for its dead servers",
+       {Oracle::kRepairBound},
+       "drill_servers_stopped"},
+      {"M166", "metadata from old copies are believed", {Oracle::kRollback}, "drill_rollbacks"},
+  };
+}
+
 // Of what a leader believes.
 std::vector<Mutant> leadership_mutants() {
   return {
@@ -247,6 +276,7 @@ std::vector<Mutant> all_mutants() {
   for (const Mutant& mutant : storage_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : gateway_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : corner_mutants()) all.push_back(mutant);
+  for (const Mutant& mutant : operations_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : leadership_mutants()) all.push_back(mutant);
   return all;
 }

@@ -21,6 +21,8 @@
 #include "sim/run/injector.h"
 #include "sim/run/load.h"
 #include "sim/run/object_load.h"
+#include "sim/run/operations/drill.h"
+#include "sim/run/operations/status_watch.h"
 #include "sim/run/raft_watch.h"
 #include "sim/run/scrub_trial.h"
 #include "sim/world/disk_image.h"
@@ -56,7 +58,10 @@ class Run {
         appends_(world_, cluster_, scenario_.appending),
         objects_(world_, cluster_, scenario_.objects),
         injector_(world_, cluster_, watch_, scenario_),
-        scrub_(world_, cluster_, census_, violations_) {
+        scrub_(world_, cluster_, census_, violations_),
+        status_(
+            cluster_, [this]() -> const metadata::StateMachine& { return census_.state(); },
+            violations_) {
     load_.on_done([this](const Operation& operation) { census_.acknowledged(operation); });
     appends_.on_done([this] { census_.follow(); });
     load_.on_operator([this] { injector_.note_by_hand(); });
@@ -139,6 +144,7 @@ class Run {
     appends_.start();
     objects_.start();
     injector_.start();
+    watch_status();
     look_at_invariants();
     if (!advance_to(Instant(scenario_.faults_until))) {
       violations_.add(Oracle::kLiveness, "{} events and no end", world_.events());
@@ -147,6 +153,17 @@ class Run {
     injector_.heal();
     load_.bring_back();
     settle();
+  }
+
+  void watch_status() {
+    if (scenario_.status_every == 0s) return;
+    Host& inspector = world_.add_host("inspector", {});
+    inspector.set_main([this](Env& env) {
+      return work_at_desk(env, cluster_.client_options(), [this](Desk desk) {
+        return status_.keep_asking(desk, scenario_.status_every);
+      });
+    });
+    inspector.boot();
   }
 
   // As far as some replica has got, whatever goes on.
@@ -336,6 +353,7 @@ class Run {
     injector_.count(tally);
     census_.count(tally);
     scrub_.count(tally);
+    status_.count(tally);
     count_rarer_acts(tally);
     tally["operations.done"] = record.done;
     tally["operations.refused"] = record.history.count(Outcome::kRefused);
@@ -394,6 +412,7 @@ class Run {
   ObjectLoad objects_;
   Injector injector_;
   ScrubTrial scrub_;
+  StatusWatch status_;
   std::deque<Violation> marks_;  // still to come in the trace
   uint64_t final_files_checked_ = 0;
   uint64_t objects_undecided_ = 0;
@@ -406,7 +425,12 @@ class Run {
 }  // namespace
 
 RunResult run_scenario(const Scenario& scenario, uint64_t seed, const RunOptions& options) {
-  return Run(scenario, seed, options).run(seed);
+  RunResult result = Run(scenario, seed, options).run(seed);
+  if (result.ok() && scenario.drill == Drill::kMaintenance)
+    add_drill(result, run_maintenance_drill(seed, options));
+  if (result.ok() && scenario.drill == Drill::kRollback)
+    add_drill(result, run_rollback_drill(seed, options));
+  return result;
 }
 
 }  // namespace dogfs::sim

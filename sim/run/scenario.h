@@ -40,6 +40,7 @@ struct ClusterShape {
   Duration lease_silence = 60s;
   uint32_t removal_step = 512;  // entries of a removed tree that one log entry takes apart
   Duration deletion_grace = 600s;
+  Duration rebuild_after = 3s;     // that a dead chunk server is waited for
   Duration operation_limit = 10s;  // of clients
   Duration tick = 50ms;  // of Raft; elections take ten to twenty. Staged faults count on this one
   Duration latency_max = 500us;
@@ -162,6 +163,9 @@ struct Expectation {
   bool operator==(const Expectation&) const = default;
 };
 
+// What an operator does after the run, on a cluster of its own (operations/drill.h).
+enum class Drill : uint8_t { kNone, kMaintenance, kRollback };
+
 struct Scenario {
   std::string name;
   ClusterShape cluster;
@@ -172,7 +176,9 @@ struct Scenario {
   std::vector<Fault> lasting;  // come when the others end, and stay: the rest must do without
   // How often, about, an operator moves leadership or a member; 0: never.
   Duration operator_every{};
-  Duration drain_every{};            // likewise, has a chunk server emptied, or thinks better of it
+  Duration drain_every{};   // likewise, has a chunk server emptied, or thinks better of it
+  Duration status_every{};  // likewise, asks the status or ok-to-stop, and is judged
+  Drill drill = Drill::kNone;
   std::vector<std::string> catches;  // the planted bugs that it is meant to find
   Duration faults_until = 40s;       // then everything heals
   Duration until = 60s;              // at least

@@ -342,6 +342,9 @@ Result<Scenario> parse_scenario(std::string_view text, std::string_view name) {
     scenario.catches = parsed.at("catches").get<std::vector<std::string>>();
   read_duration(parsed, "operator_every", scenario.operator_every);
   read_duration(parsed, "drain_every", scenario.drain_every);
+  read_duration(parsed, "status_every", scenario.status_every);
+  if (parsed.contains("drill"))
+    scenario.drill = parsed.at("drill") == "rollback" ? Drill::kRollback : Drill::kMaintenance;
   read_duration(parsed, "faults_until", scenario.faults_until);
   read_duration(parsed, "until", scenario.until);
   if (parsed.contains("expect")) scenario.expect = read_expectation(parsed.at("expect"));

@@ -525,6 +525,13 @@ void draw_troubled_moves(Random random, Scenario& scenario) {
   }
 }
 
+// In half of the runs somebody asks for the status all the time. A drill follows a third of them.
+void draw_operations(Random random, Scenario& scenario) {
+  if (random.chance(1, 2)) scenario.status_every = draw_duration(random, 300ms, 2s);
+  const uint64_t drill = random.below(12);
+  if (drill < 4) scenario.drill = drill == 0 ? Drill::kRollback : Drill::kMaintenance;
+}
+
 }  // namespace
 
 Scenario draw_scenario(uint64_t seed) {
@@ -554,6 +561,7 @@ Scenario draw_scenario(uint64_t seed) {
   draw_zone_outage(random.fork("zone outage"), scenario);
   draw_large_puts(random.fork("large puts"), scenario);
   draw_readers(random.fork("readers"), scenario);
+  draw_operations(random.fork("operations"), scenario);
   draw_lease_drift(random.fork("lease drift"), scenario.cluster);
   draw_default_cells(random.fork("default cells"), scenario);
   draw_small_disks(random.fork("small disks"), scenario);

@@ -61,6 +61,8 @@ std::map<std::string, std::string> left_out(const sim::Scenario& scenario) {
     reasons["clients that append"] = "only the clients of `workload` are here";
   if (scenario.objects.clients > 0)
     reasons["clients of S3"] = "only the clients of `workload` are here";
+  if (scenario.status_every > 0s || scenario.drill != sim::Drill::kNone)
+    reasons["the status and drills"] = "they are compared with simulated disks";
   return reasons;
 }
 

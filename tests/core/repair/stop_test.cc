@@ -97,7 +97,7 @@ TEST_CASE("a block that waits for silent servers is lost with one of them") {
   StopEffect effect(map, {NodeId(3)}, {});
   effect.add(block_on({1, 2, 3, 4, 5, 6}));
   effect.add(block_on({2, 3, 4, 5, 6, 7}));
-  CHECK_EQ(effect.unreadable(), 0);
+  CHECK_EQ(effect.unreadable(), 1);
   CHECK_EQ(effect.lost(), 1);
 }
 

@@ -64,6 +64,7 @@ constexpr std::string_view kWhole = R"({
      "after_reconfiguration": "10s"},
     {"at": "21s", "disk": {"node": "chunk:draining", "fault": "full", "room": "1MiB"}}],
   "operator_every": "2s", "drain_every": "4s",
+  "status_every": "3s", "drill": "rollback",
   "lasting": [{"kill": "meta-4"},
               {"partition": {"isolate": "metadata:follower", "direction": "in"}},
               {"power_loss": "chunk-1"}, {"pause": "chunk-2"},
@@ -115,6 +116,8 @@ TEST_CASE("a scenario that says everything is read as it is meant") {
   CHECK_EQ(read->workload[0].names, 5);
   CHECK((read->catches == std::vector<std::string>{"M5", "M39"}));
   CHECK(read->operator_every == 2s);
+  CHECK(read->status_every == 3s);
+  CHECK(read->drill == Drill::kRollback);
   CHECK(read->drain_every == 4s);
   CHECK_EQ(read->cluster.newcomers, 1);
   CHECK(read->cluster.newcomers_at == 9s);

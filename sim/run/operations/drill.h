@@ -1,0 +1,20 @@
+#pragma once
+// Drills: an operator follows the manual on a small cluster of its own, and believes what the
+// cluster says. No other fault comes, so every answer can be held to its word. The shape of the
+// cluster and the steps are drawn from the seed. README.md says what each drill demands.
+
+#include <cstdint>
+
+#include "sim/run/run.h"
+
+namespace dogfs::sim {
+
+// Replaces disks behind a green status, stops what ok-to-stop allows, and drains by the plan.
+RunResult run_maintenance_drill(uint64_t seed, const RunOptions& options);
+// Restores all metadata servers from copies, and then takes one of the two ways out.
+RunResult run_rollback_drill(uint64_t seed, const RunOptions& options);
+
+// Adds a drill to the run before it: the run passes if both do.
+void add_drill(RunResult& run, RunResult drill);
+
+}  // namespace dogfs::sim
