@@ -55,6 +55,23 @@ class Selecting {
   }
 };
 
+TEST_CASE("a slip in a filter or a limit is refused before anything is removed") {
+  const Selecting s;
+  s.store({"/data/keep/a", "/data/p[1].jpg"});
+  s.make_local({"new"});
+  for (const char* pattern :
+       {"/data/keep", "dogfs:/data/keep", "keep\r", "[[:alpha:]]eep", "--dry-run"}) {
+    s.ends(2, {"rm", "-r", "/data", "--exclude", pattern});
+    s.ends(2, {"rm", "-r", "/data/*", "--exclude", pattern});
+    s.ends(2, {"sync", s.here, "dogfs:/data", "--delete", "--exclude", pattern});
+  }
+  s.ends(2, {"rm", "-r", "/data", "--exclude", "data/keep"});
+  s.ends(2, {"sync", s.here, "dogfs:/data", "--delete", "--max-delete", ""});
+  CHECK(s.has("/data/keep/a"));
+  s.ends(0, {"rm", "-r", "/data", "--exclude", "p[1].jpg"});
+  CHECK_EQ(s.files("/data"), "/data/p[1].jpg\n");
+}
+
 TEST_CASE("no walk and no pattern takes the cluster's bookkeeping for files") {
   const Selecting s;
   const std::string versions = "/box/" + std::string(s3::kVersions);

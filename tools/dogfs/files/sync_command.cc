@@ -449,7 +449,8 @@ class Sync {
 
 Task<Result<void>> sync(Context context, SyncRequest request) {
   CO_TRY(sides, sides_of(request));
-  CO_TRY(filter, PathFilter::parse(request.tree.rules));
+  const std::vector<std::string> typed{request.from, request.to};
+  CO_TRY(filter, parse_filter(request.tree, typed));
   CO_TRY(rate, parse_rate(request.tree.rate));
   const TransferOptions options{.verbose = request.tree.verbose, .bytes_per_second = rate};
   Sync job(context, std::move(request), std::move(sides), std::move(filter), options);
@@ -467,8 +468,9 @@ void add_sync_command(CLI::App& app, Output& output) {
   command.add_option("TO", request->to, "Gets the files whose size or time differs")->required();
   command.add_flag("--checksum", request->rules.compare_bytes, "Compare the bytes, not the times");
   command.add_flag("--delete", request->rules.remove, "Remove files that are only in TO");
-  command.add_option("--max-delete", request->removals_max,
-                     "Remove nothing if more files would go");
+  command
+      .add_option("--max-delete", request->removals_max, "Remove nothing if more files would go")
+      ->check([](const std::string& count) { return count.empty() ? "needs a number" : ""; });
   command.add_flag("-n,--dry-run", request->dry_run, "Only list the changes");
   add_tree_options(command, request->tree);
   add_bwlimit_option(command, request->tree);

@@ -10,6 +10,27 @@
 
 namespace dogfs::tool {
 
+namespace {
+
+// `rm -r /data --exclude data/keep` would keep nothing.
+Result<void> check_name_not_repeated(const TreeOptions& options,
+                                     const std::vector<std::string>& typed) {
+  for (const std::string& top : typed) {
+    const std::string name = last_name(top) + '/';
+    if (name == "./" || name == "/") continue;
+    for (const FilterRule& rule : options.rules)
+      if (rule.pattern.starts_with(name) && rule.pattern != name)
+        return fail(Code::kInvalid,
+                    "--{0} '{1}': patterns are relative to {2}; write '/{3}', or '**/{1}' if {2} "
+                    "has such a path below it",
+                    rule.include ? "include" : "exclude", rule.pattern, top,
+                    rule.pattern.substr(name.size()));
+  }
+  return {};
+}
+
+}  // namespace
+
 void add_tree_options(CLI::App& command, TreeOptions& options) {
   // Each rule is taken when it is read, since the order across both options counts.
   const auto add_rule = [&](const char* name, bool include, const char* help) {
@@ -30,12 +51,30 @@ void add_bwlimit_option(CLI::App& command, TreeOptions& options) {
       ->type_name("RATE");
 }
 
+Result<PathFilter> parse_filter(const TreeOptions& options, const std::vector<std::string>& typed) {
+  for (std::string top : typed) {
+    if (top.starts_with("dogfs:")) top.erase(0, top.find(':') + 1);
+    if (is_pattern(top)) top.erase(top.rfind('/', top.find_first_of("*?[")) + 1);
+    if (!top.ends_with('/')) top += '/';
+    if (top == "/" || !top.starts_with('/')) continue;
+    for (const FilterRule& rule : options.rules)
+      if (rule.pattern.starts_with(top))
+        return fail(Code::kInvalid,
+                    "--{0} '{1}': patterns are relative to {2}; write '/{3}', or '.{1}' if {2} has "
+                    "such a path below it",
+                    rule.include ? "include" : "exclude", rule.pattern, top,
+                    rule.pattern.substr(top.size()));
+  }
+  return PathFilter::parse(options.rules);
+}
+
 Result<SourceFilter> SourceFilter::parse(const TreeOptions& options,
                                          const std::vector<std::string>& typed) {
-  TRY(rules, PathFilter::parse(options.rules));
+  TRY(rules, parse_filter(options, typed));
   SourceFilter filter;
   filter.filter_ = std::move(rules);
   filter.judges_names_ = typed.size() > 1 || std::ranges::any_of(typed, is_pattern);
+  if (!filter.judges_names_) TRY_VOID(check_name_not_repeated(options, typed));
   return filter;
 }
 

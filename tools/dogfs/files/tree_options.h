@@ -26,6 +26,10 @@ struct TreeOptions {
 void add_tree_options(CLI::App& command, TreeOptions& options);
 void add_bwlimit_option(CLI::App& command, TreeOptions& options);
 
+// kInvalid also for a pattern that begins with one of the `typed` paths: its author means a whole
+// path, and it would match nothing.
+Result<PathFilter> parse_filter(const TreeOptions& options, const std::vector<std::string>& typed);
+
 // The filter of a command, for each of its sources.
 class SourceFilter {
  public:

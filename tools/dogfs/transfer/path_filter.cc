@@ -65,17 +65,34 @@ void pass_any_names(const std::vector<std::string>& pattern, std::vector<bool>& 
 }
 
 std::vector<bool> reached_after(const std::vector<std::string>& pattern,
-                                const std::vector<bool>& reached, std::string_view name) {
+                                const std::vector<bool>& reached, std::string_view name,
+                                bool also_literal) {
   std::vector<bool> next(reached.size());
   for (size_t i = 0; i < pattern.size(); ++i) {
     if (!reached[i]) continue;
     if (pattern[i] == kAnyNames)
       next[i] = true;
-    else if (matches_pattern(pattern[i], name))
+    else if ((also_literal && pattern[i] == name) || matches_pattern(pattern[i], name))
       next[i + 1] = true;
   }
   pass_any_names(pattern, next);
   return next;
+}
+
+// Slips after which an --exclude would protect nothing.
+Result<void> check_meant(std::string_view pattern) {
+  if (pattern.starts_with("--"))
+    return fail(Code::kInvalid,
+                "an option stands where the pattern is missing; for such a name write '\\--...'");
+  if (pattern.starts_with("dogfs:"))
+    return fail(Code::kInvalid,
+                "a pattern is relative to the directory that the command names; leave dogfs: and "
+                "that directory out");
+  if (pattern.ends_with('\r') || pattern.ends_with('\n'))
+    return fail(Code::kInvalid, "the pattern ends with a line break; remove it, or write ? for it");
+  if (pattern.contains("[[:") || pattern.contains(":]]"))
+    return fail(Code::kInvalid, "classes such as [[:digit:]] are not supported; write [0-9]");
+  return {};
 }
 
 }  // namespace
@@ -101,6 +118,8 @@ Result<PathFilter> PathFilter::parse(std::span<const FilterRule> rules) {
   for (const FilterRule& given : rules) {
     const std::string option =
         fmt::format("--{} '{}'", given.include ? "include" : "exclude", given.pattern);
+    if (const auto meant = check_meant(given.pattern); !meant)
+      return fail(meant.error().in(option));
     const auto patterns = expand_braces(given.pattern);
     if (!patterns) return fail(patterns.error().in(option));
     for (const std::string& pattern : *patterns) {
@@ -138,7 +157,7 @@ bool PathFilter::matches(const Rule& rule, std::string_view path, bool directory
   reached[0] = true;
   pass_any_names(rule.names, reached);
   for (size_t depth = 1; depth <= names.size(); ++depth) {
-    reached = reached_after(rule.names, reached, names[depth - 1]);
+    reached = reached_after(rule.names, reached, names[depth - 1], !rule.include);
     if (!reached.back() || depth < depth_min) continue;
     if (depth < names.size() ? covers_contents : directory || !rule.directories_only) return true;
   }
