@@ -20,6 +20,11 @@ FailureDomains::FailureDomains(const ClusterMap& map) {
       machines.insert(machine_of(node.address));
   one_machine_ = machines.size() < 2;
 
+  std::map<std::string, std::string> zone_of_machine;
+  for (const auto& [id, node] : map.nodes())
+    if (node.kind == NodeKind::kChunk && node.state != NodeState::kGone && !node.zone.empty())
+      zone_of_machine.try_emplace(machine_of(node.address), node.zone);
+
   std::map<std::string, size_t> numbers;
   for (const auto& [id, node] : map.nodes()) {
     if (node.zone.empty() && one_machine_) {
@@ -27,8 +32,11 @@ FailureDomains::FailureDomains(const ClusterMap& map) {
       names_.push_back(node.name);
       continue;
     }
-    std::string name =
-        node.zone.empty() ? "machine " + machine_of(node.address) : "zone " + node.zone;
+    const std::string machine = machine_of(node.address);
+    const auto shared = zone_of_machine.find(machine);
+    const bool inherits = node.zone.empty() && shared != zone_of_machine.end();
+    const std::string& zone = inherits ? shared->second : node.zone;
+    std::string name = zone.empty() ? "machine " + machine : "zone " + zone;
     const auto [known, added] = numbers.try_emplace(name, names_.size());
     if (added) names_.push_back(std::move(name));
     domains_[id] = known->second;

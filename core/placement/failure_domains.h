@@ -1,8 +1,9 @@
 #pragma once
 // FailureDomains: which chunk servers may fail together. A server is in the zone that it names.
-// Servers without a zone are grouped by machine, which is the host in their address. If all chunk
-// servers share one machine, grouping would say nothing, and each is a domain of its own. A value,
-// made from one state of the cluster map. Pure.
+// A server without a zone shares that of another server on its machine, which is the host in its
+// address; else the machine is the domain. If all chunk servers share one machine, grouping would
+// say nothing, and each is a domain of its own. A value, made from one state of the cluster map.
+// Pure.
 
 #include <cstddef>
 #include <map>

@@ -5,7 +5,7 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <utility>
+#include <tuple>
 
 #include "core/base/limits.h"
 #include "core/base/mutation.h"
@@ -22,6 +22,7 @@ struct Candidate {
   uint64_t weight = 1;
   size_t zone = 0;  // index into a table of shards per zone
   Room room = Room::kAmple;
+  size_t machine = 0;  // index into a table of shards per machine
 };
 
 Room room_of(const Node& node, const Choice& choice, Rules rules) {
@@ -46,7 +47,7 @@ class ZoneLoad {
   ZoneLoad(const ClusterMap& map, const Choice& choice, Rules rules) {
     if (rules == Rules::kMachinesAndRoom) shards_.resize(domains_.emplace(map).count());
     for (const NodeId id : choice.exclude) {
-      if (const Node* node = map.find(id)) add(zone_index(*node));
+      if (const Node* node = map.find(id)) add(zone_index(*node), machine_index(*node));
     }
   }
   size_t zone_index(const Node& node) {
@@ -56,18 +57,33 @@ class ZoneLoad {
     return it->second;
   }
   uint32_t shards(size_t zone) const { return shards_[zone]; }
-  void add(size_t zone) { ++shards_[zone]; }
+  // By the older rules all servers have one index, so machines decide nothing.
+  size_t machine_index(const Node& node) {
+    const auto [it, fresh] =
+        machines_.try_emplace(domains_ ? machine_of(node.address) : "", machine_shards_.size());
+    if (fresh) machine_shards_.push_back(0);
+    return it->second;
+  }
+  uint32_t machine_shards(size_t machine) const { return machine_shards_[machine]; }
+  void add(size_t zone, size_t machine) {
+    ++shards_[zone];
+    ++machine_shards_[machine];
+  }
 
  private:
   std::optional<FailureDomains> domains_;
   std::map<std::string, size_t> index_;  // without `domains_`
   std::vector<uint32_t> shards_;
+  std::map<std::string, size_t> machines_;
+  std::vector<uint32_t> machine_shards_;
 };
 
 // The position of a candidate drawn by weight: among those with most room, in the least loaded
-// zones.
+// zones, on the least loaded machines.
 size_t draw(const std::vector<Candidate>& candidates, const ZoneLoad& load, Random& random) {
-  const auto rank = [&](const Candidate& c) { return std::pair(c.room, load.shards(c.zone)); };
+  const auto rank = [&](const Candidate& c) {
+    return std::tuple(c.room, load.shards(c.zone), load.machine_shards(c.machine));
+  };
   const auto best = rank(*std::ranges::min_element(candidates, {}, rank));
   uint64_t total = 0;
   for (const auto& c : candidates) total += rank(c) == best ? c.weight : 0;
@@ -110,13 +126,14 @@ std::vector<NodeId> WeightedSpread::choose(const ClusterMap& map, const Choice& 
     // In MiB, so that the weights of kNodesMax servers add up without overflow; at least 1, so
     // that a full cluster still answers (and its disks refuse).
     const uint64_t weight = 1 + std::min<uint64_t>(node.free_bytes() / limits::kMiB, 1ull << 44);
-    candidates.push_back({id, weight, load.zone_index(node), room_of(node, choice, rules_)});
+    candidates.push_back({id, weight, load.zone_index(node), room_of(node, choice, rules_),
+                          load.machine_index(node)});
   }
   Random random(choice.seed);
   std::vector<NodeId> chosen;
   while (chosen.size() < choice.count && !candidates.empty()) {
     const size_t next = draw(candidates, load, random);
-    load.add(candidates[next].zone);
+    load.add(candidates[next].zone, candidates[next].machine);
     chosen.push_back(candidates[next].id);
     candidates.erase(candidates.begin() + static_cast<ptrdiff_t>(next));
   }

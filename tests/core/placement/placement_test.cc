@@ -186,7 +186,12 @@ TEST_CASE("servers of one machine share a failure domain, unless all do or zones
   Node zoned = *map.find(NodeId(2));
   zoned.zone = "cellar";
   REQUIRE(map.put(zoned).has_value());
-  CHECK_EQ(FailureDomains(map).count(), 4);
+  CHECK_EQ(FailureDomains(map).name(FailureDomains(map).of(NodeId(1))), "zone cellar");
+  for (auto [id, node] : std::map(map.nodes())) {
+    node.zone = "cellar";
+    REQUIRE(map.put(node).has_value());
+  }
+  for (uint64_t seed = 0; seed < 100; ++seed) CHECK_EQ(machines_of(WeightedSpread(), seed), 3);
   CHECK(FailureDomains(cluster(6)).one_machine());
   CHECK_EQ(FailureDomains(cluster(6)).count(), 6);
 }
