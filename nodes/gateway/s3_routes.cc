@@ -52,6 +52,7 @@ struct S3Route {
   std::string_view method;
   std::string_view selector;  // the query parameter that names the operation, if there is any
   S3Handler handler;
+  // NOLINTNEXTLINE(readability-redundant-member-init): rows may leave the member out
   std::string_view parameters = {};              // beside the selector
   std::array<std::string_view, 4> headers = {};  // beside kCommonHeaders and kBodyHeaders
   bool copies = false;                           // x-amz-copy-source names the operation, too

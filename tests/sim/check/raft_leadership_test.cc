@@ -17,8 +17,10 @@ class ForgedGroup {
     bool leads = false;
     bool durable = true;  // its vote
     Duration at{};
+    // NOLINTBEGIN(readability-redundant-member-init): steps may leave the members out
     std::optional<Duration> lease_left = {};
     std::vector<uint64_t> log = {};  // the terms of its entries, all durable
+    // NOLINTEND(readability-redundant-member-init)
   };
 
   void step(const Step& step) { oracle.stepped(seen(step), log_with(step.log)); }

@@ -8,6 +8,7 @@ namespace {
 struct CommandExamples {
   std::string_view command;
   std::string_view examples;
+  // NOLINTNEXTLINE(readability-redundant-member-init): rows may leave the member out
   std::string_view page = {};  // if it is not the page of the group
 };
 
