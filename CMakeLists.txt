@@ -1,7 +1,7 @@
 # DogFS. The table below is the architecture: a library may include only what its LINK line names
 # (and what those name), and a test checks that it is so (tools/lint).
 cmake_minimum_required(VERSION 3.25)
-project(dogfs VERSION 0.1.0 LANGUAGES C CXX)
+project(dogfs VERSION 0.1.1 LANGUAGES C CXX)
 
 option(DOGFS_PROGRAMS "build dogfs itself, not only the client library" ${PROJECT_IS_TOP_LEVEL})
 option(DOGFS_TESTS "build the tests" ${PROJECT_IS_TOP_LEVEL})
