@@ -7,6 +7,7 @@
 #include "core/base/digest.h"
 #include "core/base/limits.h"
 #include "core/chunk/disks_directory.h"
+#include "core/chunk/emptied_directory.h"
 #include "core/env/deadline.h"
 #include "core/env/nursery.h"
 #include "core/env/shortage.h"
@@ -231,8 +232,8 @@ Task<> Disks::take_in_blank() {
     directory->unmounted = missing > 0 && !options_.replace_lost;
     if (directory->unmounted)
       give_up(*directory, {Code::kPrecondition,
-                           fmt::format("it is empty, and {} of this server's directories are "
-                                       "missing: mount them, or start once with --replace-lost",
+                           fmt::format("it is empty, and this server lacks {} of its directories: "
+                                       "mount them, or start once with --replace-lost",
                                        missing)});
     else
       co_await take_in(*directory, all);
@@ -326,6 +327,7 @@ Task<Result<void>> Disks::run() {
     for (auto& directory : directories_) {
       children.spawn(watch(*directory));
       children.spawn(watch_room(*directory));
+      children.spawn(watch_identity(*directory));
     }
     return all_failed_.wait();
   });
@@ -343,6 +345,17 @@ Task<> Disks::watch(Directory& directory) {
       directory.use->guard.answered();
     else
       give_up(directory, works.error());
+  }
+}
+
+Task<> Disks::watch_identity(Directory& directory) {
+  for (;;) {
+    co_await env_.sleep(kLookForIdentityEvery);
+    if (directory.failed() || directory.use->guard.given_up()) continue;
+    const auto* use = &*directory.use;
+    const bool emptied = co_await was_emptied(directory.use->guard.disk(), directory.place.path);
+    if (emptied && use == &*directory.use && !directory.failed())
+      give_up(directory, {Code::kIo, "its files were removed while the server ran"});
   }
 }
 

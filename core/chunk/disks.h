@@ -172,6 +172,7 @@ class Disks {
   void note_missing(const Names& all);
   Result<void> check_any_left() const;
   Task<> watch(Directory& directory);
+  Task<> watch_identity(Directory& directory);
   Task<Result<void>> probe(Directory& directory, uint32_t attempts);
   Task<Result<void>> try_out(Directory& directory, uint32_t attempts);
   void give_up(Directory& directory, const Error& error);

@@ -56,9 +56,11 @@ std::vector<std::string> unchecked_servers(const GroupView& group, const Cluster
 }
 
 // What happens to blocks that lack shards, by itself or not.
-std::string repair_advice(const proto::RepairReport& repair) {
+std::string repair_advice(const proto::RepairReport& repair, const ClusterStatus& status) {
   if (!repair.rollback.empty() || repair.without_place + repair.failing > 0)
     return "repair cannot finish by itself; see the other findings";
+  if (repair.under_way == 0 && lacks_spare_server(status))
+    return "start the silent chunk servers, or add some: each shard needs a server of its own";
   const auto awaited =
       std::ranges::max_element(repair.absences, {}, &proto::AbsenceReport::rebuild_in_seconds);
   if (repair.under_way > 0 || awaited == repair.absences.end() || awaited->rebuild_in_seconds == 0)
@@ -68,7 +70,7 @@ std::string repair_advice(const proto::RepairReport& repair) {
       seconds_in_words(awaited->rebuild_in_seconds));
 }
 
-void judge_losses(const proto::RepairReport& repair, Findings& out) {
+void judge_losses(const proto::RepairReport& repair, const ClusterStatus& status, Findings& out) {
   if (repair.lost > 0)
     out.push_back({"DATA_LOST", true,
                    fmt::format("{} cannot be read any more: too few shards are left{}",
@@ -95,7 +97,7 @@ void judge_losses(const proto::RepairReport& repair, Findings& out) {
     out.push_back({"BLOCKS_DEGRADED", false,
                    blocks(repair.blocks - worse, "lacks shards, or has", "lack shards, or have") +
                        " some on silent servers",
-                   repair_advice(repair)});
+                   repair_advice(repair, status)});
 }
 
 // Repairs and moves that do not go on.
@@ -124,7 +126,8 @@ void judge_blocks(const GroupView& group, const ClusterStatus& status, Findings&
     out.push_back({"METADATA_ROLLED_BACK", true,
                    "the metadata were restored from an old copy: " + repair.rollback +
                        ". The cluster is read-only and deletes nothing",
-                   "start the metadata servers from their current disks, or give up the newer "
+                   "stop all metadata servers, then start them from their current disks: one that "
+                   "starts beside the old copies takes their log. Or give up the newer "
                    "changes: dogfs admin accept-loss"});
   if (status.settings.cluster_version < metadata::kPlacementsVersion) {
     out.push_back({"REPAIR_OFF", false,
@@ -145,7 +148,7 @@ void judge_blocks(const GroupView& group, const ClusterStatus& status, Findings&
                    fmt::format("the shards of {} are being checked, after a start or an error",
                                joined(unchecked)),
                    "wait; a large server takes some minutes"});
-  judge_losses(repair, out);
+  judge_losses(repair, status, out);
   judge_work(repair, out);
 }
 
@@ -317,6 +320,10 @@ bool is_dead(const GroupView& group, const placement::Node& node) {
   if (node.state != NodeState::kDraining) return node.state == NodeState::kDead;
   const auto report = std::ranges::find(group.disks, node.id, &proto::DiskReports::node);
   return report != group.disks.end() && report->dead;
+}
+
+bool lacks_spare_server(const ClusterStatus& status) {
+  return status.map.count(NodeKind::kChunk, NodeState::kLive) < status.settings.policy.width();
 }
 
 Findings findings(const GroupView& group, const ClusterStatus& status) {

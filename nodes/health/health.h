@@ -31,6 +31,9 @@ std::vector<Finding> findings(const GroupView& group, const ClusterStatus& statu
 // A chunk server that dies while it is drained keeps that state in the map.
 bool is_dead(const GroupView& group, const placement::Node& node);
 
+// Too few chunk servers answer to rebuild a block of the cluster's storage policy.
+bool lacks_spare_server(const ClusterStatus& status);
+
 // What `dogfs status --json` prints.
 nlohmann::json status_json(const GroupView& group, const ClusterStatus& status);
 

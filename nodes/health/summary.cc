@@ -60,12 +60,13 @@ std::string margin_sentence(const proto::RepairReport& repair) {
   return fmt::format("{} more servers may fail.", repair.margin);
 }
 
-std::string outlook_sentence(const proto::RepairReport& repair) {
+std::string outlook_sentence(const proto::RepairReport& repair, const ClusterStatus& status) {
   if (!repair.rollback.empty()) return "Nothing is rebuilt or deleted.";
   if (repair.under_way > 0) return "Rebuilding is under way.";
   if (repair.without_room > 0) return "Rebuilding waits for room.";
   if (repair.without_place > 0) return "Rebuilding waits for another chunk server.";
   if (repair.blocks == repair.lost + repair.unreadable) return "";
+  if (lacks_spare_server(status)) return "Rebuilding waits for another chunk server.";
   uint64_t soonest = UINT64_MAX;
   for (const auto& absence : repair.absences)
     soonest = std::min(soonest, absence.rebuild_in_seconds);
@@ -79,7 +80,7 @@ std::string summary(const GroupView& group, const ClusterStatus& status) {
   Sentences all = causes(group, status);
   if (group.repair.surveyed && group.repair.blocks > 0) {
     all.push_back(margin_sentence(group.repair));
-    all.push_back(outlook_sentence(group.repair));
+    all.push_back(outlook_sentence(group.repair, status));
   }
   std::erase(all, "");
   return fmt::format("{}", fmt::join(all, " "));

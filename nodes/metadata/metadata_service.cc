@@ -227,6 +227,12 @@ Task<Result<rpc::Reply>> MetadataService::register_node(rpc::Call call) {
   CO_TRY_VOID(check_sender(call.peer, request.node()));
   if (!parts_.group.leading()) co_return redirect();
   const bool blank = request.node() == 0;
+  CO_TRY_VOID(co_await parts_.rollback.hear(
+      {.node = NodeId(request.node()), .incarnation = {}, .furthest = {}, .blocks = {}}));
+  // It might get the id of a server that joined after the copy was made.
+  if (blank && !parts_.rollback.evidence().empty())
+    co_return fail(Code::kUnavailable,
+                   "no new server joins while the metadata are rolled back; see dogfs status");
   const auto reply =
       co_await register_chunk_server(parts_.group, parts_.liveness, std::move(request));
   if (!reply && reply.error().is(Code::kNotLeader)) co_return redirect();
@@ -242,8 +248,11 @@ Task<Result<rpc::Reply>> MetadataService::heartbeat(rpc::Call call) {
   CO_TRY_VOID(check_sender(call.peer, request.node()));
   if (!parts_.group.leading()) co_return redirect();
   const NodeId node(request.node());
-  CO_TRY_VOID(co_await parts_.rollback.hear(testimony_of(request)));
   const placement::Node* known = parts_.group.state().cluster_map().find(node);
+  if (known == nullptr || known->store.value == request.store()) {
+    CO_TRY_VOID(co_await parts_.rollback.hear(testimony_of(request)));
+    known = parts_.group.state().cluster_map().find(node);
+  }
   if (known == nullptr || known->store.value != request.store())
     co_return fail(Code::kPrecondition, "node {} with this store is not registered", node);
   note(*known, request);

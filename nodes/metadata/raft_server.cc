@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/chunk/emptied_directory.h"
 #include "core/env/disk.h"
 #include "core/env/nursery.h"
 #include "core/env/shortage.h"
@@ -213,7 +214,19 @@ Task<> RaftServer::drive(Nursery& children) {
   children.spawn(found_.wal->run());
   children.spawn(client_.run());
   children.spawn(take_part());
+  children.spawn(watch_directory());
   co_await over_.wait();
+}
+
+// Writes to the open log would still succeed, and be gone with the process.
+Task<> RaftServer::watch_directory() {
+  for (;;) {
+    co_await env_.sleep(chunk::kLookForIdentityEvery);
+    if (host_.started() && co_await chunk::was_emptied(env_.disk(), ""))
+      end({Code::kIo,
+           fmt::format("the files in {} were removed while the server ran; start it again",
+                       directory_)});
+  }
 }
 
 Task<> RaftServer::take_part() {

@@ -109,6 +109,7 @@ class RaftServer {
   Task<Result<rpc::Reply>> receive_snapshot_piece(rpc::Call call);
   Task<> drive(Nursery& children);
   Task<> take_part();
+  Task<> watch_directory();
   void end(Error error);
 
   Env& env_;

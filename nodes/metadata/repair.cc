@@ -187,8 +187,8 @@ Task<> Repair::forget_empty() {
   for (const auto& [id, since] : std::map(dead_)) {
     const auto& map = group_.state().cluster_map();
     const auto* node = map.find(id);
-    const bool spare =
-        map.registered(placement::NodeKind::kChunk) > group_.state().settings().policy.width();
+    const bool spare = map.registered(placement::NodeKind::kChunk) >
+                       group_.state().settings_in_force().policy.width();
     if (silence_.awaited.contains(id) || needed_.contains(id) || !spare) continue;
     if (node == nullptr || node->state != placement::NodeState::kDead) continue;
     const metadata::SetNodeState gone{id, placement::NodeState::kGone, node->changed};

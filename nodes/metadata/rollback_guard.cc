@@ -17,8 +17,8 @@ constexpr int kLooksToFollow = 5;
 constexpr Duration kReportAwaited = 2s;
 
 constexpr std::string_view kWaysOut =
-    "Start the metadata servers from their current disks, or give up the newer changes: dogfs "
-    "admin accept-loss";
+    "Stop all metadata servers, then start them from their current disks; or give up the newer "
+    "changes: dogfs admin accept-loss";
 
 }  // namespace
 
@@ -55,9 +55,18 @@ Task<Result<void>> RollbackGuard::hear(Testimony testimony) {
 std::optional<RollbackGuard::Proof> RollbackGuard::proof_in(const Testimony& testimony) const {
   const auto& state = group_.state();
   const placement::Node* witness = state.cluster_map().find(testimony.node);
-  if (witness == nullptr || state.tables().settings().importing || MUTANT("M166"))
-    return std::nullopt;
-  const Incarnation at = state.settings().incarnation;
+  const metadata::SettingsRow& row = state.tables().settings();
+  if (row.importing || MUTANT("M166")) return std::nullopt;
+  const Incarnation at = row.settings.incarnation;
+  if (witness == nullptr) {
+    // A cluster without chunk servers may be new, and wait for an import.
+    if (testimony.node.value < row.next_node ||
+        state.cluster_map().registered(placement::NodeKind::kChunk) == 0)
+      return std::nullopt;
+    return Proof{
+        at, std::max(at, testimony.incarnation),
+        fmt::format("a chunk server has the id {}, which the log never gave out", testimony.node)};
+  }
   if (testimony.incarnation > at)
     return Proof{
         at, testimony.incarnation,

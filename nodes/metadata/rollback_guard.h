@@ -4,10 +4,10 @@
 // order newer shards deleted.
 //
 // Chunk servers are the witnesses. Each remembers the furthest committed place in the log that a
-// leader told it of, and each has blocks. A place that this log lacks, or a block number that it
-// never gave out, proves a rollback. The proof goes into the log, so that it holds for the next
-// leader and is gone when the current disks are put back. From then on the cluster is read-only
-// and deletes nothing, until an operator accepts the loss.
+// leader told it of, and each has blocks. A place that this log lacks, or a block number or
+// node id that it never gave out, proves a rollback. The proof goes into the log, so that it holds
+// for the next leader and is gone when the current disks are put back. From then on the cluster is
+// read-only and deletes nothing, until an operator accepts the loss.
 //
 // A server that has never followed another leader may have been restored a moment ago. As leader it
 // gives out no block and orders no deletion before it has heard the live chunk servers. Owned by

@@ -218,7 +218,7 @@ rpc::Reply ServerService::answer(const Outlook& outlook) const {
   reply.set_unreadable(effect.unreadable());
   reply.set_at_risk(effect.at_risk());
   reply.set_without_place(effect.without_place());
-  reply.set_writable(effect.with_room() >= state.settings().policy.min_shards());
+  reply.set_writable(effect.with_room() >= state.settings_in_force().policy.min_shards());
   return leader_reply(group_.host().applied(), reply.SerializeAsString());
 }
 

@@ -33,13 +33,34 @@ TEST_CASE("status names cause, margin and outlook, and --check exits as monitori
   cluster.kill("chunk-3");
   CHECK_EQ(status_check(cluster), 1);
   const std::regex summary(R"(^chunk-3 is \w+ since \d\d:\d\d UTC\. 3 more servers may fail\. )"
-                           R"(Rebuilding starts in 10 minutes\.)");
+                           R"(Rebuilding waits for another chunk server\.)");
   CHECK(comes_true([&] { return std::regex_search(cluster.dogfs({"status"}).out, summary); }));
   cluster.kill("chunk-1");
   cluster.kill("chunk-2");
   CHECK_EQ(status_check(cluster), 2);
   cluster.kill("meta-1");
   CHECK_EQ(status_check(cluster), 3);
+}
+
+TEST_CASE("a data directory that is emptied under its running server is noticed") {
+  const Cluster cluster({"--chunk", "4", "--policy", "rs-2-1"});
+  REQUIRE(becomes_healthy(cluster));
+  for (const char* server : {"chunk-1", "meta-2"}) {
+    const auto data = std::filesystem::path(cluster.directory()) / server / "data";
+    for (const auto& entry : std::filesystem::directory_iterator(data))
+      std::filesystem::remove_all(entry.path());
+  }
+  CHECK(comes_true([&] {
+    const std::string said = cluster.dogfs({"status"}).out;
+    return said.contains("chunk-1 is ") && said.contains("meta-2 does not answer");
+  }));
+}
+
+TEST_CASE("ok-to-stop goes by the storage policy that is in force") {
+  const Cluster cluster({"--meta", "1", "--chunk", "3", "--policy", "rep-1"});
+  CHECK_EQ(cluster.dogfs({"admin", "ok-to-stop", "chunk-1"}).exit_code, 0);
+  REQUIRE_EQ(cluster.dogfs({"admin", "policy", "/", "--policy", "rs-2-1"}).exit_code, 0);
+  CHECK_EQ(cluster.dogfs({"admin", "ok-to-stop", "chunk-1"}).exit_code, 4);
 }
 
 TEST_CASE("a dry run of remove --lost says no when a file would be lost") {
@@ -56,6 +77,18 @@ TEST_CASE("a dry run of remove --lost says no when a file would be lost") {
     const Outcome dry = cluster.dogfs({"admin", "remove", second, "--lost", "--dry-run"});
     return dry.exit_code == 4 && dry.err.contains("1 block would be lost for good");
   }));
+}
+
+TEST_CASE("the plan of a removal warns when puts would fail") {
+  const Cluster cluster({"--meta", "1", "--chunk", "4", "--policy", "rs-2-2"});
+  REQUIRE_EQ(cluster.put("/f", noise(2 * kMiB, 1)).exit_code, 0);
+  cluster.kill("chunk-3");
+  CHECK(comes_true([&] {
+    const Outcome dry = cluster.dogfs({"admin", "remove", "chunk-3", "--lost", "--dry-run"});
+    return dry.exit_code == 0 && dry.out.contains("puts fail until");
+  }));
+  CHECK_EQ(cluster.dogfs({"admin", "remove", "chunk-3", "--lost"}).exit_code, 0);
+  CHECK_NE(cluster.put("/g", noise(2 * kMiB, 2)).exit_code, 0);
 }
 
 TEST_CASE("a drain of two servers advises a command for each") {

@@ -132,6 +132,8 @@ TEST_CASE("status names the cause, then the margin, then what happens when") {
   repair.absences = {{.node = NodeId(3),
                       .since_wall_seconds = 86400 + 5 * 3600 + 8 * 60,
                       .rebuild_in_seconds = 540}};
+  CHECK(summary(cluster.group, cluster.status).ends_with("waits for another chunk server."));
+  cluster.status.settings.policy = placement::Policy::parse("rs-3-2").value();
   CHECK_EQ(
       summary(cluster.group, cluster.status),
       "chunk-3 is dead since 05:08 UTC. One more server may fail. Rebuilding starts in 9 minutes.");

@@ -287,7 +287,14 @@ Task<Result<void>> tell_whether_to_remove(Env& env, nodes::Client& client, Group
                    "no: without {}, {} would be lost for good; start the server again if you can. "
                    "Without --dry-run it is removed all the same",
                    server, counted(view.lost, "block"));
-  co_return judge_stop(output, view);
+  // Puts leave out servers that are stopped, but not servers that the cluster lacks.
+  CO_TRY(status, co_await client.cluster_status());
+  const bool too_small =
+      status.map.registered(placement::NodeKind::kChunk) <= status.settings.policy.width();
+  if (view.unreadable > 0 || !view.unchecked.empty() || (view.writable && !too_small))
+    co_return judge_stop(output, view);
+  output.line("yes: nothing is lost, but puts fail until another chunk server is started");
+  co_return Result<void>();
 }
 
 Task<Result<void>> remove_chunk_server(GroupAdmin& admin, Output& output, std::string server,

@@ -334,7 +334,9 @@ class Fsck {
     if (!silent_servers_.empty())
       text += fmt::format("; silent: {}", fmt::join(silent_servers_, ", "));
     if (!lost_.empty())
-      return text + ". Give back disks that were replaced, or store the lost files again";
+      return text +
+             ". Damaged shards may still be repaired from their sound parts: dogfs status tells. "
+             "Else put replaced disks back, or store the lost files again";
     return text + ". Repair rebuilds the missing shards: dogfs status --wait healthy";
   }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/words.h"
+#include "core/placement/failure_domains.h"
 #include "tools/dogfs/cli/entry_text.h"
 #include "tools/dogfs/cli/quantity.h"
 #include "tools/dogfs/cli/table.h"
@@ -143,6 +144,8 @@ Task<Result<void>> show_space(Context context, SpaceRequest request) {
   table.print(output);
   if (!silent.empty())
     output.line(fmt::format("no answer comes from {}: not counted above", fmt::join(silent, ", ")));
+  if (servers > 1 && placement::FailureDomains(status.map).one_machine())
+    output.line("all servers are on one machine; a disk that they share counts once for each");
   const std::string files = fmt::format("files have {} bytes; ", size(status.file_bytes));
   if (room.live < room.needed)
     output.line(files + fmt::format("nothing fits: {} needs {} servers, and {} {} live",

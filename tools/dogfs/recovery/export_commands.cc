@@ -179,6 +179,7 @@ Task<Result<void>> import_all(Env& env, nodes::Client& client, Output& output,
   CO_TRY_VOID(co_await client.finish_import(importer.count()));
   output.object({{"imported", importer.count()}});
   output.line(fmt::format("{} rows imported", importer.count()));
+  output.line("if dogfs status now reports METADATA_ROLLED_BACK, run: dogfs admin accept-loss");
   co_return Result<void>();
 }
 

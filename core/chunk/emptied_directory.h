@@ -1,0 +1,24 @@
+#pragma once
+// A running server has its files open and their names in memory, so it does not notice by itself
+// when somebody empties its data directory. It looks for the directory's identity now and then.
+
+#include <algorithm>
+#include <string>
+
+#include "core/base/time.h"
+#include "core/env/disk.h"
+#include "core/env/task.h"
+
+namespace dogfs::chunk {
+
+inline constexpr Duration kLookForIdentityEvery = 5s;
+
+// False also when the disk does not say: other checks deal with errors.
+inline Task<bool> was_emptied(Disk& disk, std::string directory) {
+  const auto entries = co_await disk.list(std::move(directory));
+  if (!entries) co_return entries.error().is(Code::kNotFound);
+  co_return std::ranges::none_of(
+      *entries, [](const DirectoryEntry& entry) { return entry.name.starts_with("identity"); });
+}
+
+}  // namespace dogfs::chunk
