@@ -117,7 +117,7 @@ Task<> Deletion::find_formers(Found& found) {
                                   former.name.generation) &&
                  is_due({.name = former.name,
                          .clock = former.clock,
-                         .grace = options_.grace,
+                         .grace = grace_of(former.name),
                          .shards = former.shards},
                         found)) {
         due.former.push_back(former.name);
@@ -171,6 +171,15 @@ Duration Deletion::grace_of(const metadata::GarbageBlock& block) const {
   int64_t free = 100;
   for (const auto& shard : block.shards) free = std::min(free, free_percent(shard.node));
   return shortened(options_.grace, kShortGrace, free);
+}
+
+// Nobody has read an abandoned conversion. It gets no grace once it stands in the way of the next
+// attempt, which may be what a log that lacks a replica waits for.
+Duration Deletion::grace_of(const metadata::FormerName& name) const {
+  const auto row = group_.state().tables().block(name.block);
+  const bool in_the_way =
+      row && row->has_log() && row->append->former.size() >= limits::kFormerGenerationsMax;
+  return in_the_way ? Duration(0) : options_.grace;
 }
 
 // Of servers that are not heard nothing is known, and nothing would be freed there now.

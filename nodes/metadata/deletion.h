@@ -63,6 +63,7 @@ class Deletion {
   };
   bool is_due(const Waiting& waiting, Found& found) const;
   Instant known_since(const Waiting& waiting) const;
+  Duration grace_of(const metadata::FormerName& name) const;
   Duration grace_of(const metadata::GarbageBlock& block) const;
   int64_t free_percent(NodeId node) const;
   Task<> propose(metadata::OrderDeletion due);
