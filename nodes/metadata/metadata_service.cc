@@ -334,7 +334,7 @@ Task<bool> MetadataService::record_deleted(metadata::AckDeleted deleted) {
   co_return done.has_value();
 }
 
-// Most verdicts change nothing: they cost no log entry.
+// Most verdicts change nothing: they cost no log entry, and no new survey of the blocks.
 Task<size_t> MetadataService::record_verdicts(NodeId node,
                                               std::vector<metadata::ShardVerdict> verdicts) {
   const size_t count = verdicts.size();
@@ -346,8 +346,7 @@ Task<size_t> MetadataService::record_verdicts(NodeId node,
                                    .generation = verdict.generation,
                                    .until = {}});
   // An earlier proposal of the same verdicts may have been applied after it timed out.
-  if (!std::ranges::all_of(verdicts, &metadata::ShardVerdict::sound))
-    parts_.repair.shards_changed();
+  if (verdicts_in_doubt_.erase(node) > 0) parts_.repair.shards_changed();
   std::erase_if(verdicts, [&](const metadata::ShardVerdict& verdict) {
     return !metadata::judged(parts_.group.state().tables(), node, verdict);
   });
@@ -358,6 +357,7 @@ Task<size_t> MetadataService::record_verdicts(NodeId node,
   if (!metadata::check_version({.operation = judge}, version)) co_return 0;
   const auto done = co_await parts_.group.propose(judge);
   parts_.repair.shards_changed();
+  if (!done) verdicts_in_doubt_.insert(node);
   co_return done ? count : 0;
 }
 

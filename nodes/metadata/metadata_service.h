@@ -4,6 +4,7 @@
 // registers it with its rpc server; one thread.
 
 #include <map>
+#include <set>
 
 #include "core/proto/cluster_codec.h"
 #include "core/rpc/server.h"
@@ -78,6 +79,7 @@ class MetadataService {
   const ClusterId cluster_;
   const Parts parts_;
   std::map<NodeId, proto::DiskReports> disks_;  // as each server said last
+  std::set<NodeId> verdicts_in_doubt_;          // servers whose last verdicts were not confirmed
 };
 
 }  // namespace dogfs::nodes
