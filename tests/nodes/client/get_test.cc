@@ -206,10 +206,11 @@ TEST_CASE("a get asks for no more than it may keep for a sink that is slow") {
   Outcome outcome;
   const uint64_t begin = disk_operations(cluster);
   cluster.start([&](Env& env, Client& client) { return get_stuck(env, client, stuck, outcome); });
-  cluster.world.run_for(3s);
+  cluster.world.run_for(5s);
   const uint64_t while_stuck = disk_operations(cluster) - begin;
-  // A second piece at most, of fifteen; and the heartbeats, which look at the space.
-  cluster.world.run_for(3s);
+  // A second piece at most, of fifteen; and the heartbeats, which look at the space. Both spans
+  // hold one look for the identity of each data directory.
+  cluster.world.run_for(5s);
   const uint64_t idle = disk_operations(cluster) - begin - while_stuck;
   stuck = false;
   REQUIRE(cluster.finish(20s));

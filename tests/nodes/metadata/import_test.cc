@@ -217,7 +217,8 @@ TEST_CASE("files are read back after every metadata disk was destroyed and an ex
 TEST_CASE("an export that was made during a drain is imported, and all redundancy comes back") {
   using Action = GroupAdmin::ServersAction;
   Files files;
-  for (uint64_t i = 0; i < 60; ++i) files[fmt::format("/d/{}", i)] = pattern(10'000 + i, i);
+  // Two blocks each. Smaller files would share the block of a pack, and be moved all at once.
+  for (uint64_t i = 0; i < 20; ++i) files[fmt::format("/d/{}", i)] = pattern(1'100'000 + i, i);
   for (uint64_t seed = 1; seed <= 4; ++seed) {
     CAPTURE(seed);
     Bench bench(seed);
