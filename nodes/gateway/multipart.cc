@@ -242,7 +242,7 @@ Task<s3::Result<>> publish(S3Call& call, Upload& upload, std::string first,
             find_label(upload.labels, LabelKind::kXattr, kJoiningLabel).value_or(""));
   version.label(labels);
   CO_TRY(path, file_path(call, call.key));
-  CO_TRY_VOID(co_await place(call, path, condition.version.has_value(), [&](std::string at) {
+  CO_TRY_VOID(co_await place(call, path, condition, [&](std::string at) {
     return name_joined(call,
                        {.from = first,
                         .to = std::move(at),

@@ -103,10 +103,11 @@ Task<s3::Result<WriteCondition>> write_condition(S3Call& call) {
   co_return WriteCondition{.absent = false, .version = found->attributes.version()};
 }
 
-Task<s3::Result<>> make_way(S3Call& call, std::string& path, Error refused, bool conditional) {
+Task<s3::Result<>> make_way(S3Call& call, std::string& path, Error refused,
+                            WriteCondition condition) {
   // Of a directory on the way, or of the whole path.
   const bool missing = refused.is(Code::kNotFound);
-  const bool file_in_the_way = refused.is(Code::kPrecondition) && !conditional;
+  const bool file_in_the_way = refused.is(Code::kPrecondition) && !condition.version;
   if (missing || file_in_the_way) {
     CO_TRY_VOID(co_await check_bucket(call));
     const std::string parent = parent_of(path);
@@ -120,13 +121,18 @@ Task<s3::Result<>> make_way(S3Call& call, std::string& path, Error refused, bool
                          "At least one of the pre-conditions you specified did not hold");
   if (!refused.is(Code::kExists)) co_return std::unexpected(translate(refused));
   const auto there = co_await call.client.stat(path);
-  if (!there || there->attributes.kind != EntryKind::kDirectory)
+  const bool file = there && there->attributes.kind != EntryKind::kDirectory;
+  if (file && condition.absent)
     co_return s3::refuse(ErrorCode::kPreconditionFailed,
                          "At least one of the pre-conditions you specified did not hold");
+  // The directory that was in the way may have been pruned since: the next attempt tells.
+  if (!there || file) co_return s3::Result<>();
   metadata::SetAttributes mark;
   mark.path = path;
   mark.labels = {{LabelKind::kXattr, std::string(metadata::kOwnLabel), ""}};
-  CO_TRY_VOID(translate(co_await call.client.set_attributes(std::move(mark))));
+  const auto marked = co_await call.client.set_attributes(std::move(mark));
+  if (!marked && marked.error().is(Code::kNotFound)) co_return s3::Result<>();
+  if (!marked) co_return std::unexpected(translate(marked.error()));
   path = own_object(path);
   co_return s3::Result<>();
 }

@@ -42,7 +42,8 @@ Task<s3::Result<WriteCondition>> write_condition(S3Call& call);
 
 // After an attempt to put something at `path` failed: what was missing is made, and `path` changed
 // when a directory has it. An error: it cannot be done.
-Task<s3::Result<>> make_way(S3Call& call, std::string& path, Error refused, bool conditional);
+Task<s3::Result<>> make_way(S3Call& call, std::string& path, Error refused,
+                            WriteCondition condition);
 
 // Removes the directories above that nobody made but for keys, as far as they are empty.
 Task<> prune(S3Call& call, std::string path);
@@ -52,14 +53,14 @@ Task<> prune_below(S3Call& call, std::string path);
 
 // `attempt(path)` puts something at the path, or fails.
 template <class Attempt>
-auto place(S3Call& call, std::string path, bool conditional, Attempt attempt)
+auto place(S3Call& call, std::string path, WriteCondition condition, Attempt attempt)
     -> Task<s3::Result<typename decltype(attempt(path))::value_type::value_type>> {
   constexpr int kAttemptsMax = 8;  // others may remove what was just made
   for (int i = 0;; ++i) {
     auto done = co_await attempt(path);
     if (done) co_return *std::move(done);
     if (i == kAttemptsMax) co_return std::unexpected(translate(done.error()));
-    CO_TRY_VOID(co_await make_way(call, path, done.error(), conditional));
+    CO_TRY_VOID(co_await make_way(call, path, done.error(), condition));
   }
 }
 

@@ -97,8 +97,7 @@ Task<Result<Changed>> copy_once(S3Call& call, CopySource& source, Labels& labels
 }  // namespace
 
 Task<s3::Result<>> store(S3Call& call, ObjectBody& body, StoreRequest request) {
-  const bool conditional = request.condition.version.has_value();
-  const auto stored = co_await place(call, request.path, conditional, [&](std::string path) {
+  const auto stored = co_await place(call, request.path, request.condition, [&](std::string path) {
     return put_once(call, body, request, std::move(path));
   });
   if (stored) co_return s3::Result<>();
@@ -160,7 +159,7 @@ Task<s3::Result<metadata::Attributes>> copy(S3Call& call, CopySource& source, La
         ErrorCode::kNotImplemented,
         "Copying a directory marker is not supported. Create the new marker with PutObject.");
   std::string reached = path;
-  CO_TRY_VOID(co_await place(call, path, condition.version.has_value(), [&](std::string at) {
+  CO_TRY_VOID(co_await place(call, path, condition, [&](std::string at) {
     reached = at;
     return copy_once(call, source, labels, condition, version, std::move(at));
   }));

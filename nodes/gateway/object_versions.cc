@@ -52,10 +52,11 @@ Task<s3::Result<>> drop(S3Call& call, metadata::Remove remove) {
 // The former version gets the key's path, in place of `replaced` if that is given.
 Task<s3::Result<>> promote(S3Call& call, std::string former, std::string path,
                            std::optional<metadata::FileVersion> replaced) {
-  CO_TRY_VOID(co_await place(call, path, replaced.has_value(), [&](std::string at) {
-    return call.client.rename(metadata::Rename{
-        .from = former, .to = std::move(at), .no_replace = !replaced, .version = replaced});
-  }));
+  CO_TRY_VOID(
+      co_await place(call, path, {.absent = !replaced, .version = replaced}, [&](std::string at) {
+        return call.client.rename(metadata::Rename{
+            .from = former, .to = std::move(at), .no_replace = !replaced, .version = replaced});
+      }));
   co_await prune(call, former);
   co_return s3::Result<>();
 }
@@ -231,7 +232,7 @@ Task<s3::Result<Removal>> remove_latest(S3Call& call, std::string key, NewVersio
   marker.keep->marker = marker.id;
   CO_TRY(path, co_await latest_path(call, key));
   std::string removed = path;
-  CO_TRY_VOID(co_await place(call, path, only.has_value(), [&](std::string at) {
+  CO_TRY_VOID(co_await place(call, path, {.absent = false, .version = only}, [&](std::string at) {
     removed = at;
     return call.client.remove(
         metadata::Remove{.path = std::move(at), .version = only, .keep = marker.keep});

@@ -288,7 +288,7 @@ Task<Result<void>> S3Import::copy(S3Client& client, S3Call& call, s3::ListedObje
   set_label(*labels, metadata::LabelKind::kXattr, kImportedLabel, object.tag);
   CO_TRY(target, from_s3(file_path(call, object.key)));
   std::optional<ComparedSource> source;
-  const auto put = co_await place(call, target, false, [&](std::string at) {
+  const auto put = co_await place(call, target, {}, [&](std::string at) {
     remote.rewind();
     source.emplace(env_, remote, md5);
     PutOptions options;
