@@ -366,6 +366,8 @@ Task<Result<void>> Disks::probe(Directory& directory, uint32_t attempts) {
     const Instant begun = env_.now();
     auto works = co_await within(env_, kAnswerLimit, try_out(directory, attempts));
     if (works || !works.error().is(Code::kDeadline)) co_return works;
+    // The limit ran out long ago: this process stood still, and the answer may be waiting.
+    if (env_.now() - begun > kAnswerLimit + kLookEvery) continue;
     if (directory.use->guard.last_durable() < begun) co_return fail(no_answer());
   }
 }
