@@ -15,6 +15,7 @@ constexpr int kLooksToFollow = 5;
 // A large server takes long for its report. The place that it remembers is evidence enough, unless
 // the copy was made in the last second before the crash.
 constexpr Duration kReportAwaited = 2s;
+constexpr Duration kSilentAwaited = 1s;  // after the first heartbeat of any chunk server
 
 constexpr std::string_view kWaysOut =
     "Stop all metadata servers, then start them from their current disks; or give up the newer "
@@ -116,7 +117,13 @@ std::string RollbackGuard::evidence() const {
 }
 
 bool RollbackGuard::trusted() const {
-  return !found() && has_heard_all(placement::NodeState::kLive);
+  if (found()) return false;
+  if (has_heard_all(placement::NodeState::kDead)) return true;
+  // After a loss of power all chunk servers count as silent, and return within moments.
+  return has_heard_all(placement::NodeState::kLive) &&
+         std::ranges::any_of(first_heard_, [this](const auto& heard) {
+           return env_.now() - heard.second >= kSilentAwaited;
+         });
 }
 
 bool RollbackGuard::vouches() const {
