@@ -141,7 +141,8 @@ uint32_t replicas_needed(const FileRow& row) {
   return row.pack ? wanted : std::clamp(2 * survived, 1u, wanted);
 }
 
-// Full servers are left out as long as enough others remain. Else the writer hears from them.
+// Full servers are left out as long as enough others remain. Else the writer hears from them. A log
+// with fewer replicas may be sealed with a single copy, so only a small cluster goes on with fewer.
 std::vector<NodeId> place_log(const Tables& tables, const FileRow& row,
                               const std::vector<NodeId>& avoid, uint64_t seed) {
   placement::Choice choice{.count = replicas_wanted(row),
@@ -150,7 +151,9 @@ std::vector<NodeId> place_log(const Tables& tables, const FileRow& row,
                            .shard_bytes = limits::kBlockBytesMin,
                            .only_with_room = true};
   auto servers = reachable_first(tables, choice, avoid);
-  if (servers.size() >= replicas_needed(row)) return servers;
+  const bool small =
+      tables.map().count(placement::NodeKind::kChunk, NodeState::kLive) <= choice.count;
+  if (servers.size() >= (small ? replicas_needed(row) : choice.count)) return servers;
   choice.only_with_room = false;
   return reachable_first(tables, choice, avoid);
 }
