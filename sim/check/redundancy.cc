@@ -5,6 +5,7 @@
 #include <set>
 
 #include "core/namespace/tables.h"
+#include "core/placement/room.h"
 
 namespace dogfs::sim {
 namespace {
@@ -15,10 +16,12 @@ using placement::NodeKind;
 using placement::NodeState;
 using Zones = std::map<std::string, uint32_t>;  // how many servers, or shards
 
-Zones live_servers(const ClusterMap& map) {
+// Live servers that have a shard of the block, or room for one.
+Zones live_servers(const ClusterMap& map, const std::set<NodeId>& holders) {
   Zones zones;
   for (const auto& [id, node] : map.nodes())
-    if (node.kind == NodeKind::kChunk && node.state == NodeState::kLive)
+    if (node.kind == NodeKind::kChunk && node.state == NodeState::kLive &&
+        (holders.contains(id) || placement::takes_shards(node)))
       ++zones[placement::zone_of(node)];
   return zones;
 }
@@ -65,7 +68,7 @@ std::string lack_of(const BlockRow& row, const ClusterMap& map) {
       return fmt::format("has two shards on node {}", shard.node);
     ++shards[placement::zone_of(*node)];
   }
-  const uint32_t allowed = fewest_together(live_servers(map), row.policy.width());
+  const uint32_t allowed = fewest_together(live_servers(map, holders), row.policy.width());
   for (const auto& [zone, count] : shards)
     if (count > allowed)
       return fmt::format("has {} shards in zone {}, and {} would do", count, zone, allowed);
