@@ -102,7 +102,7 @@ class Console(unittest.TestCase):
     def test_01_who_has_the_key_logs_in(self) -> None:
         self.page.goto(self.gateway.address)
         self.log_in(self.gateway.key["access_key"], "wrong")
-        expect(self.page.get_by_role("alert")).to_contain_text("do not belong together")
+        expect(self.page.get_by_role("alert")).to_contain_text("the secret key is wrong")
         self.log_in(**self.gateway.key)
         expect(self.page.get_by_text(SAFE)).to_be_visible()
         expect(self.page.get_by_text("No files yet")).to_be_visible()
