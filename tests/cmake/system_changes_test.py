@@ -77,8 +77,8 @@ class SystemChanges(unittest.TestCase):
         self.run_command("ar", "rcs", "number.a", "number.o")
         self.install("libnumber.a", (self.place / "number.a").read_bytes())
 
-    def install_compiler(self, number, time=LONG_AGO):
-        self.install("c++", f'#!/bin/sh\nexec clang++-19 -DCOMPILER={number} "$@"\n'.encode(), time)
+    def install_compiler(self, number):
+        self.install("c++", f'#!/bin/sh\nexec clang++-19 -DCOMPILER={number} "$@"\n'.encode())
 
     def build(self, prints):
         """The names of the files that were compiled or linked."""
@@ -104,7 +104,7 @@ class SystemChanges(unittest.TestCase):
         self.assertEqual(self.build("1 1 2 1 1"), {"program"})
         self.install("package.cmake", b"set(PACKAGE 2)\n")
         self.assertNotIn("bystander", self.build("1 1 2 2 1"))
-        self.install_compiler(2, LONG_AGO - 1)
+        self.install_compiler(2)
         self.assertIn("bystander.cc.o", self.build("1 1 2 2 2"))
         self.assertEqual(self.build("1 1 2 2 2"), set())
 

@@ -177,6 +177,7 @@ def main() -> int:
                if (not version.is_like(known[path]) if path in known
                    else version.changed_ns > checked_ns)}
 
+    # The compiler cache takes this file for the compiler's identity (toolchain.cmake).
     identity = folder / "compiler.txt"
     lines = [now[path].digest for path in compiler] + header_directories(options.compiler)
     described = "".join(f"{line}\n" for line in lines)

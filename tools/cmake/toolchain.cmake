@@ -34,6 +34,7 @@ find_program(LLD_PROGRAM NAMES ld.lld-19 ld.lld)
 if(LLD_PROGRAM)
   add_link_options(-fuse-ld=lld-19)
 endif()
+include(${CMAKE_CURRENT_LIST_DIR}/system_changes.cmake)
 find_program(CCACHE_PROGRAM ccache)
 if(CCACHE_PROGRAM)
   # The compiler is a tenth faster with this malloc. In depend mode a miss runs no extra preprocessor.
@@ -42,6 +43,10 @@ if(CCACHE_PROGRAM)
   if(COMPILER_MALLOC AND NOT CMAKE_CROSSCOMPILING)
     list(APPEND launcher LD_PRELOAD=${COMPILER_MALLOC})
   endif()
+  # By itself the cache knows a compiler by size and time of its driver, and misses its libraries.
+  if(TARGET dogfs_system_changes)
+    list(APPEND launcher CCACHE_EXTRAFILES=${PROJECT_BINARY_DIR}/system/compiler.txt)
+  endif()
   list(APPEND launcher CCACHE_DEPEND=1
       CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime
       CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 ${CCACHE_PROGRAM})
@@ -49,8 +54,6 @@ if(CCACHE_PROGRAM)
   set(CMAKE_CXX_COMPILER_LAUNCHER ${launcher})
   add_compile_options($<$<COMPILE_LANGUAGE:CXX>:SHELL:-Xclang\ -fno-pch-timestamp>)
 endif()
-
-include(${CMAKE_CURRENT_LIST_DIR}/system_changes.cmake)
 
 find_package(PkgConfig REQUIRED)
 find_package(Threads REQUIRED)
