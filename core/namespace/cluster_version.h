@@ -30,7 +30,8 @@ namespace dogfs::metadata {
 //      attributes; labels that speak of a file's bytes go when these change; former versions are
 //      kept
 //   9  object lock; a file is copied to itself as a new version; adoption of converted blocks
-//  10  placement by machines and by room; a rollback of the metadata is recorded
+//  10  placement by machines and by room; a rollback of the metadata is recorded; repair of blocks
+//      with damage in many shards; the trash stays in place, and apart from later buckets
 
 // From this one on an acknowledgement of deleted shards names their generation.
 inline constexpr uint32_t kGenerationsDeletedVersion = 3;
