@@ -311,7 +311,7 @@ class Console(unittest.TestCase):
         expect(page.locator(".shards .there")).to_have_count(SHARDS)
         expect(page.get_by_role("link", name="Cluster")).to_be_hidden()
         page.get_by_role("button", name="Delete").click()
-        expect(page.locator(".notice.bad")).to_contain_text("No policy lets reader do this")
+        expect(page.locator(".notice.bad")).to_contain_text("No access policy lets reader do this")
 
     def test_13_it_fits_a_phone_and_asks_nobody_else(self) -> None:
         page = self.page
