@@ -51,9 +51,10 @@ dogfs_library(health      nodes/health     LINK node_client nlohmann_json::nlohm
 dogfs_library(http        core/http        LINK base)
 dogfs_library(s3          core/s3          LINK http namespace pugixml::pugixml nlohmann_json::nlohmann_json)
 dogfs_library(gateway     nodes/gateway    LINK node_client health http s3 namespace nlohmann_json::nlohmann_json)
-foreach(part openapi.json index.html style.css icon.svg main.js common.js uploads.js files.js cluster.js users.js activity.js
+dogfs_text(gateway nodes/gateway/rest/openapi.json nodes/gateway/rest/openapi.json.inc)
+foreach(part index.html style.css icon.svg main.js common.js uploads.js files.js cluster.js users.js activity.js
              table.js shards.js trash.js versions.js quota.js transfer.js drain.js health.js traffic.js policies.js)
-  dogfs_text(gateway nodes/gateway/page/${part} nodes/gateway/page/${part}.inc)
+  dogfs_text(gateway nodes/gateway/console/page/${part} nodes/gateway/console/page/${part}.inc)
 endforeach()
 
 # Nodes wait: they perform what the pure code decides.

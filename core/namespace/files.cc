@@ -3,14 +3,14 @@
 #include "core/base/check.h"
 #include "core/namespace/garbage.h"
 #include "core/namespace/layouts.h"
-#include "core/namespace/locks.h"
-#include "core/namespace/object_names.h"
+#include "core/namespace/objects/locks.h"
+#include "core/namespace/objects/object_names.h"
+#include "core/namespace/objects/versions.h"
 #include "core/namespace/packs.h"
 #include "core/namespace/path.h"
 #include "core/namespace/permissions.h"
 #include "core/namespace/quota.h"
 #include "core/namespace/trash.h"
-#include "core/namespace/versions.h"
 
 namespace dogfs::metadata {
 

@@ -5,7 +5,7 @@
 #include "core/base/check.h"
 #include "core/base/limits.h"
 #include "core/namespace/cluster_version.h"
-#include "core/namespace/lock_labels.h"
+#include "core/namespace/objects/lock_labels.h"
 #include "core/namespace/response_coding.h"
 
 namespace dogfs::metadata {

@@ -7,7 +7,7 @@
 #include "core/namespace/cluster_version.h"
 #include "core/namespace/directories.h"
 #include "core/namespace/garbage.h"
-#include "core/namespace/locks.h"
+#include "core/namespace/objects/locks.h"
 #include "core/namespace/path.h"
 #include "core/namespace/trash_origin.h"
 

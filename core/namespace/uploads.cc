@@ -10,10 +10,10 @@
 #include "core/namespace/garbage.h"
 #include "core/namespace/known_blocks.h"
 #include "core/namespace/layouts.h"
-#include "core/namespace/locks.h"
+#include "core/namespace/objects/locks.h"
+#include "core/namespace/objects/versions.h"
 #include "core/namespace/path.h"
 #include "core/namespace/permissions.h"
-#include "core/namespace/versions.h"
 
 namespace dogfs::metadata {
 namespace {

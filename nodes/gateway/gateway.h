@@ -6,12 +6,12 @@
 
 #include "nodes/client/client.h"
 #include "nodes/client/group_admin.h"
-#include "nodes/gateway/console_page.h"
-#include "nodes/gateway/http_server.h"
-#include "nodes/gateway/lifecycle_sweeper.h"
+#include "nodes/gateway/console/console_page.h"
+#include "nodes/gateway/http/http_server.h"
 #include "nodes/gateway/monitoring.h"
-#include "nodes/gateway/rest_service.h"
-#include "nodes/gateway/s3_service.h"
+#include "nodes/gateway/objects/lifecycle_sweeper.h"
+#include "nodes/gateway/rest/rest_service.h"
+#include "nodes/gateway/s3/s3_service.h"
 
 namespace dogfs::nodes {
 

@@ -5,7 +5,7 @@
 #include "core/env/deadline.h"
 #include "core/rpc/telemetry_calls.h"
 #include "core/s3/digest.h"
-#include "nodes/gateway/internal_call.h"
+#include "nodes/gateway/objects/internal_call.h"
 #include "nodes/health/cluster_metrics.h"
 
 namespace dogfs::nodes {

@@ -5,8 +5,8 @@
 // gateway; its parts outlive it.
 
 #include "nodes/client/group_admin.h"
-#include "nodes/gateway/access.h"
-#include "nodes/gateway/http_server.h"
+#include "nodes/gateway/auth/access.h"
+#include "nodes/gateway/http/http_server.h"
 
 namespace dogfs::nodes {
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "core/env/task.h"
-#include "nodes/gateway/s3_client.h"
+#include "nodes/gateway/import/s3_client.h"
 #include "sim/check/objects.h"
 #include "sim/run/scenario.h"
 

@@ -204,7 +204,7 @@ class Rest(unittest.TestCase):
         page = self.gateway.request("GET", "/", None, {"Accept": "text/html"})
         self.assertIn(b"<!doctype html>", page.body)
         self.assertNotIn("unsafe", page.headers["Content-Security-Policy"])
-        files = (SOURCE / "nodes/gateway/page").iterdir()
+        files = (SOURCE / "nodes/gateway/console/page").iterdir()
         for part in (f"/-/{one.name}" for one in files if one.suffix in (".js", ".css", ".svg")):
             found = self.gateway.request("GET", part)
             self.assertEqual(found.status, 200, part)
@@ -367,7 +367,7 @@ class Rest(unittest.TestCase):
             self.ask(method, path, body, 403, Authorization=viewer)
 
     def test_13_all_is_described_and_was_tried(self) -> None:
-        text = (SOURCE / "nodes/gateway/rest_service.cc").read_text()
+        text = (SOURCE / "nodes/gateway/rest/rest_service.cc").read_text()
         routes = {(method.lower(), "/" + path.replace("*", "{path}"))
                   for method, path in re.findall(r'RestRoute\{"(\w+)", "([^"]+)"', text)}
         described = {(method, path) for path, operations in self.description.text["paths"].items()

@@ -6,7 +6,7 @@
 #include <nlohmann/json.hpp>
 #include <sys/stat.h>
 
-#include "core/namespace/object_names.h"
+#include "core/namespace/objects/object_names.h"
 #include "core/s3/key_path.h"
 
 #include "tests/process/cluster.h"

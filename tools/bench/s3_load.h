@@ -5,7 +5,7 @@
 
 #include <memory>
 
-#include "nodes/gateway/s3_client.h"
+#include "nodes/gateway/import/s3_client.h"
 
 namespace dogfs::tool {
 

@@ -4,7 +4,7 @@ target_link_options(dogfs_fuzzer PRIVATE -fsanitize=fuzzer)
 if(DOGFS_SANITIZE MATCHES "fuzzer")
   # Of the gateway it needs the HTTP server alone; the rest would take minutes.
   foreach(file http_connection http_server memory_budget)
-    target_sources(dogfs_fuzz_targets PRIVATE nodes/gateway/${file}.cc)
+    target_sources(dogfs_fuzz_targets PRIVATE nodes/gateway/http/${file}.cc)
   endforeach()
   set_target_properties(dogfs_fuzz_targets PROPERTIES LINK_LIBRARIES "dogfs_s3;dogfs_sim_world"
                         INTERFACE_LINK_LIBRARIES "dogfs_s3;dogfs_sim_world")

@@ -7,7 +7,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "nodes/gateway/users.h"
+#include "nodes/gateway/auth/users.h"
 #include "tools/dogfs/cli/table.h"
 #include "tools/dogfs/local_cluster/root_key.h"
 #include "tools/dogfs/session/client_command.h"

@@ -91,8 +91,9 @@ def project_files(path: pathlib.Path, found: dict[str, str]) -> dict[str, str]:
 
 def generate_texts(out: pathlib.Path) -> None:
     """The files that sources include as literals (dogfs_text in tools/cmake)."""
-    for page in (ROOT / "nodes/gateway/page").iterdir():
-        literal = out / "nodes/gateway/page" / (page.name + ".inc")
+    gateway = ROOT / "nodes/gateway"
+    for page in [*(gateway / "console/page").iterdir(), gateway / "rest/openapi.json"]:
+        literal = out / f"{page.relative_to(ROOT)}.inc"
         literal.parent.mkdir(parents=True, exist_ok=True)
         literal.write_text(f'R"text({page.read_text()})text"\n')
 

@@ -1,6 +1,6 @@
 
 
-#include "core/namespace/lock_labels.h"
+#include "core/namespace/objects/lock_labels.h"
 #include "core/namespace/tables.h"
 
 #include "tests/core/namespace/cluster_fixture.h"

@@ -1,5 +1,5 @@
 // Directories that keys of objects imply, conditions on versions, and labels that speak of bytes.
-#include "core/namespace/object_names.h"
+#include "core/namespace/objects/object_names.h"
 
 #include "core/namespace/cluster_version.h"
 

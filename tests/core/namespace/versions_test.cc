@@ -1,7 +1,7 @@
 // Former versions of files: what is replaced or removed goes on, the latest first.
-#include "core/namespace/versions.h"
+#include "core/namespace/objects/versions.h"
 
-#include "core/namespace/object_names.h"
+#include "core/namespace/objects/object_names.h"
 
 #include "tests/core/namespace/cluster_fixture.h"
 

@@ -1,5 +1,5 @@
 
-#include "nodes/gateway/http_server.h"
+#include "nodes/gateway/http/http_server.h"
 
 #include <boost/asio/write.hpp>
 

@@ -1,6 +1,6 @@
 #include "tools/dogfs/transfer/reserved_names.h"
 
-#include "core/namespace/object_names.h"
+#include "core/namespace/objects/object_names.h"
 #include "core/namespace/pack_path.h"
 #include "tools/dogfs/transfer/remote_path.h"
 

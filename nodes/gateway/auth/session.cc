@@ -1,0 +1,60 @@
+#include "nodes/gateway/auth/session.h"
+
+#include <charconv>
+
+#include "core/http/percent.h"
+#include "core/s3/digest.h"
+
+namespace dogfs::nodes {
+namespace {
+
+constexpr int64_t kSessionSeconds = int64_t{12} * 3600;
+
+std::unexpected<Error> session_over() {
+  return fail(Code::kDenied, "the session is over: log in again");
+}
+
+// By a key of its own, so that no signature of a request is ever one of a session.
+std::string session_signature(std::string_view secret, std::string_view text) {
+  return s3::to_hex(s3::hmac_sha256(s3::hmac_sha256(secret, "dogfs session"), text));
+}
+
+}  // namespace
+
+WebSession begin_session(std::string access_key, int64_t now) {
+  return {.access_key = std::move(access_key), .ends = now + kSessionSeconds};
+}
+
+std::string session_token(const WebSession& session, std::string_view secret) {
+  const std::string text =
+      fmt::format("{}.{}", http::percent_encode(session.access_key), session.ends);
+  return text + '.' + session_signature(secret, text);
+}
+
+Result<WebSession> read_session(std::string_view token) {
+  const std::string_view text = token.substr(0, token.rfind('.'));
+  const size_t end = text.rfind('.');
+  if (end == text.npos) return session_over();
+  const auto access_key = http::percent_decode(text.substr(0, end));
+  if (!access_key) return session_over();
+  WebSession session{.access_key = *access_key};
+  const std::string_view digits = text.substr(end + 1);
+  std::from_chars(digits.data(), digits.data() + digits.size(), session.ends);
+  return session;
+}
+
+Result<void> check_session(std::string_view token, std::string_view secret, int64_t now) {
+  TRY(session, read_session(token));
+  const size_t dot = token.rfind('.');
+  const std::string expected = session_signature(secret, token.substr(0, dot));
+  if (s3::equal_secrets(expected, token.substr(dot + 1)) && session.ends > now) return {};
+  return session_over();
+}
+
+std::string session_cookie(const std::vector<AccessKey>& roots) {
+  std::string all;
+  for (const AccessKey& key : roots) all += key.id + '\n';
+  return "dogfs-" + s3::to_hex(s3::Digest::of(s3::Algorithm::kSha256, all)).substr(0, 8);
+}
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,374 @@
+#include "nodes/gateway/auth/users.h"
+
+#include <algorithm>
+#include <array>
+#include <set>
+
+#include <nlohmann/json.hpp>
+
+#include "core/env/env.h"
+#include "nodes/gateway/auth/users_secret.h"
+
+namespace dogfs::nodes {
+namespace {
+
+using UserJson = nlohmann::json;
+
+constexpr std::string_view kUserKind = "users";
+constexpr std::string_view kKeyKind = "keys";
+constexpr std::string_view kGroupKind = "groups";
+constexpr std::string_view kPolicyKind = "policies";
+constexpr size_t kUserNameMax = 64;  // as of IAM
+constexpr size_t kPolicyTextMax = 15 << 10;
+constexpr size_t kSecretMin = 8;
+constexpr int kChangesMax = 16;  // attempts beside others
+
+struct BuiltIn {
+  std::string_view name;
+  std::string_view text;
+};
+constexpr std::array kBuiltIn = {BuiltIn{"admin", R"({"Version": "2012-10-17", "Statement": [
+  {"Effect": "Allow", "Action": "*", "Resource": "*"}]})"},
+                                 BuiltIn{"metrics", R"({"Version": "2012-10-17", "Statement": [
+  {"Effect": "Allow", "Action": "admin:Prometheus", "Resource": "*"}]})"},
+                                 BuiltIn{"own-buckets", R"({"Version": "2012-10-17", "Statement": [
+  {"Effect": "Allow", "Action": ["s3:CreateBucket", "s3:ListAllMyBuckets"], "Resource": "*"}]})"},
+                                 BuiltIn{"readonly", R"({"Version": "2012-10-17", "Statement": [
+  {"Effect": "Allow", "Action": ["s3:Get*", "s3:List*"], "Resource": "*"}]})"},
+                                 BuiltIn{"readwrite", R"({"Version": "2012-10-17", "Statement": [
+  {"Effect": "Allow", "Action": "s3:*", "Resource": "*"}]})"}};
+
+const BuiltIn* find_built_in(std::string_view name) {
+  const auto* const found = std::ranges::find(kBuiltIn, name, &BuiltIn::name);
+  return found == kBuiltIn.end() ? nullptr : found;
+}
+
+// Names stand in paths, in ids and in policies.
+Result<void> check_user_name(std::string_view what, std::string_view name) {
+  constexpr std::string_view kSigns = "_@+=,.-";
+  const auto right = [&](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+           kSigns.find(c) != kSigns.npos;
+  };
+  const bool plain = !name.empty() && name.size() <= kUserNameMax && name.front() != '.' &&
+                     std::ranges::all_of(name, right);
+  if (plain && name != "root") return {};
+  return fail(
+      Code::kInvalid,
+      "the name of a {} has 1 to {} letters, digits and the characters {}, does not begin with a "
+      "dot, and is not root",
+      what, kUserNameMax, kSigns);
+}
+
+// Absent, or of a later build: empty.
+std::string text_in(const UserJson& json, const char* name) {
+  return json.is_object() && json.contains(name) && json.at(name).is_string()
+             ? json.at(name).get<std::string>()
+             : std::string();
+}
+
+std::vector<std::string> names_in(const UserJson& json, const char* name) {
+  std::vector<std::string> out;
+  if (json.is_object() && json.contains(name) && json.at(name).is_array())
+    for (const UserJson& one : json.at(name))
+      if (one.is_string()) out.push_back(one.get<std::string>());
+  return out;
+}
+
+UserJson json_of(const UsersRecord& record) { return UserJson::parse(record.text, nullptr, false); }
+
+User user_of(const UsersRecord& record) {
+  const UserJson json = json_of(record);
+  return {.name = record.name,
+          .id = text_in(json, "id"),
+          .mail = text_in(json, "mail"),
+          .disabled = json.is_object() && json.value("disabled", false),
+          .groups = names_in(json, "groups"),
+          .policies = names_in(json, "policies")};
+}
+
+std::string text_of_user(const User& user) {
+  return UserJson{{"id", user.id},
+                  {"mail", user.mail},
+                  {"disabled", user.disabled},
+                  {"groups", user.groups},
+                  {"policies", user.policies}}
+      .dump();
+}
+
+UserGroup group_of(const UsersRecord& record) {
+  return {.name = record.name, .policies = names_in(json_of(record), "policies")};
+}
+
+std::string text_of_group(const UserGroup& group) {
+  return UserJson{{"policies", group.policies}}.dump();
+}
+
+// What a wrapped secret is bound to.
+std::string owner_of_secret(std::string_view key, std::string_view user_id) {
+  return fmt::format("{} {}", key, user_id);
+}
+
+UserKey key_of(const UsersRecord& record, std::string_view root_secret) {
+  const UserJson json = json_of(record);
+  UserKey out{
+      .key = {.id = record.name, .secret = {}}, .user_id = text_in(json, "user"), .user = {}};
+  out.user = out.user_id.substr(0, out.user_id.rfind('.'));
+  out.key.secret =
+      unwrap_secret(root_secret, owner_of_secret(record.name, out.user_id), text_in(json, "secret"))
+          .value_or("");
+  return out;
+}
+
+Result<void> check_key(const AccessKey& key) {
+  const auto right = [](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' ||
+           c == '_' || c == '.';
+  };
+  if (key.id.size() >= 3 && key.id.size() <= 128 && key.id.front() != '.' &&
+      std::ranges::all_of(key.id, right) && key.secret.size() >= kSecretMin)
+    return {};
+  return fail(
+      Code::kInvalid,
+      "an access key has 3 to 128 letters, digits, dots and dashes, and its secret at least "
+      "{} characters",
+      kSecretMin);
+}
+
+// "dogs" or "group dogs" for who has a policy, in the message of who cannot remove it.
+std::string holders_of(std::string_view policy, const std::vector<User>& users,
+                       const std::vector<UserGroup>& groups) {
+  std::string out;
+  const auto add = [&](std::string_view what, std::string_view name) {
+    out += fmt::format("{}{} {}", out.empty() ? "" : ", ", what, name);
+  };
+  for (const User& user : users)
+    if (std::ranges::count(user.policies, policy) > 0) add("user", user.name);
+  for (const UserGroup& group : groups)
+    if (std::ranges::count(group.policies, policy) > 0) add("group", group.name);
+  return out;
+}
+
+Error told_of(Error error, std::string_view what, std::string_view name) {
+  if (error.is(Code::kNotFound)) error.message = fmt::format("there is no {} {}", what, name);
+  if (error.is(Code::kExists)) error.message = fmt::format("there is a {} {} already", what, name);
+  return error;
+}
+
+}  // namespace
+
+Users::Users(Env& env, Client& client, std::string root_secret)
+    : env_(env), records_(client), root_secret_(std::move(root_secret)) {}
+
+Task<Result<void>> Users::change_record(std::string kind, std::string name,
+                                        std::function<std::string(UsersRecord)> change) {
+  for (int attempt = 1;; ++attempt) {
+    CO_TRY(record, co_await records_.read(kind, name));
+    record.text = change(record);
+    const auto done = co_await records_.replace(kind, std::move(record));
+    if (done || !done.error().is(Code::kPrecondition) || attempt == kChangesMax) co_return done;
+  }
+}
+
+Task<Result<User>> Users::add_user(std::string name, std::string mail) {
+  CO_TRY_VOID(check_user_name("user", name));
+  User user{.name = name,
+            .id = fmt::format("{}.{:016x}", name, env_.random().next()),
+            .mail = std::move(mail),
+            .groups = {},
+            .policies = {}};
+  const auto added = co_await records_.add(std::string(kUserKind), {name, text_of_user(user), {}});
+  if (!added) co_return fail(told_of(added.error(), "user", name));
+  co_return user;
+}
+
+Task<Result<User>> Users::find_user(std::string name) {
+  CO_TRY_VOID(check_user_name("user", name));
+  const auto record = co_await records_.read(std::string(kUserKind), name);
+  if (!record) co_return fail(told_of(record.error(), "user", name));
+  co_return user_of(*record);
+}
+
+Task<Result<std::vector<User>>> Users::list_users() {
+  CO_TRY(records, co_await records_.list(std::string(kUserKind)));
+  std::vector<User> out;
+  for (const UsersRecord& record : records) out.push_back(user_of(record));
+  co_return out;
+}
+
+Task<Result<User>> Users::change_user(std::string name, std::function<void(User&)> change) {
+  CO_TRY_VOID(check_user_name("user", name));
+  User user;
+  const auto done = co_await change_record(std::string(kUserKind), name, [&](UsersRecord record) {
+    user = user_of(record);
+    change(user);
+    return text_of_user(user);
+  });
+  if (!done) co_return fail(told_of(done.error(), "user", name));
+  co_return user;
+}
+
+// A key whose user is gone opens nothing, so the order does not matter.
+Task<Result<void>> Users::remove_user(std::string name) {
+  CO_TRY(user, co_await find_user(name));
+  CO_TRY_VOID(co_await records_.remove(std::string(kUserKind), name));
+  CO_TRY(keys, co_await list_keys());
+  for (const UserKey& key : keys)
+    if (key.user_id == user.id) (void)co_await records_.remove(std::string(kKeyKind), key.key.id);
+  co_return Result<void>();
+}
+
+Task<Result<UserKey>> Users::add_key(std::string user, std::optional<AccessKey> given) {
+  constexpr std::string_view kLetters = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
+  constexpr size_t kLength = 20;
+  CO_TRY(found, co_await find_user(user));
+  if (root_secret_.empty())
+    co_return fail(Code::kInvalid, "creating an access key needs the secret of the root key");
+  AccessKey key = given.value_or(AccessKey());
+  if (!given) {
+    while (key.id.size() < kLength) key.id += kLetters[env_.random().below(kLetters.size())];
+    key.secret = make_secret(root_secret_, fmt::format("{} {}", key.id, env_.random().next()));
+  }
+  CO_TRY_VOID(check_key(key));
+  const std::string wrapped =
+      wrap_secret(root_secret_, owner_of_secret(key.id, found.id), key.secret);
+  const UserJson text{{"user", found.id}, {"secret", wrapped}};
+  const auto added = co_await records_.add(std::string(kKeyKind), {key.id, text.dump(), {}});
+  if (!added) co_return fail(told_of(added.error(), "access key", key.id));
+  co_return UserKey{.key = std::move(key), .user_id = found.id, .user = found.name};
+}
+
+Task<Result<UserKey>> Users::find_key(std::string id) {
+  CO_TRY_VOID(check_key({id, std::string(kSecretMin, ' ')}));
+  const auto record = co_await records_.read(std::string(kKeyKind), id);
+  if (!record) co_return fail(told_of(record.error(), "access key", id));
+  co_return key_of(*record, root_secret_);
+}
+
+Task<Result<std::vector<UserKey>>> Users::list_keys() {
+  CO_TRY(records, co_await records_.list(std::string(kKeyKind)));
+  std::vector<UserKey> out;
+  for (const UsersRecord& record : records) out.push_back(key_of(record, root_secret_));
+  co_return out;
+}
+
+Task<Result<void>> Users::remove_key(std::string id) {
+  CO_TRY_VOID(check_key({id, std::string(kSecretMin, ' ')}));
+  const auto removed = co_await records_.remove(std::string(kKeyKind), id);
+  if (!removed) co_return fail(told_of(removed.error(), "access key", id));
+  co_return Result<void>();
+}
+
+Task<Result<void>> Users::add_group(std::string name) {
+  CO_TRY_VOID(check_user_name("group", name));
+  const auto added = co_await records_.add(std::string(kGroupKind), {name, "{}", {}});
+  if (!added) co_return fail(told_of(added.error(), "group", name));
+  co_return Result<void>();
+}
+
+Task<Result<UserGroup>> Users::find_group(std::string name) {
+  CO_TRY_VOID(check_user_name("group", name));
+  const auto record = co_await records_.read(std::string(kGroupKind), name);
+  if (!record) co_return fail(told_of(record.error(), "group", name));
+  co_return group_of(*record);
+}
+
+Task<Result<std::vector<UserGroup>>> Users::list_groups() {
+  CO_TRY(records, co_await records_.list(std::string(kGroupKind)));
+  std::vector<UserGroup> out;
+  for (const UsersRecord& record : records) out.push_back(group_of(record));
+  co_return out;
+}
+
+Task<Result<void>> Users::change_group(std::string name, std::function<void(UserGroup&)> change) {
+  CO_TRY_VOID(check_user_name("group", name));
+  const auto done = co_await change_record(std::string(kGroupKind), name, [&](UsersRecord record) {
+    UserGroup group = group_of(record);
+    change(group);
+    return text_of_group(group);
+  });
+  if (!done) co_return fail(told_of(done.error(), "group", name));
+  co_return Result<void>();
+}
+
+Task<Result<void>> Users::remove_group(std::string name) {
+  CO_TRY_VOID(check_user_name("group", name));
+  CO_TRY(users, co_await list_users());
+  for (const User& user : users)
+    if (std::ranges::count(user.groups, name) > 0)
+      co_return fail(Code::kPrecondition, "the user {} is in the group {}", user.name, name);
+  const auto removed = co_await records_.remove(std::string(kGroupKind), name);
+  if (!removed) co_return fail(told_of(removed.error(), "group", name));
+  co_return Result<void>();
+}
+
+Task<Result<void>> Users::add_policy(std::string name, std::string text, bool replace) {
+  CO_TRY_VOID(check_user_name("policy", name));
+  if (find_built_in(name) != nullptr)
+    co_return fail(Code::kExists, "the policy {} is built in and cannot be replaced", name);
+  if (text.size() > kPolicyTextMax)
+    co_return fail(Code::kTooLarge, "a policy has at most {} bytes here", kPolicyTextMax);
+  const auto policy = s3::Policy::of_user(text);
+  if (!policy) co_return fail(Code::kInvalid, "{}", policy.error().message);
+  const std::string kind(kPolicyKind);
+  auto added = co_await records_.add(kind, {name, text, {}});
+  if (!added && replace && added.error().is(Code::kExists))
+    added = co_await change_record(kind, name, [&](UsersRecord) { return text; });
+  if (!added) co_return fail(told_of(added.error(), "policy", name));
+  co_return Result<void>();
+}
+
+Task<Result<UserPolicy>> Users::find_policy(std::string name) {
+  CO_TRY_VOID(check_user_name("policy", name));
+  if (const BuiltIn* built_in = find_built_in(name))
+    co_return UserPolicy{name, std::string(built_in->text), true};
+  const auto record = co_await records_.read(std::string(kPolicyKind), name);
+  if (!record) co_return fail(told_of(record.error(), "policy", name));
+  co_return UserPolicy{name, record->text, false};
+}
+
+Task<Result<std::vector<UserPolicy>>> Users::list_policies() {
+  CO_TRY(records, co_await records_.list(std::string(kPolicyKind)));
+  std::vector<UserPolicy> out;
+  out.reserve(std::size(kBuiltIn) + records.size());
+  for (const BuiltIn& built_in : kBuiltIn)
+    out.push_back({std::string(built_in.name), std::string(built_in.text), true});
+  for (UsersRecord& record : records)
+    out.push_back({std::move(record.name), std::move(record.text), false});
+  co_return out;
+}
+
+Task<Result<void>> Users::remove_policy(std::string name) {
+  CO_TRY(policy, co_await find_policy(name));
+  CO_TRY(users, co_await list_users());
+  CO_TRY(groups, co_await list_groups());
+  const std::string holders = holders_of(name, users, groups);
+  if (policy.built_in)
+    co_return fail(Code::kPrecondition, "the policy {} is built in and cannot be removed", name);
+  if (!holders.empty())
+    co_return fail(Code::kPrecondition, "the policy {} is in use: {}", name, holders);
+  CO_TRY_VOID(co_await records_.remove(std::string(kPolicyKind), name));
+  co_return Result<void>();
+}
+
+Task<Result<std::vector<s3::Policy>>> Users::policies_of(User user) {
+  std::set<std::string> names(user.policies.begin(), user.policies.end());
+  for (const std::string& name : user.groups) {
+    const auto group = co_await find_group(name);
+    if (group) names.insert(group->policies.begin(), group->policies.end());
+    if (!group && !group.error().is(Code::kNotFound)) co_return fail(group.error());
+  }
+  std::vector<s3::Policy> out;
+  for (const std::string& name : names) {
+    const auto policy = co_await find_policy(name);
+    if (!policy && policy.error().is(Code::kNotFound)) continue;
+    CO_TRY_VOID(policy);
+    // One that this build does not understand may deny what others allow.
+    const auto read = s3::Policy::of_user(policy->text);
+    if (!read) co_return fail(Code::kCorrupt, "the policy {}: {}", name, read.error().message);
+    out.push_back(*read);
+  }
+  co_return out;
+}
+
+}  // namespace dogfs::nodes

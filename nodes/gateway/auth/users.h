@@ -1,0 +1,95 @@
+#pragma once
+// Users: who may ask the gateways of a cluster, and what for: users with access keys, groups, and
+// named policies, which users and groups have. Kept in the metadata (users_records.h), so that all
+// gateways and commands see the same. Owned by its user; any number of calls at a time.
+//
+// Errors of what changes something: kNotFound; kExists; kInvalid for a name or a policy that cannot
+// be; kPrecondition: it is in use, or others kept changing it.
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "core/s3/policy.h"
+#include "nodes/gateway/objects/users_records.h"
+
+namespace dogfs {
+class Env;
+}
+
+namespace dogfs::nodes {
+
+struct AccessKey {
+  std::string id;
+  std::string secret;
+};
+
+struct User {
+  std::string name;
+  std::string id;  // "alice.5f3c8d10a2b4e697": never another's, even of the same name
+  std::string mail;
+  bool disabled = false;
+  std::vector<std::string> groups;
+  std::vector<std::string> policies;
+};
+
+struct UserGroup {
+  std::string name;
+  std::vector<std::string> policies;
+};
+
+struct UserPolicy {
+  std::string name;
+  std::string text;
+  bool built_in = false;  // always there, and never another
+};
+
+struct UserKey {
+  AccessKey key;        // without its secret when the root key is another than it was made with
+  std::string user_id;  // whose
+  std::string user;
+};
+
+class Users {
+ public:
+  // `root_secret`: of the root key; empty for who asks for no secrets.
+  Users(Env& env, Client& client, std::string root_secret);
+
+  Task<Result<User>> add_user(std::string name, std::string mail);
+  Task<Result<User>> find_user(std::string name);
+  Task<Result<std::vector<User>>> list_users();
+  // `change` is called once more when somebody else was faster.
+  Task<Result<User>> change_user(std::string name, std::function<void(User&)> change);
+  // With its keys. What it owns stays, and belongs to an id that nobody has.
+  Task<Result<void>> remove_user(std::string name);
+
+  // `given`: a key that clients have already; else a new one.
+  Task<Result<UserKey>> add_key(std::string user, std::optional<AccessKey> given);
+  Task<Result<UserKey>> find_key(std::string id);
+  Task<Result<std::vector<UserKey>>> list_keys();
+  Task<Result<void>> remove_key(std::string id);
+
+  Task<Result<void>> add_group(std::string name);
+  Task<Result<UserGroup>> find_group(std::string name);
+  Task<Result<std::vector<UserGroup>>> list_groups();
+  Task<Result<void>> change_group(std::string name, std::function<void(UserGroup&)> change);
+  Task<Result<void>> remove_group(std::string name);
+
+  Task<Result<void>> add_policy(std::string name, std::string text, bool replace);
+  Task<Result<UserPolicy>> find_policy(std::string name);
+  Task<Result<std::vector<UserPolicy>>> list_policies();
+  Task<Result<void>> remove_policy(std::string name);
+
+  // The policies of a user and of its groups. One that is gone says nothing.
+  Task<Result<std::vector<s3::Policy>>> policies_of(User user);
+
+ private:
+  Task<Result<void>> change_record(std::string kind, std::string name,
+                                   std::function<std::string(UsersRecord)> change);
+
+  Env& env_;
+  UsersRecords records_;
+  const std::string root_secret_;
+};
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,70 @@
+#pragma once
+// HttpServer: HTTP/1.1 (RFC 9112) for any handler, on the streams of either world. Messages are
+// parsed by Boost.Beast. Bounds hold for headers, connections and times, so that clients that are
+// slow, or too many, cannot hold it.
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "core/base/limits.h"
+#include "core/base/metrics.h"
+#include "core/env/env.h"
+#include "core/env/nursery.h"
+#include "nodes/gateway/http/http_exchange.h"
+
+namespace dogfs::nodes {
+
+struct HttpBounds {
+  size_t connections = 1000;
+  size_t header_bytes = 16 * limits::kKiB;  // S3 allows 8 KiB; presigned URLs are longer
+  Duration idle = 60s;                      // between two requests
+  Duration header = 30s;                    // from a request's first byte to the end of its headers
+  Duration pause = 60s;                     // without a byte of a body, or without taking one
+  uint64_t body_rate = limits::kKiB;        // bytes a second, on average, from the first pause on
+  uint64_t memory = 144 * limits::kMiB;     // that all requests hold together (memory_budget.h)
+};
+
+struct HttpTotals {
+  uint64_t received_bytes = 0;  // of bodies
+  uint64_t sent_bytes = 0;
+  uint64_t evicted = 0;  // slow clients that had to make room
+};
+
+class HttpConnection;
+
+class HttpServer {
+ public:
+  // Answers, or leaves that to the server: 500. It may leave the body unread.
+  using Handler = std::function<Task<>(HttpExchange& exchange)>;
+  // Puts TLS on a connection.
+  using Secure = std::function<Stream(Stream)>;
+
+  HttpServer(Env& env, HttpBounds bounds, Handler handler, Secure secure = {});
+
+  // Ends when the listener is stopped, or by cancellation.
+  Task<> serve(std::unique_ptr<Listener> listener);
+
+  const HttpTotals& totals() const { return totals_; }
+  void describe(Metrics& metrics) const;
+
+ private:
+  friend class HttpConnection;
+
+  Task<> evict_slow_clients();
+  Task<> accept(Nursery& children, Listener& listener);
+  Task<> serve_connection(Stream stream);
+
+  Env& env_;
+  const HttpBounds bounds_;
+  const Handler handler_;
+  const Secure secure_;
+  MemoryBudget memory_;
+  size_t connections_ = 0;
+  std::list<HttpConnection*> open_;
+  uint64_t last_request_;  // from anywhere, so that gateways do not give the same ids
+  HttpTotals totals_;
+};
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,32 @@
+#include "nodes/gateway/http/transfer_options.h"
+
+#include <algorithm>
+
+namespace dogfs::nodes {
+
+// A put that keeps its block can write it again when servers fail, and find it among known blocks.
+// One that cannot leaves the second attempt to its client.
+PutOptions put_options(const HttpRequest& request, std::optional<uint64_t> size) {
+  constexpr uint64_t kAlwaysKept = 2 * limits::kMiB;
+  PutOptions options;
+  options.size = size;
+  options.trace = request.number;
+  if (request.memory == nullptr) return options;
+  const uint64_t block = std::min(size.value_or(UINT64_MAX), limits::kBlockBytesDefault);
+  const bool keeps = block > kAlwaysKept && request.memory->borrow(block);
+  options.write_memory = keeps ? block : kAlwaysKept;
+  return options;
+}
+
+Task<Result<GetOptions>> get_options(HttpExchange& exchange, metadata::FileHandle file,
+                                     http::ByteRange bytes) {
+  CO_TRY_VOID(co_await exchange.reserve(std::min(2 * bytes.length, kDownloadMemory)));
+  GetOptions options;
+  options.offset = bytes.offset;
+  options.length = bytes.length;
+  options.file = file;
+  options.trace = exchange.request().number;
+  co_return options;
+}
+
+}  // namespace dogfs::nodes

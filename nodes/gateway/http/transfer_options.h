@@ -1,0 +1,17 @@
+#pragma once
+// The options with which the gateway puts and gets for a request. They carry the id of the request
+// to the chunk servers, and keep the transfer within the memory that it has reserved
+// (memory_budget.h). Plain functions.
+
+#include "core/http/range.h"
+#include "nodes/client/client.h"
+#include "nodes/gateway/http/http_exchange.h"
+
+namespace dogfs::nodes {
+
+PutOptions put_options(const HttpRequest& request, std::optional<uint64_t> size);
+// Waits for memory. kUnavailable.
+Task<Result<GetOptions>> get_options(HttpExchange& exchange, metadata::FileHandle file,
+                                     http::ByteRange bytes);
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,124 @@
+#include "nodes/gateway/import/s3_client.h"
+
+#include <algorithm>
+#include <array>
+
+#include <boost/asio/as_tuple.hpp>
+#include <boost/asio/write.hpp>
+#include <boost/beast/core/flat_buffer.hpp>
+#include <boost/beast/http/parser.hpp>
+#include <boost/beast/http/read.hpp>
+#include <boost/beast/http/string_body.hpp>
+
+#include "core/env/deadline.h"
+#include "core/http/date.h"
+#include "core/s3/digest.h"
+#include "core/s3/signature.h"
+
+namespace dogfs::nodes {
+namespace {
+
+constexpr auto kTuple = asio::as_tuple(asio::use_awaitable);
+
+std::string query_text(const http::Query& query) {
+  std::string out;
+  for (const auto& [name, value] : query)
+    out += fmt::format("{}{}={}", out.empty() ? "" : "&", http::percent_encode(name),
+                       http::percent_encode(value));
+  return out;
+}
+
+}  // namespace
+
+struct S3Client::Connection {
+  explicit Connection(Stream s) : stream(std::move(s)) {}
+  Stream stream;
+  boost::beast::flat_buffer buffer;
+};
+
+S3Client::S3Client(Env& env, S3Endpoint endpoint, Duration limit, uint64_t answer_max)
+    : env_(env), endpoint_(std::move(endpoint)), limit_(limit), answer_max_(answer_max) {}
+
+S3Client::~S3Client() = default;
+
+// Signs all headers that it sends.
+std::string signed_head(const S3Endpoint& endpoint, S3Request request, std::string payload,
+                        int64_t now) {
+  const std::string path = http::percent_encode(request.path, true);
+  const std::string query = query_text(request.query);
+  s3::Authorization authorization;
+  authorization.access_key = endpoint.key.id;
+  authorization.time = http::compact_date(now);
+  authorization.scope = {authorization.time.substr(0, 8), endpoint.region, "s3"};
+  authorization.payload = std::move(payload);
+  request.headers.set("host", endpoint.address.to_string());
+  request.headers.set("x-amz-date", authorization.time);
+  request.headers.set("x-amz-content-sha256", authorization.payload);
+  for (const http::Header& header : request.headers)
+    authorization.signed_headers.push_back(header.name);
+  std::ranges::sort(authorization.signed_headers);
+  const std::string key = signing_key(endpoint.key.secret, authorization.scope);
+  const std::string signature =
+      sign({request.method, path, query, request.headers}, authorization, key);
+  std::string names;
+  for (const std::string& name : authorization.signed_headers)
+    names += (names.empty() ? "" : ";") + name;
+  std::string head =
+      fmt::format("{} {}{}{} HTTP/1.1\r\n", request.method, path, query.empty() ? "" : "?", query);
+  for (const http::Header& header : request.headers)
+    head += fmt::format("{}: {}\r\n", header.name, header.value);
+  head += fmt::format("content-length: {}\r\n", request.body.size());
+  head += fmt::format(
+      "authorization: AWS4-HMAC-SHA256 Credential={}/{}, SignedHeaders={}, "
+      "Signature={}\r\n\r\n",
+      endpoint.key.id, authorization.scope.text(), names, signature);
+  return head;
+}
+
+Task<Result<void>> S3Client::connect() {
+  if (connection_) co_return Result<void>();
+  auto stream = co_await within(env_, limit_, env_.network().connect(endpoint_.address));
+  if (!stream)
+    co_return fail(Code::kUnavailable, "{} does not answer: {}", endpoint_.address.to_string(),
+                   stream.error().message);
+  connection_ = std::make_unique<Connection>(endpoint_.secure ? endpoint_.secure(std::move(*stream))
+                                                              : std::move(*stream));
+  connection_->buffer.reserve(64 * limits::kKiB);  // else Beast reads 512 bytes at a time
+  co_return Result<void>();
+}
+
+Task<Result<S3Answer>> S3Client::ask(S3Request request) {
+  CO_TRY_VOID(co_await connect());
+  std::string head = signed_head(
+      endpoint_, request, s3::to_hex(s3::Digest::of(s3::Algorithm::kSha256, request.body.text())),
+      env_.wall_now().seconds());
+  auto answer = co_await exchange(std::move(head), request.body, request.method == "HEAD");
+  if (!answer || answer->headers.get("connection") == "close") connection_.reset();
+  co_return answer;
+}
+
+Task<Result<S3Answer>> S3Client::exchange(std::string head, Buffer body, bool bodiless) {
+  namespace beast_http = boost::beast::http;
+  Connection& connection = *connection_;
+  const Deadline deadline(env_, connection.stream, limit_);
+  const auto broken = [&](std::string_view what) {
+    return fail(Code::kUnknown, "{} {}; the request may have taken effect",
+                endpoint_.address.to_string(), deadline.expired() ? "takes too long" : what);
+  };
+  const std::array buffers = {asio::const_buffer(head.data(), head.size()),
+                              asio::const_buffer(body.data(), body.size())};
+  const auto [not_sent, sent] = co_await asio::async_write(connection.stream, buffers, kTuple);
+  if (not_sent) co_return broken("closed the connection");
+  beast_http::response_parser<beast_http::string_body> parser;
+  parser.body_limit(answer_max_);
+  parser.skip(bodiless);
+  const auto [error, read] =
+      co_await beast_http::async_read(connection.stream, connection.buffer, parser, kTuple);
+  if (error) co_return broken("did not send a valid HTTP answer");
+  S3Answer answer{.status = static_cast<int>(parser.get().result_int()), .headers = {}, .body = {}};
+  for (const auto& field : parser.get()) answer.headers.add(field.name_string(), field.value());
+  answer.body = std::move(parser.get().body());
+  co_return answer;
+}
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,27 @@
+#include "nodes/gateway/rest/json.h"
+
+#include <nlohmann/json.hpp>
+
+#include "core/http/date.h"
+
+namespace dogfs::nodes::rest {
+
+std::string time_text(WallTime time) {
+  std::string text = http::iso_date(time.nanoseconds / 1'000'000'000);
+  return text.substr(0, text.find('.')) + 'Z';
+}
+
+nlohmann::json entry_json(std::string_view name, const metadata::Attributes& attributes) {
+  const bool directory = attributes.kind == metadata::EntryKind::kDirectory;
+  nlohmann::json out = {{"name", name},
+                        {"type", directory ? "directory" : "file"},
+                        {"bytes", attributes.length},
+                        {"modified", time_text(attributes.modified)},
+                        {"policy", attributes.policy.text()}};
+  if (!attributes.removed) return out;
+  out["was"] = attributes.removed->path;
+  out["removed"] = time_text(attributes.removed->at);
+  return out;
+}
+
+}  // namespace dogfs::nodes::rest

@@ -1,0 +1,135 @@
+// Users over REST: who they are, their access keys, and the policies that say what they may.
+
+#include <nlohmann/json.hpp>
+
+#include "nodes/gateway/rest/handlers.h"
+
+namespace dogfs::nodes::rest {
+namespace {
+
+using nlohmann::json;
+
+// Names in a list, or nothing when there is no such member.
+std::optional<std::vector<std::string>> names_in(const json& body, const char* member) {
+  const auto found = body.find(member);
+  if (found == body.end() || !found->is_array()) return std::nullopt;
+  std::vector<std::string> out;
+  for (const json& one : *found)
+    if (one.is_string()) out.push_back(one.get<std::string>());
+  return out;
+}
+
+// One that is not there would be no refusal later, only a policy that says nothing.
+Task<Result<void>> check_policies(RestCall& call, std::vector<std::string> names) {
+  for (std::string& name : names)
+    CO_TRY_VOID(co_await call.access.users().find_policy(std::move(name)));
+  co_return Result<void>();
+}
+
+json key_json(const UserKey& key) {
+  return {{"user", key.user}, {"access_key", key.key.id}, {"secret_key", key.key.secret}};
+}
+
+}  // namespace
+
+Task<Result<void>> list_users(RestCall& call) {
+  CO_TRY_VOID(call.must_be_admin("admin:ListUsers"));
+  Users& users = call.access.users();
+  CO_TRY(all, co_await users.list_users());
+  CO_TRY(keys, co_await users.list_keys());
+  CO_TRY(policies, co_await users.list_policies());
+  json told = json::array();
+  for (const User& user : all) {
+    json own = json::array();
+    for (const UserKey& key : keys)
+      if (key.user_id == user.id) own.push_back(key.key.id);
+    told.push_back({{"name", user.name},
+                    {"disabled", user.disabled},
+                    {"groups", user.groups},
+                    {"policies", user.policies},
+                    {"keys", own}});
+  }
+  json names = json::array();
+  for (const UserPolicy& policy : policies) names.push_back(policy.name);
+  co_return co_await call.answer({{"users", told}, {"policies", names}});
+}
+
+Task<Result<void>> add_user(RestCall& call) {
+  CO_TRY_VOID(call.must_be_admin("admin:CreateUser"));
+  CO_TRY(body, co_await call.read_json());
+  CO_TRY(name, text_of(body, "name"));
+  const auto policies = names_in(body, "policies").value_or(std::vector<std::string>());
+  CO_TRY_VOID(co_await check_policies(call, policies));
+  Users& users = call.access.users();
+  CO_TRY_VOID(co_await users.add_user(name, ""));
+  CO_TRY_VOID(
+      co_await users.change_user(name, [&policies](User& user) { user.policies = policies; }));
+  CO_TRY(key, co_await users.add_key(name, std::nullopt));
+  co_return co_await call.answer(key_json(key));
+}
+
+Task<Result<void>> change_user(RestCall& call) {
+  CO_TRY_VOID(call.must_be_admin("admin:CreateUser"));
+  CO_TRY(body, co_await call.read_json());
+  const auto policies = names_in(body, "policies");
+  if (policies) CO_TRY_VOID(co_await check_policies(call, *policies));
+  const bool says_disabled = body.contains("disabled");
+  const bool disabled = flag_of(body, "disabled");
+  const auto change = [&](User& user) {
+    if (policies) user.policies = *policies;
+    if (says_disabled) user.disabled = disabled;
+  };
+  const std::string name = call.path.substr(1);
+  CO_TRY_VOID(co_await call.access.users().change_user(name, change));
+  co_return co_await call.answer({{"name", name}});
+}
+
+Task<Result<void>> remove_user(RestCall& call) {
+  CO_TRY_VOID(call.must_be_admin("admin:DeleteUser"));
+  const std::string name = call.path.substr(1);
+  CO_TRY_VOID(co_await call.access.users().remove_user(name));
+  co_return co_await call.answer({{"removed", name}});
+}
+
+Task<Result<void>> add_key(RestCall& call) {
+  CO_TRY_VOID(call.must_be_admin("admin:CreateUser"));
+  CO_TRY(body, co_await call.read_json());
+  CO_TRY(user, text_of(body, "user"));
+  CO_TRY(key, co_await call.access.users().add_key(user, std::nullopt));
+  co_return co_await call.answer(key_json(key));
+}
+
+Task<Result<void>> remove_key(RestCall& call) {
+  CO_TRY_VOID(call.must_be_admin("admin:DeleteUser"));
+  const std::string id = call.path.substr(1);
+  CO_TRY_VOID(co_await call.access.users().remove_key(id));
+  co_return co_await call.answer({{"removed", id}});
+}
+
+Task<Result<void>> list_policies(RestCall& call) {
+  CO_TRY_VOID(call.must_be_admin("admin:ListUsers"));
+  CO_TRY(policies, co_await call.access.users().list_policies());
+  json told = json::array();
+  for (const UserPolicy& policy : policies)
+    told.push_back({{"name", policy.name}, {"text", policy.text}, {"built_in", policy.built_in}});
+  co_return co_await call.answer({{"policies", told}});
+}
+
+Task<Result<void>> store_policy(RestCall& call) {
+  CO_TRY_VOID(call.must_be_admin("admin:CreatePolicy"));
+  CO_TRY(body, co_await call.read_json());
+  CO_TRY(text, text_of(body, "text"));
+  const std::string name = call.path.substr(1);
+  CO_TRY_VOID(
+      co_await call.access.users().add_policy(name, std::move(text), flag_of(body, "replace")));
+  co_return co_await call.answer({{"name", name}});
+}
+
+Task<Result<void>> remove_policy(RestCall& call) {
+  CO_TRY_VOID(call.must_be_admin("admin:DeletePolicy"));
+  const std::string name = call.path.substr(1);
+  CO_TRY_VOID(co_await call.access.users().remove_policy(name));
+  co_return co_await call.answer({{"removed", name}});
+}
+
+}  // namespace dogfs::nodes::rest
