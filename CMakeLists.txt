@@ -50,11 +50,18 @@ dogfs_library(health      nodes/health     LINK node_client nlohmann_json::nlohm
 # What HTTP and S3 say, and the gateway that speaks them for a client.
 dogfs_library(http        core/http        LINK base)
 dogfs_library(s3          core/s3          LINK http namespace pugixml::pugixml nlohmann_json::nlohmann_json)
-dogfs_library(gateway     nodes/gateway    LINK node_client health http s3 namespace nlohmann_json::nlohmann_json)
-dogfs_text(gateway nodes/gateway/rest/openapi.json nodes/gateway/rest/openapi.json.inc)
+dogfs_library(gateway_http    nodes/gateway/http    LINK node_client http)
+dogfs_library(gateway_objects nodes/gateway/objects LINK node_client s3)
+dogfs_library(gateway_auth    nodes/gateway/auth    LINK gateway_http gateway_objects nlohmann_json::nlohmann_json)
+dogfs_library(gateway_s3      nodes/gateway/s3      LINK gateway_auth)
+dogfs_library(gateway_rest    nodes/gateway/rest    LINK gateway_auth health)
+dogfs_library(gateway_import  nodes/gateway/import  LINK gateway_auth)
+dogfs_library(gateway_console nodes/gateway/console LINK gateway_http s3)
+dogfs_library(gateway         nodes/gateway         LINK gateway_s3 gateway_rest gateway_import gateway_console)
+dogfs_text(gateway_rest nodes/gateway/rest/openapi.json nodes/gateway/rest/openapi.json.inc)
 foreach(part index.html style.css icon.svg main.js common.js uploads.js files.js cluster.js users.js activity.js
              table.js shards.js trash.js versions.js quota.js transfer.js drain.js health.js traffic.js policies.js)
-  dogfs_text(gateway nodes/gateway/console/page/${part} nodes/gateway/console/page/${part}.inc)
+  dogfs_text(gateway_console nodes/gateway/console/page/${part} nodes/gateway/console/page/${part}.inc)
 endforeach()
 
 # Nodes wait: they perform what the pure code decides.

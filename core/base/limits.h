@@ -25,6 +25,15 @@ inline constexpr size_t kLabelsMax = 64;  // of one inode
 inline constexpr size_t kLabelsBytesMax = 16 * kKiB;
 inline constexpr size_t kLabelNameBytesMax = 255;
 
+// Objects. Their labels hold S3's documents and lists of parts, so they have wider bounds.
+inline constexpr size_t kKeyBytesMax = 1024;
+inline constexpr size_t kVersionIdBytesMax = 1024;
+inline constexpr size_t kPartsMax = 10'000;
+inline constexpr size_t kConditionTagsMax = 256;
+inline constexpr size_t kObjectLabelsMax = 1024;
+inline constexpr size_t kObjectLabelsBytesMax = 768 * kKiB;
+inline constexpr size_t kListedBytesMax = 512 * kKiB;  // of keys and labels in a page
+
 // Blocks and shards.
 inline constexpr uint32_t kShardsMax = 32;  // k + m
 inline constexpr uint64_t kBlockBytesMin = 1 * kMiB;

@@ -32,6 +32,8 @@ namespace dogfs::metadata {
 //   9  object lock; a file is copied to itself as a new version; adoption of converted blocks
 //  10  placement by machines and by room; a rollback of the metadata is recorded; repair of blocks
 //      with damage in many shards; the trash stays in place, and apart from later buckets
+//  11  operations on buckets, objects and multipart uploads; versions lie beside their keys, and
+//      all operations keep them; labels are stored compactly; holds on files
 
 // From this one on an acknowledgement of deleted shards names their generation.
 inline constexpr uint32_t kGenerationsDeletedVersion = 3;
@@ -69,6 +71,8 @@ inline constexpr uint32_t kAdoptedConversionsVersion = 9;
 // From this one on placement knows machines and full servers, a rollback of the metadata is
 // recorded, and blocks with damage in many shards are repaired.
 inline constexpr uint32_t kTrustedStatusVersion = 10;
+// From this one on the state machine keeps objects and their versions (objects/README.md).
+inline constexpr uint32_t kObjectRowsVersion = 11;
 
 // The newest that this build understands.
 uint32_t newest_cluster_version();

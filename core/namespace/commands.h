@@ -22,6 +22,7 @@
 #include "core/namespace/operations/cluster.h"
 #include "core/namespace/operations/directories.h"
 #include "core/namespace/operations/files.h"
+#include "core/namespace/operations/objects.h"
 #include "core/namespace/operations/repair.h"
 #include "core/namespace/operations/replies.h"
 

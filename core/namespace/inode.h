@@ -44,7 +44,8 @@ struct FileVersion {
   bool operator==(const FileVersion&) const = default;
 };
 
-// What becomes of a file that is replaced or removed: a former version (versions.h).
+// Moves a file that is replaced or removed into a directory (objects/keep.h). From cluster version
+// 11 on a bucket with versioning keeps its versions by itself, and takes only `marker` from here.
 struct Keep {
   std::string directory;    // gets it, and is made if it is missing
   bool unversioned = true;  // also a file that is no version
@@ -73,7 +74,7 @@ struct Label {
   void describe(auto& fields) {
     fields(1, "kind", kind);
     fields(2, "name", name, limits::kLabelNameBytesMax);
-    fields.always(3, "value", value, limits::kLabelsBytesMax);
+    fields.always(3, "value", value, limits::kObjectLabelsBytesMax);
   }
   bool operator==(const Label&) const = default;
 };
@@ -90,7 +91,7 @@ struct InodeAttributes {
     fields(2, "group", group, limits::kUserNameBytesMax);
     fields(3, "mode", mode);
     fields(4, "accessed", accessed);
-    fields(5, "labels", labels, limits::kLabelsMax);
+    fields(5, "labels", labels, limits::kObjectLabelsMax);
   }
   bool operator==(const InodeAttributes&) const = default;
 };

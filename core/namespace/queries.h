@@ -15,6 +15,7 @@
 #include "core/base/limits.h"
 #include "core/base/time.h"
 #include "core/namespace/commands.h"
+#include "core/namespace/objects/object_queries.h"
 #include "core/placement/cluster_map.h"
 #include "core/placement/policy.h"
 
@@ -93,7 +94,10 @@ struct Attributes {
 struct Use {
   uint64_t bytes = 0;
   uint64_t entries = 0;  // files and directories
-  uint64_t locked = 0;   // files (locks.h); not told to clients
+  // The rest is not told to clients.
+  uint64_t locked = 0;    // files (objects/locks.h)
+  uint64_t versions = 0;  // noncurrent versions and delete markers; they are entries, too
+  uint64_t keys = 0;      // the other files, and directories that are not only implied
   bool operator==(const Use&) const = default;
 };
 

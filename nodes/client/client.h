@@ -82,12 +82,19 @@ struct PutOptions {
   uint64_t trace = 0;  // the id of a request, which chunk servers log; 0: none
   // Instead of that of ClientOptions, and with short queues: for one put of very many.
   std::optional<size_t> write_memory = {};
+  // For an object, or a part of it: called for each attempt, and counts instead of the conditions
+  // above. The path only says where the layout is looked for.
+  std::function<metadata::ObjectWrite()> object = {};
+  // Hears why the object was refused. Without an error the put tries again, and sends no byte
+  // twice.
+  std::function<Task<Result<void>>(metadata::ObjectOutcome)> refused = {};
 };
 struct PutResult {
   uint64_t bytes = 0;
   uint32_t blocks_below_full_width = 0;  // committed with fewer shards than the policy has
   uint64_t deduplicated_bytes = 0;       // of blocks that were there already, and were not sent
   LogIndex position;
+  metadata::ObjectChanged object = {};  // with PutOptions::object
 };
 
 struct GetOptions {
@@ -97,6 +104,8 @@ struct GetOptions {
   std::optional<metadata::FileHandle> file = {};
   std::function<void(uint64_t bytes)> progress;  // bytes that the sink has taken
   uint64_t trace = 0;  // the id of a request, which chunk servers log; 0: none
+  // A long get takes a lease on the file, and so reaches its end even if the file is replaced.
+  bool hold = false;
 };
 struct GetResult {
   uint64_t bytes = 0;
@@ -231,6 +240,9 @@ class Client {
   // With a trash, what is removed lies in /.trash for a while, unless it is removed `forever`.
   Task<Result<Changed>> remove(std::string path, bool recursive, bool forever = false);
 
+  // In a bucket that keeps versions, remove() and rename() take a tree file by file where a single
+  // log entry cannot keep the versions. After an error a part of the tree may be done.
+
   // The same with all that the operation can say, such as which version must be there:
   // core/namespace/operations.
   Task<Result<Changed>> make_directory(metadata::MakeDirectory operation);
@@ -268,9 +280,23 @@ class Client {
   // What lies below a directory, known without a walk. kNotFound.
   Task<Result<UseResult>> use(std::string path);
 
+  // An operation of core/namespace/operations/objects.h. kUnknown.
+  Task<Result<metadata::ObjectChanged>> change_objects(metadata::Operation operation);
+  // A query of core/namespace/objects/object_queries.h, with the answer that belongs to it. The
+  // lengths and ETags of objects include open blocks of appends.
+  template <class Answer>
+  Task<Result<Answer>> ask_objects(metadata::Query query) {
+    CO_TRY(answer, co_await answer_with_tails(std::move(query)));
+    if (auto* value = std::get_if<Answer>(&answer)) co_return std::move(*value);
+    co_return fail(Code::kCorrupt, "the metadata server answered another question");
+  }
+  // Ends the open block of a file that is appended to. Its writers go on in the next block.
+  Task<Result<void>> close_appends(metadata::FileHandle file);
+
   // Where the shards of a file are, as their servers say. `known` spares questions that were asked
   // before. kNotFound; kPrecondition: it is a directory.
   Task<Result<FileShards>> shards(std::string path, KnownShards& known);
+  Task<Result<FileShards>> shards(metadata::FileHandle file, KnownShards& known);
 
   // Gives the whole namespace as it is at one moment to `sink`, part by part; what is changed
   // meanwhile is not in it. kUnavailable: the leader changed, or holds too many exports; begin
@@ -296,6 +322,8 @@ class Client {
   uint64_t copied_bytes() const;
 
  private:
+  Task<Result<metadata::Answer>> answer_with_tails(metadata::Query query);
+
   struct Parts;
   const std::shared_ptr<Parts> parts_;
   const std::unique_ptr<Session> session_;

@@ -95,12 +95,6 @@ void note_own_object(Tables& tables, InodeId directory, std::string_view name) {
   tables.put(directory, row);
 }
 
-bool speaks_of_content(const Label& label) {
-  if (label.kind != LabelKind::kHeader) return false;
-  return label.name == "etag" || label.name == "content-md5" ||
-         label.name.starts_with("x-amz-checksum-");
-}
-
 void forget_content(const Tables& tables, FileRow& row) {
   if (tables.settings().settings.cluster_version < kObjectsVersion) return;
   std::erase_if(row.attributes.labels, speaks_of_content);

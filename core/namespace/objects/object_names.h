@@ -1,5 +1,5 @@
 #pragma once
-// What the tree says of objects, whose names are keys (core/s3/key_path.h): a key names a file, and
+// What the tree says of objects, whose names are keys (key_path.h): a key names a file, and
 // the directories on the way to it are only implied. No two such things may stand in each other's
 // way, as `a` and `a/b` would.
 
@@ -8,18 +8,12 @@
 
 #include "core/namespace/entry_context.h"
 #include "core/namespace/inode.h"
+#include "core/namespace/objects/key_path.h"
+#include "core/namespace/objects/labels.h"
 #include "core/namespace/schema.h"
 #include "core/namespace/tables.h"
 
 namespace dogfs::metadata {
-
-// The object whose key is that of a directory lies in it, under this name.
-inline constexpr std::string_view kOwnObject = "%s3-own";
-
-// Labels of directories, extended attributes without a value: nobody made it but for a key; it has,
-// or had, an object of its own.
-inline constexpr std::string_view kImpliedLabel = "s3.implied";
-inline constexpr std::string_view kOwnLabel = "s3.own";
 
 // Makes what is missing of a directory, all of it implied. A file in the way becomes the object of
 // the directory that takes its place. kPrecondition: it stands in the root.
@@ -30,8 +24,6 @@ Response make_implied(Tables& tables, const EntryContext& entry, const MakeDirec
 // that believes the mark would miss it.
 void note_own_object(Tables& tables, InodeId directory, std::string_view name);
 
-// Whether a label would be wrong when the bytes of its file change: a digest of them.
-bool speaks_of_content(const Label& label);
 // The bytes of the file change: from cluster version 8 on, such labels go.
 void forget_content(const Tables& tables, FileRow& row);
 

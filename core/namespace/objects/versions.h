@@ -12,10 +12,6 @@
 
 namespace dogfs::metadata {
 
-// Labels, extended attributes: the name of a version; it says that there was nothing.
-inline constexpr std::string_view kVersionLabel = "s3.version";
-inline constexpr std::string_view kMarkerLabel = "s3.marker";
-
 // Whether this will be kept; of nothing, or a directory, it is not.
 bool is_kept(const Tables& tables, const std::optional<Keep>& keep,
              const std::optional<DentryRow>& replaced);

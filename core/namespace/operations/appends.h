@@ -38,12 +38,16 @@ struct OpenAppend {
   std::optional<placement::Policy> policy;  // of a file that this makes; else its directory's
   InodeAttributes attributes;               // likewise
   std::vector<NodeId> avoid;  // servers the sender cannot reach; at most limits::kShardsMax
+  // The sender has appended to this file before. Else the file becomes a new version, if its bucket
+  // keeps versions.
+  bool continues = false;
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
     fields(2, "create", create);
     fields(3, "policy", policy);
     fields.if_set(4, "attributes", attributes);
     fields(5, "avoid", avoid, limits::kShardsMax);
+    fields(6, "continues", continues);
   }
   bool operator==(const OpenAppend&) const = default;
 };

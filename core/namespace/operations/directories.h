@@ -100,7 +100,7 @@ struct LabelChange {
   void describe(auto& fields) {
     fields(1, "kind", kind);
     fields(2, "name", name, limits::kLabelNameBytesMax);
-    fields(3, "value", value, limits::kLabelsBytesMax);
+    fields(3, "value", value, limits::kObjectLabelsBytesMax);
   }
   bool operator==(const LabelChange&) const = default;
 };

@@ -2,6 +2,9 @@
 // Operations that make files, by uploads and at once, and change what is in them. Plain values;
 // they come in a client's session, but for what the leader does with leases and chunk servers do
 // with packs. An upload is unseen until it is published, whole.
+//
+// With `object`, the file becomes an object or a part: its key counts instead of the path and the
+// condition, and the answer is ObjectChanged. StartUpload answers so only when it refuses.
 
 #include <cstdint>
 #include <optional>
@@ -15,6 +18,7 @@
 #include "core/base/time.h"
 #include "core/namespace/inode.h"
 #include "core/namespace/operations/blocks.h"
+#include "core/namespace/operations/objects.h"
 #include "core/placement/policy.h"
 
 namespace dogfs::metadata {
@@ -26,12 +30,14 @@ struct StartUpload {
   bool overwrite = true;                    // false: refuse now when the file exists
   uint64_t block_bytes = 0;                 // 0: the directory's
   uint32_t cell_bytes = 0;                  // likewise
+  std::optional<ObjectWrite> object = {};
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
     fields(2, "policy", policy);
     fields(3, "overwrite", overwrite);
     fields(4, "block_bytes", block_bytes);
     fields(5, "cell_bytes", cell_bytes);
+    fields(6, "object", object);
   }
   bool operator==(const StartUpload&) const = default;
 };
@@ -130,6 +136,7 @@ struct Publish {
   InodeAttributes attributes;        // of the new file; the owner is the asker unless it is named
   std::optional<WallTime> modified;  // likewise; absent: now
   std::optional<Keep> keep = {};     // of what is replaced
+  std::optional<ObjectWrite> object = {};
   void describe(auto& fields) {
     fields(1, "file", file);
     fields(2, "epoch", epoch);
@@ -140,6 +147,7 @@ struct Publish {
     fields.if_set(7, "attributes", attributes);
     fields(8, "modified", modified);
     fields(9, "keep", keep);
+    fields(10, "object", object);
   }
   bool operator==(const Publish&) const = default;
 };
@@ -189,6 +197,7 @@ struct PutInline {
   uint32_t cell_bytes = 0;
   std::optional<WallTime> modified;  // as of Publish
   std::optional<Keep> keep = {};     // of what is replaced
+  std::optional<ObjectWrite> object = {};
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
     fields(2, "policy", policy);
@@ -200,6 +209,7 @@ struct PutInline {
     fields(8, "cell_bytes", cell_bytes);
     fields(9, "modified", modified);
     fields(10, "keep", keep);
+    fields(11, "object", object);
   }
   bool operator==(const PutInline&) const = default;
 };
@@ -220,6 +230,7 @@ struct PutPacked {
   InodeAttributes attributes;
   std::optional<WallTime> modified;  // as of Publish
   std::optional<Keep> keep = {};     // of what is replaced
+  std::optional<ObjectWrite> object = {};
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
     fields(2, "policy", policy);
@@ -232,6 +243,7 @@ struct PutPacked {
     fields.if_set(9, "attributes", attributes);
     fields(10, "modified", modified);
     fields(11, "keep", keep);
+    fields(12, "object", object);
   }
   bool operator==(const PutPacked&) const = default;
 };

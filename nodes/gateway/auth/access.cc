@@ -4,9 +4,9 @@
 
 #include "core/env/env.h"
 #include "core/http/date.h"
+#include "core/namespace/objects/key_path.h"
 #include "core/namespace/objects/object_names.h"
 #include "core/s3/digest.h"
-#include "core/s3/key_path.h"
 #include "core/s3/policy_actions.h"
 #include "nodes/gateway/auth/access_facts.h"
 #include "nodes/gateway/objects/bucket_labels.h"

@@ -1,35 +1,34 @@
 #pragma once
-// AccessFacts: what is known of a request and of who sent it, in the words of policies: the keys of
-// their conditions. A plain object that lives while policies are judged; what it was given outlives
-// it.
+// AccessFacts: what a request says, in the words of policies: the values of their condition keys.
+// Access adds the facts of the caller, the time and the object. A plain value.
 
-#include "core/s3/policy.h"
-#include "nodes/gateway/auth/access.h"
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/namespace/objects/labels.h"
+#include "nodes/gateway/http/http_exchange.h"
 
 namespace dogfs::nodes {
 
 class AccessFacts {
  public:
-  // `file`: the object as it is, or null.
-  AccessFacts(const Caller& caller, const AccessQuestion& asked, const metadata::Attributes* file,
-              WallTime now);
-  AccessFacts(const AccessFacts&) = delete;
-  AccessFacts& operator=(const AccessFacts&) = delete;
+  AccessFacts() = default;
+  // The keys that every request has, such as aws:SourceIp and aws:SecureTransport.
+  explicit AccessFacts(const HttpRequest& request);
 
-  const s3::PolicyQuestion& question() const { return question_; }
+  // Adds a value of a key ("s3:prefix"). The case of keys does not count, but that of the tag
+  // names in them does.
+  AccessFacts& add(std::string_view key, std::string value);
+  // The keys that the labels of a new object, or new tags, or a new lock supply:
+  // s3:RequestObjectTag/*, s3:RequestObjectTagKeys and s3:object-lock-*. `now` is in seconds.
+  AccessFacts& add_labels(const metadata::Labels& labels, int64_t now);
+
+  std::vector<std::string> find(std::string_view key) const;
 
  private:
-  using Values = std::vector<std::string>;
-  Values find(std::string_view key) const;
-  Values of_caller(std::string_view key) const;
-  Values of_request(std::string_view key) const;
-  Values of_tags(std::string_view key) const;
-
-  const Caller& caller_;
-  const AccessQuestion& asked_;
-  const metadata::Attributes* file_;
-  const WallTime now_;
-  s3::PolicyQuestion question_;
+  std::map<std::string, std::vector<std::string>, std::less<>> values_;
 };
 
 }  // namespace dogfs::nodes

@@ -5,12 +5,11 @@
 #include <charconv>
 #include <map>
 
-#include "core/http/date.h"
-#include "core/namespace/objects/object_names.h"
-
 namespace dogfs::nodes {
 namespace {
 
+using metadata::kChecksumHeader;
+using metadata::kPartsLabel;
 using metadata::Label;
 using metadata::LabelKind;
 using s3::ErrorCode;
@@ -45,27 +44,6 @@ std::string without_chunking(std::string_view encodings) {
 }
 
 }  // namespace
-
-Labels in_order(Labels labels) {
-  std::map<std::pair<LabelKind, std::string>, std::string> sorted;
-  for (Label& label : labels)
-    sorted.insert_or_assign({label.kind, std::move(label.name)}, std::move(label.value));
-  Labels out;
-  for (auto& [name, value] : sorted) out.push_back({name.first, name.second, std::move(value)});
-  return out;
-}
-
-void set_label(Labels& labels, LabelKind kind, std::string_view name, std::string value) {
-  labels.push_back({kind, std::string(name), std::move(value)});
-  labels = in_order(std::move(labels));
-}
-
-std::optional<std::string> find_label(const Labels& labels, LabelKind kind, std::string_view name) {
-  const auto found = std::ranges::find_if(
-      labels, [&](const Label& label) { return label.kind == kind && label.name == name; });
-  if (found == labels.end()) return std::nullopt;
-  return found->value;
-}
 
 s3::Result<Labels> labels_of(const http::Headers& headers) {
   Labels out;
@@ -112,16 +90,13 @@ std::vector<s3::Tag> tags_of(const Labels& labels) {
   return out;
 }
 
-// Clients take a tag of 32 digits for an MD5, and one with a dash for something else.
-std::string tag_of(const metadata::Attributes& attributes) {
-  if (auto tag = find_label(attributes.inode.labels, LabelKind::kHeader, "etag")) return *tag;
-  if (attributes.kind == metadata::EntryKind::kDirectory) return "d41d8cd98f00b204e9800998ecf8427e";
-  return fmt::format("{:x}-{}", attributes.id.value, attributes.changes + 1);
-}
-
-int64_t modified_of(const metadata::Attributes& attributes) {
-  constexpr int64_t kSecond = 1'000'000'000;
-  return attributes.modified.nanoseconds / kSecond;
+void set_checksum(Labels& labels, const Checksum& checksum) {
+  std::erase_if(labels, [](const Label& label) {
+    return label.kind == LabelKind::kHeader && label.name.starts_with(kChecksumHeader);
+  });
+  set_label(labels, LabelKind::kHeader,
+            fmt::format("{}{}", kChecksumHeader, s3::checksum_name(checksum.first)),
+            checksum.second);
 }
 
 std::optional<Checksum> checksum_of(const Labels& labels) {
@@ -174,12 +149,6 @@ ObjectParts parts_of(const Labels& labels) {
   out.checksums = text.substr(second + 1);
   if (out.checksums.size() % out.sizes.size() != 0) out.algorithm.reset();
   return out;
-}
-
-size_t bytes_of(const Labels& labels) {
-  size_t bytes = 0;
-  for (const Label& label : labels) bytes += label.name.size() + label.value.size();
-  return bytes;
 }
 
 }  // namespace dogfs::nodes

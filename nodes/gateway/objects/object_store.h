@@ -1,69 +1,181 @@
 #pragma once
-// How the bytes of objects come to be where their key says: out of a request, or from another
-// object. What uploads of parts and of whole objects share.
+// ObjectStore: buckets, objects, versions and multipart uploads of a cluster, for S3, REST, imports
+// and lifecycles alike. Each change is one log entry, and its result names the version that this
+// entry made; each read is of one moment. Owned by a gateway or an import; any number of calls at a
+// time.
+//
+// Calls that take an ObjectRequest give the errors of its `admit`, kNoSuchBucket, kInvalidArgument
+// and kKeyTooLongError for a key that cannot be, and kServiceUnavailable, after which a change may
+// or may not have been made. A locked object gives kAccessDenied, and a quota kQuotaExceeded.
 
+#include <functional>
+#include <map>
+#include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
+#include "core/s3/checksum.h"
+#include "core/s3/requests.h"
+#include "nodes/client/client.h"
+#include "nodes/gateway/objects/errors.h"
 #include "nodes/gateway/objects/object_body.h"
 #include "nodes/gateway/objects/object_labels.h"
-#include "nodes/gateway/objects/object_place.h"
-#include "nodes/gateway/objects/object_versions.h"
-#include "nodes/gateway/s3/s3_call.h"
+#include "nodes/gateway/objects/object_request.h"
 
 namespace dogfs::nodes {
 
-struct StoreRequest {
-  std::string path;
-  Labels labels;
-  WriteCondition condition;
-  NewVersion version;
-  bool in_blocks = false;  // as of PutOptions
-};
-// Stores the body with its digests as labels. A body that is not what was promised leaves nothing.
-Task<s3::Result<>> store(S3Call& call, ObjectBody& body, StoreRequest request);
-// The header of an answer that confirms the checksum.
-void add_checksum(const ObjectBody& body, http::Headers& headers);
+inline constexpr uint64_t kPartBytesMin = 5 * limits::kMiB;  // but for the last part
+inline constexpr uint64_t kPartBytesMax = 5 * limits::kGiB;
 
-// What the header x-amz-copy-source names, if its conditions hold.
-struct CopySource {
-  std::string bucket;
-  std::string key;
-  FoundObject object;
+struct NewObject {
+  // Headers, tags, and a lock (kInvalidRequest in a bucket without object lock). The store adds
+  // the body's checksum and, unless one is given, its ETag; the cluster adds the default retention.
+  Labels labels = {};
+  // kPreconditionFailed; kNoSuchKey when `match` finds no object.
+  metadata::ObjectConditions conditions = {};
+  PutOptions transfer = {};  // size, trace, memory; for imports the time of modification
+  std::string version = {};  // for imports: the id that the new version gets
 };
-Task<s3::Result<CopySource>> find_copy_source(S3Call& call);
-// The object of the call, afterwards.
-Task<s3::Result<metadata::Attributes>> copy(S3Call& call, CopySource& source, Labels labels,
-                                            WriteCondition condition, NewVersion version);
 
-// Another source, whose bytes are digested on their way.
-class SummedSource final : public ByteSource {
+// The version that a change made or removed.
+struct ChangedVersion {
+  std::string version;  // "": the bucket never kept versions; else an id, or "null"
+  bool delete_marker = false;
+  WallTime modified = {};
+  std::string etag = {};                  // of a new object
+  uint64_t length = 0;                    // likewise
+  std::optional<Checksum> checksum = {};  // likewise
+};
+
+struct ObjectCopy {
+  // The labels of the copy, or a refusal; called once for each version of the source that is
+  // tried. The source's checksum stays unless these have another. ETag and parts are the source's.
+  std::function<Task<s3::Result<Labels>>(metadata::ObjectInfo source)> labels;
+  metadata::ObjectConditions conditions = {};  // of the target
+  bool move = false;                           // the source is deleted in the same entry
+};
+
+struct ObjectDeletion {
+  metadata::ObjectConditions conditions = {};
+  bool bypass_governance = false;
+  std::string marker = {};                // for imports: the id of the delete marker
+  std::optional<WallTime> modified = {};  // likewise: its time
+};
+
+struct LabelChanges {
+  std::vector<metadata::LabelChange> labels = {};
+  bool replace_tags = false;  // all tags go before the changes are made
+};
+
+struct Completion {
+  std::vector<s3::CompletedPart> parts;
+  metadata::ObjectConditions conditions = {};
+  // What the client says of the whole object: kBadDigest or kInvalidRequest if it is wrong.
+  std::optional<Checksum> checksum = {};
+  std::string checksum_type = {};
+  std::optional<uint64_t> length = {};
+};
+
+// The checksum that an upload was begun with.
+std::optional<s3::ChecksumKind> checksum_kind_of(const metadata::UploadInfo& upload);
+
+// The ETags of an If-Match or If-None-Match header. With `strong`, weak ETags match nothing.
+// kInvalidArgument: too many, or too long.
+s3::Result<std::vector<std::string>> condition_etags(std::string_view header, bool strong);
+
+class ObjectStore {
  public:
-  SummedSource(Env& env, ByteSource& source)
-      : env_(env), source_(source), sum_(s3::Digest::make(s3::Algorithm::kMd5)) {}
-  Task<Result<Buffer>> read(size_t max) override;
-  // In hexadecimal, once all was read.
-  const std::string& md5() const { return md5_; }
+  // Both outlive it.
+  ObjectStore(Env& env, Client& client) : env_(env), client_(client) {}
+
+  // --- Decisions ---
+
+  // Decides now, by the settings that this gateway knows; a refusal is by the newest ones. Every
+  // other call does this by itself, and spares it when it was done.
+  Task<s3::Result<>> admit(ObjectRequest& request);
+  // The same by the newest settings: for requests that only read `request.bucket`.
+  Task<s3::Result<>> admit_afresh(ObjectRequest& request);
+  // For `admit`: the version that the request names, or the latest, which may be a delete marker.
+  // The operation then holds only for this very object. Its errors have to be passed on.
+  Task<s3::Result<std::optional<metadata::ObjectInfo>>> look(ObjectRequest& request);
+
+  // --- Buckets ---
+
+  // As it is now.
+  Task<s3::Result<BucketPointer>> bucket(std::string name);
+  // By name; each has only its ACL.
+  struct BucketPage {
+    std::vector<Bucket> buckets;
+    std::string next;  // the next `after`; empty behind the last page
+  };
+  Task<s3::Result<BucketPage>> list_buckets(std::string after);
+  // kBucketAlreadyExists.
+  Task<s3::Result<>> create_bucket(std::string name, Labels labels);
+  // `changes` is called after each `admit`. kInvalidBucketState: object lock without versioning.
+  using BucketChanges = std::function<LabelChanges()>;
+  Task<s3::Result<>> change_bucket(ObjectRequest& request, BucketChanges changes);
+  // With its multipart uploads. kBucketNotEmpty.
+  Task<s3::Result<>> delete_bucket(ObjectRequest& request);
+
+  // --- Objects ---
+
+  // The named version, or the latest; either may be a delete marker. kNoSuchKey, kNoSuchVersion.
+  // Each further call reads again.
+  Task<s3::Result<metadata::ObjectInfo>> find(ObjectRequest& request, bool with_parts = false);
+  // Bytes of a version that find() gave, to their end, whatever replaces it meanwhile. kNotFound:
+  // it was gone before the first byte, so find() again. Other errors as of Client::get().
+  Task<Result<GetResult>> read(metadata::FileHandle file, ByteSink& sink, GetOptions range);
+  // An empty page for a limit of 0.
+  Task<s3::Result<metadata::KeyListing>> list(ObjectRequest& request, metadata::KeyRange range,
+                                              bool versions, bool with_tags = false);
+
+  // Also the errors of the body, after which nothing is stored.
+  Task<s3::Result<ChangedVersion>> put(ObjectRequest& request, ObjectBody& body, NewObject object);
+  // kNoSuchKey, kNoSuchVersion; kInvalidRequest: the named source is a delete marker.
+  Task<s3::Result<ChangedVersion>> copy(ObjectRequest& from, ObjectRequest& to, ObjectCopy how);
+  // A missing key or version is no error.
+  Task<s3::Result<ChangedVersion>> remove(ObjectRequest& request, ObjectDeletion how = {});
+  // Tags, ACL and lock; `changes` is called after each `admit`. kNoSuchKey, kNoSuchVersion;
+  // kMethodNotAllowed: a delete marker; kInvalidRequest: a lock in a bucket without object lock.
+  using ObjectChanges = std::function<LabelChanges()>;
+  Task<s3::Result<ChangedVersion>> change(ObjectRequest& request, ObjectChanges changes);
+
+  // --- Multipart uploads; kNoSuchUpload ---
+
+  // `labels`: as of NewObject. Gives the id.
+  Task<s3::Result<std::string>> begin_upload(ObjectRequest& request, Labels labels,
+                                             std::optional<s3::ChecksumKind> checksum);
+  // With a limit of 0 it gives only the upload.
+  Task<s3::Result<metadata::PartListing>> list_parts(ObjectRequest& request, std::string upload,
+                                                     uint32_t after, uint32_t limit);
+  Task<s3::Result<metadata::KeyListing>> list_uploads(ObjectRequest& request,
+                                                      metadata::KeyRange range);
+  Task<s3::Result<ChangedVersion>> put_part(ObjectRequest& request, std::string upload,
+                                            uint32_t number, ObjectBody& body, PutOptions transfer);
+  // Holds up to about 600 bytes for each part. When it is repeated, it gives the same version as
+  // long as that is current. kInvalidPart, kEntityTooSmall.
+  Task<s3::Result<ChangedVersion>> complete_upload(ObjectRequest& request, std::string upload,
+                                                   Completion completion);
+  Task<s3::Result<>> abort_upload(ObjectRequest& request, std::string upload);
 
  private:
+  using Outcome = s3::Result<metadata::ObjectChanged>;
+  using MakeOperation = std::function<metadata::Operation()>;
+
+  Task<s3::Result<>> decide(ObjectRequest& request, bool afresh);
+  Task<Outcome> perform(ObjectRequest& request, MakeOperation make);
+  Task<Outcome> send(BucketPointer bucket, metadata::Operation operation);
+  template <class Answer, class Make>
+  Task<s3::Result<Answer>> ask(ObjectRequest& request, Make make);
+  Task<s3::Result<ChangedVersion>> store(ObjectRequest& request, ObjectBody& body,
+                                         metadata::ObjectWrite write, NewObject object);
+  Task<s3::Result<ChangedVersion>> find_completed(ObjectRequest& request, std::string upload);
+
   Env& env_;
-  ByteSource& source_;
-  std::shared_ptr<s3::Digest> sum_;
-  std::string md5_;
-};
-
-// The bytes of a part of a file, as a source.
-class FileSource final : public ByteSource {
- public:
-  FileSource(Client& client, metadata::FileHandle file, uint64_t offset, uint64_t length)
-      : client_(client), file_(file), offset_(offset), left_(length) {}
-  Task<Result<Buffer>> read(size_t max) override;
-
- private:
   Client& client_;
-  const metadata::FileHandle file_;
-  uint64_t offset_;
-  uint64_t left_;
+  std::map<std::string, BucketPointer> buckets_;  // as they were last read
+  size_t bucket_bytes_ = 0;                       // of their labels
 };
 
 }  // namespace dogfs::nodes

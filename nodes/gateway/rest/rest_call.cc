@@ -4,10 +4,10 @@
 
 #include <nlohmann/json.hpp>
 
+#include "core/namespace/objects/key_path.h"
 #include "core/namespace/path.h"
 #include "core/s3/digest.h"
 #include "core/s3/json_reader.h"
-#include "core/s3/key_path.h"
 
 namespace dogfs::nodes {
 namespace {

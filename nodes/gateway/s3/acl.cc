@@ -7,7 +7,7 @@
 
 #include <algorithm>
 
-#include "core/s3/key_path.h"
+#include "core/namespace/objects/key_path.h"
 #include "nodes/gateway/objects/object_place.h"
 #include "nodes/gateway/s3/handlers.h"
 

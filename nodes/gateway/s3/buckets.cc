@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "core/http/date.h"
+#include "core/namespace/objects/key_path.h"
 #include "core/s3/encryption.h"
-#include "core/s3/key_path.h"
 #include "core/s3/object_lock.h"
 #include "core/s3/requests.h"
 #include "nodes/client/directory_pages.h"

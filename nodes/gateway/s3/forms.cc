@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "core/http/form_reader.h"
+#include "core/namespace/objects/key_path.h"
 #include "core/s3/encryption.h"
 #include "core/s3/form_policy.h"
-#include "core/s3/key_path.h"
 #include "core/s3/requests.h"
 #include "core/s3/signature.h"
 #include "nodes/gateway/objects/object_store.h"

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
+#include "core/namespace/objects/key_path.h"
 #include "core/namespace/path.h"
 #include "core/s3/encryption.h"
-#include "core/s3/key_path.h"
 #include "core/s3/policy_actions.h"
 #include "core/s3/requests.h"
 #include "core/s3/signature_v2.h"

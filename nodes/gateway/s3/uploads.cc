@@ -5,8 +5,8 @@
 
 #include "core/env/nursery.h"
 #include "core/http/date.h"
+#include "core/namespace/objects/key_path.h"
 #include "core/s3/checksum.h"
-#include "core/s3/key_path.h"
 #include "core/s3/requests.h"
 #include "nodes/gateway/objects/multipart.h"
 #include "nodes/gateway/objects/object_store.h"

@@ -1,5 +1,5 @@
 // Keys as paths: each has a place of its own, in which the cluster can keep it, and in their order.
-#include "core/s3/key_path.h"
+#include "core/namespace/objects/key_path.h"
 
 #include <algorithm>
 #include <map>

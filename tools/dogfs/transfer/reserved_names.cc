@@ -7,7 +7,7 @@
 namespace dogfs::tool {
 namespace {
 
-// As in core/s3/key_path.h, which a build without the gateway does not have.
+// As in core/namespace/objects/key_path.h, which a build without the gateway does not have.
 constexpr std::string_view kGatewayPrefix = "%s3-";
 constexpr std::string_view kKeyEndPrefix = "%s3-key:";
 constexpr std::string_view kKeyPiecePrefix = "%s3-key+";

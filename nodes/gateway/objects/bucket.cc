@@ -1,0 +1,38 @@
+#include "nodes/gateway/objects/bucket.h"
+
+namespace dogfs::nodes {
+
+std::string Bucket::label(std::string_view label_name) const {
+  return find_label(info.labels, metadata::LabelKind::kXattr, label_name).value_or("");
+}
+
+s3::Acl Bucket::acl_of(const metadata::Labels& object) const {
+  const auto text = find_label(object, metadata::LabelKind::kXattr, metadata::kAclLabel);
+  const bool counts = text && ownership != s3::kOwnerEnforced;
+  const auto own = counts ? s3::parse_acl_text(*text) : std::nullopt;
+  return own && !own->owner.empty() ? *own : s3::private_acl(owner);
+}
+
+// An ACL that is not understood gives nobody anything but the root key.
+Bucket read_bucket(std::string name, metadata::BucketInfo info) {
+  Bucket out;
+  out.name = std::move(name);
+  out.info = std::move(info);
+  out.acl = s3::parse_acl_text(out.label(metadata::kAclLabel)).value_or(s3::Acl());
+  if (out.acl.owner.empty()) out.acl = s3::private_acl(std::string(kRootId));
+  out.owner = out.acl.owner;
+  out.ownership = out.label(metadata::kOwnershipLabel);
+  out.versioning = versioning_of(out.info.labels);
+  if (auto rules = s3::read_lifecycle(out.label(metadata::kLifecycleLabel)))
+    out.lifecycle = *std::move(rules);
+  const std::string block = out.label(metadata::kPublicAccessLabel);
+  const auto flag = [&](size_t i) { return block.size() > i && block[i] == '1'; };
+  out.block = {flag(0), flag(1), flag(2), flag(3)};
+  if (const std::string text = out.label(metadata::kPolicyLabel); !text.empty()) {
+    const auto policy = s3::Policy::of_bucket(text, out.name);
+    if (policy) out.policy = *policy;
+  }
+  return out;
+}
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,40 @@
+#pragma once
+// Bucket: the settings of a bucket at one moment, read from its labels. An immutable value that
+// requests share.
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "core/namespace/objects/labels.h"
+#include "core/namespace/objects/object_queries.h"
+#include "core/s3/acl.h"
+#include "core/s3/lifecycle.h"
+#include "core/s3/policy.h"
+
+namespace dogfs::nodes {
+
+inline constexpr std::string_view kRootId = "root";
+
+struct Bucket {
+  std::string name;
+  metadata::BucketInfo info;
+  std::string owner;  // kRootId if its labels name nobody
+  s3::Acl acl;
+  std::optional<s3::Policy> policy;
+  s3::PublicAccessBlock block;
+  std::string ownership;  // as of s3::is_ownership(), or empty
+  metadata::Versioning versioning = metadata::Versioning::kNever;
+  std::optional<s3::Lifecycle> lifecycle;
+
+  // An extended attribute, such as a document of S3; empty: there is none.
+  std::string label(std::string_view label_name) const;
+  bool has_lock() const { return has_label(info.labels, metadata::kLockConfigurationLabel); }
+  // The ACL that counts for an object, or an upload, with these labels.
+  s3::Acl acl_of(const metadata::Labels& object) const;
+};
+using BucketPointer = std::shared_ptr<const Bucket>;
+
+Bucket read_bucket(std::string name, metadata::BucketInfo info);
+
+}  // namespace dogfs::nodes

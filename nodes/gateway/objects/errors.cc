@@ -1,0 +1,40 @@
+#include "nodes/gateway/objects/errors.h"
+
+namespace dogfs::nodes {
+
+s3::Error translate(const Error& error) {
+  const auto as = [&](ErrorCode code) { return s3::Error{code, error.message}; };
+  switch (error.code) {
+    case Code::kNotFound: return as(ErrorCode::kNoSuchKey);
+    case Code::kDenied: return as(ErrorCode::kAccessDenied);
+    case Code::kExists: return as(ErrorCode::kPreconditionFailed);
+    case Code::kNoSpace: return as(ErrorCode::kQuotaExceeded);
+    case Code::kTooLarge: return as(ErrorCode::kEntityTooLarge);
+    case Code::kInvalid: return as(ErrorCode::kInvalidArgument);
+    case Code::kUnsupported: return as(ErrorCode::kNotImplemented);
+    // Clients ask again then. An operation with the same outcome may be done twice.
+    case Code::kPrecondition:  // such as a policy that needs more servers than there are
+    case Code::kUnavailable:
+    case Code::kNotLeader:
+    case Code::kDeadline:
+    case Code::kUnknown: return as(ErrorCode::kServiceUnavailable);
+    case Code::kClosed: return as(ErrorCode::kIncompleteBody);
+    default: return as(ErrorCode::kInternalError);
+  }
+}
+
+Error from_s3(const s3::Error& error) {
+  if (error.code == s3::ErrorCode::kQuotaExceeded) return {Code::kNoSpace, error.message};
+  switch (http_status(error.code)) {
+    case 403: return {Code::kDenied, error.message};
+    case 404: return {Code::kNotFound, error.message};
+    case 409:
+    case 412: return {Code::kPrecondition, error.message};
+    case 500: return {Code::kIo, error.message};
+    case 501: return {Code::kUnsupported, error.message};
+    case 503: return {Code::kUnavailable, error.message};
+    default: return {Code::kInvalid, error.message};
+  }
+}
+
+}  // namespace dogfs::nodes

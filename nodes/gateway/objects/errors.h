@@ -1,0 +1,32 @@
+#pragma once
+// Errors of the cluster in the words of S3, and back. Plain functions.
+
+#include <type_traits>
+#include <utility>
+
+#include "core/base/error.h"
+#include "core/s3/error.h"
+
+namespace dogfs::nodes {
+
+s3::Error translate(const Error& error);
+template <class T>
+s3::Result<T> translate(Result<T> result) {
+  if (!result) return std::unexpected(translate(result.error()));
+  if constexpr (std::is_void_v<T>)
+    return {};
+  else
+    return *std::move(result);
+}
+
+Error from_s3(const s3::Error& error);
+template <class T>
+Result<T> from_s3(s3::Result<T> result) {
+  if (!result) return fail(from_s3(result.error()));
+  if constexpr (std::is_void_v<T>)
+    return {};
+  else
+    return *std::move(result);
+}
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,22 @@
+#pragma once
+// FileSource: a range of a file, as a source of bytes. Owned by the copy that reads it.
+
+#include "nodes/client/client.h"
+
+namespace dogfs::nodes {
+
+class FileSource final : public ByteSource {
+ public:
+  FileSource(Client& client, metadata::FileHandle file, uint64_t offset, uint64_t length)
+      : client_(client), file_(file), offset_(offset), left_(length) {}
+  // kUnavailable: the file was replaced or cut meanwhile.
+  Task<Result<Buffer>> read(size_t max) override;
+
+ private:
+  Client& client_;
+  const metadata::FileHandle file_;
+  uint64_t offset_;
+  uint64_t left_;
+};
+
+}  // namespace dogfs::nodes

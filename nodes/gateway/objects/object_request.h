@@ -1,0 +1,38 @@
+#pragma once
+// ObjectRequest: the bucket, key and version that a request names, and the decision whether it may
+// go on. Owned by the request; one call of the ObjectStore at a time.
+//
+// The store calls `admit` before it acts, and again whenever the bucket's settings, or the object
+// that `admit` looked at, have changed before the log entry or the read. So a decision holds at the
+// moment of the operation, and a caller never has to try again. Whatever depends on the bucket's
+// settings belongs into `admit`.
+
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "core/env/task.h"
+#include "core/namespace/objects/object_queries.h"
+#include "core/s3/error.h"
+#include "nodes/gateway/objects/bucket.h"
+
+namespace dogfs::nodes {
+
+struct ObjectRequest {
+  std::string bucket_name;
+  std::string key = {};      // empty: the request is for the bucket
+  std::string version = {};  // empty: the current version
+  // Changes nothing but `granted`. Empty: everything is allowed.
+  std::function<Task<s3::Result<>>(ObjectRequest&)> admit = {};
+
+  // Set before each call of `admit`, and valid after any call of the store that succeeded.
+  BucketPointer bucket = {};
+  // Labels that `admit` gives the new object or upload, such as its ACL. Cleared before each call.
+  metadata::Labels granted = {};
+
+  // The store's own.
+  bool admitted = false;
+  std::optional<std::optional<metadata::ObjectInfo>> seen = {};  // by ObjectStore::look()
+};
+
+}  // namespace dogfs::nodes
