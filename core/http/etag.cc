@@ -5,20 +5,25 @@
 #include "core/http/date.h"
 
 namespace dogfs::http {
+namespace {
 
-bool names_tag(std::string_view list, std::string_view tag) {
-  while (!list.empty()) {
-    const size_t comma = std::min(list.find(','), list.size());
-    std::string_view one = trimmed(list.substr(0, comma));
-    list.remove_prefix(std::min(comma + 1, list.size()));
-    if (one == "*") return true;
-    if (one.starts_with("W/")) one.remove_prefix(2);
-    // Clients of S3 leave the quotes away.
-    if (one.size() >= 2 && one.starts_with('"') && one.ends_with('"'))
-      one = one.substr(1, one.size() - 2);
-    if (one == tag) return true;
+bool is_same_tag(std::string_view given, std::string_view tag, Comparison comparison) {
+  if (given.starts_with("W/")) {
+    if (comparison == Comparison::kStrong) return false;
+    given.remove_prefix(2);
   }
-  return false;
+  // S3 clients may omit the quotes.
+  if (given.size() >= 2 && given.starts_with('"') && given.ends_with('"'))
+    given = given.substr(1, given.size() - 2);
+  return given == tag;
+}
+
+}  // namespace
+
+bool names_tag(std::string_view list, std::string_view tag, Comparison comparison) {
+  return std::ranges::any_of(list_items(list), [&](std::string_view item) {
+    return item == "*" || is_same_tag(item, tag, comparison);
+  });
 }
 
 Verdict judge_read(const Headers& headers, const Validators& there, std::string_view prefix) {
@@ -31,7 +36,7 @@ Verdict judge_read(const Headers& headers, const Validators& there, std::string_
     return text ? parse_http_date(*text) : std::nullopt;
   };
   if (const auto match = find("if-match")) {
-    if (!names_tag(*match, there.tag)) return Verdict::kPreconditionFailed;
+    if (!names_tag(*match, there.tag, Comparison::kStrong)) return Verdict::kPreconditionFailed;
   } else if (const auto since = date("if-unmodified-since")) {
     if (there.modified > *since) return Verdict::kPreconditionFailed;
   }
@@ -41,6 +46,14 @@ Verdict judge_read(const Headers& headers, const Validators& there, std::string_
     if (there.modified <= *since) return Verdict::kNotModified;
   }
   return Verdict::kGoOn;
+}
+
+RangeAnswer requested_range(const Headers& headers, const Validators& there, uint64_t size) {
+  const auto known = headers.find("if-range");
+  if (known && !is_same_tag(trimmed(*known), there.tag, Comparison::kStrong) &&
+      parse_http_date(*known) != there.modified)
+    return {};
+  return parse_range(headers.get("range"), size);
 }
 
 }  // namespace dogfs::http

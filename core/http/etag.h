@@ -1,6 +1,6 @@
 #pragma once
-// Conditions on what is there already: entity tags and dates (RFC 9110, section 13). Plain
-// functions; the caller knows what is there.
+// Conditional requests: ETags and dates (RFC 9110, section 13). Plain functions; the caller
+// supplies the validators of the stored version.
 
 #include <cstdint>
 #include <optional>
@@ -8,19 +8,27 @@
 #include <string_view>
 
 #include "core/http/headers.h"
+#include "core/http/range.h"
 
 namespace dogfs::http {
 
-// Whether a list such as `"a", W/"b"` or `*` names the tag, which is given without its quotes.
-bool names_tag(std::string_view list, std::string_view tag);
+// RFC 9110, 8.8.3.2. If-Match and If-Range compare strongly, so W/"a" matches nothing there.
+enum class Comparison : uint8_t { kWeak, kStrong };
+
+// Whether a list such as `"a", W/"b"` or `*` names the ETag, which is given without its quotes.
+bool names_tag(std::string_view list, std::string_view tag,
+               Comparison comparison = Comparison::kWeak);
 
 struct Validators {
   std::string tag;
   int64_t modified = 0;  // seconds
 };
 enum class Verdict : uint8_t { kGoOn, kNotModified, kPreconditionFailed };
-// Of the headers If-Match, If-None-Match, If-Modified-Since and If-Unmodified-Since of who reads;
-// in front of each name may stand `prefix`.
+// Evaluates If-Match, If-Unmodified-Since, If-None-Match and If-Modified-Since of a read, in the
+// order of RFC 9110, 13.2.2. `prefix` stands before each name, as in x-amz-copy-source-if-match.
 Verdict judge_read(const Headers& headers, const Validators& there, std::string_view prefix = "");
+
+// The bytes that Range asks for; all bytes if If-Range names another version (RFC 9110, 13.1.5).
+RangeAnswer requested_range(const Headers& headers, const Validators& there, uint64_t size);
 
 }  // namespace dogfs::http

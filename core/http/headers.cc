@@ -26,6 +26,19 @@ bool is_token(std::string_view text) {
   });
 }
 
+std::vector<std::string_view> list_items(std::string_view list) {
+  std::vector<std::string_view> items;
+  bool quoted = false;
+  for (size_t begin = 0, end = 0; end <= list.size(); ++end) {
+    if (end < list.size() && list[end] == '"') quoted = !quoted;
+    if (end < list.size() && (quoted || list[end] != ',')) continue;
+    if (const auto item = trimmed(list.substr(begin, end - begin)); !item.empty())
+      items.push_back(item);
+    begin = end + 1;
+  }
+  return items;
+}
+
 void Headers::add(std::string_view name, std::string_view value) {
   std::string clean(value);
   for (char& c : clean) {

@@ -23,6 +23,9 @@ std::string_view trimmed(std::string_view text);
 bool is_token(std::string_view text);
 // All of the text, but for spaces around it, in decimal digits.
 std::optional<int64_t> parse_integer(std::string_view text);
+// The items of a comma-separated list, trimmed, without empty items (RFC 9110, 5.6.1). A comma
+// between double quotes does not separate.
+std::vector<std::string_view> list_items(std::string_view list);
 
 // Of one request. It also bounds lists that name or become headers, whose readers compare each
 // item with each header.

@@ -25,13 +25,7 @@ class Monitoring {
   Task<> serve(HttpExchange& exchange);
   void record(const HttpRequest& request, Duration took);
 
-  // Of the requests for files and objects, since the start.
-  struct Totals {
-    uint64_t requests = 0;
-    uint64_t errors = 0;
-    Duration took{};
-  };
-  const Totals& totals() const { return totals_; }
+  const RequestTotals& totals() const { return totals_; }
 
   // Nobody knows where gateways are, so they send their log to a metadata server. For ever.
   Task<> forward_log(std::string name, std::vector<Address> servers);
@@ -49,7 +43,7 @@ class Monitoring {
   const Parts parts_;
   std::map<std::string, RequestCounts> answered_;             // by operation
   std::map<std::pair<std::string, int>, uint64_t> statuses_;  // likewise
-  Totals totals_;
+  RequestTotals totals_;
   // As it was last: servers are watched most of all when there is no leader.
   placement::ClusterMap map_;
   Instant map_due_{};

@@ -26,6 +26,13 @@ struct RequestNote {
   int status = 0;     // 0: it was not answered
 };
 
+// The requests for files and objects since the gateway started.
+struct RequestTotals {
+  uint64_t requests = 0;
+  uint64_t errors = 0;
+  Duration took{};
+};
+
 struct HttpRequest {
   std::string method;
   std::string path;   // as it came, before the question mark
@@ -39,6 +46,10 @@ struct HttpRequest {
   MemoryBudget::Share* memory = nullptr;  // null: nobody counts
   bool secure = false;                    // it came over TLS
 
+  // False: it has neither Content-Length nor Transfer-Encoding, and `length` is 0.
+  bool declares_body() const {
+    return headers.has("content-length") || headers.has("transfer-encoding");
+  }
   // As the client reached this gateway: "https://host:port".
   std::string origin() const {
     const bool https = secure || headers.get("x-forwarded-proto") == "https";
