@@ -1,4 +1,4 @@
-// The cluster over REST: its health, servers and disks, the metadata group, and where shards are.
+// The cluster over REST: its health, servers and disks, and the metadata group.
 
 #include <algorithm>
 #include <map>
@@ -7,7 +7,6 @@
 
 #include "core/env/nursery.h"
 #include "core/rpc/telemetry_calls.h"
-#include "nodes/gateway/monitoring.h"
 #include "nodes/gateway/rest/handlers.h"
 #include "nodes/gateway/rest/json.h"
 #include "nodes/health/health.h"
@@ -18,16 +17,6 @@ namespace {
 using nlohmann::json;
 using placement::NodeKind;
 using placement::NodeState;
-
-std::string_view shard_state(ShardPlace::State state) {
-  switch (state) {
-    case ShardPlace::State::kThere: return "there";
-    case ShardPlace::State::kNone: return "missing";
-    case ShardPlace::State::kLost: return "lost";
-    case ShardPlace::State::kSilent: return "silent";
-  }
-  return "";
-}
 
 json disks_of(const GroupView& group, NodeId node) {
   json out = json::array();
@@ -106,7 +95,6 @@ Task<Result<void>> cluster_status(RestCall& call) {
 }
 
 Task<Result<void>> list_servers(RestCall& call) {
-  CO_TRY_VOID(call.must_be_admin("admin:ServerInfo"));
   CO_TRY(group, co_await call.admin.view());
   CO_TRY(status, co_await call.client.cluster_status());
   json servers = json::array();
@@ -124,7 +112,6 @@ Task<Result<void>> list_servers(RestCall& call) {
 }
 
 Task<Result<void>> show_group(RestCall& call) {
-  CO_TRY_VOID(call.must_be_admin("admin:ServerInfo"));
   CO_TRY(group, co_await call.admin.view());
   json members = json::array();
   for (const GroupMember& member : group.members) {
@@ -143,7 +130,6 @@ Task<Result<void>> show_group(RestCall& call) {
 }
 
 Task<Result<void>> drain_servers(RestCall& call) {
-  CO_TRY_VOID(call.must_be_admin("admin:DrainServer"));
   CO_TRY(body, co_await call.read_json());
   CO_TRY(servers, servers_in(body));
   const auto action =
@@ -153,7 +139,6 @@ Task<Result<void>> drain_servers(RestCall& call) {
 }
 
 Task<Result<void>> keep_servers(RestCall& call) {
-  CO_TRY_VOID(call.must_be_admin("admin:DrainServer"));
   CO_TRY(body, co_await call.read_json());
   CO_TRY(servers, servers_in(body));
   CO_TRY(view,
@@ -161,39 +146,8 @@ Task<Result<void>> keep_servers(RestCall& call) {
   co_return co_await call.answer(plan_json(view));
 }
 
-Task<Result<void>> find_file_shards(RestCall& call) {
-  const std::string path = call.parameter("path");
-  CO_TRY_VOID(co_await call.may("s3:GetObject", path));
-  CO_TRY(status, co_await call.client.cluster_status());
-  KnownShards known;
-  CO_TRY(found, co_await call.client.shards(path, known));
-  json blocks = json::array();
-  for (const BlockShards& block : found.blocks) {
-    json shards = json::array();
-    for (const ShardPlace& place : block.shards) {
-      const auto* node = status.map.find(place.node);
-      shards.push_back({{"shard", place.index},
-                        {"server", node == nullptr ? "" : node->name},
-                        {"state", shard_state(place.state)},
-                        {"trouble", place.trouble}});
-    }
-    blocks.push_back({{"block", fmt::format("{:016x}", block.block.block.value)},
-                      {"offset", block.block.file_offset},
-                      {"bytes", block.block.length},
-                      {"policy", block.block.policy.text()},
-                      {"needed", block.needed()},
-                      {"there", block.count(ShardPlace::State::kThere)},
-                      {"shards", shards}});
-  }
-  co_return co_await call.answer({{"path", path},
-                                  {"bytes", found.length},
-                                  {"in_metadata", found.in_metadata},
-                                  {"blocks", blocks}});
-}
-
 // Counts since each process began: rates are the differences between two answers.
 Task<Result<void>> show_traffic(RestCall& call) {
-  CO_TRY_VOID(call.must_be_admin("admin:ServerInfo"));
   CO_TRY(status, co_await call.client.cluster_status());
   json servers = json::array();
   co_await nursery(call.env, [&](Nursery& children) {
@@ -203,7 +157,7 @@ Task<Result<void>> show_traffic(RestCall& call) {
         children.spawn(add_traffic(call, node, servers));
     return children.join();
   });
-  const Monitoring::Totals& totals = call.monitoring.totals();
+  const RequestTotals& totals = call.totals;
   co_return co_await call.answer(
       {{"servers", servers},
        {"requests", totals.requests},

@@ -1,7 +1,7 @@
 #pragma once
-// RestCall: one request to the REST API, from somebody who is known, with what its handler needs to
-// answer it. Lives as long as the request; one task at a time. Handlers answer by themselves, or
-// return an error, which becomes the answer.
+// RestCall: one request to the REST API, with all that its handler needs to answer. Lives as long
+// as the request; one task at a time. A handler answers by itself, or returns an error, which
+// becomes the answer.
 
 #include <cstdint>
 #include <string>
@@ -15,48 +15,50 @@
 #include "nodes/gateway/auth/access.h"
 #include "nodes/gateway/auth/session.h"
 #include "nodes/gateway/http/http_exchange.h"
+#include "nodes/gateway/objects/object_store.h"
 #include "nodes/gateway/rest/rest_input.h"
 
 namespace dogfs::nodes {
-
-class Monitoring;
 
 struct RestCall {
   Env& env;
   Client& client;
   GroupAdmin& admin;
+  ObjectStore& objects;
   Access& access;
-  const Monitoring& monitoring;
+  const RequestTotals& totals;
   HttpExchange& exchange;
-  std::string region;  // that presigned URLs are for
-  http::Query query;
-  std::string path = {};    // that the address names, for routes that end with "/*"
+  std::string region;       // of presigned URLs
+  std::string cookie_name;  // of sessions
+  http::Query query = {};
+  std::string path = {};    // behind the name of a route that ends with "/*"
   Caller caller = {};       // who asks
-  std::string secret = {};  // of its access key
+  std::string secret = {};  // of the caller's access key
   WebSession session = {};
-  std::string payload = {};             // of a signed request: what it says of its body
-  std::optional<RestInput> input = {};  // of the route; absent: any member is taken
+  std::string payload = {};       // x-amz-content-sha256 of a signed request
+  std::string_view actions = {};  // of the route
+  RestInput input = {};           // of the route
+  int error_status = 0;           // if set: instead of the status that an error's code implies
 
   const http::Headers& headers() const { return exchange.request().headers; }
   std::string parameter(std::string_view name, std::string_view otherwise = "") const;
   bool flag(std::string_view name) const { return parameter(name) == "true"; }
-  // kInvalid: it is none from 1 to `most`.
+  // kInvalid: the parameter is not a number from 1 to `most`.
   Result<uint64_t> number(std::string_view name, uint64_t otherwise, uint64_t most) const;
-  // An address that others reach this gateway by: "http://host:port".
+  // The address by which the client reached this gateway: "http://host:port".
   std::string origin() const { return exchange.request().origin(); }
+  int64_t now() const;  // in seconds since 1970
+  // The condition keys that every request supplies.
+  AccessFacts facts() const { return AccessFacts(exchange.request()); }
 
-  // Whether policies let the caller do this (an action of S3) with what is at a path: a bucket, or
-  // an object below it. kDenied, kNotFound.
-  Task<Result<void>> may(std::string action, std::string of,
-                         std::optional<metadata::Attributes> version = {});
-  // Whole trees, and what is no object of S3, are for the root key alone: policies speak of keys.
-  Result<void> must_be_root(std::string_view for_what) const;
-  // "admin:ServerInfo" and the like, which only policies of the caller can allow.
+  // Access policies speak of buckets and keys, so all other paths are for the root key. kDenied.
+  Result<void> must_be_root(std::string_view of_path) const;
+  // "admin:ServerInfo" and the like, which only the caller's own policies can allow.
   bool is_admin(std::string_view action) const;
   Result<void> must_be_admin(std::string_view action) const;
 
   Task<Result<void>> answer(nlohmann::json body, http::Headers headers = {});
-  // Bytes of files are not compared with a signed digest, so they must not claim one. kInvalid.
+  // The bytes of files are not compared with a signed digest, so they must not claim one. kInvalid.
   Result<void> check_body_unsigned() const;
   // kTooLarge.
   Task<Result<std::string>> read_body(size_t most);
@@ -65,7 +67,7 @@ struct RestCall {
   Task<Result<nlohmann::json>> read_json();
 };
 
-// A member of what read_json() gave. kInvalid: it is missing, or no text.
+// A member of the body that read_json() gave. kInvalid: it is missing, or not a string.
 Result<std::string> text_of(const nlohmann::json& body, const char* name);
 bool flag_of(const nlohmann::json& body, const char* name);
 

@@ -33,7 +33,6 @@ json key_json(const UserKey& key) {
 }  // namespace
 
 Task<Result<void>> list_users(RestCall& call) {
-  CO_TRY_VOID(call.must_be_admin("admin:ListUsers"));
   Users& users = call.access.users();
   CO_TRY(all, co_await users.list_users());
   CO_TRY(keys, co_await users.list_keys());
@@ -55,7 +54,6 @@ Task<Result<void>> list_users(RestCall& call) {
 }
 
 Task<Result<void>> add_user(RestCall& call) {
-  CO_TRY_VOID(call.must_be_admin("admin:CreateUser"));
   CO_TRY(body, co_await call.read_json());
   CO_TRY(name, text_of(body, "name"));
   const auto policies = names_in(body, "policies").value_or(std::vector<std::string>());
@@ -69,7 +67,6 @@ Task<Result<void>> add_user(RestCall& call) {
 }
 
 Task<Result<void>> change_user(RestCall& call) {
-  CO_TRY_VOID(call.must_be_admin("admin:CreateUser"));
   CO_TRY(body, co_await call.read_json());
   const auto policies = names_in(body, "policies");
   if (policies) CO_TRY_VOID(co_await check_policies(call, *policies));
@@ -85,14 +82,12 @@ Task<Result<void>> change_user(RestCall& call) {
 }
 
 Task<Result<void>> remove_user(RestCall& call) {
-  CO_TRY_VOID(call.must_be_admin("admin:DeleteUser"));
   const std::string name = call.path.substr(1);
   CO_TRY_VOID(co_await call.access.users().remove_user(name));
   co_return co_await call.answer({{"removed", name}});
 }
 
 Task<Result<void>> add_key(RestCall& call) {
-  CO_TRY_VOID(call.must_be_admin("admin:CreateUser"));
   CO_TRY(body, co_await call.read_json());
   CO_TRY(user, text_of(body, "user"));
   CO_TRY(key, co_await call.access.users().add_key(user, std::nullopt));
@@ -100,14 +95,12 @@ Task<Result<void>> add_key(RestCall& call) {
 }
 
 Task<Result<void>> remove_key(RestCall& call) {
-  CO_TRY_VOID(call.must_be_admin("admin:DeleteUser"));
   const std::string id = call.path.substr(1);
   CO_TRY_VOID(co_await call.access.users().remove_key(id));
   co_return co_await call.answer({{"removed", id}});
 }
 
 Task<Result<void>> list_policies(RestCall& call) {
-  CO_TRY_VOID(call.must_be_admin("admin:ListUsers"));
   CO_TRY(policies, co_await call.access.users().list_policies());
   json told = json::array();
   for (const UserPolicy& policy : policies)
@@ -116,7 +109,6 @@ Task<Result<void>> list_policies(RestCall& call) {
 }
 
 Task<Result<void>> store_policy(RestCall& call) {
-  CO_TRY_VOID(call.must_be_admin("admin:CreatePolicy"));
   CO_TRY(body, co_await call.read_json());
   CO_TRY(text, text_of(body, "text"));
   const std::string name = call.path.substr(1);
@@ -126,7 +118,6 @@ Task<Result<void>> store_policy(RestCall& call) {
 }
 
 Task<Result<void>> remove_policy(RestCall& call) {
-  CO_TRY_VOID(call.must_be_admin("admin:DeletePolicy"));
   const std::string name = call.path.substr(1);
   CO_TRY_VOID(co_await call.access.users().remove_policy(name));
   co_return co_await call.answer({{"removed", name}});

@@ -1,0 +1,128 @@
+#include "nodes/gateway/rest/routes.h"
+
+#include <algorithm>
+#include <array>
+
+#include "nodes/gateway/rest/handlers.h"
+
+namespace dogfs::nodes::rest {
+namespace {
+
+constexpr std::string_view kConditions = "if-match if-none-match";
+
+// clang-format off
+constexpr auto kRoutes = std::to_array<Route>({
+    {"GET", "openapi.json", describe_api, kAnybody},
+    {"POST", "session", log_in, kAnybody, {"", "access_key:string secret_key:string"}},
+    {"GET", "session", show_session},
+    {"DELETE", "session", log_out},
+
+    {"GET", "files/*", read_file, "s3:GetObject s3:GetObjectTagging"},
+    {"PUT", "files/*", store_file, "s3:PutObject", {"", "", kConditions}},
+    {"DELETE", "files/*", remove_path, "s3:DeleteObject s3:DeleteBucket s3:ListBucket",
+     {"recursive=true recursive=false forever=true forever=false", "", kConditions}},
+    {"POST", "append/*", append_record, "s3:PutObject"},
+    {"GET", "stat", stat_path,
+     "s3:ListBucket s3:GetObject s3:GetObjectRetention s3:GetObjectLegalHold "
+     "s3:GetBucketVersioning"},
+    {"GET", "list", list_directory, "s3:ListBucket"},
+    {"POST", "directories", make_directory, "s3:PutObject", {"", "path:string parents:boolean"}},
+    {"POST", "move", move_path,
+     "s3:GetObject s3:GetObjectTagging s3:DeleteObject s3:PutObject s3:PutObjectTagging "
+     "s3:ListBucket",
+     {"", "from:string to:string replace:boolean"}},
+    {"POST", "copy", copy_file,
+     "s3:GetObject s3:GetObjectTagging s3:PutObject s3:PutObjectTagging s3:ListBucket",
+     {"", "from:string to:string replace:boolean"}},
+    {"POST", "share", share_file, "s3:GetObject", {"", "path:string seconds:number"}},
+    {"GET", "shards", find_file_shards, "s3:GetObject"},
+    {"GET", "archive", download_archive, "s3:ListBucket s3:GetObject"},
+    {"GET", "rights", show_rights,
+     "s3:ListBucket s3:ListBucketVersions s3:GetObject s3:GetObjectVersion s3:PutObject "
+     "s3:DeleteObject s3:DeleteObjectVersion s3:GetBucketPolicy s3:PutBucketPolicy "
+     "s3:GetBucketPublicAccessBlock s3:PutBucketPublicAccessBlock s3:GetLifecycleConfiguration "
+     "s3:PutLifecycleConfiguration s3:GetBucketTagging s3:PutBucketTagging "
+     "s3:PutBucketVersioning"},
+    {"PUT", "quota", set_quota, "admin:SetQuota", {"", "path:string bytes:number entries:number"}},
+
+    {"GET", "trash", list_trash, "s3:ListBucket"},
+    {"DELETE", "trash", purge_trash, "s3:ListBucket s3:DeleteObject", {"path all=true"}},
+    {"POST", "trash/restore", restore_path,
+     "s3:ListBucket s3:GetObject s3:PutObject s3:PutObjectTagging", {"", "path:string to:string"}},
+
+    {"GET", "versions", list_versions, "s3:ListBucketVersions"},
+    {"DELETE", "versions", remove_version, "s3:DeleteObjectVersion s3:BypassGovernanceRetention",
+     {"path version bypass=true bypass=false"}},
+    {"POST", "versions/restore", restore_version,
+     "s3:GetObject s3:GetObjectTagging s3:PutObject s3:PutObjectTagging",
+     {"", "path:string version:string"}},
+    {"GET", "deleted", list_deleted, "s3:ListBucketVersions"},
+
+    {"POST", "uploads", begin_upload, "s3:PutObject", {"path type"}},
+    {"GET", "uploads", show_upload, "s3:ListMultipartUploadParts"},
+    {"PUT", "uploads", store_upload_part, "s3:PutObject", {"path upload part"}},
+    {"POST", "uploads/complete", complete_upload, "s3:PutObject",
+     {"path upload", "etags:array replace:boolean"}},
+    {"DELETE", "uploads", abort_upload, "s3:AbortMultipartUpload", {"path upload"}},
+
+    {"PUT", "versioning", set_versioning, "s3:PutBucketVersioning",
+     {"", "path:string enabled:boolean"}},
+    {"GET", "bucket/policy", show_bucket_policy, "s3:GetBucketPolicy"},
+    {"PUT", "bucket/policy", set_bucket_policy, "s3:PutBucketPolicy",
+     {"", "path:string text:string"}},
+    {"DELETE", "bucket/policy", remove_bucket_policy, "s3:DeleteBucketPolicy", {"path"}},
+    {"GET", "bucket/public-access", show_public_access, "s3:GetBucketPublicAccessBlock"},
+    {"PUT", "bucket/public-access", set_public_access, "s3:PutBucketPublicAccessBlock",
+     {"", "path:string block_public_acls:boolean ignore_public_acls:boolean "
+          "block_public_policy:boolean restrict_public_buckets:boolean"}},
+    {"GET", "bucket/lifecycle", show_lifecycle, "s3:GetLifecycleConfiguration"},
+    {"PUT", "bucket/lifecycle", set_lifecycle, "s3:PutLifecycleConfiguration",
+     {"", "path:string text:string"}},
+    {"DELETE", "bucket/lifecycle", remove_lifecycle, "s3:PutLifecycleConfiguration", {"path"}},
+    {"GET", "bucket/tags", show_bucket_tags, "s3:GetBucketTagging"},
+    {"PUT", "bucket/tags", set_bucket_tags, "s3:PutBucketTagging", {"", "path:string tags:object"}},
+
+    {"GET", "status", cluster_status},
+    {"GET", "servers", list_servers, "admin:ServerInfo"},
+    {"GET", "group", show_group, "admin:ServerInfo"},
+    {"GET", "traffic", show_traffic, "admin:ServerInfo"},
+    {"POST", "drain", drain_servers, "admin:DrainServer", {"", "servers:array plan:boolean"}},
+    {"POST", "drain/cancel", keep_servers, "admin:DrainServer", {"", "servers:array"}},
+
+    {"GET", "users", list_users, "admin:ListUsers"},
+    {"POST", "users", add_user, "admin:CreateUser", {"", "name:string policies:array"}},
+    {"PUT", "users/*", change_user, "admin:CreateUser", {"", "policies:array disabled:boolean"}},
+    {"DELETE", "users/*", remove_user, "admin:DeleteUser"},
+    {"POST", "keys", add_key, "admin:CreateUser", {"", "user:string"}},
+    {"DELETE", "keys/*", remove_key, "admin:DeleteUser"},
+    {"GET", "policies", list_policies, "admin:ListUsers"},
+    {"PUT", "policies/*", store_policy, "admin:CreatePolicy", {"", "text:string replace:boolean"}},
+    {"DELETE", "policies/*", remove_policy, "admin:DeletePolicy"},
+});
+// clang-format on
+
+bool leads_to(const Route& route, std::string_view path) {
+  if (!route.path.ends_with("/*")) return path == route.path;
+  return path.starts_with(route.path.substr(0, route.path.size() - 1));
+}
+
+}  // namespace
+
+const Route* find_route(std::string_view method, std::string_view path) {
+  if (method == "HEAD") method = "GET";
+  const auto* const found = std::ranges::find_if(
+      kRoutes, [&](const Route& route) { return route.method == method && leads_to(route, path); });
+  return found == kRoutes.end() ? nullptr : found;
+}
+
+std::string methods_at(std::string_view path) {
+  std::string out;
+  for (const Route& route : kRoutes) {
+    if (!leads_to(route, path)) continue;
+    if (!out.empty()) out += ", ";
+    out += route.method == "GET" ? "GET, HEAD" : route.method;
+  }
+  return out;
+}
+
+}  // namespace dogfs::nodes::rest
