@@ -45,13 +45,16 @@ std::unexpected<Error> malformed_acl(std::string_view why) {
                 why);
 }
 
-// What has no element of that name, with or without a prefix, gives an empty node.
+// The name of an element without its namespace prefix.
+std::string_view acl_local_name(const pugi::xml_node& node) {
+  const std::string_view full = node.name();
+  return full.substr(full.find(':') + 1);
+}
+
+// An empty node if there is no such child.
 pugi::xml_node acl_child(const pugi::xml_node& node, std::string_view name) {
-  for (const pugi::xml_node& one : node.children()) {
-    const std::string_view full = one.name();
-    const size_t colon = full.find(':');
-    if ((colon == full.npos ? full : full.substr(colon + 1)) == name) return one;
-  }
+  for (const pugi::xml_node& child : node.children())
+    if (acl_local_name(child) == name) return child;
   return {};
 }
 
@@ -61,6 +64,13 @@ Result<Grant> grant_to_group(std::string_view uri, Permission permission) {
   return refuse(ErrorCode::kInvalidArgument, "Invalid group uri: {}", uri);
 }
 
+// The signs that stand for groups are not ids.
+Result<Grant> grant_to_user(std::string grantee, Permission permission, bool by_mail) {
+  if (grantee == kEverybody || grantee == kEveryUser)
+    return refuse(ErrorCode::kInvalidArgument, "Invalid id: there is no user {}", grantee);
+  return Grant{std::move(grantee), permission, by_mail};
+}
+
 Result<Grant> read_grant(const pugi::xml_node& node) {
   const auto permission = parse_permission(acl_child(node, "Permission").text().as_string());
   const pugi::xml_node grantee = acl_child(node, "Grantee");
@@ -68,10 +78,10 @@ Result<Grant> read_grant(const pugi::xml_node& node) {
   if (const auto uri = acl_child(grantee, "URI"))
     return grant_to_group(uri.text().get(), *permission);
   if (const auto mail = acl_child(grantee, "EmailAddress"))
-    return Grant{mail.text().get(), *permission, true};
+    return grant_to_user(mail.text().get(), *permission, true);
   const std::string id = acl_child(grantee, "ID").text().get();
   if (id.empty()) return malformed_acl("a Grantee has an ID, a URI or an EmailAddress");
-  return Grant{id, *permission};
+  return grant_to_user(id, *permission, false);
 }
 
 // `id="alice.5f...", uri="http://...", emailAddress="bob@example.org"`
@@ -87,12 +97,9 @@ Result<> read_grant_header(std::string_view text, Permission permission, Acl& ou
     if (value.empty() || (kind != "id" && kind != "uri" && kind != "emailaddress"))
       return refuse(ErrorCode::kInvalidArgument,
                     "A grant in a header must look like id=..., uri=... or emailAddress=...");
-    if (kind == "uri") {
-      TRY(grant, grant_to_group(value, permission));
-      out.grants.push_back(std::move(grant));
-    } else {
-      out.grants.push_back({std::move(value), permission, kind == "emailaddress"});
-    }
+    TRY(grant, kind == "uri" ? grant_to_group(value, permission)
+                             : grant_to_user(value, permission, kind == "emailaddress"));
+    out.grants.push_back(std::move(grant));
   }
   return {};
 }
@@ -131,6 +138,10 @@ Acl private_acl(const std::string& owner) {
   return {.owner = owner, .grants = {{owner, Permission::kFullControl}}};
 }
 
+bool is_owners_only_acl(std::string_view name) {
+  return name == "private" || name == "bucket-owner-read" || name == kOwnerFullControl;
+}
+
 Result<Acl> canned_acl(std::string_view name, const std::string& owner,
                        const std::string& bucket_owner) {
   Acl out{.owner = owner, .grants = {}};
@@ -141,9 +152,9 @@ Result<Acl> canned_acl(std::string_view name, const std::string& owner,
   if (name == "public-read-write") grant(kEverybody, Permission::kWrite);
   if (name == "authenticated-read") grant(kEveryUser, Permission::kRead);
   if (name == "bucket-owner-read" && bucket_owner != owner) grant(bucket_owner, Permission::kRead);
-  if (name == "bucket-owner-full-control" && bucket_owner != owner)
+  if (name == kOwnerFullControl && bucket_owner != owner)
     grant(bucket_owner, Permission::kFullControl);
-  if (out.grants.empty() && name != "private" && !name.starts_with("bucket-owner-"))
+  if (out.grants.empty() && !is_owners_only_acl(name))
     return refuse(ErrorCode::kInvalidArgument, "There is no canned ACL {}", name);
   grant(owner, Permission::kFullControl);
   return out;
@@ -160,12 +171,16 @@ bool has_acl_headers(const http::Headers& headers) {
 Result<Acl> read_acl_headers(const http::Headers& headers, const std::string& owner,
                              const std::string& bucket_owner) {
   Acl out{.owner = owner, .grants = {}};
-  for (const PermissionName& row : kPermissions)
-    if (const auto value = headers.find(fmt::format("{}{}", kGrantHeader, row.header)))
-      TRY_VOID(read_grant_header(*value, row.permission, out));
+  for (const PermissionName& row : kPermissions) {
+    const std::string name = fmt::format("{}{}", kGrantHeader, row.header);
+    for (const http::Header& header : headers)
+      if (header.name == name) TRY_VOID(read_grant_header(header.value, row.permission, out));
+  }
   if (out.grants.size() > kGrantsMax)
     return refuse(ErrorCode::kInvalidArgument, "An ACL has at most {} grants", kGrantsMax);
   const auto canned = headers.find("x-amz-acl");
+  if (std::ranges::count(headers, "x-amz-acl", &http::Header::name) > 1)
+    return refuse(ErrorCode::kInvalidArgument, "A request can name only one canned ACL");
   if (canned && !out.grants.empty())
     return refuse(ErrorCode::kInvalidRequest,
                   "Specifying both Canned ACLs and Header Grants is not allowed");
@@ -253,11 +268,23 @@ std::string name_of_id(std::string_view id) { return std::string(id.substr(0, id
 Result<PublicAccessBlock> read_public_access_block(std::string_view xml) {
   pugi::xml_document document;
   TRY(root, setting_document(document, xml, "PublicAccessBlockConfiguration"));
-  const auto flag = [&](std::string_view name) { return acl_child(root, name).text().as_bool(); };
-  return PublicAccessBlock{.block_acls = flag("BlockPublicAcls"),
-                           .ignore_acls = flag("IgnorePublicAcls"),
-                           .block_policy = flag("BlockPublicPolicy"),
-                           .restrict_buckets = flag("RestrictPublicBuckets")};
+  PublicAccessBlock out;
+  // A mistyped setting must not pass for a block that is switched off.
+  for (const pugi::xml_node& node : root.children()) {
+    const std::string_view name = acl_local_name(node);
+    bool* flag = name == "BlockPublicAcls"         ? &out.block_acls
+                 : name == "IgnorePublicAcls"      ? &out.ignore_acls
+                 : name == "BlockPublicPolicy"     ? &out.block_policy
+                 : name == "RestrictPublicBuckets" ? &out.restrict_buckets
+                                                   : nullptr;
+    const std::string value = http::lower_case(http::trimmed(node.text().get()));
+    if (flag == nullptr || (value != "true" && value != "false"))
+      return refuse(ErrorCode::kMalformedXml,
+                    "A public access block has BlockPublicAcls, IgnorePublicAcls, "
+                    "BlockPublicPolicy and RestrictPublicBuckets, each true or false");
+    *flag |= value == "true";
+  }
+  return out;
 }
 
 XmlWriter public_access_block_document(const PublicAccessBlock& block) {

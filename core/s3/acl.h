@@ -1,7 +1,7 @@
 #pragma once
-// Acl: whom an object or a bucket belongs to, and what others are granted, as S3's access control
-// lists have it. A plain value; the XML of its documents; and the two settings of a bucket that say
-// how far its lists count.
+// Acl: an access control list of S3: the owner of an object or a bucket, and the grants to others.
+// A plain value; its XML; and the two settings of a bucket that limit ACLs: the public access block
+// and object ownership.
 
 #include <array>
 #include <cstdint>
@@ -34,7 +34,7 @@ struct Acl {
   std::string owner;
   std::vector<Grant> grants;
 
-  // `id`: who asks; empty: nobody said. `public_too`: grants to groups count.
+  // `id`: of the caller; empty: anonymous. `public_too`: grants to groups count.
   bool allows(std::string_view id, Permission permission, bool public_too) const;
   // It grants something to a group.
   bool is_public() const;
@@ -43,10 +43,13 @@ struct Acl {
 
 // Everything for the owner, nothing for others.
 Acl private_acl(const std::string& owner);
+inline constexpr std::string_view kOwnerFullControl = "bucket-owner-full-control";
+// The canned ACL grants nothing to anybody but the owners of the object and the bucket.
+bool is_owners_only_acl(std::string_view name);
 // "private", "public-read" ... kInvalidArgument: there is none of that name.
 Result<Acl> canned_acl(std::string_view name, const std::string& owner,
                        const std::string& bucket_owner);
-// What the headers x-amz-acl and x-amz-grant-* ask for; "private" when there are none.
+// The ACL that the headers x-amz-acl and x-amz-grant-* ask for; "private" when there are none.
 Result<Acl> read_acl_headers(const http::Headers& headers, const std::string& owner,
                              const std::string& bucket_owner);
 bool is_acl_header(const http::Header& header);
@@ -59,7 +62,7 @@ XmlWriter acl_document(const Acl& acl);
 std::string acl_text(const Acl& acl);
 std::optional<Acl> parse_acl_text(std::string_view text);
 
-// The name that a person reads: ids of users are a name, a dot, and what makes them unique.
+// The name that a person reads: ids of users are a name, a dot, and a unique number.
 std::string name_of_id(std::string_view id);
 
 // PublicAccessBlockConfiguration.
@@ -73,7 +76,7 @@ struct PublicAccessBlock {
 Result<PublicAccessBlock> read_public_access_block(std::string_view xml);
 XmlWriter public_access_block_document(const PublicAccessBlock& block);
 
-// Whose an object is that somebody else puts into a bucket. "" while the bucket does not say.
+// Object ownership: who owns an object that is put into another's bucket. "": it is not set.
 inline constexpr std::string_view kOwnerEnforced = "BucketOwnerEnforced";
 inline constexpr std::string_view kOwnerPreferred = "BucketOwnerPreferred";
 inline constexpr std::string_view kObjectWriter = "ObjectWriter";

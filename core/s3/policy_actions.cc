@@ -2,127 +2,143 @@
 
 #include <algorithm>
 #include <array>
+#include <vector>
+
+#include "core/http/headers.h"
 
 namespace dogfs::s3 {
 namespace {
 
-enum class Target : uint8_t { kService, kBucket, kKey };
+// A space follows each name.
+constexpr std::string_view kObjectActionNames =
+    "AbortMultipartUpload BypassGovernanceRetention DeleteObject DeleteObjectAnnotation "
+    "DeleteObjectTagging DeleteObjectVersion DeleteObjectVersionAnnotation "
+    "DeleteObjectVersionTagging GetIncompleteUpload GetObject GetObjectAcl GetObjectAnnotation "
+    "GetObjectAttributes GetObjectLegalHold GetObjectRetention GetObjectTagging GetObjectTorrent "
+    "GetObjectVersion GetObjectVersionAcl GetObjectVersionAnnotation "
+    "GetObjectVersionAnnotationForReplication GetObjectVersionAttributes "
+    "GetObjectVersionForReplication GetObjectVersionTagging GetObjectVersionTorrent "
+    "InitiateReplication ListMultipartUploadParts ListObjectAnnotations "
+    "ListObjectVersionAnnotations ObjectOwnerOverrideToBucketOwner PutObject PutObjectAcl "
+    "PutObjectAnnotation PutObjectLegalHold PutObjectRetention PutObjectTagging "
+    "PutObjectVersionAcl PutObjectVersionAnnotation PutObjectVersionTagging ReplicateDelete "
+    "ReplicateObject ReplicateObjectAnnotation ReplicateTags RestoreObject UpdateObjectEncryption ";
+constexpr std::string_view kBucketActionNames =
+    "AllowVendedLogDeliveryForResource CreateBucket CreateBucketMetadataTableConfiguration "
+    "DeleteBucket DeleteBucketMetadataTableConfiguration DeleteBucketPolicy DeleteBucketWebsite "
+    "GetAccelerateConfiguration GetAnalyticsConfiguration GetBucketAbac GetBucketAcl "
+    "GetBucketCORS GetBucketDefaultStorageClass GetBucketLocation GetBucketLogging "
+    "GetBucketMetadataTableConfiguration GetBucketNotification GetBucketObjectLockConfiguration "
+    "GetBucketOwnershipControls GetBucketPolicy GetBucketPolicyStatus GetBucketPublicAccessBlock "
+    "GetBucketRequestPayment GetBucketTagging GetBucketVersioning GetBucketWebsite "
+    "GetEncryptionConfiguration GetIntelligentTieringConfiguration GetInventoryConfiguration "
+    "GetLifecycleConfiguration GetMetricsConfiguration GetReplicationConfiguration ListBucket "
+    "ListBucketMultipartUploads ListBucketVersions ListTagsForResource PauseReplication "
+    "PutAccelerateConfiguration PutAnalyticsConfiguration PutBucketAbac PutBucketAcl "
+    "PutBucketCORS PutBucketDefaultStorageClass PutBucketLogging PutBucketNotification "
+    "PutBucketObjectLockConfiguration PutBucketOwnershipControls PutBucketPolicy "
+    "PutBucketPublicAccessBlock PutBucketRequestPayment PutBucketTagging PutBucketVersioning "
+    "PutBucketWebsite PutEncryptionConfiguration PutIntelligentTieringConfiguration "
+    "PutInventoryConfiguration PutLifecycleConfiguration PutMetricsConfiguration "
+    "PutReplicationConfiguration TagResource UntagResource "
+    "UpdateBucketMetadataAnnotationTableConfiguration "
+    "UpdateBucketMetadataInventoryTableConfiguration "
+    "UpdateBucketMetadataJournalTableConfiguration ";
+constexpr std::string_view kServiceActionNames =
+    "AssociateAccessGrantsIdentityCenter CreateAccessGrant CreateAccessGrantsInstance "
+    "CreateAccessGrantsLocation CreateAccessPoint CreateAccessPointForObjectLambda CreateJob "
+    "CreateMultiRegionAccessPoint CreateStorageLensGroup DeleteAccessGrant "
+    "DeleteAccessGrantsInstance DeleteAccessGrantsInstanceResourcePolicy "
+    "DeleteAccessGrantsLocation DeleteAccessPoint DeleteAccessPointForObjectLambda "
+    "DeleteAccessPointPolicy DeleteAccessPointPolicyForObjectLambda DeleteJobTagging "
+    "DeleteMultiRegionAccessPoint DeleteStorageLensConfiguration "
+    "DeleteStorageLensConfigurationTagging DeleteStorageLensGroup DescribeJob "
+    "DescribeMultiRegionAccessPointOperation DissociateAccessGrantsIdentityCenter GetAccessGrant "
+    "GetAccessGrantsInstance GetAccessGrantsInstanceForPrefix "
+    "GetAccessGrantsInstanceResourcePolicy GetAccessGrantsLocation GetAccessPoint "
+    "GetAccessPointConfigurationForObjectLambda GetAccessPointForObjectLambda "
+    "GetAccessPointPolicy GetAccessPointPolicyForObjectLambda GetAccessPointPolicyStatus "
+    "GetAccessPointPolicyStatusForObjectLambda GetAccountPublicAccessBlock GetDataAccess "
+    "GetJobTagging GetMultiRegionAccessPoint GetMultiRegionAccessPointPolicy "
+    "GetMultiRegionAccessPointPolicyStatus GetMultiRegionAccessPointRoutes "
+    "GetStorageLensConfiguration GetStorageLensConfigurationTagging GetStorageLensDashboard "
+    "GetStorageLensGroup ListAccessGrants ListAccessGrantsInstances ListAccessGrantsLocations "
+    "ListAccessPoints ListAccessPointsForObjectLambda ListAllMyBuckets ListCallerAccessGrants "
+    "ListJobs ListMultiRegionAccessPoints ListStorageLensConfigurations ListStorageLensGroups "
+    "PutAccessGrantsInstanceResourcePolicy PutAccessPointConfigurationForObjectLambda "
+    "PutAccessPointPolicy PutAccessPointPolicyForObjectLambda PutAccessPointPublicAccessBlock "
+    "PutAccountPublicAccessBlock PutJobTagging PutMultiRegionAccessPointPolicy "
+    "PutStorageLensConfiguration PutStorageLensConfigurationTagging "
+    "SubmitMultiRegionAccessPointRoutes UpdateAccessGrantsLocation UpdateJobPriority "
+    "UpdateJobStatus UpdateStorageLensGroup ";
+constexpr std::string_view kClusterActionNames =
+    "CreatePolicy CreateUser DeletePolicy DeleteUser DrainServer ListUsers Prometheus ServerInfo "
+    "SetQuota ";
 
-// The first row that fits. An action of "+Name" is PutName for PUT and DELETE, and GetName for GET.
-struct ActionRow {
-  Target target;
-  std::string_view method;  // empty: any
-  std::string_view parameter;
+std::vector<PolicyAction> list_policy_actions() {
+  std::vector<PolicyAction> out;
+  const auto add = [&](std::string_view service, std::string_view names, ActionTarget target) {
+    for (; !names.empty(); names.remove_prefix(names.find(' ') + 1)) {
+      const std::string name = fmt::format("{}:{}", service, names.substr(0, names.find(' ')));
+      out.push_back({name, http::lower_case(name), target});
+    }
+  };
+  add("s3", kObjectActionNames, ActionTarget::kObject);
+  add("s3", kBucketActionNames, ActionTarget::kBucket);
+  add("s3", kServiceActionNames, ActionTarget::kService);
+  add("admin", kClusterActionNames, ActionTarget::kCluster);
+  return out;
+}
+
+struct AclRow {
   std::string_view action;
+  std::string_view on_version;  // empty: S3 has no action for versions
+  AclRule rule;
 };
-constexpr std::array kActions = {
-    ActionRow{Target::kService, "GET", "", "ListAllMyBuckets"},
-
-    ActionRow{Target::kBucket, "", "accelerate", "+AccelerateConfiguration"},
-    ActionRow{Target::kBucket, "", "acl", "+BucketAcl"},
-    ActionRow{Target::kBucket, "", "cors", "+BucketCORS"},
-    ActionRow{Target::kBucket, "POST", "delete", "DeleteObject"},
-    ActionRow{Target::kBucket, "", "encryption", "+EncryptionConfiguration"},
-    ActionRow{Target::kBucket, "", "lifecycle", "+LifecycleConfiguration"},
-    ActionRow{Target::kBucket, "", "location", "GetBucketLocation"},
-    ActionRow{Target::kBucket, "", "logging", "+BucketLogging"},
-    ActionRow{Target::kBucket, "", "notification", "+BucketNotification"},
-    ActionRow{Target::kBucket, "", "object-lock", "+BucketObjectLockConfiguration"},
-    ActionRow{Target::kBucket, "", "ownershipControls", "+BucketOwnershipControls"},
-    ActionRow{Target::kBucket, "DELETE", "policy", "DeleteBucketPolicy"},
-    ActionRow{Target::kBucket, "", "policy", "+BucketPolicy"},
-    ActionRow{Target::kBucket, "", "policyStatus", "GetBucketPolicyStatus"},
-    ActionRow{Target::kBucket, "", "publicAccessBlock", "+BucketPublicAccessBlock"},
-    ActionRow{Target::kBucket, "", "replication", "+ReplicationConfiguration"},
-    ActionRow{Target::kBucket, "", "requestPayment", "+BucketRequestPayment"},
-    ActionRow{Target::kBucket, "", "tagging", "+BucketTagging"},
-    ActionRow{Target::kBucket, "GET", "uploads", "ListBucketMultipartUploads"},
-    ActionRow{Target::kBucket, "", "versioning", "+BucketVersioning"},
-    ActionRow{Target::kBucket, "GET", "versions", "ListBucketVersions"},
-    ActionRow{Target::kBucket, "", "website", "+BucketWebsite"},
-    ActionRow{Target::kBucket, "GET", "", "ListBucket"},
-    ActionRow{Target::kBucket, "HEAD", "", "ListBucket"},
-    ActionRow{Target::kBucket, "PUT", "", "CreateBucket"},
-    ActionRow{Target::kBucket, "POST", "", "PutObject"},
-    ActionRow{Target::kBucket, "DELETE", "", "DeleteBucket"},
-
-    ActionRow{Target::kKey, "", "acl", "+ObjectAcl"},
-    ActionRow{Target::kKey, "GET", "attributes", "GetObjectAttributes"},
-    ActionRow{Target::kKey, "", "legal-hold", "+ObjectLegalHold"},
-    ActionRow{Target::kKey, "POST", "restore", "RestoreObject"},
-    ActionRow{Target::kKey, "", "retention", "+ObjectRetention"},
-    ActionRow{Target::kKey, "POST", "select", "GetObject"},
-    ActionRow{Target::kKey, "DELETE", "tagging", "DeleteObjectTagging"},
-    ActionRow{Target::kKey, "", "tagging", "+ObjectTagging"},
-    ActionRow{Target::kKey, "GET", "uploadId", "ListMultipartUploadParts"},
-    ActionRow{Target::kKey, "DELETE", "uploadId", "AbortMultipartUpload"},
-    ActionRow{Target::kKey, "GET", "versionId", "GetObjectVersion"},
-    ActionRow{Target::kKey, "HEAD", "versionId", "GetObjectVersion"},
-    ActionRow{Target::kKey, "DELETE", "versionId", "DeleteObjectVersion"},
-    ActionRow{Target::kKey, "GET", "", "GetObject"},
-    ActionRow{Target::kKey, "HEAD", "", "GetObject"},
-    ActionRow{Target::kKey, "PUT", "", "PutObject"},
-    ActionRow{Target::kKey, "POST", "", "PutObject"},
-    ActionRow{Target::kKey, "DELETE", "", "DeleteObject"}};
-
-struct GrantRow {
-  std::string_view action;
-  GrantNeeded grant;
-};
-constexpr std::array kGrants = {
-    GrantRow{"s3:ListBucket", {false, Permission::kRead}},
-    GrantRow{"s3:ListBucketVersions", {false, Permission::kRead}},
-    GrantRow{"s3:ListBucketMultipartUploads", {false, Permission::kRead}},
-    GrantRow{"s3:PutObject", {false, Permission::kWrite}},
-    GrantRow{"s3:DeleteObject", {false, Permission::kWrite}},
-    GrantRow{"s3:DeleteObjectVersion", {false, Permission::kWrite}},
-    GrantRow{"s3:AbortMultipartUpload", {false, Permission::kWrite}},
-    GrantRow{"s3:ListMultipartUploadParts", {false, Permission::kWrite}},
-    GrantRow{"s3:GetBucketAcl", {false, Permission::kReadAcp}},
-    GrantRow{"s3:PutBucketAcl", {false, Permission::kWriteAcp}},
-    GrantRow{"s3:GetObject", {true, Permission::kRead}},
-    GrantRow{"s3:GetObjectVersion", {true, Permission::kRead}},
-    GrantRow{"s3:GetObjectAttributes", {true, Permission::kRead}},
-    GrantRow{"s3:GetObjectAcl", {true, Permission::kReadAcp}},
-    GrantRow{"s3:PutObjectAcl", {true, Permission::kWriteAcp}}};
-
-constexpr std::array<std::string_view, 13> kAboutObjects = {
-    "s3:GetObject",          "s3:GetObjectVersion",    "s3:GetObjectAttributes",
-    "s3:GetObjectAcl",       "s3:PutObjectAcl",        "s3:GetObjectTagging",
-    "s3:PutObjectTagging",   "s3:DeleteObjectTagging", "s3:GetObjectRetention",
-    "s3:PutObjectRetention", "s3:GetObjectLegalHold",  "s3:PutObjectLegalHold",
-    "s3:RestoreObject"};
+// All other actions are for the bucket's owner alone. Among them are s3:DeleteObjectVersion and the
+// actions on locks, so that neither a WRITE grant nor owning an object undoes their protection.
+constexpr auto kAclRows = std::to_array<AclRow>({
+    {"s3:GetObject", "s3:GetObjectVersion", {true, Permission::kRead}},
+    {"s3:GetObjectAttributes", "s3:GetObjectVersionAttributes", {true, Permission::kRead}},
+    {"s3:GetObjectAcl", "s3:GetObjectVersionAcl", {true, Permission::kReadAcp}},
+    {"s3:PutObjectAcl", "s3:PutObjectVersionAcl", {true, Permission::kWriteAcp}},
+    {"s3:GetObjectTagging", "s3:GetObjectVersionTagging", {true}},
+    {"s3:PutObjectTagging", "s3:PutObjectVersionTagging", {true}},
+    {"s3:DeleteObjectTagging", "s3:DeleteObjectVersionTagging", {true}},
+    {"s3:PutObject", "", {false, Permission::kWrite}},
+    {"s3:DeleteObject", "", {false, Permission::kWrite}},
+    {"s3:AbortMultipartUpload", "", {false, Permission::kWrite}},
+    {"s3:ListMultipartUploadParts", "", {false, Permission::kWrite}},
+    {"s3:ListBucket", "", {false, Permission::kRead}},
+    {"s3:ListBucketVersions", "", {false, Permission::kRead}},
+    {"s3:ListBucketMultipartUploads", "", {false, Permission::kRead}},
+    {"s3:GetBucketAcl", "", {false, Permission::kReadAcp}},
+    {"s3:PutBucketAcl", "", {false, Permission::kWriteAcp}},
+});
 
 }  // namespace
 
-std::string action_of(std::string_view method, bool on_bucket, bool on_key,
-                      const http::Query& query) {
-  const auto has = [&](std::string_view parameter) {
-    return http::find(query, parameter).has_value();
-  };
-  const Target target = on_key ? Target::kKey : on_bucket ? Target::kBucket : Target::kService;
-  for (const ActionRow& row : kActions) {
-    const bool fits = row.target == target && (row.method.empty() || row.method == method) &&
-                      (row.parameter.empty() || has(row.parameter));
-    if (!fits) continue;
-    if (!row.action.starts_with('+')) return fmt::format("s3:{}", row.action);
-    return fmt::format("s3:{}{}", method == "GET" ? "Get" : "Put", row.action.substr(1));
-  }
-  return "s3:Other";
+std::span<const PolicyAction> policy_actions() {
+  static const std::vector<PolicyAction> kAll = list_policy_actions();
+  return kAll;
 }
 
-std::optional<GrantNeeded> grant_needed(std::string_view action) {
-  const auto* const row = std::ranges::find(kGrants, action, &GrantRow::action);
-  if (row == kGrants.end()) return std::nullopt;
-  return row->grant;
+const PolicyAction* find_action(std::string_view name) {
+  const auto all = policy_actions();
+  const auto found = std::ranges::find(all, http::lower_case(name), &PolicyAction::lower_name);
+  return found == all.end() ? nullptr : &*found;
 }
 
-bool is_about_object(std::string_view action) {
-  return std::ranges::count(kAboutObjects, action) > 0;
+std::string_view action_on_version(std::string_view action) {
+  if (action == "s3:DeleteObject") return "s3:DeleteObjectVersion";
+  const auto* const row = std::ranges::find(kAclRows, action, &AclRow::action);
+  return row == kAclRows.end() || row->on_version.empty() ? action : row->on_version;
 }
 
-bool is_subresource(std::string_view parameter) {
-  return !parameter.empty() && std::ranges::count(kActions, parameter, &ActionRow::parameter) > 0;
+AclRule acl_rule(std::string_view action) {
+  for (const AclRow& row : kAclRows)
+    if (row.action == action || (!action.empty() && row.on_version == action)) return row.rule;
+  return {};
 }
 
 }  // namespace dogfs::s3

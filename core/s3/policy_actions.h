@@ -1,31 +1,40 @@
 #pragma once
-// What the operations of S3 are called in policies, and which grant of an ACL allows each. Plain
-// functions.
+// The actions that access policies may name, and the grant of an ACL that allows each. They are
+// those of Amazon S3, including actions of operations that the gateway refuses, and admin:* for the
+// console. Plain functions.
 
+#include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
-#include "core/http/percent.h"
 #include "core/s3/acl.h"
 
 namespace dogfs::s3 {
 
-// "s3:GetObject" for GET of a key. What is not known is "s3:Other", which owners may do.
-std::string action_of(std::string_view method, bool on_bucket, bool on_key,
-                      const http::Query& query);
+// The kind of resource that an action applies to.
+enum class ActionTarget : uint8_t { kObject, kBucket, kService, kCluster };
 
-// The grant that allows an action, of the object or of its bucket.
-struct GrantNeeded {
-  bool of_object = false;
-  Permission permission = Permission::kRead;
+struct PolicyAction {
+  std::string name;  // "s3:GetObject"
+  std::string lower_name;
+  ActionTarget target = ActionTarget::kObject;
 };
-std::optional<GrantNeeded> grant_needed(std::string_view action);
 
-// It needs the object to be there, and goes by who owns that.
-bool is_about_object(std::string_view action);
+std::span<const PolicyAction> policy_actions();
+// The case of `name` does not count. Null: there is no such action.
+const PolicyAction* find_action(std::string_view name);
 
-// The parameter of a query has a say in which action it is.
-bool is_subresource(std::string_view parameter);
+// The action that counts when a request names a version: "s3:GetObjectVersion" for "s3:GetObject".
+// `action` itself if S3 has none.
+std::string_view action_on_version(std::string_view action);
+
+// Who may do an action when no policy speaks of it, beside the owner.
+struct AclRule {
+  bool of_object = false;                     // the object's ACL and owner count; else the bucket's
+  std::optional<Permission> permission = {};  // absent: no grant allows the action
+};
+AclRule acl_rule(std::string_view action);
 
 }  // namespace dogfs::s3

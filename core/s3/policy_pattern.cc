@@ -2,116 +2,177 @@
 
 #include <algorithm>
 
+#include "core/base/error.h"
 #include "core/http/headers.h"
+#include "core/s3/policy_keys.h"
 
 namespace dogfs::s3 {
 namespace {
 
 constexpr char16_t kAnyText = 0x100;
-constexpr char16_t kAnyLetter = 0x101;
+constexpr char16_t kAnyCharacter = 0x101;
 constexpr char16_t kVariable = 0x102;
+constexpr size_t kBulkBytesPerStep = 16;  // copying and searching are faster than comparing
 
-char16_t letter(char c) { return static_cast<unsigned char>(c); }
+char16_t symbol_of(char c) { return static_cast<unsigned char>(c); }
 
-char16_t small_letter(char16_t c) { return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c; }
+char16_t lower_symbol(char16_t c) {
+  return c >= 'A' && c <= 'Z' ? static_cast<char16_t>(c - 'A' + 'a') : c;
+}
 
-// The bytes of the character at the front, in UTF-8.
+// The bytes of the UTF-8 character that begins at `at`.
 size_t width_at(std::string_view text, size_t at) {
+  constexpr size_t kWidthMax = 4;
   size_t end = at + 1;
-  while (end < text.size() && (static_cast<unsigned char>(text[end]) & 0xc0) == 0x80) ++end;
+  while (end < text.size() && end - at < kWidthMax && (symbol_of(text[end]) & 0xc0) == 0x80) ++end;
   return end - at;
 }
 
-// Goes back to the last * only: what an earlier one took need not change then.
-bool fits(const std::u16string& pattern, std::string_view text) {
+// Backtracks to the last * only: the match of an earlier * need not change.
+Match match_symbols(const std::u16string& pattern, std::string_view text,
+                    PolicyEvaluation& evaluation) {
   size_t p = 0;
   size_t t = 0;
   size_t star = pattern.npos;
   size_t star_end = 0;
   while (t < text.size()) {
+    if (!evaluation.spend(1)) return Match::kUnknown;
     if (p < pattern.size() && pattern[p] == kAnyText) {
       star = ++p;
       star_end = t;
-    } else if (p < pattern.size() && pattern[p] == kAnyLetter) {
+      if (p == pattern.size()) return Match::kYes;
+    } else if (p < pattern.size() && pattern[p] == kAnyCharacter) {
       ++p;
       t += width_at(text, t);
-    } else if (p < pattern.size() && pattern[p] == letter(text[t])) {
+    } else if (p < pattern.size() && pattern[p] == symbol_of(text[t])) {
       ++p;
       ++t;
     } else if (star != pattern.npos) {
       p = star;
-      t = ++star_end;
+      t = star_end + 1;
+      if (pattern[p] < kAnyText)
+        t = std::min(text.find(static_cast<char>(pattern[p]), t), text.size());
+      if (!evaluation.spend((t - star_end) / kBulkBytesPerStep)) return Match::kUnknown;
+      star_end = t;
     } else {
-      return false;
+      return Match::kNo;
     }
   }
-  return pattern.find_first_not_of(kAnyText, p) == pattern.npos;
+  return match_if(pattern.find_first_not_of(kAnyText, p) == pattern.npos);
+}
+
+// "aws:username" or "aws:username, 'nobody'".
+Result<PolicyPattern::Variable> read_variable(std::string_view text) {
+  const size_t comma = std::min(text.find(','), text.size());
+  PolicyPattern::Variable out{.key = policy_key(http::trimmed(text.substr(0, comma)))};
+  const ConditionKey* key = find_condition_key(out.key);
+  if (key == nullptr || key->type == KeyType::kTexts)
+    return refuse(ErrorCode::kMalformedPolicy,
+                  "has a variable that is no supported condition key with a single value");
+  if (comma == text.size()) return out;
+  const std::string_view rest = http::trimmed(text.substr(comma + 1));
+  if (!rest.starts_with('\'') || rest.find('\'', 1) != rest.size() - 1)
+    return refuse(ErrorCode::kMalformedPolicy,
+                  "has a variable with a malformed default; write ${{key, 'default'}}");
+  out.otherwise = rest.substr(1, rest.size() - 2);
+  return out;
 }
 
 }  // namespace
 
-// The names of tags, behind a slash, are as their owners write them.
-std::string policy_key(std::string_view spelled) {
-  const size_t slash = std::min(spelled.find('/'), spelled.size());
-  return http::lower_case(spelled.substr(0, slash)) + std::string(spelled.substr(slash));
+bool PolicyEvaluation::spend(size_t steps) {
+  const bool enough = steps <= steps_left_;
+  steps_left_ = enough ? steps_left_ - steps : 0;
+  return enough;
 }
 
-PolicyPattern::PolicyPattern(std::string_view text, Kind kind, bool variables) {
-  const size_t closed = text.rfind('}') + 1;  // no variable begins behind it; 0 without a brace
-  for (size_t i = 0; i < text.size(); ++i) {
-    const char c = text[i];
-    const size_t end =
-        variables && i < closed && text.substr(i).starts_with("${") ? text.find('}', i) : text.npos;
-    if (end != text.npos) {
-      const std::string_view name = text.substr(i + 2, end - i - 2);
-      if (name == "*" || name == "?" || name == "$") {
-        letters_ += letter(name[0]);
-      } else {
-        letters_ += kVariable;
-        variables_.push_back(policy_key(name));
-      }
-      i = end;
-    } else if (kind == Kind::kWild && c == '*') {
-      if (!letters_.ends_with(kAnyText)) letters_ += kAnyText;
-    } else {
-      letters_ += kind == Kind::kWild && c == '?' ? kAnyLetter : letter(c);
-    }
+std::optional<std::vector<std::string>> PolicyEvaluation::values(std::string_view key) {
+  if (!spend(1)) return std::nullopt;
+  std::vector<std::string> out = facts_(key);
+  for (const std::string& value : out)
+    if (!spend(1 + value.size() / kBulkBytesPerStep)) return std::nullopt;
+  return out;
+}
+
+PolicyPattern::PolicyPattern(std::string_view text, Kind kind) : kind_(kind) { append(text); }
+
+void PolicyPattern::append(std::string_view text) {
+  for (const char c : text) {
+    if (kind_ != Kind::kWild || (c != '*' && c != '?'))
+      symbols_ += symbol_of(c);
+    else if (c == '?')
+      symbols_ += kAnyCharacter;
+    else if (!symbols_.ends_with(kAnyText))
+      symbols_ += kAnyText;
   }
 }
 
-bool PolicyPattern::has_wildcards() const {
-  return std::ranges::any_of(letters_, [](char16_t c) { return c == kAnyText || c == kAnyLetter; });
+Result<PolicyPattern> PolicyPattern::with_variables(std::string_view text, Kind kind) {
+  PolicyPattern out("", kind);
+  for (size_t begin = text.find("${"); begin != text.npos; begin = text.find("${")) {
+    out.append(text.substr(0, begin));
+    const size_t end = text.find('}', begin);
+    if (end == text.npos)
+      return refuse(ErrorCode::kMalformedPolicy, "has a variable without a closing brace");
+    const std::string_view name = text.substr(begin + 2, end - begin - 2);
+    text.remove_prefix(end + 1);
+    if (name == "*" || name == "?" || name == "$") {
+      out.symbols_ += symbol_of(name[0]);
+      continue;
+    }
+    TRY(variable, read_variable(name));
+    out.symbols_ += kVariable;
+    out.variables_.push_back(std::move(variable));
+  }
+  out.append(text);
+  return out;
 }
 
-std::optional<PolicyPattern::Letters> PolicyPattern::expand(const PolicyFacts& facts) const {
-  Letters out;
+bool PolicyPattern::is_fixed() const {
+  return std::ranges::all_of(symbols_, [](char16_t c) { return c < kAnyText; });
+}
+
+// kNo: a variable has no value.
+Match PolicyPattern::expand(PolicyEvaluation& evaluation, Symbols& out) const {
+  if (!evaluation.spend(symbols_.size())) return Match::kUnknown;
   size_t next = 0;
-  for (const char16_t c : letters_) {
+  for (const char16_t c : symbols_) {
     if (c != kVariable) {
       out += c;
       continue;
     }
-    const std::vector<std::string> values = facts(variables_[next++]);
-    if (values.size() != 1) return std::nullopt;
-    for (const char byte : values.front()) out += letter(byte);
+    const Variable& variable = variables_[next++];
+    auto values = evaluation.values(variable.key);
+    if (!values || values->size() > 1) return Match::kUnknown;
+    if (values->empty() && !variable.otherwise) return Match::kNo;
+    const std::string& value = values->empty() ? *variable.otherwise : values->front();
+    if (!evaluation.spend(value.size())) return Match::kUnknown;
+    for (const char byte : value) out += symbol_of(byte);
   }
-  return out;
+  return Match::kYes;
 }
 
-bool PolicyPattern::matches(std::string_view text, const PolicyFacts& facts, bool any_case) const {
-  if (!any_case && variables_.empty()) return fits(letters_, text);
-  auto letters = expand(facts);
-  if (!letters) return false;
-  if (!any_case) return fits(*letters, text);
-  std::ranges::transform(*letters, letters->begin(), small_letter);
-  return fits(*letters, http::lower_case(text));
+Match PolicyPattern::matches(std::string_view text, PolicyEvaluation& evaluation) const {
+  if (kind_ != Kind::kAnyCase && variables_.empty())
+    return match_symbols(symbols_, text, evaluation);
+  Symbols symbols;
+  if (const Match expanded = expand(evaluation, symbols); expanded != Match::kYes) return expanded;
+  if (kind_ != Kind::kAnyCase) return match_symbols(symbols, text, evaluation);
+  return match_if(std::ranges::equal(symbols, text, {}, lower_symbol,
+                                     [](char c) { return lower_symbol(symbol_of(c)); }));
 }
 
-std::optional<std::string> PolicyPattern::text(const PolicyFacts& facts) const {
-  const auto letters = expand(facts);
-  if (!letters || has_wildcards()) return std::nullopt;
+bool PolicyPattern::matches(std::string_view text) const {
+  const PolicyFacts none = [](std::string_view) { return std::vector<std::string>(); };
+  PolicyEvaluation evaluation(none);
+  return matches(text, evaluation) == Match::kYes;
+}
+
+std::optional<std::string> PolicyPattern::text(PolicyEvaluation& evaluation) const {
+  Symbols symbols;
+  if (expand(evaluation, symbols) != Match::kYes) return std::nullopt;
   std::string out;
-  for (const char16_t c : *letters) out += static_cast<char>(c);
+  for (const char16_t c : symbols) out += static_cast<char>(c);
   return out;
 }
 

@@ -1,44 +1,81 @@
 #pragma once
-// PolicyPattern: a text of a policy with * and ? and with variables, such as
-// "arn:aws:s3:::home/${aws:username}/*". What a variable stands for is taken as it is, whatever
-// signs are in it. Matching takes at most the product of both lengths. A plain value.
+// PolicyPattern: a text of an access policy with the wildcards * and ? and with variables, such as
+// "arn:aws:s3:::home/${aws:username}/*". The value of a variable is literal, whatever characters it
+// has. A plain value.
 
+#include <cstdint>
 #include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "core/s3/error.h"
+
 namespace dogfs::s3 {
 
-// What a request says for a key of conditions and variables, such as "aws:sourceip"; in lower case
-// up to a slash. Empty: nothing.
+// A request's values of a condition key, which is spelled as by policy_key(). Empty: it is absent.
 using PolicyFacts = std::function<std::vector<std::string>(std::string_view key)>;
 
-// A key as policies spell it, in the form that facts are asked for.
-std::string policy_key(std::string_view spelled);
+// kUnknown: the policy or the request's value is not understood, or the steps ran out. A Deny then
+// applies, and an Allow does not.
+enum class Match : uint8_t { kNo, kUnknown, kYes };
+constexpr Match match_if(bool yes) { return yes ? Match::kYes : Match::kNo; }
+constexpr Match negated_if(bool negate, Match match) {
+  return negate && match != Match::kUnknown ? match_if(match == Match::kNo) : match;
+}
+
+// For one policy and one request. A step is about one comparison of two characters.
+inline constexpr size_t kPolicyStepsMax = 250'000;
+
+// One evaluation of a policy: the facts, and the steps that are left. The facts outlive it.
+class PolicyEvaluation {
+ public:
+  explicit PolicyEvaluation(const PolicyFacts& facts) : facts_(facts) {}
+
+  // False: too few were left.
+  bool spend(size_t steps);
+  // Nothing: the steps ran out.
+  std::optional<std::vector<std::string>> values(std::string_view key);
+
+ private:
+  const PolicyFacts& facts_;
+  size_t steps_left_ = kPolicyStepsMax;
+};
 
 class PolicyPattern {
  public:
-  enum class Kind : uint8_t { kExact, kWild };
-  // Without `variables` a dollar is a dollar.
-  PolicyPattern(std::string_view text, Kind kind, bool variables);
+  enum class Kind : uint8_t { kExact, kAnyCase, kWild };
+  struct Variable {
+    std::string key;
+    std::optional<std::string> otherwise;  // ${key, 'default'}
+  };
 
-  // A variable that stands for nothing matches nothing.
-  bool matches(std::string_view text, const PolicyFacts& facts, bool any_case = false) const;
-  // The text without wildcards that it stands for.
-  std::optional<std::string> text(const PolicyFacts& facts) const;
+  // A dollar sign is an ordinary character.
+  PolicyPattern(std::string_view text, Kind kind);
+  // kMalformedPolicy: a variable is unknown or malformed.
+  static Result<PolicyPattern> with_variables(std::string_view text, Kind kind);
 
-  bool has_variables() const { return !variables_.empty(); }
-  bool has_wildcards() const;
+  // A variable without a value matches nothing.
+  Match matches(std::string_view text, PolicyEvaluation& evaluation) const;
+  // For short texts, and a pattern without variables.
+  bool matches(std::string_view text) const;
+  // The text that a pattern of kExact stands for. Nothing: a variable has no value.
+  std::optional<std::string> text(PolicyEvaluation& evaluation) const;
+
+  // It has neither wildcards nor variables.
+  bool is_fixed() const;
+  const std::vector<Variable>& variables() const { return variables_; }
 
  private:
-  // Bytes, and above them what stands for others.
-  using Letters = std::u16string;
-  std::optional<Letters> expand(const PolicyFacts& facts) const;
+  // Bytes, and above them the symbols of wildcards and variables.
+  using Symbols = std::u16string;
+  void append(std::string_view text);
+  Match expand(PolicyEvaluation& evaluation, Symbols& out) const;
 
-  Letters letters_;
-  std::vector<std::string> variables_;  // by the order in which they stand in letters_
+  Kind kind_;
+  Symbols symbols_;
+  std::vector<Variable> variables_;  // in the order of symbols_
 };
 
 }  // namespace dogfs::s3

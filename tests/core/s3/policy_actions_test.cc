@@ -1,44 +1,39 @@
-// What operations are called in policies, and that none can pass for another.
+// The vocabulary of actions, and the grants of ACLs that allow them.
 #include "core/s3/policy_actions.h"
 
 #include "tests/doctest.h"
 
 namespace dogfs::s3 {
-namespace {
 
-std::string on_key(std::string_view method, std::string_view query) {
-  return action_of(method, true, true, http::parse_query(query).value());
+TEST_CASE("actions are found whatever their case") {
+  REQUIRE(find_action("S3:getobject") != nullptr);
+  CHECK_EQ(find_action("S3:getobject")->name, "s3:GetObject");
+  CHECK(find_action("s3:ListBucket")->target == ActionTarget::kBucket);
+  CHECK(find_action("admin:Prometheus")->target == ActionTarget::kCluster);
+  CHECK(find_action("s3:GetObjects") == nullptr);
+  CHECK(find_action("s3:Get*") == nullptr);
 }
 
-std::string on_bucket(std::string_view method, std::string_view query) {
-  return action_of(method, true, false, http::parse_query(query).value());
+TEST_CASE("versions have their own actions") {
+  CHECK_EQ(action_on_version("s3:GetObject"), "s3:GetObjectVersion");
+  CHECK_EQ(action_on_version("s3:DeleteObject"), "s3:DeleteObjectVersion");
+  CHECK_EQ(action_on_version("s3:PutObjectTagging"), "s3:PutObjectVersionTagging");
+  CHECK_EQ(action_on_version("s3:PutObjectRetention"), "s3:PutObjectRetention");
+  for (const PolicyAction& action : policy_actions())
+    CHECK_MESSAGE(find_action(action_on_version(action.name)) != nullptr, action.name);
 }
 
-}  // namespace
-
-TEST_CASE("each operation has the name that policies use") {
-  CHECK_EQ(action_of("GET", false, false, {}), "s3:ListAllMyBuckets");
-  CHECK_EQ(on_bucket("GET", "list-type=2&prefix=a"), "s3:ListBucket");
-  CHECK_EQ(on_bucket("PUT", ""), "s3:CreateBucket");
-  CHECK_EQ(on_bucket("PUT", "tagging"), "s3:PutBucketTagging");
-  CHECK_EQ(on_bucket("DELETE", "tagging"), "s3:PutBucketTagging");
-  CHECK_EQ(on_bucket("DELETE", "policy"), "s3:DeleteBucketPolicy");
-  CHECK_EQ(on_key("GET", ""), "s3:GetObject");
-  CHECK_EQ(on_key("HEAD", "versionId=null"), "s3:GetObjectVersion");
-  CHECK_EQ(on_key("GET", "versionId=7"), "s3:GetObjectVersion");
-  CHECK_EQ(on_key("GET", "acl&versionId=7"), "s3:GetObjectAcl");
-  CHECK_EQ(on_key("PUT", "uploadId=1&partNumber=2"), "s3:PutObject");
-  CHECK_EQ(on_key("DELETE", "uploadId=1"), "s3:AbortMultipartUpload");
-  CHECK_EQ(on_key("PATCH", ""), "s3:Other");
-}
-
-TEST_CASE("grants of ACLs allow what S3 says") {
-  CHECK_FALSE(grant_needed("s3:ListBucket")->of_object);
-  CHECK(grant_needed("s3:GetObject")->of_object);
-  CHECK_EQ(grant_needed("s3:PutObjectAcl")->permission, Permission::kWriteAcp);
-  CHECK_FALSE(grant_needed("s3:PutBucketPolicy"));
-  CHECK(is_about_object("s3:PutObjectTagging"));
-  CHECK_FALSE(is_about_object("s3:PutObject"));
+TEST_CASE("grants of ACLs allow the actions that S3 names for them") {
+  CHECK_FALSE(acl_rule("s3:ListBucket").of_object);
+  CHECK(acl_rule("s3:GetObjectVersion").of_object);
+  CHECK(acl_rule("s3:PutObjectVersionAcl").permission == Permission::kWriteAcp);
+  CHECK(acl_rule("s3:DeleteObject").permission == Permission::kWrite);
+  for (const char* action :
+       {"s3:PutBucketPolicy", "s3:DeleteObjectVersion", "s3:PutObjectRetention",
+        "s3:PutObjectLegalHold", "s3:BypassGovernanceRetention"}) {
+    CHECK_FALSE_MESSAGE(acl_rule(action).permission, action);
+    CHECK_FALSE_MESSAGE(acl_rule(action).of_object, action);
+  }
 }
 
 }  // namespace dogfs::s3

@@ -1,0 +1,32 @@
+#pragma once
+// The condition keys that access policies may use. A key is listed only if the gateway supplies it,
+// or if it is truly absent from every request that the gateway serves: a Deny with any other key
+// would be stored and never hold. Plain functions.
+
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+
+namespace dogfs::s3 {
+
+inline constexpr std::string_view kExistingTagKey = "s3:existingobjecttag/";
+
+enum class KeyType : uint8_t { kText, kTexts, kNumber, kDate, kBool, kAddress };
+// The actions whose requests can have a key.
+enum class KeyScope : uint8_t { kAll, kListings, kObjects, kChanges };
+
+struct ConditionKey {
+  std::string_view name;  // in lower case; the name of a tag follows a final slash
+  KeyType type = KeyType::kText;
+  KeyScope scope = KeyScope::kAll;
+  bool limits_public = false;  // fixed values of it make a statement non-public
+};
+
+std::span<const ConditionKey> condition_keys();
+// A key in lower case up to a slash: the case of a tag's name counts.
+std::string policy_key(std::string_view spelled);
+// `key`: as of policy_key(). Null: it is not supported.
+const ConditionKey* find_condition_key(std::string_view key);
+
+}  // namespace dogfs::s3
