@@ -1,73 +1,57 @@
 #include "nodes/gateway/auth/access.h"
 
 #include <algorithm>
+#include <set>
 
 #include "core/env/env.h"
-#include "core/http/date.h"
-#include "core/namespace/objects/key_path.h"
-#include "core/namespace/objects/object_names.h"
 #include "core/s3/digest.h"
-#include "core/s3/policy_actions.h"
-#include "nodes/gateway/auth/access_facts.h"
-#include "nodes/gateway/objects/bucket_labels.h"
-#include "nodes/gateway/objects/object_labels.h"
-#include "nodes/gateway/objects/object_place.h"
-#include "nodes/gateway/s3/s3_call.h"
+#include "nodes/gateway/auth/decision.h"
 
 namespace dogfs::nodes {
 namespace {
 
-using metadata::LabelKind;
 using s3::ErrorCode;
-using s3::Judgement;
 
-constexpr Duration kCountsFor = 1s;
-constexpr size_t kKnownMax = 10'000;  // keys, and buckets; more are asked for again
-
-std::unexpected<s3::Error> access_denied() {
-  return s3::refuse(ErrorCode::kAccessDenied, "Access Denied");
-}
+constexpr Duration kKeyCachedFor = 1s;
+constexpr size_t kCachedKeysMax = 10'000;
 
 std::unexpected<s3::Error> unknown_key() {
   return s3::refuse(ErrorCode::kInvalidAccessKeyId,
                     "The AWS access key ID that you provided does not exist in our records.");
 }
 
-// What denies wins, whoever says it.
-Judgement both(Judgement a, Judgement b) {
-  if (a == Judgement::kDenied || b == Judgement::kDenied) return Judgement::kDenied;
-  return a == Judgement::kAllowed ? a : b;
+// The lookup did not fail: no user or key has this name, or can have it.
+bool is_absent(const Error& error) { return error.is(Code::kNotFound) || error.is(Code::kInvalid); }
+
+// A refusal names only the action. Its ground could tell whether an object exists.
+s3::Result<> answer_to(const AccessQuestion& question, const AccessVerdict& verdict) {
+  if (verdict.allowed()) return {};
+  if (verdict.outcome != AccessVerdict::Outcome::kMissing)
+    return s3::refuse(ErrorCode::kAccessDenied, "Access Denied: {} is not allowed to perform {}",
+                      question.caller.anonymous() ? "an anonymous caller" : question.caller.name,
+                      effective_action(question));
+  if (question.version.empty())
+    return s3::refuse(ErrorCode::kNoSuchKey, "The specified key does not exist.");
+  return s3::refuse(ErrorCode::kNoSuchVersion, "The specified version does not exist.");
 }
 
-Judgement judge_own(const Caller& caller, const s3::PolicyQuestion& question) {
-  Judgement out = Judgement::kSilent;
-  for (const s3::Policy& policy : caller.policies) out = both(out, policy.judge(question));
-  return out;
-}
-
-bool asks_for_tags(const Caller& caller, const std::optional<s3::Policy>& of_bucket) {
-  constexpr std::string_view kTags = "s3:existingobjecttag/";
-  return (of_bucket && of_bucket->asks_for(kTags)) ||
-         std::ranges::any_of(caller.policies,
-                             [&](const s3::Policy& policy) { return policy.asks_for(kTags); });
-}
-
-template <class Map>
-auto* find_known(Map& map, const std::string& name, Instant now) {
-  const auto found = map.find(name);
-  return found == map.end() || found->second.until <= now ? nullptr : &found->second.value;
-}
-
-template <class Map, class Value>
-void remember(Map& map, const std::string& name, Value value, Instant now) {
-  if (map.size() >= kKnownMax) map.clear();
-  map.insert_or_assign(name, typename Map::mapped_type{std::move(value), now + kCountsFor});
+AccessQuestion question_about(const Caller& caller, std::string_view action,
+                              const ObjectRequest& request, const AccessFacts& facts,
+                              WallTime now) {
+  return {.caller = caller,
+          .facts = facts,
+          .action = action,
+          .bucket_name = request.bucket_name,
+          .bucket = request.bucket.get(),
+          .key = request.key,
+          .version = request.version,
+          .now = now.seconds()};
 }
 
 }  // namespace
 
-Access::Access(Env& env, Client& client, std::vector<AccessKey> roots)
-    : env_(env), client_(client), users_(env, client, roots.empty() ? "" : roots.front().secret) {
+Access::Access(Env& env, Client& client, ObjectStore& objects, std::vector<AccessKey> roots)
+    : env_(env), objects_(objects), users_(env, client, roots.empty() ? "" : roots.front().secret) {
   for (const AccessKey& key : roots)
     roots_.emplace(key.id, Holder{.caller = {.access_key = key.id,
                                              .id = std::string(kRootId),
@@ -80,23 +64,22 @@ Access::Access(Env& env, Client& client, std::vector<AccessKey> roots)
 Task<s3::Result<Access::Holder>> Access::find_key(std::string access_key) {
   const auto root = roots_.find(access_key);
   if (root != roots_.end()) co_return root->second;
-  if (const auto* known = find_known(keys_, access_key, env_.now())) co_return *known;
   const Instant asked = env_.now();
+  const auto known = keys_.find(access_key);
+  if (known != keys_.end() && known->second.until > asked) co_return known->second.value;
   auto read = co_await read_key(access_key);
-  if (read || read.error().code == ErrorCode::kInvalidAccessKeyId)
-    remember(keys_, access_key, read, asked);
+  if (!read && read.error().code != ErrorCode::kInvalidAccessKeyId) co_return read;
+  if (keys_.size() >= kCachedKeysMax) keys_.clear();
+  keys_.insert_or_assign(access_key, KnownKey{read, asked + kKeyCachedFor});
   co_return read;
 }
 
 Task<s3::Result<Access::Holder>> Access::read_key(std::string access_key) {
   auto key = co_await users_.find_key(access_key);
-  const auto gone = [](const Error& error) {
-    return error.is(Code::kNotFound) || error.is(Code::kInvalid);
-  };
-  if (!key && gone(key.error())) co_return unknown_key();
+  if (!key && is_absent(key.error())) co_return unknown_key();
   CO_TRY_VOID(translate(key));
   const auto user = co_await users_.find_user(key->user);
-  if (!user && gone(user.error())) co_return unknown_key();
+  if (!user && is_absent(user.error())) co_return unknown_key();
   CO_TRY_VOID(translate(user));
   if (user->disabled || user->id != key->user_id) co_return unknown_key();
   if (key->key.secret.empty()) {
@@ -113,146 +96,119 @@ Task<s3::Result<Access::Holder>> Access::read_key(std::string access_key) {
 
 Task<s3::Result<Caller>> Access::log_in(std::string access_key, std::string secret) {
   CO_TRY(holder, co_await find_key(access_key));
-  if (!s3::equal_secrets(holder.secret, secret)) co_return access_denied();
+  if (!s3::equal_secrets(holder.secret, secret))
+    co_return s3::refuse(ErrorCode::kAccessDenied, "Access Denied");
   co_return std::move(holder.caller);
 }
 
-Task<s3::Result<BucketAccess>> Access::bucket(std::string name) {
-  if (const auto* known = find_known(buckets_, name, env_.now())) co_return *known;
-  const Instant asked = env_.now();
-  const uint64_t changes = bucket_changes_;
-  // Names with a dot before them are the cluster's own: the trash, and the users.
-  const bool hidden = name.starts_with('.');
-  const auto found = co_await client_.stat('/' + name);
-  const bool there = found && !hidden && found->attributes.kind == metadata::EntryKind::kDirectory;
-  if (!there && (found || found.error().is(Code::kNotFound)))
-    co_return s3::refuse(ErrorCode::kNoSuchBucket, "The specified bucket does not exist");
-  CO_TRY_VOID(translate(found));
-  BucketAccess out = bucket_access_of(name, found->attributes);
-  if (changes == bucket_changes_) remember(buckets_, name, out, asked);
-  co_return out;
-}
-
-void Access::forget_bucket(const std::string& name) {
-  ++bucket_changes_;
-  buckets_.erase(name);
-}
-
-// kNoSuchKey, and what else question.find says.
-Task<s3::Result<metadata::Attributes>> Access::find_file(AccessQuestion& question) {
-  if (question.find) co_return co_await question.find();
-  CO_TRY(place, s3::place_of(question.key));
-  const std::string path = '/' + question.bucket + place.path;
-  auto found = co_await client_.stat(place.directory ? path + s3::path_of_last("") : path);
-  if (!found && place.directory) found = co_await client_.stat(path);
-  if (found && !place.directory && found->attributes.kind == metadata::EntryKind::kDirectory)
-    found = co_await client_.stat(fmt::format("{}/{}", path, metadata::kOwnObject));
-  if (found) co_return std::move(found->attributes);
-  const bool gone = found.error().is(Code::kNotFound) || found.error().is(Code::kPrecondition);
-  if (!gone) co_return std::unexpected(translate(found.error()));
-  co_return s3::refuse(ErrorCode::kNoSuchKey, "The specified key does not exist.");
-}
-
-Task<s3::Result<>> Access::may(Caller caller, std::string action, std::string bucket,
-                               std::string key) {
-  co_return co_await check(
-      caller, {.action = std::move(action), .bucket = std::move(bucket), .key = std::move(key)});
-}
-
-bool Access::allowed_by_own_policies(const Caller& caller, const AccessQuestion& question) const {
-  const AccessFacts facts(caller, question, nullptr, env_.wall_now());
-  return caller.root || judge_own(caller, facts.question()) == Judgement::kAllowed;
-}
-
-Task<s3::Result<>> Access::check(Caller& caller, AccessQuestion question) {
+Task<s3::Result<>> Access::check(const Caller& caller, std::string action, ObjectRequest& request,
+                                 const AccessFacts& facts) {
   if (caller.root) co_return s3::Result<>();
-  const WallTime now = env_.wall_now();
-  if (question.bucket.empty() || question.action == "s3:CreateBucket") {
-    const AccessFacts facts(caller, question, nullptr, now);
-    const Judgement own = judge_own(caller, facts.question());
-    // What one owns is listed for everybody.
-    const bool harmless = question.action == "s3:ListAllMyBuckets" && own == Judgement::kSilent;
-    if (own == Judgement::kAllowed || harmless) co_return s3::Result<>();
-    co_return access_denied();
+  CHECK(request.bucket != nullptr);
+  const BucketPointer bucket = request.bucket;  // a lookup may replace the request's pointer
+  AccessQuestion question = question_about(caller, action, request, facts, env_.wall_now());
+  const AccessVerdict verdict = decide_access(question);
+  if (verdict.outcome != AccessVerdict::Outcome::kNeedsObject)
+    co_return answer_to(question, verdict);
+  CO_TRY(found, co_await objects_.look(request));
+  question.set_object(found);
+  co_return answer_to(question, decide_access(question));
+}
+
+Task<s3::Result<>> Access::check_new(const Caller& caller, std::string action,
+                                     ObjectRequest& request, const AccessFacts& facts) {
+  CHECK(request.bucket != nullptr);
+  AccessQuestion question = question_about(caller, action, request, facts, env_.wall_now());
+  question.version = {};
+  question.object = AccessQuestion::Object::kNew;
+  co_return answer_to(question, decide_access(question));
+}
+
+s3::Result<> Access::check_own(const Caller& caller, std::string_view action,
+                               std::string_view bucket, const AccessFacts& facts) const {
+  const AccessQuestion question{.caller = caller,
+                                .facts = facts,
+                                .action = action,
+                                .bucket_name = bucket,
+                                .now = env_.wall_now().seconds()};
+  return answer_to(question, decide_access(question));
+}
+
+bool Access::lists(const Caller& caller, const Bucket& bucket, const AccessFacts& facts) const {
+  if (caller.anonymous()) return false;
+  return caller.id == bucket.owner || check_own(caller, "s3:ListBucket", bucket.name, facts);
+}
+
+// Objects of the root key and of anonymous callers belong to the bucket's owner.
+Task<s3::Result<>> Access::grant_ownership(const Caller& caller, ObjectRequest& request,
+                                           http::Headers headers) {
+  const BucketPointer bucket = request.bucket;
+  const bool asks = s3::has_acl_headers(headers);
+  if (!asks && (caller.root || caller.id == bucket->owner)) co_return s3::Result<>();
+  const bool gives_all = headers.get("x-amz-acl") == s3::kOwnerFullControl;
+  const bool of_bucket =
+      caller.root || caller.anonymous() || (gives_all && bucket->ownership == s3::kOwnerPreferred);
+  CO_TRY(asked,
+         s3::read_acl_headers(headers, of_bucket ? bucket->owner : caller.id, bucket->owner));
+  if (bucket->ownership == s3::kOwnerEnforced) {
+    if (!asks || gives_all) co_return s3::Result<>();
+    co_return s3::refuse(ErrorCode::kAccessControlListNotSupported,
+                         "The bucket does not allow ACLs");
   }
-  CO_TRY(bucket, co_await this->bucket(question.bucket));
-  std::optional<metadata::Attributes> file;
-  if (!question.key.empty() && asks_for_tags(caller, bucket.policy)) {
-    auto found = co_await find_file(question);
-    if (found) file = *std::move(found);
+  if (asked.is_public() && bucket->block.block_acls)
+    co_return s3::refuse(ErrorCode::kAccessDenied,
+                         "Access Denied: the bucket's public access block refuses public ACLs");
+  CO_TRY(acl, co_await resolve_grantees(caller, std::move(asked)));
+  if (acl != s3::private_acl(bucket->owner))
+    set_label(request.granted, metadata::LabelKind::kXattr, metadata::kAclLabel, s3::acl_text(acl));
+  co_return s3::Result<>();
+}
+
+// `id` may be empty.
+Task<s3::Result<bool>> Access::user_exists(std::string name, std::string id) {
+  const auto user = co_await users_.find_user(std::move(name));
+  if (user) co_return id.empty() || user->id == id;
+  if (is_absent(user.error())) co_return false;
+  co_return std::unexpected(translate(user.error()));
+}
+
+Task<s3::Result<s3::Acl>> Access::resolve_grantees(const Caller& caller, s3::Acl acl) {
+  std::vector<User> users;
+  if (std::ranges::any_of(acl.grants, &s3::Grant::by_mail)) {
+    CO_TRY(listed, translate(co_await users_.list_users()));
+    users = std::move(listed);
   }
-  const AccessFacts facts(caller, question, file ? &*file : nullptr, now);
-  const Judgement own = judge_own(caller, facts.question());
-  Judgement others = bucket.policy ? bucket.policy->judge(facts.question()) : Judgement::kSilent;
-  if (both(own, others) == Judgement::kDenied) co_return access_denied();
-  const bool restricted =
-      bucket.block.restrict_buckets && bucket.policy && bucket.policy->is_public();
-  if (restricted && caller.id != bucket.owner) others = Judgement::kSilent;
-  if (own == Judgement::kAllowed || others == Judgement::kAllowed) co_return s3::Result<>();
-  if (s3::is_about_object(question.action))
-    co_return co_await check_object(caller, question, bucket);
-  const auto grant = s3::grant_needed(question.action);
-  const bool granted =
-      grant && bucket.acl.allows(caller.id, grant->permission, !bucket.block.ignore_acls);
-  if (granted || (!caller.anonymous() && caller.id == bucket.owner)) co_return s3::Result<>();
-  co_return access_denied();
-}
-
-// By the object's own ACL.
-Task<s3::Result<>> Access::check_object(Caller& caller, AccessQuestion& question,
-                                        BucketAccess& bucket) {
-  const bool owns_bucket = !caller.anonymous() && caller.id == bucket.owner;
-  if (owns_bucket && !bucket.object_acls) co_return s3::Result<>();
-  const auto file = co_await find_file(question);
-  if (!file) co_return co_await check_missing(caller, question, file.error());
-  const s3::Acl acl = object_acl_of(*file, bucket);
-  const auto grant = s3::grant_needed(question.action);
-  const bool owns = !caller.anonymous() && caller.id == acl.owner;
-  if (owns || (grant && acl.allows(caller.id, grant->permission, !bucket.block.ignore_acls)))
-    co_return s3::Result<>();
-  co_return access_denied();
-}
-
-// That there is no such object is told to who could see that in a list.
-Task<s3::Result<>> Access::check_missing(Caller& caller, AccessQuestion& question, s3::Error why) {
-  CO_TRY_VOID(co_await check(caller, {.action = "s3:ListBucket",
-                                      .bucket = question.bucket,
-                                      .key = {},
-                                      .request = question.request,
-                                      .query = {{"prefix", question.key}}}));
-  co_return std::unexpected(std::move(why));
-}
-
-// A label that is not understood gives nobody anything but the owner.
-BucketAccess bucket_access_of(const std::string& name, const metadata::Attributes& attributes) {
-  const Labels& labels = attributes.inode.labels;
-  const auto label = [&](std::string_view which) {
-    return find_label(labels, LabelKind::kXattr, which).value_or("");
-  };
-  BucketAccess out;
-  out.acl = s3::parse_acl_text(label(kAclLabel)).value_or(s3::Acl());
-  if (out.acl.owner.empty()) out.acl = s3::private_acl(std::string(kRootId));
-  out.owner = out.acl.owner;
-  out.ownership = label(kOwnershipLabel);
-  out.object_acls = find_label(labels, LabelKind::kXattr, kObjectAclsLabel).has_value();
-  out.versioned = !label(kVersioningLabel).empty();
-  if (auto lifecycle = s3::read_lifecycle(label(kLifecycleLabel)))
-    out.lifecycle = std::make_shared<s3::Lifecycle>(*std::move(lifecycle));
-  const std::string block = label(kPublicAccessLabel);
-  const auto flag = [&](size_t i) { return block.size() > i && block[i] == '1'; };
-  out.block = {flag(0), flag(1), flag(2), flag(3)};
-  if (const std::string text = label(kPolicyLabel); !text.empty()) {
-    const auto policy = s3::Policy::of_bucket(text, name);
-    if (policy) out.policy = *policy;
+  std::set<std::string> known{acl.owner, caller.id, std::string(kRootId),
+                              std::string(s3::kEverybody), std::string(s3::kEveryUser)};
+  for (s3::Grant& grant : acl.grants) {
+    if (grant.by_mail) {
+      const auto user = std::ranges::find(users, grant.grantee, &User::mail);
+      if (user == users.end() || grant.grantee.empty())
+        co_return s3::refuse(
+            ErrorCode::kUnresolvableGrantByEmailAddress,
+            "The email address you provided does not match any account on record.");
+      grant = {user->id, grant.permission};
+    } else if (known.insert(grant.grantee).second) {
+      CO_TRY(exists, co_await user_exists(s3::name_of_id(grant.grantee), grant.grantee));
+      if (!exists)
+        co_return s3::refuse(ErrorCode::kInvalidArgument, "Invalid id: there is no user {}",
+                             grant.grantee);
+    }
   }
-  return out;
+  co_return acl;
 }
 
-s3::Acl object_acl_of(const metadata::Attributes& attributes, const BucketAccess& bucket) {
-  const auto text = find_label(attributes.inode.labels, LabelKind::kXattr, kAclLabel);
-  const bool counts = text && bucket.ownership != s3::kOwnerEnforced;
-  const auto acl = counts ? s3::parse_acl_text(*text) : std::nullopt;
-  return acl && !acl->owner.empty() ? *acl : s3::private_acl(bucket.owner);
+Task<s3::Result<>> Access::check_principals(s3::Policy policy) {
+  std::set<std::string> known;
+  for (const s3::NamedPrincipal& principal : policy.principals()) {
+    const std::string& spelled = principal.id.empty() ? principal.name : principal.id;
+    if (!known.insert(principal.name + ' ' + principal.id).second) continue;
+    CO_TRY(exists, co_await user_exists(principal.name, principal.id));
+    if (!exists)
+      co_return s3::refuse(ErrorCode::kMalformedPolicy,
+                           "{}: invalid principal: there is no user {}", principal.place, spelled);
+  }
+  co_return s3::Result<>();
 }
 
 }  // namespace dogfs::nodes

@@ -1,11 +1,9 @@
 #pragma once
 // Access: the one decision of who may do what through the gateway. S3, forms, REST and the console
 // all ask it, with the same facts. It knows the root key and the users that the cluster keeps
-// (users.h); what it has read of users counts for a second. Owned by the gateway; any number of
-// calls at a time.
+// (users.h), whom it caches for a second. Owned by the gateway; any number of calls at a time.
 //
-// The root key may do everything. Others may do what a policy of theirs, the bucket's policy or an
-// ACL allows and no policy denies. A failed lookup denies.
+// The rules are in decision.h; this class does the lookups for them. A failed lookup denies.
 
 #include <map>
 #include <optional>
@@ -14,21 +12,11 @@
 
 #include "core/s3/policy.h"
 #include "nodes/gateway/auth/access_facts.h"
+#include "nodes/gateway/auth/caller.h"
 #include "nodes/gateway/auth/users.h"
 #include "nodes/gateway/objects/object_store.h"
 
 namespace dogfs::nodes {
-
-// Who signed a request or logged in.
-struct Caller {
-  std::string access_key;
-  std::string id;  // that owners and grants are told by; empty: anonymous
-  std::string name;
-  bool root = false;
-  std::vector<s3::Policy> policies;
-
-  bool anonymous() const { return id.empty(); }
-};
 
 class Access {
  public:
@@ -39,9 +27,10 @@ class Access {
     Caller caller;
     std::string secret;
   };
-  // Who has an access key. kInvalidAccessKeyId.
+  // The holder of an access key. kInvalidAccessKeyId.
   Task<s3::Result<Holder>> find_key(std::string access_key);
-  // The same for who brings the secret, as at a log-in. kInvalidAccessKeyId, kAccessDenied.
+  // The same for a caller who brings the secret, as at a log-in. kInvalidAccessKeyId,
+  // kAccessDenied.
   Task<s3::Result<Caller>> log_in(std::string access_key, std::string secret);
 
   // Within ObjectRequest::admit: whether the caller may do `action` ("s3:GetObject") with the
@@ -59,7 +48,8 @@ class Access {
   // kAccessDenied, kInvalidArgument.
   Task<s3::Result<>> grant_ownership(const Caller& caller, ObjectRequest& request,
                                      http::Headers headers = {});
-  // Where no bucket has a say: s3:CreateBucket, s3:ListAllMyBuckets, and admin:*. kAccessDenied.
+  // Where no bucket has a say: s3:CreateBucket and the actions of its headers, s3:ListAllMyBuckets,
+  // and admin:*. kAccessDenied.
   s3::Result<> check_own(const Caller& caller, std::string_view action, std::string_view bucket,
                          const AccessFacts& facts) const;
   // Whether a list of buckets shows this bucket to the caller.
@@ -67,6 +57,9 @@ class Access {
   // An ACL with ids in place of mail addresses. kInvalidArgument: there is no such user;
   // kUnresolvableGrantByEmailAddress.
   Task<s3::Result<s3::Acl>> resolve_grantees(const Caller& caller, s3::Acl acl);
+  // For a bucket policy that is about to be stored. kMalformedPolicy: it names a user who does not
+  // exist.
+  Task<s3::Result<>> check_principals(s3::Policy policy);
 
   Users& users() { return users_; }
 
@@ -76,6 +69,7 @@ class Access {
     Instant until;
   };
   Task<s3::Result<Holder>> read_key(std::string access_key);
+  Task<s3::Result<bool>> user_exists(std::string name, std::string id);
 
   Env& env_;
   ObjectStore& objects_;

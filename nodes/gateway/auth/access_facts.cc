@@ -1,88 +1,48 @@
 #include "nodes/gateway/auth/access_facts.h"
 
 #include "core/http/date.h"
-#include "nodes/gateway/objects/object_labels.h"
+#include "core/namespace/objects/lock_labels.h"
+#include "core/s3/policy_keys.h"
 
 namespace dogfs::nodes {
-namespace {
 
-constexpr std::string_view kExistingTag = "s3:existingobjecttag/";
-constexpr std::string_view kRequestTag = "s3:requestobjecttag/";
-constexpr std::string_view kRequestTagNames = "s3:requestobjecttagkeys";
-constexpr std::string_view kHeaderKey = "s3:x-amz-";
-
-std::vector<std::string> one_value(std::optional<std::string_view> text) {
-  if (!text) return {};
-  return {std::string(*text)};
+AccessFacts::AccessFacts(const HttpRequest& request) {
+  // A link-local IPv6 address comes with its zone: "fe80::1%eth0".
+  add("aws:sourceip", request.peer.host.substr(0, request.peer.host.find('%')));
+  add("aws:securetransport", request.secure ? "true" : "false");
+  if (const auto agent = request.headers.find("user-agent"))
+    add("aws:useragent", std::string(*agent));
+  if (const auto referer = request.headers.find("referer"))
+    add("aws:referer", std::string(*referer));
 }
 
-std::string resource_of(const AccessQuestion& asked) {
-  return fmt::format("arn:aws:s3:::{}{}{}", asked.bucket, asked.key.empty() ? "" : "/", asked.key);
+AccessFacts& AccessFacts::add(std::string_view key, std::string value) {
+  values_[s3::policy_key(key)].push_back(std::move(value));
+  return *this;
 }
 
-}  // namespace
-
-AccessFacts::AccessFacts(const Caller& caller, const AccessQuestion& asked,
-                         const metadata::Attributes* file, WallTime now)
-    : caller_(caller),
-      asked_(asked),
-      file_(file),
-      now_(now),
-      question_{.action = asked.action,
-                .resource = resource_of(asked),
-                .user = caller.name,
-                .user_id = caller.id,
-                .facts = [this](std::string_view key) { return find(key); }} {}
-
-AccessFacts::Values AccessFacts::find(std::string_view key) const {
-  Values out = of_caller(key);
-  if (out.empty()) out = of_tags(key);
-  if (key == "s3:prefix" || key == "s3:delimiter" || key == "s3:max-keys")
-    return one_value(http::find(asked_.query, key.substr(3)));
-  return out.empty() && asked_.request != nullptr ? of_request(key) : out;
-}
-
-AccessFacts::Values AccessFacts::of_caller(std::string_view key) const {
-  constexpr int64_t kSecond = 1'000'000'000;
-  const int64_t seconds = now_.nanoseconds / kSecond;
-  if (key == "aws:currenttime") return {http::iso_date(seconds)};
-  if (key == "aws:epochtime") return {std::to_string(seconds)};
-  if (key == "aws:principaltype") return {caller_.anonymous() ? "Anonymous" : "User"};
-  if (caller_.anonymous()) return {};
-  if (key == "aws:username") return {caller_.name};
-  if (key == "aws:userid") return {caller_.id};
-  if (key == "aws:principalarn") return {fmt::format("arn:aws:iam:::user/{}", caller_.name)};
-  return {};
-}
-
-AccessFacts::Values AccessFacts::of_tags(std::string_view key) const {
-  Values out;
-  if (key.starts_with(kExistingTag) && file_ != nullptr)
-    return one_value(find_label(file_->inode.labels, metadata::LabelKind::kTag,
-                                key.substr(kExistingTag.size())));
-  const bool of_request = key.starts_with(kRequestTag) || key == kRequestTagNames;
-  if (!of_request || asked_.request == nullptr) return out;
-  const auto tags = http::parse_query(asked_.request->headers.get("x-amz-tagging"));
-  for (const auto& [name, value] : tags.value_or(http::Query())) {
-    if (key == kRequestTagNames) out.push_back(name);
-    if (key != kRequestTagNames && name == key.substr(kRequestTag.size())) out.push_back(value);
+AccessFacts& AccessFacts::add_labels(const metadata::Labels& labels, int64_t now) {
+  constexpr int64_t kDaySeconds = int64_t{24} * 3600;
+  for (const metadata::Label& label : labels) {
+    if (label.kind == metadata::LabelKind::kTag) {
+      add("s3:requestobjecttag/" + label.name, label.value);
+      add("s3:requestobjecttagkeys", label.name);
+    }
+    if (label.kind == metadata::LabelKind::kXattr && label.name == metadata::kLegalHoldLabel)
+      add("s3:object-lock-legal-hold", label.value);
   }
-  return out;
+  const auto retention = metadata::retention_request_of(labels);
+  if (!retention || retention->mode == metadata::RetentionMode::kNone) return *this;
+  add("s3:object-lock-mode", std::string(retention_mode_name(retention->mode)));
+  add("s3:object-lock-retain-until-date", http::iso_date(retention->until));
+  // A day that has begun counts, so that an upper limit holds to the second.
+  const int64_t days = (retention->until - now + kDaySeconds - 1) / kDaySeconds;
+  return add("s3:object-lock-remaining-retention-days", std::to_string(days));
 }
 
-// What a proxy says of others' addresses is not believed.
-AccessFacts::Values AccessFacts::of_request(std::string_view key) const {
-  const HttpRequest& request = *asked_.request;
-  if (key == "aws:sourceip") return {request.peer.host};
-  if (key == "aws:securetransport") return {request.secure ? "true" : "false"};
-  if (key == "aws:useragent") return one_value(request.headers.find("user-agent"));
-  if (key == "aws:referer") return one_value(request.headers.find("referer"));
-  if (key == "s3:versionid") return one_value(http::find(asked_.query, "versionId"));
-  if (!key.starts_with(kHeaderKey)) return {};
-  const auto value = request.headers.find(key.substr(3));
-  if (!value || key != "s3:x-amz-copy-source") return one_value(value);
-  const std::string source = http::percent_decode(*value).value_or(std::string(*value));
-  return {source.starts_with('/') ? source.substr(1) : source};
+std::vector<std::string> AccessFacts::find(std::string_view key) const {
+  const auto found = values_.find(s3::policy_key(key));
+  return found == values_.end() ? std::vector<std::string>() : found->second;
 }
 
 }  // namespace dogfs::nodes

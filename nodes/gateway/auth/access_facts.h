@@ -1,6 +1,6 @@
 #pragma once
-// AccessFacts: what a request says, in the words of policies: the values of their condition keys.
-// Access adds the facts of the caller, the time and the object. A plain value.
+// AccessFacts: the values of a request for the condition keys of access policies. The decision
+// adds the facts of the caller, the time and the object. A plain value.
 
 #include <map>
 #include <string>

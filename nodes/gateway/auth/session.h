@@ -1,6 +1,6 @@
 #pragma once
-// WebSession: what a browser or a program shows instead of its secret, for some hours. Nothing is
-// kept of it: its token is signed with the secret of the access key, so that every gateway of the
+// WebSession: a log-in of a browser or a program, valid for some hours. The gateway stores
+// nothing: its token is signed with the secret of the access key, so that every gateway of the
 // cluster can check it, and none needs to be told of its end. Pure.
 
 #include <cstdint>
@@ -21,12 +21,12 @@ struct WebSession {
 // From now on.
 WebSession begin_session(std::string access_key, int64_t now);
 std::string session_token(const WebSession& session, std::string_view secret);
-// What a token says. Whether it is true, its signature has to tell. kDenied: it is none.
+// The claims of a token, which check_session() has to verify. kDenied: it is malformed.
 Result<WebSession> read_session(std::string_view token);
 // kDenied: it was signed with another secret, or is over.
 Result<void> check_session(std::string_view token, std::string_view secret, int64_t now);
 
-// Gateways of other clusters on the same host have another, for cookies know no ports.
+// The cookie's name differs between clusters on one host, because cookies ignore ports.
 std::string session_cookie(const std::vector<AccessKey>& roots);
 
 }  // namespace dogfs::nodes

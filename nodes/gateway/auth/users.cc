@@ -44,23 +44,23 @@ const BuiltIn* find_built_in(std::string_view name) {
 }
 
 // Names stand in paths, in ids and in policies.
-Result<void> check_user_name(std::string_view what, std::string_view name) {
+Result<void> check_user_name(std::string_view kind, std::string_view name) {
   constexpr std::string_view kSigns = "_@+=,.-";
-  const auto right = [&](char c) {
+  const auto allowed = [&](char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
            kSigns.find(c) != kSigns.npos;
   };
   const bool plain = !name.empty() && name.size() <= kUserNameMax && name.front() != '.' &&
-                     std::ranges::all_of(name, right);
+                     std::ranges::all_of(name, allowed);
   if (plain && name != "root") return {};
   return fail(
       Code::kInvalid,
       "the name of a {} has 1 to {} letters, digits and the characters {}, does not begin with a "
       "dot, and is not root",
-      what, kUserNameMax, kSigns);
+      kind, kUserNameMax, kSigns);
 }
 
-// Absent, or of a later build: empty.
+// Empty if the field is absent or has another type.
 std::string text_in(const UserJson& json, const char* name) {
   return json.is_object() && json.contains(name) && json.at(name).is_string()
              ? json.at(name).get<std::string>()
@@ -70,8 +70,8 @@ std::string text_in(const UserJson& json, const char* name) {
 std::vector<std::string> names_in(const UserJson& json, const char* name) {
   std::vector<std::string> out;
   if (json.is_object() && json.contains(name) && json.at(name).is_array())
-    for (const UserJson& one : json.at(name))
-      if (one.is_string()) out.push_back(one.get<std::string>());
+    for (const UserJson& item : json.at(name))
+      if (item.is_string()) out.push_back(item.get<std::string>());
   return out;
 }
 
@@ -104,7 +104,7 @@ std::string text_of_group(const UserGroup& group) {
   return UserJson{{"policies", group.policies}}.dump();
 }
 
-// What a wrapped secret is bound to.
+// The text that a wrapped secret is bound to.
 std::string owner_of_secret(std::string_view key, std::string_view user_id) {
   return fmt::format("{} {}", key, user_id);
 }
@@ -121,12 +121,12 @@ UserKey key_of(const UsersRecord& record, std::string_view root_secret) {
 }
 
 Result<void> check_key(const AccessKey& key) {
-  const auto right = [](char c) {
+  const auto allowed = [](char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' ||
            c == '_' || c == '.';
   };
   if (key.id.size() >= 3 && key.id.size() <= 128 && key.id.front() != '.' &&
-      std::ranges::all_of(key.id, right) && key.secret.size() >= kSecretMin)
+      std::ranges::all_of(key.id, allowed) && key.secret.size() >= kSecretMin)
     return {};
   return fail(
       Code::kInvalid,
@@ -135,12 +135,12 @@ Result<void> check_key(const AccessKey& key) {
       kSecretMin);
 }
 
-// "dogs" or "group dogs" for who has a policy, in the message of who cannot remove it.
+// "user alice, group dogs": the holders of a policy, for an error message.
 std::string holders_of(std::string_view policy, const std::vector<User>& users,
                        const std::vector<UserGroup>& groups) {
   std::string out;
-  const auto add = [&](std::string_view what, std::string_view name) {
-    out += fmt::format("{}{} {}", out.empty() ? "" : ", ", what, name);
+  const auto add = [&](std::string_view kind, std::string_view name) {
+    out += fmt::format("{}{} {}", out.empty() ? "" : ", ", kind, name);
   };
   for (const User& user : users)
     if (std::ranges::count(user.policies, policy) > 0) add("user", user.name);
@@ -149,9 +149,9 @@ std::string holders_of(std::string_view policy, const std::vector<User>& users,
   return out;
 }
 
-Error told_of(Error error, std::string_view what, std::string_view name) {
-  if (error.is(Code::kNotFound)) error.message = fmt::format("there is no {} {}", what, name);
-  if (error.is(Code::kExists)) error.message = fmt::format("there is a {} {} already", what, name);
+Error with_subject(Error error, std::string_view kind, std::string_view name) {
+  if (error.is(Code::kNotFound)) error.message = fmt::format("there is no {} {}", kind, name);
+  if (error.is(Code::kExists)) error.message = fmt::format("there is a {} {} already", kind, name);
   return error;
 }
 
@@ -178,14 +178,14 @@ Task<Result<User>> Users::add_user(std::string name, std::string mail) {
             .groups = {},
             .policies = {}};
   const auto added = co_await records_.add(std::string(kUserKind), {name, text_of_user(user), {}});
-  if (!added) co_return fail(told_of(added.error(), "user", name));
+  if (!added) co_return fail(with_subject(added.error(), "user", name));
   co_return user;
 }
 
 Task<Result<User>> Users::find_user(std::string name) {
   CO_TRY_VOID(check_user_name("user", name));
   const auto record = co_await records_.read(std::string(kUserKind), name);
-  if (!record) co_return fail(told_of(record.error(), "user", name));
+  if (!record) co_return fail(with_subject(record.error(), "user", name));
   co_return user_of(*record);
 }
 
@@ -204,7 +204,7 @@ Task<Result<User>> Users::change_user(std::string name, std::function<void(User&
     change(user);
     return text_of_user(user);
   });
-  if (!done) co_return fail(told_of(done.error(), "user", name));
+  if (!done) co_return fail(with_subject(done.error(), "user", name));
   co_return user;
 }
 
@@ -234,14 +234,14 @@ Task<Result<UserKey>> Users::add_key(std::string user, std::optional<AccessKey> 
       wrap_secret(root_secret_, owner_of_secret(key.id, found.id), key.secret);
   const UserJson text{{"user", found.id}, {"secret", wrapped}};
   const auto added = co_await records_.add(std::string(kKeyKind), {key.id, text.dump(), {}});
-  if (!added) co_return fail(told_of(added.error(), "access key", key.id));
+  if (!added) co_return fail(with_subject(added.error(), "access key", key.id));
   co_return UserKey{.key = std::move(key), .user_id = found.id, .user = found.name};
 }
 
 Task<Result<UserKey>> Users::find_key(std::string id) {
   CO_TRY_VOID(check_key({id, std::string(kSecretMin, ' ')}));
   const auto record = co_await records_.read(std::string(kKeyKind), id);
-  if (!record) co_return fail(told_of(record.error(), "access key", id));
+  if (!record) co_return fail(with_subject(record.error(), "access key", id));
   co_return key_of(*record, root_secret_);
 }
 
@@ -255,21 +255,21 @@ Task<Result<std::vector<UserKey>>> Users::list_keys() {
 Task<Result<void>> Users::remove_key(std::string id) {
   CO_TRY_VOID(check_key({id, std::string(kSecretMin, ' ')}));
   const auto removed = co_await records_.remove(std::string(kKeyKind), id);
-  if (!removed) co_return fail(told_of(removed.error(), "access key", id));
+  if (!removed) co_return fail(with_subject(removed.error(), "access key", id));
   co_return Result<void>();
 }
 
 Task<Result<void>> Users::add_group(std::string name) {
   CO_TRY_VOID(check_user_name("group", name));
   const auto added = co_await records_.add(std::string(kGroupKind), {name, "{}", {}});
-  if (!added) co_return fail(told_of(added.error(), "group", name));
+  if (!added) co_return fail(with_subject(added.error(), "group", name));
   co_return Result<void>();
 }
 
 Task<Result<UserGroup>> Users::find_group(std::string name) {
   CO_TRY_VOID(check_user_name("group", name));
   const auto record = co_await records_.read(std::string(kGroupKind), name);
-  if (!record) co_return fail(told_of(record.error(), "group", name));
+  if (!record) co_return fail(with_subject(record.error(), "group", name));
   co_return group_of(*record);
 }
 
@@ -287,7 +287,7 @@ Task<Result<void>> Users::change_group(std::string name, std::function<void(User
     change(group);
     return text_of_group(group);
   });
-  if (!done) co_return fail(told_of(done.error(), "group", name));
+  if (!done) co_return fail(with_subject(done.error(), "group", name));
   co_return Result<void>();
 }
 
@@ -298,7 +298,7 @@ Task<Result<void>> Users::remove_group(std::string name) {
     if (std::ranges::count(user.groups, name) > 0)
       co_return fail(Code::kPrecondition, "the user {} is in the group {}", user.name, name);
   const auto removed = co_await records_.remove(std::string(kGroupKind), name);
-  if (!removed) co_return fail(told_of(removed.error(), "group", name));
+  if (!removed) co_return fail(with_subject(removed.error(), "group", name));
   co_return Result<void>();
 }
 
@@ -314,7 +314,7 @@ Task<Result<void>> Users::add_policy(std::string name, std::string text, bool re
   auto added = co_await records_.add(kind, {name, text, {}});
   if (!added && replace && added.error().is(Code::kExists))
     added = co_await change_record(kind, name, [&](UsersRecord) { return text; });
-  if (!added) co_return fail(told_of(added.error(), "policy", name));
+  if (!added) co_return fail(with_subject(added.error(), "policy", name));
   co_return Result<void>();
 }
 
@@ -323,7 +323,7 @@ Task<Result<UserPolicy>> Users::find_policy(std::string name) {
   if (const BuiltIn* built_in = find_built_in(name))
     co_return UserPolicy{name, std::string(built_in->text), true};
   const auto record = co_await records_.read(std::string(kPolicyKind), name);
-  if (!record) co_return fail(told_of(record.error(), "policy", name));
+  if (!record) co_return fail(with_subject(record.error(), "policy", name));
   co_return UserPolicy{name, record->text, false};
 }
 
@@ -363,10 +363,7 @@ Task<Result<std::vector<s3::Policy>>> Users::policies_of(User user) {
     const auto policy = co_await find_policy(name);
     if (!policy && policy.error().is(Code::kNotFound)) continue;
     CO_TRY_VOID(policy);
-    // One that this build does not understand may deny what others allow.
-    const auto read = s3::Policy::of_user(policy->text);
-    if (!read) co_return fail(Code::kCorrupt, "the policy {}: {}", name, read.error().message);
-    out.push_back(*read);
+    out.push_back(s3::Policy::stored_of_user(policy->text, name));
   }
   co_return out;
 }

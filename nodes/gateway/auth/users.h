@@ -1,10 +1,10 @@
 #pragma once
-// Users: who may ask the gateways of a cluster, and what for: users with access keys, groups, and
-// named policies, which users and groups have. Kept in the metadata (users_records.h), so that all
+// Users: the users of a cluster's gateways with their access keys, their groups, and the named
+// access policies of both. Kept in the metadata (users_records.h), so that all
 // gateways and commands see the same. Owned by its user; any number of calls at a time.
 //
-// Errors of what changes something: kNotFound; kExists; kInvalid for a name or a policy that cannot
-// be; kPrecondition: it is in use, or others kept changing it.
+// Errors of changes: kNotFound; kExists; kInvalid for an invalid name or policy; kPrecondition: the
+// record is in use, or others kept changing it.
 
 #include <functional>
 #include <string>
@@ -26,7 +26,7 @@ struct AccessKey {
 
 struct User {
   std::string name;
-  std::string id;  // "alice.5f3c8d10a2b4e697": never another's, even of the same name
+  std::string id;  // "alice.5f3c8d10a2b4e697": never reused, even for the same name
   std::string mail;
   bool disabled = false;
   std::vector<std::string> groups;
@@ -41,18 +41,18 @@ struct UserGroup {
 struct UserPolicy {
   std::string name;
   std::string text;
-  bool built_in = false;  // always there, and never another
+  bool built_in = false;  // it cannot be replaced or removed
 };
 
 struct UserKey {
-  AccessKey key;        // without its secret when the root key is another than it was made with
-  std::string user_id;  // whose
+  AccessKey key;        // without its secret if that was wrapped with another root key
+  std::string user_id;  // of its holder
   std::string user;
 };
 
 class Users {
  public:
-  // `root_secret`: of the root key; empty for who asks for no secrets.
+  // `root_secret`: of the root key; may be empty if no secret is read or made.
   Users(Env& env, Client& client, std::string root_secret);
 
   Task<Result<User>> add_user(std::string name, std::string mail);
@@ -60,10 +60,10 @@ class Users {
   Task<Result<std::vector<User>>> list_users();
   // `change` is called once more when somebody else was faster.
   Task<Result<User>> change_user(std::string name, std::function<void(User&)> change);
-  // With its keys. What it owns stays, and belongs to an id that nobody has.
+  // With its keys. Its buckets and objects stay, and belong to an id that nobody has.
   Task<Result<void>> remove_user(std::string name);
 
-  // `given`: a key that clients have already; else a new one.
+  // `given`: a key that clients have already; else a new key is made.
   Task<Result<UserKey>> add_key(std::string user, std::optional<AccessKey> given);
   Task<Result<UserKey>> find_key(std::string id);
   Task<Result<std::vector<UserKey>>> list_keys();
@@ -80,7 +80,7 @@ class Users {
   Task<Result<std::vector<UserPolicy>>> list_policies();
   Task<Result<void>> remove_policy(std::string name);
 
-  // The policies of a user and of its groups. One that is gone says nothing.
+  // The policies of a user and of its groups. A policy that was removed is left out.
   Task<Result<std::vector<s3::Policy>>> policies_of(User user);
 
  private:

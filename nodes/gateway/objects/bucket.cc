@@ -28,10 +28,8 @@ Bucket read_bucket(std::string name, metadata::BucketInfo info) {
   const std::string block = out.label(metadata::kPublicAccessLabel);
   const auto flag = [&](size_t i) { return block.size() > i && block[i] == '1'; };
   out.block = {flag(0), flag(1), flag(2), flag(3)};
-  if (const std::string text = out.label(metadata::kPolicyLabel); !text.empty()) {
-    const auto policy = s3::Policy::of_bucket(text, out.name);
-    if (policy) out.policy = *policy;
-  }
+  if (const std::string text = out.label(metadata::kPolicyLabel); !text.empty())
+    out.policy = s3::Policy::stored_of_bucket(text, out.name);
   return out;
 }
 

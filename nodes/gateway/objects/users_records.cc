@@ -41,7 +41,7 @@ Task<Result<std::vector<UsersRecord>>> UsersRecords::list(std::string kind) {
   query.labels = {std::string(kRecordLabel)};
   for (DirectoryPages pages(client_, query); !pages.at_end();) {
     auto listed = co_await pages.next();
-    if (!listed && listed.error().is(Code::kNotFound)) break;  // there was never one
+    if (!listed && listed.error().is(Code::kNotFound)) break;  // no such record was ever made
     CO_TRY_VOID(listed);
     for (const metadata::ListEntry& entry : *listed)
       out.push_back(record_of(entry.name, entry.attributes));
@@ -49,7 +49,7 @@ Task<Result<std::vector<UsersRecord>>> UsersRecords::list(std::string kind) {
   co_return out;
 }
 
-// Users of the native client who are asked for permissions do not get there.
+// Native clients whose permissions are checked cannot enter the directory.
 Task<Result<void>> UsersRecords::make_home(std::string kind) {
   CO_TRY_VOID(co_await client_.make_directory(home_of_kind(kind), true, std::nullopt));
   metadata::SetAttributes closed;

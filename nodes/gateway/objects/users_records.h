@@ -1,6 +1,6 @@
 #pragma once
 // UsersRecords: small texts by kind and name, kept in the metadata of the cluster: each is the
-// label of an empty file /.users/KIND/NAME. So one question reads a text with its version, or a
+// label of an empty file /.users/KIND/NAME. So one query reads a text with its version, or a
 // thousand of them, and any number of programs change them side by side. Owned by its user; any
 // number of calls at a time.
 

@@ -1,0 +1,242 @@
+#include "nodes/gateway/auth/decision.h"
+
+#include <algorithm>
+#include <array>
+
+#include "core/base/mutation.h"
+#include "core/http/date.h"
+#include "core/s3/policy_actions.h"
+#include "core/s3/policy_keys.h"
+
+namespace dogfs::nodes {
+namespace {
+
+using Ground = AccessVerdict::Ground;
+using Outcome = AccessVerdict::Outcome;
+using ObjectState = AccessQuestion::Object;
+using s3::Judgement;
+using FactValues = std::vector<std::string>;
+
+constexpr auto kBucketPolicyActions = std::to_array<std::string_view>(
+    {"s3:GetBucketPolicy", "s3:PutBucketPolicy", "s3:DeleteBucketPolicy"});
+// The settings that CreateBucket can make. Its caller could make them afterwards, as the owner.
+constexpr auto kNewBucketActions = std::to_array<std::string_view>(
+    {"s3:PutBucketAcl", "s3:PutBucketObjectLockConfiguration", "s3:PutBucketOwnershipControls",
+     "s3:PutBucketTagging", "s3:PutBucketVersioning", "s3:TagResource"});
+
+AccessVerdict allowed_as(Ground ground) { return {.outcome = Outcome::kAllowed, .ground = ground}; }
+
+bool owns(const Caller& caller, std::string_view owner) {
+  return !caller.anonymous() && caller.id == owner;
+}
+
+// The values of the condition keys that do not come from the request. Nothing: the key does.
+std::optional<FactValues> known_fact(const AccessQuestion& question, std::string_view key) {
+  const Caller& caller = question.caller;
+  const auto only_if = [](bool present, std::string_view value) {
+    return present ? FactValues{std::string(value)} : FactValues();
+  };
+  const bool named = !caller.anonymous();
+  if (key == "aws:currenttime") return FactValues{http::iso_date(question.now)};
+  if (key == "aws:epochtime") return FactValues{std::to_string(question.now)};
+  if (key == "aws:principaltype") return FactValues{named ? "User" : "Anonymous"};
+  if (key == "aws:username") return only_if(named, caller.name);
+  if (key == "aws:userid" || key == "aws:principalaccount") return only_if(named, caller.id);
+  if (key == "aws:principalarn") return only_if(named, "arn:aws:iam:::user/" + caller.name);
+  if (key == "aws:principalisawsservice") return only_if(named, "false");
+  if (key == "aws:viaawsservice") return FactValues{"false"};
+  if (key == "aws:resourceaccount" || key == "s3:resourceaccount")
+    return question.bucket != nullptr ? FactValues{question.bucket->owner}
+                                      : only_if(named, caller.id);
+  if (key == "s3:versionid") return only_if(!question.version.empty(), question.version);
+  if (!key.starts_with(s3::kExistingTagKey)) return std::nullopt;
+  if (question.object != ObjectState::kFound) return FactValues();
+  const auto tag = find_label(*question.labels, metadata::LabelKind::kTag,
+                              key.substr(s3::kExistingTagKey.size()));
+  return only_if(tag.has_value(), tag.value_or(""));
+}
+
+s3::PolicyQuestion policy_question(const AccessQuestion& question) {
+  return {.action = std::string(effective_action(question)),
+          .resource = fmt::format("{}{}{}{}", s3::kResourcePrefix, question.bucket_name,
+                                  question.key.empty() ? "" : "/", question.key),
+          .user = question.caller.name,
+          .user_id = question.caller.id,
+          .facts = [&question](std::string_view key) {
+            auto known = known_fact(question, key);
+            return known ? *std::move(known) : question.facts.find(key);
+          }};
+}
+
+AccessVerdict ruled_by(Ground ground, const s3::Policy& policy, s3::Ruling ruling) {
+  return {.outcome = ruling.judgement == Judgement::kAllowed ? Outcome::kAllowed : Outcome::kDenied,
+          .ground = ground,
+          .policy = policy.name(),
+          .ruling = std::move(ruling)};
+}
+
+// Nothing: they are silent.
+std::optional<AccessVerdict> ask_user_policies(const Caller& caller,
+                                               const s3::PolicyQuestion& asked) {
+  std::optional<AccessVerdict> out;
+  for (const s3::Policy& policy : caller.policies) {
+    s3::Ruling ruling = policy.rule(asked);
+    if (ruling.judgement == Judgement::kDenied)
+      return ruled_by(Ground::kUserPolicy, policy, std::move(ruling));
+    if (ruling.judgement == Judgement::kAllowed && !out)
+      out = ruled_by(Ground::kUserPolicy, policy, std::move(ruling));
+  }
+  return out;
+}
+
+// Nothing: it is silent, or its Allow does not count.
+std::optional<AccessVerdict> ask_bucket_policy(const AccessQuestion& question,
+                                               s3::PolicyQuestion asked) {
+  const Bucket& bucket = *question.bucket;
+  if (!bucket.policy) return std::nullopt;
+  if (MUTANT("M192"))
+    asked.facts = [&](std::string_view key) {
+      return known_fact(question, key).value_or(FactValues());
+    };
+  s3::Ruling ruling = bucket.policy->rule(asked);
+  if (ruling.judgement == Judgement::kSilent) return std::nullopt;
+  if (ruling.judgement == Judgement::kAllowed && bucket.block.restrict_buckets &&
+      !owns(question.caller, bucket.owner) && bucket.policy->is_public())
+    return std::nullopt;
+  return ruled_by(Ground::kBucketPolicy, *bucket.policy, std::move(ruling));
+}
+
+bool needs_object_tags(const AccessQuestion& question, const s3::PolicyQuestion& asked) {
+  const auto needs = [&](const s3::Policy& policy) { return policy.needs_object_tags(asked); };
+  return std::ranges::any_of(question.caller.policies, needs) ||
+         (question.bucket->policy && needs(*question.bucket->policy));
+}
+
+bool grants(const AccessQuestion& question, const s3::Acl& acl,
+            std::optional<s3::Permission> permission) {
+  const Bucket& bucket = *question.bucket;
+  return permission && bucket.ownership != s3::kOwnerEnforced &&
+         acl.allows(question.caller.id, *permission, !bucket.block.ignore_acls);
+}
+
+// The request's ACL gives nothing to anybody but the writer and the bucket's owner.
+bool asks_for_owners_only(const AccessQuestion& question) {
+  bool asks = false;
+  for (const std::string& canned : question.facts.find("s3:x-amz-acl")) {
+    if (!s3::is_owners_only_acl(canned)) return false;
+    asks = true;
+  }
+  for (const std::string_view name : {"read", "write", "read-acp", "write-acp", "full-control"}) {
+    for (std::string grantee : question.facts.find(fmt::format("s3:x-amz-grant-{}", name))) {
+      std::erase(grantee, '"');
+      if (grantee != "id=" + question.bucket->owner) return false;
+      asks = true;
+    }
+  }
+  return asks;
+}
+
+// A WRITE grant covers the ACL and the tags of a new object, but not its lock.
+AccessVerdict ask_acls_of_new_object(const AccessQuestion& question) {
+  const Bucket& bucket = *question.bucket;
+  const s3::AclRule rule = s3::acl_rule(question.action);
+  if (owns(question.caller, bucket.owner)) return allowed_as(Ground::kBucketOwner);
+  if (grants(question, bucket.acl, rule.of_object ? s3::Permission::kWrite : rule.permission))
+    return allowed_as(Ground::kBucketAcl);
+  if (question.action == "s3:PutObjectAcl" && asks_for_owners_only(question))
+    return allowed_as(Ground::kObjectOwner);
+  return {};
+}
+
+AccessVerdict ask_acls(const AccessQuestion& question) {
+  if (question.object == ObjectState::kNew) return ask_acls_of_new_object(question);
+  const Bucket& bucket = *question.bucket;
+  const s3::AclRule rule = s3::acl_rule(effective_action(question));
+  const bool of_object = rule.of_object && bucket.ownership != s3::kOwnerEnforced;
+  if (of_object && question.object == ObjectState::kNotLookedUp)
+    return {.outcome = Outcome::kNeedsObject};
+  if (of_object && question.object == ObjectState::kFound) {
+    const s3::Acl acl = bucket.acl_of(*question.labels);
+    if (owns(question.caller, acl.owner)) return allowed_as(Ground::kObjectOwner);
+    if (grants(question, acl, rule.permission)) return allowed_as(Ground::kObjectAcl);
+    return {};
+  }
+  if (owns(question.caller, bucket.owner)) return allowed_as(Ground::kBucketOwner);
+  if (!rule.of_object && grants(question, bucket.acl, rule.permission))
+    return allowed_as(Ground::kBucketAcl);
+  return {};
+}
+
+AccessVerdict decide_in_bucket(const AccessQuestion& question) {
+  const s3::PolicyQuestion asked = policy_question(question);
+  if (!question.key.empty() && question.object == ObjectState::kNotLookedUp &&
+      needs_object_tags(question, asked))
+    return {.outcome = Outcome::kNeedsObject};
+  const auto own = ask_user_policies(question.caller, asked);
+  if (own && (!own->allowed() || MUTANT("M190"))) return *own;
+  if (owns(question.caller, question.bucket->owner) &&
+      std::ranges::count(kBucketPolicyActions, question.action) > 0)
+    return allowed_as(Ground::kBucketOwner);
+  const auto of_bucket = ask_bucket_policy(question, asked);
+  if (of_bucket && (!of_bucket->allowed() || !own)) return *of_bucket;
+  return own ? *own : ask_acls(question);
+}
+
+AccessVerdict decide_without_bucket(const AccessQuestion& question) {
+  if (auto own = ask_user_policies(question.caller, policy_question(question)))
+    return *std::move(own);
+  if (question.action == "s3:ListAllMyBuckets") return allowed_as(Ground::kOwnBuckets);
+  if (!question.caller.anonymous() && std::ranges::count(kNewBucketActions, question.action) > 0)
+    return allowed_as(Ground::kBucketOwner);
+  return {};
+}
+
+// Whether a listing would tell the caller that the key is missing.
+bool may_list_key(const AccessQuestion& question) {
+  AccessFacts facts = question.facts;
+  facts.add("s3:prefix", std::string(question.key));
+  return decide_in_bucket({.caller = question.caller,
+                           .facts = facts,
+                           .action = "s3:ListBucket",
+                           .bucket_name = question.bucket_name,
+                           .bucket = question.bucket,
+                           .now = question.now})
+      .allowed();
+}
+
+}  // namespace
+
+void AccessQuestion::set_object(const std::optional<metadata::ObjectInfo>& found) {
+  const bool exists = found && !found->delete_marker;
+  object = exists ? Object::kFound : Object::kMissing;
+  labels = exists ? &found->labels : nullptr;
+}
+
+std::string_view effective_action(const AccessQuestion& question) {
+  if (question.version.empty() || MUTANT("M191")) return question.action;
+  return s3::action_on_version(question.action);
+}
+
+bool is_supplied_by_decision(std::string_view key) {
+  return known_fact({.caller = {}, .facts = {}, .action = {}}, key).has_value();
+}
+
+AccessVerdict decide_access(const AccessQuestion& question) {
+  if (question.caller.root) return allowed_as(Ground::kRootKey);
+  if (question.bucket == nullptr) return decide_without_bucket(question);
+  AccessVerdict verdict = decide_in_bucket(question);
+  const bool may_be_missing =
+      s3::acl_rule(question.action).of_object &&
+      (question.object == ObjectState::kNotLookedUp || question.object == ObjectState::kMissing);
+  if (!may_be_missing || verdict.outcome == Outcome::kNeedsObject ||
+      verdict.ruling.judgement == Judgement::kDenied)
+    return verdict;
+  const bool may_list = may_list_key(question);
+  // The lookup is needed if the answer depends on whether the object exists.
+  if (may_list == verdict.allowed()) return verdict;
+  if (question.object == ObjectState::kNotLookedUp) return {.outcome = Outcome::kNeedsObject};
+  return {.outcome = may_list ? Outcome::kMissing : Outcome::kDenied,
+          .ground = Ground::kMissingObject};
+}
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,82 @@
+#pragma once
+// The access decision: whether a caller may do an action, and why. Pure functions, shared by the
+// gateway (access.h) and `dogfs admin user-policy check`. The first rule that fits decides:
+//
+//   1. The root key may do everything.
+//   2. A Deny in a policy of the caller denies.
+//   3. The bucket's owner may get, put and delete the bucket policy.
+//   4. A Deny in the bucket policy denies.
+//   5. An Allow in any of these policies allows.
+//   6. Ownership or an ACL allows (core/s3/policy_actions.h says whose).
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "nodes/gateway/auth/access_facts.h"
+#include "nodes/gateway/auth/caller.h"
+#include "nodes/gateway/objects/bucket.h"
+
+namespace dogfs::nodes {
+
+// A view: everything that it refers to outlives it.
+struct AccessQuestion {
+  enum class Object : uint8_t {
+    kNotLookedUp,
+    kFound,
+    kMissing,  // or a delete marker
+    kNew,      // the request is about to make it
+  };
+
+  const Caller& caller;
+  const AccessFacts& facts;
+  std::string_view action;  // "s3:GetObject", also for a version
+  std::string_view bucket_name = {};
+  const Bucket* bucket = nullptr;  // null: no bucket has a say
+  std::string_view key = {};
+  std::string_view version = {};  // empty: the current version
+  Object object = Object::kNotLookedUp;
+  const metadata::Labels* labels = nullptr;  // of an object that was found
+  int64_t now = 0;                           // seconds since 1970
+
+  // Sets `object` and `labels` from a lookup.
+  void set_object(const std::optional<metadata::ObjectInfo>& found);
+};
+
+struct AccessVerdict {
+  enum class Outcome : uint8_t {
+    kDenied,
+    kAllowed,
+    kMissing,      // not allowed, but the caller may learn that there is no such object
+    kNeedsObject,  // look the object up, and ask again
+  };
+  enum class Ground : uint8_t {
+    kNothingAllows,
+    kRootKey,
+    kUserPolicy,
+    kBucketPolicy,
+    kBucketOwner,
+    kObjectOwner,
+    kBucketAcl,
+    kObjectAcl,
+    kOwnBuckets,     // everybody may ask for the list of its own buckets
+    kMissingObject,  // only a caller who may list the bucket learns that
+  };
+
+  Outcome outcome = Outcome::kDenied;
+  Ground ground = Ground::kNothingAllows;
+  std::string policy = {};  // the name of the deciding policy, or of its bucket
+  s3::Ruling ruling = {};   // of that policy
+
+  bool allowed() const { return outcome == Outcome::kAllowed; }
+};
+
+AccessVerdict decide_access(const AccessQuestion& question);
+// The action that counts: the action for versions if the question names a version.
+std::string_view effective_action(const AccessQuestion& question);
+// The decision takes this condition key from the question, and ignores its value in the facts.
+// `key`: as of s3::policy_key().
+bool is_supplied_by_decision(std::string_view key);
+
+}  // namespace dogfs::nodes
