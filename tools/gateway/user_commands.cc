@@ -12,6 +12,7 @@
 #include "tools/dogfs/local_cluster/root_key.h"
 #include "tools/dogfs/session/client_command.h"
 #include "tools/dogfs/session/cluster_target.h"
+#include "tools/gateway/policy_check_command.h"
 
 namespace dogfs::tool {
 namespace {
@@ -57,7 +58,7 @@ void add_name(NameList& names, const std::string& name) {
   if (std::ranges::count(names, name) == 0) names.push_back(name);
 }
 
-// Of the file that the gateways have. None is made here: they would not know it.
+// From the gateways' key file. No root key is made here: the gateways would not know it.
 Result<std::string> root_secret(const UserRequest& request) {
   std::filesystem::path file = request.root_key;
   if (file.empty()) {
@@ -384,6 +385,7 @@ void add_policies(CLI::App& admin, Output& output) {
   auto detach = add_client_command(app, output, "detach", "Detach a policy from a user or group",
                                    detach_policy);
   add_holder_options(detach);
+  add_policy_check_command(app, output);
 }
 
 }  // namespace

@@ -20,10 +20,17 @@
 #include "tools/dogfs/session/client_session.h"
 #include "tools/gateway/gateway_command.h"
 #include "tools/gateway/import_command.h"
+#include "tools/gateway/policy_notes.h"
 #include "tools/gateway/user_commands.h"
 
 namespace dogfs::tool {
 namespace {
+
+#ifdef DOGFS_GATEWAY
+constexpr MoreNotes kGatewayNotes = policy_notes;
+#else
+constexpr MoreNotes kGatewayNotes = nullptr;
+#endif
 
 void add_gateway_commands(CLI::App& app, CLI::App& admin, Output& output) {
 #ifdef DOGFS_GATEWAY
@@ -41,7 +48,7 @@ void add_gateway_commands(CLI::App& app, CLI::App& admin, Output& output) {
 
 void add_commands(CLI::App& app, Output& output) {
   add_file_commands(app, output);
-  add_status_command(app, output);
+  add_status_command(app, output, kGatewayNotes);
   add_logs_command(app, output);
   add_check_commands(app, output);
   for (const char* reading : {"cat", "du", "find", "get", "head", "ls", "stat", "tree", "why"})
@@ -56,7 +63,7 @@ void add_commands(CLI::App& app, Output& output) {
   add_gateway_commands(app, admin, output);
   add_export_commands(admin, output);
   add_rescue_command(admin, output);
-  add_status_command(admin, output);
+  add_status_command(admin, output, kGatewayNotes);
   for (const Companion& companion : kCompanions) {
     CLI::App& group = *companion.group == '\0' ? app : *app.get_subcommand(companion.group);
     group.add_subcommand(companion.command, companion.what)->prefix_command();

@@ -33,6 +33,7 @@ struct StatusRequest {
   std::string wait;
   std::string timeout;
   bool check = false;
+  MoreNotes more_notes = nullptr;
 };
 
 // "5 of 6": that answer.
@@ -52,8 +53,10 @@ std::string present(const Health& health, placement::NodeKind kind) {
   return fmt::format("{} of {}", live, map.registered(kind));
 }
 
-void show(Output& output, const Health& health) {
-  output.object(status_json(health.group, health.status));
+void show(Output& output, const Health& health, const std::vector<std::string>& more_notes) {
+  nlohmann::json json = status_json(health.group, health.status);
+  for (const std::string& note : more_notes) json["notes"].push_back(note);
+  output.object(json);
   if (const std::string text = summary(health.group, health.status); !text.empty()) {
     output.line(printable(text));
     output.line("");
@@ -82,6 +85,7 @@ void show(Output& output, const Health& health) {
         output.line(printable(fmt::format("drain    {}:{}", server.name, disk.name)));
   for (const std::string& note : notes(health.group, health.status))
     output.line("note     " + printable(note));
+  for (const std::string& note : more_notes) output.line("note     " + printable(note));
   output.line(health.findings.empty() ? "healthy" : "");
   for (const Finding& finding : health.findings) {
     output.line(fmt::format("{:<8} {}: {}", finding.error ? "ERROR" : "warning", finding.code,
@@ -90,8 +94,15 @@ void show(Output& output, const Health& health) {
   }
 }
 
+Task<> report(Context context, Health health, MoreNotes more_notes) {
+  std::vector<std::string> more;
+  if (more_notes != nullptr) more = co_await more_notes(context);
+  show(context.output, health, more);
+}
+
 // A check that is under way mostly ends within a moment, and then there is more to say.
-Task<Result<void>> show_once(Context context, nodes::GroupAdmin& admin, CheckCode& verdict) {
+Task<Result<void>> show_once(Context context, nodes::GroupAdmin& admin, MoreNotes more_notes,
+                             CheckCode& verdict) {
   const Instant end = context.env.now() + kCheckAwaited;
   for (;;) {
     CO_TRY(health, co_await examine(context.env, context.client, admin));
@@ -101,19 +112,20 @@ Task<Result<void>> show_once(Context context, nodes::GroupAdmin& admin, CheckCod
       co_await context.env.sleep(kAskAgainEvery);
       continue;
     }
-    show(context.output, health);
+    co_await report(context, health, more_notes);
     verdict = found.empty() ? kCheckOk : found.front().error ? kCheckCritical : kCheckWarning;
     co_return Result<void>();
   }
 }
 
-Task<Result<void>> wait_until_healthy(Env& env, Output& output, nodes::Client& client,
-                                      nodes::GroupAdmin& admin, std::optional<Instant> end) {
+Task<Result<void>> wait_until_healthy(Context context, nodes::GroupAdmin& admin,
+                                      MoreNotes more_notes, std::optional<Instant> end) {
+  Env& env = context.env;
   for (;;) {
-    const auto health = co_await examine(env, client, admin);
+    const auto health = co_await examine(env, context.client, admin);
     const bool healthy = health && health->findings.empty();
     const bool over = end && env.now() >= *end;
-    if (health && (healthy || over)) show(output, *health);
+    if (health && (healthy || over)) co_await report(context, *health, more_notes);
     if (healthy) co_return Result<void>();
     if (over && !health) co_return fail(health.error());
     if (over) co_return fail(Code::kUnavailable, "the cluster is not healthy yet");
@@ -123,10 +135,11 @@ Task<Result<void>> wait_until_healthy(Env& env, Output& output, nodes::Client& c
 
 Task<Result<void>> answer(Context context, nodes::GroupAdmin& admin, StatusRequest request,
                           std::optional<uint64_t> timeout, CheckCode& verdict) {
-  if (request.wait.empty()) co_return co_await show_once(context, admin, verdict);
+  if (request.wait.empty())
+    co_return co_await show_once(context, admin, request.more_notes, verdict);
   std::optional<Instant> end;
   if (timeout) end = context.env.now() + std::chrono::seconds(*timeout);
-  co_return co_await wait_until_healthy(context.env, context.output, context.client, admin, end);
+  co_return co_await wait_until_healthy(context, admin, request.more_notes, end);
 }
 
 Result<std::optional<uint64_t>> timeout_of(const StatusRequest& request) {
@@ -152,8 +165,9 @@ void run(Output& output, const StatusRequest& request) {
 
 }  // namespace
 
-void add_status_command(CLI::App& app, Output& output) {
+void add_status_command(CLI::App& app, Output& output, MoreNotes more_notes) {
   const auto request = std::make_shared<StatusRequest>();
+  request->more_notes = more_notes;
   Command command(app, "status", "Show whether the cluster is healthy, and if not, what to do");
   add_session_options(command.app(), output, request->cluster);
   command.option("--wait", request->wait, "healthy: return once it is, for scripts")

@@ -2,14 +2,22 @@
 // `dogfs status`: whether a cluster is healthy, and if not, what is wrong and what to do about it
 // (health.h). For any cluster, on this machine or not.
 
+#include <string>
+#include <vector>
+
+#include "core/env/task.h"
+#include "tools/dogfs/cli/context.h"
+
 namespace CLI {
 class App;
 }
 
 namespace dogfs::tool {
 
-class Output;
+// Notes from a part of the program that not every build has. It has to be quick, and cannot fail.
+using MoreNotes = Task<std::vector<std::string>> (*)(Context context);
 
-void add_status_command(CLI::App& app, Output& output);
+// `more_notes` may be null.
+void add_status_command(CLI::App& app, Output& output, MoreNotes more_notes);
 
 }  // namespace dogfs::tool

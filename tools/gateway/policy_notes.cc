@@ -1,0 +1,119 @@
+#include "tools/gateway/policy_notes.h"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+
+#include "core/env/deadline.h"
+#include "core/env/env.h"
+#include "core/namespace/objects/labels.h"
+#include "nodes/client/directory_pages.h"
+#include "nodes/gateway/auth/users.h"
+
+namespace dogfs::tool {
+namespace {
+
+constexpr Duration kPoliciesCheckedWithin = 1s;
+constexpr size_t kPolicyNotesMax = 20;
+constexpr std::string_view kUntilReplaced =
+    "Until it is replaced, a Deny in doubt denies and an Allow in doubt allows nothing";
+
+// Native commands can give a bucket any name.
+std::string bucket_argument(std::string_view name) {
+  const bool plain = name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789.-") == name.npos;
+  return std::string(plain ? name : "BUCKET");
+}
+
+class PolicySurvey {
+ public:
+  explicit PolicySurvey(Context context)
+      : client_(context.client), users_(context.env, context.client, "") {}
+
+  Task<Result<void>> run() {
+    CO_TRY_VOID(co_await check_user_policies());
+    metadata::ListQuery query{.path = "/", .after = {}};
+    query.labels = {std::string(metadata::kPolicyLabel)};
+    for (nodes::DirectoryPages pages(client_, query); !pages.at_end();) {
+      CO_TRY(entries, co_await pages.next());
+      for (const metadata::ListEntry& entry : entries) {
+        const auto text = find_label(entry.attributes.inode.labels, metadata::LabelKind::kXattr,
+                                     metadata::kPolicyLabel);
+        if (text && !text->empty() && entry.attributes.kind == metadata::EntryKind::kDirectory)
+          CO_TRY_VOID(co_await check_bucket(s3::Policy::stored_of_bucket(*text, entry.name)));
+      }
+    }
+    co_return Result<void>();
+  }
+
+  std::vector<std::string> notes() const {
+    std::vector<std::string> out = notes_;
+    if (omitted_ > 0) out.push_back(fmt::format("more access policies to replace: {}", omitted_));
+    return out;
+  }
+
+ private:
+  void add(std::string note) {
+    if (notes_.size() < kPolicyNotesMax)
+      notes_.push_back(std::move(note));
+    else
+      ++omitted_;
+  }
+
+  Task<Result<void>> check_user_policies() {
+    CO_TRY(policies, co_await users_.list_policies());
+    for (const nodes::UserPolicy& stored : policies) {
+      const s3::Policy policy = s3::Policy::stored_of_user(stored.text, stored.name);
+      if (policy.flaw().empty()) continue;
+      add(
+          fmt::format("the access policy {0} cannot be enforced as written. {1}. {2}: "
+                      "dogfs admin user-policy add {0} FILE --replace",
+                      stored.name, policy.flaw(), kUntilReplaced));
+    }
+    co_return Result<void>();
+  }
+
+  Task<Result<void>> check_bucket(s3::Policy policy) {
+    const std::string command =
+        fmt::format("aws s3api put-bucket-policy --bucket {} --policy file://FILE",
+                    bucket_argument(policy.name()));
+    if (!policy.flaw().empty()) {
+      add(fmt::format("the policy of the bucket {} cannot be enforced as written. {}. {}: {}",
+                      policy.name(), policy.flaw(), kUntilReplaced, command));
+      co_return Result<void>();
+    }
+    if (!policy.principals().empty() && !ids_) {
+      CO_TRY(users, co_await users_.list_users());
+      ids_.emplace();
+      for (const nodes::User& user : users) ids_->emplace(user.name, user.id);
+    }
+    for (const s3::NamedPrincipal& principal : policy.principals()) {
+      const auto user = ids_->find(principal.name);
+      if (user != ids_->end() && (principal.id.empty() || principal.id == user->second)) continue;
+      add(
+          fmt::format("the policy of the bucket {} names a user who does not exist. {}: {}. "
+                      "Replace it: {}",
+                      policy.name(), principal.place,
+                      principal.id.empty() ? principal.name : principal.id, command));
+      break;
+    }
+    co_return Result<void>();
+  }
+
+  nodes::Client& client_;
+  nodes::Users users_;
+  std::optional<std::map<std::string, std::string>> ids_;  // of users, by name; read when needed
+  std::vector<std::string> notes_;
+  size_t omitted_ = 0;
+};
+
+}  // namespace
+
+Task<std::vector<std::string>> policy_notes(Context context) {
+  PolicySurvey survey(context);
+  const auto done = co_await within(context.env, kPoliciesCheckedWithin, survey.run());
+  std::vector<std::string> notes = survey.notes();
+  if (!done) notes.push_back("not all access policies were checked: " + done.error().message);
+  co_return notes;
+}
+
+}  // namespace dogfs::tool
