@@ -29,7 +29,7 @@ std::vector<std::string_view> list_items(std::string_view list);
 
 // Of one request. It also bounds lists that name or become headers, whose readers compare each
 // item with each header.
-inline constexpr size_t kHeadersMax = 256;
+inline constexpr size_t kHeadersMax = 512;
 
 class Headers {
  public:

@@ -25,7 +25,7 @@ class BadInput(S3Case):
         chunked = {"transfer-encoding": "chunked"}
         for headers, body, status in [
                 ({"x-long": "x" * 20_000}, b"", 431),
-                ({f"h{i}": "x" for i in range(300)}, b"", 400),
+                ({f"h{i}": "x" for i in range(600)}, b"", 400),
                 ({"content-length": "-1"}, b"", 400),
                 ({"content-length": "9" * 30}, b"", 400),
                 ({"content-length": str(2**60)}, b"", 400),

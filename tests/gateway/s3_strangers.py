@@ -29,10 +29,10 @@ class Strangers(S3Case):
         self.assertLess(self.cpu_seconds() - before, 5)  # a quadratic parser takes minutes
 
     def test_lists_that_multiply_work_are_bounded(self) -> None:
-        self.ask("GET", "?" + "&".join(f"x-{i}" for i in range(300)), status=400)
+        self.ask("GET", "?" + "&".join(f"x-{i}" for i in range(600)), status=400)
         self.ask("PUT", "?acl", "", {"x-amz-grant-read": ",".join(["id=root"] * 101)}, 400)
         self.ask("PUT", "?acl", "", {"x-amz-acl": "public-read-write"})
-        self.expect(send_form(self, {"key": "a"} | {f"f{i}": "" for i in range(300)}), 400)
+        self.expect(send_form(self, {"key": "a"} | {f"f{i}": "" for i in range(600)}), 400)
 
     def test_names_of_form_fields_do_not_split_answers(self) -> None:
         self.ask("PUT", "?acl", "", {"x-amz-acl": "public-read-write"})

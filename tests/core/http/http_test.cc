@@ -81,6 +81,8 @@ TEST_CASE("conditions are judged as their standard has it") {
     return judge_read(headers, there);
   };
   CHECK_EQ(judge("If-Match", "\"x\", \"abc\""), Verdict::kGoOn);
+  CHECK_EQ(judge("If-Match", "W/\"abc\""), Verdict::kPreconditionFailed);
+  CHECK_EQ(judge("If-Match", "\"x,abc,y\""), Verdict::kPreconditionFailed);
   CHECK_EQ(judge("If-Match", "*"), Verdict::kGoOn);
   CHECK_EQ(judge("If-Match", "\"x\""), Verdict::kPreconditionFailed);
   CHECK_EQ(judge("If-None-Match", "W/\"abc\""), Verdict::kNotModified);
@@ -91,6 +93,19 @@ TEST_CASE("conditions are judged as their standard has it") {
   CHECK_EQ(judge("If-Modified-Since", "yesterday"), Verdict::kGoOn);
   CHECK_EQ(judge("If-Unmodified-Since", "Sun, 06 Nov 1994 08:49:36 GMT"),
            Verdict::kPreconditionFailed);
+}
+
+TEST_CASE("If-Range gives the range only for the same strong ETag or date") {
+  const auto is_partial = [](const char* validator) {
+    Headers headers;
+    headers.add("range", "bytes=5-");
+    headers.add("if-range", validator);
+    return requested_range(headers, {.tag = "abc", .modified = 784'111'777}, 10).range.has_value();
+  };
+  CHECK(is_partial("\"abc\""));
+  CHECK(is_partial("Sun, 06 Nov 1994 08:49:37 GMT"));
+  for (const char* other : {"\"x\"", "W/\"abc\"", "*", "", "Sun, 06 Nov 1994 08:49:38 GMT"})
+    CHECK_FALSE(is_partial(other));
 }
 
 TEST_CASE("a header cannot end its line") {
