@@ -56,6 +56,17 @@ Result<ListedPage> read_listing(std::string_view xml) {
   return page;
 }
 
+std::optional<bool> read_has_versions(std::string_view xml) {
+  pugi::xml_document document;
+  if (!document.load_buffer(xml.data(), xml.size())) return std::nullopt;
+  // A store that does not know the parameter lists the bucket.
+  if (document.child("ListBucketResult")) return false;
+  const pugi::xml_node root = document.child("VersioningConfiguration");
+  if (!root) return std::nullopt;
+  const std::string status = text_at(root, "Status");
+  return status == "Enabled" || status == "Suspended";
+}
+
 std::string read_error(std::string_view xml) {
   pugi::xml_document document;
   if (!document.load_buffer(xml.data(), xml.size())) return {};

@@ -3,6 +3,7 @@
 // way: only what is needed is looked for. Pure functions.
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -27,6 +28,10 @@ struct ListedPage {
 };
 // Of ListObjectsV2 or ListObjectVersions, asked with encoding-type=url.
 Result<ListedPage> read_listing(std::string_view xml);
+
+// Whether an answer to GetBucketVersioning says Enabled or Suspended. Nothing: it is no such
+// answer.
+std::optional<bool> read_has_versions(std::string_view xml);
 
 // "NoSuchBucket: The specified bucket does not exist"; empty: it is no error of S3.
 std::string read_error(std::string_view xml);

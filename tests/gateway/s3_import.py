@@ -1,9 +1,18 @@
-"""`dogfs import s3` copies a bucket over TLS into another one of the same cluster."""
+"""`dogfs import s3` copies a bucket of the same cluster over TLS, and a bucket of a mock store that
+fails in many ways."""
 
+import hashlib
+import http.server
 import json
+import os
+import subprocess
+import threading
+import time
+import urllib.parse
 from typing import Any
+from unittest import mock
 
-from s3_case import retained, texts_of
+from s3_case import S3Case, retained, texts_of, xml
 from s3_tls import TlsCase
 
 
@@ -22,6 +31,8 @@ class Import(TlsCase):
         source, copy = self.ask("GET", "?versions"), self.ask("GET", "-copy?versions")
         for name in ["Key", "VersionId", "IsLatest", "ETag", "Size"]:
             self.assertEqual(texts_of(copy, name), texts_of(source, name))
+        self.assertEqual([date[:19] for date in texts_of(copy, "LastModified")],
+                         [date[:19] for date in texts_of(source, "LastModified")])
 
     def test_versions_arrive_and_a_second_run_adds_what_is_missing(self) -> None:
         self.put("/a", "before versions")
@@ -40,7 +51,7 @@ class Import(TlsCase):
         self.assertEqual(self.ask("HEAD", "-copy" + tagged).headers["x-amz-meta-dog"], "rex")
         self.assertEqual(texts_of(self.ask("GET", f"-copy{tagged}&tagging"), "Value"), ["old"])
 
-    def test_latest_leaves_former_versions_out(self) -> None:
+    def test_latest_leaves_noncurrent_versions_out(self) -> None:
         self.set_versioning()
         self.put("/a", "older")
         self.put("/a")
@@ -48,7 +59,7 @@ class Import(TlsCase):
         self.assertEqual(self.keys("-copy?versions"), ["a"])
         self.assert_kept("-copy/a")
 
-    def test_full_run_after_latest_does_not_skip_former_versions(self) -> None:
+    def test_full_run_after_latest_does_not_skip_noncurrent_versions(self) -> None:
         self.set_versioning()
         former = self.put("/a")
         self.set_versioning("Suspended")
@@ -87,3 +98,129 @@ class Import(TlsCase):
         self.put("-copy/a")
         self.native(*self.command, "--ca-file", str(self.certificate))
         self.assert_kept("-copy/a")
+
+
+Reply = tuple[int, dict[str, str], str]
+
+
+def error(status: int, code: str, message: str = "no", **headers: str) -> Reply:
+    return status, headers, xml("Error", Code=code, Message=message)
+
+
+class MockStore(http.server.BaseHTTPRequestHandler):
+    """Has one object. Gives the replies in `faults` first, by kind of request."""
+
+    protocol_version = "HTTP/1.1"
+    server: Any
+
+    def log_message(self, *_: Any) -> None:
+        pass
+
+    def do_GET(self) -> None:
+        case = self.server.case
+        query = dict(urllib.parse.parse_qsl(self.path.partition("?")[2], True))
+        kind = "list" if "list-type" in query or "versions" in query else next(iter(query), "get")
+        case.requests.append(self.headers)
+        status, headers, body = (case.faults.get(kind) or [case.replies[kind]]).pop(0)
+        self.send_response(status)
+        for name, value in (headers | {"Content-Length": len(body.encode())}).items():
+            self.send_header(name.replace("_", "-"), value)
+        self.end_headers()
+        self.wfile.write(body.encode())
+        self.close_connection = case.drops_connections
+
+
+class ImportOfMockStore(S3Case):
+    def setUp(self) -> None:
+        super().setUp()
+        self.requests: list[Any] = []
+        self.faults: dict[str, list[Reply]] = {}
+        self.drops_connections = False
+        self.replies = {"versioning": (200, {}, xml("VersioningConfiguration")),
+                        "get": (200, {}, "kept")}
+        self.list_object(hashlib.md5(b"kept").hexdigest(), 4)
+        self.store: Any = self.enterContext(
+            http.server.ThreadingHTTPServer(("127.0.0.1", 0), MockStore))
+        self.store.case = self
+        threading.Thread(target=self.store.serve_forever, args=[0.05]).start()
+        self.addCleanup(self.store.shutdown)
+
+    def list_object(self, etag: str, size: int) -> None:
+        self.replies["list"] = (200, {}, xml("ListBucketResult", xml(
+            "Contents", Key="a", ETag=etag, Size=size, LastModified="2020-01-01T00:00:00Z")))
+
+    def run_import(self, succeeds: bool = True) -> subprocess.CompletedProcess[str]:
+        done = self.native("import", "s3", f"http://127.0.0.1:{self.store.server_port}/old",
+                           self.bucket)
+        self.assertEqual(done.returncode == 0, succeeds, done.stdout + done.stderr)
+        return done
+
+    def test_session_token_is_sent_and_signed(self) -> None:
+        with mock.patch.dict(os.environ, AWS_SESSION_TOKEN="token"):
+            self.run_import()
+        self.assert_kept("/a")
+        for headers in self.requests:
+            self.assertEqual(headers["x-amz-security-token"], "token")
+            self.assertIn(";x-amz-security-token", headers["authorization"])
+
+    def test_waits_as_long_as_it_is_told(self) -> None:
+        self.faults = {"list": [error(429, "TooManyRequests", Retry_After="2")],
+                       "get": [error(503, "SlowDown"), error(200, "SlowDown")]}
+        begun = time.monotonic()
+        self.run_import()
+        self.assertGreater(time.monotonic() - begun, 3.5)
+        self.assert_kept("/a")
+
+    def test_stops_for_a_long_wait_and_for_an_expired_key(self) -> None:
+        self.faults = {"get": [error(503, "SlowDown", Retry_After="3600"),
+                               error(400, "ExpiredToken")]}
+        self.assertIn("try again later", self.run_import(succeeds=False).stderr)
+        self.assertIn("renew", self.run_import(succeeds=False).stderr)
+
+    def test_error_with_status_200_is_not_taken_for_no_versions(self) -> None:
+        self.replies["versioning"] = error(200, "InternalError")
+        self.assertIn("InternalError", self.run_import(succeeds=False).stderr)
+        self.replies["versioning"] = (200, {}, "<html/>")
+        self.assertIn("--latest", self.run_import(succeeds=False).stderr)
+
+    def test_error_with_status_200_is_not_stored_but_an_object_like_it_is(self) -> None:
+        _, _, document = failure = error(200, "InternalError")
+        self.list_object("abc-2", len(document))
+        self.faults = {"get": [failure]}
+        self.replies["get"] = (200, {"ETag": '"abc-2"'}, document.replace("no", "ok"))
+        self.run_import()
+        self.assertIn(b">ok<", self.ask("GET", "/a").body)
+
+    def test_wrong_bytes_are_not_stored(self) -> None:
+        self.faults = {"get": [(200, {}, "lost"), (200, {}, "kep"),
+                               (206, {"Content-Range": "bytes 1-4/5"}, "kept")]}
+        for reason in ["MD5", "other bytes", "other bytes"]:
+            self.assertIn(reason, self.run_import(succeeds=False).stdout)
+        self.assertEqual(self.keys(), [])
+
+    def test_words_of_the_store_stay_text(self) -> None:
+        for kind in ["list", "get"]:
+            self.faults = {kind: [error(403, "AccessDenied", "\x1b[2J\u202e\nforged line")]}
+            done = self.run_import(succeeds=False)
+            self.assertIn("forged line", done.stdout + done.stderr)
+            self.assertNotRegex(done.stdout + done.stderr, "\x1b|\u202e|\nforged")
+
+    def test_closed_connections_are_replaced(self) -> None:
+        self.drops_connections = True
+        self.faults = {"list": [error(500, "InternalError")] * 3}
+        self.run_import()
+        self.assert_kept("/a")
+
+    def test_versioning_and_default_retention_of_the_bucket_apply(self) -> None:
+        self.enable_lock(xml("Rule", xml("DefaultRetention", Mode="GOVERNANCE", Days=1)))
+        earlier = self.put("/a", "earlier")
+        self.run_import()
+        self.assertEqual(self.ask("GET", "/a").headers["x-amz-object-lock-mode"], "GOVERNANCE")
+        self.assertEqual(self.ask("GET", earlier).body, b"earlier")
+
+    def test_suspended_versioning_is_not_overruled(self) -> None:
+        self.set_versioning("Suspended")
+        self.replies["versioning"] = (200, {}, xml("VersioningConfiguration", Status="Enabled",
+                                                   MfaDelete="Enabled"))
+        self.assertIn("suspended", self.run_import(succeeds=False).stderr)
+        self.assertEqual(texts_of(self.ask("GET", "?versioning"), "Status"), ["Suspended"])

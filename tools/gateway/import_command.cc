@@ -9,6 +9,7 @@
 #include "core/base/words.h"
 #include "net/tls/tls_context.h"
 #include "nodes/gateway/import/s3_import.h"
+#include "tools/dogfs/cli/terminal_text.h"
 #include "tools/dogfs/session/client_command.h"
 
 namespace dogfs::tool {
@@ -24,7 +25,7 @@ struct ImportS3Request {
   bool latest = false;
 };
 
-// Where other clients of S3 have it from, too.
+// The variables that other S3 clients read.
 Result<nodes::AccessKey> key_of_variables() {
   const char* id = std::getenv("AWS_ACCESS_KEY_ID");
   const char* secret = std::getenv("AWS_SECRET_ACCESS_KEY");
@@ -44,11 +45,11 @@ Result<nodes::ImportRequest> read_url(const std::string& url) {
   if (host.find(':') == std::string::npos) host += https ? ":443" : ":80";
   TRY(address, Address::parse(host));
   nodes::ImportRequest out;
-  out.from.address = address;
+  out.from.endpoint.address = address;
   const std::string_view path = slash == rest.npos ? "" : rest.substr(slash + 1);
-  out.bucket = path.substr(0, path.find('/'));
-  if (path.size() > out.bucket.size()) out.prefix = path.substr(out.bucket.size() + 1);
-  if (out.bucket.empty())
+  out.from.bucket = path.substr(0, path.find('/'));
+  if (path.size() > out.from.bucket.size()) out.prefix = path.substr(out.from.bucket.size() + 1);
+  if (out.from.bucket.empty())
     return fail(Code::kInvalid, "{} names no bucket; write http://HOST:PORT/BUCKET", url);
   return out;
 }
@@ -61,7 +62,8 @@ void tell(Output& output, const nodes::ImportCounts& counts) {
                  {"unlocked", counts.unlocked},
                  {"failed", counts.failed},
                  {"failures", counts.failures}});
-  for (const std::string& failure : counts.failures) output.line("not copied: " + failure);
+  for (const std::string& failure : counts.failures)
+    output.line("not copied: " + terminal_text(failure, LineBreaks::kEscaped));
   output.line(fmt::format("{} copied ({}), {} {} there already, {} failed",
                           counted(counts.objects, "object"), size_in_words(counts.bytes),
                           counts.left_alone, agreeing(counts.left_alone, "was", "were"),
@@ -80,18 +82,21 @@ void tell(Output& output, const nodes::ImportCounts& counts) {
 Task<Result<void>> import_s3(Context context, ImportS3Request request) {
   CO_TRY(import, read_url(request.url));
   CO_TRY(key, key_of_variables());
-  import.from.key = std::move(key);
-  import.from.region = request.region;
-  import.to = request.to.empty() ? import.bucket : request.to;
+  import.from.endpoint.key = std::move(key);
+  import.from.endpoint.region = request.region;
+  if (const char* token = std::getenv("AWS_SESSION_TOKEN"))
+    import.from.endpoint.session_token = token;
+  import.from.notice = [&output = context.output](const std::string& text) { output.note(text); };
+  import.to = request.to.empty() ? import.from.bucket : request.to;
   if (import.to.starts_with('/')) import.to.erase(0, 1);
   import.at_once = request.at_once;
   import.latest_only = request.latest;
-  net::TlsClient tls(context.env, import.from.address.host);
+  net::TlsClient tls(context.env, import.from.endpoint.address.host);
   if (request.url.starts_with("https://")) {
     CO_TRY_VOID(tls.load(request.authorities));
-    import.from.secure = [&tls](Stream stream) { return tls.secure(std::move(stream)); };
+    import.from.endpoint.secure = [&tls](Stream stream) { return tls.secure(std::move(stream)); };
   }
-  nodes::S3Import work(context.env, context.client, std::move(import), {});
+  nodes::S3Import work(context.env, context.client, std::move(import));
   auto done = co_await work.run();
   if (!done && !tls.failure().empty())
     co_return fail(Code::kDenied, "TLS with {} failed: {}; for a private authority, give --ca-file",

@@ -19,6 +19,7 @@ namespace dogfs::nodes {
 namespace {
 
 constexpr auto kTuple = asio::as_tuple(asio::use_awaitable);
+constexpr uint32_t kAnswerHeadBytesMax = 64 * limits::kKiB;
 
 std::string query_text(const http::Query& query) {
   std::string out;
@@ -28,12 +29,19 @@ std::string query_text(const http::Query& query) {
   return out;
 }
 
+bool is_idempotent(std::string_view method) {
+  return method == "GET" || method == "HEAD" || method == "PUT" || method == "DELETE" ||
+         method == "OPTIONS";
+}
+
 }  // namespace
 
 struct S3Client::Connection {
   explicit Connection(Stream s) : stream(std::move(s)) {}
   Stream stream;
   boost::beast::flat_buffer buffer;
+  bool reusable = false;  // the last answer was whole, and did not announce the end
+  bool stale = false;     // the server closed it before any byte of the last answer
 };
 
 S3Client::S3Client(Env& env, S3Endpoint endpoint, Duration limit, uint64_t answer_max)
@@ -54,9 +62,13 @@ std::string signed_head(const S3Endpoint& endpoint, S3Request request, std::stri
   request.headers.set("host", endpoint.address.to_string());
   request.headers.set("x-amz-date", authorization.time);
   request.headers.set("x-amz-content-sha256", authorization.payload);
+  if (!endpoint.session_token.empty())
+    request.headers.set("x-amz-security-token", endpoint.session_token);
   for (const http::Header& header : request.headers)
     authorization.signed_headers.push_back(header.name);
   std::ranges::sort(authorization.signed_headers);
+  const auto repeated = std::ranges::unique(authorization.signed_headers);
+  authorization.signed_headers.erase(repeated.begin(), repeated.end());
   const std::string key = signing_key(endpoint.key.secret, authorization.scope);
   const std::string signature =
       sign({request.method, path, query, request.headers}, authorization, key);
@@ -88,33 +100,44 @@ Task<Result<void>> S3Client::connect() {
 }
 
 Task<Result<S3Answer>> S3Client::ask(S3Request request) {
+  const bool may_resend =
+      connection_ && request.resend_on_stale_connection && is_idempotent(request.method);
   CO_TRY_VOID(co_await connect());
-  std::string head = signed_head(
-      endpoint_, request, s3::to_hex(s3::Digest::of(s3::Algorithm::kSha256, request.body.text())),
-      env_.wall_now().seconds());
-  auto answer = co_await exchange(std::move(head), request.body, request.method == "HEAD");
-  if (!answer || answer->headers.get("connection") == "close") connection_.reset();
+  auto answer = co_await exchange(request);
+  if (may_resend && connection_->stale) {
+    connection_.reset();
+    // If this fails, the outcome of the first attempt is still unknown.
+    if (co_await connect()) answer = co_await exchange(request);
+  }
+  if (connection_ && !connection_->reusable) connection_.reset();
   co_return answer;
 }
 
-Task<Result<S3Answer>> S3Client::exchange(std::string head, Buffer body, bool bodiless) {
+Task<Result<S3Answer>> S3Client::exchange(S3Request request) {
   namespace beast_http = boost::beast::http;
   Connection& connection = *connection_;
-  const Deadline deadline(env_, connection.stream, limit_);
-  const auto broken = [&](std::string_view what) {
-    return fail(Code::kUnknown, "{} {}; the request may have taken effect",
-                endpoint_.address.to_string(), deadline.expired() ? "takes too long" : what);
-  };
-  const std::array buffers = {asio::const_buffer(head.data(), head.size()),
-                              asio::const_buffer(body.data(), body.size())};
-  const auto [not_sent, sent] = co_await asio::async_write(connection.stream, buffers, kTuple);
-  if (not_sent) co_return broken("closed the connection");
+  connection.reusable = false;
+  const std::string head = signed_head(
+      endpoint_, request, s3::to_hex(s3::Digest::of(s3::Algorithm::kSha256, request.body.text())),
+      env_.wall_now().seconds());
   beast_http::response_parser<beast_http::string_body> parser;
   parser.body_limit(answer_max_);
-  parser.skip(bodiless);
+  parser.header_limit(kAnswerHeadBytesMax);
+  parser.skip(request.method == "HEAD");
+  const Deadline deadline(env_, connection.stream, limit_);
+  const auto broken = [&](std::string_view reason) {
+    connection.stale = !deadline.expired() && !parser.got_some();
+    return fail(Code::kUnknown, "{} {}; the request may have taken effect",
+                endpoint_.address.to_string(), deadline.expired() ? "takes too long" : reason);
+  };
+  const std::array buffers = {asio::const_buffer(head.data(), head.size()),
+                              asio::const_buffer(request.body.data(), request.body.size())};
+  const auto [not_sent, sent] = co_await asio::async_write(connection.stream, buffers, kTuple);
+  if (not_sent) co_return broken("closed the connection");
   const auto [error, read] =
       co_await beast_http::async_read(connection.stream, connection.buffer, parser, kTuple);
   if (error) co_return broken("did not send a valid HTTP answer");
+  connection.reusable = parser.keep_alive();
   S3Answer answer{.status = static_cast<int>(parser.get().result_int()), .headers = {}, .body = {}};
   for (const auto& field : parser.get()) answer.headers.add(field.name_string(), field.value());
   answer.body = std::move(parser.get().body());

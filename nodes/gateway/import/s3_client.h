@@ -1,6 +1,6 @@
 #pragma once
-// S3Client: asks a server of the S3 API, this project's or another's. Requests are signed, and sent
-// one after another on a connection that is kept. Owned by who asks; one request at a time.
+// S3Client: sends signed requests to any S3 server, one after another on a persistent connection.
+// Owned by its caller; one request at a time.
 
 #include <memory>
 #include <string>
@@ -19,6 +19,7 @@ struct S3Endpoint {
   AccessKey key;
   std::string region = "us-east-1";
   std::function<Stream(Stream)> secure = {};  // puts TLS on a connection; empty: plain HTTP
+  std::string session_token = {};             // of a temporary key
 };
 
 struct S3Request {
@@ -27,6 +28,9 @@ struct S3Request {
   http::Query query = {};
   http::Headers headers = {};
   Buffer body = {};
+  // If a reused connection ends before any byte of the answer, an idempotent request is sent once
+  // more (RFC 9112, 9.3.1). The server may then have performed it twice.
+  bool resend_on_stale_connection = false;
 };
 
 struct S3Answer {
@@ -36,7 +40,7 @@ struct S3Answer {
   bool good() const { return status >= 200 && status < 300; }
 };
 
-// All of a request before its body, signed. `payload`: as of x-amz-content-sha256.
+// The request line and the signed headers. `payload` is the value of x-amz-content-sha256.
 std::string signed_head(const S3Endpoint& endpoint, S3Request request, std::string payload,
                         int64_t now);
 
@@ -46,14 +50,14 @@ class S3Client {
   S3Client(Env& env, S3Endpoint endpoint, Duration limit, uint64_t answer_max);
   ~S3Client();
 
-  // Whatever the server answers. kUnavailable: nothing was sent; kUnknown: no answer came, and what
-  // was asked for may have been done.
+  // Gives the answer, whatever its status. kUnavailable: nothing was sent; kUnknown: no answer
+  // came, and the request may have taken effect.
   Task<Result<S3Answer>> ask(S3Request request);
 
  private:
   struct Connection;
   Task<Result<void>> connect();
-  Task<Result<S3Answer>> exchange(std::string head, Buffer body, bool bodiless);
+  Task<Result<S3Answer>> exchange(S3Request request);
 
   Env& env_;
   const S3Endpoint endpoint_;

@@ -1,81 +1,33 @@
 #include "nodes/gateway/import/s3_import.h"
 
 #include <algorithm>
-#include <optional>
+#include <charconv>
+#include <map>
 
 #include "core/env/nursery.h"
 #include "core/http/date.h"
 #include "core/namespace/path.h"
-#include "core/s3/requests.h"
-#include "nodes/gateway/objects/internal_call.h"
-#include "nodes/gateway/objects/object_labels.h"
-#include "nodes/gateway/objects/object_place.h"
-#include "nodes/gateway/objects/object_store.h"
 
 namespace dogfs::nodes {
 namespace {
 
-constexpr Duration kAnswerLimit = 60s;
-constexpr uint64_t kRangeBytes = 8 * limits::kMiB;          // of an object, asked for at once
-constexpr std::string_view kImportedLabel = "s3.imported";  // the tag that it came with
+using metadata::LabelKind;
+using metadata::Versioning;
+
+constexpr std::string_view kImportedLabel = "s3.imported";  // the ETag at the time of the import
 constexpr size_t kFailuresKept = 20;
-constexpr int kAsksMax = 4;  // of a server that is busy
-constexpr Duration kBusyPause = 500ms;
 
-Error refusal(const S3Answer& answer) {
-  const std::string why = s3::read_error(answer.body);
-  const Code code = answer.status == 404   ? Code::kNotFound
-                    : answer.status == 403 ? Code::kDenied
-                    : answer.status == 501 ? Code::kUnsupported
-                                           : Code::kUnavailable;
-  return {code, why.empty() ? fmt::format("the server answered {}", answer.status) : why};
-}
-
-// Reads can be asked again.
-Task<Result<S3Answer>> ask_patiently(Env& env, S3Client& client, S3Request request) {
-  for (int i = 1;; ++i) {
-    auto answer = co_await client.ask(request);
-    const bool busy = !answer || (answer->status >= 500 && answer->status != 501);
-    if (!busy || i == kAsksMax) {
-      if (answer && !answer->good()) co_return fail(refusal(*answer));
-      co_return answer;
-    }
-    co_await env.sleep(i * kBusyPause);
-  }
-}
-
-http::Query version_query(const s3::ListedObject& object) {
-  if (object.version.empty()) return {};
-  return {{"versionId", object.version}};
-}
-
-// An object of the other server, range by range, all of one version.
+// The bytes of one version in the other store, range by range.
 class RemoteObject final : public ByteSource {
  public:
-  RemoteObject(Env& env, S3Client& client, std::string path, const s3::ListedObject& object)
-      : env_(env), client_(client), path_(std::move(path)), object_(object) {}
-
-  // The first range, which brings the headers, too.
-  Task<Result<http::Headers>> open() {
-    CO_TRY(answer, co_await range(0));
-    first_ = Buffer::take(std::move(answer.body));
-    co_return std::move(answer.headers);
-  }
-  void rewind() {
-    offset_ = 0;
-    ready_ = {};
-  }
+  RemoteObject(RemoteBucket& remote, const s3::ListedObject& object, std::string first_range)
+      : remote_(remote), object_(object), ready_(Buffer::take(std::move(first_range))) {}
 
   Task<Result<Buffer>> read(size_t max) override {
     if (offset_ >= object_.size) co_return Buffer();
     if (ready_.empty()) {
-      if (offset_ == 0) {
-        ready_ = first_;
-      } else {
-        CO_TRY(answer, co_await range(offset_));
-        ready_ = Buffer::take(std::move(answer.body));
-      }
-      if (ready_.empty()) co_return fail(Code::kUnavailable, "the server sent fewer bytes");
+      CO_TRY(answer, co_await remote_.read(object_, offset_));
+      ready_ = Buffer::take(std::move(answer.body));
     }
     Buffer piece = ready_.slice(0, std::min(max, ready_.size()));
     ready_ = ready_.suffix(piece.size());
@@ -84,65 +36,43 @@ class RemoteObject final : public ByteSource {
   }
 
  private:
-  Task<Result<S3Answer>> range(uint64_t offset) {
-    S3Request get{.path = path_, .query = version_query(object_)};
-    get.headers.add("if-match", '"' + object_.tag + '"');
-    if (object_.size > 0)
-      get.headers.add("range", fmt::format("bytes={}-{}", offset,
-                                           std::min(offset + kRangeBytes, object_.size) - 1));
-    CO_TRY(answer, co_await ask_patiently(env_, client_, std::move(get)));
-    const bool placed =
-        offset == 0 ||
-        answer.headers.get("content-range").starts_with(fmt::format("bytes {}-", offset));
-    if (!placed || answer.body.size() > object_.size - offset)
-      co_return fail(Code::kCorrupt, "the other store sent other bytes than were asked for");
-    co_return answer;
-  }
-
-  Env& env_;
-  S3Client& client_;
-  const std::string path_;
+  RemoteBucket& remote_;
   const s3::ListedObject& object_;
-  Buffer first_;
   Buffer ready_;
   uint64_t offset_ = 0;
 };
 
-// Ends with an error when the bytes are not what their tag says, so that nothing is stored.
-class ComparedSource final : public ByteSource {
- public:
-  ComparedSource(Env& env, ByteSource& source, std::string md5)
-      : source_(env, source), md5_(std::move(md5)) {}
-  Task<Result<Buffer>> read(size_t max) override {
-    CO_TRY(bytes, co_await source_.read(max));
-    if (bytes.empty() && !md5_.empty() && source_.md5() != md5_)
-      co_return fail(Code::kCorrupt, "its bytes have the MD5 {}, and the server says {}",
-                     source_.md5(), md5_);
-    co_return bytes;
+// As bytes. The ETag is no MD5 after a multipart upload, or with SSE-KMS or SSE-C.
+std::optional<std::string> md5_of(const s3::ListedObject& object, const http::Headers& headers) {
+  if (object.tag.size() != 32 ||
+      headers.get("x-amz-server-side-encryption").starts_with("aws:kms") ||
+      headers.has("x-amz-server-side-encryption-customer-algorithm"))
+    return std::nullopt;
+  std::string md5;
+  for (size_t i = 0; i < object.tag.size(); i += 2) {
+    const char* digits = object.tag.data() + i;
+    uint8_t byte = 0;
+    if (std::from_chars(digits, digits + 2, byte, 16).ptr != digits + 2) return std::nullopt;
+    md5 += static_cast<char>(byte);
   }
-
- private:
-  SummedSource source_;
-  const std::string md5_;
-};
-
-// The tag of an object that came in parts, or is encrypted with keys of its own, is no MD5.
-std::string md5_of(const s3::ListedObject& object, const http::Headers& headers) {
-  const bool digest = object.tag.size() == 32 && object.tag.find('-') == std::string::npos;
-  const bool encrypted = headers.get("x-amz-server-side-encryption").starts_with("aws:kms") ||
-                         headers.has("x-amz-server-side-encryption-customer-algorithm");
-  return digest && !encrypted ? object.tag : "";
+  return md5;
 }
 
-bool was_written_since(const metadata::Attributes& here, const s3::ListedObject& object) {
-  return find_label(here.inode.labels, metadata::LabelKind::kXattr, kImportedLabel) !=
-             tag_of(here) &&
-         modified_of(here) >= http::parse_iso_date(object.modified).value_or(0);
+std::optional<WallTime> wall_time_of(std::optional<int64_t> seconds) {
+  constexpr int64_t kNanoseconds = 1'000'000'000;
+  if (!seconds || *seconds < 0 || *seconds > INT64_MAX / kNanoseconds) return std::nullopt;
+  return WallTime{*seconds * kNanoseconds};
+}
+
+bool was_written_since(const metadata::ObjectInfo& here, const s3::ListedObject& object) {
+  return !here.delete_marker &&
+         find_label(here.labels, LabelKind::kXattr, kImportedLabel) != here.etag &&
+         here.modified.seconds() >= http::parse_iso_date(object.modified).value_or(0);
 }
 
 // Some stores list delete markers apart from the other versions: then only times tell the order.
 std::vector<s3::ListedObject> newest_first(const std::vector<s3::ListedObject>& listed) {
-  const auto like_first = [&](const auto& one) { return one.marker == listed.front().marker; };
+  const auto like_first = [&](const auto& entry) { return entry.marker == listed.front().marker; };
   if (!std::ranges::is_partitioned(listed, like_first)) return listed;
   const auto others = std::ranges::partition_point(listed, like_first);
   std::vector<s3::ListedObject> out;
@@ -155,154 +85,179 @@ std::vector<s3::ListedObject> newest_first(const std::vector<s3::ListedObject>& 
 
 }  // namespace
 
-S3Import::S3Import(Env& env, Client& client, ImportRequest request,
-                   std::function<void(const ImportCounts&)> progress)
-    : env_(env), client_(client), request_(std::move(request)), progress_(std::move(progress)) {}
-
 Task<Result<ImportCounts>> S3Import::run() {
-  S3Client client(env_, request_.from, kAnswerLimit, 2 * kRangeBytes);
-  CO_TRY(versions, co_await has_versions(client));
+  RemoteBucket remote(env_, request_.from);
+  CO_TRY(versions, co_await wants_versions(remote));
   versions_ = versions;
   std::map<std::string, Versions> listed;
   http::Query from;
   do {
-    CO_TRY(page, co_await list(client, from));
-    if (from.empty()) CO_TRY_VOID(co_await make_bucket());
-    if (!from.empty() && from == page.next)
-      co_return fail(Code::kInvalid, "the other store gives the same page again and again");
+    CO_TRY(page, co_await remote.list(request_.prefix, versions_, from));
+    if (from.empty()) CO_TRY_VOID(co_await prepare_bucket());
     from = std::move(page.next);
-    for (const s3::ListedObject& object : page.objects) listed[object.key].push_back(object);
+    for (s3::ListedObject& object : page.objects) {
+      if (!versions_) object.version.clear();
+      listed[object.key].push_back(object);
+    }
     std::vector<Versions> keys;
     while (listed.size() > (from.empty() ? 0 : 1))  // the next page may have more of the last key
       keys.push_back(std::move(listed.extract(listed.begin()).mapped()));
     size_t next = 0;
     co_await nursery(env_, [&](Nursery& children) {
-      for (uint32_t i = 0; i < request_.at_once; ++i) children.spawn(copy_some(keys, next));
+      for (uint32_t i = 0; i < request_.at_once; ++i) children.spawn(copy_keys(keys, next));
       return children.join();
     });
+    if (fatal_error_) co_return fail(*fatal_error_);
   } while (!from.empty());
   co_return counts_;
 }
 
-Task<Result<bool>> S3Import::has_versions(S3Client& client) {
+Task<Result<bool>> S3Import::wants_versions(RemoteBucket& remote) const {
   if (request_.latest_only) co_return false;
-  const auto answer = co_await ask_patiently(
-      env_, client, {.path = '/' + request_.bucket, .query = {{"versioning", ""}}});
-  if (answer) co_return s3::read_versioning(answer->body).has_value();
-  if (answer.error().is(Code::kUnsupported)) co_return false;
-  CO_TRY_VOID(co_await list(client, {}));  // its error says more
-  co_return fail(answer.error().code,
-                 "the other store does not tell whether {} has versions ({}); give --latest to do "
-                 "without them",
-                 request_.bucket, answer.error().message);
+  const auto versions = co_await remote.has_versions();
+  if (versions || remote.fatal_error()) co_return versions;
+  CO_TRY_VOID(co_await remote.list(request_.prefix, false, {}));  // its error says more
+  co_return fail(versions.error().code,
+                 "cannot tell whether {} has versions ({}); give --latest to do without them",
+                 request_.from.bucket, versions.error().message);
 }
 
-Task<Result<void>> S3Import::make_bucket() {
-  const auto made = co_await client_.make_directory('/' + request_.to, false, std::nullopt);
-  if (!made && !made.error().is(Code::kExists)) co_return fail(made.error());
-  if (!versions_) co_return Result<void>();
-  InternalCall bucket(env_, client_, request_.to, "");
-  co_return from_s3(co_await change_versioning(bucket.call, true));
+// Versions need versioning, but the import does not overrule an owner who has suspended it.
+Task<Result<void>> S3Import::prepare_bucket() {
+  auto bucket = co_await objects_.bucket(request_.to);
+  if (!bucket && bucket.error().code == s3::ErrorCode::kNoSuchBucket) {
+    const auto made = co_await objects_.create_bucket(request_.to, {});
+    if (!made && made.error().code != s3::ErrorCode::kBucketAlreadyExists) co_return from_s3(made);
+    bucket = co_await objects_.bucket(request_.to);
+  }
+  if (!bucket) co_return fail(from_s3(bucket.error()));
+  versioning_here_ = (*bucket)->versioning;
+  if (!versions_ || versioning_here_ == Versioning::kEnabled) co_return Result<void>();
+  if (versioning_here_ == Versioning::kSuspended)
+    co_return fail(Code::kPrecondition,
+                   "the other bucket has versions, but versioning is suspended in {}; enable it, "
+                   "or give --latest",
+                   request_.to);
+  versioning_here_ = Versioning::kEnabled;
+  ObjectRequest request{.bucket_name = request_.to};
+  co_return from_s3(co_await objects_.change_bucket(request, [] {
+    return LabelChanges{
+        .labels = {{LabelKind::kXattr, std::string(metadata::kVersioningLabel), "Enabled"}}};
+  }));
 }
 
-Task<Result<s3::ListedPage>> S3Import::list(S3Client& client, http::Query from) {
-  S3Request get{.path = '/' + request_.bucket, .query = std::move(from)};
-  get.query.emplace_back(versions_ ? "versions" : "list-type", versions_ ? "" : "2");
-  get.query.emplace_back("encoding-type", "url");
-  if (!request_.prefix.empty()) get.query.emplace_back("prefix", request_.prefix);
-  auto answer = co_await ask_patiently(env_, client, std::move(get));
-  if (!answer) co_return fail(answer.error().in(fmt::format("the bucket {}", request_.bucket)));
-  co_return from_s3(s3::read_listing(answer->body));
-}
-
-Task<> S3Import::copy_some(std::vector<Versions>& keys, size_t& next) {
-  S3Client client(env_, request_.from, kAnswerLimit, 2 * kRangeBytes);
-  while (next < keys.size()) {
+Task<> S3Import::copy_keys(std::vector<Versions>& keys, size_t& next) {
+  RemoteBucket remote(env_, request_.from);
+  while (next < keys.size() && !fatal_error_) {
     const Versions& versions = keys[next++];
-    if (const auto copied = co_await copy_key(client, versions); !copied) {
-      ++counts_.failed;
-      if (counts_.failures.size() < kFailuresKept)
-        counts_.failures.push_back(
-            fmt::format("{}: {}", metadata::shown(versions.front().key), copied.error().message));
-    }
-    if (progress_) progress_(counts_);
+    const auto copied = co_await copy_key(remote, newest_first(versions));
+    if (copied) continue;
+    if (!fatal_error_) fatal_error_ = remote.fatal_error();
+    ++counts_.failed;
+    if (counts_.failures.size() < kFailuresKept)
+      counts_.failures.push_back(
+          fmt::format("{}: {}", metadata::shown(versions.front().key), copied.error().message));
   }
 }
 
-// From the oldest version on that is newer than all which are here. A failure ends it, so that
-// their order stays.
-Task<Result<void>> S3Import::copy_key(S3Client& client, Versions versions) {
-  versions = newest_first(versions);
-  InternalCall here(env_, client_, request_.to, versions.front().key);
-  S3Call& call = here.call;
-  CO_TRY(there, from_s3(co_await all_versions(call, call.key)));
-  if (!versions_ && there.size() > 1) there.resize(1);
-  std::set<std::pair<std::string, std::string>> known;
-  for (const FoundObject& one : there)
-    known.emplace(versions_ ? version_id(one.attributes) : "",
-                  is_marker(one.attributes) ? "" : tag_of(one.attributes));
-  const auto is_here = [&](const auto& one) {
-    return known.contains({one.version, one.marker ? "" : one.tag});
-  };
-  auto next = std::ranges::find_if(versions, is_here);
-  // A null version may have come by itself, without those before it.
-  if (versions.end() - next > 1 && next->version == "null" && !is_here(next[1]))
-    next = std::find_if(next + 1, versions.end(), is_here);
-  counts_.left_alone += static_cast<uint64_t>(versions.end() - next);
-  while (next != versions.begin()) {
-    const s3::ListedObject& object = *--next;
-    CO_TRY(version, from_s3(co_await new_version(call, call.key)));
-    if (!version.keep && !there.empty() && was_written_since(there.front().attributes, object))
-      co_return fail(Code::kExists,
-                     "the object here is newer; remove it to import the older object");
-    if (versions_) version.id = object.version == "null" ? "" : object.version;
-    if (object.marker && version.keep)
-      CO_TRY_VOID(from_s3(co_await remove_latest(call, call.key, version)));
+// Oldest first. A failure ends the key, so that the order of its versions stays.
+Task<Result<void>> S3Import::copy_key(RemoteBucket& remote, Versions versions) {
+  CO_TRY(missing, co_await count_missing(versions));
+  counts_.left_alone += versions.size() - missing;
+  while (missing > 0) {
+    const s3::ListedObject& object = versions[--missing];
+    CO_TRY(conditions, co_await protect_newer(object));
+    if (object.marker)
+      CO_TRY_VOID(co_await copy_marker(object));
     else
-      CO_TRY_VOID(co_await copy(client, call, object, version));
-    if (version.keep && version.id.empty()) co_await forget_null(call, call.key);
+      CO_TRY_VOID(co_await copy_object(remote, object, std::move(conditions)));
     ++counts_.objects;
     counts_.bytes += object.size;
   }
   co_return Result<void>();
 }
 
-Task<Result<void>> S3Import::copy(S3Client& client, S3Call& call, s3::ListedObject object,
-                                  NewVersion version) {
-  const std::string path = fmt::format("/{}/{}", request_.bucket, object.key);
-  RemoteObject remote(env_, client, path, object);
-  CO_TRY(headers, co_await remote.open());
-  auto labels = labels_of(headers);
-  if (!labels) co_return fail(Code::kInvalid, "{}", labels.error().message);
-  if (headers.has("x-amz-tagging-count")) {
-    http::Query query = version_query(object);
-    query.emplace_back("tagging", "");
-    CO_TRY(answer, co_await ask_patiently(env_, client, {.path = path, .query = query}));
-    const auto tags = s3::read_tags(answer.body, kObjectTagsMax);
-    if (!tags) co_return fail(Code::kInvalid, "{}", tags.error().message);
-    std::ranges::move(labels_of(*tags), std::back_inserter(*labels));
+// The number of versions that are newer than all which are here. Versions are looked up one by one,
+// so the cost follows the missing versions, however many the key has here.
+Task<Result<size_t>> S3Import::count_missing(Versions versions) {
+  for (size_t i = 0; i < versions.size(); ++i) {
+    CO_TRY(here, co_await is_here(versions[i]));
+    if (!here) continue;
+    // A null version may have come alone, as with --latest.
+    if (versions[i].version != metadata::kNullVersion || i + 1 == versions.size()) co_return i;
+    CO_TRY(older_here, co_await is_here(versions[i + 1]));
+    if (older_here) co_return i;
   }
-  set_label(*labels, metadata::LabelKind::kHeader, "etag", object.tag);
-  const std::string md5 = md5_of(object, headers);
-  version.label(*labels);
-  set_label(*labels, metadata::LabelKind::kXattr, kImportedLabel, object.tag);
-  CO_TRY(target, from_s3(file_path(call, object.key)));
-  std::optional<ComparedSource> source;
-  const auto put = co_await place(call, target, {}, [&](std::string at) {
-    remote.rewind();
-    source.emplace(env_, remote, md5);
-    PutOptions options;
-    options.size = object.size;
-    options.keep = version.keep;
-    options.attributes.labels = *labels;
-    if (const auto modified = http::parse_http_date(headers.get("last-modified")))
-      options.modified = WallTime{*modified * 1'000'000'000};
-    return client_.put(std::move(at), *source, std::move(options));
-  });
-  if (!put) co_return fail(Code::kIo, "{}", put.error().message);
+  co_return versions.size();
+}
+
+Task<Result<bool>> S3Import::is_here(s3::ListedObject object) {
+  CO_TRY(found, co_await find(object.key, object.version));
+  co_return found && found->delete_marker == object.marker &&
+      (object.marker || found->etag == object.tag);
+}
+
+Task<Result<S3Import::Found>> S3Import::find(std::string key, std::string version) {
+  ObjectRequest request{
+      .bucket_name = request_.to, .key = std::move(key), .version = std::move(version)};
+  auto found = co_await objects_.find(request);
+  if (found) co_return Found(*std::move(found));
+  const s3::ErrorCode code = found.error().code;
+  if (code == s3::ErrorCode::kNoSuchKey || code == s3::ErrorCode::kNoSuchVersion) co_return Found();
+  co_return fail(from_s3(found.error()));
+}
+
+// A new null version replaces the null version here for good. Gives the conditions that keep the
+// decision true until the put.
+Task<Result<metadata::ObjectConditions>> S3Import::protect_newer(s3::ListedObject object) {
+  const bool replaces =
+      versioning_here_ != Versioning::kEnabled || object.version == metadata::kNullVersion;
+  metadata::ObjectConditions conditions;
+  if (!replaces) co_return conditions;
+  CO_TRY(here, co_await find(object.key, std::string(metadata::kNullVersion)));
+  if (here && was_written_since(*here, object))
+    co_return fail(Code::kExists, "the object here is newer; remove it to import the older object");
+  if (here && here->latest && !here->delete_marker) conditions.match = {here->etag};
+  if (!here && versioning_here_ == Versioning::kNever) conditions.none_match = {"*"};
+  co_return conditions;
+}
+
+Task<Result<void>> S3Import::copy_marker(s3::ListedObject marker) {
+  ObjectRequest request{.bucket_name = request_.to, .key = marker.key};
+  const auto removed = co_await objects_.remove(
+      request,
+      {.marker = marker.version, .modified = wall_time_of(http::parse_iso_date(marker.modified))});
+  if (!removed) co_return fail(from_s3(removed.error()));
+  co_return Result<void>();
+}
+
+Task<Result<void>> S3Import::copy_object(RemoteBucket& remote, s3::ListedObject object,
+                                         metadata::ObjectConditions conditions) {
+  CO_TRY(first, co_await remote.read(object, 0));
+  const http::Headers& headers = first.headers;
+  CO_TRY(labels, from_s3(labels_of(headers)));
+  if (headers.has("x-amz-tagging-count")) {
+    CO_TRY(tags, co_await remote.tags(object));
+    for (const s3::Tag& tag : tags) set_label(labels, LabelKind::kTag, tag.name, tag.value);
+  }
+  if (!object.tag.empty()) set_label(labels, LabelKind::kHeader, metadata::kEtagLabel, object.tag);
+  set_label(labels, LabelKind::kXattr, kImportedLabel, object.tag);
+  NewObject made{
+      .labels = std::move(labels), .conditions = std::move(conditions), .version = object.version};
+  made.transfer.size = object.size;
+  made.transfer.modified = wall_time_of(http::parse_http_date(headers.get("last-modified")));
+  const auto md5 = md5_of(object, headers);
+  RemoteObject source(remote, object, std::move(first.body));
+  ObjectBody body(env_, source, {.length = object.size, .md5 = md5});
+  ObjectRequest request{.bucket_name = request_.to, .key = object.key};
+  const auto put = co_await objects_.put(request, body, std::move(made));
+  if (!put && put.error().code == s3::ErrorCode::kBadDigest)
+    co_return fail(Code::kCorrupt, "its bytes do not have the MD5 {} that the other store lists",
+                   object.tag);
+  if (!put) co_return fail(from_s3(put.error()));
   if (headers.has("x-amz-object-lock-mode") || headers.get("x-amz-object-lock-legal-hold") == "ON")
     ++counts_.unlocked;
-  if (md5.empty()) ++counts_.without_digest;
+  if (!md5) ++counts_.without_digest;
   co_return Result<void>();
 }
 

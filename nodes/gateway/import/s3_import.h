@@ -1,30 +1,22 @@
 #pragma once
-// S3Import: takes over a bucket of any server of the S3 API: the bytes, metadata and tags of its
-// objects, and their versions with the ids that they have there. What is there already with the
-// same tag is left alone, so an import that was interrupted goes on where it was. Bytes are
-// compared with their MD5 where the server tells it. Owned by a program; one run().
+// S3Import: copies a bucket of any S3 store: the bytes, metadata and tags of its objects, and their
+// versions and delete markers with their ids and times. Each is one call of the ObjectStore.
+// Versions that are here already are skipped, so an interrupted import resumes. Bytes are compared
+// with their MD5 if the other store has it. Owned by a program; one run().
 
-#include <functional>
-#include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
-#include "core/s3/answers.h"
-#include "nodes/client/client.h"
-#include "nodes/gateway/import/s3_client.h"
-#include "nodes/gateway/objects/object_versions.h"
-
-namespace dogfs {
-class Nursery;
-}
+#include "nodes/gateway/import/remote_bucket.h"
+#include "nodes/gateway/objects/object_store.h"
 
 namespace dogfs::nodes {
 
 struct ImportRequest {
-  S3Endpoint from;
-  std::string bucket;
-  std::string prefix;  // of keys; they keep it
-  std::string to;      // the bucket here, made if it is missing
+  RemoteOptions from;
+  std::string prefix;  // of the keys to copy; they keep it
+  std::string to;      // the bucket here; created if it is missing
   uint32_t at_once = 8;
   bool latest_only = false;
 };
@@ -32,39 +24,45 @@ struct ImportRequest {
 struct ImportCounts {
   uint64_t objects = 0;  // that were copied
   uint64_t bytes = 0;
-  uint64_t left_alone = 0;            // that were there
-  uint64_t without_digest = 0;        // copied, and compared by their length alone
-  std::vector<std::string> failures;  // "key: why", the first of them
+  uint64_t left_alone = 0;            // that were here already
+  uint64_t without_digest = 0;        // copied, and compared by length only
+  std::vector<std::string> failures;  // "key: reason", for the first failed keys
   uint64_t failed = 0;
-  uint64_t unlocked = 0;  // copied without the lock that they have there
+  uint64_t unlocked = 0;  // copied without the lock that they have in the other store
 };
 
 class S3Import {
  public:
-  // Both outlive it. `progress` is called now and then.
-  S3Import(Env& env, Client& client, ImportRequest request,
-           std::function<void(const ImportCounts&)> progress);
+  // Both outlive it.
+  S3Import(Env& env, Client& client, ImportRequest request)
+      : env_(env), objects_(env, client), request_(std::move(request)) {}
 
-  // An error: the bucket could not be listed. Objects that failed are in the counts.
+  // An error: the import could not go on. Keys that failed by themselves are in the counts.
   Task<Result<ImportCounts>> run();
 
  private:
-  using Versions = std::vector<s3::ListedObject>;  // of one key
+  using Versions = std::vector<s3::ListedObject>;  // of one key, as the other store lists them
+  using Found = std::optional<metadata::ObjectInfo>;
 
-  Task<Result<bool>> has_versions(S3Client& client);
-  Task<Result<void>> make_bucket();
-  Task<Result<s3::ListedPage>> list(S3Client& client, http::Query from);
-  Task<> copy_some(std::vector<Versions>& keys, size_t& next);
-  Task<Result<void>> copy_key(S3Client& client, Versions versions);
-  Task<Result<void>> copy(S3Client& client, S3Call& call, s3::ListedObject object,
-                          NewVersion version);
+  Task<Result<bool>> wants_versions(RemoteBucket& remote) const;
+  Task<Result<void>> prepare_bucket();
+  Task<> copy_keys(std::vector<Versions>& keys, size_t& next);
+  Task<Result<void>> copy_key(RemoteBucket& remote, Versions versions);
+  Task<Result<size_t>> count_missing(Versions versions);
+  Task<Result<bool>> is_here(s3::ListedObject object);
+  Task<Result<Found>> find(std::string key, std::string version);
+  Task<Result<metadata::ObjectConditions>> protect_newer(s3::ListedObject object);
+  Task<Result<void>> copy_marker(s3::ListedObject marker);
+  Task<Result<void>> copy_object(RemoteBucket& remote, s3::ListedObject object,
+                                 metadata::ObjectConditions conditions);
 
   Env& env_;
-  Client& client_;
+  ObjectStore objects_;
   const ImportRequest request_;
-  const std::function<void(const ImportCounts&)> progress_;
   ImportCounts counts_;
-  bool versions_ = false;  // the other bucket has them, and they are wanted
+  bool versions_ = false;  // the other bucket has versions, and they are wanted
+  metadata::Versioning versioning_here_ = metadata::Versioning::kNever;
+  std::optional<Error> fatal_error_;
 };
 
 }  // namespace dogfs::nodes
