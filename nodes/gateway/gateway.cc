@@ -10,32 +10,10 @@ namespace {
 
 constexpr Duration kAskAgain = 1s;
 
-// An object that a browser opens as a page has an origin of its own, and not the console's, whose
-// session its scripts could use.
-class StrangePage final : public HttpExchange {
- public:
-  explicit StrangePage(HttpExchange& exchange) : exchange_(exchange) {}
-
-  const HttpRequest& request() const override { return exchange_.request(); }
-  bool answered() const override { return exchange_.answered(); }
-  Task<Result<Buffer>> read(size_t max) override { return exchange_.read(max); }
-  Task<Result<void>> write(Buffer bytes) override { return exchange_.write(std::move(bytes)); }
-  Task<Result<void>> answer(HttpResponse response, std::string body) override {
-    return exchange_.answer(apart(std::move(response)), std::move(body));
-  }
-  Task<Result<void>> begin(HttpResponse response, uint64_t length) override {
-    return exchange_.begin(apart(std::move(response)), length);
-  }
-
- private:
-  static HttpResponse apart(HttpResponse response) {
-    response.headers.set("content-security-policy",
-                         "sandbox allow-scripts allow-forms allow-popups allow-downloads");
-    return response;
-  }
-
-  HttpExchange& exchange_;
-};
+// A stored page gets an origin of its own, so that its scripts cannot use a session of the console.
+// Every read carries the header, because a cache may give any answer to a browser later.
+constexpr std::string_view kSandbox =
+    "sandbox allow-scripts allow-forms allow-popups allow-downloads";
 
 }  // namespace
 
@@ -44,13 +22,16 @@ Gateway::Gateway(Env& env, GatewayOptions options)
       options_(std::move(options)),
       client_(env, options_.client),
       admin_(env, options_.client.metadata, options_.client.cluster),
-      s3_(env, client_, options_.s3),
+      objects_(env, client_),
+      access_(env, client_, objects_, options_.s3.keys),
+      s3_(env, client_, objects_, access_, options_.s3),
       server_(
           env, options_.bounds, [this](HttpExchange& exchange) { return serve(exchange); },
-          options_.secure),
-      monitoring_({env, client_, admin_, s3_.access(), server_}),
-      rest_(env, client_, admin_, s3_.access(), monitoring_, options_.s3),
-      lifecycles_(env, client_, options_.lifecycle_day_seconds) {}
+          options_.secure, options_.proxies),
+      monitoring_({env, client_, admin_, access_, server_}),
+      rest_(env, client_, admin_, objects_, access_, monitoring_.totals(),
+            RestOptions{options_.s3.region, options_.s3.keys}),
+      lifecycles_(env, client_, objects_, options_.lifecycle_day_seconds) {}
 
 Task<Result<void>> Gateway::run() {
   auto listener = env_.network().listen(options_.listen);
@@ -75,7 +56,7 @@ Task<> Gateway::serve_when_ready(Nursery& children, std::unique_ptr<Listener> li
   if (ended) co_await lifecycles_.run();
 }
 
-// A cluster that does not answer yet is waited for.
+// Waits until the cluster answers.
 Task<Result<void>> Gateway::check_version() {
   for (;; co_await env_.sleep(kAskAgain)) {
     const auto status = co_await client_.cluster_status();
@@ -102,12 +83,12 @@ Task<> Gateway::serve(HttpExchange& exchange) {
 Task<> Gateway::serve_client(HttpExchange& exchange, bool own) {
   const HttpRequest& request = exchange.request();
   if (own && RestService::serves(request.path)) co_return co_await rest_.serve(exchange);
-  if (!wants_page(request)) co_return co_await s3_.serve(exchange);
-  StrangePage page(exchange);
-  co_await s3_.serve(page);
+  if (request.method == "GET" || request.method == "HEAD")
+    exchange.add_header("content-security-policy", kSandbox);
+  co_await s3_.serve(exchange);
 }
 
-// Its host does; then all paths are keys.
+// With a virtual-hosted bucket all paths are keys.
 bool Gateway::names_bucket(const HttpRequest& request) const {
   const std::string_view host = request.headers.get("host");
   const std::string_view name = host.substr(0, host.find(':'));

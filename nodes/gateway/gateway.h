@@ -1,6 +1,6 @@
 #pragma once
-// Gateway: the node that HTTP clients speak to. It keeps nothing: all is in the cluster, and any
-// number of gateways run side by side. Owned by a program or a simulated host, which runs it.
+// Gateway: the node that serves HTTP clients. It is stateless, so any number of gateways run side
+// by side. Owned by the program or simulated host that runs it.
 
 #include <optional>
 
@@ -22,14 +22,15 @@ struct GatewayOptions {
   HttpBounds bounds;
   HttpServer::Secure secure = {};  // empty: plain HTTP
   int64_t lifecycle_day_seconds = s3::kDaySeconds;
+  TrustedProxies proxies = {};
 };
 
 class Gateway {
  public:
   Gateway(Env& env, GatewayOptions options);
 
-  // Serves until it is cancelled. kExists: somebody has the address; kUnavailable, kInvalid: it is
-  // none of this machine; kUnsupported: the cluster's version is too low.
+  // Serves until it is cancelled. kExists: the address is in use; kUnavailable, kInvalid: it is no
+  // address of this machine; kUnsupported: the cluster version is too low.
   Task<Result<void>> run();
 
  private:
@@ -44,6 +45,8 @@ class Gateway {
   const GatewayOptions options_;
   Client client_;
   GroupAdmin admin_;
+  ObjectStore objects_;
+  Access access_;
   S3Service s3_;
   HttpServer server_;
   Monitoring monitoring_;

@@ -5,7 +5,7 @@
 #include "core/env/deadline.h"
 #include "core/rpc/telemetry_calls.h"
 #include "core/s3/digest.h"
-#include "nodes/gateway/objects/internal_call.h"
+#include "nodes/gateway/objects/errors.h"
 #include "nodes/health/cluster_metrics.h"
 
 namespace dogfs::nodes {
@@ -19,15 +19,17 @@ constexpr std::string_view kMetricsOfServer = "/-/metrics/servers/";
 
 // `header`: "Basic ...", with an access key and its secret.
 Task<Result<void>> check_watcher(Access& access, std::string header, HttpExchange& exchange) {
-  constexpr std::string_view kBasic = "Basic ";
+  constexpr std::string_view kBasic = "basic ";
   const std::string pair =
-      header.starts_with(kBasic) ? s3::from_base64(header.substr(kBasic.size())).value_or("") : "";
+      http::lower_case(header).starts_with(kBasic)
+          ? s3::from_base64(http::trimmed(header.substr(kBasic.size()))).value_or("")
+          : "";
   const size_t colon = pair.find(':');
   if (colon == std::string::npos)
     co_return fail(Code::kDenied, "give an access key and its secret as user and password");
   CO_TRY(caller, from_s3(co_await access.log_in(pair.substr(0, colon), pair.substr(colon + 1))));
-  if (access.allowed_by_own_policies(
-          caller, {.action = "admin:Prometheus", .request = &exchange.request()}))
+  exchange.request().note->user = caller.name;
+  if (access.check_own(caller, "admin:Prometheus", "", AccessFacts(exchange.request())))
     co_return Result<void>();
   co_return fail(Code::kDenied, "{} may not read metrics; attach the policy metrics", caller.name);
 }
@@ -48,7 +50,7 @@ void Monitoring::record(const HttpRequest& request, Duration took) {
     totals_ = {totals_.requests + 1, totals_.errors + failed, totals_.took + took};
   Telemetry* telemetry = parts_.env.telemetry();
   if (telemetry == nullptr) return;
-  const std::string from = request.peer.to_string();
+  const std::string from = request.peer.port == 0 ? request.peer.host : request.peer.to_string();
   const std::string_view outcome = note.error.empty() ? "ok" : std::string_view(note.error);
   parts_.env.trace(
       request.number,
@@ -65,13 +67,20 @@ void Monitoring::record(const HttpRequest& request, Duration took) {
 }
 
 Task<> Monitoring::serve(HttpExchange& exchange) {
-  auto text = co_await answer_to(exchange);
+  // Some load balancers probe with OPTIONS.
+  const std::string& method = exchange.request().method;
+  if (method != "GET" && method != "HEAD") exchange.add_header("allow", "GET, HEAD, OPTIONS");
+  const bool allowed = method == "GET" || method == "HEAD" || method == "OPTIONS";
+  Result<std::string> text = fail(Code::kUnsupported, "probes and metrics are read with GET");
+  if (allowed) text = co_await answer_to(exchange);
   const bool json = text && exchange.request().path == "/-/targets";
   HttpResponse response;
   response.headers.add("content-type",
                        json ? "application/json" : "text/plain; version=0.0.4; charset=utf-8");
   response.headers.add("x-content-type-options", "nosniff");
+  response.headers.add("cache-control", "no-store");
   if (!text) response.status = text.error().is(Code::kNotFound) ? 404 : 503;
+  if (!allowed) response.status = 405;
   if (!text && text.error().is(Code::kDenied)) {
     response.status = 401;
     response.headers.add("www-authenticate", R"(Basic realm="DogFS")");
@@ -126,7 +135,7 @@ Task<Result<void>> Monitoring::authorize(HttpExchange& exchange) {
   co_return checked;
 }
 
-// As the HTTP service discovery of Prometheus reads it.
+// In the format of Prometheus's HTTP service discovery.
 Task<Result<std::string>> Monitoring::targets(std::string host) {
   if (const auto now = co_await status(); !now && map_.nodes().empty()) co_return fail(now.error());
   auto all = nlohmann::json::array();

@@ -1,8 +1,7 @@
 #pragma once
-// Monitoring: what a gateway tells those who watch, below /-/, which is no name of a bucket:
-// probes for load balancers, and the metrics of itself, of the cluster and of each server. It also
-// records every request: in metrics, in the log, and changes in the audit log. Owned by the
-// gateway; its parts outlive it.
+// Monitoring: serves probes for load balancers and the metrics of the gateway, the cluster and each
+// server below /-/, which cannot be a bucket. It also records every request in the metrics and the
+// log, and every change in the audit log. Owned by the gateway; its parts outlive it.
 
 #include "nodes/client/group_admin.h"
 #include "nodes/gateway/auth/access.h"
@@ -27,7 +26,8 @@ class Monitoring {
 
   const RequestTotals& totals() const { return totals_; }
 
-  // Nobody knows where gateways are, so they send their log to a metadata server. For ever.
+  // The cluster does not know its gateways, so they send their log to a metadata server. Never
+  // ends.
   Task<> forward_log(std::string name, std::vector<Address> servers);
 
  private:
@@ -44,10 +44,10 @@ class Monitoring {
   std::map<std::string, RequestCounts> answered_;             // by operation
   std::map<std::pair<std::string, int>, uint64_t> statuses_;  // likewise
   RequestTotals totals_;
-  // As it was last: servers are watched most of all when there is no leader.
+  // The last known map: metrics of servers are needed most when there is no leader.
   placement::ClusterMap map_;
   Instant map_due_{};
-  // Who was let in, for the same reason: digests of their hosts and keys.
+  // Digests of the hosts and keys of admitted scrapers, kept for the same reason.
   std::set<std::string> watchers_;
 };
 

@@ -10,7 +10,8 @@ import unittest
 from local_gateway import LocalGateway
 from s3_case import S3Case
 
-SUBJECTS = ["s3_bad_input", "s3_import", "s3_lifecycles", "s3_locks", "s3_removals",
+SUBJECTS = ["s3_bad_input", "s3_http", "s3_import",
+            "s3_lifecycles", "s3_locks", "s3_removals",
             "s3_signatures", "s3_start", "s3_strangers", "s3_tls", "s3_trash", "s3_unknown",
             "s3_versions"]
 

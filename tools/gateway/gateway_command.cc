@@ -31,6 +31,7 @@ struct GatewayRequest {
   std::string root_key = "dogfs-root-key.json";
   std::string region = "us-east-1";
   std::vector<std::string> domains;
+  std::vector<std::string> trusted_proxies;
   std::string log_level = "info";
   std::string audit_log;
   std::string tls_cert;
@@ -63,11 +64,14 @@ Result<nodes::GatewayOptions> gateway_options(const GatewayRequest& request) {
   if (request.root_key.empty()) return fail(Code::kInvalid, "--root-key must name a file");
   if (request.tls_cert.empty() != request.tls_key.empty())
     return fail(Code::kInvalid, "give both --tls-cert and --tls-key, or neither");
+  auto proxies = nodes::TrustedProxies::parse(request.trusted_proxies);
+  if (!proxies) return fail(proxies.error().in("--trusted-proxies"));
   // A quarter is left to the allocator.
   return nodes::GatewayOptions{.listen = listen,
                                .s3 = {.region = request.region, .domains = request.domains},
                                .bounds = {.memory = (memory - kOwnMemory) / 4 * 3},
-                               .lifecycle_day_seconds = static_cast<int64_t>(day)};
+                               .lifecycle_day_seconds = static_cast<int64_t>(day),
+                               .proxies = *std::move(proxies)};
 }
 
 // The service manager never restarts a gateway that ends as after a wrong command line. But a
@@ -94,7 +98,7 @@ Result<RootKey> load_root_key(Output& output, const std::string& file) {
 Result<int> serve(Output& output, const GatewayRequest& request, const ClusterTarget& target,
                   nodes::GatewayOptions gateway, LogLevel level) {
   TRY(root, load_root_key(output, request.root_key));
-  (void)std::signal(SIGPIPE, SIG_IGN);  // it outlives whoever reads what it says
+  (void)std::signal(SIGPIPE, SIG_IGN);  // the gateway outlives the reader of its output
   net::Runtime::Options options;
   options.process.name = "gateway";
   options.process.log.level = level;
@@ -142,6 +146,11 @@ void add_gateway_command(CLI::App& app, Output& output) {
       ->capture_default_str();
   command.add_option("--domain", request->domains,
                      "Host below which buckets have names of their own: BUCKET.s3.example.org");
+  command
+      .add_option("--trusted-proxies", request->trusted_proxies,
+                  "Addresses or CIDR ranges of proxies whose X-Forwarded-For and X-Forwarded-Proto "
+                  "are believed")
+      ->delimiter(',');
   command
       .add_option("--log-level", request->log_level,
                   "Lowest level to log: debug, info, warning or error")

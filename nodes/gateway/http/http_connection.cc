@@ -6,14 +6,13 @@
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/write.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
-#include <boost/beast/http/buffer_body.hpp>
 #include <boost/beast/http/error.hpp>
-#include <boost/beast/http/parser.hpp>
 #include <boost/beast/http/read.hpp>
 #include <boost/beast/http/status.hpp>
 
 #include "core/env/deadline.h"
 #include "core/http/date.h"
+#include "nodes/gateway/http/request_codec.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -21,41 +20,60 @@ namespace {
 namespace beast_http = boost::beast::http;
 
 constexpr auto kAsTuple = asio::as_tuple(asio::use_awaitable);
-constexpr size_t kReadBytes = 2 * limits::kMiB;  // at once, of a body: what a put encodes at once
+constexpr size_t kReadBytes = 2 * limits::kMiB;        // of a body; a put encodes as much at once
 constexpr size_t kChunkReadBytes = 64 * limits::kKiB;  // as much as Beast gives
-constexpr uint64_t kModestRate = 64 * limits::kKiB;    // a second
-constexpr Duration kBehindMax = 5s;
-// What is left of a body is read and dropped, so that the client sees the answer before the end.
+constexpr uint64_t kModestRate = 64 * limits::kKiB;    // bytes a second
+constexpr size_t kHeadReadBytes = 4 * limits::kKiB;
+// The rest of a body is read and dropped, so that the client sees the answer before the end.
 constexpr uint64_t kDroppedMax = 64 * limits::kMiB;
 constexpr Duration kDropLimit = 2s;
 
-std::string text(beast_http::field field, std::string_view name) {
-  return field == beast_http::field::unknown ? std::string(name)
-                                             : std::string(beast_http::to_string(field));
-}
-
 Error closed(std::string_view what) { return {Code::kClosed, std::string(what)}; }
+
+// Absent: the client is gone. `unparsed` begins with the request line if that was not parsed.
+std::optional<http::Refusal> refusal_of(error_code error, const RequestCodec& parser,
+                                        std::string_view unparsed) {
+  using beast_http::error::end_of_stream, beast_http::error::partial_message;
+  if (error.category() != make_error_code(end_of_stream).category() || error == end_of_stream ||
+      error == partial_message)
+    return std::nullopt;
+  if (parser.header_count() > http::kHeadersMax)
+    return {{400, fmt::format("The request has more than {} headers", http::kHeadersMax)}};
+  if (error != beast_http::error::header_limit)
+    return {{400, "This is no valid HTTP/1.1 request: " + error.message()}};
+  if (parser.head.target.empty() && !unparsed.contains('\n'))
+    return {{414, "The target of the request is too long"}};
+  return {{431, "The headers of the request are too long"}};
+}
 
 }  // namespace
 
-struct HttpConnection::Parser {
-  using Message = beast_http::request_parser<beast_http::buffer_body>;
-  // What was read and not parsed. Bounded, for the line before a chunk might never end.
+struct HttpConnection::Input {
+  std::string_view unparsed() const {
+    return {static_cast<const char*>(buffer.data().data()), buffer.size()};
+  }
+  // Between bodies a connection keeps little, because the memory budget does not cover it.
+  void shrink() {
+    if (buffer.capacity() > kHeadReadBytes && buffer.size() <= kHeadReadBytes)
+      buffer.shrink_to_fit();
+  }
+
+  // Bounded, because the line before a chunk might never end.
   boost::beast::flat_buffer buffer{kChunkReadBytes};
-  std::optional<Message> message;
+  std::optional<RequestCodec> parser;
 };
 
 // A wait for the client: it has a limit, and its time counts against the client.
 class HttpConnection::ClientWait {
  public:
   ClientWait(HttpConnection& connection, Duration limit)
-      : connection_(connection),
-
-        limit_(connection.env_, connection.stream_, limit) {
+      : connection_(connection), limit_(connection.env_, connection.stream_, limit) {
     connection_.waits_since_ = connection.env_.now();
+    // A form names its user only within its body.
+    if (connection_.memory_) connection_.memory_->assign(connection_.request_.tenant());
   }
   ~ClientWait() {
-    connection_.behind_ += connection_.env_.now() - *connection_.waits_since_;
+    connection_.lag_ += connection_.env_.now() - *connection_.waits_since_;
     connection_.waits_since_.reset();
   }
   ClientWait(const ClientWait&) = delete;
@@ -74,18 +92,37 @@ HttpConnection::HttpConnection(HttpServer& server, Stream stream)
       bounds_(server.bounds_),
       server_(server),
       place_(server.open_.insert(server.open_.end(), this)),
-      parser_(std::make_unique<Parser>()) {}
+      input_(std::make_unique<Input>()),
+      tenant_(Tenant::of("", stream_.peer().host)) {}
 
-HttpConnection::~HttpConnection() { server_.open_.erase(place_); }
+HttpConnection::~HttpConnection() {
+  server_.open_.erase(place_);
+  --server_.connections_;
+  server_.connection_ended_.set();
+}
 
-bool HttpConnection::is_slow() const {
-  return waits_since_ && behind_ + (env_.now() - *waits_since_) > kBehindMax;
+Occupant HttpConnection::occupant() const {
+  Occupant occupant{.tenant = memory_ ? request_.tenant() : tenant_, .evicted = evicted_};
+  if (waits_since_) occupant.lag = lag_ + (env_.now() - *waits_since_);
+  if (!memory_) return occupant;
+  occupant.in_request = true;
+  occupant.bytes = memory_->bytes();
+  occupant.charged = memory_->charged();
+  if (const auto since = memory_->queued_since()) occupant.queued = env_.now() - *since;
+  return occupant;
+}
+
+void HttpConnection::evict() {
+  if (std::exchange(evicted_, true)) return;
+  ++server_.totals_.evicted;
+  broken_ = true;
+  if (memory_) memory_->cancel();
+  stream_.close();
 }
 
 void HttpConnection::moved(uint64_t bytes) {
-  if (waits_since_) behind_ += env_.now() - *std::exchange(waits_since_, env_.now());
-  behind_ -=
-      std::min<Duration>(behind_, std::chrono::microseconds(bytes * 1'000'000 / kModestRate));
+  if (waits_since_) lag_ += env_.now() - *std::exchange(waits_since_, env_.now());
+  lag_ -= std::min<Duration>(lag_, std::chrono::microseconds(bytes * 1'000'000 / kModestRate));
 }
 
 Task<> HttpConnection::run() {
@@ -96,98 +133,103 @@ Task<> HttpConnection::run() {
 
 // True when another request may follow.
 Task<bool> HttpConnection::serve_next() {
-  if (!co_await read_header()) co_return false;
-  if (const auto taken = take_header(); !taken) {
-    (void)co_await refuse(400, taken.error().message);
+  if (!co_await await_request() || !co_await read_head()) co_return false;
+  if (auto refusal = take_head()) {
+    co_await refuse(*std::move(refusal));
     co_return false;
   }
-  request_.memory = &memory_.emplace(server_.memory_);
+  request_.memory = &memory_.emplace(server_.memory_, request_.tenant());
   co_await server_.handler_(*this);
+  tenant_ = request_.tenant();
   request_.memory = nullptr;
   memory_.reset();
-  if (!answered_) (void)co_await refuse(500, "The request was not answered");
+  if (!answered_) co_await refuse({500, "The request was not answered"});
   if (broken_ || answer_left_ > 0) co_return false;
-  co_return co_await drop_body() && keeps_;
+  co_return co_await drop_body() && keep_alive_;
 }
 
-// False when there is none, or it was refused.
-Task<bool> HttpConnection::read_header() {
-  auto& message = parser_->message.emplace();
-  auto& buffer = parser_->buffer;
-  message.header_limit(static_cast<uint32_t>(bounds_.header_bytes));
-  message.body_limit(boost::none);
-  if (buffer.size() == 0) {
-    const ClientWait idle(*this, bounds_.idle);
+// False when no request comes. Empty lines before a request are ignored (RFC 9112, 2.2).
+Task<bool> HttpConnection::await_request() {
+  auto& buffer = input_->buffer;
+  request_.headers = {};
+  input_->shrink();
+  lag_ = {};
+  const ClientWait idle(*this, bounds_.idle);
+  for (size_t skipped = 0; skipped <= bounds_.header_bytes;) {
+    const size_t blank = std::min(input_->unparsed().find_first_not_of("\r\n"), buffer.size());
+    buffer.consume(blank);
+    skipped += blank;
+    if (buffer.size() > 0) co_return true;
     const auto [error, bytes] =
-        co_await stream_.async_read_some(buffer.prepare(4 * limits::kKiB), kAsTuple);
-    if (error) co_return false;
+        co_await stream_.async_read_some(buffer.prepare(kHeadReadBytes), kAsTuple);
+    if (error) break;
     buffer.commit(bytes);
   }
-  const ClientWait limit(*this, bounds_.header);
-  const auto [error, bytes] =
-      co_await beast_http::async_read_header(stream_, buffer, message, kAsTuple);
-  if (!error) co_return true;
-  request_ = {.method = "GET", .path = {}, .query = {}, .headers = {}, .length = 0, .peer = {}};
-  begin_request();
-  if (error == beast_http::error::header_limit)
-    (void)co_await refuse(431, "The headers of the request are too long");
-  else if (error.category() ==
-               beast_http::make_error_code(beast_http::error::bad_target).category() &&
-           error != beast_http::error::end_of_stream && error != beast_http::error::partial_message)
-    (void)co_await refuse(400, "This is not an HTTP/1.1 request");
   co_return false;
 }
 
-// Each gets a number that its answer tells, under the names that clients of S3 print with errors.
-void HttpConnection::begin_request() {
-  answered_ = false;
+// False when the client is gone, or was refused.
+Task<bool> HttpConnection::read_head() {
+  RequestCodec& parser = input_->parser.emplace(bounds_.header_bytes);
+  error_code error;
+  {
+    lag_ = {};
+    const ClientWait limit(*this, bounds_.header);
+    error = std::get<0>(
+        co_await beast_http::async_read_header(stream_, input_->buffer, parser, kAsTuple));
+  }
+  if (!error) co_return true;
+  begin_request({.method = parser.head.method, .length = 0});
+  const std::string_view unparsed = input_->unparsed().substr(0, bounds_.header_bytes);
+  if (auto refusal = refusal_of(error, parser, unparsed)) co_await refuse(*std::move(refusal));
+  co_return false;
+}
+
+// The request id goes into the headers that S3 clients print with errors.
+void HttpConnection::begin_request(HttpRequest request) {
+  request_ = std::move(request);
+  request_.peer = stream_.peer();
   request_.number = ++server_.last_request_;
   request_.secure = static_cast<bool>(server_.secure_);
-  behind_ = {};
+  answered_ = false;
+  awaits_continue_ = false;
+  answer_left_ = 0;
+  lag_ = {};
   const int64_t now = env_.wall_now().nanoseconds;
   add_header("date", http::http_date(now / 1'000'000'000));
   add_header("x-amz-request-id", fmt::format("{:016X}", request_.number));
   add_header("x-amz-id-2", fmt::format("{:016X}{:016X}", now, request_.number));
 }
 
-Result<void> HttpConnection::take_header() {
-  const auto& message = parser_->message->get();
-  const std::string_view target = message.target();
-  const size_t question = std::min(target.find('?'), target.size());
-  request_ = {.method = std::string(message.method_string()),
-              .path = std::string(target.substr(0, question)),
-              .query = std::string(target.substr(std::min(question + 1, target.size()))),
-              .headers = {},
-              .length = {},
-              .peer = stream_.peer()};
-  begin_request();
-  for (const auto& field : message)
-    request_.headers.add(text(field.name(), field.name_string()), field.value());
-  if (request_.headers.size() > http::kHeadersMax)
-    return fail(Code::kInvalid, "The request has more than {} headers", http::kHeadersMax);
-  if (request_.headers.has("transfer-encoding") && !parser_->message->chunked())
-    return fail(Code::kInvalid, "The only Transfer-Encoding that is understood is chunked");
-  keeps_ = message.keep_alive();
-  body_left_ = 0;
-  if (!parser_->message->chunked()) {
-    const auto length = parser_->message->content_length();
-    request_.length = body_left_ = length ? *length : 0;
-  }
-  awaits_word_ = http::lower_case(request_.headers.get("expect")) == "100-continue";
+std::optional<http::Refusal> HttpConnection::take_head() {
+  RequestCodec& parser = *input_->parser;
+  const http::RawHead raw = std::exchange(parser.head, {});
+  input_->shrink();
+  begin_request({.method = raw.method});
+  auto head = http::check_head(raw);
+  if (!head) return head.error();
+  if (head->chunked != parser.chunked()) return {{400, "The Transfer-Encoding is malformed"}};
+  request_.path = std::move(head->path);
+  request_.query = std::move(head->query);
+  request_.headers = std::move(head->headers);
+  if (const auto known = server_.proxies_.apply(request_); !known)
+    return {{400, known.error().message}};
+  http_1_0_ = raw.http_1_0;
+  keep_alive_ = parser.keep_alive();
+  awaits_continue_ = head->expects_continue;
+  body_left_ = parser.content_length().value_or(0);
+  if (!head->chunked) request_.length = body_left_;
   body_ended_ = request_.length == 0;
   body_began_ = env_.now();
   body_bytes_ = 0;
-  answer_left_ = 0;
-  if (!request_.path.starts_with('/') && request_.path != "*")
-    return fail(Code::kInvalid, "The target of the request must begin with a slash");
-  return {};
+  return std::nullopt;
 }
 
-Task<Result<void>> HttpConnection::refuse(int status, std::string why) {
-  keeps_ = false;
-  HttpResponse response{.status = status, .headers = {}};
+Task<> HttpConnection::refuse(http::Refusal refusal) {
+  keep_alive_ = false;
+  HttpResponse response{.status = refusal.status, .headers = {}};
   response.headers.add("content-type", "text/plain; charset=utf-8");
-  co_return co_await answer(std::move(response), why + '\n');
+  std::ignore = co_await answer(std::move(response), refusal.reason + '\n');
 }
 
 std::string HttpConnection::head_of(const HttpResponse& response, uint64_t length) const {
@@ -202,19 +244,22 @@ std::string HttpConnection::head_of(const HttpResponse& response, uint64_t lengt
   const bool bodiless = response.status == 204 || response.status == 304;
   if (!bodiless && !response.headers.has("content-length"))
     head += fmt::format("content-length: {}\r\n", length);
-  if (!keeps_) head += "connection: close\r\n";
+  if (!keep_alive_) head += "connection: close\r\n";
+  if (keep_alive_ && http_1_0_) head += "connection: keep-alive\r\n";
   return head + "\r\n";
 }
 
-// Who waits for a word before the body gets it also when there is no body: some clients take an
-// answer without it for one to all further requests. Otherwise the body will not come, or may, and
-// the connection ends.
+// A client that expects "100 Continue" gets it even for an empty body: some clients otherwise apply
+// this answer to their later requests. If its body was not asked for, the body may or may not come,
+// so the connection has to end.
 Task<> HttpConnection::prepare_answer() {
-  if (!awaits_word_) co_return;
+  const bool crowded = server_.open_.size() > bounds_.connections;
+  if (broken_ || (crowded && server_.crowding_ == request_.tenant())) keep_alive_ = false;
+  if (!awaits_continue_) co_return;
   if (body_ended_)
-    (void)co_await tell_to_go_on();
+    (void)co_await send_continue();
   else
-    keeps_ = false;
+    keep_alive_ = false;
 }
 
 Task<Result<void>> HttpConnection::answer(HttpResponse response, std::string body) {
@@ -223,6 +268,7 @@ Task<Result<void>> HttpConnection::answer(HttpResponse response, std::string bod
   const bool bodiless =
       request_.method == "HEAD" || response.status == 204 || response.status == 304;
   std::string head = head_of(response, body.size());
+  if (memory_) memory_->charge(body.capacity());
   co_return co_await send(std::move(head), bodiless ? Buffer() : Buffer::take(std::move(body)));
 }
 
@@ -237,7 +283,7 @@ Task<Result<void>> HttpConnection::begin(HttpResponse response, uint64_t length)
 
 Task<Result<void>> HttpConnection::write(Buffer bytes) {
   if (bytes.size() > answer_left_)
-    co_return fail(Code::kInvalid, "the answer is longer than it was said to be");
+    co_return fail(Code::kInvalid, "the answer is longer than its Content-Length");
   const size_t size = bytes.size();
   CO_TRY_VOID(co_await send(std::exchange(head_, {}), std::move(bytes)));
   answer_left_ -= size;
@@ -252,7 +298,8 @@ Task<Result<void>> HttpConnection::send(std::string head, Buffer body) {
     const auto [error, bytes] = co_await stream_.async_write_some(buffers, kAsTuple);
     broken_ = broken_ || error.failed();
     if (error)
-      co_return fail(closed(limit.expired() ? "the client takes nothing" : "the client went away"));
+      co_return fail(
+          closed(limit.expired() ? "the client stopped reading" : "the client went away"));
     moved(bytes);
     const size_t of_head = std::min(bytes, buffers[0].size());
     buffers[0] += of_head;
@@ -262,8 +309,9 @@ Task<Result<void>> HttpConnection::send(std::string head, Buffer body) {
   co_return Result<void>();
 }
 
-Task<Result<void>> HttpConnection::tell_to_go_on() {
-  if (!std::exchange(awaits_word_, false) || parser_->buffer.size() > 0) co_return Result<void>();
+Task<Result<void>> HttpConnection::send_continue() {
+  if (!std::exchange(awaits_continue_, false) || input_->buffer.size() > 0)
+    co_return Result<void>();
   co_return co_await send("HTTP/1.1 100 Continue\r\n\r\n", {});
 }
 
@@ -274,16 +322,16 @@ Task<Result<Buffer>> HttpConnection::read(size_t max) {
         co_await reserve(std::min(request_.length.value_or(UINT64_MAX), kUploadMemory / 4) * 4));
     body_began_ = env_.now();
   }
-  CO_TRY_VOID(co_await tell_to_go_on());
+  CO_TRY_VOID(co_await send_continue());
   auto bytes = request_.length ? co_await read_known(max) : co_await read_chunked(max);
   if (!bytes) broken_ = true;
   co_return bytes;
 }
 
-// Straight into the buffer that goes on to the servers. What came with the headers is first.
+// Reads straight into the buffer that goes to the servers, after the bytes that came with the head.
 Task<Result<Buffer>> HttpConnection::read_known(size_t max) {
   MutableBuffer into(std::min<uint64_t>({max, kReadBytes, body_left_}));
-  auto& buffer = parser_->buffer;
+  auto& buffer = input_->buffer;
   size_t filled = std::min(into.size(), buffer.size());
   std::copy_n(static_cast<const uint8_t*>(buffer.data().data()), filled, into.data());
   buffer.consume(filled);
@@ -293,7 +341,7 @@ Task<Result<Buffer>> HttpConnection::read_known(size_t max) {
     const auto [error, bytes] = co_await stream_.async_read_some(
         asio::mutable_buffer(into.data() + filled, into.size() - filled), kAsTuple);
     if (error)
-      co_return fail(closed(limit.expired() ? "the client sends nothing more"
+      co_return fail(closed(limit.expired() ? "the client stopped sending"
                                             : "the client went away before the end of the body"));
     filled += bytes;
     CO_TRY_VOID(check_rate(bytes));
@@ -305,25 +353,23 @@ Task<Result<Buffer>> HttpConnection::read_known(size_t max) {
 
 Task<Result<Buffer>> HttpConnection::read_chunked(size_t max) {
   MutableBuffer into(std::min(max, kChunkReadBytes));
-  parser_->buffer.reserve(kChunkReadBytes);  // else Beast reads 512 bytes at a time
-  auto& message = *parser_->message;
-  auto& body = message.get().body();
-  body.data = into.data();
-  body.size = into.size();
-  body.more = true;
-  // Filled, or many tiny chunks would each keep a whole buffer.
-  while (body.size > 0 && !message.is_done()) {
-    const size_t room = body.size;
+  // Else Beast reads 512 bytes at a time.
+  input_->buffer.reserve(memory_ ? kChunkReadBytes : kHeadReadBytes);
+  RequestCodec& parser = *input_->parser;
+  parser.room = {into.data(), into.size()};
+  // The buffer is filled, or many tiny chunks would each keep a whole buffer.
+  while (!parser.room.empty() && !parser.is_done()) {
+    const size_t room = parser.room.size();
     const ClientWait limit(*this, bounds_.pause);
     const auto [error, bytes] =
-        co_await beast_http::async_read_some(stream_, parser_->buffer, message, kAsTuple);
+        co_await beast_http::async_read_some(stream_, input_->buffer, parser, kAsTuple);
     if (error && error != beast_http::error::need_buffer)
-      co_return fail(closed(limit.expired() ? "the client sends nothing more"
-                                            : "the body broke off, or is not in chunks"));
-    CO_TRY_VOID(check_rate(room - body.size));
+      co_return fail(closed(limit.expired() ? "the client stopped sending"
+                                            : "the chunked body is truncated or malformed"));
+    CO_TRY_VOID(check_rate(room - parser.room.size()));
   }
-  into.truncate(into.size() - body.size);
-  body_ended_ = message.is_done();
+  into.truncate(into.size() - parser.room.size());
+  body_ended_ = parser.is_done();
   co_return std::move(into).freeze();
 }
 
@@ -341,7 +387,7 @@ Result<void> HttpConnection::check_rate(uint64_t bytes) {
 // True when the next request can follow.
 Task<bool> HttpConnection::drop_body() {
   if (body_ended_) co_return true;
-  if (awaits_word_) co_return false;
+  if (awaits_continue_) co_return false;
   const Deadline limit(env_, stream_, kDropLimit);
   for (uint64_t dropped = 0; !body_ended_ && dropped < kDroppedMax;) {
     const auto bytes = co_await read(kChunkReadBytes / 4);

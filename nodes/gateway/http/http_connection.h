@@ -1,11 +1,13 @@
 #pragma once
-// HttpConnection: the requests of one client, one after another. Owned by the server's task for it,
-// and used by that task alone.
+// HttpConnection: the requests of one client, one after another. Owned by the server's task for
+// this connection.
 
 #include <memory>
 #include <string>
 
 #include "core/env/env.h"
+#include "core/http/request_head.h"
+#include "nodes/gateway/http/eviction.h"
 #include "nodes/gateway/http/http_exchange.h"
 #include "nodes/gateway/http/http_server.h"
 
@@ -17,12 +19,11 @@ class HttpConnection final : public HttpExchange {
   HttpConnection(HttpServer& server, Stream stream);
   ~HttpConnection() override;
 
-  // Returns when it is over; the stream is closed then.
+  // Returns after the stream is closed.
   Task<> run();
-  // It waits for a client that is idle, or seconds behind a modest rate.
-  bool is_slow() const;
-  bool holds_memory() const { return memory_ && memory_->bytes() > 0; }
-  void close() { stream_.close(); }
+  Occupant occupant() const;
+  // Closes the stream and ends a wait for memory; run() returns soon after.
+  void evict();
 
   const HttpRequest& request() const override { return request_; }
   Task<Result<void>> answer(HttpResponse response, std::string body) override;
@@ -32,22 +33,23 @@ class HttpConnection final : public HttpExchange {
   bool answered() const override { return answered_; }
 
  private:
-  struct Parser;  // Beast's, and what was read for it
+  struct Input;  // the parser, and the bytes that were read for it
   class ClientWait;
 
   Task<bool> serve_next();
-  Task<bool> read_header();
-  Result<void> take_header();
-  Task<Result<void>> refuse(int status, std::string why);
+  Task<bool> await_request();
+  Task<bool> read_head();
+  std::optional<http::Refusal> take_head();
+  Task<> refuse(http::Refusal refusal);
   Task<> prepare_answer();
-  Task<Result<void>> tell_to_go_on();
+  Task<Result<void>> send_continue();
   Task<Result<Buffer>> read_known(size_t max);
   Task<Result<Buffer>> read_chunked(size_t max);
   Result<void> check_rate(uint64_t bytes);
   void moved(uint64_t bytes);
   Task<bool> drop_body();
   Task<Result<void>> send(std::string head, Buffer body);
-  void begin_request();
+  void begin_request(HttpRequest request);
   std::string head_of(const HttpResponse& response, uint64_t length) const;
 
   Env& env_;
@@ -55,11 +57,13 @@ class HttpConnection final : public HttpExchange {
   const HttpBounds& bounds_;
   HttpServer& server_;
   const std::list<HttpConnection*>::iterator place_;
-  const std::unique_ptr<Parser> parser_;
+  const std::unique_ptr<Input> input_;
+  Tenant tenant_;  // between requests: that of the last request
   HttpRequest request_;
-  bool keeps_ = false;        // the connection goes on behind this request
-  bool awaits_word_ = false;  // the client sends the body when it is told to
-  uint64_t body_left_ = 0;    // of a body of known length
+  bool http_1_0_ = false;
+  bool keep_alive_ = false;       // another request may follow
+  bool awaits_continue_ = false;  // the client sends the body after "100 Continue"
+  uint64_t body_left_ = 0;        // of a body of known length
   bool body_ended_ = false;
   Instant body_began_;
   uint64_t body_bytes_ = 0;
@@ -67,9 +71,10 @@ class HttpConnection final : public HttpExchange {
   uint64_t answer_left_ = 0;
   std::string head_;  // of an answer that was begun; it goes out with the first bytes
   bool broken_ = false;
+  bool evicted_ = false;
   std::optional<MemoryBudget::Share> memory_;  // while the handler runs
   std::optional<Instant> waits_since_;         // for the client
-  Duration behind_{};                          // the modest rate
+  Duration lag_{};                             // of the client, behind the modest rate
 };
 
 }  // namespace dogfs::nodes

@@ -1,7 +1,7 @@
 #pragma once
-// HttpExchange: one request and its answer, as those who answer see them. The request's body is a
-// ByteSource, and what they write is the answer's. Owned by the connection; a handler uses it while
-// it runs, from one task at a time for each direction.
+// HttpExchange: one request and its answer, as a handler sees them. It is the source of the
+// request's body and the sink of the answer's body. Owned by the connection; a handler uses it
+// while it runs, from one task at a time for each direction.
 
 #include <cstdint>
 #include <memory>
@@ -16,10 +16,10 @@
 
 namespace dogfs::nodes {
 
-// What is found out about a request while it is served, for metrics, logs and the audit log.
+// The facts that handlers learn about a request, for metrics, logs and the audit log.
 struct RequestNote {
   std::string operation = "other";  // one of few names, never a client's text
-  std::string user;
+  std::string user;  // once it is authenticated; its memory and connection count for this user
   std::string path;
   std::string detail;
   std::string error;  // its code
@@ -35,22 +35,24 @@ struct RequestTotals {
 
 struct HttpRequest {
   std::string method;
-  std::string path;   // as it came, before the question mark
-  std::string query;  // likewise, behind it
-  http::Headers headers;
-  std::optional<uint64_t> length;  // of the body; absent: its end will tell
-  Address peer;
-  uint64_t number = 0;  // of the connection's server: names the request in logs and answers
+  std::string path;                // not decoded, before the question mark
+  std::string query;               // not decoded, after the question mark
+  http::Headers headers;           // repeated lines are joined (core/http/request_head.h)
+  std::optional<uint64_t> length;  // of the body; absent: it is chunked
+  Address peer;                    // behind a trusted proxy: the proxy's client, with port 0
+  uint64_t number = 0;             // the request id of logs and answers
   std::shared_ptr<http::Headers> of_answer = std::make_shared<http::Headers>();  // see add_header()
   std::shared_ptr<RequestNote> note = std::make_shared<RequestNote>();
-  MemoryBudget::Share* memory = nullptr;  // null: nobody counts
-  bool secure = false;                    // it came over TLS
+  MemoryBudget::Share* memory = nullptr;  // null: there is no budget
+  bool secure = false;                    // the client used TLS
 
   // False: it has neither Content-Length nor Transfer-Encoding, and `length` is 0.
   bool declares_body() const {
     return headers.has("content-length") || headers.has("transfer-encoding");
   }
-  // As the client reached this gateway: "https://host:port".
+  Tenant tenant() const { return Tenant::of(note->user, peer.host); }
+  // The URL by which the client reached this gateway: "https://host:port". It goes only back to
+  // that client, so X-Forwarded-Proto counts here from any peer.
   std::string origin() const {
     const bool https = secure || headers.get("x-forwarded-proto") == "https";
     return fmt::format("{}://{}", https ? "https" : "http", headers.get("host"));
@@ -65,21 +67,22 @@ struct HttpResponse {
 class HttpExchange : public ByteSource, public ByteSink {
  public:
   virtual const HttpRequest& request() const = 0;
-  // The answer will have this header too, whoever gives it.
+  // Adds a header to the answer, whichever handler sends it.
   void add_header(std::string_view name, std::string_view value) {
     request().of_answer->set(name, value);
   }
-  // Before the request holds so many bytes; the first read() of a body does it by itself.
-  Task<Result<void>> reserve(uint64_t bytes) {
+  // Call it before the request holds so many bytes in all; the first read() of a body calls it.
+  // kUnavailable: the memory budget had no room in time.
+  Task<Result<void>> reserve(uint64_t bytes) const {
     if (request().memory == nullptr) co_return Result<void>();
-    co_return co_await request().memory->reserve(bytes, request().note->user.empty());
+    request().memory->assign(request().tenant());
+    co_return co_await request().memory->reserve(bytes);
   }
 
-  // Answers with all of it. The length is that of `body`, unless the headers say another, as those
-  // of HEAD do.
+  // Sends a whole answer. Its Content-Length is that of `body`, unless the headers have one, as
+  // for HEAD.
   virtual Task<Result<void>> answer(HttpResponse response, std::string body) = 0;
-  // The same in two steps: exactly `length` bytes have to be written then, or the client learns
-  // that the answer broke off.
+  // Begins an answer. Exactly `length` bytes must be written next, or the connection is closed.
   virtual Task<Result<void>> begin(HttpResponse response, uint64_t length) = 0;
   // An answer was begun.
   virtual bool answered() const = 0;

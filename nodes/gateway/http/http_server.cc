@@ -1,13 +1,20 @@
 #include "nodes/gateway/http/http_server.h"
 
 #include <algorithm>
+#include <vector>
 
+#include "nodes/gateway/http/eviction.h"
 #include "nodes/gateway/http/http_connection.h"
 
 namespace dogfs::nodes {
 namespace {
 
 constexpr Duration kAcceptPause = 100ms;  // after an accept that failed: descriptors may be short
+constexpr Duration kShortageCheckEvery = 50ms;
+constexpr Duration kEvictionPause = 2ms;  // bounds the time that choosing victims takes
+// Slow clients are replaced one by one. If all were new at once, none would count as stalled when
+// another user needs room.
+constexpr Duration kSlowEvictionEvery = 100ms;
 
 HttpBounds bounded(HttpBounds bounds, Env& env) {
   bounds.connections = std::min(bounds.connections, env.network().connections_max());
@@ -16,12 +23,16 @@ HttpBounds bounded(HttpBounds bounds, Env& env) {
 
 }  // namespace
 
-HttpServer::HttpServer(Env& env, HttpBounds bounds, Handler handler, Secure secure)
+HttpServer::HttpServer(Env& env, HttpBounds bounds, Handler handler, Secure secure,
+                       TrustedProxies proxies)
     : env_(env),
       bounds_(bounded(bounds, env)),
       handler_(std::move(handler)),
       secure_(std::move(secure)),
-      memory_(env, bounds.memory),
+      proxies_(std::move(proxies)),
+      shortage_(env),
+      connection_ended_(env),
+      memory_(env, bounds.memory, shortage_),
       last_request_(env.random().next()) {}
 
 Task<> HttpServer::serve(std::unique_ptr<Listener> listener) {
@@ -29,13 +40,14 @@ Task<> HttpServer::serve(std::unique_ptr<Listener> listener) {
                    [this, &listener](Nursery& children) { return accept(children, *listener); });
 }
 
-// Who comes when all places are taken waits at the listener.
+// A client's user is known only after its connection is accepted. So some connections are accepted
+// beyond the limit, and evictions then restore the limit.
 Task<> HttpServer::accept(Nursery& children, Listener& listener) {
-  children.spawn(evict_slow_clients());
+  children.spawn(relieve_shortages());
   for (;;) {
-    if (connections_ >= bounds_.connections) {
-      co_await env_.sleep(kAcceptPause);
-      continue;
+    while (connections_ > bounds_.connections + bounds_.connections / 16) {
+      connection_ended_.reset();
+      co_await connection_ended_.wait();
     }
     auto stream = co_await listener.accept();
     if (stream) {
@@ -50,32 +62,38 @@ Task<> HttpServer::accept(Nursery& children, Listener& listener) {
 }
 
 Task<> HttpServer::serve_connection(Stream stream) {
-  struct Place {
-    explicit Place(size_t& c) : count(c) {}
-    ~Place() { --count; }
-    Place(const Place&) = delete;
-    Place& operator=(const Place&) = delete;
-    size_t& count;
-  };
-  const Place place(connections_);
   HttpConnection connection(*this, secure_ ? secure_(std::move(stream)) : std::move(stream));
+  if (open_.size() > bounds_.connections) shortage_.set();
   co_await connection.run();
 }
 
-// Only while others wait for what they hold: a place, or memory.
-Task<> HttpServer::evict_slow_clients() {
+Task<> HttpServer::relieve_shortages() {
   for (;;) {
-    co_await env_.sleep(500ms);
-    size_t places = connections_ >= bounds_.connections ? connections_ / 8 + 1 : 0;
-    size_t shares = memory_.waiting();
-    for (HttpConnection* connection : open_) {
-      size_t& wanted = shares > 0 && connection->holds_memory() ? shares : places;
-      if (wanted == 0 || !connection->is_slow()) continue;
-      connection->close();
-      --wanted;
-      ++totals_.evicted;
-    }
+    if (open_.size() > bounds_.connections || memory_.waiting() > 0 || memory_.overdraft() > 0)
+      co_await shortage_.wait_for(kShortageCheckEvery);
+    else
+      co_await shortage_.wait();
+    shortage_.reset();
+    evict();
+    co_await env_.sleep(kEvictionPause);
   }
+}
+
+void HttpServer::evict() {
+  std::vector<Occupant> occupants;
+  occupants.reserve(open_.size());
+  for (const HttpConnection* connection : open_) occupants.push_back(connection->occupant());
+  crowding_ = evict_for_connections(occupants, bounds_.connections);
+  evict_for_overdraft(occupants, memory_.overdraft());
+  const bool slow_turn = env_.now() >= next_slow_eviction_;
+  if (slow_turn) next_slow_eviction_ = env_.now() + kSlowEvictionEvery;
+  for (const MemoryBudget::Claim& claim : memory_.claims()) {
+    evict_for_claim(occupants, claim, env_.now() - claim.since);
+    if (slow_turn) evict_slow_for_claim(occupants, claim);
+  }
+  auto occupant = occupants.begin();
+  for (HttpConnection* connection : open_)
+    if ((occupant++)->evicted) connection->evict();
 }
 
 void HttpServer::describe(Metrics& metrics) const {
@@ -83,7 +101,8 @@ void HttpServer::describe(Metrics& metrics) const {
   metrics.add("dogfs_http_received_bytes_total", "Bytes of bodies of requests.",
               totals_.received_bytes);
   metrics.add("dogfs_http_sent_bytes_total", "Bytes of bodies of answers.", totals_.sent_bytes);
-  metrics.add("dogfs_http_evicted_total", "Slow clients that had to make room.", totals_.evicted);
+  metrics.add("dogfs_http_evicted_total", "Connections that were closed to make room.",
+              totals_.evicted);
   metrics.add("dogfs_http_reserved_bytes", "Memory that requests have reserved.", memory_.used());
   metrics.add("dogfs_http_queued_requests", "Requests that wait for memory.", memory_.waiting());
 }

@@ -1,11 +1,13 @@
 #pragma once
-// HttpServer: HTTP/1.1 (RFC 9112) for any handler, on the streams of either world. Messages are
-// parsed by Boost.Beast. Bounds hold for headers, connections and times, so that clients that are
-// slow, or too many, cannot hold it.
+// HttpServer: HTTP/1.1 (RFC 9112) for any handler, on the streams of either world. It bounds
+// headers and waits, and shares memory and connections out by user, so that slow or numerous
+// clients do not delay others. Owned by the gateway; one thread.
 
 #include <cstdint>
 #include <functional>
+#include <list>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "core/base/limits.h"
@@ -13,6 +15,7 @@
 #include "core/env/env.h"
 #include "core/env/nursery.h"
 #include "nodes/gateway/http/http_exchange.h"
+#include "nodes/gateway/http/trusted_proxies.h"
 
 namespace dogfs::nodes {
 
@@ -29,19 +32,20 @@ struct HttpBounds {
 struct HttpTotals {
   uint64_t received_bytes = 0;  // of bodies
   uint64_t sent_bytes = 0;
-  uint64_t evicted = 0;  // slow clients that had to make room
+  uint64_t evicted = 0;  // connections that were closed to make room
 };
 
 class HttpConnection;
 
 class HttpServer {
  public:
-  // Answers, or leaves that to the server: 500. It may leave the body unread.
+  // If it sends no answer, the server sends 500. It may leave the body unread.
   using Handler = std::function<Task<>(HttpExchange& exchange)>;
   // Puts TLS on a connection.
   using Secure = std::function<Stream(Stream)>;
 
-  HttpServer(Env& env, HttpBounds bounds, Handler handler, Secure secure = {});
+  HttpServer(Env& env, HttpBounds bounds, Handler handler, Secure secure = {},
+             TrustedProxies proxies = {});
 
   // Ends when the listener is stopped, or by cancellation.
   Task<> serve(std::unique_ptr<Listener> listener);
@@ -52,7 +56,8 @@ class HttpServer {
  private:
   friend class HttpConnection;
 
-  Task<> evict_slow_clients();
+  Task<> relieve_shortages();
+  void evict();
   Task<> accept(Nursery& children, Listener& listener);
   Task<> serve_connection(Stream stream);
 
@@ -60,10 +65,16 @@ class HttpServer {
   const HttpBounds bounds_;
   const Handler handler_;
   const Secure secure_;
+  const TrustedProxies proxies_;
+  Event shortage_;  // of memory or connections
+  Event connection_ended_;
   MemoryBudget memory_;
   size_t connections_ = 0;
   std::list<HttpConnection*> open_;
-  uint64_t last_request_;  // from anywhere, so that gateways do not give the same ids
+  // While there are too many connections, this tenant's are closed after their current request.
+  std::optional<Tenant> crowding_;
+  Instant next_slow_eviction_;
+  uint64_t last_request_;  // starts at random, so that gateways give different ids
   HttpTotals totals_;
 };
 

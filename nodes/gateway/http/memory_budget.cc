@@ -2,67 +2,150 @@
 
 #include <algorithm>
 
+#include "core/base/check.h"
+
 namespace dogfs::nodes {
 namespace {
 
 constexpr uint64_t kSmallShareMax = kListingMemory;
-constexpr Duration kLineLimit = 20s;
+constexpr Duration kQueueLimit = 20s;
+
+uint64_t if_small(uint64_t bytes) { return bytes <= kSmallShareMax ? bytes : 0; }
+uint64_t excess(uint64_t bytes, uint64_t limit) { return bytes - std::min(bytes, limit); }
 
 }  // namespace
 
 MemoryBudget::Share::~Share() {
-  if (wanted_ > 0) budget_.line_.remove(this);
+  leave_queue();
   budget_.used_ -= bytes();
-  budget_.serve_line();
+  budget_.used_by_small_ -= if_small(reserved_);
+  budget_.charged_ -= charged_;
+  budget_.usage_.remove(tenant_, bytes());
+  budget_.serve_queue();
 }
 
-Task<Result<void>> MemoryBudget::Share::reserve(uint64_t bytes, bool anonymous) {
-  if (bytes <= held_) co_return Result<void>();
-  if (held_ > 0) {
-    budget_.used_ += bytes - std::exchange(held_, bytes);
-    co_return Result<void>();
+void MemoryBudget::Share::assign(Tenant tenant) {
+  if (tenant == tenant_) return;
+  budget_.usage_.remove(tenant_, bytes());
+  tenant_ = std::move(tenant);
+  budget_.usage_.add(tenant_, bytes());
+}
+
+Task<Result<void>> MemoryBudget::Share::reserve(uint64_t bytes) {
+  if (bytes <= reserved_) co_return Result<void>();
+  CHECK(!queued_since_);
+  if (!cancelled_) {
+    wanted_ = bytes;
+    queued_since_ = budget_.env_.now();
+    place_ = budget_.queue_.insert(budget_.queue_.end(), this);
+    budget_.used_by_queued_ += this->bytes();
+    budget_.serve_queue();
   }
-  wanted_ = bytes;
-  anonymous_ = anonymous;
-  auto& line = budget_.line_;
-  line.insert(anonymous ? line.end() : std::ranges::find(line, true, &Share::anonymous_), this);
-  budget_.serve_line();
-  if (held_ == 0) co_await turn_.wait_for(kLineLimit);
-  if (held_ > 0) co_return Result<void>();
-  wanted_ = 0;
-  budget_.line_.remove(this);
+  if (queued_since_) {
+    budget_.shortage_.set();
+    co_await turn_.wait_for(kQueueLimit);
+  }
+  if (bytes <= reserved_) co_return Result<void>();
+  leave_queue();
+  budget_.serve_queue();
   co_return fail(Code::kUnavailable,
                  "the gateway is busy with other transfers; try again, or give it more --memory");
 }
 
 bool MemoryBudget::Share::borrow(uint64_t bytes) {
-  if (budget_.used_ + bytes > budget_.bytes_ / 2) return false;
-  budget_.used_ += bytes;
+  if (!budget_.queue_.empty() || budget_.used_ + bytes > budget_.bytes_ / 2) return false;
+  budget_.take(*this, bytes);
   borrowed_ += bytes;
   return true;
 }
 
-// In order of arrival; only a small share passes a large one that has to wait.
-void MemoryBudget::serve_line() {
-  bool large_waits = false;
-  bool user_waits = false;
-  for (auto each = line_.begin(); each != line_.end();) {
-    Share& share = **each;
-    const bool small = share.wanted_ <= kSmallShareMax;
-    const bool fits = used_ == 0 || used_ + share.wanted_ <= (small ? bytes_ : bytes_ / 8 * 7);
-    if ((small && !fits) || (share.anonymous_ && user_waits && share.wanted_ > kSmallShareMax / 32))
-      return;
-    if (!small && (large_waits || !fits)) {
-      large_waits = true;
-      user_waits = user_waits || !share.anonymous_;
-      ++each;
-      continue;
-    }
-    share.held_ = std::exchange(share.wanted_, 0);
-    used_ += share.held_;
-    share.turn_.notify();
-    each = line_.erase(each);
+void MemoryBudget::Share::charge(uint64_t bytes) {
+  const uint64_t more = excess(bytes, this->bytes());
+  budget_.take(*this, more);
+  budget_.charged_ += more;
+  charged_ += more;
+  if (budget_.overdraft() > 0) budget_.shortage_.set();
+}
+
+void MemoryBudget::Share::cancel() {
+  cancelled_ = true;
+  leave_queue();
+  turn_.notify();
+}
+
+void MemoryBudget::Share::leave_queue() {
+  if (!std::exchange(queued_since_, std::nullopt)) return;
+  budget_.queue_.erase(place_);
+  budget_.used_by_queued_ -= bytes();
+}
+
+void MemoryBudget::take(const Share& share, uint64_t bytes) {
+  used_ += bytes;
+  if (share.queued_since_) used_by_queued_ += bytes;
+  usage_.add(share.tenant_, bytes);
+}
+
+// Within a tenant a share that grows goes first: it gives its memory back only after that.
+bool MemoryBudget::goes_before(const Share& a, const Share& b) const {
+  if (a.tenant_ == b.tenant_) return a.reserved_ > 0 && b.reserved_ == 0;
+  return usage_.load(a.tenant_) < usage_.load(b.tenant_);
+}
+
+MemoryBudget::Share* MemoryBudget::next_queued(bool large) const {
+  Share* next = nullptr;
+  for (Share* share : queue_)
+    if ((share->wanted_ > kSmallShareMax) == large &&
+        (next == nullptr || goes_before(*share, *next)))
+      next = share;
+  return next;
+}
+
+uint64_t MemoryBudget::missing_for(const Share& share) const {
+  const bool first = usage_.load(share.tenant_).of_user == share.bytes();
+  const bool large = share.wanted_ > kSmallShareMax;
+  uint64_t left_free = first ? 0 : bytes_ / 32;
+  if (large && share.reserved_ == 0) left_free = first ? bytes_ / 16 : bytes_ / 8;
+  return excess(used_ + share.wanted_ - share.reserved_, bytes_ - left_free);
+}
+
+MemoryBudget::Share* MemoryBudget::next_admitted() const {
+  Share* small = next_queued(false);
+  Share* large = next_queued(true);
+  const bool large_first = large != nullptr && (small == nullptr || !goes_before(*small, *large));
+  Share* first = large_first ? large : small;
+  // When no running request holds memory, none will come back. Then one share may exceed the
+  // budget, or shares that grow would wait for each other.
+  if (first == nullptr || used_ == used_by_queued_ || missing_for(*first) == 0) return first;
+  if (!large_first || small == nullptr || missing_for(*small) > 0) return nullptr;
+  // Beyond the part that is kept for them, small shares would starve a lighter tenant's transfer.
+  const bool starves = usage_.load(large->tenant_) < usage_.load(small->tenant_) &&
+                       used_by_small_ + small->wanted_ > bytes_ / 8;
+  return starves ? nullptr : small;
+}
+
+void MemoryBudget::serve_queue() {
+  while (Share* share = next_admitted()) {
+    share->leave_queue();
+    take(*share, share->wanted_ - share->reserved_);
+    used_by_small_ = used_by_small_ - if_small(share->reserved_) + if_small(share->wanted_);
+    share->reserved_ = share->wanted_;
+    share->turn_.notify();
   }
+}
+
+std::vector<MemoryBudget::Claim> MemoryBudget::claims() const {
+  std::vector<Claim> claims;
+  for (const bool large : {false, true})
+    if (const Share* share = next_queued(large))
+      claims.push_back({.tenant = share->tenant_,
+                        .bytes = share->wanted_ - share->reserved_,
+                        .missing = missing_for(*share),
+                        .since = share->queued_since_.value_or(env_.now())});
+  return claims;
+}
+
+uint64_t MemoryBudget::overdraft() const {
+  return std::min(excess(used_, bytes_), excess(charged_, bytes_ / 16));
 }
 
 }  // namespace dogfs::nodes

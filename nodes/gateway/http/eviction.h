@@ -1,0 +1,37 @@
+#pragma once
+// Which connections are closed when memory or connections run short. Pure functions of a snapshot;
+// the HttpServer closes the connections that they mark. README.md explains the rules.
+
+#include <optional>
+#include <span>
+
+#include "nodes/gateway/http/memory_budget.h"
+
+namespace dogfs::nodes {
+
+// One connection at one moment.
+struct Occupant {
+  Tenant tenant;
+  uint64_t bytes = 0;    // of the memory budget
+  uint64_t charged = 0;  // of these, without a reservation
+  // How far its client is behind a modest rate. Absent: it does not wait for its client.
+  std::optional<Duration> lag = {};
+  std::optional<Duration> queued = {};  // for memory
+  bool in_request = false;              // false: it is idle, or its headers are incomplete
+  bool evicted = false;                 // it is closed, and its memory will come back
+};
+
+// Marks connections until `limit` are left, as far as the rules allow. Gives the tenant that has
+// the most connections, if there are still too many.
+std::optional<Tenant> evict_for_connections(std::span<Occupant> occupants, size_t limit);
+
+// Marks connections of heavier tenants until the claim can be met, as far as the rules allow.
+void evict_for_claim(std::span<Occupant> occupants, const MemoryBudget::Claim& claim,
+                     Duration waited);
+// Marks one slow connection, which may be the claimant's own, unless the claim will be met.
+void evict_slow_for_claim(std::span<Occupant> occupants, const MemoryBudget::Claim& claim);
+
+// Marks connections whose answers wait for their clients, until so many charged bytes come back.
+void evict_for_overdraft(std::span<Occupant> occupants, uint64_t bytes);
+
+}  // namespace dogfs::nodes
