@@ -51,4 +51,21 @@ TEST_CASE("headers grant to ids, groups and addresses of mail") {
   CHECK_EQ(read_acl_headers(headers, "a", "a").error().code, ErrorCode::kInvalidRequest);
 }
 
+TEST_CASE("slips in ACL headers and public access blocks are refused") {
+  const auto read = [](std::initializer_list<http::Header> lines) {
+    http::Headers headers;
+    for (const http::Header& line : lines) headers.add(line.name, line.value);
+    return read_acl_headers(headers, "o.1", "b.2");
+  };
+  CHECK_FALSE(read({{"x-amz-acl", "bucket-owner-anything"}}));
+  CHECK_FALSE(read({{"x-amz-acl", "private"}, {"x-amz-acl", "public-read"}}));
+  CHECK_FALSE(read({{"x-amz-grant-read", "id=*"}}));
+  const auto twice = read({{"x-amz-grant-read", "id=a.1"}, {"x-amz-grant-read", "id=c.3"}});
+  CHECK_EQ(twice.value().grants.size(), 2);
+  for (const char* setting :
+       {"<BlockPublicAcl>true</BlockPublicAcl>", "<BlockPublicAcls>on</BlockPublicAcls>"})
+    CHECK_FALSE(read_public_access_block(fmt::format(
+        "<PublicAccessBlockConfiguration>{}</PublicAccessBlockConfiguration>", setting)));
+}
+
 }  // namespace dogfs::s3

@@ -31,7 +31,7 @@ PolicyQuestion ask(std::string action, std::string resource, std::string user = 
   return {.action = std::move(action),
           .resource = "arn:aws:s3:::" + std::move(resource),
           .user = user,
-          .user_id = user.empty() ? "" : user + ".1",
+          .user_id = user.empty() ? "" : user + ".0123456789abcdef",
           .facts = facts_of(std::move(facts))};
 }
 
@@ -65,7 +65,7 @@ TEST_CASE("a policy allows what it names, and nothing else") {
   CHECK_FALSE(allows(*policy, ask("s3:GetObject", "photos/206/a")));
 }
 
-TEST_CASE("what denies wins, wherever it stands") {
+TEST_CASE("a Deny wins, wherever it stands") {
   const auto policy = Policy::of_user(R"({"Statement": [
       {"Effect": "Deny", "Action": "s3:DeleteObject", "NotResource": "arn:aws:s3:::b/tmp/*"},
       {"Effect": "Allow", "NotAction": "s3:PutObject", "Resource": "*"},
@@ -94,9 +94,9 @@ TEST_CASE("the policy of a bucket is for whom it names") {
     CHECK_EQ(judge(all, "alice"), Judgement::kAllowed);
   }
   for (const char* one :
-       {R"("Principal": {"AWS": ["x", "arn:aws:iam::123456789012:user/staff/alice"]})",
-        R"("Principal": {"AWS": "arn:aws:iam::alice.1:root"})",
-        R"("Principal": {"CanonicalUser": "alice.1"})"}) {
+       {R"("Principal": {"AWS": ["root", "arn:aws:iam::123456789012:user/staff/alice"]})",
+        R"("Principal": {"AWS": "arn:aws:iam::alice.0123456789abcdef:root"})",
+        R"("Principal": {"CanonicalUser": "alice.0123456789abcdef"})"}) {
     CHECK_EQ(judge(one, "alice"), Judgement::kAllowed);
     CHECK_EQ(judge(one, "bob"), Judgement::kSilent);
     CHECK_EQ(judge(one, ""), Judgement::kSilent);
@@ -153,7 +153,8 @@ TEST_CASE("conditions compare what the request says") {
   CHECK(holds(R"("Bool": {"aws:SecureTransport": false})", {{"aws:securetransport", {"false"}}}));
   // All lines have to hold.
   CHECK_FALSE(
-      holds(R"("StringLike": {"aws:UserAgent": "Moz*"}, "Bool": {"aws:X": "true"})", agent));
+      holds(R"("StringLike": {"aws:UserAgent": "Moz*"}, "Bool": {"aws:SecureTransport": "true"})",
+            agent));
 }
 
 TEST_CASE("addresses lie in ranges") {
@@ -217,14 +218,106 @@ TEST_CASE("a policy is public when it allows all the world something") {
       is_public(R"("*")", R"(, "Condition": {"IpAddress": {"aws:SourceIp": "10.0.0.0/8"}})"));
   CHECK(is_public(R"("*")", R"(, "Condition": {"IpAddress": {"aws:SourceIp": "0.0.0.0/0"}})"));
   CHECK(is_public(R"("*")", R"(, "Condition": {"NotIpAddress": {"aws:SourceIp": "10.0.0.0/8"}})"));
-  CHECK(is_public(R"("*")", R"(, "Condition": {"StringLike": {"aws:UserAgent": "x"}})"));
+  const auto with = [&](std::string_view condition) {
+    return is_public(R"("*")", fmt::format(R"(, "Condition": {{{}}})", condition));
+  };
+  for (const char* open :
+       {R"("StringLike": {"aws:UserAgent": "x"})",
+        R"("IpAddress": {"aws:SourceIp": ["0.0.0.0/1", "128.0.0.0/1"]})",
+        R"("IpAddress": {"aws:SourceIp": ["10.0.0.0/8", "2.0.0.0/7"]})",
+        R"("IpAddress": {"aws:SourceIp": "::ffff:0:0/96"})",
+        R"("IpAddress": {"aws:SourceIp": "::/64"})",
+        R"("IpAddress": {"aws:SourceIp": "2000::/31"})",
+        R"("IpAddressIfExists": {"aws:SourceIp": "10.0.0.0/8"})",
+        R"("StringLike": {"aws:SourceIp": "*"})", R"("Null": {"aws:userid": "true"})",
+        R"("Null": {"aws:userid": "false"})", R"("StringEquals": {"aws:userid": "${aws:userid}"})",
+        R"("ForAllValues:StringEquals": {"aws:userid": "x"})",
+        R"("StringLike": {"aws:SourceVpc": "vpc-*"})"})
+    CHECK_MESSAGE(with(open), open);
+  for (const char* limited :
+       {R"("IpAddress": {"aws:SourceIp": ["2001:db8::/32", "fd00::/8"]})",
+        R"("StringEquals": {"aws:userid": "x"})", R"("StringLike": {"aws:SourceVpc": "vpc-1"})"})
+    CHECK_FALSE_MESSAGE(with(limited), limited);
+  std::string networks = R"("0.0.0.0/8")";
+  for (int i = 1; i < 256; ++i) networks += fmt::format(R"(, "{}.0.0.0/8")", i);
+  CHECK(with(fmt::format(R"("IpAddress": {{"aws:SourceIp": [{}]}})", networks)));
 }
 
 TEST_CASE("wildcards take no longer than both texts allow") {
   std::string stars;
   while (stars.size() < 10'000) stars += "*a";
-  const PolicyPattern pattern(stars + "b", PolicyPattern::Kind::kWild, false);
-  CHECK_FALSE(pattern.matches(std::string(1024, 'a'), {}));
+  CHECK_FALSE(
+      PolicyPattern(stars + "b", PolicyPattern::Kind::kWild).matches(std::string(1024, 'a')));
+}
+
+TEST_CASE("wildcards match as a slow obvious matcher does") {
+  const auto slow = [](this const auto& self, std::string_view pattern,
+                       std::string_view text) -> bool {
+    if (pattern.empty()) return text.empty();
+    if (pattern[0] == '*')
+      return self(pattern.substr(1), text) || (!text.empty() && self(pattern, text.substr(1)));
+    return !text.empty() && (pattern[0] == '?' || pattern[0] == text[0]) &&
+           self(pattern.substr(1), text.substr(1));
+  };
+  Random random(3);
+  const auto draw = [&](std::string_view letters) {
+    std::string out;
+    for (uint64_t n = random.below(8); n > 0; --n) out += letters[random.below(letters.size())];
+    return out;
+  };
+  for (int i = 0; i < 20'000; ++i) {
+    const std::string pattern = draw("ab*?");
+    const std::string text = draw("ab");
+    REQUIRE_MESSAGE(
+        PolicyPattern(pattern, PolicyPattern::Kind::kWild).matches(text) == slow(pattern, text),
+        pattern, " ", text);
+  }
+}
+
+TEST_CASE("an evaluation that runs out of steps denies") {
+  const std::string costly =
+      fmt::format(R"("Action": "*", "Resource": "*", "Condition": {{"StringLike": )"
+                  R"({{"aws:Referer": "*{}b"}}}})",
+                  std::string(2'000, 'a'));
+  const auto judge = [&](std::string_view effect, const std::string& referer) {
+    return Policy::of_user(statement(costly, effect))
+        .value()
+        .judge(ask("s3:GetObject", "b/k", "alice", {{"aws:referer", {referer}}}));
+  };
+  const std::string long_text(16'000, 'a');
+  CHECK_EQ(judge("Deny", "aaa"), Judgement::kSilent);
+  CHECK_EQ(judge("Deny", long_text), Judgement::kDenied);
+  CHECK_EQ(judge("Allow", std::string(2'000, 'a') + 'b'), Judgement::kAllowed);
+  CHECK_EQ(judge("Allow", long_text + 'b'), Judgement::kSilent);
+}
+
+TEST_CASE("a value of the request that cannot be compared does not pass a Deny") {
+  const auto policy = Policy::of_user(statement(
+      R"("Action": "*", "Resource": "*", "Condition": {"NumericGreaterThan": {"s3:max-keys": 9}})",
+      "Deny"));
+  const auto judge = [&](const char* value) {
+    return policy.value().judge(ask("s3:ListBucket", "b", "alice", {{"s3:max-keys", {value}}}));
+  };
+  CHECK_EQ(judge("9"), Judgement::kSilent);
+  CHECK_EQ(judge("99999999999999999999"), Judgement::kDenied);
+}
+
+TEST_CASE("a variable without a value stands for its default") {
+  const auto policy = Policy::of_user(
+      statement(R"("Action": "s3:*", "Resource": "arn:aws:s3:::b/${aws:username, 'guest'}/*")"));
+  REQUIRE(policy);
+  CHECK(allows(*policy, ask("s3:GetObject", "b/guest/k")));
+  CHECK_FALSE(allows(*policy, ask("s3:GetObject", "b/guest/k", "al", {{"aws:username", {"al"}}})));
+}
+
+TEST_CASE("the tags of an object are needed only by statements that can apply") {
+  for (const char* use :
+       {R"("Resource": "*", "Condition": {"Null": {"s3:ExistingObjectTag/a": true}})",
+        R"("Resource": "arn:aws:s3:::b/${s3:ExistingObjectTag/a}/*")"}) {
+    const auto policy = Policy::of_user(statement(R"("Action": "s3:Get*", )" + std::string(use)));
+    CHECK(policy.value().needs_object_tags(ask("s3:GetObject", "b/k")));
+    CHECK_FALSE(policy.value().needs_object_tags(ask("s3:PutObject", "b/k")));
+  }
 }
 
 TEST_CASE("damaged policies are refused, or judged like others") {
@@ -233,7 +326,7 @@ TEST_CASE("damaged policies are refused, or judged like others") {
     "Action": ["s3:Get*"],
     "Resource": "arn:aws:s3:::b/${aws:username}/*", "Condition": {"ForAnyValue:StringLikeIfExists":
     {"aws:Referer": ["http://*", "?"]}, "IpAddress": {"aws:SourceIp": "2001:db8::/32"},
-    "DateLessThan": {"aws:CurrentTime": "2026-05-02T00:00:00Z"}, "Null": {"aws:X": true}}}]})";
+    "DateLessThan": {"aws:CurrentTime": "2026-05-02T00:00:00Z"}, "Null": {"s3:prefix": true}}}]})";
   Random random(7);
   size_t read = 0;
   for (int i = 0; i < 20'000; ++i) {
@@ -244,13 +337,12 @@ TEST_CASE("damaged policies are refused, or judged like others") {
       if (random.chance(1, 3)) text.insert(at, text.substr(random.below(text.size()), 9));
       text[random.below(text.size())] = whole[random.below(whole.size())];
     }
-    const auto policy = Policy::of_bucket(text, "b");
-    if (!policy) continue;
-    ++read;
-    (void)policy->judge(ask("s3:GetObject", "b/alice/k", "alice", {{"aws:sourceip", {"::1"}}}));
-    (void)policy->is_public();
+    const Policy policy = Policy::stored_of_bucket(text, "b");
+    read += policy.flaw().empty() ? 1 : 0;
+    (void)policy.judge(ask("s3:GetObject", "b/alice/k", "alice", {{"aws:sourceip", {"::1"}}}));
+    (void)policy.is_public();
   }
-  CHECK(read > 100);
+  CHECK(read > 50);
 }
 
 }  // namespace dogfs::s3

@@ -144,6 +144,8 @@ const std::vector<CommandGroup> kCommandGroups{
     {"dogfs admin user-policy show", "dogfs admin user-policy show own-buckets"},
     {"dogfs admin user-policy add", "dogfs admin user-policy add read-photos policy.json"},
     {"dogfs admin user-policy remove", "dogfs admin user-policy remove read-photos"},
+    {"dogfs admin user-policy check", "dogfs admin user-policy check alice s3:ListBucket photos",
+     "access.md"},
     {"dogfs admin user-policy attach", "dogfs admin user-policy attach read-photos --user alice"},
     {"dogfs admin user-policy detach", "dogfs admin user-policy detach read-photos --user alice"}}},
 

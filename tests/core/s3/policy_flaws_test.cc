@@ -1,0 +1,134 @@
+// Policies fail closed: a flaw is refused with its place, and a stored Deny with a flaw denies.
+#include <map>
+
+#include <fmt/format.h>
+
+#include "core/s3/policy.h"
+
+#include "tests/doctest.h"
+
+namespace dogfs::s3 {
+namespace {
+
+using Elements = std::map<std::string, std::string>;
+
+// A policy whose second statement is about reading b/*, but for `changes`.
+std::string policy_with(Elements changes, std::string_view effect = "Deny") {
+  changes.insert({{"Principal", R"("*")"},
+                  {"Action", R"("s3:GetObject")"},
+                  {"Resource", R"("arn:aws:s3:::b/*")"}});
+  std::string elements;
+  for (const auto& [name, value] : changes)
+    if (!value.empty()) elements += fmt::format(R"(, "{}": {})", name, value);
+  return fmt::format(R"({{"Version": "2012-10-17", "Statement": [
+      {{"Effect": "Allow", "Principal": "*", "Action": "s3:GetBucketAcl", "Resource": "*"}},
+      {{"Effect": "{}"{}}}]}})",
+                     effect, elements);
+}
+
+Judgement judge_stored(const std::string& text, std::string bucket = "b", std::string key = "k",
+                       std::string action = "s3:GetObject") {
+  return Policy::stored_of_bucket(text, bucket)
+      .judge({.action = std::move(action),
+              .resource = fmt::format("arn:aws:s3:::{}/{}", bucket, key),
+              .user = "alice",
+              .user_id = "alice.0123456789abcdef",
+              .facts = [](std::string_view) { return std::vector<std::string>(); }});
+}
+
+std::string refusal_of(const std::string& text) {
+  const auto policy = Policy::of_bucket(text, "b");
+  return policy ? "" : policy.error().message;
+}
+
+}  // namespace
+
+TEST_CASE("a part that cannot be enforced is refused with its place, and denies if it is stored") {
+  const std::vector<std::pair<std::string, std::string>> flaws = {
+      {"Action", R"("s3:GetObjects")"},
+      {"Action", R"("s3:Fetch*")"},
+      {"Action", R"("GetObject")"},
+      {"Action", R"("kms:Decrypt")"},
+      {"Action", "[7]"},
+      {"Principal", R"({"AWS": "alice"})"},
+      {"Principal", R"({"AWS": "arn:aws:iam:::group/guests"})"},
+      {"Principal", R"({"AWS": "arn:aws:iam:::role/alice"})"},
+      {"Principal", R"({"AWS": "arn:aws:iam:::user/*"})"},
+      {"Principal", R"({"AWS": "arn:aws:iam:::user/"})"},
+      {"Principal", R"({"AWS": "arn:aws:iam::user/alice"})"},
+      {"Principal", R"({"Federated": "alice"})"},
+      {"Resource", R"("b/*")"},
+      {"Resource", R"("arn:aws:s3::b/*")"},
+      {"Resource", R"("arn:aws:s3:eu-west-1::b/*")"},
+      {"Resource", R"("arn:aws:s3:::b/${aws:PrincipalTag/team, 'all'}/*")"},
+      {"Resource", R"("arn:aws:s3:::b/${aws:username, all}")"},
+      {"Resource", R"("arn:aws:s3:::b/${aws:username")"},
+      {"Resource", R"("arn:aws:s3:::b/${s3:RequestObjectTagKeys}")"},
+      {"Condition", R"({"StringLike": {"s3:NoSuchKey": "*"}})"},
+      {"Condition", R"({"StringLike": {"s3:ExistingObjectTag/": "*"}})"},
+      {"Condition", R"({"StringSortOf": {"aws:Referer": "x"}})"},
+      {"Condition", R"({"NumericLessThan": {"s3:TlsVersion": 1.2}})"},
+      {"Condition", R"({"StringEquals": {"aws:Referer": "${aws:nobody}"}})"},
+      {"Condition", R"({"StringEquals": {"aws:Referer": ["x", null]}})"},
+      {"Condition", R"({"StringEquals": {"aws:SourceIp": "10.0.0.0/8"}})"},
+      {"Condition", R"({"IpAddress": {"aws:username": "10.0.0.0/8"}})"},
+      {"Condition", R"({"ArnEquals": {"aws:PrincipalArn": "arn:aws:iam::1:user/alice"}})"},
+      {"Condition", R"({"StringEquals": {}})"}};
+  for (const auto& flaw : flaws) {
+    const Elements changes{flaw};
+    const std::string refusal = refusal_of(policy_with(changes));
+    INFO(flaw.second, " gives: ", refusal);
+    CHECK(refusal.starts_with("Statement 2, " + flaw.first + ": "));
+    CHECK_FALSE(refusal_of(policy_with(changes, "Allow")).empty());
+    CHECK(judge_stored(policy_with(changes)) == Judgement::kDenied);
+    CHECK(judge_stored(policy_with(changes, "Allow")) == Judgement::kSilent);
+  }
+  CHECK_EQ(refusal_of(policy_with({})), "");
+}
+
+TEST_CASE("a Deny that could never hold is refused") {
+  for (const Elements& idle :
+       {Elements{{"Resource", R"("arn:aws:s3:::b")"}},
+        Elements{{"Principal", R"({"AWS": "arn:aws:iam::123456789012:root"})"}},
+        Elements{{"Action", R"(["s3:GetObject", "s3:ListBucket"])"}},
+        Elements{{"Condition", R"({"StringLike": {"s3:prefix": "secret/*"}})"}}}) {
+    CAPTURE(idle.begin()->second);
+    CHECK_FALSE(refusal_of(policy_with(idle)).empty());
+    CHECK_EQ(refusal_of(policy_with(idle, "Allow")), "");
+    CHECK(judge_stored(policy_with(idle)) == Judgement::kDenied);
+  }
+  CHECK(refusal_of(policy_with({{"Principal", R"({"AWS": "root"})"}})).contains("root key"));
+  CHECK_FALSE(Policy::of_user(R"({"Statement": {"Effect": "Deny", "Action": "s3:*",
+      "Resource": "arn:aws:s3:::${aws:username}/*"}})"));
+}
+
+TEST_CASE("the understood parts of a stored policy keep their meaning") {
+  const Elements two{{"Action", R"(["s3:GetObject", "s3:HeadObject"])"}};
+  CHECK(judge_stored(policy_with(two, "Allow")) == Judgement::kAllowed);
+  const Elements other{{"Action", R"("s3:PutObject")"}, {"Principal", R"({"AWS": "bob"})"}};
+  CHECK(judge_stored(policy_with(other)) == Judgement::kSilent);
+  const Elements all_but{{"Action", ""}, {"NotAction", R"("s3:GetObjects")"}};
+  CHECK(judge_stored(policy_with(all_but, "Allow")) == Judgement::kSilent);
+  CHECK(judge_stored(policy_with(all_but)) == Judgement::kDenied);
+  CHECK(judge_stored("{") == Judgement::kDenied);
+}
+
+TEST_CASE("a renamed bucket keeps its denials, and loses permissions for its old name") {
+  const Elements secret{{"Resource", R"("arn:aws:s3:::b/secret/*")"}};
+  CHECK(judge_stored(policy_with(secret), "new", "secret/k") == Judgement::kDenied);
+  CHECK(judge_stored(policy_with(secret), "new", "open/k") == Judgement::kSilent);
+  CHECK(judge_stored(policy_with(secret, "Allow"), "new", "secret/k") == Judgement::kSilent);
+  const Elements wild{{"Resource", R"("arn:aws:s3:::b*")"}};
+  CHECK(judge_stored(policy_with(wild), "new") == Judgement::kDenied);
+  const Elements all_but{{"Resource", ""}, {"NotResource", R"("arn:aws:s3:::b/secret/*")"}};
+  CHECK(judge_stored(policy_with(all_but, "Allow"), "new", "secret/k") == Judgement::kSilent);
+  CHECK_FALSE(Policy::stored_of_bucket(policy_with(secret), "new").flaw().empty());
+}
+
+TEST_CASE("a refusal gives line and column of broken JSON, and cites text harmlessly") {
+  CHECK_EQ(refusal_of("{\n  \"Version\": x}"), "The policy is not valid JSON at line 2, column 14");
+  CHECK_EQ(refusal_of(policy_with({{"Sid", R"("a\u001b")"}, {"Action", R"("s3:X")"}})),
+           R"(Statement 2 (Sid "a\u001b"), Action: "s3:X" names no known action)");
+}
+
+}  // namespace dogfs::s3
