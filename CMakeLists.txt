@@ -49,7 +49,7 @@ dogfs_library(health      nodes/health     LINK node_client nlohmann_json::nlohm
 
 # What HTTP and S3 say, and the gateway that speaks them for a client.
 dogfs_library(http        core/http        LINK base)
-dogfs_library(s3          core/s3          LINK http namespace pugixml::pugixml nlohmann_json::nlohmann_json)
+dogfs_library(s3          core/s3          LINK http namespace PkgConfig::xxhash pugixml::pugixml nlohmann_json::nlohmann_json)
 dogfs_library(gateway_http    nodes/gateway/http    LINK node_client http)
 dogfs_library(gateway_objects nodes/gateway/objects LINK node_client s3)
 dogfs_library(gateway_auth    nodes/gateway/auth    LINK gateway_http gateway_objects nlohmann_json::nlohmann_json)

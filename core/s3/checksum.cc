@@ -1,5 +1,6 @@
 #include "core/s3/checksum.h"
 
+#include "core/base/error.h"
 #include "core/s3/crc64_nvme.h"
 
 namespace dogfs::s3 {
@@ -26,20 +27,16 @@ ChecksumKind usual_kind(Algorithm algorithm) {
 Result<std::optional<ChecksumKind>> read_checksum_kind(std::string_view algorithm,
                                                        std::string_view type) {
   if (algorithm.empty() && type.empty()) return std::nullopt;
-  const auto known = parse_checksum_name(algorithm);
-  if (!known)
-    return refuse(ErrorCode::kInvalidRequest,
-                  "Checksum algorithm provided is unsupported. Please try again with any of the "
-                  "valid types: [CRC32, CRC32C, CRC64NVME, SHA1, SHA256]");
-  ChecksumKind kind = usual_kind(*known);
+  TRY(known, read_algorithm(algorithm));
+  ChecksumKind kind = usual_kind(known);
   if (type.empty()) return kind;
   kind.whole = type == kFullObject;
-  const bool possible = kind.whole ? polynomial(*known).has_value()
-                                   : type == kComposite && *known != Algorithm::kCrc64Nvme;
+  const bool possible = kind.whole ? polynomial(known).has_value()
+                                   : type == kComposite && known != Algorithm::kCrc64Nvme;
   if (possible) return kind;
   return refuse(ErrorCode::kInvalidRequest,
                 "The {} checksum type cannot be used with the {} checksum algorithm.", type,
-                checksum_name(*known));
+                checksum_name(known));
 }
 
 std::string_view checksum_type(bool whole) { return whole ? kFullObject : kComposite; }
@@ -48,11 +45,24 @@ std::string_view checksum_type_of(std::string_view value) {
   return checksum_type(value.find('-') == value.npos);
 }
 
-std::string checksum_element(Algorithm algorithm) {
-  std::string out = "Checksum";
+std::string algorithm_name(Algorithm algorithm) {
+  std::string out;
   for (const char c : checksum_name(algorithm))
     out += c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
   return out;
+}
+
+std::string checksum_element(Algorithm algorithm) { return "Checksum" + algorithm_name(algorithm); }
+
+std::string checksum_header(Algorithm algorithm) {
+  return fmt::format("x-amz-checksum-{}", checksum_name(algorithm));
+}
+
+Result<Algorithm> read_algorithm(std::string_view name) {
+  if (const auto known = parse_checksum_name(name)) return *known;
+  return refuse(ErrorCode::kInvalidRequest,
+                "The checksum algorithm is not supported. Use CRC32, CRC32C, CRC64NVME, MD5, SHA1, "
+                "SHA256, SHA512, XXHASH3, XXHASH64 or XXHASH128.");
 }
 
 void JoinedChecksum::add(std::string_view checksum, uint64_t part_bytes) {

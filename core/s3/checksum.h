@@ -27,7 +27,11 @@ ChecksumKind usual_kind(Algorithm algorithm);
 std::string_view checksum_type(bool whole);  // "FULL_OBJECT", "COMPOSITE"
 // Of a checksum in base64, by its look.
 std::string_view checksum_type_of(std::string_view value);
-std::string checksum_element(Algorithm algorithm);  // "ChecksumCRC32", as in XML
+std::string algorithm_name(Algorithm algorithm);    // "CRC32", as in requests and XML
+std::string checksum_element(Algorithm algorithm);  // "ChecksumCRC32"
+std::string checksum_header(Algorithm algorithm);   // "x-amz-checksum-crc32"
+// kInvalidRequest, with the names that are known.
+Result<Algorithm> read_algorithm(std::string_view name);
 
 class JoinedChecksum {
  public:

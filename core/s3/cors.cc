@@ -5,7 +5,9 @@
 
 #include <pugixml.hpp>
 
+#include "core/base/error.h"
 #include "core/s3/xml.h"
+#include "core/s3/xml_reader.h"
 
 namespace dogfs::s3 {
 namespace {
@@ -88,16 +90,15 @@ CorsRule read_rule(const pugi::xml_node& node) {
 
 }  // namespace
 
-Result<std::vector<CorsRule>> read_cors(std::string_view xml) {
+Result<std::vector<CorsRule>> read_cors(std::string_view text) {
   pugi::xml_document document;
-  if (!document.load_buffer(xml.data(), xml.size()) ||
-      without_prefix(document.document_element().name()) != "CORSConfiguration")
-    return refuse(ErrorCode::kMalformedXml,
-                  "The XML you provided was not well-formed or did not validate against our "
-                  "published schema: CORSConfiguration was expected");
+  TRY(root, xml::parse(document, text, "CORSConfiguration"));
+  TRY_VOID(xml::check_supported(root, {"CORSRule"}));
   std::vector<CorsRule> rules;
-  for (const pugi::xml_node& node : document.document_element().children()) {
+  for (const pugi::xml_node& node : root.children()) {
     if (without_prefix(node.name()) != "CORSRule") continue;
+    TRY_VOID(xml::check_supported(node, {"ID", "AllowedOrigin", "AllowedMethod", "AllowedHeader",
+                                         "ExposeHeader", "MaxAgeSeconds"}));
     rules.push_back(read_rule(node));
     if (auto checked = check(rules.back()); !checked) return std::unexpected(checked.error());
   }

@@ -24,7 +24,7 @@ struct CorsRule {
 };
 
 // The configuration of a bucket as clients send it, and back.
-Result<std::vector<CorsRule>> read_cors(std::string_view xml);
+Result<std::vector<CorsRule>> read_cors(std::string_view text);
 std::string write_cors(const std::vector<CorsRule>& rules);
 
 // A request from a page of that origin.

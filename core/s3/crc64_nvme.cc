@@ -4,6 +4,10 @@
 #include <bit>
 #include <cstring>
 
+#ifdef __x86_64__
+#include <immintrin.h>
+#endif
+
 namespace dogfs::s3 {
 namespace {
 
@@ -39,10 +43,8 @@ uint64_t multiply(uint64_t polynomial, uint64_t top, uint64_t a, uint64_t b) {
   return product;
 }
 
-}  // namespace
-
-uint64_t crc64_nvme(std::string_view bytes, uint64_t before) {
-  uint64_t crc = ~before;
+// Feeds the bytes to the register `crc`.
+uint64_t by_tables(std::string_view bytes, uint64_t crc) {
   while (bytes.size() >= kStride) {
     uint64_t word = 0;
     std::memcpy(&word, bytes.data(), kStride);
@@ -54,7 +56,62 @@ uint64_t crc64_nvme(std::string_view bytes, uint64_t before) {
   }
   for (const char c : bytes)
     crc = (crc >> 8) ^ kTables[0][(crc ^ static_cast<unsigned char>(c)) & 255];
-  return ~crc;
+  return crc;
+}
+
+#ifdef __x86_64__
+constexpr size_t kLaneBytes = sizeof(__m128i);
+constexpr size_t kRoundBytes = 4 * kLaneBytes;
+
+// x^exponent modulo the polynomial, reflected.
+consteval int64_t power_of_x(size_t exponent) {
+  uint64_t value = uint64_t{1} << 63;
+  for (size_t i = 0; i < exponent; ++i)
+    value = (value >> 1) ^ ((value & 1) != 0 ? kCrc64NvmePolynomial : 0);
+  return static_cast<int64_t>(value);
+}
+
+// Adds `lane` to the lane that lies kBytes behind it, which leaves the CRC as it is. A product of
+// reflected numbers is shifted by one bit, so each exponent is one less than the distance.
+template <size_t kBytes>
+[[gnu::target("pclmul")]] __m128i fold(__m128i lane, __m128i onto) {
+  const __m128i factors = _mm_set_epi64x(power_of_x(8 * kBytes - 1), power_of_x(8 * kBytes + 63));
+  return _mm_clmulepi64_si128(lane, factors, 0x00) ^ _mm_clmulepi64_si128(lane, factors, 0x11) ^
+         onto;
+}
+
+// Four lanes are folded side by side, and the tables reduce the last 16 bytes. Needs kRoundBytes.
+[[gnu::target("pclmul")]] uint64_t by_folding(std::string_view bytes, uint64_t crc) {
+  const auto lane = [&bytes](size_t index) {
+    __m128i value;
+    std::memcpy(&value, bytes.data() + index * kLaneBytes, kLaneBytes);
+    return value;
+  };
+  __m128i first = lane(0) ^ _mm_set_epi64x(0, static_cast<int64_t>(crc));
+  __m128i second = lane(1);
+  __m128i third = lane(2);
+  __m128i fourth = lane(3);
+  for (bytes.remove_prefix(kRoundBytes); bytes.size() >= kRoundBytes;
+       bytes.remove_prefix(kRoundBytes)) {
+    first = fold<kRoundBytes>(first, lane(0));
+    second = fold<kRoundBytes>(second, lane(1));
+    third = fold<kRoundBytes>(third, lane(2));
+    fourth = fold<kRoundBytes>(fourth, lane(3));
+  }
+  const auto last = std::bit_cast<std::array<char, kLaneBytes>>(
+      fold<kLaneBytes>(fold<kLaneBytes>(fold<kLaneBytes>(first, second), third), fourth));
+  return by_tables(bytes, by_tables({last.data(), last.size()}, 0));
+}
+#endif
+
+}  // namespace
+
+uint64_t crc64_nvme(std::string_view bytes, uint64_t before) {
+#ifdef __x86_64__
+  if (bytes.size() >= kRoundBytes && __builtin_cpu_supports("pclmul"))
+    return ~by_folding(bytes, ~before);
+#endif
+  return ~by_tables(bytes, ~before);
 }
 
 // a times x^(8 * b_bytes), by squares, and b.

@@ -6,6 +6,7 @@
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
+#include <xxhash.h>
 
 #include "core/base/check.h"
 #include "core/base/checksum.h"
@@ -19,10 +20,16 @@ struct Name {
   Algorithm algorithm;
   std::string_view name;
 };
-constexpr std::array kChecksumNames = {
-    Name{Algorithm::kCrc32, "crc32"}, Name{Algorithm::kCrc32c, "crc32c"},
-    Name{Algorithm::kCrc64Nvme, "crc64nvme"}, Name{Algorithm::kSha1, "sha1"},
-    Name{Algorithm::kSha256, "sha256"}};
+constexpr std::array kChecksumNames = {Name{Algorithm::kCrc32, "crc32"},
+                                       Name{Algorithm::kCrc32c, "crc32c"},
+                                       Name{Algorithm::kCrc64Nvme, "crc64nvme"},
+                                       Name{Algorithm::kSha1, "sha1"},
+                                       Name{Algorithm::kSha256, "sha256"},
+                                       Name{Algorithm::kSha512, "sha512"},
+                                       Name{Algorithm::kMd5, "md5"},
+                                       Name{Algorithm::kXxHash64, "xxhash64"},
+                                       Name{Algorithm::kXxHash3, "xxhash3"},
+                                       Name{Algorithm::kXxHash128, "xxhash128"}};
 
 class MessageDigest final : public Digest {
  public:
@@ -67,16 +74,52 @@ std::string hmac(const EVP_MD* kind, std::string_view key, std::string_view text
   return out;
 }
 
+std::string big_endian(uint64_t value, size_t width = sizeof(uint64_t)) {
+  std::string out;
+  for (size_t i = width; i-- > 0;) out += static_cast<char>(value >> (8 * i));
+  return out;
+}
+
+class XxHash64 final : public Digest {
+ public:
+  XxHash64() : state_(XXH64_createState(), XXH64_freeState) {
+    CHECK(state_ != nullptr && XXH64_reset(state_.get(), 0) == XXH_OK);
+  }
+  void add(std::string_view bytes) override {
+    CHECK(XXH64_update(state_.get(), bytes.data(), bytes.size()) == XXH_OK);
+  }
+  std::string end() override { return big_endian(XXH64_digest(state_.get())); }
+
+ private:
+  std::unique_ptr<XXH64_state_t, decltype(&XXH64_freeState)> state_;
+};
+
+// Both widths of XXH3 have the same state, and differ only in their last step.
+class XxHash3 final : public Digest {
+ public:
+  explicit XxHash3(bool wide) : state_(XXH3_createState(), XXH3_freeState), wide_(wide) {
+    CHECK(state_ != nullptr && XXH3_64bits_reset(state_.get()) == XXH_OK);
+  }
+  void add(std::string_view bytes) override {
+    CHECK(XXH3_64bits_update(state_.get(), bytes.data(), bytes.size()) == XXH_OK);
+  }
+  std::string end() override {
+    if (!wide_) return big_endian(XXH3_64bits_digest(state_.get()));
+    const XXH128_hash_t hash = XXH3_128bits_digest(state_.get());
+    return big_endian(hash.high64) + big_endian(hash.low64);
+  }
+
+ private:
+  std::unique_ptr<XXH3_state_t, decltype(&XXH3_freeState)> state_;
+  const bool wide_;
+};
+
 class Crc final : public Digest {
  public:
   using Function = uint64_t (*)(std::string_view bytes, uint64_t before);
   Crc(Function function, size_t width) : function_(function), width_(width) {}
   void add(std::string_view bytes) override { value_ = function_(bytes, value_); }
-  std::string end() override {
-    std::string out;
-    for (size_t i = width_; i-- > 0;) out += static_cast<char>(value_ >> (8 * i));
-    return out;
-  }
+  std::string end() override { return big_endian(value_, width_); }
 
  private:
   const Function function_;
@@ -91,6 +134,10 @@ std::unique_ptr<Digest> Digest::make(Algorithm algorithm) {
     case Algorithm::kMd5: return std::make_unique<MessageDigest>(EVP_md5());
     case Algorithm::kSha1: return std::make_unique<MessageDigest>(EVP_sha1());
     case Algorithm::kSha256: return std::make_unique<MessageDigest>(EVP_sha256());
+    case Algorithm::kSha512: return std::make_unique<MessageDigest>(EVP_sha512());
+    case Algorithm::kXxHash64: return std::make_unique<XxHash64>();
+    case Algorithm::kXxHash3: return std::make_unique<XxHash3>(false);
+    case Algorithm::kXxHash128: return std::make_unique<XxHash3>(true);
     case Algorithm::kCrc32: return std::make_unique<Crc>(crc32, sizeof(uint32_t));
     case Algorithm::kCrc32c: return std::make_unique<Crc>(crc32_castagnoli, sizeof(uint32_t));
     case Algorithm::kCrc64Nvme: return std::make_unique<Crc>(crc64_nvme, sizeof(uint64_t));

@@ -10,7 +10,18 @@
 
 namespace dogfs::s3 {
 
-enum class Algorithm : uint8_t { kMd5, kSha1, kSha256, kCrc32, kCrc32c, kCrc64Nvme };
+enum class Algorithm : uint8_t {
+  kMd5,
+  kSha1,
+  kSha256,
+  kCrc32,
+  kCrc32c,
+  kCrc64Nvme,
+  kSha512,
+  kXxHash64,
+  kXxHash3,
+  kXxHash128,
+};
 
 class Digest {
  public:
@@ -23,7 +34,7 @@ class Digest {
   static std::string of(Algorithm algorithm, std::string_view bytes);
 };
 
-// "crc32c", as at the end of the header x-amz-checksum-crc32c; only for what S3 has as checksums.
+// "crc32c", as at the end of the header x-amz-checksum-crc32c.
 std::string_view checksum_name(Algorithm algorithm);
 // In any case of letters: also "CRC32C", as in requests and XML.
 std::optional<Algorithm> parse_checksum_name(std::string_view name);

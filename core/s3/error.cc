@@ -34,12 +34,14 @@ constexpr std::array kRows = {
     Row{ErrorCode::kInvalidBucketName, "InvalidBucketName", 400},
     Row{ErrorCode::kInvalidBucketState, "InvalidBucketState", 409},
     Row{ErrorCode::kInvalidDigest, "InvalidDigest", 400},
+    Row{ErrorCode::kInvalidLocationConstraint, "InvalidLocationConstraint", 400},
     Row{ErrorCode::kInvalidPart, "InvalidPart", 400},
     Row{ErrorCode::kInvalidPartOrder, "InvalidPartOrder", 400},
     Row{ErrorCode::kInvalidPolicyDocument, "InvalidPolicyDocument", 400},
     Row{ErrorCode::kInvalidRange, "InvalidRange", 416},
     Row{ErrorCode::kInvalidRequest, "InvalidRequest", 400},
     Row{ErrorCode::kInvalidRetentionPeriod, "InvalidRetentionPeriod", 400},
+    Row{ErrorCode::kInvalidStorageClass, "InvalidStorageClass", 400},
     Row{ErrorCode::kInvalidTag, "InvalidTag", 400},
     Row{ErrorCode::kInvalidUri, "InvalidURI", 400},
     Row{ErrorCode::kKeyTooLongError, "KeyTooLongError", 400},
@@ -47,6 +49,7 @@ constexpr std::array kRows = {
     Row{ErrorCode::kMalformedPolicy, "MalformedPolicy", 400},
     Row{ErrorCode::kMalformedPostRequest, "MalformedPOSTRequest", 400},
     Row{ErrorCode::kMalformedXml, "MalformedXML", 400},
+    Row{ErrorCode::kMaxMessageLengthExceeded, "MaxMessageLengthExceeded", 400},
     Row{ErrorCode::kMaxPostPreDataLengthExceeded, "MaxPostPreDataLengthExceededError", 400},
     Row{ErrorCode::kMetadataTooLarge, "MetadataTooLarge", 400},
     Row{ErrorCode::kMethodNotAllowed, "MethodNotAllowed", 405},
@@ -91,5 +94,19 @@ const Row& row_of(ErrorCode code) {
 std::string_view error_name(ErrorCode code) { return row_of(code).name; }
 
 int http_status(ErrorCode code) { return row_of(code).status; }
+
+std::unexpected<Error> with_detail(std::unexpected<Error> refusal, std::string_view name,
+                                   std::string_view value) {
+  refusal.error().details.emplace_back(name, value);
+  return refusal;
+}
+
+std::unexpected<Error> invalid_argument(std::string_view name, std::string_view value,
+                                        std::string message) {
+  Error error{ErrorCode::kInvalidArgument, std::move(message)};
+  error.details.emplace_back("ArgumentName", name);
+  error.details.emplace_back("ArgumentValue", value);
+  return std::unexpected(std::move(error));
+}
 
 }  // namespace dogfs::s3

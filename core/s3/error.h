@@ -6,6 +6,8 @@
 #include <expected>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include <fmt/format.h>
 
@@ -31,12 +33,14 @@ enum class ErrorCode : unsigned char {
   kInvalidBucketName,
   kInvalidBucketState,
   kInvalidDigest,
+  kInvalidLocationConstraint,
   kInvalidPart,
   kInvalidPartOrder,
   kInvalidPolicyDocument,
   kInvalidRange,
   kInvalidRequest,
   kInvalidRetentionPeriod,
+  kInvalidStorageClass,
   kInvalidTag,
   kInvalidUri,
   kKeyTooLongError,
@@ -44,6 +48,7 @@ enum class ErrorCode : unsigned char {
   kMalformedPolicy,
   kMalformedPostRequest,
   kMalformedXml,
+  kMaxMessageLengthExceeded,
   kMaxPostPreDataLengthExceeded,
   kMetadataTooLarge,
   kMethodNotAllowed,
@@ -81,6 +86,8 @@ int http_status(ErrorCode code);
 struct Error {
   ErrorCode code = ErrorCode::kInternalError;
   std::string message;
+  // Further elements of the error document, such as {"Condition", "If-Match"}.
+  std::vector<std::pair<std::string, std::string>> details = {};
   bool operator==(const Error&) const = default;
 };
 
@@ -91,5 +98,13 @@ template <class... Args>
 std::unexpected<Error> refuse(ErrorCode code, fmt::format_string<Args...> text, Args&&... args) {
   return std::unexpected(Error{code, fmt::format(text, std::forward<Args>(args)...)});
 }
+
+// Adds an element to the error document.
+std::unexpected<Error> with_detail(std::unexpected<Error> refusal, std::string_view name,
+                                   std::string_view value);
+
+// kInvalidArgument, with ArgumentName and ArgumentValue.
+std::unexpected<Error> invalid_argument(std::string_view name, std::string_view value,
+                                        std::string message);
 
 }  // namespace dogfs::s3

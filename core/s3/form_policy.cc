@@ -1,5 +1,6 @@
 #include "core/s3/form_policy.h"
 
+#include <algorithm>
 #include <array>
 #include <set>
 
@@ -30,6 +31,17 @@ bool needs_condition(std::string_view name) {
   for (const std::string_view one : kFree)
     if (name == one) return false;
   return !name.starts_with("x-ignore-") && !name.starts_with("x-amz-checksum-");
+}
+
+// Browsers take the last type of a list, so the condition holds for each type in it.
+bool begins_with(std::string_view name, std::string_view value, std::string_view prefix) {
+  if (name != "content-type") return value.starts_with(prefix);
+  for (;;) {
+    const size_t comma = value.find(',');
+    if (!http::trimmed(value.substr(0, comma)).starts_with(prefix)) return false;
+    if (comma == std::string_view::npos) return true;
+    value.remove_prefix(comma + 1);
+  }
 }
 
 // What the conditions of a policy say, one after another.
@@ -72,7 +84,7 @@ class Conditions {
     const std::string name = http::lower_case(field_name);
     named_.insert(name);
     const std::string_view value = field(fields_, name);
-    if (word == "eq" ? value == wanted : value.starts_with(wanted)) return {};
+    if (word == "eq" ? value == wanted : begins_with(name, value, wanted)) return {};
     return forbidden(fmt::format("Policy Condition failed: [\"{}\", \"${}\", \"{}\"]", word,
                                  field_name, wanted));
   }
@@ -86,7 +98,7 @@ class Conditions {
     const auto to = number(most);
     if (!from || !to || *from > *to)
       return invalid_policy("content-length-range needs two numbers, the lower one first");
-    bounds_ = {*from, *to};
+    bounds_ = {std::max(bounds_.least, *from), std::min(bounds_.most, *to)};
     return {};
   }
 

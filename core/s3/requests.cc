@@ -28,6 +28,10 @@ size_t characters(std::string_view text) {
       text, [](char c) { return (static_cast<unsigned char>(c) & 0xc0) != 0x80; }));
 }
 
+bool is_tag_text(std::string_view text) {
+  return xml_text(text) == text && text.find_first_of("\t\n\r\x7f") == std::string_view::npos;
+}
+
 Result<std::vector<Tag>> checked(std::vector<Tag> tags, size_t most) {
   if (tags.size() > most)
     return refuse(ErrorCode::kInvalidTag, "{} tags are too many; at most {} are allowed",
@@ -38,6 +42,11 @@ Result<std::vector<Tag>> checked(std::vector<Tag> tags, size_t most) {
       return refuse(ErrorCode::kInvalidTag,
                     "A tag has a name of 1 to {} characters and a value of at most {}", kTagNameMax,
                     kTagValueMax);
+    if (!is_tag_text(tag.name) || !is_tag_text(tag.value))
+      return refuse(ErrorCode::kInvalidTag,
+                    "The name and the value of a tag must be UTF-8 without control characters");
+    if (tag.name.starts_with("aws:"))
+      return refuse(ErrorCode::kInvalidTag, "Tag names that begin with aws: are reserved");
     if (std::ranges::count(tags, tag.name, &Tag::name) > 1)
       return refuse(ErrorCode::kInvalidTag, "The tag {} occurs twice", tag.name);
   }
@@ -50,6 +59,7 @@ Result<std::vector<CompletedPart>> read_completion(std::string_view xml) {
   pugi::xml_document document;
   const auto root = xml::parse(document, xml, "CompleteMultipartUpload");
   if (!root) return std::unexpected(root.error());
+  TRY_VOID(xml::check_supported(*root, {"Part"}));
   std::vector<CompletedPart> parts;
   for (const pugi::xml_node& node : root->children()) {
     if (xml::local_name(node) != "Part") continue;
@@ -61,11 +71,12 @@ Result<std::vector<CompletedPart>> read_completion(std::string_view xml) {
     // Clients send back Size and LastModified from ListParts.
     TRY_VOID(xml::check_supported(
         node, {"PartNumber", "ETag", "Size", "LastModified", "ChecksumCRC32", "ChecksumCRC32C",
-               "ChecksumCRC64NVME", "ChecksumSHA1", "ChecksumSHA256"}));
+               "ChecksumCRC64NVME", "ChecksumSHA1", "ChecksumSHA256", "ChecksumSHA512",
+               "ChecksumMD5", "ChecksumXXHASH64", "ChecksumXXHASH3", "ChecksumXXHASH128"}));
     for (const pugi::xml_node& field : node.children()) {
       constexpr std::string_view kChecksum = "Checksum";
       const std::string_view name = xml::local_name(field);
-      if (!name.starts_with(kChecksum)) continue;
+      if (!name.starts_with(kChecksum) || field.text().empty()) continue;
       if (const auto algorithm = parse_checksum_name(name.substr(kChecksum.size())))
         part.checksum = {*algorithm, field.text().as_string()};
     }
@@ -113,6 +124,8 @@ Result<std::vector<Tag>> read_tags(std::string_view xml, size_t most) {
   if (!root) return std::unexpected(root.error());
   const pugi::xml_node set = xml::child(*root, "TagSet");
   if (!set) return xml::malformed("it has no TagSet");
+  TRY_VOID(xml::check_supported(*root, {"TagSet"}));
+  TRY_VOID(xml::check_supported(set, {"Tag"}));
   std::vector<Tag> tags;
   for (const pugi::xml_node& node : set.children())
     if (xml::local_name(node) == "Tag")

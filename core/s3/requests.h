@@ -13,8 +13,10 @@
 
 namespace dogfs::s3 {
 
-// How long such a body may be: that of a thousand keys.
-inline constexpr size_t kXmlBytesMax = 2 << 20;
+// The longest body: 10,000 parts with SHA-512 fit.
+inline constexpr size_t kXmlBytesMax = 4 << 20;
+// Of tags and attributes in a body. It bounds the memory of the parser.
+inline constexpr size_t kXmlMarksMax = 160'000;
 
 struct CompletedPart {
   uint32_t number = 0;

@@ -1,16 +1,46 @@
 #include "core/s3/signature_v2.h"
 
 #include <algorithm>
+#include <array>
 #include <map>
 
 #include "core/base/error.h"
 #include "core/http/date.h"
 #include "core/http/percent.h"
 #include "core/s3/digest.h"
-#include "core/s3/policy_actions.h"
 
 namespace dogfs::s3 {
 namespace {
+
+constexpr auto kSubresources = std::to_array<std::string_view>({"accelerate",
+                                                                "acl",
+                                                                "attributes",
+                                                                "cors",
+                                                                "delete",
+                                                                "encryption",
+                                                                "legal-hold",
+                                                                "lifecycle",
+                                                                "location",
+                                                                "logging",
+                                                                "notification",
+                                                                "object-lock",
+                                                                "ownershipControls",
+                                                                "partNumber",
+                                                                "policy",
+                                                                "policyStatus",
+                                                                "publicAccessBlock",
+                                                                "replication",
+                                                                "requestPayment",
+                                                                "restore",
+                                                                "retention",
+                                                                "select",
+                                                                "tagging",
+                                                                "uploadId",
+                                                                "uploads",
+                                                                "versionId",
+                                                                "versioning",
+                                                                "versions",
+                                                                "website"});
 
 // Every parameter that names an operation must be signed, also those that are younger than this
 // version: else a link for one operation would open another.
@@ -19,7 +49,7 @@ std::string signed_query_v2(std::string_view text) {
   const std::multimap<std::string, std::string> query(given.begin(), given.end());
   std::string out;
   for (const auto& [name, value] : query)
-    if (is_subresource(name) || name == "partNumber" || name.starts_with("response-"))
+    if (std::ranges::count(kSubresources, name) > 0 || name.starts_with("response-"))
       out +=
           fmt::format("{}{}{}{}", out.empty() ? '?' : '&', name, value.empty() ? "" : "=", value);
   return out;

@@ -23,7 +23,7 @@ namespace dogfs::s3 {
 // that is understood with this value only.
 struct Vocabulary {
   std::string_view parameters;
-  std::array<std::string_view, 5> headers = {};  // in lower case; several lists, to share them
+  std::array<std::string_view, 6> headers = {};  // in lower case; several lists, to share them
 };
 
 struct UnknownName {

@@ -1,19 +1,47 @@
 #include "core/s3/xml.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>
 
+#include "core/namespace/path.h"
+
 namespace dogfs::s3 {
+
+namespace {
+
+constexpr std::string_view kReplacement = "\xef\xbf\xbd";  // U+FFFD
+
+// The length of the character at the front; 0: XML 1.0 has no such character.
+size_t character_bytes(std::string_view text) {
+  const auto byte = static_cast<unsigned char>(text.front());
+  if (byte < 0x80) return byte >= 0x20 || byte == '\t' || byte == '\n' || byte == '\r' ? 1 : 0;
+  if (text.starts_with("\xef\xbf\xbe") || text.starts_with("\xef\xbf\xbf")) return 0;
+  return metadata::utf8_length(text);
+}
+
+}  // namespace
+
+std::string xml_text(std::string_view text) {
+  std::string out;
+  while (!text.empty()) {
+    const size_t bytes = character_bytes(text);
+    out += bytes == 0 ? kReplacement : text.substr(0, bytes);
+    text.remove_prefix(std::max<size_t>(bytes, 1));
+  }
+  return out;
+}
 
 // XML 1.0 has no control characters. S3 writes them as numbers all the same, and its clients read
 // them, or ask for encoding-type=url.
 std::string xml_escaped(std::string_view text) {
   std::string out;
   out.reserve(text.size());
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    switch (c) {
+  while (!text.empty()) {
+    const auto byte = static_cast<unsigned char>(text.front());
+    const size_t bytes = byte < 0x80 ? 1 : metadata::utf8_length(text);
+    switch (byte) {
       case '&': out += "&amp;"; break;
       case '<': out += "&lt;"; break;
       case '>': out += "&gt;"; break;
@@ -22,8 +50,9 @@ std::string xml_escaped(std::string_view text) {
         if (byte < 0x20 || byte == 0x7f)
           out += fmt::format("&#x{:x};", byte);
         else
-          out += c;
+          out += bytes == 0 ? kReplacement : text.substr(0, bytes);
     }
+    text.remove_prefix(std::max<size_t>(bytes, 1));
   }
   return out;
 }

@@ -46,7 +46,10 @@ class XmlWriter {
   std::vector<std::string> open_;
 };
 
+// Bytes that are no UTF-8 become U+FFFD.
 std::string xml_escaped(std::string_view text);
+// The text with U+FFFD in place of all that XML 1.0 cannot carry, control characters included.
+std::string xml_text(std::string_view text);
 // The name of an element that was read, without the prefix of its namespace.
 std::string_view without_prefix(std::string_view name);
 

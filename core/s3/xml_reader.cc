@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <charconv>
+#include <utility>
 
 #include "core/http/headers.h"
 #include "core/http/percent.h"
+#include "core/s3/requests.h"
 #include "core/s3/xml.h"
 
 namespace dogfs::s3::xml {
@@ -52,6 +54,9 @@ std::string text_of(const pugi::xml_node& node, std::string_view name) {
 Result<pugi::xml_node> parse(pugi::xml_document& document, std::string_view xml,
                              std::string_view root) {
   if (has_null_character(xml)) return malformed("it has a null character, or is not in UTF-8");
+  const auto is_mark = [](char c) { return c == '<' || c == '='; };
+  if (std::cmp_greater(std::ranges::count_if(xml, is_mark), kXmlMarksMax))
+    return malformed("it has too many elements");
   const auto parsed = document.load_buffer(xml.data(), xml.size(),
                                            pugi::parse_default | pugi::parse_ws_pcdata_single);
   if (!parsed) return malformed(parsed.description());

@@ -1,11 +1,11 @@
 #include "nodes/gateway/objects/object_body.h"
 
 #include <algorithm>
-#include <charconv>
 
+#include "core/base/limits.h"
 #include "core/env/compute.h"
-#include "nodes/gateway/objects/object_labels.h"
-#include "nodes/gateway/s3/s3_call.h"
+#include "core/s3/checksum.h"
+#include "nodes/gateway/objects/errors.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -13,101 +13,11 @@ namespace {
 using s3::Algorithm;
 using s3::ErrorCode;
 
-// A put that finds out that a directory is missing has read no more than this.
+// A put that starts again has read no more than this.
 constexpr uint64_t kKeptMax = limits::kPackedBytesMax + limits::kMiB;
-constexpr size_t kComputedHere = 16 * limits::kKiB;  // shorter ones are not worth another thread
-constexpr uint64_t kObjectBytesMax = 5ull << 40;     // 5 TiB, as S3 has it
-
-std::optional<uint64_t> number(std::string_view text) {
-  uint64_t value = 0;
-  const char* end = text.data() + text.size();
-  const auto [rest, error] = std::from_chars(text.data(), end, value);
-  if (text.empty() || error != std::errc() || rest != end) return std::nullopt;
-  return value;
-}
-
-bool is_sha256(std::string_view text) {
-  return text.size() == 64 && text.find_first_not_of("0123456789abcdef") == text.npos;
-}
-
-// "STREAMING-..." names how the body is cut into chunks.
-s3::Result<> read_payload(const S3Call& call, ObjectBody::Expected& out) {
-  const std::string& payload = call.authorization.payload;
-  if (payload == "UNSIGNED-PAYLOAD") return {};
-  if (is_sha256(payload)) {
-    out.payload = payload;
-    return {};
-  }
-  const bool is_signed = payload == "STREAMING-AWS4-HMAC-SHA256-PAYLOAD" ||
-                         payload == "STREAMING-AWS4-HMAC-SHA256-PAYLOAD-TRAILER";
-  if (!is_signed && payload != "STREAMING-UNSIGNED-PAYLOAD-TRAILER")
-    return s3::refuse(
-        ErrorCode::kInvalidArgument,
-        "x-amz-content-sha256 must be UNSIGNED-PAYLOAD, STREAMING-... or a SHA-256 in "
-        "64 hexadecimal digits");
-  out.chunked = true;
-  if (is_signed)
-    out.signing = s3::ChunkSigning{.key = call.signing_key,
-                                   .time = call.authorization.time,
-                                   .scope = call.authorization.scope.text(),
-                                   .before = call.authorization.signature};
-  const auto length = number(call.headers().get("x-amz-decoded-content-length"));
-  if (!length)
-    return s3::refuse(ErrorCode::kMissingContentLength,
-                      "You must provide the x-amz-decoded-content-length HTTP header.");
-  out.length = length;
-  return {};
-}
-
-// Of a request that completes an upload they speak of the object, not of the body.
-bool has_digests_of_body(const S3Call& call) {
-  return call.exchange.request().method != "POST" || !call.has("uploadId");
-}
+constexpr size_t kComputedHere = 16 * limits::kKiB;  // shorter pieces are not worth another thread
 
 }  // namespace
-
-// A checksum is in a header, or x-amz-trailer promises it. One that is no checksum at all is
-// refused as one that does not match.
-s3::Result<> ObjectBody::read_digests(const http::Headers& headers, Expected& out) {
-  for (const http::Header& header : headers) {
-    const bool trailer = header.name == "x-amz-trailer";
-    const std::string name = http::lower_case(trailer ? header.value : header.name);
-    const auto algorithm = name.starts_with(kChecksumHeader)
-                               ? s3::parse_checksum_name(name.substr(kChecksumHeader.size()))
-                               : std::nullopt;
-    if (!algorithm && trailer)
-      return s3::refuse(ErrorCode::kNotImplemented,
-                        "The trailer {} is not supported. Use a checksum of the type CRC32, "
-                        "CRC32C, CRC64NVME, SHA1 or SHA256.",
-                        http::percent_encode(name));
-    if (!algorithm) continue;  // such as x-amz-checksum-algorithm
-    if (out.checksum)
-      return s3::refuse(
-          ErrorCode::kInvalidRequest,
-          "Expecting a single x-amz-checksum- header. Multiple checksum Types are not "
-          "allowed.");
-    out.checksum = algorithm;
-    out.checksum_follows = trailer;
-    if (!trailer) out.checksum_value = header.value;
-  }
-  if (const auto md5 = headers.find("content-md5")) {
-    out.md5 = s3::from_base64(*md5);
-    if (!out.md5 || out.md5->size() != 16)
-      return s3::refuse(ErrorCode::kInvalidDigest, "The Content-MD5 you specified was invalid.");
-  }
-  return {};
-}
-
-s3::Result<ObjectBody::Expected> ObjectBody::expected(const S3Call& call) {
-  Expected out;
-  out.length = call.exchange.request().length;
-  TRY_VOID(read_payload(call, out));
-  if (has_digests_of_body(call)) TRY_VOID(read_digests(call.headers(), out));
-  if (out.length.value_or(0) > kObjectBytesMax)
-    return s3::refuse(ErrorCode::kEntityTooLarge,
-                      "Your proposed upload exceeds the maximum allowed object size");
-  return out;
-}
 
 void ObjectBody::Sums::add(std::string_view bytes) const {
   for (const auto* sum : {&md5, &payload, &checksum})
@@ -203,15 +113,27 @@ s3::Result<> ObjectBody::check() {
     return s3::refuse(
         ErrorCode::kXAmzContentSha256Mismatch,
         "The provided 'x-amz-content-sha256' header does not match what was computed.");
+  TRY_VOID(check_trailers());
   return check_checksum();
+}
+
+// A checksum that no header announced was not computed, so it cannot be verified.
+s3::Result<> ObjectBody::check_trailers() const {
+  if (!chunks_) return {};
+  for (const http::Header& trailer : chunks_->trailers()) {
+    const bool announced =
+        expected_.checksum_follows && trailer.name == s3::checksum_header(*expected_.checksum);
+    if (!announced && trailer.name.starts_with("x-amz-checksum-"))
+      return s3::refuse(ErrorCode::kInvalidRequest,
+                        "The body ends with a checksum that x-amz-trailer does not name");
+  }
+  return {};
 }
 
 std::optional<std::string> ObjectBody::promised_checksum() const {
   if (!expected_.checksum_follows) return expected_.checksum_value;
   if (!chunks_) return "";
-  const std::string name =
-      fmt::format("{}{}", kChecksumHeader, s3::checksum_name(*expected_.checksum));
-  return std::string(chunks_->trailers().get(name));
+  return std::string(chunks_->trailers().get(s3::checksum_header(*expected_.checksum)));
 }
 
 s3::Result<> ObjectBody::check_checksum() {

@@ -1,7 +1,7 @@
 #pragma once
-// ObjectBody: the bytes of an object as a request brings them, out of whatever chunks they came in,
-// counted and checked against all that the request says of them. A put that reads to its end knows
-// that they are right: a wrong one ends with an error. Lives as long as the request.
+// ObjectBody: the bytes of an object, decoded from aws-chunked if need be, counted, and verified
+// against the length and the digests that the request declares. A body that does not match ends
+// with an error, so a put that reads to the end has the right bytes. Lives as long as the request.
 
 #include <deque>
 #include <memory>
@@ -11,7 +11,6 @@
 #include <vector>
 
 #include "core/env/env.h"
-#include "core/http/headers.h"
 #include "core/s3/chunked_body.h"
 #include "core/s3/digest.h"
 #include "core/s3/error.h"
@@ -20,7 +19,7 @@
 
 namespace dogfs::nodes {
 
-struct S3Call;
+inline constexpr uint64_t kObjectBytesMax = uint64_t{5} << 40;  // as S3 has it
 
 class ObjectBody final : public ByteSource {
  public:
@@ -35,10 +34,6 @@ class ObjectBody final : public ByteSource {
     std::optional<s3::ChunkSigning> signing;
     s3::FormBounds bounds;  // of the length, as the policy of a form has them
   };
-  // As the headers of the request say. Refuses what cannot be.
-  static s3::Result<Expected> expected(const S3Call& call);
-  // Digests alone, out of headers or of the fields of a form.
-  static s3::Result<> read_digests(const http::Headers& headers, Expected& out);
 
   ObjectBody(Env& env, ByteSource& source, Expected expected);
 
@@ -57,6 +52,7 @@ class ObjectBody final : public ByteSource {
   Task<s3::Result<>> fetch(size_t max);
   Task<> add(std::vector<Buffer> pieces);
   s3::Result<> check();
+  s3::Result<> check_trailers() const;
   s3::Result<> check_checksum();
   std::optional<std::string> promised_checksum() const;
 

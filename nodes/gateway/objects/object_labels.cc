@@ -28,6 +28,7 @@ constexpr std::array<std::string_view, 11> kNeverSent = {
     "connection",       "content-length",    "content-range", "keep-alive",
     "proxy-connection", "set-cookie",        "set-cookie2",   "te",
     "trailer",          "transfer-encoding", "upgrade"};
+constexpr std::string_view kStandardClass = "STANDARD";
 constexpr std::string_view kDefaultType = "binary/octet-stream";
 
 // How the body was sent is no property of the object.
@@ -52,6 +53,8 @@ s3::Result<Labels> labels_of(const http::Headers& headers) {
     const bool of_user = header.name.starts_with(kMetadata);
     if (of_user) metadata_bytes += header.name.size() - kMetadata.size() + header.value.size();
     std::string value(http::trimmed(header.value));
+    if (header.name == kStorageClassHeader && value != kStandardClass)
+      out.push_back({LabelKind::kHeader, header.name, value});
     if (header.name == "content-encoding") value = without_chunking(value);
     const bool kept = std::ranges::count(kKept, header.name) > 0 && !value.empty();
     if (of_user || kept) out.push_back({LabelKind::kHeader, header.name, std::move(value)});
@@ -73,8 +76,11 @@ void add_headers(const Labels& labels, http::Headers& out) {
         std::ranges::count(kNeverSent, http::lower_case(label.name)) == 0)
       out.set(label.name, label.value);
   if (!out.has("content-type")) out.add("content-type", kDefaultType);
-  if (const size_t tags = tags_of(labels).size(); tags > 0)
-    out.add("x-amz-tagging-count", std::to_string(tags));
+}
+
+std::string storage_class_of(const Labels& labels) {
+  return find_label(labels, LabelKind::kHeader, kStorageClassHeader)
+      .value_or(std::string(kStandardClass));
 }
 
 Labels labels_of(const std::vector<s3::Tag>& tags) {

@@ -20,11 +20,14 @@ using metadata::Labels;
 
 inline constexpr size_t kObjectTagsMax = 10;
 inline constexpr size_t kBucketTagsMax = 50;
+inline constexpr std::string_view kStorageClassHeader = "x-amz-storage-class";
 
-// Those that a request to store an object asks for: headers of the content, x-amz-meta-*, tags.
+// The labels that a request to store an object asks for: content headers, x-amz-meta-*, tags.
 s3::Result<Labels> labels_of(const http::Headers& headers);
-// Puts the headers of an answer for the object.
+// Adds the object's stored headers to an answer.
 void add_headers(const Labels& labels, http::Headers& out);
+// A name that the object keeps. It has no say in where the bytes lie.
+std::string storage_class_of(const Labels& labels);
 Labels labels_of(const std::vector<s3::Tag>& tags);
 std::vector<s3::Tag> tags_of(const Labels& labels);
 
@@ -34,10 +37,10 @@ std::optional<Checksum> checksum_of(const Labels& labels);
 // In place of the checksum that the labels have.
 void set_checksum(Labels& labels, const Checksum& checksum);
 
-// Of an object that came in parts.
+// The parts of an object that came by multipart upload.
 struct ObjectParts {
-  std::vector<uint64_t> sizes;  // empty: it did not
-  // One behind the other, as bytes; absent when they are too many for a label.
+  std::vector<uint64_t> sizes;  // empty: it was stored by one put
+  // The checksums of the parts, concatenated as bytes.
   std::optional<s3::Algorithm> algorithm;
   std::string checksums;
   std::optional<Checksum> checksum(size_t part) const;
