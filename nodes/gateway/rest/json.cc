@@ -7,7 +7,7 @@
 namespace dogfs::nodes::rest {
 
 std::string time_text(WallTime time) {
-  std::string text = http::iso_date(time.nanoseconds / 1'000'000'000);
+  std::string text = http::iso_date(time.seconds());
   return text.substr(0, text.find('.')) + 'Z';
 }
 

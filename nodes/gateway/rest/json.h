@@ -1,6 +1,7 @@
 #pragma once
-// What answers of the REST API have in common: entries of directories, and times, as JSON. Plain
-// functions; names that users gave go in as they are.
+// The parts that answers of the REST API share: directory entries and times. Plain functions.
+// Names that users gave go in as they are: RestCall::answer() escapes them, and replaces bytes that
+// are not UTF-8.
 
 #include <string>
 #include <string_view>
@@ -11,10 +12,10 @@
 
 namespace dogfs::nodes::rest {
 
-// {"name", "type", "bytes", "modified", "policy"}, and "was" and "removed" of what lies in the
+// {"name", "type", "bytes", "modified", "policy"}, and "was" and "removed" for an entry of the
 // trash.
 nlohmann::json entry_json(std::string_view name, const metadata::Attributes& attributes);
-// Seconds are enough.
+// "2026-01-31T08:49:37Z".
 std::string time_text(WallTime time);
 
 }  // namespace dogfs::nodes::rest

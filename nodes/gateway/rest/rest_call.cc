@@ -4,7 +4,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "core/namespace/objects/key_path.h"
+#include "core/env/env.h"
 #include "core/namespace/path.h"
 #include "core/s3/digest.h"
 #include "core/s3/json_reader.h"
@@ -12,15 +12,11 @@
 namespace dogfs::nodes {
 namespace {
 
-constexpr size_t kJsonBytesMax = 512 * limits::kKiB;  // the tags of 10,000 parts
+constexpr size_t kJsonBytesMax = 512 * limits::kKiB;  // the ETags of 10,000 parts
 constexpr size_t kLogInBytesMax = 4 * limits::kKiB;   // anybody may send it
 constexpr std::string_view kUnsignedPayload = "UNSIGNED-PAYLOAD";
 
-Task<s3::Result<metadata::Attributes>> given_attributes(metadata::Attributes attributes) {
-  co_return attributes;
-}
-
-// What a body asks for, without its secrets.
+// The members of a body that the audit log may have: never a secret.
 std::string audited_part(const nlohmann::json& body) {
   auto out = nlohmann::json::object();
   for (const char* name :
@@ -47,43 +43,24 @@ Result<uint64_t> RestCall::number(std::string_view name, uint64_t otherwise, uin
   return fail(Code::kInvalid, "{} must be a number from 1 to {}", name, most);
 }
 
-Task<Result<void>> RestCall::may(std::string action, std::string of,
-                                 std::optional<metadata::Attributes> version) {
-  if (std::string& noted = exchange.request().note->path; noted.empty()) noted = of;
-  if (caller.root) co_return Result<void>();
-  CO_TRY(names, metadata::parse_path(of));
-  for (const std::string_view name : names)
-    if (name.starts_with(s3::kReservedName)) co_return must_be_root(of);
-  if (!names.empty() && names.front().starts_with('.')) co_return must_be_root(of);
-  AccessQuestion question{
-      .action = action, .bucket = {}, .key = {}, .request = &exchange.request()};
-  if (version) question.find = [&version] { return given_attributes(*version); };
-  if (!names.empty()) {
-    question.bucket = names.front();
-    if (names.size() > 1) question.key = of.substr(names.front().size() + 2);
-  }
-  if (action == "s3:ListBucket") {  // of a directory: conditions speak of the prefix
-    question.query = {{"prefix", question.key.empty() ? "" : question.key + '/'}};
-    question.key.clear();
-  }
-  if (action == "s3:DeleteObject" && question.key.empty()) question.action = "s3:DeleteBucket";
-  const auto allowed = co_await access.check(caller, std::move(question));
-  if (allowed) co_return Result<void>();
-  if (allowed.error().code != s3::ErrorCode::kAccessDenied)
-    co_return fail(Code::kNotFound, "there is no {}", metadata::shown(of));
-  co_return fail(Code::kDenied, "no access policy lets {} do this with {}: {}", caller.name,
-                 metadata::shown(of), action);
+int64_t RestCall::now() const { return env.wall_now().seconds(); }
+
+AccessFacts RestCall::facts() const {
+  AccessFacts out(exchange.request());
+  out.add("s3:signatureversion", "AWS4-HMAC-SHA256")
+      .add("s3:authType", presigned_at ? "REST-QUERY-STRING" : "REST-HEADER")
+      .add("s3:x-amz-content-sha256", payload.empty() ? std::string(kUnsignedPayload) : payload);
+  if (presigned_at) out.add("s3:signatureAge", std::to_string((now() - *presigned_at) * 1000));
+  return out;
 }
 
-Result<void> RestCall::must_be_root(std::string_view for_what) const {
+Result<void> RestCall::must_be_root(std::string_view of_path) const {
   if (caller.root) return {};
-  return fail(Code::kDenied, "only the root key may do this here: {}", metadata::shown(for_what));
+  return fail(Code::kDenied, "only the root key may do this here: {}", metadata::shown(of_path));
 }
 
 bool RestCall::is_admin(std::string_view action) const {
-  return access.allowed_by_own_policies(
-      caller,
-      {.action = std::string(action), .bucket = {}, .key = {}, .request = &exchange.request()});
+  return access.check_own(caller, action, "", facts()).has_value();
 }
 
 Result<void> RestCall::must_be_admin(std::string_view action) const {
@@ -94,7 +71,7 @@ Result<void> RestCall::must_be_admin(std::string_view action) const {
 Task<Result<void>> RestCall::answer(nlohmann::json body, http::Headers headers) {
   headers.set("content-type", "application/json");
   headers.set("cache-control", "no-store");
-  // Who went away misses it, and nobody is left to tell.
+  // An error means that the client is gone.
   (void)co_await exchange.answer(
       {.status = 200, .headers = std::move(headers)},
       body.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) + '\n');
@@ -128,7 +105,7 @@ Task<Result<nlohmann::json>> RestCall::read_json() {
     co_return fail(Code::kInvalid, "the body {}; /api/v1/openapi.json describes the body",
                    body.error());
   exchange.request().note->detail = audited_part(*body);
-  if (input) CO_TRY_VOID(check_members(*input, *body));
+  if (!caller.anonymous()) CO_TRY_VOID(check_members(input, *body));
   co_return *std::move(body);
 }
 

@@ -35,10 +35,11 @@ struct RestCall {
   Caller caller = {};       // who asks
   std::string secret = {};  // of the caller's access key
   WebSession session = {};
-  std::string payload = {};       // x-amz-content-sha256 of a signed request
-  std::string_view actions = {};  // of the route
-  RestInput input = {};           // of the route
-  int error_status = 0;           // if set: instead of the status that an error's code implies
+  std::string payload = {};                  // x-amz-content-sha256 of a signed request
+  std::optional<int64_t> presigned_at = {};  // in seconds since 1970
+  std::string_view actions = {};             // of the route
+  RestInput input = {};                      // of the route
+  int error_status = 0;  // if set: instead of the status that an error's code implies
 
   const http::Headers& headers() const { return exchange.request().headers; }
   std::string parameter(std::string_view name, std::string_view otherwise = "") const;
@@ -48,8 +49,8 @@ struct RestCall {
   // The address by which the client reached this gateway: "http://host:port".
   std::string origin() const { return exchange.request().origin(); }
   int64_t now() const;  // in seconds since 1970
-  // The condition keys that every request supplies.
-  AccessFacts facts() const { return AccessFacts(exchange.request()); }
+  // The condition keys that every request supplies. A session counts as a signature of version 4.
+  AccessFacts facts() const;
 
   // Access policies speak of buckets and keys, so all other paths are for the root key. kDenied.
   Result<void> must_be_root(std::string_view of_path) const;

@@ -25,7 +25,7 @@ std::optional<std::string_view> type_of_member(std::string_view members, std::st
 
 bool has_type(const nlohmann::json& value, std::string_view type) {
   if (type != value.type_name()) return false;
-  return !value.is_array() ||
+  return !value.is_structured() ||
          std::all_of(value.begin(), value.end(), [](const auto& item) { return item.is_string(); });
 }
 
@@ -34,6 +34,9 @@ bool has_type(const nlohmann::json& value, std::string_view type) {
 Result<void> check_request(const RestInput& known, const HttpRequest& request,
                            const http::Query& query) {
   if (request.method == "GET" || request.method == "HEAD") return {};
+  if (request.method == "PUT" && request.headers.has("content-range"))  // RFC 9110, 14.5
+    return fail(Code::kInvalid,
+                "a PUT cannot have Content-Range; send the whole file, or use /api/v1/uploads");
   const auto unknown =
       s3::find_unknown({known.parameters, {known.headers}}, request.method, query, request.headers);
   if (!unknown) return {};
@@ -48,9 +51,10 @@ Result<void> check_members(const RestInput& known, nlohmann::json& body) {
     if (!type)
       return fail(Code::kUnsupported, "the member {} is not supported here; {}",
                   metadata::shown(name), kSeeDescription);
-    if (!has_type(value, *type))
-      return fail(Code::kInvalid, "the member \"{}\" must be {}", name,
-                  *type == "array" ? "an array of strings" : fmt::format("a {}", *type));
+    if (has_type(value, *type)) continue;
+    if (*type == "array" || *type == "object")
+      return fail(Code::kInvalid, "the member \"{}\" must be an {} of strings", name, *type);
+    return fail(Code::kInvalid, "the member \"{}\" must be a {}", name, *type);
   }
   return {};
 }

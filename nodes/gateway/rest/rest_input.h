@@ -1,7 +1,7 @@
 #pragma once
-// What a route of the REST API understands, and the checks that refuse the rest. A misspelt name
-// must not turn a request into another: {"dry_run": true} would drain a server, and
-// DELETE ...?version=1 would remove the latest version. Pure.
+// RestInput: the names that a route of the REST API understands, and the checks that refuse the
+// rest. A misspelt name must not turn a request into another: {"dry_run": true} would drain a
+// server, and DELETE ...?version=1 would remove the latest version. Pure.
 
 #include <string_view>
 
@@ -20,12 +20,13 @@ struct RestInput {
 };
 
 // kUnsupported for a parameter, a condition or an x-amz-* header that the route does not
-// understand. Reads are not checked: they change nothing.
+// understand; kInvalid for a partial PUT. Reads are not checked: they change nothing.
 Result<void> check_request(const RestInput& known, const HttpRequest& request,
                            const http::Query& query);
 
 // Removes the members that are null, which means absent. Then kUnsupported for a member that the
-// route does not understand, and kInvalid for another type. An array must hold strings.
+// route does not understand, and kInvalid for another type. Arrays and objects must hold
+// strings.
 Result<void> check_members(const RestInput& known, nlohmann::json& body);
 
 }  // namespace dogfs::nodes

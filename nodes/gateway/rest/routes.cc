@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <ranges>
 
 #include "nodes/gateway/rest/handlers.h"
 
@@ -13,20 +14,21 @@ constexpr std::string_view kConditions = "if-match if-none-match";
 // clang-format off
 constexpr auto kRoutes = std::to_array<Route>({
     {"GET", "openapi.json", describe_api, kAnybody},
-    {"POST", "session", log_in, kAnybody, {"", "access_key:string secret_key:string"}},
+    {"POST", "session", log_in, kAnybody},
     {"GET", "session", show_session},
     {"DELETE", "session", log_out},
 
-    {"GET", "files/*", read_file, "s3:GetObject s3:GetObjectTagging"},
+    {"GET", "files/*", read_file, "s3:GetObject s3:GetObjectTagging s3:ListBucket"},
     {"PUT", "files/*", store_file, "s3:PutObject", {"", "", kConditions}},
     {"DELETE", "files/*", remove_path, "s3:DeleteObject s3:DeleteBucket s3:ListBucket",
      {"recursive=true recursive=false forever=true forever=false", "", kConditions}},
     {"POST", "append/*", append_record, "s3:PutObject"},
     {"GET", "stat", stat_path,
-     "s3:ListBucket s3:GetObject s3:GetObjectRetention s3:GetObjectLegalHold "
-     "s3:GetBucketVersioning"},
-    {"GET", "list", list_directory, "s3:ListBucket"},
-    {"POST", "directories", make_directory, "s3:PutObject", {"", "path:string parents:boolean"}},
+     "s3:ListAllMyBuckets s3:ListBucket s3:GetObject s3:GetObjectRetention "
+     "s3:GetObjectLegalHold s3:GetBucketVersioning"},
+    {"GET", "list", list_directory, "s3:ListAllMyBuckets s3:ListBucket"},
+    {"POST", "directories", make_directory, "s3:PutObject s3:ListBucket",
+     {"", "path:string parents:boolean"}},
     {"POST", "move", move_path,
      "s3:GetObject s3:GetObjectTagging s3:DeleteObject s3:PutObject s3:PutObjectTagging "
      "s3:ListBucket",
@@ -34,12 +36,12 @@ constexpr auto kRoutes = std::to_array<Route>({
     {"POST", "copy", copy_file,
      "s3:GetObject s3:GetObjectTagging s3:PutObject s3:PutObjectTagging s3:ListBucket",
      {"", "from:string to:string replace:boolean"}},
-    {"POST", "share", share_file, "s3:GetObject", {"", "path:string seconds:number"}},
-    {"GET", "shards", find_file_shards, "s3:GetObject"},
+    {"POST", "share", share_file, "s3:GetObject s3:ListBucket", {"", "path:string seconds:number"}},
+    {"GET", "shards", find_file_shards, "s3:GetObject s3:ListBucket"},
     {"GET", "archive", download_archive, "s3:ListBucket s3:GetObject"},
     {"GET", "rights", show_rights,
-     "s3:ListBucket s3:ListBucketVersions s3:GetObject s3:GetObjectVersion s3:PutObject "
-     "s3:DeleteObject s3:DeleteObjectVersion s3:GetBucketPolicy s3:PutBucketPolicy "
+     "s3:ListAllMyBuckets s3:ListBucket s3:ListBucketVersions s3:GetObject s3:PutObject "
+     "s3:DeleteObject s3:GetBucketPolicy s3:PutBucketPolicy "
      "s3:GetBucketPublicAccessBlock s3:PutBucketPublicAccessBlock s3:GetLifecycleConfiguration "
      "s3:PutLifecycleConfiguration s3:GetBucketTagging s3:PutBucketTagging "
      "s3:PutBucketVersioning"},
@@ -48,10 +50,11 @@ constexpr auto kRoutes = std::to_array<Route>({
     {"GET", "trash", list_trash, "s3:ListBucket"},
     {"DELETE", "trash", purge_trash, "s3:ListBucket s3:DeleteObject", {"path all=true"}},
     {"POST", "trash/restore", restore_path,
-     "s3:ListBucket s3:GetObject s3:PutObject s3:PutObjectTagging", {"", "path:string to:string"}},
+     "s3:ListBucket s3:GetObject s3:PutObject s3:PutObjectTagging s3:PutObjectAcl",
+     {"", "path:string to:string"}},
 
     {"GET", "versions", list_versions, "s3:ListBucketVersions"},
-    {"DELETE", "versions", remove_version, "s3:DeleteObjectVersion s3:BypassGovernanceRetention",
+    {"DELETE", "versions", remove_version, "s3:DeleteObject s3:BypassGovernanceRetention",
      {"path version bypass=true bypass=false"}},
     {"POST", "versions/restore", restore_version,
      "s3:GetObject s3:GetObjectTagging s3:PutObject s3:PutObjectTagging",
@@ -122,6 +125,12 @@ std::string methods_at(std::string_view path) {
     if (!out.empty()) out += ", ";
     out += route.method == "GET" ? "GET, HEAD" : route.method;
   }
+  return out;
+}
+
+std::vector<std::string_view> action_names(std::string_view actions) {
+  std::vector<std::string_view> out;
+  for (const auto name : std::views::split(actions, ' ')) out.emplace_back(name);
   return out;
 }
 

@@ -4,6 +4,7 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "nodes/gateway/rest/rest_call.h"
 
@@ -18,6 +19,7 @@ struct Route {
   RestHandler handler;
   // With spaces between them. The service demands each "admin:" action. The handler asks for the
   // "s3:" actions where it knows bucket and key, and is refused any that is not named here.
+  // When a request names a version, the action for versions counts instead (auth/access.h).
   std::string_view actions = {};
   RestInput input = {};  // of routes that write
 };
@@ -26,5 +28,6 @@ struct Route {
 const Route* find_route(std::string_view method, std::string_view path);
 // For the header Allow: "GET, HEAD, PUT". Empty: no route has this path.
 std::string methods_at(std::string_view path);
+std::vector<std::string_view> action_names(std::string_view actions);
 
 }  // namespace dogfs::nodes::rest

@@ -1,0 +1,29 @@
+#pragma once
+// If-Match and If-None-Match of a request that writes (RFC 9110, 13.1). The log entry judges them:
+// for an object by its ETag, for any other file by the version that had this ETag.
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "nodes/gateway/rest/rest_call.h"
+
+namespace dogfs::nodes::rest {
+
+// kInvalid.
+Result<metadata::ObjectConditions> conditions_of(const RestCall& call);
+// `etag` is absent where there is no file.
+bool conditions_hold(const RestCall& call, const std::optional<std::string>& etag);
+bool has_conditions(const RestCall& call);
+// Sets the status 412.
+Error failed_condition(RestCall& call, std::string_view path);
+// The error of a conditional write to an object.
+Error write_error(RestCall& call, const s3::Error& error, const ObjectRequest& request);
+
+// Of a file outside all buckets, as Client::stat() gives it.
+std::string file_etag(const metadata::Attributes& attributes);
+// For such a file: the version that meets the conditions; absent: there is no file, which meets
+// them.
+Task<Result<std::optional<metadata::FileVersion>>> version_meeting_conditions(RestCall& call);
+
+}  // namespace dogfs::nodes::rest

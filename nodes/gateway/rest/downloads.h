@@ -1,0 +1,24 @@
+#pragma once
+// The parts that routes share when they give out a file: its bytes, a link to it, or its shards.
+// Plain functions. The call outlives their results, because a ReadableFile's request refers to it
+// for each new decision.
+
+#include <string>
+#include <string_view>
+
+#include "nodes/gateway/rest/rest_call.h"
+
+namespace dogfs::nodes::rest {
+
+struct ReadableFile {
+  metadata::ObjectInfo file;  // outside buckets without a key and a version
+  ObjectRequest request;      // that found it; without a bucket outside buckets
+};
+// The file at a path, or a version of it, if the caller may read it. kNotFound, kDenied;
+// kPrecondition: it is a directory.
+Task<Result<ReadableFile>> find_readable(RestCall& call, std::string path, std::string version);
+
+// Stored bytes are never a page of this site: a browser saves them under `name`, and runs nothing.
+void set_attachment_headers(std::string_view name, http::Headers& headers);
+
+}  // namespace dogfs::nodes::rest
