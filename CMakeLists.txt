@@ -158,6 +158,7 @@ dogfs_script_test(gateway_rclone_test  tests/gateway/rclone_test.py     ${progra
 dogfs_script_test(system_changes_test  tests/cmake/system_changes_test.py)
 dogfs_script_test(testing_test         tests/testing/testing_test.py)
 dogfs_script_test(gateway_clients_test tests/gateway/clients_test.py    ${program} LABEL outside)
+dogfs_script_test(rest_outside_test    tests/gateway/rest_outside_test.py ${program} LABEL outside)
 dogfs_script_test(monitoring_test      tests/gateway/monitoring_test.py ${program} LABEL outside)
 dogfs_script_test(proxy_test           tests/gateway/proxy_test.py      ${program} LABEL outside)
 dogfs_script_test(fairness_test        tests/gateway/fairness_test.py   ${program} LABEL outside)

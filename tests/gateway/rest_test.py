@@ -1,6 +1,6 @@
 """The REST API of a real gateway, held against its own description.
 
-    python3 tests/gateway/rest_test.py PROGRAM
+    python3 tests/gateway/rest_test.py PROGRAM [-v] [-k PATTERN]
 """
 
 import json
@@ -12,80 +12,15 @@ import unittest
 import urllib.parse
 from typing import Any
 
-from local_gateway import Answer, LocalGateway
+from local_gateway import LocalGateway
+from rest_case import Description, RestCase
 
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
-PROGRAM = sys.argv.pop(1)
-TYPES = {"string": str, "integer": int, "boolean": bool, "array": list, "object": dict}
+SUBJECTS = ["rest_folders", "rest_http", "rest_rights", "rest_settings", "rest_trash"]
 
 
-class Description:
-    """OpenAPI, as far as the description uses it."""
-
-    def __init__(self, text: dict[str, Any]) -> None:
-        self.text = text
-        self.met: set[tuple[str, str]] = set()
-
-    def resolved(self, schema: dict[str, Any]) -> dict[str, Any]:
-        while "$ref" in schema:
-            found = self.text
-            for name in schema["$ref"].removeprefix("#/").split("/"):
-                found = found[name]
-            schema = found
-        return schema
-
-    def operation(self, method: str, path: str) -> dict[str, Any]:
-        path = path.partition("?")[0]
-        for name, operations in self.text["paths"].items():
-            pattern = re.sub(r"\{\w+\}", ".+", name)
-            if re.fullmatch(pattern, path) and method.lower() in operations:
-                self.met.add((method.lower(), name))
-                found: dict[str, Any] = operations[method.lower()]
-                return found
-        raise AssertionError(f"{method} {path} is not described")
-
-    def check(self, value: Any, schema: dict[str, Any], at: str) -> None:
-        schema = self.resolved(schema)
-        if value is None and schema.get("nullable"):
-            return
-        for part in schema.get("allOf", []):
-            self.check(value, part, at)
-        kind = schema.get("type")
-        if kind and (type(value) is not TYPES[kind]):
-            raise AssertionError(f"{at} is {value!r}, not {kind}")
-        if value not in schema.get("enum", [value]):
-            raise AssertionError(f"{at} is {value!r}, which is none of {schema['enum']}")
-        for name in schema.get("required", []):
-            if name not in value:
-                raise AssertionError(f"{at} lacks {name}")
-        for name, part in schema.get("properties", {}).items():
-            if name in value:
-                self.check(value[name], part, f"{at}.{name}")
-        for one in value if kind == "array" else []:
-            self.check(one, schema["items"], f"{at}[]")
-
-
-class Rest(unittest.TestCase):
-    gateway: LocalGateway
-    description: Description
-
-    @classmethod
-    def setUpClass(cls) -> None:
-        cls.gateway = cls.enterClassContext(LocalGateway(PROGRAM))
-        cls.description = Description(cls.gateway.ask("GET", "/openapi.json").json)
-
-    def ask(self, method: str, path: str, body: Any = None, status: int = 200,
-            **headers: str) -> Answer:
-        named = {name.replace("_", "-"): value for name, value in headers.items()}
-        answer = self.gateway.ask(method, path, body, named)
-        self.assertEqual(answer.status, status, answer.body[:500])
-        operation = self.description.operation(method, path)
-        responses = operation["responses"]
-        said = self.description.resolved(responses["200" if status < 300 else "default"])
-        content = said.get("content", {}).get("application/json")
-        if content and status not in (304, 416):
-            self.description.check(answer.json, content["schema"], f"{method} {path}")
-        return answer
+class Rest(RestCase):
+    """These tests build on each other."""
 
     def test_01_files_come_go_and_come_back(self) -> None:
         self.ask("POST", "/directories", {"path": "/a/b", "parents": True})
@@ -93,7 +28,7 @@ class Rest(unittest.TestCase):
         path = f"/files/a/{urllib.parse.quote(name)}"
         content = bytes(range(256)) * 5000
         self.assertEqual(self.ask("PUT", path, content).json["bytes"], len(content))
-        self.ask("PUT", path, b"other", 409, If_None_Match="*")
+        self.ask("PUT", path, b"other", 412, If_None_Match="*")
         whole = self.ask("GET", path)
         self.assertEqual(whole.body, content)
         self.assertIn("sandbox", whole.headers["Content-Security-Policy"])
@@ -185,10 +120,11 @@ class Rest(unittest.TestCase):
         self.ask("PUT", "/files/precious", b"kept")
         for query in ("version=1", "dry_run=true", "forever=yes"):
             self.ask("DELETE", f"/files/precious?{query}", status=501)
-        self.ask("DELETE", "/files/precious", status=501, If_Match='"other"')
+        self.ask("DELETE", "/files/precious", status=412, If_Match='"other"')
         self.ask("PUT", "/files/precious?offset=4", b"more", 501)
-        self.ask("PUT", "/files/precious", b"pt", 501, Content_Range="bytes 2-3/4")
-        self.ask("PUT", "/files/precious", b"new", 501, If_None_Match='"other"')
+        self.ask("PUT", "/files/precious", b"pt", 400, Content_Range="bytes 2-3/4")
+        self.ask("PUT", "/files/precious", b"new", 501,
+                 If_Unmodified_Since="Sun, 06 Nov 1994 08:49:37 GMT")
         self.ask("POST", "/move", {"from": "/precious", "to": "/away", "dry_run": True}, 501)
         self.ask("POST", "/move", b'{"from": "/precious", "to": "/a1", "to": "/a2"}', 400)
         self.ask("POST", "/drain", {"servers": ["chunk-3"], "plan": "true"}, 400)
@@ -222,7 +158,7 @@ class Rest(unittest.TestCase):
         self.assertEqual(users[0]["keys"], [key["access_key"]])
         opened = self.gateway.ask("POST", "/session", key).json
         self.assertEqual((opened["name"], opened["admin"]), ("reader", False))
-        by_reader = {"Authorization": f"Bearer {opened['token']}"}
+        by_reader: dict[str, Any] = {"Authorization": f"Bearer {opened['token']}"}
         self.ask("GET", "/files/open/deep/file", **by_reader)
         self.ask("GET", "/list?path=/open", **by_reader)
         names = [e["name"] for e in self.ask("GET", "/list", **by_reader).json["entries"]]
@@ -359,23 +295,47 @@ class Rest(unittest.TestCase):
                 ("PUT", "/versioning", {"path": "/kept", "enabled": True}),
                 ("POST", "/versions/restore", {"path": "/kept/a", "version": "null"}),
                 ("DELETE", "/files/kept/b", None), ("POST", "/uploads?path=/logs/new", None),
-                ("GET", f"/uploads?{upload}", None), ("PUT", f"/uploads?{upload}&part=1", b"x"),
+                ("PUT", f"/uploads?{upload}&part=1", b"x"),
                 ("POST", f"/uploads/complete?{upload}", {"etags": ["0"]}),
                 ("DELETE", f"/uploads?{upload}", None), ("GET", "/traffic", None),
                 ("GET", "/policies", None), ("PUT", "/policies/mine", {"text": "{}"}),
                 ("DELETE", "/policies/mine", None)):
             self.ask(method, path, body, 403, Authorization=viewer)
 
-    def test_13_all_is_described_and_was_tried(self) -> None:
-        text = (SOURCE / "nodes/gateway/rest/rest_service.cc").read_text()
-        routes = {(method.lower(), "/" + path.replace("*", "{path}"))
-                  for method, path in re.findall(r'RestRoute\{"(\w+)", "([^"]+)"', text)}
-        described = {(method, path) for path, operations in self.description.text["paths"].items()
-                     for method in operations if method != "parameters"}
-        paths = {(method, re.sub(r"{\w+}", "{path}", path)) for method, path in described}
-        self.assertEqual(paths, routes | {(m, "/session") for m in ("get", "post", "delete")})
-        self.assertEqual(described - self.description.met, {("post", "/session")})
+
+class Routes(RestCase):
+    def operations(self) -> dict[tuple[str, str], Any]:
+        return {(method, path): operation
+                for path, operations in self.description.text["paths"].items()
+                for method, operation in operations.items() if method != "parameters"}
+
+    def test_table_and_description_agree(self) -> None:
+        table = (SOURCE / "nodes/gateway/rest/routes.cc").read_text()
+        rows = re.findall(r'\{"([A-Z]+)", "([^"]+)", \w+(?:,((?:\s*"[^"]*")+))?', table)
+        routes = {(method.lower(), "/" + path): actions.replace('"', " ").split()
+                  for method, path, actions in rows}
+        described = {(method, re.sub(r"{\w+}", "*", path)): operation["x-actions"]
+                     for (method, path), operation in self.operations().items() if method != "head"}
+        self.assertEqual(described, routes)
+
+    def test_operations_have_ids_and_tags(self) -> None:
+        operations = self.operations().values()
+        self.assertEqual(len({one["operationId"] for one in operations}), len(operations))
+        self.assertEqual({tag for one in operations for tag in one["tags"]},
+                         {tag["name"] for tag in self.description.text["tags"]})
+
+    def test_every_operation_was_tried(self) -> None:
+        self.ask("GET", "/openapi.json")
+        self.assertEqual(set(self.operations()) - self.description.met, {("post", "/session")})
+
+
+def load_tests(loader: unittest.TestLoader, *_: object) -> unittest.TestSuite:
+    return unittest.TestSuite([loader.loadTestsFromTestCase(Rest),
+                               loader.loadTestsFromNames(SUBJECTS),
+                               loader.loadTestsFromTestCase(Routes)])
 
 
 if __name__ == "__main__":
-    unittest.main()
+    with LocalGateway(sys.argv.pop(1)) as RestCase.gateway:
+        RestCase.description = Description(RestCase.gateway.ask("GET", "/openapi.json").json)
+        unittest.main()

@@ -83,6 +83,10 @@ Task<Result<void>> remove_keys(RestCall& call, Folder folder) {
 Task<Result<void>> remove_empty_folder(RestCall& call, Folder folder) {
   ObjectRequest request = request_for(call, {folder.bucket, folder.prefix}, "s3:DeleteObject");
   CO_TRY_VOID(result_at(co_await call.objects.admit(request), request));
+  if (call.caller.root && request.bucket->versioning == Versioning::kNever) {  // with its quota
+    CO_TRY_VOID(co_await call.client.remove(call.path, false, call.flag("forever")));
+    co_return Result<void>();
+  }
   CO_TRY(keys, co_await first_keys(call, folder, 2));
   if (!keys.empty() && keys.back() != folder.prefix)
     co_return fail(Code::kPrecondition, "{} is not empty; add recursive=true to remove all of it",

@@ -1,0 +1,69 @@
+"""The trash of users over REST. s3_trash.py has the trash of a deleted bucket."""
+
+from typing import Any
+
+from rest_case import BucketCase, statement
+
+
+class Trash(BucketCase):
+    def trash(self, *keys: str, **headers: Any) -> None:
+        for key in keys:
+            self.s3(self.root, "PUT", f"{self.bucket}/{key}", key.encode(), **headers)
+            self.s3(self.root, "DELETE", f"{self.bucket}/{key}", status=204)
+
+    def entries(self, **headers: Any) -> dict[str, str]:
+        """The place in the trash of each key of the bucket."""
+        return {entry["was"].removeprefix(self.bucket + "/"): "/.trash/" + entry["name"]
+                for entry in self.ask("GET", "/trash", **headers).json["entries"]
+                if entry.get("was", "").startswith(self.bucket + "/")}
+
+    def restore(self, key: str, to: str = "", status: int = 200, **headers: Any) -> None:
+        body = {"path": f"{self.bucket}/{key}"} | ({"to": f"{self.bucket}/{to}"} if to else {})
+        self.ask("POST", "/trash/restore", body, status, **headers)
+
+    def test_a_user_sees_and_purges_only_own_keys(self) -> None:
+        self.trash("alice/a", "alice/b", "alice/kept", "bob/secret")
+        alice = self.user(
+            statement("Allow", "ListBucket", self.bucket, StringLike={"s3:prefix": "alice/*"}),
+            statement("Allow", "*Object", self.bucket + "/*"),
+            statement("Deny", "DeleteObject", "*/kept")).rest
+        places = self.entries()
+        self.assertCountEqual(self.entries(**alice), ["alice/a", "alice/b", "alice/kept"])
+        self.assertNotIn(b"secret", self.ask("GET", "/trash", **alice).body)
+        self.restore("bob/secret", "alice/stolen", 404, **alice)
+        for key, status in (("bob/secret", 404), ("alice/kept", 403), ("alice/a", 200)):
+            self.ask("DELETE", f"/trash?path={places[key]}", None, status, **alice)
+        self.ask("DELETE", "/trash", status=400)
+        self.ask("DELETE", "/trash?path=", status=404)
+        self.assertEqual(self.ask("DELETE", "/trash?all=true", **alice).json,
+                         {"removed": 1, "kept": 1})
+        self.assertCountEqual(self.entries(), ["alice/kept", "bob/secret"])
+        self.ask("DELETE", "/trash?all=true")
+        self.assertEqual(self.ask("GET", "/trash").json["entries"], [])
+
+    def test_another_name_needs_the_right_to_read(self) -> None:
+        self.trash("deep/open", "unread")
+        self.trash("tagged", x_amz_tagging="class=secret")
+        self.put("deep/open")
+        user = self.user_denied(
+            statement("Deny", "GetObject", "*/unread"),
+            statement("Deny", "GetObject", "*",
+                      StringEquals={"s3:ExistingObjectTag/class": "secret"})).rest
+        self.restore("deep/open", status=409, **user)
+        self.restore("deep/open", "new/name", **user)
+        self.restore("unread", "readable", 403, **user)
+        self.restore("tagged", "readable", 403, **user)
+        self.restore("unread", **user)
+        self.assertEqual(self.keys(), ["deep/open", "new/name", "unread"])
+
+    def test_grants_come_back_only_where_they_could_be_given(self) -> None:
+        self.trash("same", "other", "by-user", "blocked", x_amz_acl="public-read")
+        self.restore("same")
+        self.restore("other", "renamed")
+        self.restore("by-user", **self.user_denied(statement("Deny", "PutObjectAcl", "*")).rest)
+        self.ask("PUT", "/bucket/public-access", {"path": self.bucket, "block_public_acls": True})
+        self.restore("blocked")
+        self.assertEqual({key: self.root.send("GET", f"{self.bucket}/{key}").status
+                          for key in self.keys()},
+                         {"same": 200, "renamed": 403, "by-user": 403, "blocked": 403})
+        self.assertEqual(self.entries(), {})
