@@ -1,96 +1,63 @@
 #include "nodes/gateway/s3/cors.h"
 
 #include "core/s3/cors.h"
-#include "nodes/gateway/objects/object_labels.h"
-#include "nodes/gateway/objects/object_place.h"
 #include "nodes/gateway/s3/handlers.h"
+#include "nodes/gateway/s3/request_body.h"
+#include "nodes/gateway/s3/settings.h"
 
 namespace dogfs::nodes::s3api {
 namespace {
 
-using metadata::LabelKind;
-using s3::ErrorCode;
-
-constexpr std::string_view kCorsLabel = "s3.cors";
-
-// Nothing: the bucket has none, or there is no bucket.
-Task<std::optional<std::string>> stored_rules(S3Call& call) {
-  const auto found = co_await call.client.stat(call.bucket_path());
-  if (!found) co_return std::nullopt;
-  co_return find_label(found->attributes.inode.labels, LabelKind::kXattr, kCorsLabel);
-}
-
-// Whether there is a rule for the request; its headers are the answer's then.
-Task<bool> apply_rules(S3Call& call, s3::CorsRequest request) {
-  const auto text = co_await stored_rules(call);
-  const auto rules = s3::read_cors(text.value_or(""));
+// Whether a rule allows the request; the answer gets the rule's headers then.
+bool apply_cors_rules(const S3Call& call, const Bucket& bucket, const s3::CorsRequest& request) {
+  const auto rules = s3::read_cors(bucket.label(metadata::kCorsLabel));
   const s3::CorsRule* rule = rules ? s3::find_rule(*rules, request) : nullptr;
-  if (rule == nullptr) co_return false;
+  if (rule == nullptr) return false;
   for (const http::Header& header : s3::cors_headers(*rule, request))
-    call.exchange.add_header(header.name, header.value);
-  co_return true;
-}
-
-Task<s3::Result<>> change_rules(S3Call& call, std::optional<std::string> rules) {
-  CO_TRY_VOID(co_await check_bucket(call));
-  metadata::SetAttributes change;
-  change.path = call.bucket_path();
-  change.labels = {{LabelKind::kXattr, std::string(kCorsLabel), std::move(rules)}};
-  CO_TRY_VOID(translate(co_await call.client.set_attributes(std::move(change))));
-  co_return s3::Result<>();
+    call.add_header(header.name, header.value);
+  return true;
 }
 
 }  // namespace
 
-Task<> add_cors_headers(S3Call& call) {
-  const http::Headers& headers = call.headers();
-  const std::string_view origin = headers.get("origin");
-  if (origin.empty() || call.bucket.empty()) co_return;
+Task<> add_cors_headers(const S3Call& call) {
+  const std::string_view origin = call.headers.get("origin");
+  if (origin.empty() || call.bucket_name().empty() || call.method() == "OPTIONS") co_return;
+  const auto bucket = co_await call.objects.bucket(call.bucket_name());
   const std::string_view method =
-      headers.find("access-control-request-method").value_or(call.exchange.request().method);
-  (void)co_await apply_rules(call, {.origin = origin, .method = method, .headers = {}});
+      call.headers.find("access-control-request-method").value_or(call.method());
+  if (bucket) apply_cors_rules(call, **bucket, {.origin = origin, .method = method, .headers = {}});
 }
 
-Task<s3::Result<>> answer_preflight(S3Call& call) {
-  const http::Headers& headers = call.headers();
-  const s3::CorsRequest request{.origin = headers.get("origin"),
-                                .method = headers.get("access-control-request-method"),
-                                .headers = headers.get("access-control-request-headers")};
+// Browsers sign no preflight request.
+Task<Done> answer_preflight(S3Call& call) {
+  const s3::CorsRequest request{.origin = call.headers.get("origin"),
+                                .method = call.headers.get("access-control-request-method"),
+                                .headers = call.headers.get("access-control-request-headers")};
   if (request.origin.empty() || request.method.empty())
-    co_return s3::refuse(ErrorCode::kInvalidRequest,
-                         "Insufficient information. Origin request header needed, and "
-                         "Access-Control-Request-Method.");
-  if (co_await apply_rules(call, request)) co_return co_await call.answer(200);
-  co_return s3::refuse(
-      ErrorCode::kAccessForbidden,
-      "CORSResponse: This CORS request is not allowed. This is usually because "
-      "the evaluation of Origin, request method / Access-Control-Request-Method or "
-      "Access-Control-Request-Headers are not whitelisted by the resource's CORS "
-      "spec.");
+    co_return s3::refuse(s3::ErrorCode::kInvalidRequest,
+                         "A preflight request needs Origin and Access-Control-Request-Method");
+  const auto bucket = co_await call.objects.bucket(call.bucket_name());
+  if (!bucket && bucket.error().code != s3::ErrorCode::kNoSuchBucket) CO_TRY_VOID(bucket);
+  if (bucket && apply_cors_rules(call, **bucket, request)) co_return co_await call.answer(200);
+  co_return s3::refuse(s3::ErrorCode::kAccessForbidden,
+                       "No CORS rule of the bucket allows this origin, method and headers");
 }
 
 Task<Done> get_cors(S3Call& call) {
-  CO_TRY_VOID(co_await check_bucket(call));
-  auto rules = co_await stored_rules(call);
-  if (!rules)
-    co_return s3::refuse(ErrorCode::kNoSuchCorsConfiguration,
-                         "The CORS configuration does not exist");
-  HttpResponse response;
-  response.headers.add("content-type", "application/xml");
-  (void)co_await call.exchange.answer(std::move(response), *std::move(rules));
-  co_return Done();
+  CO_TRY(rules, co_await read_setting(call, std::string(metadata::kCorsLabel),
+                                      s3::ErrorCode::kNoSuchCorsConfiguration, "CORS rules"));
+  co_return co_await call.answer_document(std::move(rules));
 }
 
 Task<Done> put_cors(S3Call& call) {
-  CO_TRY(text, co_await call.read_xml());
-  CO_TRY(rules, s3::read_cors(text));
-  CO_TRY_VOID(co_await change_rules(call, s3::write_cors(rules)));
-  co_return co_await call.answer(200);
+  CO_TRY(body, co_await admit_document(call));
+  CO_TRY(rules, s3::read_cors(body));
+  co_return co_await change_setting(call, metadata::kCorsLabel, s3::write_cors(rules), 200);
 }
 
 Task<Done> delete_cors(S3Call& call) {
-  CO_TRY_VOID(co_await change_rules(call, std::nullopt));
-  co_return co_await call.answer(204);
+  return change_setting(call, metadata::kCorsLabel, std::nullopt, 204);
 }
 
 }  // namespace dogfs::nodes::s3api

@@ -1,15 +1,12 @@
 #pragma once
-// What browsers are told when a page of another origin uses a bucket. The rules are a label of the
-// bucket's directory.
+// Cross-origin resource sharing: the headers that let a page of another origin use a bucket.
 
 #include "nodes/gateway/s3/s3_call.h"
 
 namespace dogfs::nodes::s3api {
 
-// Adds to the answer what the bucket's rules say of a request from another origin. Of a refusal
-// too: a page could not read it else.
-Task<> add_cors_headers(S3Call& call);
-// OPTIONS: a browser asks before it sends a request. Nobody signs that.
-Task<s3::Result<>> answer_preflight(S3Call& call);
+// Adds the headers that the bucket's rules give a request with an Origin. A refusal gets them, too,
+// or the page could not read the error.
+Task<> add_cors_headers(const S3Call& call);
 
 }  // namespace dogfs::nodes::s3api

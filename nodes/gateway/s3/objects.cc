@@ -1,145 +1,126 @@
-// Objects: stored and copied.
+// PutObject and CopyObject.
 
 #include <algorithm>
 
-#include "core/env/nursery.h"
-#include "core/http/date.h"
-#include "core/http/etag.h"
-#include "core/s3/requests.h"
-#include "nodes/gateway/objects/object_body.h"
-#include "nodes/gateway/objects/object_labels.h"
-#include "nodes/gateway/objects/object_place.h"
-#include "nodes/gateway/objects/object_store.h"
+#include "core/env/compute.h"
+#include "nodes/gateway/objects/file_source.h"
+#include "nodes/gateway/s3/answers.h"
+#include "nodes/gateway/s3/copy_source.h"
 #include "nodes/gateway/s3/handlers.h"
-#include "nodes/gateway/s3/lifecycle.h"
+#include "nodes/gateway/s3/new_object.h"
+#include "nodes/gateway/s3/request_body.h"
+#include "nodes/gateway/s3/rights.h"
 
 namespace dogfs::nodes::s3api {
 namespace {
 
 using metadata::LabelKind;
-using s3::ErrorCode;
 
-// A key with a slash at its end and no bytes is a directory, whoever made it.
-Task<s3::Result<>> put_marker(S3Call& call, Labels labels) {
-  CO_TRY(place, s3::place_of(call.key));
-  const std::string path = call.bucket_path() + place.path;
-  metadata::MakeDirectory make{.path = path, .parents = true, .policy = {}, .implied = true};
-  CO_TRY_VOID(translate(co_await call.client.make_directory(std::move(make))));
-  const auto found = co_await call.client.stat(path);
-  if (!found) co_return std::unexpected(translate(found.error()));
-  metadata::SetAttributes change;
-  change.path = path;
-  change.labels.push_back({LabelKind::kXattr, std::string(metadata::kImpliedLabel), {}});
-  for (const metadata::Label& old : found->attributes.inode.labels)
-    if (old.kind != LabelKind::kXattr) change.labels.push_back({old.kind, old.name, {}});
-  for (metadata::Label& label : labels) {
-    std::erase_if(change.labels, [&](const metadata::LabelChange& c) {
-      return c.kind == label.kind && c.name == label.name;
+constexpr std::string_view kRedirectHeader = "x-amz-website-redirect-location";
+
+// Whether a label of the copy comes from the source and not from the request. Locks, the ACL, the
+// storage class and the redirect are never copied, and the store passes on the digests.
+bool comes_from_source(const S3Call& call, const metadata::Label& label) {
+  if (label.kind == LabelKind::kTag)
+    return call.headers.get("x-amz-tagging-directive") != "REPLACE";
+  const bool own = label.name.starts_with("s3.") || label.name == kRedirectHeader ||
+                   label.name == kStorageClassHeader || metadata::speaks_of_content(label);
+  return !own && call.headers.get("x-amz-metadata-directive") != "REPLACE";
+}
+
+Labels merged_labels(const S3Call& call, const Labels& asked, const Labels& source) {
+  Labels out;
+  for (const metadata::Label& label : asked)
+    if (!comes_from_source(call, label)) out.push_back(label);
+  for (const metadata::Label& label : source)
+    if (comes_from_source(call, label)) out.push_back(label);
+  return in_order(std::move(out));
+}
+
+Done check_copy_changes(const S3Call& call, const ObjectRequest& source) {
+  const http::Headers& headers = call.headers;
+  const bool onto_itself =
+      source.bucket_name == call.bucket_name() && source.key == call.key() && source.version.empty();
+  if (!onto_itself || headers.get("x-amz-metadata-directive") == "REPLACE" ||
+      headers.has(kStorageClassHeader) || headers.has(kRedirectHeader) ||
+      headers.has("x-amz-checksum-algorithm"))
+    return {};
+  return s3::refuse(s3::ErrorCode::kInvalidRequest,
+                    "A copy of an object onto itself has to change something. Send "
+                    "x-amz-metadata-directive: REPLACE with the new metadata.");
+}
+
+Task<s3::Result<Checksum>> compute_checksum(const S3Call& call, metadata::ObjectInfo object,
+                                            s3::Algorithm algorithm) {
+  constexpr size_t kReadAtOnce = kDownloadMemory / 2;
+  CO_TRY_VOID(co_await call.reserve(std::min(3 * object.length, 2 * kDownloadMemory)));
+  FileSource file(call.client, object.file, 0, object.length);
+  const std::shared_ptr<s3::Digest> digest = s3::Digest::make(algorithm);
+  for (;;) {
+    CO_TRY(bytes, translate(co_await file.read(kReadAtOnce)));
+    if (bytes.empty()) co_return Checksum(algorithm, s3::to_base64(digest->end()));
+    co_await offload(call.env, bytes.size(), [digest, bytes] {
+      digest->add(bytes.text());
+      return true;
     });
-    change.labels.push_back({label.kind, std::move(label.name), std::move(label.value)});
   }
-  CO_TRY_VOID(translate(co_await call.client.set_attributes(std::move(change))));
-  co_return s3::Result<>();
 }
 
-// Checked before the write, not with it: directories have no versions to compare.
-Task<s3::Result<>> check_marker_conditions(S3Call& call) {
-  CO_TRY(condition, co_await write_condition(call));
-  if (!condition.absent) co_return s3::Result<>();
-  const auto found = co_await find_latest(call, call.key);
-  if (found)
-    co_return s3::refuse(ErrorCode::kPreconditionFailed,
-                         "At least one of the pre-conditions you specified did not hold");
-  if (found.error().code != ErrorCode::kNoSuchKey) co_return std::unexpected(found.error());
-  co_return s3::Result<>();
-}
+struct CopyPlan {
+  CopySource source;
+  Labels asked;  // by the request's headers
+  std::optional<s3::Algorithm> algorithm;
+};
 
-// A copy shares the blocks of its source, so no other checksum is computed.
-s3::Result<> check_copied_checksum(const S3Call& call, const Labels& source) {
-  const std::string_view asked = call.headers().get("x-amz-checksum-algorithm");
-  const auto checksum = checksum_of(source);
-  if (asked.empty() || (checksum && s3::parse_checksum_name(asked) == checksum->first)) return {};
-  return s3::refuse(ErrorCode::kNotImplemented,
-                    "CopyObject with another checksum algorithm than the source's is not "
-                    "supported. Copy without the algorithm, or upload the object again.");
+// The source's tags bring rights and facts, so both sides are judged with the labels of the very
+// version that is copied.
+Task<s3::Result<Labels>> prepare_copy(S3Call& call, CopyPlan& plan, metadata::ObjectInfo source) {
+  CO_TRY_VOID(check_source_conditions(call, source));
+  call.labels = merged_labels(call, plan.asked, source.labels);
+  CO_TRY_VOID(co_await check_source_rights(call, plan.source.request));
+  if (source.labels != plan.source.object.labels) call.request.admitted = false;
+  CO_TRY_VOID(co_await call.objects.admit(call.request));
+  plan.source.object = source;
+  Labels labels = call.labels;
+  const auto present = checksum_of(source.labels);
+  if (!plan.algorithm || (present && present->first == plan.algorithm)) co_return labels;
+  CO_TRY(checksum, co_await compute_checksum(call, std::move(source), *plan.algorithm));
+  set_checksum(labels, checksum);
+  co_return labels;
 }
 
 }  // namespace
 
 Task<Done> put_object(S3Call& call) {
-  CO_TRY(labels, labels_of(call.headers()));
-  CO_TRY(expected, ObjectBody::expected(call));
-  const bool locks = call.headers().has("x-amz-object-lock-mode") ||
-                     call.headers().has("x-amz-object-lock-legal-hold");
-  CO_TRY(path, file_path(call, call.key));
-  const bool marker =
-      call.key.ends_with('/') && expected.length == 0 && !locks && !co_await call.client.stat(path);
-  ObjectBody body(call.env, call.exchange, std::move(expected));
-  http::Headers headers;
-  if (marker) {
-    CO_TRY_VOID(co_await check_bucket(call));
-    CO_TRY_VOID(co_await check_marker_conditions(call));
-    const auto none = co_await body.read(1);
-    if (!none) co_return std::unexpected(body.refusal().value_or(translate(none.error())));
-    CO_TRY_VOID(co_await put_marker(call, std::move(labels)));
-    headers.add("etag", '"' + body.md5() + '"');
-    co_return co_await call.answer(200, std::move(headers));
-  }
-  CO_TRY(condition, co_await write_condition(call));
-  CO_TRY(version, co_await new_version(call, call.key));
-  CO_TRY_VOID(co_await store(call, body,
-                             {.path = std::move(path),
-                              .labels = labels,
-                              .condition = condition,
-                              .version = version,
-                              .in_blocks = false}));
-  if (version.versioning == Versioning::kSuspended) co_await forget_null(call, call.key);
-  co_await add_expiration_header(call, std::move(labels), body.length().value_or(0),
-                                 call.env.wall_now().seconds());
-  version.add_to(headers);
-  headers.add("etag", '"' + body.md5() + '"');
-  add_checksum(body, headers);
-  co_return co_await call.answer(200, std::move(headers));
+  CO_TRY_VOID(read_new_object(call));
+  CO_TRY(expected, expected_bytes(call));
+  CO_TRY_VOID(co_await store_object(call, call.exchange, std::move(expected)));
+  co_return co_await call.answer(200);
 }
 
 Task<Done> copy_object(S3Call& call) {
   CO_TRY(source, co_await find_copy_source(call));
-  CO_TRY_VOID(check_copied_checksum(call, source.object.attributes.inode.labels));
-  const std::string_view directive = call.headers().get("x-amz-metadata-directive");
-  const std::string_view tag_directive = call.headers().get("x-amz-tagging-directive");
-  const bool itself = source.bucket == call.bucket && source.key == call.key &&
-                      !call.headers().get("x-amz-copy-source").contains("?versionId=");
-  if (itself && directive != "REPLACE" && !call.headers().has("x-amz-storage-class"))
-    co_return s3::refuse(ErrorCode::kInvalidRequest,
-                         "This copy request is illegal because it is trying to copy an object to "
-                         "itself without changing the object's metadata, storage class, website "
-                         "redirect location or encryption attributes.");
-  CO_TRY(asked, labels_of(call.headers()));
-  // Digests stay with the bytes; metadata and tags come from the source or from the request.
-  Labels labels;
-  for (const metadata::Label& label : source.object.attributes.inode.labels) {
-    const bool tag = label.kind == LabelKind::kTag;
-    const bool content = metadata::speaks_of_content(label) || label.name == kPartsLabel;
-    if (content || (tag ? tag_directive : directive) != "REPLACE") labels.push_back(label);
+  CO_TRY_VOID(check_copy_changes(call, source.request));
+  CO_TRY_VOID(read_new_object(call));
+  CO_TRY(conditions, write_conditions(call));
+  CopyPlan plan{.source = std::move(source), .asked = call.labels, .algorithm = {}};
+  if (const auto name = call.headers.find("x-amz-checksum-algorithm")) {
+    CO_TRY(algorithm, s3::read_algorithm(*name));
+    plan.algorithm = algorithm;
   }
-  for (metadata::Label& label : asked) {
-    const bool tag = label.kind == LabelKind::kTag;
-    if ((tag ? tag_directive : directive) == "REPLACE") labels.push_back(std::move(label));
-  }
-  CO_TRY(condition, co_await write_condition(call));
-  CO_TRY(version, co_await new_version(call, call.key));
-  CO_TRY(copied, co_await copy(call, source, in_order(std::move(labels)), condition, version));
-  if (version.versioning == Versioning::kSuspended) co_await forget_null(call, call.key);
+  call.labels = merged_labels(call, plan.asked, plan.source.object.labels);
+  ObjectCopy how{.labels =
+                     [&call, &plan](metadata::ObjectInfo version) {
+                       return prepare_copy(call, plan, std::move(version));
+                     },
+                 .conditions = std::move(conditions)};
+  CO_TRY(copy, co_await call.objects.copy(plan.source.request, call.request, std::move(how)));
+  add_new_object_headers(call, copy);
+  add_source_version_header(call, plan.source);
   s3::XmlWriter xml("CopyObjectResult");
-  xml.text("LastModified", http::iso_date(modified_of(copied)));
-  xml.text("ETag", '"' + tag_of(copied) + '"');
-  HttpResponse response;
-  response.headers.add("content-type", "application/xml");
-  version.add_to(response.headers);
-  if (const std::string id = version_id(source.object.attributes); id != "null")
-    response.headers.add("x-amz-copy-source-version-id", id);
-  (void)co_await call.exchange.answer(std::move(response), std::move(xml).end());
-  co_return Done();
+  xml.text("LastModified", xml_time(copy.modified)).text("ETag", quoted_etag(copy.etag));
+  write_typed_checksum(xml, copy.checksum);
+  co_return co_await call.answer(std::move(xml));
 }
 
 }  // namespace dogfs::nodes::s3api

@@ -1,47 +1,53 @@
-// What a bucket says of who may use it, beside its ACL: its policy, its public access block, and
-// whom objects in it belong to. Labels of its directory.
+// The settings that say who may use a bucket, beside its ACL: its access policy, its public access
+// block, and its ownership controls.
 
 #include "core/s3/acl.h"
 #include "core/s3/policy.h"
-#include "nodes/gateway/objects/bucket_labels.h"
-#include "nodes/gateway/objects/object_labels.h"
 #include "nodes/gateway/s3/handlers.h"
+#include "nodes/gateway/s3/request_body.h"
+#include "nodes/gateway/s3/rights.h"
+#include "nodes/gateway/s3/settings.h"
 
 namespace dogfs::nodes::s3api {
 namespace {
 
 using s3::ErrorCode;
 
+Task<Done> check_public_policy(ObjectRequest& request) {
+  if (!request.bucket->block.block_policy) co_return Done();
+  co_return s3::refuse(ErrorCode::kAccessDenied,
+                       "Access Denied: the bucket's public access block refuses public policies");
+}
+
+Task<Done> check_private_acl(ObjectRequest& request) {
+  if (request.bucket->acl == s3::private_acl(request.bucket->owner)) co_return Done();
+  co_return s3::refuse(ErrorCode::kInvalidBucketAclWithObjectOwnership,
+                       "BucketOwnerEnforced needs a private ACL; make the bucket's ACL private");
+}
+
 }  // namespace
 
 Task<Done> get_policy(S3Call& call) {
-  CO_TRY(text, co_await bucket_label(call, std::string(kPolicyLabel)));
-  if (text.empty())
-    co_return s3::refuse(ErrorCode::kNoSuchBucketPolicy, "The bucket policy does not exist");
-  HttpResponse response;
-  response.headers.add("content-type", "application/json");
-  (void)co_await call.exchange.answer(std::move(response), std::move(text));
-  co_return Done();
+  CO_TRY(text, co_await read_setting(call, std::string(metadata::kPolicyLabel),
+                                     ErrorCode::kNoSuchBucketPolicy, "access policy"));
+  co_return co_await call.answer_document(std::move(text), "application/json");
 }
 
 Task<Done> put_policy(S3Call& call) {
-  CO_TRY(text, co_await call.read_xml());
-  CO_TRY(policy, s3::Policy::of_bucket(text, call.bucket));
-  CO_TRY(bucket, co_await call.access->bucket(call.bucket));
-  if (bucket.block.block_policy && policy.is_public())
-    co_return s3::refuse(ErrorCode::kAccessDenied,
-                         "Access Denied: the bucket's public access block refuses public policies");
-  CO_TRY_VOID(co_await set_bucket_label(call, std::string(kPolicyLabel), std::move(text)));
-  co_return co_await call.answer(204);
+  CO_TRY(text, co_await admit_document(call));
+  CO_TRY(policy, s3::Policy::of_bucket(text, call.bucket_name()));
+  CO_TRY_VOID(co_await call.access.check_principals(policy));
+  if (policy.is_public()) guard(call, check_public_policy);
+  co_return co_await change_setting(call, metadata::kPolicyLabel, std::move(text), 204);
 }
 
 Task<Done> delete_policy(S3Call& call) {
-  CO_TRY_VOID(co_await set_bucket_label(call, std::string(kPolicyLabel), std::nullopt));
-  co_return co_await call.answer(204);
+  return change_setting(call, metadata::kPolicyLabel, std::nullopt, 204);
 }
 
 Task<Done> get_policy_status(S3Call& call) {
-  CO_TRY(bucket, co_await call.access->bucket(call.bucket));
+  CO_TRY_VOID(co_await call.objects.admit_afresh(call.request));
+  const Bucket& bucket = call.bucket();
   const bool by_acl = bucket.acl.is_public() && !bucket.block.ignore_acls;
   const bool by_policy =
       bucket.policy && bucket.policy->is_public() && !bucket.block.restrict_buckets;
@@ -51,35 +57,30 @@ Task<Done> get_policy_status(S3Call& call) {
 }
 
 Task<Done> get_public_access_block(S3Call& call) {
-  CO_TRY(text, co_await bucket_label(call, std::string(kPublicAccessLabel)));
-  if (text.empty())
-    co_return s3::refuse(ErrorCode::kNoSuchPublicAccessBlockConfiguration,
-                         "The public access block configuration was not found");
-  CO_TRY(bucket, co_await call.access->bucket(call.bucket));
-  co_return co_await call.answer(s3::public_access_block_document(bucket.block));
+  CO_TRY_VOID(co_await read_setting(call, std::string(metadata::kPublicAccessLabel),
+                                    ErrorCode::kNoSuchPublicAccessBlockConfiguration,
+                                    "public access block"));
+  co_return co_await call.answer(s3::public_access_block_document(call.bucket().block));
 }
 
 Task<Done> put_public_access_block(S3Call& call) {
-  CO_TRY(body, co_await call.read_xml());
+  CO_TRY(body, co_await admit_document(call));
   CO_TRY(block, s3::read_public_access_block(body));
   std::string text;
   for (const bool flag :
        {block.block_acls, block.ignore_acls, block.block_policy, block.restrict_buckets})
     text += flag ? '1' : '0';
-  CO_TRY_VOID(co_await set_bucket_label(call, std::string(kPublicAccessLabel), std::move(text)));
-  co_return co_await call.answer(200);
+  co_return co_await change_setting(call, metadata::kPublicAccessLabel, std::move(text), 200);
 }
 
 Task<Done> delete_public_access_block(S3Call& call) {
-  CO_TRY_VOID(co_await set_bucket_label(call, std::string(kPublicAccessLabel), std::nullopt));
-  co_return co_await call.answer(204);
+  return change_setting(call, metadata::kPublicAccessLabel, std::nullopt, 204);
 }
 
 Task<Done> get_ownership(S3Call& call) {
-  CO_TRY(text, co_await bucket_label(call, std::string(kOwnershipLabel)));
-  if (text.empty())
-    co_return s3::refuse(ErrorCode::kOwnershipControlsNotFoundError,
-                         "The bucket ownership controls were not found");
+  CO_TRY(text,
+         co_await read_setting(call, std::string(metadata::kOwnershipLabel),
+                               ErrorCode::kOwnershipControlsNotFoundError, "ownership controls"));
   s3::XmlWriter xml("OwnershipControls");
   {
     const auto rule = xml.in("Rule");
@@ -89,20 +90,14 @@ Task<Done> get_ownership(S3Call& call) {
 }
 
 Task<Done> put_ownership(S3Call& call) {
-  CO_TRY(body, co_await call.read_xml());
+  CO_TRY(body, co_await admit_document(call));
   CO_TRY(ownership, s3::read_ownership(body));
-  CO_TRY(bucket, co_await call.access->bucket(call.bucket));
-  if (ownership == s3::kOwnerEnforced && bucket.acl != s3::private_acl(bucket.owner))
-    co_return s3::refuse(ErrorCode::kInvalidBucketAclWithObjectOwnership,
-                         "Bucket cannot have ACLs set with ObjectOwnership's BucketOwnerEnforced "
-                         "setting");
-  CO_TRY_VOID(co_await set_bucket_label(call, std::string(kOwnershipLabel), std::move(ownership)));
-  co_return co_await call.answer(200);
+  if (ownership == s3::kOwnerEnforced) guard(call, check_private_acl);
+  co_return co_await change_setting(call, metadata::kOwnershipLabel, std::move(ownership), 200);
 }
 
 Task<Done> delete_ownership(S3Call& call) {
-  CO_TRY_VOID(co_await set_bucket_label(call, std::string(kOwnershipLabel), std::nullopt));
-  co_return co_await call.answer(204);
+  return change_setting(call, metadata::kOwnershipLabel, std::nullopt, 204);
 }
 
 }  // namespace dogfs::nodes::s3api

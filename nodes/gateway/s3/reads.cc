@@ -1,4 +1,4 @@
-// Objects read: whole, in part, or only what is known of them.
+// GetObject, HeadObject and GetObjectAttributes.
 
 #include <algorithm>
 #include <array>
@@ -6,146 +6,164 @@
 
 #include "core/http/date.h"
 #include "core/http/etag.h"
-#include "core/http/range.h"
+#include "core/namespace/objects/lock_labels.h"
 #include "core/namespace/path.h"
-#include "core/s3/checksum.h"
 #include "nodes/gateway/http/transfer_options.h"
-#include "nodes/gateway/objects/object_labels.h"
-#include "nodes/gateway/objects/object_place.h"
-#include "nodes/gateway/objects/object_versions.h"
+#include "nodes/gateway/s3/answers.h"
 #include "nodes/gateway/s3/handlers.h"
-#include "nodes/gateway/s3/lifecycle.h"
-#include "nodes/gateway/s3/locks.h"
+#include "nodes/gateway/s3/reads.h"
+#include "nodes/gateway/s3/rights.h"
 
 namespace dogfs::nodes::s3api {
 namespace {
 
-using metadata::LabelKind;
+using metadata::ObjectInfo;
 using s3::ErrorCode;
 
-// What an answer says, and which bytes it has.
+constexpr std::string_view kOverridePrefix = "response-";
+
+// The head of an answer, and the bytes that follow.
 struct Selection {
   HttpResponse response;
   http::ByteRange bytes;
+  std::optional<Checksum> checksum;  // of these bytes; a range has none
 };
 
-void add_validators(const metadata::Attributes& attributes, http::Headers& headers) {
-  if (const std::string version = version_id(attributes); version != "null")
-    headers.add("x-amz-version-id", version);
-  headers.add("etag", '"' + tag_of(attributes) + '"');
-  headers.add("last-modified", http::http_date(modified_of(attributes)));
+// Otherwise any link could turn a public text into a page.
+Done check_overrides(const S3Call& call) {
+  const bool asks = std::ranges::any_of(
+      call.query, [](const auto& item) { return item.first.starts_with(kOverridePrefix); });
+  if (!asks || !call.caller.anonymous()) return {};
+  return s3::refuse(ErrorCode::kInvalidRequest,
+                    "The response-* parameters need a signed request, such as a presigned URL");
 }
 
-// A presigned URL may say under which name and type the object is saved.
-void override_headers(const S3Call& call, http::Headers& headers) {
-  constexpr std::string_view kOverride = "response-";
-  constexpr std::array<std::string_view, 6> kMay = {
-      "content-type",  "content-language",    "expires",
-      "cache-control", "content-disposition", "content-encoding"};
-  for (const std::string_view name : kMay)
-    if (const auto value = http::find(call.query, fmt::format("{}{}", kOverride, name)))
-      headers.set(name, *value);
+http::Headers object_headers(const S3Call& call, const ObjectInfo& object) {
+  http::Headers headers;
+  add_headers(object.labels, headers);
+  for (const auto& [name, value] : call.query)
+    if (name.starts_with(kOverridePrefix)) headers.set(name.substr(kOverridePrefix.size()), value);
+  headers.set("etag", quoted_etag(object.etag));
+  headers.set("last-modified", http::http_date(object.modified.seconds()));
+  headers.set("accept-ranges", "bytes");
+  return headers;
 }
 
-// Parts that do not make up the bytes are those of bytes that were there before.
-ObjectParts parts_of_object(const metadata::Attributes& attributes) {
-  ObjectParts parts = parts_of(attributes.inode.labels);
-  const uint64_t sum = std::accumulate(parts.sizes.begin(), parts.sizes.end(), uint64_t{0});
-  const bool has_tag = find_label(attributes.inode.labels, LabelKind::kHeader, "etag").has_value();
-  return has_tag && sum == attributes.length ? parts : ObjectParts();
+// RFC 9110, 15.4.5.
+HttpResponse not_modified(const http::Headers& headers) {
+  HttpResponse response{.status = 304, .headers = {}};
+  for (const std::string_view name :
+       {"cache-control", "content-location", "etag", "expires", "last-modified", "vary"})
+    if (const auto value = headers.find(name)) response.headers.add(name, *value);
+  return response;
 }
 
-struct SelectedPart {
-  http::ByteRange bytes;
-  std::optional<Checksum> checksum;
-};
-
-// The n-th part of an object that came in parts. Others have one.
-s3::Result<SelectedPart> select_part(const S3Call& call, const metadata::Attributes& attributes,
-                                     http::Headers& headers) {
-  TRY(number, call.number("partNumber", 1, 10'000));
-  const ObjectParts parts = parts_of_object(attributes);
-  const size_t count = std::max<size_t>(parts.sizes.size(), 1);
-  if (number == 0 || number > count)
-    return s3::refuse(ErrorCode::kInvalidPart, "The object has no part {}: it has {}", number,
-                      count);
-  if (parts.sizes.empty())
-    return SelectedPart{{0, attributes.length}, checksum_of(attributes.inode.labels)};
-  headers.add("x-amz-mp-parts-count", std::to_string(count));
-  const auto at = parts.sizes.begin() + static_cast<ptrdiff_t>(number - 1);
-  return SelectedPart{{std::accumulate(parts.sizes.begin(), at, uint64_t{0}), *at},
-                      parts.checksum(number - 1)};
-}
-
-// If-Range: a part of what the client has already, or all that is there now.
-http::RangeAnswer asked_range(const S3Call& call, const http::Validators& there, uint64_t size) {
-  const auto known = call.headers().find("if-range");
-  if (known && !http::names_tag(*known, there.tag) &&
-      http::parse_http_date(*known) != there.modified)
+// Parts whose sizes do not add up describe bytes that a native command has changed since.
+ObjectParts parts_of_object(const ObjectInfo& object) {
+  ObjectParts parts = parts_of(object.labels);
+  if (std::accumulate(parts.sizes.begin(), parts.sizes.end(), uint64_t{0}) != object.length)
     return {};
-  return http::parse_range(call.headers().get("range"), size);
+  const auto whole = checksum_of(object.labels);
+  if (!whole || whole->first != parts.algorithm) parts.algorithm.reset();
+  return parts;
 }
 
-// Who checks what it reads wants to know the checksum; of a range there is none.
-void add_checksum_headers(const S3Call& call, const metadata::Attributes& attributes,
-                          const std::optional<Checksum>& checksum, http::Headers& headers) {
-  const auto whole = checksum_of(attributes.inode.labels);
-  if (!checksum || !whole ||
-      http::lower_case(call.headers().get("x-amz-checksum-mode")) != "enabled")
-    return;
-  headers.add(fmt::format("{}{}", kChecksumHeader, s3::checksum_name(checksum->first)),
-              checksum->second);
-  headers.add("x-amz-checksum-type", s3::checksum_type_of(whole->second));
+// An object that came by one put is its own part 1.
+Done select_part(const S3Call& call, const ObjectInfo& object, Selection& out) {
+  TRY(number, call.number("partNumber", 0));
+  const ObjectParts parts = parts_of_object(object);
+  const size_t count = std::max<size_t>(parts.sizes.size(), 1);
+  if (number == 0 || number > limits::kPartsMax)
+    return s3::invalid_argument("partNumber", call.parameter("partNumber"),
+                                "partNumber must be a number from 1 to 10000");
+  if (number > count) {
+    auto refusal =
+        s3::refuse(ErrorCode::kInvalidPart, "The object has no part {}: it has {}", number, count);
+    refusal.error().details = {{"PartNumberRequested", std::to_string(number)},
+                               {"ActualPartCount", std::to_string(count)}};
+    return refusal;
+  }
+  if (parts.sizes.empty()) return {};
+  out.response.headers.add("x-amz-mp-parts-count", std::to_string(count));
+  const auto at = parts.sizes.begin() + number - 1;
+  out.bytes = {std::accumulate(parts.sizes.begin(), at, uint64_t{0}), *at};
+  out.checksum = parts.checksum(number - 1);
+  return {};
 }
 
-s3::Result<Selection> select(const S3Call& call, const metadata::Attributes& attributes) {
-  Selection out;
+std::unexpected<s3::Error> unsatisfiable_range(const S3Call& call, uint64_t length) {
+  call.add_header("content-range", fmt::format("bytes */{}", length));
+  auto refusal = s3::refuse(ErrorCode::kInvalidRange, "The requested range is not satisfiable");
+  refusal.error().details = {{"RangeRequested", std::string(call.headers.get("range"))},
+                             {"ActualObjectSize", std::to_string(length)}};
+  return refusal;
+}
+
+s3::Result<Selection> select_bytes(const S3Call& call, const ObjectInfo& object) {
+  const auto whole = checksum_of(object.labels);
+  Selection out{{200, object_headers(call, object)}, {0, object.length}, whole};
   http::Headers& headers = out.response.headers;
-  add_validators(attributes, headers);
-  const http::Validators there{.tag = tag_of(attributes), .modified = modified_of(attributes)};
-  const http::Verdict verdict = http::judge_read(call.headers(), there);
-  if (verdict == http::Verdict::kPreconditionFailed)
-    return s3::refuse(ErrorCode::kPreconditionFailed,
-                      "At least one of the pre-conditions you specified did not hold");
-  if (verdict == http::Verdict::kNotModified) {
-    out.response.status = 304;
-    return out;
+  const http::Validators there{object.etag, object.modified.seconds()};
+  const http::Verdict verdict = http::judge_read(call.headers, there);
+  if (verdict == http::Verdict::kPreconditionFailed) return read_condition_failed(call, object);
+  if (verdict == http::Verdict::kNotModified) return Selection{not_modified(headers), {}, {}};
+  const auto asked = http::requested_range(call.headers, there, object.length);
+  const bool of_part = call.has("partNumber");
+  if (of_part && (asked.range || asked.unsatisfiable))
+    return s3::refuse(ErrorCode::kInvalidRequest, "Ask for a Range or a partNumber, not for both");
+  if (asked.unsatisfiable) return unsatisfiable_range(call, object.length);
+  if (of_part) TRY_VOID(select_part(call, object, out));
+  if (asked.range) out.bytes = *asked.range;
+  if (asked.range && out.bytes.length < object.length) out.checksum.reset();
+  if (whole && out.checksum &&
+      http::lower_case(call.headers.get("x-amz-checksum-mode")) == "enabled") {
+    headers.add(s3::checksum_header(out.checksum->first), out.checksum->second);
+    headers.add("x-amz-checksum-type", s3::checksum_type_of(whole->second));
   }
-  add_headers(attributes.inode.labels, headers);
-  override_headers(call, headers);
-  headers.add("accept-ranges", "bytes");
-  const uint64_t size = attributes.length;
-  out.bytes = {0, size};
-  const auto asked = asked_range(call, there, size);
-  if (asked.range && call.has("partNumber"))
-    return s3::refuse(ErrorCode::kInvalidRequest,
-                      "Cannot specify both Range header and partNumber query parameter");
-  if (asked.unsatisfiable)
-    return s3::refuse(ErrorCode::kInvalidRange, "The requested range is not satisfiable");
-  std::optional<Checksum> checksum;
-  if (call.has("partNumber")) {
-    TRY(part, select_part(call, attributes, headers));
-    out.bytes = part.bytes;
-    checksum = part.checksum;
-  } else if (asked.range) {
-    out.bytes = *asked.range;
-  } else {
-    checksum = checksum_of(attributes.inode.labels);
-  }
-  add_checksum_headers(call, attributes, checksum, headers);
-  if (asked.range || (out.bytes.length > 0 && out.bytes.length < size)) {
+  if ((asked.range || of_part) && out.bytes.length > 0) {
     out.response.status = 206;
-    headers.add("content-range", fmt::format("bytes {}-{}/{}", out.bytes.offset,
-                                             out.bytes.offset + out.bytes.length - 1, size));
+    headers.add("content-range",
+                fmt::format("bytes {}-{}/{}", out.bytes.offset,
+                            out.bytes.offset + out.bytes.length - 1, object.length));
   }
   return out;
+}
+
+// The number of tags and the lock, for callers who may read them.
+Task<> add_protected_headers(const S3Call& call, const ObjectInfo& object, http::Headers& headers) {
+  const size_t tags = tags_of(object.labels).size();
+  if (tags > 0 && co_await may_show(call, "s3:GetObjectTagging", object))
+    headers.set("x-amz-tagging-count", std::to_string(tags));
+  const auto hold =
+      find_label(object.labels, metadata::LabelKind::kXattr, metadata::kLegalHoldLabel);
+  if (hold && co_await may_show(call, "s3:GetObjectLegalHold", object))
+    headers.set("x-amz-object-lock-legal-hold", *hold);
+  const auto retention = metadata::retention_of(object.labels);
+  if (!retention || !co_await may_show(call, "s3:GetObjectRetention", object)) co_return;
+  headers.set("x-amz-object-lock-mode", retention_mode_name(retention->mode));
+  headers.set("x-amz-object-lock-retain-until-date", http::iso_date(retention->until));
+}
+
+struct Reading {
+  ObjectInfo object;
+  Selection selection;
+};
+
+Task<s3::Result<Reading>> begin_reading(S3Call& call) {
+  CO_TRY_VOID(check_overrides(call));
+  CO_TRY(object, co_await find_object(call, call.has("partNumber")));
+  CO_TRY(selection, select_bytes(call, object));
+  co_await add_protected_headers(call, object, selection.response.headers);
+  if (call.request.version.empty())
+    add_expiration_header(call, object.labels, object.length, object.modified);
+  co_return Reading{std::move(object), std::move(selection)};
 }
 
 // Begins the answer with the first bytes: until then the client can be told of an error.
 class AnswerSink final : public ByteSink {
  public:
-  AnswerSink(HttpExchange& exchange, Selection selection)
-      : exchange_(exchange), selection_(std::move(selection)) {}
+  AnswerSink(HttpExchange& exchange, const Selection& selection)
+      : exchange_(exchange), selection_(selection) {}
 
   Task<Result<void>> write(Buffer bytes) override {
     if (!exchange_.answered())
@@ -155,120 +173,114 @@ class AnswerSink final : public ByteSink {
 
  private:
   HttpExchange& exchange_;
-  const Selection selection_;
+  const Selection& selection_;
 };
 
-s3::Result<uint64_t> number_in_header(const S3Call& call, std::string_view name,
-                                      uint64_t otherwise) {
-  const std::string text(call.headers().get(name));
-  if (text.empty()) return otherwise;
-  if (text.size() < 10 && text.find_first_not_of("0123456789") == text.npos)
-    return std::strtoull(text.c_str(), nullptr, 10);
-  return s3::refuse(ErrorCode::kInvalidArgument, "{} must be a number", name);
-}
-
-// A page of them, as the headers ask.
-s3::Result<> write_parts(const S3Call& call, s3::XmlWriter& xml, const ObjectParts& parts) {
-  constexpr uint64_t kPageMax = 1000;
-  TRY(most, number_in_header(call, "x-amz-max-parts", kPageMax));
-  TRY(marker, number_in_header(call, "x-amz-part-number-marker", 0));
-  const uint64_t count = parts.sizes.size();
-  const uint64_t end = std::min(marker + std::min(most, kPageMax), count);
+// The page of parts that the headers ask for.
+Done write_object_parts(const S3Call& call, s3::XmlWriter& xml, const ObjectParts& parts) {
+  TRY(most, call.number("x-amz-max-parts", limits::kListPageMax));
+  TRY(marker, call.number("x-amz-part-number-marker", 0));
+  const size_t count = parts.sizes.size();
+  const size_t end = std::min(marker + std::min<size_t>(most, limits::kListPageMax), count);
   const auto element = xml.in("ObjectParts");
   xml.number("PartsCount", count).number("PartNumberMarker", marker).number("MaxParts", most);
-  xml.number("NextPartNumberMarker", std::max(marker, end)).flag("IsTruncated", end < count);
-  for (uint64_t i = marker; i < end; ++i) {
+  xml.number("NextPartNumberMarker", std::max<size_t>(marker, end));
+  xml.flag("IsTruncated", end < count);
+  for (size_t i = marker; i < end; ++i) {
     const auto part = xml.in("Part");
     xml.number("PartNumber", i + 1).number("Size", parts.sizes[i]);
-    if (const auto checksum = parts.checksum(i))
-      xml.text(s3::checksum_element(checksum->first), checksum->second);
+    write_checksum(xml, parts.checksum(i));
   }
   return {};
 }
 
-// Also tells what the object's own labels do not: its lock and its expiry, or that it is missing
-// because of a delete marker.
-Task<s3::Result<FoundObject>> find_to_read(S3Call& call) {
-  auto found = co_await find_object(call, call.key);
-  if (found) {
-    const metadata::Attributes& there = found->attributes;
-    co_await add_lock_headers(call, there.inode.labels);
-    co_await add_expiration_header(call, there.inode.labels, there.length, modified_of(there));
-    co_return found;
-  }
-  bool marker = found.error().code == ErrorCode::kMethodNotAllowed;
-  if (!marker && found.error().code != ErrorCode::kNoSuchKey) co_return found;
-  CO_TRY(bucket, co_await call.access->bucket(call.bucket));
-  if (!marker && bucket.versioned) {
-    CO_TRY(former, co_await former_versions(call, call.key));
-    marker = !former.empty() && is_marker(former.front().attributes);
-  }
-  call.exchange.add_header("x-amz-delete-marker", marker ? "true" : "false");
-  co_return found;
+// In lower case.
+s3::Result<std::vector<std::string>> asked_attributes(const S3Call& call) {
+  constexpr std::string_view kHeader = "x-amz-object-attributes";
+  constexpr std::array<std::string_view, 5> kKnown = {"etag", "checksum", "objectparts",
+                                                      "storageclass", "objectsize"};
+  std::vector<std::string> names;
+  for (const auto& item : http::list_items(call.headers.get(kHeader)))
+    names.push_back(http::lower_case(item));
+  const auto known = [&](const std::string& name) { return std::ranges::count(kKnown, name) > 0; };
+  if (!names.empty() && std::ranges::all_of(names, known)) return names;
+  return s3::invalid_argument(kHeader, call.headers.get(kHeader),
+                              "x-amz-object-attributes must list some of ETag, Checksum, "
+                              "ObjectParts, StorageClass and ObjectSize");
 }
 
 }  // namespace
 
-Task<Done> head_object(S3Call& call) {
-  CO_TRY(found, co_await find_to_read(call));
-  CO_TRY(selection, select(call, found.attributes));
-  if (selection.response.status != 304)
-    selection.response.headers.add("content-length", std::to_string(selection.bytes.length));
-  (void)co_await call.exchange.answer(std::move(selection.response), {});
-  co_return Done();
+Task<s3::Result<ObjectInfo>> find_object(S3Call& call, bool with_parts) {
+  if (with_parts) CO_TRY_VOID(co_await call.reserve(kListingMemory));
+  auto found = co_await call.objects.find(call.request, with_parts);
+  if (!found && found.error().code == ErrorCode::kNoSuchKey) {
+    // Access may have met the delete marker first.
+    const auto& seen = call.request.seen;
+    const bool marker = seen && *seen && (*seen)->delete_marker;
+    call.add_header("x-amz-delete-marker", marker ? "true" : "false");
+  }
+  if (found) add_version_header(call, found->version);
+  if (!found || !found->delete_marker) co_return found;
+  call.add_header("x-amz-delete-marker", "true");
+  if (call.request.version.empty())
+    co_return s3::refuse(ErrorCode::kNoSuchKey, "The specified key does not exist.");
+  call.add_header("last-modified", http::http_date(found->modified.seconds()));
+  co_return s3::refuse(ErrorCode::kMethodNotAllowed, "This version is a delete marker");
 }
 
-// The file that was found is read, even if another takes its place meanwhile. When it is gone
-// before the first byte, the other one is the answer.
+Task<Done> head_object(S3Call& call) {
+  CO_TRY(reading, co_await begin_reading(call));
+  HttpResponse& response = reading.selection.response;
+  if (response.status != 304)
+    response.headers.add("content-length", std::to_string(reading.selection.bytes.length));
+  co_return co_await call.answer(response.status, std::move(response.headers));
+}
+
+// The version that was found is read to its end. If it is gone before the first byte, its successor
+// is the answer.
 Task<Done> get_object(S3Call& call) {
-  constexpr int kAttemptsMax = 5;
-  for (int i = 0;; ++i) {
-    CO_TRY(found, co_await find_to_read(call));
-    CO_TRY(selection, select(call, found.attributes));
-    const http::ByteRange bytes = selection.bytes;
-    if (selection.response.status == 304 || bytes.length == 0) {
-      (void)co_await call.exchange.answer(std::move(selection.response), {});
+  constexpr int kAttemptsMax = 8;
+  const http::Headers common = *call.exchange.request().of_answer;
+  for (int i = 0; i < kAttemptsMax; ++i) {
+    *call.exchange.request().of_answer = common;
+    CO_TRY(reading, co_await begin_reading(call));
+    const auto& [object, selection] = reading;
+    if (selection.bytes.length == 0)
+      co_return co_await call.answer(selection.response.status, selection.response.headers);
+    CO_TRY(options, translate(co_await get_options(call.exchange, object.file, selection.bytes)));
+    AnswerSink sink(call.exchange, selection);
+    const auto read = co_await call.objects.read(object.file, sink, std::move(options));
+    if (read) co_return Done();
+    if (call.exchange.answered()) {
+      call.exchange.request().note->error = code_name(read.error().code);
+      if (!read.error().is(Code::kClosed))
+        call.env.log().warning("s3: the download of {} broke off, {}",
+                               metadata::shown(call.exchange.request().note->path), read.error());
       co_return Done();
     }
-    AnswerSink sink(call.exchange, std::move(selection));
-    CO_TRY(options, translate(co_await get_options(call.exchange, found.file(), bytes)));
-    const auto read = co_await call.client.get(found.path, sink, std::move(options));
-    if (read || call.exchange.answered()) {
-      if (!read) call.exchange.request().note->error = code_name(read.error().code);
-      if (!read && !read.error().is(Code::kClosed))
-        call.env.log().warning("s3: {} broke off, {}", metadata::shown(found.path), read.error());
-      co_return Done();
-    }
-    if (!read.error().is(Code::kNotFound) || i == kAttemptsMax)
-      co_return std::unexpected(translate(read.error()));
+    if (!read.error().is(Code::kNotFound)) co_return std::unexpected(translate(read.error()));
   }
+  co_return s3::refuse(ErrorCode::kSlowDown, "Other requests keep replacing this key; try again");
 }
 
 Task<Done> get_attributes(S3Call& call) {
-  CO_TRY(found, co_await find_object(call, call.key));
-  const std::string asked = http::lower_case(call.headers().get("x-amz-object-attributes"));
-  if (asked.empty())
-    co_return s3::refuse(ErrorCode::kInvalidArgument,
-                         "The header x-amz-object-attributes must name at least one attribute");
-  const auto wants = [&](std::string_view name) { return asked.find(name) != asked.npos; };
-  const metadata::Attributes& attributes = found.attributes;
+  CO_TRY(names, asked_attributes(call));
+  const auto wants = [&](std::string_view name) { return std::ranges::count(names, name) > 0; };
+  CO_TRY(object, co_await find_object(call, wants("objectparts")));
   s3::XmlWriter xml("GetObjectAttributesResponse");
-  if (wants("etag")) xml.text("ETag", tag_of(attributes));
-  const auto checksum = checksum_of(attributes.inode.labels);
-  if (wants("checksum") && checksum) {
+  if (wants("etag")) xml.text("ETag", object.etag);
+  if (const auto checksum = checksum_of(object.labels); checksum && wants("checksum")) {
     const auto element = xml.in("Checksum");
-    xml.text(s3::checksum_element(checksum->first), checksum->second);
-    xml.text("ChecksumType", s3::checksum_type_of(checksum->second));
+    write_typed_checksum(xml, checksum);
   }
-  const ObjectParts parts = parts_of_object(attributes);
-  if (wants("objectparts") && !parts.sizes.empty()) CO_TRY_VOID(write_parts(call, xml, parts));
-  if (wants("storageclass")) xml.text("StorageClass", "STANDARD");
-  if (wants("objectsize")) xml.number("ObjectSize", attributes.length);
-  HttpResponse response;
-  response.headers.add("content-type", "application/xml");
-  add_validators(attributes, response.headers);
-  (void)co_await call.exchange.answer(std::move(response), std::move(xml).end());
-  co_return Done();
+  const ObjectParts parts = parts_of_object(object);
+  if (wants("objectparts") && !parts.sizes.empty())
+    CO_TRY_VOID(write_object_parts(call, xml, parts));
+  if (wants("storageclass")) xml.text("StorageClass", storage_class_of(object.labels));
+  if (wants("objectsize")) xml.number("ObjectSize", object.length);
+  call.add_header("last-modified", http::http_date(object.modified.seconds()));
+  co_return co_await call.answer(std::move(xml));
 }
 
 }  // namespace dogfs::nodes::s3api

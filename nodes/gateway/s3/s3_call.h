@@ -1,79 +1,93 @@
 #pragma once
-// S3Call: one request to the S3 API, signed and taken apart, with what its handler needs to answer
-// it. Lives as long as the request; one task at a time.
+// S3Call: one request to the S3 API, parsed once, with all that its handler needs to answer it.
+// Lives as long as the request; one task at a time.
 
 #include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <utility>
 
 #include "core/env/env.h"
 #include "core/http/percent.h"
 #include "core/s3/error.h"
 #include "core/s3/signature.h"
 #include "core/s3/xml.h"
-#include "nodes/client/client.h"
 #include "nodes/gateway/auth/access.h"
-#include "nodes/gateway/auth/access_exchange.h"
 #include "nodes/gateway/http/http_exchange.h"
+#include "nodes/gateway/objects/object_store.h"
 
-namespace dogfs::nodes {
+namespace dogfs::nodes::s3api {
+
+using Done = s3::Result<>;
+
+struct Operation;
+
+inline constexpr std::string_view kSignatureV2 = "AWS";
+inline constexpr std::string_view kSignatureV4 = "AWS4-HMAC-SHA256";
+
+// How a request was signed.
+struct Signature {
+  std::string_view version;              // as s3:signatureversion has it; empty: it was not
+  std::string_view place;                // as s3:authType has it
+  std::optional<int64_t> time;           // in seconds; links of version 2 do not tell
+  s3::Authorization authorization = {};  // of version 4; `payload` is always set
+  std::string key = {};                  // the signing key, for the chunks of the body
+};
 
 struct S3Call {
   Env& env;
   Client& client;
+  ObjectStore& objects;
+  Access& access;
   HttpExchange& exchange;
-  std::string region;
-  http::Query query;
-  std::string bucket;  // empty: the request is for the service
-  std::string key;     // empty: for the bucket
-  s3::Authorization authorization;
-  std::string signing_key;  // of the request, for the chunks of its body
-  Access* access = nullptr;
-  Caller caller = {};
-  std::string owner = {};  // id of whom answers name as the owner
-  // Called with a body of XML that was read. An error is the request's.
-  std::function<Task<s3::Result<>>(std::string xml)> on_xml = {};
-  AccessExchange::Hook* before_answer = nullptr;
+  std::string_view region;
 
-  const http::Headers& headers() const { return exchange.request().headers; }
+  http::Query query = {};
+  // With the x-amz-* parameters of a presigned URL. Of a form: its fields.
+  http::Headers headers = {};
+  bool bucket_in_host = false;  // as in photos.s3.example.org
+  const Operation* operation = nullptr;
+  Signature signature = {};
+  Caller caller = {};
+  // Bucket, key and version. Every call of the store with it checks the operation's rights.
+  ObjectRequest request = {};
+
+  // Facts that the handler reads from headers or the body, before it first calls the store.
+  Labels labels = {};         // that the request asks for: metadata, tags, a lock
+  std::string location = {};  // of a new bucket
+
+  const std::string& method() const { return exchange.request().method; }
+  const std::string& bucket_name() const { return request.bucket_name; }
+  const std::string& key() const { return request.key; }
+  // After a call of the store has succeeded.
+  const Bucket& bucket() const { return *request.bucket; }
+  int64_t now() const { return env.wall_now().seconds(); }
+
   bool has(std::string_view parameter) const { return http::find(query, parameter).has_value(); }
   std::string parameter(std::string_view name) const {
     return std::string(http::find(query, name).value_or(""));
   }
-  // A number from 0 to `most`; `otherwise` when it is absent.
-  s3::Result<uint64_t> number(std::string_view parameter, uint64_t otherwise, uint64_t most) const;
-  std::string bucket_path() const { return '/' + bucket; }
+  // A parameter, or an x-amz-* header, from 0 to INT32_MAX; `otherwise` when it is absent.
+  s3::Result<uint32_t> number(std::string_view name, uint32_t otherwise) const;
+  bool header_is_true(std::string_view name) const;
 
-  // Whether the caller may do this with a key of the bucket ("": with the bucket), as of Access.
-  Task<s3::Result<>> may(std::string action, std::string key);
-  // The same for a version that the query does not name; "": the latest.
-  Task<s3::Result<>> may(std::string action, std::string key, std::string version);
+  // Before the request holds so many bytes in all. kServiceUnavailable.
+  Task<Done> reserve(uint64_t bytes) const;
 
-  // Of the version that the query names, or the latest.
-  Task<s3::Result<metadata::Attributes>> attributes_of(std::string of_key);
-  void write_owner(s3::XmlWriter& xml) const;
-
-  // An answer that the client does not get is none of the handler's errors: nobody is left to tell.
-  Task<s3::Result<>> answer(int status, http::Headers headers = {});
-  Task<s3::Result<>> answer(s3::XmlWriter xml, int status = 200);
-  Task<s3::Result<>> answer_document(std::string xml, int status = 200);
-  // All of the request's body, which is XML, checked against its digests.
-  Task<s3::Result<std::string>> read_xml();
+  // Adds a header to the answer, also if that becomes an error.
+  void add_header(std::string_view name, std::string_view value) const {
+    exchange.add_header(name, value);
+  }
+  // These succeed even if the client is gone, as nobody is left to tell.
+  Task<Done> answer(int status, http::Headers answer_headers = {}) const;
+  Task<Done> answer(s3::XmlWriter xml, int status = 200) const;
+  Task<Done> answer_document(std::string text, std::string type = "application/xml",
+                             int status = 200) const;
 };
 
-// What the cluster refused, as S3 says it.
-s3::Error translate(const Error& error);
-template <class T>
-s3::Result<T> translate(Result<T> result) {
-  if (!result) return std::unexpected(translate(result.error()));
-  if constexpr (std::is_void_v<T>)
-    return {};
-  else
-    return *std::move(result);
-}
+// Whether a directory of the root with this name is a bucket. New buckets have stricter rules.
+bool names_bucket(std::string_view name);
+// Refuses an id that no version can have, such as the empty id.
+Done check_version_id(std::string_view id);
 
-Task<> answer_error(HttpExchange& exchange, s3::Error error);
-
-}  // namespace dogfs::nodes
+}  // namespace dogfs::nodes::s3api

@@ -1,65 +1,62 @@
-// Tags of objects and of buckets: labels of their files and directories.
+// Tags of buckets and objects.
 
-#include "core/s3/requests.h"
-#include "nodes/gateway/objects/object_labels.h"
-#include "nodes/gateway/objects/object_place.h"
 #include "nodes/gateway/s3/handlers.h"
+#include "nodes/gateway/s3/reads.h"
+#include "nodes/gateway/s3/request_body.h"
+#include "nodes/gateway/s3/settings.h"
 
 namespace dogfs::nodes::s3api {
 namespace {
 
-using metadata::LabelKind;
-
-Task<s3::Result<FoundObject>> find_tagged(S3Call& call) {
-  if (!call.key.empty()) co_return co_await find_object(call, call.key);
-  CO_TRY_VOID(co_await check_bucket(call));
-  CO_TRY(found, translate(co_await call.client.stat(call.bucket_path())));
-  co_return FoundObject{call.bucket_path(), std::move(found.attributes)};
-}
-
-// Instead of those there are.
-Task<s3::Result<>> replace_tags(S3Call& call, Labels tags) {
-  CO_TRY(found, co_await find_tagged(call));
-  metadata::SetAttributes change;
-  change.path = found.path;
-  for (const metadata::Label& old : found.attributes.inode.labels)
-    if (old.kind == LabelKind::kTag && !find_label(tags, old.kind, old.name))
-      change.labels.push_back({old.kind, old.name, {}});
-  for (metadata::Label& tag : tags)
-    change.labels.push_back({tag.kind, std::move(tag.name), std::move(tag.value)});
-  if (change.labels.empty()) co_return s3::Result<>();
-  CO_TRY_VOID(translate(co_await call.client.set_attributes(std::move(change))));
-  co_return s3::Result<>();
-}
-
-}  // namespace
-
-Task<Done> get_tags(S3Call& call) {
-  CO_TRY(found, co_await find_tagged(call));
-  const std::vector<s3::Tag> tags = tags_of(found.attributes.inode.labels);
-  if (tags.empty() && call.key.empty())
-    co_return s3::refuse(s3::ErrorCode::kNoSuchTagSet, "The TagSet does not exist");
+s3::XmlWriter tagging_document(const std::vector<s3::Tag>& tags) {
   s3::XmlWriter xml("Tagging");
   {
     const auto set = xml.in("TagSet");
     for (const s3::Tag& tag : tags) {
       const auto element = xml.in("Tag");
-      xml.text("Key", tag.name).text("Value", tag.value);
+      xml.text("Key", s3::xml_text(tag.name)).text("Value", s3::xml_text(tag.value));
     }
   }
-  co_return co_await call.answer(std::move(xml));
+  return xml;
 }
 
-Task<Done> put_tags(S3Call& call) {
-  CO_TRY(body, co_await call.read_xml());
-  CO_TRY(tags, s3::read_tags(body, call.key.empty() ? kBucketTagsMax : kObjectTagsMax));
-  CO_TRY_VOID(co_await replace_tags(call, labels_of(tags)));
-  co_return co_await call.answer(call.key.empty() ? 204 : 200);
+LabelChanges replaced_tags(const Labels& tags) {
+  LabelChanges changes{.replace_tags = true};
+  for (const metadata::Label& tag : tags) changes.labels.push_back({tag.kind, tag.name, tag.value});
+  return changes;
 }
 
-Task<Done> delete_tags(S3Call& call) {
-  CO_TRY_VOID(co_await replace_tags(call, {}));
-  co_return co_await call.answer(204);
+}  // namespace
+
+Task<Done> get_bucket_tags(S3Call& call) {
+  CO_TRY_VOID(co_await call.objects.admit_afresh(call.request));
+  const std::vector<s3::Tag> tags = tags_of(call.bucket().info.labels);
+  if (tags.empty()) co_return s3::refuse(s3::ErrorCode::kNoSuchTagSet, "The bucket has no tags");
+  co_return co_await call.answer(tagging_document(tags));
+}
+
+Task<Done> put_bucket_tags(S3Call& call) {
+  CO_TRY(body, co_await admit_document(call));
+  CO_TRY(tags, s3::read_tags(body, kBucketTagsMax));
+  co_return co_await change_settings(call, replaced_tags(labels_of(tags)), 204);
+}
+
+Task<Done> delete_bucket_tags(S3Call& call) { return change_settings(call, replaced_tags({}), 204); }
+
+Task<Done> get_object_tags(S3Call& call) {
+  CO_TRY(object, co_await find_object(call));
+  co_return co_await call.answer(tagging_document(tags_of(object.labels)));
+}
+
+Task<Done> put_object_tags(S3Call& call) {
+  CO_TRY(body, co_await read_document(call));
+  CO_TRY(tags, s3::read_tags(body, kObjectTagsMax));
+  call.labels = labels_of(tags);
+  co_return co_await change_object(call, [&call] { return replaced_tags(call.labels); }, 200);
+}
+
+Task<Done> delete_object_tags(S3Call& call) {
+  return change_object(call, [] { return replaced_tags({}); }, 204);
 }
 
 }  // namespace dogfs::nodes::s3api

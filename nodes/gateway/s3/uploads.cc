@@ -1,216 +1,220 @@
-// Uploads in parts, as S3 asks for them and tells of them. What they do is in multipart.h.
-#include <algorithm>
-#include <map>
-#include <numeric>
+// Multipart uploads.
 
-#include "core/env/nursery.h"
+#include <algorithm>
+
 #include "core/http/date.h"
-#include "core/namespace/objects/key_path.h"
-#include "core/s3/checksum.h"
-#include "core/s3/requests.h"
-#include "nodes/gateway/objects/multipart.h"
-#include "nodes/gateway/objects/object_store.h"
-#include "nodes/gateway/s3/acl.h"
+#include "nodes/gateway/http/transfer_options.h"
+#include "nodes/gateway/objects/file_source.h"
+#include "nodes/gateway/s3/answers.h"
+#include "nodes/gateway/s3/copy_source.h"
 #include "nodes/gateway/s3/handlers.h"
+#include "nodes/gateway/s3/new_object.h"
+#include "nodes/gateway/s3/request_body.h"
 
 namespace dogfs::nodes::s3api {
 namespace {
 
 using s3::ErrorCode;
 
-void write_checksum(s3::XmlWriter& xml, const Labels& labels) {
-  if (const auto checksum = checksum_of(labels))
-    xml.text(s3::checksum_element(checksum->first), checksum->second);
+s3::Result<std::string> upload_id(const S3Call& call) {
+  std::string id = call.parameter("uploadId");
+  if (!id.empty() && id.size() <= limits::kNameBytesMax) return id;
+  return s3::refuse(ErrorCode::kNoSuchUpload, "The specified multipart upload does not exist");
 }
 
-void write_part(s3::XmlWriter& xml, uint64_t number, const metadata::Attributes& part) {
-  const auto element = xml.in("Part");
-  xml.number("PartNumber", number);
-  xml.text("LastModified", http::iso_date(modified_of(part)));
-  xml.text("ETag", '"' + tag_of(part) + '"').number("Size", part.length);
-  write_checksum(xml, part.inode.labels);
+s3::Result<uint32_t> part_number(const S3Call& call) {
+  const uint32_t number = call.number("partNumber", 0).value_or(0);
+  if (number >= 1 && number <= limits::kPartsMax) return number;
+  return s3::invalid_argument("partNumber", call.parameter("partNumber"),
+                              "partNumber must be a number from 1 to 10000");
 }
 
-Task<Done> answer_completion(S3Call& call) {
-  CO_TRY(found, co_await find_object(call, call.key));
-  if (const std::string version = version_id(found.attributes); version != "null")
-    call.exchange.add_header("x-amz-version-id", version);
-  s3::XmlWriter xml("CompleteMultipartUploadResult");
-  xml.text("Location", fmt::format("{}/{}/{}", call.exchange.request().origin(), call.bucket,
-                                   http::percent_encode(call.key, true)));
-  xml.text("Bucket", call.bucket).text("Key", call.key);
-  xml.text("ETag", '"' + tag_of(found.attributes) + '"');
-  write_checksum(xml, found.attributes.inode.labels);
-  if (const auto checksum = checksum_of(found.attributes.inode.labels))
-    xml.text("ChecksumType", s3::checksum_type_of(checksum->second));
-  co_return co_await call.answer(std::move(xml));
+// The later steps of an upload are judged with the tags and the lock that it was begun with, so a
+// policy that demands a tag allows them. The lookup before the decision tells the caller nothing.
+Task<s3::Result<metadata::UploadInfo>> admit_upload(S3Call& call) {
+  CO_TRY(id, upload_id(call));
+  ObjectRequest lookup{call.bucket_name(), call.key()};
+  auto found = co_await call.objects.list_parts(lookup, std::move(id), 0, 0);
+  if (found) call.labels = found->upload.labels;
+  CO_TRY_VOID(co_await call.objects.admit(call.request));
+  CO_TRY_VOID(found);
+  co_return std::move(found->upload);
 }
 
-s3::Result<uint64_t> part_number(const S3Call& call) {
-  TRY(number, call.number("partNumber", 0, UINT32_MAX));
-  if (number >= 1 && number <= kPartsMax) return number;
-  return s3::refuse(ErrorCode::kInvalidArgument,
-                    "Part number must be an integer between 1 and {}, inclusive", kPartsMax);
+// Each part gets the checksum that the upload was begun with, also if the client sent none.
+Done expect_checksum(const metadata::UploadInfo& upload, ObjectBody::Expected& part) {
+  const auto kind = checksum_kind_of(upload);
+  const bool sent = part.checksum_value || part.checksum_follows;
+  if (kind && sent && part.checksum != kind->algorithm)
+    return s3::refuse(ErrorCode::kInvalidRequest,
+                      "The upload was begun with the checksum algorithm {}, and this part has "
+                      "another",
+                      s3::algorithm_name(kind->algorithm));
+  part.checksum = kind ? kind->algorithm : part.checksum.value_or(s3::Algorithm::kCrc64Nvme);
+  return {};
 }
 
-// Each part gets the checksum that the upload was begun with, also if its client sent none.
-s3::Result<> expect_checksum(const Upload& upload, ObjectBody::Expected& part) {
-  const auto kind = upload.checksum();
-  if (!kind) return {};
-  const s3::Algorithm sent = part.checksum.value_or(kind->algorithm);
-  part.checksum = kind->algorithm;
-  if (sent == kind->algorithm) return {};
-  return s3::refuse(ErrorCode::kInvalidRequest,
-                    "Checksum Type mismatch occurred, expected checksum Type: {}, actual checksum "
-                    "Type: {}",
-                    s3::checksum_name(kind->algorithm), s3::checksum_name(sent));
+Task<s3::Result<ChangedVersion>> store_part(S3Call& call, const metadata::UploadInfo& upload,
+                                            ByteSource& bytes, ObjectBody::Expected expected) {
+  CO_TRY(number, part_number(call));
+  if (expected.length.value_or(0) > kPartBytesMax)
+    co_return s3::with_detail(
+        s3::refuse(ErrorCode::kEntityTooLarge, "A part may have {} bytes at most", kPartBytesMax),
+        "MaxSizeAllowed", std::to_string(kPartBytesMax));
+  expected.bounds.most = kPartBytesMax;
+  CO_TRY_VOID(expect_checksum(upload, expected));
+  PutOptions transfer = put_options(call.exchange.request(), expected.length);
+  ObjectBody body(call.env, bytes, std::move(expected));
+  co_return co_await call.objects.put_part(call.request, upload.id, number, body,
+                                           std::move(transfer));
 }
 
-// "bytes=0-9", all of it: a part that would be shorter than asked for is an error.
-s3::Result<std::pair<uint64_t, uint64_t>> copied_range(const S3Call& call, uint64_t size) {
-  const std::string_view text = call.headers().get("x-amz-copy-source-range");
-  if (text.empty()) return std::pair<uint64_t, uint64_t>(0, size);
-  unsigned long long first = 0;
-  unsigned long long last = 0;
-  char rest = 0;
-  const std::string range(text);
-  const bool read = std::sscanf(range.c_str(), "bytes=%llu-%llu%c", &first, &last, &rest) == 2;
-  if (!read || first > last)
-    return s3::refuse(
-        ErrorCode::kInvalidArgument,
-        "The x-amz-copy-source-range value must be of the form bytes=first-last where "
-        "first and last are the zero-based offsets of the first and last bytes to copy");
-  if (last >= size)
-    return s3::refuse(ErrorCode::kInvalidRange,
-                      "Range specified is not valid for source object of size: {}", size);
-  return std::pair<uint64_t, uint64_t>(first, last - first + 1);
+// "bytes=0-9". Unlike with Range, a range that reaches past the end is an error.
+s3::Result<http::ByteRange> copied_range(const S3Call& call, uint64_t size) {
+  constexpr std::string_view kHeader = "x-amz-copy-source-range";
+  constexpr std::string_view kUnit = "bytes=";
+  const std::string_view text = call.headers.get(kHeader);
+  if (text.empty()) return http::ByteRange{0, size};
+  const size_t dash = text.find('-');
+  int64_t first = -1;
+  int64_t last = -1;
+  if (text.starts_with(kUnit) && dash != std::string_view::npos) {
+    first = http::parse_integer(text.substr(kUnit.size(), dash - kUnit.size())).value_or(-1);
+    last = http::parse_integer(text.substr(dash + 1)).value_or(-1);
+  }
+  if (first < 0 || first > last)
+    return s3::invalid_argument(kHeader, text,
+                                "x-amz-copy-source-range must be bytes=FIRST-LAST, with the "
+                                "offsets of the first and the last byte");
+  if (std::cmp_greater_equal(last, size))
+    return s3::with_detail(s3::refuse(ErrorCode::kInvalidRange,
+                                      "The range reaches past the source, which has {} bytes", size),
+                           "RangeRequested", text);
+  return http::ByteRange{static_cast<uint64_t>(first), static_cast<uint64_t>(last - first + 1)};
 }
 
-// Up to the first delimiter behind the prefix; empty when the key has none.
-std::string common_prefix(const std::string& key, size_t prefix_size, std::string_view delimiter) {
-  const size_t at = delimiter.empty() ? key.npos : key.find(delimiter, prefix_size);
-  return at == key.npos ? "" : key.substr(0, at + delimiter.size());
+// When a lifecycle rule will abort the upload.
+void add_abort_headers(const S3Call& call, WallTime begun) {
+  const auto& lifecycle = call.bucket().lifecycle;
+  if (!lifecycle) return;
+  const s3::Expiry expiry = lifecycle->of_upload(call.key(), begun.seconds());
+  if (expiry.rule.empty()) return;
+  call.add_header("x-amz-abort-date", http::http_date(expiry.at));
+  call.add_header("x-amz-abort-rule-id", http::percent_encode(expiry.rule));
+}
+
+// All but the parts.
+s3::Result<Completion> completion_in_headers(const S3Call& call) {
+  TRY(conditions, write_conditions(call));
+  Completion out{.parts = {},
+                 .conditions = std::move(conditions),
+                 .checksum_type = std::string(call.headers.get("x-amz-checksum-type"))};
+  ObjectBody::Expected digests;
+  TRY_VOID(read_digests(call.headers, digests));
+  if (digests.checksum && digests.checksum_value)
+    out.checksum = {*digests.checksum, *digests.checksum_value};
+  if (const auto size = call.headers.find("x-amz-mp-object-size")) {
+    const int64_t length = http::parse_integer(*size).value_or(-1);
+    if (length < 0)
+      return s3::invalid_argument("x-amz-mp-object-size", *size, "The size must be a number");
+    out.length = length;
+  }
+  return out;
 }
 
 }  // namespace
 
 Task<Done> create_upload(S3Call& call) {
-  CO_TRY(labels, labels_of(call.headers()));
-  CO_TRY(id, co_await begin_upload(call, std::move(labels)));
+  CO_TRY_VOID(read_new_object(call));
+  CO_TRY(kind, s3::read_checksum_kind(call.headers.get("x-amz-checksum-algorithm"),
+                                      call.headers.get("x-amz-checksum-type")));
+  CO_TRY(id, co_await call.objects.begin_upload(call.request, call.labels, kind));
+  if (kind) {
+    call.add_header("x-amz-checksum-algorithm", s3::algorithm_name(kind->algorithm));
+    call.add_header("x-amz-checksum-type", s3::checksum_type(kind->whole));
+  }
+  add_abort_headers(call, call.env.wall_now());
   s3::XmlWriter xml("InitiateMultipartUploadResult");
-  xml.text("Bucket", call.bucket).text("Key", call.key).text("UploadId", id);
+  xml.text("Bucket", call.bucket_name()).text("Key", s3::xml_text(call.key())).text("UploadId", id);
   co_return co_await call.answer(std::move(xml));
 }
 
 Task<Done> upload_part(S3Call& call) {
-  CO_TRY(number, part_number(call));
-  CO_TRY(upload, co_await find_open_upload(call));
-  CO_TRY(expected, ObjectBody::expected(call));
-  if (expected.length.value_or(0) > kPartBytesMax)
-    co_return s3::refuse(ErrorCode::kEntityTooLarge, "A part may have {} bytes at most",
-                         kPartBytesMax);
-  CO_TRY_VOID(expect_checksum(upload, expected));
-  ObjectBody body(call.env, call.exchange, std::move(expected));
-  CO_TRY_VOID(co_await store_part(call, upload, number, body));
-  http::Headers headers;
-  headers.add("etag", '"' + body.md5() + '"');
-  add_checksum(body, headers);
-  co_return co_await call.answer(200, std::move(headers));
+  CO_TRY_VOID(part_number(call));
+  CO_TRY(upload, co_await admit_upload(call));
+  CO_TRY(expected, expected_bytes(call));
+  CO_TRY(part, co_await store_part(call, upload, call.exchange, std::move(expected)));
+  call.add_header("etag", quoted_etag(part.etag));
+  if (part.checksum)
+    call.add_header(s3::checksum_header(part.checksum->first), part.checksum->second);
+  co_return co_await call.answer(200);
 }
 
 Task<Done> copy_part(S3Call& call) {
-  CO_TRY(number, part_number(call));
-  CO_TRY(upload, co_await find_open_upload(call));
+  CO_TRY_VOID(part_number(call));
+  CO_TRY(upload, co_await admit_upload(call));
   CO_TRY(source, co_await find_copy_source(call));
-  CO_TRY(range, copied_range(call, source.object.attributes.length));
-  CO_TRY_VOID(translate(co_await call.exchange.reserve(kUploadMemory + kDownloadMemory)));
-  FileSource bytes(call.client, source.object.file(), range.first, range.second);
+  CO_TRY(range, copied_range(call, source.object.length));
+  CO_TRY_VOID(co_await call.reserve(std::min(6 * range.length, kUploadMemory + kDownloadMemory)));
+  FileSource bytes(call.client, source.object.file, range.offset, range.length);
   ObjectBody::Expected expected;
-  expected.length = range.second;
-  CO_TRY_VOID(expect_checksum(upload, expected));
-  ObjectBody body(call.env, bytes, std::move(expected));
-  CO_TRY_VOID(co_await store_part(call, upload, number, body));
+  expected.length = range.length;
+  CO_TRY(part, co_await store_part(call, upload, bytes, std::move(expected)));
+  add_source_version_header(call, source);
   s3::XmlWriter xml("CopyPartResult");
-  xml.text("LastModified", http::iso_date(call.env.wall_now().nanoseconds / 1'000'000'000));
-  xml.text("ETag", '"' + body.md5() + '"');
-  if (const auto& checksum = body.checksum())
-    xml.text(s3::checksum_element(checksum->first), checksum->second);
+  xml.text("LastModified", xml_time(part.modified)).text("ETag", quoted_etag(part.etag));
+  write_checksum(xml, part.checksum);
   co_return co_await call.answer(std::move(xml));
 }
 
 Task<Done> list_parts(S3Call& call) {
-  CO_TRY(upload, co_await find_upload(call));
-  CO_TRY(most, call.number("max-parts", 1000, INT32_MAX));
-  CO_TRY(marker, call.number("part-number-marker", 0, INT32_MAX));
-  CO_TRY(parts, co_await read_parts(call, upload.path));
-  most = std::min<uint64_t>(most, 1000);
+  CO_TRY(id, upload_id(call));
+  CO_TRY(asked, call.number("max-parts", limits::kListPageMax));
+  CO_TRY(marker, call.number("part-number-marker", 0));
+  const uint32_t limit = std::min<uint32_t>(asked, limits::kListPageMax);
+  CO_TRY_VOID(co_await call.objects.admit(call.request));
+  CO_TRY_VOID(co_await call.reserve(kListingMemory / 2));
+  CO_TRY(page, co_await call.objects.list_parts(call.request, id, marker, limit));
+  add_abort_headers(call, page.upload.begun);
   s3::XmlWriter xml("ListPartsResult");
-  xml.text("Bucket", call.bucket).text("Key", call.key).text("UploadId", upload.id);
-  xml.number("PartNumberMarker", marker).number("MaxParts", most).text("StorageClass", "STANDARD");
-  write_upload_owner(call, xml, upload.labels);
-  uint64_t told = 0;
-  uint64_t last = marker;
-  auto part = parts.upper_bound(marker);
-  for (; part != parts.end() && told < most; ++part, ++told) {
-    write_part(xml, part->first, part->second);
-    last = part->first;
+  xml.text("Bucket", call.bucket_name()).text("Key", s3::xml_text(call.key())).text("UploadId", id);
+  xml.number("PartNumberMarker", marker).number("MaxParts", limit);
+  xml.number("NextPartNumberMarker", page.parts.empty() ? marker : page.parts.back().number);
+  xml.flag("IsTruncated", page.more && limit > 0);
+  write_upload_details(xml, call.bucket(), page.upload);
+  for (const metadata::PartInfo& part : page.parts) {
+    const auto element = xml.in("Part");
+    xml.number("PartNumber", part.number).text("LastModified", xml_time(part.modified));
+    xml.text("ETag", quoted_etag(part.etag)).number("Size", part.length);
+    write_checksum(xml, checksum_of(part.labels));
   }
-  xml.number("NextPartNumberMarker", last).flag("IsTruncated", part != parts.end());
   co_return co_await call.answer(std::move(xml));
 }
 
 Task<Done> complete_upload(S3Call& call) {
-  CO_TRY(text, co_await call.read_xml());
-  CO_TRY(asked, s3::read_completion(text));
-  CO_TRY_VOID(co_await join_upload(call, std::move(asked), std::nullopt));
-  co_return co_await answer_completion(call);
+  constexpr uint64_t kPartMemory = 600;  // see ObjectStore::complete_upload()
+  CO_TRY(id, upload_id(call));
+  // A repeated completion finds no upload, and still succeeds.
+  const auto upload = co_await admit_upload(call);
+  if (!upload && upload.error().code != ErrorCode::kNoSuchUpload) CO_TRY_VOID(upload);
+  CO_TRY(completion, completion_in_headers(call));
+  // The store reads all parts of the upload, however few the document names.
+  CO_TRY(body, co_await read_document(call, s3::kXmlBytesMax, kPartMemory * limits::kPartsMax));
+  CO_TRY(parts, s3::read_completion(body));
+  completion.parts = std::move(parts);
+  CO_TRY(object, co_await call.objects.complete_upload(call.request, id, std::move(completion)));
+  add_new_object_headers(call, object);
+  s3::XmlWriter xml("CompleteMultipartUploadResult");
+  xml.text("Location", object_url(call)).text("Bucket", call.bucket_name());
+  xml.text("Key", s3::xml_text(call.key())).text("ETag", quoted_etag(object.etag));
+  write_typed_checksum(xml, object.checksum);
+  co_return co_await call.answer(std::move(xml));
 }
 
 Task<Done> abort_upload(S3Call& call) {
-  CO_TRY(upload, co_await find_upload(call));
-  CO_TRY_VOID(co_await remove_upload(call, upload.id));
+  CO_TRY(id, upload_id(call));
+  CO_TRY_VOID(co_await call.objects.abort_upload(call.request, std::move(id)));
   co_return co_await call.answer(204);
-}
-
-// In the order of keys, those of one key by id. All are read for that: they are few.
-Task<Done> list_uploads(S3Call& call) {
-  CO_TRY_VOID(co_await check_bucket(call));
-  CO_TRY(most, call.number("max-uploads", 1000, INT32_MAX));
-  const std::string prefix = call.parameter("prefix");
-  const std::pair marker(call.parameter("key-marker"), call.parameter("upload-id-marker"));
-  CO_TRY(uploads, co_await open_uploads(call, prefix));
-  s3::XmlWriter xml("ListMultipartUploadsResult");
-  xml.text("Bucket", call.bucket).text("KeyMarker", marker.first);
-  xml.text("UploadIdMarker", marker.second).text("Prefix", prefix).number("MaxUploads", most);
-  // Without an id the marker stands for all uploads of its key.
-  const auto behind = marker.second.empty() ? std::pair(marker.first, std::string("~")) : marker;
-  auto next = marker.first.empty() ? uploads.begin() : uploads.upper_bound(behind);
-  const std::string delimiter = call.parameter("delimiter");
-  if (!delimiter.empty()) xml.text("Delimiter", delimiter);
-  std::vector<std::string> prefixes;
-  std::pair<std::string, std::string> last = marker;  // a key with its id, or a common prefix
-  for (uint64_t told = 0; next != uploads.end(); ++next) {
-    const std::string common = common_prefix(next->first.first, prefix.size(), delimiter);
-    if (!common.empty() && common == last.first) continue;
-    if (told++ == std::min<uint64_t>(most, 1000)) break;
-    last = common.empty() ? next->first : std::pair(common, std::string());
-    if (!common.empty()) {
-      prefixes.push_back(common);
-      continue;
-    }
-    const auto element = xml.in("Upload");
-    xml.text("Key", last.first).text("UploadId", last.second).text("StorageClass", "STANDARD");
-    write_upload_owner(call, xml, next->second.inode.labels);
-    xml.text("Initiated", http::iso_date(modified_of(next->second)));
-  }
-  for (const std::string& common : prefixes) {
-    const auto element = xml.in("CommonPrefixes");
-    xml.text("Prefix", common);
-  }
-  xml.flag("IsTruncated", next != uploads.end());
-  if (next != uploads.end() && most > 0)
-    xml.text("NextKeyMarker", last.first).text("NextUploadIdMarker", last.second);
-  co_return co_await call.answer(std::move(xml));
 }
 
 }  // namespace dogfs::nodes::s3api

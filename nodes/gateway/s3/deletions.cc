@@ -1,0 +1,148 @@
+// DeleteObject and DeleteObjects.
+
+#include <algorithm>
+#include <numeric>
+
+#include "core/env/nursery.h"
+#include "core/env/telemetry.h"
+#include "core/http/date.h"
+#include "nodes/gateway/s3/answers.h"
+#include "nodes/gateway/s3/condition_keys.h"
+#include "nodes/gateway/s3/handlers.h"
+#include "nodes/gateway/s3/request_body.h"
+#include "nodes/gateway/s3/rights.h"
+
+namespace dogfs::nodes::s3api {
+namespace {
+
+constexpr size_t kDeletionsAtOnce = 16;
+
+s3::Result<ObjectDeletion> deletion_of(const S3Call& call, const s3::DeletedKey& key) {
+  constexpr int64_t kSecond = 1'000'000'000;
+  ObjectDeletion out{.bypass_governance = call.header_is_true(kBypassHeader)};
+  if (key.tag) {
+    TRY(etags, condition_etags(*key.tag, true));
+    out.conditions.match = std::move(etags);
+  }
+  if (key.size) out.conditions.length = static_cast<uint64_t>(*key.size);
+  if (key.modified)
+    out.conditions.modified =
+        WallTime{std::clamp(*key.modified, INT64_MIN / kSecond, INT64_MAX / kSecond) * kSecond};
+  return out;
+}
+
+s3::Result<s3::DeletedKey> conditions_in_headers(const S3Call& call) {
+  s3::DeletedKey key;
+  if (const auto match = call.headers.find("if-match")) key.tag = *match;
+  if (const auto size = call.headers.find("x-amz-if-match-size")) {
+    key.size = http::parse_integer(*size);
+    if (!key.size)
+      return s3::invalid_argument("x-amz-if-match-size", *size, "The size must be a number");
+  }
+  if (const auto time = call.headers.find("x-amz-if-match-last-modified-time")) {
+    key.modified = http::parse_http_date(*time);
+    if (!key.modified)
+      return s3::invalid_argument("x-amz-if-match-last-modified-time", *time,
+                                  "The time must be an HTTP date");
+  }
+  return key;
+}
+
+// Judged as a DeleteObject of that key would be.
+Task<s3::Result<ChangedVersion>> delete_listed(const S3Call& call, s3::DeletedKey key) {
+  if (key.key.empty()) co_return s3::invalid_argument("Key", "", "A key cannot be empty");
+  if (!key.version.empty()) CO_TRY_VOID(check_version_id(key.version));
+  CO_TRY(how, deletion_of(call, key));
+  AccessFacts facts = operation_facts(call);
+  if (key.tag) facts.add("s3:if-match", *key.tag);
+  ObjectRequest request{call.bucket_name(), std::move(key.key), std::move(key.version)};
+  request.admit = [&](ObjectRequest& judged) { return check_rights(call, judged, facts); };
+  co_return co_await call.objects.remove(request, std::move(how));
+}
+
+// The request's own line in the audit log names no keys.
+void audit_deletion(const S3Call& call, const s3::DeletedKey& key,
+                    const s3::Result<ChangedVersion>& result) {
+  Telemetry* telemetry = call.env.telemetry();
+  if (telemetry == nullptr || !telemetry->audits()) return;
+  const HttpRequest& request = call.exchange.request();
+  telemetry->audit({.user = call.caller.name,
+                    .from = request.peer.to_string(),
+                    .action = logged_action(*call.operation, !key.version.empty()),
+                    .path = fmt::format("/{}/{}", call.bucket_name(), key.key),
+                    .detail = key.version,
+                    .outcome = result ? "ok" : error_name(result.error().code),
+                    .request = request.number});
+}
+
+struct Deletions {
+  const S3Call& call;
+  const std::vector<s3::DeletedKey>& keys;
+  std::vector<size_t> order;  // indexes of `keys`, by key
+  std::vector<s3::Result<ChangedVersion>> results;
+  size_t next = 0;  // in `order`
+};
+
+// The versions of one key go in the order of the request: each deletion may change the latest.
+Task<> delete_some(Deletions& work) {
+  const auto key_at = [&work](size_t at) -> auto& { return work.keys[work.order[at]]; };
+  while (work.next < work.order.size()) {
+    size_t at = work.next;
+    while (work.next < work.order.size() && key_at(work.next).key == key_at(at).key) ++work.next;
+    for (const size_t end = work.next; at < end; ++at) {
+      auto result = co_await delete_listed(work.call, key_at(at));
+      audit_deletion(work.call, key_at(at), result);
+      work.results[work.order[at]] = std::move(result);
+    }
+  }
+}
+
+Task<> delete_all(Nursery& children, Deletions& work) {
+  for (size_t i = 0; i < kDeletionsAtOnce; ++i) children.spawn(delete_some(work));
+  co_await children.join();
+}
+
+void write_deletion(s3::XmlWriter& xml, const s3::DeletedKey& key,
+                    const s3::Result<ChangedVersion>& result) {
+  const auto element = xml.in(result ? "Deleted" : "Error");
+  xml.text("Key", key.key);
+  if (!key.version.empty()) xml.text("VersionId", key.version);
+  if (!result)
+    xml.text("Code", error_name(result.error().code))
+        .text("Message", s3::xml_text(result.error().message));
+  else if (result->delete_marker)
+    xml.flag("DeleteMarker", true).text("DeleteMarkerVersionId", result->version);
+}
+
+}  // namespace
+
+Task<Done> delete_object(S3Call& call) {
+  CO_TRY(conditions, conditions_in_headers(call));
+  CO_TRY(how, deletion_of(call, conditions));
+  CO_TRY(deleted, co_await call.objects.remove(call.request, std::move(how)));
+  add_version_header(call, deleted.version);
+  if (deleted.delete_marker) call.add_header("x-amz-delete-marker", "true");
+  co_return co_await call.answer(204);
+}
+
+Task<Done> delete_objects(S3Call& call) {
+  constexpr uint64_t kResultsMemory = limits::kMiB;
+  CO_TRY(bucket, co_await call.objects.bucket(call.bucket_name()));
+  CO_TRY_VOID(check_expected_owner(call, *bucket));
+  CO_TRY(body, co_await read_document(call, s3::kXmlBytesMax, kResultsMemory));
+  CO_TRY(asked, s3::read_deletion(body));
+  const size_t count = asked.keys.size();
+  Deletions work{call, asked.keys, std::vector<size_t>(count),
+                 std::vector<s3::Result<ChangedVersion>>(count)};
+  std::iota(work.order.begin(), work.order.end(), 0);
+  std::ranges::sort(work.order, {}, [&](size_t i) {
+    return std::pair(std::string_view(asked.keys[i].key), i);
+  });
+  co_await nursery(call.env, [&](Nursery& children) { return delete_all(children, work); });
+  s3::XmlWriter xml("DeleteResult");
+  for (size_t i = 0; i < count; ++i)
+    if (!work.results[i] || !asked.quiet) write_deletion(xml, asked.keys[i], work.results[i]);
+  co_return co_await call.answer(std::move(xml));
+}
+
+}  // namespace dogfs::nodes::s3api

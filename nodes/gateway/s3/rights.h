@@ -1,0 +1,32 @@
+#pragma once
+// Asks Access for the rights that the row of a call's operation names. The store runs these checks
+// as ObjectRequest::admit, so they hold at the moment of the read or the log entry. Plain
+// functions; all give kAccessDenied, and the errors of Access.
+
+#include <functional>
+#include <string>
+
+#include "nodes/gateway/s3/operations.h"
+
+namespace dogfs::nodes::s3api {
+
+using Admission = std::function<Task<Done>(ObjectRequest& request)>;
+
+// Makes every call of the store with `call.request` check the row's rights, and then `further`:
+// whatever else depends on the bucket's settings. An earlier decision no longer counts.
+void guard(S3Call& call, Admission further = {});
+
+// The rights on the request's bucket or object, and x-amz-expected-bucket-owner.
+Task<Done> check_rights(const S3Call& call, ObjectRequest& request, AccessFacts facts);
+// The rights on the source of a copy, and x-amz-source-expected-bucket-owner.
+Task<Done> check_source_rights(const S3Call& call, ObjectRequest& source);
+// The rights of Subject::kAccount.
+Done check_account_rights(const S3Call& call);
+// Whether the answer may tell of `object` what a right of Subject::kShown protects.
+Task<bool> may_show(const S3Call& call, std::string action, metadata::ObjectInfo object);
+
+// Refuses a request whose header names another owner than the bucket's.
+Done check_expected_owner(const S3Call& call, const Bucket& bucket,
+                          std::string_view header = "x-amz-expected-bucket-owner");
+
+}  // namespace dogfs::nodes::s3api

@@ -1,0 +1,103 @@
+// Finds the row of a request in the table of operations, and refuses what the row does not name.
+
+#include <algorithm>
+
+#include "core/s3/policy_actions.h"
+#include "core/s3/vocabulary.h"
+#include "nodes/gateway/s3/operations.h"
+
+namespace dogfs::nodes::s3api {
+namespace {
+
+// Of every operation. Nobody pays for requests. The headers of encryption pass here because
+// s3::check_no_encryption() refuses them with better advice.
+constexpr std::string_view kCommonHeaders =
+    "x-amz-expected-bucket-owner x-amz-request-payer x-amz-server-side-encryption* "
+    "x-amz-copy-source-server-side-encryption*";
+// Of every request with a body.
+constexpr std::string_view kBodyHeaders =
+    "x-amz-decoded-content-length x-amz-trailer x-amz-sdk-checksum-algorithm "
+    "x-amz-checksum-algorithm x-amz-checksum-type x-amz-checksum-crc32 x-amz-checksum-crc32c "
+    "x-amz-checksum-crc64nvme x-amz-checksum-md5 x-amz-checksum-sha1 x-amz-checksum-sha256 "
+    "x-amz-checksum-sha512 x-amz-checksum-xxhash3 x-amz-checksum-xxhash64 x-amz-checksum-xxhash128";
+
+// Only for messages: the subjects of operations that S3 has and the gateway lacks.
+struct MissingSubject {
+  std::string_view selector;
+  std::string_view name;
+};
+constexpr auto kMissingSubjects =
+    std::to_array<MissingSubject>({{"accelerate", "BucketAccelerateConfiguration"},
+                                   {"analytics", "BucketAnalyticsConfiguration"},
+                                   {"annotation", "ObjectAnnotation"},
+                                   {"intelligent-tiering", "BucketIntelligentTieringConfiguration"},
+                                   {"inventory", "BucketInventoryConfiguration"},
+                                   {"logging", "BucketLogging"},
+                                   {"metrics", "BucketMetricsConfiguration"},
+                                   {"notification", "BucketNotificationConfiguration"},
+                                   {"replication", "BucketReplication"},
+                                   {"requestPayment", "BucketRequestPayment"},
+                                   {"torrent", "ObjectTorrent"},
+                                   {"website", "BucketWebsite"}});
+
+std::unexpected<s3::Error> not_supported(std::string_view what) {
+  return s3::refuse(s3::ErrorCode::kNotImplemented,
+                    "{} is not supported. The manual lists the supported operations.", what);
+}
+
+Target target_of(const S3Call& call) {
+  if (call.bucket_name().empty()) return Target::kService;
+  return call.key().empty() ? Target::kBucket : Target::kObject;
+}
+
+std::optional<s3::UnknownName> find_unknown_in(const S3Call& call, const Operation& operation) {
+  const std::string parameters = fmt::format("{} {}", operation.selector, operation.parameters);
+  const auto& own = operation.headers;
+  return s3::find_unknown(
+      {http::trimmed(parameters), {kCommonHeaders, kBodyHeaders, own[0], own[1], own[2], own[3]}},
+      call.method(), call.query, call.headers);
+}
+
+// "PutBucketWebsite", or "PUT on a bucket with the query parameter abac".
+std::string describe_request(const S3Call& call, const std::optional<s3::UnknownName>& unknown) {
+  const std::string& method = call.method();
+  const bool has_verb = method == "GET" || method == "PUT" || method == "DELETE";
+  for (const MissingSubject& subject : kMissingSubjects)
+    if (has_verb && call.has(subject.selector))
+      return fmt::format("{}{}{}", method[0], http::lower_case(method.substr(1)), subject.name);
+  std::string_view target = call.key().empty() ? "a bucket" : "an object";
+  if (call.bucket_name().empty()) target = "the service";
+  return fmt::format("{} on {}{}", method, target, unknown ? " with " + unknown->text() : "");
+}
+
+}  // namespace
+
+std::string logged_action(const Operation& operation, bool of_version) {
+  const std::string_view action = operation.rights[0].action;
+  return std::string(of_version ? s3::action_on_version(action) : action);
+}
+
+const Operation* find_operation(const S3Call& call) {
+  const Target target = target_of(call);
+  const auto all = operations();
+  const auto found = std::ranges::find_if(all, [&](const Operation& row) {
+    if (row.target != target || row.method != call.method()) return false;
+    const std::string_view selector = row.selector.substr(0, row.selector.find('='));
+    return (selector.empty() || call.has(selector)) &&
+           (row.applies == nullptr || row.applies(call));
+  });
+  return found == all.end() ? nullptr : &*found;
+}
+
+Done check_understood(const S3Call& call) {
+  const Operation* operation = call.operation;
+  const auto unknown = find_unknown_in(call, operation != nullptr ? *operation : Operation());
+  if (operation != nullptr && !unknown) return {};
+  // An unknown parameter may name another operation than the row's.
+  if (operation == nullptr || !unknown->header)
+    return not_supported(describe_request(call, unknown));
+  return s3::with_detail(not_supported(fmt::format("{} with {}", operation->name, unknown->text())),
+                         "Header", unknown->name);
+}
+
+}  // namespace dogfs::nodes::s3api

@@ -1,0 +1,22 @@
+#pragma once
+// Settings of a bucket, each of which is one of its labels. Plain functions.
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "nodes/gateway/s3/s3_call.h"
+
+namespace dogfs::nodes::s3api {
+
+// The setting as it is now; `missing` if the bucket has none. `name` is for the message.
+Task<s3::Result<std::string>> read_setting(S3Call& call, std::string label, s3::ErrorCode missing,
+                                           std::string name);
+// Stores the setting, or removes it, and answers with `status`.
+Task<Done> change_setting(S3Call& call, std::string_view label, std::optional<std::string> value,
+                          int status);
+Task<Done> change_settings(S3Call& call, LabelChanges changes, int status);
+// The same for labels of the call's object.
+Task<Done> change_object(S3Call& call, ObjectStore::ObjectChanges changes, int status);
+
+}  // namespace dogfs::nodes::s3api
