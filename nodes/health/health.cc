@@ -176,13 +176,26 @@ void judge_metadata(const GroupView& group, Findings& out) {
                    "make space there"});
 }
 
+// An operator who drains a server wants to be rid of it, so starting it is not the advice.
+Finding died_in_drain(const proto::RepairReport& repair, const std::string& name) {
+  const bool empty = repair.surveyed && repair.blocks == 0 && repair.moving == 0;
+  return {"SERVER_DEAD", false, fmt::format("{} is dead, and was being drained", name),
+          empty ? fmt::format("no block needs it any more: dogfs admin remove {}", name)
+                : fmt::format("start it again to finish the drain, or have its shards rebuilt "
+                              "now: dogfs admin remove {} --lost",
+                              name)};
+}
+
 void judge_servers(const GroupView& group, const ClusterStatus& status, Findings& out) {
   std::vector<std::string> dead;
   std::vector<std::string> silent;
   std::vector<std::string> full;
   for (const auto& [id, node] : status.map.nodes()) {
     if (node.kind != NodeKind::kChunk) continue;
-    if (is_dead(group, node)) dead.push_back(node.name);
+    if (node.state == NodeState::kDead)
+      dead.push_back(node.name);
+    else if (is_dead(group, node))
+      out.push_back(died_in_drain(group.repair, node.name));
     if (node.state == NodeState::kSuspect) silent.push_back(node.name);
     const bool takes = node.state == NodeState::kLive && node.capacity_bytes > 0;
     const uint64_t percent =

@@ -16,6 +16,11 @@ using Sentences = std::vector<std::string>;
 
 constexpr size_t kCausesMax = 4;
 
+std::string paragraph(Sentences all) {
+  std::erase(all, "");
+  return fmt::format("{}", fmt::join(all, " "));
+}
+
 std::string since(const proto::RepairReport& repair, NodeId node) {
   const auto absence = std::ranges::find(repair.absences, node, &proto::AbsenceReport::node);
   if (absence == repair.absences.end()) return "";
@@ -60,7 +65,7 @@ std::string margin_sentence(const proto::RepairReport& repair) {
   return fmt::format("{} more servers may fail.", repair.margin);
 }
 
-std::string outlook_sentence(const proto::RepairReport& repair, const ClusterStatus& status) {
+std::string rebuild_sentence(const proto::RepairReport& repair, const ClusterStatus& status) {
   if (!repair.rollback.empty()) return "Nothing is rebuilt or deleted.";
   if (repair.under_way > 0) return "Rebuilding is under way.";
   if (repair.without_room > 0) return "Rebuilding waits for room.";
@@ -78,12 +83,13 @@ std::string outlook_sentence(const proto::RepairReport& repair, const ClusterSta
 
 std::string summary(const GroupView& group, const ClusterStatus& status) {
   Sentences all = causes(group, status);
-  if (group.repair.surveyed && group.repair.blocks > 0) {
-    all.push_back(margin_sentence(group.repair));
-    all.push_back(outlook_sentence(group.repair, status));
-  }
-  std::erase(all, "");
-  return fmt::format("{}", fmt::join(all, " "));
+  all.push_back(outlook(group, status));
+  return paragraph(std::move(all));
+}
+
+std::string outlook(const GroupView& group, const ClusterStatus& status) {
+  if (!group.repair.surveyed || group.repair.blocks == 0) return "";
+  return paragraph({margin_sentence(group.repair), rebuild_sentence(group.repair, status)});
 }
 
 std::vector<std::string> notes(const GroupView& group, const ClusterStatus& status) {

@@ -14,6 +14,9 @@ struct GroupView;
 // server may fail. Rebuilding starts in 9 minutes." Empty when no server, disk or block is amiss.
 std::string summary(const GroupView& group, const ClusterStatus& status);
 
+// The summary without its causes, so it names no server. Empty when no block lacks a shard.
+std::string outlook(const GroupView& group, const ClusterStatus& status);
+
 std::vector<std::string> notes(const GroupView& group, const ClusterStatus& status);
 
 }  // namespace dogfs::nodes

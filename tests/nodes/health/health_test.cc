@@ -72,6 +72,10 @@ TEST_CASE("status names a server that died while it was emptied") {
   CHECK_EQ(cluster.codes(), "");
   cluster.group.disks[0].dead = true;
   CHECK_EQ(cluster.codes(), "SERVER_DEAD");
+  CHECK_EQ(findings(cluster.group, cluster.status).front().next,
+           "no block needs it any more: dogfs admin remove chunk-1");
+  cluster.group.repair.blocks = 1;
+  CHECK(findings(cluster.group, cluster.status).front().next.ends_with("remove chunk-1 --lost"));
 }
 
 TEST_CASE("status is not healthy while a put would fail, or lack shards") {

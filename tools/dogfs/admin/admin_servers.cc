@@ -9,6 +9,7 @@
 #include "nodes/client/client.h"
 #include "nodes/client/group_admin.h"
 #include "nodes/health/examination.h"
+#include "nodes/health/servers_json.h"
 #include "tools/dogfs/cli/entry_text.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/table.h"
@@ -16,7 +17,6 @@
 namespace dogfs::tool {
 namespace {
 
-using nlohmann::json;
 using nodes::GroupAdmin;
 using nodes::ServersView;
 using Action = GroupAdmin::ServersAction;
@@ -25,27 +25,8 @@ constexpr Duration kLookAtMovesEvery = 1s;
 constexpr Duration kServersCheckedWithin = 10s;
 constexpr Duration kLookAtChecksEvery = 250ms;
 
-json as_json(const ServersView& view) {
-  json servers = json::array();
-  for (const auto& server : view.servers)
-    servers.push_back({{"name", server.name},
-                       {"id", server.node.value},
-                       {"state", placement::state_name(server.state)},
-                       {"shards", server.shards},
-                       {"bytes", server.bytes}});
-  return {{"servers", servers},
-          {"may_stop", view.may_stop()},
-          {"blocks_unreadable", view.unreadable},
-          {"blocks_at_risk", view.at_risk},
-          {"blocks_without_place", view.without_place},
-          {"blocks_lost_without", view.lost},
-          {"blocks_not_spread", view.exposed},
-          {"unchecked", view.unchecked},
-          {"writable", view.writable}};
-}
-
 void show_servers(Output& output, const ServersView& view) {
-  output.object(as_json(view));
+  output.object(nodes::servers_json(view));
   Table table({{}, {}});
   for (const auto& server : view.servers)
     table.add(
