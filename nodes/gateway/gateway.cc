@@ -78,6 +78,7 @@ Task<> Gateway::serve(HttpExchange& exchange) {
   const Instant begun = env_.now();
   co_await serve_client(exchange, own);
   monitoring_.record(request, env_.now() - begun);
+  rest_.audit().add(request, env_.wall_now());
 }
 
 Task<> Gateway::serve_client(HttpExchange& exchange, bool own) {

@@ -1,15 +1,20 @@
 // The cluster over REST: its health, servers and disks, and the metadata group.
 
 #include <algorithm>
-#include <map>
 
 #include <nlohmann/json.hpp>
 
+#include "core/base/words.h"
 #include "core/env/nursery.h"
+#include "core/http/date.h"
+#include "core/placement/failure_domains.h"
 #include "core/rpc/telemetry_calls.h"
 #include "nodes/gateway/rest/handlers.h"
-#include "nodes/gateway/rest/json.h"
+#include "nodes/health/examination.h"
 #include "nodes/health/health.h"
+#include "nodes/health/quorum.h"
+#include "nodes/health/servers_json.h"
+#include "nodes/health/summary.h"
 
 namespace dogfs::nodes::rest {
 namespace {
@@ -36,31 +41,45 @@ Result<std::vector<std::string>> servers_in(const json& body) {
   std::vector<std::string> out;
   const auto named = body.find("servers");
   if (named != body.end() && named->is_array())
-    for (const json& one : *named)
-      if (one.is_string()) out.push_back(one.get<std::string>());
+    for (const json& name : *named)
+      if (name.is_string()) out.push_back(name.get<std::string>());
   if (!out.empty()) return out;
   return fail(Code::kInvalid, "\"servers\" must name chunk servers, as in [\"chunk-2\"]");
 }
 
-json plan_json(const ServersView& view) {
-  json servers = json::array();
-  for (const auto& server : view.servers)
-    servers.push_back({{"name", server.name},
-                       {"state", placement::state_name(server.state)},
-                       {"shards", server.shards},
-                       {"bytes", server.bytes}});
-  return {{"servers", servers},
-          {"may_stop", view.may_stop()},
-          {"blocks_unreadable", view.unreadable},
-          {"blocks_at_risk", view.at_risk},
-          {"blocks_without_place", view.without_place},
-          {"targets", view.targets},
-          {"bytes_per_second", view.bytes_per_second},
-          {"obstacle", view.obstacle},
-          {"writable", view.writable}};
+json chunk_server_json(const GroupView& group, const placement::Node& node) {
+  json server = {{"name", node.name},
+                 {"address", node.address},
+                 {"zone", node.zone},
+                 {"state", placement::state_name(node.state)},
+                 {"dead", is_dead(group, node)},
+                 {"capacity_bytes", node.capacity_bytes},
+                 {"used_bytes", node.used_bytes},
+                 {"disks", disks_of(group, node.id)}};
+  const auto& absences = group.repair.absences;
+  const auto absence = std::ranges::find(absences, node.id, &proto::AbsenceReport::node);
+  if (absence == absences.end()) return server;
+  server["absent_since"] = http::iso_date(absence->since_wall_seconds);
+  server["rebuild_in_seconds"] = absence->rebuild_in_seconds;
+  return server;
 }
 
-// Of a metric without labels.
+json plan_json(const ServersView& view) {
+  json plan = servers_json(view);
+  plan["targets"] = view.targets;
+  plan["bytes_per_second"] = view.bytes_per_second;
+  plan["obstacle"] = view.obstacle;
+  return plan;
+}
+
+// Other servers that do not answer count as stopped, as for `dogfs admin remove --dry-run`.
+Task<Result<ServersView>> effect_of_removal(RestCall& call, std::string server) {
+  std::vector<std::string> servers = {std::move(server)};
+  CO_TRY(stop, co_await examine_stop(call.env, call.client, call.admin, std::move(servers)));
+  co_return std::move(stop.view);
+}
+
+// The value of a metric without labels.
 int64_t sample_in(std::string_view metrics, std::string_view name) {
   const size_t line = metrics.find(fmt::format("\n{} ", name));
   if (line == std::string_view::npos) return 0;
@@ -68,7 +87,7 @@ int64_t sample_in(std::string_view metrics, std::string_view name) {
   return http::parse_integer(metrics.substr(0, metrics.find('\n'))).value_or(0);
 }
 
-// One that does not answer is left out.
+// A server that does not answer is left out.
 Task<> add_traffic(RestCall& call, placement::Node node, json& servers) {
   const auto address = Address::parse(node.address);
   if (!address) co_return;
@@ -85,6 +104,8 @@ Task<Result<void>> cluster_status(RestCall& call) {
   CO_TRY(group, co_await call.admin.view());
   CO_TRY(status, co_await call.client.cluster_status());
   json answer = status_json(group, status);
+  answer["outlook"] = outlook(group, status);
+  answer["stored_bytes"] = status.counters.placed_bytes;
   if (!call.is_admin("admin:ServerInfo")) {  // names of servers and files are not for everybody
     answer["summary"] = "";
     answer["findings"] = json::array();
@@ -98,17 +119,50 @@ Task<Result<void>> list_servers(RestCall& call) {
   CO_TRY(group, co_await call.admin.view());
   CO_TRY(status, co_await call.client.cluster_status());
   json servers = json::array();
-  for (const auto& [id, node] : status.map.nodes()) {
-    if (node.kind != NodeKind::kChunk || node.state == NodeState::kGone) continue;
-    servers.push_back({{"name", node.name},
-                       {"address", node.address},
-                       {"zone", node.zone},
-                       {"state", placement::state_name(node.state)},
-                       {"capacity_bytes", node.capacity_bytes},
-                       {"used_bytes", node.used_bytes},
-                       {"disks", disks_of(group, id)}});
-  }
-  co_return co_await call.answer({{"servers", servers}});
+  for (const auto& [id, node] : status.map.nodes())
+    if (node.kind == NodeKind::kChunk && node.state != NodeState::kGone)
+      servers.push_back(chunk_server_json(group, node));
+  co_return co_await call.answer(
+      {{"servers", servers}, {"one_machine", placement::FailureDomains(status.map).one_machine()}});
+}
+
+Task<Result<void>> plan_removal(RestCall& call) {
+  const std::string server = call.parameter("server");
+  if (server.empty()) co_return fail(Code::kInvalid, "name a chunk server, as in server=chunk-2");
+  CO_TRY(view, co_await effect_of_removal(call, server));
+  co_return co_await call.answer(plan_json(view));
+}
+
+// A plan may be minutes old when its button is pressed, so the losses are counted again.
+Task<Result<void>> remove_server(RestCall& call) {
+  std::vector<std::string> servers = {call.path.substr(1)};
+  const bool lost = call.flag("lost");
+  CO_TRY(plan, co_await effect_of_removal(call, servers.front()));
+  if (lost && plan.lost > 0 && !call.flag("accept_loss"))
+    co_return fail(Code::kPrecondition,
+                   "without {}, {} would be lost for good; start the server again if you can, or "
+                   "confirm with accept_loss=true",
+                   plan.servers.at(0).name, counted(plan.lost, "block"));
+  if (lost) call.exchange.request().note->detail = "lost";
+  CO_TRY(view, co_await call.admin.change_servers(std::move(servers),
+                                                  GroupAdmin::ServersAction::kRemove, lost));
+  co_return co_await call.answer(
+      {{"removed", view.servers.at(0).name}, {"blocks_lost", view.lost}});
+}
+
+Task<Result<void>> show_quorum(RestCall& call) {
+  const Quorum quorum = co_await probe_quorum(call.env, call.client, call.admin);
+  json members = json::array();
+  for (const Quorum::Member& member : quorum.members)
+    members.push_back({{"name", member.name},
+                       {"address", member.address},
+                       {"voter", member.voter},
+                       {"answers", !member.role.empty()},
+                       {"leader", member.role == "leader"}});
+  co_return co_await call.answer({{"members", members},
+                                  {"voters", quorum.voters()},
+                                  {"answering", quorum.answering()},
+                                  {"needed", quorum.needed()}});
 }
 
 Task<Result<void>> show_group(RestCall& call) {
@@ -136,6 +190,19 @@ Task<Result<void>> drain_servers(RestCall& call) {
       flag_of(body, "plan") ? GroupAdmin::ServersAction::kTell : GroupAdmin::ServersAction::kEmpty;
   CO_TRY(view, co_await call.admin.change_servers(std::move(servers), action));
   co_return co_await call.answer(plan_json(view));
+}
+
+Task<Result<void>> show_drains(RestCall& call) {
+  CO_TRY(status, co_await call.client.cluster_status());
+  std::vector<std::string> draining;
+  for (const auto& [id, node] : status.map.nodes())
+    if (node.kind == NodeKind::kChunk && node.state == NodeState::kDraining)
+      draining.push_back(node.name);
+  if (draining.empty()) co_return co_await call.answer({{"servers", json::array()}});
+  CO_TRY(view,
+         co_await call.admin.change_servers(std::move(draining), GroupAdmin::ServersAction::kTell));
+  co_return co_await call.answer(
+      {{"servers", servers_json(view)["servers"]}, {"obstacle", view.obstacle}});
 }
 
 Task<Result<void>> keep_servers(RestCall& call) {

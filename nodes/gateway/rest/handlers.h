@@ -55,8 +55,12 @@ Task<Result<void>> set_bucket_tags(RestCall& call);
 
 Task<Result<void>> cluster_status(RestCall& call);
 Task<Result<void>> list_servers(RestCall& call);
+Task<Result<void>> plan_removal(RestCall& call);
+Task<Result<void>> remove_server(RestCall& call);
 Task<Result<void>> show_group(RestCall& call);
+Task<Result<void>> show_quorum(RestCall& call);
 Task<Result<void>> show_traffic(RestCall& call);
+Task<Result<void>> show_drains(RestCall& call);
 Task<Result<void>> drain_servers(RestCall& call);
 Task<Result<void>> keep_servers(RestCall& call);
 
@@ -66,8 +70,13 @@ Task<Result<void>> change_user(RestCall& call);
 Task<Result<void>> remove_user(RestCall& call);
 Task<Result<void>> add_key(RestCall& call);
 Task<Result<void>> remove_key(RestCall& call);
+Task<Result<void>> list_user_groups(RestCall& call);
+Task<Result<void>> add_user_group(RestCall& call);
+Task<Result<void>> change_user_group(RestCall& call);
+Task<Result<void>> remove_user_group(RestCall& call);
 Task<Result<void>> list_policies(RestCall& call);
 Task<Result<void>> store_policy(RestCall& call);
 Task<Result<void>> remove_policy(RestCall& call);
+Task<Result<void>> list_audit_records(RestCall& call);
 
 }  // namespace dogfs::nodes::rest

@@ -20,8 +20,8 @@ constexpr std::string_view kUnsignedPayload = "UNSIGNED-PAYLOAD";
 std::string audited_part(const nlohmann::json& body) {
   auto out = nlohmann::json::object();
   for (const char* name :
-       {"from", "to", "name", "user", "servers", "plan", "policies", "disabled", "version",
-        "access_key", "bytes", "entries", "enabled", "seconds", "path"})
+       {"from", "to", "name", "user", "servers", "plan", "policies", "groups", "disabled",
+        "version", "access_key", "bytes", "entries", "enabled", "seconds", "path"})
     if (body.contains(name)) out[name] = body[name];
   constexpr size_t kAuditedBytesMax = 10'000;
   return out.dump().substr(0, kAuditedBytesMax);

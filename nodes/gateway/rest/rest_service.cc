@@ -117,6 +117,7 @@ Task<> RestService::serve(HttpExchange& exchange) {
                 .objects = objects_,
                 .access = access_,
                 .totals = totals_,
+                .audit = audit_,
                 .exchange = exchange,
                 .region = region_,
                 .cookie_name = cookie_name_};

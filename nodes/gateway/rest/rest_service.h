@@ -1,7 +1,7 @@
 #pragma once
 // RestService: the REST API under /api/v1, for the console and for programs. It finds the route and
 // the caller, calls the handler, and answers errors in JSON, with the texts of the command line.
-// Stateless: any gateway with the same keys can serve the next request.
+// It keeps no sessions: any gateway with the same keys can serve the next request.
 
 #include <string>
 #include <vector>
@@ -23,6 +23,8 @@ class RestService {
 
   static bool serves(std::string_view path);
   Task<> serve(HttpExchange& exchange);
+  // The gateway adds its answered requests, those of S3 included.
+  AuditTrail& audit() { return audit_; }
 
  private:
   Env& env_;
@@ -33,6 +35,7 @@ class RestService {
   const RequestTotals& totals_;
   const std::string region_;
   const std::string cookie_name_;
+  AuditTrail audit_;
 };
 
 }  // namespace dogfs::nodes

@@ -36,6 +36,7 @@ constexpr auto kRights = std::to_array<Right>({
     {"write_lifecycle", "s3:PutLifecycleConfiguration", Scope::kBucket},
     {"read_tags", "s3:GetBucketTagging", Scope::kBucket},
     {"write_tags", "s3:PutBucketTagging", Scope::kBucket},
+    {"read_versioning", "s3:GetBucketVersioning", Scope::kBucket},
     {"write_versioning", "s3:PutBucketVersioning", Scope::kBucket},
 });
 

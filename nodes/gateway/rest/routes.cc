@@ -44,7 +44,7 @@ constexpr auto kRoutes = std::to_array<Route>({
      "s3:DeleteObject s3:GetBucketPolicy s3:PutBucketPolicy "
      "s3:GetBucketPublicAccessBlock s3:PutBucketPublicAccessBlock s3:GetLifecycleConfiguration "
      "s3:PutLifecycleConfiguration s3:GetBucketTagging s3:PutBucketTagging "
-     "s3:PutBucketVersioning"},
+     "s3:GetBucketVersioning s3:PutBucketVersioning"},
     {"PUT", "quota", set_quota, "admin:SetQuota", {"", "path:string bytes:number entries:number"}},
 
     {"GET", "trash", list_trash, "s3:ListBucket"},
@@ -87,20 +87,31 @@ constexpr auto kRoutes = std::to_array<Route>({
 
     {"GET", "status", cluster_status},
     {"GET", "servers", list_servers, "admin:ServerInfo"},
+    {"GET", "removal", plan_removal, "admin:DrainServer"},
+    {"DELETE", "servers/*", remove_server, "admin:DrainServer",
+     {"lost=true lost=false accept_loss=true accept_loss=false"}},
     {"GET", "group", show_group, "admin:ServerInfo"},
+    {"GET", "quorum", show_quorum, "admin:ServerInfo"},
     {"GET", "traffic", show_traffic, "admin:ServerInfo"},
+    {"GET", "drain", show_drains, "admin:ServerInfo"},
     {"POST", "drain", drain_servers, "admin:DrainServer", {"", "servers:array plan:boolean"}},
     {"POST", "drain/cancel", keep_servers, "admin:DrainServer", {"", "servers:array"}},
 
     {"GET", "users", list_users, "admin:ListUsers"},
     {"POST", "users", add_user, "admin:CreateUser", {"", "name:string policies:array"}},
-    {"PUT", "users/*", change_user, "admin:CreateUser", {"", "policies:array disabled:boolean"}},
+    {"PUT", "users/*", change_user, "admin:CreateUser",
+     {"", "policies:array groups:array disabled:boolean"}},
     {"DELETE", "users/*", remove_user, "admin:DeleteUser"},
     {"POST", "keys", add_key, "admin:CreateUser", {"", "user:string"}},
     {"DELETE", "keys/*", remove_key, "admin:DeleteUser"},
+    {"GET", "user-groups", list_user_groups, "admin:ListUsers"},
+    {"POST", "user-groups", add_user_group, "admin:CreateUser", {"", "name:string"}},
+    {"PUT", "user-groups/*", change_user_group, "admin:CreateUser", {"", "policies:array"}},
+    {"DELETE", "user-groups/*", remove_user_group, "admin:DeleteUser"},
     {"GET", "policies", list_policies, "admin:ListUsers"},
     {"PUT", "policies/*", store_policy, "admin:CreatePolicy", {"", "text:string replace:boolean"}},
     {"DELETE", "policies/*", remove_policy, "admin:DeletePolicy"},
+    {"GET", "audit", list_audit_records, "admin:ServerInfo admin:ListUsers"},
 });
 // clang-format on
 

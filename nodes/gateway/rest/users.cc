@@ -1,7 +1,10 @@
-// Users over REST: who they are, their access keys, and the policies that say what they may.
+// Users over REST: their access keys, groups and access policies, and the audit log of their
+// changes.
 
 #include <nlohmann/json.hpp>
 
+#include "core/http/date.h"
+#include "nodes/gateway/http/transfer_options.h"
 #include "nodes/gateway/rest/handlers.h"
 
 namespace dogfs::nodes::rest {
@@ -9,20 +12,28 @@ namespace {
 
 using nlohmann::json;
 
-// Names in a list, or nothing when there is no such member.
+constexpr uint64_t kAuditPageMax = 200;
+
+// Absent when the body has no such member.
 std::optional<std::vector<std::string>> names_in(const json& body, const char* member) {
   const auto found = body.find(member);
   if (found == body.end() || !found->is_array()) return std::nullopt;
   std::vector<std::string> out;
-  for (const json& one : *found)
-    if (one.is_string()) out.push_back(one.get<std::string>());
+  for (const json& name : *found)
+    if (name.is_string()) out.push_back(name.get<std::string>());
   return out;
 }
 
-// One that is not there would be no refusal later, only a policy that says nothing.
+// A misspelt name would go unnoticed later: a missing policy neither allows nor denies.
 Task<Result<void>> check_policies(RestCall& call, std::vector<std::string> names) {
   for (std::string& name : names)
     CO_TRY_VOID(co_await call.access.users().find_policy(std::move(name)));
+  co_return Result<void>();
+}
+
+Task<Result<void>> check_groups(RestCall& call, std::vector<std::string> names) {
+  for (std::string& name : names)
+    CO_TRY_VOID(co_await call.access.users().find_group(std::move(name)));
   co_return Result<void>();
 }
 
@@ -37,20 +48,20 @@ Task<Result<void>> list_users(RestCall& call) {
   CO_TRY(all, co_await users.list_users());
   CO_TRY(keys, co_await users.list_keys());
   CO_TRY(policies, co_await users.list_policies());
-  json told = json::array();
+  json listed = json::array();
   for (const User& user : all) {
     json own = json::array();
     for (const UserKey& key : keys)
       if (key.user_id == user.id) own.push_back(key.key.id);
-    told.push_back({{"name", user.name},
-                    {"disabled", user.disabled},
-                    {"groups", user.groups},
-                    {"policies", user.policies},
-                    {"keys", own}});
+    listed.push_back({{"name", user.name},
+                      {"disabled", user.disabled},
+                      {"groups", user.groups},
+                      {"policies", user.policies},
+                      {"keys", own}});
   }
   json names = json::array();
   for (const UserPolicy& policy : policies) names.push_back(policy.name);
-  co_return co_await call.answer({{"users", told}, {"policies", names}});
+  co_return co_await call.answer({{"users", listed}, {"policies", names}});
 }
 
 Task<Result<void>> add_user(RestCall& call) {
@@ -70,10 +81,13 @@ Task<Result<void>> change_user(RestCall& call) {
   CO_TRY(body, co_await call.read_json());
   const auto policies = names_in(body, "policies");
   if (policies) CO_TRY_VOID(co_await check_policies(call, *policies));
+  const auto groups = names_in(body, "groups");
+  if (groups) CO_TRY_VOID(co_await check_groups(call, *groups));
   const bool says_disabled = body.contains("disabled");
   const bool disabled = flag_of(body, "disabled");
   const auto change = [&](User& user) {
     if (policies) user.policies = *policies;
+    if (groups) user.groups = *groups;
     if (says_disabled) user.disabled = disabled;
   };
   const std::string name = call.path.substr(1);
@@ -100,12 +114,44 @@ Task<Result<void>> remove_key(RestCall& call) {
   co_return co_await call.answer({{"removed", id}});
 }
 
+Task<Result<void>> list_user_groups(RestCall& call) {
+  CO_TRY(groups, co_await call.access.users().list_groups());
+  json listed = json::array();
+  for (const UserGroup& group : groups)
+    listed.push_back({{"name", group.name}, {"policies", group.policies}});
+  co_return co_await call.answer({{"groups", listed}});
+}
+
+Task<Result<void>> add_user_group(RestCall& call) {
+  CO_TRY(body, co_await call.read_json());
+  CO_TRY(name, text_of(body, "name"));
+  CO_TRY_VOID(co_await call.access.users().add_group(name));
+  co_return co_await call.answer({{"name", name}});
+}
+
+Task<Result<void>> change_user_group(RestCall& call) {
+  CO_TRY(body, co_await call.read_json());
+  const auto policies = names_in(body, "policies");
+  if (!policies) co_return fail(Code::kInvalid, R"(the body must have the member "policies")");
+  CO_TRY_VOID(co_await check_policies(call, *policies));
+  const std::string name = call.path.substr(1);
+  CO_TRY_VOID(co_await call.access.users().change_group(
+      name, [&policies](UserGroup& group) { group.policies = *policies; }));
+  co_return co_await call.answer({{"name", name}});
+}
+
+Task<Result<void>> remove_user_group(RestCall& call) {
+  const std::string name = call.path.substr(1);
+  CO_TRY_VOID(co_await call.access.users().remove_group(name));
+  co_return co_await call.answer({{"removed", name}});
+}
+
 Task<Result<void>> list_policies(RestCall& call) {
   CO_TRY(policies, co_await call.access.users().list_policies());
-  json told = json::array();
+  json listed = json::array();
   for (const UserPolicy& policy : policies)
-    told.push_back({{"name", policy.name}, {"text", policy.text}, {"built_in", policy.built_in}});
-  co_return co_await call.answer({{"policies", told}});
+    listed.push_back({{"name", policy.name}, {"text", policy.text}, {"built_in", policy.built_in}});
+  co_return co_await call.answer({{"policies", listed}});
 }
 
 Task<Result<void>> store_policy(RestCall& call) {
@@ -121,6 +167,28 @@ Task<Result<void>> remove_policy(RestCall& call) {
   const std::string name = call.path.substr(1);
   CO_TRY_VOID(co_await call.access.users().remove_policy(name));
   co_return co_await call.answer({{"removed", name}});
+}
+
+Task<Result<void>> list_audit_records(RestCall& call) {
+  CO_TRY(limit, call.number("limit", kAuditPageMax, kAuditPageMax));
+  CO_TRY(before, call.number("before", UINT64_MAX, UINT64_MAX));
+  CO_TRY_VOID(co_await call.exchange.reserve(kListingMemory));
+  auto found =
+      call.audit.find({.before = before, .text = call.parameter("find"), .limit = limit + 1});
+  const bool more = found.size() > limit;
+  if (more) found.pop_back();
+  json records = json::array();
+  for (const AuditTrail::Record& record : found)
+    records.push_back({{"number", record.number},
+                       {"time", http::iso_date(record.time.seconds())},
+                       {"user", record.note.user},
+                       {"from", record.from.to_string()},
+                       {"action", record.note.operation},
+                       {"path", record.note.path},
+                       {"detail", record.note.detail},
+                       {"outcome", record.note.error.empty() ? "ok" : record.note.error},
+                       {"request", fmt::format("{:016X}", record.request)}});
+  co_return co_await call.answer({{"records", records}, {"more", more}});
 }
 
 }  // namespace dogfs::nodes::rest

@@ -1,0 +1,49 @@
+#include "nodes/gateway/rest/audit_trail.h"
+
+#include <ranges>
+
+#include "core/base/limits.h"
+
+namespace dogfs::nodes {
+namespace {
+
+constexpr size_t kTrailBytesMax = 4 * limits::kMiB;
+constexpr size_t kTrailFieldBytesMax = 2 * limits::kKiB;
+
+size_t trail_bytes(const AuditTrail::Record& record) {
+  const RequestNote& note = record.note;
+  return sizeof(record) + note.operation.size() + note.user.size() + note.path.size() +
+         note.detail.size() + note.error.size();
+}
+
+}  // namespace
+
+void AuditTrail::add(const HttpRequest& request, WallTime now) {
+  if (request.method == "GET" || request.method == "HEAD" || request.method == "OPTIONS") return;
+  const RequestNote& note = *request.note;
+  records_.push_back({.number = ++last_number_,
+                      .time = now,
+                      .from = request.peer,
+                      .request = request.number,
+                      .note = {.operation = note.operation,
+                               .user = note.user,
+                               .path = note.path.substr(0, kTrailFieldBytesMax),
+                               .detail = note.detail.substr(0, kTrailFieldBytesMax),
+                               .error = note.error}});
+  bytes_ += trail_bytes(records_.back());
+  for (; bytes_ > kTrailBytesMax; records_.pop_front()) bytes_ -= trail_bytes(records_.front());
+}
+
+std::vector<AuditTrail::Record> AuditTrail::find(const Query& query) const {
+  std::vector<Record> found;
+  for (const Record& record : std::views::reverse(records_)) {
+    if (found.size() == query.limit) break;
+    const RequestNote& note = record.note;
+    const bool matches = note.user.contains(query.text) || note.operation.contains(query.text) ||
+                         note.path.contains(query.text) || note.detail.contains(query.text);
+    if (record.number < query.before && matches) found.push_back(record);
+  }
+  return found;
+}
+
+}  // namespace dogfs::nodes
