@@ -59,10 +59,7 @@ dogfs_library(gateway_import  nodes/gateway/import  LINK gateway_auth)
 dogfs_library(gateway_console nodes/gateway/console LINK gateway_http s3)
 dogfs_library(gateway         nodes/gateway         LINK gateway_s3 gateway_rest gateway_import gateway_console)
 dogfs_text(gateway_rest nodes/gateway/rest/openapi.json nodes/gateway/rest/openapi.json.inc)
-foreach(part index.html style.css icon.svg main.js common.js uploads.js files.js cluster.js users.js activity.js
-             table.js shards.js trash.js versions.js quota.js transfer.js drain.js health.js traffic.js policies.js)
-  dogfs_text(gateway_console nodes/gateway/console/page/${part} nodes/gateway/console/page/${part}.inc)
-endforeach()
+dogfs_texts(gateway_console nodes/gateway/console/page nodes/gateway/console/page_files.inc)
 
 # Nodes wait: they perform what the pure code decides.
 dogfs_library(nodes       nodes            LINK transport rpc wal chunk raft namespace placement repair ec proto)

@@ -25,15 +25,16 @@ class Answer:
 
 
 class LocalGateway:
-    def __init__(self, program: str) -> None:
+    def __init__(self, program: str, rebuild_after: str = "2s") -> None:
+        self.rebuild_after = rebuild_after
         self.program = pathlib.Path(program).resolve()
         self.place = tempfile.TemporaryDirectory(prefix="dogfs-gateway-")
         self.directory = pathlib.Path(self.place.name) / "cluster"
         self.token = ""
 
     def __enter__(self) -> Self:
-        self.run("cluster", "up", "--gateway", "--chunk", "7", "--rebuild-after", "2s",
-                 "--dir", str(self.directory))
+        self.run("cluster", "up", "--gateway", "--chunk", "7",
+                 "--rebuild-after", self.rebuild_after, "--dir", str(self.directory))
         home = self.directory / "gateway"
         self.address = "http://" + (home / "address").read_text().strip()
         self.key = json.loads((home / "root-key.json").read_text())

@@ -174,6 +174,18 @@ function(dogfs_text name file literal)
   target_include_directories(dogfs_${name} SYSTEM PRIVATE ${PROJECT_BINARY_DIR}/generated)
 endfunction()
 
+# dogfs_texts: the same for all files of a folder, as a list of {"name", "text"} initializers.
+function(dogfs_texts name folder list)
+  file(GLOB files CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/${folder}/[a-z]*[a-z])
+  set(rows "")
+  foreach(file ${files})
+    cmake_path(GET file FILENAME file_name)
+    dogfs_text(${name} ${folder}/${file_name} ${folder}/${file_name}.inc)
+    string(APPEND rows "{\"${file_name}\",\n#include \"${folder}/${file_name}.inc\"\n},\n")
+  endforeach()
+  file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/generated/${list} @ONLY CONTENT "@rows@")
+endfunction()
+
 # dogfs_schemas: a library of what protoc makes of schemas (lite runtime). Generated headers are
 # included as "core/proto/NAME.pb.h".
 function(dogfs_schemas name)

@@ -1,5 +1,6 @@
 #include "nodes/gateway/console/console_page.h"
 
+#include <algorithm>
 #include <array>
 
 #include "core/http/etag.h"
@@ -9,93 +10,46 @@ namespace dogfs::nodes {
 namespace {
 
 struct PageFile {
-  std::string_view path;
-  std::string_view type;
+  std::string_view name;
   std::string_view text;
 };
-constexpr std::string_view kScript = "text/javascript; charset=utf-8";
-// clang-format off
-constexpr std::array kPageFiles = {
-    PageFile{"/", "text/html; charset=utf-8",
-#include "nodes/gateway/console/page/index.html.inc"
-    },
-    PageFile{"/-/style.css", "text/css; charset=utf-8",
-#include "nodes/gateway/console/page/style.css.inc"
-    },
-    PageFile{"/-/icon.svg", "image/svg+xml",
-#include "nodes/gateway/console/page/icon.svg.inc"
-    },
-    PageFile{"/-/main.js", kScript,
-#include "nodes/gateway/console/page/main.js.inc"
-    },
-    PageFile{"/-/common.js", kScript,
-#include "nodes/gateway/console/page/common.js.inc"
-    },
-    PageFile{"/-/uploads.js", kScript,
-#include "nodes/gateway/console/page/uploads.js.inc"
-    },
-    PageFile{"/-/files.js", kScript,
-#include "nodes/gateway/console/page/files.js.inc"
-    },
-    PageFile{"/-/cluster.js", kScript,
-#include "nodes/gateway/console/page/cluster.js.inc"
-    },
-    PageFile{"/-/users.js", kScript,
-#include "nodes/gateway/console/page/users.js.inc"
-    },
-    PageFile{"/-/activity.js", kScript,
-#include "nodes/gateway/console/page/activity.js.inc"
-    },
-    PageFile{"/-/table.js", kScript,
-#include "nodes/gateway/console/page/table.js.inc"
-    },
-    PageFile{"/-/shards.js", kScript,
-#include "nodes/gateway/console/page/shards.js.inc"
-    },
-    PageFile{"/-/trash.js", kScript,
-#include "nodes/gateway/console/page/trash.js.inc"
-    },
-    PageFile{"/-/versions.js", kScript,
-#include "nodes/gateway/console/page/versions.js.inc"
-    },
-    PageFile{"/-/quota.js", kScript,
-#include "nodes/gateway/console/page/quota.js.inc"
-    },
-    PageFile{"/-/transfer.js", kScript,
-#include "nodes/gateway/console/page/transfer.js.inc"
-    },
-    PageFile{"/-/drain.js", kScript,
-#include "nodes/gateway/console/page/drain.js.inc"
-    },
-    PageFile{"/-/health.js", kScript,
-#include "nodes/gateway/console/page/health.js.inc"
-    },
-    PageFile{"/-/traffic.js", kScript,
-#include "nodes/gateway/console/page/traffic.js.inc"
-    },
-    PageFile{"/-/policies.js", kScript,
-#include "nodes/gateway/console/page/policies.js.inc"
-    },
-};
-// clang-format on
+constexpr auto kPageFiles = std::to_array<PageFile>({
+#include "nodes/gateway/console/page_files.inc"
+});
 
-// Nothing from elsewhere, nothing written into the page, and no other page around it.
+constexpr std::string_view media_type(std::string_view name) {
+  if (name.ends_with(".js")) return "text/javascript; charset=utf-8";
+  if (name.ends_with(".css")) return "text/css; charset=utf-8";
+  if (name.ends_with(".html")) return "text/html; charset=utf-8";
+  if (name.ends_with(".svg")) return "image/svg+xml";
+  return "";
+}
+static_assert(std::ranges::none_of(kPageFiles,
+                                   [](const PageFile& file) {
+                                     return media_type(file.name).empty();
+                                   }),
+              "a file in page/ has an extension that media_type() does not know");
+
+// No resource from another origin, no inline script or style, and no embedding in other pages.
 constexpr std::string_view kPagePolicy =
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "
+    "media-src 'self'; frame-src 'self'; "
     "form-action 'none'; base-uri 'none'; frame-ancestors 'none'";
+
+bool wants_page(const HttpRequest& request) {
+  return (request.method == "GET" || request.method == "HEAD") &&
+         request.headers.get("accept").find("text/html") != std::string_view::npos;
+}
 
 }  // namespace
 
 ConsolePage::ConsolePage() {
   for (const PageFile& file : kPageFiles) {
     const std::string digest = s3::Digest::of(s3::Algorithm::kSha256, file.text);
-    parts_.emplace(file.path, Part{file.type, file.text, s3::to_hex(digest).substr(0, 16)});
+    resources_.emplace(
+        file.name == "index.html" ? "/" : "/-/" + std::string(file.name),
+        Resource{media_type(file.name), file.text, s3::to_hex(digest).substr(0, 16)});
   }
-}
-
-bool wants_page(const HttpRequest& request) {
-  return (request.method == "GET" || request.method == "HEAD") &&
-         request.headers.get("accept").find("text/html") != std::string_view::npos;
 }
 
 bool ConsolePage::serves(const HttpRequest& request) {
@@ -107,28 +61,31 @@ bool ConsolePage::serves(const HttpRequest& request) {
 
 Task<> ConsolePage::serve(HttpExchange& exchange) const {
   const HttpRequest& request = exchange.request();
-  const auto found = parts_.find(request.path);
+  const auto found = resources_.find(request.path);
   HttpResponse response;
   response.headers.add("x-content-type-options", "nosniff");
   response.headers.add("referrer-policy", "no-referrer");
-  if (found == parts_.end() || (request.method != "GET" && request.method != "HEAD")) {
-    response.status = found == parts_.end() ? 404 : 405;
+  if (found == resources_.end() || (request.method != "GET" && request.method != "HEAD")) {
+    response.status = found == resources_.end() ? 404 : 405;
+    const bool exists = response.status == 405;
+    if (exists) response.headers.add("allow", "GET, HEAD");
     response.headers.add("content-type", "text/plain; charset=utf-8");
-    (void)co_await exchange.answer(std::move(response), "there is no such page\n");
+    std::string reason = exists ? "this page can only be read\n" : "there is no such page\n";
+    (void)co_await exchange.answer(std::move(response), std::move(reason));
     co_return;
   }
-  const Part& part = found->second;
-  response.headers.add("etag", '"' + part.tag + '"');
-  response.headers.add("cache-control", "no-cache");  // kept, and asked for again by its tag
+  const Resource& resource = found->second;
+  response.headers.add("etag", '"' + resource.etag + '"');
+  response.headers.add("cache-control", "no-cache");  // cached, and revalidated by its ETag
   response.headers.add("vary", "accept, authorization");
   response.headers.add("content-security-policy", kPagePolicy);
-  if (http::names_tag(request.headers.get("if-none-match"), part.tag)) {
+  if (http::names_tag(request.headers.get("if-none-match"), resource.etag)) {
     response.status = 304;
     (void)co_await exchange.answer(std::move(response), {});
     co_return;
   }
-  response.headers.add("content-type", part.type);
-  (void)co_await exchange.answer(std::move(response), std::string(part.text));
+  response.headers.add("content-type", resource.type);
+  (void)co_await exchange.answer(std::move(response), std::string(resource.text));
 }
 
 }  // namespace dogfs::nodes

@@ -1,6 +1,6 @@
 #pragma once
-// ConsolePage: the web console, as files that are part of the program. It gives them to anybody:
-// they hold nothing but the page, which asks the REST API for the rest. Stateless.
+// ConsolePage: serves the files of the web console, which are compiled into the program. They need
+// no login: they hold no data, and the page asks the REST API for everything else. Stateless.
 
 #include <map>
 #include <string>
@@ -14,20 +14,17 @@ class ConsolePage {
  public:
   ConsolePage();
 
-  // A browser asks for the page or a part of it, and no client of S3 for the list of buckets.
+  // True for a browser that asks for the page or its files; false for an S3 client's ListBuckets.
   static bool serves(const HttpRequest& request);
   Task<> serve(HttpExchange& exchange) const;
 
  private:
-  struct Part {
+  struct Resource {
     std::string_view type;
     std::string_view text;
-    std::string tag;
+    std::string etag;
   };
-  std::map<std::string, Part, std::less<>> parts_;  // by path
+  std::map<std::string, Resource, std::less<>> resources_;  // by path
 };
-
-// A person opens this in a browser.
-bool wants_page(const HttpRequest& request);
 
 }  // namespace dogfs::nodes

@@ -1,110 +1,121 @@
-// The frame: who is logged in, the places, the sentence about the data's safety. The address names
-// the place and what is in it: #/files/photos?select=dog.jpg
+// The frame: login, navigation, and the sentence about the safety of the data. The address names the
+// place and the selection: #/files/photos?select=dog.jpg
 
-import { button, call, cluster, command, complain, events, field, get, h, icon, look, safety, who } from './common.js';
 import { Activity } from './activity.js';
+import { events, get, post, remove, user } from './api.js';
 import { Cluster } from './cluster.js';
+import { command } from './commands.js';
+import { ask, field } from './dialogs.js';
+import { button, fill, h, icon, named, quiet, update } from './dom.js';
 import { Files } from './files.js';
+import { focusPlace } from './input.js';
+import { complain, notices } from './notices.js';
+import { last } from './paths.js';
+import { following, poll, pollMs, safety } from './status.js';
 import { measure } from './traffic.js';
 import { Trash } from './trash.js';
+import { stopUploads, tray, uploadsRun } from './uploads.js';
 import { Users } from './users.js';
+import { sentence } from './words.js';
 
-const every = 3000;
-const places = { files: ['Files', Files], cluster: ['Cluster', Cluster], users: ['Users', Users], activity: ['Activity', Activity], trash: ['Trash', Trash] };
-const shown = ['files', 'cluster', 'users', 'activity'];
-let current = null;
-let timer = null;
+// A place is constructed with its element and {path, query, signal}; the signal ends with the visit.
+const places = {
+  files: { title: 'Files', Place: Files },
+  cluster: { title: 'Cluster', Place: Cluster, admin: true },
+  users: { title: 'Users', Place: Users, admin: true },
+  activity: { title: 'Activity', Place: Activity },
+  trash: { title: 'Trash', Place: Trash, tab: 'files' },
+};
+const loginMs = 15000;
+const safetyLine = h('div', { class: 'safety', role: 'status' });
+const tabs = h('nav', { 'aria-label': 'Places' });
+const main = h('main', { tabindex: '-1' });
+let visit = null;
 
-const safe = h('a', { class: 'safety', href: '#/cluster', role: 'status' });
-const place = h('main', { id: 'place', tabindex: '-1' });
-const links = shown.map((name) => h('a', { href: `#/${name}` }, places[name][0]));
+const allowed = (name) => Object.hasOwn(places, name) && (user.admin || !places[name].admin);
 
 function showSafety() {
-  const [shape, text] = safety();
-  if (safe.textContent === text) return;
-  safe.replaceChildren(shape ? icon(shape) : '', h('span', {}, text));
+  const [signal, text] = safety();
+  update(safetyLine, icon(signal), user.admin ? h('a', { href: '#/cluster' }, text) : h('span', {}, text));
 }
 
-function go() {
-  const [path, query] = location.hash.slice(1).split('?');
-  const [, name, ...rest] = path.split('/');
-  const chosen = places[name] ? name : 'files';
-  let below = '';
+function navigate() {
+  const [address, query] = location.hash.slice(1).split('?');
+  const [, wanted, ...parts] = address.split('/');
+  const name = allowed(wanted) ? wanted : 'files';
+  let path = '';
   try {
-    below = rest.map((part) => `/${decodeURIComponent(part)}`).join('');
-  } catch { /* not an address of this page: its beginning is */ }
-  current?.end();
-  const [title, Place] = places[chosen];
-  links.forEach((link, i) => link.toggleAttribute('aria-current', shown[i] === chosen || (chosen === 'trash' && i === 0)));
-  document.title = `${below.slice(below.lastIndexOf('/') + 1) || title} – DogFS`;
-  place.className = chosen;
-  current = new Place(place, { path: below, query: new URLSearchParams(query) });
+    if (name === wanted) path = parts.filter(Boolean).map((part) => `/${decodeURIComponent(part)}`).join('');
+  } catch { /* a malformed address leads to the top of the place */ }
+  visit?.abort();
+  visit = new AbortController();
+  const { title, Place, tab = name } = places[name];
+  fill(tabs, Object.keys(places).filter((other) => allowed(other) && !places[other].tab)
+    .map((other) => h('a', { href: `#/${other}`, 'aria-current': other === tab && 'page' }, places[other].title)));
+  document.title = `${last(path) || title} – DogFS`;
+  main.className = name;
+  main.scrollTop = 0;
+  new Place(main, { path, query: new URLSearchParams(query), signal: visit.signal });
+  focusPlace();
 }
 
+// Loading the page again drops all that the modules know of the user.
 async function logOut() {
-  await call('DELETE', '/session').catch(complain);
-  logIn();
-}
-
-function watch() {
-  look();
-  if (who.admin) measure();
+  const leave = async () => {
+    await stopUploads();
+    await remove('/session');
+    location.replace('/');
+  };
+  if (!uploadsRun()) return leave().catch(complain);
+  return ask({ title: 'Log out now?', fields: [h('p', {}, 'The running uploads are stopped.')], verb: 'Log out', act: leave });
 }
 
 function start(session) {
-  Object.assign(who, { name: session.name, admin: session.admin });
-  document.querySelector('.frame')?.remove();
-  document.querySelector('.login')?.remove();
-  document.body.prepend(h('div', { class: 'frame' },
+  Object.assign(user, { name: session.name, admin: session.admin });
+  fill(document.body, h('div', { class: 'frame' },
     h('header', {},
-      h('a', { class: 'mark', href: '#/files', 'aria-label': 'DogFS' }, h('img', { src: '/-/icon.svg', alt: '' }), h('span', {}, 'DogFS')),
-      h('nav', { 'aria-label': 'Places' }, links),
-      button('Log out', logOut, { class: 'plain', title: `Logged in as ${session.name}` })),
-    safe, place));
-  for (const i of [1, 2]) links[i].hidden = !session.admin;  // others have no use for them
+      h('a', { class: 'mark', href: '#/files' }, h('img', { src: '/-/icon.svg', alt: '' }), 'DogFS'), tabs,
+      h('div', { class: 'row account' }, h('span', { class: 'quiet cut' }, h('span', { class: 'unseen' }, 'Logged in as '), named(user.name)),
+        button('Log out', logOut, { class: 'plain' })),
+      safetyLine),
+    main, h('footer', {}, tray, notices)));
+  const pollIfVisible = () => { if (!document.hidden) poll(); };
+  setInterval(pollIfVisible, pollMs);
+  document.addEventListener('visibilitychange', pollIfVisible);
+  events.addEventListener('cluster', showSafety);
+  events.addEventListener('session-ended', () => stopUploads({ resumable: true }).then(() => location.reload()), { once: true });
+  addEventListener('hashchange', navigate);
+  if (user.admin) following(measure);
   showSafety();
-  watch();
-  clearInterval(timer);
-  timer = setInterval(() => { if (!document.hidden) watch(); }, every);
-  go();
+  poll();
+  navigate();
 }
 
-function logIn() {
-  clearInterval(timer);
-  current?.end();
-  current = null;
-  if (document.querySelector('.login')) return;
-  document.querySelector('.frame')?.remove();
-  document.title = 'DogFS';
-  const error = h('p', { class: 'error', role: 'alert' });
-  const form = h('form', { class: 'login' },
+function showLogin(problem) {
+  const error = h('p', { class: 'error', role: 'alert' }, problem && sentence(problem.message));
+  const form = h('form', {},
     h('h1', {}, h('img', { src: '/-/icon.svg', alt: '' }), 'DogFS'),
-    field('Access key', 'access_key', { required: true, autocomplete: 'username', autofocus: true }),
+    field('Access key', 'access_key', { required: true, autocomplete: 'username' }),
     field('Secret key', 'secret_key', { required: true, type: 'password', autocomplete: 'current-password' }),
     error, h('button', { type: 'submit', class: 'first' }, 'Log in'),
-    h('p', { class: 'quiet' }, 'The gateway printed both when it was started for the first time. They are also in the file of its option --root-key; for a cluster on this machine:'),
+    quiet('The gateway printed the root key at its first start, and keeps it in the file of --root-key. For a cluster on this machine:'),
     command('cat CLUSTER/gateway/root-key.json'));
-  form.addEventListener('submit', async (event) => {
+  form.addEventListener('submit', (event) => {
     event.preventDefault();
     error.textContent = '';
-    try {
-      start(await call('POST', '/session', { body: Object.fromEntries(new FormData(form)) }));
-    } catch (refused) {
-      error.textContent = `${refused.message}.`;
-    }
+    const late = setTimeout(() => { error.textContent = 'The gateway does not answer.'; }, loginMs);
+    post('/session', Object.fromEntries(new FormData(form)))
+      .then(start, (refused) => { error.textContent = sentence(refused.message); }).finally(() => clearTimeout(late));
   });
-  document.body.prepend(form);
+  fill(document.body, h('main', { class: 'login' }, form));
   form.querySelector('input').focus();
 }
 
-events.addEventListener('cluster', showSafety);
-events.addEventListener('logged-out', logIn);
-addEventListener('hashchange', () => { if (current) go(); });
-document.addEventListener('visibilitychange', () => { if (!document.hidden && current) look(); });
 addEventListener('keydown', (event) => {
-  if (event.key !== '/' || event.ctrlKey || event.metaKey || event.target.matches('input, select, textarea')) return;
+  const search = main.querySelector('input[type=search]');
+  if (!search || event.key !== '/' || event.ctrlKey || event.metaKey || event.target.closest('input, select, textarea, dialog')) return;
   event.preventDefault();
-  current?.focusSearch?.();
+  search.focus();
 });
 
-get('/session').then(start, (error) => { logIn(); if (error.status !== 401) complain(error); });
+get('/session', {}, AbortSignal.timeout(loginMs)).then(start, (error) => showLogin(error.status !== 401 && error));

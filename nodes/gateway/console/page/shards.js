@@ -1,36 +1,47 @@
-// Where a file lies: its shards over the servers, drawn and in words.
+// Where a file is: its shards over the servers, drawn and in words.
 
-import { count, h, number } from './common.js';
+import { h, quiet } from './dom.js';
+import { compareNames, count, number } from './words.js';
 
-const words = { there: 'there', lost: 'lost', silent: 'no answer', missing: 'missing' };
-const blocksDrawn = 300;
+const troubles = { silent: 'no answer', lost: 'lost', missing: 'missing' };
+const blocksDrawnMax = 300;
 
-// Each server is a row, each block of the file a square in it.
-export function shardMap(found) {
-  if (found.in_metadata) return h('p', {}, 'It is small, and lies in the metadata, on each metadata server.');
+export function storageWords(policy) {
+  const [, data, parity] = /^rs-(\d+)-(\d+)$/.exec(policy) ?? [];
+  if (data) return `${data} data and ${count(Number(parity), 'parity shard')} (${policy})`;
+  const [, copies] = /^rep-(\d+)$/.exec(policy) ?? [];
+  return copies ? `${count(Number(copies), 'copy', 'copies')} (${policy})` : policy;
+}
+
+function safetyWords(blocks) {
+  const marginOf = (block) => block.there - block.needed;
+  const worst = blocks.reduce((a, b) => (marginOf(b) < marginOf(a) ? b : a));
+  const margin = marginOf(worst);
+  const lacking = blocks.filter((block) => block.there < block.shards.length).length;
+  const shards = `${worst.there} of ${worst.shards.length} shards`;
+  if (margin < 0) return `It cannot be read now: ${blocks.length > 1 ? 'a block has ' : 'it has '}only ${shards}, and needs ${worst.needed}.`;
+  const state = !lacking ? `${count(blocks.length, 'block')}, with all shards.`
+    : blocks.length === 1 ? `It has ${shards}, and needs ${worst.needed}.` : `${number(lacking)} of ${count(blocks.length, 'block')} lack shards.`;
+  if (margin === 0) return `${state} The next loss may make it unreadable.`;
+  return `${state} ${lacking ? count(margin, 'more server') : `Any ${count(margin, 'server')}`} may fail.`;
+}
+
+// A row for each server, with a square for each of its shards. A small file in a pack has another
+// storage policy than its folder, so the policy is that of the blocks.
+export function shardMap({ in_metadata: inMetadata, blocks }) {
+  if (inMetadata || !blocks.length) return h('p', {}, 'It is small, so each metadata server keeps a full copy.');
   const servers = new Map();
-  for (const block of found.blocks.slice(0, blocksDrawn))
-    for (const shard of block.shards) {
-      const name = shard.server || 'no server';
-      if (!servers.has(name)) servers.set(name, []);
-      servers.get(name).push(shard.state);
-    }
-  const margin = Math.min(...found.blocks.map((block) => block.there - block.needed));
-  const lack = found.blocks.filter((block) => block.there < block.shards.length).length;
-  const [first] = found.blocks;
-  const state = !lack ? `${count(found.blocks.length, 'block')}, with all shards.`
-    : found.blocks.length === 1 ? `${first.there} of ${first.shards.length} shards are there, and ${first.needed} would do.`
-      : `${number(lack)} of ${count(found.blocks.length, 'block')} lack shards.`;
-  const safe = margin < 0 ? 'It cannot be read now.' : margin === 0 ? 'The next loss may make it unreadable.'
-    : lack ? `${count(margin, 'more server')} may fail.` : `Any ${count(margin, 'server')} may fail.`;
-  const rows = [...servers].sort(([a], [b]) => a.localeCompare(b, 'en', { numeric: true })).map(([name, states]) => {
-    const worst = ['silent', 'lost', 'missing'].find((state) => states.includes(state)) || 'there';
-    return h('tr', {}, h('th', { scope: 'row' }, name),
-      h('td', { class: 'squares', 'aria-hidden': 'true' }, states.map((state) => h('i', { class: state }))),
-      h('td', {}, worst === 'there' ? count(states.length, 'shard') : words[worst]));
-  });
-  return [
-    h('p', {}, `${state} ${safe}`),
+  for (const { server, state } of blocks.slice(0, blocksDrawnMax).flatMap((block) => block.shards)) {
+    const name = server || 'no server';
+    if (!servers.has(name)) servers.set(name, []);
+    servers.get(name).push(state);
+  }
+  const rows = [...servers].sort(([a], [b]) => compareNames(a, b)).map(([name, states]) => h('tr', {},
+    h('th', { scope: 'row' }, name),
+    h('td', { class: 'squares', 'aria-hidden': 'true' }, states.map((state) => h('i', { class: state }))),
+    h('td', {}, troubles[Object.keys(troubles).find((state) => states.includes(state))] ?? count(states.length, 'shard'))));
+  return [h('p', {}, safetyWords(blocks)),
+    quiet(`Kept as ${[...new Set(blocks.map((block) => block.policy))].map(storageWords).join(', and as ')}.`),
     h('table', { class: 'shards' }, h('caption', { class: 'unseen' }, 'Shards by server'), h('tbody', {}, rows)),
-    found.blocks.length > blocksDrawn ? h('p', { class: 'quiet' }, `The first ${blocksDrawn} blocks are drawn.`) : ''];
+    blocks.length > blocksDrawnMax && quiet(`The first ${blocksDrawnMax} blocks are drawn.`)];
 }

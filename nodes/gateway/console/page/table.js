@@ -1,113 +1,160 @@
-// The table of entries, of which only the rows in sight exist.
+// The table of entries, sorted and with a selection. Only the rows in sight exist.
 
-import { date, get, h, icon, size } from './common.js';
+import { h, icon, named } from './dom.js';
+import { onDoubleClick } from './input.js';
+import { kindOf } from './preview.js';
+import { compareNames, date, size } from './words.js';
 
 const rowHeight = 40;
+const spareRows = 8;  // above and below those in sight
+const isFolder = (entry) => entry.type === 'directory';
+const keyOf = (entry) => entry.place ?? `${entry.type} ${entry.name}`;
+const timeOf = (entry) => entry.removed ?? entry.modified ?? '';
+const orders = {
+  name: (a, b) => compareNames(a.name, b.name),
+  size: (a, b) => (a.bytes ?? 0) - (b.bytes ?? 0),
+  time: (a, b) => Number(timeOf(a) > timeOf(b)) - Number(timeOf(a) < timeOf(b)),
+};
+const tapOpens = (event) => event.pointerType === 'touch' || matchMedia('(max-width: 760px)').matches;
 
 export class Table {
-  constructor(view) {
-    this.view = view;
-    this.entries = [];
-    this.chosen = new Set();
-    this.at = -1;
+  // `view` has open(entry), up(), remove(entries) and selected(entries). `order` is {by, descending};
+  // the table changes that object, so its owner can keep it.
+  constructor(view, { label, timeTitle, order, signal }) {
+    Object.assign(this, { view, order, entries: [], chosen: new Set(), at: -1, anchor: -1 });
+    this.titles = { name: 'Name', size: 'Size', time: timeTitle };
+    this.all = h('input', { type: 'checkbox', 'aria-label': 'Select all', onchange: () => (this.all.checked ? this.selectAll() : this.clear()) });
+    this.head = h('div', { class: 'head', role: 'row', 'aria-rowindex': '1' });
     this.rows = h('div', { class: 'rows', role: 'rowgroup' });
-    this.element = h('div', { class: 'table', role: 'grid', tabindex: '0', 'aria-label': 'Files', 'aria-multiselectable': 'true' }, this.rows);
-    this.element.addEventListener('scroll', () => { if (this.first() !== this.drawn) this.draw(); });
-    this.element.addEventListener('keydown', (event) => this.press(event));
-    this.sizes = new ResizeObserver(() => this.draw());
-    this.sizes.observe(this.element);
+    this.element = h('div', { class: 'table', role: 'grid', tabindex: '0', 'aria-label': label, 'aria-multiselectable': 'true', 'data-home': true },
+      this.head, this.rows);
+    this.element.addEventListener('scroll', () => { if (this.firstRow() !== this.drawnFrom) this.draw(); });
+    this.rows.addEventListener('mousedown', (event) => { event.preventDefault(); this.element.focus(); });
+    addEventListener('keydown', (event) => {
+      if (event.target === this.element || event.target.matches('body, main')) this.press(event);
+    }, { signal });
+    const sizes = new ResizeObserver(() => this.draw());
+    sizes.observe(this.element);
+    signal.addEventListener('abort', () => sizes.disconnect());
+    this.drawHead();
   }
 
-  identity(entry) { return entry.place ?? entry.name; }
-
-  show(entries, more) {
-    const names = new Set([...this.chosen].map((i) => this.identity(this.entries[i])));  // rows may have moved
-    if (names.size) {
-      this.chosen = new Set(entries.flatMap((entry, i) => (names.has(this.identity(entry)) ? [i] : [])));
-      if (!this.chosen.has(this.at)) [this.at = -1] = this.chosen;
-    }
-    this.entries = entries;
-    this.more = more;
-    this.element.setAttribute('aria-rowcount', more ? -1 : entries.length);
+  // Entries that are no longer shown leave the selection.
+  show(entries) {
+    const { by, descending } = this.order;
+    const current = this.entries[this.at];
+    const before = JSON.stringify(this.selection());
+    this.entries = [...entries].sort((a, b) => isFolder(b) - isFolder(a) || (descending ? -1 : 1) * (orders[by](a, b) || orders.name(a, b)));
+    this.at = current ? this.entries.findIndex((entry) => keyOf(entry) === keyOf(current)) : -1;
+    this.anchor = this.at;
+    const selection = this.selection();
+    this.chosen = new Set(selection.map(keyOf));
+    this.element.setAttribute('aria-rowcount', entries.length + 1);
     this.draw();
+    if (JSON.stringify(selection) !== before) this.view.selected(selection);
   }
 
-  // A few rows above those in sight.
-  first() { return Math.max(0, Math.floor(this.element.scrollTop / rowHeight) - 8); }
+  selection() { return this.chosen.size ? this.entries.filter((entry) => this.chosen.has(keyOf(entry))) : []; }
+
+  sortBy(by) {
+    Object.assign(this.order, { by, descending: by === this.order.by ? !this.order.descending : by !== 'name' });
+    this.drawHead();
+    this.show(this.entries);
+  }
+
+  drawHead() {
+    const { by, descending } = this.order;
+    this.head.replaceChildren(h('span', { role: 'columnheader', class: 'pick' }, this.all, h('span', { class: 'unseen' }, 'Selected')),
+      ...Object.entries(this.titles).map(([column, title]) =>
+        h('span', { role: 'columnheader', class: column, 'aria-sort': column === by && (descending ? 'descending' : 'ascending') },
+          h('button', { type: 'button', 'data-repeats': true, onclick: () => this.sortBy(column) }, title, column === by && icon(descending ? 'down' : 'up')))));
+  }
+
+  firstRow() { return Math.max(0, Math.floor(this.element.scrollTop / rowHeight) - spareRows); }
 
   draw() {
-    const first = this.first();
-    this.drawn = first;
-    const seen = Math.ceil(this.element.clientHeight / rowHeight) + 16;
     this.rows.style.height = `${this.entries.length * rowHeight}px`;
-    this.rows.replaceChildren(...this.entries.slice(first, first + seen).map((entry, i) => this.row(entry, first + i)));
-    if (this.at >= 0) this.element.setAttribute('aria-activedescendant', `row-${this.at}`);
+    this.head.hidden = this.entries.length === 0;
+    const first = this.firstRow();
+    const end = first + Math.ceil(this.element.clientHeight / rowHeight) + 2 * spareRows;
+    this.drawnFrom = first;
+    this.rows.replaceChildren(...this.entries.slice(first, end).map((entry, i) => this.row(entry, first + i)));
+    this.all.checked = this.chosen.size > 0 && this.chosen.size === this.entries.length;
+    this.all.indeterminate = this.chosen.size > 0 && !this.all.checked;
+    if (this.at >= first && this.at < end) this.element.setAttribute('aria-activedescendant', `row-${this.at}`);
     else this.element.removeAttribute('aria-activedescendant');
   }
 
   row(entry, index) {
-    const folder = entry.type === 'directory';
-    const row = h('div', { class: 'entry', role: 'row', id: `row-${index}`, 'aria-rowindex': index + 1, 'aria-selected': String(this.chosen.has(index)) },
-      h('span', { role: 'gridcell', class: 'name', title: entry.name }, icon(folder ? 'directory' : 'file'),
-        h('bdi', {}, entry.name)),
-      h('span', { role: 'gridcell', class: 'figure' }, folder ? '' : size(entry.bytes)),
-      h('span', { role: 'gridcell', class: 'figure when' }, date(entry.removed || entry.modified)));
+    const chosen = this.chosen.has(keyOf(entry));
+    const row = h('div', { class: 'entry', role: 'row', id: `row-${index}`, 'aria-rowindex': index + 2, 'aria-selected': String(chosen) },
+      h('span', { role: 'gridcell', class: 'pick' }, h('input', { type: 'checkbox', tabindex: '-1', checked: chosen, 'aria-label': 'Select' })),
+      h('span', { role: 'gridcell', class: 'name', title: entry.name }, icon(isFolder(entry) ? 'folder' : kindOf(entry.name)), named(entry.name)),
+      h('span', { role: 'gridcell', class: 'size' }, entry.deleted ? 'deleted' : !isFolder(entry) && size(entry.bytes)),
+      h('span', { role: 'gridcell', class: 'time' }, timeOf(entry) && date(timeOf(entry))));
     row.style.transform = `translateY(${index * rowHeight}px)`;
-    if (index === this.at) row.classList.add('at');
-    row.addEventListener('click', (event) => this.choose(index, event));
-    row.addEventListener('dblclick', () => this.view.open(entry));
+    row.classList.toggle('at', index === this.at);
+    row.classList.toggle('deleted', Boolean(entry.deleted));
+    row.addEventListener('click', (event) => this.click(index, event));
     return row;
   }
 
-  choose(index, { shiftKey = false, ctrlKey = false, metaKey = false } = {}) {
-    if (index < 0 || index >= this.entries.length) return;
-    if (shiftKey && this.from >= 0) {
-      this.chosen = new Set();
-      for (let i = Math.min(this.from, index); i <= Math.max(this.from, index); ++i) this.chosen.add(i);
-    } else {
-      if (!ctrlKey && !metaKey) this.chosen = new Set([index]);
-      else if (!this.chosen.delete(index)) this.chosen.add(index);
-      this.from = index;
+  click(index, event) {
+    const entry = this.entries[index];
+    const [range, toggle] = [event.shiftKey, event.ctrlKey || event.metaKey || Boolean(event.target.closest('.pick'))];
+    if (!range && !toggle && isFolder(entry) && !entry.place && tapOpens(event)) {
+      this.view.open(entry);
+      return;
     }
-    this.at = index;
-    const top = index * rowHeight;
-    if (top < this.element.scrollTop) this.element.scrollTop = top;
-    const bottom = top + rowHeight - this.element.clientHeight;
-    if (bottom > this.element.scrollTop) this.element.scrollTop = bottom;
-    this.draw();
-    this.view.selected([...this.chosen].sort((a, b) => a - b).map((i) => this.entries[i]));
+    onDoubleClick(range || toggle ? null : () => this.view.open(entry));
+    this.choose(index, { range, toggle });
   }
 
+  choose(index, { range = false, toggle = false } = {}) {
+    const entry = this.entries[index];
+    if (!entry) return;
+    if (range && this.anchor >= 0) {
+      this.chosen = new Set(this.entries.slice(Math.min(this.anchor, index), Math.max(this.anchor, index) + 1).map(keyOf));
+    } else {
+      if (!toggle) this.chosen = new Set([keyOf(entry)]);
+      else if (!this.chosen.delete(keyOf(entry))) this.chosen.add(keyOf(entry));
+      this.anchor = index;
+    }
+    this.view.selected(this.selection());  // first, as the panel may take height from the table
+    this.goTo(index);
+  }
+
+  goTo(index) {
+    this.at = index;
+    const top = index * rowHeight;
+    const lowest = top + 2 * rowHeight - this.element.clientHeight;  // the head takes a row
+    this.element.scrollTop = Math.min(top, Math.max(lowest, this.element.scrollTop));
+    this.draw();
+  }
+
+  select(keys) {
+    this.chosen = new Set(keys);
+    this.draw();
+    this.view.selected(this.selection());
+  }
+  selectAll() { this.select(this.entries.map(keyOf)); }
+  clear() { this.select([]); }
+
   press(event) {
-    const page = Math.max(1, Math.floor(this.element.clientHeight / rowHeight) - 1);
-    const to = { ArrowDown: this.at + 1, ArrowUp: Math.max(0, this.at - 1), PageDown: this.at + page, PageUp: this.at - page,
-      Home: 0, End: this.entries.length - 1 }[event.key];
-    if (to !== undefined) this.choose(Math.min(Math.max(to, 0), this.entries.length - 1), { shiftKey: event.shiftKey });
+    const page = Math.max(1, Math.floor(this.element.clientHeight / rowHeight) - 2);
+    const control = event.ctrlKey || event.metaKey;
+    const wanted = { ArrowDown: this.at + 1, ArrowUp: this.at - 1, PageDown: this.at + page, PageUp: this.at - page, Home: 0, End: Infinity }[event.key];
+    const index = Math.min(Math.max(wanted, 0), this.entries.length - 1);
+    if (wanted !== undefined && control) this.goTo(index);
+    else if (wanted !== undefined) this.choose(index, { range: event.shiftKey });
+    else if (event.key === 'a' && control) this.selectAll();
+    else if (event.key === ' ') this.choose(this.at, { toggle: true });
     else if (event.key === 'Enter' && this.at >= 0) this.view.open(this.entries[this.at]);
-    else if (event.key === 'Delete' && this.chosen.size) this.view.remove([...this.chosen].map((i) => this.entries[i]));
+    else if (event.key === 'Delete' && this.chosen.size && !event.repeat) this.view.remove(this.selection());
     else if (event.key === 'Backspace') this.view.up();
     else if (event.key === 'Escape') this.clear();
     else return;
     event.preventDefault();
-  }
-
-  clear() {
-    this.chosen = new Set();
-    this.at = -1;
-    this.draw();
-    this.view.selected([]);
-  }
-}
-
-// All pages of a listing, shown as they come.
-export async function readAll(path, query, signal, show) {
-  let entries = [];
-  let after;
-  for (let more = true; more;) {
-    const page = await get(path, { ...query, after }, signal);
-    entries = entries.concat(page.entries);
-    after = page.last;
-    more = page.more;
-    show(entries, more, page);
+    this.element.focus();
   }
 }

@@ -1,14 +1,15 @@
-// The bytes of one upload. Large files in buckets go in parts, and the browser remembers which
-// upload is theirs: after a lost connection or a closed page only the missing parts are sent.
+// Sends one file. A large file in a bucket becomes a multipart upload, whose id the browser
+// remembers: after a lost connection or a closed page only the missing parts are sent.
 
-import { call, fileAddress, get, parent, refusal, Refused, who } from './common.js';
+import { call, get, noAnswer, refusal, Refused, unlessStatus, user } from './api.js';
+import { fileAddress, parent } from './paths.js';
 
 const partBytesMin = 8 << 20;
 const partsMax = 10000;
 
-const prefix = () => `upload ${who.name} `;
+const prefix = () => `upload ${user.name} `;
 const keyOf = (path) => prefix() + path;
-// A browser may forbid storage; then an interrupted upload begins anew.
+// A browser may forbid storage; then an interrupted upload starts from the beginning.
 function stored(use) {
   try {
     return use(localStorage);
@@ -22,7 +23,6 @@ export const unfinished = () => stored((all) =>
   Object.keys(all).filter((key) => key.startsWith(prefix())).sort().map((key) => JSON.parse(all[key]))) || [];
 const begunAt = (path) => unfinished().find((begun) => begun.path === path);
 export const isSameFile = (begun, file) => begun?.bytes === file.size && begun.changed === file.lastModified;
-const unlessStatus = (status) => (error) => { if (error.status !== status) throw error; };
 
 export async function discard(path) {
   const begun = begunAt(path);
@@ -40,7 +40,7 @@ function put(address, body, { signal, onsent, onlyNew }) {
     if (onlyNew) request.setRequestHeader('If-None-Match', '*');
     request.upload.onprogress = (event) => onsent(event.loaded);
     request.onload = () => (request.status === 200 ? resolve(request.responseText) : reject(refusal(request.status, request.responseText)));
-    request.onerror = () => reject(new Refused(0, { code: 'unavailable', message: 'the connection broke off' }));
+    request.onerror = () => reject(noAnswer('the connection broke off'));
     request.onabort = () => reject(signal.reason);
     signal.onabort = () => request.abort();
     request.send(body);
@@ -58,16 +58,16 @@ async function open(path, file) {
   return { upload, parts: [] };
 }
 
-// Only spares sending in vain: the completion decides.
+// Only avoids sending in vain; the completion checks again.
 async function mustBeNew(path) {
   const there = await get('/stat', { path }).catch(() => null);
-  if (there) throw new Refused(409, { code: 'exists', message: `${path} is there already` });
+  if (there) throw new Refused(409, { code: 'exists', message: `${path} exists` });
 }
 
 export async function transfer({ path, file, replace }, signal, onsent) {
   const large = file.size > partBytesMin;
   if (large && !replace) await mustBeNew(path);
-  const opened = large && parent(path) !== '/' && await open(path, file).catch(unlessStatus(409));  // in no bucket
+  const opened = large && parent(path) !== '/' && await open(path, file).catch(unlessStatus(409));  // 409: not in a bucket
   if (!opened) return put(fileAddress(path), file, { signal, onsent, onlyNew: !replace });
   const { upload, parts } = opened;
   const partBytes = Math.max(partBytesMin, Math.ceil(file.size / partsMax));
@@ -75,7 +75,7 @@ export async function transfer({ path, file, replace }, signal, onsent) {
   for (let at = 0; at < file.size; at += partBytes) {
     const [part, piece] = [etags.length + 1, file.slice(at, at + partBytes)];
     const address = `/api/v1/uploads?path=${encodeURIComponent(path)}&upload=${encodeURIComponent(upload)}&part=${part}`;
-    const { etag } = parts.find((one) => one.part === part && one.bytes === piece.size)
+    const { etag } = parts.find((sent) => sent.part === part && sent.bytes === piece.size)
       || JSON.parse(await put(address, piece, { signal, onsent: (bytes) => onsent(at + bytes) }));
     etags.push(etag);
   }
