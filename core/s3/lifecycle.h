@@ -1,7 +1,7 @@
 #pragma once
-// Lifecycle: the rules of a bucket by which objects, former versions and abandoned uploads expire.
-// Described in the user guide of Amazon S3, "Lifecycle configuration elements". A plain value;
-// pure. Times are seconds since 1970.
+// Lifecycle: the rules of a bucket by which objects, noncurrent versions and abandoned uploads
+// expire. Described in the user guide of Amazon S3, "Lifecycle configuration elements". A plain
+// value; pure. Times are seconds since 1970.
 
 #include <optional>
 #include <vector>
@@ -48,7 +48,7 @@ struct Lifecycle {
   int64_t day = kDaySeconds;         // shorter to try rules out
 
   Expiry of_current(const LifecycleObject& object, int64_t modified) const;
-  // `newer`: former versions of the same key that came after it.
+  // `newer`: noncurrent versions of the same key that came after it.
   Expiry of_former(const LifecycleObject& object, int64_t replaced, size_t newer) const;
   // Of a delete marker with no version behind it.
   Expiry of_lone_marker(std::string_view key, int64_t made) const;
@@ -57,5 +57,7 @@ struct Lifecycle {
 
 // Refuses all of it for any element that is not understood: it might be meant to spare objects.
 Result<Lifecycle> read_lifecycle(std::string_view text);
+// For a document that is about to be stored: also refuses the rules that S3 refuses as pointless.
+Result<Lifecycle> read_new_lifecycle(std::string_view text);
 
 }  // namespace dogfs::s3

@@ -99,10 +99,10 @@ Result<LifecycleRule> read_lifecycle_rule(const pugi::xml_node& node) {
   LifecycleRule rule{.id = xml::text_of(node, "ID")};
   TRY_VOID(read_rule_filter(node, rule));
   TRY_VOID(read_expiration(xml::child(node, "Expiration"), rule));
-  const pugi::xml_node former = xml::child(node, "NoncurrentVersionExpiration");
-  TRY_VOID(check_elements(former, {"NoncurrentDays", "NewerNoncurrentVersions"}));
-  TRY_VOID(read_count(former, "NoncurrentDays", rule.noncurrent_days));
-  TRY_VOID(read_count(former, "NewerNoncurrentVersions", rule.noncurrent_kept));
+  const pugi::xml_node noncurrent = xml::child(node, "NoncurrentVersionExpiration");
+  TRY_VOID(check_elements(noncurrent, {"NoncurrentDays", "NewerNoncurrentVersions"}));
+  TRY_VOID(read_count(noncurrent, "NoncurrentDays", rule.noncurrent_days));
+  TRY_VOID(read_count(noncurrent, "NewerNoncurrentVersions", rule.noncurrent_kept));
   TRY_VOID(read_count(xml::child(node, "AbortIncompleteMultipartUpload"), "DaysAfterInitiation",
                       rule.upload_days));
   if (rule.upload_days && (!rule.tags.empty() || rule.larger_than || rule.smaller_than))
@@ -113,9 +113,34 @@ Result<LifecycleRule> read_lifecycle_rule(const pugi::xml_node& node) {
   return rule;
 }
 
-}  // namespace
+// Earlier releases stored rules with these mistakes, and such rules still apply.
+Result<> check_new_rule(const pugi::xml_node& node, const LifecycleRule& rule) {
+  constexpr int64_t kNewerVersionsMax = 100;
+  const pugi::xml_node expiration = xml::child(node, "Expiration");
+  const bool names_markers = !xml::child(expiration, "ExpiredObjectDeleteMarker").empty();
+  if (expiration && !rule.days && !rule.date && !names_markers)
+    return xml::malformed("Expiration needs Days, Date or ExpiredObjectDeleteMarker");
+  if (rule.lone_markers && (rule.days || rule.date))
+    return xml::malformed("ExpiredObjectDeleteMarker cannot stand beside Days or Date");
+  if (rule.lone_markers && !rule.tags.empty())
+    return refuse(ErrorCode::kInvalidRequest, "Delete markers have no tags; take the Tag out");
+  if (xml::child(node, "NoncurrentVersionExpiration") && !rule.noncurrent_days)
+    return xml::malformed("NoncurrentVersionExpiration needs NoncurrentDays");
+  if (rule.noncurrent_kept > kNewerVersionsMax)
+    return refuse(ErrorCode::kInvalidArgument, "NewerNoncurrentVersions may be {} at most",
+                  kNewerVersionsMax);
+  if (rule.larger_than.value_or(0) < 0 ||
+      rule.larger_than.value_or(0) >= rule.smaller_than.value_or(INT64_MAX))
+    return refuse(ErrorCode::kInvalidRequest,
+                  "ObjectSizeGreaterThan must be 0 or more, and below ObjectSizeLessThan");
+  std::set<std::string_view> names;
+  for (const Tag& tag : rule.tags)
+    if (tag.name.empty() || !names.insert(tag.name).second)
+      return refuse(ErrorCode::kInvalidRequest, "Each Tag of a rule needs a Key of its own");
+  return {};
+}
 
-Result<Lifecycle> read_lifecycle(std::string_view text) {
+Result<Lifecycle> read_lifecycle_rules(std::string_view text, bool is_new) {
   pugi::xml_document document;
   TRY(root, xml::parse(document, text, "LifecycleConfiguration"));
   TRY_VOID(check_elements(root, {"Rule"}));
@@ -130,6 +155,7 @@ Result<Lifecycle> read_lifecycle(std::string_view text) {
     if (status != "Enabled" && status != "Disabled")
       return xml::malformed("Status must be Enabled or Disabled");
     TRY(rule, read_lifecycle_rule(node));
+    if (is_new) TRY_VOID(check_new_rule(node, rule));
     if (rule.id.size() > kRuleIdBytesMax || !ids.insert(rule.id).second)
       return refuse(ErrorCode::kInvalidArgument,
                     "Each rule needs an ID of its own, of at most {} bytes", kRuleIdBytesMax);
@@ -141,6 +167,16 @@ Result<Lifecycle> read_lifecycle(std::string_view text) {
   root.print(written, "", pugi::format_raw);
   out.document = std::move(written.text);
   return out;
+}
+
+}  // namespace
+
+Result<Lifecycle> read_lifecycle(std::string_view text) {
+  return read_lifecycle_rules(text, false);
+}
+
+Result<Lifecycle> read_new_lifecycle(std::string_view text) {
+  return read_lifecycle_rules(text, true);
 }
 
 }  // namespace dogfs::s3

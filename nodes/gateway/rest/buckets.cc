@@ -156,7 +156,7 @@ Task<Result<void>> show_lifecycle(RestCall& call) {
 Task<Result<void>> set_lifecycle(RestCall& call) {
   CO_TRY(change, co_await begin_change(call, "s3:PutLifecycleConfiguration"));
   CO_TRY(text, text_of(change.body, "text"));
-  CO_TRY(lifecycle, from_s3(s3::read_lifecycle(text)));
+  CO_TRY(lifecycle, from_s3(s3::read_new_lifecycle(text)));
   co_return co_await change_settings(
       call, std::move(change.request),
       label_change(metadata::kLifecycleLabel, std::move(lifecycle.document)));

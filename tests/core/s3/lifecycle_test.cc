@@ -27,7 +27,7 @@ TEST_CASE("an object expires at the midnight after its days, if every condition 
   CHECK_EQ(rules->of_former({"logs/x", 11, tags}, 500, 0).rule, "");
 }
 
-TEST_CASE("the newest former versions are spared, and a disabled rule does nothing") {
+TEST_CASE("the newest noncurrent versions are spared, and a disabled rule does nothing") {
   const std::string rule =
       "<NoncurrentVersionExpiration><NoncurrentDays>1</NoncurrentDays>"
       "<NewerNoncurrentVersions>2</NewerNoncurrentVersions></NoncurrentVersionExpiration>";
@@ -44,6 +44,26 @@ TEST_CASE("a filter that is not understood is refused, for it would choose every
     CAPTURE(filter);
     CHECK_FALSE(lifecycle_of(filter + "<Expiration><Days>1</Days></Expiration>").has_value());
   }
+}
+
+TEST_CASE("a pointless rule is refused when it is new, and still read when it was stored") {
+  constexpr std::string_view kTag = "<Tag><Key>a</Key><Value>1</Value></Tag>";
+  constexpr std::string_view kDays = "<Expiration><Days>1</Days></Expiration>";
+  constexpr std::string_view kMarkers =
+      "<ExpiredObjectDeleteMarker>true</ExpiredObjectDeleteMarker>";
+  for (const std::string& rule :
+       {std::string("<Expiration/>"),
+        fmt::format("<Expiration><Days>1</Days>{}</Expiration>", kMarkers),
+        fmt::format("<Filter>{}</Filter><Expiration>{}</Expiration>", kTag, kMarkers),
+        fmt::format("<Filter><And>{0}{0}</And></Filter>{1}", kTag, kDays),
+        fmt::format("<Filter><ObjectSizeLessThan>0</ObjectSizeLessThan></Filter>{}", kDays),
+        fmt::format("<NoncurrentVersionExpiration/>{}", kDays)}) {
+    CAPTURE(rule);
+    const auto stored = lifecycle_of(rule);
+    REQUIRE(stored.has_value());
+    CHECK_FALSE(read_new_lifecycle(stored->document).has_value());
+  }
+  CHECK(read_new_lifecycle(lifecycle_of(kDays).value().document).has_value());
 }
 
 TEST_CASE("of two prefixes that both have to hold, the longer one counts") {
