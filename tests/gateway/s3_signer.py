@@ -78,6 +78,12 @@ class Signer:
         return with_query(target, {"AWSAccessKeyId": self.access_key, "Expires": end,
                                    "Signature": self.signature_v2(method, target, end)})
 
+    def form_v2(self, policy: str) -> dict[str, str]:
+        """The fields that sign a form."""
+        signature = hmac.digest(self.secret_key.encode(), policy.encode(), "sha1")
+        return {"policy": policy, "AWSAccessKeyId": self.access_key,
+                "signature": base64.b64encode(signature).decode()}
+
     def send(self, method: str, target: str, body: bytes = b"",
              headers: Headers | None = None) -> Answer:
         """Adds no signature."""

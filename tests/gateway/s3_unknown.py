@@ -26,15 +26,16 @@ class Unknown(S3Case):
 
     def test_conditions_and_checksums_are_not_ignored(self) -> None:
         for headers in [{"if-unmodified-since": "Mon, 01 Jan 2001 00:00:00 GMT"},
-                        {"content-range": "bytes 0-4/9"}, {"x-amz-checksum-sha512": "AA=="},
-                        {"x-amz-trailer": "x-amz-checksum-xxhash3"}]:
+                        {"content-range": "bytes 0-4/9"}, {"x-amz-checksum-sha3": "AA=="},
+                        {"x-amz-trailer": "x-amz-checksum-sha3"},
+                        {"x-amz-storage-class": "GLACIER"}]:
             self.ask("PUT", "/a", "other", headers, 501)
         self.ask("DELETE", "/a", "", {"if-none-match": "*"}, 501)
         self.ask("PUT", "/folder/", "", {"if-match": "*"}, 404)
         for status in (200, 412):
             self.ask("PUT", "/folder/", "", {"if-none-match": "*"}, status)
         self.put("/b", "other")
-        for name, value, status in [("x-amz-checksum-algorithm", "SHA256", 501),
+        for name, value, status in [("x-amz-checksum-algorithm", "SHA3", 400),
                                     ("x-amz-metadata-directive", "MERGE", 501),
                                     ("x-amz-source-expected-bucket-owner", "other", 403)]:
             copy = {"x-amz-copy-source": self.bucket + "/b", name: value}

@@ -1,108 +1,224 @@
-"""Sends every operation, parameter and header of botocore's model of S3 to a gateway. Each must be
-understood, or be refused with 501 and change nothing. Address and key come from the environment.
+"""Sends every operation, parameter and header of botocore's model of S3 to a gateway. Each must
+show an effect, or be refused with 501 and change nothing. Address and key come from the
+environment.
 
-A newer botocore needs no change here for new operations: they must be refused. A new parameter of
-a supported operation fails the test until the gateway understands it or REFUSED names it.
+A parameter is tried against the same request without it, each in a bucket with the same contents.
+A newer botocore needs no change here: whatever service_model_samples.py does not name has to be
+refused.
 """
 
+import itertools
+import json
 import os
+import re
 import sys
 from collections.abc import Iterator
 from typing import Any
 
-import botocore.session
+import boto3
+import botocore.config
+import botocore.exceptions
+import botocore.handlers
 from s3_signer import Headers, Signer
+from service_model_samples import (
+    NO_EFFECT,
+    OLD,
+    REQUESTS,
+    SETTINGS,
+    UNCHANGING,
+    UPLOAD,
+    Arguments,
+    Sample,
+    sample_for,
+)
 
-SUPPORTED = set("""
-    AbortMultipartUpload CompleteMultipartUpload CopyObject CreateBucket CreateMultipartUpload
-    DeleteBucket DeleteBucketCors DeleteBucketEncryption DeleteBucketLifecycle
-    DeleteBucketOwnershipControls DeleteBucketPolicy DeleteBucketTagging DeleteObject
-    DeleteObjectTagging DeleteObjects DeletePublicAccessBlock GetBucketAcl GetBucketCors
-    GetBucketEncryption GetBucketLifecycle GetBucketLifecycleConfiguration GetBucketLocation
-    GetBucketOwnershipControls GetBucketPolicy GetBucketPolicyStatus GetBucketTagging
-    GetBucketVersioning GetObject GetObjectAcl GetObjectAttributes GetObjectLegalHold
-    GetObjectLockConfiguration GetObjectRetention GetObjectTagging GetPublicAccessBlock HeadBucket
-    HeadObject ListBuckets ListMultipartUploads ListObjectVersions ListObjects ListObjectsV2
-    ListParts PutBucketAcl PutBucketCors PutBucketLifecycle PutBucketLifecycleConfiguration
-    PutBucketOwnershipControls PutBucketPolicy PutBucketTagging PutBucketVersioning PutObject
-    PutObjectAcl PutObjectLegalHold PutObjectLockConfiguration PutObjectRetention PutObjectTagging
-    PutPublicAccessBlock UploadPart UploadPartCopy""".split())
-# Beginnings of the names that supported operations refuse.
-REFUSED = ("x-amz-mfa", "x-amz-if-match-initiated-time", "x-amz-write-offset-bytes",
-           "x-amz-object-lock-event-hold", "x-amz-checksum-sha512", "x-amz-checksum-md5",
-           "x-amz-checksum-xxhash", "x-amz-bucket-namespace")
 # The model requires neither, but without them these requests are ListBuckets.
 ALSO_SENT = {"ListDirectoryBuckets": "max-directory-buckets"}
-BUCKET = "of-the-model"
-NO_BUCKET = "No_Bucket"  # cannot be created, so operations that are understood end with 4xx
+STATE = ["?acl", "?cors", "?lifecycle", "?location", "?object-lock", "?ownershipControls",
+         "?policy", "?publicAccessBlock", "?tagging", "?versioning", "?versions", "?uploads",
+         "/key", "/key?acl", "/key?tagging", f"/key?versionId={OLD}", f"/key?acl&versionId={OLD}",
+         f"/key?tagging&versionId={OLD}", f"/key?uploadId={UPLOAD}", "-empty?versioning",
+         "-new?acl", "-new?object-lock", "-new?ownershipControls"]
+CHANGING = re.compile(r"20[23]\d-\d\d-\d\d[T ][\d:.+]+Z?|\w{3}, \d\d \w{3} 20[23]\d [\d:]+ GMT"
+                      r"|<RequestId>\w+|(?<=VersionId>)[^<@]+|(?<=UploadId>)[^<@]+"
+                      r'|(?<=Id": ")[^"@]+|(?<=-id": ")[^"@]+')
 
 signer = Signer(os.environ["AWS_ENDPOINT_URL"].removeprefix("http://"),
                 os.environ["AWS_ACCESS_KEY_ID"], os.environ["AWS_SECRET_ACCESS_KEY"])
-Member = tuple[str, str, str]  # "querystring" or "header", name, value
+s3 = boto3.client("s3", config=botocore.config.Config(
+    retries={"total_max_attempts": 1}, response_checksum_validation="when_required"))
+numbers = itertools.count(1000)
 
 
-def members(operation: Any, required: bool) -> Iterator[Member]:
-    shape = operation.input_shape
-    for name, member in shape.members.items():
-        place = member.serialization.get("location")
-        sent = member.serialization.get("name", name)
-        needed = name in shape.required_members or ALSO_SENT.get(operation.name) == sent
-        if needed != required or sent == "Content-Length":
-            continue
-        value = (getattr(member, "enum", None) or ["1"])[0]
-        if place == "querystring":
-            yield place, sent, value
-        elif place in ("header", "headers"):
-            yield "header", sent.lower() + ("a" if place == "headers" else ""), value
+class Bucket:
+    """A bucket with every setting, two versions of "key", other keys, and multipart uploads."""
+
+    def __init__(self) -> None:
+        self.name = f"of-the-model-{next(numbers)}"
+        self.ids = {"@bucket": self.name}
+        key = {"Bucket": self.name, "Key": "key"}
+        s3.create_bucket(Bucket=self.name, ObjectLockEnabledForBucket=True)
+        s3.create_bucket(Bucket=self.name + "-empty")
+        for operation, arguments in SETTINGS.items():
+            self.call(operation, arguments)
+        self.ids[OLD] = s3.put_object(**key, Body=b"old", Tagging="age=old",
+                                      ObjectLockMode="GOVERNANCE", ObjectLockLegalHoldStatus="OFF",
+                                      ObjectLockRetainUntilDate="2090-01-01")["VersionId"]
+        first = s3.create_multipart_upload(**key, Tagging="age=new", ObjectLockMode="GOVERNANCE",
+                                           ObjectLockRetainUntilDate="2091-01-01",
+                                           ObjectLockLegalHoldStatus="ON")["UploadId"]
+        self.complete(key | {"UploadId": first}, "CRC32")
+        self.ids[UPLOAD] = s3.create_multipart_upload(**key)["UploadId"]
+        for number in (1, 2):
+            s3.upload_part(**key, UploadId=self.ids[UPLOAD], PartNumber=number, Body=b"kept")
+        for method, target in [("PUT", "/dir/a%20b"), ("POST", "/dir/a%20b?uploads"),
+                               ("POST", "/key?uploads")]:
+            signer.ask(method, f"/{self.name}{target}", b"other")
+        self.before = self.state()
+
+    def complete(self, upload: Arguments, algorithm: str) -> None:
+        part = s3.upload_part(**upload, PartNumber=1, Body=b"kept", ChecksumAlgorithm=algorithm)
+        named = {"PartNumber": 1} | {name: part[name] for name in ("ETag", "Checksum" + algorithm)}
+        s3.complete_multipart_upload(**upload, MultipartUpload={"Parts": [named]})
+
+    def filled(self, value: Any) -> Any:
+        if isinstance(value, dict):
+            return {name: self.filled(inner) for name, inner in value.items() if inner is not None}
+        if isinstance(value, list):
+            return [self.filled(inner) for inner in value]
+        if isinstance(value, str):
+            return re.sub(r"@\w+", lambda name: self.ids[name[0]], value)
+        return value
+
+    def comparable(self, text: str) -> str:
+        """Without the names, ids and times in which two such buckets differ."""
+        for placeholder, value in self.ids.items():
+            text = text.replace(value, placeholder)
+        return CHANGING.sub("", text)
+
+    def state(self) -> str:
+        answers = [signer.ask("GET", f"/{self.name}{self.filled(target)}", b"",
+                              {"x-amz-checksum-mode": "ENABLED"} if target == "/key" else {})
+                   for target in STATE]
+        return self.comparable("".join(json.dumps(dict(answer.headers)) + answer.body.decode()
+                                       for answer in answers))
+
+    def call(self, operation: str, arguments: Arguments) -> tuple[str, str]:
+        """The error code, or "" and the answer."""
+        if operation != "ListBuckets":
+            arguments = {"Bucket": self.name} | arguments
+        try:
+            answer = getattr(s3, botocore.xform_name(operation))(**self.filled(arguments))
+        except botocore.exceptions.ClientError as error:
+            return error.response["Error"]["Code"], ""
+        if operation == "CreateMultipartUpload":  # its headers show in the object
+            upload = {"Bucket": self.name, "Key": "key", "UploadId": answer["UploadId"]}
+            self.complete(upload, arguments.get("ChecksumAlgorithm", "CRC32"))
+        if "Body" in answer:
+            answer["Body"] = answer["Body"].read()
+        answer["Status"] = answer.pop("ResponseMetadata")["HTTPStatusCode"]
+        return "", self.comparable(json.dumps(answer, default=str))
 
 
-def status_of(operation: Any, bucket: str, *more: Member) -> int:
-    target = operation.http["requestUri"].replace("{Bucket}", bucket).replace("{Key+}", "key")
-    headers: Headers = {}
-    for place, name, value in [*members(operation, required=True), *more]:
-        if place == "header":
-            headers[name] = value
-        else:
-            target += f"{'&' if '?' in target else '?'}{name}={value}"
-    return signer.ask(operation.http["method"], target, b"", headers).status
+class Trials:
+    """Gives each request an unchanged bucket."""
+
+    def __init__(self) -> None:
+        self.bucket = Bucket()
+        self.known: dict[str, tuple[str, str, str]] = {}
+
+    def run(self, operation: str, arguments: Arguments) -> tuple[str, str, str]:
+        """The error code, the answer, and the new state; "" if nothing changed."""
+        name = operation + repr(arguments)
+        if name not in self.known:
+            code, answer = self.bucket.call(operation, arguments)
+            state = self.bucket.state()
+            self.known[name] = code, answer, "" if state == self.bucket.before else state
+            if state != self.bucket.before:
+                self.bucket = Bucket()
+        return self.known[name]
 
 
-def faults_of(operation: Any) -> Iterator[str]:
-    if operation.name not in SUPPORTED:
-        for bucket in (BUCKET, BUCKET + "-empty"):
-            if (status := status_of(operation, bucket)) != 501:
-                yield f"is not supported, and got {status}"
+def spoil_checksum(request: Any, **_: Any) -> None:
+    """The SDK computes the checksum that ChecksumAlgorithm names; a wrong value shows its use."""
+    if request.headers.get("x-amz-sdk-checksum-algorithm") in ("SHA1", b"SHA1"):
+        request.headers.replace_header("x-amz-checksum-sha1", "A" * 27 + "=")
+
+
+def any_value(shape: Any) -> Any:
+    by_type = {"boolean": True, "integer": 1, "long": 1, "timestamp": "2090-01-01",
+               "list": ["1"], "map": {"a": "1"}}
+    return (getattr(shape, "enum", None) or [by_type.get(shape.type_name, "1")])[0]
+
+
+def fault_of_member(trials: Trials, operation: str, name: str, shape: Any) -> str | None:
+    sample = sample_for(operation, name) or Sample(any_value(shape), "NotImplemented")
+    request = REQUESTS[operation] | sample.beside
+    code, answer, state = trials.run(operation, request | {name: sample.value})
+    if name in NO_EFFECT:
+        return f"got {code}" if code else None
+    # By themselves most headers of encryption are incomplete. Answers to HEAD have no code.
+    if "server-side-encryption" in shape.serialization["name"]:
+        refused = code in ("NotImplemented", "InvalidArgument", "501", "400")
+        return None if refused and not state else f"got {code or 'no error'}"
+    head = {"AccessDenied": "403", "PreconditionFailed": "412", "NotImplemented": "501"}
+    if code != (head.get(sample.error, sample.error) if "Head" in operation else sample.error):
+        return f"got {code or 'no error'}, and not {sample.error or 'success'}"
+    if code and state:
+        return "was refused, and changed the bucket"
+    return "has no effect" if (code, answer, state) == trials.run(operation, request) else None
+
+
+def status_of(model: Any, bucket: str, query: str = "", more: Headers | None = None) -> int:
+    """Without botocore, which sends some operations to other hosts."""
+    target = model.http["requestUri"].replace("{Bucket}", bucket).replace("{Key+}", "key")
+    parameters, headers = [query] if query else [], dict(more or {})
+    for name, shape in model.input_shape.members.items():
+        sent = shape.serialization.get("name", name)
+        if name in model.input_shape.required_members or ALSO_SENT.get(model.name) == sent:
+            value = (getattr(shape, "enum", None) or ["1"])[0]
+            if shape.serialization.get("location") == "querystring":
+                parameters.append(f"{sent}={value}")
+            elif shape.serialization.get("location") == "header":
+                headers[sent.lower()] = value
+    for parameter in parameters:
+        target += ("&" if "?" in target else "?") + parameter
+    return signer.ask(model.http["method"], target, b"", headers).status
+
+
+def faults_of(trials: Trials, model: Any) -> Iterator[str]:
+    name = trials.bucket.name
+    statuses = [status_of(model, name, "notInventedYet"),
+                status_of(model, name, "", {"x-amz-not-invented": "1"})]
+    if model.name not in REQUESTS:
+        statuses += [status_of(model, name), status_of(model, name + "-empty")]
+    if set(statuses) != {501} or trials.bucket.state() != trials.bucket.before:
+        yield f"has to be refused without a change, and got {statuses}"
+    if model.name not in REQUESTS:
         return
-    if status_of(operation, NO_BUCKET) == 501:
-        yield "is refused"
-    for member in members(operation, required=False):
-        status = status_of(operation, NO_BUCKET, member)
-        if "server-side-encryption" in member[1]:
-            continue  # refused with 400 or 501, as s3_bad_input.py shows
-        value_is_known = member[1:] == ("x-amz-bucket-namespace", "global")
-        if (status == 501) != (member[1].startswith(REFUSED) and not value_is_known):
-            yield f"got {status} with {member}"
-    for member in [("querystring", "notInventedYet", ""), ("header", "x-amz-not-invented", "1")]:
-        if (status := status_of(operation, BUCKET, member)) != 501:
-            yield f"got {status} with {member}"
-
-
-def contents() -> list[bytes]:
-    return [signer.ask("GET", f"/{BUCKET}{target}").body
-            for target in ("?versions", "?uploads", "/key", "-empty?versions")]
+    code, _, state = trials.run(model.name, REQUESTS[model.name])
+    reads = model.http["method"] in ("GET", "HEAD") or model.name in UNCHANGING
+    if code != UNCHANGING.get(model.name, "") or bool(state) == reads:
+        yield f"got {code or 'no error'}, and changed {'the bucket' if state else 'nothing'}"
+    for member, shape in model.input_shape.members.items():
+        optional = member not in model.input_shape.required_members
+        if optional and shape.serialization.get("location") in ("querystring", "header", "headers"):
+            if fault := fault_of_member(trials, model.name, member, shape):
+                yield f"with {member} {fault}"
 
 
 def main() -> None:
-    for target, body in [(BUCKET, b""), (BUCKET + "-empty", b""), (BUCKET + "/key", b"kept")]:
-        if signer.ask("PUT", "/" + target, body).status != 200:
-            sys.exit(f"cannot create {target}")
-    before = contents()
-    model = botocore.session.get_session().get_service_model("s3")
-    faults = [f"{name} {fault}" for name in model.operation_names
-              for fault in faults_of(model.operation_model(name))]
-    faults += [f"the model has no {name}" for name in SUPPORTED - set(model.operation_names)]
-    if contents() != before:
-        faults.append("a refused request changed a bucket")
+    # By itself botocore asks for encoded keys, and decodes them.
+    for listing in ("ListObjects", "ListObjectsV2", "ListObjectVersions"):
+        s3.meta.events.unregister(f"before-parameter-build.s3.{listing}",
+                                  botocore.handlers.set_list_objects_encoding_type_url)
+    s3.meta.events.register("before-sign.s3", spoil_checksum)
+    service, trials = s3.meta.service_model, Trials()
+    faults = [f"the model has no {name}" for name in set(REQUESTS) - set(service.operation_names)]
+    if Bucket().before != trials.bucket.before:
+        faults.append("two new buckets differ, so every parameter would seem to have an effect")
+    faults += [f"{name} {fault}" for name in service.operation_names
+               for fault in faults_of(trials, service.operation_model(name))]
     sys.exit("\n".join(faults) or None)
 
 

@@ -14,7 +14,7 @@ namespace {
 using s3::ErrorCode;
 
 struct AclChange {
-  std::string document;      // empty: the headers name the ACL
+  std::string document;       // empty: the headers name the ACL
   LabelChanges changes = {};  // by the last decision
 };
 
@@ -37,7 +37,7 @@ s3::Result<s3::Acl> asked_acl(const S3Call& call, std::string_view document,
 }
 
 // Part of the decision, because the owner and the bucket's settings have a say.
-Task<Done> decide_acl(const S3Call& call, ObjectRequest& request, AclChange& change) {
+Task<Done> decide_acl(S3Call& call, ObjectRequest& request, AclChange& change) {
   const BucketPointer bucket = request.bucket;
   if (bucket->ownership == s3::kOwnerEnforced &&
       call.headers.get("x-amz-acl") != "bucket-owner-full-control")

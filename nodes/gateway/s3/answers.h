@@ -1,5 +1,6 @@
 #pragma once
-// The headers and elements that the answers of several operations share. Plain functions.
+// The headers and elements that the answers of several operations share. Plain functions; those
+// that take a call need its bucket, so they follow a call of the store that succeeded.
 
 #include <optional>
 #include <string>

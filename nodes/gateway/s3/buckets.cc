@@ -57,7 +57,7 @@ Done check_bucket_options(const S3Call& call, const s3::Acl& acl) {
   return {};
 }
 
-Task<s3::Result<Labels>> new_bucket_labels(const S3Call& call, s3::Acl acl) {
+Task<s3::Result<Labels>> new_bucket_labels(S3Call& call, s3::Acl acl) {
   Labels out;
   const auto set = [&out](std::string_view name, std::string value) {
     set_label(out, metadata::LabelKind::kXattr, name, std::move(value));
@@ -82,8 +82,7 @@ bool is_as_asked(const Bucket& bucket, const s3::Acl& acl, const Labels& labels)
 }
 
 // Whether ListBuckets shows the bucket. A listing of buckets does not carry their regions.
-Task<s3::Result<bool>> is_listed(const S3Call& call, const Bucket& bucket,
-                                 const AccessFacts& facts) {
+Task<s3::Result<bool>> is_listed(S3Call& call, Bucket& bucket, AccessFacts& facts) {
   if (!bucket.name.starts_with(call.parameter("prefix")) ||
       !call.access.lists(call.caller, bucket, facts))
     co_return false;
@@ -91,20 +90,20 @@ Task<s3::Result<bool>> is_listed(const S3Call& call, const Bucket& bucket,
   if (region.empty()) co_return true;
   const auto whole = co_await call.objects.bucket(bucket.name);
   if (!whole && whole.error().code != ErrorCode::kNoSuchBucket) CO_TRY_VOID(whole);
-  co_return whole && region_of(call, **whole) == region;
+  co_return whole&& region_of(call, **whole) == region;
 }
 
 // Gives the continuation token; empty behind the last bucket.
-Task<s3::Result<std::string>> write_buckets(const S3Call& call, s3::XmlWriter& xml, uint32_t most) {
+Task<s3::Result<std::string>> write_buckets(S3Call& call, s3::XmlWriter& xml, uint32_t most) {
   constexpr uint64_t kEntryMemory = 512;
-  const AccessFacts facts = request_facts(call);
+  AccessFacts facts = request_facts(call);
   const auto buckets = xml.in("Buckets");
   std::string last;
   uint32_t count = 0;
   for (std::string after = call.parameter("continuation-token");;) {
     CO_TRY_VOID(co_await call.reserve(kListingMemory / 2 + count * kEntryMemory));
     CO_TRY(page, co_await call.objects.list_buckets(after));
-    for (const Bucket& bucket : page.buckets) {
+    for (Bucket& bucket : page.buckets) {
       CO_TRY(listed, co_await is_listed(call, bucket, facts));
       if (!listed) continue;
       if (count++ == most) co_return last;

@@ -25,7 +25,7 @@ s3::Result<ObjectRequest> read_copy_source(std::string_view header) {
   return source;
 }
 
-Task<s3::Result<CopySource>> find_copy_source(const S3Call& call) {
+Task<s3::Result<CopySource>> find_copy_source(S3Call& call) {
   using s3::ErrorCode;
   CO_TRY(source, read_copy_source(call.headers.get("x-amz-copy-source")));
   source.admit = [&call](ObjectRequest& request) { return check_source_rights(call, request); };

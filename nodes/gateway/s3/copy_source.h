@@ -1,5 +1,6 @@
 #pragma once
-// The source of CopyObject and UploadPartCopy. Plain functions.
+// The source of CopyObject and UploadPartCopy. It is a request of its own to the store, with its
+// own bucket and its own decision. Plain functions.
 
 #include <string_view>
 
@@ -15,7 +16,7 @@ struct CopySource {
   metadata::ObjectInfo object;
 };
 // With its rights and conditions checked. kInvalidRequest: the named version is a delete marker.
-Task<s3::Result<CopySource>> find_copy_source(const S3Call& call);
+Task<s3::Result<CopySource>> find_copy_source(S3Call& call);
 // The headers x-amz-copy-source-if-*. kPreconditionFailed.
 Done check_source_conditions(const S3Call& call, const metadata::ObjectInfo& source);
 

@@ -20,7 +20,7 @@ bool apply_cors_rules(const S3Call& call, const Bucket& bucket, const s3::CorsRe
 
 }  // namespace
 
-Task<> add_cors_headers(const S3Call& call) {
+Task<> add_cors_headers(S3Call& call) {
   const std::string_view origin = call.headers.get("origin");
   if (origin.empty() || call.bucket_name().empty() || call.method() == "OPTIONS") co_return;
   const auto bucket = co_await call.objects.bucket(call.bucket_name());
@@ -53,11 +53,12 @@ Task<Done> get_cors(S3Call& call) {
 Task<Done> put_cors(S3Call& call) {
   CO_TRY(body, co_await admit_document(call));
   CO_TRY(rules, s3::read_cors(body));
-  co_return co_await change_setting(call, metadata::kCorsLabel, s3::write_cors(rules), 200);
+  co_return co_await change_setting(call, std::string(metadata::kCorsLabel), s3::write_cors(rules),
+                                    200);
 }
 
 Task<Done> delete_cors(S3Call& call) {
-  return change_setting(call, metadata::kCorsLabel, std::nullopt, 204);
+  return change_setting(call, std::string(metadata::kCorsLabel), std::nullopt, 204);
 }
 
 }  // namespace dogfs::nodes::s3api

@@ -1,5 +1,6 @@
 #pragma once
-// Cross-origin resource sharing: the headers that let a page of another origin use a bucket.
+// Cross-origin resource sharing: the headers that let a page of another origin use a bucket. The
+// rules are a label of the bucket, read afresh for each request with an Origin. Plain functions.
 
 #include "nodes/gateway/s3/s3_call.h"
 
@@ -7,6 +8,6 @@ namespace dogfs::nodes::s3api {
 
 // Adds the headers that the bucket's rules give a request with an Origin. A refusal gets them, too,
 // or the page could not read the error.
-Task<> add_cors_headers(const S3Call& call);
+Task<> add_cors_headers(S3Call& call);
 
 }  // namespace dogfs::nodes::s3api

@@ -49,7 +49,7 @@ s3::Result<s3::DeletedKey> conditions_in_headers(const S3Call& call) {
 }
 
 // Judged as a DeleteObject of that key would be.
-Task<s3::Result<ChangedVersion>> delete_listed(const S3Call& call, s3::DeletedKey key) {
+Task<s3::Result<ChangedVersion>> delete_listed(S3Call& call, s3::DeletedKey key) {
   if (key.key.empty()) co_return s3::invalid_argument("Key", "", "A key cannot be empty");
   if (!key.version.empty()) CO_TRY_VOID(check_version_id(key.version));
   CO_TRY(how, deletion_of(call, key));
@@ -76,7 +76,7 @@ void audit_deletion(const S3Call& call, const s3::DeletedKey& key,
 }
 
 struct Deletions {
-  const S3Call& call;
+  S3Call& call;
   const std::vector<s3::DeletedKey>& keys;
   std::vector<size_t> order;  // indexes of `keys`, by key
   std::vector<s3::Result<ChangedVersion>> results;
@@ -135,9 +135,8 @@ Task<Done> delete_objects(S3Call& call) {
   Deletions work{call, asked.keys, std::vector<size_t>(count),
                  std::vector<s3::Result<ChangedVersion>>(count)};
   std::iota(work.order.begin(), work.order.end(), 0);
-  std::ranges::sort(work.order, {}, [&](size_t i) {
-    return std::pair(std::string_view(asked.keys[i].key), i);
-  });
+  std::ranges::sort(work.order, {},
+                    [&](size_t i) { return std::pair(std::string_view(asked.keys[i].key), i); });
   co_await nursery(call.env, [&](Nursery& children) { return delete_all(children, work); });
   s3::XmlWriter xml("DeleteResult");
   for (size_t i = 0; i < count; ++i)

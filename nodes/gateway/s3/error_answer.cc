@@ -66,7 +66,7 @@ s3::Error with_names(s3::Error error, const ObjectRequest& request) {
 }
 
 // Whatever bytes the request had, the document is XML that every parser reads.
-Task<> answer_error(const S3Call& call, s3::Error error) {
+Task<> answer_error(S3Call& call, s3::Error error) {
   const HttpRequest& request = call.exchange.request();
   request.note->error = error_name(error.code);
   if (call.exchange.answered()) co_return;

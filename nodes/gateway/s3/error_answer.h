@@ -10,6 +10,6 @@ namespace dogfs::nodes::s3api {
 s3::Error with_names(s3::Error error, const ObjectRequest& request);
 
 // Only notes the error if the answer has begun.
-Task<> answer_error(const S3Call& call, s3::Error error);
+Task<> answer_error(S3Call& call, s3::Error error);
 
 }  // namespace dogfs::nodes::s3api

@@ -146,12 +146,13 @@ Done take_fields_as_headers(S3Call& call, const s3::FormFields& fields) {
 }
 
 // The caller is whoever signed the policy; without a policy, nobody.
-Task<Done> authenticate_form(S3Call& call, const s3::FormFields& fields) {
+Task<Done> authenticate_form(S3Call& call, s3::FormFields& fields) {
   CO_TRY(authorization, s3::read_form_authorization(fields));
   if (!authorization) co_return Done();
   CO_TRY(holder, co_await call.access.find_key(authorization->access_key));
   const bool old = authorization->scope.date.empty();
-  const std::string key = old ? holder.secret : s3::signing_key(holder.secret, authorization->scope);
+  const std::string key =
+      old ? holder.secret : s3::signing_key(holder.secret, authorization->scope);
   CO_TRY_VOID(s3::verify_policy(s3::field(fields, "policy"), *authorization, key));
   call.signature = {.version = old ? kSignatureV2 : kSignatureV4,
                     .place = "POST",
@@ -174,15 +175,15 @@ Done read_form_object(S3Call& call, const s3::FormFields& fields) {
 }
 
 // The browser goes on to the page that the form names, or gets the status that the form asks for.
-Task<Done> answer_form(const S3Call& call, const s3::FormFields& fields, std::string etag) {
+Task<Done> answer_form(S3Call& call, s3::FormFields& fields, std::string etag) {
   const std::string_view redirect = s3::field(
       fields, fields.contains("success_action_redirect") ? "success_action_redirect" : "redirect");
   if (redirect.starts_with("http://") || redirect.starts_with("https://")) {
-    call.add_header("location",
-                    fmt::format("{}{}bucket={}&key={}&etag={}", redirect,
-                                redirect.contains('?') ? '&' : '?',
-                                http::percent_encode(call.bucket_name()),
-                                http::percent_encode(call.key()), http::percent_encode(etag)));
+    call.add_header(
+        "location",
+        fmt::format("{}{}bucket={}&key={}&etag={}", redirect, redirect.contains('?') ? '&' : '?',
+                    http::percent_encode(call.bucket_name()), http::percent_encode(call.key()),
+                    http::percent_encode(etag)));
     co_return co_await call.answer(303);
   }
   call.add_header("location", object_url(call));

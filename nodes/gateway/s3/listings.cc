@@ -34,8 +34,8 @@ Done check_length(std::string_view name, std::string_view value, size_t bytes_ma
 
 s3::Result<Listing> read_listing(const S3Call& call, Listed listed, std::string after,
                                  std::string after_id) {
-  TRY(limit, call.number(listed == Listed::kUploads ? "max-uploads" : "max-keys",
-                         limits::kListPageMax));
+  TRY(limit,
+      call.number(listed == Listed::kUploads ? "max-uploads" : "max-keys", limits::kListPageMax));
   const std::string encoding = call.parameter("encoding-type");
   if (!encoding.empty() && encoding != "url")
     return s3::invalid_argument("encoding-type", encoding, "encoding-type must be url");
@@ -92,7 +92,7 @@ s3::XmlWriter begin_listing(std::string_view root, const S3Call& call, const Lis
   return xml;
 }
 
-Task<Done> end_listing(const S3Call& call, s3::XmlWriter xml, const Listing& listing) {
+Task<Done> end_listing(S3Call& call, s3::XmlWriter xml, Listing& listing) {
   for (const std::string& prefix : listing.page.prefixes) {
     const auto common = xml.in("CommonPrefixes");
     xml.text("Prefix", listing.text(prefix));

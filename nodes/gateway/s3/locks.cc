@@ -20,7 +20,7 @@ Task<Done> check_bucket_lock(ObjectRequest& request) {
                        "The bucket has no object lock; enable it with PutObjectLockConfiguration");
 }
 
-Task<Done> change_lock(S3Call& call, const metadata::Label& label) {
+Task<Done> change_lock(S3Call& call, metadata::Label label) {
   call.labels = {label};
   guard(call, check_bucket_lock);
   return change_object(
@@ -30,7 +30,7 @@ Task<Done> change_lock(S3Call& call, const metadata::Label& label) {
 
 }  // namespace
 
-Task<Done> check_cluster_locks(const S3Call& call) {
+Task<Done> check_cluster_locks(S3Call& call) {
   CO_TRY(status, translate(co_await call.client.cluster_status()));
   if (status.settings.cluster_version >= metadata::kLocksVersion) co_return Done();
   co_return s3::refuse(
@@ -50,8 +50,8 @@ Task<Done> put_lock_configuration(S3Call& call) {
   CO_TRY(body, co_await admit_document(call));
   CO_TRY(asked, s3::read_lock_configuration(body));
   CO_TRY_VOID(co_await check_cluster_locks(call));
-  co_return co_await change_setting(call, metadata::kLockConfigurationLabel, asked.document().end(),
-                                    200);
+  co_return co_await change_setting(call, std::string(metadata::kLockConfigurationLabel),
+                                    asked.document().end(), 200);
 }
 
 Task<Done> get_retention(S3Call& call) {

@@ -1,11 +1,12 @@
 #pragma once
-// Whether a cluster can enforce object lock.
+// Object lock: a bucket's configuration, and the retention and legal hold of a version. The gateway
+// only asks for locks; the metadata servers enforce them. Plain functions.
 
 #include "nodes/gateway/s3/s3_call.h"
 
 namespace dogfs::nodes::s3api {
 
 // A cluster of an earlier version would store locks and not enforce them. kNotImplemented.
-Task<Done> check_cluster_locks(const S3Call& call);
+Task<Done> check_cluster_locks(S3Call& call);
 
 }  // namespace dogfs::nodes::s3api

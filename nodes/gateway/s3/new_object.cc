@@ -21,8 +21,8 @@ Done check_storage_class(const S3Call& call) {
       "GLACIER", "DEEP_ARCHIVE", "OUTPOSTS", "SNOW", "EXPRESS_ONEZONE", "FSX_", "AWS_BACKUP_"};
   const auto name = call.headers.find(kStorageClassHeader);
   if (!name || std::ranges::count(kKept, *name) > 0) return {};
-  const bool known =
-      std::ranges::any_of(kOthers, [&](std::string_view other) { return name->starts_with(other); });
+  const bool known = std::ranges::any_of(
+      kOthers, [&](std::string_view other) { return name->starts_with(other); });
   return s3::with_detail(
       s3::refuse(known ? s3::ErrorCode::kNotImplemented : s3::ErrorCode::kInvalidStorageClass,
                  "This storage class is not supported. Use STANDARD."),

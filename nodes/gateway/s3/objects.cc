@@ -39,8 +39,8 @@ Labels merged_labels(const S3Call& call, const Labels& asked, const Labels& sour
 
 Done check_copy_changes(const S3Call& call, const ObjectRequest& source) {
   const http::Headers& headers = call.headers;
-  const bool onto_itself =
-      source.bucket_name == call.bucket_name() && source.key == call.key() && source.version.empty();
+  const bool onto_itself = source.bucket_name == call.bucket_name() && source.key == call.key() &&
+                           source.version.empty();
   if (!onto_itself || headers.get("x-amz-metadata-directive") == "REPLACE" ||
       headers.has(kStorageClassHeader) || headers.has(kRedirectHeader) ||
       headers.has("x-amz-checksum-algorithm"))
@@ -50,7 +50,7 @@ Done check_copy_changes(const S3Call& call, const ObjectRequest& source) {
                     "x-amz-metadata-directive: REPLACE with the new metadata.");
 }
 
-Task<s3::Result<Checksum>> compute_checksum(const S3Call& call, metadata::ObjectInfo object,
+Task<s3::Result<Checksum>> compute_checksum(S3Call& call, metadata::ObjectInfo object,
                                             s3::Algorithm algorithm) {
   constexpr size_t kReadAtOnce = kDownloadMemory / 2;
   CO_TRY_VOID(co_await call.reserve(std::min(3 * object.length, 2 * kDownloadMemory)));

@@ -44,7 +44,10 @@ constexpr Rights kPutRights = {{{"s3:PutObject"},
                                 {"s3:PutObjectTagging", kNew, sets_tags},
                                 {"s3:PutObjectRetention", kNew, sets_retention},
                                 {"s3:PutObjectLegalHold", kNew, sets_hold}}};
-constexpr Rights kCopyRights = {{kPutRights[0], kPutRights[1], kPutRights[2], kPutRights[3],
+constexpr Rights kCopyRights = {{kPutRights[0],
+                                 kPutRights[1],
+                                 kPutRights[2],
+                                 kPutRights[3],
                                  kPutRights[4],
                                  {"s3:GetObject", kSource},
                                  {"s3:GetObjectTagging", kSource, copies_tags}}};

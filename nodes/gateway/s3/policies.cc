@@ -38,11 +38,12 @@ Task<Done> put_policy(S3Call& call) {
   CO_TRY(policy, s3::Policy::of_bucket(text, call.bucket_name()));
   CO_TRY_VOID(co_await call.access.check_principals(policy));
   if (policy.is_public()) guard(call, check_public_policy);
-  co_return co_await change_setting(call, metadata::kPolicyLabel, std::move(text), 204);
+  co_return co_await change_setting(call, std::string(metadata::kPolicyLabel), std::move(text),
+                                    204);
 }
 
 Task<Done> delete_policy(S3Call& call) {
-  return change_setting(call, metadata::kPolicyLabel, std::nullopt, 204);
+  return change_setting(call, std::string(metadata::kPolicyLabel), std::nullopt, 204);
 }
 
 Task<Done> get_policy_status(S3Call& call) {
@@ -70,11 +71,12 @@ Task<Done> put_public_access_block(S3Call& call) {
   for (const bool flag :
        {block.block_acls, block.ignore_acls, block.block_policy, block.restrict_buckets})
     text += flag ? '1' : '0';
-  co_return co_await change_setting(call, metadata::kPublicAccessLabel, std::move(text), 200);
+  co_return co_await change_setting(call, std::string(metadata::kPublicAccessLabel),
+                                    std::move(text), 200);
 }
 
 Task<Done> delete_public_access_block(S3Call& call) {
-  return change_setting(call, metadata::kPublicAccessLabel, std::nullopt, 204);
+  return change_setting(call, std::string(metadata::kPublicAccessLabel), std::nullopt, 204);
 }
 
 Task<Done> get_ownership(S3Call& call) {
@@ -93,11 +95,12 @@ Task<Done> put_ownership(S3Call& call) {
   CO_TRY(body, co_await admit_document(call));
   CO_TRY(ownership, s3::read_ownership(body));
   if (ownership == s3::kOwnerEnforced) guard(call, check_private_acl);
-  co_return co_await change_setting(call, metadata::kOwnershipLabel, std::move(ownership), 200);
+  co_return co_await change_setting(call, std::string(metadata::kOwnershipLabel),
+                                    std::move(ownership), 200);
 }
 
 Task<Done> delete_ownership(S3Call& call) {
-  return change_setting(call, metadata::kOwnershipLabel, std::nullopt, 204);
+  return change_setting(call, std::string(metadata::kOwnershipLabel), std::nullopt, 204);
 }
 
 }  // namespace dogfs::nodes::s3api

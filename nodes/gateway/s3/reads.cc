@@ -1,5 +1,7 @@
 // GetObject, HeadObject and GetObjectAttributes.
 
+#include "nodes/gateway/s3/reads.h"
+
 #include <algorithm>
 #include <array>
 #include <numeric>
@@ -11,7 +13,6 @@
 #include "nodes/gateway/http/transfer_options.h"
 #include "nodes/gateway/s3/answers.h"
 #include "nodes/gateway/s3/handlers.h"
-#include "nodes/gateway/s3/reads.h"
 #include "nodes/gateway/s3/rights.h"
 
 namespace dogfs::nodes::s3api {
@@ -130,7 +131,7 @@ s3::Result<Selection> select_bytes(const S3Call& call, const ObjectInfo& object)
 }
 
 // The number of tags and the lock, for callers who may read them.
-Task<> add_protected_headers(const S3Call& call, const ObjectInfo& object, http::Headers& headers) {
+Task<> add_protected_headers(S3Call& call, ObjectInfo& object, http::Headers& headers) {
   const size_t tags = tags_of(object.labels).size();
   if (tags > 0 && co_await may_show(call, "s3:GetObjectTagging", object))
     headers.set("x-amz-tagging-count", std::to_string(tags));

@@ -1,5 +1,6 @@
 #pragma once
-// Finds the object for operations that read an object or its tags, ACL or lock.
+// Finds the object for operations that read an object or its tags, ACL or lock, so that all of
+// them treat versions and delete markers alike. Plain functions.
 
 #include "nodes/gateway/s3/s3_call.h"
 

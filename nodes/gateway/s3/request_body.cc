@@ -109,12 +109,12 @@ s3::Result<ObjectBody::Expected> expected_bytes(const S3Call& call) {
   TRY(out, read_framing(call));
   TRY_VOID(read_digests(call.headers, out));
   if (out.length.value_or(0) <= kObjectBytesMax) return out;
-  return s3::with_detail(
-      s3::refuse(ErrorCode::kEntityTooLarge, "An object may have {} bytes at most", kObjectBytesMax),
-      "MaxSizeAllowed", std::to_string(kObjectBytesMax));
+  return s3::with_detail(s3::refuse(ErrorCode::kEntityTooLarge,
+                                    "An object may have {} bytes at most", kObjectBytesMax),
+                         "MaxSizeAllowed", std::to_string(kObjectBytesMax));
 }
 
-Task<s3::Result<std::string>> read_document(const S3Call& call, size_t bytes_max, uint64_t more) {
+Task<s3::Result<std::string>> read_document(S3Call& call, size_t bytes_max, uint64_t more) {
   CO_TRY(expected, read_framing(call));
   // The checksums of CompleteMultipartUpload are those of the object.
   CO_TRY_VOID(call.has("uploadId") ? read_content_md5(call.headers, expected)

@@ -18,7 +18,7 @@ s3::Result<ObjectBody::Expected> expected_bytes(const S3Call& call);
 
 // All of the body, verified against its digests. Reserves the memory for parsing it, and `more`.
 // kMaxMessageLengthExceeded.
-Task<s3::Result<std::string>> read_document(const S3Call& call, size_t bytes_max = kSettingBytesMax,
+Task<s3::Result<std::string>> read_document(S3Call& call, size_t bytes_max = kSettingBytesMax,
                                             uint64_t more = 0);
 // The same after the rights were checked: for documents that supply no condition key.
 Task<s3::Result<std::string>> admit_document(S3Call& call, size_t bytes_max = kSettingBytesMax);

@@ -13,8 +13,8 @@ bool is_needed(const S3Call& call, const Right& right) {
 }
 
 // Tools send the bypass header with every deletion, so the right counts only where it is used.
-Task<Done> check_bypass(const S3Call& call, std::string action, ObjectRequest& request,
-                        const AccessFacts& facts) {
+Task<Done> check_bypass(S3Call& call, std::string action, ObjectRequest& request,
+                        AccessFacts& facts) {
   if (request.version.empty()) co_return Done();
   Done allowed = co_await call.access.check(call.caller, std::move(action), request, facts);
   if (allowed) co_return allowed;
@@ -25,7 +25,7 @@ Task<Done> check_bypass(const S3Call& call, std::string action, ObjectRequest& r
   co_return governed ? allowed : Done();
 }
 
-Task<Done> admit_call(const S3Call& call, ObjectRequest& request, Admission further) {
+Task<Done> admit_call(S3Call& call, ObjectRequest& request, Admission further) {
   CO_TRY_VOID(co_await check_rights(call, request, operation_facts(call)));
   if (further) CO_TRY_VOID(co_await further(request));
   co_return Done();
@@ -40,7 +40,7 @@ void guard(S3Call& call, Admission further) {
   };
 }
 
-Task<Done> check_rights(const S3Call& call, ObjectRequest& request, AccessFacts facts) {
+Task<Done> check_rights(S3Call& call, ObjectRequest& request, AccessFacts facts) {
   for (const Right& right : call.operation->rights) {
     if (!is_needed(call, right)) continue;
     const std::string action(right.action);
@@ -54,7 +54,7 @@ Task<Done> check_rights(const S3Call& call, ObjectRequest& request, AccessFacts 
   co_return check_expected_owner(call, *request.bucket);
 }
 
-Task<Done> check_source_rights(const S3Call& call, ObjectRequest& source) {
+Task<Done> check_source_rights(S3Call& call, ObjectRequest& source) {
   const AccessFacts facts = request_facts(call);
   for (const Right& right : call.operation->rights)
     if (right.subject == Subject::kSource && is_needed(call, right))
@@ -71,7 +71,7 @@ Done check_account_rights(const S3Call& call) {
   return {};
 }
 
-Task<bool> may_show(const S3Call& call, std::string action, metadata::ObjectInfo object) {
+Task<bool> may_show(S3Call& call, std::string action, metadata::ObjectInfo object) {
   CHECK(std::ranges::count(call.operation->rights, action, &Right::action) == 1,
         "the operation's row names the action");
   ObjectRequest found = call.request;

@@ -17,13 +17,13 @@ using Admission = std::function<Task<Done>(ObjectRequest& request)>;
 void guard(S3Call& call, Admission further = {});
 
 // The rights on the request's bucket or object, and x-amz-expected-bucket-owner.
-Task<Done> check_rights(const S3Call& call, ObjectRequest& request, AccessFacts facts);
+Task<Done> check_rights(S3Call& call, ObjectRequest& request, AccessFacts facts);
 // The rights on the source of a copy, and x-amz-source-expected-bucket-owner.
-Task<Done> check_source_rights(const S3Call& call, ObjectRequest& source);
+Task<Done> check_source_rights(S3Call& call, ObjectRequest& source);
 // The rights of Subject::kAccount.
 Done check_account_rights(const S3Call& call);
 // Whether the answer may tell of `object` what a right of Subject::kShown protects.
-Task<bool> may_show(const S3Call& call, std::string action, metadata::ObjectInfo object);
+Task<bool> may_show(S3Call& call, std::string action, metadata::ObjectInfo object);
 
 // Refuses a request whose header names another owner than the bucket's.
 Done check_expected_owner(const S3Call& call, const Bucket& bucket,

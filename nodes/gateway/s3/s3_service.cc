@@ -75,7 +75,11 @@ void note_call(const S3Call& call) {
 
 S3Service::S3Service(Env& env, Client& client, ObjectStore& objects, Access& access,
                      S3Options options)
-    : env_(env), client_(client), objects_(objects), access_(access), options_(std::move(options)) {}
+    : env_(env),
+      client_(client),
+      objects_(objects),
+      access_(access),
+      options_(std::move(options)) {}
 
 Task<> S3Service::serve(HttpExchange& exchange) {
   S3Call call{env_, client_, objects_, access_, exchange, options_.region};

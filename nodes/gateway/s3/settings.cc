@@ -35,10 +35,10 @@ Task<s3::Result<std::string>> read_setting(S3Call& call, std::string label, s3::
   co_return text;
 }
 
-Task<Done> change_setting(S3Call& call, std::string_view label, std::optional<std::string> value,
+Task<Done> change_setting(S3Call& call, std::string label, std::optional<std::string> value,
                           int status) {
   return change_settings(
-      call, {.labels = {{metadata::LabelKind::kXattr, std::string(label), std::move(value)}}},
+      call, {.labels = {{metadata::LabelKind::kXattr, std::move(label), std::move(value)}}},
       status);
 }
 
@@ -64,7 +64,8 @@ Task<Done> get_versioning(S3Call& call) {
 Task<Done> put_versioning(S3Call& call) {
   CO_TRY(body, co_await admit_document(call));
   CO_TRY(status, s3::read_versioning(body));
-  co_return co_await change_setting(call, metadata::kVersioningLabel, std::move(status), 200);
+  co_return co_await change_setting(call, std::string(metadata::kVersioningLabel),
+                                    std::move(status), 200);
 }
 
 Task<Done> get_lifecycle(S3Call& call) {
@@ -78,7 +79,7 @@ Task<Done> get_lifecycle(S3Call& call) {
 
 Task<Done> put_lifecycle(S3Call& call) {
   CO_TRY(body, co_await admit_document(call, s3::kXmlBytesMax));
-  CO_TRY(lifecycle, s3::read_lifecycle(body));
+  CO_TRY(lifecycle, s3::read_new_lifecycle(body));
   co_return co_await change_lifecycle(call, std::move(lifecycle.document), 200);
 }
 

@@ -1,5 +1,6 @@
 #pragma once
-// Settings of a bucket, each of which is one of its labels. Plain functions.
+// Settings of a bucket, each of which is one of its labels. A change is one log entry, and is
+// judged by the settings that it replaces. Plain functions.
 
 #include <optional>
 #include <string>
@@ -13,7 +14,7 @@ namespace dogfs::nodes::s3api {
 Task<s3::Result<std::string>> read_setting(S3Call& call, std::string label, s3::ErrorCode missing,
                                            std::string name);
 // Stores the setting, or removes it, and answers with `status`.
-Task<Done> change_setting(S3Call& call, std::string_view label, std::optional<std::string> value,
+Task<Done> change_setting(S3Call& call, std::string label, std::optional<std::string> value,
                           int status);
 Task<Done> change_settings(S3Call& call, LabelChanges changes, int status);
 // The same for labels of the call's object.

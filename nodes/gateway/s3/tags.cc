@@ -41,7 +41,9 @@ Task<Done> put_bucket_tags(S3Call& call) {
   co_return co_await change_settings(call, replaced_tags(labels_of(tags)), 204);
 }
 
-Task<Done> delete_bucket_tags(S3Call& call) { return change_settings(call, replaced_tags({}), 204); }
+Task<Done> delete_bucket_tags(S3Call& call) {
+  return change_settings(call, replaced_tags({}), 204);
+}
 
 Task<Done> get_object_tags(S3Call& call) {
   CO_TRY(object, co_await find_object(call));

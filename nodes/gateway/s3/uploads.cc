@@ -54,7 +54,7 @@ Done expect_checksum(const metadata::UploadInfo& upload, ObjectBody::Expected& p
   return {};
 }
 
-Task<s3::Result<ChangedVersion>> store_part(S3Call& call, const metadata::UploadInfo& upload,
+Task<s3::Result<ChangedVersion>> store_part(S3Call& call, metadata::UploadInfo upload,
                                             ByteSource& bytes, ObjectBody::Expected expected) {
   CO_TRY(number, part_number(call));
   if (expected.length.value_or(0) > kPartBytesMax)
@@ -87,9 +87,10 @@ s3::Result<http::ByteRange> copied_range(const S3Call& call, uint64_t size) {
                                 "x-amz-copy-source-range must be bytes=FIRST-LAST, with the "
                                 "offsets of the first and the last byte");
   if (std::cmp_greater_equal(last, size))
-    return s3::with_detail(s3::refuse(ErrorCode::kInvalidRange,
-                                      "The range reaches past the source, which has {} bytes", size),
-                           "RangeRequested", text);
+    return s3::with_detail(
+        s3::refuse(ErrorCode::kInvalidRange,
+                   "The range reaches past the source, which has {} bytes", size),
+        "RangeRequested", text);
   return http::ByteRange{static_cast<uint64_t>(first), static_cast<uint64_t>(last - first + 1)};
 }
 

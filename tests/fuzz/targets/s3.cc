@@ -45,7 +45,13 @@ std::optional<s3::FormFields> read_form(std::string_view bytes, size_t step) {
 }  // namespace
 
 // A lifecycle is stored as it was understood, and must mean the same when it is read back.
+// Whatever the bytes are, an answer that repeats them is XML that can be read.
 bool fuzz_xml(std::string_view bytes) {
+  s3::XmlWriter error("Error", false);
+  error.text("Code", "A").text("Message", s3::xml_text(bytes));
+  CHECK(s3::read_error(std::move(error).end()).starts_with("A: "));
+  std::ignore = s3::read_tag_header(bytes, 10);
+  if (s3::read_new_lifecycle(bytes)) CHECK(s3::read_lifecycle(bytes).has_value());
   if (const auto lifecycle = s3::read_lifecycle(bytes)) {
     const auto again = s3::read_lifecycle(lifecycle->document);
     CHECK(again && std::ranges::equal(again->rules, lifecycle->rules, {},
@@ -57,7 +63,8 @@ bool fuzz_xml(std::string_view bytes) {
          s3::read_versioning(bytes) || s3::read_acl(bytes) || s3::read_cors(bytes) ||
          s3::read_lock_configuration(bytes) || s3::read_retention(bytes, kNow) ||
          s3::read_legal_hold(bytes) || s3::read_listing(bytes) ||
-         s3::read_public_access_block(bytes) || s3::read_ownership(bytes);
+         s3::read_public_access_block(bytes) || s3::read_ownership(bytes) ||
+         s3::read_location(bytes);
 }
 
 // Lines: the path, the query, headers; behind an empty one, a body in chunks. The secret depends on
