@@ -163,9 +163,10 @@ class Actions(S3Case):
         time.sleep(0.2)
         self.expect(hasty.send("GET", link), 403)
 
-    def test_parts_are_judged_with_the_tags_of_their_upload(self) -> None:
-        user = self.user_denied("PutObject", {"Null": {"s3:RequestObjectTag/public": "true"}})
-        for headers, status in [(TAGS, 200), ({}, 403)]:
+    def test_parts_are_judged_with_the_headers_of_their_upload(self) -> None:
+        for key, headers, status in [("RequestObjectTag/public", TAGS, 200),
+                                     ("x-amz-acl", PUBLIC, 200), ("x-amz-acl", TAGS, 403)]:
+            user = self.user_denied("PutObject", {"Null": {f"s3:{key}": "true"}})
             upload, parts = self.begin_upload("/b", headers)
             self.assertEqual(self.status(user, "PUT", upload + "&partNumber=1", {}, "kept"), status)
             self.assertEqual(self.status(user, "POST", upload, {}, parts), status)

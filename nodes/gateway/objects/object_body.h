@@ -24,9 +24,9 @@ inline constexpr uint64_t kObjectBytesMax = uint64_t{5} << 40;  // as S3 has it
 class ObjectBody final : public ByteSource {
  public:
   struct Expected {
-    std::optional<uint64_t> length;      // of the object; absent: its end will tell
-    std::optional<std::string> payload;  // SHA-256 in hexadecimal, of what is sent
-    std::optional<std::string> md5;      // its bytes
+    std::optional<uint64_t> length;      // of the object; absent: unknown
+    std::optional<std::string> payload;  // SHA-256 in hexadecimal, of the body as sent
+    std::optional<std::string> md5;      // as bytes
     std::optional<s3::Algorithm> checksum;
     std::optional<std::string> checksum_value;  // in base64; absent: it is only computed
     bool checksum_follows = false;              // in a trailer
@@ -44,7 +44,7 @@ class ObjectBody final : public ByteSource {
   // Why the body was refused, when a read gave an error.
   const std::optional<s3::Error>& refusal() const { return refusal_; }
   const std::optional<uint64_t>& length() const { return expected_.length; }
-  // Once all was read: the digest in hexadecimal, and the checksum that the client chose.
+  // After the last read: the MD5 in hexadecimal, and the checksum of Expected::checksum.
   const std::string& md5() const { return md5_; }
   const std::optional<std::pair<s3::Algorithm, std::string>>& checksum() const { return checksum_; }
 
@@ -69,8 +69,8 @@ class ObjectBody final : public ByteSource {
   Expected expected_;
   std::optional<s3::ChunkedBody> chunks_;
   std::shared_ptr<Sums> sums_;
-  std::deque<Buffer> ready_;  // to be given
-  std::vector<Buffer> kept_;  // all that was given, while it is little
+  std::deque<Buffer> ready_;  // decoded, and not read yet
+  std::vector<Buffer> kept_;  // for rewind(), while the body is short
   bool keeps_ = true;
   uint64_t bytes_ = 0;
   bool ended_ = false;

@@ -23,7 +23,7 @@ constexpr std::array<std::string_view, 7> kKept = {"cache-control",
                                                    "content-type",
                                                    "expires",
                                                    "x-amz-website-redirect-location"};
-// They speak of the answer or of the site, not of the object. A native client can store any label.
+// These frame the answer or set cookies. A native client can store a label with any name.
 constexpr std::array<std::string_view, 11> kNeverSent = {
     "connection",       "content-length",    "content-range", "keep-alive",
     "proxy-connection", "set-cookie",        "set-cookie2",   "te",

@@ -1,6 +1,6 @@
 #pragma once
-// What S3 keeps beside the bytes of an object, as labels of its file: headers, user metadata, tags,
-// and digests. Plain functions.
+// The metadata of an object as labels of its file: content headers, user metadata, tags, checksums
+// and the list of parts. Plain functions.
 
 #include <cstdint>
 #include <optional>

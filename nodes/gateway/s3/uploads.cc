@@ -16,6 +16,30 @@ namespace {
 
 using s3::ErrorCode;
 
+// Of an upload: the headers of its first request that policies can see and no other label has, as a
+// query.
+constexpr std::string_view kFirstHeadersLabel = "s3.first-headers";
+
+Labels labels_of_upload(const S3Call& call) {
+  std::string query;
+  for (const http::Header& header : call.headers)
+    if (s3::is_acl_header(header) || header.name == kStorageClassHeader ||
+        header.name == "x-amz-website-redirect-location")
+      query += fmt::format("{}{}={}", query.empty() ? "" : "&", header.name,
+                           http::percent_encode(header.value));
+  Labels labels = call.labels;
+  if (!query.empty())
+    set_label(labels, metadata::LabelKind::kXattr, kFirstHeadersLabel, std::move(query));
+  return labels;
+}
+
+void take_facts_of_upload(S3Call& call, const metadata::UploadInfo& upload) {
+  call.labels = upload.labels;
+  const auto query = find_label(upload.labels, metadata::LabelKind::kXattr, kFirstHeadersLabel);
+  for (const auto& [name, value] : http::parse_query(query.value_or("")).value_or(http::Query()))
+    call.headers.set(name, value);
+}
+
 s3::Result<std::string> upload_id(const S3Call& call) {
   std::string id = call.parameter("uploadId");
   if (!id.empty() && id.size() <= limits::kNameBytesMax) return id;
@@ -29,13 +53,14 @@ s3::Result<uint32_t> part_number(const S3Call& call) {
                               "partNumber must be a number from 1 to 10000");
 }
 
-// The later steps of an upload are judged with the tags and the lock that it was begun with, so a
-// policy that demands a tag allows them. The lookup before the decision tells the caller nothing.
+// The later steps of an upload are judged with the ACL, the tags and the lock that it was begun
+// with, so a policy that demands these allows them. A caller who is denied learns nothing of the
+// lookup.
 Task<s3::Result<metadata::UploadInfo>> admit_upload(S3Call& call) {
   CO_TRY(id, upload_id(call));
   ObjectRequest lookup{call.bucket_name(), call.key()};
   auto found = co_await call.objects.list_parts(lookup, std::move(id), 0, 0);
-  if (found) call.labels = found->upload.labels;
+  if (found) take_facts_of_upload(call, found->upload);
   CO_TRY_VOID(co_await call.objects.admit(call.request));
   CO_TRY_VOID(found);
   co_return std::move(found->upload);
@@ -129,7 +154,7 @@ Task<Done> create_upload(S3Call& call) {
   CO_TRY_VOID(read_new_object(call));
   CO_TRY(kind, s3::read_checksum_kind(call.headers.get("x-amz-checksum-algorithm"),
                                       call.headers.get("x-amz-checksum-type")));
-  CO_TRY(id, co_await call.objects.begin_upload(call.request, call.labels, kind));
+  CO_TRY(id, co_await call.objects.begin_upload(call.request, labels_of_upload(call), kind));
   if (kind) {
     call.add_header("x-amz-checksum-algorithm", s3::algorithm_name(kind->algorithm));
     call.add_header("x-amz-checksum-type", s3::checksum_type(kind->whole));
