@@ -31,6 +31,7 @@ inline constexpr size_t kVersionIdBytesMax = 1024;
 inline constexpr size_t kPartsMax = 10'000;
 inline constexpr size_t kConditionTagsMax = 256;
 inline constexpr size_t kObjectLabelsMax = 1024;
+inline constexpr size_t kObjectLabelNameBytesMax = 2 * kKiB + 16;  // "x-amz-meta-" and a name
 inline constexpr size_t kObjectLabelsBytesMax = 768 * kKiB;
 inline constexpr size_t kListedBytesMax = 512 * kKiB;  // of keys and labels in a page
 

@@ -11,7 +11,9 @@
 #include "core/namespace/garbage.h"
 #include "core/namespace/layouts.h"
 #include "core/namespace/objects/locks.h"
+#include "core/namespace/objects/native.h"
 #include "core/namespace/objects/object_names.h"
+#include "core/namespace/objects/versions.h"
 #include "core/namespace/packs.h"
 #include "core/namespace/path.h"
 #include "core/namespace/permissions.h"
@@ -63,7 +65,9 @@ struct Target {
   Resolved place;
   FileHandle file;
   FileRow row;
-  bool made = false;  // by this entry: nothing of it is written yet
+  bool made = false;                       // by this entry: nothing of it is written yet
+  std::optional<KeyPlace> key = {};        // of a file that is made where versions are kept
+  std::optional<ChangedFile> change = {};  // of a file that a new writer opens
 };
 
 Result<Target> make_target(const Tables& tables, const EntryContext& entry,
@@ -80,6 +84,8 @@ Result<Target> make_target(const Tables& tables, const EntryContext& entry,
   out.row.state = FileState::kPublished;
   set_layout(tables, out.row, layout);
   out.row.attributes = made_by(entry.asker, without_lock(tables, operation.attributes));
+  out.key = versioned_place(tables, operation.path);
+  if (out.key) TRY_VOID(check_new_version(tables, entry, *out.key));
   return out;
 }
 
@@ -124,9 +130,15 @@ Result<Target> find_target(const Tables& tables, const EntryContext& entry,
   CHECK(row.has_value(), "file {} has a name and no row", place.entry->id);
   TRY_VOID(
       check_access(entry.asker, row->attributes, EntryKind::kFile, Access::kWrite, operation.path));
-  TRY_VOID(check_unlocked(tables, entry, place.entry, operation.path));
-  const FileHandle file = place.entry->file();
-  return Target{.place = std::move(place), .file = file, .row = *std::move(row)};
+  Target out{.place = place, .file = place.entry->file(), .row = *std::move(row)};
+  // A writer goes on only in a version that appends have made.
+  if (out.row.unsealed() || (operation.continues && out.row.appends > 0)) {
+    TRY_VOID(check_unlocked(tables, entry, place.entry, operation.path));
+    return out;
+  }
+  TRY(change, ChangedFile::find(tables, entry, operation.path, place));
+  out.change = std::move(change);
+  return out;
 }
 
 uint32_t replicas_wanted(const FileRow& row) {
@@ -189,7 +201,9 @@ Result<> check_may_grow(const Tables& tables, const Target& target) {
                 "another directory");
   }
   if (target.row.pack) return {};  // they hold nothing, and their files are charged
-  const Use more{.bytes = 1, .entries = target.made ? 1u : 0u};
+  const bool copied = target.change && target.change->stays();
+  const Use more{.bytes = 1 + (copied ? target.row.length() : 0),
+                 .entries = target.made || copied ? 1u : 0u};
   return check_quota(tables, target.place.parent(), {.more = more, .less = {}});
 }
 
@@ -442,6 +456,7 @@ Response apply(Tables& tables, const EntryContext& entry, const OpenAppend& oper
                 replicas_needed(row));
   }
   if (target.made) target.file = {target.place.parent(), tables.new_inode(slot)};
+  if (target.change) target.change->begin_version(tables, entry, row, false);
   ++row.appends;
   ++row.changes;
   if (target.made) row.changes = 0;
@@ -452,7 +467,9 @@ Response apply(Tables& tables, const EntryContext& entry, const OpenAppend& oper
   const BlockId id = tables.new_block(slot);
   row.extents.push_back({.file_offset = row.length(), .length = 0, .block = id, .block_offset = 0});
   tables.put(id, block);
-  if (target.made) {
+  if (target.key) {
+    add_version(tables, entry, *target.key, {.file = target.file, .row = row, .lockable = false});
+  } else if (target.made) {
     tables.put(target.file, row);
     link_file(tables, entry, target.place, target.file);
   } else {

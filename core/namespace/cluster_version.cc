@@ -65,9 +65,32 @@ struct FieldVersion {
   uint32_t operator()(const auto&) const { return kFirst; }
 };
 
+// Earlier builds cannot decode such labels, or would overlook the object.
+bool is_wide(const auto& labels) {
+  const auto long_value = [](const auto& label) {
+    return label.name.size() > limits::kLabelNameBytesMax ||
+           std::optional<std::string_view>(label.value).value_or("").size() >
+               limits::kLabelsBytesMax;
+  };
+  return labels.size() > limits::kLabelsMax || std::ranges::any_of(labels, long_value);
+}
+
+template <class Kind>
+bool needs_object_rows(const Kind& op) {
+  if constexpr (requires { op.object; }) {
+    if (op.object) return true;
+  }
+  if constexpr (requires { op.attributes.labels; }) return is_wide(op.attributes.labels);
+  if constexpr (std::is_same_v<Kind, Copy>) return op.attributes && is_wide(op.attributes->labels);
+  if constexpr (std::is_same_v<Kind, SetAttributes>) return is_wide(op.labels);
+  return false;
+}
+
 }  // namespace
 
 uint32_t version_of(const Command& command) {
+  if (std::visit([](const auto& op) { return needs_object_rows(op); }, command.operation))
+    return kObjectRowsVersion;
   return std::max({operation_version(command.operation),
                    std::visit(FieldVersion(), command.operation),
                    command.asker ? kSecond : kFirst});

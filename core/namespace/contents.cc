@@ -7,11 +7,11 @@
 #include "core/base/check.h"
 #include "core/base/limits.h"
 #include "core/namespace/cluster_version.h"
-#include "core/namespace/files.h"
+#include "core/namespace/destination.h"
 #include "core/namespace/garbage.h"
 #include "core/namespace/objects/locks.h"
+#include "core/namespace/objects/native.h"
 #include "core/namespace/objects/object_names.h"
-#include "core/namespace/objects/versions.h"
 #include "core/namespace/packs.h"
 #include "core/namespace/path.h"
 #include "core/namespace/permissions.h"
@@ -26,6 +26,7 @@ struct Found {
   Resolved place;
   FileHandle file;
   FileRow row;
+  ChangedFile change = {};  // of a file that is changed or taken
 };
 
 Result<Found> find_file(const Tables& tables, const EntryContext& entry, std::string_view path,
@@ -39,9 +40,12 @@ Result<Found> find_file(const Tables& tables, const EntryContext& entry, std::st
   auto row = tables.file(place.entry->file());
   CHECK(row.has_value(), "file {} has a name and no row", place.entry->id);
   TRY_VOID(check_access(entry.asker, row->attributes, EntryKind::kFile, access, path));
-  if (access == Access::kWrite) TRY_VOID(check_not_removed(tables, path));
-  if (access == Access::kWrite) TRY_VOID(check_unlocked(tables, entry, place.entry, path));
-  return Found{std::move(place), place.entry->file(), *std::move(row)};
+  Found out{place, place.entry->file(), *std::move(row)};
+  if (access != Access::kWrite) return out;
+  TRY_VOID(check_not_removed(tables, path));
+  TRY(change, ChangedFile::find(tables, entry, path, place));
+  out.change = std::move(change);
+  return out;
 }
 
 // Writes a file that has another length than before.
@@ -94,7 +98,8 @@ Result<std::vector<Found>> find_sources(const Tables& tables, const EntryContext
       return fail(Code::kInvalid, "{} cannot be joined with itself", shown(path));
     }
     TRY_VOID(check_sealed(source.row, path));
-    TRY_VOID(check_unlocked(tables, entry, source.place.entry, path));
+    TRY(change, ChangedFile::find(tables, entry, path, source.place));
+    source.change = std::move(change);
     out.push_back(std::move(source));
   }
   return out;
@@ -135,42 +140,57 @@ Result<FileRow> joined(const Tables& tables, const Found& target,
               row.extents.size(), limits::kFileBlocksMax);
 }
 
-// What the source referred to, the target does.
-void hand_over(Tables& tables, const FileRow& source, InodeId from, FileHandle to) {
-  std::set<BlockId> blocks;
-  for (const Extent& extent : source.extents) blocks.insert(extent.block);
-  for (const BlockId id : blocks) {
-    if (!tables.referrer(id, from)) continue;  // not shared: the one referrer has no row
-    tables.erase_referrer(id, from);
-    tables.put(id, to.file, {.home = to.home});
+// Bytes that stay behind as a noncurrent version count twice.
+Result<> check_quota_of_join(const Tables& tables, const Found& target,
+                             const std::vector<Found>& sources) {
+  std::vector<Move> moves;
+  if (target.change.stays()) moves.push_back({{}, {.bytes = target.row.length(), .entries = 1}});
+  for (const Found& source : sources) {
+    moves.push_back({source.change.stays() ? InodeId() : source.place.parent(),
+                     {.bytes = source.row.length(), .entries = 0}});
   }
+  return check_quota_of_moves(tables, moves, target.place.parent(), {});
+}
+
+// A copy has the attributes of its source, but for its lock and, in another bucket, its ACL.
+InodeAttributes attributes_of_copy(const Tables& tables, const Copy& operation, FileRow source) {
+  if (operation.attributes) return *operation.attributes;
+  if (tables.keeps_objects()) drop_foreign_acl(operation.from, operation.to, source);
+  return without_lock(tables, std::move(source.attributes));
 }
 
 }  // namespace
 
+void hand_over(Tables& tables, const std::vector<Extent>& extents, InodeId from, FileHandle to) {
+  for (const Extent& extent : extents) {
+    if (!tables.referrer(extent.block, from)) continue;  // not shared: the one referrer has no row
+    tables.erase_referrer(extent.block, from);
+    tables.put(extent.block, to.file, {.home = to.home});
+  }
+}
+
 Response apply(Tables& tables, const EntryContext& entry, const Copy& operation) {
   TRY(source, find_file(tables, entry, operation.from, Access::kRead));
-  TRY(target,
-      file_place(
-          tables, entry,
-          {.path = operation.to, .condition = operation.condition, .version = operation.version}));
+  const std::optional<ObjectWrite> no_object;
+  TRY(to, Destination::find(tables, entry, {operation.to, operation.condition, operation.version},
+                            operation.keep, no_object));
   if (operation.from_version) {
     TRY_VOID(check_version(tables, source.place.entry, *operation.from_version, operation.from));
   }
-  TRY(attributes, attributes_of_new_file(
-                      tables, entry,
-                      operation.attributes.value_or(without_lock(tables, source.row.attributes))));
+  TRY(attributes, to.attributes(tables, entry, attributes_of_copy(tables, operation, source.row),
+                                !operation.attributes));
   const bool new_version =
       operation.keep && tables.settings().settings.cluster_version >= kLocksVersion;
-  if (target.entry && target.entry->file() == source.file && !new_version) {
+  if (to.replaced() && to.replaced()->file() == source.file && !new_version) {
     return fail(Code::kInvalid, "{} cannot be copied to itself", shown(operation.from));
   }
   TRY_VOID(check_sealed(source.row, operation.from));
-  TRY_VOID(check_room(tables, target, operation.to));
+  TRY_VOID(to.check_room(tables));
   TRY_VOID(check_shared_at_once(source.row.extents.size()));
-  TRY_VOID(check_growth(tables, target, source.row.length(), operation.keep));
-  TRY(former, place_of_former(tables, entry, operation.keep, target.entry, operation.to));
-  const FileHandle file{target.parent(), tables.new_inode(slot_of(target.parent()))};
+  TRY_VOID(to.check_growth(tables, entry, source.row.length()));
+  TRY_VOID(to.prepare(tables, entry));
+
+  const FileHandle file{to.home(), tables.new_inode(slot_of(to.home()))};
   FileRow row = source.row;
   row.changes = 0;
   row.cuts = 0;
@@ -185,9 +205,7 @@ Response apply(Tables& tables, const EntryContext& entry, const Copy& operation)
   row.attributes = made_by(entry.asker, std::move(row.attributes));
   for (const Extent& extent : row.extents) share_block(tables, extent.block, source.file, file);
   for (const Extent& extent : row.extents) note_packed(tables, file, row, extent.block);
-  tables.put(file, row);
-  link_file(tables, entry, target, file, former);
-  return Done{};
+  return to.link(tables, entry, file, std::move(row));
 }
 
 Response apply(Tables& tables, const EntryContext& entry, const Truncate& operation) {
@@ -206,6 +224,10 @@ Response apply(Tables& tables, const EntryContext& entry, const Truncate& operat
                 found.row.extents.size() - kept.size(), limits::kRemoveStepMax);
   }
   if (operation.length == length) return Done{};
+  if (found.change.stays())
+    TRY_VOID(
+        check_quota(tables, found.place.parent(), {.more = {operation.length, 1}, .less = {}}));
+  found.change.begin_version_as_copy(tables, entry, found.file, found.row);
   if (tables.settings().settings.cluster_version >= kCutsVersion) ++found.row.cuts;
   const auto old = std::exchange(found.row.extents, kept);
   found.row.content.resize(std::min<size_t>(found.row.content.size(), operation.length));
@@ -228,14 +250,12 @@ Response apply(Tables& tables, const EntryContext& entry, const Concatenate& ope
   }
   TRY(sources, find_sources(tables, entry, operation, target));
   TRY(row, joined(tables, target, sources));
-  std::vector<Move> moves;
-  for (const Found& source : sources) {
-    moves.push_back({source.place.parent(), {.bytes = source.row.length(), .entries = 0}});
-  }
-  TRY_VOID(check_quota_of_moves(tables, moves, target.place.parent(), {}));
-  for (const Found& source : sources) {
-    hand_over(tables, source.row, source.file.file, target.file);
-    tables.erase_dentry(source.place.parent(), source.place.name);
+  TRY_VOID(check_quota_of_join(tables, target, sources));
+
+  target.change.begin_version(tables, entry, row);
+  for (Found& source : sources) {
+    source.change.unlink(tables, entry);
+    hand_over(tables, source.row.extents, source.file.file, target.file);
     tables.erase_file(source.file);
   }
   const size_t first = target.row.extents.size();

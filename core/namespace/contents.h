@@ -8,6 +8,9 @@
 
 namespace dogfs::metadata {
 
+// `to` refers to the blocks of these extents instead of `from`.
+void hand_over(Tables& tables, const std::vector<Extent>& extents, InodeId from, FileHandle to);
+
 Response apply(Tables& tables, const EntryContext& entry, const Copy& operation);
 Response apply(Tables& tables, const EntryContext& entry, const Truncate& operation);
 Response apply(Tables& tables, const EntryContext& entry, const Concatenate& operation);

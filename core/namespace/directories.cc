@@ -5,9 +5,11 @@
 #include "core/base/mutation.h"
 #include "core/namespace/files.h"
 #include "core/namespace/garbage.h"
+#include "core/namespace/objects/keep.h"
 #include "core/namespace/objects/locks.h"
+#include "core/namespace/objects/native.h"
 #include "core/namespace/objects/object_names.h"
-#include "core/namespace/objects/versions.h"
+#include "core/namespace/objects/old_versions.h"
 #include "core/namespace/packs.h"
 #include "core/namespace/path.h"
 #include "core/namespace/permissions.h"
@@ -77,7 +79,10 @@ Result<Reached> reach(const Tables& tables, const Asker* asker, std::string_view
   return out;
 }
 
-bool empty(const Tables& tables, InodeId directory) { return !tables.next_entry(directory, ""); }
+// Noncurrent versions count, and the empty object of the directory's own slash does not.
+bool empty(const Tables& tables, InodeId directory) {
+  return looks_empty(tables, directory) && tables.use(directory).versions == 0;
+}
 
 // What a rename may put out of the way, by POSIX.
 Result<> check_target(const Tables& tables, const Rename& operation, const DentryRow& from,
@@ -90,7 +95,9 @@ Result<> check_target(const Tables& tables, const Rename& operation, const Dentr
     return fail(Code::kExists, "{} is a file; a directory cannot take its place",
                 shown(operation.to));
   }
-  if (target.kind == EntryKind::kDirectory && !empty(tables, target.id)) {
+  const bool versioned = versioned_place(tables, operation.to, true).has_value();
+  if (target.kind == EntryKind::kDirectory &&
+      !(versioned ? looks_empty(tables, target.id) : empty(tables, target.id))) {
     return fail(Code::kPrecondition, "the directory {} is not empty", shown(operation.to));
   }
   return {};
@@ -108,11 +115,45 @@ Result<> check_no_loop(const Rename& operation, const DentryRow& from, const Res
 void take_away(Tables& tables, const EntryContext& entry, InodeId parent, std::string_view name,
                const DentryRow& target) {
   tables.erase_dentry(parent, name);
-  if (target.kind == EntryKind::kDirectory) {
+  if (target.kind == EntryKind::kDirectory && tables.first_entry(target.id, "")) {
+    drop_tree(tables, entry, slot_of(parent), target.id);
+  } else if (target.kind == EntryKind::kDirectory) {
     tables.erase_directory(target.id);
   } else {
     drop_file(tables, entry, slot_of(parent), target.file());
   }
+}
+
+Response move_name(Tables& tables, const EntryContext& entry, const Rename& operation,
+                   Resolved& from, const Resolved& to) {
+  if (tables.any_quota()) {
+    const bool goes = to.entry && !is_kept(tables, operation.keep, to.entry);
+    const Use replaced = goes ? tables.use_of(*to.entry) : Use();
+    TRY_VOID(check_quota_of_moves(tables, {{from.parent(), tables.use_of(*from.entry)}},
+                                  to.parent(), replaced));
+  }
+  TRY(former, place_of_former(tables, entry, operation.keep, to.entry, operation.to));
+  if (former) {
+    tables.erase_dentry(to.parent(), to.name);
+    keep_former(tables, entry, former, *to.entry);
+  } else if (to.entry) {
+    take_away(tables, entry, to.parent(), to.name, *to.entry);
+  }
+  tables.erase_dentry(from.parent(), from.name);
+  from.entry->removed.reset();  // taken back
+  if (from.entry->kind == EntryKind::kFile && tables.keeps_objects()) {
+    FileRow row = *tables.file(from.entry->file());
+    ++row.changes;
+    if (drop_foreign_acl(operation.from, operation.to, row)) tables.put(from.entry->file(), row);
+  }
+  tables.put(to.parent(), to.name, *from.entry);
+  note_own_object(tables, to.parent(), to.name);
+  if (from.entry->kind == EntryKind::kDirectory && from.parent() != to.parent()) {
+    DirectoryRow row = *tables.directory(from.entry->id);
+    row.parent = to.parent();
+    tables.put(from.entry->id, row);
+  }
+  return Done{};
 }
 
 }  // namespace
@@ -144,6 +185,7 @@ Response apply(Tables& tables, const EntryContext& entry, const MakeDirectory& o
   if (reached.last) return accept_existing(tables, operation, *reached.last);
   TRY_VOID(check_not_in_trash(tables, operation.path));
   TRY_VOID(check_not_in_packs(tables, operation.path));
+  TRY_VOID(check_not_in_old_versions(tables, operation.path));
   if (!operation.parents && reached.names + 1 < names.size()) {
     return fail(Code::kNotFound,
                 "the directory that {} should be in does not exist; to make it, too: mkdir -p",
@@ -153,6 +195,7 @@ Response apply(Tables& tables, const EntryContext& entry, const MakeDirectory& o
   const Growth made{.more = {.bytes = 0, .entries = names.size() - reached.names}, .less = {}};
   TRY_VOID(check_quota(tables, reached.directory, made));
   if (operation.policy) TRY_VOID(placement::check_fits(tables.map(), *operation.policy));
+  if (auto done = make_versioned_directory(tables, entry, operation, reached.names)) return *done;
   InodeId parent = reached.directory;
   for (size_t i = reached.names; i < names.size(); ++i) {
     const bool last = i + 1 == names.size();
@@ -179,7 +222,11 @@ Response apply(Tables& tables, const EntryContext& entry, const Rename& operatio
   TRY_VOID(check_directory(tables, entry.asker, from.parent(), Access::kWrite, operation.from));
   TRY_VOID(check_directory(tables, entry.asker, to.parent(), Access::kWrite, operation.to));
   TRY_VOID(check_no_loop(operation, *from.entry, to));
-  TRY_VOID(check_may_move(tables, entry, from.entry, operation.from, operation.to));
+  TRY_VOID(check_not_in_old_versions(tables, operation.from));
+  TRY_VOID(check_not_in_old_versions(tables, operation.to));
+  const bool tree = from.entry->kind == EntryKind::kDirectory;
+  if (!versioned_place(tables, operation.from, tree))
+    TRY_VOID(check_may_move(tables, entry, from.entry, operation.from, operation.to));
   if (to.entry && operation.no_replace) {
     return fail(Code::kExists, "{} is there already", shown(operation.to));
   }
@@ -188,29 +235,12 @@ Response apply(Tables& tables, const EntryContext& entry, const Rename& operatio
     TRY_VOID(check_version(tables, to.entry, *operation.version, operation.to));
   }
   if (to.entry) TRY_VOID(check_target(tables, operation, *from.entry, *to.entry));
-  if (tables.any_quota()) {
-    const bool goes = to.entry && !is_kept(tables, operation.keep, to.entry);
-    const Use replaced = goes ? tables.use_of(*to.entry) : Use();
-    TRY_VOID(check_quota_of_moves(tables, {{from.parent(), tables.use_of(*from.entry)}},
-                                  to.parent(), replaced));
+  if (tree) {
+    TRY_VOID(check_tree_move(tables, operation, from, to));
+  } else if (auto done = rename_versioned_file(tables, entry, operation, from, to)) {
+    return *done;
   }
-  TRY(former, place_of_former(tables, entry, operation.keep, to.entry, operation.to));
-  if (former) {
-    tables.erase_dentry(to.parent(), to.name);
-    keep_former(tables, entry, former, *to.entry);
-  } else if (to.entry) {
-    take_away(tables, entry, to.parent(), to.name, *to.entry);
-  }
-  tables.erase_dentry(from.parent(), from.name);
-  from.entry->removed.reset();  // taken back
-  tables.put(to.parent(), to.name, *from.entry);
-  note_own_object(tables, to.parent(), to.name);
-  if (from.entry->kind == EntryKind::kDirectory && from.parent() != to.parent()) {
-    DirectoryRow row = *tables.directory(from.entry->id);
-    row.parent = to.parent();
-    tables.put(from.entry->id, row);
-  }
-  return Done{};
+  return move_name(tables, entry, operation, from, to);
 }
 
 Response apply(Tables& tables, const EntryContext& entry, const Remove& operation) {
@@ -225,8 +255,15 @@ Response apply(Tables& tables, const EntryContext& entry, const Remove& operatio
   if (operation.version) {
     TRY_VOID(check_version(tables, target.entry, *operation.version, operation.path));
   }
-  if (operation.keep) return remove_version(tables, entry, operation, target);
+  TRY_VOID(check_not_in_old_versions(tables, operation.path));
+  if (auto done = remove_versioned(tables, entry, operation, target)) return *done;
+  if (operation.keep) return remove_and_keep(tables, entry, operation, target);
   const bool tree = target.entry->kind == EntryKind::kDirectory && !empty(tables, target.entry->id);
+  if (tree && !operation.recursive && looks_empty(tables, target.entry->id)) {
+    return fail(Code::kPrecondition,
+                "{} still holds noncurrent versions; remove them, too, with: rm -r",
+                shown(operation.path));
+  }
   if (tree && !operation.recursive) {
     return fail(Code::kPrecondition, "the directory {} is not empty", shown(operation.path));
   }
@@ -238,12 +275,7 @@ Response apply(Tables& tables, const EntryContext& entry, const Remove& operatio
       return Done{};
     }
   }
-  if (!tree) {
-    take_away(tables, entry, target.parent(), target.name, *target.entry);
-    return Done{};
-  }
-  tables.erase_dentry(target.parent(), target.name);
-  drop_tree(tables, entry, slot_of(target.parent()), target.entry->id);
+  take_away(tables, entry, target.parent(), target.name, *target.entry);
   return Done{};
 }
 

@@ -1,11 +1,13 @@
 #include "core/namespace/files.h"
 
 #include "core/base/check.h"
+#include "core/namespace/destination.h"
 #include "core/namespace/garbage.h"
 #include "core/namespace/layouts.h"
+#include "core/namespace/objects/keep.h"
 #include "core/namespace/objects/locks.h"
 #include "core/namespace/objects/object_names.h"
-#include "core/namespace/objects/versions.h"
+#include "core/namespace/objects/old_versions.h"
 #include "core/namespace/packs.h"
 #include "core/namespace/path.h"
 #include "core/namespace/permissions.h"
@@ -44,6 +46,7 @@ Result<Resolved> file_place(const Tables& tables, const EntryContext& entry,
   }
   TRY_VOID(check_not_in_trash(tables, wanted.path));
   TRY_VOID(check_not_in_packs(tables, wanted.path));
+  TRY_VOID(check_not_in_old_versions(tables, wanted.path));
   TRY_VOID(check_directory(tables, entry.asker, target.parent(), Access::kWrite, wanted.path));
   if (target.entry && wanted.condition == PublishCondition::kIfAbsent) {
     return fail(Code::kExists, "{} exists already", shown(wanted.path));
@@ -102,24 +105,21 @@ Response apply(Tables& tables, const EntryContext& entry, const PutInline& opera
                 "{} bytes are too many for a file without blocks; at most {} are allowed",
                 operation.content.size(), most);
   }
-  TRY(target, file_place(tables, entry,
-                         {.path = operation.path,
-                          .condition = operation.condition,
-                          .version = operation.version}));
-  TRY(attributes, attributes_of_new_file(tables, entry, operation.attributes));
-  TRY_VOID(check_room(tables, target, operation.path));
-  TRY_VOID(check_growth(tables, target, operation.content.size(), operation.keep));
+  TRY(to, Destination::of(tables, entry, operation));
+  if (auto refusal = to.refusal()) return *std::move(refusal);
+  TRY(attributes, to.attributes(tables, entry, operation.attributes));
+  TRY_VOID(to.check_room(tables));
+  TRY_VOID(to.check_growth(tables, entry, operation.content.size()));
   if (operation.policy) TRY_VOID(placement::check_fits(tables.map(), *operation.policy));
-  TRY(layout, chosen_layout(target.layout, {.policy = operation.policy,
-                                            .block_bytes = operation.block_bytes,
-                                            .cell_bytes = operation.cell_bytes}));
-  TRY(former, place_of_former(tables, entry, operation.keep, target.entry, operation.path));
-  const FileHandle file{target.parent(), tables.new_inode(slot_of(target.parent()))};
+  TRY(layout, chosen_layout(to.layout(), {.policy = operation.policy,
+                                          .block_bytes = operation.block_bytes,
+                                          .cell_bytes = operation.cell_bytes}));
+  TRY_VOID(to.prepare(tables, entry));
+
+  const FileHandle file{to.home(), tables.new_inode(slot_of(to.home()))};
   FileRow row = published_row(tables, entry, layout, attributes, operation.modified);
   row.content = operation.content;
-  tables.put(file, row);
-  link_file(tables, entry, target, file, former);
-  return Done{};
+  return to.link(tables, entry, file, std::move(row));
 }
 
 Response apply(Tables& tables, const EntryContext& entry, const SetAttributes& operation) {
@@ -129,13 +129,20 @@ Response apply(Tables& tables, const EntryContext& entry, const SetAttributes& o
   }
   TRY_VOID(check_not_trash(entry.asker, operation.path));
   TRY_VOID(check_not_in_packs(tables, operation.path));
+  TRY_VOID(check_not_in_old_versions(tables, operation.path));
   if (operation.version) {
     TRY_VOID(check_version(tables, target.entry, *operation.version, operation.path));
   }
   const EntryKind kind = target.entry->kind;
   if (kind == EntryKind::kDirectory) {
     DirectoryRow row = *tables.directory(target.entry->id);
+    const bool versioned = versioning_of(row.attributes.labels) != Versioning::kNever;
     TRY(changed, changed_attributes(entry.asker, kind, std::move(row.attributes), operation));
+    if (versioned && versioning_of(changed.labels) == Versioning::kNever &&
+        tables.keeps_objects()) {
+      return fail(Code::kDenied, "{} keeps versions, which can only be suspended",
+                  shown(operation.path));
+    }
     row.attributes = std::move(changed);
     row.modified = operation.modified.value_or(row.modified);
     tables.put(target.entry->id, row);

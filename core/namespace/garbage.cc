@@ -9,6 +9,7 @@
 #include "core/base/mutation.h"
 #include "core/namespace/cluster_version.h"
 #include "core/namespace/known_blocks.h"
+#include "core/namespace/objects/versions.h"
 #include "core/namespace/packs.h"
 
 namespace dogfs::metadata {
@@ -63,14 +64,14 @@ void shrink_tree(Tables& tables, const EntryContext& entry, Slot slot, InodeId r
   while (!path.empty() && budget.left()) {
     const Level here = path.back();
     budget.spend(1);
-    const auto child = tables.next_entry(here.directory, "");
+    const auto child = tables.first_entry(here.directory, "");
     if (!child) {
       tables.erase_directory(here.directory);
       tables.erase_outbox(here.slot, OutboxKind::kRemoveTree, here.directory.value);
       path.pop_back();
       continue;
     }
-    tables.erase_dentry(here.directory, child->name);
+    unlink_name(tables, here.directory, child->name, child->dentry);
     const Slot slot_here = slot_of(here.directory);
     if (child->dentry.kind == EntryKind::kDirectory) {
       drop_tree(tables, entry, slot_here, child->dentry.id);
@@ -174,6 +175,12 @@ OutboxRow outbox_row(const Tables& tables, const EntryContext& entry, Waste wast
   return row;
 }
 
+void end_hold(Tables& tables, const EntryContext& entry, FileHandle hold, FileHandle held) {
+  tables.erase_file(hold);
+  const auto row = tables.file(held);
+  if (row && row->awaits_readers) drop_file(tables, entry, slot_of(held.home), held);
+}
+
 // The file no longer refers to the block, which is garbage when no other does.
 void release(Tables& tables, const EntryContext& entry, BlockId id, BlockRow block, InodeId file,
              Waste waste) {
@@ -214,6 +221,12 @@ void give_up_next(const Tables& tables, AppendRow& append) {
 void drop_file(Tables& tables, const EntryContext& entry, Slot slot, FileHandle file, Waste waste) {
   auto row = tables.file(file);
   CHECK(row.has_value(), "file {} has a name and no row", file.file);
+  if (row->holds) return end_hold(tables, entry, file, *row->holds);
+  row->awaits_readers = tables.is_held(file) && !row->unsealed() && !MUTANT("M188");
+  if (row->awaits_readers) {
+    row->state = FileState::kDropped;
+    return tables.put(file, *row);
+  }
   const bool local = slot == slot_of(file.home) && std::ranges::all_of(row->extents, [&](auto& e) {
                        return slot_of(e.block) == slot;
                      });

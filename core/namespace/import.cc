@@ -6,7 +6,9 @@
 #include "core/base/check.h"
 #include "core/base/limits.h"
 #include "core/namespace/cluster.h"
+#include "core/namespace/cluster_version.h"
 #include "core/namespace/invariants.h"
+#include "core/namespace/objects/hidden_names.h"
 #include "core/namespace/path.h"
 
 namespace dogfs::metadata {
@@ -104,7 +106,7 @@ Result<> check_server(const Tables& tables, const ImportedRow& row) {
 
 // What a key says beside its id must be what the rest of the code takes for granted.
 Result<> check_tail(const Tables& tables, const key::Parsed& parsed, const ImportedRow& row) {
-  if (parsed.tag == Tag::kDentry) return check_name(parsed.tail);
+  if (parsed.tag == Tag::kDentry) return check_name(visible_name(parsed.tail));
   bool fits = true;
   if (parsed.tag == Tag::kOutbox && key::outbox_kind_of(parsed.tail) == OutboxKind::kGarbage) {
     fits = slot_of(BlockId(key::outbox_id_of(parsed.tail))) == slot_of(InodeId(parsed.id));
@@ -112,6 +114,20 @@ Result<> check_tail(const Tables& tables, const key::Parsed& parsed, const Impor
   if (parsed.tag == Tag::kNode) return check_server(tables, row);
   if (fits) return {};
   return fail(Code::kInvalid, "the row's key does not match what the row says");
+}
+
+// Builds of earlier cluster versions could not read these rows.
+Result<> check_known_in_version(const Tables& tables, const key::Parsed& parsed,
+                                std::string_view value) {
+  if (tables.keeps_objects()) return {};
+  const auto file =
+      parsed.tag == Tag::kFile ? decode<FileRow>(value) : fail(Code::kInvalid, "no file");
+  const bool of_objects = parsed.tag == Tag::kVersionId ||
+                          (parsed.tag == Tag::kDentry && is_hidden_name(parsed.tail)) ||
+                          (file && (file->holds || file->awaits_readers || encode(*file) != value));
+  if (!of_objects) return {};
+  return fail(Code::kUnsupported, "the export needs cluster version {}; first: dogfs admin upgrade",
+              kObjectRowsVersion);
 }
 
 Result<> check_row(const Tables& tables, const ImportedRow& row) {
@@ -125,6 +141,7 @@ Result<> check_row(const Tables& tables, const ImportedRow& row) {
     TRY_VOID(check_id(tables, key::file_of(parsed->tail).value));
   }
   TRY_VOID(check_tail(tables, *parsed, row));
+  TRY_VOID(check_known_in_version(tables, *parsed, row.value));
   return Tables::check(*parsed, row.value);
 }
 
@@ -149,6 +166,7 @@ bool is_exported(const key::Parsed& key, std::string_view value) {
     case Tag::kBlock:
     case Tag::kReferrer:
     case Tag::kKnown:
+    case Tag::kVersionId:
     case Tag::kOutbox: return true;
     case Tag::kNode: {
       const auto node = placement::decode_node(value);

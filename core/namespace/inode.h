@@ -73,7 +73,7 @@ struct Label {
   std::string value;
   void describe(auto& fields) {
     fields(1, "kind", kind);
-    fields(2, "name", name, limits::kLabelNameBytesMax);
+    fields(2, "name", name, limits::kObjectLabelNameBytesMax);
     fields.always(3, "value", value, limits::kObjectLabelsBytesMax);
   }
   bool operator==(const Label&) const = default;

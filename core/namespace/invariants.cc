@@ -8,6 +8,7 @@
 
 #include "core/base/limits.h"
 #include "core/namespace/import.h"
+#include "core/namespace/objects/object_invariants.h"
 #include "core/namespace/packs.h"
 #include "core/namespace/state_machine.h"
 #include "core/namespace/tables.h"
@@ -76,6 +77,7 @@ void read_row(Contents& out, const key::Parsed& parsed, std::string_view value) 
     case Tag::kOutbox: read_outbox(out, parsed.tail, value); break;
     case Tag::kNode: ++out.nodes; break;
     case Tag::kSlot: out.slots[slot_of(id)] = *decode<SlotRow>(value); break;
+    case Tag::kVersionId:
     case Tag::kSettings: break;
   }
 }
@@ -187,7 +189,7 @@ Result<> check_files(const Contents& all) {
       return broken("file {} in state {} has {} name", file.file, static_cast<int>(row.state),
                     named ? "a" : "no");
     }
-    if (all.dropped.contains(file) != (row.state == FileState::kDropped)) {
+    if (all.dropped.contains(file) != (row.state == FileState::kDropped && !row.awaits_readers)) {
       return broken("file {} in state {} and the outbox disagree", file.file,
                     static_cast<int>(row.state));
     }
@@ -467,7 +469,10 @@ Result<bool> check_kind(const Contents& all, const Tables& tables, uint64_t kind
       TRY_VOID(check_directories(all));
       TRY_VOID(check_packs(all, tables));
       return true;
-    case 1: TRY_VOID(check_files(all)); return true;
+    case 1:
+      TRY_VOID(check_files(all));
+      TRY_VOID(check_object_rows(tables));
+      return true;
     case 2: TRY_VOID(check_blocks(all, tables.settings().settings)); return true;
     case 3: TRY_VOID(check_ids(all, tables)); return true;
     case 4: TRY_VOID(check_outbox(all, tables)); return true;

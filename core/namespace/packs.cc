@@ -5,11 +5,9 @@
 #include "core/base/check.h"
 #include "core/base/limits.h"
 #include "core/base/mutation.h"
-#include "core/namespace/files.h"
+#include "core/namespace/destination.h"
 #include "core/namespace/garbage.h"
 #include "core/namespace/layouts.h"
-#include "core/namespace/objects/locks.h"
-#include "core/namespace/objects/versions.h"
 #include "core/namespace/path.h"
 #include "core/namespace/permissions.h"
 
@@ -136,30 +134,27 @@ Response apply(Tables& tables, const EntryContext& entry, const PutPacked& opera
     return fail(Code::kInvalid, "a file of {} bytes cannot be packed; 1 to {} bytes can",
                 operation.length, limits::kPackedBytesMax);
   }
-  TRY(target, file_place(tables, entry,
-                         {.path = operation.path,
-                          .condition = operation.condition,
-                          .version = operation.version}));
-  TRY(attributes, attributes_of_new_file(tables, entry, operation.attributes));
-  TRY_VOID(check_room(tables, target, operation.path));
-  TRY_VOID(check_growth(tables, target, operation.length, operation.keep));
-  TRY(layout, chosen_layout(target.layout, {.policy = operation.policy}));
+  TRY(to, Destination::of(tables, entry, operation));
+  if (auto refusal = to.refusal()) return *std::move(refusal);
+  TRY(attributes, to.attributes(tables, entry, operation.attributes));
+  TRY_VOID(to.check_room(tables));
+  TRY_VOID(to.check_growth(tables, entry, operation.length));
+  TRY(layout, chosen_layout(to.layout(), {.policy = operation.policy}));
   if (layout.content_mode == ContentMode::kDedup) {
     return fail(Code::kUnavailable, "{} cannot be packed: its directory stores equal blocks once",
                 shown(operation.path));
   }
   TRY(block, claimable(tables, operation, layout.policy));
-  TRY(former, place_of_former(tables, entry, operation.keep, target.entry, operation.path));
-  const FileHandle file{target.parent(), tables.new_inode(slot_of(target.parent()))};
+  TRY_VOID(to.prepare(tables, entry));
+
+  const FileHandle file{to.home(), tables.new_inode(slot_of(to.home()))};
   FileRow row = published_row(tables, entry, layout, attributes, operation.modified);
   row.extents.push_back({.file_offset = 0,
                          .length = operation.length,
                          .block = operation.block,
                          .block_offset = operation.block_offset});
-  tables.put(file, row);
   claim(tables, operation, std::move(block), file, row);
-  link_file(tables, entry, target, file, former);
-  return Done{};
+  return to.link(tables, entry, file, std::move(row));
 }
 
 Response apply(Tables& tables, const EntryContext& entry, const MovePacked& operation) {

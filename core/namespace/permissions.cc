@@ -48,7 +48,7 @@ Result<> check_name_of(std::string_view what, std::string_view name) {
               name.size(), limits::kUserNameBytesMax);
 }
 
-Result<> check_labels(const std::vector<Label>& labels) {
+Result<> check_labels(const std::vector<Label>& labels, LabelBounds bounds) {
   size_t bytes = 0;
   for (size_t i = 0; i < labels.size(); ++i) {
     const Label& label = labels[i];
@@ -56,9 +56,9 @@ Result<> check_labels(const std::vector<Label>& labels) {
     if (label.kind < LabelKind::kXattr || label.kind > LabelKind::kTag) {
       return fail(Code::kInvalid, "label kind {} is unknown", static_cast<int>(label.kind));
     }
-    if (label.name.empty() || label.name.size() > limits::kLabelNameBytesMax) {
+    if (label.name.empty() || label.name.size() > bounds.name_bytes) {
       return fail(Code::kInvalid, "the name of a label has {} bytes; 1 to {} are allowed",
-                  label.name.size(), limits::kLabelNameBytesMax);
+                  label.name.size(), bounds.name_bytes);
     }
     if (i == 0) continue;
     const Label& before = labels[i - 1];
@@ -66,11 +66,11 @@ Result<> check_labels(const std::vector<Label>& labels) {
       return fail(Code::kInvalid, "the label {} appears twice or out of order", shown(label.name));
     }
   }
-  if (labels.size() <= limits::kLabelsMax && bytes <= limits::kLabelsBytesMax) return {};
+  if (bounds.admit(labels)) return {};
   return fail(
       Code::kTooLarge,
       "the file would have {} labels with {} bytes; at most {} labels with {} bytes are allowed",
-      labels.size(), bytes, limits::kLabelsMax, limits::kLabelsBytesMax);
+      labels.size(), bytes, bounds.count, bounds.bytes);
 }
 
 // Where a label of that kind and name is or belongs.
@@ -126,14 +126,19 @@ Result<> check_directory(const Tables& tables, const Asker* asker, InodeId direc
   return check_access(asker, row->attributes, EntryKind::kDirectory, access, path);
 }
 
-Result<> check_attributes(const InodeAttributes& attributes) {
+bool LabelBounds::admit(const std::vector<Label>& labels) const {
+  const auto fits = [&](const Label& label) { return label.name.size() <= name_bytes; };
+  return labels.size() <= count && bytes_of(labels) <= bytes && std::ranges::all_of(labels, fits);
+}
+
+Result<> check_attributes(const InodeAttributes& attributes, LabelBounds bounds) {
   TRY_VOID(check_name_of("an owner", attributes.owner));
   TRY_VOID(check_name_of("a group", attributes.group));
   if (attributes.mode.value_or(0) > kModeMax) {
     return fail(Code::kInvalid, "mode {:#o} is too large; the largest is {:#o}", *attributes.mode,
                 kModeMax);
   }
-  return check_labels(attributes.labels);
+  return check_labels(attributes.labels, bounds);
 }
 
 InodeAttributes made_by(const Asker* asker, InodeAttributes attributes) {
@@ -156,13 +161,16 @@ Result<InodeAttributes> changed_attributes(const Asker* asker, EntryKind kind, I
       TRY_VOID(check_access(asker, old, kind, Access::kWrite, operation.path));
     }
   }
+  // An object may have more labels than a file can be given.
+  const LabelBounds bounds =
+      kFileLabelBounds.admit(old.labels) ? kFileLabelBounds : kObjectLabelBounds;
   InodeAttributes out = std::move(old);
   if (operation.owner) out.owner = *operation.owner;
   if (operation.group) out.group = *operation.group;
   if (operation.mode) out.mode = operation.mode;
   if (operation.accessed) out.accessed = operation.accessed;
   for (const LabelChange& change : operation.labels) change_label(out.labels, change);
-  TRY_VOID(check_attributes(out));
+  TRY_VOID(check_attributes(out, bounds));
   return out;
 }
 

@@ -25,7 +25,18 @@ Result<> check_directory(const Tables& tables, const Asker* asker, InodeId direc
                          std::string_view path);
 
 // kInvalid and kTooLarge for names, modes and labels over their limits or out of order.
-Result<> check_attributes(const InodeAttributes& attributes);
+struct LabelBounds {
+  size_t count = 0;
+  size_t bytes = 0;
+  size_t name_bytes = 0;
+  bool admit(const std::vector<Label>& labels) const;
+};
+inline constexpr LabelBounds kFileLabelBounds{limits::kLabelsMax, limits::kLabelsBytesMax,
+                                              limits::kLabelNameBytesMax};
+// The cluster adds a version id and a retention, which have to fit the row, too.
+inline constexpr LabelBounds kObjectLabelBounds{
+    limits::kObjectLabelsMax - 8, limits::kObjectLabelsBytesMax, limits::kObjectLabelNameBytesMax};
+Result<> check_attributes(const InodeAttributes& attributes, LabelBounds bounds = kFileLabelBounds);
 
 // Those of something new: what was asked for, and made by the asker.
 InodeAttributes made_by(const Asker* asker, InodeAttributes attributes);

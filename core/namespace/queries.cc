@@ -9,6 +9,9 @@
 #include "core/base/limits.h"
 #include "core/namespace/cluster_version.h"
 #include "core/namespace/layouts.h"
+#include "core/namespace/objects/judgement.h"
+#include "core/namespace/objects/native.h"
+#include "core/namespace/objects/object_reads.h"
 #include "core/namespace/path.h"
 #include "core/namespace/permissions.h"
 #include "core/namespace/resolve.h"
@@ -163,6 +166,11 @@ uint64_t name_of_contents(const Tables& tables, InodeId file, const FileRow& row
   return std::max<uint64_t>(1, digest.value());
 }
 
+QueryResponse of_objects(const Tables& tables, const Asker* asker, const auto& query) {
+  TRY_VOID(check_no_asker(asker));
+  return answer_query(tables, query);
+}
+
 // `bytes` of each shard.
 void add_placed(const std::vector<ShardRow>& shards, Generation generation, uint64_t bytes,
                 std::vector<GarbageShard>& out) {
@@ -234,6 +242,10 @@ Result<Listing> StateMachine::list(const ListQuery& query, const Asker* asker) c
   std::string last(query.after);
   size_t extra = 0;
   while (auto entry = tables_->next_entry(target.entry->id, last)) {
+    if (is_directory_marker(*tables_, *entry)) {
+      last = entry->name;
+      continue;
+    }
     out.more = out.entries.size() == limit || extra > kExtraBytesMax;
     if (out.more) break;
     last = entry->name;
@@ -261,7 +273,7 @@ Result<FileLocation> StateMachine::locate(std::string_view path, Range range,
 
 Result<FileLocation> StateMachine::locate(FileHandle file, Range range, const Asker* asker) const {
   const auto row = tables_->file(file);
-  if (!row || row->state != FileState::kPublished) {
+  if (!row || !row->readable()) {
     return fail(Code::kNotFound, "file {} was removed or replaced", file.file);
   }
   TRY_VOID(check_access(asker, row->attributes, EntryKind::kFile, Access::kRead, "the file"));
@@ -371,6 +383,19 @@ QueryResponse StateMachine::answer(const Query& query, const Asker* asked_by) co
       return machine.referrers(q.block, q.after, asker);
     }
     QueryResponse operator()(const BlockQuery& q) { return machine.locate(q.block, asker); }
+    QueryResponse operator()(const BucketQuery& q) {
+      return of_objects(*machine.tables_, asker, q);
+    }
+    QueryResponse operator()(const ObjectQuery& q) {
+      return of_objects(*machine.tables_, asker, q);
+    }
+    QueryResponse operator()(const ObjectsQuery& q) {
+      return of_objects(*machine.tables_, asker, q);
+    }
+    QueryResponse operator()(const UploadsQuery& q) {
+      return of_objects(*machine.tables_, asker, q);
+    }
+    QueryResponse operator()(const PartsQuery& q) { return of_objects(*machine.tables_, asker, q); }
     QueryResponse operator()(const StatusQuery&) {
       return ClusterStatus{.settings = machine.settings_in_force(),
                            .counters = machine.counters(),

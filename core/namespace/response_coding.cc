@@ -19,7 +19,7 @@ constexpr uint8_t kNumber = 0;
   constexpr uint8_t kNumber<type> = kept;
 #include "core/namespace/operations/table.def"
 
-// Writes the members that an answer describes: numbers as wide as they are, no texts.
+// Writes the members that an answer describes: numbers as wide as they are, and no addresses.
 class Writer {
  public:
   explicit Writer(Encoder& out) : out_(out) {}
@@ -56,6 +56,9 @@ class Writer {
   void put(uint64_t x) { out_.u64(x); }
   void put(const placement::Policy& policy) { out_.u16(policy.code()); }
   void put(ContentMode) {}
+  void put(ObjectOutcome outcome) { out_.u8(static_cast<uint8_t>(outcome)); }
+  void put(const std::string& text) { out_.text(text); }
+  void put(WallTime time) { out_.i64(time.nanoseconds); }
   template <class Tag, class Rep>
   void put(Strong<Tag, Rep> id) {
     out_.id(id);
@@ -130,6 +133,15 @@ class Reader {
     policy = known.value_or(placement::Policy());
   }
   void get(ContentMode&, size_t) {}
+  void get(ObjectOutcome& outcome, size_t) {
+    outcome = static_cast<ObjectOutcome>(in_.u8());
+    if (outcome > choices(outcome).second) bad_ = true;
+  }
+  void get(std::string& text, size_t most) {
+    text = in_.text();
+    if (text.size() > most) bad_ = true;
+  }
+  void get(WallTime& time, size_t) { time.nanoseconds = in_.i64(); }
   template <class Tag, class Rep>
   void get(Strong<Tag, Rep>& id, size_t) {
     id = in_.id<Strong<Tag, Rep>>();

@@ -1,7 +1,7 @@
 #pragma once
 // How the fields of rows are written and read: numbers, ids, attributes. A row is a format byte and
-// its fields; Reader checks as it goes, so that what it gives out can be. Internal to schema.cc and
-// schema_blocks.cc.
+// its fields; RowReader checks as it goes, so that what it gives out can be. Internal to schema.cc
+// and schema_blocks.cc.
 
 #include <cstdint>
 #include <string>
@@ -14,6 +14,7 @@
 #include "core/base/ids.h"
 #include "core/base/limits.h"
 #include "core/namespace/commands.h"
+#include "core/namespace/objects/label_coding.h"
 #include "core/placement/policy.h"
 
 namespace dogfs::metadata {
@@ -25,7 +26,8 @@ inline constexpr uint8_t kGroupBit = 2;
 inline constexpr uint8_t kModeBit = 4;
 inline constexpr uint8_t kAccessedBit = 8;
 inline constexpr uint8_t kLabelsBit = 16;
-inline constexpr uint8_t kAttributeBits = 31;
+inline constexpr uint8_t kCompactLabelsBit = 32;  // instead of kLabelsBit (objects/label_coding.h)
+inline constexpr uint8_t kAttributeBits = 47;
 inline constexpr uint16_t kModeMax = 07777;
 
 inline bool label_before(const Label& a, const Label& b) {
@@ -51,28 +53,34 @@ inline void put_text(Encoder& out, std::string_view text) {
   out.raw(text);
 }
 
-inline void put_attributes(Encoder& out, const InodeAttributes& attributes) {
+inline void put_label(Encoder& out, const Label& label) {
+  out.u8(static_cast<uint8_t>(label.kind));
+  put_text(out, label.name);
+  put_text(out, label.value);
+}
+
+inline void put_attributes(Encoder& out, const InodeAttributes& attributes, bool compact = false) {
+  const uint8_t labels_bit = compact ? kCompactLabelsBit : kLabelsBit;
   out.u8(static_cast<uint8_t>(
       (attributes.owner.empty() ? 0 : kOwnerBit) | (attributes.group.empty() ? 0 : kGroupBit) |
       (attributes.mode ? kModeBit : 0) | (attributes.accessed ? kAccessedBit : 0) |
-      (attributes.labels.empty() ? 0 : kLabelsBit)));
+      (attributes.labels.empty() ? 0 : labels_bit)));
   if (!attributes.owner.empty()) put_text(out, attributes.owner);
   if (!attributes.group.empty()) put_text(out, attributes.group);
   if (attributes.mode) out.u16(*attributes.mode);
   if (attributes.accessed) out.i64(attributes.accessed->nanoseconds);
   if (attributes.labels.empty()) return;
   put_number(out, attributes.labels.size());
-  for (const Label& label : attributes.labels) {
-    out.u8(static_cast<uint8_t>(label.kind));
-    put_text(out, label.name);
-    put_text(out, label.value);
-  }
+  for (const Label& label : attributes.labels)
+    (compact ? put_compact_label : put_label)(out, label);
 }
 
 // Reads fields of one row; bad() once anything was out of place.
-class Reader {
+class RowReader {
  public:
-  explicit Reader(std::string_view bytes) : in_(bytes), size_(bytes.size()) { format_ = in_.u8(); }
+  explicit RowReader(std::string_view bytes) : in_(bytes), size_(bytes.size()) {
+    format_ = in_.u8();
+  }
 
   uint64_t number() {
     uint64_t x = 0;
@@ -129,7 +137,15 @@ class Reader {
     if (bits & kModeBit) out.mode = in_.u16();
     if (out.mode.value_or(0) > kModeMax) bad_ = true;
     if (bits & kAccessedBit) out.accessed = WallTime{in_.i64()};
-    if (bits & kLabelsBit) read_labels(out);
+    compact_labels_ = (bits & kCompactLabelsBit) != 0;
+    if (bits & (kLabelsBit | kCompactLabelsBit)) read_labels(out);
+    return out;
+  }
+  bool had_compact_labels() const { return compact_labels_; }
+  Label label() {
+    Label out{.kind = choice(LabelKind::kXattr, LabelKind::kTag), .name = {}, .value = {}};
+    out.name = text(1, limits::kObjectLabelNameBytesMax);
+    out.value = text(0, limits::kObjectLabelsBytesMax);
     return out;
   }
   Decoder& plain() { return in_; }
@@ -150,14 +166,12 @@ class Reader {
 
  private:
   void read_labels(InodeAttributes& into) {
-    const uint64_t count = number_up_to(limits::kLabelsMax);
+    const uint64_t count = number_up_to(limits::kObjectLabelsMax);
     if (count == 0) bad_ = true;
     for (uint64_t i = 0; i < count && good(); ++i) {
-      Label label{.kind = choice(LabelKind::kXattr, LabelKind::kTag), .name = {}, .value = {}};
-      label.name = text(1, limits::kLabelNameBytesMax);
-      label.value = text(0, limits::kLabelsBytesMax);
-      if (i > 0 && !label_before(into.labels.back(), label)) bad_ = true;
-      into.labels.push_back(std::move(label));
+      Label next = compact_labels_ ? read_compact_label(*this) : label();
+      if (i > 0 && !label_before(into.labels.back(), next)) bad_ = true;
+      into.labels.push_back(std::move(next));
     }
   }
 
@@ -165,6 +179,7 @@ class Reader {
   size_t size_;
   uint8_t format_ = 0;
   bool bad_ = false;
+  bool compact_labels_ = false;
 };
 
 // What every row begins with.

@@ -5,6 +5,7 @@
 #include "core/base/check.h"
 #include "core/base/coding.h"
 #include "core/base/limits.h"
+#include "core/namespace/objects/hidden_names.h"
 #include "core/namespace/row_coding.h"
 
 namespace dogfs::metadata {
@@ -21,7 +22,8 @@ constexpr uint8_t kPacksBit = 64;
 constexpr uint8_t kContentModeBit = 128;
 // The first byte of a dentry.
 enum class Link : uint8_t { kDirectory = 1, kFileAtHome = 2, kFileElsewhere = 3 };
-constexpr uint8_t kRemovedBit = 4;  // with it: where it was, and when it was removed, follow
+constexpr uint8_t kRemovedBit = 4;     // with it: where it was, and when it was removed, follow
+constexpr uint8_t kNoncurrentBit = 8;  // since when follows
 constexpr size_t kIdBytes = 8;
 
 // In the byte of a file row that holds its state.
@@ -39,7 +41,8 @@ constexpr uint8_t kFileBlockBytesBit = 4;
 constexpr uint8_t kFileCellBytesBit = 8;
 constexpr uint8_t kFilePackBit = 16;
 constexpr uint8_t kFileCutsBit = 32;
-constexpr uint8_t kFileMoreBits = 63;
+constexpr uint8_t kFileHoldsBit = 64;
+constexpr uint8_t kFileAwaitsReadersBit = 128;
 // Of a referrer: the bytes that it has in the block follow.
 constexpr uint8_t kPackedBytes = 1;
 
@@ -64,7 +67,11 @@ bool valid_tail(Tag tag, std::string_view tail) {
     case Tag::kBlock:
     case Tag::kSlot:
     case Tag::kSettings: return tail.empty();
-    case Tag::kDentry: return !tail.empty() && tail.size() <= limits::kNameBytesMax;
+    case Tag::kDentry: {
+      const std::string_view name = visible_name(tail);
+      return !name.empty() && name.size() <= limits::kNameBytesMax;
+    }
+    case Tag::kVersionId: return tail.find('\0') <= limits::kNameBytesMax;
     case Tag::kFile:
     case Tag::kReferrer: return tail.size() == kIdBytes;
     case Tag::kKnown: return tail.size() == Sha256Digest::kBytes;
@@ -94,6 +101,9 @@ std::string referrer(BlockId block, InodeId file) {
 }
 std::string known(InodeId directory, const Sha256Digest& digest) {
   return std::move(key_of(directory.value, Tag::kKnown).raw(digest.view())).take();
+}
+std::string version_id(InodeId directory, std::string_view name, std::string_view id) {
+  return std::move(key_of(directory.value, Tag::kVersionId).raw(name).u8(0).raw(id)).take();
 }
 std::string slot(Slot slot) { return key_of(slot_id(slot), Tag::kSlot).take(); }
 
@@ -147,7 +157,7 @@ bool FileRow::unsealed() const { return !extents.empty() && extents.back().lengt
 
 namespace {
 
-uint32_t read_cell_bytes(Reader& in) {
+uint32_t read_cell_bytes(RowReader& in) {
   return static_cast<uint32_t>(in.number_up_to(limits::kCellBytesMax));
 }
 
@@ -175,7 +185,7 @@ std::string encode(const DirectoryRow& directory) {
 
 template <>
 Result<DirectoryRow> decode(std::string_view bytes) {
-  Reader in(bytes);
+  RowReader in(bytes);
   DirectoryRow row;
   const uint8_t head = in.plain().u8();
   row.packs = (head & kPacksBit) != 0;
@@ -188,6 +198,7 @@ Result<DirectoryRow> decode(std::string_view bytes) {
   if (head & kQuotaBytesBit) row.quota.bytes = in.number();
   if (head & kQuotaEntriesBit) row.quota.entries = in.number();
   if (head & kAttributesBit) row.attributes = in.attributes_present();
+  if (in.had_compact_labels()) in.refuse();
   return in.finish(std::move(row), "directory");
 }
 
@@ -208,7 +219,8 @@ Link link_of(const DentryRow& dentry, InodeId directory) {
 std::string encode(const DentryRow& dentry, InodeId directory) {
   const Link link = link_of(dentry, directory);
   Encoder out = begin_row();
-  out.u8(static_cast<uint8_t>(static_cast<uint8_t>(link) | (dentry.removed ? kRemovedBit : 0)));
+  out.u8(static_cast<uint8_t>(static_cast<uint8_t>(link) | (dentry.removed ? kRemovedBit : 0) |
+                              (dentry.noncurrent_since ? kNoncurrentBit : 0)));
   if (link == Link::kFileAtHome) {
     put_number(out, incarnation_of(dentry.id).value);
     put_number(out, counter_of(dentry.id));
@@ -220,14 +232,15 @@ std::string encode(const DentryRow& dentry, InodeId directory) {
     put_text(out, dentry.removed->path);
     out.i64(dentry.removed->at.nanoseconds);
   }
+  if (dentry.noncurrent_since) out.i64(dentry.noncurrent_since->nanoseconds);
   return std::move(out).take();
 }
 
 Result<DentryRow> decode_dentry(std::string_view bytes, InodeId directory) {
-  Reader in(bytes);
+  RowReader in(bytes);
   DentryRow row;
   const uint8_t head = in.plain().u8();
-  const auto link = static_cast<Link>(head & ~kRemovedBit);
+  const auto link = static_cast<Link>(head & ~(kRemovedBit | kNoncurrentBit));
   if (link < Link::kDirectory || link > Link::kFileElsewhere) in.refuse();
   row.kind = link == Link::kDirectory ? EntryKind::kDirectory : EntryKind::kFile;
   if (link == Link::kFileAtHome) {
@@ -242,17 +255,19 @@ Result<DentryRow> decode_dentry(std::string_view bytes, InodeId directory) {
     row.removed = Removal{.path = in.text(1, limits::kPathBytesMax), .at = {}};
     row.removed->at.nanoseconds = in.plain().i64();
   }
+  if (head & kNoncurrentBit) row.noncurrent_since = WallTime{in.plain().i64()};
   return in.finish(row, "dentry");
 }
 
 // The state comes first: peek_file_state() relies on it.
-std::string encode(const FileRow& file) {
+std::string encode(const FileRow& file, bool compact_labels) {
   const bool labelled = file.attributes != InodeAttributes();
   const auto more = static_cast<uint8_t>(
       (file.appends == 0 ? 0 : kFileAppendsBit) | (file.block_bytes == 0 ? 0 : kFileBlockBytesBit) |
       (file.cell_bytes == 0 ? 0 : kFileCellBytesBit) | (file.pack ? kFilePackBit : 0) |
       (file.content.empty() || file.extents.empty() ? 0 : kFileHeadBit) |
-      (file.cuts == 0 ? 0 : kFileCutsBit));
+      (file.cuts == 0 ? 0 : kFileCutsBit) | (file.holds ? kFileHoldsBit : 0) |
+      (file.awaits_readers ? kFileAwaitsReadersBit : 0));
   const bool leased = file.client.value != 0 || file.epoch.value != 0;
   Encoder out = begin_row();
   out.u8(static_cast<uint8_t>(
@@ -273,7 +288,11 @@ std::string encode(const FileRow& file) {
   if (file.block_bytes > 0) put_number(out, file.block_bytes);
   if (file.cell_bytes > 0) put_number(out, file.cell_bytes);
   if (file.cuts > 0) put_number(out, file.cuts);
-  if (labelled) put_attributes(out, file.attributes);
+  if (file.holds) {
+    put_id(out, file.holds->home);
+    put_id(out, file.holds->file);
+  }
+  if (labelled) put_attributes(out, file.attributes, compact_labels);
   if (!file.content.empty()) {
     put_text(out, file.content);
     if (file.extents.empty()) return std::move(out).take();
@@ -289,7 +308,14 @@ std::string encode(const FileRow& file) {
 
 namespace {
 
-void read_extents(Reader& in, FileRow& row) {
+void read_holds(RowReader& in, uint8_t more, FileRow& row) {
+  if (more & kFileHoldsBit) row.holds = FileHandle{in.id<InodeId>(), in.id<InodeId>()};
+  row.awaits_readers = (more & kFileAwaitsReadersBit) != 0;
+  if (row.holds && row.state != FileState::kUpload) in.refuse();
+  if (row.awaits_readers && row.state != FileState::kDropped) in.refuse();
+}
+
+void read_extents(RowReader& in, FileRow& row) {
   const uint64_t count = in.number_up_to(limits::kFileBlocksMax);
   // Offsets are not stored: extents follow each other from where the content ends.
   uint64_t offset = row.content.size();
@@ -308,7 +334,7 @@ void read_extents(Reader& in, FileRow& row) {
 
 template <>
 Result<FileRow> decode(std::string_view bytes) {
-  Reader in(bytes);
+  RowReader in(bytes);
   FileRow row;
   const uint8_t head = in.plain().u8();
   const auto state = static_cast<FileState>(head & kFileStateBits);
@@ -318,7 +344,7 @@ Result<FileRow> decode(std::string_view bytes) {
     row.state = state;
   }
   const uint8_t more = (head & kFileMoreBit) != 0 ? in.plain().u8() : 0;
-  if (((head & kFileMoreBit) != 0 && more == 0) || more > kFileMoreBits) in.refuse();
+  if ((head & kFileMoreBit) != 0 && more == 0) in.refuse();
   row.policy = in.policy();
   row.modified.nanoseconds = in.plain().i64();
   if (head & kFileLeaseBit) {
@@ -340,6 +366,7 @@ Result<FileRow> decode(std::string_view bytes) {
   row.pack = (more & kFilePackBit) != 0;
   if (more & kFileCutsBit) row.cuts = in.number();
   if ((more & kFileCutsBit) != 0 && row.cuts == 0) in.refuse();
+  read_holds(in, more, row);
   if (head & kFileAttributesBit) row.attributes = in.attributes_present();
   const bool content = (head & kFileContentBit) != 0;
   const bool both = (more & kFileHeadBit) != 0;
@@ -351,6 +378,10 @@ Result<FileRow> decode(std::string_view bytes) {
 
 FileState peek_file_state(std::string_view bytes) {
   return static_cast<FileState>(bytes[1] & kFileStateBits);
+}
+
+bool peek_hold(std::string_view bytes) {
+  return (bytes[1] & kFileMoreBit) != 0 && (bytes[2] & kFileHoldsBit) != 0;
 }
 
 bool peek_pack(std::string_view bytes) {
@@ -370,7 +401,7 @@ std::string encode(const ReferrerRow& referrer) {
 
 template <>
 Result<ReferrerRow> decode(std::string_view bytes) {
-  Reader in(bytes);
+  RowReader in(bytes);
   ReferrerRow row;
   row.home = in.id<InodeId>();
   if (!in.plain().at_end()) {
@@ -389,10 +420,23 @@ std::string encode(const KnownRow& known) {
 
 template <>
 Result<KnownRow> decode(std::string_view bytes) {
-  Reader in(bytes);
+  RowReader in(bytes);
   KnownRow row;
   row.block = in.id<BlockId>();
   return in.finish(row, "known block");
+}
+
+std::string encode(const VersionIdRow& version) {
+  Encoder out = begin_row();
+  put_number(out, version.sequence);
+  return std::move(out).take();
+}
+
+template <>
+Result<VersionIdRow> decode(std::string_view bytes) {
+  RowReader in(bytes);
+  const VersionIdRow row{in.number()};
+  return in.finish(row, "version id");
 }
 
 std::string encode(const SessionRow& session) {
@@ -403,7 +447,7 @@ std::string encode(const SessionRow& session) {
 
 template <>
 Result<SessionRow> decode(std::string_view bytes) {
-  Reader in(bytes);
+  RowReader in(bytes);
   SessionRow row;
   row.epoch = in.plain().id<Epoch>();
   row.acknowledged_below = in.plain().id<RequestId>();
@@ -423,7 +467,7 @@ std::string encode(const OutboxRow& outbox) {
 
 template <>
 Result<OutboxRow> decode(std::string_view bytes) {
-  Reader in(bytes);
+  RowReader in(bytes);
   OutboxRow row;
   row.since = LogIndex(in.number());
   row.home = InodeId(in.number());
@@ -444,7 +488,7 @@ std::string encode(const SlotRow& slot) {
 
 template <>
 Result<SlotRow> decode(std::string_view bytes) {
-  Reader in(bytes);
+  RowReader in(bytes);
   SlotRow row;
   row.next_inode = in.number();
   row.next_block = in.number();
@@ -476,7 +520,7 @@ std::string encode(const SettingsRow& row_of_cluster) {
 
 template <>
 Result<SettingsRow> decode(std::string_view bytes) {
-  Reader in(bytes);
+  RowReader in(bytes);
   SettingsRow row;
   row.settings.cluster = in.plain().id<ClusterId>();
   row.settings.incarnation = in.plain().id<Incarnation>();

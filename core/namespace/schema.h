@@ -28,6 +28,7 @@ enum class Tag : char {
   kDentry = 'D',
   kFile = 'F',
   kKnown = 'H',
+  kVersionId = 'I',
   kNode = 'N',
   kOutbox = 'O',
   kReferrer = 'R',
@@ -49,6 +50,7 @@ std::string file(FileHandle file);
 std::string block(BlockId block);
 std::string referrer(BlockId block, InodeId file);
 std::string known(InodeId directory, const Sha256Digest& digest);
+std::string version_id(InodeId directory, std::string_view name, std::string_view id);
 std::string slot(Slot slot);
 std::string session(ClientId client);
 // Sorts behind its session's key.
@@ -103,6 +105,7 @@ struct DentryRow {
   InodeId id;
   InodeId home;                                   // of a file
   std::optional<Removal> removed = std::nullopt;  // of what was removed since kOriginsVersion
+  std::optional<WallTime> noncurrent_since = std::nullopt;  // of a version with a hidden name
   FileHandle file() const { return {home, id}; }
   bool operator==(const DentryRow&) const = default;
 };
@@ -110,7 +113,7 @@ struct DentryRow {
 enum class FileState : uint8_t {
   kUpload = 1,     // unlinked, held by a lease
   kPublished = 2,  // linked by exactly one dentry
-  kDropped = 3,    // unlinked for good, named by an outbox row
+  kDropped = 3,    // unlinked for good, named by an outbox row unless it awaits readers
 };
 
 struct Extent {
@@ -137,7 +140,11 @@ struct FileRow {
   uint32_t cell_bytes = 0;   // of blocks to be made; 0: the cluster's
   bool pack = false;         // packs.h
   uint64_t cuts = 0;         // of its end, since it was published: what was put behind differs
-  uint64_t length() const;   // of an upload: as allocated; without a block that is not sealed
+  std::optional<FileHandle> holds = std::nullopt;  // it is a hold on that file (holds.h)
+  bool awaits_readers = false;                     // it is dropped, and held
+
+  bool readable() const { return state == FileState::kPublished || awaits_readers; }
+  uint64_t length() const;  // of an upload: as allocated; without a block that is not sealed
   bool is_inline() const { return extents.empty() && !content.empty(); }
   // Its last block takes appends, or its length is being found out: that extent has length 0.
   bool unsealed() const;
@@ -245,6 +252,12 @@ struct KnownRow {
   bool operator==(const KnownRow&) const = default;
 };
 
+// Under a key's name and a version id that is not the version's sequence (objects/hidden_names.h).
+struct VersionIdRow {
+  uint64_t sequence = 0;
+  bool operator==(const VersionIdRow&) const = default;
+};
+
 struct SessionRow {
   Epoch epoch;
   RequestId acknowledged_below;
@@ -284,7 +297,9 @@ struct SettingsRow {
 std::string encode(const DirectoryRow& row);
 // A file in its home directory, as most are, needs no more than the counter of its id.
 std::string encode(const DentryRow& row, InodeId directory);
-std::string encode(const FileRow& row);
+// `compact_labels`: from kObjectRowsVersion on.
+std::string encode(const FileRow& row, bool compact_labels = false);
+std::string encode(const VersionIdRow& row);
 std::string encode(const BlockRow& row);
 std::string encode(const ReferrerRow& row);
 std::string encode(const KnownRow& row);
@@ -300,6 +315,7 @@ Result<DentryRow> decode_dentry(std::string_view bytes, InodeId directory);
 
 // The state of a file row, without decoding the rest; its bytes must be a file row.
 FileState peek_file_state(std::string_view bytes);
+bool peek_hold(std::string_view bytes);
 // Likewise whether it is a pack, and whether a directory row is that of packs.
 bool peek_pack(std::string_view bytes);
 bool peek_packs(std::string_view bytes);

@@ -31,7 +31,7 @@ void put_shard(Encoder& out, const ShardRow& shard) {
   if (shard.durable) out.u32(shard.checksum);
 }
 
-ShardRow read_shard(Reader& in) {
+ShardRow read_shard(RowReader& in) {
   ShardRow shard;
   const uint64_t head = in.number_up_to(uint64_t{UINT32_MAX} << 1 | kDurableBit);
   shard.node = NodeId(static_cast<uint32_t>(head >> 1));
@@ -49,7 +49,7 @@ void put_lost(Encoder& out, const std::vector<ShardRow>& shards) {
     if (shard.lost) out.u32(shard.checksum);
 }
 
-void read_lost(Reader& in, std::vector<ShardRow>& shards) {
+void read_lost(RowReader& in, std::vector<ShardRow>& shards) {
   const uint64_t mask = in.number();
   if (mask == 0 || mask >> shards.size() != 0) in.refuse();
   for (size_t i = 0; i < shards.size() && in.good(); ++i) {
@@ -60,7 +60,7 @@ void read_lost(Reader& in, std::vector<ShardRow>& shards) {
   }
 }
 
-uint32_t read_small(Reader& in, uint32_t most = UINT32_MAX) {
+uint32_t read_small(RowReader& in, uint32_t most = UINT32_MAX) {
   return static_cast<uint32_t>(in.number_up_to(most));
 }
 
@@ -96,13 +96,13 @@ void put_append(Encoder& out, const AppendRow& append) {
   }
 }
 
-bool read_flag(Reader& in) {
+bool read_flag(RowReader& in) {
   const uint8_t flag = in.plain().u8();
   if (flag > 1) in.refuse();
   return flag == 1;
 }
 
-FormerRow read_former(Reader& in) {
+FormerRow read_former(RowReader& in) {
   FormerRow former;
   former.generation = Generation(in.number());
   const uint8_t flags = in.plain().u8();
@@ -114,7 +114,7 @@ FormerRow read_former(Reader& in) {
   return former;
 }
 
-AppendRow read_append(Reader& in) {
+AppendRow read_append(RowReader& in) {
   AppendRow append;
   append.file.home = in.id<InodeId>();
   append.file.file = in.id<InodeId>();
@@ -201,7 +201,7 @@ std::string encode(const BlockRow& block) {
 
 template <>
 Result<BlockRow> decode(std::string_view bytes) {
-  Reader in(bytes);
+  RowReader in(bytes);
   BlockRow row;
   const uint8_t first = in.plain().u8();
   row.shared = (first & kSharedBit) != 0;

@@ -11,9 +11,14 @@
 #include "core/namespace/directories.h"
 #include "core/namespace/files.h"
 #include "core/namespace/garbage.h"
+#include "core/namespace/holds.h"
 #include "core/namespace/import.h"
 #include "core/namespace/known_blocks.h"
 #include "core/namespace/layouts.h"
+#include "core/namespace/objects/buckets.h"
+#include "core/namespace/objects/multipart.h"
+#include "core/namespace/objects/objects.h"
+#include "core/namespace/objects/old_versions.h"
 #include "core/namespace/packs.h"
 #include "core/namespace/path.h"
 #include "core/namespace/quota.h"
@@ -120,6 +125,10 @@ const ClusterSettings& StateMachine::settings() const { return tables_->settings
 Counters StateMachine::counters() const { return tables_->counters(); }
 bool StateMachine::removal_pending() const {
   return !tables_->settings().importing && !tables_->removals().empty();
+}
+
+bool StateMachine::old_versions_pending() const {
+  return !tables_->settings().importing && metadata::old_versions_pending(*tables_);
 }
 
 bool StateMachine::trash_pending() const {

@@ -122,6 +122,8 @@ class StateMachine {
   std::vector<SparseBlock> sparse_blocks(BlockId after, size_t limit) const;
   // True while RemoveStep has something to do.
   bool removal_pending() const;
+  // True while MoveVersions has.
+  bool old_versions_pending() const;
   // True while something lies in the trash, whose clock is then to be moved; in seconds.
   bool trash_pending() const;
   uint64_t trash_clock() const;

@@ -5,6 +5,8 @@
 #include "core/base/check.h"
 #include "core/base/limits.h"
 #include "core/namespace/cluster_version.h"
+#include "core/namespace/objects/hidden_names.h"
+#include "core/namespace/objects/key_path.h"
 #include "core/namespace/objects/lock_labels.h"
 #include "core/namespace/response_coding.h"
 
@@ -54,6 +56,7 @@ Result<> check_value(const key::Parsed& key, std::string_view bytes) {
     case Tag::kDentry: return verdict(decode_dentry(bytes, InodeId(key.id)));
     case Tag::kReferrer: return check_row<ReferrerRow>(bytes);
     case Tag::kKnown: return check_row<KnownRow>(bytes);
+    case Tag::kVersionId: return check_row<VersionIdRow>(bytes);
     case Tag::kFile: return check_row<FileRow>(bytes);
     case Tag::kBlock: return check_row<BlockRow>(bytes);
     case Tag::kSlot: return check_row<SlotRow>(bytes);
@@ -70,6 +73,11 @@ void count(uint64_t& counter, int sign, uint64_t by = 1) {
   sign > 0 ? counter += by : counter -= by;
 }
 
+void count(Use& use, int sign, const Use& by) {
+  for (const auto member : {&Use::bytes, &Use::entries, &Use::locked, &Use::versions, &Use::keys})
+    count(use.*member, sign, by.*member);
+}
+
 // What one row adds to the counters.
 void count_row(Counters& counters, const key::Parsed& key, std::string_view value, int sign) {
   if (key.tag == Tag::kDirectory) {
@@ -80,7 +88,7 @@ void count_row(Counters& counters, const key::Parsed& key, std::string_view valu
   }
   if (key.tag == Tag::kFile) {
     const FileState state = peek_file_state(value);
-    if (state == FileState::kUpload) count(counters.uploads, sign);
+    if (state == FileState::kUpload && !peek_hold(value)) count(counters.uploads, sign);
     if (state == FileState::kPublished && !peek_pack(value)) count(counters.files, sign);
   }
   if (key.tag == Tag::kReferrer) {
@@ -188,27 +196,64 @@ std::optional<Response> Tables::result(ClientId client, RequestId request) const
 
 std::optional<Tables::Entry> Tables::next_entry(InodeId directory, std::string_view after) const {
   // The smallest name after `after` is `after` with a zero byte behind it; no name holds one.
-  const std::string from = key::dentry(directory, after) + (after.empty() ? "" : std::string(1, 0));
-  const auto at = rows_.seek(from);
+  auto entry = first_entry(directory, std::string(after).append(after.empty() ? 0 : 1, '\0'));
+  return entry && !is_hidden_name(entry->name) ? std::move(entry) : std::nullopt;
+}
+
+std::optional<Tables::Entry> Tables::first_entry(InodeId directory, std::string_view from) const {
+  const auto at = rows_.seek(key::dentry(directory, from));
   if (!at.valid()) return std::nullopt;
   const auto parsed = must_parse(at.key());
   if (parsed.id != directory.value || parsed.tag != Tag::kDentry) return std::nullopt;
   return Entry{std::string(parsed.tail), must_decode_dentry(at.value(), directory)};
 }
 
+bool Tables::keeps_objects() const {
+  return settings_.settings.cluster_version >= kObjectRowsVersion;
+}
+
+std::optional<VersionIdRow> Tables::version_id(InodeId directory, std::string_view name,
+                                               std::string_view id) const {
+  return read<VersionIdRow>(rows_, key::version_id(directory, name, id));
+}
+
+const BucketSettings& Tables::bucket(InodeId directory) const {
+  static constexpr BucketSettings kNone;
+  const auto found = buckets_.find(directory);
+  return found == buckets_.end() ? kNone : found->second;
+}
+
+bool Tables::implied(InodeId directory) const {
+  const auto found = directories_.find(directory);
+  return found != directories_.end() && found->second.implied;
+}
+
 // --- Writing ---
 
 void Tables::put(InodeId directory, const DirectoryRow& row) {
+  const bool existed = directories_.contains(directory);
+  const bool was_implied = implied(directory);
   write(key::directory(directory), encode(row));
+  if (existed && was_implied != implied(directory))
+    count_upwards(row.parent, {.keys = 1}, was_implied ? 1 : -1);
+}
+void Tables::put(InodeId directory, std::string_view name, std::string_view id,
+                 const VersionIdRow& row) {
+  write(key::version_id(directory, name, id), encode(row));
+}
+void Tables::erase_version_id(InodeId directory, std::string_view name, std::string_view id) {
+  erase(key::version_id(directory, name, id));
 }
 void Tables::put(InodeId directory, std::string_view name, const DentryRow& row) {
   std::optional<DentryRow> before;
   write(key::dentry(directory, name), encode(row, directory),
         [&](std::string_view old) { before = must_decode_dentry(old, directory); });
-  if (before) count_entry(directory, *before, -1);
-  count_entry(directory, row, 1);
+  if (before) count_entry(directory, *before, -1, is_version_name(name));
+  count_entry(directory, row, 1, is_version_name(name));
 }
-void Tables::put(FileHandle file, const FileRow& row) { write(key::file(file), encode(row)); }
+void Tables::put(FileHandle file, const FileRow& row) {
+  write(key::file(file), encode(row, keeps_objects()));
+}
 void Tables::resize(InodeId directory, FileHandle file, const FileRow& row) {
   const DentryRow entry{.kind = EntryKind::kFile, .id = file.file, .home = file.home};
   count_entry(directory, entry, -1);
@@ -241,7 +286,7 @@ void Tables::erase_directory(InodeId directory) {
 void Tables::erase_dentry(InodeId directory, std::string_view name) {
   const auto entry = dentry(directory, name);
   CHECK(entry.has_value(), "erasing a name that is not there");
-  count_entry(directory, *entry, -1);
+  count_entry(directory, *entry, -1, is_version_name(name));
   erase(key::dentry(directory, name));
 }
 void Tables::erase_file(FileHandle file) { erase(key::file(file)); }
@@ -272,8 +317,8 @@ void Tables::erase_session(ClientId client) {
   erase_range(key::session(client), last_result + std::string(1, '\0'));
 }
 
-bool Tables::has_inodes(Slot slot_number) const {
-  return slot(slot_number).next_inode < kCounterEnd;
+bool Tables::has_inodes(Slot slot_number, uint64_t count) const {
+  return slot(slot_number).next_inode + count <= kCounterEnd;
 }
 
 bool Tables::has_blocks(Slot slot_number, size_t count) const {
@@ -347,6 +392,7 @@ void Tables::account(const key::Parsed& parsed, std::string_view value, Act act)
   switch (parsed.tag) {
     case Tag::kFile: return account_upload(parsed, value, sign);
     case Tag::kDirectory: return account_directory(InodeId(parsed.id), value, sign);
+    case Tag::kDentry: return account_old_versions(parsed, value, sign);
     case Tag::kOutbox: return account_outbox(parsed, sign);
     case Tag::kBlock:
       account_append(BlockId(parsed.id), value, sign);
@@ -384,17 +430,17 @@ const Layout& Tables::layout(InodeId directory) const {
 Use Tables::use_of(const DentryRow& entry) const {
   if (entry.kind == EntryKind::kFile) {
     const auto row = file(entry.file());
-    return {.bytes = row ? row->length() : 0, .entries = 1};
+    return {.bytes = row ? row->length() : 0, .entries = 1, .keys = 1};
   }
   Use out = use(entry.id);
   ++out.entries;
+  out.keys += implied(entry.id) ? 0 : 1;
   return out;
 }
 
-// The bound ends the walk when a planted bug has made a loop.
-void Tables::count_entry(InodeId directory, const DentryRow& entry, int sign) {
+void Tables::count_entry(InodeId directory, const DentryRow& entry, int sign, bool version) {
   if (packs_ && entry.id == packs_) return;
-  Use amount{.bytes = 0, .entries = 1};
+  Use amount{.bytes = 0, .entries = 1, .versions = version ? 1u : 0u, .keys = version ? 0u : 1u};
   if (entry.kind == EntryKind::kDirectory) {
     amount = use_of(entry);
   } else if (const auto row = file(entry.file())) {
@@ -404,12 +450,15 @@ void Tables::count_entry(InodeId directory, const DentryRow& entry, int sign) {
     if (amount.locked > 0)
       note_retention(retentions_, entry.file(), *row, sign > 0 ? directory : InodeId());
   }
+  count_upwards(directory, amount, sign);
+}
+
+// The bound ends the walk when a planted bug has made a loop.
+void Tables::count_upwards(InodeId directory, const Use& amount, int sign) {
   for (size_t steps = 0; directory && steps < directories_.size(); ++steps) {
     const auto here = directories_.find(directory);
     if (here == directories_.end()) return;
-    count(here->second.below.bytes, sign, amount.bytes);
-    count(here->second.below.entries, sign, amount.entries);
-    count(here->second.below.locked, sign, amount.locked);
+    count(here->second.below, sign, amount);
     if (directory == packs_) return;
     directory = here->second.parent;
   }
@@ -429,10 +478,35 @@ void Tables::account_directory(InodeId directory, std::string_view value, int si
   if (row.quota != Quota()) count(quotas_, sign);
   if (row.packs && sign > 0) packs_ = directory;
   if (row.packs && sign < 0 && packs_ == directory) packs_ = InodeId(0);
+  account_objects(directory, row, sign);
   if (sign < 0) return;
   Directory& known = directories_[directory];
   known.parent = row.parent;
   known.layout = row.layout();
+  known.implied = has_label(row.attributes.labels, kImpliedLabel);
+}
+
+void Tables::account_objects(InodeId directory, const DirectoryRow& row, int sign) {
+  const Labels& labels = row.attributes.labels;
+  if (row.parent == kRootDirectory) {
+    if (versioning_of(labels) != Versioning::kNever) count(versioned_buckets_, sign);
+    sign > 0 ? void(buckets_[directory] = bucket_settings(directory, labels))
+             : void(buckets_.erase(directory));
+  }
+  auto key = find_label(labels, LabelKind::kXattr, kKeyLabel);
+  if (!key || key->size() > limits::kKeyBytesMax) return;
+  MultipartUpload upload{row.parent, *std::move(key), directory};
+  sign > 0 ? void(multipart_uploads_.insert(std::move(upload)))
+           : void(multipart_uploads_.erase(upload));
+}
+
+void Tables::account_old_versions(const key::Parsed& parsed, std::string_view value, int sign) {
+  const InodeId directory(parsed.id);
+  if (parsed.tail != kOldVersions) return;
+  if (sign > 0 && must_decode_dentry(value, directory).kind == EntryKind::kDirectory)
+    old_version_holders_.insert(directory);
+  else
+    old_version_holders_.erase(directory);
 }
 
 Tables::UseScan Tables::scan_uses() const {
@@ -446,6 +520,10 @@ Tables::UseScan Tables::scan_uses() const {
     if (packs_ && entry.id == packs_) continue;
     Use& use = out.uses[id];
     ++use.entries;
+    if (is_version_name(parsed.tail))
+      ++use.versions;
+    else if (entry.kind == EntryKind::kFile || !implied(entry.id))
+      ++use.keys;
     if (entry.kind != EntryKind::kFile) continue;
     const auto row = file(entry.file());
     if (!row) continue;
@@ -473,9 +551,7 @@ uint64_t Tables::sum_upwards(std::map<InodeId, Use>& uses) const {
     whole.pop_back();
     const auto above = uses.find(above_of(id));
     if (above == uses.end()) continue;
-    above->second.bytes += uses.at(id).bytes;
-    above->second.entries += uses.at(id).entries;
-    above->second.locked += uses.at(id).locked;
+    count(above->second, 1, uses.at(id));
     if (--missing.at(above->first) == 0) whole.push_back(above->first);
   }
   return steps;
@@ -494,11 +570,13 @@ void Tables::finish_restore() {
 void Tables::account_upload(const key::Parsed& parsed, std::string_view value, int sign) {
   if (peek_file_state(value) != FileState::kUpload) return;
   const FileHandle file{InodeId(parsed.id), key::file_of(parsed.tail)};
+  const auto row = must_decode<FileRow>(value);
+  if (row.holds)
+    sign > 0 ? void(holds_.insert(*row.holds)) : void(holds_.erase(holds_.find(*row.holds)));
   if (sign < 0) {
     uploads_.erase(file);
     return;
   }
-  const auto row = must_decode<FileRow>(value);
   uploads_[file] = {.file = file, .client = row.client, .epoch = row.epoch};
 }
 

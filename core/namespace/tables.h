@@ -18,6 +18,7 @@
 #include "core/base/error.h"
 #include "core/base/ids.h"
 #include "core/namespace/btree.h"
+#include "core/namespace/objects/bucket_settings.h"
 #include "core/namespace/queries.h"
 #include "core/namespace/schema.h"
 #include "core/placement/cluster_map.h"
@@ -52,6 +53,29 @@ class Tables {
     DentryRow dentry;
   };
   std::optional<Entry> next_entry(InodeId directory, std::string_view after) const;
+  // The first from this name on, hidden names (objects/hidden_names.h) included.
+  std::optional<Entry> first_entry(InodeId directory, std::string_view from) const;
+
+  // The cluster has kObjectRowsVersion.
+  bool keeps_objects() const;
+  std::optional<VersionIdRow> version_id(InodeId directory, std::string_view name,
+                                         std::string_view id) const;
+  // Of a directory of the root; the defaults for all else.
+  const BucketSettings& bucket(InodeId directory) const;
+  bool any_versioning() const { return versioned_buckets_ > 0; }
+  // It exists only for the keys below it.
+  bool implied(InodeId directory) const;
+  // Directories with the label of a key, by the directory that they are in.
+  struct MultipartUpload {
+    InodeId uploads;
+    std::string key;
+    InodeId id;
+    auto operator<=>(const MultipartUpload&) const = default;
+  };
+  const std::set<MultipartUpload>& multipart_uploads() const { return multipart_uploads_; }
+  // Directories that have a directory kOldVersions.
+  const std::set<InodeId>& old_version_holders() const { return old_version_holders_; }
+  bool is_held(FileHandle file) const { return holds_.contains(file); }
 
   // What lies below a directory, itself not counted; nothing for one that is not there.
   Use use(InodeId directory) const;
@@ -86,6 +110,7 @@ class Tables {
   const Retentions& retentions() const { return retentions_; }
 
   // --- Writing ---
+  // Whether a directory is implied may change only while it has a name.
   void put(InodeId directory, const DirectoryRow& row);
   // The row of what gets the name must be there: its use is counted in all directories above. The
   // length of a file with a name changes only by resize().
@@ -97,6 +122,7 @@ class Tables {
   void put(BlockId block, const BlockRow& row);
   void put(BlockId block, InodeId file, const ReferrerRow& row);
   void put(InodeId directory, const Sha256Digest& digest, const KnownRow& row);
+  void put(InodeId directory, std::string_view name, std::string_view id, const VersionIdRow& row);
   void put(ClientId client, const SessionRow& row);
   void put(ClientId client, RequestId request, const Response& response);
   void put(Slot slot, const SlotRow& row);
@@ -117,13 +143,14 @@ class Tables {
   void erase_block(BlockId block);
   void erase_referrer(BlockId block, InodeId file);
   void erase_known(InodeId directory, const Sha256Digest& digest);
+  void erase_version_id(InodeId directory, std::string_view name, std::string_view id);
   void erase_outbox(Slot slot, OutboxKind kind, uint64_t id);
   // With results below `below`; returns how many there were.
   uint32_t erase_results(ClientId client, RequestId below);
   void erase_session(ClientId client);  // with all its results
 
   // Whether a slot has so many ids left that were never used.
-  bool has_inodes(Slot slot) const;
+  bool has_inodes(Slot slot, uint64_t count = 1) const;
   bool has_blocks(Slot slot, size_t count) const;
   // Fresh ids of a slot, which must have some.
   InodeId new_inode(Slot slot);
@@ -165,11 +192,13 @@ class Tables {
     InodeId parent;
     Use below;
     Layout layout;
+    bool implied = false;
   };
   // Adds what each directory holds to all above it; returns the steps that took.
   uint64_t sum_upwards(std::map<InodeId, Use>& uses) const;
   // Adds what the entry holds to the directory and all above it, or takes it away.
-  void count_entry(InodeId directory, const DentryRow& entry, int sign);
+  void count_entry(InodeId directory, const DentryRow& entry, int sign, bool version = false);
+  void count_upwards(InodeId directory, const Use& amount, int sign);
   void note_unsealed(InodeId directory, const DentryRow& entry, int sign);
   enum class Act { kWritten, kReplaced, kErased };
   void write(const std::string& key, std::string_view value, const BTree::Replaced& replaced = {});
@@ -182,6 +211,8 @@ class Tables {
   void account(const key::Parsed& parsed, std::string_view value, Act act);
   // Sign 1 adds, -1 takes away.
   void account_directory(InodeId directory, std::string_view value, int sign);
+  void account_objects(InodeId directory, const DirectoryRow& row, int sign);
+  void account_old_versions(const key::Parsed& parsed, std::string_view value, int sign);
   void account_upload(const key::Parsed& parsed, std::string_view value, int sign);
   void account_session(const key::Parsed& parsed, std::string_view value, Act act);
   void account_outbox(const key::Parsed& parsed, int sign);
@@ -204,6 +235,11 @@ class Tables {
   Retentions retentions_;
   std::map<Slot, SlotRow> slots_;
   std::map<InodeId, Directory> directories_;
+  std::map<InodeId, BucketSettings> buckets_;
+  uint64_t versioned_buckets_ = 0;
+  std::set<MultipartUpload> multipart_uploads_;
+  std::set<InodeId> old_version_holders_;
+  std::multiset<FileHandle> holds_;
   InodeId packs_;
   uint64_t quotas_ = 0;  // directories that have one
   SettingsRow settings_;

@@ -6,12 +6,10 @@
 #include "core/base/limits.h"
 #include "core/base/mutation.h"
 #include "core/namespace/blocks.h"
-#include "core/namespace/files.h"
+#include "core/namespace/destination.h"
 #include "core/namespace/garbage.h"
 #include "core/namespace/known_blocks.h"
 #include "core/namespace/layouts.h"
-#include "core/namespace/objects/locks.h"
-#include "core/namespace/objects/versions.h"
 #include "core/namespace/path.h"
 #include "core/namespace/permissions.h"
 
@@ -199,8 +197,10 @@ Result<size_t> check_content(const Tables& tables, FileRow& row, uint64_t length
 }  // namespace
 
 Result<FileRow> held_upload(const Tables& tables, const EntryContext& entry, FileHandle file,
-                            Epoch epoch) {
+                            Epoch epoch, bool or_hold) {
   TRY(row, upload(tables, file, epoch));
+  if (row.holds && !or_hold)
+    return fail(Code::kPrecondition, "{} is a hold, not an upload", file.file);
   if (row.client != entry.client) {
     return fail(Code::kPrecondition, "upload {} belongs to client {}, not {}", file.file,
                 row.client, entry.client);
@@ -211,20 +211,22 @@ Result<FileRow> held_upload(const Tables& tables, const EntryContext& entry, Fil
 Response apply(Tables& tables, const EntryContext& entry, const StartUpload& operation) {
   const auto condition =
       operation.overwrite ? PublishCondition::kOverwrite : PublishCondition::kIfAbsent;
-  TRY(target,
-      file_place(tables, entry, {.path = operation.path, .condition = condition, .version = {}}));
+  const std::optional<Keep> no_keep;
+  TRY(to,
+      Destination::find(tables, entry, {operation.path, condition, {}}, no_keep, operation.object));
+  if (auto refusal = to.refusal()) return *std::move(refusal);
   if (tables.uploads().size() >= limits::kUploadsMax) {
     return fail(Code::kUnavailable,
                 "{} files are being written, which is the most; try again later",
                 limits::kUploadsMax);
   }
-  TRY_VOID(check_room(tables, target, operation.path));
-  TRY_VOID(check_growth(tables, target, 0));
-  TRY(layout, chosen_layout(target.layout, {.policy = operation.policy,
-                                            .block_bytes = operation.block_bytes,
-                                            .cell_bytes = operation.cell_bytes}));
+  TRY_VOID(to.check_room(tables));
+  TRY_VOID(to.check_growth(tables, entry, 0));
+  TRY(layout, chosen_layout(to.layout(), {.policy = operation.policy,
+                                          .block_bytes = operation.block_bytes,
+                                          .cell_bytes = operation.cell_bytes}));
   TRY_VOID(placement::check_fits(tables.map(), layout.policy));
-  const FileHandle file{target.parent(), tables.new_inode(slot_of(target.parent()))};
+  const FileHandle file{to.home(), tables.new_inode(slot_of(to.home()))};
   FileRow row{.state = FileState::kUpload,
               .policy = {},
               .modified = entry.wall,
@@ -296,39 +298,37 @@ Response apply(Tables& tables, const EntryContext& entry, const CommitBlocks& op
 
 Response apply(Tables& tables, const EntryContext& entry, const Publish& operation) {
   TRY(row, held_upload(tables, entry, operation.file, operation.epoch));
-  TRY(target, file_place(tables, entry,
-                         {.path = operation.path,
-                          .condition = operation.condition,
-                          .version = operation.version}));
-  TRY(attributes, attributes_of_new_file(tables, entry, operation.attributes));
-  if (target.parent() != operation.file.home) {
+  TRY(to, Destination::of(tables, entry, operation));
+  if (auto refusal = to.refusal()) return *std::move(refusal);
+  TRY(attributes, to.attributes(tables, entry, operation.attributes));
+  // The directories of a key may come and go while its bytes are written.
+  if (!operation.object && to.home() != operation.file.home) {
     return fail(Code::kPrecondition,
                 "the directory of {} was replaced while the file was written; put the file again",
                 shown(operation.path));
   }
   TRY(used, check_content(tables, row, operation.length));
   TRY_VOID(check_given_back(row, used));
-  TRY_VOID(check_growth(tables, target, operation.length, operation.keep));
-  TRY(former, place_of_former(tables, entry, operation.keep, target.entry, operation.path));
+  TRY_VOID(to.check_growth(tables, entry, operation.length));
+  TRY_VOID(to.prepare(tables, entry));
+
   give_back(tables, entry, operation.file, row, used);
   row.state = FileState::kPublished;
   row.client = ClientId(0);
   row.epoch = Epoch(0);
   row.modified = operation.modified.value_or(entry.wall);
   row.attributes = made_by(entry.asker, std::move(attributes));
-  tables.put(operation.file, row);
-  link_file(tables, entry, target, operation.file, former);
-  return Done{};
+  return to.link(tables, entry, operation.file, std::move(row));
 }
 
 Response apply(Tables& tables, const EntryContext& entry, const AbandonUpload& operation) {
-  TRY_VOID(held_upload(tables, entry, operation.file, operation.epoch));
+  TRY_VOID(held_upload(tables, entry, operation.file, operation.epoch, true));
   drop_file(tables, entry, slot_of(operation.file.home), operation.file, Waste::kUnread);
   return Done{};
 }
 
 Response apply(Tables& tables, const EntryContext& entry, const RenewLease& operation) {
-  TRY_VOID(held_upload(tables, entry, operation.file, operation.epoch));
+  TRY_VOID(held_upload(tables, entry, operation.file, operation.epoch, true));
   return Done{};
 }
 

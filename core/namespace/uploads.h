@@ -10,9 +10,9 @@
 namespace dogfs::metadata {
 
 // The upload, if the asking client holds its lease. kUnavailable: it has ended; kPrecondition: it
-// is finished, or another's.
+// is finished, or another's, or a hold (holds.h) where none will do.
 Result<FileRow> held_upload(const Tables& tables, const EntryContext& entry, FileHandle file,
-                            Epoch epoch);
+                            Epoch epoch, bool or_hold = false);
 
 Response apply(Tables& tables, const EntryContext& entry, const StartUpload& operation);
 Response apply(Tables& tables, const EntryContext& entry, const AllocateBlocks& operation);

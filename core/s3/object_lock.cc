@@ -35,11 +35,6 @@ Result<RetentionMode> retention_mode_in(const pugi::xml_node& node) {
 
 }  // namespace
 
-// Years have as many leap days as they can: a day too long does no harm.
-int64_t LockConfiguration::seconds() const {
-  return (in_years ? period * kDaysOfYear + (period + 3) / 4 : period) * 86'400;
-}
-
 XmlWriter LockConfiguration::document() const {
   XmlWriter out("ObjectLockConfiguration");
   out.text("ObjectLockEnabled", "Enabled");

@@ -16,7 +16,6 @@ struct LockConfiguration {
   int64_t period = 0;
   bool in_years = false;  // else in days
 
-  int64_t seconds() const;
   XmlWriter document() const;
 };
 Result<LockConfiguration> read_lock_configuration(std::string_view text);

@@ -13,6 +13,7 @@ set(DOGFS_ALONE
   core/namespace/queries.cc
   core/namespace/response_coding.cc
   core/namespace/schema.cc
+  core/namespace/schema_blocks.cc
   core/namespace/tables.cc
   nodes/client/group_admin.cc
   nodes/metadata/deletion.cc

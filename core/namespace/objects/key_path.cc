@@ -1,6 +1,7 @@
 #include "core/namespace/objects/key_path.h"
 
 #include <algorithm>
+#include <charconv>
 
 #include "core/namespace/path.h"
 
@@ -116,6 +117,15 @@ std::optional<BucketKey> key_of_path(std::string_view path) {
   if (!back || !std::equal(back->begin(), back->end(), names->begin() + 1, names->end()))
     return std::nullopt;
   return out;
+}
+
+std::string part_name(uint32_t number) { return fmt::format("{:05}", number); }
+
+std::optional<uint32_t> part_number(std::string_view name) {
+  uint32_t number = 0;
+  std::from_chars(name.begin(), name.end(), number);
+  if (number == 0 || number > limits::kPartsMax || part_name(number) != name) return std::nullopt;
+  return number;
 }
 
 NamePart part_of_key(std::string_view name) {

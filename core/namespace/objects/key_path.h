@@ -44,6 +44,10 @@ std::optional<BucketKey> key_of_path(std::string_view path);
 // Directories of the root are buckets, but for those whose names begin with a dot.
 inline bool may_be_bucket(std::string_view name) { return !name.starts_with('.'); }
 
+// The name of a part in the directory of its upload, and back.
+std::string part_name(uint32_t number);
+std::optional<uint32_t> part_number(std::string_view name);
+
 // As pieces have it: without slashes, and never a name of dots. The order stays.
 std::string escaped_piece(std::string_view text);
 

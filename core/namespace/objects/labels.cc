@@ -1,7 +1,7 @@
 #include "core/namespace/objects/labels.h"
 
 #include <algorithm>
-#include <tuple>
+#include <map>
 
 #include <fmt/format.h>
 
@@ -31,8 +31,9 @@ bool has_label(const Labels& labels, std::string_view xattr) {
 }
 
 void set_label(Labels& labels, LabelKind kind, std::string_view name, std::string value) {
-  labels.push_back({kind, std::string(name), std::move(value)});
-  labels = in_order(std::move(labels));
+  erase_label(labels, kind, name);
+  const auto behind = [&](const Label& label) { return order_of(label) > std::pair(kind, name); };
+  labels.insert(std::ranges::find_if(labels, behind), {kind, std::string(name), std::move(value)});
 }
 
 void erase_label(Labels& labels, LabelKind kind, std::string_view name) {
@@ -41,9 +42,11 @@ void erase_label(Labels& labels, LabelKind kind, std::string_view name) {
 }
 
 Labels in_order(Labels labels) {
-  std::ranges::reverse(labels);
-  std::ranges::stable_sort(labels, {}, order_of);
-  labels.erase(std::ranges::unique(labels, {}, order_of).begin(), labels.end());
+  std::map<std::pair<LabelKind, std::string>, std::string> sorted;
+  for (Label& label : labels)
+    sorted.insert_or_assign({label.kind, std::move(label.name)}, std::move(label.value));
+  labels.clear();
+  for (auto& [name, value] : sorted) labels.push_back({name.first, name.second, std::move(value)});
   return labels;
 }
 

@@ -23,6 +23,12 @@ inline constexpr std::string_view kUploadLabel = "s3.upload";    // the id of it
 inline constexpr std::string_view kEtagLabel = "etag";           // a header
 inline constexpr std::string_view kChecksumHeader = "x-amz-checksum-";  // headers that begin so
 
+// The version id of the delete marker that an upgrade gives a key whose file was removed without
+// one.
+inline constexpr std::string_view kMissingMarkerId = "deleted-before-upgrade";
+// The MD5 of no bytes.
+inline constexpr std::string_view kEmptyEtag = "d41d8cd98f00b204e9800998ecf8427e";
+
 // Of the directories of multipart uploads, beside kUploadLabel.
 inline constexpr std::string_view kKeyLabel = "s3.key";
 inline constexpr std::string_view kChecksumKindLabel = "s3.checksum";  // "SHA256 COMPOSITE"

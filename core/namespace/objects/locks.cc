@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <tuple>
 
+#include "core/base/mutation.h"
 #include "core/namespace/cluster_version.h"
 #include "core/namespace/objects/lock_labels.h"
-#include "core/namespace/objects/versions.h"
 #include "core/namespace/path.h"
 #include "core/namespace/permissions.h"
 #include "core/namespace/trash.h"
@@ -90,14 +90,17 @@ Result<InodeAttributes> with_retention(const Tables& tables, const EntryContext&
     retention = next;
   }
   set_retention(asked.labels, retention);
-  if (retention) TRY_VOID(check_attributes(asked));
+  if (retention)
+    TRY_VOID(
+        check_attributes(asked, tables.keeps_objects() ? kObjectLabelBounds : kFileLabelBounds));
   return asked;
 }
 
 }  // namespace
 
 Result<> check_unlocked(const Tables& tables, const EntryContext& entry,
-                        const std::optional<DentryRow>& target, std::string_view path) {
+                        const std::optional<DentryRow>& target, std::string_view path,
+                        bool bypass) {
   if (!target || !locks_hold(tables) || tables.use(kRootDirectory).locked == 0) return {};
   if (target->kind == EntryKind::kDirectory) {
     const uint64_t locked = tables.use(target->id).locked;
@@ -113,7 +116,8 @@ Result<> check_unlocked(const Tables& tables, const EntryContext& entry,
   }
   const auto retention = retention_of(labels);
   const int64_t left = seconds_retained(tables, entry, retention);
-  if (left == 0) return {};
+  if (left == 0 || (bypass && (retention->mode == RetentionMode::kGovernance || MUTANT("M187"))))
+    return {};
   return fail(Code::kDenied, "{} is locked by a {} retention; wait {} seconds, until that ends",
               shown(path), retention_mode_name(retention->mode), left);
 }
@@ -126,10 +130,18 @@ Result<> check_may_move(const Tables& tables, const EntryContext& entry,
 }
 
 Result<InodeAttributes> attributes_of_new_file(const Tables& tables, const EntryContext& entry,
-                                               InodeAttributes asked) {
-  TRY_VOID(check_attributes(asked));
+                                               InodeAttributes asked, LabelBounds bounds) {
+  TRY_VOID(check_attributes(asked, bounds));
   if (!locks_hold(tables)) return asked;
   return with_retention(tables, entry, std::nullopt, std::move(asked));
+}
+
+void add_default_retention(const Tables& tables, const EntryContext& entry,
+                           const BucketSettings& bucket, Labels& labels) {
+  if (bucket.retention == RetentionMode::kNone || retention_of(labels)) return;
+  set_retention(labels, Retention{.mode = bucket.retention,
+                                  .until = entry.wall.seconds() + bucket.retention_seconds,
+                                  .clock = clock_after(tables, bucket.retention_seconds)});
 }
 
 Result<InodeAttributes> attributes_of_changed_file(const Tables& tables, const EntryContext& entry,
@@ -142,6 +154,12 @@ Result<InodeAttributes> attributes_of_changed_file(const Tables& tables, const E
     return fail(Code::kDenied,
                 "the label {} of {} belongs to the cluster; set a retention through S3",
                 kRetentionLabel, shown(path));
+  }
+  for (const std::string_view name : {kVersionLabel, kMarkerLabel}) {
+    const bool same = find_label(file.attributes.labels, LabelKind::kXattr, name) ==
+                      find_label(asked.labels, LabelKind::kXattr, name);
+    if (same || !tables.keeps_objects()) continue;
+    return fail(Code::kDenied, "the label {} of {} belongs to the cluster", name, shown(path));
   }
   if (counts_as_locked(file.attributes.labels) &&
       identity_labels(file.attributes) != identity_labels(asked)) {

@@ -9,13 +9,16 @@
 #include <string_view>
 
 #include "core/namespace/entry_context.h"
+#include "core/namespace/permissions.h"
 #include "core/namespace/tables.h"
 
 namespace dogfs::metadata {
 
-// kDenied when it is a locked file, or a directory with one below it.
+// kDenied when it is a locked file, or a directory with one below it. With `bypass` the governance
+// retention of a file does not count.
 Result<> check_unlocked(const Tables& tables, const EntryContext& entry,
-                        const std::optional<DentryRow>& target, std::string_view path);
+                        const std::optional<DentryRow>& target, std::string_view path,
+                        bool bypass = false);
 // The same, unless both paths lie in one bucket.
 Result<> check_may_move(const Tables& tables, const EntryContext& entry,
                         const std::optional<DentryRow>& target, std::string_view from,
@@ -23,7 +26,10 @@ Result<> check_may_move(const Tables& tables, const EntryContext& entry,
 
 // The attributes that a new file gets: a retention that they ask for begins. kInvalid, kTooLarge.
 Result<InodeAttributes> attributes_of_new_file(const Tables& tables, const EntryContext& entry,
-                                               InodeAttributes asked);
+                                               InodeAttributes asked, LabelBounds bounds);
+// For a new version that has no retention.
+void add_default_retention(const Tables& tables, const EntryContext& entry,
+                           const BucketSettings& bucket, Labels& labels);
 // Likewise of a file whose attributes change. kDenied: that would weaken its retention.
 Result<InodeAttributes> attributes_of_changed_file(const Tables& tables, const EntryContext& entry,
                                                    const FileRow& file, InodeAttributes asked,

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/mutation.h"
 #include "core/namespace/cluster_version.h"
 #include "core/namespace/directories.h"
-#include "core/namespace/garbage.h"
+#include "core/namespace/objects/native.h"
+#include "core/namespace/objects/old_versions.h"
 #include "core/namespace/packs.h"
 #include "core/namespace/path.h"
 #include "core/namespace/permissions.h"
@@ -65,19 +65,17 @@ Response make_implied(Tables& tables, const EntryContext& entry, const MakeDirec
   }
   TRY_VOID(check_not_in_trash(tables, operation.path));
   TRY_VOID(check_not_in_packs(tables, operation.path));
+  TRY_VOID(check_not_in_old_versions(tables, operation.path));
   TRY_VOID(check_directory(tables, entry.asker, way.directory, Access::kWrite, operation.path));
   const Growth made{.more = {.bytes = 0, .entries = names.size() - way.names}, .less = {}};
   TRY_VOID(check_quota(tables, way.directory, made));
+  if (auto done = make_versioned_directory(tables, entry, operation, way.names)) return *done;
   InodeId parent = way.directory;
   for (size_t i = way.names; i < names.size(); ++i) {
     const bool takes_place = i == way.names && way.file;
     if (takes_place) tables.erase_dentry(parent, names[i]);
     parent = make_one(tables, entry, parent, names[i], takes_place);
-    if (takes_place && MUTANT("M111")) {
-      drop_file(tables, entry, slot_of(parent), way.file->file());
-    } else if (takes_place) {
-      tables.put(parent, kOwnObject, *way.file);
-    }
+    if (takes_place) tables.put(parent, kOwnObject, *way.file);
   }
   return Done{};
 }
@@ -93,6 +91,14 @@ void note_own_object(Tables& tables, InodeId directory, std::string_view name) {
   if (behind != labels.end() && behind->kind == own.kind && behind->name == own.name) return;
   labels.insert(behind, own);
   tables.put(directory, row);
+}
+
+bool drop_foreign_acl(std::string_view from, std::string_view to, FileRow& row) {
+  const auto top = [](std::string_view path) { return path.substr(1, path.find('/', 1) - 1); };
+  const bool leaves = top(from) != top(to) && may_be_bucket(top(from));
+  if (!leaves || !has_label(row.attributes.labels, kAclLabel)) return false;
+  erase_label(row.attributes.labels, LabelKind::kXattr, kAclLabel);
+  return true;
 }
 
 void forget_content(const Tables& tables, FileRow& row) {

@@ -24,6 +24,10 @@ Response make_implied(Tables& tables, const EntryContext& entry, const MakeDirec
 // that believes the mark would miss it.
 void note_own_object(Tables& tables, InodeId directory, std::string_view name);
 
+// An ACL was granted under the rules of one bucket, and does not go to another. True if the row
+// lost one.
+bool drop_foreign_acl(std::string_view from, std::string_view to, FileRow& row);
+
 // The bytes of the file change: from cluster version 8 on, such labels go.
 void forget_content(const Tables& tables, FileRow& row);
 

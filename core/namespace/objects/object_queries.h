@@ -113,7 +113,7 @@ struct KeyRange {
   bool operator==(const KeyRange&) const = default;
 };
 
-// Objects come with their ACL and their checksum as labels.
+// Objects come with their ACL, checksum and storage class as labels.
 struct ObjectsQuery {
   BucketName bucket;
   KeyRange range;

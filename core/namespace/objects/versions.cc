@@ -1,104 +1,229 @@
 #include "core/namespace/objects/versions.h"
 
-#include <algorithm>
-
-#include "core/namespace/cluster_version.h"
+#include "core/base/mutation.h"
 #include "core/namespace/files.h"
 #include "core/namespace/garbage.h"
+#include "core/namespace/layouts.h"
+#include "core/namespace/objects/hidden_names.h"
 #include "core/namespace/objects/locks.h"
 #include "core/namespace/objects/object_names.h"
+#include "core/namespace/objects/old_versions.h"
+#include "core/namespace/packs.h"
 #include "core/namespace/path.h"
 
 namespace dogfs::metadata {
 namespace {
 
-std::string former_name(const EntryContext& entry, char order) {
-  return fmt::format("{:016x}{}", ~entry.index.value, order);
+// Rises with every entry, also across an import. The gaps are for versions with other ids.
+uint64_t sequence_of_entry(const Tables& tables, const EntryContext& entry) {
+  return uint64_t{tables.settings().settings.incarnation.value} << 48 | entry.index.value << 2;
 }
 
-Label mark_version(std::string_view name, std::string value) {
-  return {.kind = LabelKind::kXattr, .name = std::string(name), .value = std::move(value)};
+DentryRow name_of_file(FileHandle file) {
+  return {.kind = EntryKind::kFile, .id = file.file, .home = file.home};
 }
 
-// Made if it is missing, as the own object of the directory above (object_names.h).
-Result<InodeId> former_directory(Tables& tables, const EntryContext& entry, const Keep& keep) {
-  TRY(names, parse_path(keep.directory));
-  if (names.empty()) return fail(Code::kInvalid, "the root cannot hold former versions");
-  const MakeDirectory make{.path = keep.directory, .parents = true, .policy = {}, .implied = true};
-  TRY_VOID(make_implied(tables, entry, make, names));
-  TRY(made, resolve(tables, keep.directory, entry.asker));
-  note_own_object(tables, made.parent(), names.back());
-  return made.entry->id;
+// The id of a version is its sequence, unless it came from elsewhere or is the null version.
+void add_noncurrent(Tables& tables, const EntryContext& entry, const KeyPlace& place,
+                    const Version& version) {
+  const auto newest = History(tables, place).newest_noncurrent();
+  const uint64_t last = newest ? sequence_in(newest->name) : 0;
+  const std::string id = version.id();
+  const uint64_t own = sequence_of_id(id);
+  const bool fits = own > last && own <= sequence_of_entry(tables, entry);
+  DentryRow dentry = name_of_file(version.dentry.file());
+  dentry.noncurrent_since = MUTANT("M172") ? version.row.modified : entry.wall;
+  link_noncurrent(tables, place, std::move(dentry), id, fits ? own : last + 1);
+}
+
+void make_implied_only(Tables& tables, InodeId directory) {
+  DirectoryRow row = *tables.directory(directory);
+  Labels& labels = row.attributes.labels;
+  std::erase_if(labels, [](const Label& label) {
+    return label.kind != LabelKind::kXattr || label.name == kAclLabel;
+  });
+  set_label(labels, LabelKind::kXattr, kImpliedLabel, "");
+  tables.put(directory, row);
+}
+
+// A directory that has a file for its own slash is no object by itself, nor when that file goes.
+void unlink_current(Tables& tables, const KeyPlace& place, const Version& current) {
+  if (!current.is_directory()) tables.erase_dentry(current.directory, current.name);
+  const bool made = place.name() == kLastPiece && !tables.implied(place.parent());
+  if (made && place.names.size() > 1) make_implied_only(tables, place.parent());
+}
+
+void destroy(Tables& tables, const EntryContext& entry, const KeyPlace& place,
+             const Version& version) {
+  if (version.is_current())
+    unlink_current(tables, place, version);
+  else
+    unlink_name(tables, version.directory, version.name, version.dentry);
+  if (!version.is_directory())
+    drop_file(tables, entry, slot_of(version.directory), version.dentry.file());
+}
+
+void link_current(Tables& tables, const KeyPlace& place, FileHandle file) {
+  const auto named = tables.dentry(place.parent(), place.name());
+  if (!named) return tables.put(place.parent(), place.name(), name_of_file(file));
+  tables.put(named->id, kOwnObject, name_of_file(file));
+  note_own_object(tables, named->id, kOwnObject);
+}
+
+// Makes room for a new latest version, and gives its id. Empty: the bucket never kept versions.
+std::string retire_latest(Tables& tables, const EntryContext& entry, KeyPlace& place,
+                          std::string id) {
+  if (!place.keeps_versions()) {
+    if (const auto current = History(tables, place).current())
+      destroy(tables, entry, place, *current);
+    return {};
+  }
+  move_old_versions(tables, entry, place);
+  const History history(tables, place);
+  const bool null = comes_as_null(place, id);
+  auto latest = history.latest();
+  if (latest && latest->is_current() && stays(place, *latest, id)) {
+    const Version file = as_file(tables, place, *std::move(latest));
+    unlink_current(tables, place, file);
+    add_noncurrent(tables, entry, place, file);
+  } else if (latest && !latest->is_current()) {
+    latest->dentry.noncurrent_since = entry.wall;
+    tables.put(latest->directory, latest->name, latest->dentry);
+  } else if (latest) {
+    destroy(tables, entry, place, *latest);
+  }
+  if (null) {
+    if (const auto old = history.find(kNullVersion)) destroy(tables, entry, place, *old);
+    return std::string(kNullVersion);
+  }
+  for (uint64_t sequence = sequence_of_entry(tables, entry); id.empty(); ++sequence)
+    if (!history.find(id_of_sequence(sequence))) id = id_of_sequence(sequence);
+  return id;
+}
+
+void set_version_id(Labels& labels, const std::string& id) {
+  erase_label(labels, LabelKind::kXattr, kVersionLabel);
+  if (!id.empty() && id != kNullVersion) set_label(labels, LabelKind::kXattr, kVersionLabel, id);
 }
 
 }  // namespace
 
-bool is_kept(const Tables& tables, const std::optional<Keep>& keep,
-             const std::optional<DentryRow>& replaced) {
-  if (!keep || !replaced || replaced->kind == EntryKind::kDirectory) return false;
-  if (keep->unversioned) return true;
-  const auto labels = tables.file(replaced->file())->attributes.labels;
-  return std::ranges::any_of(labels,
-                             [](const Label& label) { return label.name == kVersionLabel; });
+bool comes_as_null(const KeyPlace& place, std::string_view id) {
+  if (!place.keeps_versions() || id == kNullVersion) return true;
+  return id.empty() && place.versioning == Versioning::kSuspended;
 }
 
-Result<InodeId> place_of_former(Tables& tables, const EntryContext& entry,
-                                const std::optional<Keep>& keep,
-                                const std::optional<DentryRow>& replaced, std::string_view path) {
-  const bool kept = is_kept(tables, keep, replaced);
-  TRY_VOID(check_may_move(tables, entry, replaced, path, kept ? keep->directory : ""));
-  if (!kept) return InodeId();
-  return former_directory(tables, entry, *keep);
+bool stays(const KeyPlace& place, const Version& current, std::string_view id) {
+  if (place.versioning == Versioning::kSuspended && MUTANT("M173")) return false;
+  return place.keeps_versions() && !(comes_as_null(place, id) && current.id() == kNullVersion);
 }
 
-void keep_former(Tables& tables, const EntryContext& entry, InodeId place, const DentryRow& file) {
-  tables.put(place, former_name(entry, 'b'), file);
+Result<Use> check_new_version(const Tables& tables, const EntryContext& entry,
+                              const KeyPlace& place, std::string_view id) {
+  TRY_VOID(check_ids_left(tables, place));
+  const History history(tables, place);
+  if (!comes_as_null(place, id)) {
+    if (id.empty() || !history.find(id)) return Use();
+    return fail(Code::kExists, "{} already has the version {}", shown(place.name()), shown(id));
+  }
+  const auto lost = place.keeps_versions() ? history.find(kNullVersion) : history.current();
+  if (!lost || lost->is_directory()) return Use();
+  TRY_VOID(check_unlocked(tables, entry, lost->dentry, place.name()));
+  return Use{.bytes = lost->row.length(), .entries = 1};
 }
 
-Result<> check_not_hidden(const Tables& tables, const Resolved& former, std::string_view path) {
-  if (tables.settings().settings.cluster_version < kLocksVersion) return {};
-  if (!path.contains(kOwnObject)) return {};
-  const auto newest = tables.next_entry(former.parent(), "");
-  if (!newest || newest->name == former.name || newest->dentry.kind != EntryKind::kFile) return {};
-  const auto labels = tables.file(newest->dentry.file())->attributes.labels;
-  if (std::ranges::find(labels, kMarkerLabel, &Label::name) == labels.end()) return {};
-  return fail(Code::kExists,
-              "{} is a version behind a delete marker; remove the marker, or copy the version",
-              shown(path));
+ObjectChanged add_version(Tables& tables, const EntryContext& entry, KeyPlace& place,
+                          NewVersion version) {
+  make_way(tables, entry, place);
+  std::string id = retire_latest(tables, entry, place, std::move(version.id));
+  Labels& labels = version.row.attributes.labels;
+  erase_label(labels, LabelKind::kXattr, kMarkerLabel);
+  set_version_id(labels, id);
+  if (version.lockable && !MUTANT("M174"))
+    add_default_retention(tables, entry, tables.bucket(place.bucket()), labels);
+  tables.put(version.file, version.row);
+  link_current(tables, place, version.file);
+  return {.version = std::move(id), .modified = version.row.modified};
 }
 
-Response remove_version(Tables& tables, const EntryContext& entry, const Remove& operation,
-                        const Resolved& target) {
-  if (target.entry && target.entry->kind == EntryKind::kDirectory) {
-    return fail(Code::kPrecondition, "{} is a directory, which has no versions",
-                shown(operation.path));
+ObjectChanged add_delete_marker(Tables& tables, const EntryContext& entry, KeyPlace& place,
+                                std::string id, std::optional<WallTime> modified) {
+  if (place.keeps_versions()) make_dormant_way(tables, entry, place);
+  id = retire_latest(tables, entry, place, std::move(id));
+  if (!place.keeps_versions()) return {};
+  const FileHandle file{place.parent(), tables.new_inode(slot_of(place.parent()))};
+  InodeAttributes attributes{.labels = {{LabelKind::kXattr, std::string(kMarkerLabel), ""}}};
+  set_version_id(attributes.labels, id);
+  const Version marker{
+      .dentry = name_of_file(file),
+      .row = published_row(tables, entry, founding_layout(tables), attributes, modified)};
+  tables.put(file, marker.row);
+  add_noncurrent(tables, entry, place, marker);
+  return {.version = std::move(id), .delete_marker = true, .modified = marker.row.modified};
+}
+
+void remove_version(Tables& tables, const EntryContext& entry, KeyPlace& place,
+                    const Version& version) {
+  destroy(tables, entry, place, version);
+  const History history(tables, place);
+  const auto next = history.current() ? std::nullopt : history.newest_noncurrent();
+  if (!next || next->is_marker() || (version.is_marker() && MUTANT("M175"))) return;
+  unlink_name(tables, next->directory, next->name, next->dentry);
+  make_way(tables, entry, place);
+  link_current(tables, place, next->dentry.file());
+}
+
+NewVersion share_bytes(Tables& tables, const Version& source, InodeId home) {
+  NewVersion out{.file = {home, tables.new_inode(slot_of(home))}, .row = source.row};
+  FileRow& row = out.row;
+  set_label(row.attributes.labels, LabelKind::kHeader, kEtagLabel, source.etag());
+  row.changes = 0;
+  row.cuts = 0;
+  row.appends = 0;
+  row.last_append = BlockId();
+  for (const Extent& extent : row.extents)
+    share_block(tables, extent.block, source.dentry.file(), out.file);
+  for (const Extent& extent : row.extents) note_packed(tables, out.file, row, extent.block);
+  return out;
+}
+
+NewVersion take_original(Tables& tables, const KeyPlace& place) {
+  const Version current = *History(tables, place).current();
+  const NewVersion copy = share_bytes(tables, current, current.directory);
+  tables.erase_dentry(current.directory, current.name);
+  tables.put(copy.file, copy.row);
+  tables.put(current.directory, current.name, name_of_file(copy.file));
+  NewVersion original{.file = current.dentry.file(), .row = current.row};
+  original.row.attributes = without_lock(tables, copy.row.attributes);
+  set_version_id(original.row.attributes.labels, "");
+  ++original.row.changes;
+  return original;
+}
+
+Version as_file(Tables& tables, const KeyPlace& place, Version version) {
+  if (!version.is_directory()) return version;
+  const NewVersion file = share_bytes(tables, version, place.parent());
+  make_implied_only(tables, place.parent());
+  tables.put(file.file, file.row);
+  link_current(tables, place, file.file);
+  return {Version::Kind::kCurrent, place.parent(), place.name(), name_of_file(file.file), file.row};
+}
+
+void link_noncurrent(Tables& tables, const KeyPlace& place, DentryRow dentry, std::string_view id,
+                     uint64_t sequence) {
+  tables.put(place.parent(), version_name(place.name(), sequence), dentry);
+  if (sequence_of_id(id) != sequence)
+    tables.put(place.parent(), place.name(), id, VersionIdRow{sequence});
+}
+
+void unlink_name(Tables& tables, InodeId directory, std::string_view name,
+                 const DentryRow& dentry) {
+  if (is_version_name(name)) {
+    const std::string id = Version{.row = *tables.file(dentry.file())}.id();
+    if (tables.version_id(directory, visible_name(name), id))
+      tables.erase_version_id(directory, visible_name(name), id);
   }
-  const bool kept = is_kept(tables, operation.keep, target.entry);
-  TRY_VOID(check_may_move(tables, entry, target.entry, operation.path,
-                          kept ? operation.keep->directory : ""));
-  TRY(place, former_directory(tables, entry, *operation.keep));
-  if (!tables.has_inodes(slot_of(place))) {
-    return fail(Code::kTooLarge, "the directory {} has used up its file numbers",
-                shown(operation.keep->directory));
-  }
-  if (target.entry) {
-    tables.erase_dentry(target.parent(), target.name);
-    if (kept) {
-      keep_former(tables, entry, place, *target.entry);
-    } else {
-      drop_file(tables, entry, slot_of(target.parent()), target.entry->file());
-    }
-  }
-  InodeAttributes attributes;
-  attributes.labels.push_back(mark_version(kMarkerLabel, {}));
-  if (!operation.keep->marker.empty()) {
-    attributes.labels.push_back(mark_version(kVersionLabel, operation.keep->marker));
-  }
-  const FileHandle marker{place, tables.new_inode(slot_of(place))};
-  tables.put(marker, published_row(tables, entry, target.layout, attributes, {}));
-  tables.put(place, former_name(entry, 'a'),
-             {.kind = EntryKind::kFile, .id = marker.file, .home = marker.home});
-  return Done{};
+  tables.erase_dentry(directory, name);
 }
 
 }  // namespace dogfs::metadata

@@ -99,7 +99,7 @@ struct LabelChange {
   std::optional<std::string> value;  // absent: the label goes
   void describe(auto& fields) {
     fields(1, "kind", kind);
-    fields(2, "name", name, limits::kLabelNameBytesMax);
+    fields(2, "name", name, limits::kObjectLabelNameBytesMax);
     fields(3, "value", value, limits::kObjectLabelsBytesMax);
   }
   bool operator==(const LabelChange&) const = default;

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "tests/core/namespace/cluster_fixture.h"
+#include "tests/core/namespace/objects/object_fixture.h"
 #include "tests/core/namespace/packs_fixture.h"
 #include "tests/core/namespace/slot_reasons.h"
 
@@ -147,10 +148,31 @@ Names with_import() {
   return fs.slots.seen();
 }
 
+Names with_objects() {
+  ObjectFixture fs("Enabled", kObjectRowsVersion - 1);
+  const Keep keep{.directory = "/b/%s3-versions/old/%s3-own", .unversioned = true};
+  for (int i = 0; i < 2; ++i) require(fs.ask(PutInline{.path = "/b/old", .keep = keep}));
+  require(fs.ask(SetClusterVersion{kObjectRowsVersion}));
+  require(fs.lead(MoveVersions{.limit = 10}));
+  fs.change(CreateBucket{.name = "c", .labels = {}});
+  fs.change(DeleteBucket{{.name = "c"}});
+  const ObjectName name = ObjectFixture::name("d/k");
+  fs.change(AbortMultipart{name, fs.begin_multipart("d/k")});
+  const std::string upload = fs.begin_multipart("d/k");
+  const NamedPart part = fs.put_part("d/k", upload, 1, 500);
+  fs.change(CompleteMultipart{{.name = name, .upload = upload}, {part}, {}, 500});
+  fs.change(CopyObject{.from = name, .to = {ObjectFixture::name("e/k")}, .labels = {}});
+  fs.delete_object("e/k");
+  require(fs.put("/outside", {100}));
+  require(fs.move("/outside", "/b/d/moved"));
+  fs.change(ChangeObject{ObjectFixture::name("d/moved"), {{LabelKind::kTag, "t", "v"}}});
+  return fs.slots.seen();
+}
+
 TEST_CASE("operations write to several slots for a reason") {
   Names seen;
   for (const auto& names : {with_names_and_contents(), with_lists(), with_known_blocks(),
-                            with_packs(), with_import()}) {
+                            with_packs(), with_import(), with_objects()}) {
     seen.insert(names.begin(), names.end());
   }
   for (const auto& [name, reason] : slot_reasons()) {

@@ -1,5 +1,8 @@
 #include "tests/core/proto/golden_examples.h"
 
+#include <algorithm>
+#include <iterator>
+
 namespace dogfs::proto {
 
 using namespace metadata;  // all that follows is of it
@@ -365,6 +368,7 @@ Examples<Operation> operation_examples() {
     Distinct next;
     add(out, next);
   }
+  std::ranges::move(object_operation_examples(), std::back_inserter(out));
   return out;
 }
 
@@ -413,6 +417,7 @@ Examples<Reply> reply_examples() {
   out.emplace_back(
       "strays_ordered",
       StraysOrdered{.shards = {{.block = next, .index = 4, .generation = next, .until = next}}});
+  std::ranges::move(object_reply_examples(), std::back_inserter(out));
   return out;
 }
 
@@ -433,6 +438,7 @@ Examples<Query> query_examples() {
   out.emplace_back("list_labelled", ListQuery{.path = next.text("/path"),
                                               .after = {},
                                               .labels = {next.text("a"), next.text("b")}});
+  std::ranges::move(object_query_examples(), std::back_inserter(out));
   return out;
 }
 
@@ -459,6 +465,7 @@ Examples<Answer> answer_examples() {
                                                .last = next,
                                                .more = true});
   out.emplace_back("block", located(next));
+  std::ranges::move(object_answer_examples(), std::back_inserter(out));
   return out;
 }
 

@@ -18,6 +18,11 @@ Examples<metadata::Operation> operation_examples();
 Examples<metadata::Reply> reply_examples();
 Examples<metadata::Query> query_examples();
 Examples<metadata::Answer> answer_examples();
+// The last examples of each of these lists, in the order of their variant (object_examples.cc).
+Examples<metadata::Operation> object_operation_examples();
+Examples<metadata::Reply> object_reply_examples();
+Examples<metadata::Query> object_query_examples();
+Examples<metadata::Answer> object_answer_examples();
 
 metadata::Asker asker_example();
 placement::Node node_example();

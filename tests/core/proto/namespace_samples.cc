@@ -4,6 +4,8 @@
 
 #include "core/base/limits.h"
 
+#include "tests/core/proto/golden_examples.h"
+
 namespace dogfs::proto {
 
 using metadata::Answer;
@@ -138,6 +140,7 @@ std::vector<metadata::StrayShard> strays(Random& random) {
 }
 
 Operation repair_operation(size_t kind, Random& random) {
+  if (kind >= 50) return object_operation_examples().at(kind - 50).second;
   if (kind == 49)
     return metadata::RecordRollback{Incarnation(static_cast<uint16_t>(small(random)))};
   if (kind == 48)
@@ -426,6 +429,7 @@ metadata::AppendLog append_log(Random& random) {
 }
 
 Reply append_reply(size_t kind, Random& random) {
+  if (kind >= 12) return object_reply_examples().at(kind - 12).second;
   switch (kind) {
     case 6:
       return metadata::AppendOpened{.file = file(random),
@@ -538,6 +542,7 @@ metadata::BlockReferrers referrers(Random& random) {
 }
 
 Answer answer(size_t kind, Random& random) {
+  if (kind >= 8) return object_answer_examples().at(kind - 8).second;
   switch (kind) {
     case 0: return attributes(random);
     case 1:
@@ -597,6 +602,7 @@ Answer answer(size_t kind, Random& random) {
 }
 
 Query query(size_t kind, Random& random) {
+  if (kind >= 8) return object_query_examples().at(kind - 8).second;
   switch (kind) {
     case 0: return metadata::StatQuery{.path = text(random)};
     case 1:

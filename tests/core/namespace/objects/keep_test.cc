@@ -1,6 +1,7 @@
-// Former versions of files: what is replaced or removed goes on, the latest first.
-#include "core/namespace/objects/versions.h"
+// Noncurrent versions as gateways keep them in a cluster below kObjectRowsVersion.
+#include "core/namespace/objects/keep.h"
 
+#include "core/namespace/cluster_version.h"
 #include "core/namespace/objects/object_names.h"
 
 #include "tests/core/namespace/cluster_fixture.h"
@@ -48,7 +49,7 @@ std::string former(const ClusterFixture& fs) {
 }
 
 TEST_CASE("what is replaced is kept, the latest first") {
-  ClusterFixture fs;
+  ClusterFixture fs(6, "rs-4-2", kObjectRowsVersion - 1);
   REQUIRE(fs.make_directory("/b"));
   CHECK_EQ(outcome(fs.ask(version_of("1", ""))), "ok");
   CHECK_EQ(former(fs), "not_found");  // nothing was there
@@ -74,7 +75,7 @@ TEST_CASE("what is replaced is kept, the latest first") {
 }
 
 TEST_CASE("only versions are kept when that is said") {
-  ClusterFixture fs;
+  ClusterFixture fs(6, "rs-4-2", kObjectRowsVersion - 1);
   REQUIRE(fs.make_directory("/b"));
   PutInline next = version_of("1", "v1");
   REQUIRE(fs.ask(next));
@@ -88,7 +89,7 @@ TEST_CASE("only versions are kept when that is said") {
 }
 
 TEST_CASE("a removal leaves a marker, also when there is nothing") {
-  ClusterFixture fs;
+  ClusterFixture fs(6, "rs-4-2", kObjectRowsVersion - 1);
   REQUIRE(fs.make_directory("/b"));
   REQUIRE(fs.ask(version_of("1", "v1")));
   CHECK_EQ(outcome(fs.ask(Remove{.path = "/b/a", .keep = keep("m1")})), "ok");
@@ -101,7 +102,7 @@ TEST_CASE("a removal leaves a marker, also when there is nothing") {
 }
 
 TEST_CASE("a quota counts what is kept, and a refused operation changes nothing") {
-  ClusterFixture fs;
+  ClusterFixture fs(6, "rs-4-2", kObjectRowsVersion - 1);
   REQUIRE(fs.make_directory("/b"));
   REQUIRE(fs.ask(version_of("12345", "v1")));
   REQUIRE(fs.ask(SetQuota{.path = "/b", .quota = {.bytes = 9, .entries = {}}}));

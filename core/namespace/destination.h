@@ -1,0 +1,65 @@
+#pragma once
+// Destination: where a new file goes, inside one log entry: to a path, to the key of an object, or
+// into a multipart upload. All operations that make a file call these methods, in their order here.
+// Nothing is written before prepare().
+
+#include <optional>
+#include <string_view>
+
+#include "core/namespace/files.h"
+#include "core/namespace/objects/key_place.h"
+
+namespace dogfs::metadata {
+
+class Destination {
+ public:
+  // The errors of file_place(), and of keys. The arguments outlive the result.
+  static Result<Destination> find(const Tables& tables, const EntryContext& entry,
+                                  const PlaceWanted& wanted, const std::optional<Keep>& keep,
+                                  const std::optional<ObjectWrite>& object);
+  // For Publish, PutInline and PutPacked.
+  template <class Put>
+  static Result<Destination> of(const Tables& tables, const EntryContext& entry, const Put& put) {
+    return find(tables, entry, {put.path, put.condition, put.version}, put.keep, put.object);
+  }
+
+  // The answer, if an object is refused. No other method may be called then.
+  std::optional<Response> refusal() const;
+
+  const LayoutInForce& layout() const { return target_.layout; }
+  // The file that has the path now; nothing for an object.
+  const std::optional<DentryRow>& replaced() const { return target_.entry; }
+  // The directory for the file's row. Before prepare() that of an object may lie further up.
+  InodeId home() const { return key_ && !part_ ? key_->deepest() : target_.parent(); }
+  bool keeps_versions() const { return key_ && key_->keeps_versions(); }
+
+  // What the new file gets of the attributes that are asked for. kInvalid, kTooLarge.
+  Result<InodeAttributes> attributes(const Tables& tables, const EntryContext& entry,
+                                     InodeAttributes asked, bool of_other_file = false);
+  // kTooLarge: no ids are left.
+  Result<> check_room(const Tables& tables) const;
+  // kNoSpace; kDenied: a locked version would be lost. `from` holds the bytes already.
+  Result<> check_growth(const Tables& tables, const EntryContext& entry, uint64_t length,
+                        InodeId from = {}) const;
+  // The last check (kDenied), and the first write.
+  Result<> prepare(Tables& tables, const EntryContext& entry);
+  // Writes the row, gives the file its name, and keeps or drops what was there. The answer.
+  Reply link(Tables& tables, const EntryContext& entry, FileHandle file, FileRow row,
+             bool lockable = true);
+
+ private:
+  Destination(std::string_view path, const std::optional<Keep>& keep) : path_(path), keep_(keep) {}
+  Result<> find_object(const Tables& tables, const ObjectWrite& object);
+
+  std::string_view path_;
+  const std::optional<Keep>& keep_;
+  Resolved target_;
+  std::optional<KeyPlace> key_;  // of an object, a part, or a path in a bucket with versions
+  bool object_ = false;
+  std::optional<std::string> part_;  // its name in the upload's directory, which target_ has
+  std::string version_;              // the id that is wanted
+  ObjectOutcome outcome_ = ObjectOutcome::kDone;
+  InodeId kept_in_;  // as of place_of_former()
+};
+
+}  // namespace dogfs::metadata

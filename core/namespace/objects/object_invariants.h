@@ -1,0 +1,14 @@
+#pragma once
+// What must hold of versions and holds at every applied index; a part of check_invariants().
+
+#include "core/namespace/tables.h"
+
+namespace dogfs::metadata {
+
+// Needs a row for every name. kCorrupt with the first violation found:
+// - a dormant directory is implied, has versions below it, no visible name and no live namesake;
+// - a version is a file that its id finds, and every row of an id finds its version;
+// - a file that awaits readers is held.
+Result<> check_object_rows(const Tables& tables);
+
+}  // namespace dogfs::metadata

@@ -1,0 +1,15 @@
+#pragma once
+// The answers to the queries of object_queries.h. Pure reads.
+
+#include "core/namespace/objects/object_queries.h"
+#include "core/namespace/tables.h"
+
+namespace dogfs::metadata {
+
+QueryResponse answer_query(const Tables& tables, const BucketQuery& query);
+QueryResponse answer_query(const Tables& tables, const ObjectQuery& query);
+QueryResponse answer_query(const Tables& tables, const ObjectsQuery& query);
+QueryResponse answer_query(const Tables& tables, const UploadsQuery& query);
+QueryResponse answer_query(const Tables& tables, const PartsQuery& query);
+
+}  // namespace dogfs::metadata

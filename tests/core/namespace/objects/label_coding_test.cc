@@ -1,0 +1,52 @@
+// The compact form of labels gives back every label as it was, also one that only looks usual.
+#include "core/base/random.h"
+#include "core/namespace/objects/labels.h"
+#include "core/namespace/schema.h"
+
+#include "tests/doctest.h"
+
+namespace dogfs::metadata {
+namespace {
+
+FileRow row_with(Labels labels, bool compact) {
+  FileRow row{.state = FileState::kPublished,
+              .attributes = {.labels = in_order(std::move(labels))}};
+  row.compact_labels = compact;
+  return row;
+}
+
+TEST_CASE("drawn labels come back from their compact form") {
+  const std::vector<std::string> names{"etag",
+                                       "content-type",
+                                       "x-amz-checksum-crc32",
+                                       "x-amz-checksum-crc64nvme",
+                                       "s3.version",
+                                       "s3.marker",
+                                       "s3.acl",
+                                       "other"};
+  const std::vector<std::string> pieces{"00112233", "aabbccdd",      "AABBCCDD", "AAAAAA==",
+                                        "AAAAAB==", "AAAA",          "AAA=",     "text/plain",
+                                        "-2",       " FULL_CONTROL="};
+  Random random(3);
+  for (int i = 0; i < 20'000; ++i) {
+    Label label{.kind = static_cast<LabelKind>(random.between(1, 3)),
+                .name = names[random.below(names.size())],
+                .value = {}};
+    for (uint64_t n = random.below(6); n > 0; --n)
+      label.value += pieces[random.below(random.chance(1, 2) ? 2 : pieces.size())];
+    const FileRow row = row_with({label}, true);
+    REQUIRE_MESSAGE((decode<FileRow>(encode(row)) == row), label.name << ": " << label.value);
+  }
+}
+
+TEST_CASE("the labels of an ordinary SDK take a quarter of their plain size") {
+  const Labels labels{{LabelKind::kHeader, "etag", std::string(kEmptyEtag)},
+                      {LabelKind::kHeader, "content-type", "application/octet-stream"},
+                      {LabelKind::kHeader, "x-amz-checksum-crc32", "AAAAAA=="}};
+  const size_t bare = encode(row_with({}, false)).size();
+  CHECK_LE(4 * (encode(row_with(labels, true)).size() - bare - 4),
+           encode(row_with(labels, false)).size() - bare);
+}
+
+}  // namespace
+}  // namespace dogfs::metadata

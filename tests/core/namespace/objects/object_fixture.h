@@ -1,0 +1,45 @@
+#pragma once
+// A ClusterFixture with the bucket "b", driven by the operations and queries of objects.
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/namespace/cluster_version.h"
+#include "core/namespace/objects/labels.h"
+
+#include "tests/core/namespace/cluster_fixture.h"
+
+namespace dogfs::metadata {
+
+class ObjectFixture : public ClusterFixture {
+ public:
+  // `versioning`: as the label has it, or empty.
+  explicit ObjectFixture(const std::string& versioning = "",
+                         uint32_t version = kLatestClusterVersion);
+
+  static ObjectName name(std::string key, std::string version = "") {
+    return {.bucket = {.name = "b"}, .key = std::move(key), .version = std::move(version)};
+  }
+  void set_versioning(const std::string& versioning);
+
+  // These fail the test for an error.
+  ObjectChanged change(Operation operation);
+  // The content is the ETag, too.
+  ObjectChanged put_object(const std::string& key, const std::string& content,
+                           ObjectConditions conditions = {});
+  ObjectChanged delete_object(const std::string& key, const std::string& version = "");
+  std::string begin_multipart(const std::string& key);
+  NamedPart put_part(const std::string& key, const std::string& upload, uint32_t number,
+                     uint64_t length);
+  std::optional<ObjectInfo> find(const std::string& key, const std::string& version = "") const;
+  KeyListing page(KeyRange range, bool versions = false) const;
+
+  // "a b c/": all keys, then all common prefixes, read in pages of `limit`.
+  std::string keys(const std::string& prefix = "", const std::string& delimiter = "",
+                   uint32_t limit = limits::kListPageMax) const;
+  // "a=2 a=! a=1": all versions with their ETags, "!" for a delete marker, read in such pages.
+  std::string versions(uint32_t limit = limits::kListPageMax) const;
+};
+
+}  // namespace dogfs::metadata
