@@ -1,6 +1,7 @@
 #include "nodes/client/append_tail.h"
 
 #include "core/env/env.h"
+#include "core/namespace/objects/labels.h"
 #include "core/proto/append.pb.h"
 #include "core/rpc/client.h"
 #include "nodes/transport/append_replica.h"
@@ -43,7 +44,41 @@ Task<Result<uint64_t>> open_length(AppendSealer::Parts parts, metadata::FileHand
   }
 }
 
+Task<Result<void>> add_tail(AppendSealer::Parts parts, Session& session,
+                            metadata::ObjectInfo& object, Duration limit) {
+  CO_TRY(end, co_await locate_with_tail(
+                  parts, session,
+                  {.path = {}, .file = object.file, .offset = UINT64_MAX, .length = 0}, limit));
+  object.length = end.second.length;
+  object.etag = metadata::etag_at_length(std::move(object.etag), object.length);
+  co_return Result<void>();
+}
+
 }  // namespace
+
+Task<Result<metadata::Answer>> query_with_tails(AppendSealer::Parts parts, Session& session,
+                                                metadata::Query query, Duration limit) {
+  const Instant deadline = parts.env.now() + limit;
+  std::optional<metadata::ObjectInfo> measured;
+  for (;;) {
+    CO_TRY(answer, co_await session.query(query));
+    if (auto* listing = std::get_if<metadata::KeyListing>(&answer.value))
+      for (metadata::ObjectInfo& object : listing->objects)
+        if (object.appending && parts.env.now() < deadline)
+          std::ignore = co_await add_tail(parts, session, object, deadline - parts.env.now());
+    auto* found = std::get_if<metadata::ObjectFound>(&answer.value);
+    if (found == nullptr || !found->object || !found->object->appending)
+      co_return std::move(answer.value);
+    // The length belongs to this version if the file was the same before and after it was asked.
+    if (measured && measured->file_version() == found->object->file_version())
+      co_return metadata::ObjectFound{.object = std::move(measured)};
+    if (parts.env.now() >= deadline)
+      co_return fail(Code::kUnavailable, "the object keeps changing; try again");
+    measured = std::move(found->object);
+    const auto added = co_await add_tail(parts, session, *measured, deadline - parts.env.now());
+    if (!added && !added.error().is(Code::kNotFound)) co_return fail(added.error());
+  }
+}
 
 Task<Result<std::pair<LogIndex, metadata::FileLocation>>> locate_with_tail(
     AppendSealer::Parts parts, Session& session, metadata::LocateQuery query, Duration limit) {
@@ -66,10 +101,11 @@ Task<Result<std::pair<LogIndex, metadata::FileLocation>>> locate_with_tail(
   }
 }
 
-Task<Result<void>> close_tail(AppendSealer::Parts parts, Session& session, std::string path,
-                              Duration limit) {
-  CO_TRY(located, co_await session.query_for<metadata::FileLocation>(metadata::LocateQuery{
-                      .path = std::move(path), .file = {}, .offset = UINT64_MAX, .length = 0}));
+Task<Result<void>> close_tail(AppendSealer::Parts parts, Session& session,
+                              metadata::LocateQuery file, Duration limit) {
+  file.offset = UINT64_MAX;
+  file.length = 0;
+  CO_TRY(located, co_await session.query_for<metadata::FileLocation>(std::move(file)));
   const metadata::FileLocation& location = located.value;
   if (location.blocks.empty() || !location.blocks.back().open_end()) co_return Result<void>();
   AppendSealer sealer(parts);

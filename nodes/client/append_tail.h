@@ -23,10 +23,15 @@ class Session;
 Task<Result<std::pair<LogIndex, metadata::FileLocation>>> locate_with_tail(
     AppendSealer::Parts parts, Session& session, metadata::LocateQuery query, Duration limit);
 
+// The answer to a query of objects, with the open blocks of those that are appended to. A listing
+// leaves out an open block whose length cannot be found.
+Task<Result<metadata::Answer>> query_with_tails(AppendSealer::Parts parts, Session& session,
+                                                metadata::Query query, Duration limit);
+
 // Ends the open block of the file, if it has one, so that the file has a length and can be copied,
 // cut or joined. Appenders go on in the next block. Errors of the query; kUnavailable: not within
 // `limit`, naming what the replicas said.
-Task<Result<void>> close_tail(AppendSealer::Parts parts, Session& session, std::string path,
-                              Duration limit);
+Task<Result<void>> close_tail(AppendSealer::Parts parts, Session& session,
+                              metadata::LocateQuery file, Duration limit);
 
 }  // namespace dogfs::nodes

@@ -13,6 +13,7 @@
 #include "nodes/client/appender.h"
 #include "nodes/client/file_reader.h"
 #include "nodes/client/file_writer.h"
+#include "nodes/client/tree_steps.h"
 #include "nodes/transport/metadata_calls.h"
 #include "nodes/transport/packer.h"
 #include "nodes/transport/server_health.h"
@@ -191,7 +192,10 @@ Task<Result<Changed>> Client::rename(std::string from, std::string to, bool no_r
 }
 
 Task<Result<Changed>> Client::rename(metadata::Rename operation) {
-  return change(*session_, std::move(operation));
+  auto moved = co_await parts_->change_whole(*session_, operation, {operation.from});
+  const bool fit = metadata::parse_path(operation.from) && metadata::parse_path(operation.to);
+  if (moved || !moved.error().is(Code::kTooLarge) || !fit) co_return moved;
+  co_return co_await move_file_by_file(parts_->env, *this, std::move(operation), moved.error());
 }
 
 Task<Result<Changed>> Client::remove(std::string path, bool recursive, bool forever) {
@@ -199,7 +203,10 @@ Task<Result<Changed>> Client::remove(std::string path, bool recursive, bool fore
 }
 
 Task<Result<Changed>> Client::remove(metadata::Remove operation) {
-  return change(*session_, std::move(operation));
+  auto removed = co_await change(*session_, operation);
+  const bool tree = operation.recursive && metadata::parse_path(operation.path);
+  if (removed || !removed.error().is(Code::kTooLarge) || !tree) co_return removed;
+  co_return co_await remove_file_by_file(parts_->env, *this, std::move(operation.path));
 }
 
 Task<Result<Changed>> Client::set_strategy(placement::StrategyKind strategy) {
@@ -253,7 +260,28 @@ Task<Result<UseResult>> Client::use(std::string path) {
 }
 
 Task<Result<FileShards>> Client::shards(std::string path, KnownShards& known) {
-  return find_shards(parts_->env, parts_->rpc, *session_, std::move(path), known);
+  return find_shards(parts_->env, parts_->rpc, *session_, std::move(path), {}, known);
+}
+
+Task<Result<FileShards>> Client::shards(metadata::FileHandle file, KnownShards& known) {
+  return find_shards(parts_->env, parts_->rpc, *session_, {}, file, known);
+}
+
+Task<Result<metadata::ObjectChanged>> Client::change_objects(metadata::Operation operation) {
+  CO_TRY(done, co_await session_->execute_for<metadata::ObjectChanged>(std::move(operation)));
+  co_return std::move(done.value);
+}
+
+Task<Result<metadata::Answer>> Client::answer_with_tails(metadata::Query query) {
+  Parts& p = *parts_;
+  return query_with_tails({p.env, p.rpc, p.calls}, *session_, std::move(query),
+                          p.options.operation_limit);
+}
+
+Task<Result<void>> Client::close_appends(metadata::FileHandle file) {
+  Parts& p = *parts_;
+  return close_tail({p.env, p.rpc, p.calls}, *session_, {.path = {}, .file = file},
+                    p.options.operation_limit);
 }
 
 Task<Result<ExportResult>> Client::export_namespace(RowSink& sink) {
@@ -319,7 +347,8 @@ Task<Result<Changed>> Client::Parts::change_whole(Session& session, metadata::Op
     if (!refused || env.now() + pause >= deadline) co_return changed;
     co_await env.sleep(pause);
     for (const std::string& file : files) {
-      auto closed = co_await close_tail({env, rpc, calls}, questions, file, deadline - env.now());
+      auto closed =
+          co_await close_tail({env, rpc, calls}, questions, {.path = file}, deadline - env.now());
       if (closed) continue;
       if (closed.error().is(Code::kUnavailable) || closed.error().is(Code::kCorrupt))
         co_return fail(closed.error().in(file));

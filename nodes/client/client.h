@@ -241,7 +241,7 @@ class Client {
   Task<Result<Changed>> remove(std::string path, bool recursive, bool forever = false);
 
   // In a bucket that keeps versions, remove() and rename() take a tree file by file where a single
-  // log entry cannot keep the versions. After an error a part of the tree may be done.
+  // log entry cannot keep the versions. Then kUnknown also says that a part of the tree is done.
 
   // The same with all that the operation can say, such as which version must be there:
   // core/namespace/operations.

@@ -4,6 +4,7 @@
 
 #include "core/env/nursery.h"
 #include "nodes/client/append_tail.h"
+#include "nodes/client/file_hold.h"
 #include "nodes/transport/open_commands.h"
 
 namespace dogfs::nodes {
@@ -54,13 +55,20 @@ Task<Result<GetResult>> FileReader::get(std::string path) {
                                .offset = options_.offset,
                                .length = options_.length}));
   contents_ = location_.contents;
+  FileHold hold(parts_.env, parts_.session, location_.file);
+  // The rest of its blocks will have to be asked for.
+  if (options_.hold && location_.more) CO_TRY_VOID(co_await hold.take());
   CO_TRY_VOID(co_await find_tail());
   next_offset_ = std::min(options_.offset, location_.length);
   end_ = next_offset_ + std::min(options_.length, location_.length - next_offset_);
   if (next_offset_ < location_.content.size()) CO_TRY_VOID(co_await deliver_content());
   if (next_offset_ == end_) co_return result_;
   Result<void> copied;
-  co_await nursery(parts_.env, [&](Nursery& children) { return copy(children, copied); });
+  co_await nursery(parts_.env, [&](Nursery& children) {
+    if (options_.hold) children.spawn(hold.keep());
+    return copy(children, copied);
+  });
+  co_await hold.release();
   if (!copied) co_return fail(std::move(copied).error());
   co_return result_;
 }

@@ -87,12 +87,12 @@ size_t BlockShards::count(ShardPlace::State state) const {
 }
 
 Task<Result<FileShards>> find_shards(Env& env, rpc::Client& rpc, Session& session, std::string path,
-                                     KnownShards& known) {
+                                     metadata::FileHandle file, KnownShards& known) {
   FileShards found;
   uint64_t offset = 0;
   for (bool more = true; more;) {
     CO_TRY(located, co_await session.query_for<metadata::FileLocation>(metadata::LocateQuery{
-                        .path = path, .file = {}, .offset = offset, .without_lost = true}));
+                        .path = path, .file = file, .offset = offset, .without_lost = true}));
     const metadata::FileLocation& location = located.value;
     found.length = location.length;
     found.in_metadata = location.blocks.empty() && offset == 0;

@@ -64,6 +64,6 @@ struct KnownShards {
 
 // kNotFound; kPrecondition: it is a directory; kUnavailable.
 Task<Result<FileShards>> find_shards(Env& env, rpc::Client& rpc, Session& session, std::string path,
-                                     KnownShards& known);
+                                     metadata::FileHandle file, KnownShards& known);
 
 }  // namespace dogfs::nodes

@@ -87,7 +87,8 @@ Task<Result<PutResult>> FileWriter::put_small(std::string path, Buffer content) 
   // What is appended in vain stays; an upload is refused before, or leaves nothing.
   Result<PackedBytes> packed = fail(Code::kUnavailable, "in vain");
   if (!co_await is_in_vain(path))
-    packed = co_await parts_.packer.store(parts_.session, path, options_.policy, content);
+    packed = co_await parts_.packer.store(parts_.session, path, options_.policy, content,
+                                          static_cast<bool>(options_.object));
   if (packed) {
     if (options_.trace != 0)
       parts_.env.trace(options_.trace, fmt::format("step=pack block={:016x} offset={}",
@@ -119,18 +120,32 @@ metadata::InodeAttributes FileWriter::attributes() const {
   return attributes;
 }
 
+// An object that is refused is judged again by the caller, whose attributes may change by that.
+template <class Operation>
+Task<Result<Session::At<metadata::Reply>>> FileWriter::execute(Operation operation) {
+  for (;;) {
+    if constexpr (requires { operation.attributes; }) operation.attributes = attributes();
+    if (options_.object) operation.object = options_.object();
+    CO_TRY(done, co_await parts_.session.execute(operation));
+    const auto* changed = std::get_if<metadata::ObjectChanged>(&done.value);
+    if (changed != nullptr) object_ = *changed;
+    if (changed == nullptr || object_.outcome == metadata::ObjectOutcome::kDone) co_return done;
+    if (!options_.refused) co_return fail(Code::kPrecondition, "the object was refused");
+    CO_TRY_VOID(co_await options_.refused(object_.outcome));
+  }
+}
+
 // Performs what makes the file; in a cluster that cannot keep its time of modification, without.
 template <class Operation>
 Task<Result<Session::At<metadata::Reply>>> FileWriter::make_file(Operation operation) {
-  operation.attributes = attributes();
   operation.condition = condition();
   operation.version = options_.version.value_or(metadata::FileVersion());
   operation.modified = options_.modified;
   operation.keep = options_.keep;
-  auto made = co_await parts_.session.execute(operation);
+  auto made = co_await execute(operation);
   if (made || !made.error().is(Code::kUnsupported) || !operation.modified) co_return made;
   operation.modified.reset();
-  co_return co_await parts_.session.execute(std::move(operation));
+  co_return co_await execute(std::move(operation));
 }
 
 Task<Result<PutResult>> FileWriter::put_packed(std::string path, Buffer content,
@@ -142,7 +157,7 @@ Task<Result<PutResult>> FileWriter::put_packed(std::string path, Buffer content,
                                                         .block_offset = packed.block_offset,
                                                         .length = content.size()}));
   if (options_.progress) options_.progress(content.size());
-  co_return PutResult{.bytes = content.size(), .position = stored.position};
+  co_return PutResult{.bytes = content.size(), .position = stored.position, .object = object_};
 }
 
 Task<Result<PutResult>> FileWriter::put_inline(std::string path, Buffer content) {
@@ -159,7 +174,7 @@ Task<Result<PutResult>> FileWriter::put_inline(std::string path, Buffer content)
   }
   if (!stored) co_return fail(std::move(stored).error());
   if (options_.progress) options_.progress(bytes);
-  co_return PutResult{.bytes = bytes, .position = stored->position};
+  co_return PutResult{.bytes = bytes, .position = stored->position, .object = object_};
 }
 
 Task<Result<PutResult>> FileWriter::upload(std::string path) {
@@ -176,16 +191,19 @@ Task<Result<PutResult>> FileWriter::upload(std::string path) {
 }
 
 Task<Result<void>> FileWriter::start(std::string path) {
-  auto started = co_await parts_.session.execute_for<metadata::UploadStarted>(
-      metadata::StartUpload{.path = std::move(path),
-                            .policy = options_.policy,
-                            .overwrite = options_.overwrite,
-                            .block_bytes = options_.block_bytes,
-                            .cell_bytes = options_.cell_bytes});
+  auto started = co_await execute(metadata::StartUpload{.path = std::move(path),
+                                                        .policy = options_.policy,
+                                                        .overwrite = options_.overwrite,
+                                                        .block_bytes = options_.block_bytes,
+                                                        .cell_bytes = options_.cell_bytes});
   if (!started && started.error().is(Code::kUnknown))
     co_return fail(Code::kUnavailable, "nothing was stored: {}", started.error().message);
   if (!started) co_return fail(std::move(started).error());
-  upload_ = std::move(started->value);
+  const auto* upload = std::get_if<metadata::UploadStarted>(&started->value);
+  if (upload == nullptr)
+    co_return fail(Code::kUnavailable,
+                   "nothing was stored: the metadata server answered another question");
+  upload_ = *upload;
   const placement::Policy& policy = upload_.policy;
   CO_TRY(codec, ec::Codec::create(policy.data_shards(), policy.parity_shards()));
   format_ = {.cluster = parts_.rpc.identity().cluster,
@@ -430,7 +448,8 @@ Task<Result<PutResult>> FileWriter::publish(std::string path) {
   co_return PutResult{.bytes = committed_bytes_,
                       .blocks_below_full_width = below_full_width_,
                       .deduplicated_bytes = deduplicated_bytes_,
-                      .position = published.position};
+                      .position = published.position,
+                      .object = object_};
 }
 
 // Best effort: the lease of what is not abandoned expires.

@@ -62,6 +62,8 @@ class FileWriter {
   Task<Result<PutResult>> put_small(std::string path, Buffer content);
   template <class Operation>
   Task<Result<Session::At<metadata::Reply>>> make_file(Operation operation);
+  template <class Operation>
+  Task<Result<Session::At<metadata::Reply>>> execute(Operation operation);
   metadata::InodeAttributes attributes() const;
   Task<Result<PutResult>> put_inline(std::string path, Buffer content);
   Task<bool> is_in_vain(std::string path);
@@ -109,6 +111,7 @@ class FileWriter {
   ByteSource& source_;
   const PutOptions options_;
   metadata::UploadStarted upload_;
+  metadata::ObjectChanged object_;  // the last such answer
   BlockFormat format_;
   size_t batch_bytes_ = 0;
   uint32_t inline_bytes_ = 0;

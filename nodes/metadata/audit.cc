@@ -16,6 +16,11 @@ struct AuditSubject {
   using Found = std::optional<std::pair<std::string, std::string>>;
 
   Found operator()(const metadata::StartUpload&) const { return std::nullopt; }
+  Found operator()(const metadata::HoldFile&) const { return std::nullopt; }
+  Found operator()(const metadata::CreateBucket& op) const { return {{'/' + op.name, ""}}; }
+  static Found of_object(const metadata::ObjectName& name) {
+    return {{'/' + name.bucket.name + (name.key.empty() ? "" : "/") + name.key, name.version}};
+  }
   Found operator()(const metadata::Rename& op) const { return {{op.from, "to " + op.to}}; }
   Found operator()(const metadata::Copy& op) const { return {{op.to, "from " + op.from}}; }
   Found operator()(const metadata::Remove& op) const {
@@ -26,6 +31,12 @@ struct AuditSubject {
   }
   template <class Operation>
   Found operator()(const Operation& op) const {
+    if constexpr (requires { op.object; }) {
+      if (op.object) return of_object(op.object->name);
+    }
+    if constexpr (requires { op.name.key; }) return of_object(op.name);
+    if constexpr (requires { op.to.name; }) return of_object(op.to.name);
+    if constexpr (requires { op.bucket; }) return of_object({.bucket = op.bucket, .key = {}});
     if constexpr (requires { op.path; }) return std::pair(op.path, std::string());
     if constexpr (requires { op.epoch; }) return std::nullopt;  // within an upload
     return std::pair(std::string("/"), std::string());

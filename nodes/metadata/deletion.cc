@@ -49,6 +49,7 @@ Task<> Deletion::run() {
 Task<> Deletion::watch(Term term) {
   while (group_.leads(term)) {
     co_await take_trees_apart();
+    co_await move_old_versions();
     co_await order_what_is_due();
     co_await env_.sleep(kLookEvery);
   }
@@ -58,6 +59,14 @@ Task<> Deletion::take_trees_apart() {
   while (group_.leading() && group_.state().removal_pending()) {
     auto step = co_await group_.propose(metadata::RemoveStep{options_.step_entries});
     if (!step) co_return;  // the next look tries again
+  }
+}
+
+// For a while, so that garbage does not wait for the end of a long migration.
+Task<> Deletion::move_old_versions() {
+  const Instant end = env_.now() + 5s;
+  while (group_.leading() && group_.state().old_versions_pending() && env_.now() < end) {
+    if (!co_await group_.propose(metadata::MoveVersions{options_.step_entries})) co_return;
   }
 }
 

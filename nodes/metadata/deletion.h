@@ -48,6 +48,7 @@ class Deletion {
  private:
   Task<> watch(Term term);
   Task<> take_trees_apart();
+  Task<> move_old_versions();
   Task<> order_what_is_due();
   struct Found;
   Task<> find_garbage(Found& found);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/env/env.h"
+#include "core/namespace/objects/hidden_names.h"
 #include "core/namespace/tables.h"
 #include "nodes/metadata/metadata_group.h"
 #include "nodes/metadata/repair.h"
@@ -89,8 +90,8 @@ Task<> UnreadableFiles::find_places(Term term, EntryKind kind, std::set<InodeId>
 std::string UnreadableFiles::path_of(InodeId file) const {
   std::string path;
   for (auto at = places_.find(file); at != places_.end(); at = places_.find(at->second.directory))
-    path.insert(0, "/" + at->second.name);
-  return path;
+    path.insert(0, fmt::format("/{}", metadata::visible_name(at->second.name)));
+  return metadata::is_version_name(places_.at(file).name) ? path + " (a noncurrent version)" : path;
 }
 
 }  // namespace dogfs::nodes

@@ -173,7 +173,8 @@ Task<Result<metadata::AppendOpened>> Appender::open_block() {
                             .create = options_.create && !known(),
                             .policy = options_.policy,
                             .attributes = options_.attributes,
-                            .avoid = full_};
+                            .avoid = full_,
+                            .continues = known()};
   if (silent_) open.avoid.push_back(silent_);
   CO_TRY(opened, co_await parts_.session.execute_for<metadata::AppendOpened>(std::move(open)));
   if (known() && opened.value.file != file_)

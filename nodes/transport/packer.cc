@@ -34,12 +34,13 @@ void Packer::avoid(const std::string& path) {
 }
 
 Task<Result<PackedBytes>> Packer::store(Session& session, std::string path,
-                                        std::optional<placement::Policy> policy, Buffer bytes) {
+                                        std::optional<placement::Policy> policy, Buffer bytes,
+                                        bool implied) {
   const std::string directory = directory_of(path);
   const auto avoided = avoided_until_.find(directory);
   if (avoided != avoided_until_.end() && parts_.env.now() < avoided->second)
     co_return fail(Code::kUnavailable, "{} had no room a moment ago", directory);
-  CO_TRY(layout, co_await layout_of(session, directory));
+  CO_TRY(layout, co_await layout_of(session, directory, implied));
   if (layout.dedup) co_return fail(Code::kUnavailable, "{} shares blocks, not packs", directory);
   co_return co_await store_in(policy.value_or(layout.policy), std::move(bytes));
 }
@@ -60,13 +61,24 @@ Task<Result<PackedBytes>> Packer::store_in(placement::Policy policy, Buffer byte
 }
 
 // One that is out of date is refused by PutPacked, and then forgotten.
-Task<Result<Packer::Layout>> Packer::layout_of(Session& session, std::string directory) {
+Task<Result<Packer::Layout>> Packer::layout_of(Session& session, std::string directory,
+                                               bool implied) {
   const auto known = layouts_.find(directory);
   if (known != layouts_.end()) co_return known->second;
-  CO_TRY(found, co_await session.query_for<metadata::Attributes>(metadata::StatQuery{directory}));
+  auto found = co_await session.query_for<metadata::Attributes>(metadata::StatQuery{directory});
+  const bool missing =
+      found ? found->value.kind == metadata::EntryKind::kFile
+            : found.error().is(Code::kNotFound) || found.error().is(Code::kPrecondition);
+  for (std::string above = directory; implied && missing && above != "/";) {
+    above = directory_of(above);
+    found = co_await session.query_for<metadata::Attributes>(metadata::StatQuery{above});
+    if (found && found->value.kind == metadata::EntryKind::kDirectory) break;
+    if (!found && found.error().is(Code::kUnavailable)) break;
+  }
+  CO_TRY_VOID(found);
   if (layouts_.size() >= kDirectoriesMax) layouts_.clear();
-  const Layout layout{.policy = found.value.policy,
-                      .dedup = found.value.content_mode == metadata::ContentMode::kDedup};
+  const Layout layout{.policy = found->value.policy,
+                      .dedup = found->value.content_mode == metadata::ContentMode::kDedup};
   layouts_.insert_or_assign(directory, layout);
   co_return layout;
 }

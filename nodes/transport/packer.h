@@ -47,8 +47,10 @@ class Packer {
   // `policy`: of the file; else that of its directory, asked for by that session. Any error: the
   // file is to be stored in another way, which says what was wrong. At once for a while after a
   // pack failed.
+  // `implied`: the directories of the path may be missing, as those of a key.
   Task<Result<PackedBytes>> store(Session& session, std::string path,
-                                  std::optional<placement::Policy> policy, Buffer bytes);
+                                  std::optional<placement::Policy> policy, Buffer bytes,
+                                  bool implied = false);
   // The same for a file of that policy, wherever it is.
   Task<Result<PackedBytes>> store_in(placement::Policy policy, Buffer bytes);
   // The path's directory is not, or not any more, what it was taken for.
@@ -62,7 +64,7 @@ class Packer {
     placement::Policy policy;
     bool dedup = false;  // they share blocks by their content, and no packs
   };
-  Task<Result<Layout>> layout_of(Session& session, std::string directory);
+  Task<Result<Layout>> layout_of(Session& session, std::string directory, bool implied);
   Task<Result<PackedBytes>> append(std::string pack, Buffer bytes);
   Task<Result<std::shared_ptr<Appender>>> find(std::string pack);
   Task<Result<std::shared_ptr<Appender>>> open(std::string pack);

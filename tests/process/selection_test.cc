@@ -74,10 +74,10 @@ TEST_CASE("a slip in a filter or a limit is refused before anything is removed")
 
 TEST_CASE("no walk and no pattern takes the cluster's bookkeeping for files") {
   const Selecting s;
-  const std::string versions = "/box/" + std::string(s3::kVersions);
-  const Arguments records{versions + "/a/1", "/box/" + std::string(s3::kUploads) + "/id/1",
+  const std::string versions = "/box/" + std::string(metadata::kOldVersions);
+  const Arguments records{versions + "/a/1", "/box/" + std::string(metadata::kUploads) + "/id/1",
                           "/box/%s3-future", "/.users/keys/k"};
-  const Arguments objects{"/d/" + std::string(metadata::kOwnObject), s3::place_of("a//b")->path};
+  const Arguments objects{"/d/" + std::string(metadata::kOwnObject), "/a/%s3-key:.2b"};
   s.store(records);
   s.store({"/box/report", "/box" + objects[0], "/box" + objects[1]});
   s.ends(0, {"get", "-r", "/", s.back});

@@ -24,8 +24,11 @@ Task<> read_request(nodes::HttpExchange& exchange, bool& understood) {
   std::ignore = http::judge_read(request.headers, {.tag = "tag", .modified = 0});
   if (const auto range = http::parse_range(request.headers.get("range"), kSize).range)
     CHECK(range->offset < kSize && range->length <= kSize - range->offset);
-  if (const auto place = s3::place_of(http::percent_decode(request.path.substr(1)).value_or("")))
-    CHECK(!(place->path + '/').contains("/../") && !place->path.contains("//"));
+  const std::string key = http::percent_decode(request.path.substr(1)).value_or("");
+  if (const auto path = metadata::path_of_key("bucket", key)) {
+    CHECK(!(*path + '/').contains("/../") && !path->contains("//"));
+    CHECK(metadata::key_of_path(*path)->key == key);
+  }
   uint64_t length = 0;
   for (;;) {
     const auto piece = co_await exchange.read(kSize);

@@ -198,7 +198,18 @@ Result<json> name_line(const key::Parsed& key, std::string_view value) {
     line["was"] = bytes_to_json(row.removed->path);
     line["removed"] = row.removed->at.nanoseconds;
   }
+  if (row.noncurrent_since) line["noncurrent_since"] = row.noncurrent_since->nanoseconds;
   return line;
+}
+
+Result<json> version_id_line(const key::Parsed& key, std::string_view value) {
+  TRY(row, decode<VersionIdRow>(value));
+  const size_t end = key.tail.find('\0');
+  return json{{"kind", "version_id"},
+              {"in", hex(InodeId(key.id))},
+              {"name", bytes_to_json(std::string(key.tail.substr(0, end)))},
+              {"id", bytes_to_json(std::string(key.tail.substr(end + 1)))},
+              {"sequence", hex(InodeId(row.sequence))}};
 }
 
 Result<json> file_line(const key::Parsed& key, std::string_view value) {
@@ -216,6 +227,9 @@ Result<json> file_line(const key::Parsed& key, std::string_view value) {
   if (!row.content.empty()) line["content"] = bytes_to_json(row.content);
   if (row.block_bytes > 0) line["block_bytes"] = row.block_bytes;
   if (row.cell_bytes > 0) line["cell_bytes"] = row.cell_bytes;
+  if (row.holds) line["holds"] = {hex(row.holds->home), hex(row.holds->file)};
+  if (row.awaits_readers) line["awaits_readers"] = true;
+  if (encode(row) != value) line["compact_labels"] = true;
   if (row.pack) line["pack"] = true;
   if (row.appends > 0) line["appends"] = {row.appends, hex(row.last_append)};
   for (const Extent& extent : row.extents)
@@ -367,7 +381,15 @@ ImportedRow name_row(const Line& line) {
   if (line.contains("was"))
     row.removed =
         Removal{.path = bytes_of(line.at("was")), .at = {integer<int64_t>(line.at("removed"))}};
+  if (const auto since = optional_at<int64_t>(line, "noncurrent_since"))
+    row.noncurrent_since = WallTime{*since};
   return {key::dentry(in, bytes_of(line.at("name"))), encode(row, in)};
+}
+
+ImportedRow version_id_row(const Line& line) {
+  return {key::version_id(id_at<InodeId>(line, "in"), bytes_of(line.at("name")),
+                          bytes_of(line.at("id"))),
+          encode(VersionIdRow{id_at<InodeId>(line, "sequence").value})};
 }
 
 ImportedRow file_row(const Line& line) {
@@ -383,6 +405,10 @@ ImportedRow file_row(const Line& line) {
   row.block_bytes = optional_at<uint64_t>(line, "block_bytes").value_or(0);
   row.cell_bytes = optional_at<uint32_t>(line, "cell_bytes").value_or(0);
   row.pack = line.value("pack", false);
+  row.awaits_readers = line.value("awaits_readers", false);
+  if (line.contains("holds"))
+    row.holds = {InodeId(number_of(line.at("holds").at(0).get<std::string>())),
+                 InodeId(number_of(line.at("holds").at(1).get<std::string>()))};
   row.cuts = optional_at<uint64_t>(line, "cuts").value_or(0);
   if (line.contains("appends")) {
     row.appends = integer<uint32_t>(line.at("appends").at(0));
@@ -393,7 +419,8 @@ ImportedRow file_row(const Line& line) {
                            .length = integer<uint64_t>(extent.at(0)),
                            .block = BlockId(number_of(extent.at(1).get<std::string>())),
                            .block_offset = integer<uint64_t>(extent.at(2))});
-  return {key::file({id_at<InodeId>(line, "home"), id_at<InodeId>(line, "id")}), encode(row)};
+  return {key::file({id_at<InodeId>(line, "home"), id_at<InodeId>(line, "id")}),
+          encode(row, line.value("compact_labels", false))};
 }
 
 std::vector<ShardRow> shards_of(const json& value) {
@@ -512,6 +539,7 @@ ImportedRow row_of(const Line& line) {
   const auto kind = line.at("kind").get<std::string>();
   if (kind == "directory") return directory_row(line);
   if (kind == "name") return name_row(line);
+  if (kind == "version_id") return version_id_row(line);
   if (kind == "file") return file_row(line);
   if (kind == "block") return block_row(line);
   if (kind == "referrer") return referrer_row(line);
@@ -582,6 +610,7 @@ Result<json> row_to_json(const ImportedRow& row) {
   switch (key->tag) {
     case Tag::kDirectory: return directory_line(*key, row.value);
     case Tag::kDentry: return name_line(*key, row.value);
+    case Tag::kVersionId: return version_id_line(*key, row.value);
     case Tag::kFile: return file_line(*key, row.value);
     case Tag::kBlock: return block_line(*key, row.value);
     case Tag::kReferrer: return referrer_line(*key, row.value);

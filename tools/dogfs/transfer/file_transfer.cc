@@ -1,7 +1,7 @@
 #include "tools/dogfs/transfer/file_transfer.h"
 
+#include "core/namespace/objects/keep.h"
 #include "core/namespace/objects/object_names.h"
-#include "core/namespace/objects/versions.h"
 #include "nodes/client/directory_pages.h"
 #include "tools/dogfs/cli/last_name.h"
 #include "tools/dogfs/transfer/local_file.h"

@@ -1,16 +1,12 @@
 #include "tools/dogfs/transfer/reserved_names.h"
 
-#include "core/namespace/objects/object_names.h"
+#include "core/namespace/objects/key_path.h"
 #include "core/namespace/pack_path.h"
 #include "tools/dogfs/transfer/remote_path.h"
 
 namespace dogfs::tool {
 namespace {
 
-// As in core/namespace/objects/key_path.h, which a build without the gateway does not have.
-constexpr std::string_view kGatewayPrefix = "%s3-";
-constexpr std::string_view kKeyEndPrefix = "%s3-key:";
-constexpr std::string_view kKeyPiecePrefix = "%s3-key+";
 constexpr std::string_view kUsersPath = "/.users";
 
 std::string_view final_name(std::string_view path) { return path.substr(path.rfind('/') + 1); }
@@ -19,13 +15,13 @@ std::string_view final_name(std::string_view path) { return path.substr(path.rfi
 
 bool is_reserved(std::string_view path) {
   return path == kTrashPath || path == kUsersPath || path == metadata::kPacksDirectory ||
-         final_name(path).starts_with(kGatewayPrefix);
+         final_name(path).starts_with(metadata::kReservedName);
 }
 
 bool is_bookkeeping(std::string_view path) {
   const std::string_view name = final_name(path);
-  const bool object = name == metadata::kOwnObject || name.starts_with(kKeyEndPrefix) ||
-                      name.starts_with(kKeyPiecePrefix);
+  const bool object = name == metadata::kOwnObject || name.starts_with(metadata::kLastPiece) ||
+                      name.starts_with(metadata::kMorePiece);
   return is_reserved(path) && !object;
 }
 

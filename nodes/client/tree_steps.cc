@@ -1,0 +1,144 @@
+#include "nodes/client/tree_steps.h"
+
+#include <algorithm>
+
+#include "core/env/nursery.h"
+#include "core/namespace/objects/key_path.h"
+#include "core/namespace/objects/labels.h"
+#include "core/namespace/path.h"
+#include "nodes/client/directory_pages.h"
+
+namespace dogfs::nodes {
+namespace {
+
+constexpr size_t kStepsAtOnce = 16;
+constexpr int kRoundsMax = 4;  // others may add files meanwhile
+
+// One walk. Without a target it removes.
+class TreeSteps {
+ public:
+  TreeSteps(Env& env, Client& client) : env_(env), client_(client) {}
+
+  Task<Result<Changed>> run(std::string from, std::string to) {
+    const auto done = co_await take_directory(from, std::move(to));
+    if (done) co_return last_;
+    if (!last_.position) co_return fail(done.error());
+    co_return fail(Code::kUnknown, "only a part of {} is done: {}", metadata::shown(from),
+                   done.error().message);
+  }
+
+ private:
+  // Whatever is gone meanwhile needs no step.
+  Result<void> note(const Result<Changed>& step) {
+    if (step) last_.position = std::max(last_.position, step->position);
+    if (step || step.error().is(Code::kNotFound)) return {};
+    return fail(step.error());
+  }
+
+  Task<Result<void>> take_directory(std::string from, std::string to) {
+    const auto source = co_await client_.attributes(from);
+    if (!source) co_return note(fail(source.error()));
+    const auto quota = co_await client_.use(from);
+    if (!to.empty()) CO_TRY_VOID(co_await make_target(from, to, *source));
+    for (int round = 1;; ++round) {
+      CO_TRY_VOID(co_await take_entries(from, to));
+      const auto removed = note(co_await client_.remove(from, false, true));
+      if (removed) break;
+      if (!removed.error().is(Code::kPrecondition) || round == kRoundsMax) co_return removed;
+    }
+    if (to.empty()) co_return Result<void>();
+    co_return co_await give_settings(from, to, *source,
+                                     quota ? quota->use.quota : metadata::Quota());
+  }
+
+  // A directory that exists only for its keys stays so, and the object of its slash moves along.
+  Task<Result<void>> make_target(std::string from, std::string to, metadata::Attributes source) {
+    const bool implied =
+        has_label(source.inode.labels, metadata::kImpliedLabel) && to.rfind('/') > 0;
+    CO_TRY_VOID(note(co_await client_.make_directory(
+        {.path = to, .parents = true, .policy = {}, .implied = implied})));
+    if (!implied) co_return Result<void>();
+    const std::string marker = fmt::format("/{}", metadata::kLastPiece);
+    co_return note(co_await client_.rename(from + marker, to + marker));
+  }
+
+  Task<Result<void>> give_settings(std::string from, std::string to, metadata::Attributes source,
+                                   metadata::Quota quota) {
+    const auto level = static_cast<uint32_t>(std::ranges::count(from, '/')) + 1;
+    metadata::Layout layout;
+    if (source.layout_from.policy == level) layout.policy = source.policy;
+    if (source.layout_from.block_bytes == level) layout.block_bytes = source.block_bytes;
+    if (source.layout_from.cell_bytes == level) layout.cell_bytes = source.cell_bytes;
+    if (source.layout_from.content_mode == level) layout.content_mode = source.content_mode;
+    if (layout != metadata::Layout())
+      CO_TRY_VOID(note(co_await client_.set_layout(to, layout, false)));
+    if (quota != metadata::Quota()) CO_TRY_VOID(note(co_await client_.set_quota(to, quota)));
+    metadata::SetAttributes change{
+        .path = to, .mode = source.inode.mode, .modified = source.modified};
+    if (!source.inode.owner.empty()) change.owner = source.inode.owner;
+    if (!source.inode.group.empty()) change.group = source.inode.group;
+    for (const metadata::Label& label : source.inode.labels)
+      if (!label.name.starts_with("s3."))
+        change.labels.push_back({label.kind, label.name, label.value});
+    co_return note(co_await client_.set_attributes(std::move(change)));
+  }
+
+  Task<Result<void>> take_entries(std::string from, std::string to) {
+    for (DirectoryPages pages(client_, from); !pages.at_end();) {
+      const auto entries = co_await pages.next();
+      if (!entries) co_return note(fail(entries.error()));
+      Page page{.from = from, .to = to, .entries = *entries};
+      co_await nursery(env_, [&](Nursery& children) {
+        for (size_t i = 0; i < kStepsAtOnce; ++i) children.spawn(take_files(page));
+        return children.join();
+      });
+      CO_TRY_VOID(page.outcome);
+      for (const metadata::ListEntry& entry : *entries)
+        if (entry.attributes.kind == metadata::EntryKind::kDirectory)
+          CO_TRY_VOID(co_await take_directory(from + '/' + entry.name, page.target_of(entry.name)));
+    }
+    co_return Result<void>();
+  }
+
+  struct Page {
+    const std::string& from;
+    const std::string& to;
+    const std::vector<metadata::ListEntry>& entries;
+    size_t next = 0;
+    Result<void> outcome = {};
+    std::string target_of(const std::string& name) const {
+      return to.empty() ? "" : to + '/' + name;
+    }
+  };
+  Task<> take_files(Page& page) {
+    while (page.outcome && page.next < page.entries.size()) {
+      const metadata::ListEntry& entry = page.entries[page.next++];
+      if (entry.attributes.kind != metadata::EntryKind::kFile) continue;
+      const std::string path = page.from + '/' + entry.name;
+      auto step = page.to.empty() ? client_.remove(path, false)
+                                  : client_.rename(path, page.target_of(entry.name));
+      if (auto noted = note(co_await std::move(step)); !noted) page.outcome = std::move(noted);
+    }
+  }
+
+  Env& env_;
+  Client& client_;
+  Changed last_;
+};
+
+}  // namespace
+
+Task<Result<Changed>> remove_file_by_file(Env& env, Client& client, std::string path) {
+  TreeSteps steps(env, client);
+  co_return co_await steps.run(std::move(path), "");
+}
+
+Task<Result<Changed>> move_file_by_file(Env& env, Client& client, metadata::Rename operation,
+                                        Error refusal) {
+  CO_TRY(source, co_await client.attributes(operation.from));
+  if (source.kind != metadata::EntryKind::kDirectory) co_return fail(std::move(refusal));
+  TreeSteps steps(env, client);
+  co_return co_await steps.run(std::move(operation.from), std::move(operation.to));
+}
+
+}  // namespace dogfs::nodes

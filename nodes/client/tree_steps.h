@@ -1,0 +1,17 @@
+#pragma once
+// Removes or moves a tree file by file, where a bucket keeps versions and one log entry cannot
+// (core/namespace/objects/native.h). Each step is whole, so it is safe to stop anywhere: every file
+// is where it was or where it was to go. After the first change, an error says that a part is done.
+
+#include <string>
+
+#include "nodes/client/client.h"
+
+namespace dogfs::nodes {
+
+Task<Result<Changed>> remove_file_by_file(Env& env, Client& client, std::string path);
+// `refusal`: of the single entry; it stands if the source is no directory.
+Task<Result<Changed>> move_file_by_file(Env& env, Client& client, metadata::Rename operation,
+                                        Error refusal);
+
+}  // namespace dogfs::nodes
