@@ -3,6 +3,7 @@
 namespace dogfs::nodes {
 
 s3::Error translate(const Error& error) {
+  using s3::ErrorCode;
   const auto as = [&](ErrorCode code) { return s3::Error{code, error.message}; };
   switch (error.code) {
     case Code::kNotFound: return as(ErrorCode::kNoSuchKey);

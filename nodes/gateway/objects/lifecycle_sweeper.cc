@@ -1,16 +1,14 @@
 #include "nodes/gateway/objects/lifecycle_sweeper.h"
 
 #include <algorithm>
+#include <set>
 
+#include "core/base/mutation.h"
+#include "core/env/env.h"
 #include "core/env/telemetry.h"
 #include "core/namespace/path.h"
 #include "nodes/client/directory_pages.h"
-#include "nodes/gateway/objects/bucket_labels.h"
-#include "nodes/gateway/objects/internal_call.h"
-#include "nodes/gateway/objects/multipart.h"
-#include "nodes/gateway/objects/object_versions.h"
 #include "nodes/gateway/objects/users_records.h"
-#include "nodes/gateway/objects/version_walk.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -18,111 +16,149 @@ namespace {
 // One pass over one bucket.
 class BucketSweep {
  public:
-  BucketSweep(S3Call& call, int64_t day, int64_t now) : call_(call), day_(day), now_(now) {}
+  struct Clock {
+    int64_t day_seconds = 0;
+    int64_t now = 0;
+  };
+  BucketSweep(Env& env, ObjectStore& objects, std::string bucket, Clock clock)
+      : env_(env), objects_(objects), listing_{.bucket_name = std::move(bucket)}, clock_(clock) {}
 
   Task<s3::Result<>> run() {
-    CO_TRY_VOID(co_await read_rules());
-    CO_TRY(uploads, co_await s3api::open_uploads(call_, ""));
-    for (const auto& [name, upload] : uploads) {
-      const s3::Expiry expiry = rules_.of_upload(name.first, modified_of(upload));
-      if (expiry.at <= now_ && co_await s3api::remove_upload(call_, name.second))
-        note("s3:AbortMultipartUpload", name.first, expiry);
+    CO_TRY_VOID(co_await objects_.admit_afresh(listing_));
+    const std::vector<std::string> all = prefixes(rules_of(listing_.bucket));
+    for (const std::string& prefix : all) {
+      CO_TRY_VOID(co_await abort_uploads(prefix));
+      CO_TRY_VOID(co_await expire_versions(prefix));
     }
-    for (const std::string& prefix : prefixes()) CO_TRY_VOID(co_await walk(prefix));
     co_return s3::Result<>();
   }
 
  private:
-  // Again every second: who takes a rule back does not wait for the end of a long pass.
-  Task<s3::Result<>> read_rules() {
-    if (read_at_ && call_.env.now() - *read_at_ < 1s) co_return s3::Result<>();
-    read_at_ = call_.env.now();
-    CO_TRY(document, co_await bucket_label(call_, std::string(kLifecycleLabel)));
-    rules_ = s3::read_lifecycle(document).value_or(s3::Lifecycle());
-    rules_.day = day_;
-    co_return s3::Result<>();
+  const s3::Lifecycle& rules_of(const BucketPointer& bucket) {
+    if (bucket != rules_from_) rules_ = bucket->lifecycle.value_or(s3::Lifecycle());
+    rules_from_ = bucket;
+    rules_.day = clock_.day_seconds;
+    return rules_;
   }
 
-  // Of the rules that end objects; none begins with another.
-  std::vector<std::string> prefixes() const {
+  // None begins with another.
+  static std::vector<std::string> prefixes(const s3::Lifecycle& lifecycle) {
     std::set<std::string> all;
-    for (const s3::LifecycleRule& rule : rules_.rules)
-      if (rule.days || rule.date || rule.lone_markers || rule.noncurrent_days)
-        all.insert(rule.prefix);
+    for (const s3::LifecycleRule& rule : lifecycle.rules) all.insert(rule.prefix);
     std::vector<std::string> out;
     for (const std::string& prefix : all)
       if (out.empty() || !prefix.starts_with(out.back())) out.push_back(prefix);
     return out;
   }
 
-  // Listings have no tags: they only tell which keys are worth a closer look.
-  Task<s3::Result<>> walk(std::string prefix) {
-    VersionWalk keys(call_, {.prefix = std::move(prefix)});
-    for (;;) {
-      CO_TRY(item, co_await keys.next());
-      if (!item) co_return s3::Result<>();
-      CO_TRY_VOID(co_await read_rules());
-      bool due = false;
-      for (size_t i = 0; i < item->versions.size(); ++i)
-        due = due || expiry_of(*item, i, std::nullopt).at <= now_;
-      if (due) CO_TRY_VOID(co_await expire(item->key));
-    }
+  // A request that is refused once the rules have changed.
+  ObjectRequest request_for(std::string key, std::string version,
+                            const metadata::ObjectInfo* judged) {
+    auto admit = [this, judged,
+                  rules = listing_.bucket](ObjectRequest& request) -> Task<s3::Result<>> {
+      if (request.bucket->label(metadata::kLifecycleLabel) !=
+          rules->label(metadata::kLifecycleLabel))
+        co_return s3::refuse(s3::ErrorCode::kPreconditionFailed, "the rules have changed");
+      if (judged != nullptr && !MUTANT("M189")) request.seen = *judged;
+      // The store decides again when the bucket or the object has changed: the next pass judges.
+      if (std::exchange(decided_, true) && judged != nullptr)
+        co_return s3::refuse(s3::ErrorCode::kPreconditionFailed, "the object has changed");
+      co_return s3::Result<>();
+    };
+    decided_ = false;
+    return {listing_.bucket_name, std::move(key), std::move(version), std::move(admit)};
   }
 
-  s3::Expiry expiry_of(const VersionWalk::Item& item, size_t i,
-                       std::optional<std::vector<s3::Tag>> tags) const {
-    const auto& versions = item.versions;
-    const s3::LifecycleObject object{item.key, versions[i].length, std::move(tags)};
-    if (i > 0) return rules_.of_former(object, modified_of(versions[i - 1]), i - 1);
-    if (!is_marker(versions[0])) return rules_.of_current(object, modified_of(versions[0]));
-    return versions.size() == 1 ? rules_.of_lone_marker(item.key, modified_of(versions[0]))
-                                : s3::Expiry();
-  }
-
-  // What is refused stays for the next pass: it is locked, or was changed meanwhile.
-  Task<s3::Result<>> expire(std::string key) {
-    CO_TRY(all, co_await all_versions(call_, key));
-    VersionWalk::Item item{.key = key, .versions = {}};
-    for (const FoundObject& one : all) item.versions.push_back(one.attributes);
-    for (size_t i = all.size(); i-- > 0;) {
-      if (expiry_of(item, i, std::nullopt).at > now_) continue;
-      const auto whole = co_await call_.client.stat(all[i].path);
-      if (!whole) continue;
-      const s3::Expiry expiry = expiry_of(item, i, tags_of(whole->attributes.inode.labels));
-      if (expiry.at > now_) continue;
-      if (i == 0 && !is_marker(all[i].attributes)) {
-        if (co_await remove_key(call_, key, all[i], true)) note("s3:DeleteObject", key, expiry);
-      } else if (co_await call_.client.remove(
-                     metadata::Remove{.path = all[i].path,
-                                      .forever = true,
-                                      .version = all[i].attributes.version()})) {
-        note("s3:DeleteObjectVersion", key, expiry);
-        co_await prune(call_, all[i].path);
+  Task<s3::Result<>> abort_uploads(std::string prefix) {
+    for (metadata::KeyRange range{.prefix = std::move(prefix)};;) {
+      CO_TRY(page, co_await objects_.list_uploads(listing_, range));
+      for (const metadata::UploadInfo& upload : page.uploads) {
+        const s3::Expiry expiry =
+            rules_of(listing_.bucket).of_upload(upload.key, upload.begun.seconds());
+        if (expiry.at > clock_.now) continue;
+        ObjectRequest request = request_for(upload.key, "", nullptr);
+        if (co_await objects_.abort_upload(request, upload.id))
+          note("s3:AbortMultipartUpload", upload.key, expiry);
       }
+      if (!page.more) co_return s3::Result<>();
+      range.after = std::move(page.last);
+      range.after_id = std::move(page.last_id);
     }
-    co_return s3::Result<>();
+  }
+
+  Task<s3::Result<>> expire_versions(std::string prefix) {
+    const auto ends_versions = [](const s3::LifecycleRule& rule) {
+      return rule.days || rule.date || rule.lone_markers || rule.noncurrent_days;
+    };
+    if (std::ranges::none_of(rules_of(listing_.bucket).rules, ends_versions))
+      co_return s3::Result<>();
+    std::string key;
+    size_t newer = 0;  // noncurrent versions of this key so far
+    for (metadata::KeyRange range{.prefix = std::move(prefix)};;) {
+      CO_TRY(page, co_await objects_.list(listing_, range, true, true));
+      for (size_t i = 0; i < page.objects.size(); ++i) {
+        const metadata::ObjectInfo& object = page.objects[i];
+        if (object.latest || std::exchange(key, object.key) != object.key) newer = 0;
+        const bool has_older = i + 1 < page.objects.size() && page.objects[i + 1].key == object.key;
+        if (!(object.latest && object.delete_marker && has_older)) co_await expire(object, newer);
+        if (!object.latest) ++newer;
+      }
+      if (!page.more) co_return s3::Result<>();
+      range.after = std::move(page.last);
+      range.after_id = std::move(page.last_id);
+    }
+  }
+
+  s3::Expiry expiry_of(const metadata::ObjectInfo& object, size_t newer) {
+    const s3::Lifecycle& rules = rules_of(listing_.bucket);
+    const s3::LifecycleObject chosen{object.key, object.length, tags_of(object.labels)};
+    if (object.noncurrent_since)
+      return rules.of_former(chosen, object.noncurrent_since->seconds(), newer);
+    if (!object.latest) return {};
+    if (object.delete_marker) return rules.of_lone_marker(object.key, object.modified.seconds());
+    return rules.of_current(chosen, object.modified.seconds());
+  }
+
+  // A refused version stays for the next pass: it is locked, or was changed meanwhile.
+  Task<> expire(metadata::ObjectInfo object, size_t newer) {
+    const s3::Expiry expiry = expiry_of(object, newer);
+    if (expiry.at > clock_.now) co_return;
+    const bool current = object.latest && !object.delete_marker;
+    ObjectDeletion how;
+    if (object.appending) how.conditions.length = object.length;
+    how.conditions.only_version = object.latest && object.delete_marker;
+    how.conditions.noncurrent_since = object.noncurrent_since;
+    const auto rule = std::ranges::find(rules_.rules, expiry.rule, &s3::LifecycleRule::id);
+    if (rule != rules_.rules.end())
+      how.conditions.newer_versions_min = static_cast<uint32_t>(rule->noncurrent_kept.value_or(0));
+    if (!object.noncurrent_since) how.conditions.newer_versions_min = 0;
+    ObjectRequest request = request_for(object.key, current ? "" : object.version, &object);
+    if (co_await objects_.remove(request, std::move(how)))
+      note(current ? "s3:DeleteObject" : "s3:DeleteObjectVersion", object.key, expiry);
   }
 
   void note(std::string_view action, const std::string& key, const s3::Expiry& expiry) const {
-    if (Telemetry* telemetry = call_.env.telemetry())
+    if (Telemetry* telemetry = env_.telemetry())
       telemetry->audit({.from = "lifecycle",
                         .action = action,
-                        .path = call_.bucket_path() + '/' + key,
+                        .path = fmt::format("/{}/{}", listing_.bucket_name, key),
                         .detail = expiry.rule,
                         .outcome = "ok"});
   }
 
-  S3Call& call_;
-  const int64_t day_;
-  const int64_t now_;
+  Env& env_;
+  ObjectStore& objects_;
+  ObjectRequest listing_;
+  const Clock clock_;
+  BucketPointer rules_from_;
   s3::Lifecycle rules_;
-  std::optional<Instant> read_at_;
+  bool decided_ = false;
 };
 
 Task<Result<std::vector<std::string>>> buckets_with_lifecycle(Client& client) {
   std::vector<std::string> out;
   metadata::ListQuery query{.path = "/", .after = {}, .limit = 100};
-  query.labels = {std::string(kLifecycleLabel)};
+  query.labels = {std::string(metadata::kLifecycleLabel)};
   for (DirectoryPages pages(client, query); !pages.at_end();) {
     CO_TRY(entries, co_await pages.next());
     for (const metadata::ListEntry& entry : entries)
@@ -162,8 +198,7 @@ Task<Result<void>> LifecycleSweeper::sweep() {
   CO_TRY(now, co_await take_turn());
   if (!now) co_return Result<void>();
   for (const std::string& name : buckets) {
-    InternalCall bucket(env_, client_, name, "");
-    BucketSweep pass(bucket.call, day_, *now);
+    BucketSweep pass(env_, objects_, name, {day_, *now});
     if (const auto swept = co_await pass.run(); !swept)
       env_.log().warning("the lifecycle of {} waits for the next pass: {}", metadata::shown(name),
                          swept.error().message);

@@ -1,20 +1,21 @@
 #pragma once
-// LifecycleSweeper: removes what the lifecycles of buckets say has expired. Every gateway has one,
-// and they take turns, about once an hour. A removal names the version that was judged, so a sweep
-// that is late, or double, removes nothing else. Time is the earlier of two clocks, the gateway's
-// and the leader's. Owned by the gateway, which runs run().
+// LifecycleSweeper: removes what the lifecycle rules of buckets say has expired. Every gateway has
+// one, and they take turns, about once an hour. A removal holds only for the version and the rules
+// that were judged, so a sweep that is late, or double, removes nothing else. Time is the earlier
+// of two clocks, the gateway's and the leader's. Owned by the gateway, which runs run().
 
-#include "core/s3/lifecycle.h"
-#include "nodes/gateway/s3/s3_call.h"
+#include <optional>
+
+#include "nodes/gateway/objects/object_store.h"
 
 namespace dogfs::nodes {
 
 class LifecycleSweeper {
  public:
-  LifecycleSweeper(Env& env, Client& client, int64_t day_seconds)
-      : env_(env), client_(client), day_(day_seconds) {}
+  LifecycleSweeper(Env& env, Client& client, ObjectStore& objects, int64_t day_seconds)
+      : env_(env), client_(client), objects_(objects), day_(day_seconds) {}
 
-  // For ever.
+  // Ends only by cancellation.
   Task<> run();
 
  private:
@@ -24,6 +25,7 @@ class LifecycleSweeper {
 
   Env& env_;
   Client& client_;
+  ObjectStore& objects_;
   const int64_t day_;
 };
 

@@ -164,13 +164,17 @@ class ObjectStore {
   using MakeOperation = std::function<metadata::Operation()>;
 
   Task<s3::Result<>> decide(ObjectRequest& request, bool afresh);
+  // Also refuses a key that cannot be, and a lock that the bucket does not allow.
+  Task<s3::Result<>> admit_labels(ObjectRequest& request, Labels labels);
+  Task<s3::Result<>> recover(ObjectRequest& request, metadata::ObjectOutcome outcome, int attempt);
   Task<Outcome> perform(ObjectRequest& request, MakeOperation make);
-  Task<Outcome> send(BucketPointer bucket, metadata::Operation operation);
+  Task<Outcome> send(BucketPointer settings, metadata::Operation operation);
   template <class Answer, class Make>
   Task<s3::Result<Answer>> ask(ObjectRequest& request, Make make);
   Task<s3::Result<ChangedVersion>> store(ObjectRequest& request, ObjectBody& body,
                                          metadata::ObjectWrite write, NewObject object);
-  Task<s3::Result<ChangedVersion>> find_completed(ObjectRequest& request, std::string upload);
+  Task<s3::Result<ChangedVersion>> find_completed(ObjectRequest& request, std::string upload,
+                                                  std::string etag);
 
   Env& env_;
   Client& client_;

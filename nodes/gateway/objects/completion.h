@@ -1,0 +1,21 @@
+#pragma once
+// What the parts of a multipart upload make, by S3's rules: the object's ETag, its checksum and its
+// list of parts. Pure.
+
+#include "nodes/gateway/objects/object_store.h"
+
+namespace dogfs::nodes {
+
+// Of an upload whose parts are being joined in several steps, below kObjectRowsVersion: the ETag.
+inline constexpr std::string_view kJoiningLabel = "s3.joining";
+
+// The MD5 of the parts' MD5s, and their number.
+std::string multipart_etag(const std::vector<s3::CompletedPart>& parts);
+
+// The operation but for its target. The checksums of the parts are left out if the object's labels
+// would have more than `label_bytes`. kInvalidPart, kEntityTooSmall, kBadDigest, kInvalidRequest.
+s3::Result<metadata::CompleteMultipart> plan_completion(const metadata::PartListing& upload,
+                                                        const Completion& asked,
+                                                        size_t label_bytes);
+
+}  // namespace dogfs::nodes

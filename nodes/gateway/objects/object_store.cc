@@ -1,0 +1,228 @@
+// Decisions, and operations on buckets.
+#include "nodes/gateway/objects/object_store.h"
+
+#include <algorithm>
+
+#include "core/namespace/cluster_version.h"
+#include "core/namespace/objects/key_path.h"
+#include "core/namespace/objects/lock_labels.h"
+#include "nodes/gateway/objects/attempts.h"
+#include "nodes/gateway/objects/old_cluster.h"
+
+namespace dogfs::nodes {
+namespace {
+
+// Of the buckets that are remembered; more are read again.
+constexpr size_t kKnownBucketsMax = 10'000;
+constexpr size_t kKnownBucketBytesMax = 4 * limits::kMiB;
+
+}  // namespace
+
+using metadata::ObjectOutcome;
+
+metadata::BucketName bucket_name_of(const ObjectRequest& request) {
+  return {request.bucket_name, request.bucket->info.stamp};
+}
+
+metadata::ObjectName object_name_of(const ObjectRequest& request) {
+  metadata::ObjectName out{bucket_name_of(request), request.key, request.version};
+  if (request.seen)
+    out.judged = *request.seen ? (*request.seen)->file_version() : metadata::FileVersion();
+  return out;
+}
+
+s3::Result<> check_key(std::string_view key) {
+  const auto names = metadata::names_of_key(key);
+  if (names) return {};
+  const bool too_long = names.error().is(Code::kTooLarge);
+  return s3::refuse(too_long ? s3::ErrorCode::kKeyTooLongError : s3::ErrorCode::kInvalidArgument,
+                    "{}", names.error().message);
+}
+
+s3::Error refusal_of(ObjectOutcome outcome) {
+  using enum s3::ErrorCode;
+  switch (outcome) {
+    case ObjectOutcome::kNoSuchBucket:
+      return {kNoSuchBucket, "The specified bucket does not exist"};
+    case ObjectOutcome::kNoSuchKey: return {kNoSuchKey, "The specified key does not exist."};
+    case ObjectOutcome::kNoSuchVersion:
+      return {kNoSuchVersion, "The specified version does not exist."};
+    case ObjectOutcome::kNoSuchUpload:
+      return {kNoSuchUpload,
+              "The multipart upload does not exist. It may have been aborted or completed."};
+    case ObjectOutcome::kDeleteMarker:
+      return {kMethodNotAllowed, "The version is a delete marker, not an object"};
+    case ObjectOutcome::kConditionFailed:
+      return {kPreconditionFailed, "At least one of the pre-conditions you specified did not hold"};
+    case ObjectOutcome::kBucketExists:
+      return {kBucketAlreadyExists, "The bucket name is taken. Choose another name."};
+    case ObjectOutcome::kBucketNotEmpty:
+      return {
+          kBucketNotEmpty,
+          "The bucket is not empty. Delete all its objects, versions and delete markers first."};
+    case ObjectOutcome::kBucketState:
+      return {kInvalidBucketState, "Object lock needs versioning to be enabled, and to stay so"};
+    case ObjectOutcome::kDone:
+    case ObjectOutcome::kStale:
+    case ObjectOutcome::kAppending: break;
+  }
+  return {kSlowDown, "Other requests keep changing this key or its bucket; try again"};
+}
+
+bool is_stale(const s3::Error& error) { return error == refusal_of(ObjectOutcome::kStale); }
+
+Labels with_granted(Labels labels, const ObjectRequest& request) {
+  labels.insert(labels.end(), request.granted.begin(), request.granted.end());
+  return in_order(std::move(labels));
+}
+
+Task<s3::Result<BucketPointer>> ObjectStore::bucket(std::string name) {
+  if (name.size() > limits::kNameBytesMax)
+    co_return std::unexpected(refusal_of(ObjectOutcome::kNoSuchBucket));
+  auto info = co_await client_.ask_objects<metadata::BucketInfo>(metadata::BucketQuery{name});
+  if (!info && info.error().is(Code::kUnsupported))
+    co_return s3::refuse(s3::ErrorCode::kServiceUnavailable,
+                         "The metadata leader runs an older build than this gateway; upgrade the "
+                         "metadata servers first");
+  CO_TRY_VOID(translate(info));
+  const auto known = buckets_.find(name);
+  if (known != buckets_.end()) {
+    if (known->second->info == *info) co_return known->second;
+    bucket_bytes_ -= bytes_of(known->second->info.labels);
+    buckets_.erase(known);
+  }
+  if (info->outcome != ObjectOutcome::kDone) co_return std::unexpected(refusal_of(info->outcome));
+  if (buckets_.size() >= kKnownBucketsMax || bucket_bytes_ >= kKnownBucketBytesMax) {
+    buckets_.clear();
+    bucket_bytes_ = 0;
+  }
+  bucket_bytes_ += bytes_of(info->labels);
+  co_return buckets_[name] = std::make_shared<const Bucket>(read_bucket(name, *std::move(info)));
+}
+
+// An allowance by old settings is caught by the stamp. A refusal is not, so it needs new settings.
+Task<s3::Result<>> ObjectStore::decide(ObjectRequest& request, bool afresh) {
+  request.admitted = false;
+  if (request.version.size() > limits::kVersionIdBytesMax)
+    co_return s3::refuse(s3::ErrorCode::kInvalidArgument, "The version id is too long");
+  for (int attempt = 0;; ++attempt) {
+    const auto known = buckets_.find(request.bucket_name);
+    afresh = afresh || attempt > 0 || known == buckets_.end();
+    CO_TRY(settings, afresh ? co_await bucket(request.bucket_name) : known->second);
+    request.bucket = std::move(settings);
+    request.granted.clear();
+    request.seen.reset();
+    auto decided = request.admit ? co_await request.admit(request) : s3::Result<>();
+    request.admitted = decided.has_value();
+    if (decided || (afresh && !is_stale(decided.error())) || attempt == kStaleAttemptsMax)
+      co_return decided;
+  }
+}
+
+Task<s3::Result<>> ObjectStore::admit(ObjectRequest& request) {
+  if (request.admitted) co_return s3::Result<>();
+  co_return co_await decide(request, false);
+}
+
+Task<s3::Result<>> ObjectStore::admit_afresh(ObjectRequest& request) {
+  return decide(request, true);
+}
+
+Task<s3::Result<>> ObjectStore::admit_labels(ObjectRequest& request, Labels labels) {
+  CO_TRY_VOID(check_key(request.key));
+  CO_TRY_VOID(co_await admit(request));
+  if (request.bucket->has_lock() || std::ranges::none_of(labels, metadata::is_lock_label))
+    co_return s3::Result<>();
+  CO_TRY_VOID(co_await admit_afresh(request));
+  if (request.bucket->has_lock()) co_return s3::Result<>();
+  co_return s3::refuse(s3::ErrorCode::kInvalidRequest,
+                       "The bucket has no object lock; enable it with PutObjectLockConfiguration");
+}
+
+Task<s3::Result<std::optional<metadata::ObjectInfo>>> ObjectStore::look(ObjectRequest& request) {
+  if (request.seen) co_return *request.seen;
+  CO_TRY_VOID(check_key(request.key));
+  CO_TRY(found, translate(co_await client_.ask_objects<metadata::ObjectFound>(
+                    metadata::ObjectQuery{object_name_of(request)})));
+  if (found.outcome != ObjectOutcome::kDone) co_return std::unexpected(refusal_of(found.outcome));
+  co_return request.seen.emplace(std::move(found.object));
+}
+
+// Without an error the request is decided anew, and may be sent again.
+Task<s3::Result<>> ObjectStore::recover(ObjectRequest& request, ObjectOutcome outcome,
+                                        int attempt) {
+  const bool passing = outcome == ObjectOutcome::kStale || outcome == ObjectOutcome::kAppending;
+  if (!passing || attempt == kStaleAttemptsMax) co_return std::unexpected(refusal_of(outcome));
+  if (outcome == ObjectOutcome::kAppending) {
+    request.seen.reset();
+    const auto object = co_await look(request);
+    if (object && *object && (*object)->appending) {
+      const auto closed = co_await client_.close_appends((*object)->file);
+      if (!closed && !closed.error().is(Code::kNotFound)) co_return translate(closed);
+    }
+  }
+  co_return co_await admit_afresh(request);
+}
+
+Task<ObjectStore::Outcome> ObjectStore::send(BucketPointer settings,
+                                             metadata::Operation operation) {
+  if (settings->info.cluster_version >= metadata::kObjectRowsVersion)
+    co_return translate(co_await client_.change_objects(std::move(operation)));
+  OldCluster old(env_, client_, std::move(settings));
+  co_return translate(co_await old.perform(std::move(operation)));
+}
+
+Task<ObjectStore::Outcome> ObjectStore::perform(ObjectRequest& request, MakeOperation make) {
+  CO_TRY_VOID(co_await admit(request));
+  for (int attempt = 0;; ++attempt) {
+    CO_TRY(changed, co_await send(request.bucket, make()));
+    if (changed.outcome == ObjectOutcome::kDone) co_return std::move(changed);
+    CO_TRY_VOID(co_await recover(request, changed.outcome, attempt));
+  }
+}
+
+Task<s3::Result<ObjectStore::BucketPage>> ObjectStore::list_buckets(std::string after) {
+  metadata::ListQuery query{.path = "/", .after = std::move(after), .limit = limits::kListPageMax};
+  query.labels = {std::string(metadata::kAclLabel)};
+  CO_TRY(listed, translate(co_await client_.list(std::move(query))));
+  BucketPage out;
+  for (metadata::ListEntry& entry : listed.listing.entries) {
+    if (listed.listing.more) out.next = entry.name;
+    metadata::Attributes& found = entry.attributes;
+    if (found.kind != metadata::EntryKind::kDirectory || !metadata::may_be_bucket(entry.name))
+      continue;
+    out.buckets.push_back(read_bucket(
+        entry.name, {.created = found.modified, .labels = std::move(found.inode.labels)}));
+  }
+  co_return out;
+}
+
+Task<s3::Result<>> ObjectStore::create_bucket(std::string name, Labels labels) {
+  const metadata::CreateBucket create{name, in_order(std::move(labels))};
+  for (int attempt = 0;; ++attempt) {
+    CO_TRY(
+        info,
+        translate(co_await client_.ask_objects<metadata::BucketInfo>(metadata::BucketQuery{name})));
+    CO_TRY(made, co_await send(std::make_shared<const Bucket>(read_bucket(name, info)), create));
+    if (made.outcome == ObjectOutcome::kDone) co_return s3::Result<>();
+    if (made.outcome != ObjectOutcome::kStale || attempt == kStaleAttemptsMax)
+      co_return std::unexpected(refusal_of(made.outcome));
+  }
+}
+
+Task<s3::Result<>> ObjectStore::change_bucket(ObjectRequest& request, BucketChanges changes) {
+  CO_TRY_VOID(co_await perform(request, [&] {
+    LabelChanges made = changes();
+    return metadata::ChangeBucket{bucket_name_of(request), std::move(made.labels),
+                                  made.replace_tags};
+  }));
+  co_return s3::Result<>();
+}
+
+Task<s3::Result<>> ObjectStore::delete_bucket(ObjectRequest& request) {
+  CO_TRY_VOID(
+      co_await perform(request, [&] { return metadata::DeleteBucket{bucket_name_of(request)}; }));
+  co_return s3::Result<>();
+}
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,76 @@
+#pragma once
+// OldCluster: the operations on objects for a cluster of version 8, 9 or 10, whose log must not
+// hold them. Each becomes a few entries that those versions know, and stores what their gateways
+// stored. Other requests and crashes can come between these entries, as they could there. It serves
+// between the installation of this build and `dogfs admin upgrade`. Made for one operation.
+
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "nodes/client/client.h"
+#include "nodes/gateway/objects/bucket.h"
+#include "nodes/gateway/objects/object_body.h"
+
+namespace dogfs::nodes {
+
+class OldCluster {
+ public:
+  OldCluster(Env& env, Client& client, BucketPointer bucket)
+      : env_(env), client_(client), bucket_(std::move(bucket)), path_('/' + bucket_->name) {}
+
+  // As Client::change_objects(). kStale also when the cluster was upgraded meanwhile.
+  Task<Result<metadata::ObjectChanged>> perform(metadata::Operation operation);
+  // As Client::put() with PutOptions::object, but a refusal is in the result.
+  Task<Result<PutResult>> put(ObjectBody& body, PutOptions options);
+
+ private:
+  using Changed = Task<Result<metadata::ObjectChanged>>;
+  using Outcome = metadata::ObjectOutcome;
+
+  // How a file takes the place of the current version.
+  struct Write {
+    std::string path;
+    metadata::PublishCondition condition = metadata::PublishCondition::kOverwrite;
+    metadata::FileVersion replaced = {};
+    std::optional<metadata::Keep> keep = {};
+    std::string version = {};
+  };
+  using Attempt = std::function<Task<Result<nodes::Changed>>(Write write)>;
+
+  Changed apply(metadata::CreateBucket operation);
+  Changed apply(metadata::ChangeBucket operation);
+  Changed apply(metadata::DeleteBucket operation);
+  Changed apply(metadata::BeginMultipart operation);
+  Changed apply(metadata::CompleteMultipart operation);
+  Changed apply(metadata::AbortMultipart operation);
+  Changed apply(metadata::ChangeObject operation);
+  Changed apply(metadata::DeleteObject operation);
+  Changed apply(metadata::CopyObject operation);
+
+  Task<Result<metadata::ObjectFound>> find(metadata::ObjectName name);
+  Task<Result<metadata::PartListing>> find_upload(metadata::ObjectName name, std::string upload);
+  Task<Result<std::vector<metadata::ObjectInfo>>> newest_versions(std::string key, uint32_t count);
+  Task<Result<Outcome>> check_bucket();
+  Task<Result<Outcome>> prepare(metadata::ObjectWrite object, Write& write);
+  Changed place(metadata::ObjectWrite object, Write write, Attempt attempt);
+  Changed delete_current(metadata::DeleteObject operation,
+                         std::optional<metadata::ObjectInfo> latest);
+  Changed delete_version(metadata::DeleteObject operation, metadata::ObjectInfo version);
+  Task<Result<void>> uncover(std::string key);
+  Task<Result<void>> join(metadata::CompleteMultipart operation, std::string directory);
+  Task<Result<void>> relabel(std::string path, metadata::Labels old,
+                             std::vector<metadata::LabelChange> changes, bool replace_tags,
+                             std::optional<metadata::FileVersion> version = {});
+  Task<> prune(std::string path);
+  Task<> remove_upload(std::string upload);
+  metadata::Labels labels_of_version(metadata::Labels labels, const Write& write) const;
+  std::string upload_path(std::string_view upload) const;
+
+  Env& env_;
+  Client& client_;
+  const BucketPointer bucket_;
+  const std::string path_;  // of the bucket
+};
+
+}  // namespace dogfs::nodes
