@@ -15,6 +15,7 @@ import unittest
 
 import cluster_text
 import objects
+import version_load
 from cluster import GROWING, GROWING_LINES, GROWING_SINCE, Cluster, lines
 
 PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve()
@@ -104,6 +105,22 @@ class Formats(unittest.TestCase):
             cluster.control("start", server, "--replace-lost")
         cluster.dogfs("status", "--wait", "healthy")
         cluster.control("kill", "chunk-3")
+        self.check_stored(cluster, text)
+
+    def test_versions_migrate_under_load_and_kills(self) -> None:
+        text = TEXTS["89f93b8_version_9_disks"]
+        cluster = self.open(text)
+        with version_load.running(cluster) as load:
+            load.wait_for(1500)
+            self.upgrade(cluster)
+            for servers in (["meta-1", "meta-2", "meta-3"], ["meta-1"], ["meta-2"], ["meta-3"]):
+                for verb in ("kill", "start"):
+                    for server in servers:
+                        cluster.control(verb, server)
+                load.wait_for(100)
+        load.check()
+        for bucket in ("/versioned", version_load.BUCKET):
+            self.assertNotIn("%s3-versions", [row["name"] for row in cluster.rows("ls", bucket)])
         self.check_stored(cluster, text)
 
     def test_clusters_of_all_versions_are_here(self) -> None:

@@ -12,6 +12,8 @@
 #include "core/base/check.h"
 #include "core/base/limits.h"
 #include "core/base/random.h"
+#include "core/namespace/objects/key_path.h"
+#include "core/namespace/objects/labels.h"
 #include "core/namespace/state_machine.h"
 #include "core/namespace/tables.h"
 #include "tools/bench/process_usage.h"
@@ -58,7 +60,7 @@ class Bench {
     return directory(made_++ % options_.directories) + "/" + name;
   }
 
-  void put(const std::string& path) {
+  void put(const std::string& path, Labels labels = {}) {
     const auto upload = std::get<UploadStarted>(ask(StartUpload{.path = path, .policy = {}}));
     constexpr uint64_t kLength = 1'000'000;
     const auto placed = std::get<BlocksAllocated>(ask(AllocateBlocks{
@@ -71,7 +73,23 @@ class Bench {
     for (const auto& shard : placed.blocks[0].shards)
       block.shards.push_back({shard.index, static_cast<uint32_t>(random_.next())});
     ask(CommitBlocks{.file = upload.file, .epoch = upload.epoch, .blocks = {std::move(block)}});
-    ask(Publish{.file = upload.file, .epoch = upload.epoch, .path = path, .length = kLength});
+    Publish publish{.file = upload.file, .epoch = upload.epoch, .length = kLength};
+    if (labels.empty()) {
+      publish.path = path;
+    } else {
+      BucketKey named = *key_of_path(path);
+      publish.object = ObjectWrite{{{std::move(named.bucket)}, std::move(named.key)}};
+      publish.attributes.labels = std::move(labels);
+    }
+    ask(std::move(publish));
+  }
+
+  // As the gateway stores a put of an AWS SDK with its defaults.
+  void put_object(const std::string& path) {
+    const std::string etag = fmt::format("{:016x}{:016x}", random_.next(), random_.next());
+    put(path, {{LabelKind::kHeader, "content-type", "application/octet-stream"},
+               {LabelKind::kHeader, std::string(kEtagLabel), etag},
+               {LabelKind::kHeader, "x-amz-checksum-crc32", etag.substr(0, 5) + "A=="}});
   }
 
   void put_inline(const std::string& path, const std::string& content) {
@@ -181,6 +199,13 @@ Result<Copied> copy_state(StateMachine& machine) {
   return out;
 }
 
+double bytes_per_object(const NamespaceBenchOptions& options) {
+  Bench bench(options);
+  const uint64_t allocated = allocated_bytes();
+  for (uint32_t i = 0; i < options.files; ++i) bench.put_object(bench.next_path());
+  return static_cast<double>(allocated_bytes() - allocated) / options.files;
+}
+
 }  // namespace
 
 Result<void> run_namespace_bench(Output& output, const NamespaceBenchOptions& options) {
@@ -202,10 +227,12 @@ Result<void> run_namespace_bench(Output& output, const NamespaceBenchOptions& op
   });
   const Work inlined = measure(std::min(options.files, 100'000u),
                                [&] { bench.put_inline(bench.next_path(), "sixteen bytes..."); });
+  const double object_bytes = bytes_per_object(options);
   json row{{"files", options.files},
            {"directories", options.directories},
            {"bytes_per_file", file_bytes},
            {"resident_bytes_per_file", file_resident},
+           {"bytes_per_object", object_bytes},
            {"row_bytes", bytes_by_tag(bench.machine())},
            {"creates_per_second", creates.per_second()},
            {"applies_per_second", applies.per_second()},
@@ -220,6 +247,8 @@ Result<void> run_namespace_bench(Output& output, const NamespaceBenchOptions& op
   output.object(row);
   output.line(fmt::format("{} files: {:.0f} bytes each allocated, {:.0f} resident", options.files,
                           file_bytes, file_resident));
+  output.line(fmt::format("as S3 objects with an ETag, a type and a checksum: {:.0f} bytes each",
+                          object_bytes));
   output.line(fmt::format(
       "{:.0f} commands a second, {:.2f} of what std::map takes in rows; {:.0f} small files a "
       "second",
