@@ -36,12 +36,12 @@ class Lifecycles(S3Case):
         self.assertEqual(self.keys(), kept)
         self.assertEqual(self.keys("?uploads"), ["upload"])
 
-    def test_former_versions_expire_unless_locked_or_spared(self) -> None:
+    def test_noncurrent_versions_expire_unless_locked_or_spared(self) -> None:
         self.enable_lock()
         old, *kept = [self.put("/a", headers=one) for one in [{}, HOLD, retained(), {}, {}]]
         self.ask("DELETE", "/marker", status=204)
-        former = xml("NoncurrentVersionExpiration", NoncurrentDays=1, NewerNoncurrentVersions=1)
-        self.sweep(rule(former), rule(xml("Expiration", ExpiredObjectDeleteMarker="true")))
+        noncurrent = xml("NoncurrentVersionExpiration", NoncurrentDays=1, NewerNoncurrentVersions=1)
+        self.sweep(rule(noncurrent), rule(xml("Expiration", ExpiredObjectDeleteMarker="true")))
         self.ask("GET", old, status=404)
         self.assertNotIn("marker", self.keys())
         for version in kept:

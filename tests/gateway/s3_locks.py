@@ -64,22 +64,33 @@ class Locks(S3Case):
             self.assertEqual(texts_of(self.ask("GET", key + "?retention"), "Mode"), ["GOVERNANCE"])
 
     def test_rest_keeps_the_version(self) -> None:
-        for method, path, body, status in [
-                ("DELETE", f"/files{self.bucket}?recursive=true&forever=true", None, 403),
-                ("POST", "/move", {"from": self.bucket + "/dir", "to": "/elsewhere"}, 409),
-                ("PUT", "/files" + self.path, b"other", 200),
-                ("DELETE", f"/files{self.path}?forever=true", None, 200)]:
-            self.expect(self.gateway.ask(method, path, body), status)
+        for method, path, body in [
+                ("POST", "/move", {"from": self.bucket + "/dir", "to": self.bucket + "-other"}),
+                ("PUT", "/files" + self.path, b"other"),
+                ("DELETE", f"/files{self.path}?forever=true", None)]:
+            self.expect(self.gateway.ask(method, path, body), 200)
             self.assert_kept(self.locked)
+        self.expect(self.gateway.ask("DELETE", f"/files{self.bucket}?recursive=true&forever=true"),
+                    403)
+        self.assert_kept(self.locked)
 
-    def test_native_commands_are_refused(self) -> None:
-        self.put("/other", "other")
+    def test_native_commands_make_new_versions(self) -> None:
         path, other = self.path, self.bucket + "/other"
-        for words in [("rm", path), ("rm", "-r", "--forever", self.bucket), ("put", "-", path),
-                      ("append", "-", path), ("truncate", path, "1"), ("cp", other, path),
-                      ("mv", other, path), ("mv", path, "/away"), ("mv", self.bucket, "/away"),
-                      ("concat", path, other), ("concat", other, path),
-                      ("label", path, "xattr:s3.retention")]:
+        for words in [("rm", path), ("put", "-", path), ("append", "-", path),
+                      ("truncate", path, "1"), ("cp", other, path), ("mv", other, path),
+                      ("mv", path, self.bucket + "-away"), ("concat", path, other),
+                      ("concat", other, path)]:
+            with self.subTest(words):
+                self.put("/other", "other")
+                version = self.put("/dir/file", headers=retained())
+                done = self.native(*words)
+                self.assertEqual(done.returncode, 0, done.stderr)
+                self.assert_kept(version)
+                self.ask("DELETE", version, "", BYPASS, 403)
+
+    def test_native_commands_cannot_take_the_lock_away(self) -> None:
+        for words in [("label", self.path, "xattr:s3.retention"), ("mv", self.bucket, "/away"),
+                      ("rm", "-r", "--forever", self.bucket)]:
             with self.subTest(words):
                 self.assertRegex(self.native(*words).stderr, "locked|retention")
                 self.assert_kept(self.locked)

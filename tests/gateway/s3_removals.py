@@ -1,4 +1,4 @@
-"""Conditional deletes, and who may reach former versions."""
+"""Conditional deletes, and who may reach noncurrent versions."""
 
 import urllib.parse
 
@@ -48,19 +48,12 @@ class Removals(S3Case):
         self.ask("DELETE", "/a", status=204)
         self.expect(self.user_who_may("GetObject").ask("GET", self.bucket + version), 403)
 
-    def test_rest_does_not_open_the_files_of_former_versions(self) -> None:
+    def test_noncurrent_versions_have_no_path(self) -> None:
         self.set_versioning()
-        version = self.put("/a")
+        self.put("/a")
         self.put("/a", "newer")
-        path = max(self.gateway.run("find", self.bucket).splitlines(), key=len)
-        user = self.user_who_may("GetObject", "PutObject", "DeleteObject")
-        key = {"access_key": user.access_key, "secret_key": user.secret_key}
-        token = self.gateway.ask("POST", "/session", key).json["token"]
-        for method in ["GET", "PUT", "DELETE"]:
-            with self.subTest(method):
-                self.expect(self.gateway.ask(method, "/files" + urllib.parse.quote(path), b"",
-                                             {"Authorization": f"Bearer {token}"}), 403)
-        self.assert_kept(version)
+        self.assertEqual(self.gateway.run("find", self.bucket).split()[-1:], [self.bucket + "/a"])
+        self.assertNotIn("%s3", self.gateway.run("find", self.bucket))
 
     def test_rest_keeps_versions_of_keys_of_any_shape(self) -> None:
         self.set_versioning()
@@ -89,7 +82,7 @@ class Removals(S3Case):
         self.gateway.ask("DELETE", f"/files{self.bucket}/dir?recursive=true")
         self.assert_kept(version)
 
-    def test_native_put_keeps_neither_the_digest_nor_the_id_of_what_it_replaces(self) -> None:
+    def test_native_put_makes_a_version_with_another_etag(self) -> None:
         self.set_versioning()
         version = self.put("/a", headers={"content-type": "text/plain"})
         before = self.ask("HEAD", "/a").headers
@@ -98,4 +91,4 @@ class Removals(S3Case):
         after = self.ask("HEAD", "/a").headers
         self.assertEqual(after["content-type"], "text/plain")
         self.assertNotEqual(after["etag"], before["etag"])
-        self.ask("GET", version, status=404)
+        self.assert_kept(version)
