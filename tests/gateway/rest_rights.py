@@ -131,6 +131,15 @@ class Rights(BucketCase):
         for key in ("put", "appended", "copied"):
             self.s3(user.s3, "GET", f"{self.bucket}/{key}")
 
+    def test_a_user_creates_and_deletes_an_own_bucket(self) -> None:
+        user, own = self.user(statement("Allow", "CreateBucket", "*")), self.bucket + "-own"
+        self.assertTrue(self.ask("GET", "/rights", **user.rest).json["rights"]["create_bucket"])
+        for path, status in (("/Bad_Name", 400), (self.bucket, 409), ("/.own", 403), (own, 200)):
+            self.ask("POST", "/directories", {"path": path}, status, **user.rest)
+        self.s3(user.s3, "PUT", own + "/k")
+        for path, status in ((own, 409), (own + "/k", 200), (own, 200)):
+            self.ask("DELETE", "/files" + path, None, status, **user.rest)
+
     def test_no_acl_travels(self) -> None:
         closed, user = self.new_bucket(), self.user_denied().rest
         for number, (route, source, target, who) in enumerate((

@@ -1,5 +1,7 @@
 #include "nodes/gateway/objects/bucket.h"
 
+#include <algorithm>
+
 namespace dogfs::nodes {
 
 std::string Bucket::label(std::string_view label_name) const {
@@ -31,6 +33,18 @@ Bucket read_bucket(std::string name, metadata::BucketInfo info) {
   if (const std::string text = out.label(metadata::kPolicyLabel); !text.empty())
     out.policy = s3::Policy::stored_of_bucket(text, out.name);
   return out;
+}
+
+bool is_new_bucket_name(std::string_view name) {
+  constexpr size_t kNameMin = 3;
+  constexpr size_t kNameMax = 63;
+  const auto alphanumeric = [](char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9'); };
+  const auto allowed = [&](char c) { return alphanumeric(c) || c == '-' || c == '.'; };
+  const bool address = name.find_first_not_of("0123456789.") == std::string_view::npos &&
+                       std::ranges::count(name, '.') == 3;
+  return name.size() >= kNameMin && name.size() <= kNameMax && alphanumeric(name.front()) &&
+         alphanumeric(name.back()) && std::ranges::all_of(name, allowed) && !name.contains("..") &&
+         !name.contains(".-") && !name.contains("-.") && !address;
 }
 
 }  // namespace dogfs::nodes

@@ -37,4 +37,7 @@ using BucketPointer = std::shared_ptr<const Bucket>;
 
 Bucket read_bucket(std::string name, metadata::BucketInfo info);
 
+// Whether a new bucket may have this name: the user guide of Amazon S3, "Bucket naming rules".
+bool is_new_bucket_name(std::string_view name);
+
 }  // namespace dogfs::nodes

@@ -70,6 +70,9 @@ ObjectRequest request_for(RestCall& call, BucketKey object, std::string action, 
 ObjectRequest creation_request(RestCall& call, BucketKey object, const Labels& labels,
                                AccessFacts facts) {
   facts.add_labels(labels, call.now());
+  for (const char* header : {"x-amz-storage-class", "x-amz-website-redirect-location"})
+    if (auto value = find_label(labels, metadata::LabelKind::kHeader, header))
+      facts.add(fmt::format("s3:{}", header), *std::move(value));
   return {.bucket_name = std::move(object.bucket),
           .key = std::move(object.key),
           .admit = [&call, facts = std::move(facts),

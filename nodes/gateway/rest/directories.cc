@@ -35,6 +35,25 @@ Task<Result<void>> put_folder_key(RestCall& call, std::string path, BucketKey ob
   co_return fail(stored.error());
 }
 
+Task<Result<void>> create_own_bucket(RestCall& call, std::string name) {
+  const std::string path = '/' + name;
+  call.exchange.request().note->path = path;
+  if (!call.access.check_own(call.caller, "s3:CreateBucket", name, call.facts()))
+    co_return fail(Code::kDenied, "no access policy lets {} do this with {}: s3:CreateBucket",
+                   call.caller.name, metadata::shown(path));
+  if (!is_new_bucket_name(name))
+    co_return fail(
+        Code::kInvalid,
+        "{} cannot be a bucket; use 3 to 63 lower-case letters, digits, hyphens and dots",
+        metadata::shown(path));
+  Labels labels;
+  set_label(labels, metadata::LabelKind::kXattr, metadata::kAclLabel,
+            s3::acl_text(s3::private_acl(call.caller.id)));
+  const auto made = co_await call.objects.create_bucket(std::move(name), std::move(labels));
+  if (made || made.error().code != s3::ErrorCode::kBucketAlreadyExists) co_return from_s3(made);
+  co_return fail(Code::kExists, "{} exists already", metadata::shown(path));
+}
+
 // Null and absent: no limit.
 Result<std::optional<uint64_t>> limit_in(const nlohmann::json& body, const char* name) {
   const auto limit = body.value(name, nlohmann::json());
@@ -49,6 +68,10 @@ Result<std::optional<uint64_t>> limit_in(const nlohmann::json& body, const char*
 Task<Result<void>> make_directory(RestCall& call) {
   CO_TRY(body, co_await call.read_json());
   CO_TRY(path, text_of(body, "path"));
+  if (const auto bucket = folder_of(path); bucket && parent_of(path) == "/" && !call.caller.root) {
+    CO_TRY_VOID(co_await create_own_bucket(call, bucket->bucket));
+    co_return co_await call.answer({{"path", path}});
+  }
   CO_TRY(object, object_at(call, path));
   const bool parents = flag_of(body, "parents");
   if (call.caller.root) {

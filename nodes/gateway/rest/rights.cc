@@ -90,6 +90,8 @@ Task<Result<void>> show_rights(RestCall& call) {
   const std::string path = call.parameter("path", "/");
   CO_TRY(place, co_await asked_place(call, path));
   nlohmann::json rights = {{"set_quota", call.is_admin("admin:SetQuota")}};
+  rights["create_bucket"] =
+      call.access.check_own(call.caller, "s3:CreateBucket", kAnyName, call.facts()).has_value();
   for (const Right& right : kRights) {
     rights[right.name] = call.caller.root && right.outside_buckets;
     if (!place) continue;

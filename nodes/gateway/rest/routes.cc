@@ -27,7 +27,7 @@ constexpr auto kRoutes = std::to_array<Route>({
      "s3:ListAllMyBuckets s3:ListBucket s3:GetObject s3:GetObjectRetention "
      "s3:GetObjectLegalHold s3:GetBucketVersioning"},
     {"GET", "list", list_directory, "s3:ListAllMyBuckets s3:ListBucket"},
-    {"POST", "directories", make_directory, "s3:PutObject s3:ListBucket",
+    {"POST", "directories", make_directory, "s3:CreateBucket s3:PutObject s3:ListBucket",
      {"", "path:string parents:boolean"}},
     {"POST", "move", move_path,
      "s3:GetObject s3:GetObjectTagging s3:DeleteObject s3:PutObject s3:PutObjectTagging "
@@ -44,7 +44,7 @@ constexpr auto kRoutes = std::to_array<Route>({
      "s3:DeleteObject s3:GetBucketPolicy s3:PutBucketPolicy "
      "s3:GetBucketPublicAccessBlock s3:PutBucketPublicAccessBlock s3:GetLifecycleConfiguration "
      "s3:PutLifecycleConfiguration s3:GetBucketTagging s3:PutBucketTagging "
-     "s3:GetBucketVersioning s3:PutBucketVersioning"},
+     "s3:GetBucketVersioning s3:PutBucketVersioning s3:CreateBucket"},
     {"PUT", "quota", set_quota, "admin:SetQuota", {"", "path:string bytes:number entries:number"}},
 
     {"GET", "trash", list_trash, "s3:ListBucket"},

@@ -19,6 +19,15 @@ AccessFacts part_facts(const RestCall& call) {
   return call.facts().add("s3:ObjectCreationOperation", "false");
 }
 
+// Parts and completion are judged with the tags and the lock that the upload was begun with. A
+// caller who is denied learns nothing of the lookup.
+Task<ObjectRequest> later_step(RestCall& call, BucketKey object, AccessFacts facts) {
+  ObjectRequest lookup{.bucket_name = object.bucket, .key = object.key};
+  const auto found = co_await call.objects.list_parts(lookup, call.parameter("upload"), 0, 0);
+  if (found) facts.add_labels(found->upload.labels, call.now());
+  co_return request_for(call, std::move(object), "s3:PutObject", std::move(facts));
+}
+
 }  // namespace
 
 Task<Result<void>> begin_upload(RestCall& call) {
@@ -61,7 +70,7 @@ Task<Result<void>> store_upload_part(RestCall& call) {
   CO_TRY(number, call.number("part", 0, limits::kPartsMax));
   if (number == 0) co_return fail(Code::kInvalid, "give the number of the part, as in part=1");
   const HttpRequest& http_request = call.exchange.request();
-  ObjectRequest request = request_for(call, std::move(object), "s3:PutObject", part_facts(call));
+  ObjectRequest request = co_await later_step(call, std::move(object), part_facts(call));
   ObjectBody body(call.env, call.exchange,
                   {.length = http_request.length, .bounds = {.most = kPartBytesMax}});
   CO_TRY_VOID(result_at(co_await call.objects.put_part(
@@ -83,8 +92,8 @@ Task<Result<void>> complete_upload(RestCall& call) {
     completion.parts.push_back({.number = static_cast<uint32_t>(completion.parts.size() + 1),
                                 .tag = etag.get<std::string>()});
   if (!flag_of(body, "replace")) completion.conditions.none_match = {"*"};
-  ObjectRequest request = request_for(call, std::move(object), "s3:PutObject",
-                                      creation_facts(call, completion.conditions));
+  ObjectRequest request =
+      co_await later_step(call, std::move(object), creation_facts(call, completion.conditions));
   CO_TRY_VOID(result_at(co_await call.objects.complete_upload(request, call.parameter("upload"),
                                                               std::move(completion)),
                         request));

@@ -23,19 +23,6 @@ std::string region_of(const S3Call& call, const Bucket& bucket) {
   return named.empty() ? std::string(call.region) : named;
 }
 
-// The user guide of Amazon S3, "Bucket naming rules".
-bool is_new_bucket_name(std::string_view name) {
-  constexpr size_t kNameMin = 3;
-  constexpr size_t kNameMax = 63;
-  const auto alphanumeric = [](char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9'); };
-  const auto allowed = [&](char c) { return alphanumeric(c) || c == '-' || c == '.'; };
-  const bool address = name.find_first_not_of("0123456789.") == std::string_view::npos &&
-                       std::ranges::count(name, '.') == 3;
-  return name.size() >= kNameMin && name.size() <= kNameMax && alphanumeric(name.front()) &&
-         alphanumeric(name.back()) && std::ranges::all_of(name, allowed) && !name.contains("..") &&
-         !name.contains(".-") && !name.contains("-.") && !address;
-}
-
 Done check_bucket_options(const S3Call& call, const s3::Acl& acl) {
   constexpr std::string_view kLockHeader = "x-amz-bucket-object-lock-enabled";
   constexpr size_t kRegionBytesMax = 63;

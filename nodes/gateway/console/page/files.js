@@ -106,6 +106,7 @@ export class Files {
         button('Upload files', () => chooseUpload(this.path), { icon: 'up', class: 'first' }),
         button('Upload a folder', () => chooseUpload(this.path, true), { class: 'roomy' }),
         button('New folder', () => makeFolder(this), { icon: 'add' })],
+      this.path === '/' && !this.rights.write && this.rights.create_bucket && button('New bucket', () => makeFolder(this), { icon: 'add' }),
       this.keepsDeleted && checkbox('Show deleted', { checked: this.showDeleted, name: 'deleted', onchange: toggleDeleted }));
   }
 
