@@ -181,14 +181,14 @@ class Files(ConsoleCase):
         names = [ARABIC, *(f"{i}.txt" for i in range(7))]
         for name in names:
             (again / name).write_text("new")
-        self.store(*(f"/whole/again/{name}" for name in names))
+        self.store("/whole/unselected", *(f"/whole/again/{name}" for name in names))
         self.visit("files/whole/again")
         expect(self.names).to_have_count(8)
         self.upload("Upload files", again / ARABIC)
         expect(self.page.locator(".tray li bdi")).to_have_text(ARABIC)
         self.press("Skip")
         self.visit("files/whole")
-        expect(self.names).to_have_count(1)
+        expect(self.names).to_have_count(2)
         self.upload("Upload a folder", again)
         self.press("Replace all")
         expect(self.page.locator(".tray")).to_contain_text("8 files stored")
@@ -201,7 +201,8 @@ class Files(ConsoleCase):
                               if not name.endswith("/")], [b"new"] * 8)
         self.row("dropped").get_by_role("checkbox").click()
         with zipfile.ZipFile(self.download()) as archive:
-            self.assertIn("dropped/a.txt", archive.namelist())
+            self.assertIn("dropped/a.txt", " ".join(archive.namelist()))
+            self.assertNotIn("unselected", " ".join(archive.namelist()))
 
     def test_long_folders_scroll(self) -> None:
         many = self.local / "many"

@@ -4,7 +4,7 @@
 const doubleClickMs = 500;
 const doubleClickPixels = 8;
 const controls = 'button:not([data-repeats]), a, label, input[type=checkbox], .entry';
-let lastClick = null;  // {at, x, y, onRow, open}
+let lastClick = null;  // {at, x, y, onControl, onRow, open}
 
 // Called during a click on a row: `open` runs if a second click follows, wherever that lands.
 export function onDoubleClick(open) {
@@ -18,10 +18,13 @@ function isRepeat(event) {
     && Math.hypot(event.clientX - lastClick.x, event.clientY - lastClick.y) < doubleClickPixels;
 }
 
+// Nor does the second click move the focus or select text in whatever the first has opened.
+addEventListener('mousedown', (event) => { if (event.detail > 1 && lastClick?.onControl) event.preventDefault(); }, true);
+
 addEventListener('click', (event) => {
   if (event.detail === 0) return;  // by keyboard
   if (!isRepeat(event)) {
-    lastClick = { at: event.timeStamp, x: event.clientX, y: event.clientY };
+    lastClick = { at: event.timeStamp, x: event.clientX, y: event.clientY, onControl: Boolean(event.target.closest(controls)) && !event.target.closest('label') };
     return;
   }
   const open = lastClick?.open;
