@@ -19,6 +19,7 @@ import boto3
 import botocore.config
 import botocore.exceptions
 import botocore.handlers
+import botocore.session
 from s3_signer import Headers, Signer
 from service_model_samples import (
     NO_EFFECT,
@@ -61,7 +62,7 @@ class Bucket:
         s3.create_bucket(Bucket=self.name + "-empty")
         for operation, arguments in SETTINGS.items():
             self.call(operation, arguments)
-        self.ids[OLD] = s3.put_object(**key, Body=b"old", Tagging="age=old",
+        self.ids[OLD] = s3.put_object(**key, Body=b"old", Tagging="age=old", GrantRead="id=root",
                                       ObjectLockMode="GOVERNANCE", ObjectLockLegalHoldStatus="OFF",
                                       ObjectLockRetainUntilDate="2090-01-01")["VersionId"]
         first = s3.create_multipart_upload(**key, Tagging="age=new", ObjectLockMode="GOVERNANCE",
@@ -100,8 +101,10 @@ class Bucket:
         answers = [signer.ask("GET", f"/{self.name}{self.filled(target)}", b"",
                               {"x-amz-checksum-mode": "ENABLED"} if target == "/key" else {})
                    for target in STATE]
-        return self.comparable("".join(json.dumps(dict(answer.headers)) + answer.body.decode()
-                                       for answer in answers))
+        return self.comparable("\n".join(
+            json.dumps({name: value for name, value in answer.headers.items()
+                        if name.lower() not in ("x-amz-request-id", "x-amz-id-2")})
+            + answer.body.decode() for answer in answers))
 
     def call(self, operation: str, arguments: Arguments) -> tuple[str, str]:
         """The error code, or "" and the answer."""
@@ -213,10 +216,11 @@ def main() -> None:
         s3.meta.events.unregister(f"before-parameter-build.s3.{listing}",
                                   botocore.handlers.set_list_objects_encoding_type_url)
     s3.meta.events.register("before-sign.s3", spoil_checksum)
-    service, trials = s3.meta.service_model, Trials()
+    # A model of its own: the client takes the bucket out of the paths in the model that it uses.
+    service, trials = botocore.session.Session().get_service_model("s3"), Trials()
     faults = [f"the model has no {name}" for name in set(REQUESTS) - set(service.operation_names)]
-    if Bucket().before != trials.bucket.before:
-        faults.append("two new buckets differ, so every parameter would seem to have an effect")
+    if differences := set(Bucket().before.split("\n")) ^ set(trials.bucket.before.split("\n")):
+        sys.exit(f"two new buckets differ, so every parameter would seem to work: {differences}")
     faults += [f"{name} {fault}" for name in service.operation_names
                for fault in faults_of(trials, service.operation_model(name))]
     sys.exit("\n".join(faults) or None)
