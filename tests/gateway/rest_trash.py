@@ -1,6 +1,7 @@
 """The trash of users over REST. s3_trash.py has the trash of a deleted bucket."""
 
 from typing import Any
+from urllib.parse import quote
 
 from rest_case import BucketCase, statement
 
@@ -32,7 +33,7 @@ class Trash(BucketCase):
         self.assertNotIn(b"secret", self.ask("GET", "/trash", **alice).body)
         self.restore("bob/secret", "alice/stolen", 404, **alice)
         for key, status in (("bob/secret", 404), ("alice/kept", 403), ("alice/a", 200)):
-            self.ask("DELETE", f"/trash?path={places[key]}", None, status, **alice)
+            self.ask("DELETE", "/trash?path=" + quote(places[key]), None, status, **alice)
         self.ask("DELETE", "/trash", status=400)
         self.ask("DELETE", "/trash?path=", status=404)
         self.assertEqual(self.ask("DELETE", "/trash?all=true", **alice).json,
