@@ -39,6 +39,14 @@ class Folders(BucketCase):
         self.ask("DELETE", f"/files{self.bucket}/g?recursive=true", **user)
         self.assertEqual(self.names(f"/list?path={self.bucket}"), [])
 
+    def test_an_empty_folder_is_deleted_whoever_made_it(self) -> None:
+        for who in ({}, self.user_denied().rest):
+            self.put("by-s3/")
+            self.gateway.run("mkdir", f"{self.bucket}/native")
+            for name in ("by-s3", "native"):
+                self.ask("DELETE", f"/files{self.bucket}/{name}", **who)
+            self.assertEqual(self.names(f"/list?path={self.bucket}"), [])
+
     def test_deleted_keys_are_listed_and_come_back(self) -> None:
         self.keep_versions()
         self.put("a", "a", "b", "gone/c", "gone.txt", "stays/d", "stays/e")

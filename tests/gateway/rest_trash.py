@@ -57,6 +57,17 @@ class Trash(BucketCase):
         self.restore("unread", **user)
         self.assertEqual(self.keys(), ["deep/open", "new/name", "unread"])
 
+    def test_a_users_folder_comes_back_without_earlier_removals(self) -> None:
+        self.trash("f/earlier")
+        self.put("f/a", "f/sub/b", "f2")
+        user, folder = self.user_denied().rest, self.bucket + "/f"
+        since = self.ask("DELETE", f"/files{folder}?recursive=true", **user).json["since"]
+        self.ask("DELETE", f"/files{folder}2", **user)
+        reader = self.user_denied(statement("Deny", "PutObject", "*")).rest
+        self.ask("POST", "/trash/restore", {"path": folder, "since": since}, 403, **reader)
+        self.ask("POST", "/trash/restore", {"path": folder, "since": since}, **user)
+        self.assertEqual(self.keys(), ["f/a", "f/sub/b"])
+
     def test_grants_come_back_only_where_they_could_be_given(self) -> None:
         self.trash("same", "other", "by-user", "blocked", x_amz_acl="public-read")
         self.restore("same")

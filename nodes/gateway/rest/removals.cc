@@ -84,8 +84,10 @@ Task<Result<void>> remove_empty_folder(RestCall& call, Folder folder) {
   ObjectRequest request = request_for(call, {folder.bucket, folder.prefix}, "s3:DeleteObject");
   CO_TRY_VOID(result_at(co_await call.objects.admit(request), request));
   if (call.caller.root && request.bucket->versioning == Versioning::kNever) {  // with its quota
-    CO_TRY_VOID(co_await call.client.remove(call.path, false, call.flag("forever")));
-    co_return Result<void>();
+    const auto removed = co_await call.client.remove(call.path, false, call.flag("forever"));
+    if (removed) co_return Result<void>();
+    // The directory's only entry may be the object of its own key.
+    if (!removed.error().is(Code::kPrecondition)) co_return fail(removed.error());
   }
   CO_TRY(keys, co_await first_keys(call, folder, 2));
   if (!keys.empty() && keys.back() != folder.prefix)
@@ -135,6 +137,10 @@ Task<Result<void>> remove_path(RestCall& call) {
   nlohmann::json answer = {{"removed", call.path}};
   CO_TRY(directory, co_await is_known_directory(call, call.path));
   if (directory) {
+    if (!call.caller.root) {  // its files will be single entries of the trash
+      CO_TRY(before, co_await call.client.stat("/"));
+      answer["since"] = before.position.value;
+    }
     CO_TRY_VOID(co_await remove_directory(call));
     co_return co_await call.answer(std::move(answer));
   }

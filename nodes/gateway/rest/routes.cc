@@ -51,7 +51,7 @@ constexpr auto kRoutes = std::to_array<Route>({
     {"DELETE", "trash", purge_trash, "s3:ListBucket s3:DeleteObject", {"path all=true"}},
     {"POST", "trash/restore", restore_path,
      "s3:ListBucket s3:GetObject s3:PutObject s3:PutObjectTagging s3:PutObjectAcl",
-     {"", "path:string to:string"}},
+     {"", "path:string to:string since:number"}},
 
     {"GET", "versions", list_versions, "s3:ListBucketVersions"},
     {"DELETE", "versions", remove_version, "s3:DeleteObject s3:BypassGovernanceRetention",

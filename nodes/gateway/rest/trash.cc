@@ -1,5 +1,6 @@
 // The trash over REST: its entries, their way back, and their removal for good.
 
+#include <charconv>
 #include <map>
 
 #include <nlohmann/json.hpp>
@@ -199,6 +200,38 @@ Task<Result<void>> restore_entry(RestCall& call, ListEntry entry, std::string to
   co_return Result<void>();
 }
 
+// The log index in an entry's name, CLOCK-INDEX in hexadecimal; 0 if it has none.
+uint64_t removal_index(std::string_view name) {
+  uint64_t index = 0;
+  name.remove_prefix(std::min(name.find('-'), name.size() - 1) + 1);
+  std::from_chars(name.data(), name.data() + name.size(), index, 16);
+  return index;
+}
+
+// Undoes the removal of a folder that went key by key. A key that exists again stays as it is.
+Task<Result<void>> restore_folder(RestCall& call, TrashView& view, std::string path,
+                                  uint64_t since) {
+  uint64_t restored = 0;
+  std::string after;
+  for (bool more = true; more;) {
+    CO_TRY(page, co_await trash_page(call, after, limits::kListPageMax));
+    more = page.more;
+    for (const ListEntry& entry : page.entries) {
+      after = entry.name;
+      const std::string was = original_path(entry);
+      if (removal_index(entry.name) <= since || !was.starts_with(path + '/')) continue;
+      CO_TRY(origin, co_await view.origin_of(entry));
+      CO_TRY(shown, co_await view.shows(entry));
+      if (!shown || !origin || !origin->same_bucket) continue;
+      const auto back = co_await restore_entry(call, entry, was, true);
+      if (!back && !back.error().is(Code::kExists)) co_return back;
+      if (back) ++restored;
+    }
+  }
+  if (restored > 0) co_return co_await call.answer({{"path", path}});
+  co_return fail(Code::kNotFound, "the trash has no files of {} to restore", metadata::shown(path));
+}
+
 // False: the caller may not.
 Task<Result<bool>> purge_entry(RestCall& call, TrashView& view, ListEntry entry) {
   CO_TRY(allowed, co_await allows_on_removed(call, view, "s3:DeleteObject", entry));
@@ -267,6 +300,12 @@ Task<Result<void>> restore_path(RestCall& call) {
   CO_TRY(body, co_await call.read_json());
   CO_TRY(path, text_of(body, "path"));
   TrashView view(call);
+  if (body.contains("since")) {
+    if (body.contains("to") || !body["since"].is_number_unsigned())
+      co_return fail(Code::kInvalid,
+                     R"("since" is the number that the removal gave, without "to")");
+    co_return co_await restore_folder(call, view, path, body["since"].get<uint64_t>());
+  }
   CO_TRY(entry, co_await find_removed(call, view, path));
   CO_TRY(origin, co_await view.origin_of(entry));
   const std::string was = original_path(entry);

@@ -71,7 +71,7 @@ export function makeFolder(files) {
 async function takeBack(files, removals) {
   const line = removals.map(({ removed, version }) => (version ? restoreLine(removed, version) : commandLine('trash', 'restore', removed))).join('\n');
   try {
-    for (const { removed, version } of removals) await post(version ? '/versions/restore' : '/trash/restore', { path: removed, version });
+    for (const { removed, version, since } of removals) await post(version ? '/versions/restore' : '/trash/restore', { path: removed, version, since });
     notice([subject(removals.map(({ removed }) => removed)), ' back.'], { line });
   } catch (error) {
     complain(error);
