@@ -85,10 +85,17 @@ void MemoryBudget::take(const Share& share, uint64_t bytes) {
   usage_.add(share.tenant_, bytes);
 }
 
+// The load that its tenant will have with it. So a huge claim does not block modest claims.
+Usage::Load MemoryBudget::load_with(const Share& share) const {
+  const Usage::Load load = usage_.load(share.tenant_);
+  const uint64_t more = share.wanted_ - share.reserved_;
+  return {.of_user = load.of_user + more, .of_tenant = load.of_tenant + more};
+}
+
 // Within a tenant a share that grows goes first: it gives its memory back only after that.
 bool MemoryBudget::goes_before(const Share& a, const Share& b) const {
   if (a.tenant_ == b.tenant_) return a.reserved_ > 0 && b.reserved_ == 0;
-  return usage_.load(a.tenant_) < usage_.load(b.tenant_);
+  return load_with(a) < load_with(b);
 }
 
 MemoryBudget::Share* MemoryBudget::next_queued(bool large) const {
@@ -118,8 +125,8 @@ MemoryBudget::Share* MemoryBudget::next_admitted() const {
   if (first == nullptr || used_ == used_by_queued_ || missing_for(*first) == 0) return first;
   if (!large_first || small == nullptr || missing_for(*small) > 0) return nullptr;
   // Beyond the part that is kept for them, small shares would starve a lighter tenant's transfer.
-  const bool starves = usage_.load(large->tenant_) < usage_.load(small->tenant_) &&
-                       used_by_small_ + small->wanted_ > bytes_ / 8;
+  const bool starves =
+      large->tenant_ != small->tenant_ && used_by_small_ + small->wanted_ > bytes_ / 8;
   return starves ? nullptr : small;
 }
 

@@ -86,6 +86,7 @@ class MemoryBudget {
   size_t waiting() const { return queue_.size(); }
 
  private:
+  Usage::Load load_with(const Share& share) const;
   bool goes_before(const Share& a, const Share& b) const;
   Share* next_queued(bool large) const;
   uint64_t missing_for(const Share& share) const;

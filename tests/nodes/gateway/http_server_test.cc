@@ -39,6 +39,7 @@ struct HttpStage {
     const std::string user = request.note->user = request.headers.get("user");
     if (request.path == "/download") co_return co_await download(exchange);
     if (request.path == "/string") co_return co_await answer_string(exchange);
+    if (request.path == "/huge" && !co_await exchange.reserve(12 * kUploadMemory)) co_return;
     if (request.path == "/grow") {
       if (!co_await exchange.reserve(limits::kMiB)) co_return;
       co_await env.sleep(200ms);
@@ -112,6 +113,14 @@ TEST_CASE("990 stalled requests of one user do not delay another, even at the co
       stage.world.run_for(1200ms);
     }
   }
+}
+
+TEST_CASE("a claim for most of the budget does not block the transfers of another user") {
+  HttpStage stage({});
+  stage.clients(http_head("/large", "other"), 3, 50ms);
+  stage.clients(http_head("/huge", "greedy"), 10, 50ms);
+  stage.clients(http_head("/large", "other"), 3, 50ms);
+  CHECK_EQ(stage.served["other"], 6);
 }
 
 TEST_CASE("a lone user fills the budget, and loses no request that keeps up") {
