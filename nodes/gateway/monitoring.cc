@@ -50,7 +50,7 @@ void Monitoring::record(const HttpRequest& request, Duration took) {
     totals_ = {totals_.requests + 1, totals_.errors + failed, totals_.took + took};
   Telemetry* telemetry = parts_.env.telemetry();
   if (telemetry == nullptr) return;
-  const std::string from = request.peer.port == 0 ? request.peer.host : request.peer.to_string();
+  const std::string from = peer_text(request.peer);
   const std::string_view outcome = note.error.empty() ? "ok" : std::string_view(note.error);
   parts_.env.trace(
       request.number,

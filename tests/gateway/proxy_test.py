@@ -16,7 +16,6 @@ import socket
 import ssl
 import subprocess
 import sys
-import tempfile
 import unittest
 
 from local_gateway import LocalGateway
@@ -33,8 +32,6 @@ def free_address() -> str:
 
 
 class Proxy(S3Case):
-    audit_log: pathlib.Path
-
     def setUp(self) -> None:
         super().setUp()
         subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt",
@@ -90,7 +87,8 @@ class Proxy(S3Case):
     def test_policy_and_audit_log_see_the_address_of_the_client(self) -> None:
         self.allow_anybody("s3:PutObject", {"IpAddress": {"aws:SourceIp": [CLIENT, "127.0.0.1"]}})
         self.assertEqual(self.status_from(CLIENT, self.plain.host, {}), 200)
-        wait_until("the audit log has the client", lambda: CLIENT in self.audit_log.read_text())
+        audit_log = self.gateway.directory / "gateway/audit.log"
+        wait_until("the audit log has the client", lambda: CLIENT in audit_log.read_text())
         for host in [self.plain.host, self.root.host]:
             for headers in [{}, {"X-Forwarded-For": CLIENT}, {"X-Forwarded-For": "127.0.0.1"}]:
                 self.assertEqual(self.status_from(OTHER_CLIENT, host, headers), 403)
@@ -103,9 +101,6 @@ class Proxy(S3Case):
 
 
 if __name__ == "__main__":
-    with tempfile.TemporaryDirectory() as logs:
-        Proxy.audit_log = pathlib.Path(logs) / "audit.log"
-        os.environ["DOGFS_AUDIT_LOG"] = str(Proxy.audit_log)
-        os.environ["DOGFS_TRUSTED_PROXIES"] = "fd00::/64, 127.0.0.1"
-        with LocalGateway(sys.argv.pop(1)) as S3Case.gateway:
-            unittest.main()
+    os.environ["DOGFS_TRUSTED_PROXIES"] = "fd00::/64, 127.0.0.1"
+    with LocalGateway(sys.argv.pop(1)) as S3Case.gateway:
+        unittest.main()

@@ -59,6 +59,11 @@ struct HttpRequest {
   }
 };
 
+// HttpRequest::peer for logs. The port of a proxy's client is unknown, and left out.
+inline std::string peer_text(const Address& peer) {
+  return peer.port == 0 ? peer.host : peer.to_string();
+}
+
 struct HttpResponse {
   int status = 200;
   http::Headers headers;

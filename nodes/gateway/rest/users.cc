@@ -182,7 +182,7 @@ Task<Result<void>> list_audit_records(RestCall& call) {
     records.push_back({{"number", record.number},
                        {"time", http::iso_date(record.time.seconds())},
                        {"user", record.note.user},
-                       {"from", record.from.to_string()},
+                       {"from", peer_text(record.from)},
                        {"action", record.note.operation},
                        {"path", record.note.path},
                        {"detail", record.note.detail},

@@ -67,7 +67,7 @@ void audit_deletion(const S3Call& call, const s3::DeletedKey& key,
   if (telemetry == nullptr || !telemetry->audits()) return;
   const HttpRequest& request = call.exchange.request();
   telemetry->audit({.user = call.caller.name,
-                    .from = request.peer.to_string(),
+                    .from = peer_text(request.peer),
                     .action = logged_action(*call.operation, !key.version.empty()),
                     .path = fmt::format("/{}/{}", call.bucket_name(), key.key),
                     .detail = key.version,
