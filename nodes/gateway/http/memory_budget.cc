@@ -132,6 +132,8 @@ MemoryBudget::Share* MemoryBudget::next_admitted() const {
 
 void MemoryBudget::serve_queue() {
   while (Share* share = next_admitted()) {
+    // After a request that had to wait, another request's claim counts.
+    if (queue_.size() > 1 && share->queued_since_ != env_.now()) shortage_.set();
     share->leave_queue();
     take(*share, share->wanted_ - share->reserved_);
     used_by_small_ = used_by_small_ - if_small(share->reserved_) + if_small(share->wanted_);

@@ -24,7 +24,7 @@ inline constexpr uint64_t kListedKeyBytesMax = kListingMemory / 8;
 
 class MemoryBudget {
  public:
-  // `shortage` is set whenever a request is queued or the budget is overdrawn. It outlives this.
+  // `shortage` is set whenever there is a new claim or the budget is overdrawn. It outlives this.
   MemoryBudget(Env& env, uint64_t bytes, Event& shortage)
       : env_(env), bytes_(bytes), shortage_(shortage) {}
 
