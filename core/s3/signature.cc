@@ -145,9 +145,11 @@ Result<> check_signed_headers(const SignedRequest& request, const Authorization&
   for (const http::Header& header : request.headers)
     if (header.name.starts_with("x-amz-") && !is_signed(header.name) &&
         header.name != "x-amz-content-sha256")
-      return refuse(ErrorCode::kAccessDenied,
-                    "There were headers present in the request which were not signed: {}",
-                    header.name);
+      return with_detail(
+          refuse(ErrorCode::kAccessDenied,
+                 "There were headers present in the request which were not signed: {}",
+                 header.name),
+          "HeadersNotSigned", header.name);
   return {};
 }
 
@@ -159,16 +161,19 @@ Result<> check_time(const Authorization& authorization, int64_t now) {
   const int64_t age = now - *signed_at;
   if (authorization.expires) {
     if (age > static_cast<int64_t>(*authorization.expires))
-      return refuse(ErrorCode::kAccessDenied, "Request has expired");
+      return with_detail(refuse(ErrorCode::kAccessDenied, "Request has expired"), "ServerTime",
+                         http::iso_date(now));
     if (age < -kSkewMax) return refuse(ErrorCode::kAccessDenied, "Request is not valid yet");
     return {};
   }
   if (age > kSkewMax || age < -kSkewMax)
-    return refuse(
-        ErrorCode::kRequestTimeTooSkewed,
-        "The request was signed at {}, and the gateway's time is {}: correct the clock of the "
-        "client or the gateway",
-        authorization.time, http::compact_date(now));
+    return with_detail(
+        refuse(
+            ErrorCode::kRequestTimeTooSkewed,
+            "The request was signed at {}, and the gateway's time is {}: correct the clock of the "
+            "client or the gateway",
+            authorization.time, http::compact_date(now)),
+        "ServerTime", http::iso_date(now));
   return {};
 }
 
@@ -260,9 +265,11 @@ Result<> verify_policy(std::string_view policy, const Authorization& authorizati
 Result<> verify(const SignedRequest& request, const Authorization& authorization,
                 std::string_view key, int64_t now) {
   if (!equal_secrets(sign(request, authorization, key), authorization.signature))
-    return refuse(ErrorCode::kSignatureDoesNotMatch,
-                  "The request signature we calculated does not match the signature you provided. "
-                  "Check your key and signing method.");
+    return with_detail(
+        refuse(ErrorCode::kSignatureDoesNotMatch,
+               "The request signature we calculated does not match the signature you provided. "
+               "Check your key and signing method."),
+        "AWSAccessKeyId", authorization.access_key);
   if (auto checked = check_signed_headers(request, authorization); !checked) return checked;
   return check_time(authorization, now);
 }

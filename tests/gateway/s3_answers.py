@@ -28,6 +28,13 @@ class Answers(S3Case):
                 answer = self.ask(method, target, "", headers, status)
                 self.assertEqual(texts_of(answer, element), [text])
 
+    def test_refused_completion_names_upload_and_part(self) -> None:
+        upload, _ = self.begin_upload("/a")
+        parts = xml("CompleteMultipartUpload", xml("Part", PartNumber=2, ETag="0"))
+        answer = self.ask("POST", upload, parts, status=400)
+        self.assertEqual(texts_of(answer, "UploadId") + texts_of(answer, "PartNumber"),
+                         [upload.split("=")[1], "2"])
+
     def test_delete_marker_is_named(self) -> None:
         self.set_versioning()
         marker = self.ask("DELETE", "/a", status=204).headers["x-amz-version-id"]

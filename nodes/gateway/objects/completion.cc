@@ -25,20 +25,25 @@ s3::Result<FoundParts> find_parts(const metadata::PartListing& upload, const Com
   for (const s3::CompletedPart& named : asked.parts) {
     const metadata::PartInfo* part = find_part(upload, named.number);
     if (part == nullptr || part->etag != named.tag)
-      return s3::refuse(s3::ErrorCode::kInvalidPart,
-                        "Part {} was not uploaded, or has another ETag. ListParts shows the parts.",
-                        named.number);
+      return s3::with_detail(
+          s3::refuse(s3::ErrorCode::kInvalidPart,
+                     "Part {} was not uploaded, or has another ETag. ListParts shows the parts.",
+                     named.number),
+          "PartNumber", std::to_string(named.number));
     const auto checksum = checksum_of(part->labels);
     if (named.checksum && checksum && named.checksum != checksum)
-      return s3::refuse(s3::ErrorCode::kInvalidPart, "The checksum of part {} does not match",
-                        named.number);
+      return s3::with_detail(s3::refuse(s3::ErrorCode::kInvalidPart,
+                                        "The checksum of part {} does not match", named.number),
+                             "PartNumber", std::to_string(named.number));
     out.push_back(part);
   }
   for (const metadata::PartInfo* part : out)
     if (part != out.back() && part->length < kPartBytesMin)
-      return s3::refuse(s3::ErrorCode::kEntityTooSmall,
-                        "Part {} has {} bytes, and only the last part may have less than {}",
-                        part->number, part->length, kPartBytesMin);
+      return s3::with_detail(
+          s3::refuse(s3::ErrorCode::kEntityTooSmall,
+                     "Part {} has {} bytes, and only the last part may have less than {}",
+                     part->number, part->length, kPartBytesMin),
+          "PartNumber", std::to_string(part->number));
   return out;
 }
 

@@ -69,9 +69,11 @@ Task<s3::Result<>> ObjectBody::fetch(size_t max) {
     pieces.push_back(std::move(bytes));
   co_await add(std::move(pieces));
   if (bytes_ > expected_.bounds.most)
-    co_return s3::refuse(ErrorCode::kEntityTooLarge,
-                         "Your proposed upload exceeds the maximum allowed size of {} bytes",
-                         expected_.bounds.most);
+    co_return s3::with_detail(
+        s3::refuse(ErrorCode::kEntityTooLarge,
+                   "Your proposed upload exceeds the maximum allowed size of {} bytes",
+                   expected_.bounds.most),
+        "MaxSizeAllowed", std::to_string(expected_.bounds.most));
   if (bytes_ > expected_.length.value_or(kObjectBytesMax))
     co_return s3::refuse(ErrorCode::kIncompleteBody,
                          "The body is longer than the length in the request's headers");
@@ -101,14 +103,18 @@ s3::Result<> ObjectBody::check() {
                       "You did not provide the number of bytes specified by the Content-Length "
                       "HTTP header");
   if (bytes_ < expected_.bounds.least)
-    return s3::refuse(ErrorCode::kEntityTooSmall,
-                      "Your proposed upload is smaller than the minimum allowed size of {} bytes",
-                      expected_.bounds.least);
+    return s3::with_detail(
+        s3::refuse(ErrorCode::kEntityTooSmall,
+                   "Your proposed upload is smaller than the minimum allowed size of {} bytes",
+                   expected_.bounds.least),
+        "MinSizeAllowed", std::to_string(expected_.bounds.least));
   const std::string md5 = sums_->md5->end();
   md5_ = s3::to_hex(md5);
   if (expected_.md5 && md5 != *expected_.md5)
-    return s3::refuse(ErrorCode::kBadDigest,
-                      "The Content-MD5 you specified did not match what we received.");
+    return s3::with_detail(
+        s3::refuse(ErrorCode::kBadDigest,
+                   "The Content-MD5 you specified did not match what we received."),
+        "CalculatedDigest", s3::to_base64(md5));
   if (sums_->payload && s3::to_hex(sums_->payload->end()) != *expected_.payload)
     return s3::refuse(
         ErrorCode::kXAmzContentSha256Mismatch,

@@ -60,9 +60,11 @@ s3::Result<Labels> labels_of(const http::Headers& headers) {
     if (of_user || kept) out.push_back({LabelKind::kHeader, header.name, std::move(value)});
   }
   if (metadata_bytes > kMetadataBytesMax)
-    return s3::refuse(ErrorCode::kMetadataTooLarge,
-                      "Your metadata headers exceed the maximum allowed metadata size of {} bytes",
-                      kMetadataBytesMax);
+    return s3::with_detail(
+        s3::refuse(ErrorCode::kMetadataTooLarge,
+                   "Your metadata headers exceed the maximum allowed metadata size of {} bytes",
+                   kMetadataBytesMax),
+        "MaxSizeAllowed", std::to_string(kMetadataBytesMax));
   if (const auto tags = headers.find("x-amz-tagging")) {
     TRY(read, s3::read_tag_header(*tags, kObjectTagsMax));
     std::ranges::move(labels_of(read), std::back_inserter(out));

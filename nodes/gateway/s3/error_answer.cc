@@ -15,7 +15,6 @@ std::string_view failed_write_condition(const S3Call& call) {
 
 void add_call_details(const S3Call& call, s3::Error& error) {
   auto& details = error.details;
-  if (!details.empty()) return;
   switch (error.code) {
     case ErrorCode::kNoSuchUpload:
     case ErrorCode::kInvalidPart:
@@ -23,7 +22,7 @@ void add_call_details(const S3Call& call, s3::Error& error) {
       details.emplace_back("UploadId", call.parameter("uploadId"));
       break;
     case ErrorCode::kPreconditionFailed:
-      details.emplace_back("Condition", failed_write_condition(call));
+      if (details.empty()) details.emplace_back("Condition", failed_write_condition(call));
       break;
     case ErrorCode::kMethodNotAllowed:
       details = {{"Method", call.method()}, {"ResourceType", "DeleteMarker"}};
