@@ -48,10 +48,10 @@ class Client:
                 "AWS_SECRET_ACCESS_KEY": self.door.secret, "AWS_EC2_METADATA_DISABLED": "true",
                 "AWS_MAX_ATTEMPTS": "2", "HOME": str(self.place)}
 
-    def run(self, *words: object, cwd: pathlib.Path | None = None) -> str:
+    def run(self, *words: object, cwd: pathlib.Path | None = None, limit: int = LIMIT) -> str:
         kept = {name: value for name, value in os.environ.items() if not name.startswith("AWS_")}
         done = subprocess.run([str(word) for word in words], env=kept | self.environment(), cwd=cwd,
-                              capture_output=True, text=True, timeout=LIMIT, check=False)
+                              capture_output=True, text=True, timeout=limit, check=False)
         if done.returncode != 0:
             raise Refused(f"{words}: exit code {done.returncode}: {done.stdout}{done.stderr}")
         return done.stdout

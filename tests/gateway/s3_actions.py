@@ -153,6 +153,12 @@ class Actions(S3Case):
                     status = self.status(user, method, target, headers, body)
                     self.assertIn(status, [403] if denied else [200, 204])
 
+    def test_new_policy_speaks_before_encryption_is_refused(self) -> None:
+        user, asked = self.user_who_may("PutObject"), {"x-amz-server-side-encryption": "AES256"}
+        self.assertEqual(self.status(user, "PUT", "/b", asked), 501)
+        self.ask("DELETE", "?policy", status=204)
+        self.assertEqual(self.status(user, "PUT", "/b", asked), 403)
+
     def test_links_tell_their_age(self) -> None:
         path = self.bucket + "/a"
         patient = self.user_denied("*", {"NumericGreaterThan": {"s3:signatureAge": 600_000}})

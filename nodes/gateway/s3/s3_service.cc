@@ -106,7 +106,7 @@ Task<Done> S3Service::handle(S3Call& call) {
   if (call.has("versionId")) CO_TRY_VOID(s3api::check_version_id(call.request.version));
   if (Done plain = s3::check_no_encryption(call.method(), call.headers); !plain) {
     // A policy that denies this kind of encryption speaks first.
-    if (!call.key().empty()) CO_TRY_VOID(co_await objects_.admit(call.request));
+    if (!call.key().empty()) CO_TRY_VOID(co_await objects_.admit_afresh(call.request));
     co_return plain;
   }
   co_return co_await call.operation->handler(call);

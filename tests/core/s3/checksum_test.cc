@@ -39,7 +39,7 @@ TEST_CASE("not every algorithm has both types") {
   CHECK((read_checksum_kind("", "").value() == std::optional<ChecksumKind>()));
   CHECK_FALSE(read_checksum_kind("SHA256", "FULL_OBJECT"));
   CHECK_FALSE(read_checksum_kind("CRC64NVME", "COMPOSITE"));
-  CHECK_FALSE(read_checksum_kind("MD5", ""));
+  CHECK_FALSE(read_checksum_kind("SHA3", ""));
   CHECK_FALSE(read_checksum_kind("CRC32", "OTHER"));
 }
 
