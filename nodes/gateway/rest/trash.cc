@@ -271,7 +271,8 @@ Task<Result<void>> list_trash(RestCall& call) {
   CO_TRY(page, co_await trash_page(call, call.parameter("after"), limit));
   nlohmann::json answer = {{"kept_seconds", status.settings.trash_seconds},
                            {"entries", nlohmann::json::array()},
-                           {"more", page.more}};
+                           {"more", page.more},
+                           {"last", call.parameter("after")}};
   TrashView view(call);
   for (const ListEntry& entry : page.entries) {
     CO_TRY(shown, co_await view.shows(entry));
