@@ -1,8 +1,9 @@
-"""Versions of one key that several clients remove at once."""
+"""Versions that several clients remove at once, and versions under native commands."""
 
+import json
 from concurrent.futures import ThreadPoolExecutor
 
-from s3_case import S3Case
+from s3_case import S3Case, texts_of
 
 ROUNDS = 60
 
@@ -42,3 +43,22 @@ class Versions(S3Case):
             self.put(key)
             self.remove_at_once([key, self.mark(key)])
             self.ask("GET", key, status=404)
+
+    def test_native_commands_make_versions(self) -> None:
+        self.set_versioning()
+        first, second = self.put("/d/a"), self.put("/d/e/b")
+        for words in (["put", "-", self.bucket + "/d/a"], ["rm", "-r", self.bucket + "/d"]):
+            self.assertEqual(self.native(*words).stderr, "")
+        self.assertEqual(self.keys("?list-type=2"), [])
+        self.assertEqual(sorted(texts_of(self.ask("GET", "?versions"), "Size")), ["4", "4", "5"])
+        self.assert_kept(first)
+        self.assert_kept(second)
+
+    def test_fsck_checks_noncurrent_versions(self) -> None:
+        self.set_versioning()
+        for key in ("/d/a", "/d/a", "/d/a", "/d/ab", "/d/ab", "/e", "/e"):
+            self.put(key, "x" * 100_000)
+        self.mark("/e")
+        for path, count in (("", 7), ("/d", 5), ("/d/a", 3)):
+            done = self.native("fsck", self.bucket + path, "--names-only", "--json")
+            self.assertEqual(json.loads(done.stdout.splitlines()[-1])["files"], count, path)

@@ -14,6 +14,7 @@
 #include "nodes/client/client.h"
 #include "nodes/client/group_admin.h"
 #include "tools/dogfs/admin/admin_session.h"
+#include "tools/dogfs/admin/noncurrent_versions.h"
 #include "tools/dogfs/cli/command.h"
 #include "tools/dogfs/cli/entry_text.h"
 #include "tools/dogfs/cli/output.h"
@@ -267,41 +268,56 @@ class Fsck {
         if (!entry.directory) files.push_back(path_below(path, entry.path));
     }
     co_await perform_all(context_.env, kCheckedAtOnce, files.size(),
-                         [&](size_t i) { return check(files[i]); });
+                         [&](size_t i) { return check({.path = files[i]}); });
+    CO_TRY_VOID(std::exchange(failed_, {}));
+    co_return co_await for_each_noncurrent_version(
+        context_.client, path, found.kind == metadata::EntryKind::kDirectory,
+        [this](auto versions) { return check_versions(std::move(versions)); });
+  }
+
+  Task<Result<void>> check_versions(std::vector<NoncurrentVersion> versions) {
+    co_await perform_all(context_.env, kCheckedAtOnce, versions.size(),
+                         [&](size_t i) { return check(versions[i]); });
     co_return std::exchange(failed_, {});
   }
 
-  // A file that is removed meanwhile is no trouble.
-  Task<> check(std::string path) {
+  // Without an id: the file of that path. A file that is removed meanwhile is no trouble.
+  Task<> check(NoncurrentVersion file) {
     if (!failed_) co_return;
-    const auto found = co_await context_.client.shards(path, known_);
-    if (!found && !found.error().is(Code::kNotFound)) failed_ = fail(found.error().in(path));
+    auto asked = file.id.empty() ? context_.client.shards(file.path, known_)
+                                 : context_.client.shards(file.file, known_);
+    const auto found = co_await std::move(asked);
+    if (!found && !found.error().is(Code::kNotFound)) failed_ = fail(found.error().in(file.path));
     if (!found) co_return;
     ++files_;
-    for (const BlockShards& block : found->blocks) judge(path, block);
+    for (const BlockShards& block : found->blocks) judge(file, block);
   }
 
-  void judge(const std::string& path, const BlockShards& block) {
+  void judge(const NoncurrentVersion& file, const BlockShards& block) {
     ++blocks_;
     const size_t there = block.count(ShardState::kThere);
     const size_t silent = block.count(ShardState::kSilent);
     if (there == block.shards.size()) return;
     const bool readable = there >= block.needed();
     const bool lost = there + silent < block.needed();
-    (lost ? lost_ : readable ? degraded_ : unreadable_).insert(path);
-    context_.output.object({{"path", path},
-                            {"block", fmt::format("{:016x}", block.block.block.value)},
-                            {"offset", block.block.file_offset},
-                            {"there", there},
-                            {"silent", silent},
-                            {"needed", block.needed()},
-                            {"readable", readable},
-                            {"lost", lost}});
+    const std::string name =
+        file.id.empty() ? file.path : fmt::format("{} (version {})", file.path, file.id);
+    (lost ? lost_ : readable ? degraded_ : unreadable_).insert(name);
+    json row{{"path", file.path},
+             {"block", fmt::format("{:016x}", block.block.block.value)},
+             {"offset", block.block.file_offset},
+             {"there", there},
+             {"silent", silent},
+             {"needed", block.needed()},
+             {"readable", readable},
+             {"lost", lost}};
+    if (!file.id.empty()) row["version_id"] = file.id;
+    context_.output.object(row);
     const std::string_view what = lost       ? "LOST: too few are left"
                                   : readable ? "it can be read"
                                              : "it cannot be read until servers are back";
     context_.output.line(fmt::format(
-        "{}: the block at {} has {} of {} shards, {} more on silent servers: {}", printable(path),
+        "{}: the block at {} has {} of {} shards, {} more on silent servers: {}", printable(name),
         block.block.file_offset, there, block.shards.size(), silent, what));
   }
 

@@ -1,0 +1,23 @@
+#pragma once
+// The noncurrent versions below a path, which no walk of the tree meets.
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "nodes/client/client.h"
+
+namespace dogfs::tool {
+
+struct NoncurrentVersion {
+  std::string path;  // of its key
+  std::string id = {};
+  metadata::FileHandle file = {};
+};
+using TakeVersions = std::function<Task<Result<void>>(std::vector<NoncurrentVersion>)>;
+
+// Gives them page by page, without delete markers. For a file, those of its key.
+Task<Result<void>> for_each_noncurrent_version(nodes::Client& client, std::string path,
+                                               bool directory, TakeVersions take);
+
+}  // namespace dogfs::tool
