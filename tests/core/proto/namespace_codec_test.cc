@@ -69,7 +69,8 @@ TEST_CASE("every query and its answer survive their encoding") {
       const std::string bytes = encode_query(original);
       CHECK((decode_query(bytes) == original));
       check_damaged(bytes, random, decode_query);
-      const metadata::QueryResponse found = answer(kind, random);
+      const metadata::QueryResponse found =
+          answer(kind % std::variant_size_v<metadata::Answer>, random);
       const std::string answer_bytes = encode_answer(found);
       const auto back = decode_answer(answer_bytes);
       REQUIRE_MESSAGE(back.has_value(), (back ? "" : back.error().message));

@@ -1,6 +1,8 @@
 #include "tests/core/proto/schema_fields.h"
 
+#include <algorithm>
 #include <fstream>
+#include <iterator>
 #include <optional>
 #include <regex>
 
@@ -44,6 +46,8 @@ std::vector<SchemaField> schema_fields(std::string_view name) {
       out.push_back(*std::move(field));
     }
   }
+  if (name == "namespace")  // one schema in two files
+    std::ranges::move(schema_fields("namespace_queries"), std::back_inserter(out));
   return out;
 }
 
