@@ -297,6 +297,7 @@ class Run {
     for (const auto& [path, what] : found) {
       Use use = model_.use_of(path);
       if (!what) --use.entries;  // a directory does not count itself
+      use.keys = use.entries;    // no directory here is only implied
       RC_ASSERT(first_.use(path)->use == use);
     }
     const uint64_t files = static_cast<uint64_t>(

@@ -150,9 +150,12 @@ Names with_import() {
 
 Names with_objects() {
   ObjectFixture fs("Enabled", kObjectRowsVersion - 1);
-  const Keep keep{.directory = "/b/%s3-versions/old/%s3-own", .unversioned = true};
-  for (int i = 0; i < 2; ++i) require(fs.ask(PutInline{.path = "/b/old", .keep = keep}));
-  require(fs.ask(SetClusterVersion{kObjectRowsVersion}));
+  for (const std::string key : {"old", "old", "older", "older"}) {
+    const Keep keep{.directory = "/b/%s3-versions/" + key + "/%s3-own", .unversioned = true};
+    require(fs.ask(PutInline{.path = "/b/" + key, .keep = keep}));
+  }
+  fs.upgrade();
+  fs.change(ChangeObject{ObjectFixture::name("old"), {{LabelKind::kTag, "t", "v"}}});
   require(fs.lead(MoveVersions{.limit = 10}));
   fs.change(CreateBucket{.name = "c", .labels = {}});
   fs.change(DeleteBucket{{.name = "c"}});
@@ -163,9 +166,6 @@ Names with_objects() {
   fs.change(CompleteMultipart{{.name = name, .upload = upload}, {part}, {}, 500});
   fs.change(CopyObject{.from = name, .to = {ObjectFixture::name("e/k")}, .labels = {}});
   fs.delete_object("e/k");
-  require(fs.put("/outside", {100}));
-  require(fs.move("/outside", "/b/d/moved"));
-  fs.change(ChangeObject{ObjectFixture::name("d/moved"), {{LabelKind::kTag, "t", "v"}}});
   return fs.slots.seen();
 }
 

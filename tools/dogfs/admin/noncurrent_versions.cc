@@ -48,11 +48,10 @@ Task<Result<void>> for_each_noncurrent_version(nodes::Client& client, std::strin
   if (status.settings.cluster_version < metadata::kObjectRowsVersion) co_return Result<void>();
   CO_TRY(names, metadata::parse_path(path));
   if (names.empty()) co_return co_await take_from_all_buckets(client, std::move(take));
-  const auto below =
-      names.size() == 1
-          ? std::optional(metadata::BucketKey{std::string(names[0]), ""})
-          : metadata::key_of_path(directory ? fmt::format("{}/{}", path, metadata::kLastPiece)
-                                            : path);
+  const auto below = names.size() == 1
+                         ? std::optional(metadata::BucketKey{std::string(names[0]), ""})
+                         : metadata::key_of_path(
+                               directory ? fmt::format("{}/{}", path, metadata::kLastPiece) : path);
   if (!below) co_return Result<void>();
   co_return co_await take_from_bucket(client, *below, !directory, std::move(take));
 }

@@ -30,6 +30,15 @@ void ObjectFixture::set_versioning(const std::string& versioning) {
       .path = "/b", .labels = {{LabelKind::kXattr, std::string(kVersioningLabel), versioning}}}));
 }
 
+void ObjectFixture::upgrade() {
+  for (uint32_t i = 1; i <= 6; ++i) {
+    RegisterNode upgraded = server(i);
+    upgraded.newest_version = kLatestClusterVersion;
+    REQUIRE(lead(upgraded));
+  }
+  expected_kind<Done>(lead(SetClusterVersion{kObjectRowsVersion}));
+}
+
 ObjectChanged ObjectFixture::change(Operation operation) {
   return expected_kind<ObjectChanged>(ask(std::move(operation)));
 }

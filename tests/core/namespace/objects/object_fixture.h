@@ -22,6 +22,7 @@ class ObjectFixture : public ClusterFixture {
     return {.bucket = {.name = "b"}, .key = std::move(key), .version = std::move(version)};
   }
   void set_versioning(const std::string& versioning);
+  void upgrade();
 
   // These fail the test for an error.
   ObjectChanged change(Operation operation);

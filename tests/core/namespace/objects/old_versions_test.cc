@@ -26,15 +26,6 @@ void put_old(ObjectFixture& fs, const std::string& key, const std::string& id) {
                            .keep = old_keep(key)}));
 }
 
-void upgrade(ObjectFixture& fs) {
-  for (uint32_t i = 1; i <= 6; ++i) {
-    RegisterNode server = ClusterFixture::server(i);
-    server.newest_version = kLatestClusterVersion;
-    REQUIRE(fs.lead(server));
-  }
-  REQUIRE_EQ(outcome(fs.ask(SetClusterVersion{kObjectRowsVersion})), "ok");
-}
-
 bool move_some(ObjectFixture& fs) {
   return std::get<StepTaken>(fs.lead(MoveVersions{.limit = 1}).value()).more;
 }
@@ -56,7 +47,7 @@ TEST_CASE("old versions keep their ids and their order after every step of the m
       }
     }
     const std::string before = fs.versions();
-    upgrade(fs);
+    fs.upgrade();
     for (bool more = true; more;) {
       more = move_some(fs);
       REQUIRE_EQ(fs.versions(static_cast<uint32_t>(random.between(1, 7))), before);
@@ -71,7 +62,7 @@ TEST_CASE("old versions keep their ids and their order after every step of the m
 TEST_CASE("a write moves the old versions of its key first") {
   ObjectFixture fs("Enabled", kObjectRowsVersion - 1);
   for (const char* id : {"v1", "v2", "v3"}) put_old(fs, "k", id);
-  upgrade(fs);
+  fs.upgrade();
   fs.put_object("k", "new");
   fs.delete_object("k", "v2");
   CHECK_EQ(fs.versions(), "k=new k=v3 k=v1");
@@ -83,7 +74,7 @@ TEST_CASE("a key whose file was removed natively does not come back") {
   ObjectFixture fs("Enabled", kObjectRowsVersion - 1);
   for (const char* id : {"v1", "v2"}) put_old(fs, "k", id);
   REQUIRE(fs.remove("/b/k"));
-  upgrade(fs);
+  fs.upgrade();
   CHECK_FALSE(move_some(fs));
   CHECK_EQ(fs.versions(), "k=! k=v1");
   CHECK_EQ(fs.keys(), "");
