@@ -64,6 +64,21 @@ class Users(ConsoleCase):
         expect(self.page.locator(".tray .error")).to_be_visible()
         expect(self.button("Resume")).to_have_count(0)
 
+    def test_a_user_takes_a_folder_back_and_deletes_an_empty_bucket(self) -> None:
+        self.store("/tidy/folder/a", "/tidy/folder/b")
+        self.become("cleaner", "readwrite")
+        self.visit("files/tidy?select=folder")
+        self.press("Delete")
+        self.press("Take back")
+        self.row("folder").click()
+        self.assertEqual(self.content("/tidy/folder/b"), b"text")
+        self.press("Delete")
+        expect(self.row("folder")).to_have_count(0)
+        self.visit("files?select=tidy")
+        self.press("Delete")
+        self.confirm("Delete for good", typed="tidy")
+        expect(self.row("tidy")).to_have_count(0)
+
     def test_removing_a_key_asks_first(self) -> None:
         key = self.gateway.ask("POST", "/users", {"name": "keyed"}).json["access_key"]
         self.visit("users/keyed")

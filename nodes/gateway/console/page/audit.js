@@ -9,7 +9,7 @@ const pageSize = 50;
 
 const recordItem = ({ time, user, from, action, path, detail, outcome, request }) => h('li', {}, exactDate(time),
   h('span', { class: 'cut', title: `From ${from}, request ${request}` }, named(user || 'anonymous')),
-  h('p', {}, h('span', { class: 'strong' }, action), ' ', named(path), ' ', detail !== '{}' && h('bdi', { class: 'quiet small' }, detail)),
+  h('p', {}, h('span', { class: 'strong' }, action), ' ', named(path), ' ', !['{}', JSON.stringify({ path })].includes(detail) && h('bdi', { class: 'quiet small' }, detail)),
   h('span', { class: 'is' }, icon(outcome === 'ok' ? 'fine' : 'now'), outcome));
 
 export function auditLog(signal) {

@@ -126,7 +126,7 @@ export class Cluster {
     return h('li', {},
       h('button', { type: 'button', class: 'opener server', 'aria-expanded': String(name === this.opened), 'data-name': name, onclick: toggle },
         h('span', { class: 'strong' }, name), serverState(server), capacity(server, largest),
-        h('span', { class: 'figure' }, `${size(server.capacity_bytes - server.used_bytes)} free`),
+        h('span', { class: 'figure' }, server.dead ? '–' : `${size(server.capacity_bytes - server.used_bytes)} free`),
         h('span', { class: 'figure load', title: 'Load: bytes in and out' }, load === undefined ? '–' : rate(load))),
       name === this.opened && serverDetails(server));
   }

@@ -47,7 +47,7 @@ export class Details {
   showToolbar() {
     const { files, entries, rights } = this;
     const single = entries.length === 1 && entries[0];
-    const movable = rights.read && rights.delete;
+    const movable = rights.read && rights.delete && (files.path !== '/' || files.rights.write);
     update(this.toolbar,
       single && isFolder(single) && button('Open', () => files.open(single), { icon: 'folder' }),
       !entries.some(({ deleted }) => deleted) && [

@@ -97,11 +97,12 @@ async function fateOf(paths) {
 export async function removeEntries(files, entries) {
   const names = entries.map(({ name }) => name);
   const line = removeLine(files, entries);
+  const onlyEmpty = files.path === '/' && !files.rights.write;  // only the root key deletes a bucket with its files
   const removals = [];
   const removeRest = async () => {
     try {
       for (const entry of entries.slice(removals.length))
-        removals.push(await remove(`/files${encoded(files.pathOf(entry))}`, { recursive: isFolder(entry) }));
+        removals.push(await remove(`/files${encoded(files.pathOf(entry))}`, { recursive: isFolder(entry) && !onlyEmpty }));
     } catch (error) {
       if (removals.length) error.message += `. ${removals.length} of ${entries.length} entries were deleted`;
       throw error;
@@ -110,7 +111,8 @@ export async function removeEntries(files, entries) {
     }
   };
   try {
-    const { versions, seconds, loss } = await fateOf(entries.map((entry) => files.pathOf(entry)));
+    const { versions, seconds, loss } = onlyEmpty ? { loss: 'A bucket has to be empty. Its settings cannot be taken back.' }
+      : await fateOf(entries.map((entry) => files.pathOf(entry)));
     if (loss) {
       const single = entries.length === 1;
       askToType({

@@ -6,7 +6,7 @@ import { actions, button, h, icon, link, named, quiet } from './dom.js';
 import { drain, giveUp } from './drain.js';
 import { last, parent, placeOf } from './paths.js';
 import { outageWords } from './status.js';
-import { number, sentence } from './words.js';
+import { byName, number, sentence } from './words.js';
 
 const filesLinked = 3;
 const isCause = ({ code }) => /^(SERVER|METADATA|DISK)_/.test(code);
@@ -61,7 +61,7 @@ export const item = (signal, title, ...rest) => h('li', {}, icon(signal), h('div
 function findingItem({ code, severity, what, next }, { status, servers, members }) {
   const [statement] = what.split('. Files, some or all: ');
   const words = statement.split(/[\s,:;]+/);
-  const mentioned = (all) => all.filter(({ name }) => words.includes(name));
+  const mentioned = (all) => all.filter(({ name }) => words.includes(name)).sort(byName);
   const known = { status, servers: mentioned(servers), members: mentioned(members) };
   const beginsWithName = [...servers, ...members].some(({ name }) => name === words[0]);
   return item(severity === 'error' ? 'now' : 'soon', beginsWithName ? `${statement}.` : sentence(statement),

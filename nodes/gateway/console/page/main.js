@@ -6,7 +6,7 @@ import { events, get, post, remove, user } from './api.js';
 import { Cluster } from './cluster.js';
 import { command } from './commands.js';
 import { ask, field } from './dialogs.js';
-import { button, fill, h, icon, named, quiet, update } from './dom.js';
+import { button, fill, h, icon, named, quiet, update, waiting } from './dom.js';
 import { Files } from './files.js';
 import { focusPlace } from './input.js';
 import { complain, notices } from './notices.js';
@@ -98,7 +98,7 @@ function showLogin(problem) {
     field('Access key', 'access_key', { required: true, autocomplete: 'username' }),
     field('Secret key', 'secret_key', { required: true, type: 'password', autocomplete: 'current-password' }),
     error, h('button', { type: 'submit', class: 'first' }, 'Log in'),
-    quiet('The gateway printed the root key at its first start, and keeps it in the file of --root-key. For a cluster on this machine:'),
+    quiet('The gateway printed the root key at its first start, and keeps it in a file. For a cluster on this machine:'),
     command('cat CLUSTER/gateway/root-key.json'));
   form.addEventListener('submit', (event) => {
     event.preventDefault();
@@ -118,4 +118,5 @@ addEventListener('keydown', (event) => {
   search.focus();
 });
 
-get('/session', {}, AbortSignal.timeout(loginMs)).then(start, (error) => showLogin(error.status !== 401 && error));
+waiting(document.body, 'Waiting for the gateway…', get('/session', {}, AbortSignal.timeout(loginMs)))
+  .then(start, (error) => showLogin(error.status !== 401 && error));

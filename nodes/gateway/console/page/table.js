@@ -9,6 +9,7 @@ const rowHeight = 40;
 const spareRows = 8;  // above and below those in sight
 const isFolder = (entry) => entry.type === 'directory';
 const keyOf = (entry) => entry.place ?? `${entry.type} ${entry.name}`;
+const byKey = (entries) => new Map(entries.map((entry) => [keyOf(entry), entry]));
 const timeOf = (entry) => entry.removed ?? entry.modified ?? '';
 const orders = {
   name: (a, b) => compareNames(a.name, b.name),
@@ -21,7 +22,7 @@ export class Table {
   // `view` has open(entry), up(), remove(entries) and selected(entries). `order` is {by, descending};
   // the table changes that object, so its owner can keep it.
   constructor(view, { label, timeTitle, order, signal }) {
-    Object.assign(this, { view, order, entries: [], chosen: new Set(), at: -1, anchor: -1 });
+    Object.assign(this, { view, order, entries: [], chosen: new Map(), at: -1, anchor: -1 });
     this.titles = { name: 'Name', size: 'Size', time: timeTitle };
     this.all = h('input', { type: 'checkbox', 'aria-label': 'Select all', onchange: () => (this.all.checked ? this.selectAll() : this.clear()) });
     this.head = h('div', { class: 'head', role: 'row', 'aria-rowindex': '1' });
@@ -47,14 +48,14 @@ export class Table {
     this.entries = [...entries].sort((a, b) => isFolder(b) - isFolder(a) || (descending ? -1 : 1) * (orders[by](a, b) || orders.name(a, b)));
     this.at = current ? this.entries.findIndex((entry) => keyOf(entry) === keyOf(current)) : -1;
     this.anchor = this.at;
-    const selection = this.selection();
-    this.chosen = new Set(selection.map(keyOf));
+    const selection = this.chosen.size ? this.entries.filter((entry) => this.chosen.has(keyOf(entry))) : [];
+    this.chosen = byKey(selection);
     this.element.setAttribute('aria-rowcount', entries.length + 1);
     this.draw();
     if (JSON.stringify(selection) !== before) this.view.selected(selection);
   }
 
-  selection() { return this.chosen.size ? this.entries.filter((entry) => this.chosen.has(keyOf(entry))) : []; }
+  selection() { return [...this.chosen.values()]; }
 
   sortBy(by) {
     Object.assign(this.order, { by, descending: by === this.order.by ? !this.order.descending : by !== 'name' });
@@ -114,10 +115,10 @@ export class Table {
     const entry = this.entries[index];
     if (!entry) return;
     if (range && this.anchor >= 0) {
-      this.chosen = new Set(this.entries.slice(Math.min(this.anchor, index), Math.max(this.anchor, index) + 1).map(keyOf));
+      this.chosen = byKey(this.entries.slice(Math.min(this.anchor, index), Math.max(this.anchor, index) + 1));
     } else {
-      if (!toggle) this.chosen = new Set([keyOf(entry)]);
-      else if (!this.chosen.delete(keyOf(entry))) this.chosen.add(keyOf(entry));
+      if (!toggle) this.chosen = byKey([entry]);
+      else if (!this.chosen.delete(keyOf(entry))) this.chosen.set(keyOf(entry), entry);
       this.anchor = index;
     }
     this.view.selected(this.selection());  // first, as the panel may take height from the table
@@ -132,12 +133,12 @@ export class Table {
     this.draw();
   }
 
-  select(keys) {
-    this.chosen = new Set(keys);
+  select(entries) {
+    this.chosen = byKey(entries);
     this.draw();
     this.view.selected(this.selection());
   }
-  selectAll() { this.select(this.entries.map(keyOf)); }
+  selectAll() { this.select(this.entries); }
   clear() { this.select([]); }
 
   press(event) {

@@ -97,7 +97,7 @@ export function uploadMeter() {
 }
 
 const problem = (text, ...buttons) => h('li', { class: 'row actions' }, h('p', { class: 'grow' }, text),
-  buttons.filter(Boolean).map(([label, act]) => button(label, act, { class: 'plain' })));
+  h('div', {}, buttons.filter(Boolean).map(([label, act]) => button(label, act, { class: 'plain' }))));
 
 function conflictItem() {
   const [first] = conflicting;
