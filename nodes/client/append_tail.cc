@@ -1,5 +1,7 @@
 #include "nodes/client/append_tail.h"
 
+#include <algorithm>
+
 #include "core/env/env.h"
 #include "core/namespace/objects/labels.h"
 #include "core/proto/append.pb.h"
@@ -54,6 +56,38 @@ Task<Result<void>> add_tail(AppendSealer::Parts parts, Session& session,
   co_return Result<void>();
 }
 
+// False: an object went meanwhile. An object whose end is lost is listed without it.
+Task<Result<bool>> add_tails(AppendSealer::Parts parts, Session& session,
+                             metadata::KeyListing& page, Instant deadline) {
+  for (metadata::ObjectInfo& object : page.objects) {
+    if (!object.appending) continue;
+    if (parts.env.now() >= deadline)
+      co_return fail(Code::kUnavailable, "objects that are appended to keep changing; try again");
+    const auto added = co_await add_tail(parts, session, object, deadline - parts.env.now());
+    if (added || added.error().is(Code::kCorrupt)) continue;
+    if (added.error().is(Code::kNotFound)) co_return false;
+    co_return fail(added.error());
+  }
+  co_return true;
+}
+
+// The lengths belong to the page if it is the same before and after they were asked. A page that
+// others keep changing is given with lengths that are a little newer.
+Task<Result<metadata::Answer>> page_with_tails(AppendSealer::Parts parts, Session& session,
+                                               metadata::Query query, metadata::KeyListing page,
+                                               Instant deadline) {
+  for (int round = 1; std::ranges::any_of(page.objects, &metadata::ObjectInfo::appending);
+       ++round) {
+    metadata::KeyListing measured = page;
+    CO_TRY(whole, co_await add_tails(parts, session, measured, deadline));
+    if (whole && round > kQuestionsMax) co_return measured;
+    CO_TRY(again, co_await session.query_for<metadata::KeyListing>(query));
+    if (whole && again.value == page) co_return measured;
+    page = std::move(again.value);
+  }
+  co_return page;
+}
+
 }  // namespace
 
 Task<Result<metadata::Answer>> query_with_tails(AppendSealer::Parts parts, Session& session,
@@ -63,9 +97,7 @@ Task<Result<metadata::Answer>> query_with_tails(AppendSealer::Parts parts, Sessi
   for (;;) {
     CO_TRY(answer, co_await session.query(query));
     if (auto* listing = std::get_if<metadata::KeyListing>(&answer.value))
-      for (metadata::ObjectInfo& object : listing->objects)
-        if (object.appending && parts.env.now() < deadline)
-          std::ignore = co_await add_tail(parts, session, object, deadline - parts.env.now());
+      co_return co_await page_with_tails(parts, session, query, std::move(*listing), deadline);
     auto* found = std::get_if<metadata::ObjectFound>(&answer.value);
     if (found == nullptr || !found->object || !found->object->appending)
       co_return std::move(answer.value);
