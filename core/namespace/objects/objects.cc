@@ -5,6 +5,7 @@
 #include "core/namespace/objects/buckets.h"
 #include "core/namespace/objects/judgement.h"
 #include "core/namespace/objects/key_path.h"
+#include "core/namespace/objects/lock_labels.h"
 #include "core/namespace/objects/locks.h"
 #include "core/namespace/objects/old_versions.h"
 #include "core/namespace/objects/versions.h"
@@ -113,6 +114,9 @@ Response apply(Tables& tables, const EntryContext& entry, const ChangeObject& op
   if (const auto outcome = check_is_object(operation.name, found); outcome != ObjectOutcome::kDone)
     return refused(outcome);
   FileRow& row = found.version->row;
+  const auto locks = [](const LabelChange& one) { return is_lock_label({one.kind, one.name, {}}); };
+  if (row.unsealed() && std::ranges::any_of(operation.labels, locks))
+    return refused(ObjectOutcome::kAppending);
   // Or else the ETag of a native file would change with its tags.
   if (!row.unsealed())
     set_label(row.attributes.labels, LabelKind::kHeader, kEtagLabel, found.version->etag());
