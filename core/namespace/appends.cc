@@ -136,6 +136,10 @@ Result<Target> find_target(const Tables& tables, const EntryContext& entry,
     TRY_VOID(check_unlocked(tables, entry, place.entry, operation.path));
     return out;
   }
+  if (operation.continues && tables.keeps_objects()) {
+    return fail(Code::kNotFound, "{} was replaced while it was appended to; open it again",
+                shown(operation.path));
+  }
   TRY(change, ChangedFile::find(tables, entry, operation.path, place));
   out.change = std::move(change);
   return out;
