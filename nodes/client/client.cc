@@ -349,7 +349,9 @@ Task<Result<Changed>> Client::Parts::change_whole(Session& session, metadata::Op
     for (const std::string& file : files) {
       auto closed =
           co_await close_tail({env, rpc, calls}, questions, {.path = file}, deadline - env.now());
-      if (closed) continue;
+      // The next attempt says that a file is missing.
+      if (closed || closed.error().is(Code::kNotFound) || closed.error().is(Code::kPrecondition))
+        continue;
       if (closed.error().is(Code::kUnavailable) || closed.error().is(Code::kCorrupt))
         co_return fail(closed.error().in(file));
       co_return changed;
