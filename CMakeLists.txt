@@ -67,7 +67,7 @@ dogfs_library(nodes       nodes            LINK transport rpc wal chunk raft nam
 # The simulated world; net is the real one. Neither includes the other, and no node includes either.
 dogfs_library(sim_world   sim/world        LINK env)
 dogfs_library(sim_check   sim/check        LINK base raft namespace chunk ec)
-dogfs_library(sim_run     sim/run          LINK sim_world sim_check nodes node_client gateway nlohmann_json::nlohmann_json)
+dogfs_library(sim_run     sim/run          LINK sim_world sim_check nodes node_client gateway pugixml::pugixml nlohmann_json::nlohmann_json)
 dogfs_text(sim_run scenarios/schema.json sim/run/scenario_schema.inc)
 
 # The programs. Simulator and benchmarks are apart: who only stores files need not build them.

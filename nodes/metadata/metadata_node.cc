@@ -177,7 +177,7 @@ std::vector<metadata::Operation> MetadataNode::missing() const {
     operations.push_back(metadata::CreateCluster{
         options_.raft.cluster, options_.founding.policy, options_.founding.block_bytes,
         options_.founding.cell_bytes, options_.founding.inline_bytes,
-        metadata::newest_cluster_version()});
+        options_.founding.cluster_version.value_or(metadata::newest_cluster_version())});
     return operations;
   }
   // What a server said of itself when it joined stands; this one knows only its own address better.

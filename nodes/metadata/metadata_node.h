@@ -31,6 +31,7 @@ struct Founding {
   uint64_t block_bytes = limits::kBlockBytesDefault;
   uint32_t cell_bytes = limits::kCellBytesDefault;
   uint32_t inline_bytes = limits::kInlineBytesDefault;
+  std::optional<uint32_t> cluster_version = {};  // absent: the newest; lower to try an upgrade
 };
 
 struct MetadataNodeOptions {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/namespace/pack_path.h"
+#include "sim/check/s3/object_paths.h"
 
 namespace dogfs::sim {
 namespace {
@@ -93,20 +94,19 @@ bool came_of(const Operation& operation, const metadata::Command& command) {
   return sent && asks_for(operation, command.operation);
 }
 
-constexpr std::string_view kObjects = "/objects/";
-
 template <class Operation>
 bool is_of_objects(const Operation& operation) {
-  if constexpr (requires { operation.to.starts_with(kObjects); })
-    return operation.to.starts_with(kObjects);
-  else if constexpr (requires { operation.path.starts_with(kObjects); })
-    return operation.path.starts_with(kObjects);
+  if constexpr (requires { operation.to.starts_with('/'); })
+    return model::is_object_path(operation.to);
+  else if constexpr (requires { operation.path.starts_with('/'); })
+    return model::is_object_path(operation.path);
   else
     return false;
 }
 
 // Gateways ask for it: what they do is judged by what their own clients were told.
 bool of_objects(const metadata::Operation& command) {
+  if (std::holds_alternative<metadata::HoldFile>(command)) return true;
   return std::visit([](const auto& operation) { return is_of_objects(operation); }, command);
 }
 
@@ -126,6 +126,7 @@ bool changes_the_tree(const metadata::Operation& command) {
 
 bool leases(const metadata::Operation& command) {
   return std::holds_alternative<StartUpload>(command) ||
+         std::holds_alternative<metadata::HoldFile>(command) ||
          std::holds_alternative<AbandonUpload>(command) ||
          std::holds_alternative<ExpireLease>(command);
 }

@@ -400,7 +400,12 @@ void Checker::follow_cluster(const CommittedCommand& committed) {
 
 void Checker::follow_lease(const CommittedCommand& committed) {
   const auto& operation = committed.command.operation;
-  if (const auto* start = std::get_if<StartUpload>(&operation)) {
+  if (of_objects(operation)) {
+    const auto* started =
+        committed.response ? std::get_if<metadata::UploadStarted>(&*committed.response) : nullptr;
+    if (started != nullptr)
+      uploads_.emplace(started->file, Upload{.client = committed.command.client, .directory = {}});
+  } else if (const auto* start = std::get_if<StartUpload>(&operation)) {
     start_upload(committed, *start);
   } else if (committed.response) {
     const auto* abandon = std::get_if<AbandonUpload>(&operation);
@@ -409,12 +414,6 @@ void Checker::follow_lease(const CommittedCommand& committed) {
 }
 
 void Checker::start_upload(const CommittedCommand& committed, const StartUpload& start) {
-  if (of_objects(committed.command.operation)) {
-    if (!committed.response) return;
-    const auto& file = std::get<metadata::UploadStarted>(*committed.response).file;
-    uploads_.emplace(file, Upload{.client = committed.command.client, .directory = {}});
-    return;
-  }
   const auto directory = tree_.start_upload(start.path, start.overwrite);
   const bool too_small = servers_.size() < start.policy.value_or(policy_).width();
   if (directory && too_small && !committed.response &&

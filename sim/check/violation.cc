@@ -16,6 +16,7 @@ std::string_view oracle_name(Oracle oracle) {
     case Oracle::kStateDigest: return "state_digest";
     case Oracle::kLinearizability: return "linearizability";
     case Oracle::kLinearizationSearch: return "linearization_search";
+    case Oracle::kS3Model: return "s3_model";
     case Oracle::kExactlyOnce: return "exactly_once";
     case Oracle::kDurability: return "durability";
     case Oracle::kWrongBytes: return "wrong_bytes";

@@ -28,6 +28,7 @@ enum class Oracle : uint8_t {
   kStateDigest,          // one digest per applied index, on every replica
   kLinearizability,      // results agree with one order that respects real time
   kLinearizationSearch,  // the same, found without the log
+  kS3Model,              // the answers about objects agree with the model of S3
   kExactlyOnce,          // no request applied twice, no refused one applied
   kDurability,           // what was acknowledged is there
   kWrongBytes,           // a read returned what nobody wrote

@@ -44,7 +44,8 @@ nodes::Founding founding_of(const ClusterShape& shape) {
   return {.policy = *policy,
           .block_bytes = shape.block_bytes,
           .cell_bytes = shape.cell_bytes,
-          .inline_bytes = shape.inline_bytes};
+          .inline_bytes = shape.inline_bytes,
+          .cluster_version = shape.version};
 }
 
 // How often the host's disk did to it what may end a server. What power loss takes is none of it.
@@ -173,6 +174,8 @@ Host& Cluster::add_client() {
   clients_.push_back(&host);
   return host;
 }
+
+Host& Cluster::add_gateway() { return *gateways_.emplace_back(&add_client()); }
 
 nodes::ClientOptions Cluster::client_options() const {
   nodes::ClientOptions options;

@@ -41,10 +41,13 @@ class Cluster {
   void start();
   // A machine for a client, not yet booted.
   Host& add_client();
+  // The same for a gateway, which is a client of the cluster.
+  Host& add_gateway();
 
   const std::vector<Host*>& metadata() const { return metadata_; }
   const std::vector<Host*>& chunk() const { return chunk_; }
   const std::vector<Host*>& clients() const { return clients_; }
+  const std::vector<Host*>& gateways() const { return gateways_; }
   // Null while nobody was ever seen leading.
   Host* leader() const;
   Host* find(const std::string& name) const;
@@ -82,7 +85,7 @@ class Cluster {
   World& world_;
   const ClusterShape shape_;
   RaftWatch& watch_;
-  std::vector<Host*> metadata_, chunk_, clients_;
+  std::vector<Host*> metadata_, chunk_, clients_, gateways_;
   std::set<std::string> restarting_;
   std::set<std::string> blank_;  // given up
   std::set<std::string> excused_;

@@ -234,6 +234,7 @@ Host* Injector::role(const std::string& name) {
     std::erase_if(draining, [this](Host* host) { return shards_to_move(*host) == 0; });
     return any(draining);
   }
+  if (name == "gateway:any") return any(cluster_.gateways());
   if (name == "client:any") return any(cluster_.clients());
   if (name != "metadata:follower") return nullptr;
   std::vector<Host*> followers = cluster_.metadata();

@@ -10,7 +10,6 @@
 #include "sim/run/checker.h"
 #include "sim/run/cluster.h"
 #include "sim/run/lane.h"
-#include "sim/run/object_load.h"
 #include "sim/world/host.h"
 #include "sim/world/world.h"
 
@@ -107,7 +106,6 @@ Task<> Load::checker_loop(Env& env, nodes::Client& client, nodes::GroupAdmin& ad
   co_await checker.make_directories();
   if (scenario_.cluster.known_content) co_await set_content_modes(env, client);
   if (scenario_.appending.clients > 0) co_await make_directory(checker, AppendLoad::kDirectory);
-  if (scenario_.objects.clients > 0) co_await make_directory(checker, ObjectLoad::kBucket);
   set_up_ = true;
   while (!verifying_) {
     co_await checker.probe();
@@ -116,7 +114,7 @@ Task<> Load::checker_loop(Env& env, nodes::Client& client, nodes::GroupAdmin& ad
   }
   co_await checker.try_everything();
   co_await checker.read_everything(final_reads_);
-  co_await checker.walk_everything({AppendLoad::kDirectory, ObjectLoad::kBucket}, final_tree_);
+  co_await checker.walk_everything({AppendLoad::kDirectory}, final_tree_);
   if (can_be_whole()) co_await await_redundancy(env, admin);
   // A server that stays away confirms no deletion.
   const bool all_confirm = std::ranges::none_of(

@@ -184,18 +184,36 @@ std::vector<Mutant> corner_mutants() {
 
 // Of gateways.
 std::vector<Mutant> gateway_mutants() {
-  return {{"M110",
-           "a gateway forgets the condition that no object is there",
-           {Oracle::kLinearizationSearch},
-           "objects"},
-          {"M111",
-           "a file in the way of a key is dropped, not moved into the directory",
-           {Oracle::kLinearizationSearch, Oracle::kInvariants},
-           "objects"},
-          {"M120",
-           "a gateway ignores a query parameter that it does not know",
-           {Oracle::kWrongBytes, Oracle::kLinearizationSearch},
-           "objects"}};
+  constexpr std::pair<std::string_view, std::string_view> kBugs[] = {
+      {"M110", "If-None-Match of a write is ignored"},
+      {"M111", "a file in the way of a key is dropped, not moved into the directory"},
+      {"M120", "a gateway ignores a query parameter that it does not know"},
+      {"M170", "a directory with a quota goes with its last key"},
+      {"M171", "a page of versions skips the versions behind a deleted one"},
+      {"M172", "a lifecycle counts from when a noncurrent version was written"},
+      {"M173", "a write under suspended versioning destroys a version with an id"},
+      {"M174", "a new version gets no default retention"},
+      {"M175", "no version becomes current when the delete marker is removed"},
+      {"M176", "the upgrade reverses the order of noncurrent versions"},
+      {"M177", "a request is judged by old settings of its bucket"},
+      {"M178", "If-Match passes on a delete marker"},
+      {"M179", "a native put makes no version"},
+      {"M180", "a bucket with only noncurrent versions can be deleted"},
+      {"M181", "a delete of a version ignores its lock"},
+      {"M182", "a delete through S3 skips the trash"},
+      {"M183", "a completion accepts a part that was replaced"},
+      {"M184", "a completion leaves its multipart upload open"},
+      {"M185", "a native rm makes no delete marker"},
+      {"M186", "a listing misses directories with shorter names"},
+      {"M187", "the bypass of governance lifts a compliance retention"},
+      {"M189", "a lifecycle expires a version that it did not look at"},
+      {"M190", "a Deny of the bucket policy yields to the user's own policy"},
+      {"M191", "a request for a version is judged by the action for the current version"},
+      {"M192", "the conditions of a bucket policy see no facts of the request"},
+  };
+  std::vector<Mutant> all;
+  for (const auto& [id, what] : kBugs) all.push_back({id, what, {Oracle::kS3Model}, "objects"});
+  return all;
 }
 
 // Of what is stored once for many: packs, and blocks that are known by their content.

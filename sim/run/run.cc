@@ -20,7 +20,7 @@
 #include "sim/run/cluster.h"
 #include "sim/run/injector.h"
 #include "sim/run/load.h"
-#include "sim/run/object_load.h"
+#include "sim/run/objects/object_load.h"
 #include "sim/run/operations/drill.h"
 #include "sim/run/operations/status_watch.h"
 #include "sim/run/raft_watch.h"
@@ -56,7 +56,7 @@ class Run {
         census_(cluster_, watch_, violations_),
         load_(world_, cluster_, scenario_),
         appends_(world_, cluster_, scenario_.appending),
-        objects_(world_, cluster_, scenario_.objects),
+        objects_(world_, cluster_, scenario_),
         injector_(world_, cluster_, watch_, scenario_),
         scrub_(world_, cluster_, census_, violations_),
         status_(
@@ -143,6 +143,9 @@ class Run {
     load_.start_clients();
     appends_.start();
     objects_.start();
+    if (!await(kFormsWithin, "the clients of objects ran on the newest cluster version",
+               [&] { return objects_.is_set_up(); }))
+      return;
     injector_.start();
     watch_status();
     look_at_invariants();
@@ -243,8 +246,7 @@ class Run {
     if (scenario_.expect.durable && scenario_.within_budget) check_damage(history, violations_);
     if (scenario_.expect.durable && load_.verified())
       check_durability(history, load_.final_reads(), violations_);
-    if (scenario_.expect.durable && objects_.verified())
-      objects_undecided_ = check_objects(objects_.history(), violations_);
+    if (scenario_.expect.durable) objects_.judge(violations_);
     judge_expiry(shadow);
     check_repair_placements(shadow.commands(), violations_);
     if (scenario_.expect.riskiest_first) check_repair_order(shadow.commands(), violations_);
@@ -392,8 +394,7 @@ class Run {
     tally["stability_judged_s"] = static_cast<uint64_t>(to_ms(stability_judged_) / 1000);
     tally["availability_judged_s"] = static_cast<uint64_t>(to_ms(availability_judged_) / 1000);
     tally["blocks_below_width"] = record.blocks_below_width;
-    tally["objects"] = objects_.history().done();
-    tally["objects_undecided"] = objects_undecided_;
+    objects_.count(tally);
     tally["appends"] = appends_.history().done();
     tally["append_reads"] = appends_.history().reads.size();
     for (const AppendedOperation& append : appends_.history().appends)
@@ -415,7 +416,6 @@ class Run {
   StatusWatch status_;
   std::deque<Violation> marks_;  // still to come in the trace
   uint64_t final_files_checked_ = 0;
-  uint64_t objects_undecided_ = 0;
   SearchCounts searched_;
   Instant load_started_;
   Duration availability_judged_{};

@@ -32,6 +32,8 @@ struct ClusterShape {
   uint64_t block_bytes = 1 << 20;
   uint32_t cell_bytes = 16 << 10;
   uint32_t inline_bytes = 4 << 10;
+  // At the start; absent: the newest. The clients of objects upgrade it before faults come.
+  std::optional<uint32_t> version;
   // Extreme settings.
   uint64_t snapshot_after_bytes = 0;   // of log; 0: as the product has it
   std::optional<uint64_t> log_tail;    // entries kept behind a snapshot; absent: likewise
@@ -99,13 +101,13 @@ struct Appending {
   bool operator==(const Appending&) const = default;
 };
 
-// Clients of the S3 API, which ask gateways (object_load.h).
+// Clients of the S3 API, which ask gateways (objects/object_load.h).
 struct Objects {
   uint32_t clients = 0;
   uint32_t gateways = 1;
   uint32_t keys = 8;
   uint64_t size_max = 32 << 10;
-  bool parts = false;  // some objects come in parts, of 5 MiB
+  bool parts = false;  // some objects have a part of 5 MiB
   Duration think = 200ms;
   Duration until = 50s;
   bool operator==(const Objects&) const = default;

@@ -7,6 +7,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/random.h"
+#include "core/namespace/cluster_version.h"
 
 namespace dogfs::sim {
 namespace {
@@ -119,16 +120,17 @@ Appending draw_appending(Random random) {
   return load;
 }
 
-// In a quarter of the runs; likewise.
+// In a third of the runs; likewise.
 Objects draw_objects(Random random) {
   Objects load;
-  if (!random.chance(1, 4)) return load;
-  load.clients = static_cast<uint32_t>(random.between(1, 4));
-  load.gateways = static_cast<uint32_t>(random.between(1, 2));
-  load.keys = static_cast<uint32_t>(random.between(2, 10));
-  load.size_max = uint64_t{1} << random.between(8, 20);
-  load.parts = random.chance(1, 4);
-  load.think = std::chrono::milliseconds(100 * load.clients + random.below(200));
+  if (!random.chance(1, 3)) return load;
+  load.clients = static_cast<uint32_t>(random.between(2, 5));
+  load.gateways = static_cast<uint32_t>(random.between(1, 3));
+  load.keys = static_cast<uint32_t>(random.between(2, 7));
+  load.size_max = uint64_t{1} << random.between(8, 18);
+  load.parts = random.chance(1, 6);
+  load.think = std::chrono::milliseconds(25 * load.clients + random.below(50));
+  load.until = kFaultsUntil + 2s;
   return load;
 }
 
@@ -525,6 +527,25 @@ void draw_troubled_moves(Random random, Scenario& scenario) {
   }
 }
 
+// Gateways die. Some clusters are upgraded, and then the leader dies while it moves the versions of
+// objects: faults wait for the upgrade, so this one comes at once.
+void draw_object_faults(Random random, Scenario& scenario) {
+  if (scenario.objects.clients == 0) return;
+  for (uint64_t i = random.below(12); i > 0; --i)
+    scenario.faults.push_back({.at = draw_duration(random, kFaultsFrom, kFaultsUntil - 1s),
+                               .kind = FaultKind::kKill,
+                               .victim = "gateway:any",
+                               .peer = {},
+                               .duration = draw_duration(random, 50ms, 1s)});
+  if (!random.chance(1, 5)) return;
+  scenario.cluster.version = metadata::kObjectRowsVersion - 1;
+  scenario.faults.push_back({.at = kFaultsFrom,
+                             .kind = FaultKind::kKill,
+                             .victim = "metadata:leader",
+                             .peer = {},
+                             .duration = draw_duration(random, 100ms, 2s)});
+}
+
 // In half of the runs somebody asks for the status all the time. A drill follows a third of them.
 void draw_operations(Random random, Scenario& scenario) {
   if (random.chance(1, 2)) scenario.status_every = draw_duration(random, 300ms, 2s);
@@ -566,6 +587,7 @@ Scenario draw_scenario(uint64_t seed) {
   draw_default_cells(random.fork("default cells"), scenario);
   draw_small_disks(random.fork("small disks"), scenario);
   draw_troubled_moves(random.fork("troubled moves"), scenario);
+  draw_object_faults(random.fork("object faults"), scenario);
   for (size_t i = 0; i < std::size(kTroubles); ++i)
     draw_trouble(kTroubles[i], random.fork("trouble", i), scenario.faults);
   std::ranges::sort(scenario.faults, {}, [](const Fault& fault) {

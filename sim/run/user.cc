@@ -5,6 +5,7 @@
 
 #include "core/env/env.h"
 #include "nodes/client/memory_stream.h"
+#include "sim/check/s3/object_paths.h"
 
 namespace dogfs::sim {
 namespace {
@@ -74,7 +75,9 @@ Task<Result<LogIndex>> User::call(size_t number, Buffer bytes) {
           co_await client_.make_directory(asked.path, asked.parents, std::nullopt));
     case Act::kRename: co_return position_of(co_await client_.rename(asked.path, asked.to));
     case Act::kCopy: co_return position_of(co_await client_.copy(asked.path, asked.to, true));
-    case Act::kRemove: co_return position_of(co_await client_.remove(asked.path, asked.recursive));
+    case Act::kRemove:
+      // Past the trash, which is judged with the objects.
+      co_return position_of(co_await client_.remove(asked.path, asked.recursive, true));
     case Act::kTruncate: co_return position_of(co_await client_.truncate(asked.path, asked.cut_to));
     case Act::kConcatenate:
       co_return position_of(co_await client_.concatenate(asked.path, asked.sources));
@@ -134,7 +137,9 @@ Task<Result<LogIndex>> User::set_attributes(size_t number) {
 Task<Result<LogIndex>> User::list(size_t number) {
   const size_t count = at(number).count > 0 ? at(number).count : kListedMax;
   CO_TRY(result, co_await client_.list(at(number).path, at(number).after, count));
-  for (const auto& entry : result.listing.entries) at(number).names.push_back(entry.name);
+  for (const auto& entry : result.listing.entries)
+    if (at(number).path != "/" || !model::is_object_path('/' + entry.name))
+      at(number).names.push_back(entry.name);
   co_return result.position;
 }
 

@@ -83,6 +83,8 @@ Task<Result<rpc::Reply>> LocalMetadata::execute(rpc::Call call) {
   CO_TRY(command, proto::decode_command(call.message.text()));
   ++model_.executed;
   model_.falsify(command.operation);
+  if (model_.tells_time) command.wall = env_.wall_now();
+  model_.on_call();
   const auto response = model_.machine.apply(LogIndex(++model_.index), command);
   if (response && std::holds_alternative<metadata::MovePacked>(command.operation)) ++model_.moves;
   const auto reply = answer(proto::encode_response(response));
@@ -95,6 +97,7 @@ Task<Result<rpc::Reply>> LocalMetadata::execute(rpc::Call call) {
 
 Task<Result<rpc::Reply>> LocalMetadata::query(rpc::Call call) {
   CO_TRY(question, proto::decode_query(call.message.text()));
+  model_.on_call();
   const auto* asker = question.asker ? &*question.asker : nullptr;
   co_return answer(proto::encode_answer(model_.machine.answer(question.query, asker)));
 }

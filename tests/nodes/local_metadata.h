@@ -41,6 +41,9 @@ struct MetadataModel {
   std::map<NodeId, proto::CompactionReport> compacted;  // as each server said last
   // What a client sends, changed before it is executed, as one that lies would have said it.
   std::function<void(metadata::Operation&)> falsify = [](metadata::Operation&) {};
+  bool tells_time = false;  // commands get the wall clock, as from a leader
+  // Called with each command and each query.
+  std::function<void()> on_call = [] {};
   // Sees each heartbeat, and may add to the reply.
   std::function<void(const proto::HeartbeatRequest&, proto::HeartbeatReply&)> on_heartbeat;
 };

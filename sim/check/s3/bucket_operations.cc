@@ -1,0 +1,91 @@
+// The operations on a bucket as a whole.
+
+#include <algorithm>
+
+#include "sim/check/s3/evaluation.h"
+#include "sim/check/s3/listings.h"
+
+namespace dogfs::sim::model {
+
+void Evaluation::create_bucket() {
+  need(right_to(site_, BucketState(), {.who = request_.who, .action = "s3:CreateBucket"}));
+  if (before_.exists) {
+    // In us-east-1 an owner who creates the bucket again gets 200.
+    may_refuse_if(true, Status::kBucketExists);
+    return refuse_if(request_.who != before_.owner, Status::kBucketExists);
+  }
+  after_.exists = true;
+  after_.owner = request_.who;
+  after_.acl = request_.acl;
+  after_.object_lock = request_.object_lock;
+  if (request_.object_lock) after_.versioning = Versioning::kEnabled;
+}
+
+void Evaluation::delete_bucket() {
+  need("s3:DeleteBucket");
+  refuse_if(std::ranges::any_of(before_.keys,
+                                [](const auto& key) { return !key.second.versions.empty(); }),
+            Status::kBucketNotEmpty);
+  after_ = {};
+  after_.trash = before_.trash;
+}
+
+void Evaluation::configure() {
+  switch (request_.verb) {
+    case Verb::kGetVersioning:
+      answer_.versioning = before_.versioning;
+      return need("s3:GetBucketVersioning");
+    case Verb::kSetVersioning:
+      refuse_if(before_.object_lock && request_.versioning != Versioning::kEnabled,
+                Status::kBucketState);
+      after_.versioning = request_.versioning;
+      return need("s3:PutBucketVersioning");
+    case Verb::kSetDefaultRetention:
+      refuse_if(before_.versioning != Versioning::kEnabled, Status::kBucketState);
+      after_.object_lock = true;
+      after_.default_retention = request_.retention.mode;
+      return need("s3:PutBucketObjectLockConfiguration");
+    case Verb::kSetPolicy:
+      after_.policy = request_.policy;
+      after_.policy_serial = moment_.serial;
+      // No policy locks the owner out of the policy.
+      if (request_.who == before_.owner) return;
+      return need(request_.policy.empty() ? "s3:DeleteBucketPolicy" : "s3:PutBucketPolicy");
+    case Verb::kSetBucketAcl:
+      check_acl_allowed();
+      after_.acl = request_.acl;
+      return need("s3:PutBucketAcl");
+    case Verb::kSetOwnership:
+      refuse_if(request_.enables && before_.acl != Acl::kPrivate, Status::kInvalid);
+      after_.owner_enforced = request_.enables;
+      return need("s3:PutBucketOwnershipControls");
+    case Verb::kSetPublicAccessBlock:
+      after_.blocks_public_acls = request_.enables;
+      return need("s3:PutBucketPublicAccessBlock");
+    case Verb::kSetLifecycle:
+      after_.lifecycle = request_.lifecycle;
+      after_.lifecycle_serial = moment_.serial;
+      return need("s3:PutLifecycleConfiguration");
+    default: after_.quotas[request_.prefix] = *request_.length;
+  }
+}
+
+void Evaluation::list() {
+  if (request_.verb == Verb::kList) need("s3:ListBucket");
+  if (request_.verb == Verb::kListVersions) need("s3:ListBucketVersions");
+  if (request_.verb == Verb::kListUploads) need("s3:ListBucketMultipartUploads");
+  pages_ = list_pages(before_, request_);
+}
+
+// Of the root key, or of a user without a right to list the buckets of others.
+void Evaluation::list_buckets() {
+  if (before_.exists && (request_.who == Who::kRoot || request_.who == before_.owner))
+    answer_.items.emplace_back();
+}
+
+void Evaluation::list_trash() {
+  for (const Trashed& entry : before_.trash)
+    answer_.items.push_back({.key = entry.key, .id = entry.id});
+}
+
+}  // namespace dogfs::sim::model

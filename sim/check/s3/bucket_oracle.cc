@@ -1,0 +1,228 @@
+#include "sim/check/s3/bucket_oracle.h"
+
+#include <algorithm>
+#include <deque>
+#include <map>
+#include <queue>
+#include <set>
+#include <tuple>
+#include <utility>
+
+#include "core/base/digest.h"
+#include "sim/check/s3/expirations.h"
+#include "sim/check/s3/ruling.h"
+
+namespace dogfs::sim::model {
+namespace {
+
+// An order that has placed so many more answered requests is worth one more guess.
+constexpr int64_t kGuessCost = 6;
+
+class OrderSearch {
+ public:
+  OrderSearch(const Site& site, const BucketHistory& history) : site_(site), history_(history) {
+    for (size_t i = 0; i < history.size(); ++i) {
+      if (!history[i].open()) answered_.push_back(i);
+      if (history[i].open() && !is_read(history[i].request.verb)) open_.push_back(i);
+      if (history[i].answer.status == Status::kDone) note_shown(i);
+    }
+    std::ranges::sort(answered_, {}, [&](size_t i) { return std::pair(history[i].ended, i); });
+  }
+
+  BucketVerdict run(uint64_t steps_max) {
+    enter({.placed = std::vector<bool>(history_.size())});
+    while (verdict_.verdict == Verdict::kUndecided && verdict_.steps < steps_max) {
+      if (moves_.empty()) {
+        verdict_.verdict = Verdict::kRefuted;
+        break;
+      }
+      const Move move = moves_.top();
+      moves_.pop();
+      follow(move);
+    }
+    if (verdict_.verdict != Verdict::kLinearizable)
+      verdict_.expected = describe(ruling_on(nodes_[furthest_node_], verdict_.stuck));
+    return verdict_;
+  }
+
+ private:
+  // An order so far.
+  struct Node {
+    BucketState state = {};
+    std::vector<bool> placed;
+    size_t answers = 0;  // answered requests that are placed
+    int64_t cost = 0;
+    uint64_t expirations = 0;
+    Instant latest_call{};      // of the answered requests that are placed
+    Instant deadline = kNever;  // the first answer that is not placed
+    std::vector<Expiration> due = {};
+  };
+  struct Move {
+    int64_t score;
+    size_t node;
+    size_t turn;   // among the moves of its node
+    size_t which;  // an exchange; beyond the history an index of Node::due
+    bool joins;
+    bool operator<(const Move& other) const {
+      return std::tie(score, node, other.turn) < std::tie(other.score, other.node, turn);
+    }
+  };
+
+  void note_shown(size_t i) {
+    const auto& [request, answer, began, ended] = history_[i];
+    for (const Item& item : answer.items) shown_by_[{item.key, item.id}].push_back(i);
+    if (!request.source_id.empty()) shown_by_[{request.source, request.source_id}].push_back(i);
+    // These succeed also when their version or upload is gone.
+    const bool idempotent = request.verb == Verb::kDelete || request.verb == Verb::kComplete;
+    if (!request.id.empty() && (!idempotent || answer.marker == true))
+      shown_by_[{request.key, request.id}].push_back(i);
+    if (is_read(request.verb) && answer.id) shown_by_[{request.key, *answer.id}].push_back(i);
+  }
+
+  // Whether later answers would show that this did not happen. Null ids come again.
+  static bool is_traceable(const Expiration& expiration) {
+    return expiration.kind != Expiration::Kind::kCurrent && expiration.id != kNullId &&
+           !is_placeholder(expiration.id);
+  }
+
+  bool is_shown_later(const Node& node, const Expiration& expiration) const {
+    if (!is_traceable(expiration)) return false;
+    const auto found = shown_by_.find({expiration.key, expiration.id});
+    return found != shown_by_.end() &&
+           std::ranges::any_of(found->second, [&](size_t i) { return !node.placed[i]; });
+  }
+
+  Ruling ruling_on(const Node& node, size_t i, bool joins = false) {
+    ++verdict_.steps;
+    return rule_on(
+        site_, node.state, history_[i].request,
+        {.serial = i + 1, .earliest = history_[i].began, .latest = node.deadline, .joins = joins});
+  }
+
+  // The answered requests that may come next, by the time of their answers.
+  std::vector<size_t> candidates(Node& node) const {
+    std::vector<size_t> next;
+    for (const size_t i : answered_) {
+      if (node.placed[i]) continue;
+      if (next.empty()) node.deadline = history_[i].ended;
+      if (history_[i].began <= node.deadline) next.push_back(i);
+    }
+    return next;
+  }
+
+  // False: the model does not give this answer here.
+  bool place(Node& node, size_t i, bool joins) {
+    const Exchange& exchange = history_[i];
+    Ruling ruling = ruling_on(node, i, joins);
+    if (exchange.open()) {
+      if (!ruling.may_succeed) return false;
+      node.state = std::move(ruling.after);
+    } else if (exchange.answer.status == Status::kDone) {
+      auto state = state_after(ruling, exchange.answer);
+      if (!state) return false;
+      node.state = *std::move(state);
+    } else if (!ruling.refusals.contains(exchange.answer.status)) {
+      return false;
+    }
+    node.placed[i] = true;
+    if (exchange.open()) return true;
+    ++node.answers;
+    node.latest_call = std::max(node.latest_call, exchange.began);
+    return true;
+  }
+
+  void follow(const Move& move) {
+    const Node& from = nodes_[move.node];
+    Node node = from;
+    node.cost = static_cast<int64_t>(from.answers) - move.score;
+    if (move.which >= history_.size()) {
+      ++verdict_.steps;
+      ++node.expirations;
+      expire(site_, from.due[move.which - history_.size()], node.state);
+    } else if (!place(node, move.which, move.joins)) {
+      return;
+    }
+    enter(std::move(node));
+  }
+
+  void enter(Node node) {
+    Digest digest;
+    for (const bool placed : node.placed) digest.add(placed ? 1 : 0);
+    if (!seen_.emplace(digest.value(), node.state.digest()).second) return;
+    const std::vector<size_t> next = candidates(node);
+    if (next.empty()) {
+      verdict_.verdict = Verdict::kLinearizable;
+      verdict_.expirations = node.expirations;
+      return;
+    }
+    if (nodes_.empty() || node.answers > furthest_) note_furthest(node, next.front());
+    offer_moves(node, next);
+    nodes_.push_back(std::move(node));
+  }
+
+  // An expiration can wait until a request comes that it may concern.
+  bool concerns(const Node& node, const Expiration& expiration, size_t i) const {
+    const Request& request = history_[i].request;
+    return request.key.empty() || request.key == expiration.key ||
+           request.source == expiration.key || request.verb == Verb::kMoveTree ||
+           request.verb == Verb::kRestore || !node.state.quotas.empty();
+  }
+
+  void offer_moves(Node& node, std::vector<size_t> next) {
+    size_t turn = 0;
+    const auto offer = [&](size_t which, int64_t cost, bool joins) {
+      moves_.push({static_cast<int64_t>(node.answers) - node.cost - cost, nodes_.size(), turn++,
+                   which, joins});
+    };
+    for (const size_t i : open_)
+      if (!node.placed[i] && history_[i].began <= node.deadline &&
+          history_[i].ended >= node.latest_call)
+        next.push_back(i);
+    node.due = expirations(site_, node.state, node.deadline, node.deadline);
+    std::erase_if(node.due, [&](const Expiration& expiration) {
+      return is_shown_later(node, expiration) ||
+             std::ranges::none_of(next, [&](size_t i) { return concerns(node, expiration, i); });
+    });
+    // What is due and never shown again has most likely gone, the oldest first. To pass it over
+    // costs, or else every subset of it would be tried at each dead end.
+    std::ranges::reverse(node.due);
+    int64_t passed = 0;
+    for (size_t i = 0; i < node.due.size(); ++i) {
+      if (!is_traceable(node.due[i])) continue;
+      offer(history_.size() + i, passed, false);
+      passed = kGuessCost;
+    }
+    for (const size_t i : next) {
+      const int64_t cost = passed + (history_[i].open() ? kGuessCost : 0);
+      offer(i, cost, false);
+      if (history_[i].request.verb == Verb::kOpenAppend) offer(i, cost, true);
+    }
+    for (size_t i = 0; i < node.due.size(); ++i)
+      if (!is_traceable(node.due[i])) offer(history_.size() + i, passed + 1, false);
+  }
+
+  void note_furthest(const Node& node, size_t next) {
+    furthest_ = node.answers;
+    verdict_.stuck = next;
+    furthest_node_ = nodes_.size();
+  }
+
+  const Site& site_;
+  const BucketHistory& history_;
+  std::vector<size_t> answered_, open_;
+  std::map<std::pair<std::string, std::string>, std::vector<size_t>> shown_by_;  // by key and id
+  std::deque<Node> nodes_;
+  std::priority_queue<Move> moves_;
+  std::set<std::pair<uint64_t, uint64_t>> seen_;
+  size_t furthest_ = 0;  // answers
+  size_t furthest_node_ = 0;
+  BucketVerdict verdict_;
+};
+
+}  // namespace
+
+BucketVerdict judge_bucket(const Site& site, const BucketHistory& history, uint64_t steps_max) {
+  return OrderSearch(site, history).run(steps_max);
+}
+
+}  // namespace dogfs::sim::model

@@ -1,0 +1,31 @@
+#pragma once
+// The oracle of objects: is there an order of the requests to one bucket, each taking effect
+// between its call and its answer, in which the model (ruling.h) gives every answer? A request of
+// unknown outcome may take effect at any time after its call, or never. The lifecycle may remove
+// what is due between any two requests. No log is asked. Pure.
+//
+// Unlike linearization_search.h it searches best first: an order that needs few requests of unknown
+// outcome is tried before others, so that these do not multiply every dead end.
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "sim/check/linearization_search.h"
+#include "sim/check/s3/request.h"
+
+namespace dogfs::sim::model {
+
+struct BucketVerdict {
+  Verdict verdict = Verdict::kUndecided;
+  uint64_t steps = 0;
+  uint64_t expirations = 0;  // in the order that was found
+  // Unless linearizable: the exchange that nothing explains, and the answers of the model there.
+  size_t stuck = 0;
+  std::string expected = {};
+};
+
+BucketVerdict judge_bucket(const Site& site, const BucketHistory& history,
+                           uint64_t steps_max = 50'000);
+
+}  // namespace dogfs::sim::model

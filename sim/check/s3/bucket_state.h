@@ -1,0 +1,115 @@
+#pragma once
+// BucketState: all that S3 knows of one bucket name. A plain value.
+//
+// The store chooses version ids, upload ids and the ETags of files that native commands wrote.
+// Until an answer tells such a name, a placeholder stands for it; learn() then replaces the
+// placeholder.
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "sim/check/s3/request.h"
+
+namespace dogfs::sim::model {
+
+inline std::string placeholder(char kind, uint64_t serial) {
+  return std::string{'?', kind} + std::to_string(serial);
+}
+inline bool is_placeholder(std::string_view name) { return name.starts_with('?'); }
+
+template <class Range, class Value>
+bool has_item(const Range& range, const Value& value) {
+  return std::ranges::find(range, value) != range.end();
+}
+
+// A version of an object, or a delete marker. Its times are the earliest that they can be.
+struct Version {
+  uint64_t serial = 0;  // of the request that made it
+  std::string id = {};
+  bool marker = false;
+  Pieces bytes = {};
+  std::string etag = {};
+  bool etag_is_digest = false;
+  std::string wrong_etag = {};        // of the bytes before a change in place
+  std::string etag_when_opened = {};  // for appends
+  std::string upload = {};            // that it was completed from
+  std::string tag = {};
+  Who owner = Who::kRoot;
+  Acl acl = Acl::kPrivate;
+  Retention retention = {};
+  bool legal_hold = false;
+  std::vector<uint64_t> writers = {};  // that opened it for appends
+  Instant made{};
+  Instant noncurrent_since{};
+};
+
+struct Part {
+  Pieces bytes;
+  std::string etag;
+};
+
+struct Upload {
+  std::string id;
+  Version object;  // its tag, owner, ACL and lock, and when the upload began
+  std::map<uint32_t, Part> parts = {};
+};
+
+struct KeyState {
+  std::vector<Version> versions;  // the latest first
+  std::vector<Upload> uploads;    // the oldest first
+  // Of all versions and uploads that ever were, the oldest first: a page may begin behind any.
+  std::vector<std::string> ids;
+};
+
+struct Trashed {
+  std::string id;
+  std::string key;
+  Version object;
+};
+
+struct BucketState {
+  bool exists = false;
+  Who owner = Who::kRoot;
+  Acl acl = Acl::kPrivate;
+  bool owner_enforced = false;  // ACLs do not count, and all objects are the owner's
+  bool blocks_public_acls = false;
+  Versioning versioning = Versioning::kNever;
+  bool object_lock = false;
+  LockMode default_retention = LockMode::kNone;
+  Policy policy;
+  Lifecycle lifecycle;
+  uint64_t policy_serial = 0;
+  uint64_t lifecycle_serial = 0;
+  std::map<std::string, uint64_t> quotas;  // bytes, by the prefix of a directory; "" for the bucket
+  std::map<std::string, KeyState> keys;
+  std::vector<Trashed> trash;  // by key, then the oldest first; it outlasts the bucket
+
+  // The version with this id; for "" the latest. Either may be a delete marker. Null: none.
+  const Version* find(const std::string& key, std::string_view id = {}) const;
+  // The latest version, unless that is a delete marker.
+  const Version* live(const std::string& key) const;
+  const Upload* find_upload(const std::string& key, std::string_view id) const;
+  // The parts of multipart uploads count only for the whole bucket.
+  uint64_t bytes_below(std::string_view prefix) const;
+
+  // Makes `version` the latest, with the id that the state of versioning gives it.
+  const Version& add(const std::string& key, Version version, Instant now);
+  void erase(const std::string& key, std::string_view id);
+  void erase_upload(const std::string& key, std::string_view id);
+  // A delete without a version id, in a bucket without versioning. An empty object whose key ends
+  // with a slash does not go to the trash.
+  void discard(const std::string& key, bool to_trash);
+
+  // False: the name cannot be right, for it is empty or is another's.
+  bool learn(const std::string& placeholder, const std::string& name);
+  uint64_t digest() const;
+};
+
+// Whether a legal hold or a retention keeps the version from removal at that time.
+bool is_locked(const Version& version, Instant now, bool bypass);
+
+}  // namespace dogfs::sim::model

@@ -1,0 +1,79 @@
+#pragma once
+// Evaluation: one request against one state of a bucket, on the way to its Ruling. Each operation
+// notes every refusal that applies, and makes its change in a copy of the state; the change counts
+// only if no refusal is certain. Made for one rule(); the arguments outlive it.
+
+#include "sim/check/s3/rights.h"
+#include "sim/check/s3/ruling.h"
+
+namespace dogfs::sim::model {
+
+class Evaluation {
+ public:
+  Evaluation(const Site& site, const BucketState& bucket, const Request& request,
+             const Moment& moment)
+      : site_(site), before_(bucket), request_(request), moment_(moment), after_(bucket) {}
+
+  Ruling rule() &&;
+
+ private:
+  // evaluation.cc: the checks that operations share.
+  void dispatch();
+  void refuse_if(bool certain, Status status);
+  void may_refuse_if(bool possible, Status status);
+  Right right(std::string_view action, const std::string& key, const Version* object) const;
+  void need(Right right);
+  void need(std::string_view action, const Version* object = nullptr);
+  const Version* open(const std::string& key, const std::string& id, std::string_view action);
+  void check_etag(const Version& object, const std::string& etag, bool must_match, Status status);
+  void check_write_conditions();
+  void check_unlocked(const Version& version, bool bypass);
+  void check_acl_allowed();
+  void check_quotas(uint64_t added);
+  bool is_s3() const { return request_.via == Interface::kS3; }
+
+  // bucket_operations.cc
+  void create_bucket();
+  void delete_bucket();
+  void configure();
+  void list();
+  void list_trash();
+  void list_buckets();
+
+  // object_operations.cc
+  Version blank_object() const;
+  Right right_to_new(std::string_view action) const;
+  Version requested_object();
+  void store(Version object);
+  void delete_current(const std::string& key, bool to_trash);
+  void get();
+  void put();
+  void copy();
+  void remove();
+  void label();
+  void set_retention(Version& version);
+
+  // upload_operations.cc
+  void begin_upload();
+  void use_upload();
+  void complete(const Upload& upload);
+
+  // file_operations.cc
+  void make_directory();
+  void rewrite();
+  void append();
+  void move_tree();
+  void restore();
+
+  const Site& site_;
+  const BucketState& before_;
+  const Request& request_;
+  const Moment moment_;
+  BucketState after_;
+  Answer answer_{.status = Status::kDone};
+  std::vector<Answer> pages_;  // instead, of a listing
+  Pieces bytes_;
+  std::set<Status> certain_, possible_;
+};
+
+}  // namespace dogfs::sim::model

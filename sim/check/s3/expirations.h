@@ -1,0 +1,29 @@
+#pragma once
+// What the lifecycle of a bucket may do, after the user guide of Amazon S3, "Lifecycle
+// configuration elements". Pure.
+
+#include <string>
+#include <vector>
+
+#include "sim/check/s3/bucket_state.h"
+
+namespace dogfs::sim::model {
+
+struct Expiration {
+  enum class Kind : uint8_t {
+    kCurrent,  // as a delete without a version id
+    kVersion,  // a noncurrent version, or a delete marker with nothing behind it
+    kUpload,
+  };
+  Kind kind = Kind::kCurrent;
+  std::string key;
+  std::string id;
+  Instant due{};  // the earliest that it can be
+};
+
+// All that is due at `now`. A retention that ends by `locks_at` spares nothing.
+std::vector<Expiration> expirations(const Site& site, const BucketState& bucket, Instant now,
+                                    Instant locks_at);
+void expire(const Site& site, const Expiration& expiration, BucketState& bucket);
+
+}  // namespace dogfs::sim::model

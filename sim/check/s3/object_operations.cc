@@ -1,0 +1,195 @@
+// The operations on objects and their versions.
+
+#include <algorithm>
+#include <utility>
+
+#include "sim/check/s3/evaluation.h"
+
+namespace dogfs::sim::model {
+
+// The objects of the root key and of anonymous callers belong to the owner of the bucket.
+Version Evaluation::blank_object() const {
+  const bool is_user = request_.who != Who::kRoot && request_.who != Who::kAnonymous;
+  return {.serial = moment_.serial,
+          .etag = placeholder('e', moment_.serial),
+          .owner = is_user && !before_.owner_enforced ? request_.who : before_.owner,
+          .made = moment_.earliest};
+}
+
+// A WRITE grant in the ACL of the bucket covers the tags and the ACL of a new object.
+Right Evaluation::right_to_new(std::string_view action) const {
+  return right_to(site_, before_,
+                  {.who = request_.who,
+                   .action = action,
+                   .key = request_.key,
+                   .request_tag = request_.tag.value_or(""),
+                   .of_new_object = true});
+}
+
+// With the tag, the ACL and the lock that the request asks for. Each needs a right of its own.
+Version Evaluation::requested_object() {
+  Version object = blank_object();
+  object.tag = request_.tag.value_or("");
+  object.acl = request_.acl;
+  object.retention = request_.retention;
+  object.legal_hold = request_.legal_hold;
+  need("s3:PutObject");
+  if (!object.tag.empty()) need(right_to_new("s3:PutObjectTagging"));
+  if (object.acl != Acl::kPrivate) {
+    need(right_to_new("s3:PutObjectAcl"));
+    check_acl_allowed();
+  }
+  if (object.retention.mode != LockMode::kNone) need("s3:PutObjectRetention");
+  if (object.legal_hold) need("s3:PutObjectLegalHold");
+  const bool locks = object.legal_hold || object.retention.mode != LockMode::kNone;
+  refuse_if(locks && !before_.object_lock, Status::kInvalid);
+  return object;
+}
+
+void Evaluation::store(Version object) {
+  check_write_conditions();
+  // A version that is being appended to cannot be locked.
+  if (request_.verb != Verb::kOpenAppend && object.retention.mode == LockMode::kNone &&
+      before_.default_retention != LockMode::kNone)
+    object.retention = {before_.default_retention, kDefaultRetentionEnds};
+  const Version& stored = after_.add(request_.key, std::move(object), moment_.earliest);
+  check_quotas(stored.bytes.length());
+  answer_.id = stored.id;
+  answer_.etag = stored.etag;
+}
+
+void Evaluation::delete_current(const std::string& key, bool to_trash) {
+  answer_.marker = before_.versioning != Versioning::kNever;
+  if (before_.versioning == Versioning::kNever) return after_.discard(key, to_trash);
+  Version marker = blank_object();
+  marker.marker = true;
+  marker.etag.clear();
+  answer_.id = after_.add(key, std::move(marker), moment_.earliest).id;
+}
+
+void Evaluation::get() {
+  const Verb verb = request_.verb;
+  const Version* object = open(request_.key, request_.id,
+                               verb == Verb::kGetTag ? "s3:GetObjectTagging" : "s3:GetObject");
+  if (object == nullptr) return;
+  check_etag(*object, request_.if_match, true, Status::kConditionFailed);
+  check_etag(*object, request_.if_none_match, false, Status::kNotModified);
+  bytes_ = object->bytes;
+  if (request_.length) {
+    refuse_if(bytes_.length() == 0, Status::kInvalid);
+    bytes_.cut(std::min(*request_.length, bytes_.length()));
+  }
+  answer_.id = object->id;
+  answer_.etag = object->etag;
+  answer_.length = bytes_.length();
+  answer_.tag = object->tag;
+  answer_.legal_hold = object->legal_hold;
+  // A retention that has ended may be told or not.
+  if (object->retention.mode == LockMode::kNone || object->retention.until > moment_.latest)
+    answer_.retention = object->retention;
+}
+
+void Evaluation::put() {
+  Version object = requested_object();
+  object.bytes = Pieces(request_.content, request_.content_number);
+  object.etag_is_digest = is_s3();
+  if (is_s3()) object.etag = request_.etag;
+  store(std::move(object));
+}
+
+void Evaluation::copy() {
+  Version object = requested_object();
+  const bool moves = request_.verb == Verb::kMove;
+  if (moves) need(right("s3:DeleteObject", request_.source, nullptr));
+  const Version* source = open(request_.source, request_.source_id, "s3:GetObject");
+  if (source == nullptr) return check_write_conditions();
+  object.bytes = source->bytes;
+  object.etag_is_digest = source->etag_is_digest;
+  if (source->etag_is_digest) object.etag = source->etag;
+  if (!request_.tag) object.tag = source->tag;
+  // Copied tags may need the rights to read and to write tags.
+  const bool copies_tag = !request_.tag && !source->tag.empty();
+  may_refuse_if(copies_tag && request_.who != Who::kRoot, Status::kDenied);
+  if (request_.via == Interface::kNative) {  // a file keeps its attributes
+    object.owner = source->owner;
+    object.acl = source->acl;
+  }
+  if (moves) {
+    object.made = source->made;
+    object.writers = std::exchange(after_.keys[request_.source].versions.front().writers, {});
+  }
+  if (moves) delete_current(request_.source, false);
+  answer_.marker.reset();
+  store(std::move(object));
+}
+
+void Evaluation::remove() {
+  const std::string& key = request_.key;
+  need(request_.id.empty() ? "s3:DeleteObject" : "s3:DeleteObjectVersion");
+  const Version* version = request_.id.empty() ? before_.live(key) : before_.find(key, request_.id);
+  const Right bypass = right("s3:BypassGovernanceRetention", key, nullptr);
+  may_refuse_if(request_.bypass && bypass != Right::kYes, Status::kDenied);
+  if (version != nullptr) check_etag(*version, request_.if_match, true, Status::kConditionFailed);
+  if (version == nullptr && !request_.if_match.empty()) {
+    may_refuse_if(true, Status::kNoSuchKey);
+    may_refuse_if(true, Status::kConditionFailed);
+    return;
+  }
+  if (request_.id.empty()) {
+    const bool of_tree = request_.verb == Verb::kRemoveTree;
+    // REST does not tell that a file is missing to a user who may not see it.
+    const bool missing = version == nullptr && !is_s3() && !of_tree;
+    may_refuse_if(missing, Status::kNoSuchKey);
+    refuse_if(missing && request_.who == Who::kRoot, Status::kNoSuchKey);
+    // The trash has a tree as one entry, which the model leaves out.
+    if (version != nullptr || !of_tree) delete_current(key, site_.trash && !of_tree);
+    return;
+  }
+  if (version == nullptr) return;
+  check_unlocked(*version, request_.bypass && bypass == Right::kYes);
+  answer_.marker = version->marker;
+  answer_.id = version->id;
+  after_.erase(key, request_.id);
+}
+
+void Evaluation::label() {
+  const Verb verb = request_.verb;
+  std::string_view action = "s3:PutObjectAcl";
+  if (verb == Verb::kSetTag)
+    action = request_.tag == "" ? "s3:DeleteObjectTagging" : "s3:PutObjectTagging";
+  if (verb == Verb::kSetRetention) action = "s3:PutObjectRetention";
+  if (verb == Verb::kSetLegalHold) action = "s3:PutObjectLegalHold";
+  const bool locks = verb == Verb::kSetRetention || verb == Verb::kSetLegalHold;
+  refuse_if(locks && !before_.object_lock, Status::kInvalid);
+  if (verb == Verb::kSetAcl) check_acl_allowed();
+  if (request_.bypass)
+    may_refuse_if(right("s3:BypassGovernanceRetention", request_.key, nullptr) != Right::kYes,
+                  Status::kDenied);
+  const Version* found = open(request_.key, request_.id, action);
+  if (found == nullptr) return;
+  Version& version =
+      *std::ranges::find(after_.keys[request_.key].versions, found->id, &Version::id);
+  if (verb == Verb::kSetTag) version.tag = request_.tag.value_or("");
+  if (verb == Verb::kSetAcl) version.acl = request_.acl;
+  if (verb == Verb::kSetLegalHold) version.legal_hold = request_.legal_hold;
+  if (verb == Verb::kSetRetention) set_retention(version);
+}
+
+// A retention can always be extended. Any other change is like a removal of the version.
+void Evaluation::set_retention(Version& version) {
+  const Retention& asked = request_.retention;
+  if (asked.mode != version.retention.mode || asked.until < version.retention.until) {
+    const Right bypass = right("s3:BypassGovernanceRetention", request_.key, nullptr);
+    const Version retained{.retention = version.retention};
+    const bool tightens =
+        asked.mode == LockMode::kCompliance && asked.until >= version.retention.until;
+    const bool bypasses = request_.bypass && bypass == Right::kYes;
+    if (tightens)
+      may_refuse_if(is_locked(retained, Instant(), bypasses), Status::kDenied);
+    else
+      check_unlocked(retained, bypasses);
+  }
+  version.retention = asked;
+}
+
+}  // namespace dogfs::sim::model

@@ -1,0 +1,30 @@
+#pragma once
+// Who may do what, after the user guide of Amazon S3, "How Amazon S3 authorizes a request" and
+// "Mapping of ACL permissions and access policy permissions". As the manual of DogFS says, the root
+// key may do everything, and a policy's Allow holds whoever owns the object. Pure.
+
+#include <string_view>
+
+#include "sim/check/s3/bucket_state.h"
+
+namespace dogfs::sim::model {
+
+enum class Right : uint8_t {
+  kNo,
+  kUnspecified,  // Amazon's documentation allows both answers
+  kYes,
+};
+
+struct Question {
+  Who who = Who::kRoot;
+  std::string_view action;
+  std::string_view key = {};          // empty: about the bucket
+  const Version* object = nullptr;    // that is there, or that an upload is to make
+  std::string_view request_tag = {};  // empty: none
+  std::optional<std::string_view> list_prefix = {};
+  bool of_new_object = false;
+};
+
+Right right_to(const Site& site, const BucketState& bucket, const Question& question);
+
+}  // namespace dogfs::sim::model

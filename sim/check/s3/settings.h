@@ -1,0 +1,74 @@
+#pragma once
+// The settings of a bucket and of an object, as typed values: the model reads no XML and no JSON.
+// Plain values.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/base/time.h"
+
+namespace dogfs::sim::model {
+
+enum class Who : uint8_t { kRoot, kAlice, kBob, kCarol, kAnonymous };
+inline constexpr size_t kCallers = 5;
+
+enum class Versioning : uint8_t { kNever, kEnabled, kSuspended };
+
+// The canned ACLs.
+enum class Acl : uint8_t { kPrivate, kPublicRead, kPublicReadWrite, kAuthenticatedRead };
+
+enum class LockMode : uint8_t { kNone, kGovernance, kCompliance };
+
+struct Retention {
+  LockMode mode = LockMode::kNone;
+  Instant until{};
+  bool operator==(const Retention&) const = default;
+};
+// A default retention lasts a day. Runs are much shorter, so all of them end at this time.
+inline constexpr Instant kDefaultRetentionEnds{std::chrono::hours(24)};
+
+// Objects have one tag at most, with this name. An empty value stands for no tag.
+inline constexpr std::string_view kTagName = "colour";
+
+enum class ConditionKey : uint8_t {
+  kNone,
+  kExistingTag,  // s3:ExistingObjectTag
+  kRequestTag,   // s3:RequestObjectTag
+  kListPrefix,   // s3:prefix
+  kUserName,     // aws:username
+};
+
+// A statement of an access policy. Its resources are the bucket, and the keys with the prefix.
+struct Statement {
+  bool deny = false;
+  std::optional<Who> principal = {};  // absent: everybody, or in a user's policy that user
+  std::vector<std::string> actions;   // a star at the end stands for any text
+  std::string prefix = {};
+  ConditionKey condition = ConditionKey::kNone;
+  bool negated = false;  // StringNotEquals instead of StringEquals
+  std::string value = {};
+};
+using Policy = std::vector<Statement>;
+
+// A rule of a lifecycle. A number of days that is 0 is not part of the rule.
+struct Rule {
+  std::string prefix = {};
+  std::string tag = {};
+  uint32_t days = 0;
+  uint32_t noncurrent_days = 0;
+  uint32_t newer_versions_kept = 0;
+  uint32_t upload_days = 0;
+  bool lone_markers = false;  // ExpiredObjectDeleteMarker
+};
+using Lifecycle = std::vector<Rule>;
+
+// The facts that hold for all buckets of a run.
+struct Site {
+  std::vector<Policy> user_policies = std::vector<Policy>(kCallers);  // by Who
+  bool trash = false;
+  Duration day = std::chrono::hours(24);  // of lifecycles
+};
+
+}  // namespace dogfs::sim::model

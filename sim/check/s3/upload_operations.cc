@@ -1,0 +1,66 @@
+// The operations on multipart uploads.
+
+#include <algorithm>
+#include <utility>
+
+#include "sim/check/s3/evaluation.h"
+
+namespace dogfs::sim::model {
+
+void Evaluation::begin_upload() {
+  KeyState& state = after_.keys[request_.key];
+  answer_.id = placeholder('u', moment_.serial);
+  state.ids.push_back(*answer_.id);
+  state.uploads.push_back({.id = *answer_.id, .object = requested_object()});
+}
+
+void Evaluation::use_upload() {
+  const Verb verb = request_.verb;
+  const Upload* upload = before_.find_upload(request_.key, request_.id);
+  const Version* object = upload != nullptr ? &upload->object : nullptr;
+  if (verb == Verb::kAbort) need("s3:AbortMultipartUpload", object);
+  if (verb == Verb::kListParts) need("s3:ListMultipartUploadParts", object);
+  if (verb == Verb::kPutPart || verb == Verb::kComplete) need("s3:PutObject");
+  if (upload == nullptr) {
+    // A completion that is repeated may succeed again, and changes nothing.
+    const Version* current = before_.live(request_.key);
+    const bool repeated =
+        verb == Verb::kComplete && current != nullptr && current->upload == request_.id;
+    may_refuse_if(true, Status::kNoSuchUpload);
+    refuse_if(!repeated, Status::kNoSuchUpload);
+    if (repeated) answer_.id = current->id;
+    return;
+  }
+  if (verb == Verb::kComplete) return complete(*upload);
+  if (verb == Verb::kAbort) return after_.erase_upload(request_.key, request_.id);
+  if (verb == Verb::kListParts) {
+    for (const auto& [number, part] : upload->parts)
+      answer_.items.push_back(
+          {.key = std::to_string(number), .etag = part.etag, .length = part.bytes.length()});
+    return;
+  }
+  Part& part = std::ranges::find(after_.keys[request_.key].uploads, request_.id, &Upload::id)
+                   ->parts[request_.part];
+  part = {Pieces(request_.content, request_.content_number), request_.etag};
+  check_quotas(request_.content.length);
+  answer_.etag = request_.etag;
+}
+
+void Evaluation::complete(const Upload& upload) {
+  Version object = upload.object;  // it is as old as its upload
+  for (const NamedPart& named : request_.parts) {
+    const auto part = upload.parts.find(named.number);
+    refuse_if(part == upload.parts.end() || part->second.etag != named.etag, Status::kInvalidPart);
+    if (part == upload.parts.end()) continue;
+    refuse_if(&named != &request_.parts.back() && part->second.bytes.length() < kPartBytesMin,
+              Status::kPartTooSmall);
+    object.bytes.append(part->second.bytes);
+  }
+  object.serial = moment_.serial;
+  object.etag = request_.etag;
+  object.upload = upload.id;
+  after_.erase_upload(request_.key, request_.id);
+  store(std::move(object));
+}
+
+}  // namespace dogfs::sim::model

@@ -1,0 +1,30 @@
+#pragma once
+// Draws the keys, access policies and lifecycles of randomised runs. They come from few values,
+// so that a rule or a statement often meets a key. Pure.
+
+#include <string>
+#include <vector>
+
+#include "core/base/random.h"
+#include "sim/check/s3/settings.h"
+
+namespace dogfs::sim {
+
+template <class Range>
+auto pick_from(Random& random, const Range& range) {
+  return range[random.below(std::size(range))];
+}
+
+// Different keys, which would be in each other's way as paths, or could not be paths at all.
+std::vector<std::string> draw_keys(Random& random, size_t count);
+// Whether /bucket/key is the path of the key's object.
+bool is_plain_key(std::string_view key);
+
+std::string draw_prefix(Random& random);
+std::string draw_tag(Random& random);
+model::Policy draw_bucket_policy(Random& random);
+model::Lifecycle draw_lifecycle(Random& random);
+// Alice may create buckets. Bob has no policy, and Carol a drawn one.
+model::Site draw_site(Random random);
+
+}  // namespace dogfs::sim

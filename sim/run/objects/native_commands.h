@@ -1,0 +1,30 @@
+#pragma once
+// NativeCommands: the requests of the model as calls of nodes::Client, the way `dogfs put`, `cp`,
+// `mv` and `rm` make them. Owned by a client of objects; one request at a time.
+
+#include <memory>
+#include <string>
+
+#include "nodes/client/appender.h"
+#include "nodes/client/client.h"
+#include "sim/check/s3/request.h"
+
+namespace dogfs::sim {
+
+class NativeCommands {
+ public:
+  explicit NativeCommands(nodes::Client& client) : client_(client) {}
+
+  // kUnavailable, with which the cluster promises that nothing changed.
+  Task<Result<model::Answer>> perform(std::string bucket, model::Request request, Buffer bytes);
+
+ private:
+  Task<Result<void>> call(std::string root, model::Request request, Buffer bytes,
+                          model::Answer& answer);
+  Task<Result<void>> list_trash(std::string root, model::Answer& answer);
+
+  nodes::Client& client_;
+  std::unique_ptr<nodes::Appender> appender_;  // that was opened last
+};
+
+}  // namespace dogfs::sim

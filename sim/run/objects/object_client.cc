@@ -1,0 +1,132 @@
+#include "sim/run/objects/object_client.h"
+
+#include <utility>
+
+#include "core/env/env.h"
+#include "nodes/gateway/auth/users.h"
+#include "sim/check/s3/object_paths.h"
+#include "sim/run/objects/documents.h"
+#include "sim/run/objects/wire.h"
+
+namespace dogfs::sim {
+namespace {
+
+constexpr Duration kObjectPause = 200ms;
+
+// An attempt of unknown outcome may have done it before.
+template <class T>
+Result<void> made_by_now(const Result<T>& result) {
+  if (result || result.error().is(Code::kExists)) return {};
+  return fail(result.error());
+}
+
+Task<Result<void>> make_user(nodes::Users& users, model::Who who, model::Policy policy) {
+  const std::string name(name_of(who));
+  CO_TRY_VOID(made_by_now(co_await users.add_user(name, "")));
+  CO_TRY_VOID(made_by_now(co_await users.add_key(name, access_key_of(who))));
+  if (policy.empty()) co_return Result<void>();
+  const std::string buckets = std::string(model::kBucketStem) + "???";
+  CO_TRY_VOID(co_await users.add_policy(name, policy_document(policy, buckets, true), true));
+  CO_TRY_VOID(
+      co_await users.change_user(name, [name](nodes::User& user) { user.policies = {name}; }));
+  co_return Result<void>();
+}
+
+}  // namespace
+
+BucketRun::BucketRun(size_t number, Random random, const SourceOptions& options)
+    : name(fmt::format("{}{:03}", model::kBucketStem, number)), source(random, options) {}
+
+nodes::AccessKey access_key_of(model::Who who) {
+  return {.id = fmt::format("key-of-{}", name_of(who)),
+          .secret = fmt::format("secret-of-{}", name_of(who))};
+}
+
+Task<> set_up_site(Env& env, nodes::Client& client, model::Site site) {
+  constexpr uint64_t kTrashSeconds = 86'400;
+  nodes::Users users(env, client, access_key_of(model::Who::kRoot).secret);
+  for (const model::Who who : {model::Who::kAlice, model::Who::kBob, model::Who::kCarol})
+    for (;; co_await env.sleep(kObjectPause)) {
+      const auto made = co_await make_user(users, who, site.user_policies[std::to_underlying(who)]);
+      if (made) break;
+      env.log().info("the user {} is not made yet: {}", name_of(who), made.error());
+    }
+  while (site.trash && !co_await client.set_trash(kTrashSeconds)) co_await env.sleep(kObjectPause);
+}
+
+Task<bool> ObjectClient::perform(BucketRun& bucket, Step step) {
+  const size_t first = bucket.history.size();
+  for (const model::Request& request : step.requests)
+    bucket.history.push_back({.request = request, .began = world_.now()});
+  const auto answers = co_await ask(bucket.name, step);
+  bool answered = answers.has_value();
+  for (size_t i = 0; i < step.requests.size(); ++i) {
+    model::Exchange& exchange = bucket.history[first + i];
+    if (!answers) {
+      exchange.answer.text = describe(exchange.request) + ": " + answers.error().message;
+      exchange.request = {.verb = model::Verb::kHead};  // an open read counts for nothing
+      continue;
+    }
+    exchange.answer = last_answer_ = (*answers)[i];
+    if (!exchange.open()) exchange.ended = world_.now();
+    answered = answered && !exchange.open();
+    bucket.source.learn(exchange);
+    env_.log().debug("{}: {}", bucket.name, describe(exchange));
+  }
+  model::Request& request = step.requests.front();
+  if (!answered || last_answer_.status != model::Status::kDone) co_return answered;
+  // A listing shows at once what the former rules have removed, which spares the oracle a search.
+  if (request.verb == model::Verb::kSetLifecycle)
+    request = {.verb = model::Verb::kListVersions};
+  else if (request.verb == model::Verb::kOpenAppend)
+    request.verb = model::Verb::kAppend;
+  else
+    co_return true;
+  co_return co_await perform(bucket, std::move(step));
+}
+
+Task<Result<std::vector<model::Answer>>> ObjectClient::ask(std::string bucket, Step step) {
+  using Answers = std::vector<model::Answer>;
+  const model::Request request = step.requests.front();
+  if (request.via == model::Interface::kNative) {
+    CO_TRY(answer, co_await native_.perform(bucket, request, step.bytes));
+    co_return Answers(step.requests.size(), answer);
+  }
+  const WireContext context{
+      bucket, env_.wall_now().seconds() - to_ms(world_.now().time_since_epoch()) / 1000};
+  const bool rest = request.via == model::Interface::kRest;
+  std::optional<nodes::AccessKey> key;
+  if (request.who != model::Who::kAnonymous) key = access_key_of(request.who);
+  nodes::S3Request sent =
+      rest ? to_rest(context, request, step.bytes) : to_s3(context, step.requests, step.bytes);
+  const auto answer = co_await gateway_.ask(std::move(sent), key, step.pause);
+  if (!answer && answer.error().is(Code::kUnavailable)) co_return fail(answer.error());
+  if (!answer) co_return Answers(step.requests.size(), {.text = answer.error().message});
+  co_return rest ? Answers(1, from_rest(request, *answer))
+                 : from_s3(context, step.requests, *answer);
+}
+
+Task<model::Answer> ObjectClient::insist(BucketRun& bucket, model::Request read) {
+  const Step step{.requests = {std::move(read)}};
+  while (!co_await perform(bucket, step)) co_await env_.sleep(kObjectPause);
+  co_return last_answer_;
+}
+
+Task<> ObjectClient::audit(BucketRun& bucket, bool overdue) {
+  using model::Verb;
+  const model::Answer versions =
+      co_await insist(bucket, {.verb = Verb::kListVersions, .overdue = overdue});
+  for (const model::Item& item : versions.items) {
+    if (item.marker) continue;
+    co_await insist(bucket, {.verb = Verb::kGetLock, .key = item.key, .id = item.id});
+    if (item.latest) co_await insist(bucket, {.verb = Verb::kGetTag, .key = item.key});
+  }
+  const model::Answer uploads = co_await insist(bucket, {.verb = Verb::kListUploads});
+  for (const model::Item& item : uploads.items)
+    co_await insist(bucket, {.verb = Verb::kListParts, .key = item.key, .id = item.id});
+  co_await insist(bucket, {.verb = Verb::kList, .delimiter = "/"});
+  const Step trash{.requests = {{.verb = Verb::kListTrash, .via = model::Interface::kNative}}};
+  co_await perform(bucket, trash);
+}
+
+}  // namespace dogfs::sim

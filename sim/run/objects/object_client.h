@@ -1,0 +1,53 @@
+#pragma once
+// ObjectClient: sends the requests of the model through S3, REST or native commands, and writes
+// them into the history of their bucket. A request stays open there until its answer has come, also
+// when the client dies. Owned by a simulated process; one step at a time.
+
+#include <string>
+
+#include "sim/run/objects/gateway_connection.h"
+#include "sim/run/objects/native_commands.h"
+#include "sim/run/objects/request_source.h"
+#include "sim/world/scheduler.h"
+
+namespace dogfs::sim {
+
+// A bucket of a run. It outlives the clients.
+struct BucketRun {
+  BucketRun(size_t number, Random random, const SourceOptions& options);
+
+  std::string name;
+  RequestSource source;
+  model::BucketHistory history;
+};
+
+// Every caller but the anonymous one has a key.
+nodes::AccessKey access_key_of(model::Who who);
+
+// Makes the users and the trash of the site, and tries until that is done.
+Task<> set_up_site(Env& env, nodes::Client& client, model::Site site);
+
+class ObjectClient {
+ public:
+  ObjectClient(const Scheduler& world, Env& env, nodes::Client& client, Address gateway)
+      : world_(world), env_(env), native_(client), gateway_(env, std::move(gateway)) {}
+
+  // False: no answer came that says anything.
+  Task<bool> perform(BucketRun& bucket, Step step);
+  // Repeats a read until it is answered.
+  Task<model::Answer> insist(BucketRun& bucket, model::Request read);
+  // Reads all that the bucket holds, with the root key. `overdue`: as of model::Request.
+  Task<> audit(BucketRun& bucket, bool overdue);
+
+ private:
+  // kUnavailable: nothing was sent, or nothing changed.
+  Task<Result<std::vector<model::Answer>>> ask(std::string bucket, Step step);
+
+  const Scheduler& world_;
+  Env& env_;
+  NativeCommands native_;
+  GatewayConnection gateway_;
+  model::Answer last_answer_;
+};
+
+}  // namespace dogfs::sim

@@ -1,0 +1,195 @@
+#include "sim/run/objects/object_load.h"
+
+#include <algorithm>
+
+#include "core/env/nursery.h"
+#include "nodes/client/group_admin.h"
+#include "nodes/gateway/gateway.h"
+#include "sim/check/s3/bucket_oracle.h"
+#include "sim/run/cluster.h"
+#include "sim/run/objects/drawn_settings.h"
+#include "sim/run/objects/object_client.h"
+#include "sim/world/host.h"
+#include "sim/world/world.h"
+
+namespace dogfs::sim {
+namespace {
+
+constexpr uint16_t kGatewayPort = 9000;
+constexpr Duration kLoadPause = 100ms;
+constexpr uint32_t kClientsPerBucket = 3;
+constexpr size_t kRequestsPerBucket = 120;
+constexpr size_t kWindUpAfter = 90;  // in every third bucket
+constexpr int64_t kOpenChangesPerBucket = 4;
+constexpr size_t kBucketsMax = 1000;  // their names have three digits
+// An election, and then an object, its noncurrent version and its delete marker expire one after
+// the other, each within three days of two seconds.
+constexpr Duration kExpiredWithin = 26s;
+constexpr Duration kOldClusterFor = 3s;
+
+bool is_used_up(const model::BucketHistory& history) {
+  const auto open_changes = std::ranges::count_if(history, [](const model::Exchange& exchange) {
+    return exchange.open() && !is_read(exchange.request.verb);
+  });
+  // Each other client may have a request under way.
+  return history.size() >= kRequestsPerBucket ||
+         open_changes >= kOpenChangesPerBucket + kClientsPerBucket - 1;
+}
+
+Task<> upgrade_cluster(Env& env, nodes::GroupAdmin& admin) {
+  while (!co_await admin.upgrade(false)) co_await env.sleep(kLoadPause);
+}
+
+}  // namespace
+
+ObjectLoad::ObjectLoad(World& world, Cluster& cluster, const Scenario& scenario)
+    : world_(world),
+      cluster_(cluster),
+      load_(scenario.objects),
+      site_(draw_site(world.random("site"))),
+      faults_until_(scenario.faults_until),
+      clocks_jump_(std::ranges::count(scenario.faults, FaultKind::kWallClock, &Fault::kind) > 0),
+      upgrades_(scenario.cluster.version.has_value()),
+      over_(load_.clients) {
+  set_up_ = verified_ = load_.clients == 0;
+  if (load_.clients == 0) return;
+  for (uint32_t i = 0; i < load_.gateways; ++i) {
+    gateways_.push_back(&cluster.add_gateway());
+    gateways_.back()->set_main([this, i](Env& env) { return gateway_main(env, i); });
+  }
+  for (uint32_t i = 1; i <= load_.clients; ++i) {
+    clients_.push_back(&cluster.add_client());
+    clients_.back()->set_main([this, i](Env& env) { return client_main(env, i); });
+  }
+  checker_ = &world.add_host("object-checker", {});
+  checker_->set_main([this](Env& env) { return client_main(env, 0); });
+  const uint32_t shared = (load_.clients + kClientsPerBucket - 1) / kClientsPerBucket;
+  while (in_use_.size() < (upgrades_ ? load_.clients : shared)) in_use_.push_back(&add_bucket());
+}
+
+ObjectLoad::~ObjectLoad() = default;
+
+void ObjectLoad::start() {
+  running_ = load_.clients;
+  if (checker_ != nullptr) checker_->boot();
+}
+
+void ObjectLoad::verify() { verifying_ = true; }
+
+BucketRun& ObjectLoad::add_bucket() {
+  const size_t number = buckets_.size();
+  const SourceOptions options{.keys = load_.keys,
+                              .size_max = std::max<uint64_t>(load_.size_max, 1),
+                              .large_parts = load_.parts && number % 8 == 0 ? 1U : 0U,
+                              .trash = site_.trash,
+                              .short_retentions = !clocks_jump_,
+                              .old_cluster = upgrades_ && !set_up_};
+  return *buckets_.emplace_back(
+      std::make_unique<BucketRun>(number, world_.random("bucket", number), options));
+}
+
+// Before the upgrade a request is several log entries, so each client has a bucket to itself.
+BucketRun& ObjectLoad::bucket_for(uint32_t client) {
+  if (upgrades_ && !set_up_) return *in_use_[client - 1];
+  const auto turn = static_cast<size_t>(world_.now().time_since_epoch() / 4s);
+  BucketRun*& bucket = in_use_[((client - 1) / kClientsPerBucket + turn) % in_use_.size()];
+  if (is_used_up(bucket->history) && buckets_.size() < kBucketsMax) bucket = &add_bucket();
+  if (bucket->history.size() == kWindUpAfter && buckets_.size() % 3 == 0) bucket->source.wind_up();
+  return *bucket;
+}
+
+Task<> ObjectLoad::gateway_main(Env& env, uint32_t number) {
+  nodes::GatewayOptions options;
+  options.listen = {gateways_[number]->name(), kGatewayPort};
+  options.client = cluster_.client_options();
+  options.s3.keys = {access_key_of(model::Who::kRoot)};
+  options.lifecycle_day_seconds = to_ms(site_.day) / 1000;
+  nodes::Gateway gateway(env, std::move(options));
+  (void)co_await gateway.run();
+}
+
+Task<> ObjectLoad::client_main(Env& env, uint32_t number) {
+  nodes::Client client(env, cluster_.client_options());
+  co_await nursery(env, [&](Nursery& children) {
+    children.spawn(client.run());
+    return number == 0 ? run_checker(env, client) : run_client(env, client, number);
+  });
+}
+
+Task<> ObjectLoad::run_client(Env& env, nodes::Client& client, uint32_t number) {
+  Random random = env.random().fork("objects", number);
+  ObjectClient objects(world_, env, client,
+                       {gateways_[number % gateways_.size()]->name(), kGatewayPort});
+  // After a request without an answer it only reads, until the cluster answers again.
+  const Step probe{.requests = {{.verb = model::Verb::kListVersions}}};
+  for (bool answered = true; !stopping_ && world_.now() < Instant(load_.until);) {
+    BucketRun& bucket = bucket_for(number);
+    Step step = answered ? bucket.source.next(Random(random.next()), world_.now()) : probe;
+    if (!set_up_) step.pause = {};
+    answered = co_await objects.perform(bucket, std::move(step));
+    if (bucket.source.has_lifecycle()) lifecycles_used_ = world_.now();
+    // Clients wake together, so that they meet in the middle of their requests.
+    const Duration beat = 2 * std::max<Duration>(set_up_ ? load_.think : kLoadPause / 4, 1us);
+    if (!answered) co_await env.sleep(kLoadPause);
+    if (random.chance(1, 2)) co_await env.sleep(beat - world_.now().time_since_epoch() % beat);
+  }
+  if (!over_[number - 1]) --running_;
+  over_[number - 1] = true;
+}
+
+Task<> ObjectLoad::run_checker(Env& env, nodes::Client& client) {
+  co_await set_up_site(env, client, site_);
+  for (const auto* hosts : {&gateways_, &clients_})
+    for (Host* host : *hosts) world_.after(0s, [host] { host->boot(); });
+  if (upgrades_) co_await upgrade(env);
+  set_up_ = true;
+  while (!verifying_) co_await env.sleep(kLoadPause);
+  // After a jump of the leader's clock, objects are younger than they seem.
+  const bool overdue = !clocks_jump_ && lifecycles_used_ != Instant();
+  ObjectClient objects(world_, env, client, {gateways_.front()->name(), kGatewayPort});
+  while (overdue && world_.now() < std::max(lifecycles_used_, faults_until_) + kExpiredWithin)
+    co_await env.sleep(kLoadPause);
+  for (const auto& bucket : buckets_) co_await objects.audit(*bucket, overdue);
+  verified_ = true;
+}
+
+Task<> ObjectLoad::upgrade(Env& env) {
+  co_await env.sleep(kOldClusterFor);
+  nodes::GroupAdmin admin(env, cluster_.metadata_addresses(), cluster_.client_options().cluster);
+  co_await nursery(env, [&](Nursery& children) {
+    children.spawn(admin.run());
+    return upgrade_cluster(env, admin);
+  });
+  for (const auto& bucket : buckets_) bucket->source.upgraded();
+  ++judged_["object_upgrades"];
+}
+
+void ObjectLoad::judge(Violations& violations) {
+  for (const auto& bucket : buckets_) {
+    const model::BucketVerdict found = judge_bucket(site_, bucket->history);
+    judged_["object_buckets"] += 1;
+    judged_["object_search_steps"] += found.steps;
+    judged_["objects_expired"] += found.expirations;
+    judged_["objects_undecided"] += found.verdict == Verdict::kUndecided ? 1 : 0;
+    if (found.verdict != Verdict::kRefuted) continue;
+    const model::Exchange& stuck = bucket->history[found.stuck];
+    violations.add({.oracle = Oracle::kS3Model, .when = stuck.ended},
+                   "no order of the {} requests to {} explains {}; the model has: {}",
+                   bucket->history.size(), bucket->name, describe(stuck), found.expected);
+  }
+}
+
+void ObjectLoad::count(Tally& tally) const {
+  tally["objects"] = tally["objects_undecided"] = 0;
+  for (const auto& [name, count] : judged_) tally[name] = count;
+  for (const auto& bucket : buckets_)
+    for (const auto& [request, answer, began, ended] : bucket->history) {
+      if (answer.status != model::Status::kUnknown) ++tally["objects"];
+      if (answer.status == model::Status::kDone)
+        ++tally[fmt::format("objects.{}", name_of(request.verb))];
+      else if (answer.status != model::Status::kUnknown || !is_read(request.verb))
+        ++tally[fmt::format("objects.{}", name_of(answer.status))];
+    }
+}
+
+}  // namespace dogfs::sim

@@ -1,0 +1,82 @@
+#pragma once
+// ObjectLoad: gateways, and the clients of objects, on simulated machines of their own. HTTP and
+// signatures go over the simulated network. Owned by the run, outlives the processes.
+//
+// Up to three clients share a bucket. They move to a new bucket after some dozen requests, or after
+// a few of unknown outcome, which keeps the search of the oracle short. In the end a client that no
+// fault touches reads all buckets.
+
+#include <cstdint>
+#include <memory>
+#include <vector>
+
+#include "core/env/task.h"
+#include "sim/check/floors.h"
+#include "sim/check/s3/settings.h"
+#include "sim/check/violation.h"
+#include "sim/run/scenario.h"
+
+namespace dogfs {
+class Env;
+}
+namespace dogfs::nodes {
+class Client;
+}
+
+namespace dogfs::sim {
+
+struct BucketRun;
+class Cluster;
+class Host;
+class World;
+
+class ObjectLoad {
+ public:
+  ObjectLoad(World& world, Cluster& cluster, const Scenario& scenario);
+  ~ObjectLoad();
+
+  // Makes the users, and starts gateways and clients.
+  void start();
+  // Faults may come: the clients run, and the cluster has the newest version.
+  bool is_set_up() const { return set_up_; }
+  void stop() { stopping_ = true; }
+  bool ended() const { return running_ == 0; }
+  void verify();
+  bool verified() const { return verified_; }
+
+  void judge(Violations& violations);
+  void count(Tally& tally) const;
+
+ private:
+  Task<> gateway_main(Env& env, uint32_t number);
+  // Number 0 is the checker.
+  Task<> client_main(Env& env, uint32_t number);
+  Task<> run_client(Env& env, nodes::Client& client, uint32_t number);
+  Task<> run_checker(Env& env, nodes::Client& client);
+  Task<> upgrade(Env& env);
+  BucketRun& bucket_for(uint32_t client);
+  BucketRun& add_bucket();
+
+  World& world_;
+  Cluster& cluster_;
+  const Objects load_;
+  const model::Site site_;
+  const Instant faults_until_;
+  const bool clocks_jump_;
+  const bool upgrades_;
+  std::vector<Host*> gateways_;
+  std::vector<Host*> clients_;
+  Host* checker_ = nullptr;
+  std::vector<std::unique_ptr<BucketRun>> buckets_;
+  std::vector<BucketRun*> in_use_;
+  Instant lifecycles_used_{};  // when a bucket with a lifecycle last got a request
+  Tally judged_;
+  std::vector<bool> over_;
+  uint32_t running_ = 0;
+  bool set_up_ = false;
+  bool stopping_ = false;
+  bool verifying_ = false;
+  bool verified_ = false;
+};
+
+}  // namespace dogfs::sim

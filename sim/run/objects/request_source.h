@@ -1,0 +1,81 @@
+#pragma once
+// RequestSource: draws the requests to one bucket. Each bucket has subjects of its own, such as
+// locks or native commands, so that requests meet often. Ids and ETags come from earlier answers,
+// and may be stale. Shared by the clients of the bucket; pure.
+
+#include <deque>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/base/random.h"
+#include "sim/check/s3/request.h"
+
+namespace dogfs::sim {
+
+struct SourceOptions {
+  size_t keys = 5;
+  uint64_t size_max = 1 << 10;
+  uint32_t large_parts = 0;  // at most so many parts of 5 MiB
+  bool trash = false;
+  bool lifecycles = true;
+  bool short_retentions = true;  // they need clocks that do not jump
+  bool old_cluster = false;      // the bucket keeps versions, and has no other subject
+};
+
+// One call of a client. Several requests are one DeleteObjects, or one removal of a directory.
+struct Step {
+  std::vector<model::Request> requests;
+  Buffer bytes = {};
+  Duration pause = {};  // in the middle of a body
+};
+
+class RequestSource {
+ public:
+  RequestSource(Random random, const SourceOptions& options);
+
+  Step next(Random random, Instant now);
+  void learn(const model::Exchange& exchange);
+
+  // From now on the cluster has the newest version.
+  void upgraded() { options_.old_cluster = false; }
+  // From now on requests aim at deleting the bucket.
+  void wind_up() { winding_up_ = true; }
+  bool has_lifecycle() const { return lifecycle_; }
+  const std::vector<std::string>& keys() const { return keys_; }
+
+ private:
+  struct KnownUpload {
+    std::string key;
+    std::string id;
+    bool checksum = false;
+    std::map<uint32_t, model::NamedPart> parts = {};
+  };
+  class Draw;
+
+  void learn_listing(const model::Exchange& exchange);
+  void learn_upload(const model::Exchange& exchange);
+  void remember(const std::string& key, const std::string& id, const std::string& etag);
+
+  SourceOptions options_;
+  std::vector<std::string> keys_;
+  model::Who owner_ = model::Who::kAlice;
+  // The subjects.
+  bool versions_ = false, suspends_ = false, locks_ = false, lifecycle_ = false, shared_ = false;
+  bool quota_ = false, files_ = false, uploads_ = false;
+
+  std::vector<model::Request> opening_;  // makes the bucket
+  size_t opened_ = 0;                    // so many of these were answered
+  bool winding_up_ = false;
+  bool began_old_ = options_.old_cluster;
+  char unused_name_ = 'o';  // for a directory; no key begins with it, or a later letter
+  std::deque<model::Item> versions_seen_;  // the latest last
+  std::vector<model::Item> last_listing_;
+  std::map<std::string, std::string> etags_;  // by key
+  std::deque<KnownUpload> uploads_seen_;
+  std::vector<model::Item> trash_;
+  std::optional<model::Request> next_page_;
+};
+
+}  // namespace dogfs::sim

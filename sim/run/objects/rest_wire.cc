@@ -1,0 +1,55 @@
+// The requests of the model as those of REST, and their answers. Their keys are plain paths.
+
+#include "sim/run/objects/wire.h"
+
+namespace dogfs::sim {
+
+nodes::S3Request to_rest(const WireContext& context, const model::Request& request,
+                         const Buffer& bytes) {
+  using model::Verb;
+  nodes::S3Request out{.path = fmt::format("/api/v1/files/{}/{}", context.bucket, request.key)};
+  if (request.verb == Verb::kCopy || request.verb == Verb::kMove) {
+    out.method = "POST";
+    out.path = request.verb == Verb::kCopy ? "/api/v1/copy" : "/api/v1/move";
+    out.headers.add("content-type", "application/json");
+    out.body = Buffer::take(fmt::format(R"({{"from":"/{0}/{1}","to":"/{0}/{2}","replace":{3}}})",
+                                        context.bucket, request.source, request.key,
+                                        request.if_none_match.empty()));
+    return out;
+  }
+  add_conditions(request, out.headers);
+  if (request.verb == Verb::kDelete) out.method = "DELETE";
+  if (request.verb == Verb::kPut) {
+    out.method = "PUT";
+    out.body = bytes;
+  }
+  return out;
+}
+
+model::Answer from_rest(const model::Request& request, const nodes::S3Answer& answer) {
+  using model::Status;
+  if (answer.good() && request.verb == model::Verb::kGet)
+    return {.status = Status::kDone,
+            .etag = without_quotes(answer.headers.get("etag")),
+            .content = content_of(answer.body)};
+  if (answer.good()) return {.status = Status::kDone};
+  const auto refusal = [&](Status status) {
+    return model::Answer{.status = status, .text = answer.body.substr(0, answer.body.find('\n'))};
+  };
+  switch (answer.status) {
+    case 304: return refusal(Status::kNotModified);
+    case 400:
+    case 416: return refusal(Status::kInvalid);
+    case 403: return refusal(Status::kDenied);
+    case 404:
+    case 409:
+    case 412: return refusal(Status::kPathRefused);
+    case 507: return refusal(lack_of_space(answer.body));
+    case 500:
+    case 503:
+    case 504: return refusal(Status::kUnknown);
+    default: return refusal(Status::kOther);
+  }
+}
+
+}  // namespace dogfs::sim

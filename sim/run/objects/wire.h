@@ -1,0 +1,37 @@
+#pragma once
+// The requests of the model as HTTP requests of S3 and REST, and their answers back. An answer
+// that asks to try again leaves the outcome unknown. Pure.
+
+#include <string>
+#include <vector>
+
+#include "nodes/gateway/import/s3_client.h"
+#include "sim/check/s3/request.h"
+
+namespace dogfs::sim {
+
+struct WireContext {
+  std::string bucket;
+  int64_t epoch = 0;  // the wall clock when the run began, in seconds
+};
+
+// `bytes`: of an object or a part. Several requests are deletes of different keys, and go as one
+// DeleteObjects.
+nodes::S3Request to_s3(const WireContext& context, const std::vector<model::Request>& requests,
+                       const Buffer& bytes);
+// An answer for each request.
+std::vector<model::Answer> from_s3(const WireContext& context,
+                                   const std::vector<model::Request>& requests,
+                                   const nodes::S3Answer& answer);
+
+nodes::S3Request to_rest(const WireContext& context, const model::Request& request,
+                         const Buffer& bytes);
+model::Answer from_rest(const model::Request& request, const nodes::S3Answer& answer);
+
+// If-Match, If-None-Match and Range.
+void add_conditions(const model::Request& request, http::Headers& headers);
+std::string without_quotes(std::string_view etag);
+// A full disk has the code of a quota. Its refusal says nothing about the bucket.
+model::Status lack_of_space(std::string_view message);
+
+}  // namespace dogfs::sim

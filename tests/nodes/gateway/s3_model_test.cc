@@ -1,0 +1,110 @@
+// The gateway against the model of S3 (sim/check/s3), one request at a time.
+
+#include <set>
+
+#include <rapidcheck.h>
+
+#include "tests/nodes/gateway/model_stage.h"
+
+#include "tests/doctest.h"
+
+namespace dogfs::nodes::testing {
+namespace {
+
+using sim::model::Exchange;
+using sim::model::Verb;
+
+// Each number is the seed of one request, so a shorter list keeps most of the other requests.
+Task<> send_each(Env& env, sim::ObjectClient& objects, ModelStage& stage,
+                 std::vector<uint64_t> seeds) {
+  sim::BucketRun& bucket = stage.bucket;
+  for (const uint64_t seed : seeds) {
+    co_await objects.perform(bucket, bucket.source.next(Random(seed), stage.cluster.world.now()));
+    if (bucket.source.has_lifecycle()) co_await env.sleep(200ms);
+  }
+  if (bucket.source.has_lifecycle()) co_await env.sleep(20s);
+  co_await objects.audit(bucket, true);
+}
+
+// Empty if the gateway did what the model says.
+std::string fault_in_sequence(uint64_t seed, const std::vector<uint64_t>& seeds) {
+  ModelStage stage(seed, true);
+  if (!stage.run([&](Env& env, sim::ObjectClient& objects) {
+        return send_each(env, objects, stage, seeds);
+      }))
+    return "it hangs behind " + describe(stage.bucket.history.back());
+  const auto open = std::ranges::find_if(stage.bucket.history, &Exchange::open);
+  if (open != stage.bucket.history.end()) return "no answer without a fault: " + describe(*open);
+  return stage.disagreement();
+}
+
+// Repeats a request, and kills the gateway at its first metadata call, its second, and so on, until
+// the request is answered. After each kill the bucket is read.
+Task<> cut_everywhere(Env& env, sim::ObjectClient& objects, ModelStage& stage, sim::Step step,
+                      std::set<Verb>& cut) {
+  for (int call = 1;; ++call) {
+    int left = call;
+    stage.cluster.metadata.on_call = [&] {
+      if (--left == 0) stage.cluster.world.after(0s, [&stage] { stage.gateway.crash(); });
+    };
+    const size_t first = stage.bucket.history.size();
+    co_await objects.perform(stage.bucket, step);
+    stage.cluster.metadata.on_call = [] {};
+    if (left > 0) co_return;
+    cut.insert(step.requests.front().verb);
+    co_await env.sleep(100ms);
+    for (size_t i = first; i < stage.bucket.history.size(); ++i)
+      stage.bucket.history[i].ended = stage.cluster.world.now();
+    stage.cluster.world.after(0s, [&stage] { stage.gateway.boot(); });
+    co_await objects.audit(stage.bucket, false);
+  }
+}
+
+// Cuts the first requests of each kind; the others only fill the bucket.
+Task<> cut_each_kind(Env& env, sim::ObjectClient& objects, ModelStage& stage, Random random,
+                     std::set<Verb>& cut) {
+  std::multiset<Verb> seen;
+  for (int i = 0; i < 100; ++i) {
+    if (i == 80) stage.bucket.source.wind_up();
+    sim::Step step = stage.bucket.source.next(Random(random.next()), stage.cluster.world.now());
+    step.pause = {};
+    const sim::model::Request request = step.requests.front();
+    const bool cuts = !is_read(request.verb) && request.via != sim::model::Interface::kNative &&
+                      (seen.count(request.verb) < 2 || random.chance(1, 4));
+    seen.insert(request.verb);
+    if (cuts)
+      co_await cut_everywhere(env, objects, stage, step, cut);
+    else
+      co_await objects.perform(stage.bucket, step);
+  }
+}
+
+}  // namespace
+
+TEST_CASE("without faults every answer of S3, REST and native commands is the model's") {
+  CHECK(rc::check([] {
+    const auto number = rc::gen::noShrink(rc::gen::resize(100, rc::gen::arbitrary<uint64_t>()));
+    const uint64_t seed = *number;
+    const auto seeds = *rc::gen::scale(2, rc::gen::container<std::vector<uint64_t>>(number));
+    const std::string fault = fault_in_sequence(seed, seeds);
+    if (!fault.empty()) RC_FAIL(fault);
+  }));
+}
+
+TEST_CASE("a gateway that dies at any metadata call leaves the state before or after the request") {
+  // All changes that a gateway makes; quotas are set natively.
+  constexpr size_t kKinds =
+      std::to_underlying(Verb::kMove) - std::to_underlying(Verb::kCreateBucket);
+  std::set<Verb> cut;
+  for (uint64_t seed = 1; seed <= 20 || cut.size() < kKinds; ++seed) {
+    REQUIRE(seed <= 200);
+    CAPTURE(seed);
+    ModelStage stage(seed, seed % 4 == 0);
+    REQUIRE(stage.run([&](Env& env, sim::ObjectClient& objects) {
+      return cut_each_kind(env, objects, stage, Random(seed), cut);
+    }));
+    CHECK(stage.disagreement() == "");
+  }
+}
+
+}  // namespace dogfs::nodes::testing
