@@ -41,8 +41,16 @@ class Formats(unittest.TestCase):
 
     def check_stored(self, cluster: Cluster, text: cluster_text.Text) -> None:
         self.assertTrue(text.stored)
+        migrated = cluster.version() >= objects.MIGRATED_SINCE
+        paths = {row["stored"] for row in text.stored}
         for row in text.stored:
             path, names = row["stored"], row["stat"].keys() - PASSING
+            if migrated and objects.OLD_VERSIONS in path:
+                if row["stat"]["type"] == "file":
+                    objects.check_migrated(cluster, path, row["stat"])
+                continue
+            if migrated and path + objects.OLD_VERSIONS in paths:
+                names.remove("du_entries")  # the directories of the old versions go
             now = cluster.stored(path)["stat"]
             self.assertEqual({name: now.get(name) for name in names},
                              {name: row["stat"][name] for name in names}, path)

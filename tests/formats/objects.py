@@ -14,6 +14,7 @@ sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "gateway"))
 from s3_signer import Signer  # noqa: E402
 
 OBJECTS_SINCE, LOCKS_SINCE = 8, 9
+OLD_VERSIONS, MIGRATED_SINCE = "/%s3-versions", 11
 PART_BYTES = 5 << 20  # the least that S3 takes for a part that is not the last
 USER_KEY = {"access_key": "EXAMPLEKEYOFALICE", "secret_key": "example-secret-of-alice"}
 
@@ -95,11 +96,25 @@ def store_objects(cluster: Cluster, medium: bytes) -> list[Row]:
     return [row | {"answer": answer_to(cluster, row)} for row in rows]
 
 
+def check_migrated(cluster: Cluster, path: str, stat: Row) -> None:
+    """A file of OLD_VERSIONS is a version of its key now, with the same id and bytes."""
+    bucket, _, below = path.partition(OLD_VERSIONS)
+    version = stat["xattrs"].get("s3.version", "null")
+    key = below.partition("/%s3-own/")[0]
+    answer = signer_of(cluster).ask("GET", f"{bucket}{key}?versionId={version}")
+    if "s3.marker" in stat["xattrs"]:
+        assert answer.headers.get("x-amz-delete-marker") == "true", path
+    else:
+        assert hashlib.sha256(answer.body).hexdigest() == stat["sha256"], path
+
+
 def answer_to(cluster: Cluster, request: Row) -> Row:
     answer = signer_of(cluster, request["key"]).ask("GET", request["get"])
     seen: Row = {"status": answer.status}
     if "xml" in answer.headers.get("content-type", ""):
-        return seen | {"facts": [b"=".join(fact).decode() for fact in _FACTS.findall(answer.body)]}
+        return seen | {"facts": [  # an error only repeats what the request named
+            b"=".join(fact).decode() for fact in _FACTS.findall(answer.body)
+            if answer.status < 400 or fact[0] == b"Code"]}
     seen |= {name.lower(): value for name, value in answer.headers.items()
              if _HEADERS.fullmatch(name.lower())}
     return seen | {"sha256": hashlib.sha256(answer.body).hexdigest()}

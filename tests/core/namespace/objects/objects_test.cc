@@ -173,11 +173,10 @@ TEST_CASE("a directory keeps its quota when its last object goes, and parts coun
   fs.delete_object("d/k");
   CHECK_EQ(fs.keys("", "/"), "");
   const std::string upload = fs.begin_multipart("d/k");
+  const NamedPart part = fs.put_part("d/k", upload, 1, 60);
+  fs.put_object("d/other", std::string(60, 'x'));
   const CompleteMultipart completion{
-      .to = {.name = ObjectFixture::name("d/k"), .upload = upload},
-      .parts = {fs.put_part("d/k", upload, 1, 60), fs.put_part("d/k", upload, 2, 60)},
-      .labels = {},
-      .length = 120};
+      {.name = ObjectFixture::name("d/k"), .upload = upload}, {part}, {}, 60};
   CHECK_EQ(outcome(fs.ask(completion)), "no_space");
   CHECK(fs.change(AbortMultipart{ObjectFixture::name("d/k"), upload}).outcome == kDone);
   check_sound(fs);
