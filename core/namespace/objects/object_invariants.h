@@ -1,5 +1,6 @@
 #pragma once
-// What must hold of versions and holds at every applied index; a part of check_invariants().
+// The conditions that versions and holds meet at every applied index: a part of
+// check_invariants(). A pure scan of all rows.
 
 #include "core/namespace/tables.h"
 

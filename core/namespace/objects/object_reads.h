@@ -1,5 +1,6 @@
 #pragma once
-// The answers to the queries of object_queries.h. Pure reads.
+// The answers to the queries of object_queries.h. Pure reads of one applied index; a page costs
+// in proportion to its entries, not to its bucket.
 
 #include "core/namespace/objects/object_queries.h"
 #include "core/namespace/tables.h"

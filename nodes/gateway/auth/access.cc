@@ -101,8 +101,8 @@ Task<s3::Result<Caller>> Access::log_in(std::string access_key, std::string secr
   co_return std::move(holder.caller);
 }
 
-Task<s3::Result<>> Access::check(const Caller& caller, std::string action, ObjectRequest& request,
-                                 const AccessFacts& facts) {
+Task<s3::Result<>> Access::check(Caller caller, std::string action, ObjectRequest& request,
+                                 AccessFacts facts) {
   if (caller.root) co_return s3::Result<>();
   CHECK(request.bucket != nullptr);
   const BucketPointer bucket = request.bucket;  // a lookup may replace the request's pointer
@@ -115,8 +115,8 @@ Task<s3::Result<>> Access::check(const Caller& caller, std::string action, Objec
   co_return answer_to(question, decide_access(question));
 }
 
-Task<s3::Result<>> Access::check_new(const Caller& caller, std::string action,
-                                     ObjectRequest& request, const AccessFacts& facts) {
+Task<s3::Result<>> Access::check_new(Caller caller, std::string action, ObjectRequest& request,
+                                     AccessFacts facts) {
   CHECK(request.bucket != nullptr);
   AccessQuestion question = question_about(caller, action, request, facts, env_.wall_now());
   question.version = {};
@@ -140,7 +140,7 @@ bool Access::lists(const Caller& caller, const Bucket& bucket, const AccessFacts
 }
 
 // Objects of the root key and of anonymous callers belong to the bucket's owner.
-Task<s3::Result<>> Access::grant_ownership(const Caller& caller, ObjectRequest& request,
+Task<s3::Result<>> Access::grant_ownership(Caller caller, ObjectRequest& request,
                                            http::Headers headers) {
   const BucketPointer bucket = request.bucket;
   const bool asks = s3::has_acl_headers(headers);
@@ -172,7 +172,7 @@ Task<s3::Result<bool>> Access::user_exists(std::string name, std::string id) {
   co_return std::unexpected(translate(user.error()));
 }
 
-Task<s3::Result<s3::Acl>> Access::resolve_grantees(const Caller& caller, s3::Acl acl) {
+Task<s3::Result<s3::Acl>> Access::resolve_grantees(Caller caller, s3::Acl acl) {
   std::vector<User> users;
   if (std::ranges::any_of(acl.grants, &s3::Grant::by_mail)) {
     CO_TRY(listed, translate(co_await users_.list_users()));

@@ -36,17 +36,17 @@ class Access {
   // Within ObjectRequest::admit: whether the caller may do `action` ("s3:GetObject") with the
   // request's bucket, key and version. When the request names a version, the action for versions
   // counts, if S3 has one. kAccessDenied; kNoSuchKey only for a caller who may list the bucket.
-  // The references outlive the call, here and below.
-  Task<s3::Result<>> check(const Caller& caller, std::string action, ObjectRequest& request,
-                           const AccessFacts& facts);
+  // The request outlives the call, here and below.
+  Task<s3::Result<>> check(Caller caller, std::string action, ObjectRequest& request,
+                           AccessFacts facts);
   // The same for an action on the object that the request is about to make, such as
   // s3:PutObjectTagging with a put. The object that is there now has no say.
-  Task<s3::Result<>> check_new(const Caller& caller, std::string action, ObjectRequest& request,
-                               const AccessFacts& facts);
+  Task<s3::Result<>> check_new(Caller caller, std::string action, ObjectRequest& request,
+                               AccessFacts facts);
   // Within ObjectRequest::admit of a request that makes an object or an upload: adds its owner and
   // the ACL that `headers` ask for to `request.granted`. kAccessControlListNotSupported,
   // kAccessDenied, kInvalidArgument.
-  Task<s3::Result<>> grant_ownership(const Caller& caller, ObjectRequest& request,
+  Task<s3::Result<>> grant_ownership(Caller caller, ObjectRequest& request,
                                      http::Headers headers = {});
   // Where no bucket has a say: s3:CreateBucket and the actions of its headers, s3:ListAllMyBuckets,
   // and admin:*. kAccessDenied.
@@ -56,7 +56,7 @@ class Access {
   bool lists(const Caller& caller, const Bucket& bucket, const AccessFacts& facts) const;
   // An ACL with ids in place of mail addresses. kInvalidArgument: there is no such user;
   // kUnresolvableGrantByEmailAddress.
-  Task<s3::Result<s3::Acl>> resolve_grantees(const Caller& caller, s3::Acl acl);
+  Task<s3::Result<s3::Acl>> resolve_grantees(Caller caller, s3::Acl acl);
   // For a bucket policy that is about to be stored. kMalformedPolicy: it names a user who does not
   // exist.
   Task<s3::Result<>> check_principals(s3::Policy policy);

@@ -1,5 +1,6 @@
 #pragma once
-// FileSource: a range of a file, as a source of bytes. Owned by the copy that reads it.
+// FileSource: a range of a file, as a source of bytes. Owned by the copy that reads it. An error
+// of the cluster is the error of the read.
 
 #include "nodes/client/client.h"
 

@@ -51,19 +51,22 @@ class BucketSweep {
     return out;
   }
 
+  Task<s3::Result<>> check_unchanged(ObjectRequest& request, BucketPointer rules,
+                                     const metadata::ObjectInfo* judged) {
+    if (request.bucket->label(metadata::kLifecycleLabel) != rules->label(metadata::kLifecycleLabel))
+      co_return s3::refuse(s3::ErrorCode::kPreconditionFailed, "the rules have changed");
+    if (judged != nullptr && !MUTANT("M189")) request.seen = *judged;
+    // The store decides again when the bucket or the object has changed: the next pass judges.
+    if (std::exchange(decided_, true) && judged != nullptr)
+      co_return s3::refuse(s3::ErrorCode::kPreconditionFailed, "the object has changed");
+    co_return s3::Result<>();
+  }
+
   // A request that is refused once the rules have changed.
   ObjectRequest request_for(std::string key, std::string version,
                             const metadata::ObjectInfo* judged) {
-    auto admit = [this, judged,
-                  rules = listing_.bucket](ObjectRequest& request) -> Task<s3::Result<>> {
-      if (request.bucket->label(metadata::kLifecycleLabel) !=
-          rules->label(metadata::kLifecycleLabel))
-        co_return s3::refuse(s3::ErrorCode::kPreconditionFailed, "the rules have changed");
-      if (judged != nullptr && !MUTANT("M189")) request.seen = *judged;
-      // The store decides again when the bucket or the object has changed: the next pass judges.
-      if (std::exchange(decided_, true) && judged != nullptr)
-        co_return s3::refuse(s3::ErrorCode::kPreconditionFailed, "the object has changed");
-      co_return s3::Result<>();
+    auto admit = [this, judged, rules = listing_.bucket](ObjectRequest& request) {
+      return check_unchanged(request, rules, judged);
     };
     decided_ = false;
     return {listing_.bucket_name, std::move(key), std::move(version), std::move(admit)};

@@ -167,6 +167,8 @@ class ObjectStore {
   // Also refuses a key that cannot be, and a lock that the bucket does not allow.
   Task<s3::Result<>> admit_labels(ObjectRequest& request, Labels labels);
   Task<s3::Result<>> recover(ObjectRequest& request, metadata::ObjectOutcome outcome, int attempt);
+  Task<Result<void>> admit_again(ObjectRequest& request, metadata::ObjectOutcome outcome,
+                                 int attempt, Labels labels, std::optional<s3::Error>& refusal);
   Task<Outcome> perform(ObjectRequest& request, MakeOperation make);
   Task<Outcome> send(BucketPointer settings, metadata::Operation operation);
   template <class Answer, class Make>

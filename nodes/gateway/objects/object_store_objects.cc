@@ -105,17 +105,24 @@ Task<s3::Result<ChangedVersion>> ObjectStore::put(ObjectRequest& request, Object
   return store(request, body, std::move(write), std::move(object));
 }
 
+// For the client, which knows no errors of S3: the reason for an error is left in `refusal`.
+Task<Result<void>> ObjectStore::admit_again(ObjectRequest& request, metadata::ObjectOutcome outcome,
+                                            int attempt, Labels labels,
+                                            std::optional<s3::Error>& refusal) {
+  auto again = co_await recover(request, outcome, attempt);
+  if (again) again = co_await admit_labels(request, std::move(labels));
+  if (again) co_return Result<void>();
+  refusal = std::move(again).error();
+  co_return fail(Code::kDenied, "{}", refusal->message);
+}
+
 Task<s3::Result<ChangedVersion>> ObjectStore::store(ObjectRequest& request, ObjectBody& body,
                                                     metadata::ObjectWrite write, NewObject object) {
   CO_TRY_VOID(co_await admit_labels(request, object.labels));
   std::optional<s3::Error> refusal;
   int attempt = 0;
-  const auto judge_again = [&](metadata::ObjectOutcome outcome) -> Task<Result<void>> {
-    auto again = co_await recover(request, outcome, attempt++);
-    if (again) again = co_await admit_labels(request, object.labels);
-    if (again) co_return Result<void>();
-    refusal = std::move(again).error();
-    co_return fail(Code::kDenied, "{}", refusal->message);
+  const auto judge_again = [&](metadata::ObjectOutcome outcome) {
+    return admit_again(request, outcome, attempt++, object.labels, refusal);
   };
   PutOptions options = std::move(object.transfer);
   options.object = [&] {

@@ -159,6 +159,18 @@ Task<> OldCluster::prune(std::string path) {
   }
 }
 
+OldCluster::Placed OldCluster::put_at(Write at, ObjectBody& body, PutOptions options,
+                                      PutResult& out) {
+  if (!body.rewind())
+    co_return fail(Code::kUnavailable, "the bucket was changed meanwhile; send the object again");
+  options.overwrite = at.condition != PublishCondition::kIfAbsent;
+  if (at.condition == PublishCondition::kIfVersion) options.version = at.replaced;
+  options.keep = at.keep;
+  CO_TRY(stored, co_await client_.put(at.path, body, options));
+  out = stored;
+  co_return nodes::Changed{stored.position};
+}
+
 Task<Result<PutResult>> OldCluster::put(ObjectBody& body, PutOptions options) {
   const metadata::ObjectWrite object = std::exchange(options.object, nullptr)();
   if (object.part > 0) {
@@ -181,19 +193,37 @@ Task<Result<PutResult>> OldCluster::put(ObjectBody& body, PutOptions options) {
     attributes.labels = labels_of_version(std::move(attributes.labels), write);
   };
   PutResult out;
-  const auto attempt = [&](Write at) -> Task<Result<nodes::Changed>> {
-    if (!body.rewind())
-      co_return fail(Code::kUnavailable, "the bucket was changed meanwhile; send the object again");
-    options.overwrite = at.condition != PublishCondition::kIfAbsent;
-    if (at.condition == PublishCondition::kIfVersion) options.version = at.replaced;
-    options.keep = at.keep;
-    CO_TRY(stored, co_await client_.put(at.path, body, options));
-    out = stored;
-    co_return nodes::Changed{stored.position};
-  };
+  const auto attempt = [&](Write at) { return put_at(std::move(at), body, options, out); };
   CO_TRY(changed, co_await place(object, write, attempt));
   out.object = std::move(changed);
   co_return out;
+}
+
+OldCluster::Placed OldCluster::copy_to(Write at, ObjectInfo from, metadata::Labels labels) {
+  if (from.path == at.path && !at.keep) {
+    metadata::SetAttributes change{
+        .path = at.path, .version = from.file_version(), .modified = env_.wall_now()};
+    for (const metadata::Label& old : from.labels)
+      if (!find_label(labels, old.kind, old.name))
+        change.labels.push_back({old.kind, old.name, {}});
+    for (const metadata::Label& label : labels)
+      change.labels.push_back({label.kind, label.name, label.value});
+    co_return co_await client_.set_attributes(std::move(change));
+  }
+  const metadata::InodeAttributes attributes{.labels = labels};
+  Result<nodes::Changed> copied = fail(Code::kTooLarge, "a directory has no blocks to share");
+  if (!from.is_directory())
+    copied = co_await client_.copy(
+        {from.path, at.path, at.condition, at.replaced, from.file_version(), attributes, at.keep});
+  if (copied || !copied.error().is(Code::kTooLarge)) co_return copied;
+  FileSource bytes(client_, from.file, 0, from.length);
+  PutOptions options{.overwrite = at.condition != PublishCondition::kIfAbsent,
+                     .attributes = attributes,
+                     .keep = at.keep};
+  options.write_memory = 2 * limits::kMiB;
+  if (at.condition == PublishCondition::kIfVersion) options.version = at.replaced;
+  CO_TRY(stored, co_await client_.put(at.path, bytes, std::move(options)));
+  co_return nodes::Changed{stored.position};
 }
 
 OldCluster::Changed OldCluster::apply(metadata::CopyObject operation) {
@@ -207,32 +237,7 @@ OldCluster::Changed OldCluster::apply(metadata::CopyObject operation) {
   set_label(labels, metadata::LabelKind::kHeader, metadata::kEtagLabel, from.etag);
   if (auto parts = find_label(from.labels, metadata::LabelKind::kXattr, metadata::kPartsLabel))
     set_label(labels, metadata::LabelKind::kXattr, metadata::kPartsLabel, *std::move(parts));
-  const auto attempt = [&](Write at) -> Task<Result<nodes::Changed>> {
-    if (from.path == at.path && !at.keep) {
-      metadata::SetAttributes change{
-          .path = at.path, .version = from.file_version(), .modified = env_.wall_now()};
-      for (const metadata::Label& old : from.labels)
-        if (!find_label(labels, old.kind, old.name))
-          change.labels.push_back({old.kind, old.name, {}});
-      for (const metadata::Label& label : labels)
-        change.labels.push_back({label.kind, label.name, label.value});
-      co_return co_await client_.set_attributes(std::move(change));
-    }
-    const metadata::InodeAttributes attributes{.labels = labels};
-    Result<nodes::Changed> copied = fail(Code::kTooLarge, "a directory has no blocks to share");
-    if (!from.is_directory())
-      copied = co_await client_.copy({from.path, at.path, at.condition, at.replaced,
-                                      from.file_version(), attributes, at.keep});
-    if (copied || !copied.error().is(Code::kTooLarge)) co_return copied;
-    FileSource bytes(client_, from.file, 0, from.length);
-    PutOptions options{.overwrite = at.condition != PublishCondition::kIfAbsent,
-                       .attributes = attributes,
-                       .keep = at.keep};
-    options.write_memory = 2 * limits::kMiB;
-    if (at.condition == PublishCondition::kIfVersion) options.version = at.replaced;
-    CO_TRY(stored, co_await client_.put(at.path, bytes, std::move(options)));
-    co_return nodes::Changed{stored.position};
-  };
+  const auto attempt = [&](Write at) { return copy_to(std::move(at), from, labels); };
   CO_TRY(changed, co_await place(operation.to, write, attempt));
   if (!operation.move || changed.outcome != Outcome::kDone) co_return changed;
   CO_TRY(info, co_await client_.ask_objects<metadata::BucketInfo>(

@@ -36,7 +36,11 @@ class OldCluster {
     std::optional<metadata::Keep> keep = {};
     std::string version = {};
   };
-  using Attempt = std::function<Task<Result<nodes::Changed>>(Write write)>;
+  using Placed = Task<Result<nodes::Changed>>;
+  using Attempt = std::function<Placed(Write write)>;
+  Placed put_at(Write at, ObjectBody& body, PutOptions options, PutResult& out);
+  Placed copy_to(Write at, metadata::ObjectInfo from, metadata::Labels labels);
+  Placed move_to(Write at, std::string first, metadata::InodeAttributes attributes);
 
   Changed apply(metadata::CreateBucket operation);
   Changed apply(metadata::ChangeBucket operation);

@@ -190,6 +190,22 @@ Task<Result<void>> OldCluster::join(metadata::CompleteMultipart operation, std::
   co_return Result<void>();
 }
 
+// A part that is locked before its move could not be aborted if the move is refused.
+OldCluster::Placed OldCluster::move_to(Write at, std::string first,
+                                       metadata::InodeAttributes attributes) {
+  if (std::ranges::any_of(attributes.labels, metadata::is_lock_label)) {
+    auto copied =
+        co_await client_.copy({first, at.path, at.condition, at.replaced, {}, attributes, at.keep});
+    if (copied || !copied.error().is(Code::kTooLarge)) co_return copied;
+  }
+  CO_TRY_VOID(co_await client_.set_attributes(
+      {.path = first, .modified = env_.wall_now(), .labels = as_changes(attributes.labels)}));
+  const bool conditional = at.condition == metadata::PublishCondition::kIfVersion;
+  co_return co_await client_.rename(
+      {first, at.path, at.condition == metadata::PublishCondition::kIfAbsent,
+       conditional ? std::optional(at.replaced) : std::nullopt, at.keep});
+}
+
 OldCluster::Changed OldCluster::apply(metadata::CompleteMultipart operation) {
   Write write;
   CO_TRY(outcome, co_await prepare(operation.to, write));
@@ -198,20 +214,7 @@ OldCluster::Changed OldCluster::apply(metadata::CompleteMultipart operation) {
   CO_TRY_VOID(co_await join(operation, directory));
   const std::string first = directory + '/' + metadata::part_name(operation.parts[0].number);
   const metadata::InodeAttributes attributes{.labels = labels_of_version(operation.labels, write)};
-  // A part that is locked before its move could not be aborted if the move is refused.
-  const auto attempt = [&](Write at) -> Task<Result<nodes::Changed>> {
-    if (std::ranges::any_of(attributes.labels, metadata::is_lock_label)) {
-      auto copied = co_await client_.copy(
-          {first, at.path, at.condition, at.replaced, {}, attributes, at.keep});
-      if (copied || !copied.error().is(Code::kTooLarge)) co_return copied;
-    }
-    CO_TRY_VOID(co_await client_.set_attributes(
-        {.path = first, .modified = env_.wall_now(), .labels = as_changes(attributes.labels)}));
-    const bool conditional = at.condition == metadata::PublishCondition::kIfVersion;
-    co_return co_await client_.rename(
-        {first, at.path, at.condition == metadata::PublishCondition::kIfAbsent,
-         conditional ? std::optional(at.replaced) : std::nullopt, at.keep});
-  };
+  const auto attempt = [&](Write at) { return move_to(std::move(at), first, attributes); };
   CO_TRY(changed, co_await place(operation.to, write, attempt));
   if (changed.outcome == Outcome::kDone) co_await remove_upload(operation.to.upload);
   co_return changed;

@@ -1,5 +1,6 @@
 #pragma once
-// The noncurrent versions below a path, which no walk of the tree meets.
+// The noncurrent versions below a path, which no walk of the tree meets. Versions that come or go
+// meanwhile may be left out.
 
 #include <functional>
 #include <string>

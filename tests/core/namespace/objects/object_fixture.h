@@ -1,5 +1,6 @@
 #pragma once
-// A ClusterFixture with the bucket "b", driven by the operations and queries of objects.
+// A ClusterFixture with the bucket "b", driven by the operations and queries of objects. Owned by
+// one test case.
 
 #include <string>
 #include <utility>
