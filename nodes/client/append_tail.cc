@@ -47,7 +47,7 @@ Task<Result<uint64_t>> open_length(AppendSealer::Parts parts, metadata::FileHand
 }
 
 Task<Result<void>> add_tail(AppendSealer::Parts parts, Session& session,
-                            metadata::ObjectInfo& object, Duration limit) {
+                            metadata::ObjectVersion& object, Duration limit) {
   CO_TRY(end, co_await locate_with_tail(
                   parts, session,
                   {.path = {}, .file = object.file, .offset = UINT64_MAX, .length = 0}, limit));
@@ -59,7 +59,7 @@ Task<Result<void>> add_tail(AppendSealer::Parts parts, Session& session,
 // False: an object went meanwhile. An object whose end is lost is listed without it.
 Task<Result<bool>> add_tails(AppendSealer::Parts parts, Session& session,
                              metadata::KeyListing& page, Instant deadline) {
-  for (metadata::ObjectInfo& object : page.objects) {
+  for (metadata::ObjectVersion& object : page.objects) {
     if (!object.appending) continue;
     if (parts.env.now() >= deadline)
       co_return fail(Code::kUnavailable, "objects that are appended to keep changing; try again");
@@ -76,7 +76,7 @@ Task<Result<bool>> add_tails(AppendSealer::Parts parts, Session& session,
 Task<Result<metadata::Answer>> page_with_tails(AppendSealer::Parts parts, Session& session,
                                                metadata::Query query, metadata::KeyListing page,
                                                Instant deadline) {
-  for (int round = 1; std::ranges::any_of(page.objects, &metadata::ObjectInfo::appending);
+  for (int round = 1; std::ranges::any_of(page.objects, &metadata::ObjectVersion::appending);
        ++round) {
     metadata::KeyListing measured = page;
     CO_TRY(whole, co_await add_tails(parts, session, measured, deadline));
@@ -93,7 +93,7 @@ Task<Result<metadata::Answer>> page_with_tails(AppendSealer::Parts parts, Sessio
 Task<Result<metadata::Answer>> query_with_tails(AppendSealer::Parts parts, Session& session,
                                                 metadata::Query query, Duration limit) {
   const Instant deadline = parts.env.now() + limit;
-  std::optional<metadata::ObjectInfo> measured;
+  std::optional<metadata::ObjectVersion> measured;
   for (;;) {
     CO_TRY(answer, co_await session.query(query));
     if (auto* listing = std::get_if<metadata::KeyListing>(&answer.value))

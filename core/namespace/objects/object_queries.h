@@ -20,7 +20,7 @@ struct BucketQuery {
   bool operator==(const BucketQuery&) const = default;
 };
 
-struct BucketInfo {
+struct BucketFound {
   ObjectOutcome outcome = ObjectOutcome::kDone;
   // Names this bucket with these labels, at a cluster version on this side of kObjectRowsVersion.
   uint64_t stamp = 0;
@@ -34,11 +34,11 @@ struct BucketInfo {
     fields(4, "labels", labels, limits::kObjectLabelsMax);
     fields(5, "cluster_version", cluster_version);
   }
-  bool operator==(const BucketInfo&) const = default;
+  bool operator==(const BucketFound&) const = default;
 };
 
 // One version of an object, or a delete marker.
-struct ObjectInfo {
+struct ObjectVersion {
   std::string key;
   std::string version;  // kNullVersion for an object that was stored without versioning
   bool latest = false;
@@ -71,7 +71,7 @@ struct ObjectInfo {
     fields(12, "labels", labels, limits::kObjectLabelsMax);
     fields(13, "path", path, limits::kPathBytesMax);
   }
-  bool operator==(const ObjectInfo&) const = default;
+  bool operator==(const ObjectVersion&) const = default;
 };
 
 struct ObjectQuery {
@@ -87,7 +87,7 @@ struct ObjectQuery {
 // The named version; without a name the latest, which may be a delete marker.
 struct ObjectFound {
   ObjectOutcome outcome = ObjectOutcome::kDone;
-  std::optional<ObjectInfo> object = {};  // absent: there is none
+  std::optional<ObjectVersion> object = {};  // absent: there is none
   void describe(auto& fields) {
     fields(1, "outcome", outcome);
     fields(2, "object", object);
@@ -129,7 +129,7 @@ struct ObjectsQuery {
 };
 
 // A multipart upload. In a listing it has its ACL and its kind of checksum as labels.
-struct UploadInfo {
+struct BegunUpload {
   std::string key;
   std::string id;  // ids of one key sort by when the uploads began
   WallTime begun;
@@ -140,7 +140,7 @@ struct UploadInfo {
     fields(3, "begun", begun);
     fields(4, "labels", labels, limits::kObjectLabelsMax);
   }
-  bool operator==(const UploadInfo&) const = default;
+  bool operator==(const BegunUpload&) const = default;
 };
 
 struct UploadsQuery {
@@ -156,8 +156,8 @@ struct UploadsQuery {
 // To ObjectsQuery, with objects, and to UploadsQuery, with uploads.
 struct KeyListing {
   ObjectOutcome outcome = ObjectOutcome::kDone;
-  std::vector<ObjectInfo> objects = {};
-  std::vector<UploadInfo> uploads = {};
+  std::vector<ObjectVersion> objects = {};
+  std::vector<BegunUpload> uploads = {};
   std::vector<std::string> prefixes = {};
   bool more = false;
   std::string last = {};     // key or common prefix: the next KeyRange::after
@@ -188,7 +188,7 @@ struct PartsQuery {
   bool operator==(const PartsQuery&) const = default;
 };
 
-struct PartInfo {
+struct UploadedPart {
   uint32_t number = 0;
   InodeId file;
   uint64_t length = 0;
@@ -205,13 +205,13 @@ struct PartInfo {
     fields(6, "etag", etag, limits::kLabelsBytesMax);
     fields(7, "labels", labels, limits::kLabelsMax);
   }
-  bool operator==(const PartInfo&) const = default;
+  bool operator==(const UploadedPart&) const = default;
 };
 
 struct PartListing {
   ObjectOutcome outcome = ObjectOutcome::kDone;
-  UploadInfo upload = {};  // with all its labels
-  std::vector<PartInfo> parts = {};
+  BegunUpload upload = {};  // with all its labels
+  std::vector<UploadedPart> parts = {};
   bool more = false;
   void describe(auto& fields) {
     fields(1, "outcome", outcome);

@@ -22,7 +22,7 @@ bool is_listed_label(const Label& label) {
   return is_checksum(label) || label.name == "x-amz-storage-class";
 }
 
-ObjectInfo info_of(std::string key, Version version, bool latest) {
+ObjectVersion info_of(std::string key, Version version, bool latest) {
   const bool directory = version.is_directory();
   return {.key = std::move(key),
           .version = version.id().substr(0, limits::kVersionIdBytesMax),
@@ -115,7 +115,7 @@ bool list_versions(const History& history, const ObjectsQuery& query, const std:
       version->dentry.noncurrent_since = successor;
     successor = version->row.modified;
     const bool is_latest = version->is_current() || version->dentry.id == latest_file;
-    ObjectInfo info = info_of(key, *std::move(version), is_latest);
+    ObjectVersion info = info_of(key, *std::move(version), is_latest);
     std::erase_if(info.labels, [&](const Label& label) {
       return label.kind == LabelKind::kTag ? !query.with_tags : !is_listed_label(label);
     });
@@ -140,8 +140,8 @@ class UploadReader {
   UploadReader(const Tables& tables, InodeId uploads) : tables_(tables), uploads_(uploads) {}
 
   // By id.
-  std::map<std::string, UploadInfo> of_key(const std::string& key) {
-    std::map<std::string, UploadInfo> out;
+  std::map<std::string, BegunUpload> of_key(const std::string& key) {
+    std::map<std::string, BegunUpload> out;
     const auto& all = tables_.multipart_uploads();
     for (auto at = all.lower_bound({uploads_, key, {}});
          at != all.end() && at->uploads == uploads_ && at->key == key; ++at) {
@@ -172,12 +172,12 @@ class UploadReader {
 QueryResponse answer_query(const Tables& tables, const BucketQuery& query) {
   const FoundBucket bucket = find_bucket(tables, {query.name});
   const uint32_t version = tables.settings().settings.cluster_version;
-  if (!bucket.id) return BucketInfo{.outcome = bucket.outcome, .cluster_version = version};
+  if (!bucket.id) return BucketFound{.outcome = bucket.outcome, .cluster_version = version};
   DirectoryRow row = *tables.directory(bucket.id);
-  return BucketInfo{.stamp = bucket_stamp(tables, bucket.id),
-                    .created = row.modified,
-                    .labels = std::move(row.attributes.labels),
-                    .cluster_version = version};
+  return BucketFound{.stamp = bucket_stamp(tables, bucket.id),
+                     .created = row.modified,
+                     .labels = std::move(row.attributes.labels),
+                     .cluster_version = version};
 }
 
 QueryResponse answer_query(const Tables& tables, const ObjectQuery& query) {
@@ -192,7 +192,7 @@ QueryResponse answer_query(const Tables& tables, const ObjectQuery& query) {
   const bool is_latest =
       version->is_current() || (latest && latest->dentry.id == version->dentry.id);
   std::string path = path_of_version(query.name, *version);
-  ObjectInfo info = info_of(query.name.key, *std::move(version), is_latest);
+  ObjectVersion info = info_of(query.name.key, *std::move(version), is_latest);
   info.path = std::move(path);
   if (!query.with_parts) erase_label(info.labels, LabelKind::kXattr, kPartsLabel);
   return ObjectFound{.object = std::move(info)};

@@ -20,7 +20,7 @@ inline constexpr std::string_view kNullVersion = "null";
 // A bucket as the sender judged it.
 struct BucketName {
   std::string name;
-  uint64_t stamp = 0;  // BucketInfo::stamp, or else kStale; 0: any
+  uint64_t stamp = 0;  // BucketFound::stamp, or else kStale; 0: any
   void describe(auto& fields) {
     fields(1, "name", name, limits::kNameBytesMax);
     fields.fixed(2, "stamp", stamp);

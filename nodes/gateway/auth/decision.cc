@@ -206,7 +206,7 @@ bool may_list_key(const AccessQuestion& question) {
 
 }  // namespace
 
-void AccessQuestion::set_object(const std::optional<metadata::ObjectInfo>& found) {
+void AccessQuestion::set_object(const std::optional<metadata::ObjectVersion>& found) {
   const bool exists = found && !found->delete_marker;
   object = exists ? Object::kFound : Object::kMissing;
   labels = exists ? &found->labels : nullptr;

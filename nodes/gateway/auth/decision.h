@@ -41,7 +41,7 @@ struct AccessQuestion {
   int64_t now = 0;                           // seconds since 1970
 
   // Sets `object` and `labels` from a lookup.
-  void set_object(const std::optional<metadata::ObjectInfo>& found);
+  void set_object(const std::optional<metadata::ObjectVersion>& found);
 };
 
 struct AccessVerdict {

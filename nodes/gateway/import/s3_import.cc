@@ -64,7 +64,7 @@ std::optional<WallTime> wall_time_of(std::optional<int64_t> seconds) {
   return WallTime{*seconds * kNanoseconds};
 }
 
-bool was_written_since(const metadata::ObjectInfo& here, const s3::ListedObject& object) {
+bool was_written_since(const metadata::ObjectVersion& here, const s3::ListedObject& object) {
   return !here.delete_marker &&
          find_label(here.labels, LabelKind::kXattr, kImportedLabel) != here.etag &&
          here.modified.seconds() >= http::parse_iso_date(object.modified).value_or(0);

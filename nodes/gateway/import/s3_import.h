@@ -42,7 +42,7 @@ class S3Import {
 
  private:
   using Versions = std::vector<s3::ListedObject>;  // of one key, as the other store lists them
-  using Found = std::optional<metadata::ObjectInfo>;
+  using Found = std::optional<metadata::ObjectVersion>;
 
   Task<Result<bool>> wants_versions(RemoteBucket& remote) const;
   Task<Result<void>> prepare_bucket();

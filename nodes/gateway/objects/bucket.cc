@@ -16,7 +16,7 @@ s3::Acl Bucket::acl_of(const metadata::Labels& object) const {
 }
 
 // An ACL that is not understood gives nobody anything but the root key.
-Bucket read_bucket(std::string name, metadata::BucketInfo info) {
+Bucket read_bucket(std::string name, metadata::BucketFound info) {
   Bucket out;
   out.name = std::move(name);
   out.info = std::move(info);

@@ -18,7 +18,7 @@ inline constexpr std::string_view kRootId = "root";
 
 struct Bucket {
   std::string name;
-  metadata::BucketInfo info;
+  metadata::BucketFound info;
   std::string owner;  // kRootId if its labels name nobody
   s3::Acl acl;
   std::optional<s3::Policy> policy;
@@ -35,7 +35,7 @@ struct Bucket {
 };
 using BucketPointer = std::shared_ptr<const Bucket>;
 
-Bucket read_bucket(std::string name, metadata::BucketInfo info);
+Bucket read_bucket(std::string name, metadata::BucketFound info);
 
 // Whether a new bucket may have this name: the user guide of Amazon S3, "Bucket naming rules".
 bool is_new_bucket_name(std::string_view name);

@@ -12,18 +12,18 @@ namespace {
 // Of a file's row; the row has to fit one entry of an import, too.
 constexpr size_t kBytesPerBlock = 16;
 
-using FoundParts = std::vector<const metadata::PartInfo*>;
+using FoundParts = std::vector<const metadata::UploadedPart*>;
 
-const metadata::PartInfo* find_part(const metadata::PartListing& upload, uint32_t number) {
+const metadata::UploadedPart* find_part(const metadata::PartListing& upload, uint32_t number) {
   const auto found =
-      std::ranges::lower_bound(upload.parts, number, {}, &metadata::PartInfo::number);
+      std::ranges::lower_bound(upload.parts, number, {}, &metadata::UploadedPart::number);
   return found != upload.parts.end() && found->number == number ? &*found : nullptr;
 }
 
 s3::Result<FoundParts> find_parts(const metadata::PartListing& upload, const Completion& asked) {
   FoundParts out;
   for (const s3::CompletedPart& named : asked.parts) {
-    const metadata::PartInfo* part = find_part(upload, named.number);
+    const metadata::UploadedPart* part = find_part(upload, named.number);
     if (part == nullptr || part->etag != named.tag)
       return s3::with_detail(
           s3::refuse(s3::ErrorCode::kInvalidPart,
@@ -37,7 +37,7 @@ s3::Result<FoundParts> find_parts(const metadata::PartListing& upload, const Com
                              "PartNumber", std::to_string(named.number));
     out.push_back(part);
   }
-  for (const metadata::PartInfo* part : out)
+  for (const metadata::UploadedPart* part : out)
     if (part != out.back() && part->length < kPartBytesMin)
       return s3::with_detail(
           s3::refuse(s3::ErrorCode::kEntityTooSmall,
@@ -54,7 +54,7 @@ std::optional<Checksum> join_checksums(const FoundParts& parts,
   if (!kind && first) kind = s3::usual_kind(first->first);
   if (!kind) return std::nullopt;
   s3::JoinedChecksum sum(*kind);
-  for (const metadata::PartInfo* part : parts) {
+  for (const metadata::UploadedPart* part : parts) {
     const auto checksum = checksum_of(part->labels);
     const auto bytes = checksum ? s3::from_base64(checksum->second) : std::nullopt;
     if (!bytes || checksum->first != kind->algorithm) return std::nullopt;
@@ -86,7 +86,7 @@ s3::Result<> check_whole(const Completion& asked, const metadata::CompleteMultip
                     "The object has {} bytes, and not x-amz-mp-object-size", plan.length);
 }
 
-Labels labels_for_object(const metadata::UploadInfo& upload) {
+Labels labels_for_object(const metadata::BegunUpload& upload) {
   Labels out = upload.labels;
   std::erase_if(out, [](const metadata::Label& label) {
     return label.kind == metadata::LabelKind::kXattr && label.name != metadata::kAclLabel &&
@@ -137,7 +137,7 @@ s3::Result<metadata::CompleteMultipart> plan_completion(const metadata::PartList
   ObjectParts list;
   size_t blocks = 0;
   plan.length = 0;
-  for (const metadata::PartInfo* part : parts) {
+  for (const metadata::UploadedPart* part : parts) {
     plan.parts.push_back({part->number, part->file});
     plan.length += part->length;
     blocks += part->blocks;

@@ -52,7 +52,7 @@ class BucketSweep {
   }
 
   Task<s3::Result<>> check_unchanged(ObjectRequest& request, BucketPointer rules,
-                                     const metadata::ObjectInfo* judged) {
+                                     const metadata::ObjectVersion* judged) {
     if (request.bucket->label(metadata::kLifecycleLabel) != rules->label(metadata::kLifecycleLabel))
       co_return s3::refuse(s3::ErrorCode::kPreconditionFailed, "the rules have changed");
     if (judged != nullptr && !MUTANT("M189")) request.seen = *judged;
@@ -64,7 +64,7 @@ class BucketSweep {
 
   // A request that is refused once the rules have changed.
   ObjectRequest request_for(std::string key, std::string version,
-                            const metadata::ObjectInfo* judged) {
+                            const metadata::ObjectVersion* judged) {
     auto admit = [this, judged, rules = listing_.bucket](ObjectRequest& request) {
       return check_unchanged(request, rules, judged);
     };
@@ -75,7 +75,7 @@ class BucketSweep {
   Task<s3::Result<>> abort_uploads(std::string prefix) {
     for (metadata::KeyRange range{.prefix = std::move(prefix)};;) {
       CO_TRY(page, co_await objects_.list_uploads(listing_, range));
-      for (const metadata::UploadInfo& upload : page.uploads) {
+      for (const metadata::BegunUpload& upload : page.uploads) {
         const s3::Expiry expiry =
             rules_of(listing_.bucket).of_upload(upload.key, upload.begun.seconds());
         if (expiry.at > clock_.now) continue;
@@ -100,7 +100,7 @@ class BucketSweep {
     for (metadata::KeyRange range{.prefix = std::move(prefix)};;) {
       CO_TRY(page, co_await objects_.list(listing_, range, true, true));
       for (size_t i = 0; i < page.objects.size(); ++i) {
-        const metadata::ObjectInfo& object = page.objects[i];
+        const metadata::ObjectVersion& object = page.objects[i];
         if (object.latest || std::exchange(key, object.key) != object.key) newer = 0;
         const bool has_older = i + 1 < page.objects.size() && page.objects[i + 1].key == object.key;
         if (!(object.latest && object.delete_marker && has_older)) co_await expire(object, newer);
@@ -112,7 +112,7 @@ class BucketSweep {
     }
   }
 
-  s3::Expiry expiry_of(const metadata::ObjectInfo& object, size_t newer) {
+  s3::Expiry expiry_of(const metadata::ObjectVersion& object, size_t newer) {
     const s3::Lifecycle& rules = rules_of(listing_.bucket);
     const s3::LifecycleObject chosen{object.key, object.length, tags_of(object.labels)};
     if (object.noncurrent_since)
@@ -123,7 +123,7 @@ class BucketSweep {
   }
 
   // A refused version stays for the next pass: it is locked, or was changed meanwhile.
-  Task<> expire(metadata::ObjectInfo object, size_t newer) {
+  Task<> expire(metadata::ObjectVersion object, size_t newer) {
     const s3::Expiry expiry = expiry_of(object, newer);
     if (expiry.at > clock_.now) co_return;
     const bool current = object.latest && !object.delete_marker;

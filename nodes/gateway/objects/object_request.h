@@ -32,7 +32,7 @@ struct ObjectRequest {
 
   // The store's own.
   bool admitted = false;
-  std::optional<std::optional<metadata::ObjectInfo>> seen = {};  // by ObjectStore::look()
+  std::optional<std::optional<metadata::ObjectVersion>> seen = {};  // by ObjectStore::look()
 };
 
 }  // namespace dogfs::nodes

@@ -79,7 +79,7 @@ Labels with_granted(Labels labels, const ObjectRequest& request) {
 Task<s3::Result<BucketPointer>> ObjectStore::bucket(std::string name) {
   if (name.size() > limits::kNameBytesMax)
     co_return std::unexpected(refusal_of(ObjectOutcome::kNoSuchBucket));
-  auto info = co_await client_.ask_objects<metadata::BucketInfo>(metadata::BucketQuery{name});
+  auto info = co_await client_.ask_objects<metadata::BucketFound>(metadata::BucketQuery{name});
   if (!info && info.error().is(Code::kUnsupported))
     co_return s3::refuse(s3::ErrorCode::kServiceUnavailable,
                          "The metadata leader runs an older build than this gateway; upgrade the "
@@ -139,7 +139,7 @@ Task<s3::Result<>> ObjectStore::admit_labels(ObjectRequest& request, Labels labe
                        "The bucket has no object lock; enable it with PutObjectLockConfiguration");
 }
 
-Task<s3::Result<std::optional<metadata::ObjectInfo>>> ObjectStore::look(ObjectRequest& request) {
+Task<s3::Result<std::optional<metadata::ObjectVersion>>> ObjectStore::look(ObjectRequest& request) {
   if (request.seen) co_return *request.seen;
   CO_TRY_VOID(check_key(request.key));
   CO_TRY(found, translate(co_await client_.ask_objects<metadata::ObjectFound>(
@@ -200,9 +200,8 @@ Task<s3::Result<ObjectStore::BucketPage>> ObjectStore::list_buckets(std::string 
 Task<s3::Result<>> ObjectStore::create_bucket(std::string name, Labels labels) {
   const metadata::CreateBucket create{name, in_order(std::move(labels))};
   for (int attempt = 0;; ++attempt) {
-    CO_TRY(
-        info,
-        translate(co_await client_.ask_objects<metadata::BucketInfo>(metadata::BucketQuery{name})));
+    CO_TRY(info, translate(co_await client_.ask_objects<metadata::BucketFound>(
+                     metadata::BucketQuery{name})));
     CO_TRY(made, co_await send(std::make_shared<const Bucket>(read_bucket(name, info)), create));
     if (made.outcome == ObjectOutcome::kDone) co_return s3::Result<>();
     if (made.outcome != ObjectOutcome::kStale || attempt == kStaleAttemptsMax)

@@ -51,7 +51,7 @@ struct ChangedVersion {
 struct ObjectCopy {
   // The labels of the copy, or a refusal; called once for each version of the source that is
   // tried. The source's checksum stays unless these have another. ETag and parts are the source's.
-  std::function<Task<s3::Result<Labels>>(metadata::ObjectInfo source)> labels;
+  std::function<Task<s3::Result<Labels>>(metadata::ObjectVersion source)> labels;
   metadata::ObjectConditions conditions = {};  // of the target
   bool move = false;                           // the source is deleted in the same entry
 };
@@ -78,7 +78,7 @@ struct Completion {
 };
 
 // The checksum that an upload was begun with.
-std::optional<s3::ChecksumKind> checksum_kind_of(const metadata::UploadInfo& upload);
+std::optional<s3::ChecksumKind> checksum_kind_of(const metadata::BegunUpload& upload);
 
 // The ETags of an If-Match or If-None-Match header. With `strong`, weak ETags match nothing.
 // kInvalidArgument: too many, or too long.
@@ -98,7 +98,7 @@ class ObjectStore {
   Task<s3::Result<>> admit_afresh(ObjectRequest& request);
   // For `admit`: the version that the request names, or the latest, which may be a delete marker.
   // The operation then holds only for this very object. Its errors have to be passed on.
-  Task<s3::Result<std::optional<metadata::ObjectInfo>>> look(ObjectRequest& request);
+  Task<s3::Result<std::optional<metadata::ObjectVersion>>> look(ObjectRequest& request);
 
   // --- Buckets ---
 
@@ -122,7 +122,7 @@ class ObjectStore {
 
   // The named version, or the latest; either may be a delete marker. kNoSuchKey, kNoSuchVersion.
   // Each further call reads again.
-  Task<s3::Result<metadata::ObjectInfo>> find(ObjectRequest& request, bool with_parts = false);
+  Task<s3::Result<metadata::ObjectVersion>> find(ObjectRequest& request, bool with_parts = false);
   // Bytes of a version that find() gave, to their end, whatever replaces it meanwhile. kNotFound:
   // it was gone before the first byte, so find() again. Other errors as of Client::get().
   Task<Result<GetResult>> read(metadata::FileHandle file, ByteSink& sink, GetOptions range);

@@ -28,7 +28,7 @@ Labels labels_of_body(Labels labels, const ObjectBody& body) {
   return labels;
 }
 
-s3::Result<> check_source(const ObjectRequest& from, const metadata::ObjectInfo& source) {
+s3::Result<> check_source(const ObjectRequest& from, const metadata::ObjectVersion& source) {
   if (!source.delete_marker) return {};
   if (from.version.empty()) return std::unexpected(refusal_of(metadata::ObjectOutcome::kNoSuchKey));
   return s3::refuse(s3::ErrorCode::kInvalidRequest,
@@ -56,7 +56,8 @@ s3::Result<std::vector<std::string>> condition_etags(std::string_view header, bo
   return out;
 }
 
-Task<s3::Result<metadata::ObjectInfo>> ObjectStore::find(ObjectRequest& request, bool with_parts) {
+Task<s3::Result<metadata::ObjectVersion>> ObjectStore::find(ObjectRequest& request,
+                                                            bool with_parts) {
   CO_TRY_VOID(co_await admit(request));
   CO_TRY_VOID(check_key(request.key));
   if (!request.seen || with_parts) {

@@ -18,7 +18,7 @@ std::string bounded_id(std::string id) { return id.size() <= limits::kNameBytesM
 
 }  // namespace
 
-std::optional<s3::ChecksumKind> checksum_kind_of(const metadata::UploadInfo& upload) {
+std::optional<s3::ChecksumKind> checksum_kind_of(const metadata::BegunUpload& upload) {
   const std::string text =
       find_label(upload.labels, metadata::LabelKind::kXattr, metadata::kChecksumKindLabel)
           .value_or("");

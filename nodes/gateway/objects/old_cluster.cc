@@ -14,12 +14,12 @@ namespace dogfs::nodes {
 namespace {
 
 using metadata::ObjectChanged;
-using metadata::ObjectInfo;
+using metadata::ObjectVersion;
 using metadata::PublishCondition;
 
 constexpr int kPlacingsMax = 8;  // others may remove the directories that were just made
 
-bool conditions_hold(const metadata::ObjectConditions& conditions, const ObjectInfo& object) {
+bool conditions_hold(const metadata::ObjectConditions& conditions, const ObjectVersion& object) {
   const auto names = [&](const std::string& etag) { return etag == "*" || etag == object.etag; };
   return (conditions.match.empty() || std::ranges::any_of(conditions.match, names)) &&
          std::ranges::none_of(conditions.none_match, names) &&
@@ -46,7 +46,7 @@ OldCluster::Changed OldCluster::perform(metadata::Operation operation) {
       operation);
   if (changed || changed.error().is(Code::kUnknown)) co_return changed;
   const auto now =
-      co_await client_.ask_objects<metadata::BucketInfo>(metadata::BucketQuery{bucket_->name});
+      co_await client_.ask_objects<metadata::BucketFound>(metadata::BucketQuery{bucket_->name});
   if (now && now->cluster_version >= metadata::kObjectRowsVersion)
     co_return ObjectChanged{Outcome::kStale};
   co_return changed;
@@ -56,10 +56,11 @@ Task<Result<metadata::ObjectFound>> OldCluster::find(metadata::ObjectName name) 
   return client_.ask_objects<metadata::ObjectFound>(metadata::ObjectQuery{std::move(name), true});
 }
 
-Task<Result<std::vector<ObjectInfo>>> OldCluster::newest_versions(std::string key, uint32_t count) {
+Task<Result<std::vector<ObjectVersion>>> OldCluster::newest_versions(std::string key,
+                                                                     uint32_t count) {
   CO_TRY(page, co_await client_.ask_objects<metadata::KeyListing>(
                    metadata::ObjectsQuery{{bucket_->name}, {.prefix = key, .limit = count}, true}));
-  std::erase_if(page.objects, [&](const ObjectInfo& object) { return object.key != key; });
+  std::erase_if(page.objects, [&](const ObjectVersion& object) { return object.key != key; });
   co_return std::move(page.objects);
 }
 
@@ -114,7 +115,7 @@ metadata::Labels OldCluster::labels_of_version(metadata::Labels labels, const Wr
 OldCluster::Changed OldCluster::place(metadata::ObjectWrite object, Write write, Attempt attempt) {
   const metadata::ObjectName null{
       {bucket_->name}, object.name.key, std::string(metadata::kNullVersion)};
-  std::optional<ObjectInfo> old_null;
+  std::optional<ObjectVersion> old_null;
   if (write.version == metadata::kNullVersion) {
     CO_TRY(found, co_await find(null));
     old_null = std::move(found.object);
@@ -199,7 +200,7 @@ Task<Result<PutResult>> OldCluster::put(ObjectBody& body, PutOptions options) {
   co_return out;
 }
 
-OldCluster::Placed OldCluster::copy_to(Write at, ObjectInfo from, metadata::Labels labels) {
+OldCluster::Placed OldCluster::copy_to(Write at, ObjectVersion from, metadata::Labels labels) {
   if (from.path == at.path && !at.keep) {
     metadata::SetAttributes change{
         .path = at.path, .version = from.file_version(), .modified = env_.wall_now()};
@@ -232,7 +233,7 @@ OldCluster::Changed OldCluster::apply(metadata::CopyObject operation) {
   Write write;
   CO_TRY(outcome, co_await prepare(operation.to, write));
   if (outcome != Outcome::kDone) co_return ObjectChanged{outcome};
-  const ObjectInfo& from = *source.object;
+  const ObjectVersion& from = *source.object;
   metadata::Labels labels = labels_of_version(operation.labels, write);
   set_label(labels, metadata::LabelKind::kHeader, metadata::kEtagLabel, from.etag);
   if (auto parts = find_label(from.labels, metadata::LabelKind::kXattr, metadata::kPartsLabel))
@@ -240,7 +241,7 @@ OldCluster::Changed OldCluster::apply(metadata::CopyObject operation) {
   const auto attempt = [&](Write at) { return copy_to(std::move(at), from, labels); };
   CO_TRY(changed, co_await place(operation.to, write, attempt));
   if (!operation.move || changed.outcome != Outcome::kDone) co_return changed;
-  CO_TRY(info, co_await client_.ask_objects<metadata::BucketInfo>(
+  CO_TRY(info, co_await client_.ask_objects<metadata::BucketFound>(
                    metadata::BucketQuery{operation.from.bucket.name}));
   OldCluster other(env_, client_,
                    std::make_shared<const Bucket>(read_bucket(operation.from.bucket.name, info)));
@@ -253,7 +254,7 @@ OldCluster::Changed OldCluster::apply(metadata::ChangeObject operation) {
   if (found.outcome != Outcome::kDone) co_return ObjectChanged{found.outcome};
   const bool named = !operation.name.version.empty();
   if (!found.object) co_return ObjectChanged{named ? Outcome::kNoSuchVersion : Outcome::kNoSuchKey};
-  const ObjectInfo& object = *found.object;
+  const ObjectVersion& object = *found.object;
   if (object.delete_marker)
     co_return ObjectChanged{named ? Outcome::kDeleteMarker : Outcome::kNoSuchKey};
   const auto locks = [](const auto& change) {
@@ -294,7 +295,7 @@ OldCluster::Changed OldCluster::apply(metadata::DeleteObject operation) {
 }
 
 OldCluster::Changed OldCluster::delete_current(metadata::DeleteObject operation,
-                                               std::optional<ObjectInfo> latest) {
+                                               std::optional<ObjectVersion> latest) {
   const bool exists = latest && !latest->delete_marker;
   const bool versioned = bucket_->versioning != metadata::Versioning::kNever;
   if (!exists && (!versioned || operation.conditions != metadata::ObjectConditions()))
@@ -320,7 +321,7 @@ OldCluster::Changed OldCluster::delete_current(metadata::DeleteObject operation,
 }
 
 OldCluster::Changed OldCluster::delete_version(metadata::DeleteObject operation,
-                                               ObjectInfo version) {
+                                               ObjectVersion version) {
   metadata::FileVersion state = version.file_version();
   const auto retention = metadata::retention_of(version.labels);
   if (operation.bypass_governance && retention &&
@@ -355,7 +356,7 @@ Task<Result<void>> OldCluster::uncover(std::string key) {
     co_await prune(from);
   }
   CO_TRY(now,
-         co_await client_.ask_objects<metadata::BucketInfo>(metadata::BucketQuery{bucket_->name}));
+         co_await client_.ask_objects<metadata::BucketFound>(metadata::BucketQuery{bucket_->name}));
   if (now.cluster_version < metadata::kObjectRowsVersion)
     co_return moved ? Result<void>() : fail(moved.error());
   // The upgrade came in between, and took the key for deleted.

@@ -39,7 +39,7 @@ class OldCluster {
   using Placed = Task<Result<nodes::Changed>>;
   using Attempt = std::function<Placed(Write write)>;
   Placed put_at(Write at, ObjectBody& body, PutOptions options, PutResult& out);
-  Placed copy_to(Write at, metadata::ObjectInfo from, metadata::Labels labels);
+  Placed copy_to(Write at, metadata::ObjectVersion from, metadata::Labels labels);
   Placed move_to(Write at, std::string first, metadata::InodeAttributes attributes);
 
   Changed apply(metadata::CreateBucket operation);
@@ -54,13 +54,14 @@ class OldCluster {
 
   Task<Result<metadata::ObjectFound>> find(metadata::ObjectName name);
   Task<Result<metadata::PartListing>> find_upload(metadata::ObjectName name, std::string upload);
-  Task<Result<std::vector<metadata::ObjectInfo>>> newest_versions(std::string key, uint32_t count);
+  Task<Result<std::vector<metadata::ObjectVersion>>> newest_versions(std::string key,
+                                                                     uint32_t count);
   Task<Result<Outcome>> check_bucket();
   Task<Result<Outcome>> prepare(metadata::ObjectWrite object, Write& write);
   Changed place(metadata::ObjectWrite object, Write write, Attempt attempt);
   Changed delete_current(metadata::DeleteObject operation,
-                         std::optional<metadata::ObjectInfo> latest);
-  Changed delete_version(metadata::DeleteObject operation, metadata::ObjectInfo version);
+                         std::optional<metadata::ObjectVersion> latest);
+  Changed delete_version(metadata::DeleteObject operation, metadata::ObjectVersion version);
   Task<Result<void>> uncover(std::string key);
   Task<Result<void>> join(metadata::CompleteMultipart operation, std::string directory);
   Task<Result<void>> relabel(std::string path, metadata::Labels old,

@@ -36,7 +36,7 @@ std::string OldCluster::upload_path(std::string_view upload) const {
 
 Task<Result<metadata::ObjectOutcome>> OldCluster::check_bucket() {
   CO_TRY(now,
-         co_await client_.ask_objects<metadata::BucketInfo>(metadata::BucketQuery{bucket_->name}));
+         co_await client_.ask_objects<metadata::BucketFound>(metadata::BucketQuery{bucket_->name}));
   co_return now.outcome == Outcome::kDone&& now.stamp != bucket_->info.stamp ? Outcome::kStale
                                                                              : now.outcome;
 }
@@ -164,13 +164,13 @@ Task<Result<void>> OldCluster::join(metadata::CompleteMultipart operation, std::
   CO_TRY(listed,
          co_await client_.ask_objects<metadata::PartListing>(metadata::PartsQuery{
              {{bucket_->name}, operation.to.name.key}, operation.to.upload, 0, limits::kPartsMax}));
-  std::erase_if(listed.parts, [&](const metadata::PartInfo& part) {
+  std::erase_if(listed.parts, [&](const metadata::UploadedPart& part) {
     const auto named =
         std::ranges::lower_bound(operation.parts, part.number, {}, &metadata::NamedPart::number);
     return named == operation.parts.end() || named->file != part.file;
   });
   uint64_t length = 0;
-  for (const metadata::PartInfo& part : listed.parts) length += part.length;
+  for (const metadata::UploadedPart& part : listed.parts) length += part.length;
   if (listed.parts.size() != operation.parts.size() || length != operation.length)
     co_return fail(Code::kUnavailable, "the parts of the upload were changed meanwhile; try again");
   length = listed.parts[0].length;

@@ -79,7 +79,7 @@ class ArchivePlan {
                      metadata::shown(path));
     for (KeyPages pages(call_, *folder); !pages.at_end();) {
       CO_TRY(objects, co_await pages.next());
-      for (metadata::ObjectInfo& object : objects) {
+      for (metadata::ObjectVersion& object : objects) {
         std::string name = name_of(path) + '/' + object.key.substr(folder->prefix.size());
         CO_TRY_VOID(co_await add_object(folder->bucket, std::move(name), std::move(object)));
       }
@@ -108,7 +108,8 @@ class ArchivePlan {
     metadata::FileHandle handle;
   };
 
-  Task<Result<void>> add_object(std::string bucket, std::string name, metadata::ObjectInfo listed) {
+  Task<Result<void>> add_object(std::string bucket, std::string name,
+                                metadata::ObjectVersion listed) {
     const bool only_a_name = listed.key.ends_with('/') && listed.length == 0;
     if (call_.caller.root || only_a_name) co_return co_await add_file(name, std::move(listed));
     ObjectRequest request = request_for(call_, {std::move(bucket), listed.key}, "s3:GetObject");
@@ -118,7 +119,7 @@ class ArchivePlan {
     co_return fail(found.error());
   }
 
-  Task<Result<void>> add_file(std::string name, metadata::ObjectInfo object) {
+  Task<Result<void>> add_file(std::string name, metadata::ObjectVersion object) {
     ZipEntry entry{.name = archive_name(name, name.ends_with('/') && object.length == 0),
                    .length = object.length,
                    .modified = object.modified.seconds(),

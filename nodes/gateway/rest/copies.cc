@@ -31,7 +31,7 @@ Task<s3::Result<>> admit_source(RestCall& call, ObjectRequest& request, bool mov
 }
 
 // The target was judged by the tags that the source had then.
-Task<s3::Result<Labels>> labels_as_judged(metadata::ObjectInfo source,
+Task<s3::Result<Labels>> labels_as_judged(metadata::ObjectVersion source,
                                           std::vector<s3::Tag> judged) {
   if (tags_of(source.labels) == judged) co_return copied_labels(std::move(source.labels));
   co_return s3::refuse(s3::ErrorCode::kConditionalRequestConflict,
@@ -58,7 +58,7 @@ Task<Result<JudgedCopy>> judge_copy(RestCall& call, BucketKey from, BucketKey to
   if (source.delete_marker) co_return fail(error_at({s3::ErrorCode::kNoSuchKey, ""}, out.from));
   out.how.move = options.move;
   if (!options.replace) out.how.conditions.none_match = {"*"};
-  out.how.labels = [tags = tags_of(source.labels)](metadata::ObjectInfo tried) {
+  out.how.labels = [tags = tags_of(source.labels)](metadata::ObjectVersion tried) {
     return labels_as_judged(std::move(tried), tags);
   };
   AccessFacts facts = creation_facts(call, out.how.conditions);
@@ -75,7 +75,7 @@ Task<Result<JudgedCopy>> judge_copy(RestCall& call, BucketKey from, BucketKey to
 Task<Result<void>> pass_over_keys(RestCall& call, Folder from, Folder to, bool moves) {
   for (KeyPages pages(call, from); !pages.at_end();) {
     CO_TRY(objects, co_await pages.next());
-    for (const metadata::ObjectInfo& object : objects) {
+    for (const metadata::ObjectVersion& object : objects) {
       const BucketKey source{from.bucket, object.key};
       const BucketKey target{to.bucket, to.prefix + object.key.substr(from.prefix.size())};
       const CopyOptions options{.move = true, .replace = target.key == to.prefix};
@@ -92,7 +92,7 @@ Task<Result<void>> pass_over_keys(RestCall& call, Folder from, Folder to, bool m
 Task<Result<bool>> has_acls(RestCall& call, Folder folder) {
   for (KeyPages pages(call, folder); !pages.at_end();) {
     CO_TRY(objects, co_await pages.next());
-    for (const metadata::ObjectInfo& object : objects)
+    for (const metadata::ObjectVersion& object : objects)
       if (has_label(object.labels, kAclLabel)) co_return true;
   }
   co_return false;

@@ -47,7 +47,7 @@ Task<Result<bool>> allows(RestCall& call, std::string action, ObjectRequest& req
 
 Task<Result<bool>> would_allow(RestCall& call, std::string action, ObjectRequest request,
                                Labels labels) {
-  metadata::ObjectInfo object;
+  metadata::ObjectVersion object;
   object.key = request.key;
   object.version = request.version;
   object.labels = std::move(labels);

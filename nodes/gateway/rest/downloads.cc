@@ -82,16 +82,16 @@ class FileAnswer final : public ByteSink {
   const uint64_t length_;
 };
 
-Result<metadata::ObjectInfo> refuse_directory(std::string_view path) {
+Result<metadata::ObjectVersion> refuse_directory(std::string_view path) {
   return fail(Code::kPrecondition, "{} is a directory; GET /api/v1/list lists its entries",
               metadata::shown(path));
 }
 
-Task<Result<metadata::ObjectInfo>> find_plain_file(RestCall& call, std::string path) {
+Task<Result<metadata::ObjectVersion>> find_plain_file(RestCall& call, std::string path) {
   CO_TRY(found, co_await call.client.stat(path));
   metadata::Attributes& attributes = found.attributes;
   if (attributes.kind == metadata::EntryKind::kDirectory) co_return refuse_directory(path);
-  metadata::ObjectInfo file;
+  metadata::ObjectVersion file;
   file.file = {.home = attributes.home, .file = attributes.id};
   file.length = attributes.length;
   file.modified = attributes.modified;
@@ -100,8 +100,8 @@ Task<Result<metadata::ObjectInfo>> find_plain_file(RestCall& call, std::string p
   co_return file;
 }
 
-Task<Result<metadata::ObjectInfo>> find_object(RestCall& call, ObjectRequest& request,
-                                               std::string path) {
+Task<Result<metadata::ObjectVersion>> find_object(RestCall& call, ObjectRequest& request,
+                                                  std::string path) {
   auto found = result_at(co_await call.objects.find(request), request);
   if (found && found->delete_marker)
     found = fail(error_at({s3::ErrorCode::kNoSuchKey, ""}, request));
@@ -126,7 +126,7 @@ Task<Result<http::Headers>> stored_headers(RestCall& call, ReadableFile& readabl
 }
 
 Task<Result<void>> send_file(RestCall& call, ReadableFile readable) {
-  const metadata::ObjectInfo& file = readable.file;
+  const metadata::ObjectVersion& file = readable.file;
   const http::Validators there{.tag = file.etag, .modified = file.modified.seconds()};
   const http::Verdict verdict = http::judge_read(call.headers(), there);
   if (verdict == http::Verdict::kPreconditionFailed)

@@ -11,8 +11,8 @@
 namespace dogfs::nodes::rest {
 
 struct ReadableFile {
-  metadata::ObjectInfo file;  // outside buckets without a key and a version
-  ObjectRequest request;      // that found it; without a bucket outside buckets
+  metadata::ObjectVersion file;  // outside buckets without a key and a version
+  ObjectRequest request;         // that found it; without a bucket outside buckets
 };
 // The file at a path, or a version of it, if the caller may read it. kNotFound, kDenied;
 // kPrecondition: it is a directory.

@@ -12,7 +12,7 @@ KeyPages::KeyPages(RestCall& call, const Folder& folder)
                            call.facts().add("s3:prefix", folder.prefix))),
       range_{.prefix = folder.prefix} {}
 
-Task<Result<std::vector<metadata::ObjectInfo>>> KeyPages::next() {
+Task<Result<std::vector<metadata::ObjectVersion>>> KeyPages::next() {
   CO_TRY_VOID(co_await call_.exchange.reserve(kListingMemory));
   CO_TRY(page, result_at(co_await call_.objects.list(request_, range_, false, true), request_));
   at_end_ = !page.more;
@@ -26,7 +26,7 @@ Task<Result<std::vector<std::string>>> first_keys(RestCall& call, Folder folder,
   std::vector<std::string> keys;
   for (bool more = true; more && keys.size() < count;) {
     CO_TRY(page, result_at(co_await call.objects.list(request, range, false), request));
-    for (metadata::ObjectInfo& object : page.objects) keys.push_back(std::move(object.key));
+    for (metadata::ObjectVersion& object : page.objects) keys.push_back(std::move(object.key));
     more = page.more;
     range.after = std::move(page.last);
   }

@@ -18,7 +18,7 @@ class KeyPages {
 
   bool at_end() const { return at_end_; }
   // kDenied, kNotFound: the bucket.
-  Task<Result<std::vector<metadata::ObjectInfo>>> next();
+  Task<Result<std::vector<metadata::ObjectVersion>>> next();
 
  private:
   RestCall& call_;

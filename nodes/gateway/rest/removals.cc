@@ -15,7 +15,7 @@ using metadata::Versioning;
 
 // Gives the current object, if there is one; the removal then holds only for this object.
 Task<s3::Result<>> admit_removal(RestCall& call, ObjectRequest& request, AccessFacts facts,
-                                 std::optional<metadata::ObjectInfo>& current) {
+                                 std::optional<metadata::ObjectVersion>& current) {
   CO_TRY_VOID(co_await check_action(call, "s3:DeleteObject", request, std::move(facts)));
   CO_TRY(latest, co_await call.objects.look(request));
   current = latest && !latest->delete_marker ? std::move(latest) : std::nullopt;
@@ -31,7 +31,7 @@ Task<Result<std::string>> remove_object(RestCall& call, BucketKey object) {
   CO_TRY(conditions, conditions_of(call));
   AccessFacts facts = call.facts();
   add_condition_facts(conditions, facts);
-  std::optional<metadata::ObjectInfo> current;
+  std::optional<metadata::ObjectVersion> current;
   ObjectRequest request{
       .bucket_name = std::move(object.bucket),
       .key = std::move(object.key),
@@ -66,7 +66,7 @@ Task<Result<void>> remove_if_there(RestCall& call, BucketKey object) {
 Task<Result<void>> remove_keys(RestCall& call, Folder folder) {
   for (KeyPages pages(call, folder); !pages.at_end();) {
     CO_TRY(objects, co_await pages.next());
-    for (metadata::ObjectInfo& object : objects) {
+    for (metadata::ObjectVersion& object : objects) {
       ObjectRequest request =
           request_for(call, {folder.bucket, std::move(object.key)}, "s3:DeleteObject");
       CO_TRY_VOID(result_at(co_await call.objects.admit(request), request));
@@ -74,7 +74,7 @@ Task<Result<void>> remove_keys(RestCall& call, Folder folder) {
   }
   for (KeyPages pages(call, folder); !pages.at_end();) {
     CO_TRY(objects, co_await pages.next());
-    for (metadata::ObjectInfo& object : objects)
+    for (metadata::ObjectVersion& object : objects)
       CO_TRY_VOID(co_await remove_if_there(call, {folder.bucket, std::move(object.key)}));
   }
   co_return co_await remove_if_bare(call, call.path);

@@ -53,7 +53,7 @@ Task<Result<void>> show_upload(RestCall& call) {
     CO_TRY(page, result_at(co_await call.objects.list_parts(request, call.parameter("upload"),
                                                             after, limits::kListPageMax),
                            request));
-    for (const metadata::PartInfo& part : page.parts) {
+    for (const metadata::UploadedPart& part : page.parts) {
       parts.push_back({{"part", part.number}, {"bytes", part.length}, {"etag", part.etag}});
       after = part.number;
     }

@@ -53,7 +53,7 @@ Task<Result<void>> list_versions(RestCall& call) {
   CO_TRY_VOID(co_await call.exchange.reserve(kListingMemory));
   CO_TRY(page, result_at(co_await call.objects.list(request, range, true), request));
   auto versions = nlohmann::json::array();
-  for (const metadata::ObjectInfo& version : page.objects) {
+  for (const metadata::ObjectVersion& version : page.objects) {
     if (version.key != object.key) break;
     versions.push_back({{"version", version.version},
                         {"latest", version.latest},
@@ -120,7 +120,7 @@ Task<Result<void>> list_deleted(RestCall& call) {
   for (const std::string& prefix : deleted)
     if (const std::string name = prefix.substr(start, prefix.size() - start - 1); !name.empty())
       answer["entries"].push_back({{"name", name}, {"type", "directory"}});
-  for (const metadata::ObjectInfo& object : page.objects)
+  for (const metadata::ObjectVersion& object : page.objects)
     if (object.latest && object.delete_marker && object.key.size() > start)
       answer["entries"].push_back({{"name", object.key.substr(start)},
                                    {"type", "file"},

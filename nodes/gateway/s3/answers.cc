@@ -23,7 +23,7 @@ void write_user(s3::XmlWriter& xml, std::string_view element, const std::string&
 }
 
 void write_upload_details(s3::XmlWriter& xml, const Bucket& bucket,
-                          const metadata::UploadInfo& upload) {
+                          const metadata::BegunUpload& upload) {
   const std::string owner = bucket.acl_of(upload.labels).owner;
   write_user(xml, "Initiator", owner);
   write_user(xml, "Owner", owner);
@@ -68,7 +68,7 @@ void add_new_object_headers(const S3Call& call, const ChangedVersion& stored) {
 
 // If-Match overrides If-Unmodified-Since, and If-None-Match overrides If-Modified-Since.
 std::unexpected<s3::Error> read_condition_failed(const S3Call& call,
-                                                 const metadata::ObjectInfo& object,
+                                                 const metadata::ObjectVersion& object,
                                                  std::string_view prefix) {
   const bool unchanged = http::judge_read(call.headers, {object.etag, object.modified.seconds()},
                                           prefix) == http::Verdict::kNotModified;

@@ -19,7 +19,7 @@ std::string object_url(const S3Call& call);
 void write_user(s3::XmlWriter& xml, std::string_view element, const std::string& id);
 // Initiator, Owner, StorageClass and the kind of checksum.
 void write_upload_details(s3::XmlWriter& xml, const Bucket& bucket,
-                          const metadata::UploadInfo& upload);
+                          const metadata::BegunUpload& upload);
 // <ChecksumCRC32> or its like; the second function adds <ChecksumType>.
 void write_checksum(s3::XmlWriter& xml, const std::optional<Checksum>& checksum);
 void write_typed_checksum(s3::XmlWriter& xml, const std::optional<Checksum>& checksum);
@@ -34,7 +34,7 @@ void add_new_object_headers(const S3Call& call, const ChangedVersion& stored);
 
 // kPreconditionFailed, naming the header of a read that failed. `prefix` as of http::judge_read().
 std::unexpected<s3::Error> read_condition_failed(const S3Call& call,
-                                                 const metadata::ObjectInfo& object,
+                                                 const metadata::ObjectVersion& object,
                                                  std::string_view prefix = "");
 
 }  // namespace dogfs::nodes::s3api

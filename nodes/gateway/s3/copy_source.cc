@@ -29,7 +29,7 @@ Task<s3::Result<CopySource>> find_copy_source(S3Call& call) {
   using s3::ErrorCode;
   CO_TRY(source, read_copy_source(call.headers.get("x-amz-copy-source")));
   source.admit = [&call](ObjectRequest& request) { return check_source_rights(call, request); };
-  s3::Result<metadata::ObjectInfo> found =
+  s3::Result<metadata::ObjectVersion> found =
       s3::refuse(ErrorCode::kNoSuchBucket, "The specified bucket does not exist");
   if (names_bucket(source.bucket_name)) found = co_await call.objects.find(source);
   if (found && found->delete_marker)
@@ -42,7 +42,7 @@ Task<s3::Result<CopySource>> find_copy_source(S3Call& call) {
   co_return CopySource{std::move(source), *std::move(found)};
 }
 
-Done check_source_conditions(const S3Call& call, const metadata::ObjectInfo& source) {
+Done check_source_conditions(const S3Call& call, const metadata::ObjectVersion& source) {
   constexpr std::string_view kPrefix = "x-amz-copy-source-";
   const http::Validators there{source.etag, source.modified.seconds()};
   if (http::judge_read(call.headers, there, kPrefix) == http::Verdict::kGoOn) return {};

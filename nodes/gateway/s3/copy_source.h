@@ -13,12 +13,12 @@ s3::Result<ObjectRequest> read_copy_source(std::string_view header);
 
 struct CopySource {
   ObjectRequest request;  // its `admit` refers to the call
-  metadata::ObjectInfo object;
+  metadata::ObjectVersion object;
 };
 // With its rights and conditions checked. kInvalidRequest: the named version is a delete marker.
 Task<s3::Result<CopySource>> find_copy_source(S3Call& call);
 // The headers x-amz-copy-source-if-*. kPreconditionFailed.
-Done check_source_conditions(const S3Call& call, const metadata::ObjectInfo& source);
+Done check_source_conditions(const S3Call& call, const metadata::ObjectVersion& source);
 
 void add_source_version_header(const S3Call& call, const CopySource& source);
 

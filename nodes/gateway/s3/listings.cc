@@ -9,7 +9,7 @@ namespace dogfs::nodes::s3api {
 namespace {
 
 using metadata::KeyListing;
-using metadata::ObjectInfo;
+using metadata::ObjectVersion;
 
 // Of the keys of a page as XML has them. With it a listing stays within kListingMemory.
 constexpr size_t kWrittenKeyBytesMax = kListingMemory / 4;
@@ -57,8 +57,8 @@ size_t written_key_bytes(const Listing& listing) {
   const auto add = [&](const std::string& key) {
     bytes += s3::xml_escaped(listing.text(key)).size();
   };
-  for (const ObjectInfo& object : listing.page.objects) add(object.key);
-  for (const metadata::UploadInfo& upload : listing.page.uploads) add(upload.key);
+  for (const ObjectVersion& object : listing.page.objects) add(object.key);
+  for (const metadata::BegunUpload& upload : listing.page.uploads) add(upload.key);
   std::ranges::for_each(listing.page.prefixes, add);
   return bytes;
 }
@@ -100,7 +100,7 @@ Task<Done> end_listing(S3Call& call, s3::XmlWriter xml, Listing& listing) {
   return call.answer(std::move(xml));
 }
 
-void write_content(s3::XmlWriter& xml, const ObjectInfo& object) {
+void write_content(s3::XmlWriter& xml, const ObjectVersion& object) {
   xml.text("LastModified", xml_time(object.modified));
   if (object.delete_marker) return;
   xml.text("ETag", quoted_etag(object.etag));
@@ -111,7 +111,7 @@ void write_content(s3::XmlWriter& xml, const ObjectInfo& object) {
 }
 
 void write_objects(s3::XmlWriter& xml, const S3Call& call, const Listing& listing, bool owners) {
-  for (const ObjectInfo& object : listing.page.objects) {
+  for (const ObjectVersion& object : listing.page.objects) {
     const auto contents = xml.in("Contents");
     xml.text("Key", listing.text(object.key));
     write_content(xml, object);
@@ -163,7 +163,7 @@ Task<Done> list_versions(S3Call& call) {
   xml.text("KeyMarker", listing.text(key)).text("VersionIdMarker", id);
   if (page.more) xml.text("NextKeyMarker", listing.text(page.last));
   if (page.more && !page.last_id.empty()) xml.text("NextVersionIdMarker", page.last_id);
-  for (const ObjectInfo& version : page.objects) {
+  for (const ObjectVersion& version : page.objects) {
     const auto element = xml.in(version.delete_marker ? "DeleteMarker" : "Version");
     xml.text("Key", listing.text(version.key)).text("VersionId", version.version);
     xml.flag("IsLatest", version.latest);
@@ -183,7 +183,7 @@ Task<Done> list_uploads(S3Call& call) {
   xml.text("KeyMarker", listing.text(key)).text("UploadIdMarker", id);
   if (page.more)
     xml.text("NextKeyMarker", listing.text(page.last)).text("NextUploadIdMarker", page.last_id);
-  for (const metadata::UploadInfo& upload : page.uploads) {
+  for (const metadata::BegunUpload& upload : page.uploads) {
     const auto element = xml.in("Upload");
     xml.text("Key", listing.text(upload.key)).text("UploadId", upload.id);
     xml.text("Initiated", xml_time(upload.begun));

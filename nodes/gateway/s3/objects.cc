@@ -50,7 +50,7 @@ Done check_copy_changes(const S3Call& call, const ObjectRequest& source) {
                     "x-amz-metadata-directive: REPLACE with the new metadata.");
 }
 
-Task<s3::Result<Checksum>> compute_checksum(S3Call& call, metadata::ObjectInfo object,
+Task<s3::Result<Checksum>> compute_checksum(S3Call& call, metadata::ObjectVersion object,
                                             s3::Algorithm algorithm) {
   constexpr size_t kReadAtOnce = kDownloadMemory / 2;
   CO_TRY_VOID(co_await call.reserve(std::min(3 * object.length, 2 * kDownloadMemory)));
@@ -74,7 +74,8 @@ struct CopyPlan {
 
 // The source's tags bring rights and facts, so both sides are judged with the labels of the very
 // version that is copied.
-Task<s3::Result<Labels>> prepare_copy(S3Call& call, CopyPlan& plan, metadata::ObjectInfo source) {
+Task<s3::Result<Labels>> prepare_copy(S3Call& call, CopyPlan& plan,
+                                      metadata::ObjectVersion source) {
   CO_TRY_VOID(check_source_conditions(call, source));
   call.labels = merged_labels(call, plan.asked, source.labels);
   CO_TRY_VOID(co_await check_source_rights(call, plan.source.request));
@@ -110,7 +111,7 @@ Task<Done> copy_object(S3Call& call) {
   }
   call.labels = merged_labels(call, plan.asked, plan.source.object.labels);
   ObjectCopy how{.labels =
-                     [&call, &plan](metadata::ObjectInfo version) {
+                     [&call, &plan](metadata::ObjectVersion version) {
                        return prepare_copy(call, plan, std::move(version));
                      },
                  .conditions = std::move(conditions)};

@@ -18,7 +18,7 @@
 namespace dogfs::nodes::s3api {
 namespace {
 
-using metadata::ObjectInfo;
+using metadata::ObjectVersion;
 using s3::ErrorCode;
 
 constexpr std::string_view kOverridePrefix = "response-";
@@ -39,7 +39,7 @@ Done check_overrides(const S3Call& call) {
                     "The response-* parameters need a signed request, such as a presigned URL");
 }
 
-http::Headers object_headers(const S3Call& call, const ObjectInfo& object) {
+http::Headers object_headers(const S3Call& call, const ObjectVersion& object) {
   http::Headers headers;
   add_headers(object.labels, headers);
   for (const auto& [name, value] : call.query)
@@ -60,7 +60,7 @@ HttpResponse not_modified(const http::Headers& headers) {
 }
 
 // Parts whose sizes do not add up describe bytes that a native command has changed since.
-ObjectParts parts_of_object(const ObjectInfo& object) {
+ObjectParts parts_of_object(const ObjectVersion& object) {
   ObjectParts parts = parts_of(object.labels);
   if (std::accumulate(parts.sizes.begin(), parts.sizes.end(), uint64_t{0}) != object.length)
     return {};
@@ -70,7 +70,7 @@ ObjectParts parts_of_object(const ObjectInfo& object) {
 }
 
 // An object that came by one put is its own part 1.
-Done select_part(const S3Call& call, const ObjectInfo& object, Selection& out) {
+Done select_part(const S3Call& call, const ObjectVersion& object, Selection& out) {
   TRY(number, call.number("partNumber", 0));
   const ObjectParts parts = parts_of_object(object);
   const size_t count = std::max<size_t>(parts.sizes.size(), 1);
@@ -100,7 +100,7 @@ std::unexpected<s3::Error> unsatisfiable_range(const S3Call& call, uint64_t leng
   return refusal;
 }
 
-s3::Result<Selection> select_bytes(const S3Call& call, const ObjectInfo& object) {
+s3::Result<Selection> select_bytes(const S3Call& call, const ObjectVersion& object) {
   const auto whole = checksum_of(object.labels);
   Selection out{{200, object_headers(call, object)}, {0, object.length}, whole};
   http::Headers& headers = out.response.headers;
@@ -131,7 +131,7 @@ s3::Result<Selection> select_bytes(const S3Call& call, const ObjectInfo& object)
 }
 
 // The number of tags and the lock, for callers who may read them.
-Task<> add_protected_headers(S3Call& call, ObjectInfo& object, http::Headers& headers) {
+Task<> add_protected_headers(S3Call& call, ObjectVersion& object, http::Headers& headers) {
   const size_t tags = tags_of(object.labels).size();
   if (tags > 0 && co_await may_show(call, "s3:GetObjectTagging", object))
     headers.set("x-amz-tagging-count", std::to_string(tags));
@@ -146,7 +146,7 @@ Task<> add_protected_headers(S3Call& call, ObjectInfo& object, http::Headers& he
 }
 
 struct Reading {
-  ObjectInfo object;
+  ObjectVersion object;
   Selection selection;
 };
 
@@ -212,7 +212,7 @@ s3::Result<std::vector<std::string>> asked_attributes(const S3Call& call) {
 
 }  // namespace
 
-Task<s3::Result<ObjectInfo>> find_object(S3Call& call, bool with_parts) {
+Task<s3::Result<ObjectVersion>> find_object(S3Call& call, bool with_parts) {
   if (with_parts) CO_TRY_VOID(co_await call.reserve(kListingMemory));
   auto found = co_await call.objects.find(call.request, with_parts);
   if (!found && found.error().code == ErrorCode::kNoSuchKey) {

@@ -8,6 +8,6 @@ namespace dogfs::nodes::s3api {
 
 // The named version or the current version, which the answer's headers then name. A delete marker
 // gives kNoSuchKey, or kMethodNotAllowed if the request names it.
-Task<s3::Result<metadata::ObjectInfo>> find_object(S3Call& call, bool with_parts = false);
+Task<s3::Result<metadata::ObjectVersion>> find_object(S3Call& call, bool with_parts = false);
 
 }  // namespace dogfs::nodes::s3api

@@ -71,7 +71,7 @@ Done check_account_rights(const S3Call& call) {
   return {};
 }
 
-Task<bool> may_show(S3Call& call, std::string action, metadata::ObjectInfo object) {
+Task<bool> may_show(S3Call& call, std::string action, metadata::ObjectVersion object) {
   CHECK(std::ranges::count(call.operation->rights, action, &Right::action) == 1,
         "the operation's row names the action");
   ObjectRequest found = call.request;

@@ -23,7 +23,7 @@ Task<Done> check_source_rights(S3Call& call, ObjectRequest& source);
 // The rights of Subject::kAccount.
 Done check_account_rights(const S3Call& call);
 // Whether the answer may tell of `object` what a right of Subject::kShown protects.
-Task<bool> may_show(S3Call& call, std::string action, metadata::ObjectInfo object);
+Task<bool> may_show(S3Call& call, std::string action, metadata::ObjectVersion object);
 
 // Refuses a request whose header names another owner than the bucket's.
 Done check_expected_owner(const S3Call& call, const Bucket& bucket,

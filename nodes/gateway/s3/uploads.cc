@@ -33,7 +33,7 @@ Labels labels_of_upload(const S3Call& call) {
   return labels;
 }
 
-void take_facts_of_upload(S3Call& call, const metadata::UploadInfo& upload) {
+void take_facts_of_upload(S3Call& call, const metadata::BegunUpload& upload) {
   call.labels = upload.labels;
   const auto query = find_label(upload.labels, metadata::LabelKind::kXattr, kFirstHeadersLabel);
   for (const auto& [name, value] : http::parse_query(query.value_or("")).value_or(http::Query()))
@@ -56,7 +56,7 @@ s3::Result<uint32_t> part_number(const S3Call& call) {
 // The later steps of an upload are judged with the ACL, the tags and the lock that it was begun
 // with, so a policy that demands these allows them. A caller who is denied learns nothing of the
 // lookup.
-Task<s3::Result<metadata::UploadInfo>> admit_upload(S3Call& call) {
+Task<s3::Result<metadata::BegunUpload>> admit_upload(S3Call& call) {
   CO_TRY(id, upload_id(call));
   ObjectRequest lookup{call.bucket_name(), call.key()};
   auto found = co_await call.objects.list_parts(lookup, std::move(id), 0, 0);
@@ -67,7 +67,7 @@ Task<s3::Result<metadata::UploadInfo>> admit_upload(S3Call& call) {
 }
 
 // Each part gets the checksum that the upload was begun with, also if the client sent none.
-Done expect_checksum(const metadata::UploadInfo& upload, ObjectBody::Expected& part) {
+Done expect_checksum(const metadata::BegunUpload& upload, ObjectBody::Expected& part) {
   const auto kind = checksum_kind_of(upload);
   const bool sent = part.checksum_value || part.checksum_follows;
   if (kind && sent && part.checksum != kind->algorithm)
@@ -79,7 +79,7 @@ Done expect_checksum(const metadata::UploadInfo& upload, ObjectBody::Expected& p
   return {};
 }
 
-Task<s3::Result<ChangedVersion>> store_part(S3Call& call, metadata::UploadInfo upload,
+Task<s3::Result<ChangedVersion>> store_part(S3Call& call, metadata::BegunUpload upload,
                                             ByteSource& bytes, ObjectBody::Expected expected) {
   CO_TRY(number, part_number(call));
   if (expected.length.value_or(0) > kPartBytesMax)
@@ -208,7 +208,7 @@ Task<Done> list_parts(S3Call& call) {
   xml.number("NextPartNumberMarker", page.parts.empty() ? marker : page.parts.back().number);
   xml.flag("IsTruncated", page.more && limit > 0);
   write_upload_details(xml, call.bucket(), page.upload);
-  for (const metadata::PartInfo& part : page.parts) {
+  for (const metadata::UploadedPart& part : page.parts) {
     const auto element = xml.in("Part");
     xml.number("PartNumber", part.number).text("LastModified", xml_time(part.modified));
     xml.text("ETag", quoted_etag(part.etag)).number("Size", part.length);

@@ -51,7 +51,7 @@ KeyRange range(Distinct& next) {
           .limit = next};
 }
 
-ObjectInfo object(Distinct& next) {
+ObjectVersion object(Distinct& next) {
   return {.key = next.text("key"),
           .version = next.text("version"),
           .latest = true,
@@ -67,7 +67,7 @@ ObjectInfo object(Distinct& next) {
           .path = next.text("/path")};
 }
 
-UploadInfo upload(Distinct& next) {
+BegunUpload upload(Distinct& next) {
   return {.key = next.text("key"), .id = next.text("id"), .begun = next, .labels = labels(next)};
 }
 
@@ -117,8 +117,8 @@ Examples<Query> object_query_examples() {
 Examples<Answer> object_answer_examples() {
   Distinct next;
   const auto stale = ObjectOutcome::kStale;
-  const PartInfo part{next, next, next, next, next, next.text("etag"), labels(next)};
-  return {{"bucket", BucketInfo{stale, next, next, labels(next), next}},
+  const UploadedPart part{next, next, next, next, next, next.text("etag"), labels(next)};
+  return {{"bucket", BucketFound{stale, next, next, labels(next), next}},
           {"object", ObjectFound{stale, object(next)}},
           {"keys", KeyListing{.outcome = stale,
                               .objects = {object(next), {}},

@@ -11,13 +11,13 @@ namespace {
 Task<Result<void>> take_from_bucket(nodes::Client& client, metadata::BucketKey below,
                                     bool whole_key, TakeVersions take) {
   CO_TRY(bucket,
-         co_await client.ask_objects<metadata::BucketInfo>(metadata::BucketQuery{below.bucket}));
+         co_await client.ask_objects<metadata::BucketFound>(metadata::BucketQuery{below.bucket}));
   if (versioning_of(bucket.labels) == metadata::Versioning::kNever) co_return Result<void>();
   metadata::ObjectsQuery query{{below.bucket}, {.prefix = below.key}, true};
   for (bool more = true; more;) {
     CO_TRY(page, co_await client.ask_objects<metadata::KeyListing>(query));
     std::vector<NoncurrentVersion> versions;
-    for (const metadata::ObjectInfo& object : page.objects) {
+    for (const metadata::ObjectVersion& object : page.objects) {
       if (object.latest || object.delete_marker || (whole_key && object.key != below.key)) continue;
       versions.push_back({metadata::path_of_key(below.bucket, object.key).value_or(object.key),
                           object.version, object.file});

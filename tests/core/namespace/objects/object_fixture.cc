@@ -72,8 +72,8 @@ NamedPart ObjectFixture::put_part(const std::string& key, const std::string& upl
   return {number, started.file.file};
 }
 
-std::optional<ObjectInfo> ObjectFixture::find(const std::string& key,
-                                              const std::string& version) const {
+std::optional<ObjectVersion> ObjectFixture::find(const std::string& key,
+                                                 const std::string& version) const {
   return expected_kind<ObjectFound>(machine.answer(ObjectQuery{name(key, version)})).object;
 }
 
@@ -88,7 +88,7 @@ std::string ObjectFixture::keys(const std::string& prefix, const std::string& de
   std::vector<std::string> prefixes;
   for (KeyListing listed{.more = true}; listed.more;) {
     listed = page({.prefix = prefix, .delimiter = delimiter, .after = listed.last, .limit = limit});
-    for (const ObjectInfo& object : listed.objects) keys.push_back(object.key);
+    for (const ObjectVersion& object : listed.objects) keys.push_back(object.key);
     prefixes.insert(prefixes.end(), listed.prefixes.begin(), listed.prefixes.end());
   }
   keys.insert(keys.end(), prefixes.begin(), prefixes.end());
@@ -99,7 +99,7 @@ std::string ObjectFixture::versions(uint32_t limit) const {
   std::vector<std::string> out;
   for (KeyListing listed{.more = true}; listed.more;) {
     listed = page({.after = listed.last, .after_id = listed.last_id, .limit = limit}, true);
-    for (const ObjectInfo& object : listed.objects)
+    for (const ObjectVersion& object : listed.objects)
       out.push_back(object.key + "=" + (object.delete_marker ? "!" : object.etag));
   }
   return fmt::to_string(fmt::join(out, " "));

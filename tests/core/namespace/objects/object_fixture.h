@@ -34,7 +34,7 @@ class ObjectFixture : public ClusterFixture {
   std::string begin_multipart(const std::string& key);
   NamedPart put_part(const std::string& key, const std::string& upload, uint32_t number,
                      uint64_t length);
-  std::optional<ObjectInfo> find(const std::string& key, const std::string& version = "") const;
+  std::optional<ObjectVersion> find(const std::string& key, const std::string& version = "") const;
   KeyListing page(KeyRange range, bool versions = false) const;
 
   // "a b c/": all keys, then all common prefixes, read in pages of `limit`.

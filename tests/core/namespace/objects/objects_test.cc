@@ -48,7 +48,7 @@ TEST_CASE("conditions are judged in the entry, and a refused write changes no ob
 TEST_CASE("a request that was judged by other settings of its bucket is stale") {
   ObjectFixture fs;
   const auto stamp = [&] {
-    return std::get<BucketInfo>(*fs.machine.answer(BucketQuery{"b"})).stamp;
+    return std::get<BucketFound>(*fs.machine.answer(BucketQuery{"b"})).stamp;
   };
   ObjectName name = ObjectFixture::name("k");
   name.bucket.stamp = stamp();
@@ -190,7 +190,7 @@ TEST_CASE("native commands make versions and delete markers") {
   REQUIRE(fs.move("/b/d/k", "/b/d/m"));
   REQUIRE(fs.remove("/b/d/m"));
   std::string lengths;
-  for (const ObjectInfo& version : fs.page({}, true).objects)
+  for (const ObjectVersion& version : fs.page({}, true).objects)
     lengths += version.delete_marker ? version.key + "! " : fmt::format("{} ", version.length);
   CHECK_EQ(lengths, "d/k! 100 500 1 d/m! 100 ");
   CHECK_EQ(fs.names("/b/d"), "");
