@@ -62,6 +62,16 @@ constexpr Floor kFloors[] = {
     {"log_entries", 300'000},
     {"gets_rebuilt", 4'000},
     {"final_files_checked", 5'000},
+    {"objects", 100'000},
+    {"objects.complete", 800},
+    {"objects.condition_failed", 1'700},
+    {"objects.denied", 6'000},
+    {"objects.quota_exceeded", 300},
+    {"objects.restore", 50},
+    {"objects.set_retention", 200},
+    {"objects.unknown", 1'000},
+    {"objects_expired", 500},
+    {"object_upgrades", 20},
     {"appends", 80'000},
     {"append_reads", 10'000},
     {"appends_unknown", 150},
@@ -113,7 +123,7 @@ constexpr Floor kFloors[] = {
     {"wall_clock", 300},
 };
 
-constexpr Floor kCeilings[] = {{"search_undecided", 20}};
+constexpr Floor kCeilings[] = {{"search_undecided", 20}, {"objects_undecided", 10}};
 
 template <class Breaks>
 std::vector<Shortfall> outside(std::span<const Floor> bounds, const Tally& tally, uint64_t seeds,

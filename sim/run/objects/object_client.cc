@@ -55,6 +55,7 @@ Task<> set_up_site(Env& env, nodes::Client& client, model::Site site) {
 }
 
 Task<bool> ObjectClient::perform(BucketRun& bucket, Step step) {
+  if (step.delay > 0s) co_await env_.sleep(step.delay);
   const size_t first = bucket.history.size();
   for (const model::Request& request : step.requests)
     bucket.history.push_back({.request = request, .began = world_.now()});

@@ -22,7 +22,7 @@ class RequestSource::Draw {
     if (source_.winding_up_ && random_.chance(7, 8)) return {{wind_up()}};
     request_.who = caller();
     request_.key = pick_from(random_, source_.keys_);
-    (this->*kind())();
+    (this->*(source_.replaced_ ? &Draw::race_with_part : kind()))();
     if (step_.requests.empty()) step_.requests.push_back(std::move(request_));
     return std::move(step_);
   }
@@ -267,8 +267,9 @@ class RequestSource::Draw {
 
   void put_part(const KnownUpload& known) {
     request_.verb = Verb::kPutPart;
-    request_.part = known.parts.size() == 1 && !one_in(4) ? 2 : 1;
+    request_.part = known.parts.size() == 1 && one_in(2) ? 2 : 1;
     request_.checksum = known.checksum;
+    if (known.parts.contains(request_.part)) source_.replaced_ = known;
     const bool large = request_.part == 1 && source_.options_.large_parts > 0;
     source_.options_.large_parts -= large ? 1 : 0;
     fill(large ? model::kPartBytesMin : size());
@@ -276,6 +277,14 @@ class RequestSource::Draw {
         request_.parts.emplace_back(model::NamedPart{request_.part, request_.etag});
     if (known.checksum)
       named.crc32 = s3::to_base64(s3::Digest::of(s3::Algorithm::kCrc32, step_.bytes.text()));
+  }
+
+  void race_with_part() {
+    const KnownUpload known = *std::exchange(source_.replaced_, std::nullopt);
+    request_.key = known.key;
+    request_.id = known.id;
+    step_.delay = std::chrono::microseconds(random_.below(6000));
+    complete(known);
   }
 
   void complete(const KnownUpload& known) {

@@ -19,6 +19,7 @@ RequestSource::RequestSource(Random random, const SourceOptions& options)
   lifecycle_ = any && options.lifecycles && random.chance(1, 4);
   shared_ = any && random.chance(2, 5);
   quota_ = any && random.chance(1, 6);
+  if (quota_ && std::ranges::count(keys_, "d/e") == 0) keys_.back() = "d/e";
   files_ = random.chance(1, 2);
   uploads_ = !any || options.large_parts > 0 || random.chance(1, 2);
 

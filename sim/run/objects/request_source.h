@@ -28,6 +28,7 @@ struct SourceOptions {
 struct Step {
   std::vector<model::Request> requests;
   Buffer bytes = {};
+  Duration delay = {};  // before the call, to meet a request of another client
   Duration pause = {};  // in the middle of a body
 };
 
@@ -76,6 +77,7 @@ class RequestSource {
   std::deque<KnownUpload> uploads_seen_;
   std::vector<model::Item> trash_;
   std::optional<model::Request> next_page_;
+  std::optional<KnownUpload> replaced_;  // a part of it is being replaced: time to complete it
 };
 
 }  // namespace dogfs::sim

@@ -1,6 +1,8 @@
 // The gateway against the model of S3 (sim/check/s3), one request at a time.
 
+#include <cstdlib>
 #include <set>
+#include <sstream>
 
 #include <rapidcheck.h>
 
@@ -82,13 +84,20 @@ Task<> cut_each_kind(Env& env, sim::ObjectClient& objects, ModelStage& stage, Ra
 }  // namespace
 
 TEST_CASE("without faults every answer of S3, REST and native commands is the model's") {
-  CHECK(rc::check([] {
+  const auto property = [] {
     const auto number = rc::gen::noShrink(rc::gen::resize(100, rc::gen::arbitrary<uint64_t>()));
     const uint64_t seed = *number;
     const auto seeds = *rc::gen::scale(2, rc::gen::container<std::vector<uint64_t>>(number));
     const std::string fault = fault_in_sequence(seed, seeds);
     if (!fault.empty()) RC_FAIL(fault);
-  }));
+  };
+  // The same sequences each time, unless RC_PARAMS is set.
+  rc::detail::TestParams params = rc::detail::configuration().testParams;
+  if (std::getenv("RC_PARAMS") == nullptr) params.seed = 1;
+  const auto result = rc::detail::checkTestable(property, rc::detail::TestMetadata(), params);
+  std::ostringstream text;
+  rc::detail::printResultMessage(result, text);
+  CHECK_MESSAGE(result.is<rc::detail::SuccessResult>(), text.str());
 }
 
 TEST_CASE("a gateway that dies at any metadata call leaves the state before or after the request") {
