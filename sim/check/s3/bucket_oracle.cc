@@ -24,7 +24,7 @@ class OrderSearch {
     for (size_t i = 0; i < history.size(); ++i) {
       if (!history[i].open()) answered_.push_back(i);
       if (history[i].open() && !is_read(history[i].request.verb)) open_.push_back(i);
-      if (history[i].answer.status == Status::kDone) note_shown(i);
+      note_shown(i);
     }
     std::ranges::sort(answered_, {}, [&](size_t i) { return std::pair(history[i].ended, i); });
   }
@@ -70,6 +70,12 @@ class OrderSearch {
 
   void note_shown(size_t i) {
     const auto& [request, answer, began, ended] = history_[i];
+    constexpr Status kOfWhatExists[] = {Status::kDeleteMarker, Status::kConditionFailed,
+                                        Status::kNotModified, Status::kInvalidPart,
+                                        Status::kPartTooSmall};
+    if (!request.id.empty() && has_item(kOfWhatExists, answer.status))
+      shown_by_[{request.key, request.id}].push_back(i);
+    if (answer.status != Status::kDone) return;
     for (const Item& item : answer.items) shown_by_[{item.key, item.id}].push_back(i);
     if (!request.source_id.empty()) shown_by_[{request.source, request.source_id}].push_back(i);
     // These succeed also when their version or upload is gone.

@@ -23,7 +23,7 @@ inline bool is_placeholder(std::string_view name) { return name.starts_with('?')
 
 template <class Range, class Value>
 bool has_item(const Range& range, const Value& value) {
-  return std::ranges::find(range, value) != range.end();
+  return std::ranges::find(range, value) != std::ranges::end(range);
 }
 
 // A version of an object, or a delete marker. Its times are the earliest that they can be.

@@ -52,8 +52,10 @@ Task<Result<nodes::S3Answer>> GatewayConnection::ask(nodes::S3Request request,
     stream_.emplace(*std::move(stream));
     received_.clear();
   }
-  std::string head = key ? nodes::signed_head({.address = gateway_, .key = *key}, request,
-                                              "UNSIGNED-PAYLOAD", env_.wall_now().seconds())
+  const std::string payload(
+      request.headers.find("x-amz-content-sha256").value_or("UNSIGNED-PAYLOAD"));
+  std::string head = key ? nodes::signed_head({.address = gateway_, .key = *key}, request, payload,
+                                              env_.wall_now().seconds())
                          : anonymous_head(gateway_, request);
   auto answer = co_await exchange(std::move(head), std::move(request), pause);
   if (!answer || answer->headers.get("connection") == "close") stream_.reset();

@@ -171,8 +171,13 @@ void ObjectLoad::judge(Violations& violations) {
     judged_["object_search_steps"] += found.steps;
     judged_["objects_expired"] += found.expirations;
     judged_["objects_undecided"] += found.verdict == Verdict::kUndecided ? 1 : 0;
-    if (found.verdict != Verdict::kRefuted) continue;
+    if (found.verdict == Verdict::kLinearizable) continue;
     const model::Exchange& stuck = bucket->history[found.stuck];
+    if (found.verdict == Verdict::kUndecided) {
+      world_.trace().act("oracle", "{} is undecided at {}; the model has: {}", bucket->name,
+                         describe(stuck), found.expected);
+      continue;
+    }
     violations.add({.oracle = Oracle::kS3Model, .when = stuck.ended},
                    "no order of the {} requests to {} explains {}; the model has: {}",
                    bucket->history.size(), bucket->name, describe(stuck), found.expected);

@@ -13,11 +13,11 @@ RequestSource::RequestSource(Random random, const SourceOptions& options)
   using model::Verb;
   const bool any = !options.old_cluster;
   if (random.chance(1, 4)) owner_ = model::Who::kRoot;
-  versions_ = !any || random.chance(2, 3);
+  versions_ = random.chance(any ? 4 : 5, 6);
   locks_ = versions_ && random.chance(1, 4);
   suspends_ = versions_ && random.chance(1, 2);
   lifecycle_ = any && options.lifecycles && random.chance(1, 4);
-  shared_ = any && random.chance(2, 5);
+  shared_ = random.chance(2, 5);
   quota_ = any && random.chance(1, 6);
   if (quota_ && std::ranges::count(keys_, "d/e") == 0) keys_.back() = "d/e";
   files_ = random.chance(1, 2);

@@ -21,7 +21,7 @@ struct SourceOptions {
   bool trash = false;
   bool lifecycles = true;
   bool short_retentions = true;  // they need clocks that do not jump
-  bool old_cluster = false;      // the bucket keeps versions, and has no other subject
+  bool old_cluster = false;      // S3 alone, without lifecycles and quotas
 };
 
 // One call of a client. Several requests are one DeleteObjects, or one removal of a directory.

@@ -75,16 +75,35 @@ class S3RequestWriter {
     out_.headers.add("x-amz-object-lock-retain-until-date", retained_until());
   }
 
+  // In one of the ways that SDKs have.
   void send_bytes() {
     out_.method = "PUT";
     out_.body = bytes_;
-    if (request_.checksum)
-      out_.headers.add("x-amz-checksum-crc32",
-                       s3::to_base64(s3::Digest::of(s3::Algorithm::kCrc32, bytes_.text())));
+    const bool large = bytes_.size() >= model::kPartBytesMin;
+    const bool signs = request_.who != model::Who::kAnonymous && !large;
+    const bool other_way = signs && request_.content_number % 2 == 0;
     if (request_.bad_digest)
       add_md5("other bytes");
-    else if (!request_.checksum && bytes_.size() < model::kPartBytesMin)
+    else if (!request_.checksum && !large)
       add_md5(bytes_.text());
+    if (!request_.checksum) {
+      if (other_way)
+        out_.headers.add("x-amz-content-sha256",
+                         s3::to_hex(s3::Digest::of(s3::Algorithm::kSha256, bytes_.text())));
+      return;
+    }
+    const std::string crc = s3::to_base64(s3::Digest::of(s3::Algorithm::kCrc32, bytes_.text()));
+    other_way ? send_chunked(crc) : out_.headers.add("x-amz-checksum-crc32", crc);
+  }
+
+  void send_chunked(const std::string& crc) {
+    out_.headers.add("x-amz-content-sha256", "STREAMING-UNSIGNED-PAYLOAD-TRAILER");
+    out_.headers.add("content-encoding", "aws-chunked");
+    out_.headers.add("x-amz-decoded-content-length", std::to_string(bytes_.size()));
+    out_.headers.add("x-amz-trailer", "x-amz-checksum-crc32");
+    const std::string chunk =
+        bytes_.empty() ? "" : fmt::format("{:x}\r\n{}\r\n", bytes_.size(), bytes_.text());
+    out_.body = Buffer::take(fmt::format("{}0\r\nx-amz-checksum-crc32:{}\r\n\r\n", chunk, crc));
   }
 
   void list(std::string_view subresource, std::string_view after, std::string_view id,
@@ -181,8 +200,8 @@ class S3RequestWriter {
     const std::string tag =
         xml_element("Key", model::kTagName) + xml_element("Value", request_.tag.value_or(""));
     switch (request_.verb) {
-      case Verb::kGet:
-      case Verb::kGetLock: return send("GET", "");
+      case Verb::kGetLock: out_.headers.add("x-amz-checksum-mode", "ENABLED"); [[fallthrough]];
+      case Verb::kGet: return send("GET", "");
       case Verb::kHead: return send("HEAD", "");
       case Verb::kGetTag: return send("GET", "tagging");
       case Verb::kPut: add_labels(); return send_bytes();

@@ -62,9 +62,10 @@ Task<> cut_everywhere(Env& env, sim::ObjectClient& objects, ModelStage& stage, s
   }
 }
 
-// Cuts the first requests of each kind; the others only fill the bucket.
+// Cuts the kinds of requests that were never cut, and if `thorough` many others; the rest only fill
+// the bucket.
 Task<> cut_each_kind(Env& env, sim::ObjectClient& objects, ModelStage& stage, Random random,
-                     std::set<Verb>& cut) {
+                     bool thorough, std::set<Verb>& cut) {
   std::multiset<Verb> seen;
   for (int i = 0; i < 100; ++i) {
     if (i == 80) stage.bucket.source.wind_up();
@@ -72,7 +73,8 @@ Task<> cut_each_kind(Env& env, sim::ObjectClient& objects, ModelStage& stage, Ra
     step.pause = {};
     const sim::model::Request request = step.requests.front();
     const bool cuts = !is_read(request.verb) && request.via != sim::model::Interface::kNative &&
-                      (seen.count(request.verb) < 2 || random.chance(1, 4));
+                      (thorough ? seen.count(request.verb) < 2 || random.chance(1, 4)
+                                : !cut.contains(request.verb));
     seen.insert(request.verb);
     if (cuts)
       co_await cut_everywhere(env, objects, stage, step, cut);
@@ -104,13 +106,14 @@ TEST_CASE("a gateway that dies at any metadata call leaves the state before or a
   // All changes that a gateway makes; quotas are set natively.
   constexpr size_t kKinds =
       std::to_underlying(Verb::kMove) - std::to_underlying(Verb::kCreateBucket);
+  constexpr uint64_t kThoroughSeeds = 16;
   std::set<Verb> cut;
-  for (uint64_t seed = 1; seed <= 20 || cut.size() < kKinds; ++seed) {
+  for (uint64_t seed = 1; seed <= kThoroughSeeds || cut.size() < kKinds; ++seed) {
     REQUIRE(seed <= 200);
     CAPTURE(seed);
     ModelStage stage(seed, seed % 4 == 0);
     REQUIRE(stage.run([&](Env& env, sim::ObjectClient& objects) {
-      return cut_each_kind(env, objects, stage, Random(seed), cut);
+      return cut_each_kind(env, objects, stage, Random(seed), seed <= kThoroughSeeds, cut);
     }));
     CHECK(stage.disagreement() == "");
   }
