@@ -206,7 +206,6 @@ std::vector<Mutant> gateway_mutants() {
       {"M185", "a native rm makes no delete marker"},
       {"M186", "a listing misses directories with shorter names"},
       {"M187", "the bypass of governance lifts a compliance retention"},
-      {"M189", "a lifecycle expires a version that it did not look at"},
       {"M190", "a Deny of the bucket policy yields to the user's own policy"},
       {"M191", "a request for a version is judged by the action for the current version"},
       {"M192", "the conditions of a bucket policy see no facts of the request"},

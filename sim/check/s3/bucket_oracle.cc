@@ -192,9 +192,11 @@ class OrderSearch {
     // What is due and never shown again has most likely gone, the oldest first. To pass it over
     // costs, or else every subset of it would be tried at each dead end.
     std::ranges::reverse(node.due);
+    const bool all_gone = history_[next.front()].request.overdue;
+    const auto likely = [&](size_t i) { return all_gone || is_traceable(node.due[i]); };
     int64_t passed = 0;
     for (size_t i = 0; i < node.due.size(); ++i) {
-      if (!is_traceable(node.due[i])) continue;
+      if (!likely(i)) continue;
       offer(history_.size() + i, passed, false);
       passed = kGuessCost;
     }
@@ -204,7 +206,7 @@ class OrderSearch {
       if (history_[i].request.verb == Verb::kOpenAppend) offer(i, cost, true);
     }
     for (size_t i = 0; i < node.due.size(); ++i)
-      if (!is_traceable(node.due[i])) offer(history_.size() + i, passed + 1, false);
+      if (!likely(i)) offer(history_.size() + i, passed + 1, false);
   }
 
   void note_furthest(const Node& node, size_t next) {

@@ -116,6 +116,9 @@ Right Evaluation::right(std::string_view action, const std::string& key,
                         const Version* object) const {
   Question question{.who = request_.who, .action = action, .key = key, .object = object};
   if (request_.tag) question.request_tag = *request_.tag;
+  // A copy is judged with the tag that it takes over.
+  const Version* source = before_.find(request_.source, request_.source_id);
+  if (!request_.tag && source != nullptr) question.request_tag = source->tag;
   // The steps of a multipart upload are judged with the tag that it was begun with.
   if (const Upload* upload = before_.find_upload(key, request_.id))
     question.request_tag = upload->object.tag;

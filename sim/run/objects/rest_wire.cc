@@ -36,6 +36,8 @@ model::Answer from_rest(const model::Request& request, const nodes::S3Answer& an
   const auto refusal = [&](Status status) {
     return model::Answer{.status = status, .text = answer.body.substr(0, answer.body.find('\n'))};
   };
+  // As ConditionalRequestConflict of S3: the request met another.
+  if (answer.status == 409 && answer.body.contains("; try again")) return refusal(Status::kUnknown);
   switch (answer.status) {
     case 304: return refusal(Status::kNotModified);
     case 400:

@@ -37,6 +37,7 @@ Status status_of_code(std::string_view code, std::string_view message) {
       {"BadDigest", Status::kBadDigest},
       {"NotImplemented", Status::kNotImplemented},
       {"ServiceUnavailable", Status::kUnknown},
+      {"ConditionalRequestConflict", Status::kUnknown},
       {"SlowDown", Status::kUnknown},
       {"InternalError", Status::kUnknown},
       {"RequestTimeout", Status::kUnknown},
