@@ -66,7 +66,12 @@ Result<InodeAttributes> Destination::attributes(const Tables& tables, const Entr
     erase_label(asked.labels, LabelKind::kXattr, kVersionLabel);
     erase_label(asked.labels, LabelKind::kXattr, kMarkerLabel);
   }
-  const bool wide = object_ || (of_other_file && tables.keeps_objects());
+  // A native put keeps the labels of the file that it replaces, which may be an object's.
+  const auto replaces_wide = [&] {
+    const auto old = target_.entry ? tables.file(target_.entry->file()) : std::nullopt;
+    return old && !check_attributes(old->attributes);
+  };
+  const bool wide = object_ || (tables.keeps_objects() && (of_other_file || replaces_wide()));
   return attributes_of_new_file(tables, entry, std::move(asked),
                                 wide ? kObjectLabelBounds : kFileLabelBounds);
 }

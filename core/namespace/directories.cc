@@ -6,6 +6,7 @@
 #include "core/namespace/files.h"
 #include "core/namespace/garbage.h"
 #include "core/namespace/objects/keep.h"
+#include "core/namespace/objects/labels.h"
 #include "core/namespace/objects/locks.h"
 #include "core/namespace/objects/native.h"
 #include "core/namespace/objects/object_names.h"
@@ -101,6 +102,21 @@ Result<> check_target(const Tables& tables, const Rename& operation, const Dentr
     return fail(Code::kPrecondition, "the directory {} is not empty", shown(operation.to));
   }
   return {};
+}
+
+// An empty bucket is more than an empty directory: it may have an owner, a policy and object lock.
+Result<> check_no_bucket_replaced(const Tables& tables, const Rename& operation,
+                                  const Resolved& to) {
+  if (!tables.keeps_objects() || to.parent() != kRootDirectory) return {};
+  const auto row = tables.directory(to.entry->id);
+  const auto of_bucket = [](const Label& label) {
+    return label.name.starts_with("s3.") && label.name != kImpliedLabel && label.name != kOwnLabel;
+  };
+  if (!row || std::ranges::none_of(row->attributes.labels, of_bucket)) return {};
+  return fail(Code::kPrecondition,
+              "{} is a bucket with settings, which would be lost; move the files into it, or "
+              "remove it first",
+              shown(operation.to));
 }
 
 // The target's ancestors are walked here, inside the log entry: two renames that cross are applied
@@ -235,6 +251,7 @@ Response apply(Tables& tables, const EntryContext& entry, const Rename& operatio
     TRY_VOID(check_version(tables, to.entry, *operation.version, operation.to));
   }
   if (to.entry) TRY_VOID(check_target(tables, operation, *from.entry, *to.entry));
+  if (to.entry) TRY_VOID(check_no_bucket_replaced(tables, operation, to));
   if (tree) {
     TRY_VOID(check_tree_move(tables, operation, from, to));
   } else if (auto done = rename_versioned_file(tables, entry, operation, from, to)) {

@@ -36,6 +36,8 @@ Response make_directories(Tables& tables, const EntryContext& entry, const MakeD
     names.emplace_back(kLastPiece);
     TRY_VOID(check_new_version(tables, entry, place_of(tables, last.bucket(), names)));
   }
+  const Use more{.entries = 2 * markers.size()};
+  TRY_VOID(check_quota(tables, last.deepest(), {.more = more, .less = {}}));
   const InodeAttributes empty{
       .labels = {{LabelKind::kHeader, std::string(kEtagLabel), std::string(kEmptyEtag)}}};
   KeyPlace place;
@@ -51,6 +53,19 @@ Response make_directories(Tables& tables, const EntryContext& entry, const MakeD
   row.policy = operation.policy;
   tables.put(place.parent(), row);
   return Done{};
+}
+
+// A path with a reserved name is no key, so nothing would wake the dormant directories on its way.
+std::optional<Response> refuse_way_to_reserved(const Tables& tables, std::string_view path,
+                                               size_t existing) {
+  const auto names = *parse_path(path);
+  const std::string_view first = names[existing];
+  const auto length = static_cast<size_t>(first.data() - path.data()) + first.size();
+  if (!versioned_place(tables, path.substr(0, length), true)) return std::nullopt;
+  return answered(fail(Code::kInvalid,
+                       "{} has a name that begins with {}, which DogFS reserves in buckets; choose "
+                       "another name",
+                       shown(path), kReservedName));
 }
 
 Response remove_directory(Tables& tables, const EntryContext& entry, const Remove& operation,
@@ -151,7 +166,7 @@ bool looks_empty(const Tables& tables, InodeId directory) {
 std::optional<Response> make_versioned_directory(Tables& tables, const EntryContext& entry,
                                                  const MakeDirectory& operation, size_t existing) {
   auto place = versioned_place(tables, operation.path, true);
-  if (!place) return std::nullopt;
+  if (!place) return refuse_way_to_reserved(tables, operation.path, existing);
   if (!operation.implied)
     return answered(make_directories(tables, entry, operation, *place, existing));
   make_way(tables, entry, *place);

@@ -10,6 +10,7 @@
 #include "core/namespace/objects/old_versions.h"
 #include "core/namespace/objects/versions.h"
 #include "core/namespace/path.h"
+#include "core/namespace/quota.h"
 #include "core/namespace/trash.h"
 
 namespace dogfs::metadata {
@@ -74,8 +75,14 @@ Response delete_current(Tables& tables, const EntryContext& entry, const DeleteO
                         NamedVersion& found) {
   const bool exists = found.version && found.version->is_current();
   const bool conditional = operation.conditions != ObjectConditions();
+  if (!exists && !operation.conditions.match.empty())
+    return refused(found.version ? ObjectOutcome::kConditionFailed : ObjectOutcome::kNoSuchKey);
   if (!exists && (conditional || !found.place.keeps_versions())) return ObjectChanged{};
-  TRY_VOID(check_new_version(tables, entry, found.place, operation.marker));
+  TRY(lost, check_new_version(tables, entry, found.place, operation.marker));
+  if (!exists) {  // a quota never keeps an object from being deleted
+    const Use more{.entries = 1 + found.place.names.size() - found.place.directories.size()};
+    TRY_VOID(check_quota(tables, found.place.deepest(), {.more = more, .less = lost}));
+  }
   if (!found.place.keeps_versions() && tables.settings().settings.trash_seconds > 0)
     TRY_VOID(move_object_to_trash(tables, entry, operation.name, *found.version));
   auto changed =

@@ -1,6 +1,7 @@
 #include "core/namespace/objects/versions.h"
 
 #include "core/base/mutation.h"
+#include "core/namespace/appends.h"
 #include "core/namespace/files.h"
 #include "core/namespace/garbage.h"
 #include "core/namespace/layouts.h"
@@ -66,6 +67,11 @@ void destroy(Tables& tables, const EntryContext& entry, const KeyPlace& place,
 void link_current(Tables& tables, const KeyPlace& place, FileHandle file) {
   const auto named = tables.dentry(place.parent(), place.name());
   if (!named) return tables.put(place.parent(), place.name(), name_of_file(file));
+  // Somebody gave a directory the reserved name. It gets another name, and keeps its files.
+  if (const auto other = tables.dentry(named->id, kOwnObject)) {
+    tables.erase_dentry(named->id, kOwnObject);
+    tables.put(named->id, fmt::format("{}-{:x}", kOwnObject, other->id.value), *other);
+  }
   tables.put(named->id, kOwnObject, name_of_file(file));
   note_own_object(tables, named->id, kOwnObject);
 }
@@ -82,6 +88,12 @@ std::string retire_latest(Tables& tables, const EntryContext& entry, KeyPlace& p
   const History history(tables, place);
   const bool null = comes_as_null(place, id);
   auto latest = history.latest();
+  if (latest &&
+      latest->row.unsealed()) {  // or else its writers would go on in a noncurrent version
+    const BeginSeal seal{.file = latest->dentry.file(), .block = latest->row.extents.back().block};
+    std::ignore = apply(tables, entry, seal);
+    latest = history.latest();
+  }
   if (latest && latest->is_current() && stays(place, *latest, id)) {
     const Version file = as_file(tables, place, *std::move(latest));
     unlink_current(tables, place, file);
