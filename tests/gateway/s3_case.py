@@ -111,3 +111,8 @@ class S3Case(unittest.TestCase):
         return subprocess.run([self.gateway.program, *words, "--cluster", self.gateway.directory],
                               input="other", text=True, capture_output=True, timeout=2 * PATIENCE,
                               env=os.environ | key, check=False)
+
+    def started(self, *words: str) -> subprocess.Popen[bytes]:
+        """A command of dogfs that reads its input from the test."""
+        return subprocess.Popen([self.gateway.program, *words, "--cluster", self.gateway.directory],
+                                stdin=subprocess.PIPE, stderr=subprocess.DEVNULL, bufsize=0)

@@ -17,6 +17,7 @@
 #include "tools/dogfs/cli/progress.h"
 #include "tools/dogfs/session/client_session.h"
 #include "tools/dogfs/session/cluster_target.h"
+#include "tools/dogfs/transfer/file_transfer.h"
 #include "tools/dogfs/transfer/local_file.h"
 #include "tools/dogfs/transfer/remote_path.h"
 
@@ -119,6 +120,9 @@ Task<Result<void>> append(Env& env, nodes::Client& client, Output& output, Appen
                    "{}: stopped after {} bytes were appended: {}", request.path, appended.bytes,
                    done.error().message);
   }
+  // The next run makes a version of its own. If this fails, the records are stored all the same.
+  if ((co_await keeps_versions(client, request.path)).value_or(false))
+    std::ignore = co_await client.close_appends(file->file());
   nlohmann::json answer{
       {"appended", request.path}, {"bytes", appended.bytes}, {"records", appended.records}};
   if (appended.offset) answer["offset"] = *appended.offset;

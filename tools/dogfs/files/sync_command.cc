@@ -18,6 +18,7 @@
 #include "tools/dogfs/files/tree_options.h"
 #include "tools/dogfs/session/client_session.h"
 #include "tools/dogfs/session/cluster_target.h"
+#include "tools/dogfs/transfer/file_transfer.h"
 #include "tools/dogfs/transfer/local_file.h"
 #include "tools/dogfs/transfer/local_paths.h"
 #include "tools/dogfs/transfer/local_tree.h"
@@ -285,8 +286,11 @@ class Sync {
   // the tree is that itself; its path is "".
   Task<Result<void>> replace(TreeEntry old, Tree tree) {
     const fs::path name = old.path;
-    const std::string beside =
-        name.parent_path() / (part_begin(name.filename().string()) + "sync").append(kPartSuffix);
+    Result<std::string> begin = part_begin(name.filename().string());
+    if (sides_.upload)
+      begin = co_await remote_part_begin(context_.client, path_below(sides_.path, old.path));
+    CO_TRY_VOID(begin);
+    const std::string beside = name.parent_path() / (*begin + "sync").append(kPartSuffix);
     Sides sides = sides_;
     sides.local = below_local(sides_.local, sides_.upload ? old.path : beside);
     sides.path = path_below(sides_.path, sides_.upload ? beside : old.path);

@@ -8,6 +8,7 @@
 
 #include "core/base/words.h"
 #include "core/env/env.h"
+#include "core/namespace/objects/labels.h"
 #include "core/namespace/trash_order.h"
 #include "tools/dogfs/cli/entry_text.h"
 #include "tools/dogfs/cli/quantity.h"
@@ -158,14 +159,24 @@ bool is_below(std::string_view path, std::string_view directory) {
   return path.starts_with(directory) && path.substr(directory.size()).starts_with('/');
 }
 
-// Of a part of a removed directory: those above it are made like their twins in the trash.
-Task<Result<void>> make_parents(nodes::Client& client, Return what) {
+// Of a part of a removed directory: those above it are made like their twins in the trash. Those
+// of an S3 object are only implied, as they were. `made` gets the twins, the highest first.
+Task<Result<void>> make_parents(nodes::Client& client, Return what,
+                                std::vector<std::string>& made) {
   const Return above{.from = parent_path(what.from), .to = parent_path(what.to)};
-  if (!is_below(above.from, kTrashPath) || above.to == "/")
-    co_return co_await make_directory_like(client, above.to, {});
   if (co_await client.attributes(above.to)) co_return Result<void>();
-  CO_TRY_VOID(co_await make_parents(client, above));
+  if (!is_below(above.from, kTrashPath)) {
+    CO_TRY(removed, co_await client.attributes(what.from));
+    if (!find_label(removed.inode.labels, metadata::LabelKind::kHeader, metadata::kEtagLabel))
+      co_return co_await make_directory_like(client, above.to, {});
+    CO_TRY_VOID(co_await client.make_directory(above.to.substr(0, above.to.find('/', 1)), true,
+                                               std::nullopt));
+    CO_TRY_VOID(co_await client.make_directory({.path = above.to, .policy = {}, .implied = true}));
+    co_return Result<void>();
+  }
+  CO_TRY_VOID(co_await make_parents(client, above, made));
   CO_TRY(removed, co_await client.attributes(above.from));
+  made.push_back(above.to);
   co_return co_await make_directory_like(client, above.to, std::move(removed.inode));
 }
 
@@ -225,9 +236,13 @@ class Contents {
     CO_TRY(found, co_await find(path));
     Result<void> failed;
     for (auto& what : found) {
-      auto done = co_await make_parents(context_.client, what);
+      std::vector<std::string> made;
+      auto done = co_await make_parents(context_.client, what, made);
       if (done) done = co_await put_back(context_, std::move(what), merge_);
       if (done) continue;
+      // Empty twins would be in the way of the removed directory itself.
+      for (; !made.empty(); made.pop_back())
+        std::ignore = co_await context_.client.remove(made.back(), false, true);
       if (!failed) context_.output.error(failed.error());
       failed = std::move(done);
     }

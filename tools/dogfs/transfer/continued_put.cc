@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "nodes/client/directory_pages.h"
-#include "tools/dogfs/cli/last_name.h"
 #include "tools/dogfs/transfer/local_file.h"
 #include "tools/dogfs/transfer/part_name.h"
 
@@ -48,8 +47,8 @@ class Piece final : public nodes::ByteSource {
 // One put. Nothing of it is kept here but what the cluster has: the part, as far as it goes.
 class Further {
  public:
-  Further(nodes::Client& client, LocalSource& source, std::string path, uint64_t piece_bytes,
-          nodes::PutOptions options)
+  Further(nodes::Client& client, LocalSource& source, std::string path, std::string begin,
+          uint64_t piece_bytes, nodes::PutOptions options)
       : client_(client),
         source_(source),
         path_(std::move(path)),
@@ -58,7 +57,7 @@ class Further {
         moved_(options_.progress),
         size_(*source.size()),
         directory_(path_.substr(0, path_.rfind('/'))),
-        begin_(part_begin(last_name(path_))),
+        begin_(std::move(begin)),
         part_((directory_ + "/" + begin_ + part_digest(source.state())).append(kPartSuffix)) {}
 
   Task<Result<ContinuedPut>> run() {
@@ -197,7 +196,8 @@ Task<Result<ContinuedPut>> put_further(nodes::Client& client, LocalSource& sourc
     co_return fail(Code::kInvalid, "pieces of {} bytes: at least {} are needed", piece_bytes,
                    kPutPieceBytesMin);
   CO_TRY(dressed, co_await dress(client, source, path, before, std::move(options)));
-  Further further(client, source, path, piece_bytes, std::move(dressed));
+  CO_TRY(begin, co_await remote_part_begin(client, path));
+  Further further(client, source, path, std::move(begin), piece_bytes, std::move(dressed));
   co_return co_await further.run();
 }
 

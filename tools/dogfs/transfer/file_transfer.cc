@@ -1,6 +1,9 @@
 #include "tools/dogfs/transfer/file_transfer.h"
 
 #include "core/namespace/objects/keep.h"
+#include "core/namespace/objects/key_path.h"
+#include "core/namespace/objects/labels.h"
+#include "core/namespace/objects/lock_labels.h"
 #include "core/namespace/objects/object_names.h"
 #include "nodes/client/directory_pages.h"
 #include "tools/dogfs/cli/last_name.h"
@@ -11,12 +14,28 @@
 namespace dogfs::tool {
 
 metadata::InodeAttributes kept_attributes(metadata::InodeAttributes old) {
-  // Digests and the id of a version are those of the old bytes.
+  // Digests, parts, the lock and the id of a version are those of the old bytes.
   std::erase_if(old.labels, [](const metadata::Label& label) {
-    return metadata::speaks_of_content(label) || label.name == metadata::kVersionLabel;
+    return metadata::speaks_of_content(label) || metadata::is_lock_label(label) ||
+           label.name == metadata::kVersionLabel || label.name == metadata::kPartsLabel ||
+           label.name == metadata::kUploadLabel;
   });
   old.accessed.reset();
   return old;
+}
+
+Task<Result<bool>> keeps_versions(nodes::Client& client, std::string path) {
+  const size_t slash = path.find('/', 1);
+  if (slash == std::string::npos) co_return false;
+  const auto bucket = co_await client.attributes(path.substr(0, slash));
+  if (!bucket && bucket.error().is(Code::kNotFound)) co_return false;
+  CO_TRY_VOID(bucket);
+  co_return versioning_of(bucket->inode.labels) != metadata::Versioning::kNever;
+}
+
+Task<Result<std::string>> remote_part_begin(nodes::Client& client, std::string path) {
+  CO_TRY(versioned, co_await keeps_versions(client, path));
+  co_return std::string(versioned ? metadata::kReservedName : "") + part_begin(last_name(path));
 }
 
 Task<Result<void>> make_directory_like(nodes::Client& client, std::string path,
@@ -69,7 +88,8 @@ Task<Result<nodes::PutResult>> put_file(nodes::Client& client, LocalSource& sour
 Task<> remove_parts(nodes::Client& client, std::string path) {
   constexpr uint32_t kListed = 8;  // mostly there is none
   const std::string directory = parent_path(path);
-  const std::string begin = part_begin(last_name(path));
+  const std::string begin = (co_await remote_part_begin(client, path)).value_or("");
+  if (begin.empty()) co_return;
   nodes::DirectoryPages pages(client, {.path = directory, .after = begin, .limit = kListed});
   while (!pages.at_end()) {
     const auto page = co_await pages.next();

@@ -23,6 +23,12 @@ enum class Before {
 // What stays of a file that gets other bytes.
 metadata::InodeAttributes kept_attributes(metadata::InodeAttributes old);
 
+// Whether the path lies in a bucket that keeps versions.
+Task<Result<bool>> keeps_versions(nodes::Client& client, std::string path);
+// As part_begin(), for a path of the cluster. Where versions are kept, parts have a reserved name:
+// it is no key, so they leave no versions and get no lock.
+Task<Result<std::string>> remote_part_begin(nodes::Client& client, std::string path);
+
 // Makes the directory and those above it. If it is new, it gets the owner, group and mode of
 // `like`.
 Task<Result<void>> make_directory_like(nodes::Client& client, std::string path,
