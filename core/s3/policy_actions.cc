@@ -107,8 +107,6 @@ constexpr auto kAclRows = std::to_array<AclRow>({
     {"s3:DeleteObjectTagging", "s3:DeleteObjectVersionTagging", {true}},
     {"s3:PutObject", "", {false, Permission::kWrite}},
     {"s3:DeleteObject", "", {false, Permission::kWrite}},
-    {"s3:AbortMultipartUpload", "", {false, Permission::kWrite}},
-    {"s3:ListMultipartUploadParts", "", {false, Permission::kWrite}},
     {"s3:ListBucket", "", {false, Permission::kRead}},
     {"s3:ListBucketVersions", "", {false, Permission::kRead}},
     {"s3:ListBucketMultipartUploads", "", {false, Permission::kRead}},

@@ -50,6 +50,29 @@ std::string text_of(const pugi::xml_node& node, std::string_view name) {
   return text;
 }
 
+namespace {
+
+// Removes the spaces beside elements.
+void drop_layout(const pugi::xml_document& document) {
+  std::vector<pugi::xml_node> parents{document.document_element()};
+  while (!parents.empty()) {
+    pugi::xml_node parent = parents.back();
+    parents.pop_back();
+    const size_t before = parents.size();
+    std::vector<pugi::xml_node> spaces;
+    for (const pugi::xml_node& one : parent.children()) {
+      if (one.type() == pugi::node_element) parents.push_back(one);
+      if (one.type() == pugi::node_pcdata &&
+          std::string_view(one.value()).find_first_not_of(" \t\r\n") == std::string_view::npos)
+        spaces.push_back(one);
+    }
+    if (parents.size() == before) continue;
+    for (const pugi::xml_node& one : spaces) parent.remove_child(one);
+  }
+}
+
+}  // namespace
+
 // pugixml reads no document type, so that no entity can grow.
 Result<pugi::xml_node> parse(pugi::xml_document& document, std::string_view xml,
                              std::string_view root) {
@@ -57,9 +80,13 @@ Result<pugi::xml_node> parse(pugi::xml_document& document, std::string_view xml,
   const auto is_mark = [](char c) { return c == '<' || c == '='; };
   if (std::cmp_greater(std::ranges::count_if(xml, is_mark), kXmlMarksMax))
     return malformed("it has too many elements");
-  const auto parsed = document.load_buffer(xml.data(), xml.size(),
-                                           pugi::parse_default | pugi::parse_ws_pcdata_single);
+  // Spaces between two CDATA sections or comments are text, too.
+  const bool in_pieces = xml.contains("<!");
+  const auto parsed = document.load_buffer(
+      xml.data(), xml.size(),
+      pugi::parse_default | (in_pieces ? pugi::parse_ws_pcdata : pugi::parse_ws_pcdata_single));
   if (!parsed) return malformed(parsed.description());
+  if (in_pieces) drop_layout(document);
   const pugi::xml_node node = document.document_element();
   if (local_name(node) != root) return malformed(fmt::format("{} was expected", root));
   return node;

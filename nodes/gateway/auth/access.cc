@@ -101,9 +101,24 @@ Task<s3::Result<Caller>> Access::log_in(std::string access_key, std::string secr
   co_return std::move(holder.caller);
 }
 
+// A change under If-Match tells whether the object has that ETag, so it needs the right to read.
+Task<s3::Result<>> Access::check_compared_etag(Caller& caller, std::string action,
+                                               ObjectRequest& request, AccessFacts& facts) {
+  const auto is_etag = [](const std::string& value) { return value != "*"; };
+  const bool changes = action == "s3:PutObject" || action == "s3:DeleteObject";
+  if (!changes || std::ranges::none_of(facts.find("s3:if-match"), is_etag))
+    co_return s3::Result<>();
+  const auto may_read = co_await check(caller, "s3:GetObject", request, facts);
+  const bool missing = !may_read && (may_read.error().code == ErrorCode::kNoSuchKey ||
+                                     may_read.error().code == ErrorCode::kNoSuchVersion ||
+                                     may_read.error().code == ErrorCode::kMethodNotAllowed);
+  co_return missing ? s3::Result<>() : may_read;
+}
+
 Task<s3::Result<>> Access::check(Caller caller, std::string action, ObjectRequest& request,
                                  AccessFacts facts) {
   if (caller.root) co_return s3::Result<>();
+  CO_TRY_VOID(co_await check_compared_etag(caller, action, request, facts));
   CHECK(request.bucket != nullptr);
   const BucketPointer bucket = request.bucket;  // a lookup may replace the request's pointer
   AccessQuestion question = question_about(caller, action, request, facts, env_.wall_now());
@@ -117,6 +132,7 @@ Task<s3::Result<>> Access::check(Caller caller, std::string action, ObjectReques
 
 Task<s3::Result<>> Access::check_new(Caller caller, std::string action, ObjectRequest& request,
                                      AccessFacts facts) {
+  CO_TRY_VOID(co_await check_compared_etag(caller, action, request, facts));
   CHECK(request.bucket != nullptr);
   AccessQuestion question = question_about(caller, action, request, facts, env_.wall_now());
   question.version = {};

@@ -68,6 +68,8 @@ class Access {
     s3::Result<Holder> value;
     Instant until;
   };
+  Task<s3::Result<>> check_compared_etag(Caller& caller, std::string action, ObjectRequest& request,
+                                         AccessFacts& facts);
   Task<s3::Result<Holder>> read_key(std::string access_key);
   Task<s3::Result<bool>> user_exists(std::string name, std::string id);
 

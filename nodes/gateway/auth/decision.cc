@@ -164,6 +164,11 @@ AccessVerdict ask_acls(const AccessQuestion& question) {
   if (owns(question.caller, bucket.owner)) return allowed_as(Ground::kBucketOwner);
   if (!rule.of_object && grants(question, bucket.acl, rule.permission))
     return allowed_as(Ground::kBucketAcl);
+  const bool began = question.facts.find(kInitiatorFact) == FactValues{question.caller.id};
+  const bool known =
+      !question.caller.anonymous() || grants(question, bucket.acl, s3::Permission::kWrite);
+  if (began && known && bucket.ownership != s3::kOwnerEnforced)
+    return allowed_as(Ground::kObjectOwner);
   return {};
 }
 

@@ -20,6 +20,10 @@
 
 namespace dogfs::nodes {
 
+// A fact that no policy can name: the id of the user who began the request's multipart upload. That
+// user may list its parts and abort it, unless the bucket has ACLs disabled.
+inline constexpr std::string_view kInitiatorFact = "dogfs:initiator";
+
 // A view: everything that it refers to outlives it.
 struct AccessQuestion {
   enum class Object : uint8_t {

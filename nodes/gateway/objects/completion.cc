@@ -90,7 +90,8 @@ Labels labels_for_object(const metadata::BegunUpload& upload) {
   Labels out = upload.labels;
   std::erase_if(out, [](const metadata::Label& label) {
     return label.kind == metadata::LabelKind::kXattr && label.name != metadata::kAclLabel &&
-           label.name != metadata::kPartsLabel && !is_lock_label(label);
+           label.name != metadata::kPartsLabel && label.name != kFirstHeadersLabel &&
+           !is_lock_label(label);
   });
   set_label(out, metadata::LabelKind::kXattr, metadata::kUploadLabel, upload.id);
   return out;

@@ -6,6 +6,10 @@
 
 namespace dogfs::nodes {
 
+// Of an upload and its object: the headers of its first request that policies can see and no other
+// label has, as a query.
+inline constexpr std::string_view kFirstHeadersLabel = "s3.first-headers";
+
 // Of an upload whose parts are being joined in several steps, below kObjectRowsVersion: the ETag.
 inline constexpr std::string_view kJoiningLabel = "s3.joining";
 

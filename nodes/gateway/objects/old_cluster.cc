@@ -298,6 +298,8 @@ OldCluster::Changed OldCluster::delete_current(metadata::DeleteObject operation,
                                                std::optional<ObjectVersion> latest) {
   const bool exists = latest && !latest->delete_marker;
   const bool versioned = bucket_->versioning != metadata::Versioning::kNever;
+  if (!exists && !operation.conditions.match.empty())
+    co_return ObjectChanged{latest ? Outcome::kConditionFailed : Outcome::kNoSuchKey};
   if (!exists && (!versioned || operation.conditions != metadata::ObjectConditions()))
     co_return ObjectChanged{};
   metadata::ObjectWrite object{.name = operation.name};

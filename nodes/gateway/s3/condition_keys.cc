@@ -42,6 +42,8 @@ KeyValue value_of_key(const S3Call& call, std::string_view key) {
   if (name == "x-amz-copy-source") return copy_source_name(call);
   if (name == "LocationConstraint") return unless_empty(call.location);
   if (name == "ObjectCreationOperation") return creates_object(call) ? "true" : "false";
+  // Only the star keeps every object from being overwritten, which is why policies demand the key.
+  if (name == "if-none-match" && call.headers.get(name) != "*") return std::nullopt;
   const bool in_header = name.starts_with("x-amz-") || name.starts_with("if-");
   const auto value = in_header ? call.headers.find(name) : http::find(call.query, name);
   return value ? KeyValue(*value) : KeyValue();

@@ -84,7 +84,8 @@ Task<s3::Result<Labels>> prepare_copy(S3Call& call, CopyPlan& plan,
   plan.source.object = source;
   Labels labels = call.labels;
   const auto present = checksum_of(source.labels);
-  if (!plan.algorithm || (present && present->first == plan.algorithm)) co_return labels;
+  const bool whole = present && !present->second.contains('-');
+  if (!plan.algorithm || (whole && present->first == plan.algorithm)) co_return labels;
   CO_TRY(checksum, co_await compute_checksum(call, std::move(source), *plan.algorithm));
   set_checksum(labels, checksum);
   co_return labels;

@@ -3,22 +3,25 @@
 #include <algorithm>
 
 #include "core/http/date.h"
+#include "nodes/gateway/auth/decision.h"
 #include "nodes/gateway/http/transfer_options.h"
+#include "nodes/gateway/objects/completion.h"
 #include "nodes/gateway/objects/file_source.h"
 #include "nodes/gateway/s3/answers.h"
+#include "nodes/gateway/s3/condition_keys.h"
 #include "nodes/gateway/s3/copy_source.h"
 #include "nodes/gateway/s3/handlers.h"
 #include "nodes/gateway/s3/new_object.h"
 #include "nodes/gateway/s3/request_body.h"
+#include "nodes/gateway/s3/rights.h"
 
 namespace dogfs::nodes::s3api {
 namespace {
 
 using s3::ErrorCode;
 
-// Of an upload: the headers of its first request that policies can see and no other label has, as a
-// query.
-constexpr std::string_view kFirstHeadersLabel = "s3.first-headers";
+// Of an upload that the root key did not begin: the id of its initiator, empty for anonymous.
+constexpr std::string_view kInitiatorLabel = "s3.initiator";
 
 Labels labels_of_upload(const S3Call& call) {
   std::string query;
@@ -30,12 +33,13 @@ Labels labels_of_upload(const S3Call& call) {
   Labels labels = call.labels;
   if (!query.empty())
     set_label(labels, metadata::LabelKind::kXattr, kFirstHeadersLabel, std::move(query));
+  if (!call.caller.root)
+    set_label(labels, metadata::LabelKind::kXattr, kInitiatorLabel, call.caller.id);
   return labels;
 }
 
-void take_facts_of_upload(S3Call& call, const metadata::BegunUpload& upload) {
-  call.labels = upload.labels;
-  const auto query = find_label(upload.labels, metadata::LabelKind::kXattr, kFirstHeadersLabel);
+void take_first_headers(S3Call& call, const Labels& labels) {
+  const auto query = find_label(labels, metadata::LabelKind::kXattr, kFirstHeadersLabel);
   for (const auto& [name, value] : http::parse_query(query.value_or("")).value_or(http::Query()))
     call.headers.set(name, value);
 }
@@ -59,11 +63,34 @@ s3::Result<uint32_t> part_number(const S3Call& call) {
 Task<s3::Result<metadata::BegunUpload>> admit_upload(S3Call& call) {
   CO_TRY(id, upload_id(call));
   ObjectRequest lookup{call.bucket_name(), call.key()};
-  auto found = co_await call.objects.list_parts(lookup, std::move(id), 0, 0);
-  if (found) take_facts_of_upload(call, found->upload);
+  auto found = co_await call.objects.list_parts(lookup, id, 0, 0);
+  if (found) {
+    call.labels = found->upload.labels;
+    take_first_headers(call, call.labels);
+  } else if (const auto object = co_await call.objects.find(lookup)) {
+    // A completion that is repeated is judged as the first time.
+    if (find_label(object->labels, metadata::LabelKind::kXattr, metadata::kUploadLabel) == id)
+      take_first_headers(call, object->labels);
+  }
   CO_TRY_VOID(co_await call.objects.admit(call.request));
   CO_TRY_VOID(found);
   co_return std::move(found->upload);
+}
+
+// The rights of the call are checked with the fact of who began the upload.
+Task<> guard_with_initiator(S3Call& call, std::string id) {
+  if (call.caller.root) co_return;
+  ObjectRequest lookup{call.bucket_name(), call.key()};
+  const auto found = co_await call.objects.list_parts(lookup, std::move(id), 0, 0);
+  if (!found) co_return;
+  const Labels& labels = found->upload.labels;
+  AccessFacts facts = operation_facts(call);
+  facts.add(kInitiatorFact, find_label(labels, metadata::LabelKind::kXattr, kInitiatorLabel)
+                                .value_or(lookup.bucket->acl_of(labels).owner));
+  call.request.admitted = false;
+  call.request.admit = [&call, facts](ObjectRequest& request) {
+    return check_rights(call, request, facts);
+  };
 }
 
 // Each part gets the checksum that the upload was begun with, also if the client sent none.
@@ -198,6 +225,7 @@ Task<Done> list_parts(S3Call& call) {
   CO_TRY(asked, call.number("max-parts", limits::kListPageMax));
   CO_TRY(marker, call.number("part-number-marker", 0));
   const uint32_t limit = std::min<uint32_t>(asked, limits::kListPageMax);
+  co_await guard_with_initiator(call, id);
   CO_TRY_VOID(co_await call.objects.admit(call.request));
   CO_TRY_VOID(co_await call.reserve(kListingMemory / 2));
   CO_TRY(page, co_await call.objects.list_parts(call.request, id, marker, limit));
@@ -239,6 +267,7 @@ Task<Done> complete_upload(S3Call& call) {
 
 Task<Done> abort_upload(S3Call& call) {
   CO_TRY(id, upload_id(call));
+  co_await guard_with_initiator(call, id);
   CO_TRY_VOID(co_await call.objects.abort_upload(call.request, std::move(id)));
   co_return co_await call.answer(204);
 }

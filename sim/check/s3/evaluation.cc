@@ -168,8 +168,16 @@ void Evaluation::check_etag(const Version& object, const std::string& etag, bool
   refuse_if((etag == "*" || etag == object.etag) != must_match, status);
 }
 
+// A change that names an ETag needs the right to read the object.
+void Evaluation::need_to_compare(const Version* object, std::string_view action) {
+  if (request_.if_match.empty() || request_.if_match == "*") return;
+  if (object != nullptr && !object->marker) return need(action, object);
+  may_refuse_if(request_.who != Who::kRoot, Status::kDenied);
+}
+
 void Evaluation::check_write_conditions() {
   const Version* current = before_.live(request_.key);
+  need_to_compare(current, "s3:GetObject");
   if (current == nullptr) return refuse_if(!request_.if_match.empty(), Status::kNoSuchKey);
   check_etag(*current, request_.if_match, true, Status::kConditionFailed);
   check_etag(*current, request_.if_none_match, false, Status::kConditionFailed);

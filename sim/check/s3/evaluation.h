@@ -26,6 +26,7 @@ class Evaluation {
   void need(std::string_view action, const Version* object = nullptr);
   const Version* open(const std::string& key, const std::string& id, std::string_view action);
   void check_etag(const Version& object, const std::string& etag, bool must_match, Status status);
+  void need_to_compare(const Version* object, std::string_view action);
   void check_write_conditions();
   void check_unlocked(const Version& version, bool bypass);
   void check_acl_allowed();

@@ -129,10 +129,13 @@ void Evaluation::remove() {
   const Version* version = request_.id.empty() ? before_.live(key) : before_.find(key, request_.id);
   const Right bypass = right("s3:BypassGovernanceRetention", key, nullptr);
   may_refuse_if(request_.bypass && bypass != Right::kYes, Status::kDenied);
+  need_to_compare(version, request_.id.empty() ? "s3:GetObject" : "s3:GetObjectVersion");
   if (version != nullptr) check_etag(*version, request_.if_match, true, Status::kConditionFailed);
   if (version == nullptr && !request_.if_match.empty()) {
-    may_refuse_if(true, Status::kNoSuchKey);
-    may_refuse_if(true, Status::kConditionFailed);
+    for (const Status status : {Status::kNoSuchKey, Status::kConditionFailed}) {
+      may_refuse_if(true, status);
+      refuse_if(request_.id.empty(), status);
+    }
     return;
   }
   if (request_.id.empty()) {
