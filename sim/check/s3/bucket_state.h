@@ -101,7 +101,7 @@ struct BucketState {
   void erase(const std::string& key, std::string_view id);
   void erase_upload(const std::string& key, std::string_view id);
   // A delete without a version id, in a bucket without versioning. An empty object whose key ends
-  // with a slash does not go to the trash.
+  // with a slash stands for a directory, and is left out of the trash.
   void discard(const std::string& key, bool to_trash);
 
   // False: the name cannot be right, for it is empty or is another's.

@@ -91,7 +91,8 @@ Task<Result<void>> NativeCommands::call(std::string root, model::Request request
   }
 }
 
-// Leaves directories out. Only a listing of one page is of one moment.
+// Leaves out directories, and the empty objects that stand for them. Only a listing of one page is
+// of one moment.
 Task<Result<void>> NativeCommands::list_trash(std::string root, model::Answer& answer) {
   auto page = co_await client_.list("/.trash", "", limits::kListPageMax);
   if (!page && page.error().is(Code::kNotFound)) co_return Result<void>();
@@ -101,8 +102,8 @@ Task<Result<void>> NativeCommands::list_trash(std::string root, model::Answer& a
     const metadata::Attributes& file = entry.attributes;
     if (file.kind != metadata::EntryKind::kFile || !file.removed) continue;
     const auto place = metadata::key_of_path(file.removed->path);
-    if (place && '/' + place->bucket == root)
-      answer.items.push_back({.key = place->key, .id = entry.name});
+    if (!place || (file.length == 0 && place->key.ends_with('/'))) continue;
+    if ('/' + place->bucket == root) answer.items.push_back({.key = place->key, .id = entry.name});
   }
   std::ranges::sort(answer.items, [](const model::Item& a, const model::Item& b) {
     return a.key != b.key ? a.key < b.key : metadata::removed_before(a.id, b.id);
