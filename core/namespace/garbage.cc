@@ -222,7 +222,7 @@ void drop_file(Tables& tables, const EntryContext& entry, Slot slot, FileHandle 
   auto row = tables.file(file);
   CHECK(row.has_value(), "file {} has a name and no row", file.file);
   if (row->holds) return end_hold(tables, entry, file, *row->holds);
-  row->awaits_readers = tables.is_held(file) && !row->unsealed() && !MUTANT("M188");
+  row->awaits_readers = tables.is_held(file) && !row->unsealed();
   if (row->awaits_readers) {
     row->state = FileState::kDropped;
     return tables.put(file, *row);

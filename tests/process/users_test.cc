@@ -170,8 +170,8 @@ TEST_CASE("a user may do what its policies allow, and all with its own buckets")
   CHECK_EQ(gateway.ask({}, "GET", "/common/a").status, 403);
   const std::string deletion = "<Delete><Object><Key>a</Key></Object></Delete>";
   const Headers form{{"content-type", "multipart/form-data; boundary=x"}};
-  CHECK(gateway.ask({}, "POST", "/common?delete", deletion, form).status >= 400);
-  CHECK_EQ(gateway.ask(reader, "POST", "/common?delete", deletion).status, 403);
+  CHECK(gateway.ask({}, "POST", "/common?delete", deletion, form).has("AccessDenied"));
+  CHECK(gateway.ask(reader, "POST", "/common?delete", deletion).has("AccessDenied"));
   CHECK_EQ(gateway.ask(reader, "GET", "/common?list-type=2&accelerate").status, 501);
   CHECK_EQ(gateway.ask(root, "GET", "/common/a").status, 200);
   CHECK_EQ(gateway.ask({reader.id, alice.secret}, "GET", "/common/a").status, 403);

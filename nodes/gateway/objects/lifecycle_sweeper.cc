@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <set>
 
-#include "core/base/mutation.h"
 #include "core/env/env.h"
 #include "core/env/telemetry.h"
 #include "core/namespace/path.h"
@@ -55,7 +54,7 @@ class BucketSweep {
                                      const metadata::ObjectVersion* judged) {
     if (request.bucket->label(metadata::kLifecycleLabel) != rules->label(metadata::kLifecycleLabel))
       co_return s3::refuse(s3::ErrorCode::kPreconditionFailed, "the rules have changed");
-    if (judged != nullptr && !MUTANT("M189")) request.seen = *judged;
+    if (judged != nullptr) request.seen = *judged;
     // The store decides again when the bucket or the object has changed: the next pass judges.
     if (std::exchange(decided_, true) && judged != nullptr)
       co_return s3::refuse(s3::ErrorCode::kPreconditionFailed, "the object has changed");

@@ -29,7 +29,9 @@ std::vector<Item> items_of(const std::string& key, const KeyState& state, Verb v
 size_t seen_of_key(const KeyState& state, const Request& request) {
   const std::vector<Item> items = items_of(request.after, state, request.verb);
   const auto marker = std::ranges::find(state.ids, request.id);
-  if (marker == state.ids.end()) return items.size();
+  // An upload id that the key never had is from an earlier bucket of this name, and sorts first.
+  if (marker == state.ids.end())
+    return request.verb == Verb::kListUploads && !request.id.empty() ? 0 : items.size();
   return static_cast<size_t>(std::ranges::count_if(items, [&](const Item& item) {
     const auto place = std::ranges::find(state.ids, item.id);
     return request.verb == Verb::kListUploads ? place <= marker : place >= marker;

@@ -24,6 +24,7 @@ void Evaluation::use_upload() {
   if (upload == nullptr) {
     // A completion that is repeated may succeed again, and changes nothing.
     const Version* current = before_.live(request_.key);
+    if (verb == Verb::kComplete) need_to_compare(current, "s3:GetObject");
     const bool repeated =
         verb == Verb::kComplete && current != nullptr && current->upload == request_.id;
     may_refuse_if(true, Status::kNoSuchUpload);
