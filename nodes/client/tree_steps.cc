@@ -105,7 +105,7 @@ class TreeSteps {
     const std::string& to;
     const std::vector<metadata::ListEntry>& entries;
     size_t next = 0;
-    Result<void> outcome = {};
+    Result<void> outcome;
     std::string target_of(const std::string& name) const {
       return to.empty() ? "" : to + '/' + name;
     }

@@ -92,10 +92,13 @@ def project_files(path: pathlib.Path, found: dict[str, str]) -> dict[str, str]:
 def generate_texts(out: pathlib.Path) -> None:
     """The files that sources include as literals (dogfs_text in tools/cmake)."""
     gateway = ROOT / "nodes/gateway"
-    for page in [*(gateway / "console/page").iterdir(), gateway / "rest/openapi.json"]:
+    pages = sorted((gateway / "console/page").iterdir())
+    for page in [*pages, gateway / "rest/openapi.json"]:
         literal = out / f"{page.relative_to(ROOT)}.inc"
         literal.parent.mkdir(parents=True, exist_ok=True)
         literal.write_text(f'R"text({page.read_text()})text"\n')
+    (out / "nodes/gateway/console/page_files.inc").write_text("".join(
+        f'{{"{page.name}",\n#include "{page.relative_to(ROOT)}.inc"\n}},\n' for page in pages))
 
 
 def generate_sources() -> pathlib.Path:

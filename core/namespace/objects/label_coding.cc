@@ -22,6 +22,7 @@ struct UsualLabel {
   std::string_view name;
   ValueForm form;
   size_t bytes = 0;
+  // NOLINTNEXTLINE(readability-redundant-member-init): rows may leave the member out
   std::string_view constant = {};
 };
 
@@ -106,7 +107,7 @@ std::string private_acl_text(std::string_view user, std::string_view id_bytes) {
 std::optional<std::string> packed_private_acl(std::string_view text) {
   const std::string_view id = text.substr(0, text.find(' '));
   const size_t dot = id.rfind('.');
-  if (dot == std::string_view::npos || dot > limits::kUserNameBytesMax) return std::nullopt;
+  if (dot > limits::kUserNameBytesMax) return std::nullopt;  // also if there is none
   const auto bytes = unspelt(id.substr(dot + 1), kHexDigits, kUserIdBytes);
   if (!bytes || private_acl_text(id.substr(0, dot), *bytes) != text) return std::nullopt;
   Encoder out;

@@ -155,7 +155,7 @@ class UploadReader {
 
  private:
   std::string id_of(InodeId upload, const Labels& labels) {
-    const std::string id = find_label(labels, LabelKind::kXattr, kUploadLabel).value_or("");
+    std::string id = find_label(labels, LabelKind::kXattr, kUploadLabel).value_or("");
     const auto named = id.empty() ? std::nullopt : tables_.dentry(uploads_, id);
     if (named && named->id == upload) return id;
     if (names_.empty()) names_ = names_of_uploads(tables_, uploads_);

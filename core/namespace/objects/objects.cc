@@ -1,5 +1,7 @@
 #include "core/namespace/objects/objects.h"
 
+#include <algorithm>
+
 #include "core/base/mutation.h"
 #include "core/namespace/destination.h"
 #include "core/namespace/objects/buckets.h"
@@ -19,14 +21,14 @@ namespace {
 // The version that a request names, or the latest.
 struct NamedVersion {
   ObjectOutcome outcome = ObjectOutcome::kDone;
-  KeyPlace place = {};
-  std::optional<Version> version = {};
+  KeyPlace place;
+  std::optional<Version> version;
 };
 
 Result<NamedVersion> find_named(Tables& tables, const EntryContext& entry, const ObjectName& name) {
   TRY_VOID(check_no_asker(entry.asker));
   TRY(found, find_key(tables, name));
-  if (found.outcome != ObjectOutcome::kDone) return NamedVersion{found.outcome};
+  if (found.outcome != ObjectOutcome::kDone) return NamedVersion{.outcome = found.outcome};
   TRY_VOID(check_ids_left(tables, found.place));
   move_old_versions(tables, entry, found.place);
   auto version = History(tables, found.place).find(name.version);

@@ -23,8 +23,8 @@ using nlohmann::json;
 // A directory that the caller may list.
 struct ListedDirectory {
   std::string path;
-  std::optional<Folder> folder = {};
-  BucketPointer bucket = {};  // with `folder`
+  std::optional<Folder> folder;
+  BucketPointer bucket;  // with `folder`
 };
 
 Result<void> check_lists_buckets(const RestCall& call) {

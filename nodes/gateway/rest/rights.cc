@@ -47,7 +47,7 @@ struct AskedPlace {
   BucketPointer bucket;
   std::string prefix;
   std::string key;
-  Labels labels = {};  // of the object, if there is one
+  Labels labels;  // of the object, if there is one
 };
 
 Task<Result<bool>> has_right(RestCall& call, AskedPlace place, Right right) {
@@ -77,8 +77,8 @@ Task<Result<std::optional<AskedPlace>>> asked_place(RestCall& call, std::string 
   CO_TRY_VOID(bucket);
   CO_TRY(directory, co_await is_known_directory(call, path));
   if (folder && (named_folder || directory || !object))
-    co_return AskedPlace{*bucket, folder->prefix, folder->prefix + std::string(kAnyName)};
-  AskedPlace place{*bucket, object->key, object->key};
+    co_return AskedPlace{*bucket, folder->prefix, folder->prefix + std::string(kAnyName), {}};
+  AskedPlace place{*bucket, object->key, object->key, {}};
   CO_TRY(found, co_await attributes_at(call, path));
   if (found && found->kind == metadata::EntryKind::kFile) place.labels = found->inode.labels;
   co_return place;

@@ -14,8 +14,8 @@ namespace {
 using s3::ErrorCode;
 
 struct AclChange {
-  std::string document;       // empty: the headers name the ACL
-  LabelChanges changes = {};  // by the last decision
+  std::string document;  // empty: the headers name the ACL
+  LabelChanges changes;  // by the last decision
 };
 
 s3::Result<s3::Acl> asked_acl(const S3Call& call, std::string_view document,

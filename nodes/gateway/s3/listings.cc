@@ -19,7 +19,7 @@ enum class Listed : uint8_t { kObjects, kVersions, kUploads };
 struct Listing {
   metadata::KeyRange range;
   bool encoded = false;
-  KeyListing page = {};
+  KeyListing page;
 
   std::string text(const std::string& key) const {
     return encoded ? http::percent_encode(key, true) : key;

@@ -48,14 +48,14 @@ class OrderSearch {
  private:
   // An order so far.
   struct Node {
-    BucketState state = {};
+    BucketState state;
     std::vector<bool> placed;
     size_t answers = 0;  // answered requests that are placed
     int64_t cost = 0;
     uint64_t expirations = 0;
     Instant latest_call{};      // of the answered requests that are placed
     Instant deadline = kNever;  // the first answer that is not placed
-    std::vector<Expiration> due = {};
+    std::vector<Expiration> due;
   };
   struct Move {
     int64_t score;
