@@ -4,6 +4,7 @@
 
 #include "core/base/mutation.h"
 #include "core/namespace/directories.h"
+#include "core/namespace/garbage.h"
 #include "core/namespace/objects/hidden_names.h"
 #include "core/namespace/objects/key_path.h"
 #include "core/namespace/objects/versions.h"
@@ -96,8 +97,13 @@ uint32_t move_old_versions(Tables& tables, const EntryContext& entry, KeyPlace& 
   for (; version; version = history.older_than(*version), --sequence, ++moved) {
     tables.erase_dentry(version->directory, version->name);
     FileRow& row = version->row;
-    // A second null version was left when a gateway died between two entries.
+    // A second null version is left when a crash or the upgrade comes between a gateway's two
+    // entries. It stays if it has bytes, which may also be those of a native put.
     if (!ids.insert(version->id()).second) {
+      if (version->is_marker()) {
+        drop_file(tables, entry, slot_of(version->directory), version->dentry.file());
+        continue;
+      }
       set_label(row.attributes.labels, LabelKind::kXattr, kVersionLabel, id_of_sequence(sequence));
       ++row.changes;
     }

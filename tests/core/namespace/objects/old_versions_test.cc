@@ -70,6 +70,18 @@ TEST_CASE("a write moves the old versions of its key first") {
   check_sound(fs);
 }
 
+TEST_CASE("of several null versions, those with bytes stay") {
+  ObjectFixture fs("Suspended", kObjectRowsVersion - 1);
+  put_old(fs, "k", "null");
+  REQUIRE(fs.ask(Remove{.path = "/b/k", .keep = old_keep("k")}));
+  put_old(fs, "k", "null");
+  CHECK_EQ(fs.versions(1000), "k=null k=! k=null");
+  fs.upgrade();
+  CHECK_FALSE(move_some(fs));
+  CHECK_EQ(fs.versions(1), "k=null k=null");
+  check_sound(fs);
+}
+
 TEST_CASE("a key whose file was removed natively does not come back") {
   ObjectFixture fs("Enabled", kObjectRowsVersion - 1);
   for (const char* id : {"v1", "v2"}) put_old(fs, "k", id);
