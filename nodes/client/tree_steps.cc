@@ -12,7 +12,6 @@ namespace dogfs::nodes {
 namespace {
 
 constexpr size_t kStepsAtOnce = 16;
-constexpr int kRoundsMax = 4;  // others may add files meanwhile
 
 // One walk. Without a target it removes.
 class TreeSteps {
@@ -40,12 +39,9 @@ class TreeSteps {
     if (!source) co_return note(fail(source.error()));
     const auto quota = co_await client_.use(from);
     if (!to.empty()) CO_TRY_VOID(co_await make_target(from, to, *source));
-    for (int round = 1;; ++round) {
-      CO_TRY_VOID(co_await take_entries(from, to));
-      const auto removed = note(co_await client_.remove(from, false, true));
-      if (removed) break;
-      if (!removed.error().is(Code::kPrecondition) || round == kRoundsMax) co_return removed;
-    }
+    CO_TRY_VOID(co_await take_entries(from, to));
+    // A file that others stored meanwhile stays, and is an error: no key is taken twice.
+    CO_TRY_VOID(note(co_await client_.remove(from, false, true)));
     if (to.empty()) co_return Result<void>();
     co_return co_await give_settings(from, to, *source,
                                      quota ? quota->use.quota : metadata::Quota());

@@ -53,7 +53,7 @@ class OrderSearch {
     size_t answers = 0;  // answered requests that are placed
     int64_t cost = 0;
     uint64_t expirations = 0;
-    Instant latest_call{};      // of the answered requests that are placed
+    Instant latest_call;        // of the answered requests that are placed
     Instant deadline = kNever;  // the first answer that is not placed
     std::vector<Expiration> due;
   };

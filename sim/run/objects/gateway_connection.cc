@@ -91,7 +91,7 @@ Task<Result<nodes::S3Answer>> GatewayConnection::exchange(std::string head,
 }
 
 Task<Result<void>> GatewayConnection::send(Buffer bytes) {
-  if (bytes.size() == 0) co_return Result<void>();
+  if (bytes.empty()) co_return Result<void>();
   const auto [error, sent] =
       co_await asio::async_write(*stream_, asio::const_buffer(bytes.data(), bytes.size()),
                                  asio::as_tuple(asio::use_awaitable));
