@@ -45,7 +45,10 @@ Task<Result<model::Answer>> NativeCommands::perform(std::string bucket, model::R
   // A directory that is missing has no keys. After another error a part of it may be gone.
   if (done || (of_tree && done.error().is(Code::kNotFound))) co_return answer;
   if (of_tree) co_return model::Answer{.text = done.error().message};
-  if (done.error().is(Code::kUnavailable)) co_return fail(done.error());
+  // Clients begin while chunk servers are still joining.
+  const bool early = done.error().message.starts_with("the cluster is too small");
+  if (early || done.error().is(Code::kUnavailable))
+    co_return fail(Code::kUnavailable, "{}", done.error().message);
   co_return model::Answer{.status = status_of_error(done.error()), .text = done.error().message};
 }
 
