@@ -58,7 +58,7 @@ class ForgedBucket {
 
   Site site;
   BucketHistory history;
-  Instant now{};
+  Instant now;
 };
 
 }  // namespace

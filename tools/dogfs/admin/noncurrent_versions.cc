@@ -2,6 +2,7 @@
 
 #include "core/namespace/cluster_version.h"
 #include "core/namespace/objects/key_path.h"
+#include "core/namespace/objects/labels.h"
 #include "core/namespace/path.h"
 
 namespace dogfs::tool {
