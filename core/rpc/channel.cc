@@ -5,60 +5,6 @@
 #include "core/env/deadline.h"
 
 namespace dogfs::rpc {
-namespace {
-
-// For a person. A call may be the last of many, with next to no time left: that says nothing.
-std::string within_limit(Duration limit) {
-  return limit < 1s ? "in time" : fmt::format("within {} ms", to_ms(limit));
-}
-
-}  // namespace
-
-// A call between its request and its reply, in its caller's frame. However that frame ends, nothing
-// of the call is left behind: an unsent request is withdrawn, a sent one cancelled, a reply's bytes
-// are given back.
-class Channel::Pending {
- public:
-  Pending(Channel& channel, Outgoing request)
-      : done(channel.env_), channel_(channel), id_(++channel.last_call_) {
-    request.header.call = id_;
-    ticket_ = channel_.outbox_.push(std::move(request));
-    channel_.calls_.emplace(id_, this);
-  }
-  ~Pending() {
-    channel_.calls_.erase(id_);
-    const bool unsent = withdraw();
-    if (!channel_.connection_) return;
-    if (cost > 0) channel_.connection_->consumed(cost);
-    if (unsent || result) return;
-    // A full queue means a peer that does not read: then the connection is about to end.
-    [[maybe_unused]] const bool told =
-        channel_.outbox_.push_control({.type = FrameType::kCancel, .call = id_});
-  }
-  Pending(const Pending&) = delete;
-  Pending& operator=(const Pending&) = delete;
-
-  // True if the request was not written, and now never will be.
-  bool withdraw() {
-    withdrawn_ = withdrawn_ || channel_.outbox_.withdraw(ticket_);
-    return withdrawn_;
-  }
-  void finish(Result<Reply> outcome) {
-    if (result) return;
-    result.emplace(std::move(outcome));
-    done.set();
-  }
-
-  std::optional<Result<Reply>> result;
-  uint64_t cost = 0;  // of the reply, held until the caller has it
-  Event done;
-
- private:
-  Channel& channel_;
-  const uint64_t id_;
-  Outbox::Ticket ticket_ = 0;
-  bool withdrawn_ = false;
-};
 
 Channel::Channel(Env& env, Address address, Identity& identity, const Options& options,
                  Stats& stats)
@@ -80,31 +26,22 @@ Result<void> Channel::admit(const Buffer& message, const Buffer& bulk) const {
   return {};
 }
 
-Task<Result<Reply>> Channel::call(Method method, Buffer message, Duration limit, Buffer bulk,
-                                  std::optional<uint32_t> bulk_crc) {
+Result<std::unique_ptr<PendingCall>> Channel::start(Method method, Buffer message, Duration limit,
+                                                    PendingCall::Ended ended, Buffer bulk,
+                                                    std::optional<uint32_t> bulk_crc) {
   ++stats_.calls;
-  CO_TRY_VOID(admit(message, bulk));
+  TRY_VOID(admit(message, bulk));
   if (calls_.size() >= limits::kCallsPerConnectionMax) {
     ++stats_.calls_busy;
-    co_return fail(Code::kUnavailable, "{} calls to {} are under way", calls_.size(),
-                   address_.to_string());
+    return fail(Code::kUnavailable, "{} calls to {} are under way", calls_.size(),
+                address_.to_string());
   }
-  const Instant deadline =
-      env_.now() + std::clamp(limit, Duration(0), Duration(limits::kCallDeadlineMax));
-  Pending pending(*this,
-                  {.header = {.type = FrameType::kRequest, .method = static_cast<uint16_t>(method)},
+  Outgoing request{.header = {.type = FrameType::kRequest, .method = static_cast<uint16_t>(method)},
                    .message = std::move(message),
                    .bulk = std::move(bulk),
                    .bulk_crc = bulk_crc,
-                   .deadline = deadline});
-  demand_.set();
-  co_await pending.done.wait_until(deadline);
-  if (pending.result) co_return std::move(*pending.result);
-  if (pending.withdraw())
-    co_return fail(Code::kUnavailable, "not sent to {} {}", address_.to_string(),
-                   within_limit(limit));
-  co_return fail(Code::kUnknown, "{} did not answer {} {}", address_.to_string(),
-                 method_name(method), within_limit(limit));
+                   .deadline = env_.now() + limit};
+  return std::make_unique<PendingCall>(*this, std::move(request), std::move(ended));
 }
 
 bool Channel::send(Method method, Buffer message, Buffer bulk) {
@@ -184,7 +121,7 @@ void Channel::lost(std::string_view why) {
   connection_.reset();
   demand_.reset();
   for (const auto& [id, pending] : calls_) {
-    pending->cost = 0;  // was held of this connection's window, not of the next one's
+    pending->cost_ = 0;  // was held of this connection's window, not of the next one's
     if (pending->withdraw())
       pending->finish(fail(Code::kUnavailable, "not sent to {}: {}", address_.to_string(), why));
     else
@@ -204,12 +141,12 @@ std::optional<Ending> Channel::receive(Frame frame) {
     return Ending{Reason::kProtocol,
                   fmt::format("a response to call {} of {}", header.call, last_call_)};
   const auto place = calls_.find(header.call);
-  if (place == calls_.end() || place->second->result) {
+  if (place == calls_.end() || place->second->outcome_) {
     connection_->consumed(frame_cost(header));  // its caller has given up
     return std::nullopt;
   }
-  Pending& pending = *place->second;
-  pending.cost = frame_cost(header);
+  PendingCall& pending = *place->second;
+  pending.cost_ = frame_cost(header);
   if (header.code == 0)
     pending.finish(Reply{std::move(frame.message), std::move(frame.bulk), frame.bulk_crc});
   else

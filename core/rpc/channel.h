@@ -11,6 +11,7 @@
 #include "core/env/event.h"
 #include "core/rpc/connection.h"
 #include "core/rpc/outbox.h"
+#include "core/rpc/pending_call.h"
 #include "core/rpc/types.h"
 
 namespace dogfs::rpc {
@@ -23,14 +24,15 @@ class Channel final : private Connection::Receiver {
 
   Task<> run();
   // As Client's.
-  Task<Result<Reply>> call(Method method, Buffer message, Duration limit, Buffer bulk,
-                           std::optional<uint32_t> bulk_crc);
+  Result<std::unique_ptr<PendingCall>> start(Method method, Buffer message, Duration limit,
+                                             PendingCall::Ended ended, Buffer bulk,
+                                             std::optional<uint32_t> bulk_crc);
   bool send(Method method, Buffer message, Buffer bulk);
   const std::optional<Peer>& peer() const { return peer_; }
   std::optional<std::string> refusal() const;
 
  private:
-  class Pending;
+  friend class PendingCall;
   std::optional<Ending> receive(Frame frame) override;
   Result<void> admit(const Buffer& message, const Buffer& bulk) const;
   Task<Result<std::unique_ptr<Connection>>> open();
@@ -49,7 +51,7 @@ class Channel final : private Connection::Receiver {
   Outbox outbox_;
   Event demand_;  // something waits to be sent
   std::unique_ptr<Connection> connection_;
-  std::map<uint64_t, Pending*> calls_;
+  std::map<uint64_t, PendingCall*> calls_;
   uint64_t last_call_ = 0;
 
   Duration backoff_{};

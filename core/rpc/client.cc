@@ -1,5 +1,7 @@
 #include "core/rpc/client.h"
 
+#include <algorithm>
+
 #include "core/env/nursery.h"
 #include "core/rpc/channel.h"
 
@@ -36,14 +38,28 @@ Channel* Client::channel(const Address& address) {
   return channel.get();
 }
 
-Task<Result<Reply>> Client::call(Address to, Method method, Buffer message, Duration limit,
-                                 Buffer bulk, std::optional<uint32_t> bulk_crc) {
+Result<std::unique_ptr<PendingCall>> Client::start(const Address& to, Method method, Buffer message,
+                                                   Duration limit, PendingCall::Ended ended,
+                                                   Buffer bulk, std::optional<uint32_t> bulk_crc) {
   Channel* const target = channel(to);
   if (target == nullptr)
-    co_return fail(Code::kUnavailable,
-                   "connections to {} addresses are open, which is the most; {} has to wait",
-                   channels_.size(), to.to_string());
-  co_return co_await target->call(method, std::move(message), limit, std::move(bulk), bulk_crc);
+    return fail(Code::kUnavailable,
+                "connections to {} addresses are open, which is the most; {} has to wait",
+                channels_.size(), to.to_string());
+  return target->start(method, std::move(message), limit, std::move(ended), std::move(bulk),
+                       bulk_crc);
+}
+
+Task<Result<Reply>> Client::call(Address to, Method method, Buffer message, Duration limit,
+                                 Buffer bulk, std::optional<uint32_t> bulk_crc) {
+  const Duration most = std::clamp(limit, Duration(0), Duration(limits::kCallDeadlineMax));
+  Event done(env_);
+  CO_TRY(pending, start(
+                      to, method, std::move(message), most, [&done] { done.set(); },
+                      std::move(bulk), bulk_crc));
+  co_await done.wait_for(most);
+  if (pending->outcome()) co_return std::move(*pending->outcome());
+  co_return fail(pending->give_up(limit));
 }
 
 bool Client::send(const Address& to, Method method, Buffer message, Buffer bulk) {

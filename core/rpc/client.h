@@ -15,6 +15,7 @@
 // Cancelling a call tells the server, which cancels the handler.
 
 #include <concepts>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -32,6 +33,7 @@ class Nursery;
 namespace dogfs::rpc {
 
 class Channel;
+class PendingCall;
 
 class Client {
  public:
@@ -53,6 +55,13 @@ class Client {
                                       Buffer bulk = {}) {
     return typed<Response>(call(std::move(to), method, serialize(request), limit, std::move(bulk)));
   }
+
+  // Begins a call and does not wait (pending_call.h). The caller gives it up after `limit`, which
+  // is at most limits::kCallDeadlineMax.
+  Result<std::unique_ptr<PendingCall>> start(const Address& to, Method method, Buffer message,
+                                             Duration limit, std::move_only_function<void()> ended,
+                                             Buffer bulk = {},
+                                             std::optional<uint32_t> bulk_crc = std::nullopt);
 
   // Best effort, never waits. One-way messages to one address arrive in order while a connection
   // lasts; they are lost with it. False: dropped at once (back-off, a full queue, too large); the

@@ -12,6 +12,7 @@ namespace dogfs::rpc {
 namespace {
 
 constexpr size_t kReadAheadBytes = 32 * limits::kKiB;  // many small frames in one read
+constexpr size_t kShortReadAheadBytes = limits::kKiB;
 static_assert(kHeaderBytes <= kReadAheadBytes);
 // Below this it is cheaper to read the bytes again than to find their checksum from the frame's.
 constexpr size_t kNamedBulkBytes = 16 * limits::kKiB;
@@ -37,14 +38,17 @@ Task<std::expected<size_t, Ending>> FrameReader::read_some(asio::mutable_buffer 
 
 // Until `bytes` lie ahead; at most kReadAheadBytes.
 Task<std::expected<void, Ending>> FrameReader::fill(size_t bytes) {
+  if (begin_ == end_) begin_ = end_ = 0;  // memory that was used last is in the processor's cache
   if (ahead_.size() - begin_ < bytes) {
     std::memmove(ahead_.data(), ahead_.data() + begin_, end_ - begin_);
     end_ -= begin_;
     begin_ = 0;
   }
   while (end_ - begin_ < bytes) {
-    const auto got =
-        co_await read_some(asio::mutable_buffer(ahead_.data() + end_, ahead_.size() - end_));
+    // Long frames come in runs, and whatever is read ahead of one has to be copied.
+    const size_t most = after_long_frame_ ? bytes + kShortReadAheadBytes : kReadAheadBytes;
+    const auto got = co_await read_some(
+        asio::mutable_buffer(ahead_.data() + end_, std::min(most, ahead_.size() - end_)));
     if (!got) co_return std::unexpected(got.error());
     end_ += *got;
   }
@@ -60,7 +64,7 @@ Task<std::expected<Buffer, Ending>> FrameReader::read_body(size_t bytes) {
   stats_.copied_bytes += done;
   while (done < bytes) {
     // A short rest is read with whatever follows it; a long one goes where it belongs.
-    if (bytes - done < ahead_.size()) {
+    if (bytes - done < (after_long_frame_ ? kShortReadAheadBytes : ahead_.size())) {
       const auto filled = co_await fill(bytes - done);
       if (!filled) co_return std::unexpected(filled.error());
       std::memcpy(body.data() + done, ahead_.data() + begin_, bytes - done);
@@ -82,6 +86,7 @@ std::optional<Ending> FrameReader::take(const FrameHeader& header) {
                                                  frame_type_name(header.type), cost, credit_)};
   credit_ -= cost;
   begin_ += kHeaderBytes;
+  after_long_frame_ = header.bulk_bytes >= kNamedBulkBytes;
   return std::nullopt;
 }
 

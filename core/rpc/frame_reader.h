@@ -51,6 +51,7 @@ class FrameReader {
   size_t begin_ = 0;
   size_t end_ = 0;
   bool within_frame_ = false;
+  bool after_long_frame_ = false;
   uint64_t credit_ = 0;
 };
 

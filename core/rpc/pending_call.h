@@ -1,0 +1,49 @@
+#pragma once
+// PendingCall: a call between its request and its reply, for callers that wait for several calls at
+// once without a task for each. Owned by its caller; its Client outlives it. However it is
+// destroyed, nothing of the call is left behind: an unsent request is withdrawn, a sent request is
+// cancelled, and the credit of a reply is given back.
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+
+#include "core/rpc/outbox.h"
+#include "core/rpc/types.h"
+
+namespace dogfs::rpc {
+
+class Channel;
+
+class PendingCall {
+ public:
+  // Called once, when the outcome is there. It only wakes a task, and never destroys the call.
+  using Ended = std::move_only_function<void()>;
+
+  PendingCall(Channel& channel, Outgoing request, Ended ended);
+  ~PendingCall();
+  PendingCall(const PendingCall&) = delete;
+  PendingCall& operator=(const PendingCall&) = delete;
+
+  // As of Client::call(); absent while the call is under way.
+  std::optional<Result<Reply>>& outcome() { return outcome_; }
+  // The error of a call without an outcome whose caller waits no longer, after `waited`.
+  Error give_up(Duration waited);
+
+ private:
+  friend class Channel;
+  // True if the request was not written, and now never will be.
+  bool withdraw();
+  void finish(Result<Reply> outcome);
+
+  Channel& channel_;
+  const uint64_t id_;
+  const Method method_;
+  Ended ended_;
+  Outbox::Ticket ticket_ = 0;
+  bool withdrawn_ = false;
+  uint64_t cost_ = 0;  // of the reply, held until the call is destroyed
+  std::optional<Result<Reply>> outcome_;
+};
+
+}  // namespace dogfs::rpc
