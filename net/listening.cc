@@ -8,6 +8,7 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/v6_only.hpp>
 #include <fcntl.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 namespace dogfs::net {
@@ -38,13 +39,24 @@ Code listen_code(const error_code& error) {
   return Code::kIo;
 }
 
-error_code start_listening(tcp::acceptor& acceptor, const tcp::endpoint& endpoint, bool alone) {
+error_code share_port(tcp::acceptor& acceptor) {
+  const int yes = 1;
+  if (setsockopt(acceptor.native_handle(), SOL_SOCKET, SO_REUSEPORT, &yes, sizeof yes) == 0)
+    return {};
+  return {errno, boost::system::system_category()};
+}
+
+error_code start_listening(tcp::acceptor& acceptor, const tcp::endpoint& endpoint, bool alone,
+                           PortSharing sharing) {
   error_code error;
   acceptor.open(endpoint.protocol(), error);
   if (!error) acceptor.set_option(tcp::acceptor::reuse_address(true), error);
   if (!error && endpoint.address().is_v6()) acceptor.set_option(asio::ip::v6_only(!alone), error);
+  if (!error && sharing == PortSharing::kFurther) error = share_port(acceptor);
   if (!error) acceptor.bind(endpoint, error);
   if (!error) acceptor.listen(tcp::acceptor::max_listen_connections, error);
+  // Only now: of two programs that bind at the same moment, listen() refuses the second.
+  if (!error && sharing == PortSharing::kFirst) error = share_port(acceptor);
   if (!error) acceptor.non_blocking(true, error);
   if (!error) fcntl(acceptor.native_handle(), F_SETFD, FD_CLOEXEC);
   return error;
@@ -68,13 +80,13 @@ Result<ListeningPlace> find_listening_place(const std::string& host) {
 }
 
 Result<std::vector<tcp::acceptor>> open_acceptors(asio::io_context& io, const Addresses& addresses,
-                                                  const Address& asked) {
+                                                  const Address& asked, PortSharing sharing) {
   std::vector<tcp::acceptor> acceptors;
   std::optional<error_code> failure;
   for (const auto& address : addresses) {
     tcp::acceptor acceptor(io);
     const error_code error =
-        start_listening(acceptor, {address, asked.port}, addresses.size() == 1);
+        start_listening(acceptor, {address, asked.port}, addresses.size() == 1, sharing);
     if (!error) acceptors.push_back(std::move(acceptor));
     if (error && (!failure || is_absent(error))) failure = error;
     if (error && !is_absent(error) && listen_code(error) != Code::kInvalid) {

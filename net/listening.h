@@ -10,6 +10,7 @@
 #include "core/base/error.h"
 #include "core/env/network.h"
 #include "net/name_lookup.h"
+#include "net/port_sharing.h"
 
 namespace dogfs::net {
 
@@ -27,6 +28,7 @@ Result<ListeningPlace> find_listening_place(const std::string& host);
 // none is an address of this machine.
 Result<std::vector<asio::ip::tcp::acceptor>> open_acceptors(asio::io_context& io,
                                                             const Addresses& addresses,
-                                                            const Address& asked);
+                                                            const Address& asked,
+                                                            PortSharing sharing);
 
 }  // namespace dogfs::net

@@ -23,6 +23,8 @@ namespace {
 // How long a process that ends waits for its calls on files: a disk that is not slow but hangs may
 // never end them.
 constexpr auto kLastCallsLimit = std::chrono::seconds(3);
+// After so long, sockets and timers get their turn, whatever is still ready.
+constexpr auto kTurnLimit = std::chrono::microseconds(200);
 
 uint64_t random_seed() {
   std::random_device device;  // the operating system's
@@ -41,14 +43,15 @@ Process::Process(Loop& loop)
     : Operations(Executor(*this)), loop_(loop), gate_(std::make_shared<Gate>(*this, loop.io())) {}
 
 Result<void> Process::open(ProcessOptions options) {
-  log_ = std::make_unique<LineLog>(options.name, options.log);
-  telemetry_ = std::make_unique<ProcessTelemetry>(*log_);
+  if (options.main == nullptr) log_ = std::make_unique<LineLog>(options.name, options.log);
+  telemetry_ = log_ ? std::make_shared<ProcessTelemetry>(*log_) : options.main->telemetry_;
   if (!options.audit_log.empty()) TRY_VOID(telemetry_->open_audit_log(options.audit_log));
   clock_ = std::make_unique<SteadyClock>(loop_.io(), *this, gate_);
   compute_ = std::make_unique<PoolCompute>(loop_.compute_pool(), gate_);
   TRY_VOID(open_disk(options.data_directory, options.more_directories.empty()));
   for (const auto& directory : options.more_directories) TRY_VOID(open_disk(directory, false));
-  auto network = std::make_unique<TcpNetwork>(loop_.io(), *this, gate_, std::move(options.moved));
+  auto network = std::make_unique<TcpNetwork>(loop_.io(), *this, gate_, std::move(options.moved),
+                                              options.port_sharing);
   TcpNetwork& tcp = *network;
   network_ = std::move(network);
   env_.emplace(Env::Parts{.operations = *this,
@@ -69,7 +72,7 @@ Result<void> Process::open_disk(const std::string& directory, bool required) {
   auto root = RootDirectory::open(directory);
   if (!root) {
     if (required || root.error().is(Code::kUnavailable)) return fail(root.error());
-    log_->error("{}", root.error());
+    telemetry_->error("{}", root.error());
     TRY(none, RootDirectory::open(""));
     root = none;
   }
@@ -123,21 +126,32 @@ void Process::post(std::move_only_function<void()> function) {
 
 void Process::schedule(OperationRef op) {
   ready_.push_back(op);
+  post_drain();
+}
+
+void Process::post_drain() {
   if (std::exchange(drain_posted_, true)) return;
   asio::post(loop_.io(), [gate = gate_] {
     if (Process* process = gate->process()) process->drain();
   });
 }
 
+// What the handlers make ready runs in the same turn: a look at the reactor between two steps of a
+// request would cost a system call each time.
 void Process::drain() {
-  drain_posted_ = false;  // what these make ready comes after the reactor was looked at
   const Instant begun = clock_->now();
+  Duration took{};
   loop_.set_running(this);
-  running_now_.swap(ready_);
-  for (const OperationRef op : running_now_) fire(op);
-  running_now_.clear();
+  do {
+    running_now_.swap(ready_);
+    for (const OperationRef op : running_now_) fire(op);
+    running_now_.clear();
+    took = clock_->now() - begun;
+  } while (!ready_.empty() && took < kTurnLimit);
   loop_.set_running(nullptr);
-  longest_turn_ = std::max(longest_turn_, clock_->now() - begun);
+  longest_turn_ = std::max(longest_turn_, took);
+  drain_posted_ = false;
+  if (!ready_.empty()) post_drain();
 }
 
 }  // namespace dogfs::net

@@ -24,6 +24,7 @@ namespace dogfs::net {
 class FileDisk;
 class Gate;
 class Loop;
+class Process;
 class ProcessTelemetry;
 class SteadyClock;
 
@@ -36,6 +37,9 @@ struct ProcessOptions {
   LineLog::Options log;
   MovedServers moved;
   std::string audit_log = {};  // path; empty: there is none
+  PortSharing port_sharing = PortSharing::kNone;
+  // A process on another thread, which outlives this one, and whose log and telemetry it shares.
+  Process* main = nullptr;
 };
 
 class Process final : public Operations, private ExecutorTarget {
@@ -66,7 +70,8 @@ class Process final : public Operations, private ExecutorTarget {
   explicit Process(Loop& loop);
   Result<void> open(ProcessOptions options);
   Result<void> open_disk(const std::string& directory, bool required);
-  // Runs what was scheduled so far.
+  void post_drain();
+  // Runs what was scheduled so far, and for a short while what follows from it.
   void drain();
 
   // ExecutorTarget
@@ -81,7 +86,7 @@ class Process final : public Operations, private ExecutorTarget {
   bool drain_posted_ = false;
   Duration longest_turn_{};
   std::unique_ptr<LineLog> log_;
-  std::unique_ptr<ProcessTelemetry> telemetry_;
+  std::shared_ptr<ProcessTelemetry> telemetry_;
   std::unique_ptr<SteadyClock> clock_;
   std::unique_ptr<Network> network_;
   std::vector<std::unique_ptr<FileDisk>> disks_;

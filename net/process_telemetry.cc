@@ -51,8 +51,8 @@ Result<void> ProcessTelemetry::open_audit_log(const std::string& path) {
   audit_->set_pattern("time=%Y-%m-%dT%H:%M:%S.%eZ %v", spdlog::pattern_time_type::utc);
   audit_->flush_on(spdlog::level::info);
   audit_->set_error_handler([this](const std::string& why) {
-    if (std::has_single_bit(++audit_failures_))
-      error("the audit log lacks {} records: {}", audit_failures_, why);
+    if (const uint64_t failures = ++audit_failures_; std::has_single_bit(failures))
+      error("the audit log lacks {} records: {}", failures, why);
   });
   return {};
 }
@@ -124,7 +124,8 @@ void ProcessTelemetry::describe(Metrics& metrics) const {
     metrics.add("process_max_fds", "Limit of open file descriptors.", limit.rlim_cur);
   metrics.add("process_start_time_seconds", "Start, in seconds since 1970.",
               static_cast<uint64_t>(started_.seconds()));
-  metrics.add("dogfs_audit_failures_total", "Records that the audit log lacks.", audit_failures_);
+  metrics.add("dogfs_audit_failures_total", "Records that the audit log lacks.",
+              audit_failures_.load());
 }
 
 }  // namespace dogfs::net

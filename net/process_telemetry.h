@@ -4,6 +4,7 @@
 // that load pushes no warning out. Any thread.
 
 #include <array>
+#include <atomic>
 #include <deque>
 #include <memory>
 #include <mutex>
@@ -44,7 +45,7 @@ class ProcessTelemetry final : public Telemetry, public Log {
   Log& log_;
   const WallTime started_;
   std::unique_ptr<spdlog::logger> audit_;
-  uint64_t audit_failures_ = 0;
+  std::atomic<uint64_t> audit_failures_ = 0;
   mutable std::mutex mutex_;  // of what follows
   Ring lines_;
   Ring steps_;

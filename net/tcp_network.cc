@@ -33,11 +33,11 @@ Task<Result<Stream>> TcpNetwork::connect(Address address) {
 Result<std::unique_ptr<Listener>> TcpNetwork::listen(Address address) {
   CHECK(env_ != nullptr);
   TRY(place, find_listening_place(address.host));
-  if (place.everywhere)
+  if (place.everywhere && sharing_ != PortSharing::kFurther)
     env_->log().info("{} is {} here, where no other machine gets: listening on all addresses",
                      address.host, place.addresses.front().to_string());
   if (place.everywhere) place.addresses = {asio::ip::address_v4::any()};
-  TRY(acceptors, open_acceptors(io_, place.addresses, address));
+  TRY(acceptors, open_acceptors(io_, place.addresses, address, sharing_));
   return std::make_unique<TcpListener>(*env_, std::move(acceptors), std::move(address));
 }
 

@@ -9,6 +9,7 @@
 #include "core/env/env.h"
 #include "core/env/network.h"
 #include "net/name_lookup.h"
+#include "net/port_sharing.h"
 
 namespace boost::asio {
 class io_context;
@@ -24,11 +25,12 @@ using MovedServers = std::map<Address, Address>;
 class TcpNetwork final : public Network {
  public:
   TcpNetwork(asio::io_context& io, Operations& operations, std::shared_ptr<Gate> gate,
-             MovedServers moved = {})
+             MovedServers moved = {}, PortSharing sharing = PortSharing::kNone)
       : io_(io),
         operations_(operations),
         names_(operations, std::move(gate)),
-        moved_(std::move(moved)) {}
+        moved_(std::move(moved)),
+        sharing_(sharing) {}
   // The Env is made after the parts of which it consists.
   void attach(Env& env) { env_ = &env; }
 
@@ -46,6 +48,7 @@ class TcpNetwork final : public Network {
   Operations& operations_;
   NameLookup names_;
   const MovedServers moved_;
+  const PortSharing sharing_;
   Env* env_ = nullptr;
 };
 

@@ -7,6 +7,9 @@
 namespace dogfs::net {
 namespace {
 
+// Behind a longer read more bytes have often arrived meanwhile.
+constexpr size_t kSmallReadBytes = size_t{32} * 1024;
+
 bool must_wait(const error_code& error) {
   return error == asio::error::would_block || error == asio::error::try_again;
 }
@@ -33,6 +36,7 @@ struct TcpSocket::State : std::enable_shared_from_this<State> {
   OperationRef reader;
   asio::mutable_buffer into;
   bool waits_readable = false;
+  bool emptied = false;  // the last read took all that the kernel had
 
   OperationRef writer;
   std::array<asio::const_buffer, Stream::kGatherMax> from;
@@ -46,6 +50,7 @@ void TcpSocket::State::serve_reader() {
   size_t count = 0;
   while (error == asio::error::interrupted) count = socket.read_some(std::array{into}, error);
   if (must_wait(error)) return wait_readable();
+  emptied = count < into.size() && count < kSmallReadBytes;
   operations.complete(reader, error, count);
 }
 
@@ -98,6 +103,8 @@ void TcpSocket::read(asio::mutable_buffer into, OperationRef op) {
   if (into.size() == 0) return state.operations.complete(op, {});
   state.reader = op;
   state.into = into;
+  // Another read now would nearly always be a system call in vain.
+  if (std::exchange(state.emptied, false)) return state.wait_readable();
   state.serve_reader();
 }
 

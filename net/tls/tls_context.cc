@@ -1,5 +1,11 @@
 #include "net/tls/tls_context.h"
 
+#include <array>
+#include <mutex>
+#include <optional>
+#include <utility>
+
+#include <openssl/rand.h>
 #include <openssl/ssl.h>
 #include <sys/stat.h>
 
@@ -17,6 +23,18 @@ std::shared_ptr<SSL_CTX> new_context() {
   // Else OpenSSL asks for a passphrase on the terminal.
   SSL_CTX_set_default_passwd_cb(context.get(), [](char*, int, int, void*) { return -1; });
   return context;
+}
+
+// The threads of a program share their keys, so that any of them resumes a session. New files get
+// new keys.
+void use_shared_ticket_keys(SSL_CTX* context, const std::string& files) {
+  static std::mutex mutex;
+  static std::optional<std::string> keyed_files;
+  static std::array<unsigned char, 80> keys{};  // a name, and the keys of HMAC and AES
+  const std::scoped_lock lock(mutex);
+  if (std::exchange(keyed_files, files) != files)
+    CHECK(RAND_priv_bytes(keys.data(), keys.size()) == 1);
+  CHECK(SSL_CTX_set_tlsext_ticket_keys(context, keys.data(), keys.size()) == 1);
 }
 
 }  // namespace
@@ -42,6 +60,7 @@ Result<void> TlsServer::load() {
     return fail(Code::kInvalid,
                 "cannot use the key {}: {}; give the key of {} in PEM, without a passphrase", key_,
                 take_tls_error(), certificate_);
+  use_shared_ticket_keys(context.get(), loaded_);
   context_ = std::move(context);
   return {};
 }
