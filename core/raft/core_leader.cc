@@ -41,6 +41,7 @@ void Core::tick_leader() {
   if (leader.transferee && ++leader.transfer_ticks >= options_.election_ticks) {
     leader.transferee = Member();
   }
+  leader.reads.quickest.clear();
   begin_lease_round();
   for (auto& [member, progress] : leader.followers) {
     progress.allow_probe();

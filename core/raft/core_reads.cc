@@ -2,6 +2,8 @@
 // has answered a heartbeat sent after it came, by a leader that has committed in its own term; or
 // at once, within a lease.
 
+#include <algorithm>
+
 #include "core/raft/core.h"
 #include "core/raft/quorum.h"
 
@@ -25,8 +27,13 @@ void Core::begin_read_round() {
   if (reads.round || reads.queued.empty() || log_.commit() < leader.term_start) return;
   reads.last_round = reads.last_round.next();
   reads.round = {reads.last_round, log_.commit(), std::exchange(reads.queued, {})};
+  const auto is_quick = [&](const Member& voter) {
+    return same_member(voter, options_.self) || std::ranges::count(reads.quickest, voter) > 0;
+  };
+  if (!is_quorum(configuration(), is_quick)) reads.quickest.clear();
   for (auto& [member, progress] : leader.followers) {
-    if (configuration().is_voter(member)) send_heartbeat(member, progress);
+    if (configuration().is_voter(member) && (reads.quickest.empty() || is_quick(member)))
+      send_heartbeat(member, progress);
   }
   finish_read_round();  // a group of one has its quorum already
 }
@@ -38,9 +45,14 @@ void Core::finish_read_round() {
   const bool confirmed = is_quorum(configuration(), [&](const Member& voter) {
     if (same_member(voter, options_.self)) return true;
     const Progress* progress = progress_of(voter);
-    return progress && progress->read_round >= round;
+    // Planted bug M195: followers that confirmed an earlier round are taken to confirm this one.
+    return progress && (progress->read_round >= round || (progress->read_round && MUTANT("M195")));
   });
   if (!confirmed) return;
+  reads.quickest.clear();
+  for (const auto& [member, progress] : leading().followers) {
+    if (progress.read_round >= round) reads.quickest.push_back(member);
+  }
   for (const ReadId id : reads.round->ids) output_.reads.push_back({id, reads.round->index});
   reads.round.reset();
   begin_read_round();

@@ -33,7 +33,7 @@ struct Candidate {
 };
 
 // Reads wait in `queued` for the first entry of the term to commit and for the round under way to
-// end; a round confirms, with one heartbeat to each voter, every read that had come before it.
+// end; a round confirms, with heartbeats that a quorum answers, every read that had come before it.
 struct ReadQueue {
   struct Round {
     ReadRound round;
@@ -43,6 +43,9 @@ struct ReadQueue {
   std::vector<ReadId> queued;
   std::optional<Round> round;
   ReadRound last_round;
+  // The followers that were the first to confirm a round since the last tick. Until the next tick
+  // only they are asked; its heartbeats go to all, and end a round that one of them holds up.
+  std::vector<Member> quickest;
 };
 
 // A leader's heartbeats of every tick are leadership checks, too, while it may have a lease.
