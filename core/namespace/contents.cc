@@ -255,6 +255,12 @@ Response apply(Tables& tables, const EntryContext& entry, const Concatenate& ope
   target.change.begin_version(tables, entry, row);
   for (Found& source : sources) {
     source.change.unlink(tables, entry);
+    if (tables.is_held(source.file)) {
+      for (const Extent& extent : source.row.extents)
+        share_block(tables, extent.block, source.file, target.file);
+      drop_file(tables, entry, slot_of(source.file.home), source.file);
+      continue;
+    }
     hand_over(tables, source.row.extents, source.file.file, target.file);
     tables.erase_file(source.file);
   }

@@ -1,7 +1,7 @@
 #pragma once
 // Holds on files that are being read. A hold is an upload without blocks that names another file,
 // so it is renewed, given up and expired like any lease. A held file that loses its name keeps its
-// row and its blocks until the last hold ends (drop_file() in garbage.h).
+// row and its sealed blocks until the last hold ends (drop_file() in garbage.h).
 
 #include "core/namespace/entry_context.h"
 #include "core/namespace/tables.h"

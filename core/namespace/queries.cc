@@ -10,6 +10,7 @@
 #include "core/namespace/cluster_version.h"
 #include "core/namespace/layouts.h"
 #include "core/namespace/objects/judgement.h"
+#include "core/namespace/objects/labels.h"
 #include "core/namespace/objects/native.h"
 #include "core/namespace/objects/object_reads.h"
 #include "core/namespace/path.h"
@@ -169,6 +170,16 @@ uint64_t name_of_contents(const Tables& tables, InodeId file, const FileRow& row
 QueryResponse of_objects(const Tables& tables, const Asker* asker, const auto& query) {
   TRY_VOID(check_no_asker(asker));
   return answer_query(tables, query);
+}
+
+// A frame has room for the blocks of a location, or for the list of parts, but not for both.
+void add_location(const StateMachine& machine, WantedBytes wanted, ObjectFound& found) {
+  const auto& object = found.object;
+  if (!object || object->length == 0 || object->appending || has_label(object->labels, kPartsLabel))
+    return;
+  if (wanted.at_end) wanted.offset = object->length - std::min(wanted.length, object->length);
+  auto location = machine.locate(object->file, {wanted.offset, wanted.length});
+  if (location) found.location = *std::move(location);
 }
 
 // `bytes` of each shard.
@@ -387,7 +398,9 @@ QueryResponse StateMachine::answer(const Query& query, const Asker* asked_by) co
       return of_objects(*machine.tables_, asker, q);
     }
     QueryResponse operator()(const ObjectQuery& q) {
-      return of_objects(*machine.tables_, asker, q);
+      auto answer = of_objects(*machine.tables_, asker, q);
+      if (answer && q.locate) add_location(machine, *q.locate, std::get<ObjectFound>(*answer));
+      return answer;
     }
     QueryResponse operator()(const ObjectsQuery& q) {
       return of_objects(*machine.tables_, asker, q);

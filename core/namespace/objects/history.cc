@@ -11,6 +11,8 @@
 namespace dogfs::metadata {
 namespace {
 
+constexpr std::string_view kMarkerNext = ".then.";
+
 InodeId directory_named(const Tables& tables, InodeId parent, std::string_view name) {
   const auto found = parent ? tables.dentry(parent, name) : std::nullopt;
   return found && found->kind == EntryKind::kDirectory ? found->id : InodeId();
@@ -137,9 +139,27 @@ std::optional<Version> History::find(std::string_view id) const {
   return version;
 }
 
+// The id of the null version does not tell its place among the others.
+std::string History::marker(const std::string& id, const std::optional<Version>& older) const {
+  if (!find(kNullVersion)) return id;
+  std::string both = id + std::string(kMarkerNext) + (older ? older->id() : "");
+  const bool alone = id == kNullVersion && !older && !newest_noncurrent();
+  const bool fits = both.size() <= limits::kVersionIdBytesMax && !id.contains(kMarkerNext);
+  return fits && !alone ? both : id;
+}
+
 // Where the order cannot be told, a version is rather given twice than left out.
 std::optional<Version> History::first_behind(std::string_view id) const {
   if (const auto version = find(id)) return older_than(*version);
+  if (const size_t at = id.find(kMarkerNext); at != std::string_view::npos) {
+    const std::string_view last = id.substr(0, at);
+    const std::string_view next = id.substr(at + kMarkerNext.size());
+    // A null version that is written again has another place.
+    if (last != kNullVersion && find(last)) return first_behind(last);
+    if (next.empty()) return std::nullopt;
+    auto version = find(next);
+    return version ? version : first_behind(last);
+  }
   if (MUTANT("M171")) return std::nullopt;
   const uint64_t sequence = sequence_of_id(id);
   auto version = current();

@@ -54,7 +54,11 @@ class History {
   std::optional<Version> older_than(const Version& version) const;
   // `id`: kNullVersion, too. Empty: the latest.
   std::optional<Version> find(std::string_view id) const;
-  // The first version that a listing has not given when it has reached this id, which may be gone.
+  // Where a listing goes on behind the version with this id: mostly that id. In a key with a null
+  // version it also names the version that comes next.
+  std::string marker(const std::string& id, const std::optional<Version>& older) const;
+  // The first version that a listing has not given when it has reached this id or marker. The
+  // version that it names may be gone.
   std::optional<Version> first_behind(std::string_view id) const;
 
  private:

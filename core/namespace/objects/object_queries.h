@@ -10,6 +10,7 @@
 
 #include "core/base/limits.h"
 #include "core/namespace/inode.h"
+#include "core/namespace/locations.h"
 #include "core/namespace/operations/objects.h"
 
 namespace dogfs::metadata {
@@ -74,12 +75,27 @@ struct ObjectVersion {
   bool operator==(const ObjectVersion&) const = default;
 };
 
+// The bytes of an object that a reader is about to ask for.
+struct WantedBytes {
+  uint64_t offset = 0;
+  uint64_t length = UINT64_MAX;
+  bool at_end = false;  // the last `length` bytes, whatever the offset says
+  void describe(auto& fields) {
+    fields(1, "offset", offset);
+    fields(2, "length", length);
+    fields(3, "at_end", at_end);
+  }
+  bool operator==(const WantedBytes&) const = default;
+};
+
 struct ObjectQuery {
   ObjectName name;
   bool with_parts = false;  // also the label kPartsLabel, which can be long
+  std::optional<WantedBytes> locate = {};
   void describe(auto& fields) {
     fields(1, "name", name);
     fields(2, "with_parts", with_parts);
+    fields(3, "locate", locate);
   }
   bool operator==(const ObjectQuery&) const = default;
 };
@@ -88,9 +104,12 @@ struct ObjectQuery {
 struct ObjectFound {
   ObjectOutcome outcome = ObjectOutcome::kDone;
   std::optional<ObjectVersion> object = {};  // absent: there is none
+  // Of the wanted bytes. Absent for an object that is appended to, and from older leaders.
+  std::optional<FileLocation> location = {};
   void describe(auto& fields) {
     fields(1, "outcome", outcome);
     fields(2, "object", object);
+    fields(3, "location", location);
   }
   bool operator==(const ObjectFound&) const = default;
 };

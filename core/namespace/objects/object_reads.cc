@@ -69,9 +69,10 @@ class KeyPage {
     if (at == std::string_view::npos) return std::nullopt;
     return std::string(key.substr(0, at + range_.delimiter.size()));
   }
+  bool is_full() const { return count_ == limit_ || bytes_ >= limits::kListedBytesMax; }
   // False when the page is full.
   bool takes(const std::string& key, const std::string& id, size_t label_bytes) {
-    out.more = count_ == limit_ || bytes_ >= limits::kListedBytesMax;
+    out.more = is_full();
     if (out.more) return false;
     ++count_;
     bytes_ += key.size() + id.size() + label_bytes;
@@ -121,6 +122,7 @@ bool list_versions(const History& history, const ObjectsQuery& query, const std:
     });
     const size_t bytes = bytes_of(info.labels) + info.etag.size();
     if (!page.takes(key, query.versions ? info.version : "", bytes)) return false;
+    if (query.versions && page.is_full()) page.out.last_id = history.marker(info.version, older);
     page.out.objects.push_back(std::move(info));
     version = std::move(older);
   }

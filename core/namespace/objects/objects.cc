@@ -93,10 +93,11 @@ Response delete_current(Tables& tables, const EntryContext& entry, const DeleteO
   return changed;
 }
 
-// Digests and the list of parts stay with the bytes.
+// The ETag and the list of parts stay with the bytes, unless the sender has computed an ETag.
 Labels labels_of_copy(Labels asked, const Version& source) {
   const Labels& old = source.row.attributes.labels;
   erase_label(asked, LabelKind::kXattr, kPartsLabel);
+  if (find_label(asked, LabelKind::kHeader, kEtagLabel)) return asked;
   if (auto parts = find_label(old, LabelKind::kXattr, kPartsLabel))
     set_label(asked, LabelKind::kXattr, kPartsLabel, *std::move(parts));
   set_label(asked, LabelKind::kHeader, kEtagLabel, source.etag());

@@ -111,7 +111,8 @@ Examples<Query> object_query_examples() {
           {"object", ObjectQuery{name(next), true}},
           {"objects", ObjectsQuery{bucket(next), range(next), true, true}},
           {"uploads", UploadsQuery{bucket(next), range(next)}},
-          {"parts", PartsQuery{name(next), next.text("upload"), next, next}}};
+          {"parts", PartsQuery{name(next), next.text("upload"), next, next}},
+          {"object.locate", ObjectQuery{name(next), false, WantedBytes{next, next, true}}}};
 }
 
 Examples<Answer> object_answer_examples() {
@@ -127,7 +128,9 @@ Examples<Answer> object_answer_examples() {
                               .more = true,
                               .last = next.text("key"),
                               .last_id = next.text("id")}},
-          {"parts", PartListing{stale, upload(next), {part, {}}, true}}};
+          {"parts", PartListing{stale, upload(next), {part, {}}, true}},
+          {"object.location",
+           ObjectFound{.location = FileLocation{.length = next, .content = next.text("head")}}}};
 }
 
 }  // namespace dogfs::proto

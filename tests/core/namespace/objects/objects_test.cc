@@ -103,6 +103,49 @@ TEST_CASE("a listing of versions goes on behind a version that was deleted meanw
 }
 
 TEST_CASE(
+    "no version comes twice while listed versions are deleted, wherever the null version is") {
+  for (int null_at = 0; null_at < 4; ++null_at) {
+    ObjectFixture fs("Enabled");
+    for (int i = 0; i < 4; ++i) {
+      fs.set_versioning(i == null_at ? "Suspended" : "Enabled");
+      fs.put_object("k", std::to_string(i));
+    }
+    fs.put_object("l", "next");
+    std::string listed;
+    for (KeyListing page{.more = true}; page.more && listed.size() < 20;) {
+      page = fs.page({.after = page.last, .after_id = page.last_id, .limit = 1}, true);
+      listed += page.objects.at(0).etag;
+      if (!page.objects[0].latest) fs.delete_object("k", page.objects[0].version);
+    }
+    CHECK_EQ(listed, "3210next");
+  }
+}
+
+TEST_CASE("a listing of versions does not follow a null version that is written again") {
+  ObjectFixture fs("Enabled");
+  for (int i = 0; i < 4; ++i) {
+    fs.set_versioning(i == 1 ? "Suspended" : "Enabled");
+    fs.put_object("k", std::to_string(i));
+  }
+  const KeyListing first = fs.page({.limit = 2}, true);
+  fs.set_versioning("Suspended");
+  fs.put_object("k", "again");
+  const KeyListing rest = fs.page({.after = first.last, .after_id = first.last_id}, true);
+  REQUIRE_EQ(rest.objects.size(), 1);
+  CHECK_EQ(rest.objects[0].etag, "0");
+}
+
+TEST_CASE("the answer that finds an object says where its bytes are, if that is asked") {
+  ObjectFixture fs("");
+  fs.put_object("k", "bytes");
+  const auto found = [&](std::optional<WantedBytes> wanted) {
+    return std::get<ObjectFound>(*fs.machine.answer(ObjectQuery{fs.name("k"), false, wanted}));
+  };
+  CHECK_FALSE(found({}).location.has_value());
+  CHECK_EQ(found(WantedBytes{}).location.value().content, "bytes");
+}
+
+TEST_CASE(
     "drawn keys are listed in the order of their bytes, with any prefix, delimiter and page") {
   const std::vector<std::string> pieces{
       "a", "b", "/", "/", "-", ".", "0", "%s3-", std::string(130, 'l')};
@@ -225,14 +268,27 @@ TEST_CASE("a held file keeps its blocks until the hold ends") {
     while (fs.machine.removal_pending()) REQUIRE(fs.lead(RemoveStep{.limit = 10}));
     check_sound(fs);
   };
-  fs.put_object("k", "new");
+  size_t garbage = 0;
+  SUBCASE("replaced") { fs.put_object("k", "new"); }
+  SUBCASE("removed while it is appended to") {
+    REQUIRE(fs.ask(OpenAppend{.path = "/b/k"}));
+    REQUIRE(fs.remove("/b/k"));
+    garbage = 1;  // the open block
+  }
+  SUBCASE("joined to a file that is removed") {
+    REQUIRE(fs.put("/b/other", {300}));
+    REQUIRE(fs.ask(Concatenate{.path = "/b/other", .sources = {"/b/k"}}));
+    check_sound(fs);
+    REQUIRE(fs.remove("/b/other"));
+    garbage = 1;
+  }
   collect();
   CHECK_EQ(fs.machine.locate(file, {}).value().length, 500);
-  CHECK(fs.machine.garbage({}, 10).empty());
+  CHECK_EQ(fs.machine.garbage({}, 10).size(), garbage);
   REQUIRE(fs.lead(ExpireLease{.file = hold.file, .epoch = hold.epoch}));
   collect();
   CHECK_FALSE(fs.machine.locate(file, {}));
-  CHECK_EQ(fs.machine.garbage({}, 10).size(), 1);
+  CHECK_EQ(fs.machine.garbage({}, 10).size(), garbage + 1);
 }
 
 }  // namespace
