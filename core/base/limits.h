@@ -50,7 +50,14 @@ static_assert(kBlockBytesMax / kCellBytesDefault <= kCellsPerShardMax,
 
 // Chunk store.
 inline constexpr size_t kShardWritersMax = 256;  // shards that are being written to one store
-inline constexpr size_t kOpenShardsMax = 64;     // files kept open for reading
+// Shard files of one disk that are kept open for reading, as far as descriptors allow, and the
+// bytes of their tables of checksums.
+inline constexpr size_t kOpenShardsMin = 64;
+inline constexpr size_t kOpenShardsMax = 2048;
+inline constexpr size_t kOpenShardTableBytesMax = 8 * kMiB;
+// Reads up to this length share a frame with others to the same server; so many of them.
+inline constexpr size_t kSharedReadBytesMax = 32 * kKiB;
+inline constexpr size_t kReadsPerFrameMax = 16;
 inline constexpr size_t kShardReadBytesMax = 4 * kMiB;
 static_assert(kCellBytesMax <= kShardReadBytesMax);
 

@@ -80,6 +80,9 @@ Task<Result<CheckedBytes>> OpenShard::read(std::shared_ptr<OpenShard> self, uint
   CO_TRY(bytes, co_await read_exactly(*self->file_, begin, end - begin));
   CO_TRY(crc, self->verify(begin, bytes.view()));
   if (bytes.size() == length) co_return CheckedBytes{std::move(bytes), crc};
+  // Planted bug M193: a read behind a border of units within a cell begins at that border.
+  if (begin % facts.shape.cell_bytes != 0 && MUTANT("M193"))
+    co_return CheckedBytes{bytes.slice(0, length)};
   co_return CheckedBytes{bytes.slice(offset - begin, length)};
 }
 
@@ -106,20 +109,29 @@ Result<std::optional<uint32_t>> OpenShard::verify(uint64_t offset, ByteView byte
 }
 
 std::shared_ptr<OpenShard> OpenShards::find(const ShardName& name) {
-  const auto it = std::ranges::find(shards_, name, [](const auto& s) { return s->facts().name; });
-  if (it == shards_.end()) return nullptr;
-  std::rotate(it, it + 1, shards_.end());
-  return shards_.back();
+  const auto found = shards_.find(name);
+  if (found == shards_.end()) return nullptr;
+  order_.splice(order_.end(), order_, found->second);
+  return order_.back();
 }
 
 void OpenShards::insert(std::shared_ptr<OpenShard> shard) {
-  drop(shard->facts().name);
-  if (shards_.size() == limits::kOpenShardsMax) shards_.erase(shards_.begin());
-  shards_.push_back(std::move(shard));
+  const ShardName name = shard->facts().name;
+  drop(name);
+  table_bytes_ += shard->facts().table_bytes();
+  shards_.emplace(name, order_.insert(order_.end(), std::move(shard)));
+  while (order_.size() > files_max_ || table_bytes_ > limits::kOpenShardTableBytesMax)
+    drop(ShardName(order_.front()->facts().name));
 }
 
 void OpenShards::drop(const ShardName& name) {
-  std::erase_if(shards_, [&](const auto& shard) { return shard->facts().name == name; });
+  const auto found = shards_.find(name);
+  if (found == shards_.end()) return;
+  table_bytes_ -= (*found->second)->facts().table_bytes();
+  order_.erase(found->second);
+  shards_.erase(found);
 }
+
+void OpenShards::clear() { *this = OpenShards(files_max_); }
 
 }  // namespace dogfs::chunk

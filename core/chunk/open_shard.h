@@ -1,8 +1,10 @@
 #pragma once
 // OpenShard: a shard file opened for reading, its footer and table of checksums verified. Holds no
 // payload; every read verifies the units (checksum_units.h) that it touches. Shared by the reads
-// under way and the cache of OpenShards, which keeps the kOpenShardsMax last used.
+// under way and the cache of OpenShards, which keeps those that were used last.
 
+#include <list>
+#include <map>
 #include <memory>
 #include <vector>
 
@@ -47,13 +49,22 @@ class OpenShard {
 
 class OpenShards {
  public:
+  // Keeps at most so many files, and limits::kOpenShardTableBytesMax of their tables.
+  explicit OpenShards(size_t files_max) : files_max_(files_max) {}
+
   // Null if it is not here.
   std::shared_ptr<OpenShard> find(const ShardName& name);
   void insert(std::shared_ptr<OpenShard> shard);
   void drop(const ShardName& name);
+  void clear();
 
  private:
-  std::vector<std::shared_ptr<OpenShard>> shards_;  // the last used at the end
+  using Order = std::list<std::shared_ptr<OpenShard>>;
+
+  size_t files_max_;
+  Order order_;  // the last used at the end
+  std::map<ShardName, Order::iterator> shards_;
+  uint64_t table_bytes_ = 0;
 };
 
 }  // namespace dogfs::chunk

@@ -5,6 +5,7 @@
 #include "core/base/check.h"
 #include "core/base/limits.h"
 #include "core/base/mutation.h"
+#include "core/env/network.h"
 
 namespace dogfs::chunk {
 namespace {
@@ -23,6 +24,14 @@ std::string join(std::string_view directory, std::string_view name) {
 std::string parent_of(std::string_view path) {
   const size_t slash = path.rfind('/');
   return std::string(slash == std::string_view::npos ? "" : path.substr(0, slash));
+}
+
+// A server has as many descriptors for files as for connections, and may have many disks.
+size_t open_shards_max(Env& env) {
+  constexpr size_t kDisksProvidedFor = 64;
+  if (env.buggify("only two shard files stay open")) return 2;
+  return std::clamp(env.network().connections_max() / kDisksProvidedFor, limits::kOpenShardsMin,
+                    limits::kOpenShardsMax);
 }
 
 bool is_there_or_made(const Result<void>& made) { return made || made.error().is(Code::kExists); }
@@ -166,6 +175,7 @@ Store::Store(Env& env, std::string directory, StoreIdentity identity)
       directory_(join(directory, kShardsDirectory)),
       identity_(identity),
       directory_sync_(env, directory_),
+      open_shards_(open_shards_max(env)),
       idle_(env) {}
 
 std::string Store::path(std::string_view file) const { return join(directory_, file); }
@@ -441,7 +451,7 @@ Task<Result<Space>> Store::space() {
 }
 
 void Store::forget_all() {
-  open_shards_ = {};
+  open_shards_.clear();
   if (busy_.empty()) shards_.clear();  // remove() holds on to an entry
 }
 

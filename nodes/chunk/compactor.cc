@@ -89,7 +89,7 @@ Task<Result<void>> Compactor::compact(BlockId block) {
       co_return fail(Code::kCorrupt,
                      "the metadata server sent an answer that does not fit the request");
     CO_TRY(reader, BlockReader::create({.env = parts_.env,
-                                        .rpc = parts_.rpc,
+                                        .reads = reads_,
                                         .health = health_,
                                         .hedge = kBlockReadHedge,
                                         .limit = kBlockReadLimit},

@@ -22,6 +22,7 @@
 #include "core/proto/cluster_codec.h"
 #include "nodes/transport/packer.h"
 #include "nodes/transport/server_health.h"
+#include "nodes/transport/shard_reads.h"
 
 namespace dogfs::nodes {
 
@@ -65,6 +66,7 @@ class Compactor {
 
   const Parts parts_;
   ServerHealth health_;
+  ShardReads reads_{parts_.env, parts_.rpc};
   std::deque<BlockId> blocks_;  // the first is being compacted
   Event changed_;
   proto::CompactionReport compacted_;

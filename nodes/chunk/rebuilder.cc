@@ -262,7 +262,7 @@ Task<Result<void>> Rebuilder::rebuild(Nursery& children, Work& work) {
 
 Task<Result<void>> Rebuilder::decode_all(metadata::LocatedBlock sources,
                                          std::vector<uint32_t> shards, Consume consume) {
-  const BlockReader::Parts reading{parts_.env, parts_.rpc, health_, kSourceHedge, kSourceLimit};
+  const BlockReader::Parts reading{parts_.env, reads_, health_, kSourceHedge, kSourceLimit};
   CO_TRY(reader, BlockReader::create(reading, sources, sources.cell_bytes));
   Result<void> decoded;
   co_await nursery(parts_.env, [&](Nursery& children) {

@@ -34,6 +34,7 @@
 #include "nodes/transport/block_reader.h"
 #include "nodes/transport/block_writer.h"
 #include "nodes/transport/server_health.h"
+#include "nodes/transport/shard_reads.h"
 
 namespace dogfs {
 class Nursery;
@@ -107,6 +108,7 @@ class Rebuilder {
 
   const Parts parts_;
   ServerHealth health_;
+  ShardReads reads_{parts_.env, parts_.rpc};
   uint64_t copied_bytes_ = 0;
   std::deque<metadata::RepairTask> tasks_;
   std::set<BlockId> under_way_;

@@ -1,9 +1,12 @@
 #include "nodes/chunk/shard_service.h"
 
+#include <algorithm>
 #include <optional>
+#include <vector>
 
 #include "core/chunk/append_disks.h"
 #include "core/chunk/disks.h"
+#include "core/env/nursery.h"
 #include "core/proto/chunk.pb.h"
 #include "core/rpc/server.h"
 #include "nodes/chunk/client_activity.h"
@@ -129,29 +132,63 @@ ShardService::Answered<proto::ShardAbortReply> ShardService::abort(
 }
 
 ShardService::Answered<proto::ShardReadReply> ShardService::read(proto::ShardReadRequest request) {
-  if (request.length() > limits::kShardReadBytesMax)
-    co_return fail(Code::kTooLarge, "a read of {} bytes; the most is {}", request.length(),
-                   limits::kShardReadBytesMax);
-  std::optional<uint32_t> checksum;
-  if (request.has_checksum()) checksum = request.checksum();
+  if (request.more_size() > 0 && !env_.buggify("only the first read of a frame is served"))
+    co_return co_await read_several(request);
+  CO_TRY(read, co_await read_one(request));
   rpc::Answer<proto::ShardReadReply> answer;
-  const chunk::ShardName name = name_of(request.name());
-  trace_shard(env_, request.trace(), "read", name, request.length());
-  if (logs_.contains(name)) {
-    CO_TRY(bytes, co_await read_log(name, request.offset(), request.length()));
-    answer.bulk = std::move(bytes);
-    co_return answer;
-  }
-  CO_TRY(read, co_await disks_.read_checked(name, request.offset(), request.length(), checksum));
   answer.bulk = std::move(read.bytes);
   answer.bulk_crc = read.crc;
   co_return answer;
 }
 
-// The bytes of a block that is not converted yet are the same on all replicas.
-Task<Result<Buffer>> ShardService::read_log(chunk::ShardName name, uint64_t offset, size_t length) {
-  CO_TRY(log, co_await logs_.find(name));
-  co_return co_await log->read(offset, length);
+Task<Result<chunk::CheckedBytes>> ShardService::read_one(proto::ShardReadRequest& request) {
+  if (request.length() > limits::kShardReadBytesMax)
+    co_return fail(Code::kTooLarge, "a read of {} bytes; the most is {}", request.length(),
+                   limits::kShardReadBytesMax);
+  const chunk::ShardName name = name_of(request.name());
+  trace_shard(env_, request.trace(), "read", name, request.length());
+  if (logs_.contains(name)) {  // the bytes of a block that is not converted yet
+    CO_TRY(log, co_await logs_.find(name));
+    CO_TRY(bytes, co_await log->read(request.offset(), request.length()));
+    co_return chunk::CheckedBytes{std::move(bytes)};
+  }
+  std::optional<uint32_t> checksum;
+  if (request.has_checksum()) checksum = request.checksum();
+  co_return co_await disks_.read_checked(name, request.offset(), request.length(), checksum);
+}
+
+Task<> ShardService::read_into(proto::ShardReadRequest& request,
+                               Result<chunk::CheckedBytes>& read) {
+  read = co_await read_one(request);
+}
+
+// Side by side, since each may have to wait for a disk.
+ShardService::Answered<proto::ShardReadReply> ShardService::read_several(
+    proto::ShardReadRequest& request) {
+  const auto is_short = [](const proto::ShardReadRequest& read) {
+    return read.length() <= limits::kSharedReadBytesMax;
+  };
+  const auto count = static_cast<size_t>(request.more_size()) + 1;
+  if (count > limits::kReadsPerFrameMax || !is_short(request) ||
+      !std::ranges::all_of(request.more(), is_short))
+    co_return fail(Code::kTooLarge, "a frame takes at most {} reads of {} bytes each",
+                   limits::kReadsPerFrameMax, limits::kSharedReadBytesMax);
+  std::vector<Result<chunk::CheckedBytes>> reads(count);
+  co_await nursery(env_, [&](Nursery& children) {
+    auto read = reads.begin();
+    children.spawn(read_into(request, *read));
+    for (auto& further : *request.mutable_more()) children.spawn(read_into(further, *++read));
+    return children.join();
+  });
+  if (!reads.front()) co_return fail(std::move(reads.front()).error());
+  rpc::Answer<proto::ShardReadReply> answer;
+  std::vector<Buffer> served;
+  for (size_t i = 0; i < count; ++i) {
+    if (i > 0) answer.message.add_more_served(reads[i].has_value());
+    if (reads[i]) served.push_back(std::move(reads[i]->bytes));
+  }
+  answer.bulk = Buffer::join(served);
+  co_return answer;
 }
 
 ShardService::Answered<proto::ShardStatReply> ShardService::stat(proto::ShardStatRequest request) {

@@ -68,7 +68,9 @@ class ShardService {
   Answered<proto::ShardFinishReply> finish(proto::ShardFinishRequest request);
   Answered<proto::ShardAbortReply> abort(proto::ShardAbortRequest request);
   Answered<proto::ShardReadReply> read(proto::ShardReadRequest request);
-  Task<Result<Buffer>> read_log(chunk::ShardName name, uint64_t offset, size_t length);
+  Task<Result<chunk::CheckedBytes>> read_one(proto::ShardReadRequest& request);
+  Answered<proto::ShardReadReply> read_several(proto::ShardReadRequest& request);
+  Task<> read_into(proto::ShardReadRequest& request, Result<chunk::CheckedBytes>& read);
   Answered<proto::ShardStatReply> stat(proto::ShardStatRequest request);
 
   Env& env_;

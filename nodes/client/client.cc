@@ -11,8 +11,10 @@
 #include "core/rpc/client.h"
 #include "nodes/client/append_tail.h"
 #include "nodes/client/appender.h"
+#include "nodes/client/file_hold.h"
 #include "nodes/client/file_reader.h"
 #include "nodes/client/file_writer.h"
+#include "nodes/client/open_file.h"
 #include "nodes/client/tree_steps.h"
 #include "nodes/transport/metadata_calls.h"
 #include "nodes/transport/packer.h"
@@ -24,6 +26,15 @@ namespace {
 
 constexpr Duration kStatusLimit = 2s;
 constexpr Duration kClosePause = 50ms;  // doubled each time
+constexpr int kOpenAttemptsMax = 8;
+
+metadata::LocateQuery where_is(std::string path, std::optional<metadata::FileHandle> file,
+                               ec::ByteRange range) {
+  return {.path = file ? std::string() : std::move(path),
+          .file = file.value_or(metadata::FileHandle()),
+          .offset = range.offset,
+          .length = range.length};
+}
 
 bool votes(const proto::MetadataStatusReply& reply) {
   return std::ranges::any_of(reply.members(), [&](const proto::MemberStatus& member) {
@@ -78,8 +89,10 @@ struct Client::Parts {
         calls(env, rpc,
               {.servers = options.metadata,
                .refused_limit = options.refused_limit,
-               .stale = options.stale}) {}
+               .stale = options.stale}),
+        reads({env, rpc, calls}, health, options) {}
 
+  Task<> run(Nursery& background);
   Task<Result<Changed>> change_whole(Session& session, metadata::Operation operation,
                                      std::vector<std::string> files);
   Task<> ask_status(MetadataServer& server);
@@ -90,6 +103,7 @@ struct Client::Parts {
   rpc::Client rpc;
   MetadataCalls calls;
   ServerHealth health;
+  ReadPath reads;
   uint64_t copied_bytes = 0;
 };
 
@@ -107,7 +121,24 @@ Client::Client(const Client& other, RequestSent sent)
 
 Client::~Client() = default;
 
-Task<> Client::run() { return parts_->rpc.run(); }
+Task<> Client::run() {
+  return nursery(parts_->env, [this](Nursery& background) { return parts_->run(background); });
+}
+
+Task<> Client::Parts::run(Nursery& background) {
+  struct Leave {
+    ReadPath& reads;
+    ~Leave() { reads.background = nullptr; }
+  } const leave{reads};
+  reads.background = &background;
+  co_await rpc.run();
+}
+
+ReadCounts Client::read_counts() const {
+  ReadCounts counts = parts_->reads.counts;
+  counts.shared_reads = parts_->reads.shards.shared();
+  return counts;
+}
 
 LogIndex Client::last_position() const { return session_->last_position(); }
 
@@ -127,10 +158,48 @@ Task<Result<PutResult>> Client::put(std::string path, ByteSource& source, PutOpt
 
 Task<Result<GetResult>> Client::get(std::string path, ByteSink& sink, GetOptions options) {
   CO_TRY_VOID(metadata::parse_path(path));
-  Parts& p = *parts_;
-  FileReader reader({p.env, p.rpc, p.calls, *session_, p.health, p.options}, sink,
-                    std::move(options));
-  co_return co_await reader.get(std::move(path));
+  ReadPath& reads = parts_->reads;
+  const bool located = options.location.has_value();
+  std::shared_ptr<FilePlaces> places;
+  if (located) {
+    places =
+        std::make_shared<FilePlaces>(reads, *session_, *std::move(options.location), UINT64_MAX);
+  } else {
+    CO_TRY(found, co_await FilePlaces::open(
+                      reads, *session_,
+                      where_is(std::move(path), options.file, {options.offset, options.length})));
+    places = std::move(found);
+  }
+  FileReader reader(reads, places, sink, options);
+  auto got = co_await reader.read();
+  // As the question that was spared would have been answered by now.
+  if (!got && located && places->gone() && reader.delivered() == 0)
+    got.error().code = Code::kNotFound;
+  co_return got;
+}
+
+Task<Result<std::unique_ptr<OpenFile>>> Client::open(std::string path, OpenOptions options) {
+  CO_TRY_VOID(metadata::parse_path(path));
+  ReadPath& reads = parts_->reads;
+  const auto query = where_is(std::move(path), options.file, {0, UINT64_MAX});
+  for (int attempt = 1;; ++attempt) {
+    CO_TRY(places, co_await FilePlaces::open(reads, *session_, query));
+    if (!options.hold || places->length() == places->head().size())
+      co_return std::make_unique<OpenFile>(reads, std::move(places), nullptr);
+    auto hold = std::make_shared<FileHold>(reads.env, *session_, places->file());
+    auto held = co_await hold->take(reads.options.operation_limit);
+    // A hold keeps only sealed blocks.
+    if (held && places->ends_open()) held = co_await close_appends(places->file());
+    if (held) {
+      auto closed = std::make_shared<Event>(reads.env);
+      reads.in_background(FileHold::keep_until(std::move(hold), closed));
+      co_return std::make_unique<OpenFile>(reads, std::move(places), std::move(closed));
+    }
+    co_await hold->release();
+    if (!held.error().is(Code::kNotFound)) co_return fail(std::move(held).error());
+    if (attempt == kOpenAttemptsMax)
+      co_return fail(Code::kUnavailable, "the file is replaced faster than it opens; try again");
+  }
 }
 
 Task<Result<std::unique_ptr<Appender>>> Client::open_append(std::string path,

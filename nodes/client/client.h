@@ -28,6 +28,7 @@
 #include "core/placement/policy.h"
 #include "nodes/client/byte_stream.h"
 #include "nodes/client/file_shards.h"
+#include "nodes/client/read_counts.h"
 
 namespace dogfs {
 class Env;
@@ -55,6 +56,10 @@ struct ClientOptions {
   // Any metadata server answers what is asked, as far as it has come: reads go on without a leader,
   // and may not see the last changes. Changes need a leader as ever.
   bool stale = false;
+  // Memory for bytes that are fetched ahead of a stream of short reads; 0: nothing is.
+  size_t cache_bytes = 16 * limits::kMiB;
+  // That memory also keeps ranges of up to 1 MiB that are read more than once.
+  bool cache_repeats = false;
 };
 
 // `position` in results: the log index at which the answer holds. Of two operations the one with
@@ -105,6 +110,14 @@ struct GetOptions {
   std::function<void(uint64_t bytes)> progress;  // bytes that the sink has taken
   uint64_t trace = 0;  // the id of a request, which chunk servers log; 0: none
   // A long get takes a lease on the file, and so reaches its end even if the file is replaced.
+  bool hold = false;
+  // Where `file` is, as an ObjectQuery has just said: this spares the question.
+  std::optional<metadata::FileLocation> location = {};
+};
+struct OpenOptions {
+  std::optional<metadata::FileHandle> file = {};  // as in GetOptions
+  // Takes a lease that keeps the file's bytes while it is open, even if it is replaced or removed.
+  // That costs a log entry every ten seconds.
   bool hold = false;
 };
 struct GetResult {
@@ -187,6 +200,7 @@ struct MetadataServer {
 };
 
 class Appender;
+class OpenFile;
 class Packer;
 class Session;
 struct AppendOptions;
@@ -217,6 +231,10 @@ class Client {
   // changed before all of it was read; kCorrupt: it has too few because some are damaged, or it is
   // not what its digest says; an error of the sink. The sink may then have taken a part.
   Task<Result<GetResult>> get(std::string path, ByteSink& sink, GetOptions options);
+
+  // Opens a file for reads at any offsets (open_file.h). kNotFound; kPrecondition: it is a
+  // directory; kUnsupported: a hold needs cluster version 11.
+  Task<Result<std::unique_ptr<OpenFile>>> open(std::string path, OpenOptions options = {});
 
   // Opens a file that records are appended to (appender.h), or makes it. kNotFound: the directory,
   // or the file and !create; kPrecondition: it is a directory; kDenied; kNoSpace: a quota.
@@ -320,6 +338,7 @@ class Client {
   uint64_t answers() const;
   // Bytes of files that were copied from one piece of memory to another on their way, so far.
   uint64_t copied_bytes() const;
+  ReadCounts read_counts() const;
 
  private:
   Task<Result<metadata::Answer>> answer_with_tails(metadata::Query query);

@@ -12,21 +12,38 @@ constexpr Duration kHoldLimit = 2s;
 
 }  // namespace
 
-Task<Result<void>> FileHold::take() {
+Task<Result<void>> FileHold::take(Duration limit) {
   auto held = co_await within(
-      env_, kHoldLimit, session_.execute_for<metadata::UploadStarted>(metadata::HoldFile{file_}));
-  if (held) lease_ = held->value;
-  if (!held && held.error().is(Code::kNotFound)) co_return fail(held.error());
+      env_, limit, session_.execute_for<metadata::UploadStarted>(metadata::HoldFile{file_}));
+  // A hold of unknown outcome expires.
+  if (!held && (held.error().is(Code::kDeadline) || held.error().is(Code::kUnknown)))
+    held.error().code = Code::kUnavailable;
+  if (!held) co_return fail(held.error().in("cannot hold the file"));
+  lease_ = held->value;
   co_return Result<void>();
 }
 
+Task<Result<void>> FileHold::try_to_take() {
+  auto held = co_await take(kHoldLimit);
+  co_return !held && held.error().is(Code::kNotFound) ? held : Result<void>();
+}
+
 // A second hold would make up for a lease that has expired.
+Task<bool> FileHold::renew() {
+  if (lease_ && co_await session_.execute(metadata::RenewLease{lease_->file, lease_->epoch}))
+    co_return true;
+  co_return (co_await try_to_take()).has_value();
+}
+
 Task<> FileHold::keep() {
-  for (co_await env_.sleep(kShortRead);; co_await env_.sleep(kRenewHoldEvery)) {
-    if (lease_ && co_await session_.execute(metadata::RenewLease{lease_->file, lease_->epoch}))
-      continue;
-    if (!co_await take()) co_return;
-  }
+  co_await env_.sleep(kShortRead);
+  while (co_await renew()) co_await env_.sleep(kRenewHoldEvery);
+}
+
+Task<> FileHold::keep_until(std::shared_ptr<FileHold> hold, std::shared_ptr<Event> closed) {
+  while (!co_await closed->wait_for(kRenewHoldEvery))
+    if (!co_await hold->renew()) co_return;
+  co_await hold->release();
 }
 
 Task<> FileHold::release() {

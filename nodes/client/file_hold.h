@@ -1,8 +1,9 @@
 #pragma once
 // FileHold: a lease that keeps a file readable while it is read, even if it is replaced
 // (core/namespace/holds.h). It is best effort: without it a reader still has the grace of garbage.
-// Owned by one get.
+// Owned by one get, or by the task that holds an open file.
 
+#include <memory>
 #include <optional>
 
 #include "nodes/transport/session.h"
@@ -14,14 +15,21 @@ class FileHold {
   FileHold(Env& env, const Session& session, metadata::FileHandle file)
       : env_(env), session_(session, {}), file_(file) {}
 
-  // kNotFound: the file is gone. Other refusals leave it without a hold.
-  Task<Result<void>> take();
+  // kNotFound: the file is gone; kUnsupported: the cluster version is too low; kUnavailable.
+  Task<Result<void>> take(Duration limit);
+  // Only kNotFound: other refusals leave it without a hold.
+  Task<Result<void>> try_to_take();
   // Takes the hold unless the read is short, and renews it. Ends only by cancellation.
   Task<> keep();
+  // Renews a hold that was taken until `closed` is set, and releases it then.
+  static Task<> keep_until(std::shared_ptr<FileHold> hold, std::shared_ptr<Event> closed);
   // A hold that is not released expires.
   Task<> release();
 
  private:
+  // False: the file is gone.
+  Task<bool> renew();
+
   Env& env_;
   Session session_;
   const metadata::FileHandle file_;

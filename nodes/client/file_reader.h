@@ -1,85 +1,60 @@
 #pragma once
-// FileReader: one get. It asks where a range of a file is, which gives the bytes of an inline file;
-// else it fetches pieces of its blocks ahead of
-// the sink, ClientOptions::read_ahead bytes of them or two pieces (each a stripe at least), and
-// gives them to the sink in order. Made for one get() and then thrown away. One thread.
+// FileReader: one read of a range of a file. A short range is fetched at once. Of a long range it
+// fetches pieces ahead of the sink, ClientOptions::read_ahead bytes of them or two pieces (each a
+// stripe at least), and gives them to the sink in order. Made for one read and then thrown away.
+// One thread.
 
-#include <deque>
 #include <memory>
-#include <optional>
-#include <string>
+#include <vector>
 
 #include "core/env/event.h"
 #include "core/env/task.h"
 #include "nodes/client/block_check.h"
-#include "nodes/client/client.h"
-#include "nodes/transport/block_reader.h"
-#include "nodes/transport/session.h"
-
-namespace dogfs {
-class Nursery;
-}
+#include "nodes/client/file_places.h"
 
 namespace dogfs::nodes {
 
 class FileReader {
  public:
-  struct Parts {
-    Env& env;
-    rpc::Client& rpc;
-    MetadataCalls& calls;
-    Session& session;
-    ServerHealth& health;
-    const ClientOptions& options;
-  };
-  FileReader(const Parts& parts, ByteSink& sink, GetOptions options);
-  ~FileReader();
+  // Of the options it uses the range, `progress`, `trace` and `hold`.
+  FileReader(ReadPath& path, std::shared_ptr<FilePlaces> places, ByteSink& sink,
+             const GetOptions& options);
 
-  Task<Result<GetResult>> get(std::string path);
+  Task<Result<GetResult>> read();
+  // What the sink has taken.
+  uint64_t delivered() const { return result_.bytes; }
 
  private:
-  // Bytes of one block that are fetched as a unit: some stripes of it.
+  // Bytes of the file that are fetched as a unit: some stripes of a block.
   struct Piece {
-    Piece(Env& env, std::shared_ptr<BlockReader> r, ec::ByteRange range_in_block)
-        : reader(std::move(r)), range(range_in_block), done(env) {}
-    uint64_t file_offset() const {
-      return reader->block().file_offset + (range.offset - reader->block().block_offset);
-    }
-    std::shared_ptr<BlockReader> reader;
-    ec::ByteRange range;
-    std::optional<Result<BlockBytes>> bytes;
+    Piece(Env& env, FilePlaces::Extent first, ec::ByteRange range_in_file)
+        : extent(std::move(first)), range(range_in_file), done(env) {}
+    FilePlaces::Extent extent;
+    const ec::ByteRange range;
+    std::vector<BlockCheck::Part> parts;  // several if the bytes have moved to several blocks
+    uint64_t rebuilt_bytes = 0;
+    Result<void> fetched;
     Event done;
   };
 
-  Task<Result<void>> locate(metadata::LocateQuery query);
-  Task<Result<void>> find_tail();
-  Task<Result<void>> locate_rest();
+  Task<Result<void>> read_blocks();
   Task<> copy(Nursery& children, Result<void>& copied);
   Task<Result<void>> copy_all(Nursery& children);
-  Task<Result<void>> fetch_ahead(Nursery& children);
   Task<> fetch(std::shared_ptr<Piece> piece);
-  enum class Relocated { kMoved, kWhereItWas, kFileChanged };
-  Task<Relocated> relocate(Piece& piece);
-  const metadata::LocatedBlock* place_of(const Piece& piece,
-                                         const metadata::FileLocation& location) const;
+  Task<Result<void>> fetch_parts(Piece& piece);
+  Task<Result<FilePlaces::Extent>> find_elsewhere(FilePlaces::Extent extent, uint64_t offset,
+                                                  Error error, bool misplaced);
+  Result<CellCache::Wanted> wanted(const metadata::LocatedBlock& extent, ec::ByteRange range) const;
+  void fetch_ahead(ec::ByteRange range);
   Task<Result<void>> deliver(Piece& piece);
-  Task<Result<void>> deliver_content();
-  Result<bool> next_piece();
-  Result<std::shared_ptr<BlockReader>> make_reader(const metadata::LocatedBlock& block) const;
 
-  const Parts parts_;
+  ReadPath& path_;
+  const std::shared_ptr<FilePlaces> places_;
   ByteSink& sink_;
-  const GetOptions options_;
-  metadata::FileLocation location_;             // of the part that was asked for last
-  uint64_t contents_ = 0;                       // of the first answer: what is read
-  size_t next_block_ = 0;                       // of location_
-  uint64_t next_offset_ = 0;                    // of the file; what lies before was asked for
-  uint64_t end_ = 0;                            // of the range
-  std::optional<metadata::LocatedBlock> tail_;  // that was open, as long as it was
-  std::shared_ptr<BlockReader> reader_;         // of the block that next_offset_ lies in
-  std::deque<std::shared_ptr<Piece>> pieces_;   // asked for and not delivered
-  uint64_t bytes_ahead_ = 0;
-  BlockCheck check_;  // of what is delivered
+  const GetOptions& options_;
+  uint64_t next_offset_;  // of the file; what lies before was asked for
+  const uint64_t end_;    // of the range
+  BlockCheck check_;      // of what is delivered
   GetResult result_;
 };
 

@@ -7,9 +7,6 @@
 #include "core/base/limits.h"
 #include "core/env/compute.h"
 #include "core/env/env.h"
-#include "core/env/nursery.h"
-#include "core/proto/chunk.pb.h"
-#include "core/rpc/client.h"
 #include "nodes/transport/server_health.h"
 #include "nodes/transport/server_name.h"
 
@@ -27,6 +24,11 @@ std::optional<uint64_t> middle_boundary(ec::ByteRange range, uint64_t unit) {
   return (first + last + 1) / 2 * unit;
 }
 
+bool is_silent(const metadata::LocatedShard& shard) {
+  using enum placement::NodeState;
+  return shard.state == kSuspect || shard.state == kDead || shard.state == kGone;
+}
+
 }  // namespace
 
 Result<std::shared_ptr<BlockReader>> BlockReader::create(const Parts& parts,
@@ -35,29 +37,23 @@ Result<std::shared_ptr<BlockReader>> BlockReader::create(const Parts& parts,
   const uint32_t k = block.policy.data_shards();
   const uint32_t m = block.policy.parity_shards();
   TRY(layout, ec::StripeLayout::create({k, m, cell_bytes}, block.block_length));
-  TRY(codec, ec::Codec::create(k, m));
   for (const auto& shard : block.shards)
     if (shard.index >= k + m)
       return fail(Code::kCorrupt, "block {} has a shard {} of {}", block.block, shard.index, k + m);
-  return std::shared_ptr<BlockReader>(
-      new BlockReader(parts, std::move(block), layout, std::move(codec)));
+  return std::shared_ptr<BlockReader>(new BlockReader(parts, std::move(block), layout));
 }
 
-BlockReader::BlockReader(const Parts& parts, metadata::LocatedBlock block, ec::StripeLayout layout,
-                         ec::Codec codec)
-    : parts_(parts),
-      block_(std::move(block)),
-      layout_(layout),
-      codec_(std::make_shared<const ec::Codec>(std::move(codec))) {}
+BlockReader::BlockReader(const Parts& parts, metadata::LocatedBlock block, ec::StripeLayout layout)
+    : parts_(parts), block_(std::move(block)), layout_(layout) {}
 
-Task<Result<BlockBytes>> BlockReader::read(ec::ByteRange range) {
-  return perform(range, {}, parts_.env.now() + parts_.limit);
+Task<Result<BlockBytes>> BlockReader::read(ec::ByteRange range, uint64_t trace) {
+  return perform(range, {}, parts_.env.now() + parts_.limit, trace);
 }
 
 Task<Result<std::vector<Buffer>>> BlockReader::decode_shards(std::vector<uint32_t> shards,
                                                              ec::ByteRange range) {
   CHECK(!shards.empty());
-  CO_TRY(decoded, co_await perform(range, std::move(shards), parts_.env.now() + parts_.limit));
+  CO_TRY(decoded, co_await perform(range, std::move(shards), parts_.env.now() + parts_.limit, 0));
   co_return std::move(decoded.pieces);
 }
 
@@ -68,13 +64,11 @@ Result<ec::ReadPlan> BlockReader::plan_for(const Progress& progress,
 }
 
 Task<Result<BlockBytes>> BlockReader::perform(ec::ByteRange range, std::vector<uint32_t> shards,
-                                              Instant deadline) {
-  Progress progress(parts_.env, range, deadline);
+                                              Instant deadline, uint64_t trace) {
+  Progress progress(parts_.env, range, deadline, trace);
   progress.shards = std::move(shards);
-  Result<ec::ReadPlan> gathered = fail(Code::kUnavailable, "not read");
-  // What is still asked for when enough has come is cancelled with the nursery.
-  co_await nursery(parts_.env,
-                   [&](Nursery& children) { return gather(children, progress, gathered); });
+  auto gathered = co_await gather(progress);
+  progress.under_way.clear();  // cancels what is still asked for
   if (gathered) co_return co_await assemble(*std::move(gathered), progress);
   const auto split = split_point(progress);
   if (!split || parts_.env.now() >= deadline) co_return fail(std::move(gathered).error());
@@ -105,8 +99,9 @@ std::optional<uint64_t> BlockReader::split_point(const Progress& progress) const
 Task<Result<BlockBytes>> BlockReader::perform_in_parts(Progress& progress, uint64_t split) {
   const ec::ByteRange range = progress.range;
   CO_TRY(bytes, co_await perform({range.offset, split - range.offset}, progress.shards,
-                                 progress.deadline));
-  CO_TRY(rest, co_await perform({split, range.end() - split}, progress.shards, progress.deadline));
+                                 progress.deadline, progress.trace));
+  CO_TRY(rest, co_await perform({split, range.end() - split}, progress.shards, progress.deadline,
+                                progress.trace));
   bytes.rebuilt_bytes += rest.rebuilt_bytes;
   if (progress.shards.empty())
     bytes.pieces.insert(bytes.pieces.end(), rest.pieces.begin(), rest.pieces.end());
@@ -116,27 +111,27 @@ Task<Result<BlockBytes>> BlockReader::perform_in_parts(Progress& progress, uint6
 }
 
 // Until there is enough of the shards, or none left to ask.
-Task<> BlockReader::gather(Nursery& children, Progress& progress, Result<ec::ReadPlan>& gathered) {
+Task<Result<ec::ReadPlan>> BlockReader::gather(Progress& progress) {
   for (;;) {
-    if (auto plan = complete(progress)) {
-      gathered = *std::move(plan);
-      co_return;
+    collect(progress);
+    if (auto plan = complete(progress)) co_return *std::move(plan);
+    const bool in_time = parts_.env.now() < progress.deadline;
+    if (in_time) mark_late(progress);
+    if (in_time && (!progress.plan || progress.troubled)) {
+      CO_TRY_VOID(ask(progress));
+      co_await parts_.reads.send();
+      if (progress.under_way.empty() && progress.plan) {  // nothing had to be sent, or could be
+        if (first_short(*progress.plan, progress) == nullptr) co_return *std::move(progress.plan);
+        continue;
+      }
     }
-    mark_late(progress);
-    const auto asked = ask(children, progress);
-    if (!asked) {
-      gathered = fail(asked.error());
-      co_return;
-    }
-    if (*asked || !progress.under_way.empty()) {
+    if (!progress.under_way.empty()) {
       co_await progress.changed.wait_until(std::min(next_late(progress), progress.deadline));
-      if (parts_.env.now() < progress.deadline) continue;
+      continue;
     }
     if (is_hopeless(progress) || split_point(progress) ||
-        parts_.env.now() + kRetryPause >= progress.deadline) {
-      gathered = fail(too_few(progress));
-      co_return;
-    }
+        parts_.env.now() + kRetryPause >= progress.deadline)
+      co_return fail(too_few(progress));
     // All that are left could not be read just now: ask them again.
     co_await parts_.env.sleep(kRetryPause);
     progress.failed.clear();
@@ -147,20 +142,22 @@ Task<> BlockReader::gather(Nursery& children, Progress& progress, Result<ec::Rea
 bool BlockReader::is_hopeless(const Progress& progress) const {
   const auto left = std::ranges::count_if(block_.shards, [&](const metadata::LocatedShard& shard) {
     const bool gone = shard.state == placement::NodeState::kGone;
-    return !missing_.contains(shard.index) && !progress.damaged.contains(shard.index) &&
+    return !progress.missing.contains(shard.index) && !progress.damaged.contains(shard.index) &&
            !(gone && progress.failed.contains(shard.index));
   });
   return static_cast<uint32_t>(left) < layout_.shape().k;
 }
 
-// Asks for what the best plan wants and nobody was asked for. False: there is no plan. What is held
+// Asks for what the best plan wants and nobody was asked for, if there is a plan. What is held
 // or under way of a shard is asked for along with the rest: so each answer covers those before, and
 // a plan never finds that the one before has cost it what it needs.
-Result<bool> BlockReader::ask(Nursery& children, Progress& progress) {
-  const auto plan = plan_for(progress, candidates(progress));
-  if (!plan && plan.error().is(Code::kUnavailable)) return false;
+Result<void> BlockReader::ask(Progress& progress) {
+  progress.plan.reset();
+  auto plan = plan_for(progress, candidates(progress));
+  if (!plan && plan.error().is(Code::kUnavailable)) return {};
   if (!plan) return fail(plan.error());
-  for (const ec::ShardRead& read : plan->reads()) {
+  progress.plan = *std::move(plan);
+  for (const ec::ShardRead& read : progress.plan->reads()) {
     ec::ByteRange range = read.range;
     bool known = false;
     const auto add = [&](ec::ByteRange other) {
@@ -171,29 +168,58 @@ Result<bool> BlockReader::ask(Nursery& children, Progress& progress) {
       add(found->second.first);
     const auto [begin, end] = progress.under_way.equal_range(read.shard);
     for (auto each = begin; each != end; ++each) add(each->second.range);
-    if (known) continue;
-    children.spawn(
-        fetch(progress, progress.under_way.insert({read.shard, {range, parts_.env.now()}})));
+    if (!known) begin_read(progress, read.shard, range);
   }
-  return true;
+  return {};
 }
 
-// Shards to plan with, the best first. Those at doubtful servers, those damaged elsewhere, and
-// those whose answer is late, only when there are too few others.
+void BlockReader::begin_read(Progress& progress, uint32_t index, ec::ByteRange range) {
+  if (range.empty()) return fetched(progress, index, range, Buffer());
+  const metadata::LocatedShard& place = *shard(index);
+  auto address = Address::parse(place.address);
+  if (!address) return failed(progress, place, {Code::kUnavailable, "it has no address"});
+  ShardReads::Request request{.server = *std::move(address),
+                              .name = {block_.block, index, block_.generation},
+                              .range = range,
+                              .checksum = block_.log ? std::nullopt : std::optional(place.checksum),
+                              .trace = progress.trace,
+                              .deadline = progress.deadline};
+  auto read =
+      std::make_unique<ShardReads::Read>(parts_.reads, std::move(request), progress.changed);
+  progress.under_way.emplace(index, Progress::UnderWay{range, parts_.env.now(), std::move(read)});
+}
+
+// Takes the outcomes that have come.
+void BlockReader::collect(Progress& progress) {
+  progress.changed.reset();
+  for (auto each = progress.under_way.begin(); each != progress.under_way.end();) {
+    auto& [index, asked] = *each;
+    auto bytes = asked.read->outcome();
+    if (bytes && *bytes) {
+      parts_.health.answered(shard(index)->node);
+      parts_.health.took(parts_.env.now() - asked.begun);
+      fetched(progress, index, asked.range, std::move(**bytes));
+    } else if (bytes) {
+      failed(progress, *shard(index), bytes->error());
+    }
+    each = bytes ? progress.under_way.erase(each) : std::next(each);
+  }
+}
+
+// Shards to plan with, the best first. Those at doubtful servers, those that earlier reads found
+// missing or damaged, and those whose answer is late, only when there are too few others.
 std::vector<uint32_t> BlockReader::candidates(const Progress& progress) const {
   std::vector<uint32_t> sound;
   std::vector<uint32_t> doubtful;
   for (const auto& shard : block_.shards) {
-    if (missing_.contains(shard.index) || progress.damaged.contains(shard.index) ||
+    if (progress.missing.contains(shard.index) || progress.damaged.contains(shard.index) ||
         progress.failed.contains(shard.index))
       continue;
-    const bool silent = shard.state == placement::NodeState::kSuspect ||
-                        shard.state == placement::NodeState::kDead ||
-                        shard.state == placement::NodeState::kGone;
     const auto [begin, end] = progress.under_way.equal_range(shard.index);
     const bool late = std::any_of(begin, end, [](const auto& each) { return each.second.late; });
     const bool known = begin != end || progress.fetched.contains(shard.index);
-    const bool doubted = silent || damaged_.contains(shard.index) ||
+    const bool doubted = is_silent(shard) || damaged_.contains(shard.index) ||
+                         missing_.contains(shard.index) ||
                          parts_.health.doubtful_for_reads(shard.node, parts_.env.now());
     (late || (doubted && !known) ? doubtful : sound).push_back(shard.index);
   }
@@ -205,19 +231,27 @@ std::vector<uint32_t> BlockReader::candidates(const Progress& progress) const {
 }
 
 // The plan for what has been fetched, if that is enough.
-std::optional<ec::ReadPlan> BlockReader::complete(const Progress& progress) const {
+std::optional<ec::ReadPlan> BlockReader::complete(Progress& progress) const {
+  if (!progress.troubled)
+    return progress.under_way.empty() ? std::move(progress.plan) : std::nullopt;
   std::vector<uint32_t> usable;
   for (const auto& [shard, bytes] : progress.fetched) usable.push_back(shard);
   for (;;) {
     auto plan = plan_for(progress, usable);
     if (!plan) return std::nullopt;
-    const auto short_of = [&](const ec::ShardRead& read) {
-      return !progress.fetched.at(read.shard).first.contains(read.range);
-    };
-    const auto found = std::ranges::find_if(plan->reads(), short_of);
-    if (found == plan->reads().end()) return *std::move(plan);
-    std::erase(usable, found->shard);
+    const ec::ShardRead* lacking = first_short(*plan, progress);
+    if (lacking == nullptr) return *std::move(plan);
+    std::erase(usable, lacking->shard);
   }
+}
+
+// A read of the plan whose bytes have not all been fetched; null: there is none.
+const ec::ShardRead* BlockReader::first_short(const ec::ReadPlan& plan, const Progress& progress) {
+  for (const ec::ShardRead& read : plan.reads()) {
+    const auto found = progress.fetched.find(read.shard);
+    if (found == progress.fetched.end() || !found->second.first.contains(read.range)) return &read;
+  }
+  return nullptr;
 }
 
 void BlockReader::mark_late(Progress& progress) {
@@ -225,7 +259,7 @@ void BlockReader::mark_late(Progress& progress) {
   const Duration usual = parts_.health.hedge_after(parts_.hedge);
   for (auto& [index, asked] : progress.under_way) {
     if (asked.late || now - asked.begun < usual) continue;
-    asked.late = true;
+    asked.late = progress.troubled = true;
     parts_.health.was_slow(shard(index)->node, now);
     parts_.env.log().info("shard {} of block {} at {} is late", index, block_.block,
                           server_name(*shard(index)));
@@ -241,56 +275,24 @@ Instant BlockReader::next_late(const Progress& progress) const {
   return next;
 }
 
-Task<> BlockReader::fetch(Progress& progress, Progress::Asked::iterator asked) {
-  const uint32_t index = asked->first;
-  const ec::ByteRange range = asked->second.range;
-  const Instant begun = asked->second.begun;
-  const metadata::LocatedShard& shard = *this->shard(index);
-  Result<Buffer> bytes = Buffer();
-  if (!range.empty())
-    bytes = co_await call(index, range, std::max(progress.deadline - begun, Duration(0)));
-  progress.under_way.erase(asked);
-  if (bytes) {
-    parts_.health.answered(shard.node);
-    parts_.health.took(parts_.env.now() - begun);
-    unreadable_.erase(index);
-    progress.failed.erase(index);
-    progress.unreadable.erase(index);
-    auto& [known, held] = progress.fetched[index];
-    if (held.empty() || range.contains(known)) {
-      known = range;
-      held = *std::move(bytes);
-    }
-  } else {
-    failed(progress, shard, bytes.error());
-  }
-  progress.changed.notify();
-}
-
-Task<Result<Buffer>> BlockReader::call(uint32_t index, ec::ByteRange range, Duration limit) {
-  const metadata::LocatedShard& shard = *this->shard(index);
-  const auto address = Address::parse(shard.address);
-  if (!address) co_return fail(Code::kUnavailable, "it has no address");
-  proto::ShardReadRequest request;
-  request.mutable_name()->set_block(block_.block.value);
-  request.mutable_name()->set_shard(shard.index);
-  request.mutable_name()->set_generation(block_.generation.value);
-  request.set_offset(range.offset);
-  request.set_length(range.length);
-  request.set_trace(parts_.trace);
-  if (!block_.log) request.set_checksum(shard.checksum);
-  CO_TRY(reply, co_await parts_.rpc.call(*address, rpc::Method::kShardRead, rpc::serialize(request),
-                                         limit));
-  if (reply.bulk.size() != range.length)
-    co_return fail(Code::kCorrupt, "it sent another number of bytes");
-  co_return std::move(reply.bulk);
+void BlockReader::fetched(Progress& progress, uint32_t index, ec::ByteRange range, Buffer bytes) {
+  missing_.erase(index);
+  unreadable_.erase(index);
+  progress.failed.erase(index);
+  progress.unreadable.erase(index);
+  auto& [known, held] = progress.fetched[index];
+  if (!held.empty() && !range.contains(known)) return;
+  known = range;
+  held = std::move(bytes);
 }
 
 void BlockReader::failed(Progress& progress, const metadata::LocatedShard& shard,
                          const Error& error) {
   parts_.env.log().info("shard {} of block {} at {}: {}", shard.index, block_.block,
                         server_name(shard), error);
+  progress.troubled = true;
   if (error.is(Code::kNotFound)) {
+    progress.missing.insert(shard.index);
     missing_.insert(shard.index);
   } else if (block_.log && error.is(Code::kInvalid)) {
     progress.failed.insert(shard.index);  // it has not got so much of an open block yet
@@ -310,6 +312,10 @@ void BlockReader::failed(Progress& progress, const metadata::LocatedShard& shard
 
 Task<Result<BlockBytes>> BlockReader::assemble(ec::ReadPlan plan, Progress& progress) {
   if (plan.missing().empty()) co_return slices(plan.range(), progress);
+  if (!codec_) {
+    CO_TRY(codec, ec::Codec::create(layout_.shape().k, layout_.shape().m));
+    codec_ = std::make_shared<const ec::Codec>(std::move(codec));
+  }
   std::vector<Buffer> fetched;
   size_t bytes = 0;
   for (const auto& read : plan.reads()) {
@@ -345,12 +351,20 @@ BlockBytes BlockReader::slices(ec::ByteRange range, const Progress& progress) co
 
 bool BlockReader::misplaced() const { return !unreadable_.empty() || !missing_.empty(); }
 
+bool BlockReader::troubled() const {
+  const auto avoided = [&](const metadata::LocatedShard& shard) {
+    return is_silent(shard) || parts_.health.doubtful(shard.node, parts_.env.now());
+  };
+  return misplaced() || !damaged_.empty() || block_.shards.size() < block_.policy.width() ||
+         std::ranges::any_of(block_.shards, avoided);
+}
+
 // What keeps a shard from being read; nothing: it can be, as far as is known.
 BlockReader::Trouble BlockReader::trouble_of(const Progress& progress,
                                              const metadata::LocatedShard& shard) const {
   if (progress.damaged.contains(shard.index)) return {"is damaged at", true};
   if (shard.state == placement::NodeState::kGone) return {"went with", true};
-  if (missing_.contains(shard.index)) return {"is gone from", true};
+  if (progress.missing.contains(shard.index)) return {"is gone from", true};
   if (unreadable_.contains(shard.index)) return {"is on a failed or missing disk of", false};
   const bool silent = shard.state == placement::NodeState::kDead ||
                       parts_.health.doubtful(shard.node, parts_.env.now());

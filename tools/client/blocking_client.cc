@@ -21,6 +21,7 @@
 #include "nodes/client/client.h"
 #include "nodes/client/directory_pages.h"
 #include "nodes/client/memory_stream.h"
+#include "nodes/client/open_file.h"
 
 namespace dogfs {
 namespace {
@@ -82,6 +83,20 @@ class StreamSink final : public nodes::ByteSink {
  private:
   Env& env_;
   std::ostream& stream_;
+};
+
+// Memory of a caller that waits, and that has room for all bytes of the read.
+class CallersMemory final : public nodes::ByteSink {
+ public:
+  explicit CallersMemory(char* into) : into_(into) {}
+
+  Task<Result<void>> write(Buffer bytes) override {
+    into_ = std::ranges::copy(bytes.text(), into_).out;
+    co_return Result<void>();
+  }
+
+ private:
+  char* into_;
 };
 
 BlockingClient::Entry entry_of(std::string name, const metadata::Attributes& attributes) {
@@ -199,8 +214,54 @@ class BlockingClient::Worker {
   std::thread thread_;
 };
 
+// The file is used, and destroyed, only on the worker's thread.
+class BlockingClient::File::Open {
+ public:
+  Open(std::shared_ptr<Worker> worker, std::unique_ptr<nodes::OpenFile> file)
+      : worker_(std::move(worker)), file_(std::move(file)), size_(file_->length()) {}
+  ~Open() {
+    worker_->call([this](Worker&) { return close(std::move(file_)); });
+  }
+  Open(const Open&) = delete;
+  Open& operator=(const Open&) = delete;
+
+  uint64_t size() const { return size_; }
+  size_t read(uint64_t offset, size_t length, nodes::ByteSink& sink) {
+    return worker_->call([&](Worker&) { return file_->read(offset, length, sink); }).bytes;
+  }
+
+ private:
+  static Task<Result<void>> close(std::unique_ptr<nodes::OpenFile> file) {
+    file.reset();
+    co_return Result<void>();
+  }
+
+  const std::shared_ptr<Worker> worker_;
+  std::unique_ptr<nodes::OpenFile> file_;
+  const uint64_t size_;
+};
+
+uint64_t BlockingClient::File::size() const { return open_->size(); }
+
+std::string BlockingClient::File::read(uint64_t offset, size_t length) const {
+  std::string bytes(std::min<uint64_t>(length, size() - std::min(offset, size())), '\0');
+  bytes.resize(read(offset, bytes.data(), bytes.size()));
+  return bytes;
+}
+
+size_t BlockingClient::File::read(uint64_t offset, char* into, size_t length) const {
+  CallersMemory sink(into);
+  return open_->read(offset, length, sink);
+}
+
+BlockingClient::File BlockingClient::open(const std::string& path, bool hold) {
+  auto file =
+      worker_->call([&](Worker& worker) { return worker.client().open(path, {.hold = hold}); });
+  return File(std::make_shared<File::Open>(worker_, std::move(file)));
+}
+
 BlockingClient::BlockingClient(std::string_view metadata_servers)
-    : worker_(std::make_unique<Worker>(value_or_throw(parse_servers(metadata_servers)))) {}
+    : worker_(std::make_shared<Worker>(value_or_throw(parse_servers(metadata_servers)))) {}
 
 BlockingClient::~BlockingClient() = default;
 

@@ -9,7 +9,8 @@ int main(int count, char** arguments) {
     files.make_directory("/notes");
     files.put("/notes/today", "it rains\n");
     files.append("/notes/log", "a note was written\n");
-    std::cout << files.get("/notes/today");
+    const auto file = files.open("/notes/today");  // for many reads, at any offsets
+    std::cout << file.read(0, 3) << file.read(3, file.size());
     for (const auto& entry : files.list("/notes")) std::cout << entry.name << '\n';
   } catch (const dogfs::Failure& failure) {
     std::cerr << failure.what() << '\n';

@@ -16,6 +16,7 @@
 #include <stdexcept>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/base/code.h"
@@ -32,6 +33,8 @@ class Failure : public std::runtime_error {
 };
 
 class BlockingClient {
+  class Worker;
+
  public:
   // What stat() and list() tell.
   struct Entry {
@@ -39,6 +42,24 @@ class BlockingClient {
     bool directory = false;
     uint64_t bytes = 0;         // of a file
     int64_t modified_unix = 0;  // seconds
+  };
+
+  // One version of a file, as open() found it. Reads at any offsets do not ask the metadata servers
+  // again, and give bytes of that version or throw. Any number of threads may read at once. Copies
+  // share the open file; it is closed with the last of them, which may outlive the client.
+  class File {
+   public:
+    uint64_t size() const;
+    // Fewer bytes when the file ends before.
+    std::string read(uint64_t offset, size_t length) const;
+    // The same into `length` bytes of the caller's memory. Returns how many were read.
+    size_t read(uint64_t offset, char* into, size_t length) const;
+
+   private:
+    friend class BlockingClient;
+    class Open;
+    explicit File(std::shared_ptr<Open> open) : open_(std::move(open)) {}
+    std::shared_ptr<Open> open_;
   };
 
   // Addresses HOST:PORT of some of the cluster's metadata servers, between commas. Connects when it
@@ -56,6 +77,9 @@ class BlockingClient {
   std::string get(const std::string& path, uint64_t offset = 0, uint64_t length = UINT64_MAX);
   void get(const std::string& path, std::ostream& bytes);
 
+  // With `hold`, a lease keeps the bytes while the file is open, even if it is replaced or removed.
+  File open(const std::string& path, bool hold = false);
+
   // Puts a record behind the end of a file, which is made if it is not there. Any number of
   // programs may do so at once: each record lies there whole, and once. Returns where it begins.
   uint64_t append(const std::string& path, std::string_view record);
@@ -72,8 +96,7 @@ class BlockingClient {
   void remove(const std::string& path, bool recursive = false);
 
  private:
-  class Worker;
-  const std::unique_ptr<Worker> worker_;
+  const std::shared_ptr<Worker> worker_;
 };
 
 }  // namespace dogfs

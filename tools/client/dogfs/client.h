@@ -10,6 +10,7 @@
 #include "nodes/client/appender.h"
 #include "nodes/client/client.h"
 #include "nodes/client/memory_stream.h"
+#include "nodes/client/open_file.h"
 #include "tools/client/client_program.h"
 
 namespace dogfs {
@@ -24,6 +25,8 @@ using nodes::GetOptions;
 using nodes::GetResult;
 using nodes::MemorySink;
 using nodes::MemorySource;
+using nodes::OpenFile;
+using nodes::OpenOptions;
 using nodes::PutOptions;
 using nodes::PutResult;
 

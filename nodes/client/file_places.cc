@@ -1,0 +1,160 @@
+#include "nodes/client/file_places.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/mutation.h"
+#include "nodes/client/append_tail.h"
+
+namespace dogfs::nodes {
+namespace {
+
+constexpr size_t kKnownExtentsMax = 16 * limits::kBlocksPerLocation;
+constexpr Duration kRefreshEvery = 5s;
+
+bool has_byte(const metadata::LocatedBlock& extent, uint64_t offset) {
+  return offset >= extent.file_offset && offset - extent.file_offset < extent.length;
+}
+
+// The state of a server says nothing about where its shards are.
+bool same_places(const metadata::LocatedBlock& a, const metadata::LocatedBlock& b) {
+  const auto same = [](const metadata::LocatedShard& x, const metadata::LocatedShard& y) {
+    return x.index == y.index && x.node == y.node && x.address == y.address;
+  };
+  return a.block == b.block && a.generation == b.generation &&
+         std::ranges::equal(a.shards, b.shards, same);
+}
+
+Error changed_meanwhile(std::string_view how) {
+  return {Code::kUnavailable, fmt::format("the file was {} while it was read; read it again", how)};
+}
+
+}  // namespace
+
+// What is appended to the file belongs to it as far as it goes now. Of a file of many blocks the
+// first answer says nothing of the last one.
+Task<Result<std::shared_ptr<FilePlaces>>> FilePlaces::open(ReadPath& path, Session& session,
+                                                           metadata::LocateQuery query) {
+  const uint64_t end = query.offset + std::min(query.length, UINT64_MAX - query.offset);
+  const Duration limit = path.options.operation_limit;
+  CO_TRY(first, co_await locate_with_tail(path.calls, session, std::move(query), limit));
+  metadata::FileLocation& location = first.second;
+  if (location.more) {
+    const metadata::LocateQuery behind{
+        .path = {}, .file = location.file, .offset = location.length, .length = 1};
+    CO_TRY(rest, co_await locate_with_tail(path.calls, session, behind, limit));
+    if (const auto& blocks = rest.second.blocks; !blocks.empty())
+      location.length = blocks.back().file_offset + blocks.back().length;
+  }
+  auto places = std::make_shared<FilePlaces>(path, session, std::move(location), end);
+  places->position_ = first.first;
+  co_return places;
+}
+
+FilePlaces::FilePlaces(ReadPath& path, const Session& session, metadata::FileLocation location,
+                       uint64_t end)
+    : path_(path),
+      session_(session, {}),
+      file_(location.file),
+      contents_(location.contents),
+      head_(Buffer::take(std::move(location.content))),
+      incomplete_(location.more),
+      length_(location.length),
+      end_(std::min(end, length_)),
+      asked_(path.env.now()) {
+  learn(std::move(location.blocks), 0);
+}
+
+FilePlaces::Extent FilePlaces::known(uint64_t offset) const {
+  auto found = extents_.upper_bound(offset);
+  if (found == extents_.begin() || !has_byte(*(--found)->second, offset)) return nullptr;
+  return found->second;
+}
+
+// Always up to the same end: in old clusters the name of the bytes depends on it.
+Task<Result<metadata::FileLocation>> FilePlaces::ask(uint64_t offset) {
+  asked_ = path_.env.now();
+  auto located = co_await locate_with_tail(
+      path_.calls, session_, {.path = {}, .file = file_, .offset = offset, .length = end_ - offset},
+      path_.options.operation_limit);
+  if (located) co_return std::move(located->second);
+  if (!located.error().is(Code::kNotFound)) co_return fail(std::move(located).error());
+  gone_ = true;
+  co_return fail(changed_meanwhile("removed or replaced"));
+}
+
+// The file may have been cut and have grown again.
+Task<Result<FilePlaces::Extent>> FilePlaces::find(uint64_t offset) {
+  if (auto extent = known(offset)) co_return extent;
+  CO_TRY(location, co_await ask(offset));
+  if ((contents_ != 0 && location.contents != contents_) || offset >= location.length)
+    co_return fail(changed_meanwhile("changed"));
+  learn(std::move(location.blocks), offset);
+  if (auto extent = known(offset)) co_return extent;
+  co_return fail(Code::kCorrupt, "the file has no block at offset {}", offset);
+}
+
+// The bytes of a block never change, so the same block will do, whatever became of the file. Those
+// of a pack go to another block, which has them if the file's bytes are still the same.
+Task<Result<FilePlaces::Extent>> FilePlaces::relocate(Extent failed, uint64_t offset) {
+  if (auto newer = known(offset); newer && !same_places(*newer, *failed)) co_return newer;
+  ++path_.counts.relocations;
+  auto location = co_await ask(offset);
+  if (!location && gone_) co_return fail(std::move(location).error());
+  // Without the leader's word, shards that are not where they were may only have moved.
+  if (!location)
+    co_return fail(Code::kUnavailable, "block {} cannot be read where it was last, and {}",
+                   failed->block, location.error().message);
+  std::vector<metadata::LocatedBlock>& blocks = location->blocks;
+  if (blocks.empty()) co_return fail(changed_meanwhile("changed"));
+  // Planted bug M196: an open file takes the blocks that the file has by now.
+  if ((contents_ == 0 || location->contents != contents_) && !MUTANT("M196")) {
+    const auto same = std::ranges::find(blocks, failed->block, &metadata::LocatedBlock::block);
+    if (same == blocks.end()) co_return fail(changed_meanwhile("changed"));
+    metadata::LocatedBlock block = std::move(*same);
+    block.file_offset = failed->file_offset;
+    block.length = failed->length;
+    block.block_offset = failed->block_offset;
+    if (block.log) block.block_length = std::max(block.block_length, failed->block_length);
+    blocks = {std::move(block)};
+  }
+  learn(std::move(blocks), offset);
+  auto now = known(offset);
+  co_return now && !same_places(*now, *failed) ? now : nullptr;
+}
+
+bool FilePlaces::ends_open() const {
+  const Extent last = known(length_ - 1);
+  return !last || last->state != metadata::LocatedState::kSealed;
+}
+
+bool FilePlaces::may_have_moved(const Located& extent) const {
+  return path_.env.now() - extent.when >= kRefreshEvery;
+}
+
+bool FilePlaces::take_refresh_turn() {
+  const Instant now = path_.env.now();
+  if (gone_ || now - asked_ < kRefreshEvery) return false;
+  asked_ = now;
+  return true;
+}
+
+// The extents that are furthest from the offset `near` make room.
+void FilePlaces::learn(std::vector<metadata::LocatedBlock> blocks, uint64_t near) {
+  const Instant now = path_.env.now();
+  for (metadata::LocatedBlock& block : blocks) {
+    const uint64_t begin = block.file_offset;
+    if (block.length == 0) continue;
+    auto first = extents_.lower_bound(begin);
+    if (first != extents_.begin() && has_byte(*std::prev(first)->second, begin)) --first;
+    extents_.erase(first, extents_.lower_bound(begin + block.length));
+    extents_.emplace(begin, std::make_shared<const Located>(Located{std::move(block), now}));
+  }
+  while (extents_.size() > kKnownExtentsMax) {
+    const auto last = std::prev(extents_.end());
+    const uint64_t before = near - std::min(near, extents_.begin()->first);
+    extents_.erase(before > last->first - std::min(near, last->first) ? extents_.begin() : last);
+  }
+}
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,47 @@
+#include "nodes/client/open_file.h"
+
+#include <utility>
+#include <vector>
+
+#include "nodes/client/file_reader.h"
+
+namespace dogfs::nodes {
+namespace {
+
+class PieceSink final : public ByteSink {
+ public:
+  Task<Result<void>> write(Buffer bytes) override {
+    pieces.push_back(std::move(bytes));
+    co_return Result<void>();
+  }
+
+  std::vector<Buffer> pieces;
+};
+
+}  // namespace
+
+OpenFile::OpenFile(ReadPath& path, std::shared_ptr<FilePlaces> places,
+                   std::shared_ptr<Event> closed)
+    : path_(path), places_(std::move(places)), closed_(std::move(closed)) {}
+
+OpenFile::~OpenFile() {
+  if (closed_) closed_->set();
+}
+
+uint64_t OpenFile::length() const { return places_->length(); }
+
+LogIndex OpenFile::position() const { return places_->position(); }
+
+Task<Result<Buffer>> OpenFile::read(uint64_t offset, size_t length) {
+  PieceSink sink;
+  CO_TRY_VOID(co_await read(offset, length, sink));
+  co_return Buffer::join(sink.pieces);
+}
+
+Task<Result<GetResult>> OpenFile::read(uint64_t offset, uint64_t length, ByteSink& sink) {
+  const GetOptions range{.offset = offset, .length = length};
+  FileReader reader(path_, places_, sink, range);
+  co_return co_await reader.read();
+}
+
+}  // namespace dogfs::nodes

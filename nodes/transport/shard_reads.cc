@@ -1,0 +1,149 @@
+#include "nodes/transport/shard_reads.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/limits.h"
+#include "core/base/mutation.h"
+#include "core/proto/chunk.pb.h"
+#include "core/rpc/client.h"
+#include "core/rpc/pending_call.h"
+
+namespace dogfs::nodes {
+namespace {
+
+bool is_short_read(const ShardReads::Request& request) {
+  return request.range.length <= limits::kSharedReadBytesMax;
+}
+
+void encode_read(const ShardReads::Request& read, proto::ShardReadRequest& out) {
+  out.mutable_name()->set_block(read.name.block.value);
+  out.mutable_name()->set_shard(read.name.shard);
+  out.mutable_name()->set_generation(read.name.generation.value);
+  out.set_offset(read.range.offset);
+  out.set_length(read.range.length);
+  out.set_trace(read.trace);
+  if (read.checksum) out.set_checksum(*read.checksum);
+}
+
+}  // namespace
+
+// Shared by the reads in it; the call is cancelled with the last of them.
+struct ShardReads::Frame {
+  struct Member {
+    Event* changed = nullptr;  // null: the read has left
+    uint64_t length = 0;
+    std::optional<Result<Buffer>> outcome;  // absent at the end: it was not served
+  };
+
+  void wake() const {
+    for (const Member& member : members)
+      if (member.changed != nullptr) member.changed->set();
+  }
+
+  // An error is that of the first read.
+  void end(Result<rpc::Reply> reply) {
+    ended = true;
+    call.reset();
+    if (auto shared_out = reply ? share_out(*reply) : fail(std::move(reply).error()); !shared_out)
+      members.front().outcome.emplace(fail(std::move(shared_out).error()));
+  }
+
+  Result<void> share_out(const rpc::Reply& reply) {
+    proto::ShardReadReply told;
+    TRY_VOID(rpc::parse(reply.message, told));
+    const auto served = [&](size_t i) {
+      return i == 0 || (std::cmp_less_equal(i, told.more_served_size()) &&
+                        told.more_served(static_cast<int>(i - 1)));
+    };
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < members.size(); ++i) bytes += served(i) ? members[i].length : 0;
+    if (bytes != reply.bulk.size()) return fail(Code::kCorrupt, "it sent another number of bytes");
+    size_t at = 0;
+    for (size_t i = 0; i < members.size(); ++i) {
+      if (!served(i)) continue;
+      members[i].outcome.emplace(reply.bulk.slice(at, members[i].length));
+      // Planted bug M194: the reads of a frame all get the bytes at its beginning.
+      if (!MUTANT("M194")) at += members[i].length;
+    }
+    return {};
+  }
+
+  std::vector<Member> members;
+  std::unique_ptr<rpc::PendingCall> call;
+  bool ended = false;
+};
+
+ShardReads::Read::Read(ShardReads& reads, Request request, Event& changed)
+    : reads_(reads), request_(std::move(request)), changed_(changed), begun_(reads.env_.now()) {
+  reads_.unsent_.push_back(this);
+}
+
+ShardReads::Read::~Read() {
+  if (frame_)
+    leave_frame();
+  else
+    std::erase(reads_.unsent_, this);
+}
+
+void ShardReads::Read::leave_frame() {
+  frame_->members[place_].changed = nullptr;
+  frame_.reset();
+}
+
+std::optional<Result<Buffer>> ShardReads::Read::outcome() {
+  const Instant now = reads_.env_.now();
+  while (frame_) {
+    Frame& frame = *frame_;
+    if (frame.call && frame.call->outcome()) frame.end(std::move(*frame.call->outcome()));
+    if (frame.members[place_].outcome) return std::move(frame.members[place_].outcome);
+    if (!frame.ended) break;
+    leave_frame();
+    reads_.send_frame({this});
+  }
+  if (now < request_.deadline) return std::nullopt;
+  if (frame_ && frame_->members.size() == 1) return fail(frame_->call->give_up(now - begun_));
+  return fail(Code::kUnknown, "{} did not answer in time", request_.server.to_string());
+}
+
+Task<> ShardReads::send() {
+  const auto is_short = [](const Read* read) { return is_short_read(read->request_); };
+  if (std::ranges::any_of(unsent_, is_short)) co_await env_.sleep(Duration());
+  std::vector<std::vector<Read*>> frames;
+  for (Read* read : unsent_) {
+    const auto takes = [&](const std::vector<Read*>& frame) {
+      return frame.size() < limits::kReadsPerFrameMax && is_short(frame.front()) &&
+             frame.front()->request_.server == read->request_.server;
+    };
+    const auto shared = is_short(read) ? std::ranges::find_if(frames, takes) : frames.end();
+    (shared == frames.end() ? frames.emplace_back() : *shared).push_back(read);
+  }
+  unsent_.clear();
+  for (std::vector<Read*>& frame : frames) send_frame(std::move(frame));
+}
+
+void ShardReads::send_frame(std::vector<Read*> members) {
+  const auto frame = std::make_shared<Frame>();
+  proto::ShardReadRequest message;
+  Instant deadline = env_.now();
+  for (Read* read : members) {
+    encode_read(read->request_, frame->members.empty() ? message : *message.add_more());
+    deadline = std::max(deadline, read->request_.deadline);
+    read->frame_ = frame;
+    read->place_ = frame->members.size();
+    frame->members.push_back({&read->changed_, read->request_.range.length, std::nullopt});
+  }
+  shared_ += members.size() - 1;
+  auto call =
+      rpc_.start(members.front()->request_.server, rpc::Method::kShardRead, rpc::serialize(message),
+                 std::min<Duration>(deadline - env_.now(), limits::kCallDeadlineMax),
+                 [woken = frame.get()] { woken->wake(); });
+  if (call) {
+    frame->call = *std::move(call);
+    return;
+  }
+  frame->end(fail(std::move(call).error()));
+  frame->wake();
+}
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,77 @@
+#pragma once
+// ShardReads: reads of shards on their way to chunk servers. Short reads that tasks begin in the
+// same turn of the event loop, and that go to the same server, travel in one frame. Owned by a
+// client, or by a part of a chunk server; it outlives its reads. One thread.
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "core/base/buffer.h"
+#include "core/base/error.h"
+#include "core/chunk/shard_file.h"
+#include "core/env/event.h"
+#include "core/env/network.h"
+
+namespace dogfs::rpc {
+class Client;
+}
+
+namespace dogfs::nodes {
+
+class ShardReads {
+  struct Frame;
+
+ public:
+  struct Request {
+    Address server;
+    chunk::ShardName name;
+    ec::ByteRange range;
+    std::optional<uint32_t> checksum;  // of the whole shard; append logs have none
+    uint64_t trace = 0;
+    Instant deadline;
+  };
+
+  // One read; destroying it cancels it. It goes out with the next send().
+  class Read {
+   public:
+    // `changed` is set when outcome() may have something new to say.
+    Read(ShardReads& reads, Request request, Event& changed);
+    ~Read();
+    Read(const Read&) = delete;
+    Read& operator=(const Read&) = delete;
+
+    // Exactly the bytes of the range, or an error as of rpc::Client::call(); absent while the read
+    // is under way. From the deadline on there is always an outcome. Call it until it gives one.
+    std::optional<Result<Buffer>> outcome();
+
+   private:
+    friend class ShardReads;
+    void leave_frame();
+
+    ShardReads& reads_;
+    const Request request_;
+    Event& changed_;
+    const Instant begun_;
+    std::shared_ptr<Frame> frame_;  // null: it is not sent yet
+    size_t place_ = 0;              // in the frame
+  };
+
+  ShardReads(Env& env, rpc::Client& rpc) : env_(env), rpc_(rpc) {}
+
+  // Sends all reads that were begun. Before short reads go, the tasks that are ready get a turn.
+  Task<> send();
+  // Reads that went out in the frame of another read, so far.
+  uint64_t shared() const { return shared_; }
+
+ private:
+  void send_frame(std::vector<Read*> members);
+
+  Env& env_;
+  rpc::Client& rpc_;
+  std::vector<Read*> unsent_;
+  uint64_t shared_ = 0;
+};
+
+}  // namespace dogfs::nodes

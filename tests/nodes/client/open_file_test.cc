@@ -1,0 +1,124 @@
+// Open files, readahead and the cache: what they spare. sim/run/reads judges their bytes under
+// faults.
+#include "nodes/client/open_file.h"
+
+#include "core/env/nursery.h"
+#include "nodes/client/readahead.h"
+
+#include "tests/nodes/local_cluster.h"
+
+#include "tests/doctest.h"
+
+namespace dogfs::nodes::testing {
+namespace {
+
+constexpr uint64_t kOpenedBytes = 3 * limits::kMiB;
+
+struct OpenScene {
+  using Body = Task<> (*)(Env&, Client&, OpenFile&, OpenScene&);
+
+  void run(Body body) {
+    REQUIRE(cluster.run([&](Env& env, Client& client) { return open_and(env, client, body); }));
+  }
+  Task<> open_and(Env& env, Client& client, Body body) {
+    MemorySource source(bytes);
+    const auto stored = co_await client.put("/f", source, {});
+    REQUIRE(stored);
+    const auto file = co_await client.open("/f");
+    REQUIRE(file);
+    CHECK_EQ((*file)->length(), bytes.size());
+    co_await body(env, client, **file, *this);
+    counts = client.read_counts();
+  }
+  Task<> read(OpenFile& file, uint64_t offset, size_t length) const {
+    const auto got = co_await file.read(offset, length);
+    REQUIRE(got);
+    CHECK((got->text() == bytes.substr(std::min<size_t>(offset, bytes.size()), length)));
+  }
+
+  const std::string bytes = pattern(kOpenedBytes, 1);
+  ReadCounts counts;
+  LocalCluster cluster{{}};
+};
+
+Task<> read_without_metadata(Env&, Client&, OpenFile& file, OpenScene& scene) {
+  scene.cluster.world.after(0s, [&scene] { scene.cluster.metadata_host.crash(); });
+  for (const uint64_t offset :
+       {uint64_t{0}, limits::kMiB - 1, kOpenedBytes - 1, kOpenedBytes, UINT64_MAX})
+    for (const size_t length : {size_t{0}, size_t{2}, size_t{70'000}, SIZE_MAX})
+      co_await scene.read(file, offset, length);
+}
+
+TEST_CASE("an open file is read at any offset while no metadata server runs") {
+  OpenScene().run(read_without_metadata);
+}
+
+Task<> read_in_order(Env&, Client&, OpenFile& file, OpenScene& scene) {
+  for (uint64_t offset = 0; offset < kOpenedBytes; offset += 10'000)
+    co_await scene.read(file, offset, 10'000);
+}
+
+Task<> read_anywhere_twice(Env&, Client&, OpenFile& file, OpenScene& scene) {
+  for (int round = 0; round < 3; ++round)
+    for (uint64_t i = 0; i < 20; ++i) co_await scene.read(file, i * 7 % 20 * 100'000, 10'000);
+}
+
+TEST_CASE("a stream is fetched ahead, and leaves nothing behind") {
+  OpenScene scene;
+  scene.run(read_in_order);
+  CHECK_EQ(scene.counts.ahead_bytes, kOpenedBytes - 30'000);
+  CHECK_EQ(scene.counts.cached_bytes, 0);
+}
+
+TEST_CASE("jumps are not fetched ahead, and are kept from their second read on, within the bound") {
+  OpenScene scene;
+  uint64_t repeated = 0;
+  SUBCASE("by a program's client") {}
+  SUBCASE("by a gateway") {
+    scene.cluster.client_options.cache_repeats = true;
+    repeated = 200'000;
+  }
+  SUBCASE("in a cache that is too small") {
+    scene.cluster.client_options.cache_repeats = true;
+    scene.cluster.client_options.cache_bytes = 100'000;
+  }
+  scene.run(read_anywhere_twice);
+  CHECK_EQ(scene.counts.ahead_bytes, 0);
+  CHECK_EQ(scene.counts.repeated_bytes, repeated);
+  CHECK_LE(scene.counts.cached_bytes, scene.cluster.client_options.cache_bytes);
+}
+
+Task<> read_one_cell_at_once(Env& env, Client&, OpenFile& file, OpenScene& scene) {
+  co_await nursery(env, [&](Nursery& children) {
+    for (uint64_t i = 0; i < 100; ++i) children.spawn(scene.read(file, i * 150, 100));
+    return children.join();
+  });
+}
+
+TEST_CASE("short reads of one server share frames") {
+  OpenScene scene;
+  scene.run(read_one_cell_at_once);
+  CHECK_GT(scene.counts.shared_reads, 50);
+}
+
+TEST_CASE("readahead follows several streams of a file, and never goes beyond its window") {
+  constexpr uint64_t kWindow = limits::kMiB;
+  constexpr uint64_t kRead = 4096;
+  Readahead readahead(kWindow);
+  std::array<uint64_t, 2> fetched_to = {3 * kRead, limits::kGiB + 3 * kRead};
+  for (uint64_t i = 0; i < 2000; ++i) {
+    for (size_t stream = 0; stream < fetched_to.size(); ++stream) {
+      const ec::ByteRange read{stream * limits::kGiB + i * kRead, kRead};
+      const ec::ByteRange ahead = readahead.after(InodeId(7), read);
+      if (i < 2) CHECK(ahead.empty());
+      if (ahead.empty()) continue;
+      CHECK_LE(ahead.end(), read.end() + kWindow);
+      fetched_to[stream] = std::max(fetched_to[stream], ahead.end());
+    }
+  }
+  CHECK_GT(fetched_to[0], 2000 * kRead);
+  CHECK_GT(fetched_to[1], limits::kGiB + 2000 * kRead);
+}
+
+}  // namespace
+}  // namespace dogfs::nodes::testing
