@@ -3,6 +3,7 @@
 #include <array>
 
 #include <isa-l/crc.h>
+#include <openssl/core_names.h>
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
@@ -30,6 +31,12 @@ constexpr std::array kChecksumNames = {Name{Algorithm::kCrc32, "crc32"},
                                        Name{Algorithm::kXxHash64, "xxhash64"},
                                        Name{Algorithm::kXxHash3, "xxhash3"},
                                        Name{Algorithm::kXxHash128, "xxhash128"}};
+
+// OpenSSL looks an algorithm up by its name at each use, unless it was fetched.
+const EVP_MD* fetched_sha256() {
+  static const EVP_MD* const kFetched = EVP_MD_fetch(nullptr, "SHA256", nullptr);
+  return kFetched;
+}
 
 class MessageDigest final : public Digest {
  public:
@@ -72,6 +79,23 @@ std::string hmac(const EVP_MD* kind, std::string_view key, std::string_view text
              reinterpret_cast<unsigned char*>(out.data()), &length) != nullptr);
   out.resize(length);
   return out;
+}
+
+using MacContext = std::unique_ptr<EVP_MAC_CTX, decltype(&EVP_MAC_CTX_free)>;
+
+// With an empty key: OpenSSL 3.0 copies only a context that has one.
+MacContext sha256_mac() {
+  const std::unique_ptr<EVP_MAC, decltype(&EVP_MAC_free)> mac(
+      EVP_MAC_fetch(nullptr, "HMAC", nullptr), EVP_MAC_free);
+  CHECK(mac != nullptr);
+  MacContext context(EVP_MAC_CTX_new(mac.get()), EVP_MAC_CTX_free);
+  std::string digest = "SHA256";
+  const std::array parameters = {
+      OSSL_PARAM_construct_utf8_string(OSSL_MAC_PARAM_DIGEST, digest.data(), 0),
+      OSSL_PARAM_construct_end()};
+  const unsigned char no_key = 0;
+  CHECK(context != nullptr && EVP_MAC_init(context.get(), &no_key, 0, parameters.data()) == 1);
+  return context;
 }
 
 std::string big_endian(uint64_t value, size_t width = sizeof(uint64_t)) {
@@ -133,7 +157,7 @@ std::unique_ptr<Digest> Digest::make(Algorithm algorithm) {
   switch (algorithm) {
     case Algorithm::kMd5: return std::make_unique<MessageDigest>(EVP_md5());
     case Algorithm::kSha1: return std::make_unique<MessageDigest>(EVP_sha1());
-    case Algorithm::kSha256: return std::make_unique<MessageDigest>(EVP_sha256());
+    case Algorithm::kSha256: return std::make_unique<MessageDigest>(fetched_sha256());
     case Algorithm::kSha512: return std::make_unique<MessageDigest>(EVP_sha512());
     case Algorithm::kXxHash64: return std::make_unique<XxHash64>();
     case Algorithm::kXxHash3: return std::make_unique<XxHash3>(false);
@@ -165,7 +189,21 @@ std::optional<Algorithm> parse_checksum_name(std::string_view name) {
 }
 
 std::string hmac_sha256(std::string_view key, std::string_view text) {
-  return hmac(EVP_sha256(), key, text);
+  // HMAC() would look up two algorithms at each call, which costs more than the sums.
+  static const MacContext kTemplate = sha256_mac();
+  const MacContext context(EVP_MAC_CTX_dup(kTemplate.get()), EVP_MAC_CTX_free);
+  const std::string own_key(key);  // never a null pointer, which would mean "the key of before"
+  std::string out(EVP_MAX_MD_SIZE, '\0');
+  size_t length = 0;
+  CHECK(context != nullptr &&
+        EVP_MAC_init(context.get(), reinterpret_cast<const unsigned char*>(own_key.data()),
+                     own_key.size(), nullptr) == 1 &&
+        EVP_MAC_update(context.get(), reinterpret_cast<const unsigned char*>(text.data()),
+                       text.size()) == 1 &&
+        EVP_MAC_final(context.get(), reinterpret_cast<unsigned char*>(out.data()), &length,
+                      out.size()) == 1);
+  out.resize(length);
+  return out;
 }
 
 std::string hmac_sha1(std::string_view key, std::string_view text) {

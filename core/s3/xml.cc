@@ -21,6 +21,35 @@ size_t character_bytes(std::string_view text) {
   return metadata::utf8_length(text);
 }
 
+bool stands_for_itself(char c) {
+  return c >= ' ' && c < '\x7f' && c != '&' && c != '<' && c != '>' && c != '"';
+}
+
+// XML 1.0 has no control characters. S3 writes them as numbers all the same, and its clients read
+// them, or ask for encoding-type=url.
+void append_escaped(std::string& out, std::string_view text) {
+  for (;;) {
+    const std::string_view plain(text.begin(), std::ranges::find_if_not(text, stands_for_itself));
+    out += plain;
+    text.remove_prefix(plain.size());
+    if (text.empty()) return;
+    const auto byte = static_cast<unsigned char>(text.front());
+    const size_t bytes = byte < 0x80 ? 1 : metadata::utf8_length(text);
+    switch (byte) {
+      case '&': out += "&amp;"; break;
+      case '<': out += "&lt;"; break;
+      case '>': out += "&gt;"; break;
+      case '"': out += "&quot;"; break;
+      default:
+        if (byte < 0x80)
+          out += fmt::format("&#x{:x};", byte);
+        else
+          out += bytes == 0 ? kReplacement : text.substr(0, bytes);
+    }
+    text.remove_prefix(std::max<size_t>(bytes, 1));
+  }
+}
+
 }  // namespace
 
 std::string xml_text(std::string_view text) {
@@ -33,27 +62,9 @@ std::string xml_text(std::string_view text) {
   return out;
 }
 
-// XML 1.0 has no control characters. S3 writes them as numbers all the same, and its clients read
-// them, or ask for encoding-type=url.
 std::string xml_escaped(std::string_view text) {
   std::string out;
-  out.reserve(text.size());
-  while (!text.empty()) {
-    const auto byte = static_cast<unsigned char>(text.front());
-    const size_t bytes = byte < 0x80 ? 1 : metadata::utf8_length(text);
-    switch (byte) {
-      case '&': out += "&amp;"; break;
-      case '<': out += "&lt;"; break;
-      case '>': out += "&gt;"; break;
-      case '"': out += "&quot;"; break;
-      default:
-        if (byte < 0x20 || byte == 0x7f)
-          out += fmt::format("&#x{:x};", byte);
-        else
-          out += bytes == 0 ? kReplacement : text.substr(0, bytes);
-    }
-    text.remove_prefix(std::max<size_t>(bytes, 1));
-  }
+  append_escaped(out, text);
   return out;
 }
 
@@ -70,13 +81,20 @@ XmlWriter::XmlWriter(std::string_view root, bool in_namespace)
 XmlWriter::Scope XmlWriter::in(std::string_view name) { return in(name, ""); }
 
 XmlWriter::Scope XmlWriter::in(std::string_view name, std::string_view attributes) {
-  out_ += fmt::format("<{}{}{}>", name, attributes.empty() ? "" : " ", attributes);
+  out_ += '<';
+  out_ += name;
+  if (!attributes.empty()) out_.append(" ").append(attributes);
+  out_ += '>';
   open_.emplace_back(name);
   return Scope(*this);
 }
 
 XmlWriter& XmlWriter::text(std::string_view name, std::string_view value) {
-  out_ += fmt::format("<{}>{}</{}>", name, xml_escaped(value), name);
+  out_ += '<';
+  out_ += name;
+  out_ += '>';
+  append_escaped(out_, value);
+  end_tag(name);
   return *this;
 }
 
@@ -85,12 +103,18 @@ XmlWriter& XmlWriter::number(std::string_view name, uint64_t value) {
 }
 
 XmlWriter&& XmlWriter::content(std::string_view value) && {
-  out_ += xml_escaped(value);
+  append_escaped(out_, value);
   return std::move(*this);
 }
 
+void XmlWriter::end_tag(std::string_view name) {
+  out_ += "</";
+  out_ += name;
+  out_ += '>';
+}
+
 void XmlWriter::close() {
-  out_ += fmt::format("</{}>", open_.back());
+  end_tag(open_.back());
   open_.pop_back();
 }
 

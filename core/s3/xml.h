@@ -41,6 +41,7 @@ class XmlWriter {
   std::string end() &&;
 
  private:
+  void end_tag(std::string_view name);
   void close();
   std::string out_;
   std::vector<std::string> open_;

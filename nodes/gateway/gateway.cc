@@ -15,12 +15,18 @@ constexpr Duration kAskAgain = 1s;
 constexpr std::string_view kSandbox =
     "sandbox allow-scripts allow-forms allow-popups allow-downloads";
 
+// Many clients ask for the same small objects, and for the footers of the same files.
+ClientOptions with_cache(ClientOptions options) {
+  options.cache_repeats = true;
+  return options;
+}
+
 }  // namespace
 
 Gateway::Gateway(Env& env, GatewayOptions options)
     : env_(env),
       options_(std::move(options)),
-      client_(env, options_.client),
+      client_(env, with_cache(options_.client)),
       admin_(env, options_.client.metadata, options_.client.cluster),
       objects_(env, client_),
       access_(env, client_, objects_, options_.s3.keys),
@@ -28,16 +34,18 @@ Gateway::Gateway(Env& env, GatewayOptions options)
       server_(
           env, options_.bounds, [this](HttpExchange& exchange) { return serve(exchange); },
           options_.secure, options_.proxies),
-      monitoring_({env, client_, admin_, access_, server_}),
-      rest_(env, client_, admin_, objects_, access_, monitoring_.totals(),
+      monitoring_({env, client_, admin_, access_, server_, *options_.records, options_.thread}),
+      rest_(env, client_, admin_, objects_, access_, *options_.records,
             RestOptions{options_.s3.region, options_.s3.keys}),
       lifecycles_(env, client_, objects_, options_.lifecycle_day_seconds) {}
 
 Task<Result<void>> Gateway::run() {
   auto listener = env_.network().listen(options_.listen);
   if (!listener) co_return fail(std::move(listener).error());
-  env_.log().info("gateway: serves S3, REST and the console on {}",
-                  (*listener)->address().to_string());
+  if (options_.thread == 0)
+    env_.log().info("gateway: serves S3, REST and the console on {}",
+                    (*listener)->address().to_string());
+  if (options_.listening) options_.listening((*listener)->address());
   Result<void> ended;
   co_await nursery(env_, [&](Nursery& children) -> Task<> {
     children.spawn(client_.run());
@@ -49,6 +57,8 @@ Task<Result<void>> Gateway::run() {
 
 Task<> Gateway::serve_when_ready(Nursery& children, std::unique_ptr<Listener> listener,
                                  Result<void>& ended) {
+  children.spawn(monitoring_.keep_telling());
+  if (options_.thread > 0) co_return co_await server_.serve(std::move(listener));
   children.spawn(monitoring_.forward_log(fmt::format("gateway-{}", listener->address().port),
                                          options_.client.metadata));
   children.spawn(server_.serve(std::move(listener)));
@@ -78,7 +88,6 @@ Task<> Gateway::serve(HttpExchange& exchange) {
   const Instant begun = env_.now();
   co_await serve_client(exchange, own);
   monitoring_.record(request, env_.now() - begun);
-  rest_.audit().add(request, env_.wall_now());
 }
 
 Task<> Gateway::serve_client(HttpExchange& exchange, bool own) {

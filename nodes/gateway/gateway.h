@@ -2,6 +2,8 @@
 // Gateway: the node that serves HTTP clients. It is stateless, so any number of gateways run side
 // by side. Owned by the program or simulated host that runs it.
 
+#include <functional>
+#include <memory>
 #include <optional>
 
 #include "nodes/client/client.h"
@@ -23,6 +25,11 @@ struct GatewayOptions {
   HttpServer::Secure secure = {};  // empty: plain HTTP
   int64_t lifecycle_day_seconds = s3::kDaySeconds;
   TrustedProxies proxies = {};
+  // The threads of one gateway have a node each, with bounds of its own, and share their
+  // records. Thread 0 also runs the lifecycles and forwards the log.
+  uint32_t thread = 0;
+  std::shared_ptr<GatewayRecords> records = std::make_shared<GatewayRecords>();
+  std::function<void(const Address&)> listening = {};  // hears of the address, with its port
 };
 
 class Gateway {

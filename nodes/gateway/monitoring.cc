@@ -43,11 +43,7 @@ bool Monitoring::serves(std::string_view path) {
 
 void Monitoring::record(const HttpRequest& request, Duration took) {
   const RequestNote& note = *request.note;
-  const bool failed = note.status >= 500 && note.status != 501;
-  answered_[note.operation].add(took, failed);
-  ++statuses_[{note.operation, note.status}];
-  if (!note.path.empty())
-    totals_ = {totals_.requests + 1, totals_.errors + failed, totals_.took + took};
+  parts_.records.add(request, took, parts_.env.wall_now());
   Telemetry* telemetry = parts_.env.telemetry();
   if (telemetry == nullptr) return;
   const std::string from = peer_text(request.peer);
@@ -169,16 +165,19 @@ Task<Result<std::string>> Monitoring::cluster_metrics() {
   co_return metrics.text();
 }
 
+void Monitoring::tell() const {
+  parts_.records.tell(parts_.thread, {parts_.server.figures(), parts_.client.read_counts()});
+}
+
+Task<> Monitoring::keep_telling() {
+  for (;; co_await parts_.env.sleep(1s)) tell();
+}
+
 std::string Monitoring::own_metrics() const {
   Metrics metrics;
   if (const Telemetry* telemetry = parts_.env.telemetry()) telemetry->describe(metrics);
-  parts_.server.describe(metrics);
-  for (const auto& [operation, counts] : answered_)
-    metrics.add("dogfs_http", counts, metric_label("operation", operation));
-  for (const auto& [of, count] : statuses_)
-    metrics.add("dogfs_http_responses_total", "Answers by their status.", count,
-                metric_label("operation", of.first) + ',' +
-                    metric_label("code", std::to_string(of.second)));
+  tell();
+  parts_.records.describe(metrics);
   return metrics.text();
 }
 

@@ -6,6 +6,7 @@
 #include "nodes/client/group_admin.h"
 #include "nodes/gateway/auth/access.h"
 #include "nodes/gateway/http/http_server.h"
+#include "nodes/gateway/rest/gateway_records.h"
 
 namespace dogfs::nodes {
 
@@ -17,14 +18,16 @@ class Monitoring {
     GroupAdmin& admin;
     Access& access;
     const HttpServer& server;
+    GatewayRecords& records;
+    uint32_t thread = 0;
   };
   explicit Monitoring(const Parts& parts) : parts_(parts) {}
 
   static bool serves(std::string_view path);
   Task<> serve(HttpExchange& exchange);
   void record(const HttpRequest& request, Duration took);
-
-  const RequestTotals& totals() const { return totals_; }
+  // Tells the records the figures of this thread, each second. Never ends.
+  Task<> keep_telling();
 
   // The cluster does not know its gateways, so they send their log to a metadata server. Never
   // ends.
@@ -38,12 +41,10 @@ class Monitoring {
   Task<Result<std::string>> targets(std::string host);
   Task<Result<std::string>> metrics_of(std::string server);
   Task<Result<std::string>> cluster_metrics();
+  void tell() const;
   std::string own_metrics() const;
 
   const Parts parts_;
-  std::map<std::string, RequestCounts> answered_;             // by operation
-  std::map<std::pair<std::string, int>, uint64_t> statuses_;  // likewise
-  RequestTotals totals_;
   // The last known map: metrics of servers are needed most when there is no leader.
   placement::ClusterMap map_;
   Instant map_due_{};

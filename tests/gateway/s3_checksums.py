@@ -63,6 +63,10 @@ class Checksums(S3Case):
         whole = hashlib.sha512(bytes.fromhex(DIGESTS["sha512"])).digest()
         self.assertEqual(self.checksums_of("/a"),
                          {"sha512": base64.b64encode(whole).decode() + "-1"})
+        self.ask("PUT", "/b", "", {"x-amz-copy-source": self.bucket + "/a",
+                                   "x-amz-checksum-algorithm": "SHA512"})
+        self.assertEqual(self.checksums_of("/b"), {"sha512": CHECKSUMS["sha512"]})
+        self.assertEqual(self.ask("HEAD", "/b").headers["etag"], f'"{DIGESTS["md5"]}"')
 
     def test_trailer_is_verified_and_must_be_announced(self) -> None:
         framing = {"x-amz-content-sha256": "STREAMING-UNSIGNED-PAYLOAD-TRAILER",

@@ -1,17 +1,17 @@
 #include "tools/gateway/gateway_command.h"
 
+#include <algorithm>
 #include <csignal>
 #include <filesystem>
 #include <memory>
+#include <optional>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
 #include "net/runtime.h"
-#include "net/tls/tls_context.h"
 #include "nodes/gateway/gateway.h"
 #include "tools/dogfs/cli/exit_code.h"
 #include "tools/dogfs/cli/output.h"
@@ -21,6 +21,7 @@
 #include "tools/dogfs/server/server_config.h"
 #include "tools/dogfs/server/service_notice.h"
 #include "tools/dogfs/session/cluster_target.h"
+#include "tools/gateway/gateway_threads.h"
 
 namespace dogfs::tool {
 namespace {
@@ -36,27 +37,34 @@ struct GatewayRequest {
   std::string audit_log;
   std::string tls_cert;
   std::string tls_key;
-  std::string memory = "256MiB";
+  std::optional<std::string> memory;
   std::string lifecycle_day = "1d";
+  uint32_t threads = 0;
 };
 
-Task<> run_gateway(Env& env, nodes::GatewayOptions options, GatewayRequest request,
-                   Result<void>& ended) {
-  net::TlsServer tls(env, request.tls_cert, request.tls_key);
-  if (!request.tls_cert.empty()) {
-    ended = tls.load();
-    if (!ended) co_return;
-    options.secure = [&tls](Stream stream) { return tls.secure(std::move(stream)); };
-  }
-  nodes::Gateway gateway(env, std::move(options));
-  ended = co_await gateway.run();
+// A thread with less could not keep a block of a put for a second attempt.
+constexpr uint64_t kThreadMemory = 256 * limits::kMiB;
+constexpr uint32_t kThreadsMax = 32;
+
+// The other half of the cores computes checksums and erasure codes.
+Result<uint32_t> threads_for(uint32_t asked, uint64_t memory) {
+  const auto provided =
+      static_cast<uint32_t>(std::clamp<uint64_t>(memory / kThreadMemory, 1, kThreadsMax));
+  if (asked == 0) return std::clamp(usable_cores() / 2, 1U, provided);
+  if (asked <= provided) return asked;
+  return fail(Code::kInvalid, "--threads {} needs --memory {}MiB or more, or no --memory", asked,
+              asked * kThreadMemory / limits::kMiB);
 }
 
-Result<nodes::GatewayOptions> gateway_options(const GatewayRequest& request) {
+Result<GatewayPlan> gateway_plan(const GatewayRequest& request) {
   constexpr uint64_t kMemoryMin = 128 * limits::kMiB;
-  constexpr uint64_t kOwnMemory = 64 * limits::kMiB;  // of the program and its connections
+  constexpr uint64_t kOwnMemory = 48 * limits::kMiB;  // of the program and its connections
+  constexpr uint64_t kCacheMin = 16 * limits::kMiB;
   TRY(listen, Address::parse(request.listen));
-  TRY(memory, parse_bytes(request.memory));
+  TRY(all_memory, request.memory ? parse_bytes(*request.memory)
+                                 : std::max(request.threads, 1U) * kThreadMemory);
+  TRY(threads, threads_for(request.threads, all_memory));
+  const uint64_t memory = all_memory / threads;
   TRY(day, parse_age(request.lifecycle_day, 's'));
   if (memory < kMemoryMin) return fail(Code::kInvalid, "--memory must be at least 128MiB");
   if (day == 0 || day > s3::kDaySeconds)
@@ -66,12 +74,18 @@ Result<nodes::GatewayOptions> gateway_options(const GatewayRequest& request) {
     return fail(Code::kInvalid, "give both --tls-cert and --tls-key, or neither");
   auto proxies = nodes::TrustedProxies::parse(request.trusted_proxies);
   if (!proxies) return fail(proxies.error().in("--trusted-proxies"));
-  // A quarter is left to the allocator.
-  return nodes::GatewayOptions{.listen = listen,
-                               .s3 = {.region = request.region, .domains = request.domains},
-                               .bounds = {.memory = (memory - kOwnMemory) / 4 * 3},
-                               .lifecycle_day_seconds = static_cast<int64_t>(day),
-                               .proxies = *std::move(proxies)};
+  const uint64_t cache = std::max(memory / 16, kCacheMin);
+  const uint64_t of_requests =
+      (memory - kOwnMemory - cache) / 4 * 3;  // a quarter is the allocator's
+  return GatewayPlan{.gateway = {.listen = listen,
+                                 .client = {.cache_bytes = cache},
+                                 .s3 = {.region = request.region, .domains = request.domains},
+                                 .bounds = {.memory = of_requests},
+                                 .lifecycle_day_seconds = static_cast<int64_t>(day),
+                                 .proxies = *std::move(proxies)},
+                     .threads = threads,
+                     .tls_cert = request.tls_cert,
+                     .tls_key = request.tls_key};
 }
 
 // The service manager never restarts a gateway that ends as after a wrong command line. But a
@@ -96,7 +110,7 @@ Result<RootKey> load_root_key(Output& output, const std::string& file) {
 
 // The options are valid: any error comes from the machine, the files or the cluster.
 Result<int> serve(Output& output, const GatewayRequest& request, const ClusterTarget& target,
-                  nodes::GatewayOptions gateway, LogLevel level) {
+                  GatewayPlan plan, LogLevel level) {
   TRY(root, load_root_key(output, request.root_key));
   (void)std::signal(SIGPIPE, SIG_IGN);  // the gateway outlives the reader of its output
   net::Runtime::Options options;
@@ -104,27 +118,25 @@ Result<int> serve(Output& output, const GatewayRequest& request, const ClusterTa
   options.process.log.level = level;
   options.process.audit_log = request.audit_log;
   options.process.moved = target.moved();
-  options.loop.disk_threads = 1;
-  options.loop.compute_threads = std::thread::hardware_concurrency() + 1;
   reopen_log_on_hang_up(options);
-  TRY(runtime, net::Runtime::make(std::move(options)));
-  Result<void> ended;
-  gateway.client = target.client_options();
-  gateway.s3.keys = {{root.key.id, root.key.secret}};
-  const int signal = runtime->run(run_gateway(runtime->env(), std::move(gateway), request, ended));
+  nodes::ClientOptions client = target.client_options();
+  client.cache_bytes = plan.gateway.client.cache_bytes;
+  plan.gateway.client = std::move(client);
+  plan.gateway.s3.keys = {{root.key.id, root.key.secret}};
+  const auto signal = run_gateway(std::move(options), std::move(plan));
   tell_service_manager("STOPPING=1");
-  if (signal != 0) return kOk;
-  return fail(ended ? Error{Code::kClosed, "the gateway ended by itself"} : ended.error());
+  TRY_VOID(signal);
+  return kOk;
 }
 
 Result<int> check_and_serve(Output& output, const GatewayRequest& request) {
-  TRY(gateway, gateway_options(request));
+  TRY(plan, gateway_plan(request));
   TRY(level, parse_log_level(request.log_level));
   auto target = find_cluster(request.cluster);
   // A directory may be mounted or filled later; a list of addresses stays as it is.
   if (!target && request.cluster.contains('/')) return fail(may_pass(target.error()));
   TRY_VOID(target);
-  const auto code = serve(output, request, *target, std::move(gateway), level);
+  const auto code = serve(output, request, *target, std::move(plan), level);
   if (!code) return fail(may_pass(code.error()));
   return code;
 }
@@ -160,10 +172,14 @@ void add_gateway_command(CLI::App& app, Output& output) {
   command.add_option("--tls-cert", request->tls_cert,
                      "Serve HTTPS with this certificate chain (PEM); read again when it changes");
   command.add_option("--tls-key", request->tls_key, "The key of that certificate (PEM)");
+  command.add_option(
+      "--memory", request->memory,
+      "Memory to stay within; more lets more transfers run at once. Else 256MiB for each thread");
   command
-      .add_option("--memory", request->memory,
-                  "Memory to stay within; more lets more transfers run at once")
-      ->capture_default_str();
+      .add_option("--threads", request->threads,
+                  "Threads that serve requests; else one for each 256MiB of --memory, up to half "
+                  "of the cores")
+      ->check(CLI::Range(1U, kThreadsMax));
   command
       .add_option(
           "--lifecycle-day", request->lifecycle_day,

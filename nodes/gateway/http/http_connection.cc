@@ -240,13 +240,15 @@ std::string HttpConnection::head_of(const HttpResponse& response, uint64_t lengt
   const std::array<const http::Headers*, 2> all = {&response.headers, request_.of_answer.get()};
   for (const http::Headers* headers : all)
     for (const http::Header& header : *headers)
-      if (http::is_token(header.name)) head += fmt::format("{}: {}\r\n", header.name, header.value);
+      if (http::is_token(header.name))
+        head.append(header.name).append(": ").append(header.value).append("\r\n");
   const bool bodiless = response.status == 204 || response.status == 304;
   if (!bodiless && !response.headers.has("content-length"))
     head += fmt::format("content-length: {}\r\n", length);
   if (!keep_alive_) head += "connection: close\r\n";
   if (keep_alive_ && http_1_0_) head += "connection: keep-alive\r\n";
-  return head + "\r\n";
+  head += "\r\n";
+  return head;
 }
 
 // A client that expects "100 Continue" gets it even for an empty body: some clients otherwise apply

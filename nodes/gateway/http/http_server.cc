@@ -96,15 +96,4 @@ void HttpServer::evict() {
     if ((occupant++)->evicted) connection->evict();
 }
 
-void HttpServer::describe(Metrics& metrics) const {
-  metrics.add("dogfs_http_connections", "Open connections.", connections_);
-  metrics.add("dogfs_http_received_bytes_total", "Bytes of bodies of requests.",
-              totals_.received_bytes);
-  metrics.add("dogfs_http_sent_bytes_total", "Bytes of bodies of answers.", totals_.sent_bytes);
-  metrics.add("dogfs_http_evicted_total", "Connections that were closed to make room.",
-              totals_.evicted);
-  metrics.add("dogfs_http_reserved_bytes", "Memory that requests have reserved.", memory_.used());
-  metrics.add("dogfs_http_queued_requests", "Requests that wait for memory.", memory_.waiting());
-}
-
 }  // namespace dogfs::nodes

@@ -11,7 +11,6 @@
 #include <string>
 
 #include "core/base/limits.h"
-#include "core/base/metrics.h"
 #include "core/env/env.h"
 #include "core/env/nursery.h"
 #include "nodes/gateway/http/http_exchange.h"
@@ -35,6 +34,14 @@ struct HttpTotals {
   uint64_t evicted = 0;  // connections that were closed to make room
 };
 
+// A server's totals, and its load at one moment.
+struct HttpFigures {
+  HttpTotals totals;
+  uint64_t connections = 0;
+  uint64_t reserved_bytes = 0;
+  uint64_t queued_requests = 0;
+};
+
 class HttpConnection;
 
 class HttpServer {
@@ -51,7 +58,7 @@ class HttpServer {
   Task<> serve(std::unique_ptr<Listener> listener);
 
   const HttpTotals& totals() const { return totals_; }
-  void describe(Metrics& metrics) const;
+  HttpFigures figures() const { return {totals_, connections_, memory_.used(), memory_.waiting()}; }
 
  private:
   friend class HttpConnection;

@@ -18,6 +18,17 @@ PutOptions put_options(const HttpRequest& request, std::optional<uint64_t> size)
   return options;
 }
 
+// The object's length is not known yet. Only a suffix begins elsewhere in a shorter object.
+metadata::WantedBytes wanted_bytes(const http::Headers& headers) {
+  const std::string_view header = headers.get("range");
+  const auto range = http::parse_range(header, UINT64_MAX).range;
+  const auto in_shorter = http::parse_range(header, UINT64_MAX / 2).range;
+  if (!range || !in_shorter) return {};
+  return {.offset = range->offset,
+          .length = range->length,
+          .at_end = in_shorter->offset != range->offset};
+}
+
 Task<Result<GetOptions>> get_options(HttpExchange& exchange, metadata::FileHandle file,
                                      http::ByteRange bytes) {
   CO_TRY_VOID(co_await exchange.reserve(std::min(2 * bytes.length, kDownloadMemory)));

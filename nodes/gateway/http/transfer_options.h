@@ -14,4 +14,7 @@ PutOptions put_options(const HttpRequest& request, std::optional<uint64_t> size)
 Task<Result<GetOptions>> get_options(HttpExchange& exchange, metadata::FileHandle file,
                                      http::ByteRange bytes);
 
+// The bytes that a download with these headers will probably send.
+metadata::WantedBytes wanted_bytes(const http::Headers& headers);
+
 }  // namespace dogfs::nodes

@@ -16,23 +16,39 @@ using s3::ErrorCode;
 // A put that starts again has read no more than this.
 constexpr uint64_t kKeptMax = limits::kPackedBytesMax + limits::kMiB;
 constexpr size_t kComputedHere = 16 * limits::kKiB;  // shorter pieces are not worth another thread
+constexpr size_t kPieceBytesMin = 4 * limits::kKiB;
+
+// The processor has instructions for these, and the bytes are in its cache: a hand-over to another
+// thread would cost more.
+bool is_quick(std::optional<Algorithm> checksum) {
+  return !checksum || checksum == Algorithm::kCrc32 || checksum == Algorithm::kCrc32c ||
+         checksum == Algorithm::kCrc64Nvme;
+}
 
 }  // namespace
 
 void ObjectBody::Sums::add(std::string_view bytes) const {
-  for (const auto* sum : {&md5, &payload, &checksum})
+  for (const auto* sum : {&payload, &checksum})
     if (*sum) (*sum)->add(bytes);
 }
 
 ObjectBody::ObjectBody(Env& env, ByteSource& source, Expected expected)
-    : env_(env), source_(source), expected_(std::move(expected)), sums_(std::make_shared<Sums>()) {
+    : env_(env),
+      source_(source),
+      expected_(std::move(expected)),
+      sums_(std::make_shared<Sums>()),
+      alone_(env) {
   if (expected_.chunked) chunks_.emplace(expected_.signing);
-  sums_->md5 = s3::Digest::make(Algorithm::kMd5);
   if (expected_.payload) sums_->payload = s3::Digest::make(Algorithm::kSha256);
   if (expected_.checksum) sums_->checksum = s3::Digest::make(*expected_.checksum);
 }
 
+void ObjectBody::hash_with(Md5Streams& streams) {
+  if (!md5_stream_) md5_stream_.emplace(streams);
+}
+
 Task<Result<Buffer>> ObjectBody::read(size_t max) {
+  hash_with(alone_);
   while (ready_.empty() && !ended_ && !refusal_) {
     auto fetched = co_await fetch(max);
     if (!fetched) refusal_ = std::move(fetched).error();
@@ -60,7 +76,7 @@ Task<s3::Result<>> ObjectBody::fetch(size_t max) {
   CO_TRY(bytes, translate(co_await source_.read(max)));
   if (bytes.empty()) {
     ended_ = true;
-    co_return check();
+    co_return check(co_await md5_stream_->end());
   }
   std::vector<Buffer> pieces;
   if (chunks_)
@@ -83,21 +99,24 @@ Task<s3::Result<>> ObjectBody::fetch(size_t max) {
 Task<> ObjectBody::add(std::vector<Buffer> pieces) {
   size_t bytes = 0;
   for (const Buffer& piece : pieces) bytes += piece.size();
+  // A list of tiny chunks would be larger than their bytes.
+  if (pieces.size() > 1 + bytes / kPieceBytesMin) pieces = std::vector{Buffer::join(pieces)};
   const auto sum = [sums = sums_, pieces] {
     for (const Buffer& piece : pieces) sums->add(piece.text());
     return true;
   };
-  if (bytes < kComputedHere)
+  if (bytes < kComputedHere || (!sums_->payload && is_quick(expected_.checksum)))
     sum();
   else
     co_await offload(env_, bytes, sum);
+  co_await md5_stream_->add(pieces);
   for (Buffer& piece : pieces) ready_.push_back(std::move(piece));
   bytes_ += bytes;
   keeps_ = keeps_ && bytes_ <= kKeptMax;
   if (!keeps_) kept_.clear();
 }
 
-s3::Result<> ObjectBody::check() {
+s3::Result<> ObjectBody::check(const std::string& md5) {
   if ((chunks_ && !chunks_->ended()) || bytes_ != expected_.length.value_or(bytes_))
     return s3::refuse(ErrorCode::kIncompleteBody,
                       "You did not provide the number of bytes specified by the Content-Length "
@@ -108,7 +127,6 @@ s3::Result<> ObjectBody::check() {
                    "Your proposed upload is smaller than the minimum allowed size of {} bytes",
                    expected_.bounds.least),
         "MinSizeAllowed", std::to_string(expected_.bounds.least));
-  const std::string md5 = sums_->md5->end();
   md5_ = s3::to_hex(md5);
   if (expected_.md5 && md5 != *expected_.md5)
     return s3::with_detail(

@@ -16,6 +16,7 @@
 #include "core/s3/error.h"
 #include "core/s3/form_policy.h"
 #include "nodes/client/byte_stream.h"
+#include "nodes/gateway/objects/md5_streams.h"
 
 namespace dogfs::nodes {
 
@@ -37,6 +38,10 @@ class ObjectBody final : public ByteSource {
 
   ObjectBody(Env& env, ByteSource& source, Expected expected);
 
+  // Before the first read: its MD5 is computed together with those of other bodies. The streams
+  // outlive it.
+  void hash_with(Md5Streams& streams);
+
   Task<Result<Buffer>> read(size_t max) override;
   // Begins again from the first byte. False: too much was read for that.
   bool rewind();
@@ -51,14 +56,13 @@ class ObjectBody final : public ByteSource {
  private:
   Task<s3::Result<>> fetch(size_t max);
   Task<> add(std::vector<Buffer> pieces);
-  s3::Result<> check();
+  s3::Result<> check(const std::string& md5);
   s3::Result<> check_trailers() const;
   s3::Result<> check_checksum();
   std::optional<std::string> promised_checksum() const;
 
   // Fed off the event loop, one piece after another.
   struct Sums {
-    std::unique_ptr<s3::Digest> md5;
     std::unique_ptr<s3::Digest> payload;
     std::unique_ptr<s3::Digest> checksum;
     void add(std::string_view bytes) const;
@@ -69,6 +73,8 @@ class ObjectBody final : public ByteSource {
   Expected expected_;
   std::optional<s3::ChunkedBody> chunks_;
   std::shared_ptr<Sums> sums_;
+  Md5Streams alone_;  // unless hash_with() is called
+  std::optional<Md5Streams::Stream> md5_stream_;
   std::deque<Buffer> ready_;  // decoded, and not read yet
   std::vector<Buffer> kept_;  // for rewind(), while the body is short
   bool keeps_ = true;

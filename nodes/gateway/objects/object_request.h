@@ -24,11 +24,15 @@ struct ObjectRequest {
   std::string version = {};  // empty: the current version
   // Changes nothing but `granted`. Empty: everything is allowed.
   std::function<Task<s3::Result<>>(ObjectRequest&)> admit = {};
+  // Of a download: the answer that finds the object then also says where these bytes are.
+  std::optional<metadata::WantedBytes> wanted = {};
 
   // Set before each call of `admit`, and valid after any call of the store that succeeded.
   BucketPointer bucket = {};
   // Labels that `admit` gives the new object or upload, such as its ACL. Cleared before each call.
   metadata::Labels granted = {};
+  // After ObjectStore::find(), for GetOptions::location; it may be absent.
+  std::optional<metadata::FileLocation> location = {};
 
   // The store's own.
   bool admitted = false;

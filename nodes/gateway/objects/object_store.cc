@@ -143,8 +143,9 @@ Task<s3::Result<std::optional<metadata::ObjectVersion>>> ObjectStore::look(Objec
   if (request.seen) co_return *request.seen;
   CO_TRY_VOID(check_key(request.key));
   CO_TRY(found, translate(co_await client_.ask_objects<metadata::ObjectFound>(
-                    metadata::ObjectQuery{object_name_of(request)})));
+                    metadata::ObjectQuery{object_name_of(request), false, request.wanted})));
   if (found.outcome != ObjectOutcome::kDone) co_return std::unexpected(refusal_of(found.outcome));
+  request.location = std::move(found.location);
   co_return request.seen.emplace(std::move(found.object));
 }
 

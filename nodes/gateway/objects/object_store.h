@@ -50,7 +50,7 @@ struct ChangedVersion {
 
 struct ObjectCopy {
   // The labels of the copy, or a refusal; called once for each version of the source that is
-  // tried. The source's checksum stays unless these have another. ETag and parts are the source's.
+  // tried. The source's checksum, and its ETag and parts, stay unless these have their own.
   std::function<Task<s3::Result<Labels>>(metadata::ObjectVersion source)> labels;
   metadata::ObjectConditions conditions = {};  // of the target
   bool move = false;                           // the source is deleted in the same entry
@@ -87,7 +87,7 @@ s3::Result<std::vector<std::string>> condition_etags(std::string_view header, bo
 class ObjectStore {
  public:
   // Both outlive it.
-  ObjectStore(Env& env, Client& client) : env_(env), client_(client) {}
+  ObjectStore(Env& env, Client& client) : env_(env), client_(client), md5_(env) {}
 
   // --- Decisions ---
 
@@ -180,6 +180,7 @@ class ObjectStore {
 
   Env& env_;
   Client& client_;
+  Md5Streams md5_;
   std::map<std::string, BucketPointer> buckets_;  // as they were last read
   size_t bucket_bytes_ = 0;                       // of their labels
 };

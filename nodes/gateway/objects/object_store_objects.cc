@@ -62,9 +62,10 @@ Task<s3::Result<metadata::ObjectVersion>> ObjectStore::find(ObjectRequest& reque
   CO_TRY_VOID(check_key(request.key));
   if (!request.seen || with_parts) {
     CO_TRY(found, co_await ask<metadata::ObjectFound>(request, [&] {
-             return metadata::ObjectQuery{object_name_of(request), with_parts};
+             return metadata::ObjectQuery{object_name_of(request), with_parts, request.wanted};
            }));
     request.seen = std::move(found.object);
+    request.location = std::move(found.location);
   }
   request.admitted = false;  // the next call looks again
   if (*request.seen) co_return **request.seen;
@@ -120,6 +121,7 @@ Task<Result<void>> ObjectStore::admit_again(ObjectRequest& request, metadata::Ob
 Task<s3::Result<ChangedVersion>> ObjectStore::store(ObjectRequest& request, ObjectBody& body,
                                                     metadata::ObjectWrite write, NewObject object) {
   CO_TRY_VOID(co_await admit_labels(request, object.labels));
+  body.hash_with(md5_);
   std::optional<s3::Error> refusal;
   int attempt = 0;
   const auto judge_again = [&](metadata::ObjectOutcome outcome) {
@@ -174,7 +176,8 @@ Task<s3::Result<ChangedVersion>> ObjectStore::copy(ObjectRequest& from, ObjectRe
     CO_TRY(changed, co_await send(to.bucket, operation));
     if (changed.outcome == metadata::ObjectOutcome::kDone) {
       ChangedVersion out = version_of(std::move(changed));
-      out.etag = std::move(source.etag);
+      out.etag = find_label(labels, metadata::LabelKind::kHeader, metadata::kEtagLabel)
+                     .value_or(source.etag);
       out.length = source.length;
       out.checksum = checksum_of(labels);
       co_return out;

@@ -235,9 +235,11 @@ OldCluster::Changed OldCluster::apply(metadata::CopyObject operation) {
   if (outcome != Outcome::kDone) co_return ObjectChanged{outcome};
   const ObjectVersion& from = *source.object;
   metadata::Labels labels = labels_of_version(operation.labels, write);
-  set_label(labels, metadata::LabelKind::kHeader, metadata::kEtagLabel, from.etag);
-  if (auto parts = find_label(from.labels, metadata::LabelKind::kXattr, metadata::kPartsLabel))
-    set_label(labels, metadata::LabelKind::kXattr, metadata::kPartsLabel, *std::move(parts));
+  if (!find_label(labels, metadata::LabelKind::kHeader, metadata::kEtagLabel)) {
+    set_label(labels, metadata::LabelKind::kHeader, metadata::kEtagLabel, from.etag);
+    if (auto parts = find_label(from.labels, metadata::LabelKind::kXattr, metadata::kPartsLabel))
+      set_label(labels, metadata::LabelKind::kXattr, metadata::kPartsLabel, *std::move(parts));
+  }
   const auto attempt = [&](Write at) { return copy_to(std::move(at), from, labels); };
   CO_TRY(changed, co_await place(operation.to, write, attempt));
   if (!operation.move || changed.outcome != Outcome::kDone) co_return changed;

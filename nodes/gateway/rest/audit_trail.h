@@ -1,6 +1,6 @@
 #pragma once
 // AuditTrail: the latest records of a gateway's audit log, in memory, for the REST API and the
-// console. The file of --audit-log stays the complete record. Owned by the REST service.
+// console. The file of --audit-log stays the complete record. Owned by GatewayRecords.
 
 #include <deque>
 #include <string>

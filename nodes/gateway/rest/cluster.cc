@@ -224,7 +224,7 @@ Task<Result<void>> show_traffic(RestCall& call) {
         children.spawn(add_traffic(call, node, servers));
     return children.join();
   });
-  const RequestTotals& totals = call.totals;
+  const RequestTotals totals = call.records.totals();
   co_return co_await call.answer(
       {{"servers", servers},
        {"requests", totals.requests},

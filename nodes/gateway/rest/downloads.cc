@@ -159,6 +159,7 @@ Task<Result<void>> send_file(RestCall& call, ReadableFile readable) {
   }
   FileAnswer answer(call.exchange, std::move(response), bytes.length);
   CO_TRY(options, co_await get_options(call.exchange, file.file, bytes));
+  options.location = std::move(readable.request.location);
   CO_TRY_VOID(co_await call.objects.read(file.file, answer, std::move(options)));
   co_return Result<void>();
 }
@@ -190,7 +191,8 @@ std::string presigned_url(const RestCall& call, const ObjectRequest& object, uin
 
 }  // namespace
 
-Task<Result<ReadableFile>> find_readable(RestCall& call, std::string path, std::string version) {
+Task<Result<ReadableFile>> find_readable(RestCall& call, std::string path, std::string version,
+                                         std::optional<metadata::WantedBytes> wanted) {
   CO_TRY(object, object_at(call, path));
   if (!object && version.empty()) {
     CO_TRY(file, co_await find_plain_file(call, path));
@@ -199,6 +201,7 @@ Task<Result<ReadableFile>> find_readable(RestCall& call, std::string path, std::
   CO_TRY(key, required_object(call, path));
   ObjectRequest request = request_for(call, std::move(key), "s3:GetObject");
   request.version = std::move(version);
+  request.wanted = wanted;
   CO_TRY(file, co_await find_object(call, request, path));
   co_return ReadableFile{std::move(file), std::move(request)};
 }
@@ -213,8 +216,10 @@ void set_attachment_headers(std::string_view name, http::Headers& headers) {
 }
 
 Task<Result<void>> read_file(RestCall& call) {
+  std::optional<metadata::WantedBytes> wanted;
+  if (call.exchange.request().method == "GET") wanted = wanted_bytes(call.headers());
   for (int attempt = 0; attempt < kReadAttempts; ++attempt) {
-    CO_TRY(readable, co_await find_readable(call, call.path, call.parameter("version")));
+    CO_TRY(readable, co_await find_readable(call, call.path, call.parameter("version"), wanted));
     auto sent = co_await send_file(call, std::move(readable));
     if (sent || call.exchange.answered() || !sent.error().is(Code::kNotFound)) co_return sent;
   }

@@ -3,6 +3,7 @@
 // Plain functions. The call outlives their results, because a ReadableFile's request refers to it
 // for each new decision.
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -16,7 +17,8 @@ struct ReadableFile {
 };
 // The file at a path, or a version of it, if the caller may read it. kNotFound, kDenied;
 // kPrecondition: it is a directory.
-Task<Result<ReadableFile>> find_readable(RestCall& call, std::string path, std::string version);
+Task<Result<ReadableFile>> find_readable(RestCall& call, std::string path, std::string version,
+                                         std::optional<metadata::WantedBytes> wanted = {});
 
 // Stored bytes are never a page of this site: a browser saves them under `name`, and runs nothing.
 void set_attachment_headers(std::string_view name, http::Headers& headers);

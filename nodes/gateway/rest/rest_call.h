@@ -16,7 +16,7 @@
 #include "nodes/gateway/auth/session.h"
 #include "nodes/gateway/http/http_exchange.h"
 #include "nodes/gateway/objects/object_store.h"
-#include "nodes/gateway/rest/audit_trail.h"
+#include "nodes/gateway/rest/gateway_records.h"
 #include "nodes/gateway/rest/rest_input.h"
 
 namespace dogfs::nodes {
@@ -27,8 +27,7 @@ struct RestCall {
   GroupAdmin& admin;
   ObjectStore& objects;
   Access& access;
-  const RequestTotals& totals;
-  const AuditTrail& audit;
+  GatewayRecords& records;
   HttpExchange& exchange;
   std::string region;       // of presigned URLs
   std::string cookie_name;  // of sessions

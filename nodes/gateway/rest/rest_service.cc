@@ -98,13 +98,13 @@ Task<Result<void>> rest::describe_api(RestCall& call) {
 }
 
 RestService::RestService(Env& env, Client& client, GroupAdmin& admin, ObjectStore& objects,
-                         Access& access, const RequestTotals& totals, const RestOptions& options)
+                         Access& access, GatewayRecords& records, const RestOptions& options)
     : env_(env),
       client_(client),
       admin_(admin),
       objects_(objects),
       access_(access),
-      totals_(totals),
+      records_(records),
       region_(options.region),
       cookie_name_(session_cookie(options.keys)) {}
 
@@ -116,8 +116,7 @@ Task<> RestService::serve(HttpExchange& exchange) {
                 .admin = admin_,
                 .objects = objects_,
                 .access = access_,
-                .totals = totals_,
-                .audit = audit_,
+                .records = records_,
                 .exchange = exchange,
                 .region = region_,
                 .cookie_name = cookie_name_};

@@ -19,12 +19,10 @@ class RestService {
  public:
   // All but the options outlive it.
   RestService(Env& env, Client& client, GroupAdmin& admin, ObjectStore& objects, Access& access,
-              const RequestTotals& totals, const RestOptions& options);
+              GatewayRecords& records, const RestOptions& options);
 
   static bool serves(std::string_view path);
   Task<> serve(HttpExchange& exchange);
-  // The gateway adds its answered requests, those of S3 included.
-  AuditTrail& audit() { return audit_; }
 
  private:
   Env& env_;
@@ -32,10 +30,9 @@ class RestService {
   GroupAdmin& admin_;
   ObjectStore& objects_;
   Access& access_;
-  const RequestTotals& totals_;
+  GatewayRecords& records_;
   const std::string region_;
   const std::string cookie_name_;
-  AuditTrail audit_;
 };
 
 }  // namespace dogfs::nodes

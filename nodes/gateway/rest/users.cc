@@ -174,7 +174,7 @@ Task<Result<void>> list_audit_records(RestCall& call) {
   CO_TRY(before, call.number("before", UINT64_MAX, UINT64_MAX));
   CO_TRY_VOID(co_await call.exchange.reserve(kListingMemory));
   auto found =
-      call.audit.find({.before = before, .text = call.parameter("find"), .limit = limit + 1});
+      call.records.audited({.before = before, .text = call.parameter("find"), .limit = limit + 1});
   const bool more = found.size() > limit;
   if (more) found.pop_back();
   json records = json::array();

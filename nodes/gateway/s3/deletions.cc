@@ -15,7 +15,9 @@
 namespace dogfs::nodes::s3api {
 namespace {
 
-constexpr size_t kDeletionsAtOnce = 16;
+// They share the syncs of the log. A session has room for the changes of other requests beside
+// them.
+constexpr size_t kDeletionsAtOnce = limits::kClientRequestsMax / 2;
 
 s3::Result<ObjectDeletion> deletion_of(const S3Call& call, const s3::DeletedKey& key) {
   constexpr int64_t kSecond = 1'000'000'000;

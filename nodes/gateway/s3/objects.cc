@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "core/env/compute.h"
 #include "nodes/gateway/objects/file_source.h"
 #include "nodes/gateway/s3/answers.h"
 #include "nodes/gateway/s3/copy_source.h"
@@ -50,20 +49,21 @@ Done check_copy_changes(const S3Call& call, const ObjectRequest& source) {
                     "x-amz-metadata-directive: REPLACE with the new metadata.");
 }
 
-Task<s3::Result<Checksum>> compute_checksum(S3Call& call, metadata::ObjectVersion object,
-                                            s3::Algorithm algorithm) {
+// Reads the object, and gives the labels the checksum and the ETag of an object that is one piece.
+Task<s3::Result<Labels>> with_digests(S3Call& call, Labels labels, metadata::ObjectVersion object,
+                                      s3::Algorithm algorithm) {
   constexpr size_t kReadAtOnce = kDownloadMemory / 2;
   CO_TRY_VOID(co_await call.reserve(std::min(3 * object.length, 2 * kDownloadMemory)));
   FileSource file(call.client, object.file, 0, object.length);
-  const std::shared_ptr<s3::Digest> digest = s3::Digest::make(algorithm);
+  ObjectBody body(call.env, file, {.length = object.length, .checksum = algorithm});
   for (;;) {
-    CO_TRY(bytes, translate(co_await file.read(kReadAtOnce)));
-    if (bytes.empty()) co_return Checksum(algorithm, s3::to_base64(digest->end()));
-    co_await offload(call.env, bytes.size(), [digest, bytes] {
-      digest->add(bytes.text());
-      return true;
-    });
+    const auto bytes = co_await body.read(kReadAtOnce);
+    if (!bytes) co_return std::unexpected(*body.refusal());
+    if (bytes->empty()) break;
   }
+  set_checksum(labels, *body.checksum());
+  set_label(labels, LabelKind::kHeader, metadata::kEtagLabel, body.md5());
+  co_return labels;
 }
 
 struct CopyPlan {
@@ -86,9 +86,7 @@ Task<s3::Result<Labels>> prepare_copy(S3Call& call, CopyPlan& plan,
   const auto present = checksum_of(source.labels);
   const bool whole = present && !present->second.contains('-');
   if (!plan.algorithm || (whole && present->first == plan.algorithm)) co_return labels;
-  CO_TRY(checksum, co_await compute_checksum(call, std::move(source), *plan.algorithm));
-  set_checksum(labels, checksum);
-  co_return labels;
+  co_return co_await with_digests(call, std::move(labels), std::move(source), *plan.algorithm);
 }
 
 }  // namespace

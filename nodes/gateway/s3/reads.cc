@@ -243,6 +243,7 @@ Task<Done> head_object(S3Call& call) {
 Task<Done> get_object(S3Call& call) {
   constexpr int kAttemptsMax = 8;
   const http::Headers common = *call.exchange.request().of_answer;
+  call.request.wanted = wanted_bytes(call.headers);
   for (int i = 0; i < kAttemptsMax; ++i) {
     *call.exchange.request().of_answer = common;
     CO_TRY(reading, co_await begin_reading(call));
@@ -250,6 +251,7 @@ Task<Done> get_object(S3Call& call) {
     if (selection.bytes.length == 0)
       co_return co_await call.answer(selection.response.status, selection.response.headers);
     CO_TRY(options, translate(co_await get_options(call.exchange, object.file, selection.bytes)));
+    options.location = std::move(call.request.location);
     AnswerSink sink(call.exchange, selection);
     const auto read = co_await call.objects.read(object.file, sink, std::move(options));
     if (read) co_return Done();

@@ -1,0 +1,53 @@
+#pragma once
+// Md5Streams: the MD5 sums of the bodies that are being uploaded, computed together off the event
+// loop (core/s3/md5_lanes.h). A stream's bytes wait, up to a bound, until other streams have some,
+// too. No stream ever waits for the bytes of another: the task that cannot go on hashes all that
+// wait. Owned by the ObjectStore, and outlives its streams. One thread.
+
+#include <list>
+#include <string>
+#include <vector>
+
+#include "core/base/buffer.h"
+#include "core/env/event.h"
+#include "core/s3/md5_lanes.h"
+
+namespace dogfs::nodes {
+
+class Md5Streams {
+ public:
+  // One call at a time.
+  class Stream {
+   public:
+    explicit Stream(Md5Streams& streams);
+    ~Stream();
+    Stream(const Stream&) = delete;
+    Stream& operator=(const Stream&) = delete;
+
+    Task<> add(std::vector<Buffer> pieces);
+    // The 16 bytes of the digest.
+    Task<std::string> end();
+
+   private:
+    friend class Md5Streams;
+    Task<> hash_down_to(size_t bytes);
+
+    Md5Streams& streams_;
+    const std::list<Stream*>::iterator place_;
+    s3::Md5 sum_;
+    std::vector<Buffer> waiting_;
+    size_t waiting_bytes_ = 0;
+    Stream** in_batch_ = nullptr;  // its place there, while its first pieces are being hashed
+  };
+
+  explicit Md5Streams(Env& env) : env_(env), batch_ended_(env) {}
+
+ private:
+  class Batch;
+
+  Env& env_;
+  std::list<Stream*> streams_;
+  Event batch_ended_;
+};
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,54 @@
+#pragma once
+// GatewayRecords: what a gateway remembers of its requests, for metrics, the console and the audit
+// trail. A gateway with several threads has a Gateway node in each, and these share one
+// GatewayRecords, whose lock() then excludes the other threads. No decision depends on it.
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/base/metrics.h"
+#include "nodes/client/read_counts.h"
+#include "nodes/gateway/http/http_server.h"
+#include "nodes/gateway/rest/audit_trail.h"
+
+namespace dogfs::nodes {
+
+class GatewayRecords {
+ public:
+  struct ThreadFigures {
+    HttpFigures http;
+    ReadCounts reads;
+  };
+
+  GatewayRecords() = default;
+  virtual ~GatewayRecords() = default;
+  GatewayRecords(const GatewayRecords&) = delete;
+  GatewayRecords& operator=(const GatewayRecords&) = delete;
+
+  void add(const HttpRequest& request, Duration took, WallTime now);
+  // Replaces what this thread has told before.
+  void tell(uint32_t thread, const ThreadFigures& figures);
+
+  RequestTotals totals();
+  std::vector<AuditTrail::Record> audited(const AuditTrail::Query& query);
+  // The sums of all threads.
+  void describe(Metrics& metrics);
+
+ protected:
+  virtual void lock() {}
+  virtual void unlock() {}
+
+ private:
+  class Locked;
+
+  std::map<std::string, RequestCounts> answered_;             // by operation
+  std::map<std::pair<std::string, int>, uint64_t> statuses_;  // likewise
+  RequestTotals totals_;
+  AuditTrail audit_;
+  std::map<uint32_t, ThreadFigures> threads_;
+};
+
+}  // namespace dogfs::nodes

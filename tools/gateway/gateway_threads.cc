@@ -1,0 +1,119 @@
+#include "tools/gateway/gateway_threads.h"
+
+#include <algorithm>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include <sched.h>
+
+#include "core/env/nursery.h"
+#include "net/loop_thread.h"
+#include "net/tls/tls_context.h"
+
+namespace dogfs::tool {
+namespace {
+
+constexpr Duration kLookForFailures = 200ms;
+
+class LockedRecords final : public nodes::GatewayRecords {
+ protected:
+  void lock() override { mutex_.lock(); }
+  void unlock() override { mutex_.unlock(); }
+
+ private:
+  std::mutex mutex_;
+};
+
+class GatewayThreads {
+ public:
+  GatewayThreads(net::Runtime::Options& runtime, GatewayPlan plan) : plan_(std::move(plan)) {
+    plan_.gateway.records = std::make_shared<LockedRecords>();
+    runtime.loop.disk_threads = 1;
+    runtime.loop.compute_threads = usable_cores() / plan_.threads + 1;
+    if (plan_.threads > 1) runtime.process.port_sharing = net::PortSharing::kFirst;
+    loop_ = runtime.loop;
+    moved_ = runtime.process.moved;
+  }
+
+  Result<int> run(net::Runtime& runtime) {
+    size_t& connections = plan_.gateway.bounds.connections;
+    connections = std::min(connections, runtime.env().network().connections_max() / plan_.threads);
+    nodes::GatewayOptions first = plan_.gateway;
+    first.listening = [&](const Address& address) { start_others(runtime.process(), address); };
+    Env& env = runtime.env();
+    const int signal = runtime.run(nursery(env, [&](Nursery& children) {
+      children.spawn(serve(env, std::move(first)));
+      return until_failure(env);
+    }));
+    others_.clear();
+    if (signal != 0) return signal;
+    return fail(failure().value_or(Error{Code::kClosed, "the gateway ended by itself"}));
+  }
+
+ private:
+  void start_others(net::Process& main, const Address& address) {
+    for (uint32_t thread = 1; thread < plan_.threads; ++thread) {
+      nodes::GatewayOptions options = plan_.gateway;
+      options.listen = address;
+      options.thread = thread;
+      auto started = net::LoopThread::start(
+          loop_, {.moved = moved_, .port_sharing = net::PortSharing::kFurther, .main = &main},
+          [this, options](Env& env) { return serve(env, options); });
+      if (!started) return note_failure(std::move(started).error());
+      others_.push_back(*std::move(started));
+    }
+  }
+
+  Task<> serve(Env& env, nodes::GatewayOptions options) {
+    net::TlsServer tls(env, plan_.tls_cert, plan_.tls_key);
+    if (!plan_.tls_cert.empty()) {
+      if (auto loaded = tls.load(); !loaded) co_return note_failure(std::move(loaded).error());
+      options.secure = [&tls](Stream stream) { return tls.secure(std::move(stream)); };
+    }
+    nodes::Gateway gateway(env, std::move(options));
+    const auto ended = co_await gateway.run();
+    note_failure(ended ? Error{Code::kClosed, "the gateway ended by itself"} : ended.error());
+  }
+
+  Task<> until_failure(Env& env) {
+    while (!failure()) co_await env.sleep(kLookForFailures);
+  }
+
+  // These two from any thread.
+  void note_failure(Error error) {
+    const std::scoped_lock lock(mutex_);
+    if (!failure_) failure_ = std::move(error);
+  }
+  std::optional<Error> failure() {
+    const std::scoped_lock lock(mutex_);
+    return failure_;
+  }
+
+  GatewayPlan plan_;
+  net::Loop::Options loop_;
+  net::MovedServers moved_;
+  std::mutex mutex_;
+  std::optional<Error> failure_;  // the first
+  std::vector<std::unique_ptr<net::LoopThread>> others_;
+};
+
+}  // namespace
+
+uint32_t usable_cores() {
+  cpu_set_t allowed{};
+  if (sched_getaffinity(0, sizeof allowed, &allowed) == 0)
+    return static_cast<uint32_t>(CPU_COUNT(&allowed));
+  return std::max(1U, std::thread::hardware_concurrency());
+}
+
+Result<int> run_gateway(net::Runtime::Options runtime, GatewayPlan plan) {
+  GatewayThreads threads(runtime, std::move(plan));
+  TRY(made, net::Runtime::make(std::move(runtime)));
+  return threads.run(*made);
+}
+
+}  // namespace dogfs::tool

@@ -1,0 +1,26 @@
+#pragma once
+// Runs a gateway on several threads. Each has an event loop, a Gateway node with bounds of its
+// own, and a socket on the same port. The calling thread is the first.
+
+#include <cstdint>
+#include <string>
+
+#include "net/runtime.h"
+#include "nodes/gateway/gateway.h"
+
+namespace dogfs::tool {
+
+struct GatewayPlan {
+  nodes::GatewayOptions gateway;  // of each thread
+  uint32_t threads = 1;
+  std::string tls_cert;  // empty: plain HTTP
+  std::string tls_key;
+};
+
+// Those that this program may use, which a container or taskset may restrict.
+uint32_t usable_cores();
+
+// Until a signal ends it; gives that signal. An error of any thread ends all.
+Result<int> run_gateway(net::Runtime::Options runtime, GatewayPlan plan);
+
+}  // namespace dogfs::tool
