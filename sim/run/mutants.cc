@@ -286,6 +286,32 @@ std::vector<Mutant> leadership_mutants() {
   };
 }
 
+std::vector<Mutant> read_mutants() {
+  return {
+      {"M193",
+       "a read behind a border of checksum units within a cell begins at that border",
+       {Oracle::kWrongBytes, Oracle::kS3Model},
+       "open_reads"},
+      {"M194",
+       "the reads of a frame all get its first bytes",
+       {Oracle::kWrongBytes, Oracle::kS3Model, Oracle::kLinearizability},
+       "operations.done"},
+      {"M195",
+       "followers that confirmed an earlier read count for every later read",
+       {Oracle::kLinearizability, Oracle::kLinearizationSearch, Oracle::kS3Model,
+        Oracle::kWrongBytes},
+       "elections"},
+      {"M196",
+       "an open file takes the blocks that the file has got since",
+       {Oracle::kWrongBytes},
+       "open_files_cut"},
+      {"M197",
+       "the cache knows bytes by their file, and is stale after a cut",
+       {Oracle::kWrongBytes},
+       "open_files_cut"},
+  };
+}
+
 std::vector<Mutant> all_mutants() {
   std::vector<Mutant> all = first_mutants();
   for (const Mutant& mutant : later_mutants()) all.push_back(mutant);
@@ -295,6 +321,7 @@ std::vector<Mutant> all_mutants() {
   for (const Mutant& mutant : corner_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : operations_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : leadership_mutants()) all.push_back(mutant);
+  for (const Mutant& mutant : read_mutants()) all.push_back(mutant);
   return all;
 }
 

@@ -24,6 +24,7 @@
 #include "sim/run/operations/drill.h"
 #include "sim/run/operations/status_watch.h"
 #include "sim/run/raft_watch.h"
+#include "sim/run/reads/read_load.h"
 #include "sim/run/scrub_trial.h"
 #include "sim/world/disk_image.h"
 #include "sim/world/fabric.h"
@@ -57,6 +58,7 @@ class Run {
         load_(world_, cluster_, scenario_),
         appends_(world_, cluster_, scenario_.appending),
         objects_(world_, cluster_, scenario_),
+        reads_(world_, cluster_, scenario_, violations_),
         injector_(world_, cluster_, watch_, scenario_),
         scrub_(world_, cluster_, census_, violations_),
         status_(
@@ -143,8 +145,9 @@ class Run {
     load_.start_clients();
     appends_.start();
     objects_.start();
-    if (!await(kFormsWithin, "the clients of objects ran on the newest cluster version",
-               [&] { return objects_.is_set_up(); }))
+    reads_.start();
+    if (!await(kFormsWithin, "the clients ran on the newest cluster version",
+               [&] { return objects_.is_set_up() && reads_.is_set_up(); }))
       return;
     injector_.start();
     watch_status();
@@ -205,6 +208,9 @@ class Run {
     if (!await(
             scenario_.expect.heals_within, "all servers are members, run and have caught up",
             [&] { return load_.brought_back() && cluster_.caught_up(); }, "heals_within"))
+      return;
+    reads_.verify();
+    if (!await(kVerifiedWithin, "every open file was read", [&] { return reads_.verified(); }))
       return;
     appends_.verify();
     if (!await(kVerifiedWithin, "every file was appended to and read",
@@ -395,6 +401,7 @@ class Run {
     tally["availability_judged_s"] = static_cast<uint64_t>(to_ms(availability_judged_) / 1000);
     tally["blocks_below_width"] = record.blocks_below_width;
     objects_.count(tally);
+    reads_.count(tally);
     tally["appends"] = appends_.history().done();
     tally["append_reads"] = appends_.history().reads.size();
     for (const AppendedOperation& append : appends_.history().appends)
@@ -411,6 +418,7 @@ class Run {
   Load load_;
   AppendLoad appends_;
   ObjectLoad objects_;
+  ReadLoad reads_;
   Injector injector_;
   ScrubTrial scrub_;
   StatusWatch status_;

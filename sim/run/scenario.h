@@ -32,7 +32,8 @@ struct ClusterShape {
   uint64_t block_bytes = 1 << 20;
   uint32_t cell_bytes = 16 << 10;
   uint32_t inline_bytes = 4 << 10;
-  // At the start; absent: the newest. The clients of objects upgrade it before faults come.
+  // At the start; absent: the newest. The clients of objects, or else those of open files, upgrade
+  // it before faults come.
   std::optional<uint32_t> version;
   // Extreme settings.
   uint64_t snapshot_after_bytes = 0;   // of log; 0: as the product has it
@@ -99,6 +100,14 @@ struct Appending {
   Duration think = 100ms;
   Duration until = 55s;
   bool operator==(const Appending&) const = default;
+};
+
+// Clients that read open files while they change them (reads/read_load.h).
+struct Reading {
+  uint32_t clients = 0;
+  Duration think = 500ms;
+  Duration until = 55s;
+  bool operator==(const Reading&) const = default;
 };
 
 // Clients of the S3 API, which ask gateways (objects/object_load.h).
@@ -173,6 +182,7 @@ struct Scenario {
   ClusterShape cluster;
   std::vector<Workload> workload;
   Appending appending;
+  Reading reading;
   Objects objects;
   std::vector<Fault> faults;
   std::vector<Fault> lasting;  // come when the others end, and stay: the rest must do without

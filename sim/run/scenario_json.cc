@@ -123,6 +123,15 @@ Appending read_appending(const json& from) {
   return load;
 }
 
+Reading read_reading(const json& from) {
+  Reading load;
+  read_number(from, "clients", load.clients);
+  read_duration(from, "think", load.think);
+  read_duration(from, "until", load.until);
+  load.think = std::max<Duration>(load.think, 1ms);
+  return load;
+}
+
 Objects read_objects(const json& from) {
   Objects load;
   read_number(from, "clients", load.clients);
@@ -334,6 +343,7 @@ Result<Scenario> parse_scenario(std::string_view text, std::string_view name) {
   scenario.cluster = read_cluster(parsed.at("cluster"));
   for (const json& load : parsed.at("workload")) scenario.workload.push_back(read_workload(load));
   if (parsed.contains("appending")) scenario.appending = read_appending(parsed.at("appending"));
+  if (parsed.contains("reading")) scenario.reading = read_reading(parsed.at("reading"));
   if (parsed.contains("objects")) scenario.objects = read_objects(parsed.at("objects"));
   for (const json& fault : parsed.at("faults")) scenario.faults.push_back(read_fault(fault));
   if (parsed.contains("lasting"))

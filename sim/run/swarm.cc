@@ -546,6 +546,15 @@ void draw_object_faults(Random random, Scenario& scenario) {
                              .duration = draw_duration(random, 100ms, 2s)});
 }
 
+// In a third of the runs. Some clusters begin at a version that writes shard files of format 1.
+void draw_reading(Random random, Scenario& scenario) {
+  if (!random.chance(1, 3)) return;
+  scenario.reading.clients = random.chance(1, 4) ? 2 : 1;
+  scenario.reading.think = draw_duration(random, 300ms, 1s);
+  if (scenario.objects.clients == 0 && random.chance(1, 3))
+    scenario.cluster.version = metadata::kPlacementsVersion - 1;
+}
+
 // In half of the runs somebody asks for the status all the time. A drill follows a third of them.
 void draw_operations(Random random, Scenario& scenario) {
   if (random.chance(1, 2)) scenario.status_every = draw_duration(random, 300ms, 2s);
@@ -588,6 +597,7 @@ Scenario draw_scenario(uint64_t seed) {
   draw_small_disks(random.fork("small disks"), scenario);
   draw_troubled_moves(random.fork("troubled moves"), scenario);
   draw_object_faults(random.fork("object faults"), scenario);
+  draw_reading(random.fork("reading"), scenario);
   for (size_t i = 0; i < std::size(kTroubles); ++i)
     draw_trouble(kTroubles[i], random.fork("trouble", i), scenario.faults);
   std::ranges::sort(scenario.faults, {}, [](const Fault& fault) {

@@ -1,6 +1,6 @@
 #pragma once
-// The part of the tree that belongs to the clients of objects. Its oracle is bucket_oracle.h; the
-// oracles of files leave it out.
+// The part of the tree that belongs to the clients of objects, and to those of open files. Their
+// oracles are bucket_oracle.h and ../open_reads.h; the oracles of files leave it out.
 
 #include <string_view>
 
@@ -8,9 +8,11 @@ namespace dogfs::sim::model {
 
 // Three digits follow.
 inline constexpr std::string_view kBucketStem = "objects-";
+inline constexpr std::string_view kOpenedDirectory = "/opened";
 
 inline bool is_object_path(std::string_view path) {
   if (!path.starts_with('/')) return false;
+  if (path.starts_with(kOpenedDirectory)) return true;
   path.remove_prefix(1);
   return path.starts_with(kBucketStem) || path.starts_with(".users") || path.starts_with(".trash");
 }

@@ -40,6 +40,7 @@ constexpr std::string_view kWhole = R"({
                 "think": "50ms"}],
   "objects": {"clients": 3, "gateways": 2, "keys": 5, "size": "16KiB", "parts": true,
               "think": "2s", "until": "7s"},
+  "reading": {"clients": 2, "think": "2s", "until": "20s"},
   "appending": {"clients": 2, "at_once": 3, "files": 4, "record": "8KiB", "think": "1s",
                 "until": "50s"},
   "faults": [

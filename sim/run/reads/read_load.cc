@@ -1,0 +1,85 @@
+#include "sim/run/reads/read_load.h"
+
+#include <algorithm>
+#include <functional>
+
+#include "core/env/nursery.h"
+#include "nodes/client/group_admin.h"
+#include "sim/run/cluster.h"
+#include "sim/world/host.h"
+#include "sim/world/world.h"
+
+namespace dogfs::sim {
+namespace {
+
+constexpr Duration kReadLoadPause = 200ms;
+
+Task<> insist_on_upgrade(Env& env, nodes::GroupAdmin& admin) {
+  while (!co_await admin.upgrade(false)) co_await env.sleep(kReadLoadPause);
+}
+
+}  // namespace
+
+ReadLoad::ReadLoad(World& world, Cluster& cluster, const Scenario& scenario, Violations& violations)
+    : world_(world),
+      cluster_(cluster),
+      load_(scenario.reading),
+      record_{.violations = violations,
+              .durable = scenario.expect.durable && scenario.within_budget,
+              .usual_cell_bytes = scenario.cluster.cell_bytes},
+      verified_(load_.clients),
+      upgrades_(load_.clients > 0 && scenario.objects.clients == 0 && scenario.cluster.version) {
+  for (uint32_t i = 0; i < load_.clients; ++i) {
+    hosts_.push_back(&cluster.add_client());
+    hosts_.back()->set_main([this, i](Env& env) { return client_main(env, i); });
+  }
+}
+
+void ReadLoad::start() {
+  for (Host* host : hosts_)
+    if (!host->up()) host->boot();
+}
+
+bool ReadLoad::verified() const { return std::ranges::all_of(verified_, std::identity()); }
+
+void ReadLoad::count(Tally& tally) const {
+  for (const auto& [name, count] : record_.tally) tally[name] += count;
+}
+
+// Some caches are so small that everything is pushed out again.
+Task<> ReadLoad::client_main(Env& env, uint32_t number) {
+  nodes::ClientOptions options = cluster_.client_options();
+  options.cache_bytes = size_t{128 << 10} << env.random().below(6);
+  options.cache_repeats = env.random().chance(3, 4);
+  nodes::Client client(env, std::move(options));
+  co_await nursery(env, [&](Nursery& children) {
+    children.spawn(client.run());
+    return run_reader(env, client, number);
+  });
+}
+
+Task<> ReadLoad::run_reader(Env& env, nodes::Client& client, uint32_t number) {
+  if (verified_[number]) co_return;
+  {
+    Reader reader(env, client, record_);
+    const bool upgrades = upgrades_ && number == 0;
+    co_await reader.open_lasting(upgrades);
+    if (upgrades) co_await upgrade(env);
+    for (; !verifying_; co_await env.sleep(load_.think))
+      if (world_.now() < Instant(load_.until)) co_await reader.step();
+    if (record_.durable) co_await reader.read_undisturbed();
+  }
+  co_await env.sleep(kReadLoadPause);  // holds are released
+  verified_[number] = true;
+}
+
+Task<> ReadLoad::upgrade(Env& env) {
+  nodes::GroupAdmin admin(env, cluster_.metadata_addresses(), cluster_.client_options().cluster);
+  co_await nursery(env, [&](Nursery& children) {
+    children.spawn(admin.run());
+    return insist_on_upgrade(env, admin);
+  });
+  upgrades_ = false;
+}
+
+}  // namespace dogfs::sim

@@ -1,0 +1,44 @@
+#pragma once
+// ReadLoad: the clients of open files of a run (README.md), each a host of its own. Owned by the
+// run, outlives the processes. The run and the tasks talk through plain flags.
+
+#include <cstdint>
+#include <vector>
+
+#include "sim/run/reads/reader.h"
+#include "sim/run/scenario.h"
+
+namespace dogfs::sim {
+
+class Cluster;
+class Host;
+class World;
+
+class ReadLoad {
+ public:
+  ReadLoad(World& world, Cluster& cluster, const Scenario& scenario, Violations& violations);
+
+  void start();
+  // In a cluster that began at an old version: the lasting files are stored, and it is upgraded.
+  bool is_set_up() const { return !upgrades_; }
+  // The clients read the files that nobody has disturbed, and close all.
+  void verify() { verifying_ = true; }
+  bool verified() const;
+  void count(Tally& tally) const;
+
+ private:
+  Task<> client_main(Env& env, uint32_t number);
+  Task<> run_reader(Env& env, nodes::Client& client, uint32_t number);
+  Task<> upgrade(Env& env);
+
+  World& world_;
+  Cluster& cluster_;
+  const Reading load_;
+  ReadRecord record_;
+  std::vector<Host*> hosts_;
+  std::vector<bool> verified_;
+  bool upgrades_;
+  bool verifying_ = false;
+};
+
+}  // namespace dogfs::sim

@@ -1,0 +1,75 @@
+#pragma once
+// Reader: one client of open files (README.md). Node code: it lives in the frame of its host's root
+// task and dies with it, and the next Reader of that host begins with new files.
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "core/base/random.h"
+#include "core/ec/stripe.h"
+#include "nodes/client/open_file.h"
+#include "sim/check/floors.h"
+#include "sim/check/violation.h"
+
+namespace dogfs::sim {
+
+// What the readers of a run share; outlives the processes.
+struct ReadRecord {
+  Violations& violations;
+  bool durable = true;
+  uint32_t usual_cell_bytes = 0;
+  uint64_t last_number = 0;  // of files and of their bytes
+  Tally tally;
+};
+
+class Reader {
+ public:
+  Reader(Env& env, nodes::Client& client, ReadRecord& record);
+
+  // Stores and opens the files that stay as they are. `old_format`: for the tally.
+  Task<> open_lasting(bool old_format);
+  // Reads some open files while it changes a file, and opens that file again.
+  Task<> step();
+  // Until every file that nobody has disturbed was read whole.
+  Task<> read_undisturbed();
+
+ private:
+  struct File {
+    std::string path;
+    Buffer bytes;
+    uint64_t cell_bytes = 0;
+    std::vector<uint64_t> joints;  // where its extents meet
+    ec::ByteRange favourite;       // that is read from each version
+    // Shared by the versions that the next cut, replacement or removal disturbs.
+    std::shared_ptr<bool> disturbed = std::make_shared<bool>(false);
+  };
+  struct Opened {
+    File version;
+    std::shared_ptr<nodes::OpenFile> file;
+    bool old_format = false;
+  };
+
+  Task<Result<File>> store(std::string path, bool small, bool in_blocks);
+  std::string new_path();
+  Task<> change(size_t index);
+  Task<Result<void>> change_bytes(File& file);
+  Task<Result<void>> extend(File& file);
+  Task<Result<Opened>> open(File file);
+  void keep(Opened opened);
+  Task<> read_some(Opened opened, Random random);
+  Task<bool> read(Opened opened, ec::ByteRange range);
+  void note_counts();
+
+  Env& env_;
+  nodes::Client& client_;
+  ReadRecord& record_;
+  Random random_;
+  std::vector<File> files_;
+  std::vector<Opened> lasting_;
+  std::vector<Opened> opened_;
+  nodes::ReadCounts noted_;
+};
+
+}  // namespace dogfs::sim
