@@ -58,9 +58,9 @@ TEST_CASE("a benchmark reports both systems and leaves nothing behind") {
 TEST_CASE("every part of the benchmark of bytes stands beside the null system") {
   const TemporaryDirectory scratch;
   const std::string place = scratch / "place";
-  const Outcome bench =
-      run(scratch, {"bench", "data", "--dir", place, "--parts", "small,range,degraded,append",
-                    "--size", "8MiB", "--rounds", "1", "--seconds", "0.1", "--json"});
+  const Outcome bench = run(scratch, {"bench", "data", "--dir", place, "--parts",
+                                      "small,range,once,cold,mixed,degraded,append", "--size",
+                                      "8MiB", "--rounds", "1", "--seconds", "0.1", "--json"});
   INFO(bench.out, bench.err);
   CHECK_EQ(bench.exit_code, 0);
   std::map<std::string, size_t> of_null;
@@ -73,12 +73,29 @@ TEST_CASE("every part of the benchmark of bytes stands beside the null system") 
     if (line.at("system") == "dogfs") CHECK(line.contains("copied_per_byte"));
   }
   for (const char* part : {"small", "range"}) CHECK_EQ(of_null[part], 4);
-  for (const char* part : {"small", "range"}) CHECK_EQ(of_dogfs[part], 4);
+  CHECK_EQ(of_dogfs["small"], 4);
+  CHECK_EQ(of_dogfs["range"], 9);  // by path and open, and a stream
+  CHECK_EQ(of_dogfs["cold"], 2);
+  for (const char* part : {"once", "mixed"}) CHECK_EQ(of_dogfs[part], 1);
   CHECK_EQ(of_dogfs["degraded"], 3);  // none, one and two dead
   CHECK_EQ(of_null["append"], 2);
   CHECK_EQ(of_dogfs["append"], 2);
   CHECK_EQ(processes_about(place), 0);
   CHECK_EQ(run(scratch, {"bench", "data", "--parts", "nothing"}).exit_code, 2);
+}
+
+TEST_CASE("the benchmark of the gateway lists and deletes keys") {
+  const TemporaryDirectory scratch;
+  const std::string place = scratch / "place";
+  const Outcome bench = run(scratch, {"bench", "gateway", "--dir", place, "--parts", "keys,growth",
+                                      "--keys", "10000", "--rounds", "1", "--json"});
+  INFO(bench.out, bench.err);
+  CHECK_EQ(bench.exit_code, 0);
+  std::string operations;
+  for (const auto& line : bench.lines())
+    if (line.at("keys_per_s") > 0) operations += line.at("operation").get<std::string>() + ' ';
+  CHECK_EQ(operations, "listing deletion growth ");
+  CHECK_EQ(processes_about(place), 0);
 }
 
 TEST_CASE("the benchmark of metadata reports every operation beside the null log") {

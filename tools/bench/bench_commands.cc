@@ -133,7 +133,7 @@ void add_repair_bench(CLI::App& bench, Output& output) {
 
 void add_gateway_bench(CLI::App& bench, Output& output) {
   CLI::App& gateway = *bench.add_subcommand(
-      "gateway", "Put and get through S3, beside the native client and another store");
+      "gateway", "Objects, ranges and listings through S3, beside another store");
   auto options = std::make_shared<GatewayBenchOptions>();
   output.add_json_option(gateway);
   gateway.add_option("--dir", options->directory,
@@ -142,6 +142,11 @@ void add_gateway_bench(CLI::App& bench, Output& output) {
                      "Another store, as KEY:SECRET@HOST:PORT; it keeps a bucket dogfs-bench");
   gateway.add_option("--rounds", options->rounds, "The median of so many counts; else 3")
       ->check(CLI::Range(1, 99));
+  gateway.add_option("--parts", options->parts, "Some of these, else all")
+      ->delimiter(',')
+      ->check(CLI::IsMember(std::vector<std::string>(kGatewayParts.begin(), kGatewayParts.end())));
+  gateway.add_option("--keys", options->keys, "Keys of the bucket that grows; else 100000")
+      ->check(CLI::Range(10'000, 10'000'000));
   gateway.callback([&output, options] { measure(output, *options, run_gateway_bench); });
 }
 

@@ -24,6 +24,9 @@ std::span<const DataPart> data_parts();
 Result<void> run_large_part(DataScene& scene);
 Result<void> run_small_part(DataScene& scene);
 Result<void> run_range_part(DataScene& scene);
+Result<void> run_once_part(DataScene& scene);
+Result<void> run_cold_part(DataScene& scene);
+Result<void> run_mixed_part(DataScene& scene);
 Result<void> run_degraded_part(DataScene& scene);
 Result<void> run_append_part(DataScene& scene);
 

@@ -155,7 +155,7 @@ void DataScene::write(std::string_view system, const Label& label, const Measure
   const std::string speed = small ? fmt::format("{:>9.0f} op/s ", operations / timed.seconds)
                                   : fmt::format("{:>8.1f} MiB/s ", timed.mib() / timed.seconds);
   output_.line(fmt::format(
-      "{:<20} {:>2} x {:<5} {} p50 {:>9.0f} us  p99 {:>9.0f} us  cpu us/{:<3} {:>6.0f} {:>6.0f}  "
+      "{:<21} {:>2} x {:<5} {} p50 {:>9.0f} us  p99 {:>9.0f} us  cpu us/{:<3} {:>6.0f} {:>6.0f}  "
       "syncs/op {:>6.2f}  MiB {:>4} {:>4}  {}{}",
       text_of(label), label.clients, system, speed, timed.quantile_us(0.5), timed.quantile_us(0.99),
       small ? "op" : "MiB", measured.client_cpu_us / share, servers_cpu_us / share,

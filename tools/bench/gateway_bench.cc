@@ -1,18 +1,17 @@
 #include "tools/bench/gateway_bench.h"
 
 #include <algorithm>
-#include <atomic>
 #include <csignal>
-#include <future>
 #include <mutex>
 #include <set>
 
 #include <nlohmann/json.hpp>
 
+#include "core/base/random.h"
 #include "core/s3/digest.h"
 #include "tools/bench/pattern.h"
 #include "tools/bench/process_usage.h"
-#include "tools/bench/s3_load.h"
+#include "tools/bench/s3_stores.h"
 #include "tools/bench/timed_work.h"
 #include "tools/bench/workplace.h"
 #include "tools/dogfs/cli/held_signals.h"
@@ -23,8 +22,6 @@
 
 namespace dogfs::tool {
 namespace {
-
-constexpr std::string_view kBenchBucket = "/dogfs-bench";
 
 struct ObjectShape {
   const char* name;
@@ -38,30 +35,6 @@ constexpr ObjectShape kLargeObjects{"64MiB", 64 * limits::kMiB, 4, 2};
 constexpr ObjectShape kSmallObjects{"4KiB", 4 * limits::kKiB, 16, 200};
 constexpr ObjectShape kCrowdOfObjects{"16MiB", 16 * limits::kMiB, 128, 1};
 
-double seconds_taken(const std::function<void()>& work) {
-  const auto begun = std::chrono::steady_clock::now();
-  work();
-  return std::chrono::duration<double>(std::chrono::steady_clock::now() - begun).count();
-}
-
-// Each thread has a connection. Gives the seconds until all have ended.
-Result<double> in_s3_threads(const nodes::S3Endpoint& store, uint32_t threads,
-                             const std::function<Result<void>(S3Connection&, uint32_t)>& work) {
-  Result<void> all;
-  const double seconds = seconds_taken([&] {
-    std::vector<std::future<Result<void>>> running(threads);
-    for (uint32_t i = 0; i < threads; ++i)
-      running[i] = std::async(std::launch::async, [&, i] {
-        S3Connection connection(store);
-        return work(connection, i);
-      });
-    for (auto& one : running)
-      if (auto ended = one.get(); !ended) all = std::move(ended);
-  });
-  TRY_VOID(all);
-  return seconds;
-}
-
 Result<nodes::S3Endpoint> parse_s3_peer(const std::string& text) {
   const size_t colon = text.find(':');
   const size_t at = text.rfind('@');
@@ -74,12 +47,10 @@ Result<nodes::S3Endpoint> parse_s3_peer(const std::string& text) {
 
 class GatewayBench {
  public:
-  // The first of the stores is the gateway.
-  GatewayBench(Output& output, const LocalCluster& cluster, std::vector<nodes::S3Endpoint> stores,
-               int& signal)
-      : output_(output),
+  GatewayBench(S3Stores& stores, const LocalCluster& cluster, int& signal)
+      : output_(stores.output()),
         cluster_(cluster),
-        stores_(std::move(stores)),
+        stores_(stores),
         signal_(signal),
         process_(ServerProcess(cluster.directory() / "gateway").running().value_or(0)) {
     std::string bytes;
@@ -88,13 +59,21 @@ class GatewayBench {
     content_ = Buffer::take(std::move(bytes));
   }
 
-  Result<void> run(uint32_t rounds) {
-    for (const auto& store : stores_)
+  Result<void> run(const GatewayBenchOptions& options) {
+    const auto wanted = [&](std::string_view part) {
+      return options.parts.empty() || std::ranges::count(options.parts, part) > 0;
+    };
+    for (const auto& store : stores_.all())
       TRY_VOID(S3Connection(store).ask({.method = "PUT", .path = std::string(kBenchBucket)}));
-    for (const ObjectShape& shape : {kLargeObjects, kSmallObjects})
-      for (const bool put : {true, false}) TRY_VOID(compare(shape, put, rounds));
-    TRY_VOID(conditional_writes());
-    return crowd();
+    for (const bool put : {true, false})
+      if (wanted("large")) TRY_VOID(compare(kLargeObjects, put));
+    for (const bool put : {true, false})
+      if (wanted("small")) TRY_VOID(compare(kSmallObjects, put));
+    if (wanted("range")) TRY_VOID(ranges(wanted("large")));
+    if (wanted("keys")) TRY_VOID(measure_keys(stores_));
+    if (wanted("growth")) TRY_VOID(growth(options.keys));
+    if (wanted("conditional")) TRY_VOID(conditional_writes());
+    return wanted("crowd") ? crowd() : Result<void>();
   }
 
  private:
@@ -106,15 +85,14 @@ class GatewayBench {
   Result<double> over_s3(const nodes::S3Endpoint& store, const ObjectShape& shape, bool put,
                          uint32_t round) {
     const Buffer content = content_.slice(0, shape.bytes);
-    return in_s3_threads(
+    return stores_.in_threads(
         store, shape.threads, [&](S3Connection& connection, uint32_t thread) -> Result<void> {
           for (uint64_t turn = 0; turn < shape.each; ++turn) {
             const std::string key = path(shape, std::to_string(round), thread, turn);
-            TRY(answer, put ? connection.ask({.method = "PUT", .path = key, .body = content})
-                            : connection.ask({.path = key}, content.text()));
-            if (!answer.good())
-              return fail(Code::kUnavailable, "{} answered {} for {}", store.address.to_string(),
-                          answer.status, key);
+            TRY_VOID(
+                well_answered(put ? connection.ask({.method = "PUT", .path = key, .body = content})
+                                  : connection.ask({.path = key}, content.text()),
+                              key));
           }
           return {};
         });
@@ -144,33 +122,96 @@ class GatewayBench {
     return timed.seconds;
   }
 
-  Result<void> compare(const ObjectShape& shape, bool put, uint32_t rounds) {
-    std::vector<std::vector<double>> times(stores_.size() + 1);  // the native client is the last
-    for (uint32_t round = 0; round < rounds; ++round) {
-      for (size_t i = 0; i < times.size(); ++i) {
-        TRY(seconds, i < stores_.size() ? over_s3(stores_[i], shape, put, round)
-                                        : natively(shape, put, round));
-        times[i].push_back(seconds);
-      }
-    }
-    for (auto& each : times) std::ranges::sort(each);
-    const auto ratio_to = [&](size_t i) { return times[i][rounds / 2] / times[0][rounds / 2]; };
-    const double rate = shape.objects() / times[0][rounds / 2];
+  Result<void> compare(const ObjectShape& shape, bool put) {
+    std::vector<double> native;
+    TRY(seconds,
+        stores_.take_turns([&](const nodes::S3Endpoint& store,
+                               uint32_t round) { return over_s3(store, shape, put, round); },
+                           [&](uint32_t round) -> Result<void> {
+                             TRY(taken, natively(shape, put, round));
+                             native.push_back(taken);
+                             return {};
+                           }));
+    std::ranges::sort(native);
+    const double of_native = native[native.size() / 2] / seconds.front();
+    const double rate = shape.objects() / seconds.front();
     const double mib = rate * static_cast<double>(shape.bytes) / limits::kMiB;
     const char* operation = put ? "put" : "get";
-    nlohmann::json row{{"bench", "gateway"},
-                       {"operation", operation},
-                       {"bytes_each", shape.bytes},
-                       {"threads", shape.threads},
-                       {"per_s", rate},
-                       {"mib_per_s", mib},
-                       {"ratio_to_native", ratio_to(stores_.size())}};
-    if (stores_.size() > 1) row["ratio_to_peer"] = ratio_to(1);
-    output_.object(row);
-    output_.line(
-        fmt::format("{} {}, {} threads: {:.0f}/s, {:.0f} MiB/s, {:.2f} of native{}", operation,
-                    shape.name, shape.threads, rate, mib, ratio_to(stores_.size()),
-                    stores_.size() > 1 ? fmt::format(", {:.2f} of the peer", ratio_to(1)) : ""));
+    stores_.report({{"operation", operation},
+                    {"bytes_each", shape.bytes},
+                    {"threads", shape.threads},
+                    {"per_s", rate},
+                    {"mib_per_s", mib},
+                    {"ratio_to_native", of_native}},
+                   fmt::format("{} {}, {} threads: {:.0f}/s, {:.0f} MiB/s, {:.2f} of native",
+                               operation, shape.name, shape.threads, rate, mib, of_native),
+                   seconds);
+    return {};
+  }
+
+  // Anywhere in the large objects of the first round. No range comes twice, so the gateway's cache
+  // has none of them.
+  Result<void> ranges(bool stored) {
+    constexpr uint64_t kBytes = 64 * limits::kKiB;
+    constexpr uint32_t kRanges = 2000;
+    const ObjectShape& shape = kLargeObjects;
+    for (const auto& store : stores_.all())
+      if (!stored) TRY_VOID(over_s3(store, shape, true, 0));
+    TRY(seconds, stores_.take_turns([&](const nodes::S3Endpoint& store, uint32_t round) {
+      return stores_.in_threads(store, 1, [&](S3Connection& connection, uint32_t) -> Result<void> {
+        Random random(round + 1);
+        for (uint32_t i = 0; i < kRanges; ++i) {
+          const uint64_t offset = random.below(shape.bytes - kBytes);
+          nodes::S3Request get{.path =
+                                   path(shape, "0", i % shape.threads, random.below(shape.each))};
+          get.headers.add("range", fmt::format("bytes={}-{}", offset, offset + kBytes - 1));
+          TRY_VOID(
+              well_answered(connection.ask(get, content_.text().substr(offset, kBytes)), get.path));
+        }
+        return {};
+      });
+    }));
+    const double rate = kRanges / seconds.front();
+    stores_.report(
+        {{"operation", "range"}, {"bytes_each", kBytes}, {"threads", 1}, {"per_s", rate}},
+        fmt::format("range 64KiB, 1 thread: {:.0f}/s, {:.0f} us each", rate, 1e6 / rate), seconds);
+    return {};
+  }
+
+  // The keys are empty files of the native client. Gives the keys that are listed in a second.
+  Result<double> grow_and_list(uint64_t from, uint64_t to) {
+    constexpr uint32_t kAtOnce = 50;
+    {
+      const HeldSignals::Released released;
+      const Operation put = [&](nodes::Client& client, uint32_t worker, uint64_t turn) {
+        const uint64_t number = from + turn * kAtOnce + worker;
+        return transfer(client, fmt::format("{}/grown-{:08}", kBenchBucket, number), 0, true);
+      };
+      TRY_VOID(run_clients(cluster_,
+                           {.clients = kAtOnce, .together = true, .turns = (to - from) / kAtOnce},
+                           put, signal_));
+      if (signal_ != 0) return fail(Code::kUnavailable, "interrupted");
+    }
+    std::vector<double> times;
+    for (uint32_t round = 0; round < stores_.rounds(); ++round) {
+      TRY(seconds, list_all_keys(stores_, stores_.gateway(), "grown-", to));
+      times.push_back(seconds);
+    }
+    std::ranges::sort(times);
+    return static_cast<double>(to) / times[times.size() / 2];
+  }
+
+  Result<void> growth(uint64_t keys) {
+    const uint64_t tenth = keys / 1000 * 100;
+    TRY(of_few, grow_and_list(0, tenth));
+    TRY(of_many, grow_and_list(tenth, 10 * tenth));
+    stores_.report({{"operation", "growth"},
+                    {"keys", 10 * tenth},
+                    {"keys_per_s", of_many},
+                    {"ratio_to_tenth", of_many / of_few}},
+                   fmt::format("listing of {} keys: {:.0f} keys/s, {:.2f} of the rate with {} keys",
+                               10 * tenth, of_many, of_many / of_few, tenth),
+                   {});
     return {};
   }
 
@@ -179,7 +220,7 @@ class GatewayBench {
     constexpr uint32_t kClients = 16;
     constexpr uint32_t kTurns = 500;
     const std::string key = fmt::format("{}/contended", kBenchBucket);
-    TRY_VOID(S3Connection(stores_[0]).ask({.method = "PUT", .path = key}));
+    TRY_VOID(S3Connection(stores_.gateway()).ask({.method = "PUT", .path = key}));
     std::mutex mutex;
     std::set<std::string> replaced;
     const auto client = [&](S3Connection& connection, uint32_t thread) -> Result<void> {
@@ -197,7 +238,7 @@ class GatewayBench {
       }
       return {};
     };
-    TRY(seconds, in_s3_threads(stores_[0], kClients, client));
+    TRY(seconds, stores_.in_threads(stores_.gateway(), kClients, client));
     const double decided = kClients * kTurns / seconds;
     const double won = static_cast<double>(replaced.size()) / seconds;
     output_.object({{"bench", "gateway"},
@@ -213,9 +254,9 @@ class GatewayBench {
   // These bodies are not signed: SHA-256 is what clients that sign theirs would add.
   Result<void> crowd() {
     const uint64_t cpu_before = process_usage(process_).cpu_us;
-    TRY_VOID(over_s3(stores_[0], kCrowdOfObjects, true, 0));
+    TRY_VOID(over_s3(stores_.gateway(), kCrowdOfObjects, true, 0));
     const double cpu = static_cast<double>(process_usage(process_).cpu_us - cpu_before) / 1e6;
-    TRY_VOID(over_s3(stores_[0], kCrowdOfObjects, false, 0));
+    TRY_VOID(over_s3(stores_.gateway(), kCrowdOfObjects, false, 0));
     const auto share_of = [&](s3::Algorithm algorithm) {
       const std::string_view bytes = content_.text().substr(0, kCrowdOfObjects.bytes);
       return seconds_taken([&] { s3::Digest::of(algorithm, bytes); }) * kCrowdOfObjects.objects() /
@@ -229,9 +270,10 @@ class GatewayBench {
                     {"md5_share", md5},
                     {"sha256_share", sha},
                     {"peak_memory_bytes", peak}});
-    output_.line(fmt::format(
-        "MD5 is {:.0f} % of the gateway's processor time for puts; SHA-256 would add {:.0f} %",
-        100 * md5, 100 * sha));
+    output_.line(
+        fmt::format("MD5 of one stream at a time would be {:.0f} % of the gateway's processor time "
+                    "for puts, SHA-256 {:.0f} %",
+                    100 * md5, 100 * sha));
     output_.line(fmt::format("peak memory, with {} transfers at once: {} MiB",
                              kCrowdOfObjects.threads, peak / limits::kMiB));
     return {};
@@ -239,7 +281,7 @@ class GatewayBench {
 
   Output& output_;
   const LocalCluster& cluster_;
-  const std::vector<nodes::S3Endpoint> stores_;
+  S3Stores& stores_;
   int& signal_;
   const pid_t process_;
   const Pattern pattern_;
@@ -254,7 +296,8 @@ Result<void> measure_gateway(Output& output, const GatewayBenchOptions& options,
     TRY(peer, parse_s3_peer(options.peer));
     stores.push_back(std::move(peer));
   }
-  return GatewayBench(output, cluster, std::move(stores), signal).run(options.rounds);
+  S3Stores in_turns(output, std::move(stores), options.rounds);
+  return GatewayBench(in_turns, cluster, signal).run(options);
 }
 
 }  // namespace

@@ -1,10 +1,13 @@
 #pragma once
-// The benchmark of the gateway: large and small objects through S3, in turns with the native
-// client, and with another store if one is given. Then conditional writes to one object, the cost
-// of digests, and the memory of the gateway under a crowd.
+// The benchmark of the gateway: objects, ranges, listings and deletions through S3, in turns with
+// another store if one is given, and whole objects also with the native client. Then conditional
+// writes to one object, the cost of digests, and the memory of the gateway under a crowd.
 
+#include <array>
 #include <filesystem>
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include "core/base/error.h"
 
@@ -12,10 +15,15 @@ namespace dogfs::tool {
 
 class Output;
 
+inline constexpr std::array<std::string_view, 7> kGatewayParts = {
+    "large", "small", "range", "keys", "growth", "conditional", "crowd"};
+
 struct GatewayBenchOptions {
   std::filesystem::path directory;  // empty: a temporary one
   std::string peer;                 // "KEY:SECRET@HOST:PORT"; empty: none
   uint32_t rounds = 3;              // the median counts
+  std::vector<std::string> parts;   // empty: all
+  uint64_t keys = 100'000;          // of the bucket that grows
 };
 
 // Leaves nothing behind here, as run_data_bench; the peer keeps a bucket.

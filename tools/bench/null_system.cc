@@ -277,7 +277,8 @@ struct Repeater {
 
   void run(const Stopwatch& watch) {
     std::vector<char> piece(work.bytes_each, 7);
-    while (ok && watch.seconds() < work.seconds) {
+    while (ok &&
+           (work.turns > 0 ? timed.operations() < work.turns : watch.seconds() < work.seconds)) {
       const double begin = watch.seconds();
       const uint64_t range = work.range > work.bytes_each ? work.range - work.bytes_each : 1;
       ok = once({static_cast<char>(work.request), work.bytes_each, random.below(range)}, piece);

@@ -46,6 +46,7 @@ class NullSystem {
     uint32_t sinks = 1;       // the first of them
     uint32_t clients = 1;
     double seconds = 1;
+    uint64_t turns = 0;       // of each client; 0: as many as end within `seconds`
     uint64_t file_bytes = 0;  // of an operation, as the user counts them
     uint64_t range = 0;       // kRead: below this offset
   };

@@ -12,9 +12,20 @@
 #include <boost/beast/http/string_body.hpp>
 
 namespace dogfs::tool {
+namespace {
+
+bool was_dropped(const error_code& error) {
+  namespace beast_http = boost::beast::http;
+  return error == asio::error::connection_reset || error == asio::error::broken_pipe ||
+         error == asio::error::eof || error == beast_http::error::end_of_stream ||
+         error == beast_http::error::partial_message;
+}
+
+}  // namespace
 
 struct S3Connection::State {
   using Tcp = asio::ip::tcp;
+  static constexpr size_t kReadAtOnce = size_t{64} * 1024;
 
   // These throw what the socket does.
   Result<nodes::S3Answer> ask(const nodes::S3Request& request,
@@ -31,6 +42,7 @@ struct S3Connection::State {
     beast_http::response_parser<beast_http::string_body> parser;
     parser.body_limit(UINT64_MAX);
     parser.skip(request.method == "HEAD");
+    buffer.reserve(kReadAtOnce);  // else Beast reads 512 bytes at a time
     beast_http::read_header(socket, buffer, parser);
     nodes::S3Answer answer{.status = static_cast<int>(parser.get().result_int())};
     answer.headers.add("etag", parser.get()["etag"]);
@@ -39,6 +51,7 @@ struct S3Connection::State {
     else if (parser.content_length().value_or(0) != expected->size() || !reads(*expected))
       return fail(Code::kCorrupt, "{} came back with other bytes", request.path);
     if (!parser.keep_alive()) socket.close();
+    answer.body = std::move(parser.get().body());
     return answer;
   }
 
@@ -73,11 +86,18 @@ S3Connection::~S3Connection() = default;
 
 Result<nodes::S3Answer> S3Connection::ask(const nodes::S3Request& request,
                                           std::optional<std::string_view> expected) {
-  try {
-    return state_->ask(request, expected);
-  } catch (const boost::system::system_error& error) {
-    return fail(Code::kUnavailable, "{} does not answer: {}", state_->endpoint.address.to_string(),
-                error.code().message());
+  constexpr int kAttemptsMax = 4;
+  for (int attempt = 1;; ++attempt, ++resets_) {
+    try {
+      return state_->ask(request, expected);
+    } catch (const boost::system::system_error& error) {
+      if (attempt == kAttemptsMax || !was_dropped(error.code()))
+        return fail(Code::kUnavailable, "{} does not answer: {}",
+                    state_->endpoint.address.to_string(), error.code().message());
+    }
+    error_code ignored;
+    state_->socket.close(ignored);
+    state_->buffer.clear();
   }
 }
 

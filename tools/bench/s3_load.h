@@ -14,13 +14,17 @@ class S3Connection {
   explicit S3Connection(nodes::S3Endpoint endpoint);
   ~S3Connection();
 
-  // The answer comes without its body. kCorrupt: that is not `expected`, if there is such a thing.
+  // With `expected` the body is compared and not kept; kCorrupt: it differs. After a connection
+  // that the server reset or closed, the request is sent again, a few times.
   Result<nodes::S3Answer> ask(const nodes::S3Request& request,
                               std::optional<std::string_view> expected = {});
+  // How often that happened.
+  uint64_t resets() const { return resets_; }
 
  private:
   struct State;
   const std::unique_ptr<State> state_;
+  uint64_t resets_ = 0;
 };
 
 }  // namespace dogfs::tool

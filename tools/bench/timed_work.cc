@@ -69,19 +69,26 @@ Task<> watch(Crew& crew, nodes::Client& client) {
   }
 }
 
-Task<> work_beside(Nursery& children, Crew& crew) {
+Task<> work_untimed(Crew& crew, nodes::Client& client) {
+  for (uint64_t turn = 0; crew.result; ++turn)
+    if (auto moved = co_await crew.effort.beside(client, 0, turn); !moved && crew.result)
+      crew.result = fail(std::move(moved).error());
+}
+
+Task<> work_beside(Nursery& children, Crew& crew, nodes::Client& further) {
+  if (crew.effort.beside) children.spawn(work_untimed(crew, further));
   for (const auto& client : crew.clients) children.spawn(client->run());
   if (crew.effort.over) children.spawn(watch(crew, *crew.clients.front()));
   co_await nursery(crew.env, [&](Nursery& workers) { return work_all(workers, crew); });
 }
 
 Task<Result<void>> employ(Env& env, nodes::ClientOptions options, Effort effort,
-                          Operation operation, Timed& timed) {
+                          Operation operation, Timed& timed, nodes::Client& further) {
   Crew crew{env, effort, operation, {}, {}, {}, {}};
   for (uint32_t i = 0; i < (effort.together ? 1 : effort.clients); ++i)
     crew.clients.push_back(std::make_unique<nodes::Client>(env, options));
   crew.begin = env.now();
-  co_await nursery(env, [&](Nursery& children) { return work_beside(children, crew); });
+  co_await nursery(env, [&](Nursery& children) { return work_beside(children, crew, further); });
   crew.timed.seconds = crew.elapsed(env.now());
   if (effort.at_end) effort.at_end();
   for (const auto& client : crew.clients) crew.timed.client_copied_bytes += client->copied_bytes();
@@ -111,7 +118,9 @@ Result<Timed> run_clients(const LocalCluster& cluster, const Effort& effort,
   Timed timed;
   TRY_VOID(run_with_client(
       options,
-      [&](Env& env, nodes::Client&) { return employ(env, options, effort, operation, timed); },
+      [&](Env& env, nodes::Client& own) {
+        return employ(env, options, effort, operation, timed, own);
+      },
       &signal));
   return timed;
 }

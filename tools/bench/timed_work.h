@@ -49,6 +49,7 @@ struct Effort {
   // Asked from time to time; true ends the work.
   std::function<Task<bool>(Env& env, nodes::Client& client)> over = {};
   std::function<void()> at_end = {};  // when all have ended, while the clients are still there
+  Operation beside = {};              // one more client repeats it meanwhile, and is not timed
 };
 
 // The first error of an operation ends all. `signal`: that of an interruption, or 0.

@@ -1,0 +1,61 @@
+#pragma once
+// S3Stores: the gateway and perhaps another store, which take turns at the same work. Owned by the
+// benchmark of the gateway; blocks.
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <nlohmann/json_fwd.hpp>
+
+#include "tools/bench/s3_load.h"
+
+namespace dogfs::tool {
+
+class Output;
+
+inline constexpr std::string_view kBenchBucket = "/dogfs-bench";
+
+double seconds_taken(const std::function<void()>& work);
+// kUnavailable for an answer with a status of failure.
+Result<nodes::S3Answer> well_answered(Result<nodes::S3Answer> answer, std::string_view path);
+
+class S3Stores {
+ public:
+  using ThreadWork = std::function<Result<void>(S3Connection& connection, uint32_t thread)>;
+  // Gives the seconds of the work that counts.
+  using Round = std::function<Result<double>(const nodes::S3Endpoint& store, uint32_t round)>;
+
+  // The first store is the gateway.
+  S3Stores(Output& output, std::vector<nodes::S3Endpoint> stores, uint32_t rounds)
+      : output_(output), stores_(std::move(stores)), rounds_(rounds) {}
+
+  Output& output() { return output_; }
+  const std::vector<nodes::S3Endpoint>& all() const { return stores_; }
+  const nodes::S3Endpoint& gateway() const { return stores_.front(); }
+  uint32_t rounds() const { return rounds_; }
+
+  // Each thread has a connection. Gives the seconds until all have ended.
+  Result<double> in_threads(const nodes::S3Endpoint& store, uint32_t threads,
+                            const ThreadWork& work);
+  // The median seconds of each store. `between` runs at the end of each round.
+  Result<std::vector<double>> take_turns(
+      const Round& work, const std::function<Result<void>(uint32_t round)>& between = {});
+  // A line and a JSON object, to which it adds the ratio to the peer.
+  void report(nlohmann::json row, std::string line, const std::vector<double>& seconds);
+
+ private:
+  Output& output_;
+  const std::vector<nodes::S3Endpoint> stores_;
+  const uint32_t rounds_;
+};
+
+// Listings and deletions of the keys of small objects, in turns.
+Result<void> measure_keys(S3Stores& stores);
+// Lists all keys with this prefix, which have to be `keys`. Gives the seconds.
+Result<double> list_all_keys(S3Stores& stores, const nodes::S3Endpoint& store,
+                             const std::string& prefix, uint64_t keys);
+
+}  // namespace dogfs::tool
