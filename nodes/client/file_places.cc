@@ -66,9 +66,10 @@ FilePlaces::FilePlaces(ReadPath& path, const Session& session, metadata::FileLoc
 }
 
 FilePlaces::Extent FilePlaces::known(uint64_t offset) const {
-  auto found = extents_.upper_bound(offset);
-  if (found == extents_.begin() || !has_byte(*(--found)->second, offset)) return nullptr;
-  return found->second;
+  const auto behind = extents_.upper_bound(offset);
+  if (behind == extents_.begin()) return nullptr;
+  const Extent& extent = std::prev(behind)->second;
+  return has_byte(*extent, offset) ? extent : nullptr;
 }
 
 // Always up to the same end: in old clusters the name of the bytes depends on it.
