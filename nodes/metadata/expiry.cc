@@ -46,6 +46,7 @@ Task<> Expiry::run() {
 Task<> Expiry::watch(Term term) {
   while (group_.leads(term)) {
     co_await expire_sessions(term);
+    if (!group_.leads(term)) co_return;  // it may lead again, and knows only old signs of life
     co_await expire_leases(term);
     co_await env_.sleep(kLookEvery);
   }
