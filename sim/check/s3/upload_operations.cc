@@ -40,10 +40,17 @@ void Evaluation::use_upload() {
           {.key = std::to_string(number), .etag = part.etag, .length = part.bytes.length()});
     return;
   }
-  Part& part = std::ranges::find(after_.keys[request_.key].uploads, request_.id, &Upload::id)
-                   ->parts[request_.part];
-  part = {Pieces(request_.content, request_.content_number), request_.etag};
+  auto& parts =
+      std::ranges::find(after_.keys[request_.key].uploads, request_.id, &Upload::id)->parts;
+  parts[request_.part] = {Pieces(request_.content, request_.content_number), request_.etag};
   check_quotas(request_.content.length);
+  // The object that all parts would make has to fit the directories of its key.
+  uint64_t all = 0;
+  for (const auto& [number, part] : parts) all += part.bytes.length();
+  for (const auto& [prefix, quota] : before_.quotas)
+    may_refuse_if(!prefix.empty() && request_.key.starts_with(prefix) &&
+                      before_.bytes_below(prefix) + all > quota,
+                  Status::kQuotaExceeded);
   answer_.etag = request_.etag;
 }
 

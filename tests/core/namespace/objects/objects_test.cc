@@ -217,6 +217,11 @@ TEST_CASE("a directory keeps its quota when its last object goes, and parts coun
   CHECK_EQ(fs.keys("", "/"), "");
   const std::string upload = fs.begin_multipart("d/k");
   const NamedPart part = fs.put_part("d/k", upload, 1, 60);
+  const ObjectWrite second{.name = ObjectFixture::name("d/k"), .upload = upload, .part = 2};
+  const auto written = fs.write("/b/spare", {60}).value();
+  CHECK_EQ(outcome(fs.ask(Publish{
+               .file = written.file, .epoch = written.epoch, .length = 60, .object = second})),
+           "no_space");
   fs.put_object("d/other", std::string(60, 'x'));
   const CompleteMultipart completion{
       {.name = ObjectFixture::name("d/k"), .upload = upload}, {part}, {}, 60};
