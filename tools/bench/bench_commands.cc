@@ -7,7 +7,7 @@
 #include "tools/bench/data_bench.h"
 #include "tools/bench/data_parts.h"
 #include "tools/bench/failover_bench.h"
-#include "tools/bench/gateway_bench.h"
+#include "tools/bench/gateway/gateway_bench.h"
 #include "tools/bench/growth_bench.h"
 #include "tools/bench/meta_bench.h"
 #include "tools/bench/namespace_bench.h"

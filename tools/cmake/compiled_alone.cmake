@@ -51,6 +51,7 @@ set(DOGFS_ALONE
   tests/sim/check/raft_persistence_test.cc
   tests/sim/check/raft_safety_test.cc
   tools/bench/namespace_bench.cc
+  tools/bench/null_log.cc
   tools/bench/pattern.cc
   tools/dogfs/files/policy_command.cc
   tools/dogfs/files/read_commands.cc

@@ -1,4 +1,4 @@
-#include "tools/bench/s3_stores.h"
+#include "tools/bench/gateway/s3_stores.h"
 
 #include <algorithm>
 #include <atomic>

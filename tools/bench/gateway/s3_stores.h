@@ -10,7 +10,7 @@
 
 #include <nlohmann/json_fwd.hpp>
 
-#include "tools/bench/s3_load.h"
+#include "tools/bench/gateway/s3_load.h"
 
 namespace dogfs::tool {
 

@@ -1,4 +1,4 @@
-#include "tools/bench/gateway_bench.h"
+#include "tools/bench/gateway/gateway_bench.h"
 
 #include <algorithm>
 #include <csignal>
@@ -9,9 +9,9 @@
 
 #include "core/base/random.h"
 #include "core/s3/digest.h"
+#include "tools/bench/gateway/s3_stores.h"
 #include "tools/bench/pattern.h"
 #include "tools/bench/process_usage.h"
-#include "tools/bench/s3_stores.h"
 #include "tools/bench/timed_work.h"
 #include "tools/bench/workplace.h"
 #include "tools/dogfs/cli/held_signals.h"

@@ -1,4 +1,4 @@
-#include "tools/bench/s3_load.h"
+#include "tools/bench/gateway/s3_load.h"
 
 #include <ctime>
 

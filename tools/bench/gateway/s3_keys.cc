@@ -3,7 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "core/s3/digest.h"
-#include "tools/bench/s3_stores.h"
+#include "tools/bench/gateway/s3_stores.h"
 
 namespace dogfs::tool {
 namespace {
