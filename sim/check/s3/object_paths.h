@@ -1,6 +1,6 @@
 #pragma once
 // The part of the tree that belongs to the clients of objects, and to those of open files. Their
-// oracles are bucket_oracle.h and ../open_reads.h; the oracles of files leave it out.
+// oracles are bucket_oracle.h and ../reads/open_reads.h; the oracles of files leave it out.
 
 #include <string_view>
 

@@ -9,7 +9,7 @@
 #include "nodes/client/appender.h"
 #include "nodes/client/memory_stream.h"
 #include "sim/check/content.h"
-#include "sim/check/open_reads.h"
+#include "sim/check/reads/open_reads.h"
 #include "sim/check/s3/object_paths.h"
 
 namespace dogfs::sim {

@@ -1,5 +1,5 @@
 // The oracle of open files, on forged reads.
-#include "sim/check/open_reads.h"
+#include "sim/check/reads/open_reads.h"
 
 #include "tests/doctest.h"
 

@@ -1,4 +1,4 @@
-#include "sim/check/open_reads.h"
+#include "sim/check/reads/open_reads.h"
 
 #include <algorithm>
 
