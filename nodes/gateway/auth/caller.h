@@ -2,6 +2,8 @@
 // Caller: the user who signed a request or logged in, with the access policies that the user had
 // at that moment. A plain value.
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -15,8 +17,17 @@ struct Caller {
   std::string name;
   bool root = false;
   std::vector<s3::Policy> policies;  // of the user and its groups
+  // Only of a person who came by single sign-on: when the credentials end, in seconds since 1970,
+  // and a policy that must allow each request, too.
+  std::optional<int64_t> ends = {};
+  std::optional<s3::Policy> session_policy = {};
 
   bool anonymous() const { return id.empty(); }
+  bool temporary() const { return ends.has_value(); }
+  // Everybody who comes by single sign-on has the same role.
+  std::string arn() const {
+    return temporary() ? "arn:aws:iam:::role/sso" : "arn:aws:iam:::user/" + name;
+  }
 };
 
 }  // namespace dogfs::nodes

@@ -39,10 +39,12 @@ std::optional<FactValues> known_fact(const AccessQuestion& question, std::string
   const bool named = !caller.anonymous();
   if (key == "aws:currenttime") return FactValues{http::iso_date(question.now)};
   if (key == "aws:epochtime") return FactValues{std::to_string(question.now)};
+  if (key == "aws:principaltype" && caller.temporary()) return FactValues{"AssumedRole"};
   if (key == "aws:principaltype") return FactValues{named ? "User" : "Anonymous"};
-  if (key == "aws:username") return only_if(named, caller.name);
+  // A provider's names need not be unique, so no policy may rely on them.
+  if (key == "aws:username") return only_if(named && !caller.temporary(), caller.name);
   if (key == "aws:userid" || key == "aws:principalaccount") return only_if(named, caller.id);
-  if (key == "aws:principalarn") return only_if(named, "arn:aws:iam:::user/" + caller.name);
+  if (key == "aws:principalarn") return only_if(named, caller.arn());
   if (key == "aws:principalisawsservice") return only_if(named, "false");
   if (key == "aws:viaawsservice") return FactValues{"false"};
   if (key == "aws:resourceaccount" || key == "s3:resourceaccount")
@@ -75,9 +77,14 @@ AccessVerdict ruled_by(Ground ground, const s3::Policy& policy, s3::Ruling rulin
           .ruling = std::move(ruling)};
 }
 
-// Nothing: they are silent.
+// Nothing: they are silent. A session policy denies all that it does not allow.
 std::optional<AccessVerdict> ask_user_policies(const Caller& caller,
                                                const s3::PolicyQuestion& asked) {
+  if (caller.session_policy) {
+    s3::Ruling ruling = caller.session_policy->rule(asked);
+    if (ruling.judgement != Judgement::kAllowed)
+      return ruled_by(Ground::kUserPolicy, *caller.session_policy, std::move(ruling));
+  }
   std::optional<AccessVerdict> out;
   for (const s3::Policy& policy : caller.policies) {
     s3::Ruling ruling = policy.rule(asked);
@@ -109,6 +116,7 @@ std::optional<AccessVerdict> ask_bucket_policy(const AccessQuestion& question,
 bool needs_object_tags(const AccessQuestion& question, const s3::PolicyQuestion& asked) {
   const auto needs = [&](const s3::Policy& policy) { return policy.needs_object_tags(asked); };
   return std::ranges::any_of(question.caller.policies, needs) ||
+         (question.caller.session_policy && needs(*question.caller.session_policy)) ||
          (question.bucket->policy && needs(*question.bucket->policy));
 }
 

@@ -3,7 +3,7 @@
 // gateway (access.h) and `dogfs admin user-policy check`. The first rule that fits decides:
 //
 //   1. The root key may do everything.
-//   2. A Deny in a policy of the caller denies.
+//   2. A Deny in a policy of the caller denies, and so does a session policy that does not allow.
 //   3. The bucket's owner may get, put and delete the bucket policy.
 //   4. A Deny in the bucket policy denies.
 //   5. An Allow in any of these policies allows.
