@@ -3,7 +3,6 @@
 #include <array>
 
 #include <isa-l/crc.h>
-#include <openssl/core_names.h>
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
@@ -11,6 +10,7 @@
 
 #include "core/base/check.h"
 #include "core/base/checksum.h"
+#include "core/crypto/mac.h"
 #include "core/http/headers.h"
 #include "core/s3/crc64_nvme.h"
 
@@ -79,23 +79,6 @@ std::string hmac(const EVP_MD* kind, std::string_view key, std::string_view text
              reinterpret_cast<unsigned char*>(out.data()), &length) != nullptr);
   out.resize(length);
   return out;
-}
-
-using MacContext = std::unique_ptr<EVP_MAC_CTX, decltype(&EVP_MAC_CTX_free)>;
-
-// With an empty key: OpenSSL 3.0 copies only a context that has one.
-MacContext sha256_mac() {
-  const std::unique_ptr<EVP_MAC, decltype(&EVP_MAC_free)> mac(
-      EVP_MAC_fetch(nullptr, "HMAC", nullptr), EVP_MAC_free);
-  CHECK(mac != nullptr);
-  MacContext context(EVP_MAC_CTX_new(mac.get()), EVP_MAC_CTX_free);
-  std::string digest = "SHA256";
-  const std::array parameters = {
-      OSSL_PARAM_construct_utf8_string(OSSL_MAC_PARAM_DIGEST, digest.data(), 0),
-      OSSL_PARAM_construct_end()};
-  const unsigned char no_key = 0;
-  CHECK(context != nullptr && EVP_MAC_init(context.get(), &no_key, 0, parameters.data()) == 1);
-  return context;
 }
 
 std::string big_endian(uint64_t value, size_t width = sizeof(uint64_t)) {
@@ -189,21 +172,7 @@ std::optional<Algorithm> parse_checksum_name(std::string_view name) {
 }
 
 std::string hmac_sha256(std::string_view key, std::string_view text) {
-  // HMAC() would look up two algorithms at each call, which costs more than the sums.
-  static const MacContext kTemplate = sha256_mac();
-  const MacContext context(EVP_MAC_CTX_dup(kTemplate.get()), EVP_MAC_CTX_free);
-  const std::string own_key(key);  // never a null pointer, which would mean "the key of before"
-  std::string out(EVP_MAX_MD_SIZE, '\0');
-  size_t length = 0;
-  CHECK(context != nullptr &&
-        EVP_MAC_init(context.get(), reinterpret_cast<const unsigned char*>(own_key.data()),
-                     own_key.size(), nullptr) == 1 &&
-        EVP_MAC_update(context.get(), reinterpret_cast<const unsigned char*>(text.data()),
-                       text.size()) == 1 &&
-        EVP_MAC_final(context.get(), reinterpret_cast<unsigned char*>(out.data()), &length,
-                      out.size()) == 1);
-  out.resize(length);
-  return out;
+  return std::string(crypto::view(crypto::Mac(key).of(text)));
 }
 
 std::string hmac_sha1(std::string_view key, std::string_view text) {
