@@ -16,6 +16,7 @@ include(tools/cmake/targets.cmake)
 
 # Deterministic core, pure folders first: they decide and never wait.
 dogfs_library(base        core/base        LINK fmt::fmt PkgConfig::isal OpenSSL::Crypto)
+dogfs_library(crypto      core/crypto      LINK base)
 dogfs_library(raft        core/raft        LINK base)
 dogfs_library(placement   core/placement   LINK base)
 dogfs_library(namespace   core/namespace   LINK base placement)
@@ -23,9 +24,10 @@ dogfs_library(ec          core/ec          LINK base)
 dogfs_library(repair      core/repair      LINK base placement namespace)
 
 # The seam, and what speaks through it.
-dogfs_library(env         core/env         LINK base asio)
+dogfs_library(env         core/env         LINK base crypto asio)
 dogfs_protocol(proto      core/proto       LINK base raft namespace placement)
-dogfs_library(rpc         core/rpc         LINK env proto_generated)
+dogfs_library(trust       core/trust       LINK env crypto)
+dogfs_library(rpc         core/rpc         LINK env trust proto_generated)
 dogfs_library(chunk       core/chunk       LINK env ec)
 dogfs_library(wal         core/wal         LINK env)
 
@@ -49,7 +51,7 @@ dogfs_library(health      nodes/health     LINK node_client nlohmann_json::nlohm
 
 # What HTTP and S3 say, and the gateway that speaks them for a client.
 dogfs_library(http        core/http        LINK base)
-dogfs_library(s3          core/s3          LINK http namespace PkgConfig::xxhash pugixml::pugixml nlohmann_json::nlohmann_json)
+dogfs_library(s3          core/s3          LINK http crypto namespace PkgConfig::xxhash pugixml::pugixml nlohmann_json::nlohmann_json)
 dogfs_library(gateway_http    nodes/gateway/http    LINK node_client http)
 dogfs_library(gateway_objects nodes/gateway/objects LINK node_client s3)
 dogfs_library(gateway_auth    nodes/gateway/auth    LINK gateway_http gateway_objects nlohmann_json::nlohmann_json)

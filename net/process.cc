@@ -15,6 +15,7 @@
 #include "net/pool_compute.h"
 #include "net/process_telemetry.h"
 #include "net/steady_clock.h"
+#include "net/system_secrets.h"
 #include "net/tcp_network.h"
 
 namespace dogfs::net {
@@ -61,7 +62,8 @@ Result<void> Process::open(ProcessOptions options) {
                           .compute = *compute_,
                           .log = *telemetry_,
                           .buggify = nullptr,
-                          .telemetry = telemetry_.get()},
+                          .telemetry = telemetry_.get(),
+                          .secrets = &system_secrets()},
                Random(random_seed()));
   tcp.attach(*env_);
   return {};

@@ -39,6 +39,10 @@ class TcpNetwork final : public Network {
   // in /etc/hosts, as 127.0.1.1): then it listens on all addresses, and the log says so. Looks a
   // name up before it returns.
   Result<std::unique_ptr<Listener>> listen(Address address) override;
+  Task<Result<Stream>> start_tls(Stream, std::shared_ptr<const TlsIdentity>) override {
+    co_return fail(Code::kUnavailable, "this network has no TLS");
+  }
+  Task<Result<Stream>> accept_tls(Stream stream, IdentitySource) override { co_return stream; }
   size_t connections_max() const override;
 
  private:

@@ -1,5 +1,7 @@
 #include "core/env/env.h"
 
+#include "core/base/check.h"
+#include "core/env/secrets.h"
 #include "core/env/telemetry.h"
 
 namespace dogfs {
@@ -10,6 +12,17 @@ Task<> Env::sleep_until(Instant when) {
   return initiate<void(error_code)>(
       parts_.operations, asio::use_awaitable,
       [this, when](OperationRef op) { parts_.clock.complete_at(when, op); });
+}
+
+void Env::secret_bytes(std::span<uint8_t> bytes) {
+  CHECK(parts_.secrets != nullptr, "this env makes no secrets");
+  parts_.secrets->fill(bytes);
+}
+
+crypto::Key Env::secret_key() {
+  crypto::Key key{};
+  secret_bytes(key);
+  return key;
 }
 
 void Env::trace(uint64_t request, std::string text) {

@@ -5,10 +5,13 @@
 //
 // One thread: all of a node's code runs on its executor. Nothing here tells which world it is.
 
+#include <memory>
+#include <span>
 #include <string_view>
 
 #include "core/base/random.h"
 #include "core/base/time.h"
+#include "core/crypto/key.h"
 #include "core/env/clock.h"
 #include "core/env/log.h"
 #include "core/env/operations.h"
@@ -19,7 +22,11 @@ namespace dogfs {
 class Network;
 class Disk;
 class Compute;
+class Secrets;
 class Telemetry;
+namespace trust {
+class Trust;
+}
 
 // Places in node code where a rare but allowed thing can be made to happen. Never, in the real
 // world; in a simulated run some points are armed by its seed and then fire now and then.
@@ -40,6 +47,7 @@ class Env {
     Log& log;
     Buggify* buggify;  // null: nothing ever fires
     Telemetry* telemetry = nullptr;
+    Secrets* secrets = nullptr;
   };
   Env(const Parts& parts, Random random) : parts_(parts), random_(random) {}
   Env(const Env&) = delete;
@@ -55,7 +63,16 @@ class Env {
   Telemetry* telemetry() { return parts_.telemetry; }
   // A step of the request with that id, for `dogfs logs --request`.
   void trace(uint64_t request, std::string text);
+  // Predictable: never for keys, nonces or tokens.
   Random& random() { return random_; }
+  // Bytes that nobody can guess.
+  void secret_bytes(std::span<uint8_t> bytes);
+  crypto::Key secret_key();
+
+  // Who this node is, and whom it believes (core/trust/trust.h). All its connections go by that.
+  // Null: it has no key, speaks without TLS, and serves anybody. Set before the first connection.
+  trust::Trust* trust() const { return trust_.get(); }
+  void set_trust(std::shared_ptr<trust::Trust> trust) { trust_ = std::move(trust); }
 
   Instant now() const { return parts_.clock.now(); }
   WallTime wall_now() const { return parts_.clock.wall_now(); }
@@ -68,6 +85,7 @@ class Env {
  private:
   Parts parts_;
   Random random_;
+  std::shared_ptr<trust::Trust> trust_;
 };
 
 }  // namespace dogfs

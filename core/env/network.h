@@ -8,14 +8,17 @@
 // close it: part of a message may have been taken.
 
 #include <array>
+#include <functional>
 #include <memory>
 #include <span>
 #include <string>
+#include <vector>
 
 #include <boost/asio/async_result.hpp>
 #include <boost/asio/buffer.hpp>
 
 #include "core/base/error.h"
+#include "core/crypto/key.h"
 #include "core/env/operations.h"
 
 namespace dogfs {
@@ -28,6 +31,21 @@ struct Address {
   static Result<Address> parse(std::string_view text);
   std::string to_string() const;
   auto operator<=>(const Address&) const = default;
+};
+
+// What a side shows in TLS. Whether a certificate counts is for core/trust to say: a world only
+// makes sure that each side has the private half of the key that it shows.
+struct TlsProof {
+  crypto::Key key{};  // Ed25519, public
+  // X.509 in DER, the certificate of the key first. Where there is none, the real world shows one
+  // that the key signed itself.
+  std::vector<std::string> chain;
+  bool operator==(const TlsProof&) const = default;
+};
+
+struct TlsIdentity {
+  crypto::Key seed{};  // the private key
+  TlsProof proof;
 };
 
 // What a world implements of a stream. Memory lent to read and write may be touched only while the
@@ -43,6 +61,8 @@ class Socket {
   // Ends the connection in order: the peer reads what was sent, then eof.
   virtual void close() = 0;
   virtual Address peer() const = 0;
+  // What the peer showed in TLS; null without TLS, or if it showed nothing.
+  virtual const TlsProof* proof() const { return nullptr; }
 };
 
 class Stream {
@@ -57,6 +77,9 @@ class Stream {
   executor_type get_executor() const noexcept { return operations_->executor(); }
   bool is_open() const { return socket_ != nullptr; }
   Address peer() const { return socket_->peer(); }
+  const TlsProof* proof() const { return socket_->proof(); }
+  // For a world that puts a socket of its own around this one.
+  std::unique_ptr<Socket> release() { return std::move(socket_); }
   // Pending operations end with operation_aborted.
   void close() {
     if (socket_) socket_->close();
@@ -110,6 +133,15 @@ class Network {
   // Errors: kExists (the address is in use), kUnavailable (not an address of this node,
   // or not yet), kInvalid (no address at all).
   virtual Result<std::unique_ptr<Listener>> listen(Address address) = 0;
+  // Mutual TLS 1.3 on a stream that was just connected; returns when the handshake is done. Errors:
+  // kUnavailable. Give it a limit with within(). An identity is never changed, only replaced, so a
+  // world may keep what it prepared for it.
+  virtual Task<Result<Stream>> start_tls(Stream stream,
+                                         std::shared_ptr<const TlsIdentity> self) = 0;
+  // The same for a stream that was accepted, if its first byte is that of TLS. Any other stream is
+  // returned with all its bytes still to be read. `self` is asked only for TLS.
+  using IdentitySource = std::function<std::shared_ptr<const TlsIdentity>()>;
+  virtual Task<Result<Stream>> accept_tls(Stream stream, IdentitySource self) = 0;
   // How many connections a server may keep, so that the node has descriptors left for its files.
   virtual size_t connections_max() const = 0;
 };

@@ -174,6 +174,7 @@ bool is_exported(const key::Parsed& key, std::string_view value) {
     }
     case Tag::kSession:
     case Tag::kSlot:
+    case Tag::kTrust:
     case Tag::kSettings: return false;
   }
   return false;

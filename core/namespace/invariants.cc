@@ -78,6 +78,7 @@ void read_row(Contents& out, const key::Parsed& parsed, std::string_view value) 
     case Tag::kNode: ++out.nodes; break;
     case Tag::kSlot: out.slots[slot_of(id)] = *decode<SlotRow>(value); break;
     case Tag::kVersionId:
+    case Tag::kTrust:
     case Tag::kSettings: break;
   }
 }

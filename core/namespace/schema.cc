@@ -75,6 +75,7 @@ bool valid_tail(Tag tag, std::string_view tail) {
     case Tag::kFile:
     case Tag::kReferrer: return tail.size() == kIdBytes;
     case Tag::kKnown: return tail.size() == Sha256Digest::kBytes;
+    case Tag::kTrust: return tail.size() <= TrustRow::kNameBytesMax;
     case Tag::kNode: return tail.size() == sizeof(NodeId::rep);
     case Tag::kOutbox: return tail.size() == 1 + kIdBytes && tail[0] >= 1 && tail[0] <= 3;
     case Tag::kSession: return tail.size() == kIdBytes || tail.size() == 2 * kIdBytes;
@@ -119,6 +120,9 @@ std::string outbox(Slot slot, OutboxKind kind, uint64_t id) {
   Encoder out = key_of(slot_id(slot), Tag::kOutbox);
   out.u8(static_cast<uint8_t>(kind)).key(InodeId(id));
   return std::move(out).take();
+}
+std::string trust(std::string_view name) {
+  return std::move(key_of(slot_id(Slot(0)), Tag::kTrust).raw(name)).take();
 }
 std::string settings() { return key_of(slot_id(Slot(0)), Tag::kSettings).take(); }
 std::string node(NodeId node) {

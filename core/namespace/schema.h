@@ -33,6 +33,7 @@ enum class Tag : char {
   kOutbox = 'O',
   kReferrer = 'R',
   kSession = 'S',
+  kTrust = 'T',
   kSettings = 'V',
 };
 
@@ -58,6 +59,8 @@ std::string result(ClientId client, RequestId request);
 std::string outbox(Slot slot, OutboxKind kind, uint64_t id);
 std::string settings();
 std::string node(NodeId node);
+// The row with the empty name counts the changes of the others.
+std::string trust(std::string_view name);
 
 // The slot in which a client's session and results live.
 Slot session_slot(ClientId client);

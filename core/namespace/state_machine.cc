@@ -26,6 +26,7 @@
 #include "core/namespace/sessions.h"
 #include "core/namespace/tables.h"
 #include "core/namespace/trash.h"
+#include "core/namespace/trust/trust_rows.h"
 #include "core/namespace/uploads.h"
 
 namespace dogfs::metadata {

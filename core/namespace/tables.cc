@@ -63,6 +63,7 @@ Result<> check_value(const key::Parsed& key, std::string_view bytes) {
     case Tag::kOutbox: return check_row<OutboxRow>(bytes);
     case Tag::kSettings: return check_row<SettingsRow>(bytes);
     case Tag::kSession: return check_session_row(key.tail, bytes);
+    case Tag::kTrust: return {};
     case Tag::kNode: return verdict(placement::decode_node(bytes));
   }
   return fail(Code::kUnsupported, "a row of kind {} is not known to this build",

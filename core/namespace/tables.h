@@ -128,6 +128,7 @@ class Tables {
   void put(Slot slot, const SlotRow& row);
   void put(Slot slot, OutboxKind kind, uint64_t id, const OutboxRow& row);
   void put(const SettingsRow& row);
+  void put(const TrustRow& row);  // or erases it
   // Applies a change of the cluster map and writes the rows of the nodes it stamped.
   template <class Change>
   auto change_map(Change change) {

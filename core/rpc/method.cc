@@ -1,45 +1,83 @@
 #include "core/rpc/method.h"
 
+#include <algorithm>
+#include <array>
+
 namespace dogfs::rpc {
+namespace {
+
+using enum trust::Role;
+using trust::Roles;
+
+constexpr Roles kServers = kMetadata | kChunk;
+constexpr Roles kOperators = kAdmin | kGateway;  // the console is an operator's tool
+constexpr Roles kKnown = kServers | kOperators | kUser;
+// The handler judges a stranger: by a capability or a token. At a metadata server it names the
+// leader, who alone knows the newest users.
+constexpr Roles kAnyKey = kKnown | kStranger;
+constexpr Roles kBlockUsers = kChunk | kOperators | kStranger;
+
+// clang-format off
+constexpr auto kRules = std::to_array<MethodRule>({
+    {Method::kRaftMessages,       "raft_messages",        kMetadata, kMetadata},
+    {Method::kRaftSnapshotPiece,  "raft_snapshot_piece",  kMetadata, kMetadata},
+    {Method::kMetadataExecute,    "metadata_execute",     kMetadata, kAnyKey},
+    {Method::kMetadataQuery,      "metadata_query",       kMetadata, kAnyKey},
+    {Method::kMetadataStatus,     "metadata_status",      kMetadata, kKnown},
+    {Method::kMetadataExport,     "metadata_export",      kMetadata, kAdmin},
+    {Method::kMetadataStaleQuery, "metadata_stale_query", kMetadata, kOperators},
+    {Method::kShardBegin,         "shard_begin",          kChunk,    kBlockUsers},
+    {Method::kShardWrite,         "shard_write",          kChunk,    kBlockUsers},
+    {Method::kShardFinish,        "shard_finish",         kChunk,    kBlockUsers},
+    {Method::kShardAbort,         "shard_abort",          kChunk,    kBlockUsers},
+    {Method::kShardRead,          "shard_read",           kChunk,    kBlockUsers},
+    {Method::kShardStat,          "shard_stat",           kChunk,    kChunk | kOperators},
+    {Method::kShardDelete,        "shard_delete",         kChunk,    {}},
+    {Method::kDrainDisk,          "drain_disk",           kChunk,    kOperators},
+    {Method::kChunkStatus,        "chunk_status",         kChunk,    kOperators},
+    {Method::kAppendRecord,       "append_record",        kChunk,    kBlockUsers},
+    {Method::kAppendLength,       "append_length",        kChunk,    kBlockUsers},
+    {Method::kAppendStore,        "append_store",         kChunk,    kChunk},
+    {Method::kAppendSeal,         "append_seal",          kChunk,    kChunk | kOperators},
+    {Method::kAppendCatchUp,      "append_catch_up",      kChunk,    kChunk | kOperators},
+    {Method::kAppendEntries,      "append_entries",       kChunk,    kChunk},
+    {Method::kAppendRequests,     "append_requests",      kChunk,    kChunk},
+    {Method::kRegisterNode,       "register_node",        kMetadata, kChunk},
+    {Method::kHeartbeat,          "heartbeat",            kMetadata, kChunk},
+    {Method::kShardReport,        "shard_report",         kMetadata, kChunk},
+    {Method::kJoinGroup,          "join_group",           kMetadata, kMetadata},
+    {Method::kChangeGroup,        "change_group",         kMetadata, kAdmin},
+    {Method::kTransferLeadership, "transfer_leadership",  kMetadata, kAdmin},
+    {Method::kRaiseVersion,       "raise_version",        kMetadata, kAdmin},
+    {Method::kChangeServers,      "change_servers",       kMetadata, kOperators},
+    {Method::kEnrol,              "enrol",                kMetadata, kServers | kStranger},
+    {Method::kFetchTrust,         "fetch_trust",          kMetadata, kServers},
+    {Method::kChangeTrust,        "change_trust",         kMetadata, kAdmin},
+    {Method::kMetrics,            "metrics",              kServers,  kOperators},
+    {Method::kLogs,               "logs",                 kServers,  kOperators},
+    {Method::kKeepLogs,           "keep_logs",            kServers,  kGateway},
+});
+// clang-format on
+static_assert(std::ranges::is_sorted(kRules, {}, &MethodRule::method));
+
+}  // namespace
+
+std::span<const MethodRule> method_rules() { return kRules; }
+
+const MethodRule* rule_of(Method method) {
+  const auto* const rule = std::ranges::lower_bound(kRules, method, {}, &MethodRule::method);
+  return rule != kRules.end() && rule->method == method ? rule : nullptr;
+}
+
+bool may_call(trust::Role caller, Method method) {
+  if (caller == kUnchecked) return true;
+  const MethodRule* const rule = rule_of(method);
+  return rule != nullptr && rule->callers.has(caller);
+}
 
 std::string_view method_name(Method method) {
-  switch (method) {
-    case Method::kRaftMessages: return "raft_messages";
-    case Method::kRaftSnapshotPiece: return "raft_snapshot_piece";
-    case Method::kMetadataExecute: return "metadata_execute";
-    case Method::kMetadataQuery: return "metadata_query";
-    case Method::kMetadataStatus: return "metadata_status";
-    case Method::kMetadataExport: return "metadata_export";
-    case Method::kMetadataStaleQuery: return "metadata_stale_query";
-    case Method::kDrainDisk: return "drain_disk";
-    case Method::kChunkStatus: return "chunk_status";
-    case Method::kShardBegin: return "shard_begin";
-    case Method::kShardWrite: return "shard_write";
-    case Method::kShardFinish: return "shard_finish";
-    case Method::kShardAbort: return "shard_abort";
-    case Method::kShardRead: return "shard_read";
-    case Method::kShardStat: return "shard_stat";
-    case Method::kShardDelete: return "shard_delete";
-    case Method::kAppendRecord: return "append_record";
-    case Method::kAppendLength: return "append_length";
-    case Method::kAppendStore: return "append_store";
-    case Method::kAppendSeal: return "append_seal";
-    case Method::kAppendCatchUp: return "append_catch_up";
-    case Method::kAppendEntries: return "append_entries";
-    case Method::kAppendRequests: return "append_requests";
-    case Method::kRegisterNode: return "register_node";
-    case Method::kHeartbeat: return "heartbeat";
-    case Method::kShardReport: return "shard_report";
-    case Method::kJoinGroup: return "join_group";
-    case Method::kChangeGroup: return "change_group";
-    case Method::kTransferLeadership: return "transfer_leadership";
-    case Method::kRaiseVersion: return "raise_version";
-    case Method::kChangeServers: return "change_servers";
-    case Method::kMetrics: return "metrics";
-    case Method::kLogs: return "logs";
-    case Method::kKeepLogs: return "keep_logs";
-  }
-  return "";
+  const MethodRule* const rule = rule_of(method);
+  return rule == nullptr ? "" : rule->name;
 }
 
 }  // namespace dogfs::rpc

@@ -3,7 +3,10 @@
 // never reused, and each area has a hundred. How a method's message looks is its area's .proto.
 
 #include <cstdint>
+#include <span>
 #include <string_view>
+
+#include "core/trust/principal.h"
 
 namespace dogfs::rpc {
 
@@ -48,12 +51,29 @@ enum class Method : uint16_t {
   kTransferLeadership = 412,
   kRaiseVersion = 413,
   kChangeServers = 414,  // chunk servers: what if they stopped; empty them; remove them
+  kEnrol = 420,          // a server asks for a certificate
+  kFetchTrust = 421,
+  kChangeTrust = 422,
 
   // Watching any server, 5xx.
   kMetrics = 500,
   kLogs = 501,
   kKeepLogs = 502,  // of a gateway, which nobody can ask
 };
+
+// A line of the table in method.cc, which says who may ask what. A method without a line is refused
+// to everybody who is checked.
+struct MethodRule {
+  Method method;
+  std::string_view name;
+  trust::Roles servers;  // whose answer is believed
+  trust::Roles callers;
+};
+std::span<const MethodRule> method_rules();
+// Null for a method that has no line.
+const MethodRule* rule_of(Method method);
+// Everybody may ask everything while the cluster does not require proofs, but for users.
+bool may_call(trust::Role caller, Method method);
 
 // "shard_read"; "method 999" has none and gives "".
 std::string_view method_name(Method method);

@@ -29,8 +29,9 @@ struct Identity {
 struct Peer {
   Identity identity;
   Address address;
-  uint16_t version = 0;  // agreed format version of frames
-  uint64_t window = 0;   // bytes that may be under way to it
+  uint16_t version = 0;          // agreed format version of frames
+  uint64_t window = 0;           // bytes that may be under way to it
+  trust::Principal principal{};  // what it proved; in a Call, as of that call
 };
 
 struct Reply {

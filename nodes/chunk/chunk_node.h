@@ -25,6 +25,7 @@
 #include "nodes/chunk/heartbeat.h"
 #include "nodes/chunk/rebuilder.h"
 #include "nodes/chunk/scrub.h"
+#include "nodes/trust/trust_options.h"
 
 namespace dogfs {
 class Nursery;
@@ -50,6 +51,7 @@ struct ChunkNodeOptions {
   Duration append_idle = 30s;  // without a record an append block is sealed
   CompactorOptions compaction;
   RebuilderOptions repair;
+  TrustOptions trust;
 };
 
 class ChunkNode {

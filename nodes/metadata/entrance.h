@@ -22,6 +22,7 @@
 #include "core/env/env.h"
 #include "core/env/network.h"
 #include "core/placement/policy.h"
+#include "nodes/trust/trust_options.h"
 
 namespace dogfs::nodes {
 
@@ -34,6 +35,8 @@ struct EntranceOptions {
   bool founds = false;  // a cluster, if nobody knows this server; then there are no others
   ClusterId cluster;    // that it founds; 0: any
   std::function<void()> listening = [] {};  // called when it serves
+  std::string name{};                       // of this server, for its certificate
+  TrustOptions trust{};
 };
 
 struct Entry {

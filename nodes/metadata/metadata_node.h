@@ -22,6 +22,7 @@
 #include "nodes/metadata/raft_server.h"
 #include "nodes/metadata/repair.h"
 #include "nodes/metadata/trash.h"
+#include "nodes/trust/trust_options.h"
 
 namespace dogfs::nodes {
 
@@ -46,6 +47,7 @@ struct MetadataNodeOptions {
   CompactionOptions compaction;
   RepairOptions repair;
   LivenessOptions liveness;
+  TrustOptions trust;
   Duration report_every = std::chrono::hours(6);  // that chunk servers tell of all their shards
 };
 

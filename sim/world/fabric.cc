@@ -96,6 +96,11 @@ class ProcessNetwork final : public Network {
     co_return Stream(process_, std::move(attempt->socket));
   }
 
+  Task<Result<Stream>> start_tls(Stream, std::shared_ptr<const TlsIdentity>) override {
+    co_return fail(Code::kUnavailable, "this network has no TLS");
+  }
+  Task<Result<Stream>> accept_tls(Stream stream, IdentitySource) override { co_return stream; }
+
   Result<std::unique_ptr<Listener>> listen(Address address) override {
     if (address.host != process_.host().name())
       return fail(Code::kUnavailable, "{} is not an address of {}", address.to_string(),

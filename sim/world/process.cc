@@ -2,6 +2,7 @@
 
 #include "core/base/check.h"
 #include "core/env/nursery.h"
+#include "core/env/secrets.h"
 #include "sim/world/fabric.h"
 #include "sim/world/host.h"
 
@@ -91,6 +92,17 @@ class Process::ArmedBuggify final : public Buggify {
   Random random_;
 };
 
+class Process::SeededSecrets final : public Secrets {
+ public:
+  explicit SeededSecrets(Random random) : random_(random) {}
+  void fill(std::span<uint8_t> bytes) override {
+    for (uint8_t& byte : bytes) byte = static_cast<uint8_t>(random_.next());
+  }
+
+ private:
+  Random random_;
+};
+
 Process::Process(Host& host, uint32_t id) : Operations(Executor(*this)), host_(host), id_(id) {
   Random random = host.random("process", id);
   const auto offset = Duration(static_cast<int64_t>(random.below(1'000'000'000'000)));
@@ -98,6 +110,7 @@ Process::Process(Host& host, uint32_t id) : Operations(Executor(*this)), host_(h
   compute_ = std::make_unique<ModelledCompute>(*this);
   log_ = std::make_unique<TraceLog>(*this);
   buggify_ = std::make_unique<ArmedBuggify>(host, random.fork("buggify"));
+  secrets_ = std::make_unique<SeededSecrets>(random.fork("secrets"));
   network_ = host.world().fabric().attach(*this);
   disk_ = host.make_disk(*this);
   env_.emplace(Env::Parts{.operations = *this,
@@ -106,7 +119,8 @@ Process::Process(Host& host, uint32_t id) : Operations(Executor(*this)), host_(h
                           .disk = *disk_,
                           .compute = *compute_,
                           .log = *log_,
-                          .buggify = buggify_.get()},
+                          .buggify = buggify_.get(),
+                          .secrets = secrets_.get()},
                random.fork("node"));
 }
 

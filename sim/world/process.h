@@ -55,6 +55,7 @@ class Process final : public Operations, public World::Owner, private ExecutorTa
   class ModelledCompute;
   class TraceLog;
   class ArmedBuggify;
+  class SeededSecrets;
 
   // ExecutorTarget
   bool refuses() const override { return !alive(); }
@@ -70,6 +71,7 @@ class Process final : public Operations, public World::Owner, private ExecutorTa
   std::unique_ptr<ModelledCompute> compute_;
   std::unique_ptr<TraceLog> log_;
   std::unique_ptr<ArmedBuggify> buggify_;
+  std::unique_ptr<SeededSecrets> secrets_;
   std::unique_ptr<Network> network_;
   std::unique_ptr<Disk> disk_;
   std::optional<Env> env_;

@@ -16,7 +16,7 @@
 namespace dogfs::metadata {
 
 // The highest version of commands that this build knows (cluster_version.h).
-inline constexpr uint32_t kLatestClusterVersion = 11;
+inline constexpr uint32_t kLatestClusterVersion = 12;
 
 // The first entry of a new cluster. kExists when it is one already with another id.
 struct CreateCluster {
@@ -118,6 +118,32 @@ struct RecordRollback {
   Incarnation seen;
   void describe(auto& fields) { fields(1, "seen", seen); }
   bool operator==(const RecordRollback&) const = default;
+};
+
+// A row of the state of trust, which only core/trust reads. An empty value erases the row.
+struct TrustRow {
+  static constexpr size_t kNameBytesMax = 64;
+  static constexpr size_t kValueBytesMax = 4096;
+  std::string name;
+  std::string value;
+  void describe(auto& fields) {
+    fields(1, "name", name, kNameBytesMax);
+    fields(2, "value", value, kValueBytesMax);
+  }
+  bool operator==(const TrustRow&) const = default;
+};
+
+// Changes whom the cluster trusts. kPrecondition unless `version` changes were made before: the
+// leader decided by that state.
+struct ChangeTrust {
+  static constexpr size_t kRowsMax = 32768;
+  uint64_t version = 0;
+  std::vector<TrustRow> rows;
+  void describe(auto& fields) {
+    fields(1, "version", version);
+    fields(2, "rows", rows, kRowsMax);
+  }
+  bool operator==(const ChangeTrust&) const = default;
 };
 
 // Opens a session. A repeated one opens another, and the unused one expires.

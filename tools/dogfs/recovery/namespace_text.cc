@@ -619,6 +619,7 @@ Result<json> row_to_json(const ImportedRow& row) {
     case Tag::kNode: return server_line(row.value);
     case Tag::kSession:
     case Tag::kSlot:
+    case Tag::kTrust:
     case Tag::kSettings: break;
   }
   return fail(Code::kCorrupt, "this kind of row is not exported");

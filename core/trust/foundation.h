@@ -1,0 +1,33 @@
+#pragma once
+// Foundation: all that makes a metadata server the authority of a cluster. A command makes it and
+// writes it to the recovery file before any server hears of it. A plain value, and a secret.
+
+#include <string>
+#include <vector>
+
+#include "core/trust/state.h"
+
+namespace dogfs::trust {
+
+struct Foundation {
+  crypto::Key secret{};            // of the cluster: wraps the seeds of its authorities
+  crypto::Key seed{};              // of the authority
+  std::vector<std::string> chain;  // its certificate, then those of the authorities before it
+  std::vector<ClientKey> root_keys;
+
+  // `secret` and `seed` come from Env::secret_key(). kInvalid: the root key's secret is too short.
+  static Result<Foundation> make(const crypto::Key& secret, const crypto::Key& seed,
+                                 std::string_view root_access_key, std::string_view root_secret);
+  Fingerprint fingerprint() const;
+
+  std::string encode() const;
+  // kInvalid, also when the seed is not that of the certificate.
+  static Result<Foundation> decode(std::string_view bytes);
+  bool operator==(const Foundation&) const = default;
+};
+
+// The root key as an admin and as a gateway. kInvalid: its secret is too short.
+Result<std::vector<ClientKey>> root_keys_of(std::string_view access_key, std::string_view secret,
+                                            const Fingerprint& authority);
+
+}  // namespace dogfs::trust

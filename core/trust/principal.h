@@ -1,0 +1,69 @@
+#pragma once
+// Principal: who is at the other end of a connection, as far as that was proved. Plain values.
+// Only Trust (trust.h) makes a principal; a caller never says who it is.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "core/base/ids.h"
+#include "core/crypto/key.h"
+
+namespace dogfs::trust {
+
+// The numbers are stored.
+enum class Mode : uint8_t {
+  kOff = 0,      // nobody is asked for a proof
+  kAllow = 1,    // servers and clients with keys use TLS, and everybody else is still served
+  kRequire = 2,  // nothing is served without a proof
+};
+std::string_view mode_name(Mode mode);
+
+// The numbers are stored.
+enum class Role : uint8_t {
+  kNobody = 0,  // showed no key, or a revoked key, to a cluster that requires proofs
+  kMetadata = 1,
+  kChunk = 2,
+  kGateway = 3,
+  kAdmin = 4,
+  kUser = 5,
+  // Showed a key that this server does not know. Chunk servers know no users, so every user is a
+  // stranger there, and needs a capability.
+  kStranger = 6,
+  kUnchecked = 7,  // proved nothing, to a cluster that does not require it
+};
+std::string_view role_name(Role role);
+
+// A set of roles.
+class Roles {
+ public:
+  constexpr Roles() = default;
+  constexpr Roles(Role role) : bits_(1U << static_cast<uint8_t>(role)) {}  // NOLINT: a set of one
+  constexpr bool has(Role role) const { return (bits_ & Roles(role).bits_) != 0; }
+  constexpr bool empty() const { return bits_ == 0; }
+  friend constexpr Roles operator|(Roles a, Roles b) {
+    a.bits_ |= b.bits_;
+    return a;
+  }
+  bool operator==(const Roles&) const = default;
+
+ private:
+  uint32_t bits_ = 0;
+};
+constexpr Roles operator|(Role a, Role b) { return Roles(a) | Roles(b); }
+
+struct Principal {
+  Role role = Role::kUnchecked;
+  std::optional<crypto::Key> key{};  // public; of whoever came by TLS
+  NodeId node{};                     // of a server; 0 until a new chunk server has registered
+  std::string name{};                // of a server or a user
+  // Every server knows this key or its certificate: a server, or the root key. Who is not pinned
+  // needs capabilities at chunk servers, whatever the role.
+  bool pinned = false;
+
+  // "the chunk server chunk-2", "the user alice", "a caller without credentials".
+  std::string to_string() const;
+};
+
+}  // namespace dogfs::trust

@@ -1,0 +1,34 @@
+#pragma once
+// JoinToken: lets one server join a cluster, and tells it which cluster to believe. The cluster
+// stores only a digest of the secret. A plain value.
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/error.h"
+#include "core/env/network.h"
+#include "core/trust/certificate.h"
+
+namespace dogfs::trust {
+
+struct JoinToken {
+  Role role = Role::kChunk;  // or kMetadata
+  crypto::Key secret{};
+  Fingerprint authority{};
+  std::vector<Address> servers;  // metadata servers, when it was made
+
+  // "dogfs1-chunk-" and hexadecimal digits, with a checksum.
+  std::string text() const;
+  // Blanks, line ends, quotes and a byte order mark around it are left out. kInvalid; the message
+  // never repeats the text.
+  static Result<JoinToken> parse(std::string_view text);
+  bool operator==(const JoinToken&) const = default;
+};
+
+// Names a token in the cluster.
+crypto::Key token_digest(const crypto::Key& secret);
+// The first digits of the digest, for people.
+std::string token_id(const crypto::Key& digest);
+
+}  // namespace dogfs::trust

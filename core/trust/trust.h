@@ -1,0 +1,135 @@
+#pragma once
+// Trust: who one node is, and whom it believes. core/rpc asks it about every connection and every
+// request. It belongs to the node's Env; one thread.
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "core/crypto/mac.h"
+#include "core/env/network.h"
+#include "core/trust/state.h"
+
+namespace dogfs::trust {
+
+struct ClientCredentials {
+  std::string access_key;
+  std::string secret;
+  KeyUse use = KeyUse::kClient;
+  // Empty: the client believes the authority that its own key endorsed.
+  std::vector<Fingerprint> authorities{};
+  // It speaks without TLS until a server offers TLS, and insists once the cluster requires it. For
+  // a gateway, which has its key in an open cluster, too.
+  bool follows = false;
+};
+
+// What a server keeps in its data directory.
+struct ServerCredentials {
+  crypto::Key seed{};
+  std::vector<std::string> chain{};             // empty until it has a certificate
+  std::vector<crypto::Key> capability_keys{};   // of a chunk server: the newest, and that before it
+  std::optional<crypto::Key> cluster_secret{};  // of a metadata server
+  std::optional<crypto::Key> next_seed{};       // for which a certificate is being asked
+  crypto::Key token{};                          // the digest of the token that it joined with
+  State state{};
+  bool operator==(const ServerCredentials&) const = default;
+};
+
+// Somebody who was served without a proof, and would not be under Mode::kRequire.
+struct UnprovenCaller {
+  Instant last;
+  uint64_t requests = 0;
+  bool has_key = false;  // that the cluster does not know
+};
+
+class Trust {
+ public:
+  // kInvalid: the secret is too short, and the client does not follow.
+  static Result<std::shared_ptr<Trust>> of_client(const ClientCredentials& credentials);
+  // A key that proves nothing, and belief in any server: for the one call that makes a cluster
+  // secure, so that its secrets do not travel in plain.
+  static std::shared_ptr<Trust> of_first_contact(const crypto::Key& seed);
+  static std::shared_ptr<Trust> of_server(ServerCredentials credentials);
+
+  // Counts up whenever an answer below may have changed.
+  uint64_t generation() const { return generation_; }
+  const std::shared_ptr<const TlsIdentity>& identity();
+  // The authorities that this node believes; of a client, once it has reached a metadata server.
+  const std::vector<Fingerprint>& authorities() const { return authorities_; }
+  // Of a client: as a server said last.
+  Mode mode() const { return mode_; }
+
+  // --- Calling ---
+  bool speaks_tls() const;
+  // A server said that the cluster has this mode; `proved`: and showed a good certificate.
+  void heard_of(Mode mode, bool proved);
+  // Who answered. kDenied when this node insists on a proof, and that is none.
+  Result<Principal> check_server(const TlsProof& proof, std::string_view endorsement);
+  // A server that joins believes the authority of its token, and no other, until it has a state.
+  void expect(const Fingerprint& authority);
+
+  // --- Being called ---
+  Principal identify(const TlsProof* proof);
+  // Null for a key that the state does not have.
+  const ServerKey* server_key(const crypto::Key& key) const;
+  std::string endorsement_for(const crypto::Key& key) const;
+  // Metadata servers know the users. It is asked for each request of a user, so it must be quick.
+  using Users = std::function<const ClientKey*(const crypto::Key&)>;
+  void set_users(Users users) { users_ = std::move(users); }
+  bool knows_users() const { return static_cast<bool>(users_); }
+  void note_unproven(const std::string& host, bool has_key, Instant now);
+  const std::map<std::string, UnprovenCaller>& unproven() const { return unproven_; }
+
+  // --- Of a server ---
+  const ServerCredentials& credentials() const { return credentials_; }
+  const State& state() const { return credentials_.state; }
+  uint64_t stamp() const { return stamp_; }
+  void replace(ServerCredentials credentials);
+  void adopt(State state);
+  // Of a metadata server; nothing while it lacks the cluster's secret.
+  std::optional<crypto::Key> authority_seed(uint32_t authority) const;
+
+  // --- Capabilities ---
+  // The leader raises the epoch now and then. A chunk server takes the epoch before the last that
+  // it heard, and every later epoch: so no clock is needed, and no leader.
+  uint64_t capability_epoch() const { return state().capability_epoch; }
+  // Of a chunk server: the keys with which the leader signs for it.
+  std::span<const crypto::Mac> capability_keys() const { return own_keys_; }
+  // Of a metadata server: the key for that chunk server, valid until the next change. Null while
+  // either server lacks a certificate.
+  const crypto::Mac* capability_key_for(NodeId node);
+  // A key that all metadata servers have, and nobody else; null as above.
+  const crypto::Mac* metadata_key() const { return metadata_key_ ? &*metadata_key_ : nullptr; }
+
+ private:
+  Trust() = default;
+  void state_changed();
+  bool insists() const;
+  Result<Principal> prove_server(const TlsProof& proof);
+  Role role_of_unknown(Role strict) const;
+
+  ServerCredentials credentials_;  // of a client, the seed alone
+  bool server_ = false;
+  bool insists_ = false;  // whatever the mode
+  bool speaks_tls_ = false;
+  Mode mode_ = Mode::kOff;
+  uint64_t generation_ = 1;
+  uint64_t stamp_ = 0;
+  std::shared_ptr<const TlsIdentity> identity_;  // made when it is first needed
+  std::vector<Fingerprint> authorities_;
+  std::map<std::vector<std::string>, Principal> verified_;  // chains, under these authorities
+  Users users_;
+  std::map<std::string, UnprovenCaller> unproven_;  // by host
+  std::vector<crypto::Mac> own_keys_;
+  std::map<NodeId, crypto::Mac> node_keys_;
+  std::optional<crypto::Mac> metadata_key_;
+};
+
+// The key with which the leader signs for the chunk server that has the public key `server`.
+crypto::Key capability_key(const crypto::Key& authority_seed, const crypto::Key& server);
+
+}  // namespace dogfs::trust

@@ -1,0 +1,103 @@
+#pragma once
+// SecurityAdmin: what an operator asks about a cluster's trust. Its owner runs run() beside the
+// calls; one thread. The Env's trust is that of the root key, or of an admin.
+//
+// Each change is one log entry, and may be asked for again after kUnknown. With `dry_run` nothing
+// changes. Errors: those of MetadataCalls::ask; kDenied; kPrecondition when the plan names somebody
+// who would be locked out and `force` is not set; kUnsupported below cluster version 12.
+
+#include <string>
+#include <vector>
+
+#include "core/rpc/client.h"
+#include "core/trust/foundation.h"
+#include "core/trust/token.h"
+#include "nodes/transport/metadata_calls.h"
+
+namespace dogfs::proto {
+class ChangeTrustRequest;
+class ChangeTrustReply;
+}  // namespace dogfs::proto
+
+namespace dogfs::nodes {
+
+struct SecurityReport {
+  struct Server {
+    NodeId node;
+    std::string name;
+    trust::Role role = trust::Role::kChunk;
+    bool certified = false;  // it has confirmed a key
+    bool renewing = false;   // it is to make a new key, or its authority is not the newest
+    bool current = false;    // it has told the leader that it holds the present state
+  };
+  // A host from which the leader was called without a proof in the last minutes.
+  struct Caller {
+    std::string host;
+    bool has_key = false;  // that the cluster does not know
+    uint64_t requests = 0;
+    Duration ago{};
+  };
+  ClusterId cluster;
+  trust::State state;           // without wrapped seeds; version 0: the cluster was never secure
+  std::vector<Server> servers;  // of the cluster map, those that are not gone
+  std::vector<Caller> callers;
+  WallTime now;  // of the leader, by which tokens expire
+
+  // Every server is certified and current, and none is renewing.
+  bool settled() const;
+};
+
+struct SecurityPlan {
+  std::vector<std::string> lines;       // what is done, for a person
+  std::vector<std::string> locked_out;  // who would be; a line for each
+};
+
+struct SecurityStep {
+  bool dry_run = false;
+  bool force = false;
+};
+
+class SecurityAdmin {
+ public:
+  SecurityAdmin(Env& env, MetadataCallOptions options, ClusterId cluster = {},
+                Duration limit = 10s);
+  Task<> run() { return rpc_.run(); }
+
+  // Anybody may ask while the cluster does not require proofs.
+  Task<Result<SecurityReport>> report();
+
+  // Gives a cluster that never was secure its authority and root key, and sets Mode::kAllow: call
+  // it with Trust::of_first_contact. The servers then fetch certificates by themselves. Repeat it
+  // until report() is settled, because a new leader may lack the secret. With the result of
+  // next_foundation() it brings in a new authority, and all servers renew their keys.
+  Task<Result<SecurityPlan>> install(trust::Foundation foundation, SecurityStep step = {});
+  Task<Result<SecurityPlan>> set_mode(trust::Mode mode, SecurityStep step = {});
+
+  // For a new recovery file. Both need the root key, and change nothing.
+  Task<Result<trust::Foundation>> foundation();
+  Task<Result<trust::Foundation>> next_foundation();
+  // Ends the trust in all authorities but the newest.
+  Task<Result<SecurityPlan>> retire_authorities(SecurityStep step = {});
+  // The old root key stops working at once. Only the root key may ask.
+  Task<Result<SecurityPlan>> replace_root_key(std::string access_key, std::string secret,
+                                              SecurityStep step = {});
+
+  Task<Result<trust::JoinToken>> create_token(trust::Role role, Duration lifetime);
+  Task<Result<SecurityPlan>> revoke_token(std::string id, SecurityStep step = {});
+  // Has a server replace its key and certificate; an empty name means all servers.
+  Task<Result<SecurityPlan>> renew(std::string server, SecurityStep step = {});
+  // Locks a server out without removing it, as after a theft: by its name, or a key's fingerprint.
+  Task<Result<SecurityPlan>> revoke(std::string server, SecurityStep step = {});
+
+ private:
+  Task<Result<proto::ChangeTrustReply>> ask(proto::ChangeTrustRequest request);
+  Task<Result<SecurityPlan>> change(proto::ChangeTrustRequest request, SecurityStep step);
+  Task<Result<trust::Foundation>> fetch_foundation(bool next);
+
+  Env& env_;
+  const Duration limit_;
+  rpc::Client rpc_;
+  MetadataCalls calls_;
+};
+
+}  // namespace dogfs::nodes

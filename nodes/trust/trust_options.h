@@ -1,0 +1,22 @@
+#pragma once
+// How a server gets its certificate. With neither a token nor a foundation it belongs to an open
+// cluster, or has its certificate already.
+
+#include <optional>
+
+#include "core/trust/foundation.h"
+#include "core/trust/token.h"
+
+namespace dogfs::nodes {
+
+struct TrustOptions {
+  // Ignored once the server has joined with it. Its addresses are asked, too.
+  std::optional<trust::JoinToken> token{};
+  // Of a metadata server that founds a secure cluster, or brings one back: it certifies itself.
+  // Ignored once the server has a certificate.
+  std::optional<trust::Foundation> foundation{};
+  // A capability is valid for one to two of these, as long as the cluster has a leader.
+  Duration capability_period = std::chrono::minutes(10);
+};
+
+}  // namespace dogfs::nodes
