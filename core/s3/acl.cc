@@ -265,6 +265,12 @@ std::optional<Acl> parse_acl_text(std::string_view text) {
 
 std::string name_of_id(std::string_view id) { return std::string(id.substr(0, id.rfind('.'))); }
 
+bool is_person_id(std::string_view id) {
+  constexpr size_t kDigits = 32;
+  return id.starts_with(kPersonPrefix) && id.size() == kPersonPrefix.size() + kDigits &&
+         id.find_first_not_of("0123456789abcdef", kPersonPrefix.size()) == id.npos;
+}
+
 Result<PublicAccessBlock> read_public_access_block(std::string_view xml) {
   pugi::xml_document document;
   TRY(root, setting_document(document, xml, "PublicAccessBlockConfiguration"));

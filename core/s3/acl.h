@@ -64,6 +64,10 @@ std::optional<Acl> parse_acl_text(std::string_view text);
 
 // The name that a person reads: ids of users are a name, a dot, and a unique number.
 std::string name_of_id(std::string_view id);
+// The id of a person who comes by single sign-on: this prefix and 32 hexadecimal digits. The
+// cluster has no list of these people.
+inline constexpr std::string_view kPersonPrefix = "sso:";
+bool is_person_id(std::string_view id);
 
 // PublicAccessBlockConfiguration.
 struct PublicAccessBlock {

@@ -21,7 +21,7 @@ bool is_principal_name(std::string_view name) {
 bool is_principal_id(std::string_view text) {
   constexpr size_t kDigits = 16;
   const size_t dot = text.rfind('.');
-  return text == kRootName ||
+  return text == kRootName || is_person_id(text) ||
          (dot != text.npos && is_principal_name(text) && text.size() - dot - 1 == kDigits &&
           text.find_first_not_of("0123456789abcdef", dot + 1) == text.npos);
 }

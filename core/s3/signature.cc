@@ -26,17 +26,18 @@ std::vector<std::string> split(std::string_view text, char at) {
 }
 
 // "KEY/20130524/us-east-1/s3/aws4_request"; the key itself may have slashes.
-Result<> read_credential(std::string_view text, Authorization& out) {
+Result<> read_credential(std::string_view text, std::string_view service, Authorization& out) {
   const auto parts = split(text, '/');
   if (parts.size() < 5 || parts.back() != "aws4_request")
     return refuse(ErrorCode::kAuthorizationHeaderMalformed,
-                  "The credential must be KEY/DATE/REGION/s3/aws4_request");
+                  "The credential must be KEY/DATE/REGION/{}/aws4_request", service);
   const size_t first = parts.size() - 4;
   out.scope = {parts[first], parts[first + 1], parts[first + 2]};
   out.access_key = text.substr(0, text.size() - out.scope.text().size() - 1);
-  if (out.scope.service != "s3")
+  if (out.scope.service != service)
     return refuse(ErrorCode::kAuthorizationHeaderMalformed,
-                  "The request is signed for the service {}, not for s3", out.scope.service);
+                  "The request is signed for the service {}, not for {}", out.scope.service,
+                  service);
   return {};
 }
 
@@ -52,7 +53,7 @@ Result<> check_header_names(std::vector<std::string> names) {
 }
 
 // "Credential=..., SignedHeaders=a;b, Signature=..."
-Result<> read_header(std::string_view text, Authorization& out) {
+Result<> read_header(std::string_view text, std::string_view service, Authorization& out) {
   std::string_view credential;
   for (std::string_view rest = text; !rest.empty();) {
     const size_t comma = std::min(rest.find(','), rest.size());
@@ -69,7 +70,12 @@ Result<> read_header(std::string_view text, Authorization& out) {
     return refuse(ErrorCode::kAuthorizationHeaderMalformed,
                   "The header Authorization lacks Credential, SignedHeaders or Signature");
   TRY_VOID(check_header_names(out.signed_headers));
-  return read_credential(credential, out);
+  return read_credential(credential, service, out);
+}
+
+std::string_view signed_payload(const SignedRequest& request) {
+  return request.body_digest.empty() ? request.headers.get("x-amz-content-sha256")
+                                     : request.body_digest;
 }
 
 Result<> read_query(const SignedRequest& request, Authorization& out) {
@@ -91,10 +97,10 @@ Result<> read_query(const SignedRequest& request, Authorization& out) {
                   "Access Denied: X-Amz-Expires must be a number of seconds from 1 to {}",
                   kExpiresMax);
   out.expires = seconds;
-  const std::string_view payload = request.headers.get("x-amz-content-sha256");
+  const std::string_view payload = signed_payload(request);
   out.payload = payload.empty() ? kUnsigned : payload;
   TRY_VOID(check_header_names(out.signed_headers));
-  return read_credential(get("X-Amz-Credential"), out);
+  return read_credential(get("X-Amz-Credential"), request.service, out);
 }
 
 // Each name and value encoded, sorted; without the signature itself.
@@ -198,11 +204,11 @@ Result<std::optional<Authorization>> read_authorization(const SignedRequest& req
     const std::string_view date = request.headers.get("x-amz-date");
     const auto other = http::parse_http_date(request.headers.get("date"));
     out.time = !date.empty() || !other ? std::string(date) : http::compact_date(*other);
-    out.payload = request.headers.get("x-amz-content-sha256");
+    out.payload = signed_payload(request);
     if (out.payload.empty())
       return refuse(ErrorCode::kInvalidRequest,
                     "Missing required header for this request: x-amz-content-sha256");
-    if (auto read = read_header(header->substr(kAlgorithm.size()), out); !read)
+    if (auto read = read_header(header->substr(kAlgorithm.size()), request.service, out); !read)
       return std::unexpected(read.error());
     return out;
   }
@@ -239,7 +245,7 @@ Result<std::optional<Authorization>> read_form_authorization(const FormFields& f
   if (old) return out;
   if (field(fields, "x-amz-algorithm") != kAlgorithm)
     return refuse(ErrorCode::kInvalidArgument, "The field x-amz-algorithm must be {}", kAlgorithm);
-  if (auto read = read_credential(field(fields, "x-amz-credential"), out); !read)
+  if (auto read = read_credential(field(fields, "x-amz-credential"), "s3", out); !read)
     return std::unexpected(read.error());
   if (!http::parse_compact_date(out.time) || !out.time.starts_with(out.scope.date))
     return refuse(ErrorCode::kInvalidArgument,

@@ -42,6 +42,9 @@ struct SignedRequest {
   std::string_view path;   // as it came, still encoded
   std::string_view query;  // likewise
   const http::Headers& headers;
+  // Other services than S3 sign the digest of the body without sending it in a header.
+  std::string_view service = "s3";
+  std::string_view body_digest = {};
 };
 
 // What the request says of its signature; nothing when it has none. Refuses what cannot be right.

@@ -73,10 +73,16 @@ std::string_view without_prefix(std::string_view name) {
   return colon == name.npos ? name : name.substr(colon + 1);
 }
 
-XmlWriter::XmlWriter(std::string_view root, bool in_namespace)
+XmlWriter::XmlWriter(std::string_view root, bool of_s3)
     : out_(fmt::format("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<{}{}>", root,
-                       in_namespace ? " xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\"" : "")),
+                       of_s3 ? " xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\"" : "")),
       open_({std::string(root)}) {}
+
+XmlWriter XmlWriter::in_namespace(std::string_view root, std::string_view name) {
+  XmlWriter out(root, false);
+  out.out_.insert(out.out_.size() - 1, fmt::format(" xmlns=\"{}\"", name));
+  return out;
+}
 
 XmlWriter::Scope XmlWriter::in(std::string_view name) { return in(name, ""); }
 

@@ -12,7 +12,9 @@ namespace dogfs::s3 {
 class XmlWriter {
  public:
   // The root element, in the namespace of S3's schema or in none.
-  explicit XmlWriter(std::string_view root, bool in_namespace = true);
+  explicit XmlWriter(std::string_view root, bool of_s3 = true);
+  // For another service.
+  static XmlWriter in_namespace(std::string_view root, std::string_view name);
 
   // An element around all that is written while this lives.
   class Scope {
