@@ -29,13 +29,15 @@ Gateway::Gateway(Env& env, GatewayOptions options)
       client_(env, with_cache(options_.client)),
       admin_(env, options_.client.metadata, options_.client.cluster),
       objects_(env, client_),
-      access_(env, client_, objects_, options_.s3.keys),
+      access_(env, client_, objects_, options_.s3.keys, options_.sso.rules),
+      provider_(env, options_.sso),
+      sts_(env, access_, provider_),
       s3_(env, client_, objects_, access_, options_.s3),
       server_(
           env, options_.bounds, [this](HttpExchange& exchange) { return serve(exchange); },
           options_.secure, options_.proxies),
       monitoring_({env, client_, admin_, access_, server_, *options_.records, options_.thread}),
-      rest_(env, client_, admin_, objects_, access_, *options_.records,
+      rest_(env, client_, admin_, objects_, access_, provider_, *options_.records,
             RestOptions{options_.s3.region, options_.s3.keys}),
       lifecycles_(env, client_, objects_, options_.lifecycle_day_seconds) {}
 
@@ -62,6 +64,7 @@ Task<> Gateway::serve_when_ready(Nursery& children, std::unique_ptr<Listener> li
   children.spawn(monitoring_.forward_log(fmt::format("gateway-{}", listener->address().port),
                                          options_.client.metadata));
   children.spawn(server_.serve(std::move(listener)));
+  children.spawn(provider_.check());
   ended = co_await check_version();
   if (ended) co_await lifecycles_.run();
 }
@@ -93,6 +96,7 @@ Task<> Gateway::serve(HttpExchange& exchange) {
 Task<> Gateway::serve_client(HttpExchange& exchange, bool own) {
   const HttpRequest& request = exchange.request();
   if (own && RestService::serves(request.path)) co_return co_await rest_.serve(exchange);
+  if (own && StsService::serves(request)) co_return co_await sts_.serve(exchange);
   if (request.method == "GET" || request.method == "HEAD")
     exchange.add_header("content-security-policy", kSandbox);
   co_await s3_.serve(exchange);

@@ -14,6 +14,7 @@
 #include "nodes/gateway/objects/lifecycle_sweeper.h"
 #include "nodes/gateway/rest/rest_service.h"
 #include "nodes/gateway/s3/s3_service.h"
+#include "nodes/gateway/sso/sts_service.h"
 
 namespace dogfs::nodes {
 
@@ -25,6 +26,7 @@ struct GatewayOptions {
   HttpServer::Secure secure = {};  // empty: plain HTTP
   int64_t lifecycle_day_seconds = s3::kDaySeconds;
   TrustedProxies proxies = {};
+  SsoOptions sso = {};
   // The threads of one gateway have a node each, with bounds of its own, and share their
   // records. Thread 0 also runs the lifecycles and forwards the log.
   uint32_t thread = 0;
@@ -54,6 +56,8 @@ class Gateway {
   GroupAdmin admin_;
   ObjectStore objects_;
   Access access_;
+  IdentityProvider provider_;
+  StsService sts_;
   S3Service s3_;
   HttpServer server_;
   Monitoring monitoring_;

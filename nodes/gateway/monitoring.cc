@@ -124,6 +124,11 @@ Task<Result<void>> Monitoring::authorize(HttpExchange& exchange) {
       s3::Digest::of(s3::Algorithm::kSha256, exchange.request().peer.host + ' ' + header);
   auto checked =
       co_await within(parts_.env, kProbeLimit, check_watcher(parts_.access, header, exchange));
+  const bool guessed = !checked && checked.error().is(Code::kDenied) && !header.empty() &&
+                       exchange.request().note->user.empty();
+  if (guessed)
+    co_await parts_.access.failed_logins().add(exchange, LoginWay::kMetrics,
+                                               checked.error().message);
   if (checked && watchers_.size() < kWatchersMax) watchers_.insert(digest);
   if (checked || !watchers_.contains(digest)) co_return checked;
   if (!checked.error().is(Code::kDenied)) co_return Result<void>();
@@ -166,7 +171,8 @@ Task<Result<std::string>> Monitoring::cluster_metrics() {
 }
 
 void Monitoring::tell() const {
-  parts_.records.tell(parts_.thread, {parts_.server.figures(), parts_.client.read_counts()});
+  parts_.records.tell(parts_.thread, {parts_.server.figures(), parts_.client.read_counts(),
+                                      parts_.access.failed_logins().counts()});
 }
 
 Task<> Monitoring::keep_telling() {

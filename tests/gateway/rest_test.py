@@ -327,6 +327,9 @@ class Routes(RestCase):
 
     def test_every_operation_was_tried(self) -> None:
         self.ask("GET", "/openapi.json")
+        self.assertFalse(self.ask("GET", "/sso").json["enabled"])
+        for step in ("login", "session"):
+            self.ask("POST", f"/sso/{step}", {}, 404)
         self.assertEqual(set(self.operations()) - self.description.met, {("post", "/session")})
 
 

@@ -22,6 +22,7 @@
 #include "tools/dogfs/server/service_notice.h"
 #include "tools/dogfs/session/cluster_target.h"
 #include "tools/gateway/gateway_threads.h"
+#include "tools/gateway/sso_flags.h"
 
 namespace dogfs::tool {
 namespace {
@@ -40,11 +41,14 @@ struct GatewayRequest {
   std::optional<std::string> memory;
   std::string lifecycle_day = "1d";
   uint32_t threads = 0;
+  SsoFlags sso;
 };
 
 // A thread with less could not keep a block of a put for a second attempt.
 constexpr uint64_t kThreadMemory = 256 * limits::kMiB;
 constexpr uint32_t kThreadsMax = 32;
+// Whoever has a session token can try guesses of the root secret on it, without asking a gateway.
+constexpr size_t kSealingSecretMin = 32;
 
 // The other half of the cores computes checksums and erasure codes.
 Result<uint32_t> threads_for(uint32_t asked, uint64_t memory) {
@@ -74,6 +78,7 @@ Result<GatewayPlan> gateway_plan(const GatewayRequest& request) {
     return fail(Code::kInvalid, "give both --tls-cert and --tls-key, or neither");
   auto proxies = nodes::TrustedProxies::parse(request.trusted_proxies);
   if (!proxies) return fail(proxies.error().in("--trusted-proxies"));
+  TRY(sso, request.sso.options());
   const uint64_t cache = std::max(memory / 16, kCacheMin);
   const uint64_t of_requests =
       (memory - kOwnMemory - cache) / 4 * 3;  // a quarter is the allocator's
@@ -82,10 +87,12 @@ Result<GatewayPlan> gateway_plan(const GatewayRequest& request) {
                                  .s3 = {.region = request.region, .domains = request.domains},
                                  .bounds = {.memory = of_requests},
                                  .lifecycle_day_seconds = static_cast<int64_t>(day),
-                                 .proxies = *std::move(proxies)},
+                                 .proxies = *std::move(proxies),
+                                 .sso = std::move(sso)},
                      .threads = threads,
                      .tls_cert = request.tls_cert,
-                     .tls_key = request.tls_key};
+                     .tls_key = request.tls_key,
+                     .provider_authorities = request.sso.authorities};
 }
 
 // The service manager never restarts a gateway that ends as after a wrong command line. But a
@@ -111,7 +118,14 @@ Result<RootKey> load_root_key(Output& output, const std::string& file) {
 // The options are valid: any error comes from the machine, the files or the cluster.
 Result<int> serve(Output& output, const GatewayRequest& request, const ClusterTarget& target,
                   GatewayPlan plan, LogLevel level) {
+  TRY(client_secret, request.sso.read_client_secret());
+  plan.gateway.sso.client_secret = std::move(client_secret);
   TRY(root, load_root_key(output, request.root_key));
+  if (!request.sso.issuer.empty() && root.key.secret.size() < kSealingSecretMin)
+    return fail(Code::kInvalid,
+                "single sign-on needs a root key whose secret has {} random characters or more; "
+                "the secret in {} is shorter",
+                kSealingSecretMin, request.root_key);
   (void)std::signal(SIGPIPE, SIG_IGN);  // the gateway outlives the reader of its output
   net::Runtime::Options options;
   options.process.name = "gateway";
@@ -185,6 +199,7 @@ void add_gateway_command(CLI::App& app, Output& output) {
           "--lifecycle-day", request->lifecycle_day,
           "Length of a day for lifecycle rules. For test clusters only: objects expire sooner")
       ->capture_default_str();
+  request->sso.add_to(command);
   command.callback([&output, request] {
     if (const auto code = check_and_serve(output, *request))
       output.set_exit_code(*code);

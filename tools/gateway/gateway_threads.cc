@@ -13,6 +13,7 @@
 #include "core/env/nursery.h"
 #include "net/loop_thread.h"
 #include "net/tls/tls_context.h"
+#include "tools/gateway/sso_flags.h"
 
 namespace dogfs::tool {
 namespace {
@@ -74,6 +75,10 @@ class GatewayThreads {
       if (auto loaded = tls.load(); !loaded) co_return note_failure(std::move(loaded).error());
       options.secure = [&tls](Stream stream) { return tls.secure(std::move(stream)); };
     }
+    ProviderTlsClients provider_tls(env, plan_.provider_authorities);
+    if (auto checked = provider_tls.check_authorities(); !checked)
+      co_return note_failure(checked.error().in("--oidc-ca-file"));
+    options.sso.tls = provider_tls.hooks();
     nodes::Gateway gateway(env, std::move(options));
     const auto ended = co_await gateway.run();
     note_failure(ended ? Error{Code::kClosed, "the gateway ended by itself"} : ended.error());

@@ -15,6 +15,7 @@ struct GatewayPlan {
   uint32_t threads = 1;
   std::string tls_cert;  // empty: plain HTTP
   std::string tls_key;
+  std::string provider_authorities = {};  // a file in PEM; empty: those of the system
 };
 
 // Those that this program may use, which a container or taskset may restrict.

@@ -50,8 +50,14 @@ AccessQuestion question_about(const Caller& caller, std::string_view action,
 
 }  // namespace
 
-Access::Access(Env& env, Client& client, ObjectStore& objects, std::vector<AccessKey> roots)
-    : env_(env), objects_(objects), users_(env, client, roots.empty() ? "" : roots.front().secret) {
+Access::Access(Env& env, Client& client, ObjectStore& objects, std::vector<AccessKey> roots,
+               SignOnRules sign_on)
+    : env_(env),
+      objects_(objects),
+      users_(env, client, roots.empty() ? "" : roots.front().secret),
+      temporary_keys_(env, users_, roots.empty() ? "" : roots.front().secret, std::move(sign_on)),
+      failed_logins_(env) {
+  CHECK(!roots.empty() || temporary_keys_.rules().issuer.empty(), "the root key seals sessions");
   for (const AccessKey& key : roots)
     roots_.emplace(key.id, Holder{.caller = {.access_key = key.id,
                                              .id = std::string(kRootId),
@@ -61,17 +67,37 @@ Access::Access(Env& env, Client& client, ObjectStore& objects, std::vector<Acces
                                   .secret = key.secret});
 }
 
-Task<s3::Result<Access::Holder>> Access::find_key(std::string access_key) {
+Task<s3::Result<Access::Holder>> Access::find_key(std::string access_key,
+                                                  std::string session_token) {
+  const bool temporary = oidc::is_session_token(session_token);
   const auto root = roots_.find(access_key);
-  if (root != roots_.end()) co_return root->second;
+  if (root != roots_.end() && !temporary) co_return root->second;
   const Instant asked = env_.now();
-  const auto known = keys_.find(access_key);
-  if (known != keys_.end() && known->second.until > asked) co_return known->second.value;
-  auto read = co_await read_key(access_key);
-  if (!read && read.error().code != ErrorCode::kInvalidAccessKeyId) co_return read;
+  const std::pair name(access_key,
+                       temporary ? s3::Digest::of(s3::Algorithm::kSha256, session_token) : "");
+  const auto known = keys_.find(name);
+  if (known != keys_.end() && known->second.until > asked) {
+    const s3::Result<Holder>& holder = known->second.value;
+    if (!holder || !temporary || env_.wall_now().seconds() < holder->caller.ends) co_return holder;
+  }
+  auto read = co_await (temporary ? read_temporary_key(access_key, std::move(session_token))
+                                  : read_key(access_key));
+  if (!read && read.error().code != ErrorCode::kInvalidAccessKeyId &&
+      read.error().code != ErrorCode::kAccessDenied)
+    co_return read;
   if (keys_.size() >= kCachedKeysMax) keys_.clear();
-  keys_.insert_or_assign(access_key, KnownKey{read, asked + kKeyCachedFor});
+  keys_.insert_or_assign(name, KnownKey{read, asked + kKeyCachedFor});
   co_return read;
+}
+
+Task<s3::Result<Access::Holder>> Access::read_temporary_key(std::string access_key,
+                                                            std::string session_token) {
+  CO_TRY(key, temporary_keys_.open(access_key, session_token));
+  if (env_.wall_now().seconds() >= key.ends)
+    co_return s3::refuse(ErrorCode::kExpiredToken,
+                         "The temporary credentials have expired. Get new ones, or log in again.");
+  CO_TRY(caller, co_await temporary_keys_.caller_of(key));
+  co_return Holder{std::move(caller), std::move(key.secret), std::move(key.session_name)};
 }
 
 Task<s3::Result<Access::Holder>> Access::read_key(std::string access_key) {
@@ -95,10 +121,12 @@ Task<s3::Result<Access::Holder>> Access::read_key(std::string access_key) {
 }
 
 Task<s3::Result<Caller>> Access::log_in(std::string access_key, std::string secret) {
-  CO_TRY(holder, co_await find_key(access_key));
-  if (!s3::equal_secrets(holder.secret, secret))
-    co_return s3::refuse(ErrorCode::kAccessDenied, "Access Denied");
-  co_return std::move(holder.caller);
+  auto holder = co_await find_key(std::move(access_key), "");
+  if (holder && s3::equal_secrets(holder->secret, secret)) co_return std::move(holder->caller);
+  if (!holder && holder.error().code != ErrorCode::kInvalidAccessKeyId)
+    co_return std::unexpected(holder.error());
+  co_return s3::refuse(ErrorCode::kAccessDenied,
+                       "the access key is unknown, or the secret key is wrong");
 }
 
 // A change under If-Match tells whether the object has that ETag, so it needs the right to read.
@@ -182,6 +210,7 @@ Task<s3::Result<>> Access::grant_ownership(Caller caller, ObjectRequest& request
 
 // `id` may be empty.
 Task<s3::Result<bool>> Access::user_exists(std::string name, std::string id) {
+  if (s3::is_person_id(id)) co_return true;
   const auto user = co_await users_.find_user(std::move(name));
   if (user) co_return id.empty() || user->id == id;
   if (is_absent(user.error())) co_return false;

@@ -13,6 +13,8 @@
 #include "core/s3/policy.h"
 #include "nodes/gateway/auth/access_facts.h"
 #include "nodes/gateway/auth/caller.h"
+#include "nodes/gateway/auth/failed_logins.h"
+#include "nodes/gateway/auth/temporary_keys.h"
 #include "nodes/gateway/auth/users.h"
 #include "nodes/gateway/objects/object_store.h"
 
@@ -21,16 +23,18 @@ namespace dogfs::nodes {
 class Access {
  public:
   // `roots`: each may do everything. Secrets of users are wrapped with the first.
-  Access(Env& env, Client& client, ObjectStore& objects, std::vector<AccessKey> roots);
+  Access(Env& env, Client& client, ObjectStore& objects, std::vector<AccessKey> roots,
+         SignOnRules sign_on);
 
   struct Holder {
     Caller caller;
     std::string secret;
+    std::string session_name = {};  // of a temporary key
   };
-  // The holder of an access key. kInvalidAccessKeyId.
-  Task<s3::Result<Holder>> find_key(std::string access_key);
-  // The same for a caller who brings the secret, as at a log-in. kInvalidAccessKeyId,
-  // kAccessDenied.
+  // The holder of an access key, which is temporary if it comes with one of our session tokens.
+  // kInvalidAccessKeyId; for a temporary key kInvalidToken, kExpiredToken, kAccessDenied.
+  Task<s3::Result<Holder>> find_key(std::string access_key, std::string session_token);
+  // For a caller who brings the secret of a lasting key. kAccessDenied, whichever half is wrong.
   Task<s3::Result<Caller>> log_in(std::string access_key, std::string secret);
 
   // Within ObjectRequest::admit: whether the caller may do `action` ("s3:GetObject") with the
@@ -62,6 +66,8 @@ class Access {
   Task<s3::Result<>> check_principals(s3::Policy policy);
 
   Users& users() { return users_; }
+  TemporaryKeys& temporary_keys() { return temporary_keys_; }
+  FailedLogins& failed_logins() { return failed_logins_; }
 
  private:
   struct KnownKey {
@@ -71,13 +77,17 @@ class Access {
   Task<s3::Result<>> check_compared_etag(Caller& caller, std::string action, ObjectRequest& request,
                                          AccessFacts& facts);
   Task<s3::Result<Holder>> read_key(std::string access_key);
+  Task<s3::Result<Holder>> read_temporary_key(std::string access_key, std::string session_token);
   Task<s3::Result<bool>> user_exists(std::string name, std::string id);
 
   Env& env_;
   ObjectStore& objects_;
   Users users_;
+  TemporaryKeys temporary_keys_;
+  FailedLogins failed_logins_;
   std::map<std::string, Holder> roots_;
-  std::map<std::string, KnownKey> keys_;
+  std::map<std::pair<std::string, std::string>, KnownKey>
+      keys_;  // by access key, and the digest of a session token
 };
 
 }  // namespace dogfs::nodes

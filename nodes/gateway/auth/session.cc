@@ -1,5 +1,6 @@
 #include "nodes/gateway/auth/session.h"
 
+#include <algorithm>
 #include <charconv>
 
 #include "core/http/percent.h"
@@ -27,7 +28,8 @@ WebSession begin_session(std::string access_key, int64_t now) {
 
 std::string session_token(const WebSession& session, std::string_view secret) {
   const std::string text =
-      fmt::format("{}.{}", http::percent_encode(session.access_key), session.ends);
+      fmt::format("{}{}{}.{}", http::percent_encode(session.access_key),
+                  session.session_token.empty() ? "" : "!", session.session_token, session.ends);
   return text + '.' + session_signature(secret, text);
 }
 
@@ -35,9 +37,11 @@ Result<WebSession> read_session(std::string_view token) {
   const std::string_view text = token.substr(0, token.rfind('.'));
   const size_t end = text.rfind('.');
   if (end == text.npos) return session_over();
-  const auto access_key = http::percent_decode(text.substr(0, end));
+  const size_t key_end = std::min(text.find('!'), end);
+  const auto access_key = http::percent_decode(text.substr(0, key_end));
   if (!access_key) return session_over();
   WebSession session{.access_key = *access_key};
+  if (key_end < end) session.session_token = text.substr(key_end + 1, end - key_end - 1);
   const std::string_view digits = text.substr(end + 1);
   std::from_chars(digits.data(), digits.data() + digits.size(), session.ends);
   return session;

@@ -15,7 +15,8 @@ namespace dogfs::nodes {
 
 struct WebSession {
   std::string access_key;
-  int64_t ends = 0;  // seconds since 1970
+  int64_t ends = 0;                // seconds since 1970
+  std::string session_token = {};  // of a temporary access key
 };
 
 // From now on.

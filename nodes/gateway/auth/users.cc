@@ -43,23 +43,6 @@ const BuiltIn* find_built_in(std::string_view name) {
   return found == kBuiltIn.end() ? nullptr : found;
 }
 
-// Names stand in paths, in ids and in policies.
-Result<void> check_user_name(std::string_view kind, std::string_view name) {
-  constexpr std::string_view kSigns = "_@+=,.-";
-  const auto allowed = [&](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-           kSigns.find(c) != kSigns.npos;
-  };
-  const bool plain = !name.empty() && name.size() <= kUserNameMax && name.front() != '.' &&
-                     std::ranges::all_of(name, allowed);
-  if (plain && name != "root") return {};
-  return fail(
-      Code::kInvalid,
-      "the name of a {} has 1 to {} letters, digits and the characters {}, does not begin with a "
-      "dot, and is not root",
-      kind, kUserNameMax, kSigns);
-}
-
 // Empty if the field is absent or has another type.
 std::string text_in(const UserJson& json, const char* name) {
   return json.is_object() && json.contains(name) && json.at(name).is_string()
@@ -157,6 +140,23 @@ Error with_subject(Error error, std::string_view kind, std::string_view name) {
 
 }  // namespace
 
+// Names stand in paths, in ids and in policies.
+Result<void> check_user_name(std::string_view kind, std::string_view name) {
+  constexpr std::string_view kSigns = "_@+=,.-";
+  const auto allowed = [&](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+           kSigns.find(c) != kSigns.npos;
+  };
+  const bool plain = !name.empty() && name.size() <= kUserNameMax && name.front() != '.' &&
+                     std::ranges::all_of(name, allowed);
+  if (plain && name != "root") return {};
+  return fail(
+      Code::kInvalid,
+      "the name of a {} has 1 to {} letters, digits and the characters {}, does not begin with a "
+      "dot, and is not root",
+      kind, kUserNameMax, kSigns);
+}
+
 Users::Users(Env& env, Client& client, std::string root_secret)
     : env_(env), records_(client), root_secret_(std::move(root_secret)) {}
 
@@ -219,16 +219,10 @@ Task<Result<void>> Users::remove_user(std::string name) {
 }
 
 Task<Result<UserKey>> Users::add_key(std::string user, std::optional<AccessKey> given) {
-  constexpr std::string_view kLetters = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
-  constexpr size_t kLength = 20;
   CO_TRY(found, co_await find_user(user));
   if (root_secret_.empty())
     co_return fail(Code::kInvalid, "creating an access key needs the secret of the root key");
-  AccessKey key = given.value_or(AccessKey());
-  if (!given) {
-    while (key.id.size() < kLength) key.id += kLetters[env_.random().below(kLetters.size())];
-    key.secret = make_secret(root_secret_, fmt::format("{} {}", key.id, env_.random().next()));
-  }
+  AccessKey key = given ? *given : AccessKey{make_key_id(env_), make_secret(env_)};
   CO_TRY_VOID(check_key(key));
   const std::string wrapped =
       wrap_secret(root_secret_, owner_of_secret(key.id, found.id), key.secret);

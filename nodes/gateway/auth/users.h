@@ -50,6 +50,9 @@ struct UserKey {
   std::string user;
 };
 
+// `kind`: "user", "group" or "policy". kInvalid.
+Result<void> check_user_name(std::string_view kind, std::string_view name);
+
 class Users {
  public:
   // `root_secret`: of the root key; may be empty if no secret is read or made.

@@ -93,7 +93,8 @@ HttpConnection::HttpConnection(HttpServer& server, Stream stream)
       server_(server),
       place_(server.open_.insert(server.open_.end(), this)),
       input_(std::make_unique<Input>()),
-      tenant_(Tenant::of("", stream_.peer().host)) {}
+      tenant_(Tenant::of("", stream_.peer().host)),
+      evicted_(env_) {}
 
 HttpConnection::~HttpConnection() {
   server_.open_.erase(place_);
@@ -102,7 +103,7 @@ HttpConnection::~HttpConnection() {
 }
 
 Occupant HttpConnection::occupant() const {
-  Occupant occupant{.tenant = memory_ ? request_.tenant() : tenant_, .evicted = evicted_};
+  Occupant occupant{.tenant = memory_ ? request_.tenant() : tenant_, .evicted = evicted_.is_set()};
   if (waits_since_) occupant.lag = lag_ + (env_.now() - *waits_since_);
   if (!memory_) return occupant;
   occupant.in_request = true;
@@ -113,11 +114,17 @@ Occupant HttpConnection::occupant() const {
 }
 
 void HttpConnection::evict() {
-  if (std::exchange(evicted_, true)) return;
+  if (evicted_.is_set()) return;
+  evicted_.set();
   ++server_.totals_.evicted;
   broken_ = true;
   if (memory_) memory_->cancel();
   stream_.close();
+}
+
+Task<> HttpConnection::hold(Duration time) {
+  const ClientWait held(*this, time + bounds_.pause);
+  co_await evicted_.wait_for(time);
 }
 
 void HttpConnection::moved(uint64_t bytes) {

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "core/env/env.h"
+#include "core/env/event.h"
 #include "core/http/request_head.h"
 #include "nodes/gateway/http/eviction.h"
 #include "nodes/gateway/http/http_exchange.h"
@@ -22,7 +23,7 @@ class HttpConnection final : public HttpExchange {
   // Returns after the stream is closed.
   Task<> run();
   Occupant occupant() const;
-  // Closes the stream and ends a wait for memory; run() returns soon after.
+  // Closes the stream and ends a hold or a wait for memory; run() returns soon after.
   void evict();
 
   const HttpRequest& request() const override { return request_; }
@@ -30,6 +31,7 @@ class HttpConnection final : public HttpExchange {
   Task<Result<void>> begin(HttpResponse response, uint64_t length) override;
   Task<Result<void>> write(Buffer bytes) override;
   Task<Result<Buffer>> read(size_t max) override;
+  Task<> hold(Duration time) override;
   bool answered() const override { return answered_; }
 
  private:
@@ -71,7 +73,7 @@ class HttpConnection final : public HttpExchange {
   uint64_t answer_left_ = 0;
   std::string head_;  // of an answer that was begun; it goes out with the first bytes
   bool broken_ = false;
-  bool evicted_ = false;
+  Event evicted_;
   std::optional<MemoryBudget::Share> memory_;  // while the handler runs
   std::optional<Instant> waits_since_;         // for the client
   Duration lag_{};                             // of the client, behind the modest rate

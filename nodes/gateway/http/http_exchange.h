@@ -84,6 +84,10 @@ class HttpExchange : public ByteSource, public ByteSink {
     co_return co_await request().memory->reserve(bytes);
   }
 
+  // Lets the client wait. The time counts against the client, so that a held connection is closed
+  // early when others need its place.
+  virtual Task<> hold(Duration time) = 0;
+
   // Sends a whole answer. Its Content-Length is that of `body`, unless the headers have one, as
   // for HEAD.
   virtual Task<Result<void>> answer(HttpResponse response, std::string body) = 0;

@@ -26,6 +26,8 @@ s3::Error translate(const Error& error) {
 
 Error from_s3(const s3::Error& error) {
   if (error.code == s3::ErrorCode::kQuotaExceeded) return {Code::kNoSpace, error.message};
+  if (error.code == s3::ErrorCode::kExpiredToken || error.code == s3::ErrorCode::kInvalidToken)
+    return {Code::kDenied, error.message};
   switch (http_status(error.code)) {
     case 403: return {Code::kDenied, error.message};
     case 404: return {Code::kNotFound, error.message};

@@ -175,10 +175,11 @@ std::string presigned_url(const RestCall& call, const ObjectRequest& object, uin
       .payload = "UNSIGNED-PAYLOAD",
       .expires = seconds};
   const std::string credential = authorization.access_key + '/' + authorization.scope.text();
-  const std::string query = fmt::format(
+  std::string query = fmt::format(
       "X-Amz-Algorithm=AWS4-HMAC-SHA256&X-Amz-Credential={}&X-Amz-Date={}&X-Amz-Expires={}"
       "&X-Amz-SignedHeaders=host",
       http::percent_encode(credential), authorization.time, seconds);
+  if (call.caller.temporary()) query += "&X-Amz-Security-Token=" + call.session.session_token;
   const std::string path =
       http::percent_encode(fmt::format("/{}/{}", object.bucket_name, object.key), true);
   http::Headers headers;
@@ -242,8 +243,10 @@ Task<Result<void>> share_file(RestCall& call) {
                    "directory of /",
                    metadata::shown(path));
   const int64_t now = call.now();
+  const int64_t ends =
+      std::min(now + static_cast<int64_t>(seconds), call.caller.ends.value_or(INT64_MAX));
   co_return co_await call.answer({{"url", presigned_url(call, readable.request, seconds, now)},
-                                  {"ends", http::iso_date(now + static_cast<int64_t>(seconds))}});
+                                  {"ends", http::iso_date(ends)}});
 }
 
 }  // namespace dogfs::nodes::rest

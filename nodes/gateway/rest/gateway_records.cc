@@ -41,10 +41,11 @@ std::vector<AuditTrail::Record> GatewayRecords::audited(const AuditTrail::Query&
 
 void GatewayRecords::describe(Metrics& metrics) {
   const Locked locked(*this);
-  const auto add_sum = [&](std::string_view name, std::string_view help, auto figure) {
+  const auto add_sum = [&](std::string_view name, std::string_view help, auto figure,
+                           std::string_view labels = {}) {
     uint64_t sum = 0;
     for (const auto& [thread, figures] : threads_) sum += figure(figures);
-    metrics.add(name, help, sum);
+    metrics.add(name, help, sum, labels);
   };
   add_sum("dogfs_http_connections", "Open connections.",
           [](const auto& of) { return of.http.connections; });
@@ -64,6 +65,11 @@ void GatewayRecords::describe(Metrics& metrics) {
           [](const auto& of) { return of.reads.repeated_bytes; });
   add_sum("dogfs_http_readahead_bytes_total", "Bytes that were fetched before their request came.",
           [](const auto& of) { return of.reads.ahead_bytes; });
+  for (size_t way = 0; way < kLoginWayNames.size(); ++way)
+    add_sum(
+        "dogfs_http_failed_logins_total", "Requests with wrong credentials.",
+        [way](const auto& of) { return of.failed_logins.at(way); },
+        metric_label("way", kLoginWayNames.at(way)));
   for (const auto& [operation, counts] : answered_)
     metrics.add("dogfs_http", counts, metric_label("operation", operation));
   for (const auto& [of, count] : statuses_)

@@ -11,6 +11,7 @@
 
 #include "core/base/metrics.h"
 #include "nodes/client/read_counts.h"
+#include "nodes/gateway/auth/failed_logins.h"
 #include "nodes/gateway/http/http_server.h"
 #include "nodes/gateway/rest/audit_trail.h"
 
@@ -21,6 +22,7 @@ class GatewayRecords {
   struct ThreadFigures {
     HttpFigures http;
     ReadCounts reads;
+    LoginCounts failed_logins;
   };
 
   GatewayRecords() = default;

@@ -10,6 +10,9 @@ Task<Result<void>> describe_api(RestCall& call);
 Task<Result<void>> log_in(RestCall& call);
 Task<Result<void>> show_session(RestCall& call);
 Task<Result<void>> log_out(RestCall& call);
+Task<Result<void>> show_sso(RestCall& call);
+Task<Result<void>> begin_sso_login(RestCall& call);
+Task<Result<void>> finish_sso_login(RestCall& call);
 
 Task<Result<void>> read_file(RestCall& call);
 Task<Result<void>> share_file(RestCall& call);

@@ -21,12 +21,15 @@
 
 namespace dogfs::nodes {
 
+class IdentityProvider;
+
 struct RestCall {
   Env& env;
   Client& client;
   GroupAdmin& admin;
   ObjectStore& objects;
   Access& access;
+  IdentityProvider& provider;
   GatewayRecords& records;
   HttpExchange& exchange;
   std::string region;       // of presigned URLs
@@ -41,6 +44,7 @@ struct RestCall {
   std::string_view actions = {};             // of the route
   RestInput input = {};                      // of the route
   int error_status = 0;  // if set: instead of the status that an error's code implies
+  std::optional<LoginWay> failed_login = {};  // the error is about wrong credentials
 
   const http::Headers& headers() const { return exchange.request().headers; }
   std::string parameter(std::string_view name, std::string_view otherwise = "") const;

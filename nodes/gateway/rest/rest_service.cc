@@ -98,12 +98,14 @@ Task<Result<void>> rest::describe_api(RestCall& call) {
 }
 
 RestService::RestService(Env& env, Client& client, GroupAdmin& admin, ObjectStore& objects,
-                         Access& access, GatewayRecords& records, const RestOptions& options)
+                         Access& access, IdentityProvider& provider, GatewayRecords& records,
+                         const RestOptions& options)
     : env_(env),
       client_(client),
       admin_(admin),
       objects_(objects),
       access_(access),
+      provider_(provider),
       records_(records),
       region_(options.region),
       cookie_name_(session_cookie(options.keys)) {}
@@ -116,6 +118,7 @@ Task<> RestService::serve(HttpExchange& exchange) {
                 .admin = admin_,
                 .objects = objects_,
                 .access = access_,
+                .provider = provider_,
                 .records = records_,
                 .exchange = exchange,
                 .region = region_,
@@ -126,6 +129,8 @@ Task<> RestService::serve(HttpExchange& exchange) {
   const HttpRequest& request = exchange.request();
   env_.log().debug("rest: {} {} is refused: {}", request.method, metadata::shown(request.path),
                    done.error());
+  if (call.failed_login)
+    co_await access_.failed_logins().add(exchange, *call.failed_login, done.error().message);
   co_await answer_error(exchange, done.error(),
                         call.error_status != 0 ? call.error_status : status_of(done.error().code));
 }

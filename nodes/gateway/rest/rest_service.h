@@ -19,7 +19,7 @@ class RestService {
  public:
   // All but the options outlive it.
   RestService(Env& env, Client& client, GroupAdmin& admin, ObjectStore& objects, Access& access,
-              GatewayRecords& records, const RestOptions& options);
+              IdentityProvider& provider, GatewayRecords& records, const RestOptions& options);
 
   static bool serves(std::string_view path);
   Task<> serve(HttpExchange& exchange);
@@ -30,6 +30,7 @@ class RestService {
   GroupAdmin& admin_;
   ObjectStore& objects_;
   Access& access_;
+  IdentityProvider& provider_;
   GatewayRecords& records_;
   const std::string region_;
   const std::string cookie_name_;

@@ -17,6 +17,9 @@ constexpr auto kRoutes = std::to_array<Route>({
     {"POST", "session", log_in, kAnybody},
     {"GET", "session", show_session},
     {"DELETE", "session", log_out},
+    {"GET", "sso", show_sso, kAnybody},
+    {"POST", "sso/login", begin_sso_login, kAnybody},
+    {"POST", "sso/session", finish_sso_login, kAnybody},
 
     {"GET", "files/*", read_file, "s3:GetObject s3:GetObjectTagging s3:ListBucket"},
     {"PUT", "files/*", store_file, "s3:PutObject", {"", "", kConditions}},

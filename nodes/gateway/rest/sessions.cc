@@ -5,8 +5,10 @@
 #include <nlohmann/json.hpp>
 
 #include "core/http/date.h"
+#include "core/oidc/encoding.h"
 #include "core/s3/signature.h"
 #include "nodes/gateway/rest/handlers.h"
+#include "nodes/gateway/sso/identity_provider.h"
 
 namespace dogfs::nodes::rest {
 namespace {
@@ -14,40 +16,59 @@ namespace {
 constexpr std::string_view kBearer = "bearer ";
 // No form of another site can send it.
 constexpr std::string_view kConsoleHeader = "x-dogfs-console";
+constexpr int64_t kSsoLoginSeconds = 900;
+constexpr size_t kCookieBytesMax = 4000;  // browsers drop longer cookies
 
 nlohmann::json session_json(const RestCall& call) {
   return {{"access_key", call.session.access_key},
           {"name", call.caller.name},
           {"admin", call.is_admin("admin:ServerInfo")},
+          {"temporary", call.caller.temporary()},
           {"ends", http::iso_date(call.session.ends)}};
 }
 
-http::Headers cookie_headers(const RestCall& call, std::string_view token, int64_t seconds) {
+bool is_https(const RestCall& call) { return call.origin().starts_with("https:"); }
+
+// With the prefix, browsers let neither another host of the domain nor plain HTTP plant a login.
+std::string login_cookie(const RestCall& call) {
+  return fmt::format("{}{}-sso", is_https(call) ? "__Host-" : "", call.cookie_name);
+}
+
+http::Headers cookie_headers(const RestCall& call, std::string_view name, std::string_view value,
+                             int64_t seconds) {
   http::Headers headers;
-  headers.add(
-      "set-cookie",
-      fmt::format("{}={}; Path=/api/v1; Max-Age={}; HttpOnly; SameSite=Strict{}", call.cookie_name,
-                  token, seconds, call.origin().starts_with("https:") ? "; Secure" : ""));
+  headers.add("set-cookie", fmt::format("{}={}; Path={}; Max-Age={}; HttpOnly; SameSite=Strict{}",
+                                        name, value, name.starts_with("__Host-") ? "/" : "/api/v1",
+                                        seconds, is_https(call) ? "; Secure" : ""));
   return headers;
 }
 
-std::string token_in_cookie(const RestCall& call) {
+std::string cookie_value(const RestCall& call, std::string_view name) {
   for (std::string_view left = call.headers().get("cookie"); !left.empty();) {
     const size_t end = std::min(left.find(';'), left.size());
     const std::string_view cookie = http::trimmed(left.substr(0, end));
     left.remove_prefix(std::min(end + 1, left.size()));
     const size_t equals = std::min(cookie.find('='), cookie.size());
-    if (cookie.substr(0, equals) == call.cookie_name && equals < cookie.size())
+    if (cookie.substr(0, equals) == name && equals < cookie.size())
       return std::string(cookie.substr(equals + 1));
   }
   return {};
 }
 
+template <class T>
+Result<T> counting_failure(RestCall& call, s3::Result<T> result) {
+  if (!result && is_failed_login(result.error())) call.failed_login = LoginWay::kRest;
+  return from_s3(std::move(result));
+}
+
 // A key that was removed opens nothing any more.
 Task<Result<void>> check_token(RestCall& call, std::string token) {
   CO_TRY(session, read_session(token));
-  CO_TRY(holder, from_s3(co_await call.access.find_key(session.access_key)));
-  CO_TRY_VOID(check_session(token, holder.secret, call.now()));
+  CO_TRY(holder, counting_failure(call, co_await call.access.find_key(session.access_key,
+                                                                      session.session_token)));
+  const auto checked = check_session(token, holder.secret, call.now());
+  if (!checked && session.ends > call.now()) call.failed_login = LoginWay::kRest;
+  CO_TRY_VOID(checked);
   call.session = std::move(session);
   call.caller = std::move(holder.caller);
   call.secret = std::move(holder.secret);
@@ -64,11 +85,13 @@ Task<Result<void>> check_signature(RestCall& call) {
   if (!read) co_return fail(Code::kDenied, "{}", read.error().message);
   if (!*read) co_return fail(Code::kDenied, "log in first: POST /api/v1/session");
   const s3::Authorization& authorization = **read;
-  CO_TRY(holder, from_s3(co_await call.access.find_key(authorization.access_key)));
+  const std::string token(authorization.expires ? call.parameter("X-Amz-Security-Token")
+                                                : request.headers.get("x-amz-security-token"));
+  CO_TRY(holder,
+         counting_failure(call, co_await call.access.find_key(authorization.access_key, token)));
   const std::string key = signing_key(holder.secret, authorization.scope);
-  if (const auto checked = verify(signed_request, authorization, key, call.now()); !checked)
-    co_return fail(Code::kDenied, "{}", checked.error().message);
-  call.session = {.access_key = authorization.access_key, .ends = call.now()};
+  CO_TRY_VOID(counting_failure(call, verify(signed_request, authorization, key, call.now())));
+  call.session = {authorization.access_key, call.now(), holder.caller.temporary() ? token : ""};
   call.payload = authorization.payload;
   if (authorization.expires) call.presigned_at = http::parse_compact_date(authorization.time);
   call.caller = std::move(holder.caller);
@@ -81,7 +104,7 @@ Task<Result<void>> find_caller(RestCall& call) {
   if (http::lower_case(authorization.substr(0, kBearer.size())) == kBearer)
     co_return co_await check_token(
         call, std::string(http::trimmed(authorization.substr(kBearer.size()))));
-  std::string token = token_in_cookie(call);
+  std::string token = cookie_value(call, call.cookie_name);
   if (token.empty() || !authorization.empty()) co_return co_await check_signature(call);
   const std::string& method = call.exchange.request().method;
   if (method != "GET" && method != "HEAD" && !call.headers().has(kConsoleHeader))
@@ -89,6 +112,33 @@ Task<Result<void>> find_caller(RestCall& call) {
                    "a request with a cookie changes something only if it has the header "
                    "X-Dogfs-Console; programs use a token or a signature");
   co_return co_await check_token(call, std::move(token));
+}
+
+// The provider sends the browser back to the console's page, which passes the answer on.
+Result<IdentityProvider::Login> sso_login(const RestCall& call, std::string seed) {
+  TRY_VOID(call.provider.check_configured());
+  if (!call.headers().has(kConsoleHeader))
+    return fail(Code::kInvalid,
+                "this login needs the header X-Dogfs-Console; programs use "
+                "AssumeRoleWithWebIdentity");
+  return IdentityProvider::Login{std::move(seed), call.origin() + '/'};
+}
+
+Task<Result<oidc::TemporaryKey>> prove_person(RestCall& call) {
+  CO_TRY(login, sso_login(call, cookie_value(call, login_cookie(call))));
+  CO_TRY(body, co_await call.read_json());
+  const auto member = [&body](std::string_view name) { return oidc::text_member(body, name); };
+  oidc::AuthorizationAnswer answer{member("state"), member("code"), member("iss"), member("error"),
+                                   member("error_description")};
+  CO_TRY(person, co_await call.provider.finish_login(std::move(login), std::move(answer)));
+  TemporaryKeys& keys = call.access.temporary_keys();
+  oidc::TemporaryKey key = keys.make(person, {.seconds = kSessionSecondsMax, .name = "console"});
+  RequestNote& note = *call.exchange.request().note;
+  note.user = key.name;
+  note.detail = session_detail(person, key);
+  CO_TRY(caller, from_s3(co_await keys.caller_of(key)));
+  call.caller = std::move(caller);
+  co_return key;
 }
 
 }  // namespace
@@ -111,7 +161,8 @@ Task<Result<void>> log_in(RestCall& call) {
   if (!caller && !caller.error().is(Code::kDenied)) co_return fail(caller.error());
   if (!caller) {
     call.error_status = 401;
-    co_return fail(Code::kDenied, "the access key is unknown, or the secret key is wrong");
+    call.failed_login = LoginWay::kRest;
+    co_return fail(caller.error());
   }
   call.caller = *std::move(caller);
   call.exchange.request().note->user = call.caller.name;
@@ -122,14 +173,45 @@ Task<Result<void>> log_in(RestCall& call) {
     answer["token"] = token;
     co_return co_await call.answer(std::move(answer));
   }
-  co_return co_await call.answer(std::move(answer),
-                                 cookie_headers(call, token, call.session.ends - call.now()));
+  co_return co_await call.answer(std::move(answer), cookie_headers(call, call.cookie_name, token,
+                                                                   call.session.ends - call.now()));
 }
 
 Task<Result<void>> show_session(RestCall& call) { return call.answer(session_json(call)); }
 
 Task<Result<void>> log_out(RestCall& call) {
-  return call.answer(nlohmann::json::object(), cookie_headers(call, "", 0));
+  return call.answer(nlohmann::json::object(), cookie_headers(call, call.cookie_name, "", 0));
+}
+
+Task<Result<void>> show_sso(RestCall& call) {
+  return call.answer({{"enabled", call.provider.check_configured().has_value()},
+                      {"label", call.provider.options().label}});
+}
+
+Task<Result<void>> begin_sso_login(RestCall& call) {
+  CO_TRY(login, sso_login(call, call.provider.make_seed()));
+  CO_TRY(url, co_await call.provider.login_url(login));
+  co_return co_await call.answer(
+      {{"url", url}}, cookie_headers(call, login_cookie(call), login.seed, kSsoLoginSeconds));
+}
+
+// The browser never gets the temporary secret key, only a session that is signed with it.
+Task<Result<void>> finish_sso_login(RestCall& call) {
+  auto key = co_await prove_person(call);
+  if (!key && (key.error().is(Code::kDenied) || key.error().is(Code::kDeadline))) {
+    key.error().code = Code::kDenied;
+    call.error_status = 401;
+    call.failed_login = LoginWay::kSso;
+  }
+  CO_TRY_VOID(key);
+  call.session = {key->access_key, key->ends, call.access.temporary_keys().token_of(*key)};
+  const std::string token = session_token(call.session, key->secret);
+  if (token.size() > kCookieBytesMax)
+    co_return fail(Code::kTooLarge, "{} is in too many of the --oidc-groups for a cookie",
+                   key->name);
+  http::Headers headers = cookie_headers(call, call.cookie_name, token, key->ends - call.now());
+  headers.add("set-cookie", cookie_headers(call, login_cookie(call), "", 0).get("set-cookie"));
+  co_return co_await call.answer(session_json(call), std::move(headers));
 }
 
 }  // namespace dogfs::nodes::rest

@@ -37,6 +37,13 @@ Task<Result<void>> check_groups(RestCall& call, std::vector<std::string> names) 
   co_return Result<void>();
 }
 
+Result<void> check_may_make_keys(const RestCall& call) {
+  if (!call.caller.temporary()) return {};
+  return fail(Code::kDenied,
+              "a temporary session cannot make access keys, which would outlive it; log in with an "
+              "access key");
+}
+
 json key_json(const UserKey& key) {
   return {{"user", key.user}, {"access_key", key.key.id}, {"secret_key", key.key.secret}};
 }
@@ -65,6 +72,7 @@ Task<Result<void>> list_users(RestCall& call) {
 }
 
 Task<Result<void>> add_user(RestCall& call) {
+  CO_TRY_VOID(check_may_make_keys(call));
   CO_TRY(body, co_await call.read_json());
   CO_TRY(name, text_of(body, "name"));
   const auto policies = names_in(body, "policies").value_or(std::vector<std::string>());
@@ -102,6 +110,7 @@ Task<Result<void>> remove_user(RestCall& call) {
 }
 
 Task<Result<void>> add_key(RestCall& call) {
+  CO_TRY_VOID(check_may_make_keys(call));
   CO_TRY(body, co_await call.read_json());
   CO_TRY(user, text_of(body, "user"));
   CO_TRY(key, co_await call.access.users().add_key(user, std::nullopt));

@@ -149,7 +149,7 @@ Done take_fields_as_headers(S3Call& call, const s3::FormFields& fields) {
 Task<Done> authenticate_form(S3Call& call, s3::FormFields& fields) {
   CO_TRY(authorization, s3::read_form_authorization(fields));
   if (!authorization) co_return Done();
-  CO_TRY(holder, co_await call.access.find_key(authorization->access_key));
+  CO_TRY(holder, co_await call.access.find_key(authorization->access_key, call.session_token()));
   const bool old = authorization->scope.date.empty();
   const std::string key =
       old ? holder.secret : s3::signing_key(holder.secret, authorization->scope);

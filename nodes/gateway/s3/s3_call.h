@@ -61,6 +61,7 @@ struct S3Call {
   const std::string& key() const { return request.key; }
   // After a call of the store has succeeded.
   const Bucket& bucket() const { return *request.bucket; }
+  std::string session_token() const { return std::string(headers.get("x-amz-security-token")); }
   int64_t now() const { return env.wall_now().seconds(); }
 
   bool has(std::string_view parameter) const { return http::find(query, parameter).has_value(); }

@@ -26,7 +26,7 @@ std::string_view signature_place(bool in_query) {
 // Version 2 signs the x-amz-* parameters of a link as headers.
 Task<Done> authenticate_v2(S3Call& call, s3::AuthorizationV2 authorization) {
   const HttpRequest& request = call.exchange.request();
-  CO_TRY(holder, co_await call.access.find_key(authorization.access_key));
+  CO_TRY(holder, co_await call.access.find_key(authorization.access_key, call.session_token()));
   CO_TRY_VOID(s3::verify_v2({request.method, request.path, request.query, call.headers},
                             authorization, call.bucket_in_host ? call.bucket_name() : "",
                             holder.secret, call.now()));
@@ -89,6 +89,9 @@ Task<> S3Service::serve(HttpExchange& exchange) {
   env_.log().debug("s3: {} {} is refused with {}: {}", request.method,
                    metadata::shown(request.path), error_name(done.error().code),
                    metadata::shown(done.error().message));
+  if (call.caller.anonymous() && is_failed_login(done.error()))
+    co_await access_.failed_logins().add(exchange, LoginWay::kS3,
+                                         std::string(error_name(done.error().code)));
   co_await answer_error(call, done.error());
 }
 
@@ -154,7 +157,7 @@ Task<Done> S3Service::authenticate(S3Call& call) {
   if (old) co_return co_await authenticate_v2(call, *std::move(old));
   CO_TRY(authorization, s3::read_authorization(sent));
   if (!authorization) co_return Done();
-  CO_TRY(holder, co_await access_.find_key(authorization->access_key));
+  CO_TRY(holder, co_await access_.find_key(authorization->access_key, call.session_token()));
   const std::pair name(holder.secret, authorization->scope.text());
   const auto known = signing_keys_.find(name);
   std::string key = known != signing_keys_.end() ? known->second

@@ -126,6 +126,8 @@ std::set<std::string> variables_of_command(const CLI::App& command) {
   for (const CLI::App* level = &command; level != nullptr; level = level->get_parent())
     for (const CLI::Option* option : level->get_options())
       if (!option->get_envname().empty()) variables.insert(option->get_envname());
+  // A secret has no option, because ps shows command lines.
+  if (variables.contains("DOGFS_OIDC_ISSUER")) variables.insert("DOGFS_OIDC_CLIENT_SECRET");
   return variables;
 }
 

@@ -1,11 +1,12 @@
 #include "tools/dogfs/local_cluster/root_key.h"
 
 #include <fstream>
-#include <random>
 
 #include <nlohmann/json.hpp>
+#include <openssl/rand.h>
 #include <sys/stat.h>
 
+#include "core/base/check.h"
 #include "tools/dogfs/cli/system_error.h"
 #include "tools/dogfs/cli/text_file.h"
 
@@ -23,11 +24,12 @@ constexpr std::string_view kUpper = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
 constexpr std::string_view kAny =
     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
-// From the kernel, by std::random_device.
+// No node runs yet, so this asks the generator behind Env::secret_bytes itself.
 std::string drawn(size_t length, std::string_view letters) {
-  std::random_device device;
-  std::string out;
-  while (out.size() < length) out += letters[device() % letters.size()];
+  std::string out(length, '\0');
+  CHECK(RAND_priv_bytes(reinterpret_cast<unsigned char*>(out.data()), static_cast<int>(length)) ==
+        1);
+  for (char& byte : out) byte = letters[static_cast<unsigned char>(byte) % letters.size()];
   return out;
 }
 static_assert(kUpper.size() == 32 && kAny.size() == 64, "no letter is more frequent than another");

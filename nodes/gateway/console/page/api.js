@@ -2,7 +2,7 @@
 
 import { withQuery } from './paths.js';
 
-export const user = { name: '', admin: false };
+export const user = { name: '', admin: false, temporary: false };
 export const events = new EventTarget();
 export const emit = (name, detail) => events.dispatchEvent(new CustomEvent(name, { detail }));
 
@@ -43,7 +43,7 @@ export async function call(method, path, { query, body, signal } = {}) {
     throw error.name === 'AbortError' ? error : noAnswer();
   }
   if (response.ok) return JSON.parse(text);
-  if (response.status === 401 && path !== '/session') emit('session-ended');
+  if (response.status === 401 && !path.endsWith('/session')) emit('session-ended');
   throw refusal(response.status, text);
 }
 export const get = (path, query, signal) => call('GET', path, { query, signal });

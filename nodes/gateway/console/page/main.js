@@ -1,14 +1,14 @@
-// The frame: login, navigation, and the sentence about the safety of the data. The address names the
+// The frame: navigation, and the sentence about the safety of the data. The address names the
 // place and the selection: #/files/photos?select=dog.jpg
 
 import { Activity } from './activity.js';
-import { events, get, post, remove, user } from './api.js';
+import { events, remove, user } from './api.js';
 import { Cluster } from './cluster.js';
-import { command } from './commands.js';
-import { ask, field } from './dialogs.js';
-import { button, fill, h, icon, named, quiet, update, waiting } from './dom.js';
+import { ask } from './dialogs.js';
+import { button, fill, h, icon, named, update, waiting } from './dom.js';
 import { Files } from './files.js';
 import { focusPlace } from './input.js';
+import { findSession, showLogin } from './login.js';
 import { complain, notices } from './notices.js';
 import { last } from './paths.js';
 import { following, poll, pollMs, safety } from './status.js';
@@ -16,7 +16,6 @@ import { measure } from './traffic.js';
 import { Trash } from './trash.js';
 import { stopUploads, tray, uploadsRun } from './uploads.js';
 import { Users } from './users.js';
-import { sentence } from './words.js';
 
 // A place is constructed with its element and {path, query, signal}; the signal ends with the visit.
 const places = {
@@ -26,7 +25,6 @@ const places = {
   activity: { title: 'Activity', Place: Activity },
   trash: { title: 'Trash', Place: Trash, tab: 'files' },
 };
-const loginMs = 15000;
 const safetyLine = h('div', { class: 'safety', role: 'status' });
 const tabs = h('nav', { 'aria-label': 'Places' });
 const main = h('main', { tabindex: '-1' });
@@ -71,7 +69,7 @@ async function logOut() {
 }
 
 function start(session) {
-  Object.assign(user, { name: session.name, admin: session.admin });
+  Object.assign(user, { name: session.name, admin: session.admin, temporary: session.temporary });
   fill(document.body, h('div', { class: 'frame' },
     h('header', {},
       h('a', { class: 'mark', href: '#/files' }, h('img', { src: '/-/icon.svg', alt: '' }), 'DogFS'), tabs,
@@ -91,26 +89,6 @@ function start(session) {
   navigate();
 }
 
-function showLogin(problem) {
-  const error = h('p', { class: 'error', role: 'alert' }, problem && sentence(problem.message));
-  const form = h('form', {},
-    h('h1', {}, h('img', { src: '/-/icon.svg', alt: '' }), 'DogFS'),
-    field('Access key', 'access_key', { required: true, autocomplete: 'username' }),
-    field('Secret key', 'secret_key', { required: true, type: 'password', autocomplete: 'current-password' }),
-    error, h('button', { type: 'submit', class: 'first' }, 'Log in'),
-    quiet('The gateway printed the root key at its first start, and keeps it in a file. For a cluster on this machine:'),
-    command('cat CLUSTER/gateway/root-key.json'));
-  form.addEventListener('submit', (event) => {
-    event.preventDefault();
-    error.textContent = '';
-    const late = setTimeout(() => { error.textContent = 'The gateway does not answer.'; }, loginMs);
-    post('/session', Object.fromEntries(new FormData(form)))
-      .then(start, (refused) => { error.textContent = sentence(refused.message); }).finally(() => clearTimeout(late));
-  });
-  fill(document.body, h('main', { class: 'login' }, form));
-  form.querySelector('input').focus();
-}
-
 addEventListener('keydown', (event) => {
   const search = main.querySelector('input[type=search]');
   if (!search || event.key !== '/' || event.ctrlKey || event.metaKey || event.target.closest('input, select, textarea, dialog')) return;
@@ -118,5 +96,4 @@ addEventListener('keydown', (event) => {
   search.focus();
 });
 
-waiting(document.body, 'Waiting for the gateway…', get('/session', {}, AbortSignal.timeout(loginMs)))
-  .then(start, (error) => showLogin(error.status !== 401 && error));
+waiting(document.body, 'Waiting for the gateway…', findSession()).then(start, (problem) => showLogin(problem, start));

@@ -1,6 +1,6 @@
 // Users: who may use the gateways, with which access keys, groups and policies.
 
-import { events, get, post, put, remove } from './api.js';
+import { events, get, post, put, remove, user as self } from './api.js';
 import { command, commandLine } from './commands.js';
 import { ask, askToType, checkbox, field, inform } from './dialogs.js';
 import { actions, button, fill, h, icon, pageTitle, quiet, waiting } from './dom.js';
@@ -39,7 +39,7 @@ export class Users {
   show() {
     fill(this.page,
       h('section', { 'aria-label': 'Users' },
-        h('div', { class: 'row' }, h('h2', { class: 'grow' }, 'Users'), button('Add a user', () => this.add(), { icon: 'add', class: 'first' })),
+        h('div', { class: 'row' }, h('h2', { class: 'grow' }, 'Users'), !self.temporary && button('Add a user', () => this.add(), { icon: 'add', class: 'first' })),
         h('p', {}, this.users.length ? 'Each user has access keys, for this page and for S3. The root key may do everything.'
           : 'Only the root key may use the gateways so far. Add a user for each person and program:'),
         this.users.length ? h('ul', {}, this.users.sort(byName).map((user) => this.user(user))) : command('dogfs admin user add alice --policies readwrite')),
@@ -83,7 +83,7 @@ export class Users {
       h('ul', { 'aria-label': 'Access keys' }, keys.map((key) => h('li', { class: 'row' }, h('code', {}, key),
         button('Remove…', () => this.removeKey(name, key), { class: 'plain', 'aria-label': `Remove the key ${key}` })))),
       actions(
-        button('Add a key', () => this.change(() => post('/keys', { user: name }).then(showKey), `${name} has another key.`, commandLine('admin', 'user', 'key', 'add', name)), { icon: 'add' }),
+        !self.temporary && button('Add a key', () => this.change(() => post('/keys', { user: name }).then(showKey), `${name} has another key.`, commandLine('admin', 'user', 'key', 'add', name)), { icon: 'add' }),
         button(disabled ? 'Enable' : 'Disable', () => this.change(() => put(userAddress(name), { disabled: !disabled }), `${name} is ${verb}d.`, commandLine('admin', 'user', verb, name)), { 'data-name': 'state' }),
         button('Remove the user…', () => this.remove(name), { icon: 'remove' }))];
   }

@@ -1,0 +1,67 @@
+#pragma once
+// The messages of a login in a browser: the authorization code flow (OpenID Connect Core 1.0,
+// section 3.1) with PKCE (RFC 7636). Pure.
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/error.h"
+#include "core/oidc/discovery.h"
+
+namespace dogfs::oidc {
+
+// The three values of one login. All come from one random seed that only the browser keeps, so any
+// gateway can finish the login, and none stores anything. No value tells another.
+struct LoginSecrets {
+  explicit LoginSecrets(std::string_view seed);
+
+  std::string state;
+  std::string nonce;
+  std::string verifier;
+};
+
+// The method S256.
+std::string code_challenge(std::string_view verifier);
+
+struct ClientRegistration {
+  std::string id;
+  std::string secret = {};               // empty: a public client
+  std::vector<std::string> scopes = {};  // empty: profile, email and groups, where offered
+};
+
+// Where the browser goes. `provider` has an authorization endpoint.
+std::string authorization_url(const ProviderMetadata& provider, const ClientRegistration& client,
+                              const LoginSecrets& login, std::string_view redirect);
+
+// What the provider sent back through the browser.
+struct AuthorizationAnswer {
+  std::string state;
+  std::string code;
+  std::string issuer = {};
+  std::string error = {};
+  std::string error_description = {};
+};
+// kDenied: it answers another login, comes from another issuer, or is a refusal.
+Result<void> check_answer(const AuthorizationAnswer& answer, const LoginSecrets& login,
+                          const ProviderMetadata& provider, std::string_view issuer);
+
+struct ProviderRequest {
+  Url url;
+  std::string authorization = {};  // the header's value
+  std::string form = {};           // empty: a GET
+};
+// Asks for the tokens of a code. `provider` has a token endpoint.
+ProviderRequest token_request(const ProviderMetadata& provider, const ClientRegistration& client,
+                              const LoginSecrets& login, std::string_view redirect,
+                              std::string_view code);
+
+struct IssuedTokens {
+  std::string id_token;
+  std::string access_token;  // empty: there is none that fits into a header
+};
+// The body of the answer. kDenied: the provider refuses the code; kUnavailable: it refuses the
+// client, or sends something else.
+Result<IssuedTokens> read_issued_tokens(std::string_view text);
+
+}  // namespace dogfs::oidc

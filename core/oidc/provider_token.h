@@ -1,0 +1,53 @@
+#pragma once
+// The signed tokens of a provider (JWT, RFC 7519): their form, the rules for their claims (OpenID
+// Connect Core 1.0, section 3.1.3.7; RFC 8725), and the person whom they name. Pure.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/error.h"
+#include "core/oidc/key_set.h"
+
+namespace dogfs::oidc {
+
+inline constexpr size_t kTokenBytesMax = 20'000;  // as at Amazon
+inline constexpr int64_t kLeewaySeconds = 60;     // for the clocks of provider and gateway
+
+struct ProviderToken {
+  Signature signature;
+  std::string type;    // in lower case; empty: the header names none
+  std::string claims;  // JSON, not to be believed before the signature is verified
+};
+
+// kDenied: it is no signed token in the compact form, or its algorithm is not accepted.
+Result<ProviderToken> read_token(std::string_view text);
+
+struct TokenRules {
+  std::string issuer;
+  std::string client_id;
+  std::vector<std::string> audiences = {};  // further trusted audiences
+  // Of a login: the token must be an ID token for `client_id` itself, and repeat this nonce.
+  std::optional<std::string> nonce = {};
+};
+
+// `now`: in seconds since 1970. kDeadline: the token has expired; kDenied: another rule is broken.
+Result<void> check_claims(const ProviderToken& token, const TokenRules& rules, int64_t now);
+
+struct ClaimNames {
+  std::string name;               // empty: preferred_username, or else email
+  std::string groups = "groups";  // a claim, or a path such as realm_access.roles
+};
+
+struct Person {
+  std::string subject;  // the provider's lasting id
+  std::string name;     // only for people to read; the subject if there is no better
+  std::vector<std::string> groups;
+};
+
+// From the claims of a token, or the answer of the UserInfo endpoint. kDenied: no valid subject.
+Result<Person> read_person(std::string_view claims, const ClaimNames& names);
+
+}  // namespace dogfs::oidc

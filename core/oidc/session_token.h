@@ -1,0 +1,50 @@
+#pragma once
+// Temporary credentials, and the session token that carries them. The token is sealed with
+// AES-256-GCM under a key that all gateways derive, so no gateway stores a session. The token alone
+// opens nothing: it stands in presigned URLs, and hides the secret key. Pure.
+//
+//   "dogfs1" base64url(nonce, encrypted JSON, tag)
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/crypto/aead.h"
+
+namespace dogfs::oidc {
+
+struct TemporaryKey {
+  std::string access_key;
+  std::string secret;
+  int64_t ends = 0;  // seconds since 1970
+  std::string person_id;
+  std::string name;
+  std::vector<std::string> groups;  // the provider's
+  std::string session_name;
+  std::string policy;  // empty: there is no session policy
+  bool operator==(const TemporaryKey&) const = default;
+};
+
+// "sso:" and 32 hexadecimal digits. No local user can have a colon in its id.
+std::string person_id(std::string_view issuer, std::string_view subject);
+
+// Whether the text is meant as one of our tokens. Clients also send tokens of other stores.
+bool is_session_token(std::string_view text);
+
+class SessionSeal {
+ public:
+  // Tokens open only with the same three.
+  SessionSeal(std::string_view root_secret, std::string_view issuer, std::string_view client_id);
+
+  // `nonce`: random. The texts of `key` are UTF-8.
+  std::string seal(const TemporaryKey& key, const crypto::Nonce& nonce) const;
+  // Nothing: it was changed, or sealed with another key. It may have ended.
+  std::optional<TemporaryKey> open(std::string_view token) const;
+
+ private:
+  crypto::Key key_;
+};
+
+}  // namespace dogfs::oidc

@@ -1,0 +1,67 @@
+#include "nodes/gateway/auth/temporary_keys.h"
+
+#include <set>
+
+#include "core/env/env.h"
+#include "nodes/gateway/auth/users_secret.h"
+#include "nodes/gateway/objects/errors.h"
+
+namespace dogfs::nodes {
+
+TemporaryKeys::TemporaryKeys(Env& env, Users& users, std::string_view root_secret,
+                             SignOnRules rules)
+    : env_(env),
+      users_(users),
+      rules_(std::move(rules)),
+      seal_(root_secret, rules_.issuer, rules_.client_id) {}
+
+// Only groups that count go into the token, which has to fit into a cookie.
+oidc::TemporaryKey TemporaryKeys::make(const oidc::Person& person, const SessionWish& wish) const {
+  std::set<std::string> groups;
+  for (const std::string& group : person.groups)
+    if (rules_.groups.contains(group)) groups.insert(group);
+  return {.access_key = make_key_id(env_, "ASIA"),  // as Amazon marks temporary keys
+          .secret = make_secret(env_),
+          .ends = env_.wall_now().seconds() + std::min(wish.seconds, rules_.seconds_max),
+          .person_id = oidc::person_id(rules_.issuer, person.subject),
+          .name = "sso:" + person.name,
+          .groups = {groups.begin(), groups.end()},
+          .session_name = wish.name,
+          .policy = wish.policy};
+}
+
+std::string TemporaryKeys::token_of(const oidc::TemporaryKey& key) const {
+  crypto::Nonce nonce{};
+  env_.secret_bytes(nonce);
+  return seal_.seal(key, nonce);
+}
+
+s3::Result<oidc::TemporaryKey> TemporaryKeys::open(std::string_view access_key,
+                                                   std::string_view token) const {
+  auto key = rules_.issuer.empty() ? std::nullopt : seal_.open(token);
+  if (key && key->access_key == access_key) return *std::move(key);
+  return s3::refuse(s3::ErrorCode::kInvalidToken,
+                    "The session token is not valid with this access key at this gateway. Get new "
+                    "temporary credentials.");
+}
+
+Task<s3::Result<Caller>> TemporaryKeys::caller_of(oidc::TemporaryKey key) {
+  User member;
+  for (const std::string& group : key.groups)
+    for (auto [row, end] = rules_.groups.equal_range(group); row != end; ++row)
+      member.groups.push_back(row->second);
+  CO_TRY(policies, translate(co_await users_.policies_of(std::move(member))));
+  if (policies.empty())
+    co_return s3::refuse(s3::ErrorCode::kAccessDenied,
+                         "{} is in no group that has access here; ask an administrator", key.name);
+  Caller caller{.access_key = key.access_key,
+                .id = key.person_id,
+                .name = key.name,
+                .policies = std::move(policies),
+                .ends = key.ends};
+  if (!key.policy.empty())
+    caller.session_policy = s3::Policy::stored_of_user(key.policy, "of the session");
+  co_return caller;
+}
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,53 @@
+#pragma once
+// TemporaryKeys: the credentials of people who come by single sign-on. Nothing is stored. The
+// session token says who the person is and in which of the provider's groups; the policies of these
+// groups are read at each use. Owned by Access; any number of calls at a time.
+
+#include <map>
+#include <string>
+
+#include "core/oidc/provider_token.h"
+#include "core/oidc/session_token.h"
+#include "nodes/gateway/auth/caller.h"
+#include "nodes/gateway/auth/users.h"
+
+namespace dogfs::nodes {
+
+inline constexpr int64_t kSessionSecondsMax = int64_t{12} * 3600;
+
+// The same on all gateways of a cluster.
+struct SignOnRules {
+  std::string issuer;  // empty: there is no single sign-on
+  std::string client_id;
+  std::multimap<std::string, std::string> groups;  // the provider's, and the cluster's for it
+  int64_t seconds_max = kSessionSecondsMax;
+};
+
+struct SessionWish {
+  int64_t seconds = 0;
+  std::string name;
+  std::string policy = {};  // valid; empty: none
+};
+
+class TemporaryKeys {
+ public:
+  TemporaryKeys(Env& env, Users& users, std::string_view root_secret, SignOnRules rules);
+
+  // For a person whom the provider has vouched for.
+  oidc::TemporaryKey make(const oidc::Person& person, const SessionWish& wish) const;
+  std::string token_of(const oidc::TemporaryKey& key) const;
+  // kInvalidToken. The key may have ended.
+  s3::Result<oidc::TemporaryKey> open(std::string_view access_key, std::string_view token) const;
+  // kAccessDenied: none of the person's groups has a policy now.
+  Task<s3::Result<Caller>> caller_of(oidc::TemporaryKey key);
+
+  const SignOnRules& rules() const { return rules_; }
+
+ private:
+  Env& env_;
+  Users& users_;
+  const SignOnRules rules_;
+  const oidc::SessionSeal seal_;
+};
+
+}  // namespace dogfs::nodes

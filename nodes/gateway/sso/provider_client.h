@@ -1,0 +1,45 @@
+#pragma once
+// ProviderClient: HTTP requests to the identity provider, each on a connection of its own. Time,
+// size and the number of connections are bounded, and no redirect is followed. Owned by the
+// IdentityProvider; any number of calls at a time.
+
+#include <functional>
+#include <string>
+
+#include "core/env/event.h"
+#include "core/env/network.h"
+#include "core/oidc/code_flow.h"
+
+namespace dogfs::nodes {
+
+struct ProviderTls {
+  // Puts TLS on a connection; the server has to prove that it is `host`.
+  std::function<Result<Stream>(Stream stream, const std::string& host)> secure;
+  // Why TLS with that host failed last; empty: it never did.
+  std::function<std::string(const std::string& host)> failure;
+};
+
+class ProviderClient {
+ public:
+  ProviderClient(Env& env, ProviderTls tls) : env_(env), tls_(std::move(tls)), ended_(env) {}
+
+  struct Answer {
+    unsigned status = 0;
+    std::string body;
+  };
+  // Gives the answer, whatever its status. kUnavailable.
+  Task<Result<Answer>> ask(oidc::ProviderRequest request);
+  // The body of an answer with the status 200. kUnavailable.
+  Task<Result<std::string>> fetch(oidc::ProviderRequest request);
+
+ private:
+  class Turn;
+  Task<Result<Answer>> exchange(oidc::ProviderRequest request);
+
+  Env& env_;
+  const ProviderTls tls_;
+  size_t running_ = 0;
+  Event ended_;  // of a request
+};
+
+}  // namespace dogfs::nodes

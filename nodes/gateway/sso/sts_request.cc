@@ -1,0 +1,108 @@
+#include "nodes/gateway/sso/sts_request.h"
+
+#include <algorithm>
+#include <set>
+
+#include "core/http/headers.h"
+#include "core/oidc/encoding.h"
+#include "core/s3/policy.h"
+
+namespace dogfs::nodes {
+namespace {
+
+constexpr int64_t kStsSecondsMin = 900;
+constexpr int64_t kStsSecondsUsual = 3600;
+constexpr size_t kSessionPolicyBytesMax = 2048;
+constexpr size_t kSessionNameMax = 64;
+
+std::unexpected<StsError> invalid_parameter(std::string message) {
+  return std::unexpected(StsError{.code = "ValidationError", .message = std::move(message)});
+}
+
+StsResult<> check_names(const http::Query& parameters, std::set<std::string_view> known) {
+  for (const auto& [name, value] : parameters)
+    if (known.erase(name) == 0)
+      return invalid_parameter(
+          fmt::format("The parameter {} is not supported, or is given twice", oidc::cited(name)));
+  return {};
+}
+
+// A caller who names another role expects other rights than those of all its groups.
+StsResult<> check_role(std::string_view arn) {
+  constexpr std::string_view kBefore = "arn:aws:iam::";
+  const size_t account_end = arn.find_first_not_of("0123456789", kBefore.size());
+  if (arn.starts_with(kBefore) && account_end != arn.npos && arn.substr(account_end) == ":role/sso")
+    return {};
+  return invalid_parameter(
+      "RoleArn must be arn:aws:iam:::role/sso. The rights come from the groups in the token.");
+}
+
+StsResult<std::string> read_session_name(std::string_view name) {
+  constexpr std::string_view kLetters =
+      "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_+=,.@-";
+  if (name.size() >= 2 && name.size() <= kSessionNameMax &&
+      name.find_first_not_of(kLetters) == name.npos)
+    return std::string(name);
+  return invalid_parameter(
+      fmt::format("RoleSessionName must have 2 to {} letters, digits and the characters _+=,.@-",
+                  kSessionNameMax));
+}
+
+StsResult<int64_t> read_duration(std::optional<std::string_view> text, int64_t seconds_max) {
+  if (!text) return std::min(kStsSecondsUsual, seconds_max);
+  const int64_t seconds = http::parse_integer(*text).value_or(0);
+  const int64_t least = std::min(kStsSecondsMin, seconds_max);
+  if (seconds >= least && seconds <= seconds_max) return seconds;
+  return invalid_parameter(
+      fmt::format("DurationSeconds must be a number from {} to {}", least, seconds_max));
+}
+
+StsResult<std::string> read_session_policy(std::optional<std::string_view> text) {
+  if (!text) return std::string();
+  if (text->size() > kSessionPolicyBytesMax)
+    return std::unexpected(StsError{
+        .code = "PackedPolicyTooLarge",
+        .message = fmt::format("A session policy has at most {} bytes", kSessionPolicyBytesMax)});
+  // The parser stops at a zero byte, and would leave the rest unchecked.
+  const auto policy = s3::Policy::of_user(text->contains('\0') ? "" : *text);
+  if (policy) return std::string(*text);
+  return std::unexpected(
+      StsError{.code = "MalformedPolicyDocument", .message = policy.error().message});
+}
+
+// A file with a token often ends with a line break, and SDKs send that.
+std::string without_blanks(std::string_view token) {
+  constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
+  constexpr std::string_view kBlanks = " \t\r\n";
+  if (token.starts_with(kByteOrderMark)) token.remove_prefix(kByteOrderMark.size());
+  token.remove_prefix(std::min(token.find_first_not_of(kBlanks), token.size()));
+  return std::string(token.substr(0, token.find_last_not_of(kBlanks) + 1));
+}
+
+}  // namespace
+
+StsResult<StsRequest> read_sts_request(const http::Query& parameters, int64_t seconds_max) {
+  const auto value = [&](std::string_view name) { return http::find(parameters, name); };
+  const std::string_view action = value("Action").value_or("");
+  const bool assumes_role = action == "AssumeRoleWithWebIdentity";
+  if ((!assumes_role && action != "GetCallerIdentity") || value("Version") != "2011-06-15")
+    return std::unexpected(StsError{.code = "InvalidAction",
+                                    .message =
+                                        "The gateway has the actions AssumeRoleWithWebIdentity and "
+                                        "GetCallerIdentity of STS, with Version=2011-06-15"});
+  if (!assumes_role) {
+    TRY_VOID(check_names(parameters, {"Action", "Version"}));
+    return StsRequest();
+  }
+  TRY_VOID(check_names(parameters, {"Action", "Version", "RoleArn", "RoleSessionName",
+                                    "WebIdentityToken", "DurationSeconds", "Policy"}));
+  TRY_VOID(check_role(value("RoleArn").value_or("")));
+  TRY(name, read_session_name(value("RoleSessionName").value_or("")));
+  TRY(seconds, read_duration(value("DurationSeconds"), seconds_max));
+  TRY(policy, read_session_policy(value("Policy")));
+  return StsRequest{.assumes_role = true,
+                    .token = without_blanks(value("WebIdentityToken").value_or("")),
+                    .wish = {seconds, std::move(name), std::move(policy)}};
+}
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,33 @@
+#pragma once
+// The parameters of a request to Amazon's Security Token Service, version 2011-06-15, as far as the
+// gateway understands them. Pure.
+
+#include <expected>
+#include <string>
+#include <string_view>
+
+#include "core/http/percent.h"
+#include "nodes/gateway/auth/temporary_keys.h"
+
+namespace dogfs::nodes {
+
+// STS has codes of its own, such as InvalidIdentityToken.
+struct StsError {
+  int status = 400;
+  std::string_view code;
+  std::string message;
+  bool failed_login = false;
+};
+template <class T = void>
+using StsResult = std::expected<T, StsError>;
+
+struct StsRequest {
+  bool assumes_role = false;  // else it is GetCallerIdentity
+  std::string token = {};     // the provider's
+  SessionWish wish = {};
+};
+
+// Refuses each action and parameter that it does not understand.
+StsResult<StsRequest> read_sts_request(const http::Query& parameters, int64_t seconds_max);
+
+}  // namespace dogfs::nodes

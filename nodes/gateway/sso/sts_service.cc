@@ -1,0 +1,180 @@
+#include "nodes/gateway/sso/sts_service.h"
+
+#include "core/http/date.h"
+#include "core/s3/digest.h"
+#include "core/s3/signature.h"
+#include "core/s3/xml.h"
+
+namespace dogfs::nodes {
+namespace {
+
+constexpr size_t kStsBodyBytesMax = 32 * limits::kKiB;  // a token, and a policy that is encoded
+constexpr std::string_view kStsNamespace = "https://sts.amazonaws.com/doc/2011-06-15/";
+
+std::unexpected<StsError> bad_proof(int status, std::string_view code, std::string message) {
+  return std::unexpected(StsError{status, code, std::move(message), true});
+}
+
+std::unexpected<StsError> token_refusal(const Error& error) {
+  if (error.is(Code::kDenied)) return bad_proof(400, "InvalidIdentityToken", error.message);
+  if (error.is(Code::kDeadline)) return bad_proof(400, "ExpiredTokenException", error.message);
+  const bool outage = error.is(Code::kUnavailable);
+  return std::unexpected(
+      StsError{400, outage ? "IDPCommunicationError" : "InvalidIdentityToken", error.message});
+}
+
+StsError as_sts(const s3::Error& error) {
+  using enum s3::ErrorCode;
+  if (error.code == kInvalidAccessKeyId || error.code == kInvalidToken)
+    return {403, "InvalidClientTokenId", error.message, true};
+  return {error.code == kExpiredToken ? 403 : http_status(error.code), error_name(error.code),
+          error.message, is_failed_login(error)};
+}
+
+template <class T>
+StsResult<T> as_sts(s3::Result<T> result) {
+  if (!result) return std::unexpected(as_sts(result.error()));
+  if constexpr (std::is_void_v<T>)
+    return {};
+  else
+    return *std::move(result);
+}
+
+Task<StsResult<std::string>> read_form(HttpExchange& exchange) {
+  std::string text;
+  while (exchange.request().length.value_or(text.size()) <= kStsBodyBytesMax) {
+    const auto piece = co_await exchange.read(kStsBodyBytesMax);
+    if (!piece && piece.error().is(Code::kUnavailable))
+      co_return std::unexpected(StsError{503, "ServiceUnavailable", piece.error().message});
+    if (!piece) co_return std::unexpected(StsError{400, "ValidationError", piece.error().message});
+    if (piece->empty()) co_return text;
+    text += piece->text();
+  }
+  co_return std::unexpected(StsError{
+      400, "ValidationError", fmt::format("The body has more than {} bytes", kStsBodyBytesMax)});
+}
+
+std::string request_id(const HttpExchange& exchange) {
+  return fmt::format("{:016X}", exchange.request().number);
+}
+
+// `write_result` fills the element that holds the result.
+std::string sts_answer(const HttpExchange& exchange, std::string_view action, auto write_result) {
+  auto xml = s3::XmlWriter::in_namespace(fmt::format("{}Response", action), kStsNamespace);
+  {
+    const auto result = xml.in(fmt::format("{}Result", action));
+    write_result(xml);
+  }
+  {
+    const auto metadata = xml.in("ResponseMetadata");
+    xml.text("RequestId", request_id(exchange));
+  }
+  return std::move(xml).end();
+}
+
+std::string error_document(const HttpExchange& exchange, const StsError& error) {
+  auto xml = s3::XmlWriter::in_namespace("ErrorResponse", kStsNamespace);
+  {
+    const auto inner = xml.in("Error");
+    xml.text("Type", error.status < 500 ? "Sender" : "Receiver").text("Code", error.code);
+    xml.text("Message", s3::xml_text(error.message));
+  }
+  xml.text("RequestId", request_id(exchange));
+  return std::move(xml).end();
+}
+
+std::string session_arn(std::string_view session_name) {
+  return fmt::format("arn:aws:sts:::assumed-role/sso/{}", session_name);
+}
+
+}  // namespace
+
+// S3 has no POST on the service itself.
+bool StsService::serves(const HttpRequest& request) {
+  return request.method == "POST" && request.path == "/" &&
+         (request.query.contains("Action=") ||
+          http::lower_case(request.headers.get("content-type"))
+              .starts_with("application/x-www-form-urlencoded"));
+}
+
+Task<> StsService::serve(HttpExchange& exchange) {
+  RequestNote& note = *exchange.request().note;
+  note.operation = "sts:Other";
+  auto document = co_await handle(exchange);
+  HttpResponse response;
+  response.headers.add("content-type", "text/xml");
+  response.headers.add("cache-control", "no-store");
+  response.headers.add("x-amzn-requestid", request_id(exchange));
+  if (!document) {
+    const StsError error = document.error();
+    note.error = error.code;
+    if (error.failed_login)
+      co_await access_.failed_logins().add(exchange, LoginWay::kSts, error.message);
+    response.status = error.status;
+    document = error_document(exchange, error);
+  }
+  std::ignore = co_await exchange.answer(std::move(response), *std::move(document));
+}
+
+Task<StsResult<std::string>> StsService::handle(HttpExchange& exchange) {
+  const HttpRequest& sent = exchange.request();
+  CO_TRY(body, co_await read_form(exchange));
+  const auto parameters =
+      http::parse_query(sent.query + (sent.query.empty() || body.empty() ? "" : "&") + body);
+  if (!parameters)
+    co_return std::unexpected(
+        StsError{400, "ValidationError", "The request has a % without two hexadecimal digits"});
+  CO_TRY(request, read_sts_request(*parameters, provider_.options().rules.seconds_max));
+  sent.note->operation =
+      request.assumes_role ? "sts:AssumeRoleWithWebIdentity" : "sts:GetCallerIdentity";
+  if (request.assumes_role) co_return co_await assume_role(exchange, std::move(request));
+  co_return co_await identify_caller(exchange, std::move(body));
+}
+
+Task<StsResult<std::string>> StsService::assume_role(HttpExchange& exchange, StsRequest request) {
+  const auto person = co_await provider_.accept_token(std::move(request.token));
+  if (!person) co_return token_refusal(person.error());
+  TemporaryKeys& keys = access_.temporary_keys();
+  const oidc::TemporaryKey key = keys.make(*person, request.wish);
+  exchange.request().note->user = key.name;
+  exchange.request().note->detail = session_detail(*person, key);
+  const auto caller = co_await keys.caller_of(key);
+  if (!caller && caller.error().code == s3::ErrorCode::kAccessDenied)
+    co_return bad_proof(403, "AccessDenied", caller.error().message);
+  CO_TRY_VOID(as_sts(caller));
+  co_return sts_answer(exchange, "AssumeRoleWithWebIdentity", [&](s3::XmlWriter& xml) {
+    xml.text("SubjectFromWebIdentityToken", s3::xml_text(person->subject));
+    xml.text("Audience", keys.rules().client_id).text("Provider", keys.rules().issuer);
+    {
+      const auto user = xml.in("AssumedRoleUser");
+      xml.text("Arn", session_arn(key.session_name)).text("AssumedRoleId", key.person_id);
+    }
+    const auto credentials = xml.in("Credentials");
+    xml.text("AccessKeyId", key.access_key).text("SecretAccessKey", key.secret);
+    xml.text("SessionToken", keys.token_of(key)).text("Expiration", http::iso_date(key.ends));
+  });
+}
+
+Task<StsResult<std::string>> StsService::identify_caller(HttpExchange& exchange, std::string body) {
+  const HttpRequest& request = exchange.request();
+  const std::string digest = s3::to_hex(s3::Digest::of(s3::Algorithm::kSha256, body));
+  const s3::SignedRequest sent{request.method,  request.path, request.query,
+                               request.headers, "sts",        digest};
+  CO_TRY(authorization, as_sts(s3::read_authorization(sent)));
+  if (!authorization)
+    co_return std::unexpected(StsError{403, "MissingAuthenticationToken",
+                                       "Sign GetCallerIdentity with Signature Version 4"});
+  CO_TRY(holder,
+         as_sts(co_await access_.find_key(
+             authorization->access_key, std::string(request.headers.get("x-amz-security-token")))));
+  CO_TRY_VOID(as_sts(verify(sent, *authorization, signing_key(holder.secret, authorization->scope),
+                            env_.wall_now().seconds())));
+  const Caller& caller = holder.caller;
+  request.note->user = caller.name;
+  co_return sts_answer(exchange, "GetCallerIdentity", [&](s3::XmlWriter& xml) {
+    xml.text("Arn", caller.temporary() ? session_arn(holder.session_name) : caller.arn());
+    xml.text("UserId", caller.id).text("Account", caller.id);
+  });
+}
+
+}  // namespace dogfs::nodes
