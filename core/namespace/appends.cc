@@ -18,6 +18,7 @@
 #include "core/namespace/path.h"
 #include "core/namespace/permissions.h"
 #include "core/namespace/quota.h"
+#include "core/namespace/encryption/encrypted_files.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -448,6 +449,7 @@ Response apply(Tables& tables, const EntryContext& entry, const OpenAppend& oper
   TRY_VOID(check_avoided(operation.avoid));
   TRY(target, find_target(tables, entry, operation));
   FileRow& row = target.row;
+  TRY_VOID(check_plain_appends(target.place.layout, row, operation.path));
   if (row.unsealed()) return open_already(tables, target, operation.path);
   TRY_VOID(check_may_grow(tables, target));
   const Slot slot = slot_of(target.made ? target.place.parent() : target.file.home);

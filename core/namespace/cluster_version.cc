@@ -76,6 +76,15 @@ bool is_wide(const auto& labels) {
 }
 
 template <class Kind>
+bool needs_encryption(const Kind& op) {
+  if constexpr (requires { op.key->seed; }) return op.key.has_value();
+  if constexpr (std::is_same_v<Kind, StartUpload>) return op.encrypted;
+  if constexpr (std::is_same_v<Kind, SetLayout>) return op.layout.encryption_key.has_value();
+  if constexpr (std::is_same_v<Kind, ChangeBucket>) return op.encryption_key.has_value();
+  return false;
+}
+
+template <class Kind>
 bool needs_object_rows(const Kind& op) {
   if constexpr (requires { op.object; }) {
     if (op.object) return true;
@@ -89,6 +98,8 @@ bool needs_object_rows(const Kind& op) {
 }  // namespace
 
 uint32_t version_of(const Command& command) {
+  if (std::visit([](const auto& op) { return needs_encryption(op); }, command.operation))
+    return kSecurityVersion;
   if (std::visit([](const auto& op) { return needs_object_rows(op); }, command.operation))
     return kObjectRowsVersion;
   return std::max({operation_version(command.operation),

@@ -16,6 +16,7 @@
 #include "core/base/error.h"
 #include "core/base/ids.h"
 #include "core/base/time.h"
+#include "core/namespace/encryption/ring_messages.h"
 #include "core/namespace/inode.h"
 #include "core/namespace/operations/appends.h"
 #include "core/namespace/operations/background.h"

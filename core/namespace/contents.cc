@@ -17,6 +17,7 @@
 #include "core/namespace/permissions.h"
 #include "core/namespace/quota.h"
 #include "core/namespace/trash.h"
+#include "core/namespace/encryption/encrypted_files.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -113,13 +114,15 @@ Result<FileRow> joined(const Tables& tables, const Found& target,
   bool mixed = false;
   for (const Found& source : sources) {
     const FileRow& added = source.row;
+    TRY_VOID(check_encrypted_for(target.place.layout, added, source.place.name));
+    TRY_VOID(join_segments(row, added));
     const bool head_of_blocks = row.content.empty() || !row.extents.empty();
     mixed = mixed || (!added.content.empty() && !row.extents.empty()) ||
             (added.content.empty() && !added.extents.empty() && !head_of_blocks);
     row.content += added.content;
     moved += added.extents.size();
     for (Extent extent : added.extents) {
-      extent.file_offset = row.length();
+      extent.file_offset = row.stored_length();
       row.extents.push_back(extent);
     }
   }
@@ -130,11 +133,13 @@ Result<FileRow> joined(const Tables& tables, const Found& target,
                 "put them again as one");
   }
   const uint32_t inline_bytes = tables.settings().settings.inline_bytes;
-  if (row.content.size() > inline_bytes) {
+  const uint64_t small = row.extents.empty() ? row.length() : row.content.size();
+  if (small > inline_bytes) {
     return fail(Code::kTooLarge,
                 "the joined file would have {} bytes; small files can have at most {}",
-                row.content.size(), inline_bytes);
+                small, inline_bytes);
   }
+  TRY_VOID(check_segment_count(row));
   if (row.extents.size() <= limits::kFileBlocksMax) return row;
   return fail(Code::kTooLarge, "the joined file would have {} blocks; at most {} are allowed",
               row.extents.size(), limits::kFileBlocksMax);
@@ -185,6 +190,7 @@ Response apply(Tables& tables, const EntryContext& entry, const Copy& operation)
     return fail(Code::kInvalid, "{} cannot be copied to itself", shown(operation.from));
   }
   TRY_VOID(check_sealed(source.row, operation.from));
+  TRY_VOID(check_encrypted_for(to.layout(), source.row, operation.from));
   TRY_VOID(to.check_room(tables));
   TRY_VOID(check_shared_at_once(source.row.extents.size()));
   TRY_VOID(to.check_growth(tables, entry, source.row.length()));
@@ -216,7 +222,9 @@ Response apply(Tables& tables, const EntryContext& entry, const Truncate& operat
     return fail(Code::kInvalid, "{} has {} bytes and cannot be cut to {}: a file only gets shorter",
                 shown(operation.path), length, operation.length);
   }
-  auto kept = cut(found.row.extents, operation.length);
+  FileRow shorter{.segments = found.row.segments};
+  const uint64_t stored = cut_segments(shorter, operation.length);
+  auto kept = cut(found.row.extents, stored);
   if (found.row.extents.size() - kept.size() > limits::kRemoveStepMax) {
     return fail(Code::kTooLarge,
                 "the cut would free {} blocks at once; at most {} are allowed: cut the file in "
@@ -230,7 +238,8 @@ Response apply(Tables& tables, const EntryContext& entry, const Truncate& operat
   found.change.begin_version_as_copy(tables, entry, found.file, found.row);
   if (tables.settings().settings.cluster_version >= kCutsVersion) ++found.row.cuts;
   const auto old = std::exchange(found.row.extents, kept);
-  found.row.content.resize(std::min<size_t>(found.row.content.size(), operation.length));
+  found.row.content.resize(std::min<size_t>(found.row.content.size(), stored));
+  found.row.segments = std::move(shorter.segments);
   put_resized(tables, entry, found);
   release_extents(tables, entry, found.file.file,
                   {old.begin() + static_cast<ptrdiff_t>(kept.size()), old.end()},

@@ -27,6 +27,7 @@ class Destination {
   std::optional<Response> refusal() const;
 
   const LayoutInForce& layout() const { return target_.layout; }
+  std::string_view path() const { return path_; }  // or the key
   // The file that has the path now; nothing for an object.
   const std::optional<DentryRow>& replaced() const { return target_.entry; }
   // The directory for the file's row. Before prepare() that of an object may lie further up.

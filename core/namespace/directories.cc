@@ -17,6 +17,7 @@
 #include "core/namespace/quota.h"
 #include "core/namespace/resolve.h"
 #include "core/namespace/trash.h"
+#include "core/namespace/encryption/encrypted_files.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -252,6 +253,7 @@ Response apply(Tables& tables, const EntryContext& entry, const Rename& operatio
   }
   if (to.entry) TRY_VOID(check_target(tables, operation, *from.entry, *to.entry));
   if (to.entry) TRY_VOID(check_no_bucket_replaced(tables, operation, to));
+  TRY_VOID(check_encrypted_move(tables, operation, from, to));
   if (tree) {
     TRY_VOID(check_tree_move(tables, operation, from, to));
   } else if (auto done = rename_versioned_file(tables, entry, operation, from, to)) {

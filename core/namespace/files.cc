@@ -13,6 +13,7 @@
 #include "core/namespace/permissions.h"
 #include "core/namespace/quota.h"
 #include "core/namespace/trash.h"
+#include "core/namespace/encryption/encrypted_files.h"
 
 namespace dogfs::metadata {
 
@@ -100,7 +101,8 @@ void link_file(Tables& tables, const EntryContext& entry, const Resolved& target
 
 Response apply(Tables& tables, const EntryContext& entry, const PutInline& operation) {
   const uint32_t most = tables.settings().settings.inline_bytes;
-  if (operation.content.size() > most) {
+  const uint64_t stored = operation.content.size();
+  if ((operation.key ? plain_bytes_of(stored).value_or(0) : stored) > most) {
     return fail(Code::kTooLarge,
                 "{} bytes are too many for a file without blocks; at most {} are allowed",
                 operation.content.size(), most);
@@ -109,7 +111,8 @@ Response apply(Tables& tables, const EntryContext& entry, const PutInline& opera
   if (auto refusal = to.refusal()) return *std::move(refusal);
   TRY(attributes, to.attributes(tables, entry, operation.attributes));
   TRY_VOID(to.check_room(tables));
-  TRY_VOID(to.check_growth(tables, entry, operation.content.size()));
+  TRY(bytes, bytes_of_put(tables, to.layout(), operation.key, stored, to.path()));
+  TRY_VOID(to.check_growth(tables, entry, bytes.length));
   if (operation.policy) TRY_VOID(placement::check_fits(tables.map(), *operation.policy));
   TRY(layout, chosen_layout(to.layout(), {.policy = operation.policy,
                                           .block_bytes = operation.block_bytes,
@@ -119,6 +122,7 @@ Response apply(Tables& tables, const EntryContext& entry, const PutInline& opera
   const FileHandle file{to.home(), tables.new_inode(slot_of(to.home()))};
   FileRow row = published_row(tables, entry, layout, attributes, operation.modified);
   row.content = operation.content;
+  row.segments = std::move(bytes.segments);
   return to.link(tables, entry, file, std::move(row));
 }
 

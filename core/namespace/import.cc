@@ -10,6 +10,7 @@
 #include "core/namespace/invariants.h"
 #include "core/namespace/objects/hidden_names.h"
 #include "core/namespace/path.h"
+#include "core/namespace/encryption/key_ring.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -142,6 +143,7 @@ Result<> check_row(const Tables& tables, const ImportedRow& row) {
   }
   TRY_VOID(check_tail(tables, *parsed, row));
   TRY_VOID(check_known_in_version(tables, *parsed, row.value));
+  TRY_VOID(check_imported_encryption(tables, *parsed, row));
   return Tables::check(*parsed, row.value);
 }
 
@@ -166,6 +168,7 @@ bool is_exported(const key::Parsed& key, std::string_view value) {
     case Tag::kBlock:
     case Tag::kReferrer:
     case Tag::kKnown:
+    case Tag::kRingKey:
     case Tag::kVersionId:
     case Tag::kOutbox: return true;
     case Tag::kNode: {

@@ -17,6 +17,7 @@
 #include "core/base/sha256.h"
 #include "core/base/time.h"
 #include "core/placement/policy.h"
+#include "core/namespace/encryption/segment.h"
 
 namespace dogfs::metadata {
 
@@ -124,6 +125,7 @@ struct Layout {
   std::optional<uint64_t> block_bytes;
   std::optional<uint32_t> cell_bytes;  // unit of striping
   std::optional<ContentMode> content_mode = std::nullopt;
+  std::optional<std::string> encryption_key = std::nullopt;  // its name; "": no encryption
   bool operator==(const Layout&) const = default;
 };
 

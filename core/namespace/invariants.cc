@@ -12,6 +12,7 @@
 #include "core/namespace/packs.h"
 #include "core/namespace/state_machine.h"
 #include "core/namespace/tables.h"
+#include "core/namespace/encryption/encrypted_files.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -77,6 +78,7 @@ void read_row(Contents& out, const key::Parsed& parsed, std::string_view value) 
     case Tag::kOutbox: read_outbox(out, parsed.tail, value); break;
     case Tag::kNode: ++out.nodes; break;
     case Tag::kSlot: out.slots[slot_of(id)] = *decode<SlotRow>(value); break;
+    case Tag::kRingKey:
     case Tag::kVersionId:
     case Tag::kTrust:
     case Tag::kSettings: break;
@@ -323,10 +325,10 @@ Result<> check_extents(const Contents& all, const FileHandle& file, const FileRo
       return broken("block {} of published file {} is not whole", extent.block, file.file);
     }
   }
-  if (row.content.size() > inline_bytes) {
+  if (row.segments.empty() && row.content.size() > inline_bytes) {
     return broken("file {} has {} bytes inline", file.file, row.content.size());
   }
-  return {};
+  return segments_fit(row) ? Result<>() : broken("the segments of file {} do not fit", file.file);
 }
 
 Result<> check_referrers(const Contents& all, const References& references) {

@@ -5,8 +5,24 @@
 #include "core/namespace/packs.h"
 #include "core/namespace/path.h"
 #include "core/namespace/resolve.h"
+#include "core/namespace/encryption/key_ring.h"
 
 namespace dogfs::metadata {
+namespace {
+
+Result<> check_encryption_asked(const Tables& tables, const SetLayout& operation,
+                                const LayoutInForce& in_force) {
+  if (in_force.encryption_key.empty()) return {};
+  if (operation.layout.encryption_key) TRY_VOID(current_key(tables, in_force.encryption_key));
+  const bool asked = operation.layout.encryption_key || operation.layout.content_mode;
+  if (!asked || in_force.content_mode != ContentMode::kDedup) return {};
+  return fail(Code::kPrecondition,
+              "{} cannot have both encryption and deduplication: each put has a key of its own, "
+              "so no two blocks are equal",
+              shown(operation.path));
+}
+
+}  // namespace
 
 Result<> check_block_sizes(uint64_t block_bytes, uint64_t cell_bytes) {
   if (block_bytes < limits::kBlockBytesMin || block_bytes > limits::kBlockBytesMax) {
@@ -49,6 +65,10 @@ LayoutInForce layout_below(LayoutInForce above, const Layout& own, uint32_t leve
   if (own.content_mode) {
     above.content_mode = *own.content_mode;
     above.from.content_mode = level;
+  }
+  if (own.encryption_key) {
+    above.encryption_key = *own.encryption_key;
+    above.from.encryption_key = level;
   }
   return above;
 }
@@ -97,8 +117,11 @@ Response apply(Tables& tables, const EntryContext& entry, const SetLayout& opera
   if (operation.layout.block_bytes) own.block_bytes = operation.layout.block_bytes;
   if (operation.layout.cell_bytes) own.cell_bytes = operation.layout.cell_bytes;
   if (operation.layout.content_mode) own.content_mode = operation.layout.content_mode;
+  if (operation.inherit_encryption) own.encryption_key.reset();
+  if (operation.layout.encryption_key) own.encryption_key = operation.layout.encryption_key;
   const LayoutInForce in_force = layout_below(target.layout, own, target.level());
   TRY_VOID(check_block_sizes(in_force.block_bytes, in_force.cell_bytes));
+  TRY_VOID(check_encryption_asked(tables, operation, in_force));
   if (operation.layout.policy) TRY_VOID(placement::check_fits(tables.map(), *own.policy));
   row.set_layout(own);
   tables.put(target.entry->id, row);

@@ -103,6 +103,9 @@ struct FileLocation {
   // comes behind those that there were, and no other change is made. 0: an inline file, or not
   // said.
   uint64_t contents = 0;
+  // Of an encrypted file, whose other lengths and offsets here are of stored bytes.
+  std::optional<uint64_t> plain_length = {};
+  std::vector<LocatedSegment> segments = {};  // for Reading::kPlain: those of the bytes above
   void describe(auto& fields) {
     fields(1, "file", file);
     fields(2, "length", length);
@@ -111,6 +114,8 @@ struct FileLocation {
     fields(5, "more", more);
     fields(6, "content", content, limits::kInlineBytesMax);
     fields.fixed(7, "contents", contents);
+    fields(30, "plain_length", plain_length);
+    fields(31, "segments", segments, kSegmentsPerLocation);
   }
   bool operator==(const FileLocation&) const = default;
 };

@@ -10,6 +10,7 @@
 #include "core/namespace/layouts.h"
 #include "core/namespace/path.h"
 #include "core/namespace/permissions.h"
+#include "core/namespace/encryption/encrypted_files.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -138,7 +139,8 @@ Response apply(Tables& tables, const EntryContext& entry, const PutPacked& opera
   if (auto refusal = to.refusal()) return *std::move(refusal);
   TRY(attributes, to.attributes(tables, entry, operation.attributes));
   TRY_VOID(to.check_room(tables));
-  TRY_VOID(to.check_growth(tables, entry, operation.length));
+  TRY(bytes, bytes_of_put(tables, to.layout(), operation.key, operation.length, to.path()));
+  TRY_VOID(to.check_growth(tables, entry, bytes.length));
   TRY(layout, chosen_layout(to.layout(), {.policy = operation.policy}));
   if (layout.content_mode == ContentMode::kDedup) {
     return fail(Code::kUnavailable, "{} cannot be packed: its directory stores equal blocks once",
@@ -149,6 +151,7 @@ Response apply(Tables& tables, const EntryContext& entry, const PutPacked& opera
 
   const FileHandle file{to.home(), tables.new_inode(slot_of(to.home()))};
   FileRow row = published_row(tables, entry, layout, attributes, operation.modified);
+  row.segments = std::move(bytes.segments);
   row.extents.push_back({.file_offset = 0,
                          .length = operation.length,
                          .block = operation.block,

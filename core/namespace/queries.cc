@@ -40,6 +40,7 @@ void put_layout(const LayoutInForce& layout, Attributes& out) {
   out.cell_bytes = layout.cell_bytes;
   out.content_mode = layout.content_mode;
   out.layout_from = layout.from;
+  out.encryption_key = layout.encryption_key;
 }
 
 // `inherited`: what new files get in the directory that holds the entry, which is at that level.
@@ -74,6 +75,7 @@ Attributes attributes_of(const Tables& tables, const DentryRow& entry,
   out.changes = row->changes;
   out.inode = row->attributes;
   out.appending = row->unsealed();
+  out.encryption = encryption_of(tables, *row);
   return out;
 }
 
@@ -178,7 +180,7 @@ void add_location(const StateMachine& machine, WantedBytes wanted, ObjectFound& 
   if (!object || object->length == 0 || object->appending || has_label(object->labels, kPartsLabel))
     return;
   if (wanted.at_end) wanted.offset = object->length - std::min(wanted.length, object->length);
-  auto location = machine.locate(object->file, {wanted.offset, wanted.length});
+  auto location = machine.locate(object->file, {wanted.offset, wanted.length, wanted.reading});
   if (location) found.location = *std::move(location);
 }
 
@@ -293,10 +295,20 @@ Result<FileLocation> StateMachine::locate(FileHandle file, Range range, const As
                 shown(asker->user));
   }
   FileLocation out{.file = file,
-                   .length = row->length(),
+                   .length = row->stored_length(),
                    .cell_bytes = cell_bytes_of(*tables_, row->cell_bytes),
                    .blocks = {},
                    .content = row->content};
+  if (!row->segments.empty()) {
+    if (range.reading == Reading::kUnaware && !MUTANT("M256"))
+      return fail(Code::kUnsupported, "the file is encrypted; read it with a newer client");
+    out.plain_length = row->length();
+  }
+  const bool plain_range = out.plain_length && range.reading == Reading::kPlain;
+  if (plain_range) {
+    const PackedRange stored = stored_range(*row, {range.offset, range.length});
+    range = {.offset = stored.offset, .length = stored.length};
+  }
   const uint64_t room = UINT64_MAX - range.offset;
   const uint64_t end = range.offset + std::min(range.length, room);
   auto extent = first_behind(row->extents, range.offset);
@@ -308,6 +320,7 @@ Result<FileLocation> StateMachine::locate(FileHandle file, Range range, const As
     if (out.more) break;
     out.blocks.push_back(located(*tables_, *extent));
   }
+  if (plain_range) add_segments(*row, out);
   if (!row->is_inline()) out.contents = name_of_contents(*tables_, file.file, *row, end);
   return out;
 }
@@ -380,7 +393,7 @@ QueryResponse StateMachine::answer(const Query& query, const Asker* asked_by) co
     QueryResponse operator()(const StatQuery& q) { return machine.stat(q.path, asker); }
     QueryResponse operator()(const ListQuery& q) { return machine.list(q, asker); }
     QueryResponse operator()(const LocateQuery& q) {
-      const Range range{.offset = q.offset, .length = q.length};
+      const Range range{.offset = q.offset, .length = q.length, .reading = q.reading};
       auto found = q.path.empty() ? machine.locate(q.file, range, asker)
                                   : machine.locate(q.path, range, asker);
       if (found && q.without_lost) drop_lost_shards(*machine.tables_, *found);
@@ -388,6 +401,14 @@ QueryResponse StateMachine::answer(const Query& query, const Asker* asked_by) co
     }
     QueryResponse operator()(const MapQuery& q) {
       return machine.cluster_map().changes_since(q.since);
+    }
+    QueryResponse operator()(const KeyRingQuery&) {
+      if (asker == nullptr) return KeyRingFound{.keys = key_ring(*machine.tables_)};
+      return fail(Code::kDenied, "user {} is not allowed to see keys", shown(asker->user));
+    }
+    QueryResponse operator()(const KeyGrantQuery& q) {
+      TRY(key, current_key(*machine.tables_, q.name));
+      return KeyGrant{.ring_key = key.id};
     }
     QueryResponse operator()(const UseQuery& q) { return machine.use(q.path, asker); }
     QueryResponse operator()(const ReferrersQuery& q) {
@@ -440,6 +461,9 @@ std::string_view query_name(const Query& query) {
   static constexpr std::array<std::string_view, std::variant_size_v<Query>> kNames{
 #define QUERY(type, name, field) #name,
 #include "core/namespace/operations/table.def"
+#include "core/namespace/encryption/key_ring.h"
+#include "core/base/mutation.h"
+#include "core/namespace/encryption/encrypted_files.h"
   };
   return kNames[query.index()];
 }

@@ -34,6 +34,7 @@ struct LayoutLevels {
   uint32_t block_bytes = 0;
   uint32_t cell_bytes = 0;
   uint32_t content_mode = 0;
+  uint32_t encryption_key = 0;
   bool operator==(const LayoutLevels&) const = default;
 };
 
@@ -44,6 +45,7 @@ struct LayoutInForce {
   uint32_t cell_bytes = 0;
   ContentMode content_mode = ContentMode::kNone;  // for a file, what its directory says now
   LayoutLevels from;
+  std::string encryption_key = {};  // "": no encryption
   bool operator==(const LayoutInForce&) const = default;
 };
 
@@ -65,6 +67,8 @@ struct Attributes {
   ContentMode content_mode = ContentMode::kNone;
   LayoutLevels layout_from;
   std::optional<Removal> removed = std::nullopt;  // in the trash, as far as that is known
+  std::string encryption_key = {};  // of a directory: new files get this key; "": no encryption
+  std::optional<FileEncryption> encryption = {};  // of a file
   // All its bytes live in its inode, and not in blocks.
   FileVersion version() const { return {id, changes}; }
   bool is_inline() const { return kind == EntryKind::kFile && blocks == 0; }
@@ -87,6 +91,9 @@ struct Attributes {
     fields(16, "content_mode", content_mode);
     fields(17, "content_level", layout_from.content_mode);
     fields(18, "removed", removed);
+    fields(30, "encryption_key", encryption_key, kKeyNameBytesMax);
+    fields(31, "encryption_level", layout_from.encryption_key);
+    fields(32, "encryption", encryption);
   }
   bool operator==(const Attributes&) const = default;
 };
@@ -264,12 +271,14 @@ struct LocateQuery {
   uint64_t length = UINT64_MAX;
   // For checks: without the damaged shards and copies that a reader may still try.
   bool without_lost = false;
+  Reading reading = Reading::kUnaware;
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
     fields(2, "file", file);
     fields(3, "offset", offset);
     fields(4, "length", length);
     fields(5, "without_lost", without_lost);
+    fields(30, "reading", reading);
   }
   bool operator==(const LocateQuery&) const = default;
 };

@@ -7,6 +7,7 @@
 #include "core/base/limits.h"
 #include "core/namespace/objects/hidden_names.h"
 #include "core/namespace/row_coding.h"
+#include "core/namespace/encryption/encryption_rows.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -33,7 +34,7 @@ constexpr uint8_t kFileContentBit = 8;  // the bytes themselves stand before or 
 constexpr uint8_t kFileAttributesBit = 16;
 constexpr uint8_t kFileChangesBit = 32;
 constexpr uint8_t kFileMoreBit = 64;  // another byte of bits follows
-constexpr uint8_t kFileHeadMax = 127;
+constexpr uint8_t kFileSegmentsBit = 128;
 // In that other byte.
 constexpr uint8_t kFileAppendsBit = 1;
 constexpr uint8_t kFileHeadBit = 2;  // extents follow the bytes
@@ -76,6 +77,7 @@ bool valid_tail(Tag tag, std::string_view tail) {
     case Tag::kReferrer: return tail.size() == kIdBytes;
     case Tag::kKnown: return tail.size() == Sha256Digest::kBytes;
     case Tag::kTrust: return tail.size() <= TrustRow::kNameBytesMax;
+    case Tag::kRingKey: return tail.size() == kIdBytes;
     case Tag::kNode: return tail.size() == sizeof(NodeId::rep);
     case Tag::kOutbox: return tail.size() == 1 + kIdBytes && tail[0] >= 1 && tail[0] <= 3;
     case Tag::kSession: return tail.size() == kIdBytes || tail.size() == 2 * kIdBytes;
@@ -124,6 +126,9 @@ std::string outbox(Slot slot, OutboxKind kind, uint64_t id) {
 std::string trust(std::string_view name) {
   return std::move(key_of(slot_id(Slot(0)), Tag::kTrust).raw(name)).take();
 }
+std::string ring_key(uint32_t id) {
+  return std::move(key_of(slot_id(Slot(0)), Tag::kRingKey).key(InodeId(id))).take();
+}
 std::string settings() { return key_of(slot_id(Slot(0)), Tag::kSettings).take(); }
 std::string node(NodeId node) {
   return std::move(key_of(slot_id(Slot(0)), Tag::kNode).key(node)).take();
@@ -154,6 +159,10 @@ RequestId request_of(std::string_view tail) {
 }  // namespace key
 
 uint64_t FileRow::length() const {
+  return segments.empty() ? stored_length() : plain_length_of(segments);
+}
+
+uint64_t FileRow::stored_length() const {
   return extents.empty() ? content.size() : extents.back().file_offset + extents.back().length;
 }
 
@@ -184,6 +193,7 @@ std::string encode(const DirectoryRow& directory) {
   if (directory.quota.bytes) put_number(out, *directory.quota.bytes);
   if (directory.quota.entries) put_number(out, *directory.quota.entries);
   if (labelled) put_attributes(out, directory.attributes);
+  if (directory.encryption_key) put_text(out, *directory.encryption_key);
   return std::move(out).take();
 }
 
@@ -203,6 +213,7 @@ Result<DirectoryRow> decode(std::string_view bytes) {
   if (head & kQuotaEntriesBit) row.quota.entries = in.number();
   if (head & kAttributesBit) row.attributes = in.attributes_present();
   if (in.had_compact_labels()) in.refuse();
+  if (in.plain().remaining() > 0) row.encryption_key = in.text(0, kKeyNameBytesMax);
   return in.finish(std::move(row), "directory");
 }
 
@@ -277,7 +288,8 @@ std::string encode(const FileRow& file, bool compact_labels) {
   out.u8(static_cast<uint8_t>(
       static_cast<uint8_t>(file.state) | (leased ? kFileLeaseBit : 0) |
       (file.content.empty() ? 0 : kFileContentBit) | (labelled ? kFileAttributesBit : 0) |
-      (file.changes == 0 ? 0 : kFileChangesBit) | (more == 0 ? 0 : kFileMoreBit)));
+      (file.changes == 0 ? 0 : kFileChangesBit) | (more == 0 ? 0 : kFileMoreBit) |
+      (file.segments.empty() ? 0 : kFileSegmentsBit)));
   if (more != 0) out.u8(more);
   out.u16(file.policy.code()).i64(file.modified.nanoseconds);
   if (leased) {
@@ -296,6 +308,7 @@ std::string encode(const FileRow& file, bool compact_labels) {
     put_id(out, file.holds->home);
     put_id(out, file.holds->file);
   }
+  if (!file.segments.empty()) put_segments(out, file.segments);
   if (labelled) put_attributes(out, file.attributes, compact_labels);
   if (!file.content.empty()) {
     put_text(out, file.content);
@@ -342,7 +355,7 @@ Result<FileRow> decode(std::string_view bytes) {
   FileRow row;
   const uint8_t head = in.plain().u8();
   const auto state = static_cast<FileState>(head & kFileStateBits);
-  if (state < FileState::kUpload || head > kFileHeadMax) {
+  if (state < FileState::kUpload) {
     in.refuse();
   } else {
     row.state = state;
@@ -371,6 +384,7 @@ Result<FileRow> decode(std::string_view bytes) {
   if (more & kFileCutsBit) row.cuts = in.number();
   if ((more & kFileCutsBit) != 0 && row.cuts == 0) in.refuse();
   read_holds(in, more, row);
+  if (head & kFileSegmentsBit) row.segments = read_segments(in);
   if (head & kFileAttributesBit) row.attributes = in.attributes_present();
   const bool content = (head & kFileContentBit) != 0;
   const bool both = (more & kFileHeadBit) != 0;

@@ -26,6 +26,7 @@ enum class Tag : char {
   kBlock = 'B',
   kSlot = 'C',
   kDentry = 'D',
+  kRingKey = 'E',
   kFile = 'F',
   kKnown = 'H',
   kVersionId = 'I',
@@ -61,6 +62,7 @@ std::string settings();
 std::string node(NodeId node);
 // The row with the empty name counts the changes of the others.
 std::string trust(std::string_view name);
+std::string ring_key(uint32_t id);
 
 // The slot in which a client's session and results live.
 Slot session_slot(ClientId client);
@@ -93,12 +95,14 @@ struct DirectoryRow {
   std::optional<uint32_t> cell_bytes;
   std::optional<ContentMode> content_mode = std::nullopt;
   bool packs = false;  // the directory of packs (packs.h)
-  Layout layout() const { return {policy, block_bytes, cell_bytes, content_mode}; }
+  std::optional<std::string> encryption_key = std::nullopt;
+  Layout layout() const { return {policy, block_bytes, cell_bytes, content_mode, encryption_key}; }
   void set_layout(const Layout& layout) {
     policy = layout.policy;
     block_bytes = layout.block_bytes;
     cell_bytes = layout.cell_bytes;
     content_mode = layout.content_mode;
+    encryption_key = layout.encryption_key;
   }
   bool operator==(const DirectoryRow&) const = default;
 };
@@ -145,9 +149,12 @@ struct FileRow {
   uint64_t cuts = 0;         // of its end, since it was published: what was put behind differs
   std::optional<FileHandle> holds = std::nullopt;  // it is a hold on that file (holds.h)
   bool awaits_readers = false;                     // it is dropped, and held
+  // Of an encrypted file. Its content or extents hold their stored bytes, one behind the other.
+  std::vector<Segment> segments = {};
 
   bool readable() const { return state == FileState::kPublished || awaits_readers; }
-  uint64_t length() const;  // of an upload: as allocated; without a block that is not sealed
+  uint64_t stored_length() const;  // of an upload: as allocated; without a block that is not sealed
+  uint64_t length() const;         // the same, but plain bytes of an encrypted file
   bool is_inline() const { return extents.empty() && !content.empty(); }
   // Its last block takes appends, or its length is being found out: that extent has length 0.
   bool unsealed() const;
@@ -303,6 +310,7 @@ std::string encode(const DentryRow& row, InodeId directory);
 // `compact_labels`: from kObjectRowsVersion on.
 std::string encode(const FileRow& row, bool compact_labels = false);
 std::string encode(const VersionIdRow& row);
+std::string encode(const RingKey& row);
 std::string encode(const BlockRow& row);
 std::string encode(const ReferrerRow& row);
 std::string encode(const KnownRow& row);
@@ -314,6 +322,8 @@ std::string encode(const SettingsRow& row);
 // kUnsupported for a format this build does not know, kCorrupt for bytes that are no such row.
 template <class Row>
 Result<Row> decode(std::string_view bytes);
+template <>
+Result<RingKey> decode(std::string_view bytes);
 Result<DentryRow> decode_dentry(std::string_view bytes, InodeId directory);
 
 // The state of a file row, without decoding the rest; its bytes must be a file row.

@@ -28,6 +28,7 @@
 #include "core/namespace/trash.h"
 #include "core/namespace/trust/trust_rows.h"
 #include "core/namespace/uploads.h"
+#include "core/namespace/encryption/key_ring.h"
 
 namespace dogfs::metadata {
 namespace {

@@ -85,6 +85,7 @@ class StateMachine {
   struct Range {
     uint64_t offset = 0;
     uint64_t length = UINT64_MAX;
+    Reading reading = Reading::kUnaware;
   };
   // The blocks of a published file that meet the range, at most limits::kBlocksPerLocation.
   Result<FileLocation> locate(std::string_view path, Range range,

@@ -57,6 +57,7 @@ Result<> check_value(const key::Parsed& key, std::string_view bytes) {
     case Tag::kReferrer: return check_row<ReferrerRow>(bytes);
     case Tag::kKnown: return check_row<KnownRow>(bytes);
     case Tag::kVersionId: return check_row<VersionIdRow>(bytes);
+    case Tag::kRingKey: return check_row<RingKey>(bytes);
     case Tag::kFile: return check_row<FileRow>(bytes);
     case Tag::kBlock: return check_row<BlockRow>(bytes);
     case Tag::kSlot: return check_row<SlotRow>(bytes);
@@ -421,6 +422,12 @@ InodeId Tables::parent(InodeId directory) const {
   const auto found = directories_.find(directory);
   return found == directories_.end() ? InodeId(0) : found->second.parent;
 }
+
+std::optional<RingKey> Tables::ring_key(uint32_t id) const {
+  return read<RingKey>(rows_, key::ring_key(id));
+}
+
+void Tables::put(const RingKey& row) { write(key::ring_key(row.id), encode(row)); }
 
 const Layout& Tables::layout(InodeId directory) const {
   const auto found = directories_.find(directory);

@@ -89,6 +89,7 @@ class Tables {
   InodeId packs() const { return packs_; }
   // Some directory has a quota.
   bool any_quota() const { return quotas_ > 0; }
+  std::optional<RingKey> ring_key(uint32_t id) const;
 
   const BTreeView& rows() const { return rows_; }
   const Counters& counters() const { return counters_; }
@@ -129,6 +130,7 @@ class Tables {
   void put(Slot slot, OutboxKind kind, uint64_t id, const OutboxRow& row);
   void put(const SettingsRow& row);
   void put(const TrustRow& row);  // or erases it
+  void put(const RingKey& row);
   // Applies a change of the cluster map and writes the rows of the nodes it stamped.
   template <class Change>
   auto change_map(Change change) {

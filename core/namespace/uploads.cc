@@ -12,6 +12,7 @@
 #include "core/namespace/layouts.h"
 #include "core/namespace/path.h"
 #include "core/namespace/permissions.h"
+#include "core/namespace/encryption/encrypted_files.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -215,6 +216,8 @@ Response apply(Tables& tables, const EntryContext& entry, const StartUpload& ope
   TRY(to,
       Destination::find(tables, entry, {operation.path, condition, {}}, no_keep, operation.object));
   if (auto refusal = to.refusal()) return *std::move(refusal);
+  if (!operation.encrypted && !to.layout().encryption_key.empty() && !MUTANT("M255"))
+    return plain_put_refused(to.path());
   if (tables.uploads().size() >= limits::kUploadsMax) {
     return fail(Code::kUnavailable,
                 "{} files are being written, which is the most; try again later",
@@ -309,7 +312,10 @@ Response apply(Tables& tables, const EntryContext& entry, const Publish& operati
   }
   TRY(used, check_content(tables, row, operation.length));
   TRY_VOID(check_given_back(row, used));
-  TRY_VOID(to.check_growth(tables, entry, operation.length));
+  TRY(bytes, bytes_of_put(tables, to.layout(), operation.key, operation.length, to.path()));
+  row.segments = std::move(bytes.segments);
+  TRY_VOID(check_segment_count(row));
+  TRY_VOID(to.check_growth(tables, entry, bytes.length));
   TRY_VOID(to.prepare(tables, entry));
 
   give_back(tables, entry, operation.file, row, used);

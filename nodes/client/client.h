@@ -65,6 +65,14 @@ struct ClientOptions {
 // `position` in results: the log index at which the answer holds. Of two operations the one with
 // the lower position came first; a read sees all changes up to its own.
 
+// How a put is encrypted. An encrypted directory takes every kind, and never stores plain bytes.
+struct PutEncryption {
+  // A key of the ring. Empty: as the directory says, unless there is a customer's key. The key
+  // metadata::kDefaultKeyName is created at its first use.
+  std::string key_name = {};
+  std::string customer_key = {};  // 32 bytes, which the cluster never sees; readers need them
+};
+
 struct PutOptions {
   std::optional<placement::Policy> policy;  // instead of the directory's
   uint64_t block_bytes = 0;                 // likewise; 0: the directory's
@@ -93,6 +101,7 @@ struct PutOptions {
   // Hears why the object was refused. Without an error the put tries again, and sends no byte
   // twice.
   std::function<Task<Result<void>>(metadata::ObjectOutcome)> refused = {};
+  PutEncryption encryption = {};
 };
 struct PutResult {
   uint64_t bytes = 0;
@@ -100,6 +109,7 @@ struct PutResult {
   uint64_t deduplicated_bytes = 0;       // of blocks that were there already, and were not sent
   LogIndex position;
   metadata::ObjectChanged object = {};  // with PutOptions::object
+  std::optional<metadata::FileEncryption> encryption = {};
 };
 
 struct GetOptions {
@@ -113,12 +123,15 @@ struct GetOptions {
   bool hold = false;
   // Where `file` is, as an ObjectQuery has just said: this spares the question.
   std::optional<metadata::FileLocation> location = {};
+  // For a file that was put with it. kInvalid: it is missing, or the file has none; kDenied: wrong.
+  std::string customer_key = {};
 };
 struct OpenOptions {
   std::optional<metadata::FileHandle> file = {};  // as in GetOptions
   // Takes a lease that keeps the file's bytes while it is open, even if it is replaced or removed.
   // That costs a log entry every ten seconds.
   bool hold = false;
+  std::string customer_key = {};  // as in GetOptions
 };
 struct GetResult {
   uint64_t bytes = 0;
@@ -295,6 +308,17 @@ class Client {
   // How files are stored that are made in a directory and below; "/" for the cluster. kInvalid:
   // sizes that cannot be; kPrecondition: not a directory, or the cluster is too small.
   Task<Result<Changed>> set_layout(std::string path, metadata::Layout layout, bool inherit);
+  Task<Result<Changed>> set_layout(metadata::SetLayout operation);
+
+  // The keys of the ring, wrapped, and the master keys that the answering server holds.
+  Task<Result<metadata::KeyRingFound>> key_ring();
+  // Adds a key. kExists; kUnavailable: the leader lacks the master key; kUnknown.
+  Task<Result<Changed>> create_key(std::string name);
+  // Adds a version to a key, for the files that are put from now on. kNotFound; else the same.
+  Task<Result<Changed>> rotate_key(std::string name);
+  // Wraps all keys with the first master key of the leader, by one log entry.
+  Task<Result<Changed>> rewrap_keys();
+
   // What lies below a directory, known without a walk. kNotFound.
   Task<Result<UseResult>> use(std::string path);
 

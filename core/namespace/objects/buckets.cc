@@ -9,6 +9,7 @@
 #include "core/namespace/path.h"
 #include "core/namespace/permissions.h"
 #include "core/namespace/quota.h"
+#include "core/namespace/encryption/key_ring.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -61,6 +62,10 @@ Response apply(Tables& tables, const EntryContext& entry, const ChangeBucket& op
   if (!is_sound_state(tables.bucket(bucket.id).versioning, labels))
     return refused(ObjectOutcome::kBucketState);
   row.attributes.labels = std::move(labels);
+  if (const auto& key = operation.encryption_key) {
+    if (!key->empty()) TRY_VOID(current_key(tables, *key));
+    row.encryption_key = key->empty() ? std::nullopt : key;
+  }
   tables.put(bucket.id, row);
   return ObjectChanged{};
 }

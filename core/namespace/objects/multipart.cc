@@ -12,6 +12,7 @@
 #include "core/namespace/path.h"
 #include "core/namespace/permissions.h"
 #include "core/namespace/quota.h"
+#include "core/namespace/encryption/encrypted_files.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -51,8 +52,9 @@ Result<std::optional<JoinedParts>> join_parts(const Tables& tables, const EntryC
     FileRow part = *tables.file(dentry->file());
     if (!part.content.empty() || part.unsealed())
       return fail(Code::kInvalid, "part {} was changed outside S3; send it again", named.number);
+    TRY_VOID(join_segments(out.row, part));
     for (Extent extent : part.extents) {
-      extent.file_offset = out.row.length();
+      extent.file_offset = out.row.stored_length();
       out.row.extents.push_back(extent);
     }
     if (out.row.extents.size() > limits::kFileBlocksMax)
@@ -60,6 +62,7 @@ Result<std::optional<JoinedParts>> join_parts(const Tables& tables, const EntryC
                   limits::kFileBlocksMax);
     out.parts.emplace_back(dentry->file(), std::move(part.extents));
   }
+  TRY_VOID(check_segment_count(out.row));
   if (out.row.length() != operation.length && !MUTANT("M183")) return std::nullopt;
   return out;
 }
@@ -117,6 +120,7 @@ Response apply(Tables& tables, const EntryContext& entry, const CompleteMultipar
   TRY(joined, join_parts(tables, entry, operation, upload,
                          published_row(tables, entry, to.layout(), attributes, {})));
   if (!joined) return refused(ObjectOutcome::kStale);
+  TRY_VOID(check_encrypted_for(to.layout(), joined->row, write->name.key));
   TRY_VOID(check_unlocked(tables, entry, DentryRow{.id = upload}, write->name.key));
   TRY_VOID(to.check_growth(tables, entry, operation.length, upload));
   TRY_VOID(to.prepare(tables, entry));

@@ -28,12 +28,14 @@ struct BucketFound {
   WallTime created = {};
   std::vector<Label> labels = {};
   uint32_t cluster_version = 0;
+  std::string encryption_key = {};  // new objects get this key of the ring; "": no encryption
   void describe(auto& fields) {
     fields(1, "outcome", outcome);
     fields.fixed(2, "stamp", stamp);
     fields(3, "created", created);
     fields(4, "labels", labels, limits::kObjectLabelsMax);
     fields(5, "cluster_version", cluster_version);
+    fields(30, "encryption_key", encryption_key, kKeyNameBytesMax);
   }
   bool operator==(const BucketFound&) const = default;
 };
@@ -54,6 +56,7 @@ struct ObjectVersion {
   bool appending = false;
   std::vector<Label> labels;
   std::string path;  // of its file, if that has a path; empty in listings
+  std::optional<FileEncryption> encryption = {};
 
   FileVersion file_version() const { return {file.file, changes}; }
   bool is_directory() const { return !file.home; }
@@ -71,6 +74,7 @@ struct ObjectVersion {
     fields(11, "appending", appending);
     fields(12, "labels", labels, limits::kObjectLabelsMax);
     fields(13, "path", path, limits::kPathBytesMax);
+    fields(30, "encryption", encryption);
   }
   bool operator==(const ObjectVersion&) const = default;
 };
@@ -80,10 +84,12 @@ struct WantedBytes {
   uint64_t offset = 0;
   uint64_t length = UINT64_MAX;
   bool at_end = false;  // the last `length` bytes, whatever the offset says
+  Reading reading = Reading::kUnaware;  // Client sets it
   void describe(auto& fields) {
     fields(1, "offset", offset);
     fields(2, "length", length);
     fields(3, "at_end", at_end);
+    fields(30, "reading", reading);
   }
   bool operator==(const WantedBytes&) const = default;
 };
@@ -215,6 +221,7 @@ struct UploadedPart {
   WallTime modified;
   std::string etag;
   std::vector<Label> labels;  // its checksum
+  std::optional<FileEncryption> encryption = {};
   void describe(auto& fields) {
     fields(1, "number", number);
     fields(2, "file", file);
@@ -223,6 +230,7 @@ struct UploadedPart {
     fields(5, "modified", modified);
     fields(6, "etag", etag, limits::kLabelsBytesMax);
     fields(7, "labels", labels, limits::kLabelsMax);
+    fields(30, "encryption", encryption);
   }
   bool operator==(const UploadedPart&) const = default;
 };

@@ -5,6 +5,7 @@
 #include "core/namespace/objects/key_path.h"
 #include "core/namespace/objects/key_walk.h"
 #include "core/namespace/objects/multipart.h"
+#include "core/namespace/encryption/encrypted_files.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -22,7 +23,7 @@ bool is_listed_label(const Label& label) {
   return is_checksum(label) || label.name == "x-amz-storage-class";
 }
 
-ObjectVersion info_of(std::string key, Version version, bool latest) {
+ObjectVersion info_of(const Tables& tables, std::string key, Version version, bool latest) {
   const bool directory = version.is_directory();
   return {.key = std::move(key),
           .version = version.id().substr(0, limits::kVersionIdBytesMax),
@@ -35,7 +36,8 @@ ObjectVersion info_of(std::string key, Version version, bool latest) {
           .noncurrent_since = latest ? std::nullopt : version.dentry.noncurrent_since,
           .etag = version.etag().substr(0, limits::kLabelsBytesMax),
           .appending = version.row.unsealed(),
-          .labels = std::move(version.row.attributes.labels)};
+          .labels = std::move(version.row.attributes.labels),
+          .encryption = encryption_of(tables, version.row)};
 }
 
 std::string path_of_version(const ObjectName& name, const Version& version) {
@@ -103,7 +105,7 @@ std::optional<Version> first_listed(const History& history, const ObjectsQuery& 
 }
 
 // False when the page is full.
-bool list_versions(const History& history, const ObjectsQuery& query, const std::string& key,
+bool list_versions(const Tables& tables, const History& history, const ObjectsQuery& query, const std::string& key,
                    std::optional<Version> version, KeyPage& page) {
   const auto latest = version->is_current() ? std::nullopt : history.latest();
   const InodeId latest_file = latest ? latest->dentry.id : InodeId();
@@ -116,7 +118,7 @@ bool list_versions(const History& history, const ObjectsQuery& query, const std:
       version->dentry.noncurrent_since = successor;
     successor = version->row.modified;
     const bool is_latest = version->is_current() || version->dentry.id == latest_file;
-    ObjectVersion info = info_of(key, *std::move(version), is_latest);
+    ObjectVersion info = info_of(tables, key, *std::move(version), is_latest);
     std::erase_if(info.labels, [&](const Label& label) {
       return label.kind == LabelKind::kTag ? !query.with_tags : !is_listed_label(label);
     });
@@ -179,7 +181,9 @@ QueryResponse answer_query(const Tables& tables, const BucketQuery& query) {
   return BucketFound{.stamp = bucket_stamp(tables, bucket.id),
                      .created = row.modified,
                      .labels = std::move(row.attributes.labels),
-                     .cluster_version = version};
+                     .cluster_version = version,
+                     .encryption_key = row.encryption_key.value_or(
+                         tables.layout(kRootDirectory).encryption_key.value_or(""))};
 }
 
 QueryResponse answer_query(const Tables& tables, const ObjectQuery& query) {
@@ -194,7 +198,7 @@ QueryResponse answer_query(const Tables& tables, const ObjectQuery& query) {
   const bool is_latest =
       version->is_current() || (latest && latest->dentry.id == version->dentry.id);
   std::string path = path_of_version(query.name, *version);
-  ObjectVersion info = info_of(query.name.key, *std::move(version), is_latest);
+  ObjectVersion info = info_of(tables, query.name.key, *std::move(version), is_latest);
   info.path = std::move(path);
   if (!query.with_parts) erase_label(info.labels, LabelKind::kXattr, kPartsLabel);
   return ObjectFound{.object = std::move(info)};
@@ -213,7 +217,7 @@ QueryResponse answer_query(const Tables& tables, const ObjectsQuery& query) {
     if (!version) continue;
     if (common) walk.skip_to(*common + kBehindAllKeys);
     const bool room = common ? page.takes_prefix(*common)
-                             : list_versions(history, query, found->key, std::move(version), page);
+                             : list_versions(tables, history, query, found->key, std::move(version), page);
     if (!room) break;
   }
   return std::move(page.out);
@@ -270,7 +274,7 @@ QueryResponse answer_query(const Tables& tables, const PartsQuery& query) {
     labels.resize(std::min<size_t>(labels.size(), 1));
     out.parts.push_back({*number, at->dentry.id, part.row.length(),
                          static_cast<uint32_t>(part.row.extents.size()), part.row.modified,
-                         std::move(etag), std::move(labels)});
+                         std::move(etag), std::move(labels), encryption_of(tables, part.row)});
   }
   return out;
 }

@@ -14,6 +14,7 @@
 #include "core/namespace/path.h"
 #include "core/namespace/quota.h"
 #include "core/namespace/trash.h"
+#include "core/namespace/encryption/encrypted_files.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -165,6 +166,7 @@ Response apply(Tables& tables, const EntryContext& entry, const CopyObject& oper
   const std::optional<ObjectWrite> write = operation.to;
   TRY(to, Destination::find(tables, entry, {}, no_keep, write));
   if (auto refusal = to.refusal()) return *std::move(refusal);
+  TRY_VOID(check_encrypted_for(to.layout(), version.row, operation.from.key));
   InodeAttributes asked = version.row.attributes;
   asked.labels = labels_of_copy(operation.labels, version);
   TRY(attributes, to.attributes(tables, entry, std::move(asked)));

@@ -82,6 +82,7 @@ struct SetLayout {
   std::string path;
   Layout layout;         // what is absent stays as it is
   bool inherit = false;  // forget first all that the directory says
+  bool inherit_encryption = false;  // forget first what the directory says of encryption
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
     fields(2, "policy", layout.policy);
@@ -89,6 +90,8 @@ struct SetLayout {
     fields(4, "cell_bytes", layout.cell_bytes);
     fields(5, "inherit", inherit);
     fields(6, "content_mode", layout.content_mode);
+    fields(30, "encryption_key", layout.encryption_key, kKeyNameBytesMax);
+    fields(31, "inherit_encryption", inherit_encryption);
   }
   bool operator==(const SetLayout&) const = default;
 };

@@ -31,6 +31,7 @@ struct StartUpload {
   uint64_t block_bytes = 0;                 // 0: the directory's
   uint32_t cell_bytes = 0;                  // likewise
   std::optional<ObjectWrite> object = {};
+  bool encrypted = false;  // kUnsupported without it, in an encrypted directory
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
     fields(2, "policy", policy);
@@ -38,6 +39,7 @@ struct StartUpload {
     fields(4, "block_bytes", block_bytes);
     fields(5, "cell_bytes", cell_bytes);
     fields(6, "object", object);
+    fields(30, "encrypted", encrypted);
   }
   bool operator==(const StartUpload&) const = default;
 };
@@ -137,6 +139,7 @@ struct Publish {
   std::optional<WallTime> modified;  // likewise; absent: now
   std::optional<Keep> keep = {};     // of what is replaced
   std::optional<ObjectWrite> object = {};
+  std::optional<KeyReference> key = {};  // present: `length` is of one encrypted segment
   void describe(auto& fields) {
     fields(1, "file", file);
     fields(2, "epoch", epoch);
@@ -148,6 +151,7 @@ struct Publish {
     fields(8, "modified", modified);
     fields(9, "keep", keep);
     fields(10, "object", object);
+    fields(30, "key", key);
   }
   bool operator==(const Publish&) const = default;
 };
@@ -198,6 +202,7 @@ struct PutInline {
   std::optional<WallTime> modified;  // as of Publish
   std::optional<Keep> keep = {};     // of what is replaced
   std::optional<ObjectWrite> object = {};
+  std::optional<KeyReference> key = {};  // present: `content` is of one encrypted segment
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
     fields(2, "policy", policy);
@@ -210,6 +215,7 @@ struct PutInline {
     fields(9, "modified", modified);
     fields(10, "keep", keep);
     fields(11, "object", object);
+    fields(30, "key", key);
   }
   bool operator==(const PutInline&) const = default;
 };
@@ -231,6 +237,7 @@ struct PutPacked {
   std::optional<WallTime> modified;  // as of Publish
   std::optional<Keep> keep = {};     // of what is replaced
   std::optional<ObjectWrite> object = {};
+  std::optional<KeyReference> key = {};  // present: `length` is of one encrypted segment
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
     fields(2, "policy", policy);
@@ -244,6 +251,7 @@ struct PutPacked {
     fields(10, "modified", modified);
     fields(11, "keep", keep);
     fields(12, "object", object);
+    fields(30, "key", key);
   }
   bool operator==(const PutPacked&) const = default;
 };

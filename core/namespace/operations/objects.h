@@ -96,10 +96,13 @@ struct ChangeBucket {
   BucketName bucket;
   std::vector<LabelChange> labels;
   bool replace_tags = false;  // all tags go before the changes are made
+  // The ring's key for new objects; "": as the root says. kNotFound: there is no such key.
+  std::optional<std::string> encryption_key = {};
   void describe(auto& fields) {
     fields(1, "bucket", bucket);
     fields(2, "labels", labels, limits::kObjectLabelsMax);
     fields(3, "replace_tags", replace_tags);
+    fields(30, "encryption_key", encryption_key, kKeyNameBytesMax);
   }
   bool operator==(const ChangeBucket&) const = default;
 };

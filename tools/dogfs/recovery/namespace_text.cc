@@ -176,6 +176,7 @@ Result<json> directory_line(const key::Parsed& key, std::string_view value) {
   if (row.block_bytes) line["block_bytes"] = *row.block_bytes;
   if (row.cell_bytes) line["cell_bytes"] = *row.cell_bytes;
   if (row.content_mode) line["content"] = content_mode_name(*row.content_mode);
+  if (row.encryption_key) line["encryption_key"] = bytes_to_json(*row.encryption_key);
   if (row.packs) line["packs"] = true;
   if (row.quota.bytes) line["quota_bytes"] = *row.quota.bytes;
   if (row.quota.entries) line["quota_entries"] = *row.quota.entries;
@@ -200,6 +201,17 @@ Result<json> name_line(const key::Parsed& key, std::string_view value) {
   }
   if (row.noncurrent_since) line["noncurrent_since"] = row.noncurrent_since->nanoseconds;
   return line;
+}
+
+Result<json> key_line(std::string_view value) {
+  TRY(row, decode<RingKey>(value));
+  return json{{"kind", "key"},
+              {"id", row.id},
+              {"name", bytes_to_json(row.name)},
+              {"created", row.created.nanoseconds},
+              {"fingerprint", fmt::format("{:016x}", row.fingerprint)},
+              {"master", fmt::format("{:016x}", row.master)},
+              {"wrapped", bytes_to_json(row.wrapped)}};
 }
 
 Result<json> version_id_line(const key::Parsed& key, std::string_view value) {
@@ -232,6 +244,10 @@ Result<json> file_line(const key::Parsed& key, std::string_view value) {
   if (encode(row) != value) line["compact_labels"] = true;
   if (row.pack) line["pack"] = true;
   if (row.appends > 0) line["appends"] = {row.appends, hex(row.last_append)};
+  // Older builds refuse this kind, and would overlook the segments.
+  if (!row.segments.empty()) line["kind"] = "encrypted_file";
+  for (const Segment& one : row.segments)
+    line["segments"].push_back({one.length, one.written, one.key.ring_key, bytes_to_json(one.key.seed)});
   for (const Extent& extent : row.extents)
     line["extents"].push_back({extent.length, hex(extent.block), extent.block_offset});
   add_attributes(row.attributes, line);
@@ -359,6 +375,7 @@ ImportedRow directory_row(const Line& line) {
                    .block_bytes = optional_at<uint64_t>(line, "block_bytes"),
                    .cell_bytes = optional_at<uint32_t>(line, "cell_bytes")};
   row.packs = line.value("packs", false);
+  if (line.contains("encryption_key")) row.encryption_key = bytes_of(line.at("encryption_key"));
   if (line.contains("content")) {
     const auto name = line.at("content").get<std::string>();
     row.content_mode = content_mode_of(name);
@@ -415,10 +432,14 @@ ImportedRow file_row(const Line& line) {
     row.last_append = BlockId(number_of(line.at("appends").at(1).get<std::string>()));
   }
   for (const json& extent : line.value("extents", json::array()))
-    row.extents.push_back({.file_offset = row.length(),
+    row.extents.push_back({.file_offset = row.stored_length(),
                            .length = integer<uint64_t>(extent.at(0)),
                            .block = BlockId(number_of(extent.at(1).get<std::string>())),
                            .block_offset = integer<uint64_t>(extent.at(2))});
+  for (const json& one : line.value("segments", json::array()))
+    row.segments.push_back({.key = {integer<uint32_t>(one.at(2)), bytes_of(one.at(3))},
+                            .length = integer<uint64_t>(one.at(0)),
+                            .written = integer<uint64_t>(one.at(1))});
   return {key::file({id_at<InodeId>(line, "home"), id_at<InodeId>(line, "id")}),
           encode(row, line.value("compact_labels", false))};
 }
@@ -535,12 +556,23 @@ ImportedRow server_row(const Line& line) {
   return {key::node(node.id), placement::encode_node(node)};
 }
 
+ImportedRow key_row(const Line& line) {
+  const RingKey row{.id = integer<uint32_t>(line.at("id")),
+                    .name = bytes_of(line.at("name")),
+                    .created = {integer<int64_t>(line.at("created"))},
+                    .fingerprint = number_of(line.at("fingerprint").get<std::string>()),
+                    .master = number_of(line.at("master").get<std::string>()),
+                    .wrapped = bytes_of(line.at("wrapped"))};
+  return {key::ring_key(row.id), encode(row)};
+}
+
 ImportedRow row_of(const Line& line) {
   const auto kind = line.at("kind").get<std::string>();
   if (kind == "directory") return directory_row(line);
   if (kind == "name") return name_row(line);
   if (kind == "version_id") return version_id_row(line);
-  if (kind == "file") return file_row(line);
+  if (kind == "file" || kind == "encrypted_file") return file_row(line);
+  if (kind == "key") return key_row(line);
   if (kind == "block") return block_row(line);
   if (kind == "referrer") return referrer_row(line);
   if (kind == "known") return known_row(line);
@@ -611,6 +643,7 @@ Result<json> row_to_json(const ImportedRow& row) {
     case Tag::kDirectory: return directory_line(*key, row.value);
     case Tag::kDentry: return name_line(*key, row.value);
     case Tag::kVersionId: return version_id_line(*key, row.value);
+    case Tag::kRingKey: return key_line(row.value);
     case Tag::kFile: return file_line(*key, row.value);
     case Tag::kBlock: return block_line(*key, row.value);
     case Tag::kReferrer: return referrer_line(*key, row.value);

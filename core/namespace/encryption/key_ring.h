@@ -1,0 +1,27 @@
+#pragma once
+// The rows of the key ring. No key is ever deleted or replaced: only its wrapping changes.
+
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "core/namespace/entry_context.h"
+#include "core/namespace/tables.h"
+
+namespace dogfs::metadata {
+
+std::vector<RingKey> key_ring(const Tables& tables);
+
+// kInvalid, with the rule.
+Result<> check_key_name(std::string_view name);
+
+// The newest version. kNotFound.
+Result<RingKey> current_key(const Tables& tables, std::string_view name);
+
+// kUnsupported: the row speaks of encryption, and the cluster's version does not.
+Result<> check_imported_encryption(const Tables& tables, const key::Parsed& parsed,
+                                   const ImportedRow& row);
+
+Response apply(Tables& tables, const EntryContext& entry, const ChangeKeyRing& operation);
+
+}  // namespace dogfs::metadata
