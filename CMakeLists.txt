@@ -20,6 +20,7 @@ dogfs_library(crypto      core/crypto      LINK base)
 dogfs_library(raft        core/raft        LINK base)
 dogfs_library(placement   core/placement   LINK base)
 dogfs_library(namespace   core/namespace   LINK base placement)
+dogfs_library(encryption  core/encryption  LINK base crypto namespace)
 dogfs_library(ec          core/ec          LINK base)
 dogfs_library(repair      core/repair      LINK base placement namespace)
 
@@ -35,7 +36,7 @@ dogfs_library(wal         core/wal         LINK env)
 dogfs_library(transport   nodes/transport  LINK rpc chunk ec namespace placement proto)
 
 # What a user's program links.
-dogfs_library(node_client nodes/client     LINK transport rpc namespace placement proto)
+dogfs_library(node_client nodes/client     LINK transport encryption rpc namespace placement proto)
 dogfs_library(tls         net/tls          LINK env OpenSSL::SSL)
 dogfs_library(net         net              LINK env Threads::Threads spdlog::spdlog)
 dogfs_library(client      tools/client     LINK node_client net)
@@ -66,7 +67,7 @@ dogfs_text(gateway_rest nodes/gateway/rest/openapi.json nodes/gateway/rest/opena
 dogfs_texts(gateway_console nodes/gateway/console/page nodes/gateway/console/page_files.inc)
 
 # Nodes wait: they perform what the pure code decides.
-dogfs_library(nodes       nodes            LINK transport rpc wal chunk raft namespace placement repair ec proto)
+dogfs_library(nodes       nodes            LINK transport encryption rpc wal chunk raft namespace placement repair ec proto)
 
 # The simulated world; net is the real one. Neither includes the other, and no node includes either.
 dogfs_library(sim_world   sim/world        LINK env)

@@ -94,6 +94,8 @@ Task<Result<metadata::Answer>> query_with_tails(AppendSealer::Parts parts, Sessi
                                                 metadata::Query query, Duration limit) {
   const Instant deadline = parts.env.now() + limit;
   std::optional<metadata::ObjectVersion> measured;
+  if (auto* object = std::get_if<metadata::ObjectQuery>(&query); object && object->locate)
+    object->locate->reading = metadata::Reading::kPlain;
   for (;;) {
     CO_TRY(answer, co_await session.query(query));
     if (auto* listing = std::get_if<metadata::KeyListing>(&answer.value))
@@ -116,6 +118,7 @@ Task<Result<std::pair<LogIndex, metadata::FileLocation>>> locate_with_tail(
     AppendSealer::Parts parts, Session& session, metadata::LocateQuery query, Duration limit) {
   const Instant deadline = parts.env.now() + limit;
   AppendSealer sealer(parts);
+  if (query.reading == metadata::Reading::kUnaware) query.reading = metadata::Reading::kStored;
   for (;;) {
     CO_TRY(located, co_await session.query_for<metadata::FileLocation>(query));
     metadata::FileLocation& location = located.value;
@@ -137,6 +140,7 @@ Task<Result<void>> close_tail(AppendSealer::Parts parts, Session& session,
                               metadata::LocateQuery file, Duration limit) {
   file.offset = UINT64_MAX;
   file.length = 0;
+  file.reading = metadata::Reading::kStored;
   CO_TRY(located, co_await session.query_for<metadata::FileLocation>(std::move(file)));
   const metadata::FileLocation& location = located.value;
   if (location.blocks.empty() || !location.blocks.back().open_end()) co_return Result<void>();

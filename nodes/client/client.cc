@@ -12,7 +12,7 @@
 #include "nodes/client/append_tail.h"
 #include "nodes/client/appender.h"
 #include "nodes/client/file_hold.h"
-#include "nodes/client/file_reader.h"
+#include "nodes/client/encryption/decrypting_reader.h"
 #include "nodes/client/file_writer.h"
 #include "nodes/client/open_file.h"
 #include "nodes/client/tree_steps.h"
@@ -20,6 +20,7 @@
 #include "nodes/transport/packer.h"
 #include "nodes/transport/server_health.h"
 #include "nodes/transport/session.h"
+#include "nodes/client/encryption/put_keys.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -90,7 +91,8 @@ struct Client::Parts {
               {.servers = options.metadata,
                .refused_limit = options.refused_limit,
                .stale = options.stale}),
-        reads({env, rpc, calls}, health, options) {}
+        reads({env, rpc, calls}, health, options),
+        keys(env) {}
 
   Task<> run(Nursery& background);
   Task<Result<Changed>> change_whole(Session& session, metadata::Operation operation,
@@ -104,6 +106,7 @@ struct Client::Parts {
   MetadataCalls calls;
   ServerHealth health;
   ReadPath reads;
+  PutKeys keys;
   uint64_t copied_bytes = 0;
 };
 
@@ -151,7 +154,7 @@ uint64_t Client::copied_bytes() const {
 Task<Result<PutResult>> Client::put(std::string path, ByteSource& source, PutOptions options) {
   CO_TRY_VOID(metadata::parse_path(path));
   Parts& p = *parts_;
-  FileWriter writer({p.env, p.rpc, *session_, *packer_, p.health, p.options, p.copied_bytes},
+  FileWriter writer({p.env, p.rpc, *session_, *packer_, p.health, p.options, p.copied_bytes, p.keys},
                     source, std::move(options));
   co_return co_await writer.put(std::move(path));
 }
@@ -170,10 +173,10 @@ Task<Result<GetResult>> Client::get(std::string path, ByteSink& sink, GetOptions
                       where_is(std::move(path), options.file, {options.offset, options.length})));
     places = std::move(found);
   }
-  FileReader reader(reads, places, sink, options);
-  auto got = co_await reader.read();
+  uint64_t delivered = 0;
+  auto got = co_await read_plain_bytes(reads, places, sink, options, delivered);
   // As the question that was spared would have been answered by now.
-  if (!got && located && places->gone() && reader.delivered() == 0)
+  if (!got && located && places->gone() && delivered == 0)
     got.error().code = Code::kNotFound;
   co_return got;
 }
@@ -184,8 +187,9 @@ Task<Result<std::unique_ptr<OpenFile>>> Client::open(std::string path, OpenOptio
   const auto query = where_is(std::move(path), options.file, {0, UINT64_MAX});
   for (int attempt = 1;; ++attempt) {
     CO_TRY(places, co_await FilePlaces::open(reads, *session_, query));
+    CO_TRY_VOID(encryption::check_customer_key(places->encryption(), options.customer_key));
     if (!options.hold || places->length() == places->head().size())
-      co_return std::make_unique<OpenFile>(reads, std::move(places), nullptr);
+      co_return std::make_unique<OpenFile>(reads, std::move(places), nullptr, options.customer_key);
     auto hold = std::make_shared<FileHold>(reads.env, *session_, places->file());
     auto held = co_await hold->take(reads.options.operation_limit);
     // A hold keeps only sealed blocks.
@@ -193,7 +197,7 @@ Task<Result<std::unique_ptr<OpenFile>>> Client::open(std::string path, OpenOptio
     if (held) {
       auto closed = std::make_shared<Event>(reads.env);
       reads.in_background(FileHold::keep_until(std::move(hold), closed));
-      co_return std::make_unique<OpenFile>(reads, std::move(places), std::move(closed));
+      co_return std::make_unique<OpenFile>(reads, std::move(places), std::move(closed), options.customer_key);
     }
     co_await hold->release();
     if (!held.error().is(Code::kNotFound)) co_return fail(std::move(held).error());
@@ -315,7 +319,28 @@ Task<Result<Changed>> Client::concatenate(std::string path, std::vector<std::str
 }
 
 Task<Result<Changed>> Client::set_layout(std::string path, metadata::Layout layout, bool inherit) {
-  return change(*session_, metadata::SetLayout{std::move(path), layout, inherit});
+  return set_layout(metadata::SetLayout{std::move(path), std::move(layout), inherit});
+}
+
+Task<Result<Changed>> Client::set_layout(metadata::SetLayout operation) {
+  return change(*session_, std::move(operation));
+}
+
+Task<Result<metadata::KeyRingFound>> Client::key_ring() {
+  CO_TRY(found, co_await session_->query_for<metadata::KeyRingFound>(metadata::KeyRingQuery{}));
+  co_return std::move(found.value);
+}
+
+Task<Result<Changed>> Client::create_key(std::string name) {
+  return change_key_ring(*session_, RingChange::kCreate, std::move(name));
+}
+
+Task<Result<Changed>> Client::rotate_key(std::string name) {
+  return change_key_ring(*session_, RingChange::kRotate, std::move(name));
+}
+
+Task<Result<Changed>> Client::rewrap_keys() {
+  return change_key_ring(*session_, RingChange::kRewrap, {});
 }
 
 Task<Result<Changed>> Client::set_quota(std::string path, metadata::Quota quota) {

@@ -37,9 +37,10 @@ Task<Result<std::shared_ptr<FilePlaces>>> FilePlaces::open(ReadPath& path, Sessi
                                                            metadata::LocateQuery query) {
   const uint64_t end = query.offset + std::min(query.length, UINT64_MAX - query.offset);
   const Duration limit = path.options.operation_limit;
+  query.reading = metadata::Reading::kPlain;
   CO_TRY(first, co_await locate_with_tail(path.calls, session, std::move(query), limit));
   metadata::FileLocation& location = first.second;
-  if (location.more) {
+  if (location.more && !location.plain_length) {
     const metadata::LocateQuery behind{
         .path = {}, .file = location.file, .offset = location.length, .length = 1};
     CO_TRY(rest, co_await locate_with_tail(path.calls, session, behind, limit));
@@ -60,9 +61,14 @@ FilePlaces::FilePlaces(ReadPath& path, const Session& session, metadata::FileLoc
       head_(Buffer::take(std::move(location.content))),
       incomplete_(location.more),
       length_(location.length),
-      end_(std::min(end, length_)),
+      plain_length_(location.plain_length.value_or(length_)),
+      end_(location.plain_length ? length_ : std::min(end, length_)),
       asked_(path.env.now()) {
   learn(std::move(location.blocks), 0);
+  if (!location.plain_length) return;
+  encryption_.emplace();
+  if (!location.segments.empty()) encryption_->key = location.segments.front().segment.key;
+  learn(std::move(location.segments));
 }
 
 FilePlaces::Extent FilePlaces::known(uint64_t offset) const {
@@ -74,10 +80,13 @@ FilePlaces::Extent FilePlaces::known(uint64_t offset) const {
 
 // Always up to the same end: in old clusters the name of the bytes depends on it.
 Task<Result<metadata::FileLocation>> FilePlaces::ask(uint64_t offset) {
+  return ask({.file = file_, .offset = offset, .length = end_ - offset});
+}
+
+Task<Result<metadata::FileLocation>> FilePlaces::ask(metadata::LocateQuery query) {
   asked_ = path_.env.now();
-  auto located = co_await locate_with_tail(
-      path_.calls, session_, {.path = {}, .file = file_, .offset = offset, .length = end_ - offset},
-      path_.options.operation_limit);
+  auto located = co_await locate_with_tail(path_.calls, session_, std::move(query),
+                                           path_.options.operation_limit);
   if (located) co_return std::move(located->second);
   if (!located.error().is(Code::kNotFound)) co_return fail(std::move(located).error());
   gone_ = true;
@@ -93,6 +102,31 @@ Task<Result<FilePlaces::Extent>> FilePlaces::find(uint64_t offset) {
   learn(std::move(location.blocks), offset);
   if (auto extent = known(offset)) co_return extent;
   co_return fail(Code::kCorrupt, "the file has no block at offset {}", offset);
+}
+
+const metadata::LocatedSegment* FilePlaces::known_segment(uint64_t offset) const {
+  const auto behind = segments_.upper_bound(offset);
+  if (behind == segments_.begin()) return nullptr;
+  const metadata::LocatedSegment& located = std::prev(behind)->second;
+  return offset - located.offset < located.segment.length ? &located : nullptr;
+}
+
+void FilePlaces::learn(std::vector<metadata::LocatedSegment> segments) {
+  for (metadata::LocatedSegment& located : segments) {
+    const uint64_t offset = located.offset;
+    if (located.segment.length <= located.segment.written)
+      segments_.try_emplace(offset, std::move(located));
+  }
+}
+
+Task<Result<metadata::LocatedSegment>> FilePlaces::segment(uint64_t offset) {
+  if (const auto* located = known_segment(offset)) co_return *located;
+  CO_TRY(location, co_await ask(metadata::LocateQuery{
+                       .file = file_, .offset = offset, .reading = metadata::Reading::kPlain}));
+  if (location.contents != contents_) co_return fail(changed_meanwhile("changed"));
+  learn(std::move(location.segments));
+  if (const auto* located = known_segment(offset)) co_return *located;
+  co_return fail(Code::kCorrupt, "the encrypted file has no segment at offset {}", offset);
 }
 
 // The bytes of a block never change, so the same block will do, whatever became of the file. Those

@@ -27,7 +27,10 @@ class FilePlaces {
   FilePlaces(ReadPath& path, const Session& session, metadata::FileLocation location, uint64_t end);
 
   metadata::FileHandle file() const { return file_; }
-  uint64_t length() const { return length_; }
+  uint64_t length() const { return length_; }  // stored bytes, as all offsets but segment()'s
+  uint64_t plain_length() const { return plain_length_; }
+  // Without the name of its key.
+  const std::optional<metadata::FileEncryption>& encryption() const { return encryption_; }
   LogIndex position() const { return position_; }
   // The first bytes of the file, which live in its inode.
   const Buffer& head() const { return head_; }
@@ -43,6 +46,8 @@ class FilePlaces {
   Extent known(uint64_t offset) const;
   // The same, and asks if it must. kUnavailable: the file was changed, or no leader answers.
   Task<Result<Extent>> find(uint64_t offset);
+  // Of an encrypted file: the segment that has this plain byte. Errors as of find().
+  Task<Result<metadata::LocatedSegment>> segment(uint64_t offset);
   // After a read of this extent has failed at `offset`: its new places, or null if there are none.
   // kUnavailable: the file was changed and has lost this block, or no leader answers.
   Task<Result<Extent>> relocate(Extent failed, uint64_t offset);
@@ -53,6 +58,9 @@ class FilePlaces {
 
  private:
   Task<Result<metadata::FileLocation>> ask(uint64_t offset);
+  Task<Result<metadata::FileLocation>> ask(metadata::LocateQuery query);
+  const metadata::LocatedSegment* known_segment(uint64_t offset) const;
+  void learn(std::vector<metadata::LocatedSegment> segments);
   void learn(std::vector<metadata::LocatedBlock> blocks, uint64_t near);
 
   ReadPath& path_;
@@ -62,9 +70,12 @@ class FilePlaces {
   const Buffer head_;
   const bool incomplete_;
   const uint64_t length_;
+  const uint64_t plain_length_;
   const uint64_t end_;
   LogIndex position_;
   std::map<uint64_t, Extent> extents_;  // by file offset; no two overlap
+  std::optional<metadata::FileEncryption> encryption_;
+  std::map<uint64_t, metadata::LocatedSegment> segments_;  // by plain offset
   Instant asked_;
   bool gone_ = false;
 };

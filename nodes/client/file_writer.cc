@@ -24,7 +24,7 @@ constexpr Duration kAbandonLimit = 2s;
 }  // namespace
 
 FileWriter::FileWriter(const Parts& parts, ByteSource& source, PutOptions options)
-    : parts_(parts), source_(source), options_(std::move(options)) {}
+    : parts_(parts), source_(&source), options_(std::move(options)) {}
 
 FileWriter::~FileWriter() = default;
 
@@ -50,6 +50,9 @@ std::shared_ptr<BlockWriter> FileWriter::make_writer(metadata::PlacedBlock place
 Task<Result<PutResult>> FileWriter::put(std::string path) {
   auto small = co_await read_small();
   if (!small) co_return fail(refusal(small.error()));
+  read_whole_ = small->has_value();
+  const bool packs = *small && (*small)->size() > inline_bytes_;
+  CO_TRY_VOID(co_await choose_key(path, packs && !MUTANT("M258")));
   if (*small) co_return co_await put_small(std::move(path), **std::move(small));
   co_return co_await upload(std::move(path));
 }
@@ -82,20 +85,25 @@ bool FileWriter::may_pack() const {
 
 // What cannot be packed is uploaded.
 Task<Result<PutResult>> FileWriter::put_small(std::string path, Buffer content) {
-  if (content.size() <= inline_bytes_)
+  const uint64_t stored_bytes = key_ ? metadata::stored_bytes_of(content.size()) : content.size();
+  if (content.size() <= inline_bytes_ && stored_bytes <= limits::kInlineBytesMax)
     co_return co_await put_inline(std::move(path), std::move(content));
   // What is appended in vain stays; an upload is refused before, or leaves nothing.
   Result<PackedBytes> packed = fail(Code::kUnavailable, "in vain");
-  if (!co_await is_in_vain(path))
-    packed = co_await parts_.packer.store(parts_.session, path, options_.policy, content,
+  if (may_pack() && stored_bytes <= limits::kPackedBytesMax && !co_await is_in_vain(path)) {
+    Buffer stored = content;
+    if (key_) stored = co_await encrypt_whole(parts_.env, *key_, content);
+    packed = co_await parts_.packer.store(parts_.session, path, options_.policy, std::move(stored),
                                           static_cast<bool>(options_.object));
+  }
   if (packed) {
     if (options_.trace != 0)
       parts_.env.trace(options_.trace, fmt::format("step=pack block={:016x} offset={}",
                                                    packed->block.value, packed->block_offset));
-    auto put = co_await put_packed(path, content, *packed);
+    auto put = co_await put_packed(path, stored_bytes, *packed);
     const bool refused_here =
-        !put && (put.error().is(Code::kUnavailable) || put.error().is(Code::kNotFound));
+        !put && (put.error().is(Code::kUnavailable) || put.error().is(Code::kNotFound) ||
+ put.error().is(Code::kUnsupported));
     if (!put && put.error().is(Code::kNoSpace)) parts_.packer.avoid(path);
     if (!refused_here) co_return put;
     parts_.packer.forget(path);
@@ -142,43 +150,54 @@ Task<Result<Session::At<metadata::Reply>>> FileWriter::make_file(Operation opera
   operation.version = options_.version.value_or(metadata::FileVersion());
   operation.modified = options_.modified;
   operation.keep = options_.keep;
+  if (key_) operation.key = key_->reference;
   auto made = co_await execute(operation);
   if (made || !made.error().is(Code::kUnsupported) || !operation.modified) co_return made;
   operation.modified.reset();
   co_return co_await execute(std::move(operation));
 }
 
-Task<Result<PutResult>> FileWriter::put_packed(std::string path, Buffer content,
+Task<Result<PutResult>> FileWriter::put_packed(std::string path, uint64_t bytes,
                                                PackedBytes packed) {
   CO_TRY(stored, co_await make_file(metadata::PutPacked{.path = std::move(path),
                                                         .policy = options_.policy,
                                                         .pack = packed.pack,
                                                         .block = packed.block,
                                                         .block_offset = packed.block_offset,
-                                                        .length = content.size()}));
-  if (options_.progress) options_.progress(content.size());
-  co_return PutResult{.bytes = content.size(), .position = stored.position, .object = object_};
+                                                        .length = bytes}));
+  if (options_.progress) options_.progress(plain_bytes(bytes));
+  co_return result(bytes, stored.position);
 }
 
 Task<Result<PutResult>> FileWriter::put_inline(std::string path, Buffer content) {
-  const uint64_t bytes = content.size();
+  Buffer bytes = content;
+  if (key_) bytes = co_await encrypt_whole(parts_.env, *key_, content);
   auto stored = co_await make_file(metadata::PutInline{.path = path,
                                                        .policy = options_.policy,
-                                                       .content = std::string(content.text()),
+                                                       .content = std::string(bytes.text()),
                                                        .block_bytes = options_.block_bytes,
                                                        .cell_bytes = options_.cell_bytes});
+  if (!stored) {
+    CO_TRY(again, co_await must_encrypt_after_all(path, stored.error()));
+    if (again) co_return co_await put_small(std::move(path), std::move(content));
+  }
   // A cluster that is being upgraded does not know inline files yet.
   if (!stored && stored.error().is(Code::kUnsupported)) {
     carried_ = std::move(content);
     co_return co_await upload(std::move(path));
   }
   if (!stored) co_return fail(std::move(stored).error());
-  if (options_.progress) options_.progress(bytes);
-  co_return PutResult{.bytes = bytes, .position = stored->position, .object = object_};
+  if (options_.progress) options_.progress(content.size());
+  co_return result(bytes.size(), stored->position);
 }
 
 Task<Result<PutResult>> FileWriter::upload(std::string path) {
-  CO_TRY_VOID(co_await start(path));
+  if (auto started = co_await start(path); !started) {
+    CO_TRY(again, co_await must_encrypt_after_all(path, started.error()));
+    if (!again) co_return fail(std::move(started).error());
+    CO_TRY_VOID(co_await start(path));
+  }
+  if (key_) encrypt_source();
   Result<void> stored;
   co_await nursery(parts_.env, [&](Nursery& children) { return store(children, stored); });
   if (!stored) {
@@ -195,7 +214,8 @@ Task<Result<void>> FileWriter::start(std::string path) {
                                                         .policy = options_.policy,
                                                         .overwrite = options_.overwrite,
                                                         .block_bytes = options_.block_bytes,
-                                                        .cell_bytes = options_.cell_bytes});
+                                                        .cell_bytes = options_.cell_bytes,
+ .encrypted = key_.has_value()});
   if (!started && started.error().is(Code::kUnknown))
     co_return fail(Code::kUnavailable, "nothing was stored: {}", started.error().message);
   if (!started) co_return fail(std::move(started).error());
@@ -251,7 +271,7 @@ Task<> FileWriter::renew_lease() {
 }
 
 Task<Result<Buffer>> FileWriter::read_piece(size_t max) {
-  auto piece = co_await source_.read(max);
+  auto piece = co_await source_->read(max);
   source_failed_ = !piece;
   if (piece && piece->size() > max)
     co_return fail(Code::kInvalid, "the source gave {} bytes, {} were asked for", piece->size(),
@@ -394,7 +414,7 @@ Task<Result<void>> FileWriter::settle_oldest(Nursery& children) {
   attempts_ = 0;
   committed_bytes_ += length;
   if (!full_width) ++below_full_width_;
-  if (options_.progress) options_.progress(committed_bytes_);
+  if (options_.progress) options_.progress(plain_bytes(committed_bytes_));
   co_return Result<void>();
 }
 
@@ -445,11 +465,17 @@ Task<Result<PutResult>> FileWriter::publish(std::string path) {
                                                          .epoch = upload_.epoch,
                                                          .path = std::move(path),
                                                          .length = committed_bytes_}));
-  co_return PutResult{.bytes = committed_bytes_,
-                      .blocks_below_full_width = below_full_width_,
-                      .deduplicated_bytes = deduplicated_bytes_,
-                      .position = published.position,
-                      .object = object_};
+  co_return result(committed_bytes_, published.position);
+}
+
+PutResult FileWriter::result(uint64_t stored_bytes, LogIndex position) const {
+  PutResult out{.bytes = plain_bytes(stored_bytes),
+                .blocks_below_full_width = below_full_width_,
+                .deduplicated_bytes = deduplicated_bytes_,
+                .position = position,
+                .object = object_};
+  if (key_) out.encryption = {key_->reference, key_name_};
+  return out;
 }
 
 // Best effort: the lease of what is not abandoned expires.

@@ -23,6 +23,8 @@
 #include "nodes/transport/block_writer.h"
 #include "nodes/transport/packer.h"
 #include "nodes/transport/session.h"
+#include "nodes/client/encryption/encrypting_source.h"
+#include "nodes/client/encryption/put_keys.h"
 
 namespace dogfs {
 class Nursery;
@@ -40,6 +42,7 @@ class FileWriter {
     ServerHealth& health;
     const ClientOptions& options;
     uint64_t& copied_bytes;  // counts bytes that are copied on their way
+    PutKeys& keys;
   };
   FileWriter(const Parts& parts, ByteSource& source, PutOptions options);
   ~FileWriter();
@@ -60,6 +63,11 @@ class FileWriter {
   Error refusal(const Error& error) const;
   Task<Result<std::optional<Buffer>>> read_small();
   Task<Result<PutResult>> put_small(std::string path, Buffer content);
+  Task<Result<void>> choose_key(std::string path, bool ask);
+  Task<Result<bool>> must_encrypt_after_all(std::string path, Error refused);
+  void encrypt_source();
+  uint64_t plain_bytes(uint64_t stored_bytes) const;
+  PutResult result(uint64_t stored_bytes, LogIndex position) const;
   template <class Operation>
   Task<Result<Session::At<metadata::Reply>>> make_file(Operation operation);
   template <class Operation>
@@ -67,7 +75,7 @@ class FileWriter {
   metadata::InodeAttributes attributes() const;
   Task<Result<PutResult>> put_inline(std::string path, Buffer content);
   Task<bool> is_in_vain(std::string path);
-  Task<Result<PutResult>> put_packed(std::string path, Buffer content, PackedBytes packed);
+  Task<Result<PutResult>> put_packed(std::string path, uint64_t bytes, PackedBytes packed);
   bool may_pack() const;
   Task<Result<PutResult>> upload(std::string path);
   Task<Result<void>> start(std::string path);
@@ -108,8 +116,12 @@ class FileWriter {
   }
 
   const Parts parts_;
-  ByteSource& source_;
-  const PutOptions options_;
+  ByteSource* source_;
+  PutOptions options_;                     // its size counts stored bytes once the upload starts
+  std::optional<encryption::DataKey> key_;  // of an encrypted put
+  std::string key_name_;
+  bool read_whole_ = false;  // the source ended within the limit for small files
+  std::optional<EncryptingSource> encrypting_;  // then it is the source
   metadata::UploadStarted upload_;
   metadata::ObjectChanged object_;  // the last such answer
   BlockFormat format_;

@@ -8,7 +8,7 @@
 namespace dogfs::nodes {
 
 bool FileWriter::asks_first() const {
-  return upload_.content_mode == metadata::ContentMode::kDedup &&
+  return upload_.content_mode == metadata::ContentMode::kDedup && !key_ &&
          upload_.block_bytes <= write_memory();
 }
 

@@ -3,7 +3,7 @@
 #include <utility>
 #include <vector>
 
-#include "nodes/client/file_reader.h"
+#include "nodes/client/encryption/decrypting_reader.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -21,14 +21,14 @@ class PieceSink final : public ByteSink {
 }  // namespace
 
 OpenFile::OpenFile(ReadPath& path, std::shared_ptr<FilePlaces> places,
-                   std::shared_ptr<Event> closed)
-    : path_(path), places_(std::move(places)), closed_(std::move(closed)) {}
+                   std::shared_ptr<Event> closed, std::string customer_key)
+    : path_(path), places_(std::move(places)), closed_(std::move(closed)), customer_key_(std::move(customer_key)) {}
 
 OpenFile::~OpenFile() {
   if (closed_) closed_->set();
 }
 
-uint64_t OpenFile::length() const { return places_->length(); }
+uint64_t OpenFile::length() const { return places_->plain_length(); }
 
 LogIndex OpenFile::position() const { return places_->position(); }
 
@@ -39,9 +39,9 @@ Task<Result<Buffer>> OpenFile::read(uint64_t offset, size_t length) {
 }
 
 Task<Result<GetResult>> OpenFile::read(uint64_t offset, uint64_t length, ByteSink& sink) {
-  const GetOptions range{.offset = offset, .length = length};
-  FileReader reader(path_, places_, sink, range);
-  co_return co_await reader.read();
+  const GetOptions range{.offset = offset, .length = length, .customer_key = customer_key_};
+  uint64_t delivered = 0;
+  co_return co_await read_plain_bytes(path_, places_, sink, range, delivered);
 }
 
 }  // namespace dogfs::nodes

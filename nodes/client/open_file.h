@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <string>
 
 #include "core/base/buffer.h"
 #include "core/base/error.h"
@@ -26,7 +27,7 @@ struct ReadPath;
 class OpenFile {
  public:
   // For Client::open(). `closed`, if there is one, is set by the destructor.
-  OpenFile(ReadPath& path, std::shared_ptr<FilePlaces> places, std::shared_ptr<Event> closed);
+  OpenFile(ReadPath& path, std::shared_ptr<FilePlaces> places, std::shared_ptr<Event> closed, std::string customer_key);
   ~OpenFile();
   OpenFile(const OpenFile&) = delete;
   OpenFile& operator=(const OpenFile&) = delete;
@@ -45,6 +46,7 @@ class OpenFile {
   ReadPath& path_;
   const std::shared_ptr<FilePlaces> places_;
   const std::shared_ptr<Event> closed_;
+  const std::string customer_key_;
 };
 
 }  // namespace dogfs::nodes

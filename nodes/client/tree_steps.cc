@@ -66,6 +66,7 @@ class TreeSteps {
     if (source.layout_from.block_bytes == level) layout.block_bytes = source.block_bytes;
     if (source.layout_from.cell_bytes == level) layout.cell_bytes = source.cell_bytes;
     if (source.layout_from.content_mode == level) layout.content_mode = source.content_mode;
+    if (source.layout_from.encryption_key == level) layout.encryption_key = source.encryption_key;
     if (layout != metadata::Layout())
       CO_TRY_VOID(note(co_await client_.set_layout(to, layout, false)));
     if (quota != metadata::Quota()) CO_TRY_VOID(note(co_await client_.set_quota(to, quota)));

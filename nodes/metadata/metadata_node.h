@@ -23,6 +23,7 @@
 #include "nodes/metadata/repair.h"
 #include "nodes/metadata/trash.h"
 #include "nodes/trust/trust_options.h"
+#include "nodes/metadata/keys/master_key_source.h"
 
 namespace dogfs::nodes {
 
@@ -49,6 +50,7 @@ struct MetadataNodeOptions {
   LivenessOptions liveness;
   TrustOptions trust;
   Duration report_every = std::chrono::hours(6);  // that chunk servers tell of all their shards
+  MasterKeySource master_key;
 };
 
 class MetadataNode {

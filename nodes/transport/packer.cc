@@ -12,21 +12,17 @@ constexpr Duration kStoreLimit = 2s;
 constexpr Duration kPause = 10s;
 constexpr size_t kDirectoriesMax = 1024;
 
-std::string directory_of(const std::string& path) {
-  const size_t slash = path.rfind('/');
-  return slash == 0 || slash == std::string::npos ? "/" : path.substr(0, slash);
-}
-
 }  // namespace
 
 Packer::Packer(const Parts& parts, const Session& session)
     : parts_(parts),
       session_(Session::for_nobody(session)),
-      number_(static_cast<uint32_t>(parts.env.random().next() % limits::kPacksPerPolicy)) {}
+      number_(static_cast<uint32_t>(parts.env.random().next() % limits::kPacksPerPolicy)),
+      layouts_(parts.env) {}
 
 Packer::~Packer() = default;
 
-void Packer::forget(const std::string& path) { layouts_.erase(directory_of(path)); }
+void Packer::forget(const std::string& path) { layouts_.forget(path); }
 
 void Packer::avoid(const std::string& path) {
   if (avoided_until_.size() >= kDirectoriesMax) avoided_until_.clear();
@@ -40,7 +36,7 @@ Task<Result<PackedBytes>> Packer::store(Session& session, std::string path,
   const auto avoided = avoided_until_.find(directory);
   if (avoided != avoided_until_.end() && parts_.env.now() < avoided->second)
     co_return fail(Code::kUnavailable, "{} had no room a moment ago", directory);
-  CO_TRY(layout, co_await layout_of(session, directory, implied));
+  CO_TRY(layout, co_await layouts_.find(session, path, implied));
   if (layout.dedup) co_return fail(Code::kUnavailable, "{} shares blocks, not packs", directory);
   co_return co_await store_in(policy.value_or(layout.policy), std::move(bytes));
 }
@@ -58,29 +54,6 @@ Task<Result<PackedBytes>> Packer::store_in(placement::Policy policy, Buffer byte
   // Where there is no room, another pack would find none either.
   if (!stored.error().is(Code::kNoSpace)) number_ = (number_ + 1) % limits::kPacksPerPolicy;
   co_return stored;
-}
-
-// One that is out of date is refused by PutPacked, and then forgotten.
-Task<Result<Packer::Layout>> Packer::layout_of(Session& session, std::string directory,
-                                               bool implied) {
-  const auto known = layouts_.find(directory);
-  if (known != layouts_.end()) co_return known->second;
-  auto found = co_await session.query_for<metadata::Attributes>(metadata::StatQuery{directory});
-  const bool missing =
-      found ? found->value.kind == metadata::EntryKind::kFile
-            : found.error().is(Code::kNotFound) || found.error().is(Code::kPrecondition);
-  for (std::string above = directory; implied && missing && above != "/";) {
-    above = directory_of(above);
-    found = co_await session.query_for<metadata::Attributes>(metadata::StatQuery{above});
-    if (found && found->value.kind == metadata::EntryKind::kDirectory) break;
-    if (!found && found.error().is(Code::kUnavailable)) break;
-  }
-  CO_TRY_VOID(found);
-  if (layouts_.size() >= kDirectoriesMax) layouts_.clear();
-  const Layout layout{.policy = found->value.policy,
-                      .dedup = found->value.content_mode == metadata::ContentMode::kDedup};
-  layouts_.insert_or_assign(directory, layout);
-  co_return layout;
 }
 
 Task<Result<PackedBytes>> Packer::append(std::string pack, Buffer bytes) {

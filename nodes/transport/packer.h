@@ -16,6 +16,7 @@
 #include "core/namespace/commands.h"
 #include "core/placement/policy.h"
 #include "nodes/transport/session.h"
+#include "nodes/transport/directory_layouts.h"
 
 namespace dogfs::rpc {
 class Client;
@@ -57,14 +58,9 @@ class Packer {
   void forget(const std::string& path);
   // It has no room: for a while nothing is packed for it, so that no bytes are stored in vain.
   void avoid(const std::string& path);
+  DirectoryLayouts& layouts() { return layouts_; }
 
  private:
-  // What the files of a directory get.
-  struct Layout {
-    placement::Policy policy;
-    bool dedup = false;  // they share blocks by their content, and no packs
-  };
-  Task<Result<Layout>> layout_of(Session& session, std::string directory, bool implied);
   Task<Result<PackedBytes>> append(std::string pack, Buffer bytes);
   Task<Result<std::shared_ptr<Appender>>> find(std::string pack);
   Task<Result<std::shared_ptr<Appender>>> open(std::string pack);
@@ -75,7 +71,7 @@ class Packer {
   std::map<std::string, std::shared_ptr<Appender>> packs_;  // by path
   std::map<std::string, Instant> off_until_;                // likewise, of those that failed
   std::map<std::string, Instant> avoided_until_;            // by directory
-  std::map<std::string, Layout> layouts_;                   // by directory; as they were
+  DirectoryLayouts layouts_;
 };
 
 }  // namespace dogfs::nodes

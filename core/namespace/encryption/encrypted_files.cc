@@ -5,6 +5,8 @@
 
 #include "core/base/mutation.h"
 #include "core/namespace/path.h"
+#include "core/namespace/objects/judgement.h"
+#include "core/namespace/objects/key_place.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -30,6 +32,26 @@ std::unexpected<Error> plain_put_refused(std::string_view path) {
               "{} lies in an encrypted directory, and its bytes came unencrypted; put it again, "
               "with a client of this release or a later one",
               shown(path));
+}
+
+bool is_for_encrypted_directory(const Tables& tables, const PutInline& put) {
+  if (put.object) {
+    const ObjectName& name = put.object->name;
+    const auto found = find_key(tables, {.bucket = {name.bucket.name}, .key = name.key});
+    return found && found->outcome == ObjectOutcome::kDone &&
+           !layout_at(tables, found->place).encryption_key.empty();
+  }
+  const auto names = parse_path(put.path);
+  if (!names) return false;
+  InodeId directory = kRootDirectory;
+  bool encrypted = false;
+  for (const std::string_view name : *names) {
+    if (const auto& own = tables.layout(directory).encryption_key) encrypted = !own->empty();
+    const auto below = tables.dentry(directory, name);
+    if (!below || below->kind != EntryKind::kDirectory) break;
+    directory = below->id;
+  }
+  return encrypted;
 }
 
 Result<PutBytes> bytes_of_put(const Tables& tables, const LayoutInForce& layout,

@@ -14,6 +14,9 @@ namespace dogfs::metadata {
 // encrypt then asks for the directory's key.
 std::unexpected<Error> plain_put_refused(std::string_view path);
 
+// As far as its directories exist, and whatever else would refuse the put.
+bool is_for_encrypted_directory(const Tables& tables, const PutInline& put);
+
 // The bytes of a put as its file counts them.
 struct PutBytes {
   uint64_t length = 0;

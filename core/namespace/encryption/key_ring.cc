@@ -7,6 +7,7 @@
 #include "core/base/mutation.h"
 #include "core/namespace/cluster_version.h"
 #include "core/namespace/path.h"
+#include "core/namespace/encryption/key_names.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -34,23 +35,11 @@ std::vector<RingKey> key_ring(const Tables& tables) {
   return ring;
 }
 
-Result<> check_key_name(std::string_view name) {
-  const auto allowed = [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-           std::string_view("-_./:").contains(c);
-  };
-  if (!name.empty() && name.size() <= kKeyNameBytesMax && std::ranges::all_of(name, allowed))
-    return {};
-  return fail(Code::kInvalid, "{} is no name for a key: use 1 to {} letters, digits and - _ . / :",
-              shown(name), kKeyNameBytesMax);
-}
-
 Result<RingKey> current_key(const Tables& tables, std::string_view name) {
   const auto ring = key_ring(tables);
   for (const RingKey& key : ring | std::views::reverse)
     if (key.name == name) return key;
-  return fail(Code::kNotFound, "the key ring has no key {}; create it: dogfs admin key create NAME",
-              shown(name));
+  return no_such_key(name);
 }
 
 Result<> check_imported_encryption(const Tables& tables, const key::Parsed& parsed,

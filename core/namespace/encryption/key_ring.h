@@ -12,9 +12,6 @@ namespace dogfs::metadata {
 
 std::vector<RingKey> key_ring(const Tables& tables);
 
-// kInvalid, with the rule.
-Result<> check_key_name(std::string_view name);
-
 // The newest version. kNotFound.
 Result<RingKey> current_key(const Tables& tables, std::string_view name);
 

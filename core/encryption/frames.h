@@ -1,0 +1,40 @@
+#pragma once
+// Frames: the stored form of a segment's bytes (drawn in README.md). Pure functions that may run on
+// any thread. Stored bytes may come from anybody: they give the plain bytes or an error.
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "core/base/buffer.h"
+#include "core/base/error.h"
+#include "core/crypto/key.h"
+#include "core/namespace/encryption/segment.h"
+
+namespace dogfs::encryption {
+
+// Stands before the frames, for a rescue without metadata. Ordinary reads skip it.
+struct SegmentHeader {
+  static constexpr std::string_view kMagic = "\211DogEnc\1";
+  metadata::KeyReference key;
+  uint32_t length = 0;  // plain bytes; 0: the segment ends with its file
+};
+std::string encode_header(const SegmentHeader& header);
+// Of the header that `bytes` begin with.
+std::optional<SegmentHeader> parse_header(std::string_view bytes);
+
+// Frames that follow each other in a segment. All are full, except the last frame of the segment.
+struct FrameRun {
+  uint64_t first = 0;  // the number of the first frame
+  bool ends = false;   // the segment ends with this run
+};
+
+// Gives `prefix`, and behind it the frames of the pieces.
+Buffer seal_frames(const crypto::Key& key, FrameRun run, std::span<const Buffer> pieces,
+                   std::string_view prefix);
+// kCorrupt: a frame was changed, cut or moved, or the key is another.
+Result<Buffer> open_frames(const crypto::Key& key, FrameRun run, std::span<const Buffer> pieces);
+
+}  // namespace dogfs::encryption

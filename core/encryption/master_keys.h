@@ -1,0 +1,39 @@
+#pragma once
+// MasterKeys: the keys that wrap the key ring, as an operator's file or command gives them. A
+// rotation moves the ring to the first key, and needs the former key until then. A value.
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/error.h"
+#include "core/crypto/key.h"
+#include "core/namespace/encryption/ring_messages.h"
+
+namespace dogfs::encryption {
+
+// Names a key in messages, and tells nothing of it. Never 0.
+uint64_t fingerprint_of(const crypto::Key& key);
+
+class MasterKeys {
+ public:
+  MasterKeys() = default;
+  // One key a line, as 64 hexadecimal digits or as base64; # begins a comment line. kInvalid names
+  // the line, and never its content.
+  static Result<MasterKeys> parse(std::string_view text);
+
+  bool empty() const { return keys_.empty(); }
+  std::vector<uint64_t> fingerprints() const;
+
+  // Sets the fingerprints and the wrapping of `row`, whose id and name are set. `master` is among
+  // fingerprints().
+  void wrap(metadata::RingKey& row, const crypto::Key& key, uint64_t master, const crypto::Key& random) const;
+  // kNotFound: its master key is not among these; kCorrupt: the row was changed.
+  Result<crypto::Key> unwrap(const metadata::RingKey& row) const;
+
+ private:
+  std::vector<crypto::Key> keys_;
+};
+
+}  // namespace dogfs::encryption

@@ -1,0 +1,15 @@
+#pragma once
+// The names of the keys in the ring, for the state machine and for clients. Pure functions.
+
+#include <string_view>
+
+#include "core/base/error.h"
+
+namespace dogfs::metadata {
+
+// kInvalid, with the rule.
+Result<> check_key_name(std::string_view name);
+// kNotFound, with the command that creates the key.
+std::unexpected<Error> no_such_key(std::string_view name);
+
+}  // namespace dogfs::metadata

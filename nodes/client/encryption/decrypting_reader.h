@@ -1,0 +1,16 @@
+#pragma once
+// One read of a range of plain bytes, whether the file is encrypted or not. Of an encrypted file a
+// FileReader fetches the frames that hold the range, and no byte reaches the sink before its frame
+// is authenticated. One thread.
+
+#include <memory>
+
+#include "nodes/client/file_places.h"
+
+namespace dogfs::nodes {
+
+// Errors as of Client::get(). `delivered`: the bytes that the sink has taken, also after an error.
+Task<Result<GetResult>> read_plain_bytes(ReadPath& path, std::shared_ptr<FilePlaces> places,
+                                         ByteSink& sink, const GetOptions& options, uint64_t& delivered);
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,37 @@
+#pragma once
+// PutKeys: makes a fresh data key for each encrypted put, from a grant that it asks the metadata
+// leader for now and then. Owned by the Client and shared with its views; one thread.
+
+#include <map>
+#include <string>
+
+#include "core/encryption/data_keys.h"
+#include "core/env/env.h"
+#include "nodes/client/client.h"
+#include "nodes/transport/session.h"
+
+namespace dogfs::nodes {
+
+enum class RingChange : uint8_t { kCreate, kRotate, kRewrap };
+// Errors as of Client::create_key(), rotate_key() and rewrap_keys().
+Task<Result<Changed>> change_key_ring(Session& session, RingChange change, std::string name);
+
+class PutKeys {
+ public:
+  explicit PutKeys(Env& env) : env_(env) {}
+
+  // `wanted` names a key. kNotFound: the ring lacks it; kUnavailable: the master key is missing.
+  Task<Result<encryption::DataKey>> make(Session& session, PutEncryption wanted);
+
+ private:
+  struct Granted {
+    metadata::KeyGrant grant;
+    Instant asked;
+  };
+  Task<Result<metadata::KeyGrant>> grant(Session& session, std::string name);
+
+  Env& env_;
+  std::map<std::string, Granted> grants_;  // by the name of a key, of which the ring has few
+};
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,176 @@
+#include "nodes/metadata/keys/key_keeper.h"
+
+#include <algorithm>
+
+#include "core/base/mutation.h"
+#include "core/encryption/data_keys.h"
+#include "core/namespace/encryption/encrypted_files.h"
+#include "core/namespace/encryption/key_names.h"
+#include "core/namespace/encryption/key_ring.h"
+
+namespace dogfs::nodes {
+namespace {
+
+constexpr Duration kKeyLoadPause = 1s;
+
+std::string_view user_of(const std::optional<metadata::Asker>& asker) {
+  return asker ? std::string_view(asker->user) : std::string_view();
+}
+
+template <class Operation>
+const metadata::KeyReference* key_of_put(const Operation& operation) {
+  if constexpr (requires { operation.key->seed; }) return operation.key ? &*operation.key : nullptr;
+  return nullptr;
+}
+
+}  // namespace
+
+KeyKeeper::KeyKeeper(Env& env, MetadataGroup& group, MasterKeySource source)
+    : env_(env), group_(group), source_(std::move(source)), missed_(env), loaded_(env) {}
+
+Task<> KeyKeeper::load() {
+  if (!source_) co_return;
+  while (loading_) co_await loaded_.wait();
+  struct Leave {
+    KeyKeeper& keeper;
+    ~Leave() {
+      keeper.loading_ = false;
+      keeper.loaded_.notify();
+    }
+  } const leave{*this};
+  loading_ = true;
+  auto keys = (co_await source_(env_)).and_then(encryption::MasterKeys::parse);
+  const std::string trouble =
+      keys ? "" : keys.error().message.substr(0, metadata::kKeyTroubleBytesMax);
+  if (!keys && trouble != trouble_) env_.log().warning("the master key is not read: {}", trouble);
+  trouble_ = trouble;
+  if (!keys) co_return;
+  masters_ = *std::move(keys);
+  opened_.clear();
+}
+
+Task<> KeyKeeper::run() {
+  for (;;) {
+    co_await missed_.wait();
+    missed_.reset();
+    co_await load();
+    co_await env_.sleep(kKeyLoadPause);
+  }
+}
+
+std::unexpected<Error> KeyKeeper::missing(std::string_view needed) {
+  missed_.set();
+  std::string why = trouble_;
+  if (!source_) why = "it was started without one";
+  if (why.empty()) why = "it was given another";
+  return fail(Code::kUnavailable,
+              "the metadata server lacks {}: {}. Give it the key with --master-key-file or "
+              "--master-key-command; dogfs admin key list shows who holds which",
+              needed, why);
+}
+
+Result<crypto::Key> KeyKeeper::open(const metadata::RingKey& row) {
+  const std::string name = metadata::encode(row);
+  if (const auto known = opened_.find(name); known != opened_.end()) return known->second;
+  auto key = masters_.unwrap(row);
+  if (!key && key.error().is(Code::kNotFound))
+    return missing(fmt::format("master key {:016x}", row.master));
+  if (opened_.size() >= 2 * metadata::kRingKeysMax) opened_.clear();
+  if (key) opened_.emplace(name, *key);
+  return key;
+}
+
+Result<crypto::Key> KeyKeeper::open(uint32_t id) {
+  if (const auto row = tables().ring_key(id)) return open(*row);
+  return fail(lags() ? Code::kUnavailable : Code::kCorrupt, "the key ring has no key {}", id);
+}
+
+// A new leader may not have applied all that was acknowledged.
+bool KeyKeeper::lags() const {
+  RaftHost& host = group_.host();
+  return host.core().log().term_at(host.applied()) != group_.term();
+}
+
+Result<void> KeyKeeper::admit(const metadata::Command& command) {
+  const auto* key = std::visit([](const auto& op) { return key_of_put(op); }, command.operation);
+  if (key != nullptr) return admit_key(*key, user_of(command.asker));
+  if (const auto* put = std::get_if<metadata::PutInline>(&command.operation))
+    return admit_plain(*put);
+  if (const auto* change = std::get_if<metadata::ChangeKeyRing>(&command.operation))
+    for (const metadata::RingKey& row : change->keys) TRY_VOID(open(row));
+  return {};
+}
+
+// The state machine would refuse the put, too, but only when its bytes are in the log.
+Result<void> KeyKeeper::admit_plain(const metadata::PutInline& put) const {
+  if (put.content.empty() || !tables().ring_key(1) || MUTANT("M259")) return {};
+  if (lags()) return fail(Code::kUnavailable, "the leader is new; try again in a moment");
+  if (!metadata::is_for_encrypted_directory(tables(), put)) return {};
+  return metadata::plain_put_refused(put.object ? put.object->name.key : put.path);
+}
+
+Result<void> KeyKeeper::admit_key(const metadata::KeyReference& key, std::string_view user) {
+  if (key.by_customer()) return {};
+  TRY(ring_key, open(key.ring_key));
+  if (encryption::was_granted(ring_key, key, user) || MUTANT("M260")) return {};
+  return fail(Code::kDenied, "the file's key was not granted to this writer; put the file again");
+}
+
+Result<void> KeyKeeper::add_data_keys(metadata::FileLocation& location) {
+  for (metadata::LocatedSegment& located : location.segments) {
+    const metadata::KeyReference& reference = located.segment.key;
+    if (reference.by_customer()) continue;
+    TRY(ring_key, open(reference.ring_key));
+    const crypto::Key key = encryption::data_key_of(ring_key, reference);
+    located.data_key = crypto::view(key);
+  }
+  return {};
+}
+
+// A new key is wrapped like the others, so the ring always has one master key.
+Result<void> KeyKeeper::add_change(const metadata::KeyRingQuery& query,
+                                   metadata::KeyRingFound& found) {
+  found.masters = masters_.fingerprints();
+  found.trouble = trouble_;
+  if (query.add.empty() && !query.rewrap) return {};
+  if (masters_.empty()) return missing("a master key");
+  metadata::ChangeKeyRing& change = found.change;
+  change.keys = found.keys;
+  change.from_master = found.keys.empty() ? 0 : found.keys.front().master;
+  const uint64_t master = query.rewrap || found.keys.empty() ? found.masters[0] : change.from_master;
+  for (metadata::RingKey& row : change.keys) {
+    TRY(key, open(row));
+    if (row.master != master) masters_.wrap(row, key, master, env_.secret_key());
+  }
+  if (query.add.empty()) return {};
+  TRY_VOID(metadata::check_key_name(query.add));
+  if (change.keys.size() == metadata::kRingKeysMax)
+    return fail(Code::kTooLarge, "the key ring has {} keys, which is the most", change.keys.size());
+  metadata::RingKey row{.id = static_cast<uint32_t>(change.keys.size() + 1),
+                        .name = query.add,
+                        .created = env_.wall_now()};
+  const crypto::Key key = env_.secret_key();
+  masters_.wrap(row, key, master, env_.secret_key());
+  change.keys.push_back(std::move(row));
+  return {};
+}
+
+metadata::QueryResponse KeyKeeper::answer(const metadata::Question& question) {
+  auto answer = group_.state().answer(question.query, question.asker ? &*question.asker : nullptr);
+  if (!answer) return answer;
+  if (auto* location = std::get_if<metadata::FileLocation>(&*answer)) {
+    TRY_VOID(add_data_keys(*location));
+  } else if (auto* object = std::get_if<metadata::ObjectFound>(&*answer)) {
+    // Its reader asks again, and hears what is missing.
+    if (object->location && !add_data_keys(*object->location)) object->location.reset();
+  } else if (auto* grant = std::get_if<metadata::KeyGrant>(&*answer)) {
+    TRY(key, open(grant->ring_key));
+    *grant = encryption::make_grant(grant->ring_key, key, user_of(question.asker),
+                                    env_.secret_key());
+  } else if (auto* ring = std::get_if<metadata::KeyRingFound>(&*answer)) {
+    TRY_VOID(add_change(std::get<metadata::KeyRingQuery>(question.query), *ring));
+  }
+  return answer;
+}
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,17 @@
+#pragma once
+// Where a metadata server gets its master keys: the text that core/encryption/master_keys.h reads.
+// The program supplies a file, a credential or a command; the simulator supplies memory.
+
+#include <functional>
+#include <string>
+
+#include "core/base/error.h"
+#include "core/env/env.h"
+
+namespace dogfs::nodes {
+
+// Called at the start, and again when a key is missed or an operator asks. One call at a time. It
+// must end within seconds, and its errors must hold no key. Empty: the server has no master key.
+using MasterKeySource = std::function<Task<Result<std::string>>(Env&)>;
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,42 @@
+#pragma once
+// DirectoryLayouts: what new files get in the directories that a client puts into, as the metadata
+// said a moment ago. A put that relies on an outdated layout is refused, and the writer then calls
+// forget(). Owned by the Packer; one thread.
+
+#include <map>
+#include <string>
+
+#include "core/env/env.h"
+#include "nodes/transport/session.h"
+
+namespace dogfs::nodes {
+
+// So long a client may go on with a layout or a key after it was changed. Bytes enter a pack before
+// their put is judged, so only this limit keeps plain bytes of encrypted directories out of packs.
+inline constexpr Duration kLayoutLifetime = 1s;
+
+std::string directory_of(const std::string& path);
+
+class DirectoryLayouts {
+ public:
+  struct Layout {
+    placement::Policy policy;
+    bool dedup = false;  // files share blocks by their content, and no packs
+    std::string encryption_key;
+    Instant asked;
+  };
+  explicit DirectoryLayouts(Env& env) : env_(env) {}
+
+  // Of the directory of `path`. `implied`: directories may be missing, as those of a key.
+  Task<Result<Layout>> find(Session& session, std::string path, bool implied);
+  void forget(const std::string& path) { layouts_.erase(directory_of(path)); }
+  // Whether to find() before a put that needs no layout but for its encryption.
+  bool may_be_encrypted(const std::string& path) const;
+
+ private:
+  Env& env_;
+  std::map<std::string, Layout> layouts_;  // by directory
+  bool met_encryption_ = false;
+};
+
+}  // namespace dogfs::nodes
