@@ -11,8 +11,9 @@
 #include "core/rpc/client.h"
 #include "nodes/client/append_tail.h"
 #include "nodes/client/appender.h"
-#include "nodes/client/file_hold.h"
 #include "nodes/client/encryption/decrypting_reader.h"
+#include "nodes/client/encryption/put_keys.h"
+#include "nodes/client/file_hold.h"
 #include "nodes/client/file_writer.h"
 #include "nodes/client/open_file.h"
 #include "nodes/client/tree_steps.h"
@@ -20,7 +21,6 @@
 #include "nodes/transport/packer.h"
 #include "nodes/transport/server_health.h"
 #include "nodes/transport/session.h"
-#include "nodes/client/encryption/put_keys.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -154,8 +154,9 @@ uint64_t Client::copied_bytes() const {
 Task<Result<PutResult>> Client::put(std::string path, ByteSource& source, PutOptions options) {
   CO_TRY_VOID(metadata::parse_path(path));
   Parts& p = *parts_;
-  FileWriter writer({p.env, p.rpc, *session_, *packer_, p.health, p.options, p.copied_bytes, p.keys},
-                    source, std::move(options));
+  FileWriter writer(
+      {p.env, p.rpc, *session_, *packer_, p.health, p.options, p.copied_bytes, p.keys}, source,
+      std::move(options));
   co_return co_await writer.put(std::move(path));
 }
 
@@ -176,8 +177,7 @@ Task<Result<GetResult>> Client::get(std::string path, ByteSink& sink, GetOptions
   uint64_t delivered = 0;
   auto got = co_await read_plain_bytes(reads, places, sink, options, delivered);
   // As the question that was spared would have been answered by now.
-  if (!got && located && places->gone() && delivered == 0)
-    got.error().code = Code::kNotFound;
+  if (!got && located && places->gone() && delivered == 0) got.error().code = Code::kNotFound;
   co_return got;
 }
 
@@ -197,7 +197,8 @@ Task<Result<std::unique_ptr<OpenFile>>> Client::open(std::string path, OpenOptio
     if (held) {
       auto closed = std::make_shared<Event>(reads.env);
       reads.in_background(FileHold::keep_until(std::move(hold), closed));
-      co_return std::make_unique<OpenFile>(reads, std::move(places), std::move(closed), options.customer_key);
+      co_return std::make_unique<OpenFile>(reads, std::move(places), std::move(closed),
+                                           options.customer_key);
     }
     co_await hold->release();
     if (!held.error().is(Code::kNotFound)) co_return fail(std::move(held).error());
@@ -329,6 +330,11 @@ Task<Result<Changed>> Client::set_layout(metadata::SetLayout operation) {
 Task<Result<metadata::KeyRingFound>> Client::key_ring() {
   CO_TRY(found, co_await session_->query_for<metadata::KeyRingFound>(metadata::KeyRingQuery{}));
   co_return std::move(found.value);
+}
+
+Task<Result<void>> Client::check_key(std::string name) {
+  CO_TRY_VOID(co_await parts_->keys.make(*session_, {.key_name = std::move(name)}));
+  co_return Result<void>();
 }
 
 Task<Result<Changed>> Client::create_key(std::string name) {

@@ -312,6 +312,9 @@ class Client {
 
   // The keys of the ring, wrapped, and the master keys that the answering server holds.
   Task<Result<metadata::KeyRingFound>> key_ring();
+  // Whether a put can be encrypted with this key; creates the default key. kNotFound; kUnsupported:
+  // the cluster never had a master key; kUnavailable: the leader lacks it.
+  Task<Result<void>> check_key(std::string name);
   // Adds a key. kExists; kUnavailable: the leader lacks the master key; kUnknown.
   Task<Result<Changed>> create_key(std::string name);
   // Adds a version to a key, for the files that are put from now on. kNotFound; else the same.

@@ -11,6 +11,7 @@
 #include "nodes/metadata/directory_check.h"
 #include "nodes/metadata/greetings.h"
 #include "nodes/metadata/group_service.h"
+#include "nodes/metadata/keys/key_keeper.h"
 #include "nodes/metadata/metadata_service.h"
 #include "nodes/metadata/rollback_guard.h"
 #include "nodes/metadata/server_service.h"
@@ -39,9 +40,10 @@ struct MetadataNode::Parts {
         unreadable_files(env, group, repair),
         trash(env, group, deletion),
         exports(env, group),
+        keys(env, group, options.master_key),
         service(options.raft.cluster,
                 {env, group, raft->peers(), liveness, expiry, deletion, append_tasks, compaction,
-                 exports, repair, strays, reports, adoption, unreadable_files, rollback}),
+                 exports, repair, strays, reports, adoption, unreadable_files, rollback, keys}),
         group_service(env, group, raft->peers(), raft->client(), raft->starts()),
         server_service(env, group, raft->peers(), liveness, reports, repair, rollback),
         greetings(env, *raft, self),
@@ -75,6 +77,7 @@ struct MetadataNode::Parts {
   UnreadableFiles unreadable_files;
   Trash trash;
   Exports exports;
+  KeyKeeper keys;
   MetadataService service;
   GroupService group_service;
   ServerService server_service;
@@ -108,6 +111,7 @@ Task<Result<void>> MetadataNode::live() {
   parts_ =
       std::make_unique<Parts>(env_, options_, std::move(*raft), *state_, self(), seeds(), known_);
   for (const auto& [node, address] : known_) parts_->raft->peers().learn(node, address);
+  co_await parts_->keys.load();
   auto listener = env_.network().listen(options_.listen);
   if (!listener) co_return fail(listener.error());
   if (options_.listening) options_.listening();
@@ -144,6 +148,7 @@ Task<> MetadataNode::serve(Nursery& children, std::unique_ptr<Listener> listener
   children.spawn(parts_->unreadable_files.run());
   children.spawn(parts_->trash.run());
   children.spawn(parts_->exports.run());
+  if (options_.master_key) children.spawn(parts_->keys.run());
   children.spawn(announce());
   children.spawn(parts_->greetings.run());
   children.spawn(parts_->admission.run());

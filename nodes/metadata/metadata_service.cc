@@ -9,6 +9,7 @@
 #include "core/proto/namespace_codec.h"
 #include "nodes/metadata/adoption.h"
 #include "nodes/metadata/audit.h"
+#include "nodes/metadata/keys/key_keeper.h"
 #include "nodes/metadata/leader_replies.h"
 #include "nodes/metadata/registration.h"
 #include "nodes/metadata/repair.h"
@@ -103,6 +104,8 @@ void MetadataService::execute(rpc::Call call, rpc::Responder respond) {
     return respond(fail(Code::kNoSpace,
                         "the disks of the metadata servers are full: until there is space, only "
                         "reads and removals are possible"));
+  if (auto admitted = parts_.keys.admit(*command); !admitted)
+    return respond(fail(std::move(admitted).error()));
   parts_.expiry.heard(*command);
   parts_.group.execute(call.message.text(), [this, respond = std::move(respond),
                                              audit = Audit(parts_.env, call.peer, *command)](
@@ -128,9 +131,7 @@ void MetadataService::query(rpc::Call call, rpc::Responder respond) {
       // The state may have moved on since; it holds at least what was acknowledged before the
       // call.
       const LogIndex index = parts_.group.host().applied();
-      return respond(
-          leader_reply(index, proto::encode_answer(parts_.group.state().answer(
-                                  question.query, question.asker ? &*question.asker : nullptr))));
+      return respond(leader_reply(index, proto::encode_answer(parts_.keys.answer(question))));
     }
     if (safe.error().is(Code::kNotLeader)) return respond(redirect());
     respond(fail(std::move(safe).error()));
@@ -140,8 +141,8 @@ void MetadataService::query(rpc::Call call, rpc::Responder respond) {
 Task<Result<rpc::Reply>> MetadataService::stale_query(rpc::Call call) {
   CO_TRY(question, proto::decode_query(call.message.text()));
   CO_TRY_VOID(check_founded());
-  const auto answer =
-      parts_.group.state().answer(question.query, question.asker ? &*question.asker : nullptr);
+  if (std::holds_alternative<metadata::KeyRingQuery>(question.query)) co_await parts_.keys.load();
+  const auto answer = parts_.keys.answer(question);
   co_return leader_reply(parts_.group.host().applied(), proto::encode_answer(answer));
 }
 

@@ -28,6 +28,7 @@ class MetadataStatusReply;
 namespace dogfs::nodes {
 
 class Adoption;
+class KeyKeeper;
 class RollbackGuard;
 class ShardReports;
 class UnreadableFiles;
@@ -50,6 +51,7 @@ class MetadataService {
     Adoption& adoption;
     const UnreadableFiles& unreadable_files;
     RollbackGuard& rollback;
+    KeyKeeper& keys;
   };
   MetadataService(ClusterId cluster, const Parts& parts) : cluster_(cluster), parts_(parts) {}
 

@@ -6,8 +6,8 @@
 
 #include "core/base/mutation.h"
 #include "core/namespace/cluster_version.h"
-#include "core/namespace/path.h"
 #include "core/namespace/encryption/key_names.h"
+#include "core/namespace/path.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -40,6 +40,11 @@ Result<RingKey> current_key(const Tables& tables, std::string_view name) {
   for (const RingKey& key : ring | std::views::reverse)
     if (key.name == name) return key;
   return no_such_key(name);
+}
+
+std::string bucket_key_name(const Tables& tables, InodeId bucket) {
+  const auto& own = tables.layout(bucket).encryption_key;
+  return own ? *own : tables.layout(kRootDirectory).encryption_key.value_or("");
 }
 
 Result<> check_imported_encryption(const Tables& tables, const key::Parsed& parsed,

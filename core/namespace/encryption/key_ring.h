@@ -15,6 +15,9 @@ std::vector<RingKey> key_ring(const Tables& tables);
 // The newest version. kNotFound.
 Result<RingKey> current_key(const Tables& tables, std::string_view name);
 
+// The key that new objects of the bucket get; empty: none.
+std::string bucket_key_name(const Tables& tables, InodeId bucket);
+
 // kUnsupported: the row speaks of encryption, and the cluster's version does not.
 Result<> check_imported_encryption(const Tables& tables, const key::Parsed& parsed,
                                    const ImportedRow& row);

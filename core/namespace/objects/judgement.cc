@@ -1,6 +1,8 @@
 #include "core/namespace/objects/judgement.h"
 
+#include "core/base/digest.h"
 #include "core/base/mutation.h"
+#include "core/namespace/encryption/key_ring.h"
 #include "core/namespace/objects/key_path.h"
 #include "core/namespace/path.h"
 
@@ -50,7 +52,10 @@ Result<> check_no_asker(const Asker* asker) {
 }
 
 uint64_t bucket_stamp(const Tables& tables, InodeId bucket) {
-  return tables.bucket(bucket).digest << 2 | (tables.keeps_objects() ? 3 : 1);
+  uint64_t digest = tables.bucket(bucket).digest;
+  if (const std::string key = bucket_key_name(tables, bucket); !key.empty())
+    digest = Digest().add(digest).add(std::string_view(key)).value();
+  return digest << 2 | (tables.keeps_objects() ? 3 : 1);
 }
 
 FoundBucket find_bucket(const Tables& tables, const BucketName& name) {

@@ -1,11 +1,12 @@
 #include "core/namespace/objects/object_reads.h"
 
 #include "core/base/mutation.h"
+#include "core/namespace/encryption/encrypted_files.h"
+#include "core/namespace/encryption/key_ring.h"
 #include "core/namespace/objects/judgement.h"
 #include "core/namespace/objects/key_path.h"
 #include "core/namespace/objects/key_walk.h"
 #include "core/namespace/objects/multipart.h"
-#include "core/namespace/encryption/encrypted_files.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -105,8 +106,8 @@ std::optional<Version> first_listed(const History& history, const ObjectsQuery& 
 }
 
 // False when the page is full.
-bool list_versions(const Tables& tables, const History& history, const ObjectsQuery& query, const std::string& key,
-                   std::optional<Version> version, KeyPage& page) {
+bool list_versions(const Tables& tables, const History& history, const ObjectsQuery& query,
+                   const std::string& key, std::optional<Version> version, KeyPage& page) {
   const auto latest = version->is_current() ? std::nullopt : history.latest();
   const InodeId latest_file = latest ? latest->dentry.id : InodeId();
   std::optional<WallTime> successor;
@@ -182,8 +183,7 @@ QueryResponse answer_query(const Tables& tables, const BucketQuery& query) {
                      .created = row.modified,
                      .labels = std::move(row.attributes.labels),
                      .cluster_version = version,
-                     .encryption_key = row.encryption_key.value_or(
-                         tables.layout(kRootDirectory).encryption_key.value_or(""))};
+                     .encryption_key = bucket_key_name(tables, bucket.id)};
 }
 
 QueryResponse answer_query(const Tables& tables, const ObjectQuery& query) {
@@ -216,8 +216,9 @@ QueryResponse answer_query(const Tables& tables, const ObjectsQuery& query) {
     const auto common = page.common_prefix(found->key);
     if (!version) continue;
     if (common) walk.skip_to(*common + kBehindAllKeys);
-    const bool room = common ? page.takes_prefix(*common)
-                             : list_versions(tables, history, query, found->key, std::move(version), page);
+    const bool room =
+        common ? page.takes_prefix(*common)
+               : list_versions(tables, history, query, found->key, std::move(version), page);
     if (!room) break;
   }
   return std::move(page.out);

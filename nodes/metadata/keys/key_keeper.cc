@@ -39,7 +39,8 @@ Task<> KeyKeeper::load() {
     }
   } const leave{*this};
   loading_ = true;
-  auto keys = (co_await source_(env_)).and_then(encryption::MasterKeys::parse);
+  const auto text = co_await source_(env_);
+  auto keys = text ? encryption::MasterKeys::parse(*text) : fail(text.error());
   const std::string trouble =
       keys ? "" : keys.error().message.substr(0, metadata::kKeyTroubleBytesMax);
   if (!keys && trouble != trouble_) env_.log().warning("the master key is not read: {}", trouble);
@@ -133,11 +134,16 @@ Result<void> KeyKeeper::add_change(const metadata::KeyRingQuery& query,
   found.masters = masters_.fingerprints();
   found.trouble = trouble_;
   if (query.add.empty() && !query.rewrap) return {};
-  if (masters_.empty()) return missing("a master key");
+  if (masters_.empty()) {
+    auto none = missing("a master key");
+    if (found.keys.empty()) none.error().code = Code::kUnsupported;  // encryption is not set up
+    return none;
+  }
   metadata::ChangeKeyRing& change = found.change;
   change.keys = found.keys;
   change.from_master = found.keys.empty() ? 0 : found.keys.front().master;
-  const uint64_t master = query.rewrap || found.keys.empty() ? found.masters[0] : change.from_master;
+  const uint64_t master =
+      query.rewrap || found.keys.empty() ? found.masters[0] : change.from_master;
   for (metadata::RingKey& row : change.keys) {
     TRY(key, open(row));
     if (row.master != master) masters_.wrap(row, key, master, env_.secret_key());
@@ -165,8 +171,8 @@ metadata::QueryResponse KeyKeeper::answer(const metadata::Question& question) {
     if (object->location && !add_data_keys(*object->location)) object->location.reset();
   } else if (auto* grant = std::get_if<metadata::KeyGrant>(&*answer)) {
     TRY(key, open(grant->ring_key));
-    *grant = encryption::make_grant(grant->ring_key, key, user_of(question.asker),
-                                    env_.secret_key());
+    *grant =
+        encryption::make_grant(grant->ring_key, key, user_of(question.asker), env_.secret_key());
   } else if (auto* ring = std::get_if<metadata::KeyRingFound>(&*answer)) {
     TRY_VOID(add_change(std::get<metadata::KeyRingQuery>(question.query), *ring));
   }
