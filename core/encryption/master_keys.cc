@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <optional>
 
+#include "core/base/check.h"
 #include "core/base/coding.h"
 #include "core/crypto/aead.h"
 #include "core/crypto/mac.h"
 #include "core/encryption/text_lines.h"
-#include "core/base/check.h"
 
 namespace dogfs::encryption {
 namespace {

@@ -28,7 +28,8 @@ class MasterKeys {
 
   // Sets the fingerprints and the wrapping of `row`, whose id and name are set. `master` is among
   // fingerprints().
-  void wrap(metadata::RingKey& row, const crypto::Key& key, uint64_t master, const crypto::Key& random) const;
+  void wrap(metadata::RingKey& row, const crypto::Key& key, uint64_t master,
+            const crypto::Key& random) const;
   // kNotFound: its master key is not among these; kCorrupt: the row was changed.
   Result<crypto::Key> unwrap(const metadata::RingKey& row) const;
 

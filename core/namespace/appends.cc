@@ -7,6 +7,7 @@
 #include "core/base/limits.h"
 #include "core/namespace/blocks.h"
 #include "core/namespace/cluster_version.h"
+#include "core/namespace/encryption/encrypted_files.h"
 #include "core/namespace/files.h"
 #include "core/namespace/garbage.h"
 #include "core/namespace/layouts.h"
@@ -18,7 +19,6 @@
 #include "core/namespace/path.h"
 #include "core/namespace/permissions.h"
 #include "core/namespace/quota.h"
-#include "core/namespace/encryption/encrypted_files.h"
 
 namespace dogfs::metadata {
 namespace {

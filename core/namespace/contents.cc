@@ -8,6 +8,7 @@
 #include "core/base/limits.h"
 #include "core/namespace/cluster_version.h"
 #include "core/namespace/destination.h"
+#include "core/namespace/encryption/encrypted_files.h"
 #include "core/namespace/garbage.h"
 #include "core/namespace/objects/locks.h"
 #include "core/namespace/objects/native.h"
@@ -17,7 +18,6 @@
 #include "core/namespace/permissions.h"
 #include "core/namespace/quota.h"
 #include "core/namespace/trash.h"
-#include "core/namespace/encryption/encrypted_files.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -136,8 +136,8 @@ Result<FileRow> joined(const Tables& tables, const Found& target,
   const uint64_t small = row.extents.empty() ? row.length() : row.content.size();
   if (small > inline_bytes) {
     return fail(Code::kTooLarge,
-                "the joined file would have {} bytes; small files can have at most {}",
-                small, inline_bytes);
+                "the joined file would have {} bytes; small files can have at most {}", small,
+                inline_bytes);
   }
   TRY_VOID(check_segment_count(row));
   if (row.extents.size() <= limits::kFileBlocksMax) return row;

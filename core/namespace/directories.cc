@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/mutation.h"
+#include "core/namespace/encryption/encrypted_files.h"
 #include "core/namespace/files.h"
 #include "core/namespace/garbage.h"
 #include "core/namespace/objects/keep.h"
@@ -17,7 +18,6 @@
 #include "core/namespace/quota.h"
 #include "core/namespace/resolve.h"
 #include "core/namespace/trash.h"
-#include "core/namespace/encryption/encrypted_files.h"
 
 namespace dogfs::metadata {
 namespace {

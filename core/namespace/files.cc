@@ -2,6 +2,7 @@
 
 #include "core/base/check.h"
 #include "core/namespace/destination.h"
+#include "core/namespace/encryption/encrypted_files.h"
 #include "core/namespace/garbage.h"
 #include "core/namespace/layouts.h"
 #include "core/namespace/objects/keep.h"
@@ -13,7 +14,6 @@
 #include "core/namespace/permissions.h"
 #include "core/namespace/quota.h"
 #include "core/namespace/trash.h"
-#include "core/namespace/encryption/encrypted_files.h"
 
 namespace dogfs::metadata {
 

@@ -7,10 +7,10 @@
 #include "core/base/limits.h"
 #include "core/namespace/cluster.h"
 #include "core/namespace/cluster_version.h"
+#include "core/namespace/encryption/key_ring.h"
 #include "core/namespace/invariants.h"
 #include "core/namespace/objects/hidden_names.h"
 #include "core/namespace/path.h"
-#include "core/namespace/encryption/key_ring.h"
 
 namespace dogfs::metadata {
 namespace {

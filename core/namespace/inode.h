@@ -16,8 +16,8 @@
 #include "core/base/limits.h"
 #include "core/base/sha256.h"
 #include "core/base/time.h"
-#include "core/placement/policy.h"
 #include "core/namespace/encryption/segment.h"
+#include "core/placement/policy.h"
 
 namespace dogfs::metadata {
 

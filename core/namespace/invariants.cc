@@ -7,12 +7,12 @@
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/namespace/encryption/encrypted_files.h"
 #include "core/namespace/import.h"
 #include "core/namespace/objects/object_invariants.h"
 #include "core/namespace/packs.h"
 #include "core/namespace/state_machine.h"
 #include "core/namespace/tables.h"
-#include "core/namespace/encryption/encrypted_files.h"
 
 namespace dogfs::metadata {
 namespace {

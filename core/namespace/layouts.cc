@@ -2,10 +2,10 @@
 
 #include "core/base/check.h"
 #include "core/base/limits.h"
+#include "core/namespace/encryption/key_ring.h"
 #include "core/namespace/packs.h"
 #include "core/namespace/path.h"
 #include "core/namespace/resolve.h"
-#include "core/namespace/encryption/key_ring.h"
 
 namespace dogfs::metadata {
 namespace {

@@ -6,11 +6,11 @@
 #include "core/base/limits.h"
 #include "core/base/mutation.h"
 #include "core/namespace/destination.h"
+#include "core/namespace/encryption/encrypted_files.h"
 #include "core/namespace/garbage.h"
 #include "core/namespace/layouts.h"
 #include "core/namespace/path.h"
 #include "core/namespace/permissions.h"
-#include "core/namespace/encryption/encrypted_files.h"
 
 namespace dogfs::metadata {
 namespace {

@@ -460,10 +460,10 @@ ClusterSettings StateMachine::settings_in_force() const {
 std::string_view query_name(const Query& query) {
   static constexpr std::array<std::string_view, std::variant_size_v<Query>> kNames{
 #define QUERY(type, name, field) #name,
-#include "core/namespace/operations/table.def"
-#include "core/namespace/encryption/key_ring.h"
 #include "core/base/mutation.h"
 #include "core/namespace/encryption/encrypted_files.h"
+#include "core/namespace/encryption/key_ring.h"
+#include "core/namespace/operations/table.def"
   };
   return kNames[query.index()];
 }

@@ -5,9 +5,9 @@
 #include "core/base/check.h"
 #include "core/base/coding.h"
 #include "core/base/limits.h"
+#include "core/namespace/encryption/encryption_rows.h"
 #include "core/namespace/objects/hidden_names.h"
 #include "core/namespace/row_coding.h"
-#include "core/namespace/encryption/encryption_rows.h"
 
 namespace dogfs::metadata {
 namespace {

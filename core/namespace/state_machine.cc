@@ -9,6 +9,7 @@
 #include "core/namespace/contents.h"
 #include "core/namespace/damage.h"
 #include "core/namespace/directories.h"
+#include "core/namespace/encryption/key_ring.h"
 #include "core/namespace/files.h"
 #include "core/namespace/garbage.h"
 #include "core/namespace/holds.h"
@@ -28,7 +29,6 @@
 #include "core/namespace/trash.h"
 #include "core/namespace/trust/trust_rows.h"
 #include "core/namespace/uploads.h"
-#include "core/namespace/encryption/key_ring.h"
 
 namespace dogfs::metadata {
 namespace {

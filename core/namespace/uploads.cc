@@ -7,12 +7,12 @@
 #include "core/base/mutation.h"
 #include "core/namespace/blocks.h"
 #include "core/namespace/destination.h"
+#include "core/namespace/encryption/encrypted_files.h"
 #include "core/namespace/garbage.h"
 #include "core/namespace/known_blocks.h"
 #include "core/namespace/layouts.h"
 #include "core/namespace/path.h"
 #include "core/namespace/permissions.h"
-#include "core/namespace/encryption/encrypted_files.h"
 
 namespace dogfs::metadata {
 namespace {

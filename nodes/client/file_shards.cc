@@ -91,8 +91,12 @@ Task<Result<FileShards>> find_shards(Env& env, rpc::Client& rpc, Session& sessio
   FileShards found;
   uint64_t offset = 0;
   for (bool more = true; more;) {
-    CO_TRY(located, co_await session.query_for<metadata::FileLocation>(metadata::LocateQuery{
-                        .path = path, .file = file, .offset = offset, .without_lost = true, .reading = metadata::Reading::kStored}));
+    CO_TRY(located, co_await session.query_for<metadata::FileLocation>(
+                        metadata::LocateQuery{.path = path,
+                                              .file = file,
+                                              .offset = offset,
+                                              .without_lost = true,
+                                              .reading = metadata::Reading::kStored}));
     const metadata::FileLocation& location = located.value;
     found.length = location.plain_length.value_or(location.length);
     found.in_metadata = location.blocks.empty() && offset == 0;

@@ -103,7 +103,7 @@ Task<Result<PutResult>> FileWriter::put_small(std::string path, Buffer content) 
     auto put = co_await put_packed(path, stored_bytes, *packed);
     const bool refused_here =
         !put && (put.error().is(Code::kUnavailable) || put.error().is(Code::kNotFound) ||
- put.error().is(Code::kUnsupported));
+                 put.error().is(Code::kUnsupported));
     if (!put && put.error().is(Code::kNoSpace)) parts_.packer.avoid(path);
     if (!refused_here) co_return put;
     parts_.packer.forget(path);
@@ -215,7 +215,7 @@ Task<Result<void>> FileWriter::start(std::string path) {
                                                         .overwrite = options_.overwrite,
                                                         .block_bytes = options_.block_bytes,
                                                         .cell_bytes = options_.cell_bytes,
- .encrypted = key_.has_value()});
+                                                        .encrypted = key_.has_value()});
   if (!started && started.error().is(Code::kUnknown))
     co_return fail(Code::kUnavailable, "nothing was stored: {}", started.error().message);
   if (!started) co_return fail(std::move(started).error());

@@ -20,11 +20,11 @@
 #include "core/base/sha256.h"
 #include "core/env/task.h"
 #include "nodes/client/client.h"
+#include "nodes/client/encryption/encrypting_source.h"
+#include "nodes/client/encryption/put_keys.h"
 #include "nodes/transport/block_writer.h"
 #include "nodes/transport/packer.h"
 #include "nodes/transport/session.h"
-#include "nodes/client/encryption/encrypting_source.h"
-#include "nodes/client/encryption/put_keys.h"
 
 namespace dogfs {
 class Nursery;
@@ -117,10 +117,10 @@ class FileWriter {
 
   const Parts parts_;
   ByteSource* source_;
-  PutOptions options_;                     // its size counts stored bytes once the upload starts
+  PutOptions options_;                      // its size counts stored bytes once the upload starts
   std::optional<encryption::DataKey> key_;  // of an encrypted put
   std::string key_name_;
-  bool read_whole_ = false;  // the source ended within the limit for small files
+  bool read_whole_ = false;                     // the source ended within the limit for small files
   std::optional<EncryptingSource> encrypting_;  // then it is the source
   metadata::UploadStarted upload_;
   metadata::ObjectChanged object_;  // the last such answer

@@ -22,7 +22,10 @@ class PieceSink final : public ByteSink {
 
 OpenFile::OpenFile(ReadPath& path, std::shared_ptr<FilePlaces> places,
                    std::shared_ptr<Event> closed, std::string customer_key)
-    : path_(path), places_(std::move(places)), closed_(std::move(closed)), customer_key_(std::move(customer_key)) {}
+    : path_(path),
+      places_(std::move(places)),
+      closed_(std::move(closed)),
+      customer_key_(std::move(customer_key)) {}
 
 OpenFile::~OpenFile() {
   if (closed_) closed_->set();

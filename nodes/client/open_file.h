@@ -27,7 +27,8 @@ struct ReadPath;
 class OpenFile {
  public:
   // For Client::open(). `closed`, if there is one, is set by the destructor.
-  OpenFile(ReadPath& path, std::shared_ptr<FilePlaces> places, std::shared_ptr<Event> closed, std::string customer_key);
+  OpenFile(ReadPath& path, std::shared_ptr<FilePlaces> places, std::shared_ptr<Event> closed,
+           std::string customer_key);
   ~OpenFile();
   OpenFile(const OpenFile&) = delete;
   OpenFile& operator=(const OpenFile&) = delete;

@@ -17,13 +17,13 @@
 #include "nodes/metadata/compaction.h"
 #include "nodes/metadata/deletion.h"
 #include "nodes/metadata/expiry.h"
+#include "nodes/metadata/keys/master_key_source.h"
 #include "nodes/metadata/liveness.h"
 #include "nodes/metadata/metadata_state.h"
 #include "nodes/metadata/raft_server.h"
 #include "nodes/metadata/repair.h"
 #include "nodes/metadata/trash.h"
 #include "nodes/trust/trust_options.h"
-#include "nodes/metadata/keys/master_key_source.h"
 
 namespace dogfs::nodes {
 

@@ -30,7 +30,11 @@ Task<std::set<NodeId>> gone_servers(AppendSealer::Parts parts, metadata::FileHan
                                     BlockId block) {
   Session session(parts.env, parts.calls, kSealTryLimit, std::nullopt);
   const auto located = co_await session.query_for<metadata::FileLocation>(
-      metadata::LocateQuery{.path = {}, .file = file, .offset = UINT64_MAX, .length = 0, .reading = metadata::Reading::kStored});
+      metadata::LocateQuery{.path = {},
+                            .file = file,
+                            .offset = UINT64_MAX,
+                            .length = 0,
+                            .reading = metadata::Reading::kStored});
   std::set<NodeId> gone;
   if (!located || located->value.blocks.empty()) co_return gone;
   const metadata::LocatedBlock& tail = located->value.blocks.back();

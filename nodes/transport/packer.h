@@ -15,8 +15,8 @@
 #include "core/env/task.h"
 #include "core/namespace/commands.h"
 #include "core/placement/policy.h"
-#include "nodes/transport/session.h"
 #include "nodes/transport/directory_layouts.h"
+#include "nodes/transport/session.h"
 
 namespace dogfs::rpc {
 class Client;

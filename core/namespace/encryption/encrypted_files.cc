@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "core/base/mutation.h"
-#include "core/namespace/path.h"
 #include "core/namespace/objects/judgement.h"
 #include "core/namespace/objects/key_place.h"
+#include "core/namespace/path.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -63,8 +63,7 @@ Result<PutBytes> bytes_of_put(const Tables& tables, const LayoutInForce& layout,
     return PutBytes{.length = stored_bytes, .segments = {}};
   }
   const auto length = plain_bytes_of(stored_bytes);
-  if (!length)
-    return fail(Code::kInvalid, "{} bytes are no whole encrypted frames", stored_bytes);
+  if (!length) return fail(Code::kInvalid, "{} bytes are no whole encrypted frames", stored_bytes);
   if (key->seed.size() != kKeySeedBytes || (!key->by_customer() && !tables.ring_key(key->ring_key)))
     return fail(Code::kInvalid, "{} is encrypted with a key that the ring lacks", shown(path));
   return PutBytes{.length = *length,

@@ -14,8 +14,9 @@ Result<> check_key_name(std::string_view name) {
   };
   if (!name.empty() && name.size() <= kKeyNameBytesMax && std::ranges::all_of(name, allowed))
     return {};
-  return fail(Code::kInvalid, "{} is no name for a key: use 1 to {} letters, digits and - _ . / :",
-              shown(name), kKeyNameBytesMax);
+  return fail(Code::kInvalid,
+              "{} is no name for a key: use 1 to {} letters, digits and - _ . / :", shown(name),
+              kKeyNameBytesMax);
 }
 
 std::unexpected<Error> no_such_key(std::string_view name) {

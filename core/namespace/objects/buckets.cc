@@ -2,6 +2,7 @@
 
 #include "core/base/mutation.h"
 #include "core/namespace/directories.h"
+#include "core/namespace/encryption/key_ring.h"
 #include "core/namespace/garbage.h"
 #include "core/namespace/objects/judgement.h"
 #include "core/namespace/objects/key_path.h"
@@ -9,7 +10,6 @@
 #include "core/namespace/path.h"
 #include "core/namespace/permissions.h"
 #include "core/namespace/quota.h"
-#include "core/namespace/encryption/key_ring.h"
 
 namespace dogfs::metadata {
 namespace {

@@ -4,6 +4,7 @@
 #include "core/namespace/contents.h"
 #include "core/namespace/destination.h"
 #include "core/namespace/directories.h"
+#include "core/namespace/encryption/encrypted_files.h"
 #include "core/namespace/garbage.h"
 #include "core/namespace/objects/judgement.h"
 #include "core/namespace/objects/key_path.h"
@@ -12,7 +13,6 @@
 #include "core/namespace/path.h"
 #include "core/namespace/permissions.h"
 #include "core/namespace/quota.h"
-#include "core/namespace/encryption/encrypted_files.h"
 
 namespace dogfs::metadata {
 namespace {

@@ -83,7 +83,7 @@ struct ObjectVersion {
 struct WantedBytes {
   uint64_t offset = 0;
   uint64_t length = UINT64_MAX;
-  bool at_end = false;  // the last `length` bytes, whatever the offset says
+  bool at_end = false;                  // the last `length` bytes, whatever the offset says
   Reading reading = Reading::kUnaware;  // Client sets it
   void describe(auto& fields) {
     fields(1, "offset", offset);

@@ -4,6 +4,7 @@
 
 #include "core/base/mutation.h"
 #include "core/namespace/destination.h"
+#include "core/namespace/encryption/encrypted_files.h"
 #include "core/namespace/objects/buckets.h"
 #include "core/namespace/objects/judgement.h"
 #include "core/namespace/objects/key_path.h"
@@ -14,7 +15,6 @@
 #include "core/namespace/path.h"
 #include "core/namespace/quota.h"
 #include "core/namespace/trash.h"
-#include "core/namespace/encryption/encrypted_files.h"
 
 namespace dogfs::metadata {
 namespace {

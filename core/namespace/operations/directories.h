@@ -80,8 +80,8 @@ struct SetQuota {
 // than there are.
 struct SetLayout {
   std::string path;
-  Layout layout;         // what is absent stays as it is
-  bool inherit = false;  // forget first all that the directory says
+  Layout layout;                    // what is absent stays as it is
+  bool inherit = false;             // forget first all that the directory says
   bool inherit_encryption = false;  // forget first what the directory says of encryption
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);

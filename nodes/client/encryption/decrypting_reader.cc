@@ -1,11 +1,11 @@
 #include "nodes/client/encryption/decrypting_reader.h"
 
 #include "core/base/mutation.h"
+#include "core/encryption/data_keys.h"
 #include "core/encryption/frames.h"
 #include "core/env/compute.h"
 #include "nodes/client/encryption/piece_queue.h"
 #include "nodes/client/file_reader.h"
-#include "core/encryption/data_keys.h"
 
 namespace dogfs::nodes {
 namespace {

@@ -1,6 +1,6 @@
 #pragma once
-// EncryptingSource: the stored bytes of one segment, made from a source of plain bytes. Each read is
-// filled, in one piece, so the writer copies nothing. Made for one put; one thread.
+// EncryptingSource: the stored bytes of one segment, made from a source of plain bytes. Each read
+// is filled, in one piece, so the writer copies nothing. Made for one put; one thread.
 
 #include "core/encryption/data_keys.h"
 #include "core/env/env.h"

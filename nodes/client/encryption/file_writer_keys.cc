@@ -35,8 +35,8 @@ Task<Result<bool>> FileWriter::must_encrypt_after_all(std::string path, Error re
 // What could not be packed has ended, so its key meets the same bytes in the same frames again.
 void FileWriter::encrypt_source() {
   Buffer head = std::exchange(carried_, std::nullopt).value_or(Buffer());
-  source_ = &encrypting_.emplace(parts_.env, *key_, std::move(head),
-                                 read_whole_ ? nullptr : source_);
+  source_ =
+      &encrypting_.emplace(parts_.env, *key_, std::move(head), read_whole_ ? nullptr : source_);
   if (options_.size) options_.size = metadata::stored_bytes_of(*options_.size);
 }
 

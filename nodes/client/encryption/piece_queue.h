@@ -1,5 +1,6 @@
 #pragma once
-// PieceQueue: bytes that came in pieces, taken from the front without a copy. A value.
+// PieceQueue: bytes that came in pieces of any sizes, taken from the front without a copy. A value,
+// used by one thread.
 
 #include <algorithm>
 #include <deque>

@@ -247,7 +247,8 @@ Result<json> file_line(const key::Parsed& key, std::string_view value) {
   // Older builds refuse this kind, and would overlook the segments.
   if (!row.segments.empty()) line["kind"] = "encrypted_file";
   for (const Segment& one : row.segments)
-    line["segments"].push_back({one.length, one.written, one.key.ring_key, bytes_to_json(one.key.seed)});
+    line["segments"].push_back(
+        {one.length, one.written, one.key.ring_key, bytes_to_json(one.key.seed)});
   for (const Extent& extent : row.extents)
     line["extents"].push_back({extent.length, hex(extent.block), extent.block_offset});
   add_attributes(row.attributes, line);
