@@ -54,8 +54,9 @@ dogfs_library(health      nodes/health     LINK node_client nlohmann_json::nlohm
 dogfs_library(http        core/http        LINK base)
 dogfs_library(s3          core/s3          LINK http crypto namespace PkgConfig::xxhash pugixml::pugixml nlohmann_json::nlohmann_json)
 dogfs_library(oidc        core/oidc        LINK s3 crypto nlohmann_json::nlohmann_json)
+dogfs_library(access      nodes/access     LINK s3 nlohmann_json::nlohmann_json)
 dogfs_library(gateway_http    nodes/gateway/http    LINK node_client http)
-dogfs_library(gateway_objects nodes/gateway/objects LINK node_client s3)
+dogfs_library(gateway_objects nodes/gateway/objects LINK node_client s3 access)
 dogfs_library(gateway_auth    nodes/gateway/auth    LINK gateway_http gateway_objects oidc nlohmann_json::nlohmann_json)
 dogfs_library(gateway_s3      nodes/gateway/s3      LINK gateway_auth)
 dogfs_library(gateway_sso     nodes/gateway/sso     LINK gateway_auth)
@@ -67,7 +68,7 @@ dogfs_text(gateway_rest nodes/gateway/rest/openapi.json nodes/gateway/rest/opena
 dogfs_texts(gateway_console nodes/gateway/console/page nodes/gateway/console/page_files.inc)
 
 # Nodes wait: they perform what the pure code decides.
-dogfs_library(nodes       nodes            LINK transport encryption rpc wal chunk raft namespace placement repair ec proto)
+dogfs_library(nodes       nodes            LINK access transport encryption rpc wal chunk raft namespace placement repair ec proto)
 
 # The simulated world; net is the real one. Neither includes the other, and no node includes either.
 dogfs_library(sim_world   sim/world        LINK env)

@@ -29,7 +29,7 @@ Task<Result<void>> check_watcher(Access& access, std::string header, HttpExchang
     co_return fail(Code::kDenied, "give an access key and its secret as user and password");
   CO_TRY(caller, from_s3(co_await access.log_in(pair.substr(0, colon), pair.substr(colon + 1))));
   exchange.request().note->user = caller.name;
-  if (access.check_own(caller, "admin:Prometheus", "", AccessFacts(exchange.request())))
+  if (access.check_own(caller, "admin:Prometheus", "", http_facts(exchange.request())))
     co_return Result<void>();
   co_return fail(Code::kDenied, "{} may not read metrics; attach the policy metrics", caller.name);
 }

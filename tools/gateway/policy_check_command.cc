@@ -8,7 +8,7 @@
 #include "core/env/env.h"
 #include "core/s3/policy_actions.h"
 #include "core/s3/policy_keys.h"
-#include "nodes/gateway/auth/decision.h"
+#include "nodes/access/decision.h"
 #include "nodes/gateway/auth/users.h"
 #include "nodes/gateway/objects/object_store.h"
 #include "tools/dogfs/cli/entry_text.h"

@@ -5,7 +5,7 @@
 
 #include "core/env/env.h"
 #include "core/s3/digest.h"
-#include "nodes/gateway/auth/decision.h"
+#include "nodes/access/decision.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -49,6 +49,15 @@ AccessQuestion question_about(const Caller& caller, std::string_view action,
 }
 
 }  // namespace
+
+AccessFacts http_facts(const HttpRequest& request) {
+  AccessFacts facts(request.peer.host, request.secure);
+  if (const auto agent = request.headers.find("user-agent"))
+    facts.add("aws:useragent", std::string(*agent));
+  if (const auto referer = request.headers.find("referer"))
+    facts.add("aws:referer", std::string(*referer));
+  return facts;
+}
 
 Access::Access(Env& env, Client& client, ObjectStore& objects, std::vector<AccessKey> roots,
                SignOnRules sign_on)

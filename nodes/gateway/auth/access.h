@@ -11,14 +11,18 @@
 #include <vector>
 
 #include "core/s3/policy.h"
-#include "nodes/gateway/auth/access_facts.h"
-#include "nodes/gateway/auth/caller.h"
+#include "nodes/access/access_facts.h"
+#include "nodes/access/caller.h"
 #include "nodes/gateway/auth/failed_logins.h"
 #include "nodes/gateway/auth/temporary_keys.h"
 #include "nodes/gateway/auth/users.h"
+#include "nodes/gateway/http/http_exchange.h"
 #include "nodes/gateway/objects/object_store.h"
 
 namespace dogfs::nodes {
+
+// The condition keys that every HTTP request has.
+AccessFacts http_facts(const HttpRequest& request);
 
 class Access {
  public:

@@ -8,7 +8,7 @@
 
 #include "core/oidc/provider_token.h"
 #include "core/oidc/session_token.h"
-#include "nodes/gateway/auth/caller.h"
+#include "nodes/access/caller.h"
 #include "nodes/gateway/auth/users.h"
 
 namespace dogfs::nodes {

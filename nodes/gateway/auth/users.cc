@@ -1,10 +1,7 @@
 #include "nodes/gateway/auth/users.h"
 
 #include <algorithm>
-#include <array>
 #include <set>
-
-#include <nlohmann/json.hpp>
 
 #include "core/env/env.h"
 #include "nodes/gateway/auth/users_secret.h"
@@ -12,80 +9,14 @@
 namespace dogfs::nodes {
 namespace {
 
-using UserJson = nlohmann::json;
-
-constexpr std::string_view kUserKind = "users";
-constexpr std::string_view kKeyKind = "keys";
-constexpr std::string_view kGroupKind = "groups";
-constexpr std::string_view kPolicyKind = "policies";
 constexpr size_t kUserNameMax = 64;  // as of IAM
 constexpr size_t kPolicyTextMax = 15 << 10;
 constexpr size_t kSecretMin = 8;
 constexpr int kChangesMax = 16;  // attempts beside others
 
-struct BuiltIn {
-  std::string_view name;
-  std::string_view text;
-};
-constexpr std::array kBuiltIn = {BuiltIn{"admin", R"({"Version": "2012-10-17", "Statement": [
-  {"Effect": "Allow", "Action": "*", "Resource": "*"}]})"},
-                                 BuiltIn{"metrics", R"({"Version": "2012-10-17", "Statement": [
-  {"Effect": "Allow", "Action": "admin:Prometheus", "Resource": "*"}]})"},
-                                 BuiltIn{"own-buckets", R"({"Version": "2012-10-17", "Statement": [
-  {"Effect": "Allow", "Action": ["s3:CreateBucket", "s3:ListAllMyBuckets"], "Resource": "*"}]})"},
-                                 BuiltIn{"readonly", R"({"Version": "2012-10-17", "Statement": [
-  {"Effect": "Allow", "Action": ["s3:Get*", "s3:List*"], "Resource": "*"}]})"},
-                                 BuiltIn{"readwrite", R"({"Version": "2012-10-17", "Statement": [
-  {"Effect": "Allow", "Action": "s3:*", "Resource": "*"}]})"}};
+User user_of(const UsersRecord& record) { return read_user(record.name, record.text); }
 
-const BuiltIn* find_built_in(std::string_view name) {
-  const auto* const found = std::ranges::find(kBuiltIn, name, &BuiltIn::name);
-  return found == kBuiltIn.end() ? nullptr : found;
-}
-
-// Empty if the field is absent or has another type.
-std::string text_in(const UserJson& json, const char* name) {
-  return json.is_object() && json.contains(name) && json.at(name).is_string()
-             ? json.at(name).get<std::string>()
-             : std::string();
-}
-
-std::vector<std::string> names_in(const UserJson& json, const char* name) {
-  std::vector<std::string> out;
-  if (json.is_object() && json.contains(name) && json.at(name).is_array())
-    for (const UserJson& item : json.at(name))
-      if (item.is_string()) out.push_back(item.get<std::string>());
-  return out;
-}
-
-UserJson json_of(const UsersRecord& record) { return UserJson::parse(record.text, nullptr, false); }
-
-User user_of(const UsersRecord& record) {
-  const UserJson json = json_of(record);
-  return {.name = record.name,
-          .id = text_in(json, "id"),
-          .mail = text_in(json, "mail"),
-          .disabled = json.is_object() && json.value("disabled", false),
-          .groups = names_in(json, "groups"),
-          .policies = names_in(json, "policies")};
-}
-
-std::string text_of_user(const User& user) {
-  return UserJson{{"id", user.id},
-                  {"mail", user.mail},
-                  {"disabled", user.disabled},
-                  {"groups", user.groups},
-                  {"policies", user.policies}}
-      .dump();
-}
-
-UserGroup group_of(const UsersRecord& record) {
-  return {.name = record.name, .policies = names_in(json_of(record), "policies")};
-}
-
-std::string text_of_group(const UserGroup& group) {
-  return UserJson{{"policies", group.policies}}.dump();
-}
+UserGroup group_of(const UsersRecord& record) { return read_group(record.name, record.text); }
 
 // The text that a wrapped secret is bound to.
 std::string owner_of_secret(std::string_view key, std::string_view user_id) {
@@ -93,14 +24,12 @@ std::string owner_of_secret(std::string_view key, std::string_view user_id) {
 }
 
 UserKey key_of(const UsersRecord& record, std::string_view root_secret) {
-  const UserJson json = json_of(record);
-  UserKey out{
-      .key = {.id = record.name, .secret = {}}, .user_id = text_in(json, "user"), .user = {}};
-  out.user = out.user_id.substr(0, out.user_id.rfind('.'));
-  out.key.secret =
-      unwrap_secret(root_secret, owner_of_secret(record.name, out.user_id), text_in(json, "secret"))
-          .value_or("");
-  return out;
+  const StoredKey stored = read_stored_key(record.text);
+  const auto secret = unwrap_secret(root_secret, owner_of_secret(record.name, stored.user_id),
+                                    stored.wrapped_secret);
+  return {.key = {.id = record.name, .secret = secret.value_or("")},
+          .user_id = stored.user_id,
+          .user = stored.user_name()};
 }
 
 Result<void> check_key(const AccessKey& key) {
@@ -226,8 +155,9 @@ Task<Result<UserKey>> Users::add_key(std::string user, std::optional<AccessKey> 
   CO_TRY_VOID(check_key(key));
   const std::string wrapped =
       wrap_secret(root_secret_, owner_of_secret(key.id, found.id), key.secret);
-  const UserJson text{{"user", found.id}, {"secret", wrapped}};
-  const auto added = co_await records_.add(std::string(kKeyKind), {key.id, text.dump(), {}});
+  const StoredKey stored{.user_id = found.id, .wrapped_secret = wrapped};
+  const auto added =
+      co_await records_.add(std::string(kKeyKind), {key.id, text_of_key(stored), {}});
   if (!added) co_return fail(with_subject(added.error(), "access key", key.id));
   co_return UserKey{.key = std::move(key), .user_id = found.id, .user = found.name};
 }
@@ -314,7 +244,7 @@ Task<Result<void>> Users::add_policy(std::string name, std::string text, bool re
 
 Task<Result<UserPolicy>> Users::find_policy(std::string name) {
   CO_TRY_VOID(check_user_name("policy", name));
-  if (const BuiltIn* built_in = find_built_in(name))
+  if (const BuiltInPolicy* built_in = find_built_in(name))
     co_return UserPolicy{name, std::string(built_in->text), true};
   const auto record = co_await records_.read(std::string(kPolicyKind), name);
   if (!record) co_return fail(with_subject(record.error(), "policy", name));
@@ -324,8 +254,8 @@ Task<Result<UserPolicy>> Users::find_policy(std::string name) {
 Task<Result<std::vector<UserPolicy>>> Users::list_policies() {
   CO_TRY(records, co_await records_.list(std::string(kPolicyKind)));
   std::vector<UserPolicy> out;
-  out.reserve(std::size(kBuiltIn) + records.size());
-  for (const BuiltIn& built_in : kBuiltIn)
+  out.reserve(built_in_policies().size() + records.size());
+  for (const BuiltInPolicy& built_in : built_in_policies())
     out.push_back({std::string(built_in.name), std::string(built_in.text), true});
   for (UsersRecord& record : records)
     out.push_back({std::move(record.name), std::move(record.text), false});

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/s3/policy.h"
+#include "nodes/access/user_texts.h"
 #include "nodes/gateway/objects/users_records.h"
 
 namespace dogfs {
@@ -22,20 +23,6 @@ namespace dogfs::nodes {
 struct AccessKey {
   std::string id;
   std::string secret;
-};
-
-struct User {
-  std::string name;
-  std::string id;  // "alice.5f3c8d10a2b4e697": never reused, even for the same name
-  std::string mail;
-  bool disabled = false;
-  std::vector<std::string> groups;
-  std::vector<std::string> policies;
-};
-
-struct UserGroup {
-  std::string name;
-  std::vector<std::string> policies;
 };
 
 struct UserPolicy {

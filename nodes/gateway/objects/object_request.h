@@ -14,7 +14,7 @@
 #include "core/env/task.h"
 #include "core/namespace/objects/object_queries.h"
 #include "core/s3/error.h"
-#include "nodes/gateway/objects/bucket.h"
+#include "nodes/access/bucket.h"
 
 namespace dogfs::nodes {
 

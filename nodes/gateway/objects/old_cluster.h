@@ -8,8 +8,8 @@
 #include <optional>
 #include <string>
 
+#include "nodes/access/bucket.h"
 #include "nodes/client/client.h"
-#include "nodes/gateway/objects/bucket.h"
 #include "nodes/gateway/objects/object_body.h"
 
 namespace dogfs::nodes {

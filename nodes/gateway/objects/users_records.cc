@@ -2,14 +2,13 @@
 
 #include <algorithm>
 
+#include "nodes/access/user_texts.h"
 #include "nodes/client/directory_pages.h"
 #include "nodes/client/memory_stream.h"
 
 namespace dogfs::nodes {
 namespace {
 
-constexpr std::string_view kUsersHome = "/.users";
-constexpr std::string_view kRecordLabel = "s3.record";
 constexpr uint16_t kOnlyOwner = 0700;
 
 std::string home_of_kind(std::string_view kind) { return fmt::format("{}/{}", kUsersHome, kind); }

@@ -46,7 +46,7 @@ Result<uint64_t> RestCall::number(std::string_view name, uint64_t otherwise, uin
 int64_t RestCall::now() const { return env.wall_now().seconds(); }
 
 AccessFacts RestCall::facts() const {
-  AccessFacts out(exchange.request());
+  AccessFacts out = http_facts(exchange.request());
   out.add("s3:signatureversion", "AWS4-HMAC-SHA256")
       .add("s3:authType", presigned_at ? "REST-QUERY-STRING" : "REST-HEADER")
       .add("s3:x-amz-content-sha256", payload.empty() ? std::string(kUnsignedPayload) : payload);

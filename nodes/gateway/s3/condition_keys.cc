@@ -54,7 +54,7 @@ bool comes_from_labels(std::string_view key) {
 }
 
 AccessFacts facts_with(const S3Call& call, std::span<const std::string_view> keys) {
-  AccessFacts facts(call.exchange.request());
+  AccessFacts facts = http_facts(call.exchange.request());
   for (const std::string_view key : keys)
     if (!comes_from_labels(key))
       if (KeyValue value = value_of_key(call, key)) facts.add(key, *std::move(value));

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "core/http/date.h"
-#include "nodes/gateway/auth/decision.h"
+#include "nodes/access/decision.h"
 #include "nodes/gateway/http/transfer_options.h"
 #include "nodes/gateway/objects/completion.h"
 #include "nodes/gateway/objects/file_source.h"

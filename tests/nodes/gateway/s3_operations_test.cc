@@ -4,7 +4,8 @@
 
 #include "core/s3/policy_actions.h"
 #include "core/s3/policy_keys.h"
-#include "nodes/gateway/auth/decision.h"
+#include "nodes/access/decision.h"
+#include "nodes/gateway/auth/access.h"
 #include "nodes/gateway/s3/condition_keys.h"
 #include "nodes/gateway/s3/operations.h"
 
@@ -54,7 +55,7 @@ TEST_CASE("every condition key that a policy may name is supplied, or no request
   request.peer.host = "127.0.0.1";
   request.headers.add("referer", "a page");
   request.headers.add("user-agent", "a program");
-  const AccessFacts of_connection(request);
+  const AccessFacts of_connection = http_facts(request);
   const std::set<std::string> of_rows = keys_of_all_rows();
   for (const s3::ConditionKey& key : s3::condition_keys()) {
     CAPTURE(key.name);

@@ -8,15 +8,14 @@
 #include <vector>
 
 #include "core/namespace/objects/labels.h"
-#include "nodes/gateway/http/http_exchange.h"
 
 namespace dogfs::nodes {
 
 class AccessFacts {
  public:
   AccessFacts() = default;
-  // The keys that every request has, such as aws:SourceIp and aws:SecureTransport.
-  explicit AccessFacts(const HttpRequest& request);
+  // The keys that every request has: aws:SourceIp and aws:SecureTransport.
+  AccessFacts(std::string_view host, bool secure);
 
   // Adds a value of a key ("s3:prefix"). The case of keys does not count, but that of the tag
   // names in them does.

@@ -1,6 +1,7 @@
 #pragma once
 // The access decision: whether a caller may do an action, and why. Pure functions, shared by the
-// gateway (access.h) and `dogfs admin user-policy check`. The first rule that fits decides:
+// gateway, the metadata leader and `dogfs admin user-policy check`. The first rule that fits
+// decides:
 //
 //   1. The root key may do everything.
 //   2. A Deny in a policy of the caller denies, and so does a session policy that does not allow.
@@ -14,9 +15,9 @@
 #include <string>
 #include <string_view>
 
-#include "nodes/gateway/auth/access_facts.h"
-#include "nodes/gateway/auth/caller.h"
-#include "nodes/gateway/objects/bucket.h"
+#include "nodes/access/access_facts.h"
+#include "nodes/access/bucket.h"
+#include "nodes/access/caller.h"
 
 namespace dogfs::nodes {
 

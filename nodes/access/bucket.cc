@@ -1,4 +1,4 @@
-#include "nodes/gateway/objects/bucket.h"
+#include "nodes/access/bucket.h"
 
 #include <algorithm>
 

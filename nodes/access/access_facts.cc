@@ -1,4 +1,4 @@
-#include "nodes/gateway/auth/access_facts.h"
+#include "nodes/access/access_facts.h"
 
 #include "core/http/date.h"
 #include "core/namespace/objects/lock_labels.h"
@@ -6,14 +6,10 @@
 
 namespace dogfs::nodes {
 
-AccessFacts::AccessFacts(const HttpRequest& request) {
+AccessFacts::AccessFacts(std::string_view host, bool secure) {
   // A link-local IPv6 address comes with its zone: "fe80::1%eth0".
-  add("aws:sourceip", request.peer.host.substr(0, request.peer.host.find('%')));
-  add("aws:securetransport", request.secure ? "true" : "false");
-  if (const auto agent = request.headers.find("user-agent"))
-    add("aws:useragent", std::string(*agent));
-  if (const auto referer = request.headers.find("referer"))
-    add("aws:referer", std::string(*referer));
+  add("aws:sourceip", std::string(host.substr(0, host.find('%'))));
+  add("aws:securetransport", secure ? "true" : "false");
 }
 
 AccessFacts& AccessFacts::add(std::string_view key, std::string value) {

@@ -1,4 +1,4 @@
-#include "nodes/gateway/auth/decision.h"
+#include "nodes/access/decision.h"
 
 #include <algorithm>
 #include <array>

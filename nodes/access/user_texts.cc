@@ -1,0 +1,93 @@
+#include "nodes/access/user_texts.h"
+
+#include <algorithm>
+#include <array>
+
+#include <nlohmann/json.hpp>
+
+namespace dogfs::nodes {
+namespace {
+
+using UserJson = nlohmann::json;
+
+constexpr std::array kBuiltIn = {
+    BuiltInPolicy{"admin", R"({"Version": "2012-10-17", "Statement": [
+  {"Effect": "Allow", "Action": "*", "Resource": "*"}]})"},
+    BuiltInPolicy{"metrics", R"({"Version": "2012-10-17", "Statement": [
+  {"Effect": "Allow", "Action": "admin:Prometheus", "Resource": "*"}]})"},
+    BuiltInPolicy{"own-buckets", R"({"Version": "2012-10-17", "Statement": [
+  {"Effect": "Allow", "Action": ["s3:CreateBucket", "s3:ListAllMyBuckets"], "Resource": "*"}]})"},
+    BuiltInPolicy{"readonly", R"({"Version": "2012-10-17", "Statement": [
+  {"Effect": "Allow", "Action": ["s3:Get*", "s3:List*"], "Resource": "*"}]})"},
+    BuiltInPolicy{"readwrite", R"({"Version": "2012-10-17", "Statement": [
+  {"Effect": "Allow", "Action": "s3:*", "Resource": "*"}]})"}};
+
+// Empty if the field is absent or has another type.
+std::string text_in(const UserJson& json, const char* name) {
+  return json.is_object() && json.contains(name) && json.at(name).is_string()
+             ? json.at(name).get<std::string>()
+             : std::string();
+}
+
+std::vector<std::string> names_in(const UserJson& json, const char* name) {
+  std::vector<std::string> out;
+  if (json.is_object() && json.contains(name) && json.at(name).is_array())
+    for (const UserJson& item : json.at(name))
+      if (item.is_string()) out.push_back(item.get<std::string>());
+  return out;
+}
+
+UserJson json_of(std::string_view text) { return UserJson::parse(text, nullptr, false); }
+
+}  // namespace
+
+User read_user(std::string name, std::string_view text) {
+  const UserJson json = json_of(text);
+  return {.name = std::move(name),
+          .id = text_in(json, "id"),
+          .mail = text_in(json, "mail"),
+          .disabled = json.is_object() && json.contains("disabled") && json.at("disabled") != false,
+          .groups = names_in(json, "groups"),
+          .policies = names_in(json, "policies")};
+}
+
+UserGroup read_group(std::string name, std::string_view text) {
+  return {.name = std::move(name), .policies = names_in(json_of(text), "policies")};
+}
+
+StoredKey read_stored_key(std::string_view text) {
+  const UserJson json = json_of(text);
+  return {.user_id = text_in(json, "user"),
+          .wrapped_secret = text_in(json, "secret"),
+          .public_key = text_in(json, "public"),
+          .endorsement = text_in(json, "endorsement")};
+}
+
+std::string text_of_user(const User& user) {
+  return UserJson{{"id", user.id},
+                  {"mail", user.mail},
+                  {"disabled", user.disabled},
+                  {"groups", user.groups},
+                  {"policies", user.policies}}
+      .dump();
+}
+
+std::string text_of_group(const UserGroup& group) {
+  return UserJson{{"policies", group.policies}}.dump();
+}
+
+std::string text_of_key(const StoredKey& key) {
+  UserJson json{{"user", key.user_id}, {"secret", key.wrapped_secret}};
+  if (!key.public_key.empty()) json["public"] = key.public_key;
+  if (!key.endorsement.empty()) json["endorsement"] = key.endorsement;
+  return json.dump();
+}
+
+std::span<const BuiltInPolicy> built_in_policies() { return kBuiltIn; }
+
+const BuiltInPolicy* find_built_in(std::string_view name) {
+  const auto* const found = std::ranges::find(kBuiltIn, name, &BuiltInPolicy::name);
+  return found == kBuiltIn.end() ? nullptr : found;
+}
+
+}  // namespace dogfs::nodes
