@@ -17,7 +17,21 @@ void Connection::read(Side side, asio::mutable_buffer into, OperationRef op) {
   End& mine = end(side);
   mine.reader = op;
   mine.read_into = into;
+  mine.peeking = false;
   serve_reader(side);
+}
+
+void Connection::peek(Side side, OperationRef op) {
+  End& mine = end(side);
+  mine.reader = op;
+  mine.peeking = true;
+  serve_reader(side);
+}
+
+std::optional<char> Connection::next_byte(Side side) const {
+  const End& mine = end(side);
+  if (mine.read_offset == mine.received.size()) return std::nullopt;
+  return mine.received[mine.read_offset];
 }
 
 void Connection::write(Side side, std::span<const asio::const_buffer> from, OperationRef op) {
@@ -32,6 +46,10 @@ void Connection::serve_reader(Side side) {
   Process& process = *mine.process;
   if (!process.pending(mine.reader)) return;  // the buffer may be gone
   if (mine.closed) return process.complete(mine.reader, asio::error::operation_aborted);
+  if (mine.peeking) {
+    if (next_byte(side) || mine.failure || mine.end_seen) process.complete(mine.reader, {});
+    return;
+  }
   if (mine.read_into.size() == 0) return process.complete(mine.reader, {}, 0);
   const size_t available = mine.received.size() - mine.read_offset;
   if (available == 0) {

@@ -6,6 +6,7 @@
 #include <array>
 #include <deque>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 
@@ -31,6 +32,9 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void read(Side side, asio::mutable_buffer into, OperationRef op);
   void write(Side side, std::span<const asio::const_buffer> from, OperationRef op);
   void close(Side side);
+  // Completes, without an error, as soon as a read would; takes nothing.
+  void peek(Side side, OperationRef op);
+  std::optional<char> next_byte(Side side) const;
 
   // The side's process died and its kernel says so to the peer.
   void reset_by(Side side);
@@ -68,6 +72,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
     size_t window_used = 0;  // bytes towards this end that it has not read
     OperationRef reader;
     asio::mutable_buffer read_into;
+    bool peeking = false;  // the reader takes nothing
     OperationRef writer;
     std::vector<asio::const_buffer> write_from;
     std::deque<Piece> incoming;  // in flight towards this end
@@ -108,10 +113,17 @@ class ConnectionSocket final : public Socket {
   }
   void close() override { connection_->close(side_); }
   Address peer() const override { return connection_->address(Connection::other(side_)); }
+  const TlsProof* proof() const override { return proof_ ? &*proof_ : nullptr; }
+
+  // For the model of TLS.
+  void peek(OperationRef op) { connection_->peek(side_, op); }
+  std::optional<char> next_byte() const { return connection_->next_byte(side_); }
+  void set_proof(TlsProof proof) { proof_ = std::move(proof); }
 
  private:
   std::shared_ptr<Connection> connection_;
   Connection::Side side_;
+  std::optional<TlsProof> proof_;
 };
 
 }  // namespace dogfs::sim

@@ -4,6 +4,7 @@
 #include "core/env/event.h"
 #include "sim/world/host.h"
 #include "sim/world/process.h"
+#include "sim/world/tls.h"
 #include "sim/world/world.h"
 
 namespace dogfs::sim {
@@ -76,7 +77,8 @@ struct Fabric::ConnectAttempt {
 
 class ProcessNetwork final : public Network {
  public:
-  ProcessNetwork(Fabric& fabric, Process& process) : fabric_(fabric), process_(process) {}
+  ProcessNetwork(Fabric& fabric, Process& process)
+      : fabric_(fabric), process_(process), tls_(process) {}
 
   Task<Result<Stream>> connect(Address address) override {
     auto attempt =
@@ -96,10 +98,12 @@ class ProcessNetwork final : public Network {
     co_return Stream(process_, std::move(attempt->socket));
   }
 
-  Task<Result<Stream>> start_tls(Stream, std::shared_ptr<const TlsIdentity>) override {
-    co_return fail(Code::kUnavailable, "this network has no TLS");
+  Task<Result<Stream>> start_tls(Stream stream, std::shared_ptr<const TlsIdentity> self) override {
+    return tls_.start(std::move(stream), std::move(self));
   }
-  Task<Result<Stream>> accept_tls(Stream stream, IdentitySource) override { co_return stream; }
+  Task<Result<Stream>> accept_tls(Stream stream, IdentitySource self) override {
+    return tls_.accept(std::move(stream), std::move(self));
+  }
 
   Result<std::unique_ptr<Listener>> listen(Address address) override {
     if (address.host != process_.host().name())
@@ -116,6 +120,7 @@ class ProcessNetwork final : public Network {
  private:
   Fabric& fabric_;
   Process& process_;
+  ModelledTls tls_;
 };
 
 Fabric::Fabric(World& world) : world_(world), random_(world.random("network")) {}
