@@ -175,7 +175,7 @@ Task<Result<GetResult>> Client::get(std::string path, ByteSink& sink, GetOptions
     places = std::move(found);
   }
   uint64_t delivered = 0;
-  auto got = co_await read_plain_bytes(reads, places, sink, options, delivered);
+  auto got = co_await read_plain_bytes(reads, places, sink, std::move(options), delivered);
   // As the question that was spared would have been answered by now.
   if (!got && located && places->gone() && delivered == 0) got.error().code = Code::kNotFound;
   co_return got;

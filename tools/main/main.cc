@@ -12,6 +12,7 @@
 #include "tools/dogfs/cli/program.h"
 #include "tools/dogfs/cluster_commands/cluster_commands.h"
 #include "tools/dogfs/files/file_commands.h"
+#include "tools/dogfs/keys/key_commands.h"
 #include "tools/dogfs/recovery/export_commands.h"
 #include "tools/dogfs/recovery/recover_command.h"
 #include "tools/dogfs/recovery/rescue_command.h"
@@ -63,6 +64,7 @@ void add_commands(CLI::App& app, Output& output) {
   add_gateway_commands(app, admin, output);
   add_export_commands(admin, output);
   add_rescue_command(admin, output);
+  add_key_commands(admin, output);
   add_status_command(admin, output, kGatewayNotes);
   for (const Companion& companion : kCompanions) {
     CLI::App& group = *companion.group == '\0' ? app : *app.get_subcommand(companion.group);

@@ -1,5 +1,6 @@
 #pragma once
-// The segments in the row of a file (drawn in ../README.md). Internal to the coding of rows.
+// The segments in the row of a file (drawn in ../README.md). Pure functions, internal to the coding
+// of rows; the reader remembers what it refused.
 
 #include <vector>
 

@@ -1,5 +1,6 @@
 #pragma once
-// The names of the keys in the ring, for the state machine and for clients. Pure functions.
+// The names of the keys in the ring, for the state machine and for clients.
+// Pure functions, whose errors are written for the person who named the key.
 
 #include <string_view>
 

@@ -1,5 +1,6 @@
 #pragma once
 // The rows of the key ring. No key is ever deleted or replaced: only its wrapping changes.
+// The operation checks everything before it writes.
 
 #include <optional>
 #include <string_view>

@@ -115,8 +115,7 @@ class DecryptingSink final : public ByteSink {
 }  // namespace
 
 Task<Result<GetResult>> read_plain_bytes(ReadPath& path, std::shared_ptr<FilePlaces> places,
-                                         ByteSink& sink, const GetOptions& options,
-                                         uint64_t& delivered) {
+                                         ByteSink& sink, GetOptions options, uint64_t& delivered) {
   CO_TRY_VOID(encryption::check_customer_key(places->encryption(), options.customer_key));
   if (!places->encryption()) {
     FileReader reader(path, std::move(places), sink, options);

@@ -11,7 +11,6 @@ namespace dogfs::nodes {
 
 // Errors as of Client::get(). `delivered`: the bytes that the sink has taken, also after an error.
 Task<Result<GetResult>> read_plain_bytes(ReadPath& path, std::shared_ptr<FilePlaces> places,
-                                         ByteSink& sink, const GetOptions& options,
-                                         uint64_t& delivered);
+                                         ByteSink& sink, GetOptions options, uint64_t& delivered);
 
 }  // namespace dogfs::nodes

@@ -31,6 +31,8 @@ KeyKeeper::KeyKeeper(Env& env, MetadataGroup& group, MasterKeySource source)
 Task<> KeyKeeper::load() {
   if (!source_) co_return;
   while (loading_) co_await loaded_.wait();
+  const Instant begun = env_.now();
+  if (begun < rests_until_) co_return;
   struct Leave {
     KeyKeeper& keeper;
     ~Leave() {
@@ -40,6 +42,7 @@ Task<> KeyKeeper::load() {
   } const leave{*this};
   loading_ = true;
   const auto text = co_await source_(env_);
+  rests_until_ = env_.now() + (env_.now() - begun);
   auto keys = text ? encryption::MasterKeys::parse(*text) : fail(text.error());
   const std::string trouble =
       keys ? "" : keys.error().message.substr(0, metadata::kKeyTroubleBytesMax);

@@ -48,6 +48,7 @@ class KeyKeeper {
   Event missed_;
   Event loaded_;
   bool loading_ = false;
+  Instant rests_until_;  // so a caller who asks again after a slow command gets its result
 };
 
 }  // namespace dogfs::nodes

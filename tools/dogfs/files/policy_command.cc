@@ -3,8 +3,12 @@
 #include <nlohmann/json.hpp>
 
 #include "core/base/limits.h"
+#include "core/env/env.h"
+#include "core/namespace/encryption/key_names.h"
+#include "nodes/transport/directory_layouts.h"
 #include "tools/dogfs/cli/entry_text.h"
 #include "tools/dogfs/cli/policy_option.h"
+#include "tools/dogfs/keys/key_holders.h"
 #include "tools/dogfs/session/client_command.h"
 #include "tools/dogfs/transfer/remote_path.h"
 
@@ -18,6 +22,9 @@ struct PolicyRequest {
   std::string path;
   LayoutText layout;
   bool inherit = false;
+  bool encrypt = false;
+  bool no_encrypt = false;
+  std::optional<std::string> key;
 };
 
 std::string size_text(uint64_t bytes) {
@@ -26,13 +33,44 @@ std::string size_text(uint64_t bytes) {
   return fmt::format("{} bytes", bytes);
 }
 
+// Nothing: the request does not speak of encryption.
+Task<Result<std::optional<std::string>>> key_to_set(Context context, PolicyRequest request) {
+  if (request.no_encrypt && (request.encrypt || request.key))
+    co_return fail(Code::kInvalid, "--no-encrypt does not go with --encrypt or --key");
+  if (request.no_encrypt) co_return std::string();
+  if (!request.encrypt && !request.key) co_return std::nullopt;
+  const std::string name = request.key.value_or(std::string(metadata::kDefaultKeyName));
+  CO_TRY_VOID(metadata::check_key_name(name));
+  CO_TRY(ring, co_await context.client.key_ring());
+  if (name == metadata::kDefaultKeyName &&
+      std::ranges::count(ring.keys, name, &metadata::RingKey::name) == 0) {
+    const auto made = co_await create_ring_key(context, name);
+    if (!made && !made.error().is(Code::kExists)) co_return fail(made.error());
+  }
+  CO_TRY_VOID(co_await context.client.check_key(name));
+  co_return name;
+}
+
+// When the command returns, no running client puts plain bytes into a pack for the directory.
+Task<Result<void>> await_encryption(Context context, std::string path) {
+  co_await context.env.sleep(nodes::kLayoutLifetime);
+  CO_TRY(found, co_await context.client.use(std::move(path)));
+  if (found.use.use.bytes > 0)
+    context.output.note(
+        "files that are there already stay as they are; to encrypt one, put it again");
+  co_return Result<void>();
+}
+
 Task<Result<void>> policy(Context context, PolicyRequest request) {
   CO_TRY(path, remote_path(request.path));
   CO_TRY(layout, parse_layout(request.layout));
+  CO_TRY(key, co_await key_to_set(context, request));
+  layout.encryption_key = key;
   if (request.inherit || layout != metadata::Layout()) {
     CO_TRY_VOID(co_await context.client.set_layout(path, layout, request.inherit));
   }
   CO_TRY(found, co_await context.client.stat(path));
+  if (!key.value_or("").empty()) CO_TRY_VOID(co_await await_encryption(context, path));
   json row{{"path", path}, {"policy", found.attributes.policy.text()}};
   add_layout(path, found.attributes, row);
   context.output.object(row);
@@ -76,6 +114,15 @@ void add_layout(const std::string& path, const metadata::Attributes& attributes,
   row["cell_from"] = layout_source(path, attributes.layout_from.cell_bytes);
   row["content"] = content_mode_name(attributes.content_mode);
   row["content_from"] = layout_source(path, attributes.layout_from.content_mode);
+  const auto& of_file = attributes.encryption;
+  const bool encrypted = of_file || !attributes.encryption_key.empty();
+  row["encryption"] = !encrypted                              ? "none"
+                      : of_file && of_file->key.by_customer() ? "customer-key"
+                                                              : "aes-256-gcm";
+  if (row["encryption"] == "aes-256-gcm")
+    row["encryption_key"] = of_file ? of_file->key_name : attributes.encryption_key;
+  if (attributes.layout_from.encryption_key > 0)
+    row["encryption_from"] = layout_source(path, attributes.layout_from.encryption_key);
 }
 
 Table layout_table(const json& row) {
@@ -86,6 +133,12 @@ Table layout_table(const json& row) {
   table.add({"block", size_text(row.at("block_bytes")), from("block_from")});
   table.add({"cell", size_text(row.at("cell_bytes")), from("cell_from")});
   table.add({"content", row.at("content").get<std::string>(), from("content_from")});
+  std::string encryption = row.at("encryption");
+  if (row.contains("encryption_key")) encryption += ", key " + printable(row.at("encryption_key"));
+  if (row.contains("encryption_from"))
+    table.add({"cipher", encryption, from("encryption_from")});
+  else if (encryption != "none")
+    table.add({"cipher", encryption});
   return table;
 }
 
@@ -97,6 +150,9 @@ void add_policy_command(CLI::App& admin, Output& output) {
                         "A directory to set it for; / sets it for the cluster");
   add_layout_options(made.command.app(), made.request->layout, "The layout of new files");
   add_content_option(made.command.app(), made.request->layout);
+  made.command.flag("--encrypt", made.request->encrypt, "Encrypt new files")
+      .option("--key", made.request->key, "Encrypt new files with this key of the ring")
+      .flag("--no-encrypt", made.request->no_encrypt, "Do not encrypt new files");
   made.command.flag("--inherit", made.request->inherit, "Use the settings of the parent directory");
 }
 

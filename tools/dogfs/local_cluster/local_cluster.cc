@@ -21,6 +21,7 @@
 #include "tools/dogfs/cli/text_file.h"
 #include "tools/dogfs/local_cluster/directory_lock.h"
 #include "tools/dogfs/local_cluster/local_gateway.h"
+#include "tools/dogfs/local_cluster/local_master_key.h"
 #include "tools/dogfs/local_cluster/port.h"
 
 namespace dogfs::tool {
@@ -369,6 +370,8 @@ Result<void> LocalCluster::write_server_config(const LocalNode& node, bool repla
   if (replace_lost && !node.metadata()) config["replace_lost"] = true;
   if (node.metadata()) {
     config["id"] = node.id.value;
+    TRY(master_key, local_master_key(directory_));
+    config["master_key_file"] = master_key.string();
     config["policy"] = policy_;
     config["block_bytes"] = block_bytes_;
     if (inline_bytes_) config["inline_bytes"] = *inline_bytes_;

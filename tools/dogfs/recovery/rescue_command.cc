@@ -19,6 +19,7 @@
 #include "tools/dogfs/cli/system_error.h"
 #include "tools/dogfs/cli/text_file.h"
 #include "tools/dogfs/recovery/rescue.h"
+#include "tools/dogfs/recovery/rescue_keys.h"
 
 namespace dogfs::tool {
 namespace {
@@ -38,6 +39,8 @@ constexpr const char* kPiecesNote =
 struct RescueRequest {
   std::vector<std::string> sources;
   std::string into;
+  std::string key_ring;
+  MasterKeyPlace master_key;
 };
 
 // The files that come out of it. A file gets the newest blocks that were written for it; what lies
@@ -96,7 +99,7 @@ class RescuedFiles {
   }
 
   // Files with gaps are called so. Gives the number of those.
-  size_t finish(Output& output) {
+  Result<size_t> finish(Output& output, RescueKeys& keys) {
     size_t incomplete = 0;
     for (auto& [id, file] : files_) {
       std::ranges::sort(file.there, {}, &ec::ByteRange::offset);
@@ -106,22 +109,22 @@ class RescuedFiles {
         whole = whole && range.offset == end;
         end = range.end();
       }
-      fs::path path = path_of(id);
-      if (!whole) {
-        fs::rename(path, path.string() + ".incomplete");
-        path += ".incomplete";
-        ++incomplete;
-      }
-      output.object({{"path", path.string()}, {"bytes", end}, {"whole", whole}});
-      output.line(
-          fmt::format("{}: {}{}", path.string(), size_in_words(end), whole ? "" : ", with gaps"));
+      TRY(decrypted, keys.decrypt_file(path_of(id)));
+      DecryptedFile rescued = decrypted.value_or(DecryptedFile{.path = path_of(id), .bytes = end});
+      rescued.whole = rescued.whole && whole;
+      incomplete += tell_of(output, std::move(rescued));
+    }
+    for (const auto& block : fs::directory_iterator(directory_ / "blocks")) {
+      TRY(packed, keys.decrypt_packed(block.path(), directory_ / "files"));
+      packed_files_ += packed.size();
+      for (DecryptedFile& file : packed) incomplete += tell_of(output, std::move(file));
     }
     if (single_blocks_ > 0)
       output.line(fmt::format("{}: {} of no known file: small files, appends and older contents",
                               (directory_ / "blocks").string(), counted(single_blocks_, "block")));
     return incomplete;
   }
-  size_t count() const { return files_.size(); }
+  size_t count() const { return files_.size() + packed_files_; }
 
   // All of it is on the disk.
   Result<void> sync() const {
@@ -138,12 +141,24 @@ class RescuedFiles {
     std::vector<ec::ByteRange> there;
     bool damaged = false;
   };
+  // Gives the number of files with gaps: 0 or 1.
+  static size_t tell_of(Output& output, DecryptedFile file) {
+    if (!file.whole) {
+      fs::rename(file.path, file.path.string() + ".incomplete");
+      file.path += ".incomplete";
+    }
+    output.object({{"path", file.path.string()}, {"bytes", file.bytes}, {"whole", file.whole}});
+    output.line(fmt::format("{}: {}{}", file.path.string(), size_in_words(file.bytes),
+                            file.whole ? "" : ", with gaps"));
+    return file.whole ? 0 : 1;
+  }
   static std::string hex(uint64_t id) { return fmt::format("{:016x}", id); }
   fs::path path_of(InodeId file) const { return directory_ / "files" / hex(file.value); }
 
   const fs::path directory_;
   std::map<InodeId, File> files_;
   size_t single_blocks_ = 0;
+  size_t packed_files_ = 0;
   // Of the block that is written.
   std::fstream out_;
   fs::path path_;
@@ -159,6 +174,7 @@ void tell_trouble(Output& output, BlockId block, const std::string& what) {
 Result<void> rescue(Output& output, const RescueRequest& request) {
   if (request.into.empty())
     return fail(Code::kInvalid, "say where the files are to go: --into DIRECTORY");
+  TRY(keys, RescueKeys::open(request.key_ring, request.master_key));
   TRY(blocks, find_blocks(request.sources));
   RescuedFiles files(request.into);
   TRY_VOID(files.make());
@@ -180,7 +196,12 @@ Result<void> rescue(Output& output, const RescueRequest& request) {
     ++lost;
     tell_trouble(output, id, "lost: " + rescued.error().message);
   }
-  const size_t incomplete = files.finish(output);
+  TRY(incomplete, files.finish(output, keys));
+  if (keys.still_encrypted() > 0)
+    output.note(fmt::format(
+        "{} still encrypted; give the newest --key-ring and its --master-key-file. Files with a "
+        "customer's key stay encrypted",
+        counted(keys.still_encrypted(), "file is", "files are")));
   const bool any = files.count() > 0;
   if (any)
     TRY_VOID(replace_file(fs::path(request.into) / "README.txt", std::string(kPiecesNote) + '\n'));
@@ -188,6 +209,7 @@ Result<void> rescue(Output& output, const RescueRequest& request) {
   if (any) output.line(kPiecesNote);
   output.object({{"files", files.count()},
                  {"files_incomplete", incomplete},
+                 {"files_still_encrypted", keys.still_encrypted()},
                  {"blocks", blocks.size()},
                  {"blocks_damaged", damaged},
                  {"blocks_lost", lost},
@@ -195,7 +217,8 @@ Result<void> rescue(Output& output, const RescueRequest& request) {
   output.line(fmt::format("{} in {}, {} with gaps; {}, {} lost and {} damaged",
                           counted(files.count(), "file or piece", "files or pieces"), request.into,
                           incomplete, counted(blocks.size(), "block"), lost, damaged));
-  if (incomplete + lost + damaged > 0) output.set_exit_code(exit_code(Code::kCorrupt));
+  if (incomplete + lost + damaged + keys.still_encrypted() > 0)
+    output.set_exit_code(exit_code(Code::kCorrupt));
   return {};
 }
 
@@ -207,10 +230,13 @@ void add_rescue_command(CLI::App& admin, Output& output) {
                   "Bring back the bytes of files from chunk servers' data directories alone, when "
                   "all metadata are lost; names are not in there");
   output.add_json_option(command.app());
+  add_master_key_options(command.app(), request->master_key);
   command
       .arguments("DIRECTORY", request->sources,
                  "Data directories of chunk servers, or what holds them; they are only read")
       .option("--into", request->into, "A new directory for the files")
+      .option("--key-ring", request->key_ring,
+              "For encrypted files: what dogfs admin key export printed")
       .on_run([&output, request] {
         if (const auto rescued = rescue(output, *request); !rescued) output.error(rescued.error());
       });

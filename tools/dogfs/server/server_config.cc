@@ -5,6 +5,7 @@
 #include "tools/dogfs/cli/quantity.h"
 #include "tools/dogfs/cli/settings_file.h"
 #include "tools/dogfs/cli/text_file.h"
+#include "tools/dogfs/server/server_master_key.h"
 #include "tools/dogfs/server/server_names.h"
 #include "tools/dogfs/server/service_notice.h"
 
@@ -51,6 +52,9 @@ void read_metadata_keys(const Settings& settings, ServerConfig& config) {
   config.rebuild_after_seconds = settings.optional_number("rebuild_after_seconds");
   config.suspect_after_seconds = settings.optional_number("suspect_after_seconds");
   config.dead_after_seconds = settings.optional_number("dead_after_seconds");
+  if (settings.has("master_key_file")) config.master_key.file = settings.text("master_key_file");
+  if (settings.has("master_key_command"))
+    config.master_key.command = settings.text("master_key_command");
   const std::string founded = settings.has("founded") ? settings.text("founded") : "";
   if (!settings.has("bootstrap")) return;
   config.bootstrap = read_bootstrap(settings.object("bootstrap"));
@@ -119,6 +123,7 @@ nodes::MetadataNodeOptions ServerConfig::metadata_options() const {
   options.listen = listen;
   options.listening = [] { tell_service_manager("READY=1"); };
   options.founding = founding;
+  options.master_key = master_key_source(master_key);
   if (suspect_after_seconds)
     options.liveness.suspect_after = std::chrono::seconds(*suspect_after_seconds);
   if (dead_after_seconds) options.liveness.dead_after = std::chrono::seconds(*dead_after_seconds);

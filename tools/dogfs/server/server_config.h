@@ -13,6 +13,7 @@
 #include "core/env/log.h"
 #include "nodes/chunk/chunk_node.h"
 #include "nodes/metadata/metadata_node.h"
+#include "tools/dogfs/master_key/master_key_place.h"
 
 namespace dogfs::tool {
 
@@ -43,6 +44,7 @@ struct ServerConfig {
   std::optional<uint64_t> suspect_after_seconds;    // that it is silent
   std::optional<uint64_t> dead_after_seconds;       // likewise
   std::optional<uint64_t> repair_bytes_per_second;  // of a chunk server
+  MasterKeyPlace master_key;
   std::vector<std::string> warnings;  // about the configuration itself, for the server's log
 
   nodes::MetadataNodeOptions metadata_options() const;

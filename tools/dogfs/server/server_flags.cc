@@ -17,6 +17,7 @@
 #include "tools/dogfs/cli/setting_text.h"
 #include "tools/dogfs/cli/system_error.h"
 #include "tools/dogfs/server/server_config.h"
+#include "tools/dogfs/server/server_master_key.h"
 #include "tools/dogfs/server/server_names.h"
 #include "tools/dogfs/server/service_notice.h"
 
@@ -113,6 +114,7 @@ Result<ServerConfig> config_of_flags(const ServerFlags& flags, bool metadata) {
   config.bootstraps = flags.bootstrap;
   if (flags.scrub_kib) config.scrub_bytes_per_second = *flags.scrub_kib * limits::kKiB;
   config.zone = flags.zone;
+  config.master_key = flags.master_key;
   TRY_VOID(check_server_names(config, ConfigSource::kFlags));
   config.lease_drift_percent = flags.lease_drift_percent;
   for (const auto& [text, time] : {std::pair(flags.rebuild_after, &config.rebuild_after_seconds),
@@ -163,6 +165,7 @@ Result<ClusterId> parse_cluster_id(const std::string& text) {
 
 void add_metadata_flags(CLI::App& command, ServerFlags& flags) {
   add_common_flags(command, flags);
+  add_master_key_options(command, flags.master_key);
   command.add_flag("--bootstrap", flags.bootstrap,
                    "Create a new cluster, unless this server already belongs to a cluster. Prefer "
                    "--join, followed by dogfs admin init");
@@ -210,6 +213,7 @@ Result<ServerConfig> config_of(const ServerFlags& flags, bool metadata) {
   TRY(config, flags.config.empty() ? config_of_flags(flags, metadata)
                                    : read_server_config(flags.config, metadata));
   TRY_VOID(check_repair_settings(config));
+  if (metadata) TRY_VOID(settle_master_key(config));
   config.audit_log = flags.audit_log;
   if (flags.log_level.empty()) return config;
   TRY(log_level, parse_log_level(flags.log_level));

@@ -18,6 +18,7 @@
 #include "core/base/error.h"
 #include "core/base/ids.h"
 #include "core/env/task.h"
+#include "tools/dogfs/master_key/master_key_place.h"
 
 namespace CLI {
 class App;
@@ -51,6 +52,7 @@ struct ServerFlags {
   std::string suspect_after;  // likewise
   std::string dead_after;     // likewise
   std::optional<uint64_t> repair_mib;
+  MasterKeyPlace master_key;
 };
 
 void add_metadata_flags(CLI::App& command, ServerFlags& flags);

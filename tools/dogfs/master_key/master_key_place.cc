@@ -1,0 +1,162 @@
+#include "tools/dogfs/master_key/master_key_place.h"
+
+#include <array>
+#include <cerrno>
+#include <chrono>
+#include <csignal>
+#include <cstdlib>
+#include <thread>
+
+#include <CLI/CLI.hpp>
+#include <fcntl.h>
+#include <openssl/rand.h>
+#include <poll.h>
+#include <spawn.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "core/base/check.h"
+#include "core/base/time.h"
+#include "core/encryption/master_keys.h"
+#include "tools/dogfs/cli/system_error.h"
+#include "tools/dogfs/cli/text_file.h"
+
+namespace dogfs::tool {
+namespace {
+
+namespace fs = std::filesystem;
+using SteadyTime = std::chrono::steady_clock::time_point;
+
+constexpr size_t kKeyTextBytesMax = size_t{64} * 1024;
+constexpr auto kKeyReadLimit = 10s;
+
+// Reads to the end, and closes the descriptor.
+Result<std::string> read_and_close(int descriptor, SteadyTime deadline) {
+  std::string text;
+  std::array<char, 4096> piece{};
+  int error = 0;
+  for (ssize_t count = 1; count != 0 && error == 0;) {
+    const auto left =
+        std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
+    pollfd readable{.fd = descriptor, .events = POLLIN, .revents = 0};
+    if (left <= 0ms || text.size() > kKeyTextBytesMax) {
+      error = left <= 0ms ? ETIMEDOUT : EFBIG;
+    } else if (::poll(&readable, 1, static_cast<int>(left.count())) > 0) {
+      count = ::read(descriptor, piece.data(), piece.size());
+      if (count > 0) text.append(piece.data(), static_cast<size_t>(count));
+      if (count < 0 && errno != EINTR && errno != EAGAIN) error = errno;
+    }
+  }
+  ::close(descriptor);
+  if (error != 0) return fail_errno(error, "it cannot be read");
+  return text;
+}
+
+Result<std::string> read_key_file(const std::string& path, SteadyTime deadline) {
+  const int descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+  if (descriptor < 0) return fail_errno(errno, "it cannot be opened");
+  return read_and_close(descriptor, deadline);
+}
+
+// In a process group of its own, with no descriptor of the server but its standard error.
+Result<pid_t> start_shell(std::string command, int output) {
+  posix_spawn_file_actions_t files;
+  posix_spawn_file_actions_init(&files);
+  posix_spawn_file_actions_adddup2(&files, output, STDOUT_FILENO);
+  posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
+  posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
+  posix_spawnattr_t attributes;
+  posix_spawnattr_init(&attributes);
+  sigset_t signals;
+  sigemptyset(&signals);
+  posix_spawnattr_setsigmask(&attributes, &signals);
+  posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK);
+  std::string shell = "/bin/sh";
+  std::string option = "-c";
+  const std::array<char*, 4> words{shell.data(), option.data(), command.data(), nullptr};
+  pid_t child = 0;
+  const int error = ::posix_spawn(&child, words[0], &files, &attributes, words.data(), environ);
+  posix_spawnattr_destroy(&attributes);
+  posix_spawn_file_actions_destroy(&files);
+  if (error != 0) return fail_errno(error, "it cannot be started");
+  return child;
+}
+
+Result<std::string> run_key_command(const std::string& command, SteadyTime deadline) {
+  std::array<int, 2> ends{};
+  if (::pipe2(ends.data(), O_CLOEXEC) != 0) return fail_errno(errno, "it cannot be started");
+  const auto child = start_shell(command, ends[1]);
+  ::close(ends[1]);
+  auto text = read_and_close(ends[0], deadline);
+  if (!child) return fail(child.error());
+  int status = 0;
+  while (::waitpid(*child, &status, WNOHANG) == 0) {
+    if (!text || std::chrono::steady_clock::now() >= deadline) ::kill(-*child, SIGKILL);
+    std::this_thread::sleep_for(2ms);
+  }
+  if (!text || status == 0) return text;
+  if (!WIFEXITED(status)) return fail(Code::kUnavailable, "it did not end by itself");
+  return fail(Code::kUnavailable, "it ended with exit code {}", WEXITSTATUS(status));
+}
+
+}  // namespace
+
+void add_master_key_options(CLI::App& command, MasterKeyPlace& place) {
+  command.add_option("--master-key-file", place.file,
+                     "File with the master key of encrypted files; else systemd's credential "
+                     "master-key");
+  command.add_option("--master-key-command", place.command,
+                     "Shell command that prints the master key, in hexadecimal digits or base64");
+}
+
+Result<MasterKeyPlace> settled(MasterKeyPlace place) {
+  if (!place.file.empty() && !place.command.empty())
+    return fail(Code::kInvalid, "give only one of --master-key-file and --master-key-command");
+  const char* const credentials = ::secure_getenv("CREDENTIALS_DIRECTORY");
+  if (!place.empty() || credentials == nullptr) return place;
+  const fs::path credential = fs::path(credentials) / "master-key";
+  std::error_code error;
+  if (fs::exists(credential, error)) place.file = credential.string();
+  return place;
+}
+
+Result<std::string> read_master_keys(const MasterKeyPlace& place) {
+  const SteadyTime deadline = std::chrono::steady_clock::now() + kKeyReadLimit;
+  auto text = place.file.empty() ? run_key_command(place.command, deadline)
+                                 : read_key_file(place.file, deadline);
+  const auto keys = text ? encryption::MasterKeys::parse(*text) : fail(text.error());
+  if (keys) return text;
+  return fail(keys.error().in(place.file.empty() ? "the master key command" : place.file));
+}
+
+Result<uint64_t> add_master_key(const fs::path& file) {
+  std::error_code error;
+  const fs::path target = fs::weakly_canonical(file, error);
+  if (error) return fail_errno(error.value(), file.string());
+  struct stat before{};
+  const bool exists = ::stat(target.c_str(), &before) == 0;
+  crypto::Key key{};
+  CHECK(RAND_priv_bytes(key.data(), static_cast<int>(key.size())) == 1);
+  const uint64_t fingerprint = encryption::fingerprint_of(key);
+  std::string text = fmt::format("# DogFS master key {:016x}\n{}\n", fingerprint,
+                                 crypto::to_hex(crypto::view(key)));
+  if (exists) {
+    TRY(older, read_master_keys({.file = target.string()}));
+    text += older.substr(older.starts_with("\xef\xbb\xbf") ? 3 : 0);
+    if (auto keys = encryption::MasterKeys::parse(text); !keys)
+      return fail(keys.error().in(file.string()));
+  }
+  fs::remove(target.string() + ".new", error);  // it would keep its mode
+  const mode_t mask = ::umask(S_IRWXG | S_IRWXO);
+  const auto written = replace_file(target, text);
+  ::umask(mask);
+  TRY_VOID(written);
+  // The server's user must still read it.
+  if (exists && (::chown(target.c_str(), before.st_uid, before.st_gid) != 0 ||
+                 ::chmod(target.c_str(), before.st_mode & (S_IRWXU | S_IRGRP)) != 0))
+    return fail_errno(errno, fmt::format("{} has the new key, but not its owner", file.string()));
+  return fingerprint;
+}
+
+}  // namespace dogfs::tool

@@ -1,0 +1,36 @@
+#pragma once
+// MasterKeyPlace: where an operator keeps the master key: a file, a command that prints it, or a
+// credential of systemd. A value. Reading blocks, and may be done on any thread. No error holds a
+// key.
+
+#include <filesystem>
+#include <string>
+
+#include "core/base/error.h"
+
+namespace CLI {
+class App;
+}
+
+namespace dogfs::tool {
+
+struct MasterKeyPlace {
+  std::string file;
+  std::string command;  // for /bin/sh
+  bool empty() const { return file.empty() && command.empty(); }
+};
+
+void add_master_key_options(CLI::App& command, MasterKeyPlace& place);
+
+// The given place, or else systemd's credential "master-key", if there is one. kInvalid: both a
+// file and a command are given.
+Result<MasterKeyPlace> settled(MasterKeyPlace place);
+
+// The text for encryption::MasterKeys, checked. A command has ten seconds.
+Result<std::string> read_master_keys(const MasterKeyPlace& place);
+
+// Puts a new key before those that the file has, or makes the file for its owner alone. Gives the
+// key's fingerprint. No key that the file had is ever lost.
+Result<uint64_t> add_master_key(const std::filesystem::path& file);
+
+}  // namespace dogfs::tool

@@ -1,0 +1,135 @@
+#include "tools/dogfs/recovery/rescue_keys.h"
+
+#include <algorithm>
+#include <fstream>
+#include <iterator>
+
+#include "core/encryption/data_keys.h"
+#include "core/encryption/frames.h"
+#include "core/encryption/master_keys.h"
+#include "core/encryption/ring_text.h"
+#include "tools/dogfs/cli/system_error.h"
+
+namespace dogfs::tool {
+namespace {
+
+namespace fs = std::filesystem;
+
+std::string read_up_to(std::istream& in, uint64_t bytes) {
+  std::string text(bytes, '\0');
+  in.read(text.data(), static_cast<std::streamsize>(bytes));
+  text.resize(static_cast<size_t>(in.gcount()));
+  return text;
+}
+
+// Reads at most `stored` bytes. The file is whole if all frames are authentic, the last as the
+// last.
+DecryptedFile copy_frames(const crypto::Key& key, std::istream& in, uint64_t stored,
+                          std::ostream& out) {
+  DecryptedFile file;
+  bool ended = false;
+  for (uint64_t frame = 0; !ended; ++frame) {
+    const Buffer sealed =
+        Buffer::take(read_up_to(in, std::min(stored, metadata::kStoredFrameBytes)));
+    if (sealed.size() <= metadata::kFrameTagBytes) break;
+    stored -= sealed.size();
+    auto plain = encryption::open_frames(key, {frame, false}, {&sealed, 1});
+    if (!plain) {
+      plain = encryption::open_frames(key, {frame, true}, {&sealed, 1});
+      ended = plain.has_value();
+    }
+    file.whole = file.whole && plain.has_value();
+    if (plain) ++file.authentic_frames;
+    if (!plain) plain = MutableBuffer::zeroed(sealed.size() - metadata::kFrameTagBytes).freeze();
+    out << plain->text();
+    file.bytes += plain->size();
+  }
+  file.whole = file.whole && ended;
+  return file;
+}
+
+// Where the magic of a header stands.
+std::vector<uint64_t> header_offsets(const fs::path& block) {
+  constexpr std::string_view kMagic = encryption::SegmentHeader::kMagic;
+  constexpr uint64_t kWindowBytes = uint64_t{1} << 20;
+  std::vector<uint64_t> offsets;
+  std::ifstream in(block, std::ios::binary);
+  for (uint64_t begin = 0; in.seekg(static_cast<std::streamoff>(begin)); begin += kWindowBytes) {
+    const std::string window = read_up_to(in, kWindowBytes + kMagic.size() - 1);
+    for (size_t at = window.find(kMagic); at != std::string::npos; at = window.find(kMagic, at + 1))
+      offsets.push_back(begin + at);
+  }
+  return offsets;
+}
+
+}  // namespace
+
+Result<RescueKeys> RescueKeys::open(const std::string& ring_file, const MasterKeyPlace& master) {
+  RescueKeys keys;
+  if (ring_file.empty() && master.empty()) return keys;
+  TRY(place, settled(master));
+  if (ring_file.empty() || place.empty())
+    return fail(Code::kInvalid,
+                "encrypted files need --key-ring, and --master-key-file or --master-key-command");
+  std::ifstream file(ring_file, std::ios::binary);
+  if (!file) return fail_errno(errno, fmt::format("cannot read {}", ring_file));
+  const auto ring = encryption::parse_ring_text(read_up_to(file, uint64_t{4} << 20));
+  if (!ring) return fail(ring.error().in(ring_file));
+  TRY(text, read_master_keys(place));
+  TRY(masters, encryption::MasterKeys::parse(text));
+  for (const metadata::RingKey& row : *ring) {
+    const auto key = masters.unwrap(row);
+    if (!key) return fail(key.error().in(ring_file + " cannot be opened"));
+    keys.ring_[row.id] = *key;
+  }
+  return keys;
+}
+
+Result<std::optional<DecryptedFile>> RescueKeys::decrypt_at(const fs::path& from, uint64_t offset,
+                                                            const fs::path& into) {
+  std::ifstream in(from, std::ios::binary);
+  in.seekg(static_cast<std::streamoff>(offset));
+  const auto header = encryption::parse_header(read_up_to(in, metadata::kSegmentHeaderBytes));
+  if (!header) return std::nullopt;
+  const auto ring_key = ring_.find(header->key.ring_key);
+  DecryptedFile file;
+  if (ring_key != ring_.end()) {
+    const uint64_t stored = header->length == 0 ? UINT64_MAX
+                                                : metadata::stored_bytes_of(header->length) -
+                                                      metadata::kSegmentHeaderBytes;
+    std::ofstream out(into, std::ios::binary);
+    file = copy_frames(encryption::data_key_of(ring_key->second, header->key), in, stored, out);
+    out.close();
+    if (!out) return fail(Code::kIo, "{} cannot be written; is the disk full?", into.string());
+    file.path = into;
+    if (file.authentic_frames > 0) return file;
+  }
+  // The ring may be of another cluster: the stored bytes are worth more than zeros.
+  std::error_code error;
+  fs::remove(into, error);
+  ++still_encrypted_;
+  return std::nullopt;
+}
+
+Result<std::optional<DecryptedFile>> RescueKeys::decrypt_file(const fs::path& path) {
+  TRY(file, decrypt_at(path, 0, path.string() + ".plain"));
+  if (!file) return std::nullopt;
+  std::error_code error;
+  fs::rename(file->path, path, error);
+  if (error) return fail_errno(error.value(), path.string());
+  file->path = path;
+  return file;
+}
+
+Result<std::vector<DecryptedFile>> RescueKeys::decrypt_packed(const fs::path& block,
+                                                              const fs::path& directory) {
+  std::vector<DecryptedFile> files;
+  for (const uint64_t offset : header_offsets(block)) {
+    const std::string name = fmt::format("{}-{:010}", block.stem().string(), offset);
+    TRY(file, decrypt_at(block, offset, directory / name));
+    if (file) files.push_back(*std::move(file));
+  }
+  return files;
+}
+
+}  // namespace dogfs::tool

@@ -1,0 +1,46 @@
+#pragma once
+// RescueKeys: decrypts the files that a rescue has brought back, by the header before their frames.
+// A frame that is not authentic becomes a gap of zeros. A value; blocks on local files.
+
+#include <filesystem>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/base/error.h"
+#include "core/crypto/key.h"
+#include "tools/dogfs/master_key/master_key_place.h"
+
+namespace dogfs::tool {
+
+struct DecryptedFile {
+  std::filesystem::path path;
+  uint64_t bytes = 0;
+  uint64_t authentic_frames = 0;
+  bool whole = true;
+};
+
+class RescueKeys {
+ public:
+  // Without a ring and a master key it decrypts nothing. kInvalid; kNotFound: another master key.
+  static Result<RescueKeys> open(const std::string& ring_file, const MasterKeyPlace& master);
+
+  // Replaces an encrypted file by its plain bytes. Nothing: it is not encrypted, or stays so.
+  Result<std::optional<DecryptedFile>> decrypt_file(const std::filesystem::path& path);
+  // Writes each encrypted small file of a pack's block into `directory`.
+  Result<std::vector<DecryptedFile>> decrypt_packed(const std::filesystem::path& block,
+                                                    const std::filesystem::path& directory);
+  // Files that were met without their key.
+  size_t still_encrypted() const { return still_encrypted_; }
+
+ private:
+  Result<std::optional<DecryptedFile>> decrypt_at(const std::filesystem::path& from,
+                                                  uint64_t offset,
+                                                  const std::filesystem::path& into);
+
+  std::map<uint32_t, crypto::Key> ring_;
+  size_t still_encrypted_ = 0;
+};
+
+}  // namespace dogfs::tool

@@ -1,0 +1,17 @@
+#pragma once
+// The master key of a metadata server's process: the checks of its place at the start, and the
+// source that the node reads it from.
+
+#include "nodes/metadata/keys/master_key_source.h"
+#include "tools/dogfs/master_key/master_key_place.h"
+
+namespace dogfs::tool {
+
+struct ServerConfig;
+
+// kInvalid: the file lies in the data directory. A file that all users can read gets a warning.
+Result<void> settle_master_key(ServerConfig& config);
+
+nodes::MasterKeySource master_key_source(const MasterKeyPlace& place);
+
+}  // namespace dogfs::tool
