@@ -98,6 +98,7 @@ bool needs_object_rows(const Kind& op) {
 }  // namespace
 
 uint32_t version_of(const Command& command) {
+  if (command.clearance) return std::max(kSecurityVersion, operation_version(command.operation));
   if (std::visit([](const auto& op) { return needs_encryption(op); }, command.operation))
     return kSecurityVersion;
   if (std::visit([](const auto& op) { return needs_object_rows(op); }, command.operation))

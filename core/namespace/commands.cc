@@ -20,7 +20,7 @@ struct Traits {
 
 const Traits& traits_of(const Operation& operation) {
   static constexpr std::array<Traits, std::variant_size_v<Operation>> kTraits{{
-#define OPERATION(type, name, field, version, answer, sender, room, import) \
+#define OPERATION(type, name, field, version, answer, sender, room, import, ...) \
   {#name, version, Sender::sender, Room::room, Import::import},
 #include "core/namespace/operations/table.def"
   }};

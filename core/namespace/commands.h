@@ -16,6 +16,7 @@
 #include "core/base/error.h"
 #include "core/base/ids.h"
 #include "core/base/time.h"
+#include "core/namespace/clearance/clearance.h"
 #include "core/namespace/encryption/ring_messages.h"
 #include "core/namespace/inode.h"
 #include "core/namespace/operations/appends.h"
@@ -65,7 +66,8 @@ struct Command {
   RequestId acknowledged_below;  // answers to lower requests have arrived and may be forgotten
   WallTime wall;  // of the leader, for display; it can prolong a retention, and no more
   Operation operation;
-  std::optional<Asker> asker = std::nullopt;  // present: permissions are checked
+  std::optional<Asker> asker = std::nullopt;          // present: permissions are checked
+  std::optional<Clearance> clearance = std::nullopt;  // only the leader writes it
   void describe(auto& fields) {
     fields.constant(1, "format", kCommandFormat);
     fields(2, "client", client);
@@ -73,6 +75,7 @@ struct Command {
     fields(4, "acknowledged_below", acknowledged_below);
     fields(5, "wall", wall);
     fields(6, "asker", asker);
+    fields(7, "clearance", clearance);
     fields.one_of("operation", operation);
   }
   bool operator==(const Command&) const = default;

@@ -13,6 +13,7 @@ struct EntryContext {
   WallTime wall;                 // for display, and the dates of retentions (locks.h)
   ClientId client;               // whose session the command came in; 0 for a leader operation
   const Asker* asker = nullptr;  // null: permissions are not checked
+  uint64_t holder = 0;           // as Clearance::holder
 };
 
 }  // namespace dogfs::metadata

@@ -11,6 +11,7 @@
 #include "core/base/ids.h"
 #include "core/base/limits.h"
 #include "core/base/sha256.h"
+#include "core/namespace/clearance/clearance.h"
 #include "core/namespace/inode.h"
 #include "core/placement/cluster_map.h"
 #include "core/placement/policy.h"
@@ -106,6 +107,7 @@ struct FileLocation {
   // Of an encrypted file, whose other lengths and offsets here are of stored bytes.
   std::optional<uint64_t> plain_length = {};
   std::vector<LocatedSegment> segments = {};  // for Reading::kPlain: those of the bytes above
+  Opening opening = {};                       // for a user's later requests by handle
   void describe(auto& fields) {
     fields(1, "file", file);
     fields(2, "length", length);
@@ -116,6 +118,7 @@ struct FileLocation {
     fields.fixed(7, "contents", contents);
     fields(30, "plain_length", plain_length);
     fields(31, "segments", segments, kSegmentsPerLocation);
+    fields.if_set(20, "opening", opening);
   }
   bool operator==(const FileLocation&) const = default;
 };

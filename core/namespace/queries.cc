@@ -459,7 +459,7 @@ ClusterSettings StateMachine::settings_in_force() const {
 
 std::string_view query_name(const Query& query) {
   static constexpr std::array<std::string_view, std::variant_size_v<Query>> kNames{
-#define QUERY(type, name, field) #name,
+#define QUERY(type, name, ...) #name,
 #include "core/base/mutation.h"
 #include "core/namespace/encryption/encrypted_files.h"
 #include "core/namespace/encryption/key_ring.h"

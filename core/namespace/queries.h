@@ -272,6 +272,7 @@ struct LocateQuery {
   // For checks: without the damaged shards and copies that a reader may still try.
   bool without_lost = false;
   Reading reading = Reading::kUnaware;
+  Opening opening = {};  // of `file`; users need it
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
     fields(2, "file", file);
@@ -279,6 +280,7 @@ struct LocateQuery {
     fields(4, "length", length);
     fields(5, "without_lost", without_lost);
     fields(30, "reading", reading);
+    fields.if_set(20, "opening", opening);
   }
   bool operator==(const LocateQuery&) const = default;
 };

@@ -460,6 +460,7 @@ Result<VersionIdRow> decode(std::string_view bytes) {
 std::string encode(const SessionRow& session) {
   Encoder out = begin_row();
   out.id(session.epoch).id(session.acknowledged_below).u32(session.results);
+  if (session.holder != 0) out.u64(session.holder);
   return std::move(out).take();
 }
 
@@ -470,6 +471,10 @@ Result<SessionRow> decode(std::string_view bytes) {
   row.epoch = in.plain().id<Epoch>();
   row.acknowledged_below = in.plain().id<RequestId>();
   row.results = in.plain().u32();
+  if (in.good() && !in.plain().at_end()) {
+    row.holder = in.plain().u64();
+    if (row.holder == 0) in.refuse();
+  }
   return in.finish(row, "session");
 }
 

@@ -272,6 +272,7 @@ struct SessionRow {
   Epoch epoch;
   RequestId acknowledged_below;
   uint32_t results = 0;  // result rows
+  uint64_t holder = 0;   // as Clearance::holder; 0: it was opened without a key
   bool operator==(const SessionRow&) const = default;
 };
 

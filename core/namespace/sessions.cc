@@ -1,6 +1,8 @@
 #include "core/namespace/sessions.h"
 
 #include "core/base/limits.h"
+#include "core/base/mutation.h"
+#include "core/namespace/clearance/premises.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -29,13 +31,23 @@ Response answer_once(Tables& tables, const Command& command, SessionRow& session
                 "client {} has {} answers that it has not confirmed; it has to confirm some first",
                 command.client, session.results);
   }
+  const auto& clearance = command.clearance;
+  if (clearance && !premises_hold(tables, *clearance) && !MUTANT("M220"))
+    return fail(outdated_premises());
   Response response = execute();
+  if (response && clearance && !clearance->owned_path.empty()) give_owner(tables, *clearance);
   tables.put(command.client, command.request, response);
   ++session.results;
   return response;
 }
 
 }  // namespace
+
+bool serves(const SessionRow& session, const Command& command) {
+  if (!command.clearance || MUTANT("M221")) return true;
+  if (session.holder == 0) return command.clearance->adopts;
+  return session.holder == command.clearance->holder;
+}
 
 Response apply(Tables& tables, const EntryContext& entry, const RegisterClient&) {
   if (tables.sessions().size() >= limits::kSessionsMax) {
@@ -45,8 +57,10 @@ Response apply(Tables& tables, const EntryContext& entry, const RegisterClient&)
   SettingsRow settings = tables.settings();
   const ClientId client(settings.next_client++);
   tables.put(settings);
-  const SessionRow session{
-      .epoch = Epoch(entry.index.value), .acknowledged_below = {}, .results = 0};
+  const SessionRow session{.epoch = Epoch(entry.index.value),
+                           .acknowledged_below = {},
+                           .results = 0,
+                           .holder = entry.holder};
   tables.put(client, session);
   return ClientRegistered{.client = client,
                           .epoch = session.epoch,
@@ -67,7 +81,7 @@ Response apply(Tables& tables, const EntryContext&, const ExpireSession& operati
 Response apply_once(Tables& tables, const Command& command,
                     const std::function<Response()>& execute) {
   const auto found = tables.session(command.client);
-  if (!found) {
+  if (!found || !serves(*found, command)) {
     return fail(
         Code::kUnknown,
         "the session of client {} has expired; request {} may or may not have been done: look",
@@ -84,6 +98,7 @@ Response apply_once(Tables& tables, const Command& command,
                 command.request, found->acknowledged_below, command.client);
   }
   SessionRow session = *found;
+  if (command.clearance) session.holder = command.clearance->holder;
   Response response = answer_once(tables, command, session, execute);
   acknowledge(tables, command, session);
   if (session != *found) tables.put(command.client, session);

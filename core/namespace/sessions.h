@@ -14,6 +14,9 @@ namespace dogfs::metadata {
 Response apply(Tables& tables, const EntryContext& entry, const RegisterClient& operation);
 Response apply(Tables& tables, const EntryContext& entry, const ExpireSession& operation);
 
+// Whether the sender may use the session. To other senders the session seems expired.
+bool serves(const SessionRow& session, const Command& command);
+
 // Answers a command that came in a session: from memory when it was applied before, otherwise by
 // `execute`, whose answer is remembered. kUnknown without a session or below the low-water mark,
 // kInvalid for numbers that cannot be, kUnavailable when too many answers are remembered; these

@@ -81,7 +81,8 @@ Response respond(Tables& tables, LogIndex index, const Command& command) {
   const EntryContext entry{.index = index,
                            .wall = command.wall,
                            .client = command.client,
-                           .asker = command.asker ? &*command.asker : nullptr};
+                           .asker = command.asker ? &*command.asker : nullptr,
+                           .holder = command.clearance ? command.clearance->holder : 0};
   if (!leader_operation(command.operation)) {
     return apply_once(tables, command, [&]() -> Response {
       TRY_VOID(check_version(command, version));

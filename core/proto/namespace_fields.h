@@ -12,7 +12,7 @@ namespace dogfs::proto {
   template <>                             \
   inline constexpr WireField kFieldOf<metadata::type>{field, #name};
 #define REPLY(type, name, field, ...) OPERATION(type, name, field)
-#define QUERY(type, name, field) OPERATION(type, name, field)
+#define QUERY(type, name, field, ...) OPERATION(type, name, field)
 #define ANSWER(type, name, field) OPERATION(type, name, field)
 #include "core/namespace/operations/table.def"
 

@@ -1,6 +1,7 @@
 #include "nodes/client/client.h"
 
 #include <algorithm>
+#include <map>
 
 #include "core/env/env.h"
 #include "core/env/nursery.h"
@@ -28,13 +29,15 @@ namespace {
 constexpr Duration kStatusLimit = 2s;
 constexpr Duration kClosePause = 50ms;  // doubled each time
 constexpr int kOpenAttemptsMax = 8;
+constexpr size_t kAppendedPathsMax = 4096;
 
 metadata::LocateQuery where_is(std::string path, std::optional<metadata::FileHandle> file,
                                ec::ByteRange range) {
-  return {.path = file ? std::string() : std::move(path),
-          .file = file.value_or(metadata::FileHandle()),
-          .offset = range.offset,
-          .length = range.length};
+  metadata::LocateQuery query{
+      .path = {}, .file = {}, .offset = range.offset, .length = range.length};
+  if (file) query.file = *file;
+  (file ? query.opening.path : query.path) = std::move(path);
+  return query;
 }
 
 bool votes(const proto::MetadataStatusReply& reply) {
@@ -108,6 +111,7 @@ struct Client::Parts {
   ReadPath reads;
   PutKeys keys;
   uint64_t copied_bytes = 0;
+  std::map<metadata::FileHandle, std::string> appended_paths;  // for close_appends()
 };
 
 Client::Client(Env& env, ClientOptions options)
@@ -190,10 +194,14 @@ Task<Result<std::unique_ptr<OpenFile>>> Client::open(std::string path, OpenOptio
     CO_TRY_VOID(encryption::check_customer_key(places->encryption(), options.customer_key));
     if (!options.hold || places->length() == places->head().size())
       co_return std::make_unique<OpenFile>(reads, std::move(places), nullptr, options.customer_key);
-    auto hold = std::make_shared<FileHold>(reads.env, *session_, places->file());
+    auto hold = std::make_shared<FileHold>(reads.env, *session_,
+                                           metadata::HoldFile{places->file(), places->opening()});
     auto held = co_await hold->take(reads.options.operation_limit);
     // A hold keeps only sealed blocks.
-    if (held && places->ends_open()) held = co_await close_appends(places->file());
+    if (held && places->ends_open())
+      held = co_await close_tail(reads.calls, *session_,
+                                 {.path = {}, .file = places->file(), .opening = places->opening()},
+                                 reads.options.operation_limit);
     if (held) {
       auto closed = std::make_shared<Event>(reads.env);
       reads.in_background(FileHold::keep_until(std::move(hold), closed));
@@ -218,8 +226,11 @@ Task<Result<std::unique_ptr<Appender>>> Client::open_append(std::string path,
                                                  .session = *session_,
                                                  .open_limit = p.options.operation_limit,
                                                  .record_limit = p.options.append_limit},
-                                 std::move(path), std::move(options));
+                                 path, std::move(options));
   CO_TRY_VOID(co_await appender->open());
+  if (p.appended_paths.size() >= kAppendedPathsMax)
+    p.appended_paths.erase(p.appended_paths.begin());
+  p.appended_paths[appender->file()] = std::move(path);
   co_return std::move(appender);
 }
 
@@ -380,7 +391,9 @@ Task<Result<metadata::Answer>> Client::answer_with_tails(metadata::Query query) 
 
 Task<Result<void>> Client::close_appends(metadata::FileHandle file) {
   Parts& p = *parts_;
-  return close_tail({p.env, p.rpc, p.calls}, *session_, {.path = {}, .file = file},
+  const auto known = p.appended_paths.find(file);
+  return close_tail({p.env, p.rpc, p.calls}, *session_,
+                    where_is(known == p.appended_paths.end() ? "" : known->second, file, {0, 0}),
                     p.options.operation_limit);
 }
 

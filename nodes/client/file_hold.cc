@@ -13,8 +13,7 @@ constexpr Duration kHoldLimit = 2s;
 }  // namespace
 
 Task<Result<void>> FileHold::take(Duration limit) {
-  auto held = co_await within(
-      env_, limit, session_.execute_for<metadata::UploadStarted>(metadata::HoldFile{file_}));
+  auto held = co_await within(env_, limit, session_.execute_for<metadata::UploadStarted>(request_));
   // A hold of unknown outcome expires.
   if (!held && (held.error().is(Code::kDeadline) || held.error().is(Code::kUnknown)))
     held.error().code = Code::kUnavailable;

@@ -12,8 +12,8 @@ namespace dogfs::nodes {
 
 class FileHold {
  public:
-  FileHold(Env& env, const Session& session, metadata::FileHandle file)
-      : env_(env), session_(session, {}), file_(file) {}
+  FileHold(Env& env, const Session& session, metadata::HoldFile request)
+      : env_(env), session_(session, {}), request_(std::move(request)) {}
 
   // kNotFound: the file is gone; kUnsupported: the cluster version is too low; kUnavailable.
   Task<Result<void>> take(Duration limit);
@@ -32,7 +32,7 @@ class FileHold {
 
   Env& env_;
   Session session_;
-  const metadata::FileHandle file_;
+  const metadata::HoldFile request_;
   std::optional<metadata::UploadStarted> lease_;
 };
 

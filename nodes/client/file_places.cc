@@ -41,8 +41,11 @@ Task<Result<std::shared_ptr<FilePlaces>>> FilePlaces::open(ReadPath& path, Sessi
   CO_TRY(first, co_await locate_with_tail(path.calls, session, std::move(query), limit));
   metadata::FileLocation& location = first.second;
   if (location.more && !location.plain_length) {
-    const metadata::LocateQuery behind{
-        .path = {}, .file = location.file, .offset = location.length, .length = 1};
+    const metadata::LocateQuery behind{.path = {},
+                                       .file = location.file,
+                                       .offset = location.length,
+                                       .length = 1,
+                                       .opening = location.opening};
     CO_TRY(rest, co_await locate_with_tail(path.calls, session, behind, limit));
     if (const auto& blocks = rest.second.blocks; !blocks.empty())
       location.length = blocks.back().file_offset + blocks.back().length;
@@ -57,6 +60,7 @@ FilePlaces::FilePlaces(ReadPath& path, const Session& session, metadata::FileLoc
     : path_(path),
       session_(session, {}),
       file_(location.file),
+      opening_(std::move(location.opening)),
       contents_(location.contents),
       head_(Buffer::take(std::move(location.content))),
       incomplete_(location.more),
@@ -85,6 +89,7 @@ Task<Result<metadata::FileLocation>> FilePlaces::ask(uint64_t offset) {
 
 Task<Result<metadata::FileLocation>> FilePlaces::ask(metadata::LocateQuery query) {
   asked_ = path_.env.now();
+  query.opening = opening_;
   auto located = co_await locate_with_tail(path_.calls, session_, std::move(query),
                                            path_.options.operation_limit);
   if (located) co_return std::move(located->second);

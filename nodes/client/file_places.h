@@ -27,6 +27,7 @@ class FilePlaces {
   FilePlaces(ReadPath& path, const Session& session, metadata::FileLocation location, uint64_t end);
 
   metadata::FileHandle file() const { return file_; }
+  const metadata::Opening& opening() const { return opening_; }
   uint64_t length() const { return length_; }  // stored bytes, as all offsets but segment()'s
   uint64_t plain_length() const { return plain_length_; }
   // Without the name of its key.
@@ -66,6 +67,7 @@ class FilePlaces {
   ReadPath& path_;
   Session session_;
   const metadata::FileHandle file_;
+  const metadata::Opening opening_;
   const uint64_t contents_;  // names the bytes of this version; 0: the leader does not say
   const Buffer head_;
   const bool incomplete_;

@@ -10,6 +10,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/time.h"
+#include "core/namespace/clearance/clearance.h"
 #include "core/namespace/inode.h"
 #include "core/namespace/operations/directories.h"
 
@@ -213,7 +214,11 @@ struct AbortMultipart {
 // that of an upload: the answer is UploadStarted, and RenewLease and AbandonUpload apply to it.
 struct HoldFile {
   FileHandle file;
-  void describe(auto& fields) { fields(1, "file", file); }
+  Opening opening = {};  // users need it; it does not enter the log
+  void describe(auto& fields) {
+    fields(1, "file", file);
+    fields.if_set(20, "opening", opening);
+  }
   bool operator==(const HoldFile&) const = default;
 };
 
