@@ -33,7 +33,8 @@ dogfs_library(chunk       core/chunk       LINK env ec)
 dogfs_library(wal         core/wal         LINK env)
 
 # How clients and chunk servers alike reach the metadata leader and the chunk servers.
-dogfs_library(transport   nodes/transport  LINK rpc chunk ec namespace placement proto)
+dogfs_library(capability  nodes/capability LINK trust chunk ec namespace)
+dogfs_library(transport   nodes/transport  LINK capability rpc chunk ec namespace placement proto)
 
 # What a user's program links.
 dogfs_library(node_client nodes/client     LINK transport encryption rpc namespace placement proto)

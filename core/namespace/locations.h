@@ -27,6 +27,9 @@ struct LocatedShard {
   // Of the server, for messages; cut so that a location fits a frame. Older leaders send none.
   static constexpr size_t kNameBytesMax = 128;
   std::string name{};
+  // The leader adds these for users, outside the state machine (nodes/capability).
+  std::string capability{};
+  bool checksum_hidden = false;  // `checksum` is a keyed hash of it, which the server can compare
   void describe(auto& fields) {
     fields(1, "index", index);
     fields(2, "node", node);
@@ -34,6 +37,8 @@ struct LocatedShard {
     fields(4, "state", state);
     fields.fixed(5, "checksum", checksum);
     fields(6, "name", name);
+    fields(25, "capability", capability);
+    fields(26, "checksum_hidden", checksum_hidden);
   }
   bool operator==(const LocatedShard&) const = default;
 };

@@ -154,6 +154,7 @@ Result<BlockRow> merge_commit(const BlockRow& old, const CommittedBlock& commit)
   block.state = BlockState::kSealed;
   block.length = commit.length;
   block.digest = commit.digest;
+  if (!sealed) block.disowned = commit.digest && commit.unproven;
   return block;
 }
 

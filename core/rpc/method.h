@@ -21,6 +21,7 @@ enum class Method : uint16_t {
   kMetadataStatus = 202,
   kMetadataExport = 203,
   kMetadataStaleQuery = 204,  // answered by any server, as far as it has come
+  kRenewCapability = 210,
 
   // Shards on chunk servers, 3xx.
   kShardBegin = 300,
@@ -30,6 +31,7 @@ enum class Method : uint16_t {
   kShardRead = 304,
   kShardStat = 305,
   kShardDelete = 306,
+  kBlockRebuild = 307,
   kDrainDisk = 310,
   kChunkStatus = 311,  // whether the leader knows all that this server knows
 
@@ -41,6 +43,7 @@ enum class Method : uint16_t {
   kAppendCatchUp = 324,
   kAppendEntries = 325,
   kAppendRequests = 326,
+  kAppendClose = 327,
 
   // Cluster and administration, 4xx.
   kRegisterNode = 400,

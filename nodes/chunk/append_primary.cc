@@ -8,6 +8,8 @@
 #include "core/env/nursery.h"
 #include "core/proto/append.pb.h"
 #include "core/rpc/client.h"
+#include "core/trust/trust.h"
+#include "nodes/capability/receipt.h"
 #include "nodes/transport/append_replica.h"
 #include "nodes/transport/open_commands.h"
 #include "nodes/transport/server_name.h"
@@ -28,11 +30,12 @@ static_assert(kStoreBytes + limits::kAppendRecordBytesMax + limits::kAppendHeadB
 
 using proto::AppendRecordReply;
 
-void answer_writer(rpc::Responder& respond, AppendRecordReply::Outcome outcome,
-                   uint64_t offset = 0) {
+void answer_writer(rpc::Responder& respond, AppendRecordReply::Outcome outcome, uint64_t offset = 0,
+                   const std::string& receipt = {}) {
   AppendRecordReply reply;
   reply.set_outcome(outcome);
   reply.set_file_offset(offset);
+  if (!receipt.empty()) reply.set_receipt(receipt);
   respond(rpc::Reply{rpc::serialize(reply), {}});
 }
 
@@ -43,10 +46,11 @@ struct AppendPrimary::Waiter {
   Record record;
   std::vector<rpc::Responder> responders;
   uint64_t file_offset = 0;  // once it is in an entry
+  std::string receipt{};
 
   void stored() {
     for (auto& respond : responders)
-      answer_writer(respond, AppendRecordReply::kStored, file_offset);
+      answer_writer(respond, AppendRecordReply::kStored, file_offset, receipt);
     responders.clear();
   }
 };
@@ -217,7 +221,9 @@ void AppendPrimary::make_entry() {
     if (!data.empty() && end - length_ + bytes > limits::kAppendRecordBytesMax) break;
     const auto known = requests_.find(head.writer, head.request);
     if (known) {
+      // No receipt: the record of this name may have another length, or lie in another block.
       next.file_offset = *known;
+      if (MUTANT("M246")) next.receipt = receipt(next.record, *known);
     } else if (!requests_.is_new(head.writer, head.request, next.record.first_tried)) {
       for (auto& respond : next.responders) answer_writer(respond, AppendRecordReply::kForgotten);
       next.responders.clear();
@@ -226,6 +232,7 @@ void AppendPrimary::make_entry() {
       break;
     } else {
       next.file_offset = active_.block.file_offset + end;
+      next.receipt = receipt(next.record, end);
       requests_.add(active_.ordinal, head, next.file_offset);
       heads.push_back(head);
       data.push_back(next.record.data);
@@ -240,6 +247,13 @@ void AppendPrimary::make_entry() {
   push_entry(chunk::encode_records({parts_.cluster, place_.block, place_.generation}, place_.epoch,
                                    length_, heads, data),
              end, std::move(waiters));
+}
+
+std::string AppendPrimary::receipt(const Record& record, uint64_t block_offset) const {
+  const trust::Trust* own = parts_.env.trust();
+  if (!record.receipt_for || own == nullptr) return {};
+  return capability::sign({place_.block, {block_offset, record.data.size()}, *record.receipt_for},
+                          parts_.node, own->capability_keys());
 }
 
 // Records that were stored before: by an entry that is committed, or with the last one under way.

@@ -21,6 +21,7 @@
 #include "core/base/ids.h"
 #include "core/chunk/append_disks.h"
 #include "core/chunk/append_requests.h"
+#include "core/crypto/key.h"
 #include "core/env/event.h"
 #include "core/namespace/commands.h"
 #include "core/rpc/server.h"
@@ -58,6 +59,7 @@ class AppendPrimary {
     chunk::AppendedRecord head;
     uint64_t first_tried = 0;
     Buffer data;
+    std::optional<crypto::Key> receipt_for{};  // a user who wants a receipt
   };
 
   AppendPrimary(const Parts& parts, Place place);
@@ -94,6 +96,7 @@ class AppendPrimary {
   Task<Result<void>> store_there(Replica& replica, std::vector<Buffer> entries);
   bool wants_entry() const;
   void make_entry();
+  std::string receipt(const Record& record, uint64_t block_offset) const;
   void push_entry(Buffer bytes, uint64_t end, std::vector<Waiter> waiters);
   void answer_known(std::vector<Waiter> waiters);
   void refuse_waiting();

@@ -1,17 +1,22 @@
 #include "nodes/chunk/append_service.h"
 
+#include <algorithm>
+
 #include "core/base/limits.h"
 #include "core/env/env.h"
 #include "core/env/nursery.h"
 #include "core/proto/append.pb.h"
 #include "core/rpc/client.h"
 #include "core/rpc/server.h"
+#include "nodes/capability/receipt.h"
 #include "nodes/chunk/append_worker.h"
 
 namespace dogfs::nodes {
 namespace {
 
 constexpr Duration kFetchLimit = 5s;
+constexpr Duration kClosingLimit = 20s;
+constexpr Duration kAnswerTakes = 100ms;
 
 }  // namespace
 
@@ -25,8 +30,13 @@ void AppendService::register_with(rpc::Server& server) {
     record(std::move(call), std::move(respond));
   });
   server.handle<proto::AppendLengthRequest>(
-      Method::kAppendLength,
-      [this](proto::AppendLengthRequest request, Call) { return length(std::move(request)); });
+      Method::kAppendLength, [this](proto::AppendLengthRequest request, Call call) {
+        return length({parts_.env.trust(), call.peer.principal}, std::move(request));
+      });
+  server.handle<proto::AppendCloseRequest>(
+      Method::kAppendClose, [this](proto::AppendCloseRequest request, Call call) {
+        return close({parts_.env.trust(), call.peer.principal}, std::move(request), call.deadline);
+      });
   server.handle<proto::AppendStoreRequest>(Method::kAppendStore,
                                            [this](proto::AppendStoreRequest request, Call call) {
                                              return store(std::move(request), std::move(call.bulk));
@@ -71,31 +81,65 @@ Result<chunk::ShardName> AppendService::name_of(const proto::AppendReplica& repl
   return name;
 }
 
+// The block that a client's request names, if its capability allows the operation there.
+template <class Request>
+Result<AppendPrimary::Place> AppendService::allowed_place(const capability::Guard& guard,
+                                                          capability::Operation operation,
+                                                          const proto::AppendReplica& replica,
+                                                          const Request& request) const {
+  TRY(name, name_of(replica));
+  const AppendPrimary::Place place{.file = {InodeId(request.home()), InodeId(request.file())},
+                                   .block = name.block,
+                                   .generation = name.generation,
+                                   .epoch = Epoch(request.epoch())};
+  if (!guard.checks()) return place;
+  TRY_VOID(
+      guard.check(request.capability(), {.operation = operation,
+                                         .shard = name,
+                                         .terms = capability::log_terms(place.file, place.epoch)}));
+  // Any other replica would be refused its activation, and then have the block sealed.
+  if (operation != capability::Operation::kSeal && name.shard != 0)
+    return fail(Code::kDenied, "{} is not the primary of its block", chunk::describe(name));
+  return place;
+}
+
+AppendService::Answered<proto::AppendCloseReply> AppendService::close(
+    capability::Guard guard, proto::AppendCloseRequest request, Instant deadline) {
+  CO_TRY(place, allowed_place(guard, capability::Operation::kSeal, request.replica(), request));
+  const Instant now = parts_.env.now();
+  const Duration limit = std::min(deadline, now + kClosingLimit) - now - kAnswerTakes;
+  AppendSealer sealer({parts_.env, parts_.rpc, parts_.metadata});
+  CO_TRY_VOID(co_await sealer.seal(place.file, place.block, limit));
+  co_return rpc::Answer<proto::AppendCloseReply>{};
+}
+
 // --- Primary ---
 
 void AppendService::record(rpc::Call call, rpc::Responder respond) {
   proto::AppendRecordRequest request;
   if (auto parsed = rpc::parse(call.message, request); !parsed)
     return respond(fail(std::move(parsed).error()));
-  const auto name = name_of(request.primary());
-  if (!name) return respond(fail(name.error()));
+  const capability::Guard guard(parts_.env.trust(), call.peer.principal);
+  const auto place =
+      allowed_place(guard, capability::Operation::kAppend, request.primary(), request);
+  if (!place) return respond(fail(place.error()));
   if (call.bulk.empty() || call.bulk.size() > limits::kAppendRecordBytesMax)
     return respond(fail(Code::kInvalid, "the record has {} bytes; 1 to {} are allowed",
                         call.bulk.size(), limits::kAppendRecordBytesMax));
-  const auto leader = primary({.file = {InodeId(request.home()), InodeId(request.file())},
-                               .block = name->block,
-                               .generation = name->generation,
-                               .epoch = Epoch(request.epoch())});
+  const auto leader = primary(*place);
   if (!leader)
     return respond(fail(Code::kPrecondition,
-                        "{} takes appends through another server now; open the file again",
-                        describe(*name)));
-  leader->append({.head = {.writer = request.writer(),
+                        "block {} takes appends through another server now; open the file again",
+                        place->block));
+  const auto& client = guard.client();
+  leader->append({.head = {.writer = client ? capability::writer_of(*client, request.writer())
+                                            : request.writer(),
                            .request = request.request(),
                            .acknowledged_below = request.acknowledged_below(),
                            .length = static_cast<uint32_t>(call.bulk.size())},
                   .first_tried = request.first_tried(),
-                  .data = std::move(call.bulk)},
+                  .data = std::move(call.bulk),
+                  .receipt_for = request.receipt_wanted() ? client : std::nullopt},
                  std::move(respond));
 }
 
@@ -129,16 +173,13 @@ Task<> AppendService::lead(std::shared_ptr<AppendPrimary> primary) {
 }
 
 AppendService::Answered<proto::AppendLengthReply> AppendService::length(
-    proto::AppendLengthRequest request) {
-  CO_TRY(name, name_of(request.primary()));
-  const auto leader = primary({.file = {InodeId(request.home()), InodeId(request.file())},
-                               .block = name.block,
-                               .generation = name.generation,
-                               .epoch = Epoch(request.epoch())});
+    capability::Guard guard, proto::AppendLengthRequest request) {
+  CO_TRY(place, allowed_place(guard, capability::Operation::kLength, request.primary(), request));
+  const auto leader = primary(place);
   if (!leader)
     co_return fail(Code::kPrecondition,
                    "block {} is not open for appends on this server; open the file again",
-                   name.block);
+                   place.block);
   rpc::Answer<proto::AppendLengthReply> answer;
   CO_TRY(length, co_await AppendPrimary::committed_length(leader));
   answer.message.set_length(length);

@@ -10,6 +10,7 @@
 #include "core/env/event.h"
 #include "core/rpc/message_codec.h"
 #include "core/rpc/types.h"
+#include "nodes/capability/guard.h"
 #include "nodes/chunk/append_primary.h"
 
 namespace dogfs::rpc {
@@ -18,6 +19,8 @@ class Server;
 namespace dogfs::proto {
 class AppendCatchUpReply;
 class AppendCatchUpRequest;
+class AppendCloseReply;
+class AppendCloseRequest;
 class AppendEntriesReply;
 class AppendEntriesRequest;
 class AppendLengthReply;
@@ -53,7 +56,10 @@ class AppendService {
   Task<> lead(std::shared_ptr<AppendPrimary> primary);
   void forget_closed();
 
-  Answered<proto::AppendLengthReply> length(proto::AppendLengthRequest request);
+  Answered<proto::AppendLengthReply> length(capability::Guard guard,
+                                            proto::AppendLengthRequest request);
+  Answered<proto::AppendCloseReply> close(capability::Guard guard,
+                                          proto::AppendCloseRequest request, Instant deadline);
   Answered<proto::AppendStoreReply> store(proto::AppendStoreRequest request, Buffer entries);
   Answered<proto::AppendSealReply> seal(proto::AppendSealRequest request);
   Answered<proto::AppendCatchUpReply> catch_up(proto::AppendCatchUpRequest request);
@@ -61,6 +67,11 @@ class AppendService {
   Answered<proto::AppendRequestsReply> requests(proto::AppendRequestsRequest request);
 
   Result<chunk::ShardName> name_of(const proto::AppendReplica& replica) const;
+  template <class Request>
+  Result<AppendPrimary::Place> allowed_place(const capability::Guard& guard,
+                                             capability::Operation operation,
+                                             const proto::AppendReplica& replica,
+                                             const Request& request) const;
   Task<Result<std::vector<Buffer>>> fetch(proto::AppendCatchUpRequest request, uint64_t offset);
   Task<> keep(Nursery& children);
 

@@ -12,6 +12,7 @@
 #include "nodes/chunk/disk_balancer.h"
 #include "nodes/chunk/disk_returns.h"
 #include "nodes/chunk/heartbeat_trigger.h"
+#include "nodes/chunk/part_service.h"
 #include "nodes/chunk/shard_service.h"
 #include "nodes/chunk/shard_uploads.h"
 #include "nodes/chunk/shard_verdicts.h"
@@ -55,6 +56,7 @@ struct ChunkNode::Parts {
           clients(env),
           trigger(env),
           service(env, disks, *logs, uploads, clients, trigger),
+          part_service(env, rpc),
           worker({.env = env,
                   .rpc = rpc,
                   .metadata = metadata,
@@ -92,6 +94,7 @@ struct ChunkNode::Parts {
                   .credentials = {}},
                  {}, {.handlers_per_connection = kHandlersPerConnection}) {
       service.register_with(server);
+      part_service.register_with(server);
       appends.register_with(server);
       balancer.register_with(server);
       heartbeat.register_with(server);
@@ -110,6 +113,7 @@ struct ChunkNode::Parts {
     ClientActivity clients;
     HeartbeatTrigger trigger;
     ShardService service;
+    PartService part_service;
     AppendWorker worker;
     AppendService appends;
     Compactor compactor;

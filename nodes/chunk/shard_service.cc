@@ -4,6 +4,7 @@
 #include <optional>
 #include <vector>
 
+#include "core/base/mutation.h"
 #include "core/chunk/append_disks.h"
 #include "core/chunk/disks.h"
 #include "core/env/nursery.h"
@@ -30,6 +31,11 @@ chunk::ShardOrigin origin_of(const proto::ShardOrigin& origin) {
           .wrapped_key = {}};
 }
 
+// Its holder learns nothing of the rest of the shard, not even a checksum.
+bool is_for_part(const std::optional<capability::Capability>& shown) {
+  return shown && shown->kind == capability::Kind::kPart;
+}
+
 void trace_shard(Env& env, uint64_t request, std::string_view step, const chunk::ShardName& name,
                  uint64_t bytes) {
   if (request == 0) return;
@@ -53,8 +59,13 @@ ShardService::Answered<Message> ShardService::timed(rpc::Peer peer, Answered<Mes
 template <class Message>
 ShardService::Answered<Message> ShardService::reporting_damage(Answered<Message> work) {
   auto answer = co_await std::move(work);
-  if (!answer && !answer.error().is(Code::kInvalid)) co_await trigger_.delivered();
+  if (!answer && !answer.error().is(Code::kInvalid) && !answer.error().is(Code::kDenied))
+    co_await trigger_.delivered();
   co_return answer;
+}
+
+capability::Guard ShardService::guard_of(const rpc::Call& call) const {
+  return {env_.trust(), call.peer.principal};
 }
 
 void ShardService::register_with(rpc::Server& server) {
@@ -63,33 +74,38 @@ void ShardService::register_with(rpc::Server& server) {
   server.handle<proto::ShardBeginRequest>(
       Method::kShardBegin, [this](proto::ShardBeginRequest request, Call call) {
         clients_.called(call.peer);
-        return begin(std::move(request),
+        return begin(guard_of(call), std::move(request),
                      {std::move(call.bulk), call.bulk_crc, std::move(call.bulk_pieces)});
       });
   server.handle<proto::ShardWriteRequest>(
       Method::kShardWrite, [this](proto::ShardWriteRequest request, Call call) {
+        const Guard guard = guard_of(call);
         return timed(std::move(call.peer),
-                     write(std::move(request),
+                     write(guard, std::move(request),
                            {std::move(call.bulk), call.bulk_crc, std::move(call.bulk_pieces)}));
       });
-  server.handle<proto::ShardFinishRequest>(
-      Method::kShardFinish,
-      [this](proto::ShardFinishRequest request, Call) { return finish(std::move(request)); });
-  server.handle<proto::ShardAbortRequest>(
-      Method::kShardAbort,
-      [this](proto::ShardAbortRequest request, Call) { return abort(std::move(request)); });
+  server.handle<proto::ShardFinishRequest>(Method::kShardFinish,
+                                           [this](proto::ShardFinishRequest request, Call call) {
+                                             return finish(guard_of(call), std::move(request));
+                                           });
+  server.handle<proto::ShardAbortRequest>(Method::kShardAbort,
+                                          [this](proto::ShardAbortRequest request, Call call) {
+                                            return abort(guard_of(call), std::move(request));
+                                          });
   server.handle<proto::ShardReadRequest>(
       Method::kShardRead, [this](proto::ShardReadRequest request, Call call) {
-        return reporting_damage(timed(std::move(call.peer), read(std::move(request))));
+        const Guard guard = guard_of(call);
+        return reporting_damage(timed(std::move(call.peer), read(guard, std::move(request))));
       });
-  server.handle<proto::ShardStatRequest>(Method::kShardStat,
-                                         [this](proto::ShardStatRequest request, Call) {
-                                           return reporting_damage(stat(std::move(request)));
-                                         });
+  server.handle<proto::ShardStatRequest>(
+      Method::kShardStat, [this](proto::ShardStatRequest request, Call call) {
+        return reporting_damage(stat(guard_of(call), std::move(request)));
+      });
 }
 
 // What is wrong with a name or a shape is the store's to say.
-ShardService::Answered<proto::ShardBeginReply> ShardService::begin(proto::ShardBeginRequest request,
+ShardService::Answered<proto::ShardBeginReply> ShardService::begin(Guard guard,
+                                                                   proto::ShardBeginRequest request,
                                                                    chunk::CheckedBytes bytes) {
   const chunk::StripeShape shape{request.k(), request.m(), request.cell_bytes()};
   const chunk::ShardName name = name_of(request.name());
@@ -98,26 +114,37 @@ ShardService::Answered<proto::ShardBeginReply> ShardService::begin(proto::ShardB
       request.node() != 0 && request.node() != here.value)
     co_return fail(Code::kPrecondition, "{} is meant for node {}, this is node {}",
                    chunk::describe(name), request.node(), here);
+  const chunk::ShardOrigin origin = origin_of(request.origin());
+  const uint64_t length = std::max<uint64_t>(request.expected_bytes(), bytes.bytes.size());
+  CO_TRY(shown,
+         guard.check(request.capability(), {.operation = capability::Operation::kWrite,
+                                            .shard = name,
+                                            .range = {0, length},
+                                            .terms = capability::upload_terms(shape, origin)}));
+  Uploader uploader{.client = guard.client()};
+  if (shown) uploader.bytes_max = shown->range.length;
   rpc::Answer<proto::ShardBeginReply> answer;
   if (request.has_whole()) {
-    CO_TRY_VOID(co_await uploads_.store_whole(
-        name, shape, std::move(bytes), end_of(request.whole()), origin_of(request.origin())));
+    CO_TRY_VOID(co_await uploads_.store_whole(name, shape, std::move(bytes),
+                                              end_of(request.whole()), origin, uploader));
     co_return answer;
   }
-  CO_TRY(upload, co_await uploads_.begin(name, shape, request.expected_bytes(),
-                                         origin_of(request.origin())));
+  CO_TRY(upload, co_await uploads_.begin(name, shape, request.expected_bytes(), origin, uploader));
   answer.message.set_upload(upload);
   co_return answer;
 }
 
-ShardService::Answered<proto::ShardWriteReply> ShardService::write(proto::ShardWriteRequest request,
+ShardService::Answered<proto::ShardWriteReply> ShardService::write(Guard guard,
+                                                                   proto::ShardWriteRequest request,
                                                                    chunk::CheckedBytes bytes) {
+  if (guard.checks()) CO_TRY_VOID(uploads_.check_owner(request.upload(), guard.client()));
   CO_TRY_VOID(co_await uploads_.write(request.upload(), request.offset(), std::move(bytes)));
   co_return rpc::Answer<proto::ShardWriteReply>{};
 }
 
 ShardService::Answered<proto::ShardFinishReply> ShardService::finish(
-    proto::ShardFinishRequest request) {
+    Guard guard, proto::ShardFinishRequest request) {
+  if (guard.checks()) CO_TRY_VOID(uploads_.check_owner(request.upload(), guard.client()));
   CO_TRY(facts, co_await uploads_.finish(request.upload(), end_of(request.end())));
   rpc::Answer<proto::ShardFinishReply> answer;
   answer.message.set_length(facts.shard_length);
@@ -126,26 +153,32 @@ ShardService::Answered<proto::ShardFinishReply> ShardService::finish(
 }
 
 ShardService::Answered<proto::ShardAbortReply> ShardService::abort(
-    proto::ShardAbortRequest request) {
+    Guard guard, proto::ShardAbortRequest request) {
+  if (guard.checks()) CO_TRY_VOID(uploads_.check_owner(request.upload(), guard.client()));
   uploads_.abort(request.upload());
   co_return rpc::Answer<proto::ShardAbortReply>{};
 }
 
-ShardService::Answered<proto::ShardReadReply> ShardService::read(proto::ShardReadRequest request) {
+ShardService::Answered<proto::ShardReadReply> ShardService::read(Guard guard,
+                                                                 proto::ShardReadRequest request) {
   if (request.more_size() > 0 && !env_.buggify("only the first read of a frame is served"))
-    co_return co_await read_several(request);
-  CO_TRY(read, co_await read_one(request));
+    co_return co_await read_several(guard, request);
+  CO_TRY(read, co_await read_one(guard, request));
   rpc::Answer<proto::ShardReadReply> answer;
   answer.bulk = std::move(read.bytes);
   answer.bulk_crc = read.crc;
   co_return answer;
 }
 
-Task<Result<chunk::CheckedBytes>> ShardService::read_one(proto::ShardReadRequest& request) {
+Task<Result<chunk::CheckedBytes>> ShardService::read_one(Guard guard,
+                                                         proto::ShardReadRequest& request) {
   if (request.length() > limits::kShardReadBytesMax)
     co_return fail(Code::kTooLarge, "a read of {} bytes; the most is {}", request.length(),
                    limits::kShardReadBytesMax);
   const chunk::ShardName name = name_of(request.name());
+  CO_TRY(shown, guard.check(request.capability(), {.operation = capability::Operation::kRead,
+                                                   .shard = name,
+                                                   .range = {request.offset(), request.length()}}));
   trace_shard(env_, request.trace(), "read", name, request.length());
   if (logs_.contains(name)) {  // the bytes of a block that is not converted yet
     CO_TRY(log, co_await logs_.find(name));
@@ -154,17 +187,24 @@ Task<Result<chunk::CheckedBytes>> ShardService::read_one(proto::ShardReadRequest
   }
   std::optional<uint32_t> checksum;
   if (request.has_checksum()) checksum = request.checksum();
+  if (checksum && (request.checksum_hidden() || is_for_part(shown))) {
+    CO_TRY(facts, co_await disks_.stat(name));
+    if (!guard.hides(*checksum, name, facts.checksum))
+      co_return fail(Code::kCorrupt, "{} has another checksum than the metadata say",
+                     chunk::describe(name));
+    checksum = facts.checksum;
+  }
   co_return co_await disks_.read_checked(name, request.offset(), request.length(), checksum);
 }
 
-Task<> ShardService::read_into(proto::ShardReadRequest& request,
+Task<> ShardService::read_into(Guard guard, proto::ShardReadRequest& request,
                                Result<chunk::CheckedBytes>& read) {
-  read = co_await read_one(request);
+  read = co_await read_one(guard, request);
 }
 
 // Side by side, since each may have to wait for a disk.
 ShardService::Answered<proto::ShardReadReply> ShardService::read_several(
-    proto::ShardReadRequest& request) {
+    Guard guard, proto::ShardReadRequest& request) {
   const auto is_short = [](const proto::ShardReadRequest& read) {
     return read.length() <= limits::kSharedReadBytesMax;
   };
@@ -176,8 +216,11 @@ ShardService::Answered<proto::ShardReadReply> ShardService::read_several(
   std::vector<Result<chunk::CheckedBytes>> reads(count);
   co_await nursery(env_, [&](Nursery& children) {
     auto read = reads.begin();
-    children.spawn(read_into(request, *read));
-    for (auto& further : *request.mutable_more()) children.spawn(read_into(further, *++read));
+    children.spawn(read_into(guard, request, *read));
+    // Planted bug M242: only the first read of a frame needs a capability.
+    if (guard.checks() && MUTANT("M242")) guard = Guard(nullptr, {});
+    for (auto& further : *request.mutable_more())
+      children.spawn(read_into(guard, further, *++read));
     return children.join();
   });
   if (!reads.front()) co_return fail(std::move(reads.front()).error());
@@ -191,8 +234,11 @@ ShardService::Answered<proto::ShardReadReply> ShardService::read_several(
   co_return answer;
 }
 
-ShardService::Answered<proto::ShardStatReply> ShardService::stat(proto::ShardStatRequest request) {
+ShardService::Answered<proto::ShardStatReply> ShardService::stat(Guard guard,
+                                                                 proto::ShardStatRequest request) {
   const chunk::ShardName name = name_of(request.name());
+  CO_TRY(shown, guard.check(request.capability(),
+                            {.operation = capability::Operation::kStat, .shard = name}));
   rpc::Answer<proto::ShardStatReply> answer;
   if (logs_.contains(name)) {
     if (request.verify()) CO_TRY_VOID(co_await logs_.verify(name, {}, /*may_doubt=*/true));
@@ -202,8 +248,12 @@ ShardService::Answered<proto::ShardStatReply> ShardService::stat(proto::ShardSta
   }
   if (request.verify()) CO_TRY_VOID(co_await disks_.verify(name, /*may_doubt=*/true));
   CO_TRY(facts, co_await disks_.stat(name));
-  CO_TRY(origin, co_await disks_.origin(name));
   answer.message.set_length(facts.shard_length);
+  if (request.checksum_hidden() || is_for_part(shown)) {
+    answer.message.set_checksum(guard.hide(request.capability(), name, facts.checksum));
+    co_return answer;
+  }
+  CO_TRY(origin, co_await disks_.origin(name));
   answer.message.set_checksum(facts.checksum);
   answer.message.set_block_length(facts.block_length);
   auto& told = *answer.message.mutable_origin();

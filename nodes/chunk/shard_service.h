@@ -1,7 +1,7 @@
 #pragma once
 // ShardService: what a chunk server answers to clients and other chunk servers about shards. It
-// checks what came in and turns calls into those of the store and the uploads. Owned by the chunk
-// node, which registers it with its rpc server; one thread.
+// checks what came in, capabilities included, and turns calls into those of the store and the
+// uploads. Owned by the chunk node, which registers it with its rpc server; one thread.
 
 #include "core/base/buffer.h"
 #include "core/base/error.h"
@@ -10,6 +10,7 @@
 #include "core/env/task.h"
 #include "core/rpc/message_codec.h"
 #include "core/rpc/types.h"
+#include "nodes/capability/guard.h"
 
 namespace dogfs::chunk {
 class AppendDisks;
@@ -54,6 +55,7 @@ class ShardService {
   void register_with(rpc::Server& server);
 
  private:
+  using Guard = capability::Guard;
   template <class Message>
   using Answered = Task<Result<rpc::Answer<Message>>>;
 
@@ -61,17 +63,19 @@ class ShardService {
   Answered<Message> timed(rpc::Peer peer, Answered<Message> work);
   template <class Message>
   Answered<Message> reporting_damage(Answered<Message> work);
-  Answered<proto::ShardBeginReply> begin(proto::ShardBeginRequest request,
+  Guard guard_of(const rpc::Call& call) const;
+  Answered<proto::ShardBeginReply> begin(Guard guard, proto::ShardBeginRequest request,
                                          chunk::CheckedBytes bytes);
-  Answered<proto::ShardWriteReply> write(proto::ShardWriteRequest request,
+  Answered<proto::ShardWriteReply> write(Guard guard, proto::ShardWriteRequest request,
                                          chunk::CheckedBytes bytes);
-  Answered<proto::ShardFinishReply> finish(proto::ShardFinishRequest request);
-  Answered<proto::ShardAbortReply> abort(proto::ShardAbortRequest request);
-  Answered<proto::ShardReadReply> read(proto::ShardReadRequest request);
-  Task<Result<chunk::CheckedBytes>> read_one(proto::ShardReadRequest& request);
-  Answered<proto::ShardReadReply> read_several(proto::ShardReadRequest& request);
-  Task<> read_into(proto::ShardReadRequest& request, Result<chunk::CheckedBytes>& read);
-  Answered<proto::ShardStatReply> stat(proto::ShardStatRequest request);
+  Answered<proto::ShardFinishReply> finish(Guard guard, proto::ShardFinishRequest request);
+  Answered<proto::ShardAbortReply> abort(Guard guard, proto::ShardAbortRequest request);
+  Answered<proto::ShardReadReply> read(Guard guard, proto::ShardReadRequest request);
+  Task<Result<chunk::CheckedBytes>> read_one(Guard guard, proto::ShardReadRequest& request);
+  Answered<proto::ShardReadReply> read_several(Guard guard, proto::ShardReadRequest& request);
+  Task<> read_into(Guard guard, proto::ShardReadRequest& request,
+                   Result<chunk::CheckedBytes>& read);
+  Answered<proto::ShardStatReply> stat(Guard guard, proto::ShardStatRequest request);
 
   Env& env_;
   chunk::Disks& disks_;

@@ -5,14 +5,28 @@
 
 #include "core/base/checksum_combine.h"
 #include "core/base/limits.h"
+#include "core/base/mutation.h"
 #include "core/chunk/disks.h"
 #include "core/env/env.h"
 #include "core/env/event.h"
 #include "core/env/nursery.h"
+#include "core/trust/trust.h"
 
 namespace dogfs::nodes {
 
 namespace {
+
+// A capability lasts for two epochs, and this server may hear of an epoch after the leader used it.
+constexpr uint64_t kDeletedForEpochs = 3;
+constexpr size_t kDeletedPerEpochMax = 256 * limits::kKiB;
+
+// Raises no doubt about a shard that is not here, as a stat would.
+bool is_stored(chunk::Disks& disks, const chunk::ShardName& name) {
+  for (size_t i = 0; i < disks.count(); ++i)
+    if (const chunk::Store* store = disks.store(i); store != nullptr && store->contains(name))
+      return true;
+  return false;
+}
 
 // Of the pieces that a cell consists of, if they are known and it begins and ends with some.
 std::vector<uint32_t> pieces_of(const chunk::CheckedBytes& all, size_t at, size_t length) {
@@ -61,6 +75,7 @@ class ShardUploads::Upload {
   const chunk::ShardName name;
   const PlacementVersion placement;
   const uint32_t cell_bytes;
+  Uploader uploader;
   std::unique_ptr<chunk::ShardWriter> writer;
   // By offset, from `written` on, what is being written included; none overlaps another.
   std::map<uint64_t, chunk::CheckedBytes> queue;
@@ -109,18 +124,43 @@ void ShardUploads::give_up_silent() {
 }
 
 Task<Result<uint64_t>> ShardUploads::begin(chunk::ShardName name, chunk::StripeShape shape,
-                                           uint64_t expected_bytes, chunk::ShardOrigin origin) {
+                                           uint64_t expected_bytes, chunk::ShardOrigin origin,
+                                           Uploader uploader) {
   const PlacementVersion placement = origin.placement;
   CO_TRY(writer, co_await disks_.begin(name, shape, expected_bytes, std::move(origin)));
   if (children_ == nullptr) co_return fail(Code::kUnavailable, "this server is stopping");
-  abort(name, kAnyPlacement);
+  if (uploader.bytes_max) CO_TRY_VOID(check_harmless(name, uploader));
+  abort_all(name, kAnyPlacement);
   forget_oldest();
   const uint64_t number = ++last_upload_;
   auto upload =
       std::make_shared<Upload>(env_, name, placement, shape.cell_bytes, std::move(writer));
+  upload->uploader = uploader;
   uploads_.emplace(number, upload);
   children_->spawn(work(std::move(upload)));
   co_return number;
+}
+
+Result<void> ShardUploads::check_harmless(const chunk::ShardName& name,
+                                          const Uploader& uploader) const {
+  for (const auto& [epoch, names] : deleted_)
+    if (names.contains(name))
+      return fail(Code::kPrecondition, "{} was deleted: its upload was given up",
+                  chunk::describe(name));
+  for (const auto& [number, other] : uploads_)
+    if (other->name == name && !other->ended() && other->uploader.client != uploader.client)
+      return fail(Code::kPrecondition, "another sender is writing {}", chunk::describe(name));
+  return {};
+}
+
+Result<void> ShardUploads::check_owner(uint64_t upload,
+                                       const std::optional<crypto::Key>& client) const {
+  const auto found = uploads_.find(upload);
+  // Planted bug M243: whoever knows the number of an upload may go on with it.
+  if (found == uploads_.end() || (client && found->second->uploader.client == client) ||
+      MUTANT("M243"))
+    return {};
+  return fail(Code::kDenied, "upload {} was begun by another client", upload);
 }
 
 // Only what has ended is forgotten; the store bounds what has not.
@@ -146,6 +186,10 @@ Result<void> ShardUploads::enqueue(Upload& upload, uint64_t offset, chunk::Check
     return fail(Code::kInvalid, "{} bytes at {}: not cells of {}", bytes.size(), offset,
                 upload.cell_bytes);
   if (upload.end) return fail(Code::kInvalid, "bytes at {} after the end", offset);
+  if (const auto most = upload.uploader.bytes_max;
+      most && (offset > *most || bytes.size() > *most - offset))
+    return fail(Code::kDenied, "the capability is for another range: {} bytes at 0, not {} at {}",
+                *most, bytes.size(), offset);
   if (upload.has_heard(offset, bytes.size())) return {};
   if (offset < upload.written || upload.overlaps(offset, bytes.size()))
     return fail(Code::kInvalid, "{} bytes at {} overlap others", bytes.size(), offset);
@@ -193,18 +237,16 @@ Task<Result<chunk::ShardFacts>> ShardUploads::finish(uint64_t number, chunk::Sha
   co_return fail(Code::kNotFound, "upload {} was given up", number);
 }
 
-Task<Result<chunk::ShardFacts>> ShardUploads::store_whole(chunk::ShardName name,
-                                                          chunk::StripeShape shape,
-                                                          chunk::CheckedBytes content,
-                                                          chunk::ShardEnd end,
-                                                          chunk::ShardOrigin origin) {
+Task<Result<chunk::ShardFacts>> ShardUploads::store_whole(
+    chunk::ShardName name, chunk::StripeShape shape, chunk::CheckedBytes content,
+    chunk::ShardEnd end, chunk::ShardOrigin origin, Uploader uploader) {
   // Nobody else knows its number, so nobody could end or ask for it later.
   struct Leave {
     ShardUploads& uploads;
     uint64_t number;
     ~Leave() { uploads.abort(number); }
   };
-  CO_TRY(number, co_await begin(name, shape, content.bytes.size(), std::move(origin)));
+  CO_TRY(number, co_await begin(name, shape, content.bytes.size(), std::move(origin), uploader));
   const Leave leave{*this, number};
   if (!content.bytes.empty()) CO_TRY_VOID(co_await write(number, 0, std::move(content)));
   co_return co_await finish(number, end);
@@ -219,6 +261,17 @@ void ShardUploads::abort(uint64_t number) {
 }
 
 void ShardUploads::abort(const chunk::ShardName& name, PlacementVersion until) {
+  abort_all(name, until);
+  const trust::Trust* own = env_.trust();
+  if (own == nullptr || own->state().mode == trust::Mode::kOff) return;
+  const uint64_t epoch = own->capability_epoch();
+  std::erase_if(deleted_, [&](const auto& each) {
+    return each.first > epoch || epoch - each.first > kDeletedForEpochs;
+  });
+  if (auto& names = deleted_[epoch]; names.size() < kDeletedPerEpochMax) names.insert(name);
+}
+
+void ShardUploads::abort_all(const chunk::ShardName& name, PlacementVersion until) {
   for (auto each = uploads_.begin(); each != uploads_.end();) {
     const auto [number, upload] = *each++;
     // One that is being made durable ends by itself.
@@ -244,10 +297,23 @@ Task<> ShardUploads::work(std::shared_ptr<Upload> upload) {
     } else if (upload->queue.contains(upload->written)) {
       co_await write_queued(*upload);
     } else {
-      upload->finished = co_await upload->writer->finish(*upload->end);
+      upload->finished = co_await publish(*upload);
     }
     upload->changed.notify();
   }
+}
+
+// The store replaces a shard by other bytes with the same checksum, which a user can make up. So a
+// user who repeats an upload is answered with the shard that is here.
+Task<Result<chunk::ShardFacts>> ShardUploads::publish(Upload& upload) {
+  // Planted bug M247: a user's upload replaces the shard.
+  if (!upload.uploader.bytes_max || !is_stored(disks_, upload.name) || MUTANT("M247"))
+    co_return co_await upload.writer->finish(*upload.end);
+  co_await upload.writer->abort();
+  CO_TRY(present, co_await disks_.stat(upload.name));
+  if (upload.end->checksum == present.checksum && upload.end->block_length == present.block_length)
+    co_return present;
+  co_return fail(Code::kExists, "{} is here with other content", chunk::describe(upload.name));
 }
 
 // Writes what has arrived next, cell by cell. It counts as queued until all of it is written.

@@ -7,17 +7,24 @@
 // Bounded: kShardWritersMax uploads, kUploadWindowBytes ahead of each and kUploadQueueBytesMax in
 // all. An upload that hears nothing for `silence` is given up. A second one for the same shard
 // replaces the first.
+//
+// An upload that a capability allowed has its length, replaces neither a shard nor the upload of
+// another sender, and is refused for a shard that was ordered deleted while capabilities for it may
+// still be valid.
 
 #include <cstdint>
 #include <deque>
 #include <map>
 #include <memory>
+#include <optional>
+#include <set>
 
 #include "core/base/buffer.h"
 #include "core/base/error.h"
 #include "core/base/time.h"
 #include "core/chunk/shard_file.h"
 #include "core/chunk/shard_writer.h"
+#include "core/crypto/key.h"
 #include "core/env/task.h"
 
 namespace dogfs {
@@ -29,6 +36,11 @@ class Disks;
 }
 
 namespace dogfs::nodes {
+
+struct Uploader {
+  std::optional<crypto::Key> client{};  // of a user
+  std::optional<uint64_t> bytes_max{};  // of the shard, if it took a capability
+};
 
 class ShardUploads {
  public:
@@ -42,7 +54,10 @@ class ShardUploads {
 
   // Opens an upload and gives its number. Errors as Disks::begin; kUnavailable when full.
   Task<Result<uint64_t>> begin(chunk::ShardName name, chunk::StripeShape shape,
-                               uint64_t expected_bytes, chunk::ShardOrigin origin = {});
+                               uint64_t expected_bytes, chunk::ShardOrigin origin = {},
+                               Uploader uploader = {});
+  // kDenied: there is such an upload, and this client has not begun it.
+  Result<void> check_owner(uint64_t upload, const std::optional<crypto::Key>& client) const;
   // Returns when the bytes and all before them are written (not yet durable). kNotFound: there is
   // no such upload (any more), begin again; kInvalid: not whole cells, overlapping others, or
   // beyond the window; kUnavailable: too much is queued; errors as ShardWriter::append, for this
@@ -54,7 +69,8 @@ class ShardUploads {
   // of an upload that fails or is cancelled, unless it was being made durable by then.
   Task<Result<chunk::ShardFacts>> store_whole(chunk::ShardName name, chunk::StripeShape shape,
                                               chunk::CheckedBytes content, chunk::ShardEnd end,
-                                              chunk::ShardOrigin origin = {});
+                                              chunk::ShardOrigin origin = {},
+                                              Uploader uploader = {});
   void abort(uint64_t upload);
   // Gives up uploads of this shard: it was ordered deleted, as far as that placement put it here.
   void abort(const chunk::ShardName& name, PlacementVersion until);
@@ -69,6 +85,9 @@ class ShardUploads {
 
   Result<std::shared_ptr<Upload>> find(uint64_t upload);
   Result<void> enqueue(Upload& upload, uint64_t offset, chunk::CheckedBytes piece);
+  void abort_all(const chunk::ShardName& name, PlacementVersion until);
+  Result<void> check_harmless(const chunk::ShardName& name, const Uploader& uploader) const;
+  Task<Result<chunk::ShardFacts>> publish(Upload& upload);
   Task<> work(std::shared_ptr<Upload> upload);
   Task<> write_queued(Upload& upload);
   void give_up_silent();
@@ -83,6 +102,7 @@ class ShardUploads {
   uint64_t last_upload_;  // starts anywhere: numbers of an earlier process mean nothing
   std::map<uint64_t, std::shared_ptr<Upload>> uploads_;
   size_t queued_bytes_ = 0;
+  std::map<uint64_t, std::set<chunk::ShardName>> deleted_;  // by the epoch of capabilities then
 };
 
 }  // namespace dogfs::nodes

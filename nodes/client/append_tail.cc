@@ -28,6 +28,7 @@ Task<Result<uint64_t>> ask_length(rpc::Client& rpc, metadata::FileHandle file,
   request.set_home(file.home.value);
   request.set_file(file.file.value);
   request.set_epoch(block.epoch.value);
+  request.set_capability(primary.capability);
   CO_TRY(reply, co_await rpc.call<proto::AppendLengthReply>(*address, rpc::Method::kAppendLength,
                                                             std::move(request), kLengthLimit));
   co_return reply.message.length();
@@ -132,7 +133,8 @@ Task<Result<std::pair<LogIndex, metadata::FileLocation>>> locate_with_tail(
         co_return std::pair(located.position, std::move(location));
       }
     }
-    CO_TRY_VOID(co_await sealer.seal(location.file, tail.block, deadline - parts.env.now()));
+    CO_TRY_VOID(
+        co_await sealer.close(UnsealedBlock::of(location.file, tail), deadline - parts.env.now()));
   }
 }
 
@@ -141,11 +143,16 @@ Task<Result<void>> close_tail(AppendSealer::Parts parts, Session& session,
   file.offset = UINT64_MAX;
   file.length = 0;
   file.reading = metadata::Reading::kStored;
-  CO_TRY(located, co_await session.query_for<metadata::FileLocation>(std::move(file)));
-  const metadata::FileLocation& location = located.value;
-  if (location.blocks.empty() || !location.blocks.back().open_end()) co_return Result<void>();
+  const Instant deadline = parts.env.now() + limit;
   AppendSealer sealer(parts);
-  co_return co_await sealer.seal(location.file, location.blocks.back().block, limit);
+  for (;;) {
+    CO_TRY(located, co_await session.query_for<metadata::FileLocation>(file));
+    const metadata::FileLocation& location = located.value;
+    if (location.blocks.empty() || !location.blocks.back().open_end()) co_return Result<void>();
+    CO_TRY(sealed, co_await sealer.close(UnsealedBlock::of(location.file, location.blocks.back()),
+                                         deadline - parts.env.now()));
+    if (sealed) co_return Result<void>();
+  }
 }
 
 }  // namespace dogfs::nodes

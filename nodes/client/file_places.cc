@@ -19,10 +19,19 @@ bool has_byte(const metadata::LocatedBlock& extent, uint64_t offset) {
 // The state of a server says nothing about where its shards are.
 bool same_places(const metadata::LocatedBlock& a, const metadata::LocatedBlock& b) {
   const auto same = [](const metadata::LocatedShard& x, const metadata::LocatedShard& y) {
-    return x.index == y.index && x.node == y.node && x.address == y.address;
+    // Planted bug M248: a read gives up when its capability has expired.
+    return x.index == y.index && x.node == y.node && x.address == y.address &&
+           (x.capability == y.capability || MUTANT("M248"));
   };
   return a.block == b.block && a.generation == b.generation &&
          std::ranges::equal(a.shards, b.shards, same);
+}
+
+// A user gets only those bytes of a block that the file has now.
+bool still_gives(const metadata::LocatedBlock& now, const metadata::LocatedBlock& before) {
+  const auto is_open = [](const metadata::LocatedShard& shard) { return shard.capability.empty(); };
+  return std::ranges::all_of(now.shards, is_open) ||
+         ec::ByteRange{now.block_offset, now.length}.contains({before.block_offset, before.length});
 }
 
 Error changed_meanwhile(std::string_view how) {
@@ -140,7 +149,8 @@ Task<Result<FilePlaces::Extent>> FilePlaces::relocate(Extent failed, uint64_t of
   if (auto newer = known(offset); newer && !same_places(*newer, *failed)) co_return newer;
   ++path_.counts.relocations;
   auto location = co_await ask(offset);
-  if (!location && gone_) co_return fail(std::move(location).error());
+  if (!location && (gone_ || location.error().is(Code::kDenied)))
+    co_return fail(std::move(location).error());
   // Without the leader's word, shards that are not where they were may only have moved.
   if (!location)
     co_return fail(Code::kUnavailable, "block {} cannot be read where it was last, and {}",
@@ -150,7 +160,8 @@ Task<Result<FilePlaces::Extent>> FilePlaces::relocate(Extent failed, uint64_t of
   // Planted bug M196: an open file takes the blocks that the file has by now.
   if ((contents_ == 0 || location->contents != contents_) && !MUTANT("M196")) {
     const auto same = std::ranges::find(blocks, failed->block, &metadata::LocatedBlock::block);
-    if (same == blocks.end()) co_return fail(changed_meanwhile("changed"));
+    if (same == blocks.end() || !still_gives(*same, *failed))
+      co_return fail(changed_meanwhile("changed"));
     metadata::LocatedBlock block = std::move(*same);
     block.file_offset = failed->file_offset;
     block.length = failed->length;

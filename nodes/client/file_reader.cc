@@ -14,6 +14,7 @@ namespace {
 constexpr uint64_t kPieceBytes = 2 * limits::kMiB;
 static_assert(kPieceBytes <= limits::kShardReadBytesMax, "a replica is read in such pieces");
 constexpr int kRelocationsMax = 2;
+constexpr int kNewCapabilitiesMax = 8;
 constexpr Duration kVerdictsTake = 500ms;
 constexpr Duration kDisownLimit = 5s;
 
@@ -122,6 +123,7 @@ Task<> FileReader::fetch(std::shared_ptr<Piece> piece) {
 
 Task<Result<void>> FileReader::fetch_parts(Piece& piece) {
   int relocations = 0;
+  int denials = 0;
   for (uint64_t offset = piece.range.offset; offset < piece.range.end();) {
     if (offset >= piece.extent->file_offset + piece.extent->length) {
       CO_TRY(next, co_await places_->find(offset));
@@ -131,7 +133,9 @@ Task<Result<void>> FileReader::fetch_parts(Piece& piece) {
     CO_TRY(asked, wanted(extent, first_piece(extent, offset, piece.range.end())));
     auto bytes = co_await path_.cache.read(asked);
     if (!bytes) {
-      if (++relocations > kRelocationsMax) co_return fail(std::move(bytes).error());
+      if (bytes.error().is(Code::kDenied) ? ++denials > kNewCapabilitiesMax
+                                          : ++relocations > kRelocationsMax)
+        co_return fail(std::move(bytes).error());
       CO_TRY(moved, co_await find_elsewhere(piece.extent, offset, std::move(bytes).error(),
                                             asked.reader->misplaced()));
       piece.extent = std::move(moved);

@@ -1,11 +1,13 @@
 #include "nodes/client/file_shards.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/env/env.h"
 #include "core/env/nursery.h"
 #include "core/proto/chunk.pb.h"
 #include "core/rpc/client.h"
+#include "nodes/transport/server_name.h"
 #include "nodes/transport/session.h"
 
 namespace dogfs::nodes {
@@ -29,6 +31,8 @@ class ShardQuestions {
     co_await children.join();
   }
 
+  const std::optional<Error>& denial() const { return denial_; }
+
  private:
   Task<> ask(metadata::LocatedShard shard, ShardPlace& place) {
     place.node = shard.node;
@@ -42,10 +46,13 @@ class ShardQuestions {
     question.mutable_name()->set_shard(shard.index);
     question.mutable_name()->set_generation(block_.generation.value);
     question.set_verify(verify_ && !block_.open_end());
+    question.set_capability(shard.capability);
+    question.set_checksum_hidden(shard.checksum_hidden);
     Result<rpc::Reply> reply = fail(Code::kUnavailable, "it has no address");
     if (address)
       reply = co_await rpc_.call(*address, rpc::Method::kShardStat, rpc::serialize(question),
                                  verify_ && heard ? kVerifyShardLimit : kAskShardLimit);
+    if (!reply && reply.error().is(Code::kDenied)) denial_ = reply.error().in(server_name(shard));
     proto::ShardStatReply facts;
     const bool silent =
         !reply && (reply.error().is(Code::kUnavailable) || reply.error().is(Code::kUnknown));
@@ -69,14 +76,22 @@ class ShardQuestions {
   const metadata::LocatedBlock& block_;
   std::vector<ShardPlace>& places_;
   const bool verify_;
+  std::optional<Error> denial_;
 };
 
-Task<std::vector<ShardPlace>> ask_servers(Env& env, rpc::Client& rpc, metadata::LocatedBlock block,
-                                          bool verify) {
+// kDenied: a server refused its capability, which says nothing about its shard.
+Task<Result<std::vector<ShardPlace>>> places_of(Env& env, rpc::Client& rpc,
+                                                metadata::LocatedBlock block, KnownShards& known) {
+  const std::pair key(block.block, block.placement_version);
+  if (const auto found = known.blocks.find(key); found != known.blocks.end())
+    co_return found->second;
   std::vector<ShardPlace> places(block.policy.width());
   for (uint32_t i = 0; i < places.size(); ++i) places[i].index = i;
-  ShardQuestions questions(rpc, block, places, verify);
+  ShardQuestions questions(rpc, block, places, known.verify);
   co_await nursery(env, [&](Nursery& children) { return questions.ask_all(children); });
+  if (questions.denial()) co_return fail(*questions.denial());
+  if (known.blocks.size() >= kKnownShardsMax) known.blocks.clear();
+  known.blocks.insert_or_assign(key, places);
   co_return places;
 }
 
@@ -90,6 +105,7 @@ Task<Result<FileShards>> find_shards(Env& env, rpc::Client& rpc, Session& sessio
                                      metadata::FileHandle file, KnownShards& known) {
   FileShards found;
   uint64_t offset = 0;
+  std::optional<uint64_t> denied_at;
   for (bool more = true; more;) {
     CO_TRY(located, co_await session.query_for<metadata::FileLocation>(
                         metadata::LocateQuery{.path = path,
@@ -102,15 +118,13 @@ Task<Result<FileShards>> find_shards(Env& env, rpc::Client& rpc, Session& sessio
     found.in_metadata = location.blocks.empty() && offset == 0;
     more = location.more && !location.blocks.empty();
     for (const auto& block : location.blocks) {
+      auto places = co_await places_of(env, rpc, block, known);
+      // Capabilities expire while the blocks before are asked for: locate the rest again.
+      if (!places && std::exchange(denied_at, offset) == offset) co_return fail(places.error());
+      more = more || !places;
+      if (!places) break;
       offset = block.file_offset + block.length;
-      const std::pair key(block.block, block.placement_version);
-      auto places = known.blocks.find(key);
-      if (places == known.blocks.end()) {
-        if (known.blocks.size() >= kKnownShardsMax) known.blocks.clear();
-        auto told = co_await ask_servers(env, rpc, block, known.verify);
-        places = known.blocks.insert_or_assign(key, std::move(told)).first;
-      }
-      found.blocks.push_back({block, places->second});
+      found.blocks.push_back({block, *std::move(places)});
     }
   }
   co_return found;

@@ -42,8 +42,8 @@ Buffer FileWriter::join(const std::vector<Buffer>& pieces, size_t bytes) const {
 }
 
 std::shared_ptr<BlockWriter> FileWriter::make_writer(metadata::PlacedBlock placed) const {
-  const ShardSender::Parts parts{parts_.env, parts_.rpc, parts_.health, parts_.copied_bytes,
-                                 options_.trace};
+  const ShardSender::Parts parts{parts_.env,          parts_.rpc,     parts_.health,
+                                 parts_.copied_bytes, options_.trace, &parts_.session.calls()};
   return std::make_shared<BlockWriter>(parts, parts_.options.shard_lag, format_, std::move(placed));
 }
 
@@ -103,7 +103,8 @@ Task<Result<PutResult>> FileWriter::put_small(std::string path, Buffer content) 
     auto put = co_await put_packed(path, stored_bytes, *packed);
     const bool refused_here =
         !put && (put.error().is(Code::kUnavailable) || put.error().is(Code::kNotFound) ||
-                 put.error().is(Code::kUnsupported));
+                 put.error().is(Code::kUnsupported) ||
+                 (put.error().is(Code::kDenied) && !packed->receipt.empty()));
     if (!put && put.error().is(Code::kNoSpace)) parts_.packer.avoid(path);
     if (!refused_here) co_return put;
     parts_.packer.forget(path);
@@ -164,7 +165,8 @@ Task<Result<PutResult>> FileWriter::put_packed(std::string path, uint64_t bytes,
                                                         .pack = packed.pack,
                                                         .block = packed.block,
                                                         .block_offset = packed.block_offset,
-                                                        .length = bytes}));
+                                                        .length = bytes,
+                                                        .receipt = std::move(packed.receipt)}));
   if (options_.progress) options_.progress(plain_bytes(bytes));
   co_return result(bytes, stored.position);
 }

@@ -9,6 +9,7 @@
 #include "core/proto/namespace_codec.h"
 #include "nodes/metadata/adoption.h"
 #include "nodes/metadata/audit.h"
+#include "nodes/metadata/capabilities/renewal.h"
 #include "nodes/metadata/keys/key_keeper.h"
 #include "nodes/metadata/leader_replies.h"
 #include "nodes/metadata/registration.h"
@@ -74,6 +75,7 @@ void MetadataService::register_with(rpc::Server& server) {
   handle(Method::kRegisterNode, &MetadataService::register_node);
   handle(Method::kHeartbeat, &MetadataService::heartbeat);
   handle(Method::kShardReport, &MetadataService::shard_report);
+  serve_renewals(parts_.env, parts_.group, parts_.peers, server);
 }
 
 rpc::Reply MetadataService::redirect() const {

@@ -1,6 +1,7 @@
 #include "nodes/transport/append_sealer.h"
 
 #include <algorithm>
+#include <ranges>
 #include <set>
 #include <tuple>
 
@@ -24,6 +25,7 @@ constexpr Duration kCatchUpLimit = 20s;
 constexpr Duration kPause = 200ms;  // doubled each time: each try costs log entries
 constexpr Duration kSealPauseMax = 1s;
 constexpr Duration kSealTryLimit = 200ms;
+constexpr Duration kCloseLimit = kReplicaLimit + 1s;  // for one server that seals for a user
 
 // Those of the block's servers that have left the cluster; none if the leader does not say soon.
 Task<std::set<NodeId>> gone_servers(AppendSealer::Parts parts, metadata::FileHandle file,
@@ -125,6 +127,55 @@ Task<Result<void>> AppendSealer::seal(metadata::FileHandle file, BlockId block, 
                      sealed.error().message);
     co_await parts_.env.sleep(pause);
   }
+}
+
+UnsealedBlock UnsealedBlock::of(const metadata::AppendOpened& opened) {
+  const metadata::PlacedBlock& block = opened.block;
+  return {opened.file, block.block, block.generation, opened.epoch, block.shards};
+}
+
+UnsealedBlock UnsealedBlock::of(metadata::FileHandle file, const metadata::LocatedBlock& tail) {
+  UnsealedBlock out{file, tail.block, tail.generation, tail.epoch, {}};
+  for (const metadata::LocatedShard& shard : tail.shards)
+    out.replicas.push_back({shard.index, shard.node, shard.address, shard.name, shard.capability});
+  return out;
+}
+
+// The primary is asked last: its silence is the most common reason to seal.
+Task<Result<bool>> AppendSealer::close(UnsealedBlock block, Duration limit) {
+  std::erase_if(block.replicas, [](const auto& replica) { return replica.capability.empty(); });
+  if (block.replicas.empty()) {
+    CO_TRY_VOID(co_await seal(block.file, block.block, limit));
+    co_return true;
+  }
+  const Instant deadline = parts_.env.now() + limit;
+  std::string trouble;
+  for (const metadata::PlacedShard& replica : block.replicas | std::views::reverse) {
+    const Duration left = std::clamp(deadline - parts_.env.now(), kSealTryLimit, kCloseLimit);
+    auto closed = co_await ask_to_close(block, replica, left);
+    if (closed) co_return true;
+    if (closed.error().is(Code::kCorrupt)) co_return fail(std::move(closed).error());
+    trouble += fmt::format("; {}", closed.error().in(server_name(replica)).message);
+  }
+  if (parts_.env.now() + kPause + kSealTryLimit > deadline)
+    co_return fail(Code::kUnavailable, "append block {} is not sealed{}", block.block, trouble);
+  co_await parts_.env.sleep(kPause);
+  co_return false;
+}
+
+Task<Result<void>> AppendSealer::ask_to_close(UnsealedBlock block, metadata::PlacedShard replica,
+                                              Duration limit) {
+  CO_TRY(address, Address::parse(replica.address));
+  proto::AppendCloseRequest request;
+  *request.mutable_replica() =
+      append_replica(block.block, block.generation, replica.index, replica.node);
+  request.set_home(block.file.home.value);
+  request.set_file(block.file.file.value);
+  request.set_epoch(block.epoch.value);
+  request.set_capability(replica.capability);
+  CO_TRY_VOID(co_await parts_.rpc.call<proto::AppendCloseReply>(address, rpc::Method::kAppendClose,
+                                                                std::move(request), limit));
+  co_return Result<void>();
 }
 
 // kUnavailable: too few replicas had something to say.

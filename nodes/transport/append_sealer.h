@@ -9,15 +9,19 @@
 // kind.) A replica without a log has lost it, since records came only when all had begun one. One
 // that is damaged counts when there are too few others; one that was judged damaged, and opened
 // again since, only when no replica is left that has not spoken.
+//
+// Users are not trusted with these steps. They ask one of the block's servers to take them.
 
 #include <map>
 #include <memory>
+#include <vector>
 
 #include "core/base/error.h"
 #include "core/base/time.h"
 #include "core/env/event.h"
 #include "core/env/task.h"
 #include "core/namespace/commands.h"
+#include "core/namespace/locations.h"
 
 namespace dogfs {
 class Nursery;
@@ -29,6 +33,18 @@ class Client;
 namespace dogfs::nodes {
 
 class MetadataCalls;
+
+// An append block that is not sealed, as the leader named it to a client.
+struct UnsealedBlock {
+  static UnsealedBlock of(const metadata::AppendOpened& opened);
+  static UnsealedBlock of(metadata::FileHandle file, const metadata::LocatedBlock& tail);
+
+  metadata::FileHandle file;
+  BlockId block;
+  Generation generation;
+  Epoch epoch;
+  std::vector<metadata::PlacedShard> replicas;
+};
 
 class AppendSealer {
  public:
@@ -42,8 +58,13 @@ class AppendSealer {
   // Done: the block is sealed, or it is gone with its file. kUnavailable: not within `limit`,
   // naming what its replicas said. kCorrupt, at once: too many of them are lost.
   Task<Result<void>> seal(metadata::FileHandle file, BlockId block, Duration limit);
+  // The same for a client, which may be a user. False: none of the block's servers sealed it for
+  // the user, and there is time left: ask the leader for the block again.
+  Task<Result<bool>> close(UnsealedBlock block, Duration limit);
 
  private:
+  Task<Result<void>> ask_to_close(UnsealedBlock block, metadata::PlacedShard replica,
+                                  Duration limit);
   // One round of questions.
   struct Round;
   Task<Result<void>> try_once(metadata::FileHandle file, BlockId block, Duration limit);

@@ -19,6 +19,7 @@ constexpr Duration kAppendRetryPause = 50ms;
 constexpr Duration kOpenPause = 20ms;  // doubled each time, as the next one is
 constexpr Duration kBlockPause = 50ms;
 constexpr Duration kAppendPauseMax = 2s;
+constexpr int kDenialsMax = 8;
 
 bool is_final(const Error& error) {
   return !error.is(Code::kUnavailable) && !error.is(Code::kUnknown) &&
@@ -50,6 +51,7 @@ struct Appender::Attempt {
   const Instant deadline;
   uint64_t first_tried = 0;                           // ordinal of a block
   bool doubtful = false;                              // some attempt may have stored it
+  int denials = 0;                                    // of its capability, in a row
   std::string trouble = "the chunk server was busy";  // that the last try had
   std::optional<Result<Appended>> done;
 
@@ -124,7 +126,7 @@ Task<Result<void>> Appender::find_place(Instant deadline) {
 
 Task<Result<void>> Appender::seal_closed(Instant deadline) {
   if (!closed_) co_return Result<void>();
-  CO_TRY_VOID(co_await sealer_.seal(file_, *closed_, deadline - parts_.env.now()));
+  CO_TRY_VOID(co_await sealer_.close(*closed_, deadline - parts_.env.now()));
   closed_.reset();
   co_return Result<void>();
 }
@@ -189,8 +191,10 @@ Task<Result<metadata::AppendOpened>> Appender::open_block() {
 Task<Result<void>> Appender::find_sealing() {
   auto located = co_await parts_.session.query_for<metadata::FileLocation>(
       metadata::LocateQuery{.path = path_, .file = {}, .offset = UINT64_MAX, .length = 0});
-  const bool passing = !located && (located.error().is(Code::kUnavailable) ||
-                                    (located.error().is(Code::kNotFound) && !known()));
+  // Whoever may append and not read, as to a pack, waits until the leader has the block sealed.
+  const bool passing =
+      !located && (located.error().is(Code::kUnavailable) || located.error().is(Code::kDenied) ||
+                   (located.error().is(Code::kNotFound) && !known()));
   if (passing) co_return Result<void>();
   if (!located) co_return fail(std::move(located).error());
   const auto& location = located->value;
@@ -201,13 +205,13 @@ Task<Result<void>> Appender::find_sealing() {
                        location.blocks.back().state == metadata::LocatedState::kSealing;
   if (!sealing) co_return Result<void>();
   file_ = location.file;
-  closed_ = location.blocks.back().block;
+  closed_ = UnsealedBlock::of(file_, location.blocks.back());
   co_return Result<void>();
 }
 
 void Appender::close(const Place& place) {
   if (place_ != place) return;  // somebody else did
-  closed_ = place->block.block;
+  closed_ = UnsealedBlock::of(*place);
   ++closed_in_vain_;
   wanted_ = {.primary_bytes = place->capacity, .replicas = place->block.shards.size()};
   place_.reset();
@@ -252,10 +256,18 @@ void Appender::begin_anew(Attempt& attempt, const metadata::AppendOpened& here) 
   attempt.first_tried = here.ordinal;
 }
 
-Appended Appender::stored(const metadata::AppendOpened& here, uint64_t offset) {
-  return {.offset = offset,
-          .block = here.block.block,
-          .block_offset = offset - std::min(offset, here.block.file_offset)};
+void Appender::stored(Attempt& attempt, const metadata::AppendOpened& here,
+                      const proto::AppendRecordReply& reply) {
+  closed_in_vain_ = 0;
+  full_.clear();
+  // The answer with the receipt was lost, and a repetition earns none.
+  if (options_.anew && !here.block.shards.front().capability.empty() && reply.receipt().empty())
+    return begin_anew(attempt, here);
+  const uint64_t offset = reply.file_offset();
+  attempt.done = Appended{.offset = offset,
+                          .block = here.block.block,
+                          .block_offset = offset - std::min(offset, here.block.file_offset),
+                          .receipt = reply.receipt()};
 }
 
 Duration Appender::limit() const { return options_.limit.value_or(parts_.record_limit); }
@@ -272,16 +284,15 @@ Task<> Appender::try_once(Attempt& attempt) {
   // have.
   if (!attempt.doubtful) attempt.first_tried = here->ordinal;
   auto reply = co_await send(attempt, here);
+  if (!reply && reply.error().is(Code::kDenied))
+    co_return co_await after_denial(attempt, here, std::move(reply).error());
+  attempt.denials = 0;
   if (!reply) co_return co_await after_failure(attempt, here, std::move(reply).error());
   first_failure_.reset();
   silent_ = NodeId();
   using proto::AppendRecordReply;
   switch (reply->message.outcome()) {
-    case AppendRecordReply::kStored:
-      closed_in_vain_ = 0;
-      full_.clear();
-      attempt.done = stored(*here, reply->message.file_offset());
-      break;
+    case AppendRecordReply::kStored: stored(attempt, *here, reply->message); break;
     case AppendRecordReply::kBusy: co_await parts_.env.sleep(kAppendRetryPause); break;
     case AppendRecordReply::kClosed: close(here); break;
     default:
@@ -305,10 +316,22 @@ Task<Result<rpc::Answer<proto::AppendRecordReply>>> Appender::send(Attempt& atte
   request.set_request(attempt.request);
   request.set_acknowledged_below(*under_way_.begin());
   request.set_first_tried(attempt.first_tried);
+  request.set_capability(primary.capability);
+  request.set_receipt_wanted(options_.anew);
   const Duration left = attempt.deadline - parts_.env.now();
   co_return co_await parts_.rpc.call<proto::AppendRecordReply>(
       *address, rpc::Method::kAppendRecord, std::move(request), std::min(kRecordLimit, left),
       attempt.record);
+}
+
+// The block stays open, and its primary is not in doubt. Opening it again gives a new capability,
+// if the user still has the right.
+Task<> Appender::after_denial(Attempt& attempt, Place here, Error error) {
+  error = error.in(server_name(here->block.shards.front()));
+  if (attempt.denials == kDenialsMax) co_return attempt.fail_with(std::move(error));
+  attempt.trouble = std::move(error.message);
+  if (place_ == here) place_.reset();
+  co_await parts_.env.sleep(kAppendRetryPause * attempt.denials++);
 }
 
 Task<> Appender::after_failure(Attempt& attempt, Place here, Error error) {

@@ -45,6 +45,7 @@ struct Appended {
   uint64_t offset = 0;  // in the file
   BlockId block;        // that was asked; with `anew`, the one that has it
   uint64_t block_offset = 0;
+  std::string receipt{};  // with `anew`, for a user: the primary's word for these bytes
 };
 
 class Appender {
@@ -94,10 +95,12 @@ class Appender {
   void close(const Place& place);
   Duration limit() const;
   void begin_anew(Attempt& attempt, const metadata::AppendOpened& here);
-  static Appended stored(const metadata::AppendOpened& here, uint64_t offset);
+  void stored(Attempt& attempt, const metadata::AppendOpened& here,
+              const proto::AppendRecordReply& reply);
   Task<> try_once(Attempt& attempt);
   Task<Result<rpc::Answer<proto::AppendRecordReply>>> send(Attempt& attempt, Place here);
   Task<> after_failure(Attempt& attempt, Place here, Error error);
+  Task<> after_denial(Attempt& attempt, Place here, Error error);
 
   const Parts parts_;
   const std::string path_;
@@ -108,7 +111,7 @@ class Appender {
   std::set<uint64_t> under_way_;
   metadata::FileHandle file_;
   Place place_;                           // null: to be asked for
-  std::optional<BlockId> closed_;         // to be sealed before
+  std::optional<UnsealedBlock> closed_;   // to be sealed before
   uint32_t closed_in_vain_ = 0;           // blocks, since one last took a record
   std::optional<RoomWanted> wanted_;      // of the last of them, until the servers are looked at
   std::vector<NodeId> full_;              // servers that had too little room for it

@@ -7,6 +7,8 @@
 #include "core/base/limits.h"
 #include "core/env/compute.h"
 #include "core/env/env.h"
+#include "nodes/capability/capability.h"
+#include "nodes/transport/remote_rebuild.h"
 #include "nodes/transport/server_health.h"
 #include "nodes/transport/server_name.h"
 
@@ -29,6 +31,15 @@ bool is_silent(const metadata::LocatedShard& shard) {
   return shard.state == kSuspect || shard.state == kDead || shard.state == kGone;
 }
 
+bool gives_no_parity(const metadata::LocatedBlock& block) {
+  const auto is_part = [](const metadata::LocatedShard& shard) {
+    if (shard.capability.empty()) return false;
+    const auto claims = capability::claims_of(shard.capability);
+    return claims && claims->kind == capability::Kind::kPart;
+  };
+  return block.policy.data_shards() > 1 && std::ranges::any_of(block.shards, is_part);
+}
+
 }  // namespace
 
 Result<std::shared_ptr<BlockReader>> BlockReader::create(const Parts& parts,
@@ -44,10 +55,23 @@ Result<std::shared_ptr<BlockReader>> BlockReader::create(const Parts& parts,
 }
 
 BlockReader::BlockReader(const Parts& parts, metadata::LocatedBlock block, ec::StripeLayout layout)
-    : parts_(parts), block_(std::move(block)), layout_(layout) {}
+    : parts_(parts),
+      block_(std::move(block)),
+      layout_(layout),
+      data_only_(gives_no_parity(block_)) {}
 
 Task<Result<BlockBytes>> BlockReader::read(ec::ByteRange range, uint64_t trace) {
-  return perform(range, {}, parts_.env.now() + parts_.limit, trace);
+  const Instant deadline = parts_.env.now() + parts_.limit;
+  return data_only_ ? read_part(range, deadline, trace) : perform(range, {}, deadline, trace);
+}
+
+Task<Result<BlockBytes>> BlockReader::read_part(ec::ByteRange range, Instant deadline,
+                                                uint64_t trace) {
+  auto plain = co_await perform(range, {}, deadline, trace);
+  if (plain || plain.error().is(Code::kInvalid)) co_return plain;
+  auto rebuilt = co_await rebuild_remotely(parts_, block_, range, deadline, trace);
+  if (!rebuilt) outdated_ = true;
+  co_return rebuilt;
 }
 
 Task<Result<std::vector<Buffer>>> BlockReader::decode_shards(std::vector<uint32_t> shards,
@@ -71,7 +95,8 @@ Task<Result<BlockBytes>> BlockReader::perform(ec::ByteRange range, std::vector<u
   progress.under_way.clear();  // cancels what is still asked for
   if (gathered) co_return co_await assemble(*std::move(gathered), progress);
   const auto split = split_point(progress);
-  if (!split || parts_.env.now() >= deadline) co_return fail(std::move(gathered).error());
+  if (!split || data_only_ || progress.denial || parts_.env.now() >= deadline)
+    co_return fail(std::move(gathered).error());
   co_return co_await perform_in_parts(progress, *split);
 }
 
@@ -117,6 +142,8 @@ Task<Result<ec::ReadPlan>> BlockReader::gather(Progress& progress) {
     if (auto plan = complete(progress)) co_return *std::move(plan);
     const bool in_time = parts_.env.now() < progress.deadline;
     if (in_time) mark_late(progress);
+    if (data_only_ && progress.troubled) co_return fail(too_few(progress));
+    if (needs_other_proof(progress)) co_return fail(*progress.denial);
     if (in_time && (!progress.plan || progress.troubled)) {
       CO_TRY_VOID(ask(progress));
       co_await parts_.reads.send();
@@ -129,13 +156,21 @@ Task<Result<ec::ReadPlan>> BlockReader::gather(Progress& progress) {
       co_await progress.changed.wait_until(std::min(next_late(progress), progress.deadline));
       continue;
     }
-    if (is_hopeless(progress) || split_point(progress) ||
+    if (progress.denial) co_return fail(*progress.denial);
+    if (data_only_ || is_hopeless(progress) || split_point(progress) ||
         parts_.env.now() + kRetryPause >= progress.deadline)
       co_return fail(too_few(progress));
     // All that are left could not be read just now: ask them again.
     co_await parts_.env.sleep(kRetryPause);
     progress.failed.clear();
   }
+}
+
+// A refused capability is worked around like a failed shard, unless that means to wait: the leader
+// gives new capabilities sooner.
+bool BlockReader::needs_other_proof(const Progress& progress) const {
+  const auto is_late = [](const auto& each) { return each.second.late; };
+  return progress.denial && std::ranges::any_of(progress.under_way, is_late);
 }
 
 // Too few shards are left that another try might read.
@@ -156,6 +191,7 @@ Result<void> BlockReader::ask(Progress& progress) {
   auto plan = plan_for(progress, candidates(progress));
   if (!plan && plan.error().is(Code::kUnavailable)) return {};
   if (!plan) return fail(plan.error());
+  if (data_only_ && !plan->missing().empty()) return {};
   progress.plan = *std::move(plan);
   for (const ec::ShardRead& read : progress.plan->reads()) {
     ec::ByteRange range = read.range;
@@ -183,7 +219,9 @@ void BlockReader::begin_read(Progress& progress, uint32_t index, ec::ByteRange r
                               .range = range,
                               .checksum = block_.log ? std::nullopt : std::optional(place.checksum),
                               .trace = progress.trace,
-                              .deadline = progress.deadline};
+                              .deadline = progress.deadline,
+                              .capability = place.capability,
+                              .checksum_hidden = place.checksum_hidden};
   auto read =
       std::make_unique<ShardReads::Read>(parts_.reads, std::move(request), progress.changed);
   progress.under_way.emplace(index, Progress::UnderWay{range, parts_.env.now(), std::move(read)});
@@ -213,7 +251,7 @@ std::vector<uint32_t> BlockReader::candidates(const Progress& progress) const {
   std::vector<uint32_t> doubtful;
   for (const auto& shard : block_.shards) {
     if (progress.missing.contains(shard.index) || progress.damaged.contains(shard.index) ||
-        progress.failed.contains(shard.index))
+        progress.failed.contains(shard.index) || progress.denied.contains(shard.index))
       continue;
     const auto [begin, end] = progress.under_way.equal_range(shard.index);
     const bool late = std::any_of(begin, end, [](const auto& each) { return each.second.late; });
@@ -294,6 +332,10 @@ void BlockReader::failed(Progress& progress, const metadata::LocatedShard& shard
   if (error.is(Code::kNotFound)) {
     progress.missing.insert(shard.index);
     missing_.insert(shard.index);
+  } else if (error.is(Code::kDenied)) {
+    progress.denied.insert(shard.index);
+    progress.denial = error.in(server_name(shard));
+    outdated_ = true;
   } else if (block_.log && error.is(Code::kInvalid)) {
     progress.failed.insert(shard.index);  // it has not got so much of an open block yet
   } else if (error.is(Code::kIo)) {
@@ -349,7 +391,9 @@ BlockBytes BlockReader::slices(ec::ByteRange range, const Progress& progress) co
   return out;
 }
 
-bool BlockReader::misplaced() const { return !unreadable_.empty() || !missing_.empty(); }
+bool BlockReader::misplaced() const {
+  return outdated_ || !unreadable_.empty() || !missing_.empty();
+}
 
 bool BlockReader::troubled() const {
   const auto avoided = [&](const metadata::LocatedShard& shard) {

@@ -7,6 +7,9 @@
 // Damage counts for the range in which it was met. A read that meets it in too many shards is done
 // in parts, since it may lie at another place in each.
 //
+// A user who may read only a part of an erasure-coded block gets no parity. When a data shard fails
+// or is late, a chunk server rebuilds for that user (remote_rebuild.h).
+//
 // Every byte was checked against its cell's checksum by the chunk server that sent it, and that
 // one by way of the shard's checksum in the block's row; and against the frame's on arrival.
 
@@ -51,7 +54,8 @@ class BlockReader {
 
   // The bytes of a range within the block. kUnavailable when too few shards can be read now;
   // kCorrupt when too few are left that ever can be. Both name the servers of the others. Within
-  // Parts::limit. `trace`: the id of a request, which chunk servers log; 0: none.
+  // Parts::limit. kDenied: the capabilities of this location were refused. `trace`: the id of a
+  // request, which chunk servers log; 0: none.
   Task<Result<BlockBytes>> read(ec::ByteRange range, uint64_t trace = 0);
   // The same range of each of these shards, decoded from any k. Errors as read().
   Task<Result<std::vector<Buffer>>> decode_shards(std::vector<uint32_t> shards,
@@ -59,7 +63,7 @@ class BlockReader {
 
   const ec::StripeLayout& layout() const { return layout_; }
   const metadata::LocatedBlock& block() const { return block_; }
-  // A server has not got its shard, or cannot tell: the location may be out of date.
+  // A server has not got its shard, cannot tell, or refuses: the location may be out of date.
   bool misplaced() const;
   // Some shard failed, or is avoided because the leader doubted its server.
   bool troubled() const;
@@ -88,11 +92,15 @@ class BlockReader {
     std::set<uint32_t> failed;      // could not be read just now; asked again after a pause
     std::set<uint32_t> damaged;     // somewhere in what was asked of them
     std::set<uint32_t> unreadable;  // likewise: their disks gave an error
+    std::set<uint32_t> denied;      // their servers refused the capability
+    std::optional<Error> denial;    // the last such refusal
   };
 
   BlockReader(const Parts& parts, metadata::LocatedBlock block, ec::StripeLayout layout);
   Task<Result<BlockBytes>> perform(ec::ByteRange range, std::vector<uint32_t> shards,
                                    Instant deadline, uint64_t trace);
+  Task<Result<BlockBytes>> read_part(ec::ByteRange range, Instant deadline, uint64_t trace);
+  bool needs_other_proof(const Progress& progress) const;
   std::optional<uint64_t> split_point(const Progress& progress) const;
   Task<Result<BlockBytes>> perform_in_parts(Progress& progress, uint64_t split);
   Result<ec::ReadPlan> plan_for(const Progress& progress, std::span<const uint32_t> usable) const;
@@ -121,6 +129,8 @@ class BlockReader {
   const Parts parts_;
   const metadata::LocatedBlock block_;
   const ec::StripeLayout layout_;
+  const bool data_only_;   // its capabilities give nothing to decode from
+  bool outdated_ = false;  // a capability was refused, or a server failed to rebuild
   std::shared_ptr<const ec::Codec> codec_;  // made for the first read that has to decode
   std::set<uint32_t> missing_;              // when they were asked last: they are asked last
   std::set<uint32_t> damaged_;              // somewhere: they are asked last

@@ -48,7 +48,9 @@ BlockWriter::BlockWriter(const ShardSender::Parts& parts, Duration lag, BlockFor
                    .wrapped_key = {}},
         .expected_bytes = layout ? layout->shard_length() : 0,
         .server = shard.node,
-        .address = Address::parse(shard.address).value_or(Address{})};
+        .address = Address::parse(shard.address).value_or(Address{}),
+        .capability = shard.capability,
+        .ticket = shard.ticket};
     senders_.push_back(std::make_unique<ShardSender>(parts, std::move(target), lag, changed_));
   }
 }
@@ -230,6 +232,7 @@ metadata::CommittedBlock BlockWriter::committed() const {
                                  .file_offset = placed_.file_offset,
                                  .length = written_,
                                  .shards = {}};
+  block.unproven = !placed_.shards.empty() && !placed_.shards.front().ticket.empty();
   for (const auto& sender : senders_)
     if (sender->state() == ShardSender::State::kDurable)
       block.shards.push_back({.index = sender->index(), .checksum = sender->checksum()});

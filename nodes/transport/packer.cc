@@ -59,8 +59,10 @@ Task<Result<PackedBytes>> Packer::store_in(placement::Policy policy, Buffer byte
 Task<Result<PackedBytes>> Packer::append(std::string pack, Buffer bytes) {
   CO_TRY(appender, co_await find(pack));
   CO_TRY(stored, co_await appender->store(std::move(bytes)));
-  co_return PackedBytes{
-      .pack = appender->file(), .block = stored.block, .block_offset = stored.block_offset};
+  co_return PackedBytes{.pack = appender->file(),
+                        .block = stored.block,
+                        .block_offset = stored.block_offset,
+                        .receipt = std::move(stored.receipt)};
 }
 
 Task<Result<std::shared_ptr<Appender>>> Packer::find(std::string pack) {

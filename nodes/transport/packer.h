@@ -31,6 +31,7 @@ struct PackedBytes {
   metadata::FileHandle pack;
   BlockId block;
   uint64_t block_offset = 0;
+  std::string receipt{};  // for a user
 };
 
 class Packer {

@@ -66,6 +66,7 @@ class Session {
     co_return fail(Code::kCorrupt, "the metadata server answered another question");
   }
 
+  MetadataCalls& calls() const { return calls_; }
   // Of the answer that came last to this view, a refusal included.
   LogIndex last_position() const { return last_position_; }
   // So many answers came so far.

@@ -24,6 +24,8 @@ void encode_read(const ShardReads::Request& read, proto::ShardReadRequest& out) 
   out.set_length(read.range.length);
   out.set_trace(read.trace);
   if (read.checksum) out.set_checksum(*read.checksum);
+  if (!read.capability.empty()) out.set_capability(read.capability);
+  out.set_checksum_hidden(read.checksum_hidden);
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "core/base/buffer.h"
@@ -31,6 +32,8 @@ class ShardReads {
     std::optional<uint32_t> checksum;  // of the whole shard; append logs have none
     uint64_t trace = 0;
     Instant deadline;
+    std::string capability{};
+    bool checksum_hidden = false;
   };
 
   // One read; destroying it cancels it. It goes out with the next send().
@@ -64,6 +67,7 @@ class ShardReads {
   Task<> send();
   // Reads that went out in the frame of another read, so far.
   uint64_t shared() const { return shared_; }
+  rpc::Client& rpc() const { return rpc_; }
 
  private:
   void send_frame(std::vector<Read*> members);

@@ -10,6 +10,7 @@
 #include "core/env/nursery.h"
 #include "core/proto/chunk.pb.h"
 #include "core/rpc/client.h"
+#include "nodes/transport/metadata_calls.h"
 #include "nodes/transport/server_health.h"
 
 namespace dogfs::nodes {
@@ -23,6 +24,8 @@ constexpr size_t kQueueBytesMax = 8 * limits::kMiB;
 constexpr Duration kCallLimit = 30s;
 constexpr Duration kAbortLimit = 1s;
 constexpr Duration kRetryPause = 100ms;
+constexpr Duration kRenewalLimit = 30s;
+constexpr int kRenewalsMax = 5;
 // For a server that failed, or held up others, in a block shortly before: the next ones do not wait
 // for it as long again.
 constexpr Duration kDoubtedPatience = 100ms;
@@ -37,7 +40,9 @@ ShardSender::ShardSender(const Parts& parts, Target target, Duration patience, E
       health_(parts.health),
       copied_bytes_(parts.copied_bytes),
       trace_(parts.trace),
+      leader_(parts.leader),
       target_(std::move(target)),
+      capability_(target_.capability),
       doubted_(health_.doubtful(target_.server, env_.now())),
       patience_(doubted_ ? std::min(patience, kDoubtedPatience) : patience),
       changed_(changed),
@@ -70,7 +75,7 @@ void ShardSender::give_up(Error why) {
 }
 
 void ShardSender::give_up_laggard(Error why) {
-  if (state_ == State::kSending) {
+  if (state_ == State::kSending && !renewing_) {
     health_.failed(target_.server, env_.now());
     health_.lagged(target_.server, env_.now());
   }
@@ -121,6 +126,35 @@ Task<Result<void>> ShardSender::send() {
   co_return co_await finish();
 }
 
+template <class Request>
+Task<Result<rpc::Reply>> ShardSender::call_with_proof(rpc::Method method, Request request,
+                                                      chunk::CheckedBytes bulk) {
+  // Planted bug M249: an upload gives up when its capability has expired.
+  const bool renewable = leader_ != nullptr && !target_.ticket.empty() && !MUTANT("M249");
+  for (int renewals = 0;; ++renewals) {
+    request.set_capability(capability_);
+    auto reply = co_await call(method, rpc::serialize(request), bulk);
+    if (reply || !reply.error().is(Code::kDenied) || !renewable || renewals == kRenewalsMax)
+      co_return reply;
+    renewing_ = true;
+    co_await env_.sleep(kRetryPause * renewals);
+    CO_TRY_VOID(co_await renew_capability());
+    renewing_ = false;
+    last_progress_ = env_.now();
+  }
+}
+
+Task<Result<void>> ShardSender::renew_capability() {
+  proto::RenewCapabilityRequest request;
+  request.set_ticket(target_.ticket);
+  CO_TRY(answer, co_await leader_->ask(rpc::Method::kRenewCapability, rpc::serialize(request),
+                                       kRenewalLimit));
+  proto::RenewCapabilityReply renewed;
+  CO_TRY_VOID(rpc::parse(answer.body, renewed));
+  capability_ = renewed.capability();
+  co_return Result<void>();
+}
+
 Task<Result<void>> ShardSender::begin(bool whole) {
   proto::ShardBeginRequest request;
   const auto& name = target_.shard.name;
@@ -143,7 +177,8 @@ Task<Result<void>> ShardSender::begin(bool whole) {
     describe_end(*request.mutable_whole());
     if (!cells_.empty()) bytes = next_piece();
   }
-  CO_TRY(reply, co_await call(rpc::Method::kShardBegin, rpc::serialize(request), std::move(bytes)));
+  CO_TRY(reply,
+         co_await call_with_proof(rpc::Method::kShardBegin, std::move(request), std::move(bytes)));
   proto::ShardBeginReply begun;
   CO_TRY_VOID(rpc::parse(reply.message, begun));
   upload_ = begun.upload();
@@ -227,7 +262,7 @@ Task<Result<void>> ShardSender::finish() {
   question.mutable_name()->set_block(target_.shard.name.block.value);
   question.mutable_name()->set_shard(target_.shard.name.shard);
   question.mutable_name()->set_generation(target_.shard.name.generation.value);
-  CO_TRY(known, co_await call(rpc::Method::kShardStat, rpc::serialize(question)));
+  CO_TRY(known, co_await call_with_proof(rpc::Method::kShardStat, std::move(question)));
   proto::ShardStatReply facts;
   CO_TRY_VOID(rpc::parse(known.message, facts));
   if (facts.checksum() != checksum_.value() || facts.block_length() != *block_length_)

@@ -4,10 +4,12 @@
 // spawns run(), pushes cells without waiting and looks at queued_bytes(). One thread.
 //
 // What fails is asked again as long as the server is not silent for `patience`: every step may be
-// repeated. After run() the shard is durable at its server, or given up.
+// repeated. After run() the shard is durable at its server, or given up. A capability that the
+// server refuses is renewed at the metadata leader, and does not count against the server.
 
 #include <deque>
 #include <optional>
+#include <string>
 
 #include "core/base/buffer.h"
 #include "core/base/error.h"
@@ -30,6 +32,7 @@ class Client;
 
 namespace dogfs::nodes {
 
+class MetadataCalls;
 class ServerHealth;
 
 class ShardSender {
@@ -41,13 +44,16 @@ class ShardSender {
     uint64_t expected_bytes = 0;
     NodeId server;
     Address address;
+    std::string capability{};  // and the ticket to renew it, of a user
+    std::string ticket{};
   };
   struct Parts {
     Env& env;
     rpc::Client& rpc;
     ServerHealth& health;
-    uint64_t& copied_bytes;  // counts bytes that are copied on their way
-    uint64_t trace = 0;      // the id of a request, which chunk servers log; 0: none
+    uint64_t& copied_bytes;           // counts bytes that are copied on their way
+    uint64_t trace = 0;               // the id of a request, which chunk servers log; 0: none
+    MetadataCalls* leader = nullptr;  // for whoever has tickets
   };
   // `changed` is notified whenever progress, room or state() changed.
   ShardSender(const Parts& parts, Target target, Duration patience, Event& changed);
@@ -89,6 +95,10 @@ class ShardSender {
   Task<> abort();
   chunk::CheckedBytes next_piece();
   Task<Result<rpc::Reply>> call(rpc::Method method, Buffer message, chunk::CheckedBytes bulk = {});
+  template <class Request>
+  Task<Result<rpc::Reply>> call_with_proof(rpc::Method method, Request request,
+                                           chunk::CheckedBytes bulk = {});
+  Task<Result<void>> renew_capability();
   bool worth_retrying(const Error& error, Instant since);
 
   Env& env_;
@@ -96,8 +106,11 @@ class ShardSender {
   ServerHealth& health_;
   uint64_t& copied_bytes_;
   const uint64_t trace_;
+  MetadataCalls* const leader_;
   const Target target_;
-  const bool doubted_;  // the server failed shortly before
+  std::string capability_;
+  bool renewing_ = false;  // it waits for the leader, not for its server
+  const bool doubted_;     // the server failed shortly before
   const Duration patience_;
   Event& changed_;
   Event given_up_;

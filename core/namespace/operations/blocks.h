@@ -27,11 +27,16 @@ struct PlacedShard {
   NodeId node;
   std::string address;  // as the cluster map has it when the answer is given
   std::string name{};   // of the server, likewise; for messages. Older leaders send none.
+  // The leader adds these for users, outside the state machine (nodes/capability).
+  std::string capability{};
+  std::string ticket{};  // of an upload: the leader gives a new capability for it
   void describe(auto& fields) {
     fields(1, "index", index);
     fields(2, "node", node);
     fields(3, "address", address);
     fields(4, "name", name);
+    fields(25, "capability", capability);
+    fields(26, "ticket", ticket);
   }
   bool operator==(const PlacedShard&) const = default;
 };

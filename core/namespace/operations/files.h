@@ -68,6 +68,7 @@ struct CommittedBlock {
   uint64_t length = 0;  // at most what was allocated; less only for the last block of the file
   std::vector<DurableShard> shards;                   // at least min_shards, by index
   std::optional<Sha256Digest> digest = std::nullopt;  // of its bytes
+  bool unproven = false;  // the digest is a user's word: no other upload gets the block for it
   void describe(auto& fields) {
     fields(1, "block", block);
     fields(2, "generation", generation);
@@ -75,6 +76,7 @@ struct CommittedBlock {
     fields(4, "length", length);
     fields(5, "shards", shards, limits::kShardsMax);
     fields(6, "digest", digest);
+    fields(25, "unproven", unproven);
   }
   bool operator==(const CommittedBlock&) const = default;
 };
@@ -238,6 +240,8 @@ struct PutPacked {
   std::optional<Keep> keep = {};     // of what is replaced
   std::optional<ObjectWrite> object = {};
   std::optional<KeyReference> key = {};  // present: `length` is of one encrypted segment
+  std::string receipt{};                 // of the pack's primary; the leader demands it of users
+  static constexpr size_t kReceiptBytesMax = 128;
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
     fields(2, "policy", policy);
@@ -251,6 +255,7 @@ struct PutPacked {
     fields(10, "modified", modified);
     fields(11, "keep", keep);
     fields(12, "object", object);
+    fields(25, "receipt", receipt, kReceiptBytesMax);
     fields(30, "key", key);
   }
   bool operator==(const PutPacked&) const = default;

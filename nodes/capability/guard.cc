@@ -1,0 +1,76 @@
+#include "nodes/capability/guard.h"
+
+#include <algorithm>
+
+#include "core/base/mutation.h"
+#include "core/trust/trust.h"
+
+namespace dogfs::capability {
+namespace {
+
+// `asked` comes from the wire: its end may not fit a number.
+bool covers(ec::ByteRange given, ec::ByteRange asked) {
+  return asked.offset >= given.offset && asked.length <= given.length &&
+         asked.offset - given.offset <= given.length - asked.length;
+}
+
+bool meets_terms(const Capability& capability, const Use& use) {
+  if (use.operation == Operation::kRead || use.operation == Operation::kStat) return true;
+  if (use.operation != Operation::kRebuild) return capability.terms == use.terms;
+  return capability.terms == part_terms(part_of(capability.terms), use.terms);
+}
+
+}  // namespace
+
+// Planted bugs M237 to M241 each leave out one check.
+Result<void> check_use(const Capability& capability, const Use& use, uint64_t epoch) {
+  if (capability.shard != use.shard && !MUTANT("M237"))
+    return fail(Code::kDenied, "the capability is for another block or shard: {}, not {}",
+                chunk::describe(capability.shard), chunk::describe(use.shard));
+  if (!allows(capability.kind, use.operation) && !MUTANT("M238"))
+    return fail(Code::kDenied, "the capability does not allow the operation {}",
+                operation_name(use.operation));
+  const bool rebuilds = use.operation == Operation::kRebuild;
+  const bool ranged =
+      rebuilds || use.operation == Operation::kRead || use.operation == Operation::kWrite;
+  const ec::ByteRange given = rebuilds ? part_of(capability.terms) : capability.range;
+  if (ranged && !covers(given, use.range) && !MUTANT("M239"))
+    return fail(Code::kDenied, "the capability is for another range: {} bytes at {}, not {} at {}",
+                given.length, given.offset, use.range.length, use.range.offset);
+  if (!meets_terms(capability, use) && !MUTANT("M240"))
+    return fail(Code::kDenied, "the capability is for another file, layout or placement of {}",
+                chunk::describe(use.shard));
+  if (epoch > 0 && capability.epoch < epoch - 1 && !MUTANT("M241"))
+    return fail(Code::kDenied,
+                "the capability has expired: it is of epoch {}, and this is epoch {}",
+                capability.epoch, epoch);
+  return {};
+}
+
+std::span<const crypto::Mac> Guard::keys() const {
+  return trust_ == nullptr ? std::span<const crypto::Mac>() : trust_->capability_keys();
+}
+
+Result<std::optional<Capability>> Guard::check(std::string_view capability, const Use& use) const {
+  if (!checks_) return std::nullopt;
+  if (trust_ == nullptr || !client_) return fail(Code::kDenied, "the caller has proved no key");
+  TRY(verified, verify(capability, keys(), *client_));
+  TRY_VOID(check_use(verified, use, trust_->capability_epoch()));
+  return verified;
+}
+
+bool Guard::hides(uint32_t hidden, const chunk::ShardName& shard, uint32_t checksum) const {
+  return std::ranges::any_of(keys(), [&](const crypto::Mac& key) {
+    return hide_checksum(key, shard, checksum) == hidden;
+  });
+}
+
+uint32_t Guard::hide(std::string_view capability, const chunk::ShardName& shard,
+                     uint32_t checksum) const {
+  for (const crypto::Mac& key : keys())
+    if (client_ && verify(capability, {&key, 1}, *client_))
+      return hide_checksum(key, shard, checksum);
+  return 0;
+}
+
+}  // namespace dogfs::capability

@@ -1,0 +1,57 @@
+#pragma once
+// Guard: a chunk server's judgement of the capabilities of one request. It asks nobody and reads no
+// clock. Made for each request; the Trust outlives it.
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "nodes/capability/capability.h"
+
+namespace dogfs::trust {
+class Trust;
+}
+
+namespace dogfs::capability {
+
+// What a request does.
+struct Use {
+  Operation operation = Operation::kRead;
+  chunk::ShardName shard;
+  ec::ByteRange range{};  // of the shard; for kRebuild, of the block
+  // For kRebuild the places. Not looked at for kRead and kStat.
+  std::string_view terms{};
+};
+
+class Guard {
+ public:
+  // `trust` is null in an open cluster.
+  Guard(const trust::Trust* trust, const trust::Principal& caller)
+      : trust_(trust), client_(holder_of(caller)), checks_(caller.role == trust::Role::kStranger) {}
+
+  // The capability, if it allows this use; nothing for a caller who needs none. kDenied says which
+  // part of the proof is wrong.
+  Result<std::optional<Capability>> check(std::string_view capability, const Use& use) const;
+
+  // The caller needs capabilities here.
+  bool checks() const { return checks_; }
+  // As holder_of(): also while the cluster does not require proofs yet.
+  const std::optional<crypto::Key>& client() const { return client_; }
+  // Whether `hidden` stands for this checksum, under any key of the server.
+  bool hides(uint32_t hidden, const chunk::ShardName& shard, uint32_t checksum) const;
+  // The checksum as the leader hid it when it gave this capability; 0 for a wrong capability.
+  uint32_t hide(std::string_view capability, const chunk::ShardName& shard,
+                uint32_t checksum) const;
+
+ private:
+  std::span<const crypto::Mac> keys() const;
+
+  const trust::Trust* trust_;
+  std::optional<crypto::Key> client_;
+  bool checks_;
+};
+
+// The checks of Guard::check() behind that of the signature, at a server that has heard of `epoch`.
+Result<void> check_use(const Capability& capability, const Use& use, uint64_t epoch);
+
+}  // namespace dogfs::capability

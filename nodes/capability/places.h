@@ -1,0 +1,18 @@
+#pragma once
+// Places: all that a chunk server must know of a block to rebuild bytes of it, in canonical bytes.
+// A capability for a part covers their digest, so its holder cannot send the server elsewhere.
+
+#include <string>
+#include <string_view>
+
+#include "core/base/error.h"
+#include "core/namespace/locations.h"
+
+namespace dogfs::capability {
+
+// Of a sealed block in shard files. Leaves out the capabilities, and where the block is in a file.
+std::string encode_places(const metadata::LocatedBlock& block);
+// kInvalid.
+Result<metadata::LocatedBlock> decode_places(std::string_view bytes);
+
+}  // namespace dogfs::capability

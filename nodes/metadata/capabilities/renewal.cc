@@ -1,0 +1,37 @@
+#include "nodes/metadata/capabilities/renewal.h"
+
+#include "core/proto/chunk.pb.h"
+#include "nodes/capability/issuer.h"
+#include "nodes/metadata/leader_replies.h"
+
+namespace dogfs::nodes {
+namespace {
+
+// After the barrier, a new leader knows of every block that was allocated.
+Task<Result<rpc::Reply>> renew_capability(Env& env, MetadataGroup& group, RaftPeers& peers,
+                                          rpc::Call call) {
+  proto::RenewCapabilityRequest request;
+  CO_TRY_VOID(rpc::parse(call.message, request));
+  if (!group.leading()) co_return redirection(group.host().core(), peers);
+  const auto safe = co_await group.host().read_barrier();
+  if (!safe && safe.error().is(Code::kNotLeader)) co_return redirection(group.host().core(), peers);
+  CO_TRY_VOID(safe);
+  const trust::Principal& caller = call.peer.principal;
+  if (caller.role == trust::Role::kStranger)
+    co_return fail(Code::kDenied, "the cluster does not know this access key any more");
+  const capability::Issuer issuer(env.trust(), group.state().tables(), caller);
+  CO_TRY(renewed, issuer.renew(request.ticket()));
+  proto::RenewCapabilityReply reply;
+  reply.set_capability(std::move(renewed));
+  co_return leader_reply(group.host().applied(), reply.SerializeAsString());
+}
+
+}  // namespace
+
+void serve_renewals(Env& env, MetadataGroup& group, RaftPeers& peers, rpc::Server& server) {
+  server.handle(rpc::Method::kRenewCapability, [&env, &group, &peers](rpc::Call call) {
+    return renew_capability(env, group, peers, std::move(call));
+  });
+}
+
+}  // namespace dogfs::nodes
