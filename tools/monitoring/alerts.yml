@@ -108,6 +108,14 @@ groups:
           summary: "{{ $labels.instance }} fails {{ $value | humanizePercentage }} of S3 requests."
           next_step: "Run dogfs status, then dogfs logs --requests --server gateway."
 
+      - alert: DogfsLoginsFailing
+        expr: sum by (instance, way) (increase(dogfs_http_failed_logins_total[10m])) > 50
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} keeps refusing wrong credentials ({{ $labels.way }})."
+          next_step: "dogfs logs --server gateway --level warning names the address. Correct that client's key, or block it."
+
       - alert: DogfsGatewayQueueing
         expr: dogfs_http_queued_requests > 0
         for: 10m
