@@ -1,15 +1,61 @@
 #pragma once
-// Requests for server-side encryption. DogFS does not encrypt what it stores, so it refuses them:
-// a client must never believe that its object is encrypted when it is not. A request that S3
-// itself would refuse gets the error that S3 gives. Pure.
+// Server-side encryption as requests, answers and bucket settings spell it. No error of this file
+// holds a customer's key or its MD5. Pure.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
 
 #include "core/http/headers.h"
 #include "core/s3/error.h"
+#include "core/s3/xml.h"
 
 namespace dogfs::s3 {
 
-// Fine when no header speaks of encryption. Else kInvalidArgument or kNotImplemented.
-Result<> check_no_encryption(std::string_view method, const http::Headers& headers);
-std::unexpected<Error> no_encryption();
+// The names of all other headers of encryption begin with one of these.
+inline constexpr std::string_view kEncryptionHeader = "x-amz-server-side-encryption";
+inline constexpr std::string_view kSourceEncryptionHeader =
+    "x-amz-copy-source-server-side-encryption";
+
+enum class EncryptionKind : uint8_t {
+  kNone,
+  kS3,        // SSE-S3, "AES256"
+  kKms,       // SSE-KMS, "aws:kms"
+  kCustomer,  // SSE-C
+};
+
+struct Encryption {
+  EncryptionKind kind = EncryptionKind::kNone;
+  std::string key_id = {};        // of kKms, as the client spelled it; empty: it named no key
+  std::string customer_key = {};  // of kCustomer: 32 bytes
+  bool operator==(const Encryption&) const = default;
+};
+
+// Reads the headers whose names begin with `prefix`. kInvalidArgument,
+// kInvalidEncryptionAlgorithmError; kNotImplemented for a method that only Amazon has.
+Result<Encryption> read_encryption(const http::Headers& headers,
+                                   std::string_view prefix = kEncryptionHeader);
+// The headers that tell a client how its object is encrypted.
+http::Headers encryption_headers(const Encryption& encryption);
+// Whether the value of this header or form field is a customer's key, or its MD5.
+bool is_secret_header(std::string_view name);
+
+// "backups" for "backups", "alias/backups" and "arn:aws:kms:REGION:ACCOUNT:key/backups".
+std::string_view kms_key_name(std::string_view key_id);
+// SSE-S3 is the default key of the cluster's ring, and aws:kms names any key of it. The empty name
+// stands for no key of the ring.
+std::string ring_key_name(const Encryption& encryption);
+Encryption with_ring_key(const std::string& name);
+
+// The document of PutBucketEncryption.
+struct BucketEncryption {
+  Encryption by_default;  // never kCustomer
+  bool bucket_key = false;
+  std::optional<bool> blocks_customer_keys;  // absent: the document does not say
+  XmlWriter document() const;
+};
+// kMalformedXml, and the errors of read_encryption().
+Result<BucketEncryption> read_bucket_encryption(std::string_view text);
 
 }  // namespace dogfs::s3

@@ -9,6 +9,7 @@
 #include "core/http/date.h"
 #include "core/http/headers.h"
 #include "core/s3/digest.h"
+#include "core/s3/encryption.h"
 #include "core/s3/json_reader.h"
 
 namespace dogfs::s3 {
@@ -86,7 +87,7 @@ class Conditions {
     const std::string_view value = field(fields_, name);
     if (word == "eq" ? value == wanted : begins_with(name, value, wanted)) return {};
     return forbidden(fmt::format("Policy Condition failed: [\"{}\", \"${}\", \"{}\"]", word,
-                                 field_name, wanted));
+                                 field_name, is_secret_header(name) ? "..." : wanted));
   }
 
   Result<> bound(const json& least, const json& most) {

@@ -63,10 +63,13 @@ constexpr auto kConditionKeys = std::to_array<ConditionKey>({
     change_key("s3:x-amz-grant-write-acp"),
     change_key("s3:x-amz-metadata-directive"),
     change_key("s3:x-amz-object-ownership"),
+    change_key("s3:x-amz-server-side-encryption"),
+    change_key("s3:x-amz-server-side-encryption-aws-kms-key-id"),
+    change_key("s3:x-amz-server-side-encryption-customer-algorithm"),
     change_key("s3:x-amz-storage-class"),
     change_key("s3:x-amz-website-redirect-location"),
-    // Always absent: requests for encryption are refused, and no request comes with a second
-    // factor, or from a service, a VPC, an organisation or an access point of AWS.
+    // Always absent: no request comes with a second factor, or from a service, a VPC, an
+    // organisation or an access point of AWS.
     {"aws:multifactorauthage", KeyType::kNumber},
     {"aws:multifactorauthpresent", KeyType::kBool},
     identity_key("aws:principalorgid"),
@@ -77,9 +80,6 @@ constexpr auto kConditionKeys = std::to_array<ConditionKey>({
     identity_key("aws:sourcevpce"),
     identity_key("s3:dataaccesspointaccount"),
     identity_key("s3:dataaccesspointarn"),
-    change_key("s3:x-amz-server-side-encryption"),
-    change_key("s3:x-amz-server-side-encryption-aws-kms-key-id"),
-    change_key("s3:x-amz-server-side-encryption-customer-algorithm"),
 });
 
 }  // namespace

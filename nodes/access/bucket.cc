@@ -25,6 +25,10 @@ Bucket read_bucket(std::string name, metadata::BucketFound info) {
   out.owner = out.acl.owner;
   out.ownership = out.label(metadata::kOwnershipLabel);
   out.versioning = versioning_of(out.info.labels);
+  if (const std::string text = out.label(kBucketEncryptionLabel); !text.empty())
+    out.encryption = s3::read_bucket_encryption(text).value_or(s3::BucketEncryption());
+  if (s3::ring_key_name(out.encryption.by_default) != out.info.encryption_key)
+    out.encryption.by_default = s3::with_ring_key(out.info.encryption_key);
   if (auto rules = s3::read_lifecycle(out.label(metadata::kLifecycleLabel)))
     out.lifecycle = *std::move(rules);
   const std::string block = out.label(metadata::kPublicAccessLabel);

@@ -9,12 +9,15 @@
 #include "core/namespace/objects/labels.h"
 #include "core/namespace/objects/object_queries.h"
 #include "core/s3/acl.h"
+#include "core/s3/encryption.h"
 #include "core/s3/lifecycle.h"
 #include "core/s3/policy.h"
 
 namespace dogfs::nodes {
 
 inline constexpr std::string_view kRootId = "root";
+// The document of PutBucketEncryption.
+inline constexpr std::string_view kBucketEncryptionLabel = "s3.encryption";
 
 struct Bucket {
   std::string name;
@@ -26,6 +29,8 @@ struct Bucket {
   std::string ownership;  // as of s3::is_ownership(), or empty
   metadata::Versioning versioning = metadata::Versioning::kNever;
   std::optional<s3::Lifecycle> lifecycle;
+  // With the key that is in force: a native command may have changed that since the document.
+  s3::BucketEncryption encryption;
 
   // An extended attribute, such as a document of S3; empty: there is none.
   std::string label(std::string_view label_name) const;

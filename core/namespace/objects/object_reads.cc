@@ -270,7 +270,7 @@ QueryResponse answer_query(const Tables& tables, const PartsQuery& query) {
     std::string etag = part.etag().substr(0, 64);
     Labels& labels = part.row.attributes.labels;
     std::erase_if(labels, [](const Label& label) {
-      return !is_checksum(label) || label.name.size() + label.value.size() > 128;
+      return !is_checksum(label) || label.name.size() + label.value.size() > 192;
     });
     labels.resize(std::min<size_t>(labels.size(), 1));
     out.parts.push_back({*number, at->dentry.id, part.row.length(),

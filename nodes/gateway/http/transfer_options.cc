@@ -18,6 +18,11 @@ PutOptions put_options(const HttpRequest& request, std::optional<uint64_t> size)
   return options;
 }
 
+Task<Result<PutOptions>> copy_options(HttpExchange& exchange, uint64_t size) {
+  CO_TRY_VOID(co_await exchange.reserve(std::min(6 * size, kUploadMemory + kDownloadMemory)));
+  co_return put_options(exchange.request(), size);
+}
+
 // The object's length is not known yet. Only a suffix begins elsewhere in a shorter object.
 metadata::WantedBytes wanted_bytes(const http::Headers& headers) {
   const std::string_view header = headers.get("range");

@@ -16,6 +16,9 @@ s3::Result<> check_key(std::string_view key);
 // For kStale a SlowDown, which is_stale() knows.
 s3::Error refusal_of(metadata::ObjectOutcome outcome);
 bool is_stale(const s3::Error& error);
+ChangedVersion version_of(metadata::ObjectChanged changed);
+// Of a call that named a key of the ring.
+s3::Error translate_with_key(const Error& error);
 // The request's labels, and those that its decision granted.
 Labels with_granted(Labels labels, const ObjectRequest& request);
 

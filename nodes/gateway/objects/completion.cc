@@ -21,10 +21,12 @@ const metadata::UploadedPart* find_part(const metadata::PartListing& upload, uin
 }
 
 s3::Result<FoundParts> find_parts(const metadata::PartListing& upload, const Completion& asked) {
+  const StoredEncryption fixed = upload_encryption(upload.upload);
   FoundParts out;
   for (const s3::CompletedPart& named : asked.parts) {
     const metadata::UploadedPart* part = find_part(upload, named.number);
-    if (part == nullptr || part->etag != named.tag)
+    // A gateway of an earlier release stores parts without their encryption.
+    if (part == nullptr || part->etag != named.tag || (fixed && !part->encryption))
       return s3::with_detail(
           s3::refuse(s3::ErrorCode::kInvalidPart,
                      "Part {} was not uploaded, or has another ETag. ListParts shows the parts.",
@@ -91,7 +93,7 @@ Labels labels_for_object(const metadata::BegunUpload& upload) {
   std::erase_if(out, [](const metadata::Label& label) {
     return label.kind == metadata::LabelKind::kXattr && label.name != metadata::kAclLabel &&
            label.name != metadata::kPartsLabel && label.name != kFirstHeadersLabel &&
-           !is_lock_label(label);
+           label.name != kKmsKeyLabel && !is_lock_label(label);
   });
   set_label(out, metadata::LabelKind::kXattr, metadata::kUploadLabel, upload.id);
   return out;

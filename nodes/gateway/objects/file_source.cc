@@ -15,6 +15,7 @@ Task<Result<Buffer>> FileSource::read(size_t max) {
   options.offset = offset_;
   options.length = length;
   options.file = file_;
+  options.customer_key = customer_key_;
   const auto read = co_await client_.get("/", sink, std::move(options));
   if (!read && !read.error().is(Code::kNotFound)) co_return fail(read.error());
   if (!read || read->bytes != length)

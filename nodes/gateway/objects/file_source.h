@@ -8,14 +8,20 @@ namespace dogfs::nodes {
 
 class FileSource final : public ByteSource {
  public:
-  FileSource(Client& client, metadata::FileHandle file, uint64_t offset, uint64_t length)
-      : client_(client), file_(file), offset_(offset), left_(length) {}
+  FileSource(Client& client, metadata::FileHandle file, uint64_t offset, uint64_t length,
+             std::string customer_key = {})
+      : client_(client),
+        file_(file),
+        customer_key_(std::move(customer_key)),
+        offset_(offset),
+        left_(length) {}
   // kUnavailable: the file was replaced or cut meanwhile.
   Task<Result<Buffer>> read(size_t max) override;
 
  private:
   Client& client_;
   const metadata::FileHandle file_;
+  const std::string customer_key_;
   uint64_t offset_;
   uint64_t left_;
 };

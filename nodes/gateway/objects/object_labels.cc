@@ -5,6 +5,8 @@
 #include <charconv>
 #include <map>
 
+#include "core/s3/encryption.h"
+
 namespace dogfs::nodes {
 namespace {
 
@@ -75,6 +77,7 @@ s3::Result<Labels> labels_of(const http::Headers& headers) {
 void add_headers(const Labels& labels, http::Headers& out) {
   for (const Label& label : labels)
     if (label.kind == LabelKind::kHeader && !metadata::speaks_of_content(label) &&
+        !http::lower_case(label.name).starts_with(s3::kEncryptionHeader) &&
         std::ranges::count(kNeverSent, http::lower_case(label.name)) == 0)
       out.set(label.name, label.value);
   if (!out.has("content-type")) out.add("content-type", kDefaultType);

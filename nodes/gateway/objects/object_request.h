@@ -26,6 +26,10 @@ struct ObjectRequest {
   std::function<Task<s3::Result<>>(ObjectRequest&)> admit = {};
   // Of a download: the answer that finds the object then also says where these bytes are.
   std::optional<metadata::WantedBytes> wanted = {};
+  // That the request asks for, or the customer's key that it offers.
+  s3::Encryption encryption = {};
+  // Of a part: its upload, if the caller has read that. It spares the store a question.
+  std::optional<metadata::BegunUpload> upload = {};
 
   // Set before each call of `admit`, and valid after any call of the store that succeeded.
   BucketPointer bucket = {};

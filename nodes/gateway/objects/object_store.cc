@@ -71,6 +71,15 @@ s3::Error refusal_of(ObjectOutcome outcome) {
 
 bool is_stale(const s3::Error& error) { return error == refusal_of(ObjectOutcome::kStale); }
 
+ChangedVersion version_of(metadata::ObjectChanged changed) {
+  return {std::move(changed.version), changed.delete_marker, changed.modified};
+}
+
+s3::Error translate_with_key(const Error& error) {
+  if (error.is(Code::kNotFound)) return {s3::ErrorCode::kKmsNotFound, error.message};
+  return translate(error);
+}
+
 Labels with_granted(Labels labels, const ObjectRequest& request) {
   labels.insert(labels.end(), request.granted.begin(), request.granted.end());
   return in_order(std::move(labels));
@@ -139,6 +148,15 @@ Task<s3::Result<>> ObjectStore::admit_labels(ObjectRequest& request, Labels labe
                        "The bucket has no object lock; enable it with PutObjectLockConfiguration");
 }
 
+Task<s3::Result<s3::Encryption>> ObjectStore::admit_new(ObjectRequest& request, Labels labels,
+                                                        s3::Encryption asked) {
+  CO_TRY_VOID(co_await admit_labels(request, labels));
+  if (auto chosen = choose_encryption(*request.bucket, asked)) co_return chosen;
+  CO_TRY_VOID(co_await admit_afresh(request));
+  CO_TRY_VOID(co_await admit_labels(request, std::move(labels)));
+  co_return choose_encryption(*request.bucket, std::move(asked));
+}
+
 Task<s3::Result<std::optional<metadata::ObjectVersion>>> ObjectStore::look(ObjectRequest& request) {
   if (request.seen) co_return *request.seen;
   CO_TRY_VOID(check_key(request.key));
@@ -165,12 +183,17 @@ Task<s3::Result<>> ObjectStore::recover(ObjectRequest& request, ObjectOutcome ou
   co_return co_await admit_afresh(request);
 }
 
+Task<Result<metadata::ObjectChanged>> ObjectStore::submit(BucketPointer settings,
+                                                          metadata::Operation operation) {
+  if (settings->info.cluster_version >= metadata::kObjectRowsVersion)
+    co_return co_await client_.change_objects(std::move(operation));
+  OldCluster old(env_, client_, std::move(settings));
+  co_return co_await old.perform(std::move(operation));
+}
+
 Task<ObjectStore::Outcome> ObjectStore::send(BucketPointer settings,
                                              metadata::Operation operation) {
-  if (settings->info.cluster_version >= metadata::kObjectRowsVersion)
-    co_return translate(co_await client_.change_objects(std::move(operation)));
-  OldCluster old(env_, client_, std::move(settings));
-  co_return translate(co_await old.perform(std::move(operation)));
+  co_return translate(co_await submit(std::move(settings), std::move(operation)));
 }
 
 Task<ObjectStore::Outcome> ObjectStore::perform(ObjectRequest& request, MakeOperation make) {
@@ -211,12 +234,22 @@ Task<s3::Result<>> ObjectStore::create_bucket(std::string name, Labels labels) {
 }
 
 Task<s3::Result<>> ObjectStore::change_bucket(ObjectRequest& request, BucketChanges changes) {
+  bool new_key = false;
   CO_TRY_VOID(co_await perform(request, [&] {
     LabelChanges made = changes();
+    new_key = made.encryption_key.has_value();
     return metadata::ChangeBucket{bucket_name_of(request), std::move(made.labels),
-                                  made.replace_tags};
+                                  made.replace_tags, std::move(made.encryption_key)};
   }));
+  // Or else the next put would send plain bytes before it is refused.
+  if (new_key) (void)co_await bucket(request.bucket_name);
   co_return s3::Result<>();
+}
+
+Task<s3::Result<>> ObjectStore::check_ring_key(std::string name) {
+  const auto usable = co_await client_.check_key(std::move(name));
+  if (usable) co_return s3::Result<>();
+  co_return std::unexpected(translate_with_key(usable.error()));
 }
 
 Task<s3::Result<>> ObjectStore::delete_bucket(ObjectRequest& request) {

@@ -7,12 +7,16 @@
 // Calls that take an ObjectRequest give the errors of its `admit`, kNoSuchBucket, kInvalidArgument
 // and kKeyTooLongError for a key that cannot be, and kServiceUnavailable, after which a change may
 // or may not have been made. A locked object gives kAccessDenied, and a quota kQuotaExceeded.
+//
+// A new object is encrypted as its request asks, or else as its bucket says. That adds the errors
+// of choose_encryption(), and kKmsNotFound.
 
 #include <functional>
 #include <map>
 #include <memory>
 #include <optional>
 #include <string>
+#include <variant>
 #include <vector>
 
 #include "core/s3/checksum.h"
@@ -20,6 +24,7 @@
 #include "nodes/client/client.h"
 #include "nodes/gateway/objects/errors.h"
 #include "nodes/gateway/objects/object_body.h"
+#include "nodes/gateway/objects/object_encryption.h"
 #include "nodes/gateway/objects/object_labels.h"
 #include "nodes/gateway/objects/object_request.h"
 
@@ -46,6 +51,7 @@ struct ChangedVersion {
   std::string etag = {};                  // of a new object
   uint64_t length = 0;                    // likewise
   std::optional<Checksum> checksum = {};  // likewise
+  s3::Encryption encryption = {};         // likewise
 };
 
 struct ObjectCopy {
@@ -54,6 +60,13 @@ struct ObjectCopy {
   std::function<Task<s3::Result<Labels>>(metadata::ObjectVersion source)> labels;
   metadata::ObjectConditions conditions = {};  // of the target
   bool move = false;                           // the source is deleted in the same entry
+  // The copy has the key of its source, which nobody has to offer. Otherwise it is encrypted like
+  // any new object. A copy that gets a new key is read and written, and is not one entry.
+  bool keeps_key = true;
+  // The copy gets a checksum of all its bytes. If the source lacks that, it is read.
+  std::optional<s3::Algorithm> checksum = {};
+  // Called before so many bytes are read: reserves the memory, and gives NewObject::transfer.
+  std::function<Task<Result<PutOptions>>(uint64_t length)> transfer = {};
 };
 
 struct ObjectDeletion {
@@ -65,7 +78,8 @@ struct ObjectDeletion {
 
 struct LabelChanges {
   std::vector<metadata::LabelChange> labels = {};
-  bool replace_tags = false;  // all tags go before the changes are made
+  bool replace_tags = false;                       // all tags go before the changes are made
+  std::optional<std::string> encryption_key = {};  // of a bucket, as of metadata::ChangeBucket
 };
 
 struct Completion {
@@ -115,6 +129,8 @@ class ObjectStore {
   // `changes` is called after each `admit`. kInvalidBucketState: object lock without versioning.
   using BucketChanges = std::function<LabelChanges()>;
   Task<s3::Result<>> change_bucket(ObjectRequest& request, BucketChanges changes);
+  // Whether objects can be encrypted with this key of the ring. kKmsNotFound.
+  Task<s3::Result<>> check_ring_key(std::string name);
   // With its multipart uploads. kBucketNotEmpty.
   Task<s3::Result<>> delete_bucket(ObjectRequest& request);
 
@@ -132,7 +148,8 @@ class ObjectStore {
 
   // Also the errors of the body, after which nothing is stored.
   Task<s3::Result<ChangedVersion>> put(ObjectRequest& request, ObjectBody& body, NewObject object);
-  // kNoSuchKey, kNoSuchVersion; kInvalidRequest: the named source is a delete marker.
+  // kNoSuchKey, kNoSuchVersion; kInvalidRequest: the named source is a delete marker, or `from`
+  // lacks its customer key.
   Task<s3::Result<ChangedVersion>> copy(ObjectRequest& from, ObjectRequest& to, ObjectCopy how);
   // A missing key or version is no error.
   Task<s3::Result<ChangedVersion>> remove(ObjectRequest& request, ObjectDeletion how = {});
@@ -141,12 +158,13 @@ class ObjectStore {
   using ObjectChanges = std::function<LabelChanges()>;
   Task<s3::Result<ChangedVersion>> change(ObjectRequest& request, ObjectChanges changes);
 
-  // --- Multipart uploads; kNoSuchUpload ---
+  // --- Multipart uploads; kNoSuchUpload, and kInvalidRequest for a key that does not fit ---
 
-  // `labels`: as of NewObject. Gives the id.
+  // `labels`: as of NewObject. Gives the id, and sets `request.encryption` to that of the upload.
   Task<s3::Result<std::string>> begin_upload(ObjectRequest& request, Labels labels,
                                              std::optional<s3::ChecksumKind> checksum);
-  // With a limit of 0 it gives only the upload.
+  // With a limit of 0 it gives only the upload. With a customer key, parts show their checksums
+  // only to a request that offers it.
   Task<s3::Result<metadata::PartListing>> list_parts(ObjectRequest& request, std::string upload,
                                                      uint32_t after, uint32_t limit);
   Task<s3::Result<metadata::KeyListing>> list_uploads(ObjectRequest& request,
@@ -160,21 +178,39 @@ class ObjectStore {
   Task<s3::Result<>> abort_upload(ObjectRequest& request, std::string upload);
 
  private:
+  class Put;
   using Outcome = s3::Result<metadata::ObjectChanged>;
   using MakeOperation = std::function<metadata::Operation()>;
+  // The copy, or the cluster's reason to refuse it.
+  using Copied = s3::Result<std::variant<ChangedVersion, metadata::ObjectOutcome>>;
+  struct CopyAttempt {
+    ObjectRequest& from;
+    ObjectRequest& to;
+    const ObjectCopy& how;
+    metadata::ObjectVersion source;
+    Labels labels;  // of the copy
+  };
 
   Task<s3::Result<>> decide(ObjectRequest& request, bool afresh);
   // Also refuses a key that cannot be, and a lock that the bucket does not allow.
   Task<s3::Result<>> admit_labels(ObjectRequest& request, Labels labels);
+  // The same for a new object, with the encryption that it gets.
+  Task<s3::Result<s3::Encryption>> admit_new(ObjectRequest& request, Labels labels,
+                                             s3::Encryption asked);
   Task<s3::Result<>> recover(ObjectRequest& request, metadata::ObjectOutcome outcome, int attempt);
-  Task<Result<void>> admit_again(ObjectRequest& request, metadata::ObjectOutcome outcome,
-                                 int attempt, Labels labels, std::optional<s3::Error>& refusal);
   Task<Outcome> perform(ObjectRequest& request, MakeOperation make);
   Task<Outcome> send(BucketPointer settings, metadata::Operation operation);
+  // As send(), with the errors of the cluster.
+  Task<Result<metadata::ObjectChanged>> submit(BucketPointer settings,
+                                               metadata::Operation operation);
   template <class Answer, class Make>
   Task<s3::Result<Answer>> ask(ObjectRequest& request, Make make);
   Task<s3::Result<ChangedVersion>> store(ObjectRequest& request, ObjectBody& body,
-                                         metadata::ObjectWrite write, NewObject object);
+                                         metadata::ObjectWrite write, NewObject object,
+                                         s3::Encryption asked);
+  Task<Copied> share_or_rewrite(CopyAttempt& copy);
+  Task<Copied> rewrite(CopyAttempt& copy);
+  Task<s3::Result<>> add_digests(CopyAttempt& copy);
   Task<s3::Result<ChangedVersion>> find_completed(ObjectRequest& request, std::string upload,
                                                   std::string etag);
 

@@ -1,6 +1,7 @@
 // ObjectStore: multipart uploads.
 #include <algorithm>
 
+#include "core/base/mutation.h"
 #include "core/env/env.h"
 #include "core/namespace/cluster_version.h"
 #include "nodes/gateway/objects/attempts.h"
@@ -16,6 +17,35 @@ constexpr size_t kSpareObjectLabelBytes = 32 * limits::kKiB;
 // An id that is too long names no upload.
 std::string bounded_id(std::string id) { return id.size() <= limits::kNameBytesMax ? id : "-"; }
 
+// A later step needs no key of the ring, but must not take a plain upload for encrypted.
+s3::Result<> check_offered_key(const metadata::BegunUpload& upload, const s3::Encryption& offered,
+                               bool needs_key) {
+  const StoredEncryption stored = upload_encryption(upload);
+  if (offered.kind == s3::EncryptionKind::kNone && !needs_key) return {};
+  if (stored || offered.kind == s3::EncryptionKind::kNone)
+    return check_customer_key(stored, offered);
+  return s3::refuse(
+      s3::ErrorCode::kInvalidRequest,
+      "The upload was begun without encryption. Ask for it in CreateMultipartUpload.");
+}
+
+bool has_plain_part(const metadata::PartListing& upload) {
+  return std::ranges::any_of(upload.parts, [](const auto& part) { return !part.encryption; });
+}
+
+// The first part with bytes says how the object is encrypted.
+StoredEncryption encryption_of_parts(const metadata::PartListing& upload,
+                                     const metadata::CompleteMultipart& plan) {
+  StoredEncryption out;
+  for (const metadata::NamedPart& named : plan.parts) {
+    const auto part =
+        std::ranges::lower_bound(upload.parts, named.number, {}, &metadata::UploadedPart::number);
+    if (!out || part->length > 0) out = part->encryption;
+    if (part->length > 0) break;
+  }
+  return out;
+}
+
 }  // namespace
 
 std::optional<s3::ChecksumKind> checksum_kind_of(const metadata::BegunUpload& upload) {
@@ -30,7 +60,6 @@ std::optional<s3::ChecksumKind> checksum_kind_of(const metadata::BegunUpload& up
 
 Task<s3::Result<std::string>> ObjectStore::begin_upload(ObjectRequest& request, Labels labels,
                                                         std::optional<s3::ChecksumKind> checksum) {
-  CO_TRY_VOID(co_await admit_labels(request, labels));
   if (checksum) {
     constexpr std::string_view kElement = "Checksum";
     set_label(
@@ -38,20 +67,32 @@ Task<s3::Result<std::string>> ObjectStore::begin_upload(ObjectRequest& request, 
         fmt::format("{} {}", s3::checksum_element(checksum->algorithm).substr(kElement.size()),
                     s3::checksum_type(checksum->whole)));
   }
-  CO_TRY(begun, co_await perform(request, [&] {
-           return metadata::BeginMultipart{object_name_of(request), with_granted(labels, request),
-                                           env_.random().next()};
-         }));
-  co_return std::move(begun.version);
+  for (int attempt = 0;; ++attempt) {
+    CO_TRY(chosen, co_await admit_new(request, labels, request.encryption));
+    if (const std::string name = s3::ring_key_name(chosen); !name.empty())
+      CO_TRY_VOID(co_await check_ring_key(name));
+    metadata::BeginMultipart operation{object_name_of(request), with_granted(labels, request),
+                                       env_.random().next()};
+    set_upload_encryption(env_, operation.labels, chosen);
+    CO_TRY(begun, co_await send(request.bucket, std::move(operation)));
+    if (begun.outcome == metadata::ObjectOutcome::kDone) {
+      request.encryption = std::move(chosen);
+      co_return std::move(begun.version);
+    }
+    CO_TRY_VOID(co_await recover(request, begun.outcome, attempt));
+  }
 }
 
 Task<s3::Result<metadata::PartListing>> ObjectStore::list_parts(ObjectRequest& request,
                                                                 std::string upload, uint32_t after,
                                                                 uint32_t limit) {
   CO_TRY_VOID(co_await admit_labels(request, {}));
-  co_return co_await ask<metadata::PartListing>(request, [&] {
-    return metadata::PartsQuery{object_name_of(request), bounded_id(upload), after, limit};
-  });
+  CO_TRY(page, co_await ask<metadata::PartListing>(request, [&] {
+           return metadata::PartsQuery{object_name_of(request), bounded_id(upload), after, limit};
+         }));
+  CO_TRY_VOID(check_offered_key(page.upload, request.encryption, false));
+  for (metadata::UploadedPart& part : page.parts) open_checksums(part.labels, request.encryption);
+  co_return std::move(page);
 }
 
 Task<s3::Result<ChangedVersion>> ObjectStore::put_part(ObjectRequest& request, std::string upload,
@@ -60,12 +101,20 @@ Task<s3::Result<ChangedVersion>> ObjectStore::put_part(ObjectRequest& request, s
   if (number == 0 || number > limits::kPartsMax)
     co_return s3::refuse(s3::ErrorCode::kInvalidArgument, "A part number is from 1 to {}",
                          limits::kPartsMax);
+  if (!request.upload || request.upload->id != upload) {
+    CO_TRY(found, co_await list_parts(request, upload, 0, 0));
+    request.upload = std::move(found.upload);
+  }
+  CO_TRY_VOID(check_offered_key(*request.upload, request.encryption, true));
+  s3::Encryption fixed =
+      encryption_of(upload_encryption(*request.upload), request.upload->labels, request.encryption);
+  if (fixed.customer_key.empty() && MUTANT("M269")) fixed = {};
   // Only blocks can be joined without moving bytes.
   transfer.in_blocks = true;
   transfer.pack = false;
   co_return co_await store(request, body,
                            {.name = {}, .upload = bounded_id(std::move(upload)), .part = number},
-                           {.transfer = std::move(transfer)});
+                           {.transfer = std::move(transfer)}, std::move(fixed));
 }
 
 // A client that has lost the answer asks again.
@@ -78,12 +127,17 @@ Task<s3::Result<ChangedVersion>> ObjectStore::find_completed(ObjectRequest& requ
   if (!found || found->etag != etag ||
       find_label(found->labels, metadata::LabelKind::kXattr, metadata::kUploadLabel) != upload)
     co_return std::unexpected(refusal_of(metadata::ObjectOutcome::kNoSuchUpload));
+  if (!request.encryption.customer_key.empty())
+    CO_TRY_VOID(check_customer_key(found->encryption, request.encryption));
+  open_checksums(found->labels, request.encryption);
   const bool versioned = request.bucket->versioning != metadata::Versioning::kNever;
-  co_return ChangedVersion{.version = versioned ? found->version : "",
-                           .modified = found->modified,
-                           .etag = found->etag,
-                           .length = found->length,
-                           .checksum = checksum_of(found->labels)};
+  co_return ChangedVersion{
+      .version = versioned ? found->version : "",
+      .modified = found->modified,
+      .etag = found->etag,
+      .length = found->length,
+      .checksum = checksum_of(found->labels),
+      .encryption = encryption_of(found->encryption, found->labels, request.encryption)};
 }
 
 Task<s3::Result<ChangedVersion>> ObjectStore::complete_upload(ObjectRequest& request,
@@ -94,6 +148,9 @@ Task<s3::Result<ChangedVersion>> ObjectStore::complete_upload(ObjectRequest& req
     const auto parts = co_await list_parts(request, upload, 0, limits::kPartsMax);
     if (!parts && parts.error().code == s3::ErrorCode::kNoSuchUpload) break;
     CO_TRY_VOID(parts);
+    // As in S3, only checksums need the key.
+    const bool needs_key = checksum_kind_of(parts->upload) || completion.checksum;
+    CO_TRY_VOID(check_offered_key(parts->upload, request.encryption, needs_key));
     const bool old = request.bucket->info.cluster_version < metadata::kObjectRowsVersion;
     CO_TRY(plan, plan_completion(*parts, completion,
                                  old ? limits::kLabelsBytesMax - kSpareLabelBytes
@@ -101,7 +158,16 @@ Task<s3::Result<ChangedVersion>> ObjectStore::complete_upload(ObjectRequest& req
     plan.to = {object_name_of(request), completion.conditions, upload};
     ChangedVersion out{
         .version = {}, .etag = etag, .length = plan.length, .checksum = checksum_of(plan.labels)};
-    CO_TRY(changed, co_await send(request.bucket, std::move(plan)));
+    if (!old)
+      out.encryption =
+          encryption_of(encryption_of_parts(*parts, plan), plan.labels, request.encryption);
+    seal_checksums(env_, plan.labels, request.encryption);
+    auto sent = co_await submit(request.bucket, std::move(plan));
+    if (!sent && sent.error().is(Code::kPrecondition) && !old && has_plain_part(*parts))
+      co_return s3::refuse(s3::ErrorCode::kInvalidPart,
+                           "Encryption was turned on or off during the upload. Upload the earlier "
+                           "parts again.");
+    CO_TRY(changed, translate(std::move(sent)));
     if (changed.outcome == metadata::ObjectOutcome::kNoSuchUpload) break;
     out.version = std::move(changed.version);
     out.modified = changed.modified;

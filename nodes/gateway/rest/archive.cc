@@ -120,6 +120,7 @@ class ArchivePlan {
   }
 
   Task<Result<void>> add_file(std::string name, metadata::ObjectVersion object) {
+    CO_TRY_VOID(check_needs_no_key(object, name));
     ZipEntry entry{.name = archive_name(name, name.ends_with('/') && object.length == 0),
                    .length = object.length,
                    .modified = object.modified.seconds(),

@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "core/namespace/path.h"
+#include "nodes/gateway/http/transfer_options.h"
 #include "nodes/gateway/rest/decisions.h"
 #include "nodes/gateway/rest/handlers.h"
 #include "nodes/gateway/rest/key_pages.h"
@@ -57,6 +58,7 @@ Task<Result<JudgedCopy>> judge_copy(RestCall& call, BucketKey from, BucketKey to
   CO_TRY(source, result_at(co_await call.objects.find(out.from), out.from));
   if (source.delete_marker) co_return fail(error_at({s3::ErrorCode::kNoSuchKey, ""}, out.from));
   out.how.move = options.move;
+  out.how.transfer = [&call](uint64_t length) { return copy_options(call.exchange, length); };
   if (!options.replace) out.how.conditions.none_match = {"*"};
   out.how.labels = [tags = tags_of(source.labels)](metadata::ObjectVersion tried) {
     return labels_as_judged(std::move(tried), tags);

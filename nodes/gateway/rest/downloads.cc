@@ -97,6 +97,7 @@ Task<Result<metadata::ObjectVersion>> find_plain_file(RestCall& call, std::strin
   file.modified = attributes.modified;
   file.etag = file_etag(attributes);
   file.labels = std::move(attributes.inode.labels);
+  file.encryption = std::move(attributes.encryption);
   co_return file;
 }
 
@@ -127,6 +128,7 @@ Task<Result<http::Headers>> stored_headers(RestCall& call, ReadableFile& readabl
 
 Task<Result<void>> send_file(RestCall& call, ReadableFile readable) {
   const metadata::ObjectVersion& file = readable.file;
+  CO_TRY_VOID(check_needs_no_key(file, call.path));
   const http::Validators there{.tag = file.etag, .modified = file.modified.seconds()};
   const http::Verdict verdict = http::judge_read(call.headers(), there);
   if (verdict == http::Verdict::kPreconditionFailed)
@@ -192,6 +194,14 @@ std::string presigned_url(const RestCall& call, const ObjectRequest& object, uin
 
 }  // namespace
 
+Result<void> check_needs_no_key(const metadata::ObjectVersion& file, std::string_view name) {
+  if (!file.encryption || !file.encryption->key.by_customer()) return {};
+  return fail(Code::kInvalid,
+              "{} is encrypted with a customer key (SSE-C), which the cluster does not have; get "
+              "it through S3 with that key",
+              metadata::shown(name));
+}
+
 Task<Result<ReadableFile>> find_readable(RestCall& call, std::string path, std::string version,
                                          std::optional<metadata::WantedBytes> wanted) {
   CO_TRY(object, object_at(call, path));
@@ -237,6 +247,7 @@ Task<Result<void>> share_file(RestCall& call) {
   if (seconds == 0 || seconds > kShareSecondsMax)
     co_return fail(Code::kInvalid, "\"seconds\" must be a number from 1 to {}", kShareSecondsMax);
   CO_TRY(readable, co_await find_readable(call, path, ""));
+  CO_TRY_VOID(check_needs_no_key(readable.file, path));
   if (!readable.request.bucket)
     co_return fail(Code::kPrecondition,
                    "{} cannot be shared: a link leads to a file that lies in a bucket, which is a "

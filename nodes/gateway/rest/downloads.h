@@ -23,4 +23,7 @@ Task<Result<ReadableFile>> find_readable(RestCall& call, std::string path, std::
 // Stored bytes are never a page of this site: a browser saves them under `name`, and runs nothing.
 void set_attachment_headers(std::string_view name, http::Headers& headers);
 
+// kInvalid: only S3 can read the file, with a customer key.
+Result<void> check_needs_no_key(const metadata::ObjectVersion& file, std::string_view name);
+
 }  // namespace dogfs::nodes::rest

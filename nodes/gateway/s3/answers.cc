@@ -2,6 +2,7 @@
 
 #include "core/http/date.h"
 #include "core/http/etag.h"
+#include "nodes/gateway/s3/encryption.h"
 
 namespace dogfs::nodes::s3api {
 
@@ -64,6 +65,7 @@ void add_expiration_header(const S3Call& call, const Labels& labels, uint64_t le
 void add_new_object_headers(const S3Call& call, const ChangedVersion& stored) {
   if (stored.version != metadata::kNullVersion) add_version_header(call, stored.version);
   add_expiration_header(call, call.labels, stored.length, stored.modified);
+  add_encryption_headers(call, stored.encryption);
 }
 
 // If-Match overrides If-Unmodified-Since, and If-None-Match overrides If-Modified-Since.

@@ -29,7 +29,7 @@ void add_version_header(const S3Call& call, std::string_view version);
 // x-amz-expiration, if a lifecycle rule applies to the current version of the call's key.
 void add_expiration_header(const S3Call& call, const Labels& labels, uint64_t length,
                            WallTime modified);
-// The version and the expiry of an object that the call has stored with `call.labels`.
+// The version, expiry and encryption of an object that the call has stored with `call.labels`.
 void add_new_object_headers(const S3Call& call, const ChangedVersion& stored);
 
 // kPreconditionFailed, naming the header of a read that failed. `prefix` as of http::judge_read().

@@ -28,6 +28,7 @@ s3::Result<ObjectRequest> read_copy_source(std::string_view header) {
 Task<s3::Result<CopySource>> find_copy_source(S3Call& call) {
   using s3::ErrorCode;
   CO_TRY(source, read_copy_source(call.headers.get("x-amz-copy-source")));
+  source.encryption = call.source_encryption;
   source.admit = [&call](ObjectRequest& request) { return check_source_rights(call, request); };
   s3::Result<metadata::ObjectVersion> found =
       s3::refuse(ErrorCode::kNoSuchBucket, "The specified bucket does not exist");
@@ -38,6 +39,7 @@ Task<s3::Result<CopySource>> find_copy_source(S3Call& call) {
                 : s3::refuse(ErrorCode::kInvalidRequest,
                              "The source is a delete marker; copy another version");
   if (!found) co_return std::unexpected(with_names(std::move(found).error(), source));
+  CO_TRY_VOID(check_customer_key(found->encryption, source.encryption));
   CO_TRY_VOID(check_source_conditions(call, *found));
   co_return CopySource{std::move(source), *std::move(found)};
 }

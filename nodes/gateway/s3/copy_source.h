@@ -15,7 +15,8 @@ struct CopySource {
   ObjectRequest request;  // its `admit` refers to the call
   metadata::ObjectVersion object;
 };
-// With its rights and conditions checked. kInvalidRequest: the named version is a delete marker.
+// With its rights, customer key and conditions checked. kInvalidRequest: the named version is a
+// delete marker.
 Task<s3::Result<CopySource>> find_copy_source(S3Call& call);
 // The headers x-amz-copy-source-if-*. kPreconditionFailed.
 Done check_source_conditions(const S3Call& call, const metadata::ObjectVersion& source);

@@ -6,9 +6,9 @@
 
 #include "core/http/date.h"
 #include "core/http/form_reader.h"
-#include "core/s3/encryption.h"
 #include "core/s3/form_policy.h"
 #include "nodes/gateway/s3/answers.h"
+#include "nodes/gateway/s3/encryption.h"
 #include "nodes/gateway/s3/handlers.h"
 #include "nodes/gateway/s3/new_object.h"
 #include "nodes/gateway/s3/operations.h"
@@ -125,11 +125,11 @@ s3::Result<std::string> key_of_form(const s3::FormFields& fields, std::string_vi
 
 // A protection in the request's own headers would be dropped, so it is refused.
 Done take_fields_as_headers(S3Call& call, const s3::FormFields& fields) {
-  TRY_VOID(s3::check_no_encryption("PUT", call.headers));
   http::Headers headers;
   for (const http::Header& header : call.headers) {
     if (header.name == "x-amz-expected-bucket-owner") headers.add(header.name, header.value);
-    if (s3::is_acl_header(header) || header.name.starts_with("x-amz-object-lock-"))
+    if (s3::is_acl_header(header) || header.name.starts_with("x-amz-object-lock-") ||
+        header.name.starts_with(s3::kEncryptionHeader))
       return s3::refuse(ErrorCode::kNotImplemented,
                         "PostObject with the header {} is not supported. Send it as a field.",
                         header.name);
@@ -208,12 +208,12 @@ Task<Done> post_form(S3Call& call) {
   call.exchange.request().note->path += '/' + call.key();
   CO_TRY_VOID(take_fields_as_headers(call, fields));
   CO_TRY_VOID(co_await authenticate_form(call, fields));
-  CO_TRY_VOID(s3::check_no_encryption("PUT", call.headers));
   ObjectBody::Expected expected;
   if (const std::string_view policy = s3::field(fields, "policy"); !policy.empty()) {
     CO_TRY(bounds, s3::check_form(fields, policy, call.now()));
     expected.bounds = bounds;
   }
+  CO_TRY_VOID(co_await read_encryption_headers(call));
   CO_TRY_VOID(read_digests(call.headers, expected));
   CO_TRY_VOID(read_form_object(call, fields));
   CO_TRY(stored, co_await store_object(call, form, std::move(expected)));

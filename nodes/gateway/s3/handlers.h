@@ -21,7 +21,11 @@ Task<Done> put_versioning(S3Call& call);
 Task<Done> get_lifecycle(S3Call& call);
 Task<Done> put_lifecycle(S3Call& call);
 Task<Done> delete_lifecycle(S3Call& call);
-Task<Done> answer_encryption(S3Call& call);
+
+// encryption.cc
+Task<Done> get_encryption(S3Call& call);
+Task<Done> put_encryption(S3Call& call);
+Task<Done> delete_encryption(S3Call& call);
 
 // policies.cc
 Task<Done> get_policy(S3Call& call);

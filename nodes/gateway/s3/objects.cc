@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "nodes/gateway/objects/file_source.h"
+#include "nodes/gateway/http/transfer_options.h"
 #include "nodes/gateway/s3/answers.h"
 #include "nodes/gateway/s3/copy_source.h"
 #include "nodes/gateway/s3/handlers.h"
@@ -42,34 +42,17 @@ Done check_copy_changes(const S3Call& call, const ObjectRequest& source) {
                            source.version.empty();
   if (!onto_itself || headers.get("x-amz-metadata-directive") == "REPLACE" ||
       headers.has(kStorageClassHeader) || headers.has(kRedirectHeader) ||
-      headers.has("x-amz-checksum-algorithm"))
+      headers.has("x-amz-checksum-algorithm") || call.request.encryption != s3::Encryption() ||
+      source.encryption != s3::Encryption())
     return {};
   return s3::refuse(s3::ErrorCode::kInvalidRequest,
                     "A copy of an object onto itself has to change something. Send "
                     "x-amz-metadata-directive: REPLACE with the new metadata.");
 }
 
-// Reads the object, and gives the labels the checksum and the ETag of an object that is one piece.
-Task<s3::Result<Labels>> with_digests(S3Call& call, Labels labels, metadata::ObjectVersion object,
-                                      s3::Algorithm algorithm) {
-  constexpr size_t kReadAtOnce = kDownloadMemory / 2;
-  CO_TRY_VOID(co_await call.reserve(std::min(3 * object.length, 2 * kDownloadMemory)));
-  FileSource file(call.client, object.file, 0, object.length);
-  ObjectBody body(call.env, file, {.length = object.length, .checksum = algorithm});
-  for (;;) {
-    const auto bytes = co_await body.read(kReadAtOnce);
-    if (!bytes) co_return std::unexpected(*body.refusal());
-    if (bytes->empty()) break;
-  }
-  set_checksum(labels, *body.checksum());
-  set_label(labels, LabelKind::kHeader, metadata::kEtagLabel, body.md5());
-  co_return labels;
-}
-
 struct CopyPlan {
   CopySource source;
   Labels asked;  // by the request's headers
-  std::optional<s3::Algorithm> algorithm;
 };
 
 // The source's tags bring rights and facts, so both sides are judged with the labels of the very
@@ -82,11 +65,7 @@ Task<s3::Result<Labels>> prepare_copy(S3Call& call, CopyPlan& plan,
   if (source.labels != plan.source.object.labels) call.request.admitted = false;
   CO_TRY_VOID(co_await call.objects.admit(call.request));
   plan.source.object = source;
-  Labels labels = call.labels;
-  const auto present = checksum_of(source.labels);
-  const bool whole = present && !present->second.contains('-');
-  if (!plan.algorithm || (whole && present->first == plan.algorithm)) co_return labels;
-  co_return co_await with_digests(call, std::move(labels), std::move(source), *plan.algorithm);
+  co_return call.labels;
 }
 
 }  // namespace
@@ -103,17 +82,20 @@ Task<Done> copy_object(S3Call& call) {
   CO_TRY_VOID(check_copy_changes(call, source.request));
   CO_TRY_VOID(read_new_object(call));
   CO_TRY(conditions, write_conditions(call));
-  CopyPlan plan{.source = std::move(source), .asked = call.labels, .algorithm = {}};
+  CopyPlan plan{.source = std::move(source), .asked = call.labels};
+  call.labels = merged_labels(call, plan.asked, plan.source.object.labels);
+  ObjectCopy how{
+      .labels =
+          [&call, &plan](metadata::ObjectVersion version) {
+            return prepare_copy(call, plan, std::move(version));
+          },
+      .conditions = std::move(conditions),
+      .keeps_key = false,
+      .transfer = [&call](uint64_t length) { return copy_options(call.exchange, length); }};
   if (const auto name = call.headers.find("x-amz-checksum-algorithm")) {
     CO_TRY(algorithm, s3::read_algorithm(*name));
-    plan.algorithm = algorithm;
+    how.checksum = algorithm;
   }
-  call.labels = merged_labels(call, plan.asked, plan.source.object.labels);
-  ObjectCopy how{.labels =
-                     [&call, &plan](metadata::ObjectVersion version) {
-                       return prepare_copy(call, plan, std::move(version));
-                     },
-                 .conditions = std::move(conditions)};
   CO_TRY(copy, co_await call.objects.copy(plan.source.request, call.request, std::move(how)));
   add_new_object_headers(call, copy);
   add_source_version_header(call, plan.source);

@@ -84,18 +84,25 @@ constexpr std::string_view kAclHeaders =
     "x-amz-acl x-amz-grant-read x-amz-grant-write x-amz-grant-read-acp x-amz-grant-write-acp "
     "x-amz-grant-full-control";
 // They describe a new object. No object has annotations. Clients repeat these headers with the
-// parts of a multipart upload, send directives without a copy, and send back the last three when
-// they change an object's metadata.
+// parts of a multipart upload, send directives without a copy, and send back the tag count, the
+// expiration and the part count when they change an object's metadata. A bucket key saves only
+// calls to Amazon's key service.
 constexpr std::string_view kObjectHeaders =
     "x-amz-meta-* x-amz-tagging x-amz-storage-class x-amz-website-redirect-location "
     "x-amz-object-lock-mode x-amz-object-lock-retain-until-date x-amz-object-lock-legal-hold "
     "x-amz-metadata-directive=COPY x-amz-metadata-directive=REPLACE "
     "x-amz-tagging-directive=COPY x-amz-tagging-directive=REPLACE "
-    "x-amz-object-annotation-directive x-amz-tagging-count x-amz-expiration x-amz-mp-parts-count";
+    "x-amz-object-annotation-directive x-amz-tagging-count x-amz-expiration x-amz-mp-parts-count "
+    "x-amz-server-side-encryption x-amz-server-side-encryption-aws-kms-key-id "
+    "x-amz-server-side-encryption-bucket-key-enabled x-amz-server-side-encryption-customer-*";
+// A read with the first two is refused, with the error of S3.
+constexpr std::string_view kCustomerKeyHeaders =
+    "x-amz-server-side-encryption x-amz-server-side-encryption-aws-kms-key-id "
+    "x-amz-server-side-encryption-customer-*";
 constexpr std::string_view kSourceHeaders =
     "x-amz-copy-source x-amz-copy-source-if-match x-amz-copy-source-if-none-match "
     "x-amz-copy-source-if-modified-since x-amz-copy-source-if-unmodified-since "
-    "x-amz-source-expected-bucket-owner";
+    "x-amz-source-expected-bucket-owner x-amz-copy-source-server-side-encryption-customer-*";
 constexpr std::string_view kConditionHeaders = "if-match if-none-match";
 // It asks for the status of restores from archives, which no object has.
 constexpr std::string_view kListHeader = "x-amz-optional-object-attributes=RestoreStatus";
@@ -156,11 +163,11 @@ constexpr auto kOperations = std::to_array<Operation>({
       "x-amz-transition-default-minimum-object-size=varies_by_storage_class"}},
     {"DeleteBucketLifecycle", kBucket, "DELETE", "lifecycle", delete_lifecycle,
      needs("s3:PutLifecycleConfiguration")},
-    {"GetBucketEncryption", kBucket, "GET", "encryption", answer_encryption,
+    {"GetBucketEncryption", kBucket, "GET", "encryption", get_encryption,
      needs("s3:GetEncryptionConfiguration")},
-    {"PutBucketEncryption", kBucket, "PUT", "encryption", answer_encryption,
+    {"PutBucketEncryption", kBucket, "PUT", "encryption", put_encryption,
      needs("s3:PutEncryptionConfiguration")},
-    {"DeleteBucketEncryption", kBucket, "DELETE", "encryption", answer_encryption,
+    {"DeleteBucketEncryption", kBucket, "DELETE", "encryption", delete_encryption,
      needs("s3:PutEncryptionConfiguration")},
     {"GetObjectLockConfiguration", kBucket, "GET", "object-lock", get_lock_configuration,
      needs("s3:GetBucketObjectLockConfiguration")},
@@ -217,7 +224,7 @@ constexpr auto kOperations = std::to_array<Operation>({
      needs("s3:PutObjectLegalHold"), {kLockKeys}, "versionId"},
     {"GetObjectAttributes", kObject, "GET", "attributes", get_attributes,
      {{{"s3:GetObjectAttributes"}, {"s3:GetObject"}}}, {}, "versionId",
-     {"x-amz-object-attributes x-amz-max-parts x-amz-part-number-marker"}},
+     {"x-amz-object-attributes x-amz-max-parts x-amz-part-number-marker", kCustomerKeyHeaders}},
     {"CreateMultipartUpload", kObject, "POST", "uploads", create_upload,
      kPutRights, kPutKeys, "", {kAclHeaders, kObjectHeaders}},
     {"UploadPartCopy", kObject, "PUT", "uploadId", copy_part,
@@ -226,7 +233,8 @@ constexpr auto kOperations = std::to_array<Operation>({
     {"UploadPart", kObject, "PUT", "uploadId", upload_part,
      needs("s3:PutObject"), kPutKeys, "partNumber", {kAclHeaders, kObjectHeaders}},
     {"ListParts", kObject, "GET", "uploadId", list_parts,
-     needs("s3:ListMultipartUploadParts"), {}, "max-parts part-number-marker encoding-type"},
+     needs("s3:ListMultipartUploadParts"), {}, "max-parts part-number-marker encoding-type",
+     {kCustomerKeyHeaders}},
     {"CompleteMultipartUpload", kObject, "POST", "uploadId", complete_upload,
      needs("s3:PutObject"), kPutKeys, "",
      {kAclHeaders, kObjectHeaders, kConditionHeaders, "x-amz-mp-object-size"}},
@@ -238,9 +246,9 @@ constexpr auto kOperations = std::to_array<Operation>({
     {"PutObject", kObject, "PUT", "", put_object,
      kPutRights, kPutKeys, "", {kAclHeaders, kObjectHeaders, kConditionHeaders}},
     {"GetObject", kObject, "GET", "", get_object,
-     kGetRights, {}, kReadParameters, {"x-amz-checksum-mode"}},
+     kGetRights, {}, kReadParameters, {"x-amz-checksum-mode", kCustomerKeyHeaders}},
     {"HeadObject", kObject, "HEAD", "", head_object,
-     kGetRights, {}, kReadParameters, {"x-amz-checksum-mode"}},
+     kGetRights, {}, kReadParameters, {"x-amz-checksum-mode", kCustomerKeyHeaders}},
     {"DeleteObject", kObject, "DELETE", "", delete_object,
      kDeleteRights, {"s3:if-match"}, "versionId",
      {kBypassHeader, "if-match x-amz-if-match-size x-amz-if-match-last-modified-time"}},

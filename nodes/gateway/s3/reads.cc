@@ -12,6 +12,7 @@
 #include "core/namespace/path.h"
 #include "nodes/gateway/http/transfer_options.h"
 #include "nodes/gateway/s3/answers.h"
+#include "nodes/gateway/s3/encryption.h"
 #include "nodes/gateway/s3/handlers.h"
 #include "nodes/gateway/s3/rights.h"
 
@@ -153,7 +154,10 @@ struct Reading {
 Task<s3::Result<Reading>> begin_reading(S3Call& call) {
   CO_TRY_VOID(check_overrides(call));
   CO_TRY(object, co_await find_object(call, call.has("partNumber")));
+  CO_TRY_VOID(unlock_object(call, object));
   CO_TRY(selection, select_bytes(call, object));
+  add_encryption_headers(call,
+                         encryption_of(object.encryption, object.labels, call.request.encryption));
   co_await add_protected_headers(call, object, selection.response.headers);
   if (call.request.version.empty())
     add_expiration_header(call, object.labels, object.length, object.modified);
@@ -252,6 +256,7 @@ Task<Done> get_object(S3Call& call) {
       co_return co_await call.answer(selection.response.status, selection.response.headers);
     CO_TRY(options, translate(co_await get_options(call.exchange, object.file, selection.bytes)));
     options.location = std::move(call.request.location);
+    options.customer_key = call.request.encryption.customer_key;
     AnswerSink sink(call.exchange, selection);
     const auto read = co_await call.objects.read(object.file, sink, std::move(options));
     if (read) co_return Done();
@@ -271,6 +276,7 @@ Task<Done> get_attributes(S3Call& call) {
   CO_TRY(names, asked_attributes(call));
   const auto wants = [&](std::string_view name) { return std::ranges::count(names, name) > 0; };
   CO_TRY(object, co_await find_object(call, wants("objectparts")));
+  CO_TRY_VOID(unlock_object(call, object));
   s3::XmlWriter xml("GetObjectAttributesResponse");
   if (wants("etag")) xml.text("ETag", object.etag);
   if (const auto checksum = checksum_of(object.labels); checksum && wants("checksum")) {

@@ -9,11 +9,8 @@
 namespace dogfs::nodes::s3api {
 namespace {
 
-// Of every operation. Nobody pays for requests. The headers of encryption pass here because
-// s3::check_no_encryption() refuses them with better advice.
-constexpr std::string_view kCommonHeaders =
-    "x-amz-expected-bucket-owner x-amz-request-payer x-amz-server-side-encryption* "
-    "x-amz-copy-source-server-side-encryption*";
+// Of every operation. Nobody pays for requests.
+constexpr std::string_view kCommonHeaders = "x-amz-expected-bucket-owner x-amz-request-payer";
 // Of every request with a body.
 constexpr std::string_view kBodyHeaders =
     "x-amz-decoded-content-length x-amz-trailer x-amz-sdk-checksum-algorithm "

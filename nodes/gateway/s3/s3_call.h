@@ -51,6 +51,7 @@ struct S3Call {
   Caller caller = {};
   // Bucket, key and version. Every call of the store with it checks the operation's rights.
   ObjectRequest request = {};
+  s3::Encryption source_encryption = {};  // the customer key for the source of a copy
 
   // Facts that the handler reads from headers or the body, before it first calls the store.
   Labels labels = {};         // that the request asks for: metadata, tags, a lock

@@ -4,9 +4,9 @@
 
 #include "core/http/date.h"
 #include "core/namespace/path.h"
-#include "core/s3/encryption.h"
 #include "core/s3/signature_v2.h"
 #include "nodes/gateway/s3/cors.h"
+#include "nodes/gateway/s3/encryption.h"
 #include "nodes/gateway/s3/error_answer.h"
 #include "nodes/gateway/s3/operations.h"
 #include "nodes/gateway/s3/rights.h"
@@ -107,11 +107,7 @@ Task<Done> S3Service::handle(S3Call& call) {
   guard(call);
   if (!call.operation->signed_request) co_return co_await call.operation->handler(call);
   if (call.has("versionId")) CO_TRY_VOID(s3api::check_version_id(call.request.version));
-  if (Done plain = s3::check_no_encryption(call.method(), call.headers); !plain) {
-    // A policy that denies this kind of encryption speaks first.
-    if (!call.key().empty()) CO_TRY_VOID(co_await objects_.admit_afresh(call.request));
-    co_return plain;
-  }
+  CO_TRY_VOID(co_await read_encryption_headers(call));
   co_return co_await call.operation->handler(call);
 }
 

@@ -1,6 +1,5 @@
 #include "nodes/gateway/s3/settings.h"
 
-#include "core/s3/encryption.h"
 #include "nodes/gateway/s3/answers.h"
 #include "nodes/gateway/s3/handlers.h"
 #include "nodes/gateway/s3/request_body.h"
@@ -84,14 +83,5 @@ Task<Done> put_lifecycle(S3Call& call) {
 }
 
 Task<Done> delete_lifecycle(S3Call& call) { return change_lifecycle(call, std::nullopt, 204); }
-
-// No bucket has encryption, and none can get it.
-Task<Done> answer_encryption(S3Call& call) {
-  CO_TRY_VOID(co_await call.objects.admit_afresh(call.request));
-  if (call.method() == "PUT") co_return s3::no_encryption();
-  if (call.method() == "DELETE") co_return co_await call.answer(204);
-  co_return s3::refuse(s3::ErrorCode::kServerSideEncryptionConfigurationNotFoundError,
-                       "The bucket has no encryption");
-}
 
 }  // namespace dogfs::nodes::s3api

@@ -10,6 +10,7 @@
 #include "nodes/gateway/s3/answers.h"
 #include "nodes/gateway/s3/condition_keys.h"
 #include "nodes/gateway/s3/copy_source.h"
+#include "nodes/gateway/s3/encryption.h"
 #include "nodes/gateway/s3/handlers.h"
 #include "nodes/gateway/s3/new_object.h"
 #include "nodes/gateway/s3/request_body.h"
@@ -27,7 +28,8 @@ Labels labels_of_upload(const S3Call& call) {
   std::string query;
   for (const http::Header& header : call.headers)
     if (s3::is_acl_header(header) || header.name == kStorageClassHeader ||
-        header.name == "x-amz-website-redirect-location")
+        header.name == "x-amz-website-redirect-location" ||
+        (header.name.starts_with(s3::kEncryptionHeader) && !s3::is_secret_header(header.name)))
       query += fmt::format("{}{}={}", query.empty() ? "" : "&", header.name,
                            http::percent_encode(header.value));
   Labels labels = call.labels;
@@ -57,9 +59,9 @@ s3::Result<uint32_t> part_number(const S3Call& call) {
                               "partNumber must be a number from 1 to 10000");
 }
 
-// The later steps of an upload are judged with the ACL, the tags and the lock that it was begun
-// with, so a policy that demands these allows them. A caller who is denied learns nothing of the
-// lookup.
+// The later steps of an upload are judged with the ACL, the tags, the lock and the encryption that
+// it was begun with, so a policy that demands these allows them. A caller who is denied learns
+// nothing of the lookup.
 Task<s3::Result<metadata::BegunUpload>> admit_upload(S3Call& call) {
   CO_TRY(id, upload_id(call));
   ObjectRequest lookup{call.bucket_name(), call.key()};
@@ -117,8 +119,11 @@ Task<s3::Result<ChangedVersion>> store_part(S3Call& call, metadata::BegunUpload 
   CO_TRY_VOID(expect_checksum(upload, expected));
   PutOptions transfer = put_options(call.exchange.request(), expected.length);
   ObjectBody body(call.env, bytes, std::move(expected));
-  co_return co_await call.objects.put_part(call.request, upload.id, number, body,
-                                           std::move(transfer));
+  call.request.upload = upload;
+  CO_TRY(part, co_await call.objects.put_part(call.request, upload.id, number, body,
+                                              std::move(transfer)));
+  add_encryption_headers(call, part.encryption);
+  co_return part;
 }
 
 // "bytes=0-9". Unlike with Range, a range that reaches past the end is an error.
@@ -187,6 +192,7 @@ Task<Done> create_upload(S3Call& call) {
     call.add_header("x-amz-checksum-type", s3::checksum_type(kind->whole));
   }
   add_abort_headers(call, call.env.wall_now());
+  add_encryption_headers(call, call.request.encryption);
   s3::XmlWriter xml("InitiateMultipartUploadResult");
   xml.text("Bucket", call.bucket_name()).text("Key", s3::xml_text(call.key())).text("UploadId", id);
   co_return co_await call.answer(std::move(xml));
@@ -209,7 +215,8 @@ Task<Done> copy_part(S3Call& call) {
   CO_TRY(source, co_await find_copy_source(call));
   CO_TRY(range, copied_range(call, source.object.length));
   CO_TRY_VOID(co_await call.reserve(std::min(6 * range.length, kUploadMemory + kDownloadMemory)));
-  FileSource bytes(call.client, source.object.file, range.offset, range.length);
+  FileSource bytes(call.client, source.object.file, range.offset, range.length,
+                   source.request.encryption.customer_key);
   ObjectBody::Expected expected;
   expected.length = range.length;
   CO_TRY(part, co_await store_part(call, upload, bytes, std::move(expected)));

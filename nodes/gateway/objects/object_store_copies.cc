@@ -1,0 +1,142 @@
+// ObjectStore: copies. A copy shares the blocks of its source, unless it gets another key.
+#include <algorithm>
+
+#include "core/base/mutation.h"
+#include "nodes/gateway/objects/attempts.h"
+#include "nodes/gateway/objects/file_source.h"
+
+namespace dogfs::nodes {
+namespace {
+
+s3::Result<> check_source(const ObjectRequest& from, const metadata::ObjectVersion& source,
+                          const ObjectCopy& how) {
+  if (!source.delete_marker)
+    return how.keeps_key ? s3::Result<>() : check_customer_key(source.encryption, from.encryption);
+  if (from.version.empty()) return std::unexpected(refusal_of(metadata::ObjectOutcome::kNoSuchKey));
+  return s3::refuse(s3::ErrorCode::kInvalidRequest,
+                    "The source is a delete marker; copy another version");
+}
+
+std::optional<Checksum> checksum_of_source(const ObjectRequest& from, Labels labels) {
+  open_checksums(labels, from.encryption);
+  return checksum_of(labels);
+}
+
+// A checksum of parts has their number behind a dash.
+bool lacks_checksum(const std::optional<Checksum>& present, const ObjectCopy& how) {
+  return how.checksum &&
+         (!present || present->first != how.checksum || present->second.contains('-'));
+}
+
+// Encrypted or not.
+void take_checksum(Labels& labels, const Labels& source) {
+  for (const metadata::Label& label : source)
+    if (label.kind == metadata::LabelKind::kHeader &&
+        label.name.starts_with(metadata::kChecksumHeader))
+      set_label(labels, label.kind, label.name, label.value);
+}
+
+Task<s3::Result<PutOptions>> options_of_transfer(ObjectCopy how, uint64_t length) {
+  if (how.transfer) co_return translate(co_await how.transfer(length));
+  co_return PutOptions{.size = length};
+}
+
+}  // namespace
+
+// Reads the source, and gives the labels the checksum and the ETag of an object that is one piece.
+Task<s3::Result<>> ObjectStore::add_digests(CopyAttempt& copy) {
+  constexpr size_t kReadAtOnce = 4 * limits::kMiB;
+  CO_TRY_VOID(co_await options_of_transfer(copy.how, copy.source.length));
+  FileSource file(client_, copy.source.file, 0, copy.source.length);
+  ObjectBody body(env_, file, {.length = copy.source.length, .checksum = copy.how.checksum});
+  for (;;) {
+    const auto bytes = co_await body.read(kReadAtOnce);
+    if (!bytes) co_return std::unexpected(*body.refusal());
+    if (bytes->empty()) break;
+  }
+  set_checksum(copy.labels, *body.checksum());
+  set_label(copy.labels, metadata::LabelKind::kHeader, metadata::kEtagLabel, body.md5());
+  co_return s3::Result<>();
+}
+
+Task<ObjectStore::Copied> ObjectStore::rewrite(CopyAttempt& copy) {
+  const metadata::ObjectVersion& source = copy.source;
+  CO_TRY(transfer, co_await options_of_transfer(copy.how, source.length));
+  const auto present = checksum_of_source(copy.from, source.labels);
+  const s3::Algorithm algorithm =
+      copy.how.checksum.value_or(present ? present->first : s3::Algorithm::kCrc64Nvme);
+  FileSource file(client_, source.file, 0, source.length, copy.from.encryption.customer_key);
+  ObjectBody body(env_, file, {.length = source.length, .checksum = algorithm});
+  NewObject object{copy.labels, copy.how.conditions, std::move(transfer)};
+  // A change of an object's key must not undo a put that came meanwhile.
+  const bool in_place = copy.from.bucket_name == copy.to.bucket_name &&
+                        copy.from.key == copy.to.key && copy.from.version.empty() &&
+                        object.conditions == metadata::ObjectConditions() &&
+                        source.etag.size() <= limits::kLabelNameBytesMax;
+  if (in_place) object.conditions.match = {source.etag};
+  auto stored = co_await put(copy.to, body, std::move(object));
+  if (!stored && in_place && stored.error().code == s3::ErrorCode::kPreconditionFailed)
+    co_return metadata::ObjectOutcome::kStale;
+  CO_TRY_VOID(stored);
+  if (!copy.how.move) co_return *std::move(stored);
+  // A source that was replaced meanwhile stays.
+  const auto removed = co_await remove(copy.from, {.conditions = {.match = {source.etag}}});
+  if (!removed && removed.error().code != s3::ErrorCode::kPreconditionFailed &&
+      removed.error().code != s3::ErrorCode::kNoSuchKey)
+    co_return std::unexpected(removed.error());
+  co_return *std::move(stored);
+}
+
+Task<ObjectStore::Copied> ObjectStore::share_or_rewrite(CopyAttempt& copy) {
+  const metadata::ObjectVersion& source = copy.source;
+  const ObjectCopy& how = copy.how;
+  const s3::Encryption present =
+      encryption_of(source.encryption, source.labels, copy.from.encryption);
+  CO_TRY(chosen,
+         co_await admit_new(copy.to, copy.labels, how.keeps_key ? present : copy.to.encryption));
+  const bool digests = lacks_checksum(checksum_of_source(copy.from, source.labels), how);
+  const bool other_key = !how.keeps_key && !have_same_key(present, chosen) && !MUTANT("M267");
+  if (other_key || (digests && !present.customer_key.empty())) co_return co_await rewrite(copy);
+  const Labels plain = copy.labels;
+  if (digests) CO_TRY_VOID(co_await add_digests(copy));
+  if (!checksum_of(copy.labels)) take_checksum(copy.labels, source.labels);
+  set_kms_label(copy.labels, chosen);
+  auto changed = co_await submit(
+      copy.to.bucket, metadata::CopyObject{.from = object_name_of(copy.from),
+                                           .to = {object_name_of(copy.to), how.conditions},
+                                           .labels = with_granted(copy.labels, copy.to),
+                                           .move = how.move});
+  // Plain bytes may not enter an encrypted directory.
+  if (!changed && changed.error().is(Code::kPrecondition) && !source.encryption) {
+    copy.labels = plain;
+    co_return co_await rewrite(copy);
+  }
+  CO_TRY_VOID(translate(changed));
+  if (changed->outcome != metadata::ObjectOutcome::kDone) co_return changed->outcome;
+  ChangedVersion out = version_of(*std::move(changed));
+  out.etag = find_label(copy.labels, metadata::LabelKind::kHeader, metadata::kEtagLabel)
+                 .value_or(source.etag);
+  out.length = source.length;
+  out.checksum = checksum_of_source(copy.from, copy.labels);
+  out.encryption = encryption_of(source.encryption, copy.labels, copy.from.encryption);
+  co_return out;
+}
+
+Task<s3::Result<ChangedVersion>> ObjectStore::copy(ObjectRequest& from, ObjectRequest& to,
+                                                   ObjectCopy how) {
+  for (int attempt = 0;; ++attempt) {
+    CO_TRY_VOID(co_await admit(to));
+    CO_TRY(source, co_await find(from));
+    CO_TRY_VOID(check_source(from, source, how));
+    CO_TRY(labels, co_await how.labels(source));
+    CopyAttempt copy{from, to, how, std::move(source), std::move(labels)};
+    CO_TRY(copied, co_await share_or_rewrite(copy));
+    if (auto* made = std::get_if<ChangedVersion>(&copied)) co_return std::move(*made);
+    const auto outcome = std::get<metadata::ObjectOutcome>(copied);
+    const bool of_source = outcome == metadata::ObjectOutcome::kAppending && copy.source.appending;
+    CO_TRY_VOID(co_await recover(of_source ? from : to, outcome, attempt));
+    CO_TRY_VOID(co_await admit_afresh(from));
+  }
+}
+
+}  // namespace dogfs::nodes
