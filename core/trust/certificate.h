@@ -14,6 +14,9 @@
 
 namespace dogfs::trust {
 
+// In the life of a cluster: each makes every chain longer, by about 320 bytes.
+inline constexpr size_t kAuthoritiesMax = 64;
+
 // SHA-256 of the key's SubjectPublicKeyInfo, as `openssl pkey -pubout -outform der | sha256sum`.
 using Fingerprint = crypto::Key;
 Fingerprint fingerprint_of(const crypto::Key& key);

@@ -26,6 +26,8 @@ struct Foundation {
   bool operator==(const Foundation&) const = default;
 };
 
+inline constexpr std::string_view kRootName = "root";
+
 // The root key as an admin and as a gateway. kInvalid: its secret is too short.
 Result<std::vector<ClientKey>> root_keys_of(std::string_view access_key, std::string_view secret,
                                             const Fingerprint& authority);

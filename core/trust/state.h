@@ -36,7 +36,7 @@ struct ServerKey {
   std::string name;
   uint32_t authority = 0;  // that signed its certificate; an index
   Standing standing = Standing::kIssued;
-  bool renew = false;     // the server is asked to make a new key
+  bool renew = false;     // the server is asked to replace it; if only issued: made in a renewal
   bool by_token = false;  // else it was let in while the cluster did not require proofs
   bool valid() const { return standing == Standing::kIssued || standing == Standing::kConfirmed; }
   bool operator==(const ServerKey&) const = default;
@@ -71,11 +71,11 @@ struct State {
   State for_chunk_servers() const;
 
   Rows rows() const;  // all but the version
-  // kCorrupt; kUnsupported for a row of a later build.
+  // kCorrupt.
   static Result<State> from_rows(uint64_t version, const Rows& rows);
   std::string encode() const;
   static Result<State> decode(std::string_view bytes);
-  // Differs between any two states that chunk servers can tell apart; 0 for version 0.
+  // Differs between any two states that chunk servers can tell apart; 0 without an authority.
   uint64_t stamp() const;
   bool operator==(const State&) const = default;
 };

@@ -30,8 +30,9 @@ struct ClientCredentials {
 // What a server keeps in its data directory.
 struct ServerCredentials {
   crypto::Key seed{};
-  std::vector<std::string> chain{};             // empty until it has a certificate
-  std::vector<crypto::Key> capability_keys{};   // of a chunk server: the newest, and that before it
+  std::vector<std::string> chain{};            // empty until it has a certificate
+  std::vector<crypto::Key> capability_keys{};  // of a chunk server: the newest, and that before it
+  uint64_t renewed_epoch = 0;  // since which the leader signs with the newest; 0: not yet
   std::optional<crypto::Key> cluster_secret{};  // of a metadata server
   std::optional<crypto::Key> next_seed{};       // for which a certificate is being asked
   crypto::Key token{};                          // the digest of the token that it joined with
@@ -57,6 +58,7 @@ class Trust {
 
   // Counts up whenever an answer below may have changed.
   uint64_t generation() const { return generation_; }
+  bool is_server() const { return server_; }
   const std::shared_ptr<const TlsIdentity>& identity();
   // The authorities that this node believes; of a client, once it has reached a metadata server.
   const std::vector<Fingerprint>& authorities() const { return authorities_; }
