@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "core/base/mutation.h"
 #include "core/env/deadline.h"
+#include "core/trust/trust.h"
 
 namespace dogfs::rpc {
 
@@ -31,6 +33,7 @@ Result<std::unique_ptr<PendingCall>> Channel::start(Method method, Buffer messag
                                                     std::optional<uint32_t> bulk_crc) {
   ++stats_.calls;
   TRY_VOID(admit(message, bulk));
+  if (connection_) TRY_VOID(check_role(method, *peer_));
   if (calls_.size() >= limits::kCallsPerConnectionMax) {
     ++stats_.calls_busy;
     return fail(Code::kUnavailable, "{} calls to {} are under way", calls_.size(),
@@ -46,11 +49,13 @@ Result<std::unique_ptr<PendingCall>> Channel::start(Method method, Buffer messag
 
 bool Channel::send(Method method, Buffer message, Buffer bulk) {
   const bool fits = admit(message, bulk).has_value() &&
+                    (!connection_ || check_role(method, *peer_)) &&
                     outbox_.bytes() + message.size() + bulk.size() <= limits::kOneWayQueueBytesMax;
   if (!fits) {
     ++stats_.one_ways_dropped;
     return false;
   }
+  if (!connection_) one_ways_.insert(method);
   outbox_.push({.header = {.type = FrameType::kOneWay, .method = static_cast<uint16_t>(method)},
                 .message = std::move(message),
                 .bulk = std::move(bulk)});
@@ -63,7 +68,7 @@ Task<> Channel::run() {
     Channel& channel;
     ~Leave() { channel.lost("this side is shutting down"); }
   } leave{*this};
-  for (;;) {
+  while (!retired_) {
     co_await demand_.wait();
     auto connection = co_await within(env_, options_.connect_limit, open());
     if (!connection) {
@@ -76,16 +81,77 @@ Task<> Channel::run() {
                     ending.to_string());
     lost(ending.to_string());
   }
+  if (!calls_.empty()) co_await demand_.wait();
+  finished_ = true;
+}
+
+bool Channel::is_outdated() {
+  trust::Trust* const trust = env_.trust();
+  if (!connection_ || trust == nullptr || generation_ == trust->generation()) return false;
+  generation_ = trust->generation();
+  if (!shown_) return trust->speaks_tls();
+  return shown_ != trust->identity() || !check_server(*connection_, *peer_);
+}
+
+void Channel::retire(Channel& successor) {
+  successor.peer_ = peer_;
+  retired_ = true;
+  leave_if_idle();
+}
+
+void Channel::leave_if_idle() {
+  if (!retired_ || !calls_.empty()) return;
+  if (connection_) connection_->close("a newer connection takes its place");
+  demand_.set();
+}
+
+Result<void> Channel::check_role(Method method, const Peer& peer) const {
+  const trust::Role role = peer.principal.role;
+  if (role == trust::Role::kUnchecked) return {};
+  const MethodRule* const rule = rule_of(method);
+  // Planted bug M206: a certificate of the cluster will do for any role.
+  if ((rule != nullptr && rule->servers.has(role)) || MUTANT("M206")) return {};
+  return fail(Code::kUnsupported, "{} is not served at {}, which is {}", method_name(method),
+              address_.to_string(), peer.principal.to_string());
+}
+
+Result<void> Channel::check_server(const Connection& connection, Peer& peer) {
+  if (connection.proof() == nullptr) return fail(Code::kDenied, "it shows no key in TLS");
+  const Greeting& greeting = connection.greeting();
+  auto server = env_.trust()->check_server(*connection.proof(), greeting.endorsement);
+  if (!server && greeting.security == trust::Mode::kOff)
+    return fail(Code::kDenied,
+                "it has no certificate, for it is not part of a secure cluster; to use an open "
+                "cluster, give no credentials");
+  if (!server) return fail(std::move(server).error());
+  peer.principal = std::move(*server);
+  return {};
 }
 
 Task<Result<std::unique_ptr<Connection>>> Channel::open() {
+  trust::Trust* const trust = env_.trust();
   CO_TRY(stream, co_await env_.network().connect(address_));
+  generation_ = trust != nullptr ? trust->generation() : 0;
+  shown_ = trust != nullptr && trust->speaks_tls() ? trust->identity() : nullptr;
+  if (shown_) {
+    CO_TRY(secured, co_await env_.network().start_tls(std::move(stream), shown_));
+    stream = std::move(secured);
+  }
   auto connection = std::make_unique<Connection>(env_, std::move(stream), options_, stats_);
   auto peer = co_await connection->greet(identity_);
   if (!peer) {
     ++stats_.endings[static_cast<size_t>(peer.error().reason)];
     co_return fail(Code::kUnavailable, "{}", peer.error().to_string());
   }
+  if (shown_) CO_TRY_VOID(check_server(*connection, *peer));
+  if (trust != nullptr) {
+    trust->heard_of(connection->greeting().security, peer->principal.pinned);
+    if (!shown_ && trust->speaks_tls()) {
+      connection.reset();
+      co_return co_await open();
+    }
+  }
+  for (const Method method : one_ways_) CO_TRY_VOID(check_role(method, *peer));
   if (!identity_.cluster) identity_.cluster = peer->identity.cluster;
   peer_ = std::move(*peer);
   co_return connection;
@@ -95,6 +161,12 @@ void Channel::opened(std::unique_ptr<Connection> connection) {
   connection_ = std::move(connection);
   backoff_ = {};
   refused_ = false;
+  one_ways_.clear();
+  for (const auto& [id, pending] : calls_) {
+    if (pending->outcome_) continue;
+    auto served = check_role(pending->method_, *peer_);
+    if (!served && pending->withdraw()) pending->finish(fail(std::move(served).error()));
+  }
   outbox_.restart(peer_->window);
 }
 
@@ -110,6 +182,7 @@ void Channel::failed(const Error& error) {
   retry_at_ = env_.now() + Duration(env_.random().between(half, 2 * half));
   last_failure_ = fmt::format("cannot reach {}: {}", address_.to_string(), error.message);
   refused_ = !error.is(Code::kDeadline);
+  distrusted_ = error.is(Code::kDenied);
   if (first)
     env_.log().info("rpc: {}", last_failure_);
   else
@@ -130,10 +203,15 @@ void Channel::lost(std::string_view why) {
   }
   stats_.one_ways_dropped += outbox_.size();
   outbox_.clear();
+  one_ways_.clear();
 }
 
 std::optional<Ending> Channel::receive(Frame frame) {
   const FrameHeader& header = frame.header;
+  if (header.type == FrameType::kUpgrade && env_.trust() != nullptr) {
+    env_.trust()->heard_of(trust::Mode::kAllow, false);
+    return std::nullopt;
+  }
   if (header.type != FrameType::kResponse)
     return Ending{Reason::kProtocol,
                   fmt::format("a {} frame for a client", frame_type_name(header.type))};

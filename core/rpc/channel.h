@@ -3,10 +3,15 @@
 // Client; run() makes the connection when something wants to be sent, and keeps it until it is
 // lost. Calls under way are owned by their callers' frames and registered here; calls outlive a
 // connection only to hear how it ended.
+//
+// Where the Env has a trust, nothing is sent before the server is proved, and has a role that
+// serves the method. A connection that the trust has outgrown is not cut: its channel is retired,
+// finishes its calls, and another takes the new calls.
 
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 
 #include "core/env/event.h"
 #include "core/rpc/connection.h"
@@ -30,11 +35,22 @@ class Channel final : private Connection::Receiver {
   bool send(Method method, Buffer message, Buffer bulk);
   const std::optional<Peer>& peer() const { return peer_; }
   std::optional<std::string> refusal() const;
+  bool distrusted() const { return refused_ && distrusted_; }
+
+  // It is connected without TLS that is now wanted, with a key that was replaced, or to a server
+  // that is not believed any more.
+  bool is_outdated();
+  // Takes no more calls; run() returns when the last is gone, and then it may be destroyed.
+  void retire(Channel& successor);
+  bool finished() const { return finished_; }
 
  private:
   friend class PendingCall;
   std::optional<Ending> receive(Frame frame) override;
   Result<void> admit(const Buffer& message, const Buffer& bulk) const;
+  Result<void> check_role(Method method, const Peer& peer) const;
+  Result<void> check_server(const Connection& connection, Peer& peer);
+  void leave_if_idle();
   Task<Result<std::unique_ptr<Connection>>> open();
   void opened(std::unique_ptr<Connection> connection);
   void failed(const Error& error);
@@ -54,10 +70,17 @@ class Channel final : private Connection::Receiver {
   std::map<uint64_t, PendingCall*> calls_;
   uint64_t last_call_ = 0;
 
+  std::set<Method> one_ways_;                 // that wait for a connection
+  std::shared_ptr<const TlsIdentity> shown_;  // null: the connection has no TLS
+  uint64_t generation_ = 0;                   // of the trust, when the connection was judged
+  bool retired_ = false;
+  bool finished_ = false;
+
   Duration backoff_{};
   Instant retry_at_ = Instant::min();
   std::string last_failure_;
-  bool refused_ = false;  // the last attempt to connect was, and did not only take too long
+  bool refused_ = false;     // the last attempt to connect was, and did not only take too long
+  bool distrusted_ = false;  // by this side, for want of a proof
 };
 
 }  // namespace dogfs::rpc

@@ -29,11 +29,17 @@ Task<> Client::keep(Nursery& children) {
 }
 
 Channel* Client::channel(const Address& address) {
-  if (const auto place = channels_.find(address); place != channels_.end())
-    return place->second.get();
-  if (channels_.size() >= limits::kNodesMax) return nullptr;
+  const auto place = channels_.find(address);
+  if (place != channels_.end() && !place->second->is_outdated()) return place->second.get();
+  if (place == channels_.end() && channels_.size() >= limits::kNodesMax) return nullptr;
   auto& channel = channels_[address];
-  channel = std::make_unique<Channel>(env_, address, identity_, options_, stats_);
+  auto outdated =
+      std::exchange(channel, std::make_unique<Channel>(env_, address, identity_, options_, stats_));
+  if (outdated) {
+    outdated->retire(*channel);
+    std::erase_if(retired_, [](const auto& old) { return old->finished(); });
+    retired_.push_back(std::move(outdated));
+  }
   if (children_ != nullptr) children_->spawn(channel->run());
   return channel.get();
 }
@@ -75,6 +81,11 @@ std::optional<Peer> Client::peer(const Address& address) const {
 std::optional<std::string> Client::refusal(const Address& address) const {
   const auto place = channels_.find(address);
   return place == channels_.end() ? std::nullopt : place->second->refusal();
+}
+
+bool Client::distrusts(const Address& address) const {
+  const auto place = channels_.find(address);
+  return place != channels_.end() && place->second->distrusted();
 }
 
 }  // namespace dogfs::rpc

@@ -76,6 +76,8 @@ class Client {
   std::optional<Peer> peer(const Address& address) const;
   // Why the last attempt to connect there failed; nothing when it did not, or only took too long.
   std::optional<std::string> refusal(const Address& address) const;
+  // That attempt failed because the server could not prove who it is.
+  bool distrusts(const Address& address) const;
   // What this side says of itself; the cluster is known after the first handshake at the latest.
   const Identity& identity() const { return identity_; }
   // If the cluster is not known yet.
@@ -110,6 +112,7 @@ class Client {
   Stats stats_;
   Nursery* children_ = nullptr;  // while run() runs
   std::map<Address, std::unique_ptr<Channel>> channels_;
+  std::vector<std::unique_ptr<Channel>> retired_;  // that finish their calls
 };
 
 }  // namespace dogfs::rpc

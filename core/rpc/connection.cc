@@ -8,7 +8,7 @@
 #include "core/env/deadline.h"
 #include "core/env/nursery.h"
 #include "core/rpc/batch.h"
-#include "core/rpc/handshake.h"
+#include "core/trust/trust.h"
 
 namespace dogfs::rpc {
 namespace {
@@ -26,6 +26,12 @@ size_t until_all_is_written(const boost::system::error_code& error, size_t) {
 
 Ending peers_goodbye(const Frame& frame) {
   return Ending{static_cast<Reason>(frame.header.code), std::string(frame.message.text()), true};
+}
+
+Greeting servers_greeting(const trust::Trust* trust, const TlsProof* proof) {
+  if (trust == nullptr) return {};
+  return {.security = trust->mode(),
+          .endorsement = proof != nullptr ? trust->endorsement_for(proof->key) : ""};
 }
 
 }  // namespace
@@ -61,7 +67,7 @@ Task<std::expected<Peer, Ending>> Connection::read_hello(FrameType expected, Ide
         Ending{Reason::kProtocol,
                fmt::format("a {} frame where a {} belongs", frame_type_name(frame->header.type),
                            frame_type_name(expected))});
-  auto peer = decode_hello(frame->message);
+  auto peer = decode_hello(frame->message, &greeting_);
   if (!peer) co_return std::unexpected(peer.error());
   if (auto mismatch = find_mismatch(self, peer->identity))
     co_return std::unexpected(std::move(*mismatch));
@@ -72,9 +78,10 @@ Task<std::expected<Peer, Ending>> Connection::read_hello(FrameType expected, Ide
 }
 
 Task<std::expected<Peer, Ending>> Connection::greet(Identity self) {
-  const Outgoing hello{.header = {.type = FrameType::kHello},
-                       .message = encode_hello(self, options_.window),
-                       .bulk = {}};
+  const Outgoing hello{
+      .header = {.type = FrameType::kHello},
+      .message = encode_hello(self, options_.window, {.has_key = env_.trust() != nullptr}),
+      .bulk = {}};
   if (auto failed = co_await write_now(hello)) co_return std::unexpected(std::move(*failed));
   auto peer = co_await read_hello(FrameType::kHelloReply, std::move(self));
   if (!peer && worth_telling(peer.error())) co_await turn_away(peer.error());
@@ -96,9 +103,10 @@ Task<std::expected<Peer, Ending>> Connection::answer_hello(Identity self) {
     if (worth_telling(peer.error())) co_await turn_away(peer.error());
     co_return peer;
   }
-  const Outgoing reply{.header = {.type = FrameType::kHelloReply},
-                       .message = encode_hello(self, options_.window),
-                       .bulk = {}};
+  const Outgoing reply{
+      .header = {.type = FrameType::kHelloReply},
+      .message = encode_hello(self, options_.window, servers_greeting(env_.trust(), proof())),
+      .bulk = {}};
   if (auto failed = co_await write_now(reply)) co_return std::unexpected(std::move(*failed));
   co_return peer;
 }
@@ -165,6 +173,7 @@ std::optional<Ending> Connection::dispatch(Frame frame, Outbox& outbox, Receiver
     case FrameType::kOneWay:
       stats_.held_bytes_max = std::max(stats_.held_bytes_max, held());
       return receiver.receive(std::move(frame));
+    case FrameType::kUpgrade:
     case FrameType::kCancel: return receiver.receive(std::move(frame));
     case FrameType::kCredit:
       if (outbox.grant(header.call)) return std::nullopt;

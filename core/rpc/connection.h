@@ -13,6 +13,7 @@
 
 #include "core/env/event.h"
 #include "core/rpc/frame_reader.h"
+#include "core/rpc/handshake.h"
 #include "core/rpc/outbox.h"
 #include "core/rpc/types.h"
 
@@ -27,8 +28,8 @@ class Connection {
   class Receiver {
    public:
     virtual ~Receiver() = default;
-    // A checked frame of type request, response, one-way or cancel. Must not wait. An Ending ends
-    // the connection.
+    // A checked frame of type request, response, one-way, cancel or upgrade. Must not wait. An
+    // Ending ends the connection.
     virtual std::optional<Ending> receive(Frame frame) = 0;
     // Frames were taken from the outbox and written.
     virtual void wrote() {}
@@ -39,6 +40,9 @@ class Connection {
   Connection& operator=(const Connection&) = delete;
 
   Address peer() const { return stream_.peer(); }
+  const TlsProof* proof() const { return stream_.proof(); }
+  // The peer's, after the handshake.
+  const Greeting& greeting() const { return greeting_; }
   // The handshake. If it fails on our judgement the peer has been told why, when that was possible.
   // Who greets limits the time; a welcome ends by itself after Options::connect_limit.
   Task<std::expected<Peer, Ending>> greet(Identity self);
@@ -48,6 +52,8 @@ class Connection {
 
   // After a handshake. Returns why it ended; both outlive it.
   Task<Ending> run(Outbox& outbox, Receiver& receiver);
+  // Has run() return.
+  void close(std::string why) { end({Reason::kLost, std::move(why)}); }
   // What cost that much is no longer held. Only while run() runs is it of any effect.
   void consumed(uint64_t cost);
   uint64_t held() const { return options_.window - reader_.credit() - owed_; }
@@ -70,6 +76,7 @@ class Connection {
   const Options& options_;
   Stats& stats_;
   FrameReader reader_;
+  Greeting greeting_;
   Outbox* outbox_ = nullptr;  // while run() runs
   uint64_t owed_ = 0;         // consumed, and not yet given back
   std::optional<Ending> ending_;

@@ -47,6 +47,7 @@ BodyBounds body_bounds(FrameType type) {
     case FrameType::kCancel:
     case FrameType::kCredit:
     case FrameType::kPing:
+    case FrameType::kUpgrade:
     case FrameType::kPong: return {0, 0};
   }
   UNREACHABLE();
@@ -54,7 +55,7 @@ BodyBounds body_bounds(FrameType type) {
 
 bool known_type(uint8_t type) {
   return type >= static_cast<uint8_t>(FrameType::kHello) &&
-         type <= static_cast<uint8_t>(FrameType::kGoodbye);
+         type <= static_cast<uint8_t>(FrameType::kUpgrade);
 }
 
 bool known_code(const FrameHeader& header) {
@@ -79,6 +80,7 @@ std::string_view frame_type_name(FrameType type) {
     case FrameType::kPing: return "ping";
     case FrameType::kPong: return "pong";
     case FrameType::kGoodbye: return "goodbye";
+    case FrameType::kUpgrade: return "upgrade";
   }
   UNREACHABLE();
 }

@@ -31,6 +31,7 @@ enum class FrameType : uint8_t {
   kPing,
   kPong,
   kGoodbye,
+  kUpgrade,  // to a client that has a key: make the next calls over TLS
 };
 std::string_view frame_type_name(FrameType type);
 

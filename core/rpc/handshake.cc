@@ -12,7 +12,7 @@ std::unexpected<Ending> protocol(std::string text) {
 
 }  // namespace
 
-Buffer encode_hello(const Identity& identity, uint64_t window) {
+Buffer encode_hello(const Identity& identity, uint64_t window, const Greeting& greeting) {
   CHECK(identity.credentials.size() <= limits::kCredentialBytesMax);
   proto::Hello hello;
   hello.set_cluster_id(identity.cluster.value);
@@ -22,10 +22,13 @@ Buffer encode_hello(const Identity& identity, uint64_t window) {
   hello.set_version_max(kFormatVersion);
   hello.set_credentials(std::string(identity.credentials.text()));
   hello.set_window(window);
+  hello.set_security(static_cast<uint32_t>(greeting.security));
+  hello.set_has_key(greeting.has_key);
+  hello.set_endorsement(greeting.endorsement);
   return serialize(hello);
 }
 
-std::expected<Peer, Ending> decode_hello(const Buffer& message) {
+std::expected<Peer, Ending> decode_hello(const Buffer& message, Greeting* greeting) {
   proto::Hello hello;
   if (auto parsed = parse(message, hello); !parsed) return protocol(parsed.error().message);
   if (hello.version_min() > kFormatVersion || hello.version_max() < kFormatVersion)
@@ -46,6 +49,11 @@ std::expected<Peer, Ending> decode_hello(const Buffer& message) {
   peer.identity.credentials = Buffer::copy(hello.credentials());
   peer.version = kFormatVersion;
   peer.window = hello.window();
+  if (greeting != nullptr)
+    *greeting = {.security = static_cast<trust::Mode>(
+                     std::min(hello.security(), static_cast<uint32_t>(trust::Mode::kRequire))),
+                 .has_key = hello.has_key(),
+                 .endorsement = hello.endorsement()};
   return peer;
 }
 

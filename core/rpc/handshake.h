@@ -11,9 +11,16 @@
 
 namespace dogfs::rpc {
 
-Buffer encode_hello(const Identity& identity, uint64_t window);
+// What a hello says about TLS and keys. None of it is a proof.
+struct Greeting {
+  trust::Mode security = trust::Mode::kOff;  // of a server's cluster
+  bool has_key = false;                      // a client would speak TLS, if it were asked to
+  std::string endorsement{};                 // by the client's key (core/trust/client_key.h)
+};
+
+Buffer encode_hello(const Identity& identity, uint64_t window, const Greeting& greeting = {});
 // What the peer says, with the version that both speak. Its address is left empty.
-std::expected<Peer, Ending> decode_hello(const Buffer& message);
+std::expected<Peer, Ending> decode_hello(const Buffer& message, Greeting* greeting = nullptr);
 // Why the two may not talk: each knows its cluster, and they differ.
 std::optional<Ending> find_mismatch(const Identity& self, const Identity& peer);
 

@@ -15,6 +15,7 @@ constexpr Roles kKnown = kServers | kOperators | kUser;
 // The handler judges a stranger: by a capability or a token. At a metadata server it names the
 // leader, who alone knows the newest users.
 constexpr Roles kAnyKey = kKnown | kStranger;
+constexpr Roles kNewcomers = kServers | kStranger | kNobody;  // a token makes up for a revoked key
 constexpr Roles kBlockUsers = kChunk | kOperators | kStranger;
 
 // clang-format off
@@ -53,7 +54,7 @@ constexpr auto kRules = std::to_array<MethodRule>({
     {Method::kTransferLeadership, "transfer_leadership",  kMetadata, kAdmin},
     {Method::kRaiseVersion,       "raise_version",        kMetadata, kAdmin},
     {Method::kChangeServers,      "change_servers",       kMetadata, kOperators},
-    {Method::kEnrol,              "enrol",                kMetadata, kServers | kStranger},
+    {Method::kEnrol,              "enrol",                kMetadata, kNewcomers},
     {Method::kFetchTrust,         "fetch_trust",          kMetadata, kServers},
     {Method::kChangeTrust,        "change_trust",         kMetadata, kAdmin},
     {Method::kMetrics,            "metrics",              kServers,  kOperators},

@@ -29,6 +29,7 @@ PendingCall::PendingCall(Channel& channel, Outgoing request, Ended ended)
 PendingCall::~PendingCall() {
   channel_.calls_.erase(id_);
   const bool unsent = withdraw();
+  channel_.leave_if_idle();
   if (!channel_.connection_) return;
   if (cost_ > 0) channel_.connection_->consumed(cost_);
   if (unsent || outcome_) return;

@@ -5,12 +5,14 @@
 #include "core/env/deadline.h"
 #include "core/env/nursery.h"
 #include "core/rpc/session.h"
+#include "core/trust/trust.h"
 
 namespace dogfs::rpc {
 namespace {
 
 constexpr Duration kAcceptPause = 100ms;  // after an accept that failed: descriptors may be short
 constexpr size_t kTurnedAwayMax = 64;     // at the same time; more are closed without a word
+constexpr size_t kUnprovenMax = 512;
 
 class Count {
  public:
@@ -80,7 +82,45 @@ Task<> Server::serve_connection(Stream stream) {
     co_return;
   }
   const Count counted(connections_);
-  Session session(*this, std::move(stream));
+  if (env_.trust() == nullptr) {
+    Session session(*this, std::move(stream), 0);
+    co_return co_await session.run();
+  }
+  Event over(env_);
+  co_await nursery(env_, [&](Nursery& children) {
+    return serve_until_evicted(children, std::move(stream), over);
+  });
+}
+
+Task<> Server::serve_until_evicted(Nursery& children, Stream stream, Event& over) {
+  if (!unproven_.empty() && unproven_.size() >= std::min(kUnprovenMax, bounds_.connections / 2)) {
+    ++evicted_;
+    unproven_.extract(unproven_.begin()).mapped()->set();
+  }
+  struct Leave {
+    std::map<uint64_t, Event*>& unproven;
+    uint64_t arrival;
+    ~Leave() { unproven.erase(arrival); }
+  } const leave{unproven_, ++arrivals_};
+  unproven_[leave.arrival] = &over;
+  children.spawn(serve_with_trust(std::move(stream), leave.arrival, over));
+  co_await over.wait();
+}
+
+Task<> Server::serve_with_trust(Stream stream, uint64_t arrival, Event& over) {
+  const SetAtEnd ended(over);
+  const std::string from = stream.peer().to_string();
+  Network::IdentitySource identity = [this] { return env_.trust()->identity(); };
+  auto accepted =
+      co_await within(env_, options_.connect_limit,
+                      env_.network().accept_tls(std::move(stream), std::move(identity)));
+  if (!accepted) {
+    const bool silent = accepted.error().is(Code::kDeadline);
+    ++stats_.endings[static_cast<size_t>(silent ? Reason::kSilent : Reason::kLost)];
+    env_.log().debug("rpc: no handshake with {}: {}", from, accepted.error().message);
+    co_return;
+  }
+  Session session(*this, std::move(*accepted), arrival);
   co_await session.run();
 }
 
@@ -98,6 +138,9 @@ void Server::describe(Metrics& metrics) const {
   metrics.add("dogfs_rpc_connections", "Open connections.", connections_);
   metrics.add("dogfs_rpc_requests_in_flight", "Requests that run or wait.", calls_);
   metrics.add("dogfs_rpc_busy_total", "Requests refused for a full queue.", stats_.calls_busy);
+  metrics.add("dogfs_rpc_denied_total", "Requests refused for the caller's role.", denied_);
+  metrics.add("dogfs_rpc_evicted_total", "Connections closed before they proved anything.",
+              evicted_);
   metrics.add("dogfs_rpc_received_bytes_total", "Bytes from callers.", stats_.bytes_received);
   metrics.add("dogfs_rpc_sent_bytes_total", "Bytes to callers.", stats_.bytes_sent);
 }

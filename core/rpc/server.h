@@ -12,6 +12,7 @@
 // answer is dropped. Until it answers, or its deadline passes, the request counts as a running one.
 //
 // One-way messages of a connection are handled one after the other, in order.
+// A handler sees only callers whose role the rule of its method names (method.h).
 
 #include <functional>
 #include <map>
@@ -24,6 +25,7 @@
 
 namespace dogfs {
 class Env;
+class Event;
 class Nursery;
 }  // namespace dogfs
 
@@ -95,6 +97,8 @@ class Server {
   }
   Task<> accept(Nursery& children, Listener& listener);
   Task<> serve_connection(Stream stream);
+  Task<> serve_until_evicted(Nursery& children, Stream stream, Event& over);
+  Task<> serve_with_trust(Stream stream, uint64_t arrival, Event& over);
   Task<> turn_away(Stream stream);
 
   Env& env_;
@@ -104,8 +108,12 @@ class Server {
   Stats stats_;
   std::map<Method, RequestCounts> answered_;
   size_t connections_ = 0;
-  size_t turned_away_ = 0;  // being told that they are too many
-  size_t calls_ = 0;        // begun and not ended, of all connections
+  size_t turned_away_ = 0;               // being told that they are too many
+  size_t calls_ = 0;                     // begun and not ended, of all connections
+  std::map<uint64_t, Event*> unproven_;  // by arrival; the event ends the connection
+  uint64_t arrivals_ = 0;
+  uint64_t evicted_ = 0;
+  uint64_t denied_ = 0;
   std::map<Method, Handler> handlers_;
   std::map<Method, DirectHandler> direct_handlers_;
   std::map<Method, OneWayHandler> one_way_handlers_;

@@ -7,11 +7,13 @@
 
 namespace dogfs::rpc {
 
-Session::Session(Server& server, Stream stream)
+Session::Session(Server& server, Stream stream, uint64_t arrival)
     : env_(server.env_),
       server_(server),
       connection_(server.env_, std::move(stream), server.options_, server.stats_),
       outbox_(server.env_),
+      caller_(server.env_, connection_, peer_),
+      arrival_(arrival),
       overdue_earlier_(server.env_),
       self_(std::make_shared<Session*>(this)),
       one_way_came_(server.env_) {}
@@ -33,6 +35,8 @@ Task<> Session::run() {
     co_return;
   }
   peer_ = std::move(*greeted);
+  caller_.identify();
+  note_proof(false);
   outbox_.restart(peer_.window);
   co_await nursery(env_, [this](Nursery& children) { return serve(children); });
 }
@@ -76,6 +80,19 @@ Call Session::make_call(Frame frame) const {
   return call;
 }
 
+Result<void> Session::admit(Method method) {
+  auto admitted = caller_.admit(method);
+  if (!admitted && admitted.error().is(Code::kDenied)) ++server_.denied_;
+  // A full queue means a peer that does not read: then the connection is about to end.
+  if (caller_.take_upgrade()) (void)outbox_.push_control({.type = FrameType::kUpgrade});
+  return admitted;
+}
+
+void Session::note_proof(bool was_served) {
+  if (arrival_ != 0 && caller_.is_proven(was_served))
+    server_.unproven_.erase(std::exchange(arrival_, 0));
+}
+
 std::optional<Ending> Session::request(Frame frame) {
   const uint64_t id = frame.header.call;
   const uint64_t cost = frame_cost(frame.header);
@@ -90,6 +107,11 @@ std::optional<Ending> Session::request(Frame frame) {
     respond(id, fail(Code::kUnsupported,
                      "request {} is not served here: this server is of another kind, or older",
                      frame.header.method));
+    connection_.consumed(cost);
+    return std::nullopt;
+  }
+  if (auto admitted = admit(method); !admitted) {
+    respond(id, fail(std::move(admitted).error()));
     connection_.consumed(cost);
     return std::nullopt;
   }
@@ -160,7 +182,7 @@ Task<> Session::end_overdue() {
 std::optional<Ending> Session::one_way(Frame frame) {
   const uint64_t cost = frame_cost(frame.header);
   const auto handler = server_.one_way_handlers_.find(static_cast<Method>(frame.header.method));
-  if (handler == server_.one_way_handlers_.end()) {
+  if (handler == server_.one_way_handlers_.end() || !admit(handler->first)) {
     ++server_.stats_.one_ways_dropped;
     connection_.consumed(cost);
     return std::nullopt;
@@ -253,6 +275,7 @@ void Session::respond(uint64_t id, Result<Reply> result) {
   Outgoing response{
       .header = {.type = FrameType::kResponse, .call = id}, .message = {}, .bulk = {}};
   if (result) {
+    note_proof(true);
     response.message = std::move(result->message);
     response.bulk = std::move(result->bulk);
     response.bulk_crc = result->bulk_crc;

@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 
+#include "core/rpc/caller_check.h"
 #include "core/rpc/connection.h"
 #include "core/rpc/server.h"
 
@@ -14,8 +15,8 @@ namespace dogfs::rpc {
 
 class Session final : private Connection::Receiver {
  public:
-  // The server outlives it.
-  Session(Server& server, Stream stream);
+  // The server outlives it. `arrival` is its number among the unproven connections.
+  Session(Server& server, Stream stream, uint64_t arrival);
   ~Session() override;
 
   // Until the connection ends, or cancelled.
@@ -64,6 +65,8 @@ class Session final : private Connection::Receiver {
 
   std::optional<Ending> receive(Frame frame) override;
   void wrote() override { start_waiting(); }
+  Result<void> admit(Method method);
+  void note_proof(bool was_served);
   std::optional<Ending> request(Frame frame);
   void direct_request(const DirectHandler& handler, Frame frame);
   size_t calls() const { return calls_.size() + direct_.size(); }
@@ -87,6 +90,8 @@ class Session final : private Connection::Receiver {
   Connection connection_;
   Outbox outbox_;
   Peer peer_;
+  CallerCheck caller_;
+  uint64_t arrival_;             // 0 once it is proven
   Nursery* children_ = nullptr;  // while serve() runs
   std::map<uint64_t, std::unique_ptr<Running>> calls_;
   std::deque<uint64_t> waiting_;  // of calls_, not yet begun

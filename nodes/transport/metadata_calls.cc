@@ -6,6 +6,7 @@
 #include "core/base/mutation.h"
 #include "core/proto/metadata.pb.h"
 #include "core/rpc/client.h"
+#include "core/trust/trust.h"
 #include "nodes/transport/cluster_vote.h"
 
 namespace dogfs::nodes {
@@ -92,6 +93,11 @@ std::unexpected<Error> MetadataCalls::give_up(const Search& search, Duration lim
   for (const Address& server : options_.servers)
     if (const auto reason = rpc_.refusal(server))
       reasons += fmt::format("{}{}", reasons.empty() ? "" : "; ", *reason);
+  // A server that belongs to the cluster waits: the others may be blank, and about to join again.
+  const trust::Trust* const trust = env_.trust();
+  const auto distrusted = [this](const Address& server) { return rpc_.distrusts(server); };
+  if (trust != nullptr && !trust->is_server() && std::ranges::any_of(options_.servers, distrusted))
+    return fail(Code::kDenied, "no metadata server proves who it is: {}", reasons);
   return fail(Code::kUnavailable, "no metadata server can be reached: {}", reasons);
 }
 

@@ -1,0 +1,88 @@
+#include "core/rpc/caller_check.h"
+
+#include <utility>
+
+#include "core/base/mutation.h"
+#include "core/env/env.h"
+#include "core/trust/trust.h"
+
+namespace dogfs::rpc {
+
+using trust::Mode;
+using trust::Role;
+
+void CallerCheck::identify() {
+  trust::Trust* const trust = env_.trust();
+  if (trust == nullptr) return;
+  peer_.principal = trust->identify(connection_.proof());
+  generation_ = trust->generation();
+}
+
+bool CallerCheck::is_about_to_upgrade() const {
+  return env_.trust() != nullptr && env_.trust()->mode() != Mode::kOff &&
+         connection_.proof() == nullptr && connection_.greeting().has_key;
+}
+
+bool CallerCheck::take_upgrade() {
+  return is_about_to_upgrade() && !std::exchange(upgrade_sent_, true);
+}
+
+bool CallerCheck::is_proven(bool was_served) const {
+  if (peer_.principal.role == Role::kStranger) return was_served && !env_.trust()->knows_users();
+  return peer_.principal.role != Role::kNobody;
+}
+
+Result<void> CallerCheck::admit(Method method) {
+  trust::Trust* const trust = env_.trust();
+  if (trust == nullptr) return {};
+  const trust::Principal& caller = peer_.principal;
+  // Users come and go without a change of the trust. Planted bug M205: a connection stays what it
+  // was.
+  const bool may_be_user = trust->knows_users() && caller.key && !caller.pinned;
+  if ((generation_ != trust->generation() && !MUTANT("M205")) || may_be_user) identify();
+  const bool is_client = !peer_.identity.node && !is_about_to_upgrade() &&
+                         (method == Method::kMetadataExecute || method == Method::kMetadataQuery);
+  if (caller.role == Role::kUnchecked && trust->mode() == Mode::kAllow && is_client)
+    trust->note_unproven(peer_.address.host, caller.key.has_value(), env_.now());
+  // Planted bug M200: everybody may ask everything.
+  if (may_call(caller.role, method) || MUTANT("M200")) return {};
+  Error error = refusal(method);
+  if (error.is(Code::kDenied) && !std::exchange(refusal_logged_, true))
+    env_.log().info("rpc: {} from {} is refused: {}", method_name(method),
+                    peer_.address.to_string(), error.message);
+  return fail(std::move(error));
+}
+
+Error CallerCheck::refusal(Method method) const {
+  constexpr std::string_view kRejoin =
+      "a server joins with --token, which dogfs admin token create prints";
+  const trust::Principal& caller = peer_.principal;
+  if (is_about_to_upgrade()) return {Code::kUnavailable, "this cluster requires TLS; try again"};
+  if (caller.role != Role::kNobody && caller.role != Role::kStranger)
+    return {Code::kDenied,
+            fmt::format("{} may not ask for {}", caller.to_string(), method_name(method))};
+  const MethodRule* const rule = rule_of(method);
+  const bool for_clients = rule != nullptr && rule->callers.has(Role::kAdmin);
+  const std::string_view next =
+      for_clients ? "run dogfs login, or set DOGFS_ACCESS_KEY and DOGFS_SECRET_KEY" : kRejoin;
+  if (!caller.key)
+    return {Code::kDenied, fmt::format("this cluster requires credentials; {}", next)};
+  const trust::ServerKey* const pin = env_.trust()->server_key(*caller.key);
+  if (pin != nullptr && pin->standing == trust::Standing::kReplaced)
+    return {Code::kUnavailable,
+            fmt::format("{} has a newer key; if it lost that key, it has to join again: {}",
+                        pin->name, kRejoin)};
+  if (pin != nullptr)
+    return {Code::kDenied,
+            fmt::format("the key of {} was revoked; to come back, {}", pin->name, kRejoin)};
+  if (caller.role == Role::kNobody)
+    return {Code::kDenied,
+            fmt::format("the caller's certificate is of another cluster, or of a retired "
+                        "authority; {}",
+                        kRejoin)};
+  return {Code::kDenied,
+          fmt::format("the caller's key is not known here, or may not ask for {}; {}",
+                      method_name(method), next)};
+}
+
+}  // namespace dogfs::rpc

@@ -1,0 +1,37 @@
+#pragma once
+// CallerCheck: who calls over one connection, and whether a request may be served. It asks the
+// node's Trust again whenever that has changed, so a revocation holds for open connections, too.
+// Belongs to a Session.
+
+#include "core/rpc/connection.h"
+
+namespace dogfs::rpc {
+
+class CallerCheck {
+ public:
+  // Both outlive it; `peer` gets the principal.
+  CallerCheck(Env& env, const Connection& connection, Peer& peer)
+      : env_(env), connection_(connection), peer_(peer) {}
+
+  // After the handshake.
+  void identify();
+  // kDenied; kUnavailable for a caller that is about to come back with a better proof.
+  Result<void> admit(Method method);
+  // True once: the caller has a key, and is to be asked to use it.
+  bool take_upgrade();
+  // A stranger counts at a chunk server once a capability was taken.
+  bool is_proven(bool was_served) const;
+
+ private:
+  bool is_about_to_upgrade() const;
+  Error refusal(Method method) const;
+
+  Env& env_;
+  const Connection& connection_;
+  Peer& peer_;
+  uint64_t generation_ = 0;
+  bool upgrade_sent_ = false;
+  bool refusal_logged_ = false;
+};
+
+}  // namespace dogfs::rpc
