@@ -17,6 +17,7 @@
 #include "nodes/chunk/shard_uploads.h"
 #include "nodes/chunk/shard_verdicts.h"
 #include "nodes/transport/metadata_calls.h"
+#include "nodes/trust/server_trust.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -24,17 +25,25 @@ namespace {
 constexpr size_t kHandlersPerConnection = 64;
 constexpr Duration kUploadSilence = 30s;  // then an upload is given up
 
+std::vector<TrustFile::Directory> usable_directories(chunk::Disks& disks) {
+  std::vector<TrustFile::Directory> directories;
+  for (size_t i = 0; i < disks.count(); ++i)
+    if (!disks.failed(i)) directories.push_back({&disks.env(i), disks.path(i)});
+  return directories;
+}
+
 }  // namespace
 
 // Everything of a server, in the order of dependence; the second half when its store is open.
 struct ChunkNode::Parts {
-  Parts(Env& env, const ChunkNodeOptions& options, std::optional<chunk::StoreIdentity> identity)
+  Parts(Env& env, const ChunkNodeOptions& options, std::optional<chunk::StoreIdentity> identity,
+        std::vector<Address> servers)
       : rpc_client(env, {.cluster = identity ? identity->cluster : options.cluster,
                          .node = identity ? identity->node : NodeId(),
                          .store = identity ? identity->store : StoreId(),
                          .credentials = {}}),
         metadata(env, rpc_client,
-                 {.servers = options.metadata,
+                 {.servers = std::move(servers),
                   .attempt_limit = 2 * Heartbeat::kInterval,
                   .stranger = [&env](const Address& server) {
                     env.log().warning("{} is a chunk server; --join takes metadata servers",
@@ -48,7 +57,7 @@ struct ChunkNode::Parts {
       std::unique_ptr<DirectoryStarts> starts;
     };
     Serving(Env& env, const ChunkNodeOptions& options, rpc::Client& rpc, MetadataCalls& metadata,
-            Disks opened, Registration registration)
+            ServerTrust& trust, Disks opened, Registration registration)
         : disks(opened.shards),
           logs(std::move(opened.logs)),
           starts(std::move(opened.starts)),
@@ -84,7 +93,7 @@ struct ChunkNode::Parts {
           scrub(env, {disks, *logs, verdicts}, options.scrub),
           heartbeat(env,
                     {metadata, disks, *logs, uploads, worker, compactor, rebuilder, verdicts, scrub,
-                     *starts, clients, trigger},
+                     *starts, clients, trigger, trust},
                     std::move(registration)),
           returns(env, {disks, *logs, *starts, heartbeat, balancer, verdicts}),
           server(env,
@@ -157,7 +166,12 @@ Task<Result<void>> ChunkNode::run() {
     co_return fail(Code::kPrecondition,
                    "this data directory belongs to cluster {:016x}, not to {:016x}",
                    identity->cluster.value, options_.cluster.value);
-  parts_ = std::make_unique<Parts>(env_, options_, identity);
+  trust_ = std::make_unique<ServerTrust>(env_, trust::Role::kChunk, options_.trust,
+                                         [this] { return usable_directories(*disks_); });
+  CO_TRY_VOID(co_await trust_->load());
+  std::vector<Address> servers = trust_->with_token_servers(options_.metadata);
+  if (servers.empty()) co_return fail(Code::kInvalid, "no metadata server is named; add --join");
+  parts_ = std::make_unique<Parts>(env_, options_, identity, std::move(servers));
   CO_TRY(listener, env_.network().listen(options_.listen));
   if (options_.listening) options_.listening();
   co_await nursery(env_, [&](Nursery& children) {
@@ -188,6 +202,8 @@ Task<> ChunkNode::serve(Nursery& children, std::optional<chunk::StoreIdentity> i
   children.spawn(parts_->serving->balancer.run());
   children.spawn(parts_->serving->returns.run());
   children.spawn(stay_known());
+  const chunk::StoreIdentity& own = disks_->identity();
+  children.spawn(trust_->run(parts_->metadata, {own.node, own.store, options_.name}));
   while (!failure_) co_await failed_.wait();
 }
 
@@ -207,10 +223,12 @@ Task<Result<void>> ChunkNode::open(std::optional<chunk::StoreIdentity> identity,
   CO_TRY_VOID(co_await disks_->open(*identity));
   registration.node = identity->node;
   registration.store = identity->store;
+  CO_TRY_VOID(
+      co_await trust_->join(parts_->metadata, {identity->node, identity->store, options_.name}));
   auto starts = std::make_unique<DirectoryStarts>(env_, *disks_);
   CO_TRY_VOID(co_await announce(registration, *starts));
   CO_TRY(logs, co_await chunk::AppendDisks::open(env_, *disks_));
-  parts_->serving.emplace(env_, options_, parts_->rpc_client, parts_->metadata,
+  parts_->serving.emplace(env_, options_, parts_->rpc_client, parts_->metadata, *trust_,
                           Parts::Serving::Disks{*disks_, std::move(logs), std::move(starts)},
                           std::move(registration));
   co_return Result<void>();
@@ -222,6 +240,9 @@ Task<Result<void>> ChunkNode::announce(Registration& registration, DirectoryStar
   for (;;) {
     registration.starts = co_await starts.count();
     CO_TRY(known, co_await register_node(env_, parts_->metadata, *disks_, registration));
+    co_await trust_->catch_up(parts_->metadata,
+                              {registration.node, registration.store, registration.name},
+                              known.trust_stamp);
     if (known.restored.empty()) co_return Result<void>();
     CO_TRY_VOID(co_await starts.distrust(std::move(known.restored)));
   }
@@ -233,6 +254,7 @@ Task<Result<void>> ChunkNode::announce(Registration& registration, DirectoryStar
 // with it shards that are here.
 Task<Result<chunk::StoreIdentity>> ChunkNode::join(Registration registration) {
   CO_TRY_VOID(co_await disks_->prepare());
+  CO_TRY_VOID(co_await trust_->join(parts_->metadata, {.name = registration.name}));
   Env& first = disks_->env(0);
   CO_TRY(store, co_await joining_store(first, disks_->path(0), StoreId(env_.random().next() | 1)));
   registration.store = store;

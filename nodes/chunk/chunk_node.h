@@ -34,6 +34,7 @@ class Nursery;
 namespace dogfs::nodes {
 
 class DirectoryStarts;
+class ServerTrust;
 
 struct ChunkNodeOptions {
   std::string name;   // "chunk-3"
@@ -88,6 +89,7 @@ class ChunkNode {
   Env& env_;
   const ChunkNodeOptions options_;
   std::unique_ptr<chunk::Disks> disks_;
+  std::unique_ptr<ServerTrust> trust_;
   std::unique_ptr<Parts> parts_;
   Event failed_;
   std::optional<Error> failure_;

@@ -24,6 +24,7 @@
 #include "nodes/chunk/shard_uploads.h"
 #include "nodes/chunk/shard_verdicts.h"
 #include "nodes/transport/metadata_calls.h"
+#include "nodes/trust/server_trust.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -94,7 +95,8 @@ Task<Result<Registered>> register_node(Env& env, MetadataCalls& metadata, chunk:
     if (answer) {
       proto::RegisterReply reply;
       CO_TRY_VOID(rpc::parse(answer->body, reply));
-      Registered registered{.node = NodeId(reply.node()), .restored = {}};
+      Registered registered{
+          .node = NodeId(reply.node()), .restored = {}, .trust_stamp = reply.trust_stamp()};
       for (const auto& start : reply.restored())
         registered.restored.push_back(proto::decode(start));
       co_return registered;
@@ -262,6 +264,7 @@ Result<void> Heartbeat::take(const proto::HeartbeatReply& reply) {
   parts_.verdicts.recorded(reply.verdicts_recorded());
   if (reply.cluster_version() >= metadata::kPlacementsVersion) parts_.disks.use_newest_format();
   if (reply.has_applied()) witness_.see(reply.applied());
+  parts_.trust.heard(reply.trust_stamp());
   if (reply.report_wanted()) report_wanted_.set();
   if (!reply.has_map()) return {};
   TRY(changes, proto::decode(reply.map()));

@@ -47,6 +47,7 @@ class HeartbeatTrigger;
 class MetadataCalls;
 class Rebuilder;
 class Scrub;
+class ServerTrust;
 class ShardUploads;
 class ShardVerdicts;
 
@@ -65,6 +66,7 @@ struct Registered {
   NodeId node;
   // Directories that were restored from a copy, as the cluster had counted their starts.
   std::vector<placement::DirectoryStart> restored;
+  uint64_t trust_stamp = 0;
 };
 
 // Registers once, with all patience: tries until the leader has recorded it. Errors, final:
@@ -88,6 +90,7 @@ class Heartbeat {
     DirectoryStarts& starts;
     const ClientActivity& clients;
     HeartbeatTrigger& trigger;
+    ServerTrust& trust;
   };
   static constexpr Duration kInterval = 500ms;
 

@@ -5,6 +5,7 @@
 #include "core/env/telemetry.h"
 #include "core/proto/metadata.pb.h"
 #include "core/proto/namespace_codec.h"
+#include "core/proto/trust.pb.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -43,6 +44,28 @@ struct AuditSubject {
   }
 };
 
+// Never a secret.
+std::string audit_detail(const proto::ChangeTrustRequest& asked) {
+  using Request = proto::ChangeTrustRequest;
+  switch (asked.dry_run() ? Request::CHANGE_NOT_SET : asked.change_case()) {
+    case Request::kInstall: return "install an authority";
+    case Request::kMode:
+      return fmt::format("security {}", trust::mode_name(static_cast<trust::Mode>(asked.mode())));
+    case Request::kNextFoundation: return "fetch the authority's key";
+    case Request::kRetire: return "retire old authorities";
+    case Request::kRootKeys: return "replace the root key";
+    case Request::kToken:
+      return fmt::format("create a {} token",
+                         trust::role_name(static_cast<trust::Role>(asked.token().role())));
+    case Request::kRevokeToken: return "revoke a token";
+    case Request::kRenew:
+      return "renew the key of " + (asked.renew().empty() ? "all servers" : asked.renew());
+    case Request::kRevoke: return "revoke the key of " + asked.revoke();
+    case Request::CHANGE_NOT_SET: break;
+  }
+  return {};
+}
+
 // Empty: it changes nothing.
 std::string audit_detail(const rpc::Call& call) {
   const auto is = [&](rpc::Method method, auto& request) {
@@ -55,6 +78,10 @@ std::string audit_detail(const rpc::Call& call) {
     return fmt::format("to node {}", asked.node());
   if (proto::RaiseVersionRequest asked; is(rpc::Method::kRaiseVersion, asked) && !asked.dry_run())
     return fmt::format("to version {}", asked.version());
+  if (proto::ChangeTrustRequest asked; is(rpc::Method::kChangeTrust, asked))
+    return audit_detail(asked);
+  if (proto::EnrolRequest asked; is(rpc::Method::kEnrol, asked))
+    return fmt::format("certify {}{}", asked.name(), asked.token().empty() ? "" : " by a token");
   proto::ChangeServersRequest asked;
   if (!is(rpc::Method::kChangeServers, asked) || asked.action() == proto::TELL ||
       asked.action() == proto::REPORT)

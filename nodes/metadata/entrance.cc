@@ -7,6 +7,7 @@
 #include "core/proto/metadata.pb.h"
 #include "core/rpc/server.h"
 #include "nodes/metadata/leader_replies.h"
+#include "nodes/metadata/trust/own_trust.h"
 #include "nodes/transport/cluster_vote.h"
 
 namespace dogfs::nodes {
@@ -20,7 +21,7 @@ constexpr Duration kUntilAnswered = 200ms;  // an answer is on its way
 
 class Entrance {
  public:
-  Entrance(Env& env, EntranceOptions options);
+  Entrance(Env& env, EntranceOptions options, ServerTrust& trust);
   Task<Result<Entry>> run();
 
  private:
@@ -42,12 +43,15 @@ class Entrance {
   Task<Result<rpc::Reply>> tell_status(rpc::Call call);
   Task<Result<rpc::Reply>> take_greeting(rpc::Call call);
   Task<Result<rpc::Reply>> found(rpc::Call call);
+  Task<Result<void>> take_foundation(trust::Principal caller, std::string bytes);
   Task<> take_messages(rpc::Call call);
   void note_seeker(const rpc::Peer& peer, bool is_metadata);
   void enter(Result<Entry> outcome);
 
   Env& env_;
   const EntranceOptions options_;
+  ServerTrust& trust_;
+  bool founding_ = false;
   rpc::Server server_;
   std::optional<Seeker> seeker_;
   std::optional<Result<Entry>> outcome_;
@@ -56,9 +60,10 @@ class Entrance {
   Complaint complaint_;
 };
 
-Entrance::Entrance(Env& env, EntranceOptions options)
+Entrance::Entrance(Env& env, EntranceOptions options, ServerTrust& trust)
     : env_(env),
       options_(std::move(options)),
+      trust_(trust),
       server_(env, {.cluster = {}, .node = options_.node, .store = {}, .credentials = {}}),
       news_(env),
       complaint_(env) {
@@ -66,7 +71,7 @@ Entrance::Entrance(Env& env, EntranceOptions options)
   for (const Method method :
        {Method::kMetadataExecute, Method::kMetadataQuery, Method::kMetadataStaleQuery,
         Method::kMetadataExport, Method::kTransferLeadership, Method::kRaiseVersion,
-        Method::kRaftSnapshotPiece})
+        Method::kRaftSnapshotPiece, Method::kEnrol, Method::kFetchTrust, Method::kChangeTrust})
     handle(method, &Entrance::refuse);
   for (const Method method : {Method::kRegisterNode, Method::kHeartbeat, Method::kShardReport})
     handle(method, &Entrance::refuse_seeker);
@@ -220,6 +225,18 @@ Task<Result<rpc::Reply>> Entrance::take_greeting(rpc::Call call) {
   co_return co_await refuse(std::move(call));
 }
 
+// The server is secure before it is a cluster. If it dies in between, the root key founds it.
+Task<Result<void>> Entrance::take_foundation(trust::Principal caller, std::string bytes) {
+  if (!caller.key) co_return fail(Code::kDenied, "an authority's key is taken over TLS only");
+  CO_TRY(foundation, trust::Foundation::decode(bytes));
+  const struct Founding {
+    bool& flag;
+    ~Founding() { flag = false; }
+  } founding{founding_ = true};
+  co_return co_await trust_.found(std::move(foundation),
+                                  {.node = options_.node, .name = options_.name});
+}
+
 // An operator founds a cluster.
 Task<Result<rpc::Reply>> Entrance::found(rpc::Call call) {
   proto::ChangeGroupRequest request;
@@ -234,8 +251,10 @@ Task<Result<rpc::Reply>> Entrance::found(rpc::Call call) {
   }
   // One of the others may have become the founder a moment ago.
   if (!options_.others.empty()) co_await ask_others();
-  if (outcome_)
+  if (outcome_ || founding_)
     co_return fail(Code::kExists, "this server joins a cluster already: another one was created");
+  if (!request.found().foundation().empty())
+    CO_TRY_VOID(co_await take_foundation(call.peer.principal, request.found().foundation()));
   proto::ChangeGroupReply reply;
   reply.add_plan(fmt::format("cluster {:016x} is created by {}; the other metadata servers join it",
                              entry.cluster.value, options_.advertise.to_string()));
@@ -246,10 +265,15 @@ Task<Result<rpc::Reply>> Entrance::found(rpc::Call call) {
 }  // namespace
 
 Task<Result<Entry>> find_entry(Env& env, EntranceOptions options) {
+  if (options.name.empty()) options.name = fmt::format("meta-{}", options.node);
+  OwnTrust trust(env, options.trust);
+  options.others = trust.server().with_token_servers(std::move(options.others));
   // It would only ask itself.
   std::erase(options.others, options.listen);
   std::erase(options.others, options.advertise);
-  Entrance entrance(env, std::move(options));
+  CO_TRY_VOID(
+      co_await trust.establish({.node = options.node, .name = options.name}, options.others));
+  Entrance entrance(env, std::move(options), trust.server());
   co_return co_await entrance.run();
 }
 

@@ -76,7 +76,10 @@ Task<Result<rpc::Reply>> GroupService::join(rpc::Call call) {
   CO_TRY_VOID(rpc::parse(call.message, request));
   const raft::Member member = member_of(request.self());
   CO_TRY_VOID(check_named(member));
-  if (call.peer.identity.node != member.node || call.peer.identity.store != member.store)
+  const bool is_proved_as_other =
+      call.peer.principal.node && call.peer.principal.node != member.node;
+  if (call.peer.identity.node != member.node || call.peer.identity.store != member.store ||
+      is_proved_as_other)
     co_return fail(Code::kDenied, "node {} asks to join as {}; a server joins only as itself",
                    call.peer.identity.node, member);
   if (request.has_start()) co_return co_await greet(member, std::move(request));

@@ -17,6 +17,8 @@
 #include "nodes/metadata/server_service.h"
 #include "nodes/metadata/shard_reports.h"
 #include "nodes/metadata/strays.h"
+#include "nodes/metadata/trust/own_trust.h"
+#include "nodes/metadata/trust/security_service.h"
 #include "nodes/metadata/unreadable_files.h"
 
 namespace dogfs::nodes {
@@ -24,9 +26,13 @@ namespace dogfs::nodes {
 // Everything of a server whose directory is open, in the order of dependence.
 struct MetadataNode::Parts {
   Parts(Env& env, const MetadataNodeOptions& options, std::unique_ptr<RaftServer> opened,
-        MetadataState& state, SelfDescription self, std::vector<Address> seeds, PeerAddresses known)
+        MetadataState& state, SelfDescription self, std::vector<Address> seeds, PeerAddresses known,
+        ServerTrust& own_trust)
       : raft(std::move(opened)),
         group(env, raft->host(), state),
+        trust(env, group, state, own_trust),
+        enrolment(env, group, raft->peers(), trust, options.trust.capability_period),
+        security(env, group, raft->peers(), trust, enrolment),
         rollback(env, group),
         liveness(env, group, options.liveness),
         expiry(env, options.expiry, group),
@@ -41,11 +47,11 @@ struct MetadataNode::Parts {
         trash(env, group, deletion),
         exports(env, group),
         keys(env, group, options.master_key),
-        service(options.raft.cluster,
-                {env, group, raft->peers(), liveness, expiry, deletion, append_tasks, compaction,
-                 exports, repair, strays, reports, adoption, unreadable_files, rollback, keys}),
+        service(options.raft.cluster, {env, group, raft->peers(), liveness, expiry, deletion,
+                                       append_tasks, compaction, exports, repair, strays, reports,
+                                       adoption, unreadable_files, rollback, trust, keys}),
         group_service(env, group, raft->peers(), raft->client(), raft->starts()),
-        server_service(env, group, raft->peers(), liveness, reports, repair, rollback),
+        server_service(env, group, raft->peers(), liveness, reports, repair, rollback, trust),
         greetings(env, *raft, self),
         admission(env, *raft, state.machine(), std::move(self), std::move(seeds), std::move(known)),
         server(env, raft->identity()) {
@@ -59,11 +65,16 @@ struct MetadataNode::Parts {
     service.register_with(server);
     group_service.register_with(server);
     server_service.register_with(server);
+    enrolment.register_with(server);
+    security.register_with(server);
     rpc::serve_telemetry(env, server, [this](Metrics& metrics) { group.describe(metrics); });
   }
 
   std::unique_ptr<RaftServer> raft;
   MetadataGroup group;
+  TrustBook trust;
+  Enrolment enrolment;
+  SecurityService security;
   RollbackGuard rollback;
   Liveness liveness;
   Expiry expiry;
@@ -87,7 +98,9 @@ struct MetadataNode::Parts {
 };
 
 MetadataNode::MetadataNode(Env& env, MetadataNodeOptions options)
-    : env_(env), options_(std::move(options)) {}
+    : env_(env),
+      options_(std::move(options)),
+      trust_(std::make_unique<OwnTrust>(env, options_.trust)) {}
 
 MetadataNode::~MetadataNode() = default;
 
@@ -103,13 +116,15 @@ Task<Result<void>> MetadataNode::run() {
 Task<Result<void>> MetadataNode::live() {
   co_await learn_addresses();
   CO_TRY_VOID(co_await check_not_lost());
+  CO_TRY_VOID(
+      co_await trust_->establish({.node = options_.raft.node, .name = self().name}, seeds()));
   state_.emplace();
   RaftServerOptions raft_options = options_.raft;
   raft_options.seeds = seeds();
   auto raft = co_await RaftServer::open(env_, std::move(raft_options), *state_);
   if (!raft) co_return fail(raft.error());
-  parts_ =
-      std::make_unique<Parts>(env_, options_, std::move(*raft), *state_, self(), seeds(), known_);
+  parts_ = std::make_unique<Parts>(env_, options_, std::move(*raft), *state_, self(), seeds(),
+                                   known_, trust_->server());
   for (const auto& [node, address] : known_) parts_->raft->peers().learn(node, address);
   co_await parts_->keys.load();
   auto listener = env_.network().listen(options_.listen);
@@ -150,11 +165,20 @@ Task<> MetadataNode::serve(Nursery& children, std::unique_ptr<Listener> listener
   children.spawn(parts_->exports.run());
   if (options_.master_key) children.spawn(parts_->keys.run());
   children.spawn(announce());
+  children.spawn(parts_->enrolment.run());
+  children.spawn(stay_trusted());
   children.spawn(parts_->greetings.run());
   children.spawn(parts_->admission.run());
   children.spawn(parts_->group_service.run());
   auto ended = co_await parts_->raft->run();
   if (!ended) failure_ = ended.error();
+}
+
+Task<> MetadataNode::stay_trusted() {
+  std::vector<Address> servers = seeds();
+  servers.push_back(self().address);
+  const rpc::Identity& own = parts_->raft->identity();
+  return trust_->run(own.cluster, {own.node, own.store, self().name}, std::move(servers));
 }
 
 // What a leader must bring about once: the cluster itself, and the metadata servers in its map.
@@ -231,6 +255,9 @@ std::vector<Address> MetadataNode::seeds() const {
     const bool told = std::ranges::find(seeds, address) != seeds.end();
     if (node != options_.raft.node && !told) seeds.push_back(address);
   }
+  if (!options_.trust.token) return seeds;
+  seeds = trust_->server().with_token_servers(std::move(seeds));
+  std::erase(seeds, self().address);
   return seeds;
 }
 

@@ -53,6 +53,8 @@ struct MetadataNodeOptions {
   MasterKeySource master_key;
 };
 
+class OwnTrust;
+
 class MetadataNode {
  public:
   MetadataNode(Env& env, MetadataNodeOptions options);
@@ -71,6 +73,7 @@ class MetadataNode {
   Task<Result<void>> check_not_lost();
   Task<> serve(Nursery& children, std::unique_ptr<Listener> listener);
   Task<> announce();
+  Task<> stay_trusted();
   SelfDescription self() const;
   std::vector<Address> seeds() const;
   Task<> learn_addresses();
@@ -79,6 +82,7 @@ class MetadataNode {
 
   Env& env_;
   const MetadataNodeOptions options_;
+  const std::unique_ptr<OwnTrust> trust_;
   std::optional<MetadataState> state_;
   std::unique_ptr<Parts> parts_;
   PeerAddresses known_;

@@ -18,6 +18,7 @@
 #include "nodes/metadata/shard_comparison.h"
 #include "nodes/metadata/shard_reports.h"
 #include "nodes/metadata/strays.h"
+#include "nodes/metadata/trust/trust_book.h"
 #include "nodes/metadata/unreadable_files.h"
 
 namespace dogfs::nodes {
@@ -44,14 +45,6 @@ Testimony testimony_of(const proto::HeartbeatRequest& request) {
                       .blocks = {}};
   for (const uint64_t block : request.latest_blocks()) testimony.blocks.emplace_back(block);
   return testimony;
-}
-
-// A node may speak only for itself.
-Result<void> check_sender(const rpc::Peer& peer, uint32_t node) {
-  if (peer.identity.node.value != node && peer.identity.node.value != 0)
-    return fail(Code::kDenied, "node {} sent a report in the name of node {}", peer.identity.node,
-                node);
-  return {};
 }
 
 }  // namespace
@@ -172,6 +165,7 @@ Task<Result<rpc::Reply>> MetadataService::status(rpc::Call) {
   reply.set_last(core.last().index.value);
   reply.set_snapshot(core.log().snapshot().last.index.value);
   reply.set_cluster(cluster_.value);
+  reply.set_security(static_cast<uint32_t>(parts_.trust.state().mode));
   reply.set_joint(core.configuration().joint());
   if (const auto* self = parts_.group.state().cluster_map().find(core.self().node)) {
     reply.set_name(self->name);
@@ -227,8 +221,8 @@ void MetadataService::describe(const raft::Member& member, proto::MemberStatus& 
 Task<Result<rpc::Reply>> MetadataService::register_node(rpc::Call call) {
   proto::RegisterRequest request;
   CO_TRY_VOID(rpc::parse(call.message, request));
-  CO_TRY_VOID(check_sender(call.peer, request.node()));
   if (!parts_.group.leading()) co_return redirect();
+  CO_TRY_VOID(co_await parts_.trust.check_registration(call.peer, request, parts_.liveness));
   const bool blank = request.node() == 0;
   CO_TRY_VOID(co_await parts_.rollback.hear(
       {.node = NodeId(request.node()), .incarnation = {}, .furthest = {}, .blocks = {}}));
@@ -236,20 +230,21 @@ Task<Result<rpc::Reply>> MetadataService::register_node(rpc::Call call) {
   if (blank && !parts_.rollback.evidence().empty())
     co_return fail(Code::kUnavailable,
                    "no new server joins while the metadata are rolled back; see dogfs status");
-  const auto reply =
-      co_await register_chunk_server(parts_.group, parts_.liveness, std::move(request));
+  auto reply = co_await register_chunk_server(parts_.group, parts_.liveness, std::move(request));
   if (!reply && reply.error().is(Code::kNotLeader)) co_return redirect();
   if (!reply) co_return fail(reply.error());
   parts_.reports.set_unchecked(NodeId(reply->node()), true);
   if (blank) parts_.rollback.joined(NodeId(reply->node()));
+  CO_TRY_VOID(co_await parts_.trust.confirm(call.peer.principal, NodeId(reply->node())));
+  reply->set_trust_stamp(parts_.env.trust()->stamp());
   co_return leader_reply(parts_.group.host().applied(), reply->SerializeAsString());
 }
 
 Task<Result<rpc::Reply>> MetadataService::heartbeat(rpc::Call call) {
   proto::HeartbeatRequest request;
   CO_TRY_VOID(rpc::parse(call.message, request));
-  CO_TRY_VOID(check_sender(call.peer, request.node()));
   if (!parts_.group.leading()) co_return redirect();
+  CO_TRY_VOID(parts_.trust.check_sender(call.peer, NodeId(request.node())));
   const NodeId node(request.node());
   const placement::Node* known = parts_.group.state().cluster_map().find(node);
   if (known == nullptr || known->store.value == request.store()) {
@@ -277,6 +272,7 @@ Task<Result<rpc::Reply>> MetadataService::heartbeat(rpc::Call call) {
     reply.mutable_applied()->set_term(term->value);
   }
   reply.set_cluster_version(parts_.group.state().settings().cluster_version);
+  reply.set_trust_stamp(parts_.env.trust()->stamp());
   reply.set_report_wanted(parts_.reports.take_wanted(node));
   const auto& map = parts_.group.state().cluster_map();
   if (map.version() != MapVersion(request.map_version()))
@@ -367,8 +363,8 @@ Task<size_t> MetadataService::record_verdicts(NodeId node,
 Task<Result<rpc::Reply>> MetadataService::shard_report(rpc::Call call) {
   proto::ShardReportRequest request;
   CO_TRY_VOID(rpc::parse(call.message, request));
-  CO_TRY_VOID(check_sender(call.peer, request.node()));
   if (!parts_.group.leading()) co_return redirect();
+  CO_TRY_VOID(parts_.trust.check_sender(call.peer, NodeId(request.node())));
   proto::ShardReportReply reply;
   const NodeId node(request.node());
   Testimony testimony{.node = node, .incarnation = {}, .furthest = {}, .blocks = {}};

@@ -31,6 +31,7 @@ class Adoption;
 class KeyKeeper;
 class RollbackGuard;
 class ShardReports;
+class TrustBook;
 class UnreadableFiles;
 
 class MetadataService {
@@ -51,6 +52,7 @@ class MetadataService {
     Adoption& adoption;
     const UnreadableFiles& unreadable_files;
     RollbackGuard& rollback;
+    TrustBook& trust;
     KeyKeeper& keys;
   };
   MetadataService(ClusterId cluster, const Parts& parts) : cluster_(cluster), parts_(parts) {}

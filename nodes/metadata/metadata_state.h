@@ -2,6 +2,8 @@
 // MetadataState: the metadata state machine as a RaftHost sees it: commands and answers in bytes.
 // Owned by the metadata node; one thread.
 
+#include <functional>
+
 #include "core/namespace/state_machine.h"
 #include "nodes/metadata/replicated_state.h"
 
@@ -17,9 +19,12 @@ class MetadataState final : public ReplicatedState {
 
   const metadata::StateMachine& machine() const { return machine_; }
   metadata::Snapshot freeze_rows() { return machine_.freeze(); }
+  // Called after an entry or a snapshot that may have changed the rows of trust.
+  void when_trust_changes(std::function<void()> changed) { trust_changed_ = std::move(changed); }
 
  private:
   metadata::StateMachine machine_;
+  std::function<void()> trust_changed_;
 };
 
 }  // namespace dogfs::nodes

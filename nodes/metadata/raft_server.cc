@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/mutation.h"
 #include "core/chunk/emptied_directory.h"
 #include "core/env/disk.h"
 #include "core/env/nursery.h"
@@ -63,6 +64,11 @@ Task<Result<void>> set_log_aside(Env& env, StartBook& starts) {
       !noted && !is_shortage(noted.error()))
     co_return noted;
   co_return co_await set_aside(env, {kWalDirectory, kSnapshotDirectory});
+}
+
+// Planted bug M211: a member may speak in the name of any other.
+bool is_in_own_name(const trust::Principal& sender, const raft::Envelope& envelope) {
+  return !sender.pinned || sender.node == envelope.from.node || MUTANT("M211");
 }
 
 }  // namespace
@@ -178,6 +184,14 @@ Task<> RaftServer::receive_messages(rpc::Call call) {
                        messages.error());
     co_return;
   }
+  const auto is_forged = [&](const raft::Message& message) {
+    return !is_in_own_name(call.peer.principal, message.envelope);
+  };
+  if (std::ranges::any_of(*messages, is_forged)) {
+    env_.log().warning("{} sent Raft messages in the name of another member",
+                       call.peer.principal.to_string());
+    co_return;
+  }
   // Streams keep their order, but an old connection can deliver after the one that replaced it.
   if (!late_.empty() && env_.random().chance(1, 2))
     std::ranges::move(std::exchange(late_, {}), std::back_inserter(*messages));
@@ -190,6 +204,9 @@ Task<Result<rpc::Reply>> RaftServer::receive_snapshot_piece(rpc::Call call) {
   proto::RaftSnapshotPieceRequest request;
   CO_TRY_VOID(rpc::parse(call.message, request));
   CO_TRY(offer, proto::decode(request.offer()));
+  if (!is_in_own_name(call.peer.principal, offer.envelope))
+    co_return fail(Code::kDenied, "{} sent a snapshot in the name of another member",
+                   call.peer.principal.to_string());
   CO_TRY(next, co_await host_.receive_snapshot_piece({.offer = std::move(offer),
                                                       .file_bytes = request.file_bytes(),
                                                       .file_checksum = request.file_checksum(),

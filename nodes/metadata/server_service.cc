@@ -12,6 +12,7 @@
 #include "nodes/metadata/repair.h"
 #include "nodes/metadata/rollback_guard.h"
 #include "nodes/metadata/shard_reports.h"
+#include "nodes/metadata/trust/trust_book.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -66,6 +67,7 @@ Task<Result<rpc::Reply>> ServerService::change(rpc::Call call) {
     case proto::SERVE: CO_TRY_VOID(co_await set_state(std::move(servers), NodeState::kLive)); break;
     case proto::REMOVE:
       CO_TRY_VOID(check_remove(outlook.stop, request.lost()));
+      for (const NodeId server : servers) CO_TRY_VOID(co_await trust_.revoke(server));
       CO_TRY_VOID(co_await set_state(std::move(servers), NodeState::kGone));
       break;
     case proto::REPORT:

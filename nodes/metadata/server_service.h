@@ -24,18 +24,21 @@ class Liveness;
 class Repair;
 class RollbackGuard;
 class ShardReports;
+class TrustBook;
 
 class ServerService {
  public:
   ServerService(Env& env, MetadataGroup& group, RaftPeers& peers, Liveness& liveness,
-                ShardReports& reports, const Repair& repair, RollbackGuard& rollback)
+                ShardReports& reports, const Repair& repair, RollbackGuard& rollback,
+                TrustBook& trust)
       : env_(env),
         group_(group),
         peers_(peers),
         liveness_(liveness),
         reports_(reports),
         repair_(repair),
-        rollback_(rollback) {}
+        rollback_(rollback),
+        trust_(trust) {}
 
   void register_with(rpc::Server& server);
 
@@ -62,6 +65,7 @@ class ServerService {
   ShardReports& reports_;
   const Repair& repair_;
   RollbackGuard& rollback_;
+  TrustBook& trust_;
 };
 
 }  // namespace dogfs::nodes

@@ -1,0 +1,146 @@
+#include "nodes/client/security_admin.h"
+
+#include <algorithm>
+
+#include "core/proto/trust.pb.h"
+
+namespace dogfs::nodes {
+namespace {
+
+Result<SecurityReport> security_report_of(const proto::ChangeTrustReply& reply, ClusterId cluster) {
+  TRY(state, trust::State::decode(reply.state()));
+  SecurityReport report{.cluster = cluster, .state = std::move(state), .now = {reply.now()}};
+  for (const proto::TrustedServer& row : reply.servers())
+    report.servers.push_back({.node = NodeId(row.node()),
+                              .name = row.name(),
+                              .role = static_cast<trust::Role>(row.role()),
+                              .certified = row.certified(),
+                              .renewing = row.renewing(),
+                              .current = row.current()});
+  for (const proto::UnprovenCaller& row : reply.callers())
+    report.callers.push_back({.host = row.host(),
+                              .has_key = row.has_key(),
+                              .requests = row.requests(),
+                              .ago = std::chrono::seconds(row.seconds_ago())});
+  return report;
+}
+
+}  // namespace
+
+bool SecurityReport::settled() const {
+  return std::ranges::all_of(servers, [](const Server& server) {
+    return server.certified && server.current && !server.renewing;
+  });
+}
+
+SecurityAdmin::SecurityAdmin(Env& env, MetadataCallOptions options, ClusterId cluster,
+                             Duration limit)
+    : env_(env),
+      limit_(limit),
+      rpc_(env, {.cluster = cluster}),
+      calls_(env, rpc_, std::move(options)) {}
+
+Task<Result<proto::ChangeTrustReply>> SecurityAdmin::ask(proto::ChangeTrustRequest request) {
+  CO_TRY(answer, co_await calls_.ask(rpc::Method::kChangeTrust, rpc::serialize(request), limit_));
+  proto::ChangeTrustReply reply;
+  CO_TRY_VOID(rpc::parse(answer.body, reply));
+  co_return reply;
+}
+
+Task<Result<SecurityPlan>> SecurityAdmin::change(proto::ChangeTrustRequest request,
+                                                 SecurityStep step) {
+  request.set_dry_run(step.dry_run);
+  request.set_force(step.force);
+  CO_TRY(reply, co_await ask(std::move(request)));
+  co_return SecurityPlan{.lines = {reply.plan().begin(), reply.plan().end()},
+                         .locked_out = {reply.locked_out().begin(), reply.locked_out().end()}};
+}
+
+Task<Result<SecurityReport>> SecurityAdmin::report() {
+  CO_TRY(reply, co_await ask({}));
+  co_return security_report_of(reply, rpc_.identity().cluster);
+}
+
+Task<Result<SecurityPlan>> SecurityAdmin::install(trust::Foundation foundation, SecurityStep step) {
+  proto::ChangeTrustRequest request;
+  request.set_install(foundation.encode());
+  return change(std::move(request), step);
+}
+
+Task<Result<SecurityPlan>> SecurityAdmin::set_mode(trust::Mode mode, SecurityStep step) {
+  proto::ChangeTrustRequest request;
+  request.set_mode(static_cast<uint32_t>(mode));
+  return change(std::move(request), step);
+}
+
+Task<Result<trust::Foundation>> SecurityAdmin::fetch_foundation(bool next) {
+  proto::ChangeTrustRequest request;
+  request.set_next_foundation(next);
+  CO_TRY(reply, co_await ask(std::move(request)));
+  co_return trust::Foundation::decode(reply.foundation());
+}
+
+Task<Result<trust::Foundation>> SecurityAdmin::foundation() { return fetch_foundation(false); }
+Task<Result<trust::Foundation>> SecurityAdmin::next_foundation() { return fetch_foundation(true); }
+
+Task<Result<SecurityPlan>> SecurityAdmin::retire_authorities(SecurityStep step) {
+  proto::ChangeTrustRequest request;
+  request.set_retire(true);
+  return change(std::move(request), step);
+}
+
+Task<Result<SecurityPlan>> SecurityAdmin::replace_root_key(std::string access_key,
+                                                           std::string secret, SecurityStep step) {
+  CO_TRY(now, co_await report());
+  if (now.state.authorities.empty())
+    co_return fail(Code::kPrecondition, "this cluster is open, and has no root key of its own");
+  CO_TRY(keys, trust::root_keys_of(access_key, secret, now.state.fingerprints().front()));
+  proto::ChangeTrustRequest request;
+  for (const trust::ClientKey& key : keys) {
+    proto::RootKey& row = *request.mutable_root_keys()->add_keys();
+    row.set_key(std::string(crypto::view(key.key)));
+    row.set_role(static_cast<uint32_t>(key.role));
+    row.set_endorsement(key.endorsement);
+  }
+  co_return co_await change(std::move(request), step);
+}
+
+Task<Result<trust::JoinToken>> SecurityAdmin::create_token(trust::Role role, Duration lifetime) {
+  trust::JoinToken token{.role = role, .secret = env_.secret_key(), .servers = {}};
+  proto::ChangeTrustRequest request;
+  request.mutable_token()->set_digest(std::string(crypto::view(trust::token_digest(token.secret))));
+  request.mutable_token()->set_role(static_cast<uint32_t>(role));
+  request.mutable_token()->set_seconds(
+      static_cast<uint64_t>(std::max<int64_t>(to_ms(lifetime) / 1000, 0)));
+  CO_TRY(reply, co_await ask(std::move(request)));
+  CO_TRY(state, trust::State::decode(reply.state()));
+  if (state.authorities.empty()) co_return fail(Code::kCorrupt, "the leader names no authority");
+  token.authority = state.fingerprints().front();
+  for (const proto::TrustedServer& row : reply.servers()) {
+    auto address = Address::parse(row.address());
+    if (address && row.role() == static_cast<uint32_t>(trust::Role::kMetadata))
+      token.servers.push_back(std::move(*address));
+  }
+  if (token.servers.empty()) token.servers = calls_.servers();
+  co_return token;
+}
+
+Task<Result<SecurityPlan>> SecurityAdmin::revoke_token(std::string id, SecurityStep step) {
+  proto::ChangeTrustRequest request;
+  request.set_revoke_token(std::move(id));
+  return change(std::move(request), step);
+}
+
+Task<Result<SecurityPlan>> SecurityAdmin::renew(std::string server, SecurityStep step) {
+  proto::ChangeTrustRequest request;
+  request.set_renew(std::move(server));
+  return change(std::move(request), step);
+}
+
+Task<Result<SecurityPlan>> SecurityAdmin::revoke(std::string server, SecurityStep step) {
+  proto::ChangeTrustRequest request;
+  request.set_revoke(std::move(server));
+  return change(std::move(request), step);
+}
+
+}  // namespace dogfs::nodes
