@@ -86,8 +86,7 @@ Result<void> TrustBook::check_sender(const rpc::Peer& peer, NodeId node) const {
   return fail(Code::kPrecondition, "{} has not registered with its key", server.to_string());
 }
 
-Task<Result<void>> TrustBook::check_registration(rpc::Peer peer,
-                                                 const proto::RegisterRequest& request,
+Task<Result<void>> TrustBook::check_registration(rpc::Peer peer, proto::RegisterRequest request,
                                                  Liveness& liveness) {
   NodeId node(request.node());
   CO_TRY_VOID(check_said_node(peer, node));

@@ -38,7 +38,7 @@ class TrustBook {
   // node's yet.
   Result<void> check_sender(const rpc::Peer& peer, NodeId node) const;
   // The same for a registration. A new key takes a node only while that node's server is silent.
-  Task<Result<void>> check_registration(rpc::Peer peer, const proto::RegisterRequest& request,
+  Task<Result<void>> check_registration(rpc::Peer peer, proto::RegisterRequest request,
                                         Liveness& liveness);
   // Makes the server's key that of the node, if it came with a key.
   Task<Result<void>> confirm(trust::Principal server, NodeId node);
