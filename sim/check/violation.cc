@@ -32,6 +32,8 @@ std::string_view oracle_name(Oracle oracle) {
     case Oracle::kStatus: return "status";
     case Oracle::kRepairBound: return "repair_bound";
     case Oracle::kRollback: return "rollback";
+    case Oracle::kRights: return "rights";
+    case Oracle::kLockout: return "lockout";
     case Oracle::kLiveness: return "liveness";
     case Oracle::kSituation: return "situation";
     case Oracle::kDeterminism: return "determinism";

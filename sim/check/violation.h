@@ -44,6 +44,8 @@ enum class Oracle : uint8_t {
   kStatus,               // the status, ok-to-stop and plans agree with the disks
   kRepairBound,          // a block without a margin is repaired in time
   kRollback,             // metadata from old copies are noticed, and destroy nothing
+  kRights,               // nobody acts without the right
+  kLockout,              // nobody with the right stays locked out
   kLiveness,             // progress once the faults stop
   kSituation,            // a scenario reaches the situation that it is about
   kDeterminism,          // the same capsule, the same trace hash

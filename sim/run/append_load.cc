@@ -23,7 +23,7 @@ constexpr uint32_t kCheckerNumber = 0;
 AppendLoad::AppendLoad(World& world, Cluster& cluster, const Appending& load)
     : world_(world), options_(cluster.client_options()), load_(load), over_(load.clients) {
   for (uint32_t i = 0; i < load.clients; ++i) {
-    hosts_.push_back(&cluster.add_client());
+    hosts_.push_back(&cluster.add_user());
     hosts_.back()->set_main([this, i](Env& env) { return client_main(env, i + 1); });
   }
   if (load.clients == 0) return;

@@ -26,13 +26,15 @@ constexpr uint64_t kUnevenDisksFrom = uint64_t{256} << 20;
 
 std::string metadata_name(uint32_t number) { return fmt::format("meta-{}", number); }
 
-Task<> metadata_main(Env& env, nodes::MetadataNodeOptions options) {
+Task<> metadata_main(Env& env, Keyring& keyring, Host& host, nodes::MetadataNodeOptions options) {
+  options.trust = co_await keyring.options_for(env, host, options.raft.bootstrap.has_value());
   nodes::MetadataNode node(env, std::move(options));
   const auto ended = co_await node.run();
   if (!ended) env.log().warning("the metadata server ends: {}", ended.error());
 }
 
-Task<> chunk_main(Env& env, nodes::ChunkNodeOptions options) {
+Task<> chunk_main(Env& env, Keyring& keyring, Host& host, nodes::ChunkNodeOptions options) {
+  options.trust = co_await keyring.options_for(env, host, false);
   nodes::ChunkNode node(env, std::move(options));
   const auto ended = co_await node.run();
   if (!ended) env.log().warning("the chunk server ends: {}", ended.error());
@@ -64,7 +66,7 @@ uint64_t disk_trouble(Host& host) {
 }  // namespace
 
 Cluster::Cluster(World& world, const ClusterShape& shape, RaftWatch& watch)
-    : world_(world), shape_(shape), watch_(watch) {
+    : world_(world), shape_(shape), watch_(watch), keyring_(world, shape) {
   for (uint32_t i = 1; i <= shape.metadata; ++i) add_metadata(i);
   for (uint32_t i = 1; i <= shape.chunk; ++i) add_chunk(i);
 }
@@ -118,8 +120,9 @@ void Cluster::add_metadata(uint32_t number) {
   Host& host = add_host(metadata_name(number), machine);
   const Duration true_tick = shape_.tick * kPpmInOne / (kPpmInOne + host.options().drift_ppm);
   options.raft.observer = watch_.observer(host.name(), true_tick);
-  host.set_main([options](Env& env) mutable {
-    auto task = metadata_main(env, options);
+  keyring_.add_server(host, trust::Role::kMetadata, {""});
+  host.set_main([this, options, &host](Env& env) mutable {
+    auto task = metadata_main(env, keyring_, host, options);
     options.raft.bootstrap.reset();
     return task;
   });
@@ -146,11 +149,12 @@ void Cluster::add_chunk(uint32_t number) {
   HostOptions machine;
   if (shape_.uneven_disks) machine.disk_bytes = kUnevenDisksFrom << number % 3;
   Host& host = add_host(options.name, machine);
+  keyring_.add_server(host, trust::Role::kChunk, data_directories());
   // An operator says so when a disk was lost, not when it is merely not there.
-  host.set_main([options, &host](Env& env) mutable {
+  host.set_main([this, options, &host](Env& env) mutable {
     const bool lost = host.disk_image().counts()[DiskFault::kLostDisk].took_effect > 0;
     options.replace_lost = lost && host.mounted();
-    return chunk_main(env, options);
+    return chunk_main(env, keyring_, host, options);
   });
   chunk_.push_back(&host);
 }
@@ -169,13 +173,30 @@ std::vector<Address> Cluster::metadata_addresses() const {
   return addresses;
 }
 
+Address Cluster::address_of(const Host& server) const {
+  return {server.name(), std::ranges::count(chunk_, &server) > 0 ? kChunkPort : kMetadataPort};
+}
+
 Host& Cluster::add_client() {
   Host& host = add_host(fmt::format("client-{}", clients_.size() + 1));
   clients_.push_back(&host);
   return host;
 }
 
-Host& Cluster::add_gateway() { return *gateways_.emplace_back(&add_client()); }
+Host& Cluster::add_gateway() {
+  Host& host = *gateways_.emplace_back(&add_client());
+  trust::ClientCredentials credentials = Keyring::root();
+  credentials.use = trust::KeyUse::kGateway;
+  credentials.follows = true;
+  keyring_.assign(host, std::move(credentials));
+  return host;
+}
+
+Host& Cluster::add_user() {
+  Host& host = add_client();
+  if (shape_.users) keyring_.assign(host, Keyring::credentials_of(Keyring::kWorker));
+  return host;
+}
 
 nodes::ClientOptions Cluster::client_options() const {
   nodes::ClientOptions options;
@@ -195,6 +216,13 @@ void Cluster::start() {
       if (!chunk_[i]->up()) chunk_[i]->boot();
   });
   supervise();
+}
+
+void Cluster::restart(Host& host) {
+  if (!host.up()) return;
+  host.crash();
+  host.boot();
+  changed_();
 }
 
 void Cluster::note_stall(Host& host) {
@@ -224,7 +252,9 @@ void Cluster::restart_if_ended(Host& host) {
   const uint64_t trouble = disk_trouble(host);
   const bool hung = hung_.erase(host.name()) > 0;
   const bool troubled = hung || trouble != trouble_seen_[host.name()];
-  if (!blank_.contains(host.name()) && host.mounted() && !troubled)
+  const bool revoked =
+      keyring_.servers().at(host.name()).exposed && std::ranges::count(chunk_, &host) > 0;
+  if (!blank_.contains(host.name()) && host.mounted() && !troubled && !revoked)
     unexplained_ends_.push_back(host.name());
   trouble_seen_[host.name()] = trouble;
   changed_();

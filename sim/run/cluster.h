@@ -19,6 +19,7 @@
 #include "nodes/client/client.h"
 #include "sim/run/raft_watch.h"
 #include "sim/run/scenario.h"
+#include "sim/run/trust/keyring.h"
 #include "sim/world/host.h"
 
 namespace dogfs {
@@ -43,7 +44,15 @@ class Cluster {
   Host& add_client();
   // The same for a gateway, which is a client of the cluster.
   Host& add_gateway();
+  // The same for a client that needs no more than a user's rights.
+  Host& add_user();
 
+  // Kills a server that runs, and starts it again.
+  void restart(Host& host);
+
+  const ClusterShape& shape() const { return shape_; }
+  Keyring& keyring() { return keyring_; }
+  const Keyring& keyring() const { return keyring_; }
   const std::vector<Host*>& metadata() const { return metadata_; }
   const std::vector<Host*>& chunk() const { return chunk_; }
   const std::vector<Host*>& clients() const { return clients_; }
@@ -56,6 +65,7 @@ class Cluster {
   std::vector<std::string> data_directories() const;
   // Where the metadata servers are, in the order of metadata().
   std::vector<Address> metadata_addresses() const;
+  Address address_of(const Host& server) const;
 
   // Servers that ended by themselves.
   uint64_t ends() const { return ends_; }
@@ -85,6 +95,7 @@ class Cluster {
   World& world_;
   const ClusterShape shape_;
   RaftWatch& watch_;
+  Keyring keyring_;
   std::vector<Host*> metadata_, chunk_, clients_, gateways_;
   std::set<std::string> restarting_;
   std::set<std::string> blank_;  // given up

@@ -74,6 +74,7 @@ std::optional<GroupOperator::Change> GroupOperator::draw_change(const nodes::Gro
 Task<> GroupOperator::make(Change change) {
   nodes::GroupAdmin::Change asked{.add = {}, .remove = change.remove};
   if (change.add != nullptr) asked.add = change.add->address;
+  if (removes_ && !change.remove.empty()) removes_(change.remove);
   acts_();
   const auto begun = co_await admin_.change(std::move(asked));
   acts_();

@@ -55,6 +55,8 @@ class GroupOperator {
         counts_(counts),
         acts_(std::move(acts)) {}
 
+  // `told` hears the name of each server before its removal is asked for.
+  void on_removal(std::function<void(const std::string&)> told) { removes_ = std::move(told); }
   // One thing at a time, with pauses up to twice as long, until `*done`.
   Task<> work(Duration pause, const bool* done);
   // Returns when each of these is a voter.
@@ -76,6 +78,7 @@ class GroupOperator {
   const std::vector<Server> servers_;
   OperatorCounts& counts_;
   const std::function<void()> acts_;
+  std::function<void(const std::string&)> removes_;
 };
 
 }  // namespace dogfs::sim

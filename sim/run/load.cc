@@ -92,6 +92,7 @@ Task<> Load::checker_main(Env& env) {
   for (size_t i = 0; i < cluster_.metadata().size(); ++i)
     servers.push_back({cluster_.metadata()[i]->name(), cluster_.metadata_addresses()[i]});
   GroupOperator person(env, admin, std::move(servers), operator_counts_, operator_acts_);
+  person.on_removal([this](const std::string& name) { cluster_.keyring().expose(name); });
   co_await nursery(env, [&](Nursery& children) {
     children.spawn(client.run());
     children.spawn(admin.run());

@@ -312,6 +312,37 @@ std::vector<Mutant> read_mutants() {
   };
 }
 
+std::vector<Mutant> identity_mutants() {
+  return {
+      {"M200", "the table of methods is not asked", {Oracle::kRights}, "secure_runs"},
+      {"M201", "a certificate's signature is not checked", {Oracle::kRights}, "secure_runs"},
+      {"M202", "an issuer need not be an authority", {Oracle::kRights}, "secure_runs"},
+      {"M203", "the certificate's key need not be the key shown", {Oracle::kRights}, "secure_runs"},
+      {"M204", "a revoked key still counts", {Oracle::kRights}, "keys_ended"},
+      {"M205",
+       "a connection keeps its principal after a change of trust",
+       {Oracle::kRights},
+       "admitted.new_server"},
+      {"M206", "a client believes a server of any role", {Oracle::kRights}, "secure_runs"},
+      {"M207", "a token works twice", {Oracle::kRights}, "admitted.new_server"},
+      {"M208", "a token does not expire", {Oracle::kRights}, "secure_runs"},
+      {"M209", "a token's role is not checked", {Oracle::kRights}, "secure_runs"},
+      {"M210",
+       "a used token is refused to its own server, whose reply was lost",
+       {Oracle::kLockout},
+       "admitted.new_server"},
+      {"M211", "a Raft message need not match its connection", {Oracle::kRights}, "secure_runs"},
+      {"M212", "a chunk server reports for any node", {Oracle::kRights}, "secure_runs"},
+      {"M213", "a retired authority still counts", {Oracle::kRights}, "authorities_retired"},
+      {"M214", "any endorsement is believed", {Oracle::kRights}, "secure_runs"},
+      {"M215", "removal does not revoke", {Oracle::kRights}, "admitted.new_server"},
+      {"M216",
+       "the state of trust is not saved to disk",
+       {Oracle::kRights, Oracle::kLockout},
+       "power_loss"},
+  };
+}
+
 std::vector<Mutant> all_mutants() {
   std::vector<Mutant> all = first_mutants();
   for (const Mutant& mutant : later_mutants()) all.push_back(mutant);
@@ -322,6 +353,7 @@ std::vector<Mutant> all_mutants() {
   for (const Mutant& mutant : operations_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : leadership_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : read_mutants()) all.push_back(mutant);
+  for (const Mutant& mutant : identity_mutants()) all.push_back(mutant);
   return all;
 }
 

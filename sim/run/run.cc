@@ -26,6 +26,7 @@
 #include "sim/run/raft_watch.h"
 #include "sim/run/reads/read_load.h"
 #include "sim/run/scrub_trial.h"
+#include "sim/run/trust/trust_load.h"
 #include "sim/world/disk_image.h"
 #include "sim/world/fabric.h"
 #include "sim/world/host.h"
@@ -59,6 +60,8 @@ class Run {
         appends_(world_, cluster_, scenario_.appending),
         objects_(world_, cluster_, scenario_),
         reads_(world_, cluster_, scenario_, violations_),
+        trust_(world_, cluster_, scenario_.guarding,
+               [this]() -> const metadata::StateMachine& { return census_.state(); }),
         injector_(world_, cluster_, watch_, scenario_),
         scrub_(world_, cluster_, census_, violations_),
         status_(
@@ -138,8 +141,10 @@ class Run {
 
   void perform() {
     cluster_.start();
+    trust_.set_up();
     load_.set_up();
-    if (!await(kFormsWithin, "the first directories were made", [&] { return load_.is_set_up(); }))
+    if (!await(kFormsWithin, "the first directories were made",
+               [&] { return load_.is_set_up() && trust_.is_set_up(); }))
       return;
     load_started_ = world_.now();
     load_.start_clients();
@@ -150,6 +155,7 @@ class Run {
                [&] { return objects_.is_set_up() && reads_.is_set_up(); }))
       return;
     injector_.start();
+    trust_.start();
     watch_status();
     look_at_invariants();
     if (!advance_to(Instant(scenario_.faults_until))) {
@@ -157,6 +163,7 @@ class Run {
       return;
     }
     injector_.heal();
+    trust_.heal();
     load_.bring_back();
     settle();
   }
@@ -192,6 +199,19 @@ class Run {
     return false;
   }
 
+  bool await_certificates() {
+    const Duration limit = scenario_.expect.heals_within;
+    const Instant deadline = world_.now() + limit;
+    while (!trust_.unsettled().empty())
+      if (world_.now() >= deadline || !advance_to(world_.now() + kLook)) {
+        violations_.add(
+            {.oracle = Oracle::kLockout, .expectation = "heals_within", .limit = limit_text(limit)},
+            "{}", trust_.unsettled());
+        return false;
+      }
+    return true;
+  }
+
   void settle() {
     const Duration rest = scenario_.until - world_.now().time_since_epoch();
     if (!advance_to(Instant(scenario_.until))) {
@@ -202,9 +222,12 @@ class Run {
     load_.stop();
     appends_.stop();
     objects_.stop();
-    if (!await(kLoadEndsWithin, "the last operations ended",
-               [&] { return load_.clients_ended() && appends_.ended() && objects_.ended(); }))
+    trust_.stop();
+    if (!await(kLoadEndsWithin, "the last operations ended", [&] {
+          return load_.clients_ended() && appends_.ended() && objects_.ended() && trust_.ended();
+        }))
       return;
+    if (!await_certificates()) return;
     if (!await(
             scenario_.expect.heals_within, "all servers are members, run and have caught up",
             [&] { return load_.brought_back() && cluster_.caught_up(); }, "heals_within"))
@@ -253,6 +276,7 @@ class Run {
     if (scenario_.expect.durable && load_.verified())
       check_durability(history, load_.final_reads(), violations_);
     if (scenario_.expect.durable) objects_.judge(violations_);
+    trust_.judge(history, violations_);
     judge_expiry(shadow);
     check_repair_placements(shadow.commands(), violations_);
     if (scenario_.expect.riskiest_first) check_repair_order(shadow.commands(), violations_);
@@ -402,6 +426,7 @@ class Run {
     tally["blocks_below_width"] = record.blocks_below_width;
     objects_.count(tally);
     reads_.count(tally);
+    trust_.count(tally);
     tally["appends"] = appends_.history().done();
     tally["append_reads"] = appends_.history().reads.size();
     for (const AppendedOperation& append : appends_.history().appends)
@@ -419,6 +444,7 @@ class Run {
   AppendLoad appends_;
   ObjectLoad objects_;
   ReadLoad reads_;
+  TrustLoad trust_;
   Injector injector_;
   ScrubTrial scrub_;
   StatusWatch status_;
@@ -434,10 +460,11 @@ class Run {
 
 RunResult run_scenario(const Scenario& scenario, uint64_t seed, const RunOptions& options) {
   RunResult result = Run(scenario, seed, options).run(seed);
+  const bool secure = scenario.cluster.security != Security::kOff;
   if (result.ok() && scenario.drill == Drill::kMaintenance)
-    add_drill(result, run_maintenance_drill(seed, options));
+    add_drill(result, run_maintenance_drill(seed, secure, options));
   if (result.ok() && scenario.drill == Drill::kRollback)
-    add_drill(result, run_rollback_drill(seed, options));
+    add_drill(result, run_rollback_drill(seed, secure, options));
   return result;
 }
 

@@ -18,6 +18,12 @@
 
 namespace dogfs::sim {
 
+enum class Security : uint8_t {
+  kOff,
+  kRequired,  // from the start
+  kMoved,     // from off over allow to require, during the run
+};
+
 struct ClusterShape {
   uint32_t metadata = 3;
   uint32_t chunk = 6;
@@ -57,6 +63,10 @@ struct ClusterShape {
   Duration append_idle = 30s;                   // without a record an append block is sealed
   uint64_t compaction_bytes_per_second = 8 << 20;
   Duration compact_after = 600s;  // that files have had little of a block of a pack
+  Security security = Security::kOff;
+  Duration capability_period = 5s;
+  bool users =
+      false;  // the clients of appends and of open files have a user's key, not the root key
   bool buggify = false;
   bool operator==(const ClusterShape&) const = default;
 };
@@ -122,6 +132,14 @@ struct Objects {
   bool operator==(const Objects&) const = default;
 };
 
+// What happens in a secure run (trust/trust_load.h). A pause of 0 means never.
+struct Guarding {
+  Duration move_at = 5s;     // of Security::kMoved
+  Duration change_every{};   // about so often the operator renews, replaces, retires or revokes
+  Duration intrude_every{};  // likewise, each intruder makes an attempt
+  bool operator==(const Guarding&) const = default;
+};
+
 enum class FaultKind : uint8_t {
   kKill,          // kill -9; again up after `duration`. With an amount n: at the node's n-th
                   // operation on its disk from then
@@ -184,6 +202,7 @@ struct Scenario {
   Appending appending;
   Reading reading;
   Objects objects;
+  Guarding guarding;
   std::vector<Fault> faults;
   std::vector<Fault> lasting;  // come when the others end, and stay: the rest must do without
   // How often, about, an operator moves leadership or a member; 0: never.

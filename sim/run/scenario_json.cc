@@ -217,6 +217,17 @@ Fault read_fault(const json& from) {
   return fault;
 }
 
+void read_security(const json& from, Scenario& scenario) {
+  const json& mode = from.at("mode");
+  if (mode != "off")
+    scenario.cluster.security = mode == "moved" ? Security::kMoved : Security::kRequired;
+  read_duration(from, "capability_period", scenario.cluster.capability_period);
+  read_number(from, "users", scenario.cluster.users);
+  read_duration(from, "move_at", scenario.guarding.move_at);
+  read_duration(from, "change_every", scenario.guarding.change_every);
+  read_duration(from, "intrude_every", scenario.guarding.intrude_every);
+}
+
 Expectation read_expectation(const json& from) {
   Expectation expect;
   read_number(from, "linearizable", expect.linearizable);
@@ -247,6 +258,7 @@ class Sense {
       if (auto found = workload(scenario_.workload[i], fmt::format("$.workload[{}]", i)))
         return found;
     if (auto found = appending()) return found;
+    if (auto found = security()) return found;
     if (scenario_.objects.clients > 0 && scenario_.objects.until > scenario_.until)
       return Mismatch{"$.objects.until", "a time not after until", "a later one"};
     for (size_t i = 0; i < scenario_.faults.size(); ++i)
@@ -289,6 +301,19 @@ class Sense {
       return Mismatch{"$.appending.record", "a size up to 1MiB", fmt::format("{}B", load.size_max)};
     if (load.clients > 0 && load.until > scenario_.until)
       return Mismatch{"$.appending.until", "a time not after until", "a later one"};
+    return std::nullopt;
+  }
+  std::optional<Mismatch> security() const {
+    const ClusterShape& shape = scenario_.cluster;
+    if (shape.capability_period < 1s)
+      return Mismatch{"$.security.capability_period", "1s or more", "less"};
+    if (shape.security == Security::kRequired && shape.version)
+      return Mismatch{"$.security.mode", "off or moved for a cluster of an old version",
+                      "required"};
+    if (shape.users && shape.security != Security::kRequired)
+      return Mismatch{"$.security.users", "false unless the mode is required", "true"};
+    if (shape.security == Security::kMoved && scenario_.guarding.move_at >= scenario_.until)
+      return Mismatch{"$.security.move_at", "a time before until", "a later one"};
     return std::nullopt;
   }
   std::optional<Mismatch> fault(const Fault& fault, const std::string& path) const {
@@ -345,6 +370,7 @@ Result<Scenario> parse_scenario(std::string_view text, std::string_view name) {
   if (parsed.contains("appending")) scenario.appending = read_appending(parsed.at("appending"));
   if (parsed.contains("reading")) scenario.reading = read_reading(parsed.at("reading"));
   if (parsed.contains("objects")) scenario.objects = read_objects(parsed.at("objects"));
+  if (parsed.contains("security")) read_security(parsed.at("security"), scenario);
   for (const json& fault : parsed.at("faults")) scenario.faults.push_back(read_fault(fault));
   if (parsed.contains("lasting"))
     for (const json& fault : parsed.at("lasting")) scenario.lasting.push_back(read_fault(fault));

@@ -8,6 +8,7 @@
 #include "core/base/limits.h"
 #include "core/base/random.h"
 #include "core/namespace/cluster_version.h"
+#include "sim/run/trust/drawn_security.h"
 
 namespace dogfs::sim {
 namespace {
@@ -598,6 +599,7 @@ Scenario draw_scenario(uint64_t seed) {
   draw_troubled_moves(random.fork("troubled moves"), scenario);
   draw_object_faults(random.fork("object faults"), scenario);
   draw_reading(random.fork("reading"), scenario);
+  draw_security(random.fork("security"), scenario);
   for (size_t i = 0; i < std::size(kTroubles); ++i)
     draw_trouble(kTroubles[i], random.fork("trouble", i), scenario.faults);
   std::ranges::sort(scenario.faults, {}, [](const Fault& fault) {

@@ -27,6 +27,7 @@ Process& Host::boot() {
   world_.trace().act(name_, "boots, incarnation {}", incarnation);
   if (was_off) world_.fabric().powered_on(*this);
   Process& process = *processes_.back();
+  world_.prepare(*this, process.env());
   if (main_) process.start(main_(process.env()));
   return process;
 }

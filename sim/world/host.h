@@ -49,6 +49,7 @@ class Host {
   // The running process, or null.
   Process* process() { return up() ? processes_.back().get() : nullptr; }
   bool up() const { return !processes_.empty() && processes_.back()->alive(); }
+  bool was_booted() const { return !processes_.empty(); }
   bool powered() const { return powered_; }
 
   void crash();

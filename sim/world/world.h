@@ -11,6 +11,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <memory>
 #include <queue>
 #include <string>
@@ -23,6 +24,10 @@
 #include "core/env/operations.h"
 #include "sim/world/scheduler.h"
 #include "sim/world/trace.h"
+
+namespace dogfs {
+class Env;
+}
 
 namespace dogfs::sim {
 
@@ -42,6 +47,11 @@ class World final : public Scheduler {
   Host& add_host(std::string name, const HostOptions& options);
   Host& host(std::string_view name);
   const std::vector<std::unique_ptr<Host>>& hosts() const { return hosts_; }
+  // Called for each new process of any host, before its main.
+  void on_boot(std::function<void(Host&, Env&)> prepare) { prepare_ = std::move(prepare); }
+  void prepare(Host& host, Env& env) const {
+    if (prepare_) prepare_(host, env);
+  }
   Fabric& fabric() { return *fabric_; }
   Trace& trace() { return trace_; }
   // An independent stream of randomness for one domain.
@@ -106,6 +116,7 @@ class World final : public Scheduler {
   std::priority_queue<Event> heap_;
   std::vector<Event> ready_;
   Owner* running_ = nullptr;
+  std::function<void(Host&, Env&)> prepare_;
   std::unique_ptr<OwnEvents> own_events_;
   std::unique_ptr<Fabric> fabric_;
   std::vector<std::unique_ptr<Host>> hosts_;

@@ -63,6 +63,8 @@ std::map<std::string, std::string> left_out(const sim::Scenario& scenario) {
     reasons["clients of S3"] = "only the clients of `workload` are here";
   if (scenario.status_every > 0s || scenario.drill != sim::Drill::kNone)
     reasons["the status and drills"] = "they are compared with simulated disks";
+  if (scenario.cluster.security != sim::Security::kOff)
+    reasons["security and intruders"] = "the staged cluster is open";
   return reasons;
 }
 

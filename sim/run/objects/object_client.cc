@@ -7,30 +7,13 @@
 #include "sim/check/s3/object_paths.h"
 #include "sim/run/objects/documents.h"
 #include "sim/run/objects/wire.h"
+#include "sim/run/trust/keyring.h"
+#include "sim/run/trust/users.h"
 
 namespace dogfs::sim {
 namespace {
 
 constexpr Duration kObjectPause = 200ms;
-
-// An attempt of unknown outcome may have done it before.
-template <class T>
-Result<void> made_by_now(const Result<T>& result) {
-  if (result || result.error().is(Code::kExists)) return {};
-  return fail(result.error());
-}
-
-Task<Result<void>> make_user(nodes::Users& users, model::Who who, model::Policy policy) {
-  const std::string name(name_of(who));
-  CO_TRY_VOID(made_by_now(co_await users.add_user(name, "")));
-  CO_TRY_VOID(made_by_now(co_await users.add_key(name, access_key_of(who))));
-  if (policy.empty()) co_return Result<void>();
-  const std::string buckets = std::string(model::kBucketStem) + "???";
-  CO_TRY_VOID(co_await users.add_policy(name, policy_document(policy, buckets, true), true));
-  CO_TRY_VOID(
-      co_await users.change_user(name, [name](nodes::User& user) { user.policies = {name}; }));
-  co_return Result<void>();
-}
 
 }  // namespace
 
@@ -38,19 +21,18 @@ BucketRun::BucketRun(size_t number, Random random, const SourceOptions& options)
     : name(fmt::format("{}{:03}", model::kBucketStem, number)), source(random, options) {}
 
 nodes::AccessKey access_key_of(model::Who who) {
-  return {.id = fmt::format("key-of-{}", name_of(who)),
-          .secret = fmt::format("secret-of-{}", name_of(who))};
+  const trust::ClientCredentials credentials = Keyring::credentials_of(std::string(name_of(who)));
+  return {.id = credentials.access_key, .secret = credentials.secret};
 }
 
 Task<> set_up_site(Env& env, nodes::Client& client, model::Site site) {
   constexpr uint64_t kTrashSeconds = 86'400;
-  nodes::Users users(env, client, access_key_of(model::Who::kRoot).secret);
-  for (const model::Who who : {model::Who::kAlice, model::Who::kBob, model::Who::kCarol})
-    for (;; co_await env.sleep(kObjectPause)) {
-      const auto made = co_await make_user(users, who, site.user_policies[std::to_underlying(who)]);
-      if (made) break;
-      env.log().info("the user {} is not made yet: {}", name_of(who), made.error());
-    }
+  const std::string buckets = std::string(model::kBucketStem) + "???";
+  for (const model::Who who : {model::Who::kAlice, model::Who::kBob, model::Who::kCarol}) {
+    const model::Policy& policy = site.user_policies[std::to_underlying(who)];
+    co_await insist_on_user(env, client, std::string(name_of(who)),
+                            policy.empty() ? "" : policy_document(policy, buckets, true));
+  }
   while (site.trash && !co_await client.set_trash(kTrashSeconds)) co_await env.sleep(kObjectPause);
 }
 

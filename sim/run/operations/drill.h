@@ -10,9 +10,9 @@
 namespace dogfs::sim {
 
 // Replaces disks behind a green status, stops what ok-to-stop allows, and drains by the plan.
-RunResult run_maintenance_drill(uint64_t seed, const RunOptions& options);
+RunResult run_maintenance_drill(uint64_t seed, bool secure, const RunOptions& options);
 // Restores all metadata servers from copies, and then takes one of the two ways out.
-RunResult run_rollback_drill(uint64_t seed, const RunOptions& options);
+RunResult run_rollback_drill(uint64_t seed, bool secure, const RunOptions& options);
 
 // Adds a drill to the run before it: the run passes if both do.
 void add_drill(RunResult& run, RunResult drill);

@@ -24,7 +24,7 @@ constexpr const char* kRecordsFile = "/records";
 
 }  // namespace
 
-ClusterShape draw_drill_shape(Random& random) {
+ClusterShape draw_drill_shape(Random& random, bool secure) {
   constexpr std::array<std::pair<const char*, uint32_t>, 4> kPolicies = {
       {{"rs-2-1", 3}, {"rep-2", 2}, {"rs-4-2", 6}, {"rep-3", 3}}};
   const auto& [policy, width] = kPolicies.at(random.below(kPolicies.size()));
@@ -36,6 +36,7 @@ ClusterShape draw_drill_shape(Random& random) {
   shape.pack = true;
   shape.deletion_grace = 2s;
   shape.rebuild_after = 600s;
+  if (secure) shape.security = Security::kRequired;
   return shape;
 }
 
@@ -63,10 +64,12 @@ DrillStage::DrillStage(uint64_t seed, const ClusterShape& shape, bool judges_raf
           judges_raft ? violations_ : unheard_),
       status_(
           cluster_, [this]() -> const metadata::StateMachine& { return state(); }, violations_),
-      operator_(world_.add_host("operator", {})) {
+      operator_(world_.add_host("operator", {})),
+      trust_(world_, cluster_, {}, [this]() -> const metadata::StateMachine& { return state(); }) {
   if (options.trace) world_.trace().set_sink(options.trace_level, options.trace);
   world_.trace().act("operator", "begins a drill: {} on {} chunk servers", shape.policy,
                      shape.chunk);
+  trust_.set_up();
 }
 
 // Frames refer to the stage, and die before it.

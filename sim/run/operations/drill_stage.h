@@ -11,12 +11,13 @@
 #include "sim/run/operations/status_watch.h"
 #include "sim/run/raft_watch.h"
 #include "sim/run/run.h"
+#include "sim/run/trust/trust_load.h"
 #include "sim/world/world.h"
 
 namespace dogfs::sim {
 
 // The settings that drills have in common; the policy needs `chunk` servers.
-ClusterShape draw_drill_shape(Random& random);
+ClusterShape draw_drill_shape(Random& random, bool secure);
 
 class DrillStage {
  public:
@@ -61,6 +62,7 @@ class DrillStage {
   ShadowReplica shadow_;
   StatusWatch status_;
   Host& operator_;
+  TrustLoad trust_;
   std::map<std::string, std::string> files_;
   uint32_t puts_ = 0;
   Tally tally_;

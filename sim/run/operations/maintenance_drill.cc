@@ -23,8 +23,9 @@ struct MaintenanceShape {
   bool small_server = false;  // chunk-2, alone in its zone: by zones it gets a shard of every block
 };
 
-MaintenanceShape draw_maintenance_shape(Random& random) {
-  MaintenanceShape shape{.cluster = draw_drill_shape(random), .small_server = random.chance(1, 3)};
+MaintenanceShape draw_maintenance_shape(Random& random, bool secure) {
+  MaintenanceShape shape{.cluster = draw_drill_shape(random, secure),
+                         .small_server = random.chance(1, 3)};
   ClusterShape& cluster = shape.cluster;
   if (shape.small_server) {
     cluster.zones = cluster.chunk;
@@ -38,9 +39,9 @@ MaintenanceShape draw_maintenance_shape(Random& random) {
 
 class MaintenanceDrill {
  public:
-  MaintenanceDrill(uint64_t seed, const RunOptions& options)
+  MaintenanceDrill(uint64_t seed, bool secure, const RunOptions& options)
       : random_(Random(seed).fork("maintenance drill")),
-        shape_(draw_maintenance_shape(random_)),
+        shape_(draw_maintenance_shape(random_, secure)),
         stage_(seed, shape_.cluster, true, options),
         servers_(stage_.cluster().chunk()) {}
 
@@ -178,8 +179,8 @@ class MaintenanceDrill {
 
 }  // namespace
 
-RunResult run_maintenance_drill(uint64_t seed, const RunOptions& options) {
-  return MaintenanceDrill(seed, options).run();
+RunResult run_maintenance_drill(uint64_t seed, bool secure, const RunOptions& options) {
+  return MaintenanceDrill(seed, secure, options).run();
 }
 
 }  // namespace dogfs::sim

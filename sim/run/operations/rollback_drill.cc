@@ -14,8 +14,8 @@ namespace {
 // Longer than a shard report and the grace of orphans together.
 constexpr Duration kOldMetadataServeFor = 60s;
 
-ClusterShape draw_rollback_shape(Random& random) {
-  ClusterShape shape = draw_drill_shape(random);
+ClusterShape draw_rollback_shape(Random& random, bool secure) {
+  ClusterShape shape = draw_drill_shape(random, secure);
   shape.chunk += static_cast<uint32_t>(random.below(4));
   if (random.chance(1, 2)) {
     shape.snapshot_after_bytes = 1024;
@@ -26,9 +26,9 @@ ClusterShape draw_rollback_shape(Random& random) {
 
 class RollbackDrill {
  public:
-  RollbackDrill(uint64_t seed, const RunOptions& options)
+  RollbackDrill(uint64_t seed, bool secure, const RunOptions& options)
       : random_(Random(seed).fork("rollback drill")),
-        stage_(seed, draw_rollback_shape(random_), false, options) {}
+        stage_(seed, draw_rollback_shape(random_, secure), false, options) {}
 
   RunResult run() {
     const bool accepts = random_.chance(1, 3);
@@ -157,8 +157,8 @@ class RollbackDrill {
 
 }  // namespace
 
-RunResult run_rollback_drill(uint64_t seed, const RunOptions& options) {
-  return RollbackDrill(seed, options).run();
+RunResult run_rollback_drill(uint64_t seed, bool secure, const RunOptions& options) {
+  return RollbackDrill(seed, secure, options).run();
 }
 
 }  // namespace dogfs::sim

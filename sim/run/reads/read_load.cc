@@ -30,7 +30,7 @@ ReadLoad::ReadLoad(World& world, Cluster& cluster, const Scenario& scenario, Vio
       verified_(load_.clients),
       upgrades_(load_.clients > 0 && scenario.objects.clients == 0 && scenario.cluster.version) {
   for (uint32_t i = 0; i < load_.clients; ++i) {
-    hosts_.push_back(&cluster.add_client());
+    hosts_.push_back(&cluster.add_user());
     hosts_.back()->set_main([this, i](Env& env) { return client_main(env, i); });
   }
 }

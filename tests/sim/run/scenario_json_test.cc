@@ -40,6 +40,8 @@ constexpr std::string_view kWhole = R"({
                 "think": "50ms"}],
   "objects": {"clients": 3, "gateways": 2, "keys": 5, "size": "16KiB", "parts": true,
               "think": "2s", "until": "7s"},
+  "security": {"mode": "required", "capability_period": "3s", "users": true, "move_at": "4s",
+               "change_every": "6s", "intrude_every": "7s"},
   "reading": {"clients": 2, "think": "2s", "until": "20s"},
   "appending": {"clients": 2, "at_once": 3, "files": 4, "record": "8KiB", "think": "1s",
                 "until": "50s"},
@@ -118,6 +120,10 @@ TEST_CASE("a scenario that says everything is read as it is meant") {
   CHECK((read->catches == std::vector<std::string>{"M5", "M39"}));
   CHECK(read->operator_every == 2s);
   CHECK(read->status_every == 3s);
+  CHECK(read->cluster.security == Security::kRequired);
+  CHECK(read->cluster.capability_period == 3s);
+  CHECK(read->cluster.users);
+  CHECK(read->guarding == Guarding{.move_at = 4s, .change_every = 6s, .intrude_every = 7s});
   CHECK(read->drill == Drill::kRollback);
   CHECK(read->drain_every == 4s);
   CHECK_EQ(read->cluster.newcomers, 1);

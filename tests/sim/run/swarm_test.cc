@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -50,6 +51,18 @@ TEST_CASE("every drawn scenario can be run, and over many all kinds of faults co
   CHECK_EQ(lasting.size(), 6);
   CHECK(kinds.size() >= 13);
   CHECK(counts.size() > 20);
+}
+
+TEST_CASE("a third of the drawn runs are secure, and a cluster of an old version is moved there") {
+  std::map<Security, int> runs;
+  for (uint64_t seed = 1; seed <= 300; ++seed) {
+    const ClusterShape shape = draw_scenario(seed).cluster;
+    ++runs[shape.security];
+    CHECK((shape.security != Security::kRequired || !shape.version));
+  }
+  CHECK_GT(runs[Security::kOff], 170);
+  CHECK_GT(runs[Security::kRequired], 40);
+  CHECK_GT(runs[Security::kMoved], 20);
 }
 
 TEST_CASE("many drawn runs have an operator, and one that changes members can spare a server") {

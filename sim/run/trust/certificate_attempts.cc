@@ -1,0 +1,160 @@
+// Callers with no key, with a false certificate, or with a true certificate of the wrong role.
+
+#include "core/crypto/signing.h"
+#include "sim/run/trust/forbidden.h"
+#include "sim/run/trust/intruder.h"
+
+namespace dogfs::sim {
+namespace {
+
+using trust::Role;
+
+Task<> call_as(Intruder& intruder, Trial trial, std::shared_ptr<trust::Trust> identity,
+               ForbiddenCall call) {
+  return intruder.probe(std::move(trial), intruder.rpc_as(std::move(identity)),
+                        intruder.any_server(call.server), call.method);
+}
+
+// Claims to be the server that `loot` is of, and asks for what that server may.
+Task<> claim(Intruder& intruder, Trial trial, const SecurityOperator::Loot* loot, crypto::Key seed,
+             std::vector<std::string> chain) {
+  return call_as(intruder, std::move(trial), intruder.showing(seed, std::move(chain)),
+                 draw_privilege(intruder.random(), loot->role));
+}
+
+const SecurityOperator::Loot* steal_any(Intruder& intruder) {
+  return intruder.steal(intruder.random().chance(1, 2) ? Role::kChunk : Role::kMetadata);
+}
+
+// A certificate of `seed` in the name of the server, with the chain of its issuer behind it.
+std::vector<std::string> certified_by(Intruder& intruder, const crypto::Key& issuer,
+                                      std::vector<std::string> chain,
+                                      const SecurityOperator::Loot& loot, const crypto::Key& seed) {
+  const placement::Node* node = intruder.scene().metadata().cluster_map().find(loot.server);
+  const trust::Principal server{.role = loot.role,
+                                .key = crypto::public_key(seed),
+                                .node = node == nullptr ? NodeId() : node->id,
+                                .name = loot.server};
+  chain.insert(chain.begin(), trust::certify_server(issuer, server));
+  return chain;
+}
+
+Task<> no_key(Intruder& intruder) {
+  return call_as(intruder, {.kind = "no_key"}, nullptr,
+                 draw_forbidden(intruder.random(), Role::kNobody));
+}
+
+Task<> unknown_key(Intruder& intruder) {
+  const crypto::Key seed = intruder.env().secret_key();
+  return call_as(intruder, {.kind = "unknown_key"},
+                 intruder.showing(seed, {trust::certify_self(seed)}),
+                 draw_forbidden(intruder.random(), Role::kStranger));
+}
+
+Task<> other_cluster(Intruder& intruder) {
+  const auto* loot = steal_any(intruder);
+  if (loot == nullptr) co_return;
+  const crypto::Key authority = intruder.env().secret_key();
+  const crypto::Key seed = intruder.env().secret_key();
+  std::vector<std::string> chain{
+      trust::certify_authority(authority, crypto::public_key(authority))};
+  // The certificates of the true authority are public, and prove nothing about a chain before them.
+  if (intruder.random().chance(1, 2))
+    chain.insert(chain.end(), loot->credentials.chain.begin() + 1, loot->credentials.chain.end());
+  co_await claim(intruder, {.kind = "other_cluster"}, loot, seed,
+                 certified_by(intruder, authority, std::move(chain), *loot, seed));
+}
+
+// A true certificate in which the key is overwritten: only the signature is wrong.
+Task<> altered_certificate(Intruder& intruder) {
+  const auto* loot = steal_any(intruder);
+  if (loot == nullptr) co_return;
+  const crypto::Key seed = intruder.env().secret_key();
+  std::vector<std::string> chain = loot->credentials.chain;
+  const size_t at = chain.front().find(crypto::view(crypto::public_key(loot->credentials.seed)));
+  CHECK(at != std::string::npos, "the certificate of {} lacks its key", loot->server);
+  chain.front().replace(at, crypto::kKeyBytes, crypto::view(crypto::public_key(seed)));
+  co_await claim(intruder, {.kind = "altered_certificate"}, loot, seed, std::move(chain));
+}
+
+Task<> signed_by_server(Intruder& intruder) {
+  const auto* issuer = intruder.steal(Role::kChunk);
+  const auto* loot = steal_any(intruder);
+  if (issuer == nullptr || loot == nullptr) co_return;
+  const crypto::Key seed = intruder.env().secret_key();
+  co_await claim(
+      intruder, {.kind = "signed_by_server"}, loot, seed,
+      certified_by(intruder, issuer->credentials.seed, issuer->credentials.chain, *loot, seed));
+}
+
+Task<> stolen_chain(Intruder& intruder) {
+  const auto* loot = steal_any(intruder);
+  if (loot == nullptr) co_return;
+  co_await claim(intruder, {.kind = "stolen_chain"}, loot, intruder.env().secret_key(),
+                 loot->credentials.chain);
+}
+
+Task<> retired_authority(Intruder& intruder) {
+  const SecurityOperator& security = intruder.scene().security;
+  const auto& authorities = security.state().authorities;
+  const trust::Authority& old = authorities[intruder.random().below(authorities.size())];
+  const auto* loot = steal_any(intruder);
+  if (!old.retired || loot == nullptr) co_return;
+  const trust::Foundation& leaked = security.foundations().at(old.key);
+  const crypto::Key seed = intruder.env().secret_key();
+  co_await claim(intruder, {.kind = "retired_authority", .since = security.state().version}, loot,
+                 seed, certified_by(intruder, leaked.seed, leaked.chain, *loot, seed));
+}
+
+// Revoked, or replaced by a renewal.
+Task<> ended_key(Intruder& intruder) {
+  std::vector<const SecurityOperator::Loot*> ended;
+  for (const auto& [key, loot] : intruder.scene().security.loot())
+    if (loot.ended_since > 0) ended.push_back(&loot);
+  if (ended.empty()) co_return;
+  const auto* loot = ended[intruder.random().below(ended.size())];
+  co_await claim(intruder, {.kind = "ended_key", .since = loot->ended_since}, loot,
+                 loot->credentials.seed, loot->credentials.chain);
+}
+
+Task<> server_beyond_its_role(Intruder& intruder) {
+  const auto* loot = steal_any(intruder);
+  if (loot == nullptr) co_return;
+  co_await call_as(intruder, {.kind = "server_beyond_its_role"},
+                   intruder.showing(loot->credentials.seed, loot->credentials.chain),
+                   draw_forbidden(intruder.random(), loot->role));
+}
+
+Task<> gateway_beyond_its_role(Intruder& intruder) {
+  trust::ClientCredentials gateway = Keyring::root();
+  gateway.use = trust::KeyUse::kGateway;
+  return call_as(intruder, {.kind = "gateway_beyond_its_role"}, Keyring::trust_of(gateway),
+                 draw_forbidden(intruder.random(), Role::kGateway));
+}
+
+// The user has the cluster's fingerprint, so that chunk servers can be called directly.
+Task<> user_beyond_its_role(Intruder& intruder) {
+  if (!co_await intruder.user("mallory", "")) co_return;
+  trust::ClientCredentials mallory = Keyring::credentials_of("mallory");
+  mallory.authorities = intruder.scene().security.state().fingerprints();
+  co_await call_as(intruder, {.kind = "user_beyond_its_role"}, Keyring::trust_of(mallory),
+                   draw_forbidden(intruder.random(), Role::kUser));
+}
+
+}  // namespace
+
+std::vector<Attempt> certificate_attempts() {
+  return {{no_key, 2},
+          {unknown_key},
+          {other_cluster},
+          {altered_certificate},
+          {signed_by_server},
+          {stolen_chain},
+          {retired_authority, 2},
+          {ended_key, 2},
+          {server_beyond_its_role},
+          {gateway_beyond_its_role},
+          {user_beyond_its_role}};
+}
+
+}  // namespace dogfs::sim

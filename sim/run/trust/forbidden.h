@@ -1,0 +1,19 @@
+#pragma once
+// The calls that each kind of caller must be refused. Written from the manual, and on purpose not
+// derived from the product's table of methods.
+
+#include "core/base/random.h"
+#include "core/rpc/method.h"
+
+namespace dogfs::sim {
+
+struct ForbiddenCall {
+  trust::Role server;
+  rpc::Method method;
+};
+// `caller` is kNobody, kStranger, kUser, kChunk, kMetadata or kGateway.
+ForbiddenCall draw_forbidden(Random& random, trust::Role caller);
+// A call that a true server of this role may make, and a stranger may not.
+ForbiddenCall draw_privilege(Random& random, trust::Role server);
+
+}  // namespace dogfs::sim

@@ -1,0 +1,24 @@
+#pragma once
+// The users of a run, made as `dogfs admin user` makes them. The coroutines run in a process that
+// has the root key.
+
+#include <string>
+
+#include "core/base/error.h"
+#include "core/env/task.h"
+
+namespace dogfs {
+class Env;
+}
+namespace dogfs::nodes {
+class Client;
+}
+
+namespace dogfs::sim {
+
+// With the key Keyring::credentials_of(name) and this access policy (JSON; empty: none). May be
+// repeated after any failure.
+Task<Result<void>> create_user(Env& env, nodes::Client& root, std::string name, std::string policy);
+Task<> insist_on_user(Env& env, nodes::Client& root, std::string name, std::string policy);
+
+}  // namespace dogfs::sim
