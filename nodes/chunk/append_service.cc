@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/limits.h"
+#include "core/base/mutation.h"
 #include "core/env/env.h"
 #include "core/env/nursery.h"
 #include "core/proto/append.pb.h"
@@ -131,9 +132,12 @@ void AppendService::record(rpc::Call call, rpc::Responder respond) {
     return respond(fail(Code::kPrecondition,
                         "block {} takes appends through another server now; open the file again",
                         place->block));
-  const auto& client = guard.client();
-  leader->append({.head = {.writer = client ? capability::writer_of(*client, request.writer())
-                                            : request.writer(),
+  // Planted bug M290: a user's records have the names that the user gives them.
+  const auto client = guard.client();
+  const uint64_t writer = client && !MUTANT("M290")
+                              ? capability::writer_of(*client, request.writer())
+                              : request.writer();
+  leader->append({.head = {.writer = writer,
                            .request = request.request(),
                            .acknowledged_below = request.acknowledged_below(),
                            .length = static_cast<uint32_t>(call.bulk.size())},

@@ -187,7 +187,7 @@ Result<void> ShardUploads::enqueue(Upload& upload, uint64_t offset, chunk::Check
                 upload.cell_bytes);
   if (upload.end) return fail(Code::kInvalid, "bytes at {} after the end", offset);
   if (const auto most = upload.uploader.bytes_max;
-      most && (offset > *most || bytes.size() > *most - offset))
+      most && (offset > *most || bytes.size() > *most - offset) && !MUTANT("M291"))
     return fail(Code::kDenied, "the capability is for another range: {} bytes at 0, not {} at {}",
                 *most, bytes.size(), offset);
   if (upload.has_heard(offset, bytes.size())) return {};

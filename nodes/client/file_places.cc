@@ -19,9 +19,8 @@ bool has_byte(const metadata::LocatedBlock& extent, uint64_t offset) {
 // The state of a server says nothing about where its shards are.
 bool same_places(const metadata::LocatedBlock& a, const metadata::LocatedBlock& b) {
   const auto same = [](const metadata::LocatedShard& x, const metadata::LocatedShard& y) {
-    // Planted bug M248: a read gives up when its capability has expired.
     return x.index == y.index && x.node == y.node && x.address == y.address &&
-           (x.capability == y.capability || MUTANT("M248"));
+           x.capability == y.capability;
   };
   return a.block == b.block && a.generation == b.generation &&
          std::ranges::equal(a.shards, b.shards, same);

@@ -132,10 +132,17 @@ Task<Result<void>> FileReader::fetch_parts(Piece& piece) {
     const metadata::LocatedBlock& extent = *piece.extent;
     CO_TRY(asked, wanted(extent, first_piece(extent, offset, piece.range.end())));
     auto bytes = co_await path_.cache.read(asked);
-    if (!bytes) {
-      if (bytes.error().is(Code::kDenied) ? ++denials > kNewCapabilitiesMax
-                                          : ++relocations > kRelocationsMax)
+    // Planted bug M248: a read gives up when its capability has expired.
+    if (!bytes && bytes.error().is(Code::kDenied)) {
+      if (++denials > kNewCapabilitiesMax || MUTANT("M248"))
         co_return fail(std::move(bytes).error());
+      CO_TRY(renewed, co_await places_->relocate(piece.extent, offset));
+      if (!renewed) asked.reader->accept_refusals();
+      if (renewed) piece.extent = std::move(renewed);
+      continue;
+    }
+    if (!bytes) {
+      if (++relocations > kRelocationsMax) co_return fail(std::move(bytes).error());
       CO_TRY(moved, co_await find_elsewhere(piece.extent, offset, std::move(bytes).error(),
                                             asked.reader->misplaced()));
       piece.extent = std::move(moved);

@@ -1,13 +1,11 @@
 #include "nodes/client/file_shards.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "core/env/env.h"
 #include "core/env/nursery.h"
 #include "core/proto/chunk.pb.h"
 #include "core/rpc/client.h"
-#include "nodes/transport/server_name.h"
 #include "nodes/transport/session.h"
 
 namespace dogfs::nodes {
@@ -31,7 +29,7 @@ class ShardQuestions {
     co_await children.join();
   }
 
-  const std::optional<Error>& denial() const { return denial_; }
+  bool denied() const { return denied_; }
 
  private:
   Task<> ask(metadata::LocatedShard shard, ShardPlace& place) {
@@ -52,10 +50,12 @@ class ShardQuestions {
     if (address)
       reply = co_await rpc_.call(*address, rpc::Method::kShardStat, rpc::serialize(question),
                                  verify_ && heard ? kVerifyShardLimit : kAskShardLimit);
-    if (!reply && reply.error().is(Code::kDenied)) denial_ = reply.error().in(server_name(shard));
+    const bool denied = !reply && reply.error().is(Code::kDenied);
+    denied_ = denied_ || denied;
     proto::ShardStatReply facts;
     const bool silent =
-        !reply && (reply.error().is(Code::kUnavailable) || reply.error().is(Code::kUnknown));
+        denied ||
+        (!reply && (reply.error().is(Code::kUnavailable) || reply.error().is(Code::kUnknown)));
     // A log that was just opened may not exist yet: it is there by the leader's word.
     if (block_.open_end() && !silent) {
       place.state = State::kThere;
@@ -76,12 +76,13 @@ class ShardQuestions {
   const metadata::LocatedBlock& block_;
   std::vector<ShardPlace>& places_;
   const bool verify_;
-  std::optional<Error> denial_;
+  bool denied_ = false;
 };
 
-// kDenied: a server refused its capability, which says nothing about its shard.
-Task<Result<std::vector<ShardPlace>>> places_of(Env& env, rpc::Client& rpc,
-                                                metadata::LocatedBlock block, KnownShards& known) {
+// Nothing if a server refuses a capability that is not `fresh`. Else that server counts as silent.
+Task<std::optional<std::vector<ShardPlace>>> places_of(Env& env, rpc::Client& rpc,
+                                                       metadata::LocatedBlock block,
+                                                       KnownShards& known, bool fresh) {
   const std::pair key(block.block, block.placement_version);
   if (const auto found = known.blocks.find(key); found != known.blocks.end())
     co_return found->second;
@@ -89,7 +90,7 @@ Task<Result<std::vector<ShardPlace>>> places_of(Env& env, rpc::Client& rpc,
   for (uint32_t i = 0; i < places.size(); ++i) places[i].index = i;
   ShardQuestions questions(rpc, block, places, known.verify);
   co_await nursery(env, [&](Nursery& children) { return questions.ask_all(children); });
-  if (questions.denial()) co_return fail(*questions.denial());
+  if (questions.denied() && !fresh) co_return std::nullopt;
   if (known.blocks.size() >= kKnownShardsMax) known.blocks.clear();
   known.blocks.insert_or_assign(key, places);
   co_return places;
@@ -105,7 +106,6 @@ Task<Result<FileShards>> find_shards(Env& env, rpc::Client& rpc, Session& sessio
                                      metadata::FileHandle file, KnownShards& known) {
   FileShards found;
   uint64_t offset = 0;
-  std::optional<uint64_t> denied_at;
   for (bool more = true; more;) {
     CO_TRY(located, co_await session.query_for<metadata::FileLocation>(
                         metadata::LocateQuery{.path = path,
@@ -118,9 +118,8 @@ Task<Result<FileShards>> find_shards(Env& env, rpc::Client& rpc, Session& sessio
     found.in_metadata = location.blocks.empty() && offset == 0;
     more = location.more && !location.blocks.empty();
     for (const auto& block : location.blocks) {
-      auto places = co_await places_of(env, rpc, block, known);
+      auto places = co_await places_of(env, rpc, block, known, &block == &location.blocks.front());
       // Capabilities expire while the blocks before are asked for: locate the rest again.
-      if (!places && std::exchange(denied_at, offset) == offset) co_return fail(places.error());
       more = more || !places;
       if (!places) break;
       offset = block.file_offset + block.length;

@@ -19,7 +19,7 @@ constexpr Duration kAppendRetryPause = 50ms;
 constexpr Duration kOpenPause = 20ms;  // doubled each time, as the next one is
 constexpr Duration kBlockPause = 50ms;
 constexpr Duration kAppendPauseMax = 2s;
-constexpr int kDenialsMax = 8;
+constexpr int kDenialsMax = 2;
 
 bool is_final(const Error& error) {
   return !error.is(Code::kUnavailable) && !error.is(Code::kUnknown) &&
@@ -51,7 +51,6 @@ struct Appender::Attempt {
   const Instant deadline;
   uint64_t first_tried = 0;                           // ordinal of a block
   bool doubtful = false;                              // some attempt may have stored it
-  int denials = 0;                                    // of its capability, in a row
   std::string trouble = "the chunk server was busy";  // that the last try had
   std::optional<Result<Appended>> done;
 
@@ -285,10 +284,10 @@ Task<> Appender::try_once(Attempt& attempt) {
   if (!attempt.doubtful) attempt.first_tried = here->ordinal;
   auto reply = co_await send(attempt, here);
   if (!reply && reply.error().is(Code::kDenied))
-    co_return co_await after_denial(attempt, here, std::move(reply).error());
-  attempt.denials = 0;
+    co_return after_denial(attempt, here, reply.error());
   if (!reply) co_return co_await after_failure(attempt, here, std::move(reply).error());
   first_failure_.reset();
+  denials_ = 0;
   silent_ = NodeId();
   using proto::AppendRecordReply;
   switch (reply->message.outcome()) {
@@ -324,14 +323,15 @@ Task<Result<rpc::Answer<proto::AppendRecordReply>>> Appender::send(Attempt& atte
       attempt.record);
 }
 
-// The block stays open, and its primary is not in doubt. Opening it again gives a new capability,
-// if the user still has the right.
-Task<> Appender::after_denial(Attempt& attempt, Place here, Error error) {
-  error = error.in(server_name(here->block.shards.front()));
-  if (attempt.denials == kDenialsMax) co_return attempt.fail_with(std::move(error));
-  attempt.trouble = std::move(error.message);
-  if (place_ == here) place_.reset();
-  co_await parts_.env.sleep(kAppendRetryPause * attempt.denials++);
+// Opening the block again gives a new capability, if the user still has the right. A primary that
+// refuses new capabilities, too, is given up.
+void Appender::after_denial(Attempt& attempt, const Place& here, const Error& error) {
+  attempt.trouble = error.in(server_name(here->block.shards.front())).message;
+  if (place_ != here) return;
+  if (++denials_ <= kDenialsMax) return place_.reset();
+  denials_ = 0;
+  silent_ = here->block.shards.front().node;
+  close(here);
 }
 
 Task<> Appender::after_failure(Attempt& attempt, Place here, Error error) {

@@ -100,7 +100,7 @@ class Appender {
   Task<> try_once(Attempt& attempt);
   Task<Result<rpc::Answer<proto::AppendRecordReply>>> send(Attempt& attempt, Place here);
   Task<> after_failure(Attempt& attempt, Place here, Error error);
-  Task<> after_denial(Attempt& attempt, Place here, Error error);
+  void after_denial(Attempt& attempt, const Place& here, const Error& error);
 
   const Parts parts_;
   const std::string path_;
@@ -116,6 +116,7 @@ class Appender {
   std::optional<RoomWanted> wanted_;      // of the last of them, until the servers are looked at
   std::vector<NodeId> full_;              // servers that had too little room for it
   std::optional<Instant> first_failure_;  // of the primary, since it last answered
+  int denials_ = 0;                       // of capabilities in a row
   NodeId silent_;                         // a primary that was given up
   bool looking_ = false;                  // somebody asks for the place
   Event changed_;

@@ -58,7 +58,9 @@ BlockReader::BlockReader(const Parts& parts, metadata::LocatedBlock block, ec::S
     : parts_(parts),
       block_(std::move(block)),
       layout_(layout),
-      data_only_(gives_no_parity(block_)) {}
+      data_only_(gives_no_parity(block_)),
+      renewable_(std::ranges::any_of(
+          block_.shards, [](const auto& shard) { return !shard.capability.empty(); })) {}
 
 Task<Result<BlockBytes>> BlockReader::read(ec::ByteRange range, uint64_t trace) {
   const Instant deadline = parts_.env.now() + parts_.limit;
@@ -69,7 +71,7 @@ Task<Result<BlockBytes>> BlockReader::read_part(ec::ByteRange range, Instant dea
                                                 uint64_t trace) {
   auto plain = co_await perform(range, {}, deadline, trace);
   if (plain || plain.error().is(Code::kInvalid)) co_return plain;
-  auto rebuilt = co_await rebuild_remotely(parts_, block_, range, deadline, trace);
+  auto rebuilt = co_await rebuild_remotely(parts_, block_, {range, deadline, trace, renewable_});
   if (!rebuilt) outdated_ = true;
   co_return rebuilt;
 }
@@ -251,7 +253,7 @@ std::vector<uint32_t> BlockReader::candidates(const Progress& progress) const {
   std::vector<uint32_t> doubtful;
   for (const auto& shard : block_.shards) {
     if (progress.missing.contains(shard.index) || progress.damaged.contains(shard.index) ||
-        progress.failed.contains(shard.index) || progress.denied.contains(shard.index))
+        progress.failed.contains(shard.index))
       continue;
     const auto [begin, end] = progress.under_way.equal_range(shard.index);
     const bool late = std::any_of(begin, end, [](const auto& each) { return each.second.late; });
@@ -318,6 +320,7 @@ void BlockReader::fetched(Progress& progress, uint32_t index, ec::ByteRange rang
   unreadable_.erase(index);
   progress.failed.erase(index);
   progress.unreadable.erase(index);
+  progress.denied.erase(index);
   auto& [known, held] = progress.fetched[index];
   if (!held.empty() && !range.contains(known)) return;
   known = range;
@@ -333,8 +336,9 @@ void BlockReader::failed(Progress& progress, const metadata::LocatedShard& shard
     progress.missing.insert(shard.index);
     missing_.insert(shard.index);
   } else if (error.is(Code::kDenied)) {
+    progress.failed.insert(shard.index);
     progress.denied.insert(shard.index);
-    progress.denial = error.in(server_name(shard));
+    if (renewable_) progress.denial = error.in(server_name(shard));
     outdated_ = true;
   } else if (block_.log && error.is(Code::kInvalid)) {
     progress.failed.insert(shard.index);  // it has not got so much of an open block yet
@@ -409,6 +413,7 @@ BlockReader::Trouble BlockReader::trouble_of(const Progress& progress,
   if (progress.damaged.contains(shard.index)) return {"is damaged at", true};
   if (shard.state == placement::NodeState::kGone) return {"went with", true};
   if (progress.missing.contains(shard.index)) return {"is gone from", true};
+  if (progress.denied.contains(shard.index)) return {"is refused by", false};
   if (unreadable_.contains(shard.index)) return {"is on a failed or missing disk of", false};
   const bool silent = shard.state == placement::NodeState::kDead ||
                       parts_.health.doubtful(shard.node, parts_.env.now());

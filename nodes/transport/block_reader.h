@@ -61,6 +61,10 @@ class BlockReader {
   Task<Result<std::vector<Buffer>>> decode_shards(std::vector<uint32_t> shards,
                                                   ec::ByteRange range);
 
+  // After kDenied: the leader has no other capabilities. From now on a server that refuses counts
+  // as one that cannot be reached, and is asked again.
+  void accept_refusals() { renewable_ = false; }
+
   const ec::StripeLayout& layout() const { return layout_; }
   const metadata::LocatedBlock& block() const { return block_; }
   // A server has not got its shard, cannot tell, or refuses: the location may be out of date.
@@ -93,7 +97,7 @@ class BlockReader {
     std::set<uint32_t> damaged;     // somewhere in what was asked of them
     std::set<uint32_t> unreadable;  // likewise: their disks gave an error
     std::set<uint32_t> denied;      // their servers refused the capability
-    std::optional<Error> denial;    // the last such refusal
+    std::optional<Error> denial;    // the last such refusal, while it may be mended
   };
 
   BlockReader(const Parts& parts, metadata::LocatedBlock block, ec::StripeLayout layout);
@@ -130,6 +134,7 @@ class BlockReader {
   const metadata::LocatedBlock block_;
   const ec::StripeLayout layout_;
   const bool data_only_;   // its capabilities give nothing to decode from
+  bool renewable_;         // the leader may have other capabilities than these
   bool outdated_ = false;  // a capability was refused, or a server failed to rebuild
   std::shared_ptr<const ec::Codec> codec_;  // made for the first read that has to decode
   std::set<uint32_t> missing_;              // when they were asked last: they are asked last

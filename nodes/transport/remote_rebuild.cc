@@ -22,11 +22,12 @@ constexpr Duration kRoundPause = 200ms;
 class RemoteRebuild {
  public:
   RemoteRebuild(const BlockReader::Parts& parts, const metadata::LocatedBlock& block,
-                proto::BlockRebuildRequest request, Instant deadline)
+                proto::BlockRebuildRequest request, const PartRead& read)
       : parts_(parts),
         block_(block),
         request_(std::move(request)),
-        deadline_(deadline),
+        deadline_(read.deadline),
+        renewable_(read.renewable),
         changed_(parts.env),
         failure_{Code::kUnavailable,
                  fmt::format("block {} cannot be read now: none of its servers rebuilds it in time",
@@ -113,7 +114,7 @@ class RemoteRebuild {
   void failed(const metadata::LocatedShard& shard, const Error& error) {
     parts_.env.log().info("block {} is not rebuilt at {}: {}", block_.block, server_name(shard),
                           error);
-    if (error.is(Code::kDenied)) denial_ = error.in(server_name(shard));
+    if (error.is(Code::kDenied) && renewable_) denial_ = error.in(server_name(shard));
     if (error.is(Code::kDeadline)) failure_ = {Code::kUnavailable, error.message};
   }
 
@@ -121,6 +122,7 @@ class RemoteRebuild {
   const metadata::LocatedBlock& block_;
   proto::BlockRebuildRequest request_;
   const Instant deadline_;
+  const bool renewable_;
   Event changed_;
   std::deque<const metadata::LocatedShard*> unasked_;  // the best first
   std::list<Asked> asked_;
@@ -132,15 +134,16 @@ class RemoteRebuild {
 }  // namespace
 
 Task<Result<BlockBytes>> rebuild_remotely(BlockReader::Parts parts, metadata::LocatedBlock block,
-                                          ec::ByteRange range, Instant deadline, uint64_t trace) {
+                                          PartRead read) {
+  const ec::ByteRange range = read.range;
   proto::BlockRebuildRequest request;
   request.set_places(capability::encode_places(block));
-  request.set_trace(trace);
+  request.set_trace(read.trace);
   BlockBytes out;
   for (uint64_t at = range.offset; at < range.end(); at += limits::kShardReadBytesMax) {
     request.set_offset(at);
     request.set_length(std::min<uint64_t>(limits::kShardReadBytesMax, range.end() - at));
-    RemoteRebuild rebuild(parts, block, request, deadline);
+    RemoteRebuild rebuild(parts, block, request, read);
     CO_TRY(bytes, co_await rebuild.run());
     out.pieces.push_back(std::move(bytes.pieces.front()));
     out.rebuilt_bytes += bytes.rebuilt_bytes;

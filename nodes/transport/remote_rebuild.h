@@ -6,9 +6,16 @@
 
 namespace dogfs::nodes {
 
+struct PartRead {
+  ec::ByteRange range;  // of the block
+  Instant deadline;
+  uint64_t trace = 0;
+  bool renewable = true;  // a refusal ends the read once all servers were asked
+};
+
 // Asks one server, and another whenever the last has failed or is late; the first answer counts.
 // Errors as BlockReader::read().
 Task<Result<BlockBytes>> rebuild_remotely(BlockReader::Parts parts, metadata::LocatedBlock block,
-                                          ec::ByteRange range, Instant deadline, uint64_t trace);
+                                          PartRead read);
 
 }  // namespace dogfs::nodes

@@ -137,10 +137,10 @@ Task<Result<rpc::Reply>> ShardSender::call_with_proof(rpc::Method method, Reques
     if (reply || !reply.error().is(Code::kDenied) || !renewable || renewals == kRenewalsMax)
       co_return reply;
     renewing_ = true;
-    co_await env_.sleep(kRetryPause * renewals);
     CO_TRY_VOID(co_await renew_capability());
     renewing_ = false;
     last_progress_ = env_.now();
+    if (capability_ == request.capability()) co_return reply;
   }
 }
 
