@@ -37,7 +37,10 @@ Rows read_rows(const metadata::BTreeView& view) {
 }
 
 uint64_t length_of(const FileRow& file) {
-  uint64_t bytes = file.content.size();
+  uint64_t bytes = 0;
+  for (const auto& segment : file.segments) bytes += segment.length;
+  if (!file.segments.empty()) return bytes;
+  bytes = file.content.size();
   for (const auto& extent : file.extents) bytes += extent.length;
   return bytes;
 }

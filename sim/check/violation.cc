@@ -20,6 +20,7 @@ std::string_view oracle_name(Oracle oracle) {
     case Oracle::kExactlyOnce: return "exactly_once";
     case Oracle::kDurability: return "durability";
     case Oracle::kWrongBytes: return "wrong_bytes";
+    case Oracle::kSecrecy: return "secrecy";
     case Oracle::kScrub: return "scrub";
     case Oracle::kVerdict: return "verdict";
     case Oracle::kInvariants: return "invariants";

@@ -33,6 +33,8 @@ Task<> metadata_main(Env& env, Keyring& keyring, Host& host, nodes::MetadataNode
   if (!ended) env.log().warning("the metadata server ends: {}", ended.error());
 }
 
+Task<Result<std::string>> given_text(std::string text) { co_return text; }
+
 Task<> chunk_main(Env& env, Keyring& keyring, Host& host, nodes::ChunkNodeOptions options) {
   options.trust = co_await keyring.options_for(env, host, false);
   nodes::ChunkNode node(env, std::move(options));
@@ -87,6 +89,7 @@ void Cluster::add_metadata(uint32_t number) {
   nodes::MetadataNodeOptions options;
   options.listen = {metadata_name(number), kMetadataPort};
   options.founding = founding_of(shape_);
+  options.master_key = [this](Env&) { return given_text(master_keys_); };
   options.deletion.grace = shape_.deletion_grace;
   options.deletion.step_entries = shape_.removal_step;
   options.compaction = {.sparse_for = shape_.compact_after,

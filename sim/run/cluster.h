@@ -66,6 +66,8 @@ class Cluster {
   // Where the metadata servers are, in the order of metadata().
   std::vector<Address> metadata_addresses() const;
   Address address_of(const Host& server) const;
+  // The text that all metadata servers read their master keys from. It lies on no disk.
+  std::string& master_keys() { return master_keys_; }
 
   // Servers that ended by themselves.
   uint64_t ends() const { return ends_; }
@@ -101,6 +103,7 @@ class Cluster {
   std::set<std::string> blank_;  // given up
   std::set<std::string> excused_;
   std::function<void()> changed_ = [] {};
+  std::string master_keys_ = std::string(64, '7');
   uint64_t ends_ = 0;
   uint64_t without_disk_ = 0;
   std::map<std::string, uint64_t> trouble_seen_;  // by host, when it last ended

@@ -1,5 +1,7 @@
 #include "sim/run/mutants.h"
 
+#include "sim/run/encryption/encryption_mutants.h"
+
 namespace dogfs::sim {
 
 namespace {
@@ -354,6 +356,7 @@ std::vector<Mutant> all_mutants() {
   for (const Mutant& mutant : leadership_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : read_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : identity_mutants()) all.push_back(mutant);
+  for (const Mutant& mutant : encryption_mutants()) all.push_back(mutant);
   return all;
 }
 

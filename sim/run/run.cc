@@ -278,6 +278,7 @@ class Run {
     if (scenario_.expect.durable) objects_.judge(violations_);
     trust_.judge(history, violations_);
     judge_expiry(shadow);
+    reads_.judge();
     check_repair_placements(shadow.commands(), violations_);
     if (scenario_.expect.riskiest_first) check_repair_order(shadow.commands(), violations_);
     if (!load_.unmended().empty()) violations_.add(Oracle::kRedundancy, "{}", load_.unmended());

@@ -117,6 +117,7 @@ struct Reading {
   uint32_t clients = 0;
   Duration think = 500ms;
   Duration until = 55s;
+  bool encrypted = false;  // their directory is, and its keys rotate (encryption/key_load.h)
   bool operator==(const Reading&) const = default;
 };
 

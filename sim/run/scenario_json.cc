@@ -128,6 +128,7 @@ Reading read_reading(const json& from) {
   read_number(from, "clients", load.clients);
   read_duration(from, "think", load.think);
   read_duration(from, "until", load.until);
+  load.encrypted = from.value("encrypted", false);
   load.think = std::max<Duration>(load.think, 1ms);
   return load;
 }

@@ -554,6 +554,7 @@ void draw_reading(Random random, Scenario& scenario) {
   scenario.reading.think = draw_duration(random, 300ms, 1s);
   if (scenario.objects.clients == 0 && random.chance(1, 3))
     scenario.cluster.version = metadata::kPlacementsVersion - 1;
+  scenario.reading.encrypted = !scenario.cluster.version && random.chance(2, 3);
 }
 
 // In half of the runs somebody asks for the status all the time. A drill follows a third of them.

@@ -9,6 +9,7 @@ namespace dogfs::sim::model {
 // Three digits follow.
 inline constexpr std::string_view kBucketStem = "objects-";
 inline constexpr std::string_view kOpenedDirectory = "/opened";
+inline constexpr std::string_view kEncryptedDirectory = "/opened-encrypted";
 
 inline bool is_object_path(std::string_view path) {
   if (!path.starts_with('/')) return false;

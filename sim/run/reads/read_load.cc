@@ -26,7 +26,9 @@ ReadLoad::ReadLoad(World& world, Cluster& cluster, const Scenario& scenario, Vio
       load_(scenario.reading),
       record_{.violations = violations,
               .durable = scenario.expect.durable && scenario.within_budget,
-              .usual_cell_bytes = scenario.cluster.cell_bytes},
+              .usual_cell_bytes = scenario.cluster.cell_bytes,
+ .encrypted = scenario.reading.encrypted},
+ keys_(world, cluster, load_, record_),
       verified_(load_.clients),
       upgrades_(load_.clients > 0 && scenario.objects.clients == 0 && scenario.cluster.version) {
   for (uint32_t i = 0; i < load_.clients; ++i) {
@@ -36,11 +38,12 @@ ReadLoad::ReadLoad(World& world, Cluster& cluster, const Scenario& scenario, Vio
 }
 
 void ReadLoad::start() {
+  keys_.start();
   for (Host* host : hosts_)
     if (!host->up()) host->boot();
 }
 
-bool ReadLoad::verified() const { return std::ranges::all_of(verified_, std::identity()); }
+bool ReadLoad::verified() const { return keys_.verified() && std::ranges::all_of(verified_, std::identity()); }
 
 void ReadLoad::count(Tally& tally) const {
   for (const auto& [name, count] : record_.tally) tally[name] += count;
@@ -60,6 +63,7 @@ Task<> ReadLoad::client_main(Env& env, uint32_t number) {
 
 Task<> ReadLoad::run_reader(Env& env, nodes::Client& client, uint32_t number) {
   if (verified_[number]) co_return;
+  while (!keys_.is_set_up()) co_await env.sleep(kReadLoadPause);
   {
     Reader reader(env, client, record_);
     const bool upgrades = upgrades_ && number == 0;

@@ -7,6 +7,7 @@
 
 #include "sim/run/reads/reader.h"
 #include "sim/run/scenario.h"
+#include "sim/run/encryption/key_load.h"
 
 namespace dogfs::sim {
 
@@ -22,9 +23,14 @@ class ReadLoad {
   // In a cluster that began at an old version: the lasting files are stored, and it is upgraded.
   bool is_set_up() const { return !upgrades_; }
   // The clients read the files that nobody has disturbed, and close all.
-  void verify() { verifying_ = true; }
+  void verify() {
+ verifying_ = true;
+ keys_.verify();
+ }
   bool verified() const;
   void count(Tally& tally) const;
+  // Looks at the disks of an encrypted run.
+  void judge() { keys_.judge(); }
 
  private:
   Task<> client_main(Env& env, uint32_t number);
@@ -35,6 +41,7 @@ class ReadLoad {
   Cluster& cluster_;
   const Reading load_;
   ReadRecord record_;
+  KeyLoad keys_;
   std::vector<Host*> hosts_;
   std::vector<bool> verified_;
   bool upgrades_;

@@ -11,6 +11,7 @@
 #include "sim/check/content.h"
 #include "sim/check/reads/open_reads.h"
 #include "sim/check/s3/object_paths.h"
+#include "sim/check/encryption/secrecy.h"
 
 namespace dogfs::sim {
 namespace {
@@ -36,20 +37,29 @@ Reader::Reader(Env& env, nodes::Client& client, ReadRecord& record)
     : env_(env), client_(client), record_(record), random_(env.random().fork("reader")) {}
 
 std::string Reader::new_path() {
-  return fmt::format("{}/{}", model::kOpenedDirectory, ++record_.last_number);
+  const auto directory = record_.encrypted ? model::kEncryptedDirectory : model::kOpenedDirectory;
+  return fmt::format("{}/{}", directory, ++record_.last_number);
+}
+
+std::string Reader::draw_customer_key() {
+  if (!record_.encrypted || !random_.chance(1, 5)) return {};
+  return std::string(make_bytes(metadata::kDataKeyBytes, random_.next()).text());
 }
 
 // A small file lies inline or in a pack, where the cluster has these. A large file has cells of
 // one, two or two and a half checksum units.
-Task<Result<Reader::File>> Reader::store(std::string path, bool small, bool in_blocks) {
+Task<Result<Reader::File>> Reader::store(std::string path, bool small, bool in_blocks, std::string customer_key) {
   constexpr std::array<uint32_t, 3> kCells = {0, 64 << 10, 80 << 10};
   const uint64_t size = small ? random_.between(1, uint64_t{64} << random_.below(9))
                               : random_.between(40 << 10, 400 << 10);
   nodes::PutOptions options;
   options.cell_bytes = small ? 0 : kCells[random_.below(kCells.size())];
   options.in_blocks = in_blocks;
+  options.encryption.customer_key = customer_key;
+  const auto make = record_.encrypted ? make_marked_bytes : make_bytes;
   File file{.path = std::move(path),
-            .bytes = make_bytes(size, ++record_.last_number | uint64_t{1} << 63),
+            .bytes = make(size, ++record_.last_number | uint64_t{1} << 63),
+ .customer_key = std::move(customer_key),
             .cell_bytes = options.cell_bytes != 0 ? options.cell_bytes : record_.usual_cell_bytes};
   file.favourite = {random_.below(size), random_.between(1, 4096)};
   nodes::MemorySource source(file.bytes);
@@ -58,7 +68,7 @@ Task<Result<Reader::File>> Reader::store(std::string path, bool small, bool in_b
 }
 
 Task<Result<Reader::Opened>> Reader::open(File file) {
-  CO_TRY(handle, co_await client_.open(file.path, {.hold = random_.chance(1, 4)}));
+  CO_TRY(handle, co_await client_.open(file.path, {.hold = random_.chance(1, 4), .customer_key = file.customer_key}));
   if (handle->length() != file.bytes.size())
     record_.violations.add(Oracle::kWrongBytes, "{} was opened with {} bytes, and has {}",
                            file.path, handle->length(), file.bytes.size());
@@ -69,7 +79,7 @@ Task<> Reader::open_lasting(bool old_format) {
   for (; lasting_.size() < 2; co_await env_.sleep(kReaderPause / 4)) {
     if (!co_await client_.make_directory(std::string(model::kOpenedDirectory), true, std::nullopt))
       continue;
-    auto file = co_await store(new_path(), !lasting_.empty(), false);
+    auto file = co_await store(new_path(), !lasting_.empty(), false, {});
     if (!file) continue;
     if (auto opened = co_await open(*std::move(file))) {
       lasting_.push_back(*std::move(opened));
@@ -95,7 +105,7 @@ Task<> Reader::step() {
 // After a change of unknown outcome nobody knows the file's bytes, and it is left alone.
 Task<> Reader::change(size_t index) {
   if (index >= files_.size()) {
-    auto file = co_await store(new_path(), random_.chance(1, 2), random_.chance(1, 2));
+    auto file = co_await store(new_path(), random_.chance(1, 2), random_.chance(1, 2), draw_customer_key());
     if (!file) co_return;
     index = files_.size();
     files_.push_back(*std::move(file));
@@ -128,7 +138,7 @@ Task<Result<void>> Reader::change_bytes(File& file) {
     CO_TRY_VOID(co_await client_.remove(file.path, false, true));
     file.path.clear();
   } else if (kind == 4) {
-    CO_TRY(other, co_await store(file.path, random_.chance(1, 2), random_.chance(1, 2)));
+    CO_TRY(other, co_await store(file.path, random_.chance(1, 2), random_.chance(1, 2), draw_customer_key()));
     file = std::move(other);
   } else {
     const uint64_t length =
@@ -144,16 +154,17 @@ Task<Result<void>> Reader::change_bytes(File& file) {
   co_return Result<void>();
 }
 
-// By a record, or by another file.
+// By a record, or by another file. An encrypted file takes no records.
 Task<Result<void>> Reader::extend(File& file) {
   constexpr uint64_t kExtendedUpTo = 600 << 10;
   Buffer more;
-  if (file.bytes.size() > kExtendedUpTo || random_.chance(1, 2)) {
+  if (record_.encrypted && file.bytes.size() > kExtendedUpTo) co_return Result<void>();
+  if (!record_.encrypted && (file.bytes.size() > kExtendedUpTo || random_.chance(1, 2))) {
     more = make_bytes(random_.between(8, 16 << 10), ++record_.last_number | uint64_t{1} << 63);
     CO_TRY(appender, co_await client_.open_append(file.path, {}));
     CO_TRY_VOID(co_await appender->append(more));
   } else {
-    CO_TRY(source, co_await store(new_path(), random_.chance(1, 2), true));
+    CO_TRY(source, co_await store(new_path(), random_.chance(1, 2), !record_.encrypted || random_.chance(2, 3), file.customer_key));
     if (random_.chance(1, 2)) {
       if (auto opened = co_await open(source)) keep(*std::move(opened));
     }
@@ -193,6 +204,7 @@ Task<bool> Reader::read(Opened opened, ec::ByteRange range) {
   ++tally[got ? "open_reads" : "open_reads.failed"];
   if (*file.disturbed) ++tally[got ? "open_reads.after_change" : "open_reads.refused_after_change"];
   if (got && opened.old_format) ++tally["open_reads.format_1"];
+  if (got && record_.encrypted) ++tally["open_reads.encrypted"];
   co_return got.has_value();
 }
 

@@ -20,6 +20,7 @@ struct ReadRecord {
   Violations& violations;
   bool durable = true;
   uint32_t usual_cell_bytes = 0;
+  bool encrypted = false;
   uint64_t last_number = 0;  // of files and of their bytes
   Tally tally;
 };
@@ -39,6 +40,7 @@ class Reader {
   struct File {
     std::string path;
     Buffer bytes;
+    std::string customer_key;
     uint64_t cell_bytes = 0;
     std::vector<uint64_t> joints;  // where its extents meet
     ec::ByteRange favourite;       // that is read from each version
@@ -51,7 +53,8 @@ class Reader {
     bool old_format = false;
   };
 
-  Task<Result<File>> store(std::string path, bool small, bool in_blocks);
+  Task<Result<File>> store(std::string path, bool small, bool in_blocks, std::string customer_key);
+  std::string draw_customer_key();
   std::string new_path();
   Task<> change(size_t index);
   Task<Result<void>> change_bytes(File& file);

@@ -1,0 +1,51 @@
+#pragma once
+// KeyLoad: the operator of a run's encrypted directory (README.md), on a host of its own. It does
+// nothing in other runs. Owned by the ReadLoad, outlives the processes.
+
+#include <string>
+#include <vector>
+
+#include "sim/run/reads/reader.h"
+#include "sim/run/scenario.h"
+
+namespace dogfs::sim {
+
+class Cluster;
+class Host;
+class World;
+
+class KeyLoad {
+ public:
+  KeyLoad(World& world, Cluster& cluster, const Reading& load, ReadRecord& record);
+
+  void start();
+  // The directory is encrypted.
+  bool is_set_up() const { return host_ == nullptr || set_up_; }
+  void verify() { verifying_ = true; }
+  bool verified() const { return host_ == nullptr || verified_; }
+  // Searches all disks for plain bytes and for keys.
+  void judge() { search_disks(keys_); }
+
+ private:
+  Task<> main(Env& env);
+  Task<> operate(Env& env, nodes::Client& client);
+  Task<Result<void>> set_up(nodes::Client& client);
+  Task<Result<void>> rotate_master_key(Env& env, nodes::Client& client);
+  Task<Result<void>> read_first_file(nodes::Client& client);
+  void search_disks(const std::vector<std::string>& keys);
+  void keep_searching();
+
+  World& world_;
+  Cluster& cluster_;
+  const Duration until_;
+  ReadRecord& record_;
+  Host* host_ = nullptr;
+  std::string new_master_key_;     // while a rotation is under way
+  std::vector<std::string> keys_;  // master keys and keys of the ring, plain
+  bool set_up_ = false;
+  bool searching_ = false;
+  bool verifying_ = false;
+  bool verified_ = false;
+};
+
+}  // namespace dogfs::sim

@@ -1,0 +1,147 @@
+#include "sim/run/encryption/key_probes.h"
+
+#include <array>
+
+#include "core/env/nursery.h"
+#include "core/rpc/client.h"
+#include "nodes/client/appender.h"
+#include "nodes/client/memory_stream.h"
+#include "nodes/transport/metadata_calls.h"
+#include "nodes/transport/session.h"
+#include "sim/check/encryption/secrecy.h"
+#include "sim/check/s3/object_paths.h"
+
+namespace dogfs::sim {
+namespace {
+
+// Has its directory encrypted when the upload has begun.
+class OvertakenSource final : public nodes::ByteSource {
+ public:
+  OvertakenSource(nodes::Client& client, std::string directory)
+      : client_(client), directory_(std::move(directory)) {}
+
+  Task<Result<Buffer>> read(size_t) override {
+    if (std::exchange(ended_, true)) co_return Buffer();
+    CO_TRY_VOID(co_await client_.set_layout(
+        directory_, {.encryption_key = std::string(metadata::kDefaultKeyName)}, false));
+    co_return Buffer::copy("x");
+  }
+
+ private:
+  nodes::Client& client_;
+  const std::string directory_;
+  bool ended_ = false;
+};
+
+// A probe gives an error if it was refused, or did not get so far.
+class KeyProbes {
+ public:
+  KeyProbes(Env& env, const nodes::ClientOptions& options, ReadRecord& record)
+      : env_(env),
+        record_(record),
+        client_(env, options),
+        rpc_(env, {.cluster = options.cluster}),
+        calls_(env, rpc_, {.servers = options.metadata}),
+        session_(env, calls_, options.operation_limit, std::nullopt) {}
+
+  Task<> run(Nursery& children) {
+    children.spawn(client_.run());
+    children.spawn(rpc_.run());
+    if (env_.random().chance(1, 4)) co_return co_await put_unwarned();
+    using Probe = std::pair<const char*, Task<Result<void>> (KeyProbes::*)()>;
+    constexpr std::array<Probe, 7> kProbes{{
+        {"an old client began an upload", &KeyProbes::start_plain_upload},
+        {"an old client was told where cipher text lies", &KeyProbes::locate_unaware},
+        {"a plain upload was published after the policy", &KeyProbes::publish_late},
+        {"a plain file was copied or moved in", &KeyProbes::bring_plain_file},
+        {"a file was opened for records", &KeyProbes::open_for_records},
+        {"the ring took a change that lacks a key", &KeyProbes::drop_key},
+        {"a user put a file with another's key", &KeyProbes::borrow_key},
+    }};
+    const Probe probe = kProbes[env_.random().below(kProbes.size())];
+    ++record_.tally["encryption_probes"];
+    if (co_await (this->*probe.second)())
+      record_.violations.add(Oracle::kSecrecy, "in an encrypted directory, {}", probe.first);
+  }
+
+ private:
+  std::string new_path(std::string_view directory = model::kEncryptedDirectory) {
+    return fmt::format("{}/{}", directory, ++record_.last_number);
+  }
+
+  // The search of the disks judges it.
+  Task<> put_unwarned() {
+    nodes::MemorySource source(make_marked_bytes(env_.random().chance(1, 2) ? 100 : 70'000, 2));
+    if (co_await client_.put(new_path(), source, {})) ++record_.tally["unwarned_puts"];
+  }
+
+  Task<Result<void>> start_plain_upload() {
+    CO_TRY_VOID(co_await session_.execute(metadata::StartUpload{.path = new_path()}));
+    co_return Result<void>();
+  }
+
+  Task<Result<void>> locate_unaware() {
+    CO_TRY_VOID(co_await session_.query(metadata::LocateQuery{.path = first_encrypted_file()}));
+    co_return Result<void>();
+  }
+
+  Task<Result<void>> publish_late() {
+    const std::string directory = new_path(model::kOpenedDirectory);
+    CO_TRY_VOID(co_await client_.make_directory(directory, false, {}));
+    OvertakenSource source(client_, directory);
+    CO_TRY_VOID(co_await client_.put(directory + "/late", source, {.in_blocks = true}));
+    co_return Result<void>();
+  }
+
+  Task<Result<void>> bring_plain_file() {
+    const std::string plain = new_path(model::kOpenedDirectory);
+    nodes::MemorySource source(std::string("x"));
+    CO_TRY_VOID(co_await client_.put(plain, source, {}));
+    if (co_await client_.copy(plain, new_path(), true)) co_return Result<void>();
+    CO_TRY_VOID(co_await client_.rename(plain, new_path()));
+    co_return Result<void>();
+  }
+
+  Task<Result<void>> open_for_records() {
+    CO_TRY_VOID(co_await client_.open_append(new_path(), {}));
+    co_return Result<void>();
+  }
+
+  // The second of two changes that were prepared from one ring would replace the first one's key.
+  Task<Result<void>> drop_key() {
+    const metadata::KeyRingQuery query{.add = "other"};
+    CO_TRY(first, co_await session_.query_for<metadata::KeyRingFound>(query));
+    CO_TRY(second, co_await session_.query_for<metadata::KeyRingFound>(query));
+    if (first.value.keys != second.value.keys) co_return fail(Code::kUnavailable, "overtaken");
+    CO_TRY_VOID(co_await session_.execute(std::move(first.value.change)));
+    CO_TRY_VOID(co_await session_.execute(std::move(second.value.change)));
+    co_return Result<void>();
+  }
+
+  Task<Result<void>> borrow_key() {
+    CO_TRY(found, co_await client_.attributes(first_encrypted_file()));
+    if (!found.encryption) co_return Result<void>();
+    nodes::Session other(env_, calls_, 5s, metadata::Asker{.user = "other"});
+    CO_TRY_VOID(co_await other.execute(
+        metadata::PutInline{.path = new_path(), .key = found.encryption->key}));
+    co_return Result<void>();
+  }
+
+  Env& env_;
+  ReadRecord& record_;
+  nodes::Client client_;
+  rpc::Client rpc_;
+  nodes::MetadataCalls calls_;
+  nodes::Session session_;  // for requests that the client would not send
+};
+
+}  // namespace
+
+std::string first_encrypted_file() { return fmt::format("{}/first", model::kEncryptedDirectory); }
+
+Task<> probe_encryption(Env& env, nodes::ClientOptions options, ReadRecord& record) {
+  KeyProbes probes(env, options, record);
+  co_await nursery(env, [&](Nursery& children) { return probes.run(children); });
+}
+
+}  // namespace dogfs::sim
