@@ -32,7 +32,7 @@ enum class Oracle : uint8_t {
   kExactlyOnce,          // no request applied twice, no refused one applied
   kDurability,           // what was acknowledged is there
   kWrongBytes,           // a read returned what nobody wrote
-  kSecrecy,              // encrypted directories hold no plain bytes, and keys stay where they belong
+  kSecrecy,              // no disk holds a key, or plain bytes of an encrypted file
   kScrub,                // a pass of the scrub finds every spoiled shard
   kVerdict,              // a shard counts as lost only if that very file is spoiled
   kInvariants,           // placement and references

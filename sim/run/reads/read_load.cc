@@ -27,8 +27,8 @@ ReadLoad::ReadLoad(World& world, Cluster& cluster, const Scenario& scenario, Vio
       record_{.violations = violations,
               .durable = scenario.expect.durable && scenario.within_budget,
               .usual_cell_bytes = scenario.cluster.cell_bytes,
- .encrypted = scenario.reading.encrypted},
- keys_(world, cluster, load_, record_),
+              .encrypted = scenario.reading.encrypted},
+      keys_(world, cluster, load_, record_),
       verified_(load_.clients),
       upgrades_(load_.clients > 0 && scenario.objects.clients == 0 && scenario.cluster.version) {
   for (uint32_t i = 0; i < load_.clients; ++i) {
@@ -43,7 +43,9 @@ void ReadLoad::start() {
     if (!host->up()) host->boot();
 }
 
-bool ReadLoad::verified() const { return keys_.verified() && std::ranges::all_of(verified_, std::identity()); }
+bool ReadLoad::verified() const {
+  return keys_.verified() && std::ranges::all_of(verified_, std::identity());
+}
 
 void ReadLoad::count(Tally& tally) const {
   for (const auto& [name, count] : record_.tally) tally[name] += count;

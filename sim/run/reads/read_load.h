@@ -5,9 +5,9 @@
 #include <cstdint>
 #include <vector>
 
+#include "sim/run/encryption/key_load.h"
 #include "sim/run/reads/reader.h"
 #include "sim/run/scenario.h"
-#include "sim/run/encryption/key_load.h"
 
 namespace dogfs::sim {
 
@@ -24,9 +24,9 @@ class ReadLoad {
   bool is_set_up() const { return !upgrades_; }
   // The clients read the files that nobody has disturbed, and close all.
   void verify() {
- verifying_ = true;
- keys_.verify();
- }
+    verifying_ = true;
+    keys_.verify();
+  }
   bool verified() const;
   void count(Tally& tally) const;
   // Looks at the disks of an encrypted run.

@@ -9,9 +9,9 @@
 #include "nodes/client/appender.h"
 #include "nodes/client/memory_stream.h"
 #include "sim/check/content.h"
+#include "sim/check/encryption/secrecy.h"
 #include "sim/check/reads/open_reads.h"
 #include "sim/check/s3/object_paths.h"
-#include "sim/check/encryption/secrecy.h"
 
 namespace dogfs::sim {
 namespace {
@@ -48,7 +48,8 @@ std::string Reader::draw_customer_key() {
 
 // A small file lies inline or in a pack, where the cluster has these. A large file has cells of
 // one, two or two and a half checksum units.
-Task<Result<Reader::File>> Reader::store(std::string path, bool small, bool in_blocks, std::string customer_key) {
+Task<Result<Reader::File>> Reader::store(std::string path, bool small, bool in_blocks,
+                                         std::string customer_key) {
   constexpr std::array<uint32_t, 3> kCells = {0, 64 << 10, 80 << 10};
   const uint64_t size = small ? random_.between(1, uint64_t{64} << random_.below(9))
                               : random_.between(40 << 10, 400 << 10);
@@ -59,7 +60,7 @@ Task<Result<Reader::File>> Reader::store(std::string path, bool small, bool in_b
   const auto make = record_.encrypted ? make_marked_bytes : make_bytes;
   File file{.path = std::move(path),
             .bytes = make(size, ++record_.last_number | uint64_t{1} << 63),
- .customer_key = std::move(customer_key),
+            .customer_key = std::move(customer_key),
             .cell_bytes = options.cell_bytes != 0 ? options.cell_bytes : record_.usual_cell_bytes};
   file.favourite = {random_.below(size), random_.between(1, 4096)};
   nodes::MemorySource source(file.bytes);
@@ -68,7 +69,8 @@ Task<Result<Reader::File>> Reader::store(std::string path, bool small, bool in_b
 }
 
 Task<Result<Reader::Opened>> Reader::open(File file) {
-  CO_TRY(handle, co_await client_.open(file.path, {.hold = random_.chance(1, 4), .customer_key = file.customer_key}));
+  CO_TRY(handle, co_await client_.open(
+                     file.path, {.hold = random_.chance(1, 4), .customer_key = file.customer_key}));
   if (handle->length() != file.bytes.size())
     record_.violations.add(Oracle::kWrongBytes, "{} was opened with {} bytes, and has {}",
                            file.path, handle->length(), file.bytes.size());
@@ -105,7 +107,8 @@ Task<> Reader::step() {
 // After a change of unknown outcome nobody knows the file's bytes, and it is left alone.
 Task<> Reader::change(size_t index) {
   if (index >= files_.size()) {
-    auto file = co_await store(new_path(), random_.chance(1, 2), random_.chance(1, 2), draw_customer_key());
+    auto file =
+        co_await store(new_path(), random_.chance(1, 2), random_.chance(1, 2), draw_customer_key());
     if (!file) co_return;
     index = files_.size();
     files_.push_back(*std::move(file));
@@ -138,7 +141,8 @@ Task<Result<void>> Reader::change_bytes(File& file) {
     CO_TRY_VOID(co_await client_.remove(file.path, false, true));
     file.path.clear();
   } else if (kind == 4) {
-    CO_TRY(other, co_await store(file.path, random_.chance(1, 2), random_.chance(1, 2), draw_customer_key()));
+    CO_TRY(other, co_await store(file.path, random_.chance(1, 2), random_.chance(1, 2),
+                                 draw_customer_key()));
     file = std::move(other);
   } else {
     const uint64_t length =
@@ -164,7 +168,8 @@ Task<Result<void>> Reader::extend(File& file) {
     CO_TRY(appender, co_await client_.open_append(file.path, {}));
     CO_TRY_VOID(co_await appender->append(more));
   } else {
-    CO_TRY(source, co_await store(new_path(), random_.chance(1, 2), !record_.encrypted || random_.chance(2, 3), file.customer_key));
+    CO_TRY(source, co_await store(new_path(), random_.chance(1, 2),
+                                  !record_.encrypted || random_.chance(2, 3), file.customer_key));
     if (random_.chance(1, 2)) {
       if (auto opened = co_await open(source)) keep(*std::move(opened));
     }

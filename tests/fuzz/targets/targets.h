@@ -13,13 +13,14 @@ bool fuzz_xml(std::string_view bytes);
 bool fuzz_signature(std::string_view bytes);
 bool fuzz_policy(std::string_view bytes);
 bool fuzz_form(std::string_view bytes);
+bool fuzz_frames(std::string_view bytes);
 
 struct Target {
   std::string_view name;  // also of its folder in the corpus
   bool (*run)(std::string_view bytes);
 };
-inline constexpr std::array kTargets = {Target{"http", fuzz_http}, Target{"xml", fuzz_xml},
-                                        Target{"signature", fuzz_signature},
-                                        Target{"policy", fuzz_policy}, Target{"form", fuzz_form}};
+inline constexpr std::array kTargets = {
+    Target{"http", fuzz_http},     Target{"xml", fuzz_xml},   Target{"signature", fuzz_signature},
+    Target{"policy", fuzz_policy}, Target{"form", fuzz_form}, Target{"frames", fuzz_frames}};
 
 }  // namespace dogfs::fuzz

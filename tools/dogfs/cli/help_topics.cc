@@ -116,6 +116,8 @@ const std::vector<CommandGroup> kCommandGroups{
   {"Choose how files are stored", "files.md", {
     {"dogfs admin policy", "dogfs admin policy /archive --policy rs-6-3"},
     {"dogfs admin placement", "dogfs admin placement --strategy weighted-spread", "repair.md"}}},
+  {"Encrypt files", "encryption.md", {
+    {"dogfs admin key", "dogfs admin key list"}}},
   {"Manage the users of S3 and the console", "s3.md", {
     {"dogfs admin user", "dogfs admin user add alice --policies own-buckets"},
     {"dogfs admin user-group", "dogfs admin user-group add staff"},
@@ -149,6 +151,13 @@ const std::vector<CommandGroup> kCommandGroups{
     {"dogfs admin user-policy attach", "dogfs admin user-policy attach read-photos --user alice"},
     {"dogfs admin user-policy detach", "dogfs admin user-policy detach read-photos --user alice"}}},
 
+  {"", "encryption.md", {
+    {"dogfs admin key list", "dogfs admin key list"},
+    {"dogfs admin key create", "dogfs admin key create payroll"},
+    {"dogfs admin key rotate", "dogfs admin key rotate payroll"},
+    {"dogfs admin key new-master", "dogfs admin key new-master /etc/dogfs/master.key"},
+    {"dogfs admin key rotate-master", "dogfs admin key rotate-master"},
+    {"dogfs admin key export", "dogfs admin key export"}}},
   {"", "simulator.md", {
     {"dogfs sim run", "dogfs sim run --seeds 1..100\n"
                       "dogfs sim run scenarios/power-loss-of-every-machine.json --seeds 1..2"},

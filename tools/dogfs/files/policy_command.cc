@@ -36,7 +36,7 @@ std::string size_text(uint64_t bytes) {
 // Nothing: the request does not speak of encryption.
 Task<Result<std::optional<std::string>>> key_to_set(Context context, PolicyRequest request) {
   if (request.no_encrypt && (request.encrypt || request.key))
-    co_return fail(Code::kInvalid, "--no-encrypt does not go with --encrypt or --key");
+    co_return fail(Code::kInvalid, "--no-encrypt does not go with --encrypt or --key-name");
   if (request.no_encrypt) co_return std::string();
   if (!request.encrypt && !request.key) co_return std::nullopt;
   const std::string name = request.key.value_or(std::string(metadata::kDefaultKeyName));
@@ -151,7 +151,7 @@ void add_policy_command(CLI::App& admin, Output& output) {
   add_layout_options(made.command.app(), made.request->layout, "The layout of new files");
   add_content_option(made.command.app(), made.request->layout);
   made.command.flag("--encrypt", made.request->encrypt, "Encrypt new files")
-      .option("--key", made.request->key, "Encrypt new files with this key of the ring")
+      .option("--key-name", made.request->key, "Encrypt new files with this key of the ring")
       .flag("--no-encrypt", made.request->no_encrypt, "Do not encrypt new files");
   made.command.flag("--inherit", made.request->inherit, "Use the settings of the parent directory");
 }

@@ -142,7 +142,8 @@ void add_key_commands(CLI::App& admin, Output& output) {
                      list_keys);
   auto create =
       add_client_command(key, output, "create", "Add a named key to the ring", create_key);
-  create.command.argument("NAME", create.request->name, "For admin policy --key, and for aws:kms");
+  create.command.argument("NAME", create.request->name,
+                          "For admin policy --key-name, and for aws:kms");
   auto rotate = add_client_command(key, output, "rotate", "Give new files a new version of a key",
                                    rotate_key);
   rotate.command.argument("NAME", rotate.request->name, "A key of the ring",

@@ -101,6 +101,7 @@ class RescuedFiles {
   // Files with gaps are called so. Gives the number of those.
   Result<size_t> finish(Output& output, RescueKeys& keys) {
     size_t incomplete = 0;
+    std::vector<fs::path> packs;  // and what cannot be told from packs
     for (auto& [id, file] : files_) {
       std::ranges::sort(file.there, {}, &ec::ByteRange::offset);
       uint64_t end = 0;
@@ -112,10 +113,12 @@ class RescuedFiles {
       TRY(decrypted, keys.decrypt_file(path_of(id)));
       DecryptedFile rescued = decrypted.value_or(DecryptedFile{.path = path_of(id), .bytes = end});
       rescued.whole = rescued.whole && whole;
+      if (!decrypted) packs.push_back(whole ? path_of(id) : incomplete_path(path_of(id)));
       incomplete += tell_of(output, std::move(rescued));
     }
-    for (const auto& block : fs::directory_iterator(directory_ / "blocks")) {
-      TRY(packed, keys.decrypt_packed(block.path(), directory_ / "files"));
+    for (const auto& block : fs::directory_iterator(directory_ / "blocks")) packs.push_back(block);
+    for (const fs::path& pack : packs) {
+      TRY(packed, keys.decrypt_packed(pack, directory_ / "files"));
       packed_files_ += packed.size();
       for (DecryptedFile& file : packed) incomplete += tell_of(output, std::move(file));
     }
@@ -141,11 +144,12 @@ class RescuedFiles {
     std::vector<ec::ByteRange> there;
     bool damaged = false;
   };
+  static fs::path incomplete_path(const fs::path& path) { return path.string() + ".incomplete"; }
   // Gives the number of files with gaps: 0 or 1.
   static size_t tell_of(Output& output, DecryptedFile file) {
     if (!file.whole) {
-      fs::rename(file.path, file.path.string() + ".incomplete");
-      file.path += ".incomplete";
+      fs::rename(file.path, incomplete_path(file.path));
+      file.path = incomplete_path(file.path);
     }
     output.object({{"path", file.path.string()}, {"bytes", file.bytes}, {"whole", file.whole}});
     output.line(fmt::format("{}: {}{}", file.path.string(), size_in_words(file.bytes),

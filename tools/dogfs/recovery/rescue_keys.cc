@@ -66,11 +66,10 @@ std::vector<uint64_t> header_offsets(const fs::path& block) {
 
 Result<RescueKeys> RescueKeys::open(const std::string& ring_file, const MasterKeyPlace& master) {
   RescueKeys keys;
-  if (ring_file.empty() && master.empty()) return keys;
+  if (ring_file.empty()) return keys;
   TRY(place, settled(master));
-  if (ring_file.empty() || place.empty())
-    return fail(Code::kInvalid,
-                "encrypted files need --key-ring, and --master-key-file or --master-key-command");
+  if (place.empty())
+    return fail(Code::kInvalid, "--key-ring needs --master-key-file or --master-key-command");
   std::ifstream file(ring_file, std::ios::binary);
   if (!file) return fail_errno(errno, fmt::format("cannot read {}", ring_file));
   const auto ring = encryption::parse_ring_text(read_up_to(file, uint64_t{4} << 20));
@@ -86,11 +85,11 @@ Result<RescueKeys> RescueKeys::open(const std::string& ring_file, const MasterKe
 }
 
 Result<std::optional<DecryptedFile>> RescueKeys::decrypt_at(const fs::path& from, uint64_t offset,
-                                                            const fs::path& into) {
+                                                            const fs::path& into, bool packed) {
   std::ifstream in(from, std::ios::binary);
   in.seekg(static_cast<std::streamoff>(offset));
   const auto header = encryption::parse_header(read_up_to(in, metadata::kSegmentHeaderBytes));
-  if (!header) return std::nullopt;
+  if (!header || (header->length > 0) != packed) return std::nullopt;
   const auto ring_key = ring_.find(header->key.ring_key);
   DecryptedFile file;
   if (ring_key != ring_.end()) {
@@ -112,7 +111,7 @@ Result<std::optional<DecryptedFile>> RescueKeys::decrypt_at(const fs::path& from
 }
 
 Result<std::optional<DecryptedFile>> RescueKeys::decrypt_file(const fs::path& path) {
-  TRY(file, decrypt_at(path, 0, path.string() + ".plain"));
+  TRY(file, decrypt_at(path, 0, path.string() + ".plain", false));
   if (!file) return std::nullopt;
   std::error_code error;
   fs::rename(file->path, path, error);
@@ -126,7 +125,7 @@ Result<std::vector<DecryptedFile>> RescueKeys::decrypt_packed(const fs::path& bl
   std::vector<DecryptedFile> files;
   for (const uint64_t offset : header_offsets(block)) {
     const std::string name = fmt::format("{}-{:010}", block.stem().string(), offset);
-    TRY(file, decrypt_at(block, offset, directory / name));
+    TRY(file, decrypt_at(block, offset, directory / name, true));
     if (file) files.push_back(*std::move(file));
   }
   return files;

@@ -28,7 +28,7 @@ class RescueKeys {
 
   // Replaces an encrypted file by its plain bytes. Nothing: it is not encrypted, or stays so.
   Result<std::optional<DecryptedFile>> decrypt_file(const std::filesystem::path& path);
-  // Writes each encrypted small file of a pack's block into `directory`.
+  // Writes each encrypted small file of a pack into `directory`.
   Result<std::vector<DecryptedFile>> decrypt_packed(const std::filesystem::path& block,
                                                     const std::filesystem::path& directory);
   // Files that were met without their key.
@@ -37,7 +37,7 @@ class RescueKeys {
  private:
   Result<std::optional<DecryptedFile>> decrypt_at(const std::filesystem::path& from,
                                                   uint64_t offset,
-                                                  const std::filesystem::path& into);
+                                                  const std::filesystem::path& into, bool packed);
 
   std::map<uint32_t, crypto::Key> ring_;
   size_t still_encrypted_ = 0;
