@@ -38,13 +38,13 @@ dogfs_library(transport   nodes/transport  LINK capability rpc chunk ec namespac
 
 # What a user's program links.
 dogfs_library(node_client nodes/client     LINK transport encryption rpc namespace placement proto)
-dogfs_library(tls         net/tls          LINK env OpenSSL::SSL)
-dogfs_library(net         net              LINK env Threads::Threads spdlog::spdlog)
+dogfs_library(tls         net/tls          LINK env trust OpenSSL::SSL)
+dogfs_library(net         net              LINK env tls Threads::Threads spdlog::spdlog)
 dogfs_library(client      tools/client     LINK node_client net)
 include(tools/cmake/install.cmake)
 dogfs_install_library(client)
 if(NOT DOGFS_PROGRAMS)
-  set_target_properties(dogfs_repair dogfs_wal dogfs_tls PROPERTIES EXCLUDE_FROM_ALL ON)
+  set_target_properties(dogfs_repair dogfs_wal PROPERTIES EXCLUDE_FROM_ALL ON)
   return()  # a part of another project
 endif()
 

@@ -6,6 +6,7 @@
 #include "net/tcp_connect.h"
 #include "net/tcp_listener.h"
 #include "net/tcp_socket.h"
+#include "net/tls/mutual_tls.h"
 
 namespace dogfs::net {
 
@@ -39,6 +40,26 @@ Result<std::unique_ptr<Listener>> TcpNetwork::listen(Address address) {
   if (place.everywhere) place.addresses = {asio::ip::address_v4::any()};
   TRY(acceptors, open_acceptors(io_, place.addresses, address, sharing_));
   return std::make_unique<TcpListener>(*env_, std::move(acceptors), std::move(address));
+}
+
+MutualTls& TcpNetwork::tls() {
+  if (!tls_) tls_ = std::make_shared<MutualTls>(operations_);
+  return *tls_;
+}
+
+Task<Result<Stream>> TcpNetwork::start_tls(Stream stream, std::shared_ptr<const TlsIdentity> self) {
+  return tls().connect(std::move(stream), std::move(self));
+}
+
+Task<Result<Stream>> TcpNetwork::accept_tls(Stream stream, IdentitySource self) {
+  auto socket = stream.release();
+  auto* const tcp = dynamic_cast<TcpSocket*>(socket.get());
+  CHECK(tcp != nullptr, "the stream was not accepted by this network");
+  char first = 0;
+  co_await suspend(operations_, [&](OperationRef op) { tcp->peek(first, op); });
+  Stream whole(operations_, std::move(socket));
+  if (first != MutualTls::kFirstByte) co_return whole;
+  co_return co_await tls().accept(std::move(whole), self());
 }
 
 // Half of the descriptors; the other half is for files and for what this node connects to.

@@ -18,6 +18,7 @@ class io_context;
 namespace dogfs::net {
 
 class Gate;
+class MutualTls;
 
 // Where servers are now that were somewhere else when a cluster recorded their addresses.
 using MovedServers = std::map<Address, Address>;
@@ -39,14 +40,14 @@ class TcpNetwork final : public Network {
   // in /etc/hosts, as 127.0.1.1): then it listens on all addresses, and the log says so. Looks a
   // name up before it returns.
   Result<std::unique_ptr<Listener>> listen(Address address) override;
-  Task<Result<Stream>> start_tls(Stream, std::shared_ptr<const TlsIdentity>) override {
-    co_return fail(Code::kUnavailable, "this network has no TLS");
-  }
-  Task<Result<Stream>> accept_tls(Stream stream, IdentitySource) override { co_return stream; }
+  Task<Result<Stream>> start_tls(Stream stream, std::shared_ptr<const TlsIdentity> self) override;
+  // `stream` comes from a listener of this network.
+  Task<Result<Stream>> accept_tls(Stream stream, IdentitySource self) override;
   size_t connections_max() const override;
 
  private:
   Task<Result<Addresses>> addresses_of(std::string host);
+  MutualTls& tls();
 
   asio::io_context& io_;
   Operations& operations_;
@@ -54,6 +55,7 @@ class TcpNetwork final : public Network {
   const MovedServers moved_;
   const PortSharing sharing_;
   Env* env_ = nullptr;
+  std::shared_ptr<MutualTls> tls_;  // made when it is first needed
 };
 
 }  // namespace dogfs::net

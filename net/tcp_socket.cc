@@ -35,6 +35,7 @@ struct TcpSocket::State : std::enable_shared_from_this<State> {
 
   OperationRef reader;
   asio::mutable_buffer into;
+  bool peeks = false;
   bool waits_readable = false;
   bool emptied = false;  // the last read took all that the kernel had
 
@@ -48,8 +49,10 @@ void TcpSocket::State::serve_reader() {
   if (!operations.pending(reader)) return;  // the memory may be gone
   error_code error = asio::error::interrupted;
   size_t count = 0;
-  while (error == asio::error::interrupted) count = socket.read_some(std::array{into}, error);
+  const int flags = peeks ? asio::socket_base::message_peek : 0;
+  while (error == asio::error::interrupted) count = socket.receive(std::array{into}, flags, error);
   if (must_wait(error)) return wait_readable();
+  if (peeks) return operations.complete(reader, {}, count);
   emptied = count < into.size() && count < kSmallReadBytes;
   operations.complete(reader, error, count);
 }
@@ -103,8 +106,19 @@ void TcpSocket::read(asio::mutable_buffer into, OperationRef op) {
   if (into.size() == 0) return state.operations.complete(op, {});
   state.reader = op;
   state.into = into;
+  state.peeks = false;
   // Another read now would nearly always be a system call in vain.
   if (std::exchange(state.emptied, false)) return state.wait_readable();
+  state.serve_reader();
+}
+
+void TcpSocket::peek(char& into, OperationRef op) {
+  State& state = *state_;
+  CHECK(!state.operations.pending(state.reader), "two reads at a time");
+  if (state.closed) return state.operations.complete(op, {});
+  state.reader = op;
+  state.into = asio::buffer(&into, 1);
+  state.peeks = true;
   state.serve_reader();
 }
 

@@ -1,10 +1,12 @@
 #pragma once
-// TlsSocket: TLS by OpenSSL on top of any stream. The handshake is part of the first read or
-// write, so the limits on those bound it, too. It is not asio::ssl::stream, which needs timers and
-// an executor of Asio's own. It may be destroyed at any time; one thread.
+// TlsSocket: TLS by OpenSSL on top of any stream. Unless handshake() is called, the handshake is
+// part of the first read or write, so the limits on those bound it, too. It is not
+// asio::ssl::stream, which needs timers and an executor of Asio's own. It may be destroyed at any
+// time; one thread.
 
 #include <functional>
 #include <memory>
+#include <optional>
 
 #include "core/env/network.h"
 
@@ -23,10 +25,18 @@ class TlsSocket final : public Socket {
   void write(std::span<const asio::const_buffer> from, OperationRef op) override;
   void close() override;
   Address peer() const override;
+  const TlsProof* proof() const override { return proof_ ? &*proof_ : nullptr; }
+
+  // Completes without an error, when the handshake is done or has failed.
+  void handshake(OperationRef op);
+  // After that: keeps what the peer showed, for proof(). kUnavailable says why the handshake
+  // failed.
+  Result<void> take_proof();
 
  private:
   struct State;
   std::shared_ptr<State> state_;
+  std::optional<TlsProof> proof_;
 };
 
 // The first of OpenSSL's errors of this thread, which are then forgotten.

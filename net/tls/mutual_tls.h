@@ -1,0 +1,43 @@
+#pragma once
+// MutualTls: the TLS of the cluster's own ports, for one process: version 1.3 only, with Ed25519
+// keys on both sides. It proves that the peer holds its key and hands the certificates up unjudged.
+// It outlives its handshakes, but not necessarily its streams. One thread.
+
+#include <list>
+#include <memory>
+
+#include "core/env/network.h"
+
+struct ssl_ctx_st;
+
+namespace dogfs::net {
+
+class TlsSocket;
+
+class MutualTls {
+ public:
+  // Of a record of the handshake (RFC 8446, 5.1).
+  static constexpr char kFirstByte = 22;
+  // Of accepted streams. One more closes the oldest, so that stalled handshakes keep nobody out.
+  static constexpr size_t kHandshakesMax = 1024;
+  static constexpr size_t kChainBytesMax = 32 << 10;
+
+  explicit MutualTls(Operations& operations) : operations_(operations) {}
+
+  // Both return when the handshake is done. kUnavailable. A client may show no certificate: its
+  // stream then has no proof.
+  Task<Result<Stream>> connect(Stream stream, std::shared_ptr<const TlsIdentity> self);
+  Task<Result<Stream>> accept(Stream stream, std::shared_ptr<const TlsIdentity> self);
+
+ private:
+  Result<std::unique_ptr<TlsSocket>> wrap(Stream stream, std::shared_ptr<const TlsIdentity> self,
+                                          bool accepts);
+  Task<Result<void>> shake_hands(TlsSocket& socket);
+
+  Operations& operations_;
+  std::shared_ptr<const TlsIdentity> identity_;  // for which the context was made
+  std::shared_ptr<ssl_ctx_st> context_;
+  std::list<TlsSocket*> accepting_;  // the oldest first
+};
+
+}  // namespace dogfs::net
