@@ -93,7 +93,9 @@ Task<Result<GroupView>> GroupAdmin::ask(Address address, Address& leader) {
                  .commit = LogIndex(reply.commit()),
                  .last = LogIndex(reply.last()),
                  .snapshot = LogIndex(reply.snapshot()),
-                 .joint = reply.joint()};
+                 .joint = reply.joint(),
+                 .cluster = ClusterId(reply.cluster()),
+                 .security = static_cast<trust::Mode>(reply.security())};
   for (const auto& row : reply.members()) view.members.push_back(member_of(row));
   for (const auto& server : reply.disks()) view.disks.push_back(proto::decode(server));
   view.repair = proto::decode(reply.repair());
@@ -188,10 +190,12 @@ Task<Result<std::vector<std::string>>> GroupAdmin::transfer(std::string to, bool
       co_await calls_.ask(rpc::Method::kTransferLeadership, rpc::serialize(request), kChangeLimit));
 }
 
-Task<Result<std::vector<std::string>>> GroupAdmin::found(std::string policy, ClusterId cluster) {
+Task<Result<std::vector<std::string>>> GroupAdmin::found(std::string policy, ClusterId cluster,
+                                                         std::string foundation) {
   proto::ChangeGroupRequest request;
   request.mutable_found()->set_cluster(cluster.value);
   request.mutable_found()->set_policy(std::move(policy));
+  request.mutable_found()->set_foundation(std::move(foundation));
   CO_TRY(answer, co_await rpc_.call<proto::MetadataReply>(
                      calls_.servers().front(), rpc::Method::kChangeGroup, request, kChangeLimit));
   proto::ChangeGroupReply reply;

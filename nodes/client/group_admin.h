@@ -39,6 +39,8 @@ struct GroupView {
   LogIndex last;
   LogIndex snapshot;
   bool joint = false;
+  ClusterId cluster{};
+  trust::Mode security = trust::Mode::kOff;
   std::vector<GroupMember> members;
   std::vector<proto::DiskReports> disks;  // of the chunk servers
   proto::RepairReport repair;
@@ -130,8 +132,10 @@ class GroupAdmin {
   // `to`: name or id. It leads when this returns. Errors as change.
   Task<Result<std::vector<std::string>>> transfer(std::string to, bool dry_run);
   // Founds a cluster of the first of the servers, which waits for one (entrance.h). `policy` may be
-  // empty, `cluster` 0. kExists: it belongs to one.
-  Task<Result<std::vector<std::string>>> found(std::string policy, ClusterId cluster);
+  // empty, `cluster` 0. kExists: it belongs to one. An encoded trust::Foundation makes the cluster
+  // secure; the Env's trust is then that of a first contact.
+  Task<Result<std::vector<std::string>>> found(std::string policy, ClusterId cluster,
+                                               std::string foundation = {});
 
   enum class ServersAction { kTell, kEmpty, kServe, kRemove, kReport };
   // Chunk servers by name or id: only tells, has them emptied, or no more, or removes them; `lost`:

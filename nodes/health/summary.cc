@@ -92,7 +92,9 @@ std::string outlook(const GroupView& group, const ClusterStatus& status) {
   return paragraph({margin_sentence(group.repair), rebuild_sentence(group.repair, status)});
 }
 
-std::vector<std::string> notes(const GroupView& group, const ClusterStatus& status) {
+namespace {
+
+std::vector<std::string> layout_notes(const GroupView& group, const ClusterStatus& status) {
   const placement::FailureDomains domains(status.map);
   if (status.map.registered(placement::NodeKind::kChunk) == 0) return {};
   if (domains.one_machine())
@@ -110,6 +112,17 @@ std::vector<std::string> notes(const GroupView& group, const ClusterStatus& stat
           "without machine {}, the metadata servers have no majority; run three on three machines",
           machine)};
   return {};
+}
+
+}  // namespace
+
+std::vector<std::string> notes(const GroupView& group, const ClusterStatus& status) {
+  std::vector<std::string> all = layout_notes(group, status);
+  if (group.security == trust::Mode::kAllow)
+    all.emplace_back(
+        "security is `allow`, which keeps nobody out; close the cluster with: dogfs admin security "
+        "require");
+  return all;
 }
 
 }  // namespace dogfs::nodes

@@ -49,11 +49,8 @@ Result<std::unique_ptr<BenchCluster>> BenchCluster::start(const std::filesystem:
 }
 
 Result<void> BenchCluster::with_client(const ClientBody& body, int& signal) const {
-  ClusterTarget target;
-  target.metadata = cluster_.metadata_addresses();
-  target.local = cluster_;
   // Signals stay held: one that came before the client could take it would end the program at once.
-  auto done = run_with_client(target.client_options(), body, &signal);
+  auto done = run_as_owner(cluster_, body, &signal);
   return done;
 }
 

@@ -12,6 +12,7 @@
 #include "tools/bench/meta_bench.h"
 #include "tools/bench/namespace_bench.h"
 #include "tools/bench/repair_bench.h"
+#include "tools/bench/security/security_bench.h"
 #include "tools/bench/trees_bench.h"
 #include "tools/dogfs/cli/output.h"
 
@@ -150,6 +151,25 @@ void add_gateway_bench(CLI::App& bench, Output& output) {
   gateway.callback([&output, options] { measure(output, *options, run_gateway_bench); });
 }
 
+void add_security_bench(CLI::App& bench, Output& output) {
+  CLI::App& security = *bench.add_subcommand(
+      "security", "What TLS, capabilities and encryption at rest cost, beside an open cluster");
+  auto options = std::make_shared<SecurityBenchOptions>();
+  output.add_json_option(security);
+  security.add_option("--dir", options->directory,
+                      "A new directory for all of it; else a temporary");
+  security.add_option("--size", options->bytes, "Bytes of a large file; else 256MiB")
+      ->transform(CLI::AsSizeValue(false))
+      ->check(CLI::Range(uint64_t{limits::kMiB}, uint64_t{1} << 40));
+  security.add_option("--rounds", options->rounds, "The median of so many counts; else 3")
+      ->check(CLI::Range(1, 99));
+  security.add_option("--seconds", options->seconds, "Of each measurement of small files; else 2")
+      ->check(CLI::Range(0.05, 600.0));
+  security.add_option("--commands", options->commands, "Short commands in each round; else 20")
+      ->check(CLI::Range(1, 10'000));
+  security.callback([&output, options] { measure(output, *options, run_security_bench); });
+}
+
 void add_namespace_bench(CLI::App& bench, Output& output) {
   CLI::App& names = *bench.add_subcommand(
       "namespace", "Apply commands to the metadata state machine alone, and count its memory");
@@ -174,6 +194,7 @@ void add_bench_commands(CLI::App& app, Output& output) {
   add_growth_bench(app, output);
   add_namespace_bench(app, output);
   add_repair_bench(app, output);
+  add_security_bench(app, output);
   add_trees_bench(app, output);
 }
 

@@ -206,11 +206,8 @@ class RepairBench {
 
   Result<void> wait(Progress& progress) {
     const HeldSignals::Released released;
-    ClusterTarget target;
-    target.metadata = cluster_.metadata_addresses();
-    target.local = cluster_;
-    return run_with_client(
-        target.client_options(),
+    return run_as_owner(
+        cluster_,
         [&](Env& env, nodes::Client& client) { return wait_for_end(env, client, progress); },
         &signal_);
   }

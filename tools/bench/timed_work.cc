@@ -8,6 +8,7 @@
 #include "core/env/env.h"
 #include "core/env/nursery.h"
 #include "nodes/client/client.h"
+#include "tools/dogfs/local_cluster/local_secrets.h"
 #include "tools/dogfs/session/client_session.h"
 #include "tools/dogfs/session/cluster_target.h"
 
@@ -111,13 +112,12 @@ double Timed::quantile_us(double share) const {
 
 Result<Timed> run_clients(const LocalCluster& cluster, const Effort& effort,
                           const Operation& operation, int& signal) {
-  ClusterTarget target;
-  target.metadata = cluster.metadata_addresses();
-  target.local = cluster;
-  const nodes::ClientOptions options = target.client_options();
+  const nodes::ClientOptions options = ClusterTarget::of(cluster).client_options();
+  TRY(profile, effort.profile ? effort.profile : admin_profile(cluster));
+  TRY(trust, trust_of(profile));
   Timed timed;
-  TRY_VOID(run_with_client(
-      options,
+  TRY_VOID(run_with_trust(
+      trust, options,
       [&](Env& env, nodes::Client& own) {
         return employ(env, options, effort, operation, timed, own);
       },

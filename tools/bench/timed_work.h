@@ -10,6 +10,7 @@
 
 #include "core/base/error.h"
 #include "core/env/task.h"
+#include "tools/client/profile.h"
 #include "tools/dogfs/local_cluster/local_cluster.h"
 
 namespace dogfs {
@@ -48,8 +49,9 @@ struct Effort {
   double per_second = 0;
   // Asked from time to time; true ends the work.
   std::function<Task<bool>(Env& env, nodes::Client& client)> over = {};
-  std::function<void()> at_end = {};  // when all have ended, while the clients are still there
-  Operation beside = {};              // one more client repeats it meanwhile, and is not timed
+  std::function<void()> at_end = {};    // when all have ended, while the clients are still there
+  Operation beside = {};                // one more client repeats it meanwhile, and is not timed
+  std::optional<Profile> profile = {};  // of the clients; else that of the cluster's directory
 };
 
 // The first error of an operation ends all. `signal`: that of an interruption, or 0.

@@ -22,6 +22,7 @@
 #include "nodes/client/directory_pages.h"
 #include "nodes/client/memory_stream.h"
 #include "nodes/client/open_file.h"
+#include "tools/client/profile.h"
 
 namespace dogfs {
 namespace {
@@ -120,7 +121,9 @@ class BlockingClient::Worker {
     net::ProcessOptions process;
     process.name = "client";
     process.log.level = LogLevel::kError;
+    auto trust = value_or_throw(trust_of(value_or_throw(find_profile({}, options_.metadata))));
     process_ = value_or_throw(net::Process::make(loop_, std::move(process)));
+    process_->env().set_trust(std::move(trust));
     wake_.emplace(process_->env());
     process_->start(serve(), [this] { loop_.stop(); });
     thread_ = std::thread([this] { loop_.run(); });

@@ -5,6 +5,7 @@
 #include "core/env/nursery.h"
 #include "net/runtime.h"
 #include "nodes/client/client.h"
+#include "tools/client/profile.h"
 
 namespace dogfs {
 namespace {
@@ -26,6 +27,14 @@ Task<> run_session(Env& env, nodes::ClientOptions options, ClientBody body, Resu
 
 Result<void> run_with_client(const nodes::ClientOptions& options, const ClientBody& body,
                              int* signal, std::map<Address, Address> moved) {
+  TRY(profile, find_profile(options.cluster, options.metadata));
+  TRY(trust, trust_of(profile));
+  return run_with_trust(std::move(trust), options, body, signal, std::move(moved));
+}
+
+Result<void> run_with_trust(std::shared_ptr<trust::Trust> trust,
+                            const nodes::ClientOptions& options, const ClientBody& body,
+                            int* signal, std::map<Address, Address> moved) {
   net::Runtime::Options runtime_options;
   runtime_options.process.name = "client";
   runtime_options.process.log.level = LogLevel::kError;
@@ -34,6 +43,7 @@ Result<void> run_with_client(const nodes::ClientOptions& options, const ClientBo
   // Local files are read and written on the compute pool, beside encoding on every core.
   runtime_options.loop.compute_threads = std::thread::hardware_concurrency() + 1;
   TRY(runtime, net::Runtime::make(std::move(runtime_options)));
+  runtime->env().set_trust(std::move(trust));
   Result<void> result;
   const int number = runtime->run(run_session(runtime->env(), options, body, result));
   if (signal != nullptr) *signal = number;

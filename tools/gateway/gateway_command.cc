@@ -16,6 +16,7 @@
 #include "tools/dogfs/cli/exit_code.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/quantity.h"
+#include "tools/dogfs/cli/text_file.h"
 #include "tools/dogfs/local_cluster/root_key.h"
 #include "tools/dogfs/server/log_file.h"
 #include "tools/dogfs/server/server_config.h"
@@ -30,7 +31,8 @@ namespace {
 struct GatewayRequest {
   std::string cluster;
   std::string listen = "127.0.0.1:9000";
-  std::string root_key = "dogfs-root-key.json";
+  std::string root_key{kRootKeyName};
+  bool secure = false;
   std::string region = "us-east-1";
   std::vector<std::string> domains;
   std::vector<std::string> trusted_proxies;
@@ -120,6 +122,11 @@ Result<int> serve(Output& output, const GatewayRequest& request, const ClusterTa
                   GatewayPlan plan, LogLevel level) {
   TRY(client_secret, request.sso.read_client_secret());
   plan.gateway.sso.client_secret = std::move(client_secret);
+  if (request.secure && !file_exists(request.root_key))
+    return fail(Code::kNotFound,
+                "there is no {}; a gateway of a secure cluster needs a copy of the cluster's root "
+                "key, named with --root-key",
+                request.root_key);
   TRY(root, load_root_key(output, request.root_key));
   if (!request.sso.issuer.empty() && root.key.secret.size() < kSealingSecretMin)
     return fail(Code::kInvalid,
@@ -137,6 +144,10 @@ Result<int> serve(Output& output, const GatewayRequest& request, const ClusterTa
   client.cache_bytes = plan.gateway.client.cache_bytes;
   plan.gateway.client = std::move(client);
   plan.gateway.s3.keys = {{root.key.id, root.key.secret}};
+  plan.credentials = {.access_key = root.key.id,
+                      .secret = root.key.secret,
+                      .use = trust::KeyUse::kGateway,
+                      .follows = !request.secure && !root.secure};
   const auto signal = run_gateway(std::move(options), std::move(plan));
   tell_service_manager("STOPPING=1");
   TRY_VOID(signal);
@@ -168,6 +179,9 @@ void add_gateway_command(CLI::App& app, Output& output) {
       .add_option("--root-key", request->root_key,
                   "File with the access key that may do everything; made if it is missing")
       ->capture_default_str();
+  command.add_flag("--secure", request->secure,
+                   "Never speak to the cluster without TLS. A root key that was made for a secure "
+                   "cluster says so by itself");
   command.add_option("--region", request->region, "Region that clients are told")
       ->capture_default_str();
   command.add_option("--domain", request->domains,

@@ -70,6 +70,9 @@ class GatewayThreads {
   }
 
   Task<> serve(Env& env, nodes::GatewayOptions options) {
+    auto trust = trust::Trust::of_client(plan_.credentials);
+    if (!trust) co_return note_failure(trust.error().in("the root key"));
+    env.set_trust(*std::move(trust));
     net::TlsServer tls(env, plan_.tls_cert, plan_.tls_key);
     if (!plan_.tls_cert.empty()) {
       if (auto loaded = tls.load(); !loaded) co_return note_failure(std::move(loaded).error());

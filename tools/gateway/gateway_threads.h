@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string>
 
+#include "core/trust/trust.h"
 #include "net/runtime.h"
 #include "nodes/gateway/gateway.h"
 
@@ -15,7 +16,8 @@ struct GatewayPlan {
   uint32_t threads = 1;
   std::string tls_cert;  // empty: plain HTTP
   std::string tls_key;
-  std::string provider_authorities = {};  // a file in PEM; empty: those of the system
+  trust::ClientCredentials credentials = {};  // each thread makes its own Trust of them
+  std::string provider_authorities = {};      // a file in PEM; empty: those of the system
 };
 
 // Those that this program may use, which a container or taskset may restrict.

@@ -9,7 +9,9 @@
 
 #include "nodes/gateway/auth/users.h"
 #include "tools/dogfs/cli/table.h"
+#include "tools/dogfs/local_cluster/local_secrets.h"
 #include "tools/dogfs/local_cluster/root_key.h"
+#include "tools/dogfs/security/security_steps.h"
 #include "tools/dogfs/session/client_command.h"
 #include "tools/dogfs/session/cluster_target.h"
 #include "tools/gateway/policy_check_command.h"
@@ -58,14 +60,16 @@ void add_name(NameList& names, const std::string& name) {
   if (std::ranges::count(names, name) == 0) names.push_back(name);
 }
 
+// The secret of the command's own key, if the cluster knows that as its root key.
+Task<Result<void>> own_root_secret(nodes::SecurityAdmin& admin, std::optional<Profile> profile,
+                                   std::string& secret) {
+  CO_TRY(report, co_await admin.report());
+  if (is_root_key(report.state, profile)) secret = profile->credentials.secret;
+  co_return Result<void>();
+}
+
 // From the gateways' key file. No root key is made here: the gateways would not know it.
-Result<std::string> root_secret(const UserRequest& request) {
-  std::filesystem::path file = request.root_key;
-  if (file.empty()) {
-    TRY(target, find_cluster(request.cluster));
-    file = target.local ? target.local->directory() / "gateway/root-key.json"
-                        : std::filesystem::path("dogfs-root-key.json");
-  }
+Result<std::string> root_secret_in(const std::filesystem::path& file) {
   std::error_code error;
   if (!std::filesystem::exists(file, error))
     return fail(
@@ -75,6 +79,39 @@ Result<std::string> root_secret(const UserRequest& request) {
         file.string());
   TRY(root, read_root_key(file));
   return root.key.secret;
+}
+
+Task<Result<std::string>> root_secret(Env& env, UserRequest request) {
+  if (!request.root_key.empty()) co_return root_secret_in(request.root_key);
+  CO_TRY(target, find_cluster(request.cluster));
+  CO_TRY(profile, target.profile());
+  std::string secret;
+  if (profile)
+    CO_TRY_VOID(co_await with_security_admin(env, target.client_options(),
+                                             [&](Env&, nodes::SecurityAdmin& admin) {
+                                               return own_root_secret(admin, profile, secret);
+                                             }));
+  if (!secret.empty()) co_return secret;
+  co_return root_secret_in(target.local ? root_key_file(*target.local) : kRootKeyName);
+}
+
+// DOGFS_ACCESS_KEY and DOGFS_SECRET_KEY are the variables of --access-key and --secret-key, too.
+// Together, for a secure cluster, they are the command's own key; otherwise the user's new key.
+Result<void> tell_key_variables_apart(UserRequest& request) {
+  const char* const id = std::getenv("DOGFS_ACCESS_KEY");
+  const char* const secret = std::getenv("DOGFS_SECRET_KEY");
+  if (id != nullptr && secret != nullptr && *id != '\0' && *secret != '\0') {
+    TRY(target, find_cluster(request.cluster));
+    const auto report = security_report(target, nullptr);
+    if (report ? report->state.version > 0 : !report.error().is(Code::kUnsupported)) {
+      if (request.access_key == id) request.access_key.clear();
+      if (request.secret_key == secret) request.secret_key.clear();
+      return {};
+    }
+  }
+  ::unsetenv("DOGFS_ACCESS_KEY");
+  ::unsetenv("DOGFS_SECRET_KEY");
+  return {};
 }
 
 Result<std::string> text_of_file(const std::string& path) {
@@ -121,7 +158,7 @@ std::optional<nodes::AccessKey> given_key(const UserRequest& request) {
 
 // Nothing is made when a name is wrong.
 Task<Result<void>> add_user(Context context, UserRequest request) {
-  CO_TRY(secret, root_secret(request));
+  CO_TRY(secret, co_await root_secret(context.env, request));
   Users users(context.env, context.client, secret);
   const NameList policies = split_names(request.policies);
   const NameList groups = split_names(request.groups);
@@ -174,7 +211,7 @@ Task<Result<void>> list_keys(Context context, UserRequest) {
 }
 
 Task<Result<void>> add_key(Context context, UserRequest request) {
-  CO_TRY(secret, root_secret(request));
+  CO_TRY(secret, co_await root_secret(context.env, request));
   Users users(context.env, context.client, secret);
   CO_TRY(key, co_await users.add_key(request.name, given_key(request)));
   show_new_key(context.output, key);
@@ -295,13 +332,22 @@ Task<Result<void>> detach_policy(Context context, UserRequest request) {
 
 using UserCommand = ClientCommand<UserRequest>;
 
-void add_key_options(UserCommand& made) {
+void add_key_options(UserCommand& made, Output& output,
+                     Task<Result<void>> (*perform)(Context, UserRequest)) {
   made.command
       .option("--root-key", made.request->root_key,
-              "File with the gateways' root key; not needed for a local cluster")
+              "File with the gateways' root key; not needed for a local cluster, or when you "
+              "are logged in with that key")
       .option("--access-key", made.request->access_key,
               "Use this access key instead of a new random key")
-      .option("--secret-key", made.request->secret_key, "The secret key for --access-key");
+      .option("--secret-key", made.request->secret_key, "The secret key for --access-key")
+      .on_run([&output, request = made.request, perform] {
+        if (const auto told = tell_key_variables_apart(*request); !told)
+          return output.error(told.error());
+        run_command(output, request->cluster, [&](Env& env, nodes::Client& client) {
+          return perform({env, client, output}, *request);
+        });
+      });
 }
 
 void add_single_users(CLI::App& admin, Output& output) {
@@ -316,7 +362,7 @@ void add_single_users(CLI::App& admin, Output& output) {
       .option("--policies", add.request->policies, "Access policies to attach, separated by commas")
       .option("--groups", add.request->groups, "Groups to join, separated by commas")
       .option("--mail", add.request->mail, "Email address by which ACLs may name the user");
-  add_key_options(add);
+  add_key_options(add, output, add_user);
   auto remove = add_client_command(app, output, "remove",
                                    "Remove a user with its keys; its buckets stay", remove_user);
   remove.command.argument("NAME", remove.request->name);
@@ -332,7 +378,7 @@ void add_single_users(CLI::App& admin, Output& output) {
   auto add_one = add_client_command(keys.command.app(), output, "add",
                                     "Add an access key to a user and print it once", add_key);
   add_one.command.argument("USER", add_one.request->name);
-  add_key_options(add_one);
+  add_key_options(add_one, output, add_key);
   auto remove_one =
       add_client_command(keys.command.app(), output, "remove", "Remove an access key", remove_key);
   remove_one.command.argument("KEY", remove_one.request->name, "The access key, not its secret");

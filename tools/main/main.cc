@@ -16,6 +16,7 @@
 #include "tools/dogfs/recovery/export_commands.h"
 #include "tools/dogfs/recovery/recover_command.h"
 #include "tools/dogfs/recovery/rescue_command.h"
+#include "tools/dogfs/security/security_commands.h"
 #include "tools/dogfs/server/init_command.h"
 #include "tools/dogfs/server/server_commands.h"
 #include "tools/dogfs/session/client_session.h"
@@ -29,8 +30,10 @@ namespace {
 
 #ifdef DOGFS_GATEWAY
 constexpr MoreNotes kGatewayNotes = policy_notes;
+constexpr PublishUsers kPublishUsers = nullptr;
 #else
 constexpr MoreNotes kGatewayNotes = nullptr;
+constexpr PublishUsers kPublishUsers = nullptr;
 #endif
 
 void add_gateway_commands(CLI::App& app, CLI::App& admin, Output& output) {
@@ -54,12 +57,14 @@ void add_commands(CLI::App& app, Output& output) {
   add_check_commands(app, output);
   for (const char* reading : {"cat", "du", "find", "get", "head", "ls", "stat", "tree", "why"})
     add_stale_option(*app.get_subcommand(reading));
+  add_login_commands(app, output);
   add_cluster_commands(app, output);
   add_server_commands(app, output);
   CLI::App& admin = *app.add_subcommand("admin", "Look after a cluster");
   admin.require_subcommand(1);
   add_init_command(admin, output);
   add_admin_commands(admin, output);
+  add_security_commands(admin, output, kPublishUsers);
   add_recover_command(admin, output);
   add_gateway_commands(app, admin, output);
   add_export_commands(admin, output);

@@ -59,9 +59,9 @@ class Run {
 
   Result<StagedResult> run() {
     int signal = 0;
-    auto done = run_with_client(
-        client_options_, [this](Env& env, nodes::Client& client) { return perform(env, client); },
-        &signal);
+    auto done = run_with_trust(
+        nullptr, client_options_,
+        [this](Env& env, nodes::Client& client) { return perform(env, client); }, &signal);
     const auto stopped = cluster_.stop_all();
     TRY_VOID(done);
     TRY_VOID(stopped);

@@ -63,7 +63,8 @@ class BlockingClient {
   };
 
   // Addresses HOST:PORT of some of the cluster's metadata servers, between commas. Connects when it
-  // is first used.
+  // is first used. For a secure cluster it takes the access key from DOGFS_ACCESS_KEY and
+  // DOGFS_SECRET_KEY, or from the profile that `dogfs login` wrote.
   explicit BlockingClient(std::string_view metadata_servers);
   ~BlockingClient();  // no call may be under way
   BlockingClient(const BlockingClient&) = delete;

@@ -21,7 +21,7 @@ struct CommandGroup {
 // clang-format off
 const std::vector<CommandGroup> kCommandGroups{
   {"", "README.md", {
-    {"dogfs", "dogfs cluster up --dir /tmp/dogs --gateway\n"
+    {"dogfs", "dogfs cluster up --dir /tmp/dogs --secure --gateway\n"
               "dogfs put dog.jpg /dog.jpg\n"
               "dogfs help put"}}},
   {"Store and fetch files", "files.md", {
@@ -60,6 +60,10 @@ const std::vector<CommandGroup> kCommandGroups{
     {"dogfs du", "dogfs du -sh /photos"},
     {"dogfs df", "dogfs df -h"},
     {"dogfs quota", "dogfs quota /photos --bytes 10GiB"}}},
+  {"Say who you are", "security.md", {
+    {"dogfs login", "dogfs login --cluster hosta:7000 EXAMPLEKEY234567ABCD\n"
+                    "dogfs login --cluster hosta:7000 --root-key dogfs-root-key.json"},
+    {"dogfs logout", "dogfs logout --cluster hosta:7000"}}},
   {"Check a cluster", "runbook.md", {
     {"dogfs status", "dogfs status\n"
                      "dogfs status --wait healthy --timeout 10m\n"
@@ -68,12 +72,12 @@ const std::vector<CommandGroup> kCommandGroups{
     {"dogfs why", "dogfs why /photos/dog.jpg"},
     {"dogfs fsck", "dogfs fsck --deep /photos"}}},
   {"Run servers", "cluster.md", {
-    {"dogfs cluster", "dogfs cluster up --dir /tmp/dogs\n"
+    {"dogfs cluster", "dogfs cluster up --dir /tmp/dogs --secure\n"
                       "dogfs cluster status"},
     {"dogfs meta", "dogfs meta --id 1 --listen hosta:7000 --data /srv/meta \\\n"
                    "    --join hosta:7000,hostb:7000,hostc:7000"},
     {"dogfs chunk", "dogfs chunk --name chunk-a --listen hosta:7001 --zone rack-1 \\\n"
-                    "    --join hosta:7000,hostb:7000,hostc:7000 \\\n"
+                    "    --token-file chunk-a.token \\\n"
                     "    --data /srv/disk1/dogfs --data /srv/disk2/dogfs"},
     {"dogfs gateway", "dogfs gateway --cluster hosta:7000,hostb:7000 --listen 10.0.0.5:9000",
      "s3.md"},
@@ -89,7 +93,7 @@ const std::vector<CommandGroup> kCommandGroups{
     {"dogfs import s3", "dogfs import s3 https://s3.example.org/photos --latest", "s3.md"},
     {"dogfs chunk inspect", "dogfs chunk inspect /srv/disk1/dogfs", "disaster.md"}}},
   {"", "cluster.md", {
-    {"dogfs cluster up", "dogfs cluster up --dir /tmp/dogs --gateway\n"
+    {"dogfs cluster up", "dogfs cluster up --dir /tmp/dogs --secure --gateway\n"
                          "dogfs cluster up --dir /tmp/small --meta 1 --chunk 3 --policy rs-2-1"},
     {"dogfs cluster status", "dogfs cluster status"},
     {"dogfs cluster kill", "dogfs cluster kill chunk-2"},
@@ -104,7 +108,7 @@ const std::vector<CommandGroup> kCommandGroups{
     {"dogfs admin disks", "dogfs admin disks"},
     {"dogfs admin ok-to-stop", "dogfs admin ok-to-stop chunk-2 chunk-5"}}},
   {"Add and remove servers", "cluster.md", {
-    {"dogfs admin init", "dogfs admin init hosta:7000 --policy rs-4-2"},
+    {"dogfs admin init", "dogfs admin init hosta:7000 --secure --policy rs-4-2"},
     {"dogfs admin add", "dogfs admin add hostd:7000"},
     {"dogfs admin replace", "dogfs admin replace meta-3 hostd:7000"},
     {"dogfs admin transfer", "dogfs admin transfer meta-2"},
@@ -113,6 +117,25 @@ const std::vector<CommandGroup> kCommandGroups{
     {"dogfs admin remove", "dogfs admin remove meta-3\n"
                            "dogfs admin remove chunk-2 --lost --dry-run"},
     {"dogfs admin upgrade", "dogfs admin upgrade --dry-run", "upgrade.md"}}},
+  {"Keep others out", "security.md", {
+    {"dogfs admin security", "dogfs admin security\n"
+                             "dogfs admin security require --dry-run"},
+    {"dogfs admin token", "dogfs admin token create --role chunk --for 1h"},
+    {"dogfs admin certificate", "dogfs admin certificate list"},
+    {"dogfs admin authority", "dogfs admin authority replace new-recovery.json"}}},
+  {"", "security.md", {
+    {"dogfs admin security off", "dogfs admin security off --dry-run"},
+    {"dogfs admin security allow", "dogfs admin security allow --root-key root-key.json"},
+    {"dogfs admin security require", "dogfs admin security require --dry-run"},
+    {"dogfs admin security recovery-file", "dogfs admin security recovery-file recovery.json"},
+    {"dogfs admin token create", "dogfs admin token create --role chunk --for 1h"},
+    {"dogfs admin token list", "dogfs admin token list"},
+    {"dogfs admin token revoke", "dogfs admin token revoke 5f3c8d10"},
+    {"dogfs admin certificate list", "dogfs admin certificate list"},
+    {"dogfs admin certificate renew", "dogfs admin certificate renew chunk-2"},
+    {"dogfs admin certificate revoke", "dogfs admin certificate revoke chunk-2 --dry-run"},
+    {"dogfs admin authority replace", "dogfs admin authority replace new-recovery.json"},
+    {"dogfs admin authority retire", "dogfs admin authority retire --dry-run"}}},
   {"Choose how files are stored", "files.md", {
     {"dogfs admin policy", "dogfs admin policy /archive --policy rs-6-3"},
     {"dogfs admin placement", "dogfs admin placement --strategy weighted-spread", "repair.md"}}},
@@ -167,6 +190,7 @@ const std::vector<CommandGroup> kCommandGroups{
   {"Files and objects", "benchmarks.md", {
     {"dogfs bench data", "dogfs bench data --parts large --size 256MiB --rounds 1"},
     {"dogfs bench trees", "dogfs bench trees --files 1000 --large 256MiB"},
+    {"dogfs bench security", "dogfs bench security --rounds 1"},
     {"dogfs bench gateway", "dogfs bench gateway --rounds 1"}}},
   {"Metadata", "benchmarks.md", {
     {"dogfs bench meta", "dogfs bench meta --operations create,stat --in-flight 1,64"},

@@ -34,7 +34,9 @@ constexpr std::array<std::string_view, 3> kCheckedByServers{"DOGFS_NAME", "DOGFS
 constexpr std::array<std::string_view, 4> kSingleWords{"DOGFS_DOMAIN", "DOGFS_REGION",
                                                        "DOGFS_LISTEN", "DOGFS_ADVERTISE"};
 // Users set these for their whole session.
-constexpr std::array<std::string_view, 2> kSessionVariables{"DOGFS_CLUSTER", "DOGFS_JSON"};
+constexpr std::array<std::string_view, 6> kSessionVariables{"DOGFS_CLUSTER",     "DOGFS_JSON",
+                                                            "DOGFS_ACCESS_KEY",  "DOGFS_SECRET_KEY",
+                                                            "DOGFS_FINGERPRINT", "DOGFS_PROFILE"};
 
 bool is_server_command(const CLI::App& command) {
   return std::ranges::count(kServerCommands, full_name(command)) > 0;
@@ -78,6 +80,7 @@ std::string check_setting(const CLI::App& command, const CLI::Option& option, st
                                           : "is a list; separate its values by commas";
   if (flaw.empty()) return "";
   if (from_variable) return fmt::format("the variable {} {}", variable, flaw);
+  if (variable == "DOGFS_TOKEN") return fmt::format("the token {}", flaw);
   return fmt::format("'{}' {}", visible_setting(text), flaw);
 }
 

@@ -13,4 +13,14 @@ namespace dogfs::tool {
 // ".new" at its end is used meanwhile. kNotFound, kDenied, kNoSpace, kIo.
 Result<void> replace_file(const std::filesystem::path& path, std::string_view text);
 
+enum class Existing : uint8_t { kRefuse, kReplace };
+// The same for a file that only its owner may ever read. kExists under kRefuse.
+Result<void> write_secret_file(const std::filesystem::path& path, std::string_view text,
+                               Existing existing);
+
+// Up to 64 KiB. kNotFound, kDenied, kIo, kInvalid.
+Result<std::string> read_small_file(const std::filesystem::path& path);
+// False also when that cannot be told.
+bool file_exists(const std::filesystem::path& path);
+
 }  // namespace dogfs::tool

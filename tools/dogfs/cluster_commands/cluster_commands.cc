@@ -9,10 +9,12 @@
 
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/quantity.h"
+#include "tools/dogfs/cli/text_file.h"
 #include "tools/dogfs/cli/warning.h"
 #include "tools/dogfs/cluster_commands/cluster_control.h"
 #include "tools/dogfs/cluster_commands/cluster_view.h"
 #include "tools/dogfs/local_cluster/local_gateway.h"
+#include "tools/dogfs/local_cluster/local_secrets.h"
 #include "tools/dogfs/session/client_session.h"
 #include "tools/dogfs/session/cluster_target.h"
 
@@ -32,6 +34,7 @@ struct ClusterRequest {
   std::string rebuild_after;
   bool replace_lost = false;
   bool gateway = false;
+  bool secure = false;
 };
 
 void report_step(Output& output, std::string_view name, const std::string& done) {
@@ -78,6 +81,11 @@ Result<LocalCluster> open_same(const ClusterRequest& request,
                                const std::filesystem::path& directory) {
   TRY(cluster, open_and_warn(directory));
   TRY_VOID(check_same(request, cluster));
+  if (request.secure && !cluster.created_secure() && !file_exists(admin_profile_file(cluster)))
+    return fail(Code::kPrecondition,
+                "{} holds an open cluster, and `up` does not change it; leave --secure out, then "
+                "see: dogfs admin security",
+                cluster.directory().string());
   return cluster;
 }
 
@@ -88,6 +96,7 @@ Result<LocalCluster> create(const ClusterRequest& request, const std::filesystem
   shape.disks = request.disks.value_or(shape.disks);
   shape.zones = request.zones.value_or(shape.zones);
   shape.block_bytes = request.block.value_or(shape.block_bytes);
+  shape.secure = request.secure;
   shape.inline_bytes = request.inline_bytes;
   if (!request.rebuild_after.empty()) {
     TRY(seconds, parse_age(request.rebuild_after, 's'));
@@ -122,6 +131,12 @@ Result<void> up(Output& output, const ClusterRequest& request) {
   const std::string done = founded ? "a new cluster was created in " + place
                                    : fmt::format("the cluster in {} is up", place);
   output.line(fmt::format("{}: export DOGFS_CLUSTER={}", done, place));
+  if (founded && request.secure) {
+    output.object({{"profile", admin_profile_file(cluster).string()},
+                   {"recovery_file", recovery_file(cluster).string()}});
+    output.line(fmt::format("it is secure: your commands use {}; keep a copy of {} in a safe place",
+                            admin_profile_file(cluster).string(), recovery_file(cluster).string()));
+  }
   if (!request.gateway && !has_gateway(cluster)) return {};
   TRY(gateway, start_gateway(cluster));
   show_gateway(output, gateway);
@@ -139,8 +154,9 @@ Task<Result<void>> show_status(Env& env, nodes::Client& client, Output& output,
 
 Result<void> status(Output& output, const ClusterRequest& request) {
   TRY(directory, find_cluster_directory(request.directory));
-  TRY(cluster, LocalCluster::open(directory));  // run_command() prints its warnings
-  run_command(output, cluster.directory().string(), [&](Env& env, nodes::Client& client) {
+  TRY(cluster, open_and_warn(directory));
+  TRY(profile, admin_profile(cluster));
+  run_command(output, ClusterTarget::of(cluster), profile, [&](Env& env, nodes::Client& client) {
     return show_status(env, client, output, cluster);
   });
   return {};
@@ -244,6 +260,8 @@ void add_cluster_commands(CLI::App& app, Output& output) {
       "--gateway", start_all.request->gateway,
       "Start a gateway, too, which serves S3 and the console; from then on it starts "
       "and stops with the cluster");
+  start_all.app->add_flag("--secure", start_all.request->secure,
+                          "A new cluster speaks TLS, and serves only those who prove who they are");
   add_replace_lost(start_all);
 
   add(cluster, output, "status", "Show every server and what the cluster holds", status);

@@ -10,6 +10,7 @@
 #include "core/env/nursery.h"
 #include "tools/dogfs/cluster_commands/cluster_joining.h"
 #include "tools/dogfs/cluster_commands/cluster_log.h"
+#include "tools/dogfs/cluster_commands/cluster_tokens.h"
 #include "tools/dogfs/cluster_commands/cluster_view.h"
 #include "tools/dogfs/local_cluster/directory_lock.h"
 #include "tools/dogfs/local_cluster/local_gateway.h"
@@ -164,16 +165,13 @@ Task<Result<void>> run_joining(Env& env, nodes::Client& client, LocalCluster clu
 
 Result<void> wait_for(const LocalCluster& cluster, const std::vector<LocalNode>& started,
                       const Wait& wait) {
-  ClusterTarget target;
-  target.metadata = cluster.metadata_addresses();
-  target.local = cluster;
   int signal = 0;
-  TRY_VOID(run_with_client(
-      target.client_options(),
+  TRY_VOID(run_as_owner(
+      cluster,
       [&](Env& env, nodes::Client& client) {
         return run_joining(env, client, cluster, started, wait);
       },
-      &signal, cluster.moved()));
+      &signal));
   if (signal != 0)
     return fail(Code::kUnavailable,
                 "interrupted before the cluster was whole; the servers stay up, and `dogfs cluster "
@@ -181,17 +179,16 @@ Result<void> wait_for(const LocalCluster& cluster, const std::vector<LocalNode>&
   return {};
 }
 
-}  // namespace
-
-Result<void> bring_up(LocalCluster& cluster, const Report& report, bool replace_lost) {
-  TRY(lock, DirectoryLock::take(cluster.directory()));
+// Returns when all of them listen.
+Result<void> start_all(LocalCluster& cluster, const std::vector<LocalNode>& nodes,
+                       const Report& report, bool replace_lost) {
   const auto start = [&](const LocalNode& node) -> Result<void> {
     TRY_VOID(start_process(cluster, node, replace_lost));
     report(node, fmt::format("started on {}", node.address.to_string()));
     return {};
   };
   std::set<std::string> ran;
-  for (const auto& node : cluster.nodes()) {
+  for (const auto& node : nodes) {
     if (const auto pid = cluster.process(node).running()) {
       report(node, fmt::format("runs already, process {}", *pid));
       ran.insert(node.name);
@@ -199,7 +196,7 @@ Result<void> bring_up(LocalCluster& cluster, const Report& report, bool replace_
       TRY_VOID(start(node));
     }
   }
-  for (const auto& node : cluster.nodes()) {
+  for (const auto& node : nodes) {
     auto listens = wait_until_listening(cluster, node);
     // It was killed a moment ago, and only not gone yet.
     if (!listens && ran.contains(node.name) && !cluster.process(node).running()) {
@@ -208,6 +205,21 @@ Result<void> bring_up(LocalCluster& cluster, const Report& report, bool replace_
     }
     TRY_VOID(listens);
   }
+  return {};
+}
+
+}  // namespace
+
+Result<void> bring_up(LocalCluster& cluster, const Report& report, bool replace_lost) {
+  TRY(lock, DirectoryLock::take(cluster.directory()));
+  std::vector<LocalNode> first;
+  std::vector<LocalNode> joining_later;  // their tokens come from the leader
+  for (const auto& node : cluster.nodes())
+    (needs_token(cluster, node) && !cluster.process(node).running() ? joining_later : first)
+        .push_back(node);
+  TRY_VOID(start_all(cluster, first, report, replace_lost));
+  TRY_VOID(hand_out_tokens(cluster, joining_later));
+  TRY_VOID(start_all(cluster, joining_later, report, replace_lost));
   return wait_for(cluster, cluster.nodes(),
                   [&](Env& env, nodes::Client& client, ClusterJoining& joining) {
                     return wait_until_settled(env, client, joining, cluster, report);
@@ -216,6 +228,9 @@ Result<void> bring_up(LocalCluster& cluster, const Report& report, bool replace_
 
 Result<void> start_server(LocalCluster& cluster, const LocalNode& node, bool replace_lost) {
   TRY(lock, DirectoryLock::take(cluster.directory()));
+  const bool may_get_token = may_lead(cluster) && !cluster.certifies_itself(node);
+  if (!cluster.process(node).running() && (may_get_token || needs_token(cluster, node)))
+    TRY_VOID(hand_out_tokens(cluster, {node}));
   TRY_VOID(start_process(cluster, node, replace_lost));
   TRY_VOID(wait_until_listening(cluster, node));
   return wait_for(cluster, {node}, [&](Env& env, nodes::Client&, ClusterJoining& joining) {

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <cstdlib>
 #include <fstream>
 #include <random>
 #include <set>
@@ -22,6 +21,7 @@
 #include "tools/dogfs/local_cluster/directory_lock.h"
 #include "tools/dogfs/local_cluster/local_gateway.h"
 #include "tools/dogfs/local_cluster/local_master_key.h"
+#include "tools/dogfs/local_cluster/local_secrets.h"
 #include "tools/dogfs/local_cluster/port.h"
 
 namespace dogfs::tool {
@@ -118,14 +118,6 @@ Result<void> prepare_directory(const fs::path& directory) {
   return {};
 }
 
-fs::path state_directory() {
-  if (const char* state = std::getenv("XDG_STATE_HOME"); state != nullptr && *state != '\0')
-    return fs::path(state) / "dogfs";
-  if (const char* home = std::getenv("HOME"); home != nullptr && *home != '\0')
-    return fs::path(home) / ".local" / "state" / "dogfs";
-  return {};
-}
-
 }  // namespace
 
 Result<LocalCluster> LocalCluster::create(const fs::path& directory,
@@ -149,6 +141,7 @@ Result<LocalCluster> LocalCluster::create(const fs::path& directory,
   cluster.policy_ = shape.policy;
   cluster.disks_ = shape.disks;
   cluster.zones_ = shape.zones;
+  cluster.secure_ = shape.secure;
   cluster.inline_bytes_ = shape.inline_bytes;
   cluster.rebuild_after_seconds_ = shape.rebuild_after_seconds;
   cluster.block_bytes_ = shape.block_bytes == 0 ? limits::kBlockBytesDefault : shape.block_bytes;
@@ -178,6 +171,7 @@ Result<void> LocalCluster::save() const {
              {"policy", policy_}, {"block_bytes", block_bytes_},
              {"disks", disks_},   {"nodes", nodes}};
   if (zones_ > 0) shape["zones"] = zones_;
+  if (secure_) shape["secure"] = true;
   if (inline_bytes_) shape["inline_bytes"] = *inline_bytes_;
   if (rebuild_after_seconds_) shape["rebuild_after_seconds"] = *rebuild_after_seconds_;
   if (home_) shape["home"] = to_json(*home_);
@@ -244,6 +238,7 @@ void LocalCluster::read_keys(const Settings& settings) {
   if (const auto bytes = settings.optional_number("inline_bytes", {0, limits::kInlineBytesMax}))
     inline_bytes_ = static_cast<uint32_t>(*bytes);
   rebuild_after_seconds_ = settings.optional_number("rebuild_after_seconds");
+  secure_ = settings.has("secure") && settings.flag("secure");
   if (settings.has("home")) home_ = home_from(settings.object("home"));
   if (settings.has("moved")) moved_ = settings.address_map("moved");
   for (const Settings& row : settings.objects("nodes"))
@@ -367,6 +362,10 @@ Result<void> LocalCluster::write_server_config(const LocalNode& node, bool repla
     config["zone"] =
         fmt::format("zone-{}", (static_cast<size_t>(place) - peers.size()) % zones_ + 1);
   }
+  if (certifies_itself(node))
+    config["recovery_file"] = recovery_file(*this).string();
+  else if (file_exists(token_file(*this, node)))
+    config["token_file"] = token_file(*this, node).string();
   if (replace_lost && !node.metadata()) config["replace_lost"] = true;
   if (node.metadata()) {
     config["id"] = node.id.value;
@@ -392,6 +391,7 @@ Result<void> LocalCluster::start(const LocalNode& node, bool replace_lost) {
     home_ = home;
     TRY_VOID(save());
   }
+  TRY_VOID(make_secrets(*this));
   std::error_code error;
   // A server whose directory was lost starts again with an empty one.
   fs::create_directories(directory_ / node.name / "data", error);
@@ -405,6 +405,10 @@ Result<void> LocalCluster::start(const LocalNode& node, bool replace_lost) {
                                        (directory_ / node.name / "server.json").string()});
 }
 
+bool LocalCluster::certifies_itself(const LocalNode& node) const {
+  return secure_ && node.metadata() && !file_exists(founded_file(node));
+}
+
 fs::path LocalCluster::founded_file(const LocalNode& node) const {
   return directory_ / "founded" / node.name;
 }
@@ -412,23 +416,6 @@ fs::path LocalCluster::founded_file(const LocalNode& node) const {
 bool holds_cluster(const fs::path& directory) {
   std::error_code error;
   return fs::exists(directory / "cluster.json", error);
-}
-
-fs::path last_cluster_directory() {
-  const fs::path state = state_directory();
-  if (state.empty()) return {};
-  std::ifstream file(state / "last-cluster");
-  std::string line;
-  std::getline(file, line);
-  return line;
-}
-
-void remember_last_cluster(const fs::path& directory) {
-  const fs::path state = state_directory();
-  if (state.empty()) return;  // a convenience only
-  std::error_code error;
-  fs::create_directories(state, error);
-  std::ofstream(state / "last-cluster", std::ios::trunc) << directory.string() << '\n';
 }
 
 }  // namespace dogfs::tool

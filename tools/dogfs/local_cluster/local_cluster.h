@@ -22,6 +22,7 @@
 
 #include "core/base/ids.h"
 #include "core/env/network.h"
+#include "tools/client/user_directories.h"
 #include "tools/dogfs/cli/home.h"
 #include "tools/dogfs/local_cluster/server_process.h"
 
@@ -44,6 +45,7 @@ struct LocalClusterShape {
   uint64_t block_bytes = 0;                       // 0: the default
   std::optional<uint32_t> inline_bytes;           // files up to here live in their inode
   std::optional<uint64_t> rebuild_after_seconds;  // that a chunk server is dead
+  bool secure = false;
   // Where the servers are, metadata servers first; empty: on loopback, each on a free port.
   std::vector<Address> addresses;
 };
@@ -67,6 +69,10 @@ class LocalCluster {
   uint64_t block_bytes() const { return block_bytes_; }
   uint32_t zones() const { return zones_; }
   uint32_t disks() const { return disks_; }
+  // From its first start (local_secrets.h). Another cluster may have been made secure later.
+  bool created_secure() const { return secure_; }
+  // A first metadata server of such a cluster, until it has been a member.
+  bool certifies_itself(const LocalNode& node) const;
   const std::vector<LocalNode>& nodes() const { return nodes_; }
   std::vector<Address> metadata_addresses() const;
   // Where its servers were while it was another's directory, and where they are.
@@ -106,6 +112,7 @@ class LocalCluster {
   uint64_t block_bytes_ = 0;
   uint32_t disks_ = 1;
   uint32_t zones_ = 0;
+  bool secure_ = false;
   std::optional<uint32_t> inline_bytes_;
   std::optional<uint64_t> rebuild_after_seconds_;
   std::vector<LocalNode> nodes_;
@@ -115,8 +122,5 @@ class LocalCluster {
 };
 
 bool holds_cluster(const std::filesystem::path& directory);
-// The directory of the newest `cluster up` of this user, or empty.
-std::filesystem::path last_cluster_directory();
-void remember_last_cluster(const std::filesystem::path& directory);
 
 }  // namespace dogfs::tool

@@ -10,6 +10,7 @@
 #include "tools/dogfs/cli/setting_text.h"
 #include "tools/dogfs/cli/system_error.h"
 #include "tools/dogfs/cli/text_file.h"
+#include "tools/dogfs/local_cluster/local_secrets.h"
 #include "tools/dogfs/local_cluster/port.h"
 #include "tools/dogfs/local_cluster/root_key.h"
 #include "tools/dogfs/local_cluster/server_process.h"
@@ -86,17 +87,17 @@ Result<LocalGateway> start_gateway(const LocalCluster& cluster) {
   if (error) return fail_errno(error.value(), fmt::format("cannot make {}", home.string()));
   PortAllocator ports;  // kept until it listens, or two gateways could both find kPort free
   TRY(address, address_in(home, ports));
-  TRY(root, read_root_key(home / "root-key.json"));
+  TRY(root, read_root_key(root_key_file(cluster)));
   ServerProcess process(home);
   if (!process.running()) {
     if (const auto vacated = wait_until_vacated("the gateway", address); !vacated)
       return fail(vacated.error().code, "{}, or write another address into {}",
                   vacated.error().message, (home / "address").string());
     TRY(program, server_program());
-    TRY_VOID(process.start(program,
-                           {"gateway", "--cluster", cluster.directory().string(), "--listen",
-                            address.to_string(), "--root-key", (home / "root-key.json").string(),
-                            "--audit-log", (home / "audit.log").string()}));
+    TRY_VOID(
+        process.start(program, {"gateway", "--cluster", cluster.directory().string(), "--listen",
+                                address.to_string(), "--root-key", root_key_file(cluster).string(),
+                                "--audit-log", (home / "audit.log").string()}));
   }
   TRY_VOID(wait_until_serving(process, address));
   return LocalGateway{address, root.key};

@@ -4,7 +4,6 @@
 
 #include <nlohmann/json.hpp>
 #include <openssl/rand.h>
-#include <sys/stat.h>
 
 #include "core/base/check.h"
 #include "tools/dogfs/cli/system_error.h"
@@ -34,22 +33,23 @@ std::string drawn(size_t length, std::string_view letters) {
 }
 static_assert(kUpper.size() == 32 && kAny.size() == 64, "no letter is more frequent than another");
 
-Result<RootKey> make_key(const fs::path& file) {
-  RootKey root{.key = {.id = drawn(kIdLength, kUpper), .secret = drawn(kSecretLength, kAny)},
-               .made = true};
-  const json text{{"access_key", root.key.id}, {"secret_key", root.key.secret}};
-  const mode_t before = ::umask(S_IRWXG | S_IRWXO);
-  const auto written = replace_file(file, text.dump(2) + '\n');
-  ::umask(before);
-  if (!written) return fail(written.error());
+Result<RootKey> make_key(const fs::path& file, bool secure) {
+  RootKey root{.key = new_root_key(), .made = true, .secure = secure};
+  json text{{"access_key", root.key.id}, {"secret_key", root.key.secret}};
+  if (secure) text["secure"] = true;
+  TRY_VOID(write_secret_file(file, text.dump(2) + '\n', Existing::kReplace));
   return root;
 }
 
 }  // namespace
 
-Result<RootKey> read_root_key(const fs::path& path) {
+RootKey::Pair new_root_key() {
+  return {.id = drawn(kIdLength, kUpper), .secret = drawn(kSecretLength, kAny)};
+}
+
+Result<RootKey> read_root_key(const fs::path& path, bool secure) {
   std::error_code error;
-  if (!fs::exists(path, error) && !error) return make_key(path);
+  if (!fs::exists(path, error) && !error) return make_key(path, secure);
   std::ifstream file(path);
   if (!file) return fail_errno(errno, fmt::format("cannot read the root key {}", path.string()));
   const json text = json::parse(file, nullptr, false);
@@ -59,6 +59,7 @@ Result<RootKey> read_root_key(const fs::path& path) {
                : std::string();
   };
   RootKey root{.key = {.id = member("access_key"), .secret = member("secret_key")}};
+  root.secure = text.is_object() && text.contains("secure") && text.at("secure") == true;
   if (!root.key.id.empty() && !root.key.secret.empty()) return root;
   return fail(Code::kInvalid,
               "{} holds no key; it has to look like {{\"access_key\": \"...\", \"secret_key\": "

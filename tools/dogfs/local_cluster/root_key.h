@@ -8,6 +8,9 @@
 
 namespace dogfs::tool {
 
+// In the working directory, unless a command is told another file.
+inline constexpr std::string_view kRootKeyName = "dogfs-root-key.json";
+
 struct RootKey {
   struct Pair {
     std::string id;
@@ -15,9 +18,13 @@ struct RootKey {
   };
   Pair key;
   bool made = false;  // just now
+  // It was made for a secure cluster, so a gateway with it never speaks without TLS.
+  bool secure = false;
 };
 
-// Makes it if the file is missing. kDenied, kIo; kInvalid, naming the file: it holds no key.
-Result<RootKey> read_root_key(const std::filesystem::path& file);
+RootKey::Pair new_root_key();
+// Makes it if the file is missing, marked as `secure` says. kDenied, kIo; kInvalid, naming the
+// file: it holds no key.
+Result<RootKey> read_root_key(const std::filesystem::path& file, bool secure = false);
 
 }  // namespace dogfs::tool

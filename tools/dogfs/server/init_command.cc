@@ -10,8 +10,10 @@
 #include "core/placement/policy.h"
 #include "nodes/client/group_admin.h"
 #include "tools/dogfs/cli/output.h"
+#include "tools/dogfs/server/secure_init.h"
 #include "tools/dogfs/server/server_flags.h"
 #include "tools/dogfs/session/client_session.h"
+#include "tools/dogfs/session/security_session.h"
 
 namespace dogfs::tool {
 namespace {
@@ -24,6 +26,8 @@ struct Founding {
   Address address;
   std::string policy;
   ClusterId cluster;
+  std::string foundation{};  // encoded; empty: the cluster is open
+  bool may_be_created = false;
 };
 
 Result<Founding> parse(const std::string& address, const std::string& policy,
@@ -44,7 +48,7 @@ Task<Result<std::vector<std::string>>> begin(Env& env, nodes::GroupAdmin& admin,
                                              Founding founding) {
   const Instant end = env.now() + kStartsLimit;
   for (;;) {
-    auto plan = co_await admin.found(founding.policy, founding.cluster);
+    auto plan = co_await admin.found(founding.policy, founding.cluster, founding.foundation);
     if (plan || !plan.error().is(Code::kUnavailable)) co_return plan;
     if (env.now() >= end)
       co_return fail(Code::kUnavailable,
@@ -56,15 +60,17 @@ Task<Result<std::vector<std::string>>> begin(Env& env, nodes::GroupAdmin& admin,
 
 // Returns when the cluster works.
 Task<> found(Env& env, Nursery& children, nodes::GroupAdmin& admin, Output& output,
-             Founding founding, Result<void>& result) {
+             Founding& founding, Result<void>& result) {
   children.spawn(admin.run());
   const auto plan = co_await begin(env, admin, founding);
+  founding.may_be_created = plan || plan.error().is(Code::kUnknown);
   if (!plan) {
     result = fail(plan.error());
     co_return;
   }
   output.object({{"plan", *plan}});
   for (const auto& line : *plan) output.line(line);
+  if (!founding.foundation.empty()) co_return;  // only the root key may look from now on
   const Instant end = env.now() + kLeadsLimit;
   while (env.now() < end) {
     if (co_await admin.view()) co_return;
@@ -75,7 +81,7 @@ Task<> found(Env& env, Nursery& children, nodes::GroupAdmin& admin, Output& outp
            founding.address.to_string());
 }
 
-Task<Result<void>> init(Env& env, Output& output, Founding founding) {
+Task<Result<void>> init(Env& env, Output& output, Founding& founding) {
   nodes::GroupAdmin admin(env, {founding.address}, {});
   Result<void> result;
   co_await nursery(env, [&](Nursery& children) {
@@ -84,12 +90,43 @@ Task<Result<void>> init(Env& env, Output& output, Founding founding) {
   co_return result;
 }
 
+struct InitRequest {
+  std::string address, policy, cluster;
+  bool secure = false;
+  SecureInitOptions options;
+};
+
+// No profile is used: one for this address would be that of an earlier cluster.
+Result<void> create_cluster(Output& output, const InitRequest& request) {
+  TRY(founding, parse(request.address, request.policy, request.cluster));
+  const ClusterTarget target{.metadata = {founding.address}, .local = {}};
+  const ClientBody body = [&](Env& env, nodes::Client&) { return init(env, output, founding); };
+  if (!request.secure) {
+    if (!request.options.recovery_file.empty() || !request.options.root_key.empty())
+      return fail(Code::kInvalid, "--recovery-file and --root-key go with --secure");
+    run_command(output, target, std::nullopt, body);
+    return {};
+  }
+  TRY(secure, SecureInit::prepare(request.options, founding.cluster));
+  founding.cluster = secure.recovery().cluster;
+  founding.foundation = secure.recovery().foundation.encode();
+  int signal = 0;
+  const auto created = run_with_trust(first_contact(), target.client_options(), body, &signal);
+  if (signal != 0 || (!created && founding.may_be_created))
+    return fail(Code::kUnknown,
+                "the cluster may have been created; repeat the command with --cluster-id {:016x}",
+                founding.cluster.value);
+  // A repetition finds its own cluster, which the root key then proves.
+  if (!created && !secure.is_cluster_at(target)) {
+    secure.withdraw();
+    return created;
+  }
+  return secure.finish(output, target, request.policy);
+}
+
 }  // namespace
 
 void add_init_command(CLI::App& admin, Output& output) {
-  struct InitRequest {
-    std::string address, policy, cluster;
-  };
   CLI::App& command = *admin.add_subcommand(
       "init", "Create a new cluster on a metadata server that was started with --join");
   const auto request = std::make_shared<InitRequest>();
@@ -101,11 +138,16 @@ void add_init_command(CLI::App& admin, Output& output) {
       "Storage policy of the cluster: rs-k-m or rep-N; else that of the server's command");
   command.add_option("--cluster-id", request->cluster,
                      "Id of the new cluster, to import the names of a lost one of that id");
+  command.add_flag("--secure", request->secure,
+                   "The cluster speaks TLS, and serves only those who prove who they are");
+  command.add_option("--recovery-file", request->options.recovery_file,
+                     "With --secure: new file for the cluster's keys (dogfs-recovery.json). With "
+                     "--cluster-id: the file of the cluster to bring back");
+  command.add_option("--root-key", request->options.root_key,
+                     "With --secure: file with the key that may do everything, also for gateways; "
+                     "made if it is missing (dogfs-root-key.json)");
   command.callback([&output, request] {
-    const auto founding = parse(request->address, request->policy, request->cluster);
-    if (!founding) return output.error(founding.error());
-    run_command(output, request->address,
-                [&](Env& env, nodes::Client&) { return init(env, output, *founding); });
+    if (const auto done = create_cluster(output, *request); !done) output.error(done.error());
   });
 }
 

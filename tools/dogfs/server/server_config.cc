@@ -7,6 +7,7 @@
 #include "tools/dogfs/cli/text_file.h"
 #include "tools/dogfs/server/server_master_key.h"
 #include "tools/dogfs/server/server_names.h"
+#include "tools/dogfs/server/server_trust.h"
 #include "tools/dogfs/server/service_notice.h"
 
 namespace dogfs::tool {
@@ -93,12 +94,19 @@ Result<ServerConfig> read_config_file(SettingsFile& file, const std::filesystem:
   (metadata ? read_metadata_keys : read_chunk_keys)(settings, config);
   std::optional<Home> home;  // an older version wrote none
   if (settings.has("home")) home = home_from(settings.object("home"));
+  const auto optional_text = [&](const char* key) {
+    return settings.has(key) ? settings.text(key) : "";
+  };
+  const TrustSettings trust{.token = optional_text("token"),
+                            .token_file = optional_text("token_file"),
+                            .recovery_file = metadata ? optional_text("recovery_file") : ""};
   TRY(warnings, file.finish());
   config.warnings = std::move(warnings);
   if (home) TRY_VOID(check_home(*home, config, path));
   TRY_VOID(check_server_names(config, ConfigSource::kFile));
   for (std::string& warning : config.warnings)
     warning = fmt::format("{}: {}", path.string(), warning);
+  TRY_VOID(apply_trust(trust, metadata, config));
   return config;
 }
 
@@ -124,6 +132,7 @@ nodes::MetadataNodeOptions ServerConfig::metadata_options() const {
   options.listening = [] { tell_service_manager("READY=1"); };
   options.founding = founding;
   options.master_key = master_key_source(master_key);
+  options.trust = trust;
   if (suspect_after_seconds)
     options.liveness.suspect_after = std::chrono::seconds(*suspect_after_seconds);
   if (dead_after_seconds) options.liveness.dead_after = std::chrono::seconds(*dead_after_seconds);
@@ -148,6 +157,7 @@ nodes::ChunkNodeOptions ServerConfig::chunk_options(const std::vector<Disk*>& di
   options.listen = listen;
   options.listening = [] { tell_service_manager("READY=1"); };
   options.advertise = advertise.host.empty() ? listen : advertise;
+  options.trust = trust;
   options.metadata = seeds;
   for (const auto& peer : metadata) options.metadata.push_back(peer.address);
   return options;

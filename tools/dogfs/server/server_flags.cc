@@ -32,6 +32,7 @@ void add_common_flags(CLI::App& command, ServerFlags& flags) {
   command
       .add_option("--join", flags.join, "Metadata servers of the cluster, host:port[,host:port]")
       ->delimiter(',');
+  add_token_flags(command, flags.trust);
   command.add_option("--name", flags.name, "Name of this server, else its kind and id");
   command.add_option("--listen", flags.listen, "host:port to serve on");
   command.add_option("--advertise", flags.advertise,
@@ -49,8 +50,15 @@ Result<void> check(const ServerFlags& flags, bool metadata) {
     return fail(
         Code::kInvalid,
         "give --listen and --data, or --config: where it serves and where it keeps its data");
-  if (flags.bootstrap == !flags.join.empty())
+  const bool has_token = !flags.trust.token.empty() || !flags.trust.token_file.empty();
+  if (flags.bootstrap && has_token)
+    return fail(Code::kInvalid, "--bootstrap creates a cluster, and a token joins one; give one");
+  if (!has_token && flags.bootstrap == !flags.join.empty())
     return fail(Code::kInvalid, "give {}--join", metadata ? "one of --bootstrap and " : "");
+  if (!flags.bootstrap && (flags.trust.secure || !flags.trust.recovery_file.empty()))
+    return fail(Code::kInvalid,
+                "--secure and --recovery-file go with --bootstrap; with --join, run: dogfs admin "
+                "init --secure");
   if (metadata && flags.data.size() > 1)
     return fail(Code::kInvalid, "a metadata server has one --data; {} were given",
                 flags.data.size());
@@ -141,10 +149,11 @@ Result<ServerConfig> config_of_flags(const ServerFlags& flags, bool metadata) {
       TRY(address, parse_address_setting(text));
       config.seeds.push_back(address);
     }
-  if (!flags.bootstrap && config.seeds.empty())
-    return fail(Code::kInvalid, "--join names no metadata server; write HOST:PORT[,HOST:PORT]");
   TRY(policy, placement::Policy::parse(flags.policy));
   config.founding.policy = policy;
+  TRY_VOID(apply_trust(flags.trust, metadata, config));
+  if (!flags.bootstrap && config.seeds.empty())
+    return fail(Code::kInvalid, "--join names no metadata server; write HOST:PORT[,HOST:PORT]");
   for (const auto& directory : flags.data) {
     const auto made = make_directory(directory);
     if (!made && flags.data.size() == 1) return fail(made.error());
@@ -171,6 +180,7 @@ void add_metadata_flags(CLI::App& command, ServerFlags& flags) {
                    "--join, followed by dogfs admin init");
   command.add_option("--cluster-id", flags.cluster_id,
                      "Id of the new cluster, to import the names of a lost one of that id");
+  add_recovery_flags(command, flags.trust);
   command.add_option("--audit-log", flags.audit_log,
                      "File that gets a line for each change: who, what, from where, outcome");
   command.add_option("--id", flags.id, "Number of this metadata server, unique in the cluster");
@@ -248,7 +258,9 @@ Task<Result<void>> find_identity(Env& env, ServerConfig& config) {
                                           .others = config.seeds,
                                           .founds = config.bootstraps && config.seeds.empty(),
                                           .cluster = config.founds,
-                                          .listening = [] { tell_service_manager("READY=1"); }}));
+                                          .listening = [] { tell_service_manager("READY=1"); },
+                                          .name = config.name,
+                                          .trust = config.trust}));
   config.cluster = entry.cluster;
   config.seeds.insert(config.seeds.end(), entry.others.begin(), entry.others.end());
   if (entry.founds) {

@@ -19,6 +19,7 @@
 #include "core/base/ids.h"
 #include "core/env/task.h"
 #include "tools/dogfs/master_key/master_key_place.h"
+#include "tools/dogfs/server/server_trust.h"
 
 namespace CLI {
 class App;
@@ -38,6 +39,7 @@ struct ServerFlags {
   bool bootstrap = false;
   std::string cluster_id;  // hexadecimal, with bootstrap; empty: drawn
   std::vector<std::string> join;
+  TrustSettings trust;
   uint32_t id = 0;
   std::string name;
   std::string listen;

@@ -30,6 +30,14 @@ Task<Result<void>> run_with_metadata(Env& env, nodes::Client& client, ClientBody
   co_return done;
 }
 
+// A client that has reached no server of its cluster may have taken a key that was not meant.
+Error name_key(Error error, const std::optional<Profile>& profile,
+               const std::shared_ptr<trust::Trust>& trust) {
+  if (profile && error.is(Code::kDenied) && trust->mode() == trust::Mode::kOff)
+    error.message += fmt::format(" (the access key comes from {})", profile->source());
+  return error;
+}
+
 }  // namespace
 
 void add_stale_option(CLI::App& command) {
@@ -42,14 +50,23 @@ void add_stale_option(CLI::App& command) {
 void run_command(Output& output, const std::string& cluster, const ClientBody& body) {
   auto target = find_cluster(cluster);
   if (!target) return output.error(target.error());
+  const auto profile = target->profile();
+  if (!profile) return output.error(profile.error());
+  run_command(output, *target, *profile, body);
+}
+
+void run_command(Output& output, const ClusterTarget& target, const std::optional<Profile>& profile,
+                 const ClientBody& body) {
+  const auto trust = trust_of(profile);
+  if (!trust) return output.error(trust.error());
   const ClientBody metadata_body = [&body](Env& env, nodes::Client& client) {
     return run_with_metadata(env, client, body);
   };
   int signal = 0;
-  nodes::ClientOptions options = target->client_options();
+  nodes::ClientOptions options = target.client_options();
   options.stale = reads_stale;
-  const auto result = run_with_client(options, metadata_body, &signal, target->moved());
-  if (!result) output.error(target->explain(result.error()));
+  const auto result = run_with_trust(*trust, options, metadata_body, &signal, target.moved());
+  if (!result) output.error(target.explain(name_key(result.error(), profile, *trust)));
   if (signal != 0) output.set_exit_code(kSignalled + signal);
 }
 

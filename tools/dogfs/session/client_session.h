@@ -3,6 +3,7 @@
 // SIGINT or SIGTERM it gives up, and the program ends as after the signal.
 
 #include "tools/client/client_program.h"
+#include "tools/client/profile.h"
 
 namespace CLI {
 class App;
@@ -11,6 +12,7 @@ class App;
 namespace dogfs::tool {
 
 class Output;
+struct ClusterTarget;
 
 // --json and --cluster.
 void add_session_options(CLI::App& command, Output& output, std::string& cluster);
@@ -20,5 +22,8 @@ void add_stale_option(CLI::App& command);
 
 // Finds the cluster, runs the body with a client of it, reports the error and sets the exit code.
 void run_command(Output& output, const std::string& cluster, const ClientBody& body);
+// The same with this profile, in place of the user's.
+void run_command(Output& output, const ClusterTarget& target, const std::optional<Profile>& profile,
+                 const ClientBody& body);
 
 }  // namespace dogfs::tool

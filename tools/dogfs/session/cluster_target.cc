@@ -7,6 +7,7 @@
 
 #include "tools/dogfs/cli/setting_text.h"
 #include "tools/dogfs/cli/warning.h"
+#include "tools/dogfs/local_cluster/local_secrets.h"
 
 namespace dogfs::tool {
 namespace {
@@ -19,13 +20,26 @@ bool is_directory(const std::string& text) {
 Result<ClusterTarget> local_target(const std::filesystem::path& directory) {
   TRY(cluster, LocalCluster::open(directory));
   for (const std::string& warning : cluster.warnings()) warn(warning);
-  ClusterTarget target;
-  target.metadata = cluster.metadata_addresses();
-  target.local = std::move(cluster);
-  return target;
+  return ClusterTarget::of(cluster);
 }
 
 }  // namespace
+
+ClusterTarget ClusterTarget::of(const LocalCluster& cluster) {
+  return {.metadata = cluster.metadata_addresses(), .local = cluster};
+}
+
+Result<std::optional<Profile>> ClusterTarget::profile() const {
+  if (local) return find_profile(local->cluster(), metadata, local->directory());
+  return find_profile({}, metadata);
+}
+
+Result<void> run_as_owner(const LocalCluster& cluster, const ClientBody& body, int* signal) {
+  TRY(profile, admin_profile(cluster));
+  TRY(trust, trust_of(profile));
+  return run_with_trust(std::move(trust), ClusterTarget::of(cluster).client_options(), body, signal,
+                        cluster.moved());
+}
 
 nodes::ClientOptions ClusterTarget::client_options() const {
   nodes::ClientOptions options;

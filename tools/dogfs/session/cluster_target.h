@@ -11,6 +11,8 @@
 
 #include "core/base/error.h"
 #include "nodes/client/client.h"
+#include "tools/client/client_program.h"
+#include "tools/client/profile.h"
 #include "tools/dogfs/local_cluster/local_cluster.h"
 
 namespace CLI {
@@ -23,11 +25,18 @@ struct ClusterTarget {
   std::vector<Address> metadata;
   std::optional<LocalCluster> local;
 
+  static ClusterTarget of(const LocalCluster& cluster);
+  // That of the user for this cluster, as find_profile() gives it.
+  Result<std::optional<Profile>> profile() const;
   nodes::ClientOptions client_options() const;
   std::map<Address, Address> moved() const;  // for run_with_client
   // The same error, with what to do about it where that is known.
   Error explain(Error error) const;
 };
+
+// As run_with_client(), for whoever starts and stops this cluster: with the profile in its
+// directory, whatever the user's variables and logins say.
+Result<void> run_as_owner(const LocalCluster& cluster, const ClientBody& body, int* signal);
 
 void add_cluster_option(CLI::App& command, std::string& text);
 

@@ -1,0 +1,25 @@
+#pragma once
+// `dogfs bench security`: what TLS, capabilities and encryption at rest cost. An open and a secure
+// local cluster take turns in one run, so that each figure is a ratio to the open cluster's.
+
+#include <cstdint>
+#include <filesystem>
+
+#include "core/base/error.h"
+#include "core/base/limits.h"
+
+namespace dogfs::tool {
+
+class Output;
+
+struct SecurityBenchOptions {
+  std::filesystem::path directory;      // empty: a temporary one
+  uint64_t bytes = 256 * limits::kMiB;  // of a large file
+  uint32_t rounds = 3;
+  double seconds = 2;      // of each measurement of small files
+  uint32_t commands = 20;  // short ones, in each round
+};
+
+Result<void> run_security_bench(Output& output, const SecurityBenchOptions& options, int& signal);
+
+}  // namespace dogfs::tool

@@ -1,0 +1,186 @@
+#include "tools/client/profile.h"
+
+#include <algorithm>
+#include <charconv>
+#include <cstdlib>
+#include <fstream>
+#include <ranges>
+
+#include "tools/client/user_directories.h"
+
+namespace dogfs {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr size_t kProfileBytesMax = 64 << 10;
+
+std::string_view without_blanks(std::string_view text) {
+  constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
+  constexpr std::string_view kBlanks = " \t\r\n";
+  if (text.starts_with(kByteOrderMark)) text.remove_prefix(kByteOrderMark.size());
+  text.remove_prefix(std::min(text.find_first_not_of(kBlanks), text.size()));
+  return text.substr(0, text.find_last_not_of(kBlanks) + 1);
+}
+
+std::string variable(const char* name) {
+  const char* const value = std::getenv(name);
+  return std::string(without_blanks(value == nullptr ? "" : value));
+}
+
+// `server` and `fingerprint` may be repeated.
+bool take_line(Profile& profile, std::string_view name, std::string_view value) {
+  const auto once = [value](std::string& into) { return std::exchange(into, value).empty(); };
+  if (name == "access_key") return once(profile.credentials.access_key);
+  if (name == "secret_key") return once(profile.credentials.secret);
+  if (name == "cluster") {
+    const auto [rest, error] =
+        std::from_chars(value.begin(), value.end(), profile.cluster.value, 16);
+    return error == std::errc() && rest == value.end();
+  }
+  if (name == "server") {
+    const auto address = Address::parse(value);
+    if (address) profile.servers.push_back(*address);
+    return address.has_value();
+  }
+  if (name != "fingerprint") return false;
+  const auto fingerprint = trust::parse_fingerprint(value);
+  if (fingerprint) profile.credentials.authorities.push_back(*fingerprint);
+  return fingerprint.has_value();
+}
+
+// Takes all lines that it understands, so that a damaged profile is still found, and then refused.
+Result<void> read_lines(Profile& profile) {
+  std::ifstream file(profile.file, std::ios::binary);
+  if (!file) return fail(Code::kDenied, "cannot read the profile {}", profile.source());
+  std::string text(kProfileBytesMax, '\0');
+  file.read(text.data(), static_cast<std::streamsize>(text.size()));
+  text.resize(static_cast<size_t>(file.gcount()));
+  size_t number = 0;
+  size_t wrong = 0;
+  for (const auto part : std::views::split(text, '\n')) {
+    ++number;
+    const std::string_view line = without_blanks(std::string_view(part));
+    if (line.empty() || line.starts_with('#')) continue;
+    const size_t equals = line.find('=');
+    const bool taken = equals != std::string_view::npos &&
+                       take_line(profile, without_blanks(line.substr(0, equals)),
+                                 without_blanks(line.substr(equals + 1)));
+    if (!taken && wrong == 0) wrong = number;
+  }
+  if (wrong == 0) return {};
+  return fail(Code::kInvalid,
+              "line {} of the profile {} is not a valid cluster, server, fingerprint, access_key "
+              "or secret_key; write the profile again with: dogfs login",
+              wrong, profile.source());
+}
+
+bool is_profile_of(const fs::path& file, ClusterId cluster, const std::vector<Address>& servers) {
+  std::error_code error;
+  if (!fs::is_regular_file(file, error)) return false;
+  Profile profile{.file = file};
+  (void)read_lines(profile);
+  if (cluster) return profile.cluster == cluster;
+  return std::ranges::find_first_of(profile.servers, servers) != profile.servers.end();
+}
+
+}  // namespace
+
+std::string Profile::text() const {
+  std::string out = "# An access key for DogFS. Keep this file to yourself.\n";
+  out += fmt::format("cluster = {:016x}\n", cluster.value);
+  for (const Address& server : servers) out += fmt::format("server = {}\n", server.to_string());
+  for (const auto& authority : credentials.authorities)
+    out += fmt::format("fingerprint = {}\n", trust::fingerprint_text(authority));
+  return out + fmt::format("access_key = {}\nsecret_key = {}\n", credentials.access_key,
+                           credentials.secret);
+}
+
+Result<Profile> Profile::read(const fs::path& file) {
+  std::error_code error;
+  const fs::file_status status = fs::status(file, error);
+  if (error)
+    return fail(error == std::errc::permission_denied ? Code::kDenied : Code::kNotFound,
+                "cannot read the profile {}: {}", file.string(), error.message());
+  if ((status.permissions() & (fs::perms::group_all | fs::perms::others_all)) != fs::perms::none)
+    return fail(Code::kDenied,
+                "other users have access to the profile {0}, so it is not used; close it with: "
+                "chmod 600 {0}",
+                file.string());
+  Profile profile{.file = file};
+  TRY_VOID(read_lines(profile));
+  if (profile.credentials.access_key.empty() || profile.credentials.secret.empty())
+    return fail(Code::kInvalid,
+                "the profile {} lacks access_key or secret_key; write it again with: dogfs login",
+                file.string());
+  return profile;
+}
+
+std::string Profile::source() const { return file.empty() ? "DOGFS_ACCESS_KEY" : file.string(); }
+
+Result<std::optional<Profile>> profile_of_variables() {
+  Profile profile{.credentials = {.access_key = variable("DOGFS_ACCESS_KEY"),
+                                  .secret = variable("DOGFS_SECRET_KEY")}};
+  if (profile.credentials.access_key.empty() != profile.credentials.secret.empty())
+    return fail(Code::kInvalid, "set both DOGFS_ACCESS_KEY and DOGFS_SECRET_KEY, or neither");
+  if (profile.credentials.access_key.empty()) {
+    const std::string file = variable("DOGFS_PROFILE");
+    if (file.empty()) return std::nullopt;
+    TRY(named, Profile::read(file));
+    return named;
+  }
+  if (const std::string text = variable("DOGFS_FINGERPRINT"); !text.empty()) {
+    const auto fingerprint = trust::parse_fingerprint(text);
+    if (!fingerprint) return fail(fingerprint.error().in("DOGFS_FINGERPRINT"));
+    profile.credentials.authorities = {*fingerprint};
+  }
+  return profile;
+}
+
+fs::path login_file(ClusterId cluster) {
+  const fs::path directory = profiles_directory();
+  return directory.empty() ? directory : directory / fmt::format("{:016x}.profile", cluster.value);
+}
+
+std::optional<fs::path> find_login(ClusterId cluster, const std::vector<Address>& servers) {
+  std::error_code error;
+  if (cluster) {
+    const fs::path file = login_file(cluster);
+    return fs::exists(file, error) ? std::optional(file) : std::nullopt;
+  }
+  std::optional<fs::path> newest;
+  for (fs::directory_iterator entry(profiles_directory(), error), end; !error && entry != end;
+       entry.increment(error)) {
+    const fs::path& file = entry->path();
+    if (file.extension() != ".profile" || !is_profile_of(file, cluster, servers)) continue;
+    std::error_code gone;
+    if (!newest || fs::last_write_time(file, gone) > fs::last_write_time(*newest, gone))
+      newest = file;
+  }
+  return newest;
+}
+
+Result<std::optional<Profile>> find_profile(ClusterId cluster, const std::vector<Address>& servers,
+                                            const fs::path& directory) {
+  if (auto named = profile_of_variables(); !named || *named) return named;
+  std::optional<fs::path> file = find_login(cluster, servers);
+  std::error_code error;
+  if (!file && !directory.empty() && fs::exists(directory / kAdminProfileName, error))
+    file = directory / kAdminProfileName;
+  if (!file && directory.empty())
+    for (const fs::path& local : {fs::path(variable("DOGFS_CLUSTER")), last_cluster_directory()})
+      if (!file && !local.empty() && is_profile_of(local / kAdminProfileName, cluster, servers))
+        file = local / kAdminProfileName;
+  if (!file) return std::nullopt;
+  TRY(profile, Profile::read(*file));
+  return profile;
+}
+
+Result<std::shared_ptr<trust::Trust>> trust_of(const std::optional<Profile>& profile) {
+  if (!profile) return nullptr;
+  auto trust = trust::Trust::of_client(profile->credentials);
+  if (!trust) return fail(trust.error().in(profile->source()));
+  return trust;
+}
+
+}  // namespace dogfs

@@ -1,0 +1,28 @@
+#pragma once
+// The secrets in the directory of a local cluster, each for its owner alone:
+//
+//   DIR/root-key.json   the root key; an open cluster keeps it in DIR/gateway
+//   DIR/recovery.json   the recovery file, from which the first metadata servers certify themselves
+//   DIR/admin.profile   the root key for commands; the cluster counts as secure while it is there
+//   DIR/chunk-3/token   the join token of a server
+
+#include <filesystem>
+#include <optional>
+
+#include "tools/client/profile.h"
+#include "tools/dogfs/local_cluster/local_cluster.h"
+
+namespace dogfs::tool {
+
+std::filesystem::path root_key_file(const LocalCluster& cluster);
+std::filesystem::path recovery_file(const LocalCluster& cluster);
+std::filesystem::path admin_profile_file(const LocalCluster& cluster);
+std::filesystem::path token_file(const LocalCluster& cluster, const LocalNode& node);
+
+// Of a cluster that is created secure: writes those files that are missing. Does nothing once a
+// metadata server was started, or for another cluster.
+Result<void> make_secrets(const LocalCluster& cluster);
+// Nothing for an open cluster. Errors of Profile::read.
+Result<std::optional<Profile>> admin_profile(const LocalCluster& cluster);
+
+}  // namespace dogfs::tool

@@ -1,0 +1,33 @@
+#pragma once
+// RecoveryFile: all that brings back a secure cluster whose metadata servers are lost: its id, its
+// authority and its root key. Whoever reads it owns the cluster. JSON, for its owner alone.
+
+#include <filesystem>
+
+#include "core/base/ids.h"
+#include "core/trust/foundation.h"
+#include "tools/client/profile.h"
+#include "tools/dogfs/local_cluster/root_key.h"
+
+namespace dogfs::tool {
+
+// In the working directory, unless a command is told another file.
+inline constexpr std::string_view kRecoveryFileName = "dogfs-recovery.json";
+
+struct RecoveryFile {
+  ClusterId cluster;
+  trust::Foundation foundation;
+  RootKey::Pair root;
+
+  // With a new authority, and a new id where `cluster` is 0. kInvalid: the secret is too short.
+  static Result<RecoveryFile> make(ClusterId cluster, const RootKey::Pair& root);
+  // kNotFound, kDenied; kInvalid names the file and the fault.
+  static Result<RecoveryFile> read(const std::filesystem::path& path);
+  // Durably. kExists: no file is ever replaced.
+  Result<void> write(const std::filesystem::path& path) const;
+
+  // Of the root key, for the cluster at these servers.
+  Profile profile(std::vector<Address> servers) const;
+};
+
+}  // namespace dogfs::tool

@@ -1,0 +1,113 @@
+#include "tools/dogfs/security/first_allow.h"
+
+#include <nlohmann/json.hpp>
+
+#include "tools/dogfs/cli/output.h"
+#include "tools/dogfs/cli/text_file.h"
+#include "tools/dogfs/local_cluster/local_gateway.h"
+#include "tools/dogfs/local_cluster/local_secrets.h"
+#include "tools/dogfs/local_cluster/recovery_file.h"
+
+namespace dogfs::tool {
+namespace {
+
+// Users' secrets are wrapped with the gateways' root key, so another key is never made unasked.
+Result<RootKey::Pair> root_key_for(const SecurityRequest& request, const ClusterTarget& target) {
+  std::filesystem::path file = request.root_key;
+  const bool local_default = file.empty() && target.local;
+  if (file.empty()) file = target.local ? root_key_file(*target.local) : kRootKeyName;
+  if (!file_exists(file)) {
+    if (!request.new_root_key && (!local_default || has_gateway(*target.local)))
+      return fail(Code::kNotFound,
+                  "there is no {}; name the gateways' root key with --root-key. If this cluster "
+                  "never had a gateway, add --new-root-key",
+                  file.string());
+    if (request.step.dry_run) return new_root_key();
+    if (local_default) file = target.local->directory() / "root-key.json";
+  }
+  TRY(root, read_root_key(file));
+  return root.key;
+}
+
+Result<RecoveryFile> recovery_for(const SecurityRequest& request, const ClusterTarget& target,
+                                  const nodes::SecurityReport& report,
+                                  const std::filesystem::path& file) {
+  if (report.state.version == 0) {
+    if (file_exists(file))
+      return fail(Code::kExists,
+                  "{} exists, and is not of this cluster's authority; name a new file with "
+                  "--recovery-file",
+                  file.string());
+    TRY(root, root_key_for(request, target));
+    return RecoveryFile::make(report.cluster, root);
+  }
+  auto written = RecoveryFile::read(file);
+  if (written &&
+      std::ranges::count(report.state.fingerprints(), written->foundation.fingerprint()) > 0)
+    return written;
+  return fail(Code::kDenied, "this cluster has its authority already; log in first: dogfs login");
+}
+
+struct Installation {
+  Output& output;
+  const SecurityRequest& request;
+  RecoveryFile recovery;
+  std::filesystem::path file;
+  bool is_written;  // by an attempt before
+  bool taken = false;
+};
+
+Task<Result<void>> install(Env& env, nodes::SecurityAdmin& admin, Installation& work) {
+  const SecurityChange change = [&](nodes::SecurityStep step) {
+    return admin.install(work.recovery.foundation, step);
+  };
+  CO_TRY_VOID(co_await show_security_plan(work.output, work.request.step, change));
+  if (work.request.step.dry_run) co_return Result<void>();
+  if (!work.is_written) CO_TRY_VOID(work.recovery.write(work.file));
+  if (const auto done = co_await change(work.request.step); !done) {
+    std::error_code error;
+    if (!work.is_written && !done.error().is(Code::kUnknown))
+      std::filesystem::remove(work.file, error);
+    co_return fail(done.error());
+  }
+  work.taken = true;
+  work.output.object({{"recovery_file", work.file.string()}});
+  work.output.line(fmt::format("{} holds all keys of this cluster: move it to a safe place",
+                               work.file.string()));
+  co_return co_await wait_until_followed(env, admin, work.output, work.request.no_wait, change);
+}
+
+Result<std::filesystem::path> save_root_profile(const ClusterTarget& target,
+                                                const Profile& profile) {
+  if (!target.local) return save_login(profile);
+  TRY_VOID(
+      write_secret_file(admin_profile_file(*target.local), profile.text(), Existing::kReplace));
+  return admin_profile_file(*target.local);
+}
+
+}  // namespace
+
+Result<std::optional<Profile>> allow_first(Output& output, const SecurityRequest& request,
+                                           const ClusterTarget& target,
+                                           const nodes::SecurityReport& report) {
+  std::filesystem::path file = request.recovery_file;
+  if (file.empty()) file = target.local ? recovery_file(*target.local) : kRecoveryFileName;
+  TRY(recovery, recovery_for(request, target, report, file));
+  Installation work{output, request, std::move(recovery), file, report.state.version > 0};
+  const auto done = ask_security(
+      target, first_contact(),
+      [&](Env& env, nodes::SecurityAdmin& admin) { return install(env, admin, work); });
+  if (!work.taken) {
+    TRY_VOID(done);
+    return std::nullopt;
+  }
+  Profile profile = work.recovery.profile(target.metadata);
+  TRY(saved, save_root_profile(target, profile));
+  profile.file = saved;
+  output.object({{"profile", saved.string()}});
+  output.line(fmt::format("your commands use the root key in {}", saved.string()));
+  TRY_VOID(done);
+  return profile;
+}
+
+}  // namespace dogfs::tool

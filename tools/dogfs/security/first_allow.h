@@ -1,0 +1,17 @@
+#pragma once
+// The first `dogfs admin security allow`: it gives a running, open cluster its authority and its
+// root key, and leaves a recovery file and a profile. It may be repeated after any interruption.
+
+#include <optional>
+
+#include "tools/dogfs/security/security_steps.h"
+
+namespace dogfs::tool {
+
+// Blocks. The root key's profile, once the cluster has an authority; nothing after --dry-run.
+// `report`: what the cluster told a caller without a key.
+Result<std::optional<Profile>> allow_first(Output& output, const SecurityRequest& request,
+                                           const ClusterTarget& target,
+                                           const nodes::SecurityReport& report);
+
+}  // namespace dogfs::tool

@@ -1,0 +1,199 @@
+#include "tools/dogfs/security/security_commands.h"
+
+#include <CLI/CLI.hpp>
+#include <nlohmann/json.hpp>
+
+#include "tools/dogfs/cli/output.h"
+#include "tools/dogfs/cli/text_file.h"
+#include "tools/dogfs/local_cluster/recovery_file.h"
+#include "tools/dogfs/security/first_allow.h"
+#include "tools/dogfs/security/security_view.h"
+
+namespace dogfs::tool {
+namespace {
+
+using nodes::SecurityStep;
+
+template <void (*kShow)(Output&, const nodes::SecurityReport&)>
+Task<Result<void>> show_report(SecuritySession session) {
+  CO_TRY(report, co_await session.admin.report());
+  kShow(session.context.output, report);
+  co_return Result<void>();
+}
+
+// --- Modes ---
+
+template <trust::Mode kMode>
+Task<Result<void>> move_to(SecuritySession session) {
+  // Before the door closes, for users who were added by an older program.
+  if (kMode == trust::Mode::kRequire && session.profile)
+    CO_TRY_VOID(co_await publish_users(session));
+  CO_TRY_VOID(co_await plan_and_change(
+      session, [&](SecurityStep step) { return session.admin.set_mode(kMode, step); }));
+  if (kMode == trust::Mode::kAllow) CO_TRY_VOID(co_await publish_users(session));
+  co_return Result<void>();
+}
+
+// Whoever has a key never asks without it. Only a cluster without an authority needs more than a
+// change of mode, and such a cluster knows no key.
+Result<void> allow(Output& output, const SecurityRequest& request) {
+  TRY(target, find_cluster(request.cluster));
+  TRY(profile, target.profile());
+  if (profile) {
+    run_security(output, request, target, profile, move_to<trust::Mode::kAllow>);
+    return {};
+  }
+  TRY(report, security_report(target, nullptr));
+  TRY(root, allow_first(output, request, target, report));
+  if (root) run_security(output, request, target, root, publish_users);
+  return {};
+}
+
+// --- The authority and its recovery file ---
+
+Result<void> write_recovery(const SecuritySession& session, const nodes::SecurityReport& report,
+                            trust::Foundation foundation, const std::filesystem::path& file) {
+  const trust::ClientCredentials& root = session.profile->credentials;
+  const RecoveryFile recovery{.cluster = report.cluster,
+                              .foundation = std::move(foundation),
+                              .root = {root.access_key, root.secret}};
+  TRY_VOID(recovery.write(file));
+  session.context.output.object({{"recovery_file", file.string()}});
+  session.context.output.line(
+      fmt::format("{} holds all keys of this cluster: move it to a safe place", file.string()));
+  return {};
+}
+
+Task<Result<nodes::SecurityReport>> report_to_root(SecuritySession session) {
+  CO_TRY(report, co_await session.admin.report());
+  if (report.state.version == 0)
+    co_return fail(Code::kPrecondition, "this cluster has no authority; see: dogfs admin security");
+  if (!is_root_key(report.state, session.profile))
+    co_return fail(Code::kDenied, "this takes the root key: dogfs login --root-key FILE");
+  co_return report;
+}
+
+Task<Result<void>> write_recovery_again(SecuritySession session) {
+  CO_TRY(report, co_await report_to_root(session));
+  CO_TRY(foundation, co_await session.admin.foundation());
+  co_return write_recovery(session, report, std::move(foundation), session.request.name);
+}
+
+Task<Result<void>> replace_authority(SecuritySession session) {
+  const SecurityRequest& request = session.request;
+  CO_TRY(report, co_await report_to_root(session));
+  CO_TRY(next, co_await session.admin.next_foundation());
+  const SecurityChange change = [&](SecurityStep step) {
+    return session.admin.install(next, step);
+  };
+  Output& output = session.context.output;
+  CO_TRY_VOID(co_await show_security_plan(output, request.step, change));
+  if (request.step.dry_run) co_return Result<void>();
+  CO_TRY_VOID(write_recovery(session, report, next, request.name));
+  CO_TRY_VOID(co_await change(request.step));
+  CO_TRY_VOID(co_await wait_until_followed(session.context.env, session.admin, output,
+                                           request.no_wait, change));
+  output.line("the old authority counts until: dogfs admin authority retire");
+  co_return Result<void>();
+}
+
+Task<Result<void>> retire_authorities(SecuritySession session) {
+  CO_TRY_VOID(co_await report_to_root(session));
+  CO_TRY_VOID(co_await plan_and_change(
+      session, [&](SecurityStep step) { return session.admin.retire_authorities(step); }));
+  if (session.request.step.dry_run) co_return Result<void>();
+  CO_TRY_VOID(co_await publish_users(session));
+  if (session.profile->file.empty()) co_return Result<void>();
+  CO_TRY(report, co_await session.admin.report());
+  Profile profile = *session.profile;
+  profile.credentials.authorities = report.state.fingerprints();
+  co_return write_secret_file(profile.file, profile.text(), Existing::kReplace);
+}
+
+// --- Servers' certificates ---
+
+Task<Result<void>> renew_certificates(SecuritySession session) {
+  co_return co_await plan_and_change(
+      session, [&](SecurityStep step) { return session.admin.renew(session.request.name, step); });
+}
+
+// The server will never follow, and locking it out is the purpose.
+Task<Result<void>> revoke_certificate(SecuritySession session) {
+  const SecurityRequest& request = session.request;
+  CO_TRY(plan, co_await session.admin.revoke(request.name, request.step));
+  print_plan(session.context.output, plan, request.step.dry_run);
+  co_return Result<void>();
+}
+
+void add_mode_commands(CLI::App& admin, Output& output, PublishUsers publish) {
+  SecurityCommand security = add_security_command(
+      admin, output, "security", "Show what is open, what expires, and the command that closes it",
+      show_report<show_security>);
+  CLI::App& modes = security.command.may_have_subcommand().app();
+  add_security_command(modes, output, "off", "Ask nobody for a proof", move_to<trust::Mode::kOff>)
+      .with_plan();
+  SecurityCommand first = add_security_command(
+      modes, output, "allow", "Give all servers certificates, and still serve everybody", nullptr);
+  first.request->publish = publish;
+  first.with_plan()
+      .command
+      .option("--root-key", first.request->root_key,
+              "File with the gateways' root key (dogfs-root-key.json); not needed for a local "
+              "cluster")
+      .flag("--new-root-key", first.request->new_root_key,
+            "Make that file: the cluster never had a gateway")
+      .option("--recovery-file", first.request->recovery_file,
+              "New file for the cluster's keys (dogfs-recovery.json)")
+      .on_run([&output, request = first.request] {
+        if (const auto done = allow(output, *request); !done) output.error(done.error());
+      });
+  add_security_command(modes, output, "require", "Serve only those who prove who they are",
+                       move_to<trust::Mode::kRequire>)
+      .with_plan()
+      .request->publish = publish;
+  SecurityCommand again = add_security_command(
+      modes, output, "recovery-file", "Write the recovery file again", write_recovery_again);
+  again.command.argument("FILE", again.request->name, "A new file");
+}
+
+void add_certificate_commands(CLI::App& admin, Output& output) {
+  CLI::App& group = *admin.add_subcommand("certificate", "List, renew and revoke servers' keys");
+  group.require_subcommand(1);
+  add_security_command(group, output, "list", "List the keys of all servers",
+                       show_report<show_certificates>);
+  SecurityCommand renew =
+      add_security_command(group, output, "renew",
+                           "Have servers replace their keys while they serve", renew_certificates);
+  renew.with_plan().command.argument("SERVER", renew.request->name, "Its name; else all", "");
+  SecurityCommand revoke =
+      add_security_command(group, output, "revoke",
+                           "Lock a server out at once, without removing it", revoke_certificate);
+  revoke.command.argument("SERVER", revoke.request->name, "Its name, or the fingerprint of a key")
+      .flag("--dry-run", revoke.request->step.dry_run, "Show what would be done, and do nothing")
+      .flag("--force", revoke.request->step.force, "Go on although the cluster needs that server");
+}
+
+void add_authority_commands(CLI::App& admin, Output& output, PublishUsers publish) {
+  CLI::App& group =
+      *admin.add_subcommand("authority", "Replace the key that signs servers' certificates");
+  group.require_subcommand(1);
+  SecurityCommand replace = add_security_command(
+      group, output, "replace", "Bring in a new authority; all servers renew their keys",
+      replace_authority);
+  replace.with_plan().command.argument("FILE", replace.request->name, "The new recovery file");
+  add_security_command(group, output, "retire", "Stop trusting all authorities but the newest",
+                       retire_authorities)
+      .with_plan()
+      .request->publish = publish;
+}
+
+}  // namespace
+
+void add_security_commands(CLI::App& admin, Output& output, PublishUsers publish) {
+  add_mode_commands(admin, output, publish);
+  add_token_commands(admin, output);
+  add_certificate_commands(admin, output);
+  add_authority_commands(admin, output, publish);
+}
+
+}  // namespace dogfs::tool

@@ -1,0 +1,72 @@
+#pragma once
+// What the commands share that change a cluster's security: their options, the plan that they
+// print first, and waiting until every server has followed.
+
+#include <filesystem>
+#include <functional>
+#include <string>
+
+#include "tools/dogfs/cli/command.h"
+#include "tools/dogfs/cli/context.h"
+#include "tools/dogfs/session/security_session.h"
+
+namespace dogfs::tool {
+
+// Lets the users' access keys serve native clients, under this authority. It belongs to the part of
+// the program that has the gateway. Returns notes for a person.
+using PublishUsers = Task<Result<std::vector<std::string>>> (*)(Context, std::string root_secret,
+                                                                trust::Fingerprint authority);
+
+struct SecurityRequest {
+  std::string cluster;
+  std::string name;  // of a server or a token; of a file
+  std::string root_key;
+  std::string recovery_file;
+  std::string role;
+  std::string lifetime = "1h";
+  bool new_root_key = false;
+  bool no_wait = false;
+  nodes::SecurityStep step;
+  PublishUsers publish = nullptr;
+};
+
+// All of it outlives the command's task.
+struct SecuritySession {
+  Context context;
+  nodes::SecurityAdmin& admin;
+  const SecurityRequest& request;
+  const ClusterTarget& target;
+  const std::optional<Profile>& profile;
+};
+using SecurityPerform = Task<Result<void>> (*)(SecuritySession);
+
+struct SecurityCommand {
+  Command command;
+  std::shared_ptr<SecurityRequest> request;
+  // --dry-run, --force and --no-wait.
+  SecurityCommand& with_plan();
+};
+// Runs `perform` with the user's profile.
+SecurityCommand add_security_command(CLI::App& parent, Output& output, const std::string& name,
+                                     const std::string& what, SecurityPerform perform);
+// Blocks; reports the error itself.
+void run_security(Output& output, const SecurityRequest& request, const ClusterTarget& target,
+                  const std::optional<Profile>& profile, SecurityPerform perform);
+
+void print_plan(Output& output, const nodes::SecurityPlan& plan, bool dry_run);
+using SecurityChange = std::function<Task<Result<nodes::SecurityPlan>>(nodes::SecurityStep)>;
+// Prints the plan. kPrecondition when it locks somebody out, without --force.
+Task<Result<void>> show_security_plan(Output& output, nodes::SecurityStep step,
+                                      SecurityChange change);
+// The plan, then the change, then wait_until_followed().
+Task<Result<void>> plan_and_change(SecuritySession session, SecurityChange change);
+// Until every server holds the new state, unless the request says --no-wait. `again` is called
+// while some do not.
+Task<Result<void>> wait_until_followed(Env& env, nodes::SecurityAdmin& admin, Output& output,
+                                       bool no_wait, SecurityChange again = {});
+
+// Publishes the users' keys if the session has the root key, and else says that it cannot.
+Task<Result<void>> publish_users(SecuritySession session);
+bool is_root_key(const trust::State& state, const std::optional<Profile>& profile);
+
+}  // namespace dogfs::tool

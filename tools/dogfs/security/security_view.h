@@ -1,0 +1,16 @@
+#pragma once
+// A cluster's security for people and for scripts. These functions only print: text, or with
+// --json one object for the report and for each row of a list.
+
+#include "nodes/client/security_admin.h"
+
+namespace dogfs::tool {
+
+class Output;
+
+// What is open, what expires, and the next command.
+void show_security(Output& output, const nodes::SecurityReport& report);
+void show_tokens(Output& output, const nodes::SecurityReport& report);
+void show_certificates(Output& output, const nodes::SecurityReport& report);
+
+}  // namespace dogfs::tool

@@ -1,0 +1,109 @@
+#include "tools/dogfs/server/server_trust.h"
+
+#include <CLI/CLI.hpp>
+
+#include "tools/dogfs/cli/text_file.h"
+#include "tools/dogfs/local_cluster/recovery_file.h"
+#include "tools/dogfs/server/server_config.h"
+
+namespace dogfs::tool {
+namespace {
+
+bool has_own_key(const ServerConfig& config) {
+  return file_exists(std::filesystem::path(config.data_directory) / "trust");
+}
+
+void warn_if_exposed(const std::string& file, ServerConfig& config) {
+  using std::filesystem::perms;
+  std::error_code error;
+  if ((std::filesystem::status(file, error).permissions() & perms::others_read) != perms::none)
+    config.warnings.push_back(fmt::format("all users may read {0}; close it: chmod 600 {0}", file));
+}
+
+Result<void> apply_token(const TrustSettings& settings, bool metadata, ServerConfig& config) {
+  std::string text = settings.token;
+  if (!settings.token_file.empty()) {
+    auto read = read_small_file(settings.token_file);
+    if (!read && read.error().is(Code::kNotFound) && has_own_key(config)) return {};
+    if (!read) return fail(read.error().in("the token file"));
+    warn_if_exposed(settings.token_file, config);
+    text = *std::move(read);
+  }
+  const auto token = trust::JoinToken::parse(text);
+  if (!token)
+    return fail(token.error().in(settings.token.empty() ? settings.token_file : "--token"));
+  if ((token->role == trust::Role::kMetadata) != metadata)
+    return fail(Code::kInvalid,
+                "this token is for a {} server; make the right one with: dogfs admin token create "
+                "--role {}",
+                metadata ? "chunk" : "metadata", metadata ? "meta" : "chunk");
+  // The addresses in a server.json are exact, also in a copied cluster.
+  if (config.metadata.empty())
+    for (const Address& server : token->servers)
+      if (std::ranges::count(config.seeds, server) == 0) config.seeds.push_back(server);
+  config.trust.token = *token;
+  return {};
+}
+
+Result<void> make_recovery_file(const std::string& file, const ServerConfig& config) {
+  std::error_code error;
+  for (std::filesystem::directory_iterator entry(config.data_directory, error), end;
+       !error && entry != end; entry.increment(error))
+    if (entry->path().filename() != "lost+found")
+      return fail(Code::kInvalid,
+                  "--secure creates a new cluster, and {} is not empty; to make a running cluster "
+                  "secure, see: dogfs admin security",
+                  config.data_directory);
+  TRY(recovery, RecoveryFile::make(config.founds, new_root_key()));
+  return recovery.write(file);
+}
+
+Result<void> apply_recovery(const TrustSettings& settings, ServerConfig& config) {
+  const std::string& file = settings.recovery_file;
+  if (!file_exists(file) && has_own_key(config)) return {};
+  if (!file_exists(file) && settings.secure) {
+    TRY_VOID(make_recovery_file(file, config));
+    config.warnings.push_back(fmt::format(
+        "{0} is new and holds all keys of this cluster. Log in with: dogfs login --root-key {0}; "
+        "then move the file to a safe place",
+        file));
+  }
+  TRY(recovery, RecoveryFile::read(file));
+  warn_if_exposed(file, config);
+  const ClusterId meant = config.cluster ? config.cluster : config.founds;
+  if (meant && meant != recovery.cluster)
+    return fail(Code::kInvalid, "{} is the recovery file of cluster {:016x}, not of {:016x}", file,
+                recovery.cluster.value, meant.value);
+  config.founds = recovery.cluster;
+  config.trust.foundation = std::move(recovery.foundation);
+  return {};
+}
+
+}  // namespace
+
+void add_token_flags(CLI::App& command, TrustSettings& settings) {
+  command.add_option("--token", settings.token,
+                     "Join token of a secure cluster, which also names its metadata servers. The "
+                     "variable or a file keeps it out of the list of processes");
+  command.add_option("--token-file", settings.token_file, "File that holds the join token");
+}
+
+void add_recovery_flags(CLI::App& command, TrustSettings& settings) {
+  command.add_option("--recovery-file", settings.recovery_file,
+                     "With --bootstrap: bring back the secure cluster of this file");
+  command.add_flag("--secure", settings.secure,
+                   "With --bootstrap: create a secure cluster, and write its --recovery-file");
+}
+
+Result<void> apply_trust(const TrustSettings& settings, bool metadata, ServerConfig& config) {
+  const int given = int{!settings.token.empty()} + int{!settings.token_file.empty()} +
+                    int{!settings.recovery_file.empty()};
+  if (given > 1) return fail(Code::kInvalid, "give one of a token, its file and a recovery file");
+  if (settings.secure && settings.recovery_file.empty())
+    return fail(Code::kInvalid, "--secure needs --recovery-file: the place for the cluster's keys");
+  if (given == 0) return {};
+  if (!settings.recovery_file.empty()) return apply_recovery(settings, config);
+  return apply_token(settings, metadata, config);
+}
+
+}  // namespace dogfs::tool

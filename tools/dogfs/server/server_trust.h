@@ -1,0 +1,31 @@
+#pragma once
+// How a server comes into a secure cluster, as its flags or its server.json say: by a join token,
+// or by the recovery file. Both are needed only until the server has its certificate.
+
+#include <string>
+
+#include "core/base/error.h"
+
+namespace CLI {
+class App;
+}
+
+namespace dogfs::tool {
+
+struct ServerConfig;
+
+struct TrustSettings {
+  std::string token;
+  std::string token_file;
+  std::string recovery_file;  // of a metadata server
+  bool secure = false;        // makes the recovery file
+};
+
+void add_token_flags(CLI::App& command, TrustSettings& settings);
+void add_recovery_flags(CLI::App& command, TrustSettings& settings);
+
+// Reads the files, and fills in `trust`, `founds` and the token's addresses. The data directory of
+// the configuration must be known. kInvalid, kNotFound, kDenied.
+Result<void> apply_trust(const TrustSettings& settings, bool metadata, ServerConfig& config);
+
+}  // namespace dogfs::tool
