@@ -26,7 +26,8 @@ class Cluster:
         self.environment = {name: value for name, value in os.environ.items()
                             if not name.startswith("DOGFS_")}
         self.environment |= {"DOGFS_CLUSTER": str(directory),
-                             "XDG_STATE_HOME": str(directory.parent)}
+                             "XDG_STATE_HOME": str(directory.parent),
+                             "XDG_CONFIG_HOME": str(directory.parent)}
 
     def start(self, *words: object, **options: typing.Any) -> subprocess.Popen[bytes]:
         return subprocess.Popen([str(word) for word in (self.program, *words)],

@@ -189,6 +189,7 @@ class Page:
         self.shell = Shell(place, environment | {
             "HOME": str(place / "home"), "TMPDIR": str(place / "tmp"),
             "XDG_STATE_HOME": str(place / "home/state"),
+            "XDG_CONFIG_HOME": str(place / "home/config"),
             "PATH": f"{work}/build/release:{os.environ['PATH']}"})
 
     def put_in(self, text: str) -> str:
