@@ -52,7 +52,10 @@ Task<Result<PutResult>> FileWriter::put(std::string path) {
   if (!small) co_return fail(refusal(small.error()));
   read_whole_ = small->has_value();
   const bool packs = *small && (*small)->size() > inline_bytes_;
-  CO_TRY_VOID(co_await choose_key(path, packs && !MUTANT("M258")));
+  const bool empty = *small && (*small)->empty();
+  // An empty file has nothing to hide, but S3 tells of an empty object how it is encrypted.
+  if (!empty || options_.object || names_key())
+    CO_TRY_VOID(co_await choose_key(path, empty || (packs && !MUTANT("M258"))));
   if (*small) co_return co_await put_small(std::move(path), **std::move(small));
   co_return co_await upload(std::move(path));
 }

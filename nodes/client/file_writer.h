@@ -64,6 +64,7 @@ class FileWriter {
   Task<Result<std::optional<Buffer>>> read_small();
   Task<Result<PutResult>> put_small(std::string path, Buffer content);
   Task<Result<void>> choose_key(std::string path, bool ask);
+  bool names_key() const;
   Task<Result<bool>> must_encrypt_after_all(std::string path, Error refused);
   void encrypt_source();
   uint64_t plain_bytes(uint64_t stored_bytes) const;

@@ -5,11 +5,15 @@
 
 namespace dogfs::nodes {
 
+bool FileWriter::names_key() const {
+  return !options_.encryption.key_name.empty() || !options_.encryption.customer_key.empty();
+}
+
 // Without `ask`, a client that has met no encrypted directory tries plain bytes first: the leader
 // refuses those before any is stored. A pack would have them by then.
 Task<Result<void>> FileWriter::choose_key(std::string path, bool ask) {
   PutEncryption wanted = options_.encryption;
-  if (wanted.key_name.empty() && wanted.customer_key.empty()) {
+  if (!names_key()) {
     DirectoryLayouts& layouts = parts_.packer.layouts();
     if (!ask && !layouts.may_be_encrypted(path)) co_return Result<void>();
     const auto layout =

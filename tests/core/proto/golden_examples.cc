@@ -369,6 +369,7 @@ Examples<Operation> operation_examples() {
     add(out, next);
   }
   std::ranges::move(object_operation_examples(), std::back_inserter(out));
+  std::ranges::move(encryption_operation_examples(), std::back_inserter(out));
   return out;
 }
 
@@ -439,6 +440,7 @@ Examples<Query> query_examples() {
                                               .after = {},
                                               .labels = {next.text("a"), next.text("b")}});
   std::ranges::move(object_query_examples(), std::back_inserter(out));
+  std::ranges::move(encryption_query_examples(), std::back_inserter(out));
   return out;
 }
 
@@ -466,6 +468,7 @@ Examples<Answer> answer_examples() {
                                                .more = true});
   out.emplace_back("block", located(next));
   std::ranges::move(object_answer_examples(), std::back_inserter(out));
+  std::ranges::move(encryption_answer_examples(), std::back_inserter(out));
   return out;
 }
 

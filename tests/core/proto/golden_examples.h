@@ -23,6 +23,10 @@ Examples<metadata::Operation> object_operation_examples();
 Examples<metadata::Reply> object_reply_examples();
 Examples<metadata::Query> object_query_examples();
 Examples<metadata::Answer> object_answer_examples();
+// Behind those (encryption_examples.cc).
+Examples<metadata::Operation> encryption_operation_examples();
+Examples<metadata::Query> encryption_query_examples();
+Examples<metadata::Answer> encryption_answer_examples();
 
 metadata::Asker asker_example();
 placement::Node node_example();

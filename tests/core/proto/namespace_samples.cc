@@ -17,6 +17,13 @@ using metadata::Reply;
 
 namespace {
 
+template <class T>
+T first_of_kind(const Examples<T>& examples, size_t kind) {
+  for (const auto& [name, example] : examples)
+    if (example.index() == kind) return example;
+  UNREACHABLE("there is no example of kind {}", kind);
+}
+
 Sha256Digest digest(Random& random) { return Sha256::of(text(random)); }
 std::optional<Sha256Digest> maybe_digest(Random& random) {
   if (random.chance(1, 2)) return std::nullopt;
@@ -140,7 +147,7 @@ std::vector<metadata::StrayShard> strays(Random& random) {
 }
 
 Operation repair_operation(size_t kind, Random& random) {
-  if (kind >= 50) return object_operation_examples().at(kind - 50).second;
+  if (kind >= 50) return first_of_kind(operation_examples(), kind);
   if (kind == 49)
     return metadata::RecordRollback{Incarnation(static_cast<uint16_t>(small(random)))};
   if (kind == 48)
@@ -542,7 +549,7 @@ metadata::BlockReferrers referrers(Random& random) {
 }
 
 Answer answer(size_t kind, Random& random) {
-  if (kind >= 8) return object_answer_examples().at(kind - 8).second;
+  if (kind >= 8) return first_of_kind(answer_examples(), kind);
   switch (kind) {
     case 0: return attributes(random);
     case 1:
@@ -602,7 +609,7 @@ Answer answer(size_t kind, Random& random) {
 }
 
 Query query(size_t kind, Random& random) {
-  if (kind >= 8) return object_query_examples().at(kind - 8).second;
+  if (kind >= 8) return first_of_kind(query_examples(), kind);
   switch (kind) {
     case 0: return metadata::StatQuery{.path = text(random)};
     case 1:

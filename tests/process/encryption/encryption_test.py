@@ -96,7 +96,8 @@ class LocalCluster(Case):
         for size in SIZES:
             self.assert_reads(f"/vault/{size}", content(size))
             found = self.stat(f"/vault/{size}")
-            self.assertEqual((found["bytes"], found["encryption"]), (size, "aes-256-gcm"))
+            self.assertEqual(found["bytes"], size)
+            self.assertEqual(found["encryption"], "aes-256-gcm" if size else "none")
         self.dogfs("admin", "export", "names.jsonl")
         exported = (self.place / "names.jsonl").read_bytes()
         self.assertNotIn(TEXT, exported)
