@@ -184,6 +184,8 @@ Result<> check_removed_by(const Asker* asker, const std::vector<std::string_view
               shown(asker->user), shown(path));
 }
 
+std::string remover_mark(const Asker& asker) { return remover(&asker) + '-'; }
+
 Result<bool> goes_to_trash(const Tables& tables, const Resolved& target) {
   if (tables.settings().settings.trash_seconds == 0) return false;
   TRY_VOID(check_no_file(tables));

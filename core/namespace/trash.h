@@ -32,6 +32,9 @@ Result<> check_not_removed(const Tables& tables, std::string_view path);
 Result<> check_removed_by(const Asker* asker, const std::vector<std::string_view>& names,
                           std::string_view path);
 
+// What the names of the entries that this asker removed contain.
+std::string remover_mark(const Asker& asker);
+
 // Whether what was found is to be moved to the trash; else it goes for good, because there is none
 // or it lies there. kPrecondition when a file is in its place.
 Result<bool> goes_to_trash(const Tables& tables, const Resolved& target);

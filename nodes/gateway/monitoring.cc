@@ -52,7 +52,7 @@ void Monitoring::record(const HttpRequest& request, Duration took) {
       request.number,
       fmt::format("step=answer action={:?} status={} outcome={} ms={} user={:?} from={} path={:?}",
                   note.operation, note.status, outcome, to_ms(took), note.user, from, note.path));
-  if (request.method == "GET" || request.method == "HEAD" || request.method == "OPTIONS") return;
+  if (!is_audited(request)) return;
   telemetry->audit({.user = note.user,
                     .from = from,
                     .action = note.operation,

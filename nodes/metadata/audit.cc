@@ -44,6 +44,26 @@ struct AuditSubject {
   }
 };
 
+// Of an operation or a query; empty if it names none.
+std::string audited_path(const auto& request) {
+  return std::visit(
+      [](const auto& asked) {
+        std::string path;
+        if constexpr (requires { asked.opening; }) path = asked.opening.path;
+        if constexpr (requires { asked.path; })
+          if (!asked.path.empty()) path = asked.path;
+        return path;
+      },
+      request);
+}
+
+// A key that the cluster does not know has no name, and is told by its first bytes.
+std::string audited_user(const trust::Principal& principal) {
+  if (principal.role != trust::Role::kStranger || !principal.key) return principal.name;
+  constexpr size_t kShownBytes = 8;
+  return "key:" + crypto::to_hex(crypto::view(*principal.key).substr(0, kShownBytes));
+}
+
 // Never a secret.
 std::string audit_detail(const proto::ChangeTrustRequest& asked) {
   using Request = proto::ChangeTrustRequest;
@@ -121,12 +141,41 @@ Audit::Audit(Env& env, const rpc::Peer& peer, const metadata::Command& command) 
   *this = Audit(env, peer, std::string(metadata::operation_name(command.operation)),
                 std::move(subject->second));
   note_->path = std::move(subject->first);
-  if (command.asker) note_->user = command.asker->user;
+  name_asker(command.asker);
+}
+
+// A caller who proved nothing is whoever it says.
+void Audit::name_asker(const std::optional<metadata::Asker>& asker) {
+  if (!asker || asker->user == note_->user) return;
+  if (note_->user.empty())
+    note_->user = asker->user;
+  else
+    note_->detail += fmt::format("{}as {}", note_->detail.empty() ? "" : ", ", asker->user);
+}
+
+void Audit::refusal(Env& env, const rpc::Peer& peer, const metadata::Command& command) {
+  if (!keeps_audit_log(env)) return;
+  Audit audit(env, peer, command);
+  if (!audit.note_) {
+    audit = Audit(env, peer, std::string(metadata::operation_name(command.operation)), "");
+    audit.note_->path = audited_path(command.operation);
+    audit.name_asker(command.asker);
+  }
+  audit.ended(fail(Code::kDenied, "refused"));
+}
+
+void Audit::refusal(Env& env, const rpc::Peer& peer, const metadata::Question& question) {
+  if (!keeps_audit_log(env)) return;
+  Audit audit(env, peer, std::string(metadata::query_name(question.query)), "");
+  audit.note_->path = audited_path(question.query);
+  audit.name_asker(question.asker);
+  audit.ended(fail(Code::kDenied, "refused"));
 }
 
 Audit::Audit(Env& env, const rpc::Peer& peer, std::string action, std::string detail) {
   if (!keeps_audit_log(env)) return;
   note_ = std::make_unique<Note>(Note{.telemetry = env.telemetry(),
+                                      .user = audited_user(peer.principal),
                                       .from = peer.address.to_string(),
                                       .action = std::move(action),
                                       .detail = std::move(detail)});

@@ -8,6 +8,7 @@
 
 #include "core/env/env.h"
 #include "core/namespace/commands.h"
+#include "core/namespace/queries.h"
 #include "core/rpc/server.h"
 #include "core/rpc/types.h"
 
@@ -19,12 +20,17 @@ class Audit {
   // Of a call that changes servers or the group; empty if it only asks what would happen.
   Audit(Env& env, const rpc::Call& call);
 
+  // A request that was denied before it reached the state machine; also a step, or a query.
+  static void refusal(Env& env, const rpc::Peer& peer, const metadata::Command& command);
+  static void refusal(Env& env, const rpc::Peer& peer, const metadata::Question& question);
+
   // The bytes of a Response.
   void answered(std::string_view response) const;
   void ended(const Result<void>& outcome) const;
 
  private:
   Audit(Env& env, const rpc::Peer& peer, std::string action, std::string detail);
+  void name_asker(const std::optional<metadata::Asker>& asker);
 
   struct Note {
     Telemetry* telemetry = nullptr;

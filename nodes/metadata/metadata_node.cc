@@ -13,6 +13,7 @@
 #include "nodes/metadata/group_service.h"
 #include "nodes/metadata/keys/key_keeper.h"
 #include "nodes/metadata/metadata_service.h"
+#include "nodes/metadata/rights/request_service.h"
 #include "nodes/metadata/rollback_guard.h"
 #include "nodes/metadata/server_service.h"
 #include "nodes/metadata/shard_reports.h"
@@ -47,9 +48,10 @@ struct MetadataNode::Parts {
         trash(env, group, deletion),
         exports(env, group),
         keys(env, group, options.master_key),
-        service(options.raft.cluster, {env, group, raft->peers(), liveness, expiry, deletion,
-                                       append_tasks, compaction, exports, repair, strays, reports,
-                                       adoption, unreadable_files, rollback, trust, keys}),
+        service(options.raft.cluster,
+                {env, group, raft->peers(), liveness, deletion, append_tasks, compaction, exports,
+                 repair, strays, reports, adoption, unreadable_files, rollback, trust}),
+        requests({env, group, raft->peers(), expiry, rollback, keys, state.users()}),
         group_service(env, group, raft->peers(), raft->client(), raft->starts()),
         server_service(env, group, raft->peers(), liveness, reports, repair, rollback, trust),
         greetings(env, *raft, self),
@@ -63,6 +65,7 @@ struct MetadataNode::Parts {
     raft->set_gate([this] { return greetings.before_taking_part(); });
     raft->register_with(server);
     service.register_with(server);
+    requests.register_with(server);
     group_service.register_with(server);
     server_service.register_with(server);
     enrolment.register_with(server);
@@ -90,6 +93,7 @@ struct MetadataNode::Parts {
   Exports exports;
   KeyKeeper keys;
   MetadataService service;
+  RequestService requests;
   GroupService group_service;
   ServerService server_service;
   Greetings greetings;

@@ -8,9 +8,7 @@
 #include "core/proto/metadata.pb.h"
 #include "core/proto/namespace_codec.h"
 #include "nodes/metadata/adoption.h"
-#include "nodes/metadata/audit.h"
 #include "nodes/metadata/capabilities/renewal.h"
-#include "nodes/metadata/keys/key_keeper.h"
 #include "nodes/metadata/leader_replies.h"
 #include "nodes/metadata/registration.h"
 #include "nodes/metadata/repair.h"
@@ -56,13 +54,6 @@ void MetadataService::register_with(rpc::Server& server) {
                           Task<Result<rpc::Reply>> (MetadataService::*handler)(Call)) {
     server.handle(method, [this, handler](Call call) { return (this->*handler)(std::move(call)); });
   };
-  server.handle_directly(Method::kMetadataExecute, [this](Call call, rpc::Responder respond) {
-    execute(std::move(call), std::move(respond));
-  });
-  server.handle_directly(Method::kMetadataQuery, [this](Call call, rpc::Responder respond) {
-    query(std::move(call), std::move(respond));
-  });
-  handle(Method::kMetadataStaleQuery, &MetadataService::stale_query);
   handle(Method::kMetadataStatus, &MetadataService::status);
   handle(Method::kMetadataExport, &MetadataService::export_rows);
   handle(Method::kRegisterNode, &MetadataService::register_node);
@@ -73,72 +64,6 @@ void MetadataService::register_with(rpc::Server& server) {
 
 rpc::Reply MetadataService::redirect() const {
   return redirection(parts_.group.host().core(), parts_.peers);
-}
-
-// In the first moments of a cluster, and of a leader that has applied nothing yet. Said before the
-// log has it, it is no answer: the client asks again.
-Result<void> MetadataService::check_founded() const {
-  if (parts_.group.state().settings().cluster) return {};
-  return fail(Code::kUnavailable, "the cluster is still being created; try again in a moment");
-}
-
-void MetadataService::execute(rpc::Call call, rpc::Responder respond) {
-  const auto command = proto::decode_command(call.message.text());
-  if (!command) return respond(fail(command.error()));
-  if (metadata::leader_operation(command->operation) &&
-      !metadata::open_operation(command->operation))
-    return respond(fail(Code::kDenied, "only the leader itself proposes {}",
-                        metadata::operation_name(command->operation)));
-  if (!parts_.group.leading()) return respond(redirect());
-  if (auto founded = check_founded(); !founded) return respond(fail(std::move(founded).error()));
-  if (auto allowed = parts_.group.check_version(*command); !allowed)
-    return respond(fail(std::move(allowed).error()));
-  if (auto safe = parts_.rollback.check(command->operation); !safe)
-    return respond(fail(std::move(safe).error()));
-  if (metadata::needs_room(command->operation) && !parts_.group.host().core().has_room())
-    return respond(fail(Code::kNoSpace,
-                        "the disks of the metadata servers are full: until there is space, only "
-                        "reads and removals are possible"));
-  if (auto admitted = parts_.keys.admit(*command); !admitted)
-    return respond(fail(std::move(admitted).error()));
-  parts_.expiry.heard(*command);
-  parts_.group.execute(call.message.text(), [this, respond = std::move(respond),
-                                             audit = Audit(parts_.env, call.peer, *command)](
-                                                Result<Committed> committed) mutable {
-    if (committed) {
-      audit.answered(committed->reply.text());
-      return respond(leader_reply(committed->index, committed->reply.text()));
-    }
-    audit.ended(fail(committed.error()));
-    if (committed.error().is(Code::kNotLeader)) return respond(redirect());
-    respond(fail(std::move(committed).error()));
-  });
-}
-
-void MetadataService::query(rpc::Call call, rpc::Responder respond) {
-  auto asked = proto::decode_query(call.message.text());
-  if (!asked) return respond(fail(asked.error()));
-  if (!parts_.group.leading()) return respond(redirect());
-  if (auto founded = check_founded(); !founded) return respond(fail(std::move(founded).error()));
-  parts_.group.host().read_barrier([this, question = *std::move(asked),
-                                    respond = std::move(respond)](Result<LogIndex> safe) mutable {
-    if (safe) {
-      // The state may have moved on since; it holds at least what was acknowledged before the
-      // call.
-      const LogIndex index = parts_.group.host().applied();
-      return respond(leader_reply(index, proto::encode_answer(parts_.keys.answer(question))));
-    }
-    if (safe.error().is(Code::kNotLeader)) return respond(redirect());
-    respond(fail(std::move(safe).error()));
-  });
-}
-
-Task<Result<rpc::Reply>> MetadataService::stale_query(rpc::Call call) {
-  CO_TRY(question, proto::decode_query(call.message.text()));
-  CO_TRY_VOID(check_founded());
-  if (std::holds_alternative<metadata::KeyRingQuery>(question.query)) co_await parts_.keys.load();
-  const auto answer = parts_.keys.answer(question);
-  co_return leader_reply(parts_.group.host().applied(), proto::encode_answer(answer));
 }
 
 Task<Result<rpc::Reply>> MetadataService::export_rows(rpc::Call call) {

@@ -1,6 +1,6 @@
 #pragma once
-// MetadataService: what a metadata server answers to clients and to chunk servers. It checks what
-// came in, asks the group, and turns answers into messages. Owned by the metadata node, which
+// MetadataService: the status, exports, and the calls of chunk servers about themselves. It checks
+// what came in, asks the group, and turns answers into messages. Owned by the metadata node, which
 // registers it with its rpc server; one thread.
 
 #include <map>
@@ -11,7 +11,6 @@
 #include "nodes/metadata/append_tasks.h"
 #include "nodes/metadata/compaction.h"
 #include "nodes/metadata/deletion.h"
-#include "nodes/metadata/expiry.h"
 #include "nodes/metadata/exports.h"
 #include "nodes/metadata/liveness.h"
 #include "nodes/metadata/metadata_group.h"
@@ -28,7 +27,6 @@ class MetadataStatusReply;
 namespace dogfs::nodes {
 
 class Adoption;
-class KeyKeeper;
 class RollbackGuard;
 class ShardReports;
 class TrustBook;
@@ -41,7 +39,6 @@ class MetadataService {
     MetadataGroup& group;
     RaftPeers& peers;
     Liveness& liveness;
-    Expiry& expiry;
     Deletion& deletion;
     AppendTasks& append_tasks;
     Compaction& compaction;
@@ -53,17 +50,13 @@ class MetadataService {
     const UnreadableFiles& unreadable_files;
     RollbackGuard& rollback;
     TrustBook& trust;
-    KeyKeeper& keys;
   };
   MetadataService(ClusterId cluster, const Parts& parts) : cluster_(cluster), parts_(parts) {}
 
   void register_with(rpc::Server& server);
 
  private:
-  void execute(rpc::Call call, rpc::Responder respond);
-  void query(rpc::Call call, rpc::Responder respond);
   Task<Result<rpc::Reply>> status(rpc::Call call);
-  Task<Result<rpc::Reply>> stale_query(rpc::Call call);
   Task<Result<rpc::Reply>> export_rows(rpc::Call call);
   Task<Result<rpc::Reply>> register_node(rpc::Call call);
   Task<Result<rpc::Reply>> heartbeat(rpc::Call call);
@@ -74,7 +67,6 @@ class MetadataService {
   void add_orders(NodeId node, proto::HeartbeatReply& reply) const;
 
   rpc::Reply redirect() const;
-  Result<void> check_founded() const;
   void describe(const raft::Member& member, proto::MemberStatus& row) const;
   void describe_disks(proto::MetadataStatusReply& reply) const;
   // How many of the verdicts need not be told again.

@@ -28,21 +28,21 @@ class FrozenMetadata final : public ReplicatedState::Frozen {
 class RestoringMetadata final : public ReplicatedState::Restoring {
  public:
   RestoringMetadata(metadata::StateMachine::Restore restore, const metadata::StateMachine& machine,
-                    const std::function<void()>& restored)
-      : restore_(std::move(restore)), machine_(machine), restored_(restored) {}
+                    std::function<void()> restored)
+      : restore_(std::move(restore)), machine_(machine), restored_(std::move(restored)) {}
   Result<void> add(std::string_view piece) override { return restore_.add(piece); }
   Result<void> complete() override { return restore_.complete(); }
   Result<void> finish() override {
     TRY_VOID(restore_.finish());
     TRY_VOID(check_understood(machine_.settings()));
-    if (restored_) restored_();
+    restored_();
     return {};
   }
 
  private:
   metadata::StateMachine::Restore restore_;
   const metadata::StateMachine& machine_;
-  const std::function<void()>& restored_;
+  const std::function<void()> restored_;
 };
 
 }  // namespace
@@ -51,6 +51,7 @@ Result<Buffer> MetadataState::apply(LogIndex index, const Buffer& command) {
   TRY(decoded, proto::decode_command(command.text()));
   const metadata::Response response = machine_.apply(index, decoded);
   TRY_VOID(check_understood(machine_.settings()));
+  users_.applied(decoded.operation);
   if (trust_changed_ && std::holds_alternative<metadata::ChangeTrust>(decoded.operation))
     trust_changed_();
   return Buffer::take(proto::encode_response(response));
@@ -61,7 +62,10 @@ std::unique_ptr<ReplicatedState::Frozen> MetadataState::freeze() {
 }
 
 std::unique_ptr<ReplicatedState::Restoring> MetadataState::begin_restore() {
-  return std::make_unique<RestoringMetadata>(machine_.begin_restore(), machine_, trust_changed_);
+  return std::make_unique<RestoringMetadata>(machine_.begin_restore(), machine_, [this] {
+    users_.forget();
+    if (trust_changed_) trust_changed_();
+  });
 }
 
 }  // namespace dogfs::nodes

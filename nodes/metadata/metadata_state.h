@@ -6,6 +6,7 @@
 
 #include "core/namespace/state_machine.h"
 #include "nodes/metadata/replicated_state.h"
+#include "nodes/metadata/rights/user_directory.h"
 
 namespace dogfs::nodes {
 
@@ -19,11 +20,13 @@ class MetadataState final : public ReplicatedState {
 
   const metadata::StateMachine& machine() const { return machine_; }
   metadata::Snapshot freeze_rows() { return machine_.freeze(); }
+  rights::UserDirectory& users() { return users_; }
   // Called after an entry or a snapshot that may have changed the rows of trust.
   void when_trust_changes(std::function<void()> changed) { trust_changed_ = std::move(changed); }
 
  private:
   metadata::StateMachine machine_;
+  rights::UserDirectory users_{machine_};
   std::function<void()> trust_changed_;
 };
 

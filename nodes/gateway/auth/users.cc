@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <set>
 
+#include "core/crypto/signing.h"
 #include "core/env/env.h"
+#include "core/trust/trust.h"
 #include "nodes/gateway/auth/users_secret.h"
 
 namespace dogfs::nodes {
@@ -30,6 +32,18 @@ UserKey key_of(const UsersRecord& record, std::string_view root_secret) {
   return {.key = {.id = record.name, .secret = secret.value_or("")},
           .user_id = stored.user_id,
           .user = stored.user_name()};
+}
+
+bool knows_authority(const Env& env) {
+  return env.trust() != nullptr && !env.trust()->authorities().empty();
+}
+
+StoredKey with_public_half(const Env& env, const AccessKey& key, StoredKey stored) {
+  if (!knows_authority(env) || !trust::check_secret(key.secret)) return stored;
+  const crypto::Key seed = trust::client_seed(key.id, key.secret, trust::KeyUse::kClient);
+  stored.public_key = crypto::to_hex(crypto::view(crypto::public_key(seed)));
+  stored.endorsement = crypto::to_hex(trust::endorse(seed, env.trust()->authorities().front()));
+  return stored;
 }
 
 Result<void> check_key(const AccessKey& key) {
@@ -155,7 +169,8 @@ Task<Result<UserKey>> Users::add_key(std::string user, std::optional<AccessKey> 
   CO_TRY_VOID(check_key(key));
   const std::string wrapped =
       wrap_secret(root_secret_, owner_of_secret(key.id, found.id), key.secret);
-  const StoredKey stored{.user_id = found.id, .wrapped_secret = wrapped};
+  const StoredKey stored =
+      with_public_half(env_, key, {.user_id = found.id, .wrapped_secret = wrapped});
   const auto added =
       co_await records_.add(std::string(kKeyKind), {key.id, text_of_key(stored), {}});
   if (!added) co_return fail(with_subject(added.error(), "access key", key.id));
@@ -181,6 +196,37 @@ Task<Result<void>> Users::remove_key(std::string id) {
   const auto removed = co_await records_.remove(std::string(kKeyKind), id);
   if (!removed) co_return fail(with_subject(removed.error(), "access key", id));
   co_return Result<void>();
+}
+
+Task<Result<Users::Published>> Users::publish_keys() {
+  const std::string kind(kKeyKind);
+  CO_TRY(records, co_await records_.list(kind));
+  if (!knows_authority(env_))
+    co_return fail(Code::kPrecondition,
+                   "the cluster has no authority yet; run: dogfs admin security allow");
+  if (root_secret_.empty())
+    co_return fail(Code::kInvalid, "publishing access keys needs the secret of the root key");
+  Published out;
+  for (UsersRecord& record : records) {
+    UserKey key = key_of(record, root_secret_);
+    if (!trust::check_secret(key.key.secret)) {
+      auto& left_out = key.key.secret.empty() ? out.unreadable : out.short_secrets;
+      key.key.secret.clear();
+      left_out.push_back(std::move(key));
+      continue;
+    }
+    const StoredKey before = read_stored_key(record.text);
+    const StoredKey after = with_public_half(env_, key.key, before);
+    if (after == before) continue;
+    record.text = text_of_key(after);
+    const auto replaced = co_await records_.replace(kind, std::move(record));
+    if (replaced) ++out.changed;
+    // The key was removed meanwhile, or somebody else has published it.
+    if (!replaced && !replaced.error().is(Code::kNotFound) &&
+        !replaced.error().is(Code::kPrecondition))
+      co_return fail(replaced.error());
+  }
+  co_return out;
 }
 
 Task<Result<void>> Users::add_group(std::string name) {

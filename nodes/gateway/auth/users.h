@@ -58,6 +58,15 @@ class Users {
   Task<Result<UserKey>> find_key(std::string id);
   Task<Result<std::vector<UserKey>>> list_keys();
   Task<Result<void>> remove_key(std::string id);
+  // Makes all keys known to native clients, under the authority that this client believes. A new
+  // key is published at once, unless its maker knew no authority. Safe to repeat and to cut short.
+  // kPrecondition: this client has not reached the cluster over TLS. kInvalid: no root secret.
+  struct Published {
+    size_t changed = 0;
+    std::vector<UserKey> short_secrets = {};  // these serve S3 only; both lists have no secrets
+    std::vector<UserKey> unreadable = {};     // wrapped with another root key
+  };
+  Task<Result<Published>> publish_keys();
 
   Task<Result<void>> add_group(std::string name);
   Task<Result<UserGroup>> find_group(std::string name);

@@ -18,8 +18,14 @@ size_t trail_bytes(const AuditTrail::Record& record) {
 
 }  // namespace
 
+bool is_audited(const HttpRequest& request) {
+  constexpr int kForbidden = 403;
+  const bool reads = request.method == "GET" || request.method == "HEAD";
+  return reads ? request.note->status == kForbidden : request.method != "OPTIONS";
+}
+
 void AuditTrail::add(const HttpRequest& request, WallTime now) {
-  if (request.method == "GET" || request.method == "HEAD" || request.method == "OPTIONS") return;
+  if (!is_audited(request)) return;
   const RequestNote& note = *request.note;
   records_.push_back({.number = ++last_number_,
                       .time = now,

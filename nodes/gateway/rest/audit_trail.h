@@ -11,6 +11,9 @@
 
 namespace dogfs::nodes {
 
+// An answered request belongs in the audit log: a change, or a read that was denied.
+bool is_audited(const HttpRequest& request);
+
 class AuditTrail {
  public:
   struct Record {
@@ -26,7 +29,7 @@ class AuditTrail {
     size_t limit = 0;
   };
 
-  // Keeps an answered request unless it only reads. The oldest records make room.
+  // Keeps an answered request if it is audited. The oldest records make room.
   void add(const HttpRequest& request, WallTime now);
   // The newest first.
   std::vector<Record> find(const Query& query) const;

@@ -1,0 +1,22 @@
+#pragma once
+// The rights that the operations on single files and on trees have in common, and the rules for
+// whole trees. Functions of one Judge, whose errors they pass on.
+
+#include "nodes/metadata/rights/judge.h"
+
+namespace dogfs::nodes::rights {
+
+// To make the object with these labels, as PutObject or CopyObject would.
+struct Creation {
+  const metadata::Labels& labels;
+  bool if_absent = false;
+  const Subject* source = nullptr;
+};
+Result<void> require_creation(Judge& judge, Subject& target, const Creation& creation);
+// To make `target` a copy of `source`, with its tags.
+Result<void> require_copy(Judge& judge, Subject& source, Subject& target, bool if_absent);
+
+Result<void> clear_directory_removal(Judge& judge, const metadata::Remove& operation);
+Result<void> clear_directory_move(Judge& judge, const metadata::Rename& operation);
+
+}  // namespace dogfs::nodes::rights

@@ -1,0 +1,50 @@
+#pragma once
+// UserDirectory: the users of /.users by their public keys, as of the last applied entry. It reads
+// records when they are first needed, and forgets them in the entry that changes them, so it is
+// never stale. Owned by the MetadataState, beside the state machine; one thread.
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "core/namespace/state_machine.h"
+#include "core/trust/client_key.h"
+#include "nodes/access/caller.h"
+
+namespace dogfs::nodes::rights {
+
+struct KnownUser {
+  trust::ClientKey key;
+  Caller caller;
+  metadata::Asker asker;
+};
+
+class UserDirectory {
+ public:
+  explicit UserDirectory(const metadata::StateMachine& machine) : machine_(machine) {}
+
+  // Null: no access key has this public half, or its user is disabled or gone. Valid until the next
+  // entry is applied.
+  const KnownUser* find(const crypto::Key& key);
+
+  void applied(const metadata::Operation& operation);
+  // The whole state was replaced.
+  void forget();
+
+ private:
+  void changed(std::string_view path);
+  void update_index();
+  void index_key(const std::string& access_key);
+  std::optional<KnownUser> read_holder(const crypto::Key& key, const std::string& access_key) const;
+  std::optional<std::string> record(std::string_view kind, std::string_view name) const;
+
+  const metadata::StateMachine& machine_;
+  bool indexed_ = false;
+  std::map<crypto::Key, std::string> access_keys_;
+  std::map<std::string, crypto::Key> public_keys_;  // the reverse
+  std::set<std::string> changed_keys_;              // since the index was updated
+  std::map<crypto::Key, std::optional<KnownUser>> users_;
+};
+
+}  // namespace dogfs::nodes::rights
