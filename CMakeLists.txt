@@ -117,6 +117,8 @@ include(tools/cmake/fuzzer.cmake)
 
 enable_testing()
 dogfs_test(base_test        tests/core/base        TOGETHER LINK base)
+dogfs_test(crypto_test      tests/core/crypto      LINK crypto)
+dogfs_test(trust_test       tests/core/trust       TOGETHER LINK trust)
 dogfs_test(raft_test        tests/core/raft        TOGETHER LINK raft)
 dogfs_test(placement_test   tests/core/placement   TOGETHER LINK placement)
 dogfs_test(namespace_test   tests/core/namespace   TOGETHER LINK namespace)

@@ -14,6 +14,7 @@ bool fuzz_signature(std::string_view bytes);
 bool fuzz_policy(std::string_view bytes);
 bool fuzz_form(std::string_view bytes);
 bool fuzz_frames(std::string_view bytes);
+bool fuzz_trust(std::string_view bytes);
 
 struct Target {
   std::string_view name;  // also of its folder in the corpus
@@ -21,6 +22,8 @@ struct Target {
 };
 inline constexpr std::array kTargets = {
     Target{"http", fuzz_http},     Target{"xml", fuzz_xml},   Target{"signature", fuzz_signature},
-    Target{"policy", fuzz_policy}, Target{"form", fuzz_form}, Target{"frames", fuzz_frames}};
+    Target{"policy", fuzz_policy}, Target{"form", fuzz_form}, Target{"frames", fuzz_frames},
+    Target{"trust", fuzz_trust},
+};
 
 }  // namespace dogfs::fuzz

@@ -1,0 +1,99 @@
+// Tokens, enrolment and renewal, and the encodings of states, tokens and foundations.
+#include "tests/secure_cluster.h"
+
+#include "tests/doctest.h"
+
+namespace dogfs::trust::testing {
+namespace {
+
+constexpr crypto::Key kDigest{9};
+
+SecureCluster with_token() {
+  SecureCluster cluster;
+  REQUIRE(add_token(cluster.state, kDigest, {.role = Role::kChunk, .lifetime = 1h}));
+  return cluster;
+}
+
+TEST_CASE("trust: a token lets one key in, as often as that key asks") {
+  State state = with_token().state;
+  Enrolment asked{.key = key_of(2), .token = kDigest};
+  REQUIRE(enrol(state, asked));
+  const State after = state;
+  asked.token_is_late = true;
+  CHECK(enrol(state, asked).has_value());
+  CHECK(state == after);
+  CHECK_FALSE(enrol(state, {.key = key_of(3), .token = kDigest}).has_value());
+}
+
+TEST_CASE("trust: a token that is late, unknown or for another role is refused") {
+  for (const Enrolment& asked :
+       {Enrolment{.key = key_of(2), .token = kDigest, .token_is_late = true},
+        Enrolment{.key = key_of(2), .token = crypto::Key{8}},
+        Enrolment{.key = key_of(2), .role = Role::kMetadata, .node = NodeId(2), .token = kDigest},
+        Enrolment{.key = key_of(2), .role = Role::kAdmin, .token = kDigest},
+        Enrolment{.key = key_of(2), .node = NodeId(2), .is_in_map = true}}) {
+    State state = with_token().state;
+    CHECK_FALSE(enrol(state, asked).has_value());
+  }
+}
+
+TEST_CASE("trust: under allow a server of the map gets one key without a token") {
+  State state = SecureCluster().state;
+  state.mode = Mode::kAllow;
+  CHECK_FALSE(enrol(state, {.key = key_of(2), .node = NodeId(2)}).has_value());
+  CHECK(enrol(state, {.key = key_of(2), .node = NodeId(2), .is_in_map = true}).has_value());
+  CHECK_FALSE(enrol(state, {.key = key_of(3), .node = NodeId(2), .is_in_map = true}).has_value());
+}
+
+TEST_CASE("trust: the old key is valid until the new key is used") {
+  SecureCluster cluster;
+  State& state = cluster.state;
+  REQUIRE(cluster.pin(2, Role::kChunk));
+  CHECK_FALSE(renew(state, key_of(2), key_of(3)).has_value());
+  state.servers[key_of(2)].renew = true;
+  REQUIRE(renew(state, key_of(2), key_of(3)));
+  REQUIRE(renew(state, key_of(2), key_of(3)));
+  CHECK_EQ(state.key_of(NodeId(2))->first, key_of(2));
+  REQUIRE(confirm(state, SecureCluster::server(3, Role::kChunk), NodeId(2), "server"));
+  CHECK_EQ(state.key_of(NodeId(2))->first, key_of(3));
+  CHECK_FALSE(state.servers[key_of(2)].valid());
+  CHECK_FALSE(is_due(state, state.servers[key_of(3)]));
+  CHECK_FALSE(check_claim(state, SecureCluster::server(3, Role::kChunk), NodeId(3)).has_value());
+}
+
+TEST_CASE("trust: an authority of another cluster is not added") {
+  State state = SecureCluster().state;
+  SecureCluster other(101);
+  REQUIRE(other.replace_authority(50));
+  CHECK_FALSE(add_authority(state, other.foundation).has_value());
+}
+
+TEST_CASE("trust: states and foundations are read back, and tokens do not change the stamp") {
+  SecureCluster cluster = with_token();
+  CHECK_EQ(cluster.state.stamp(), SecureCluster().state.stamp());
+  REQUIRE(cluster.pin(2, Role::kChunk));
+  CHECK_NE(cluster.state.stamp(), SecureCluster().state.stamp());
+  REQUIRE(cluster.replace_authority(50));
+  CHECK(State::decode(cluster.state.encode()) == cluster.state);
+  const std::string bytes = cluster.foundation.encode();
+  CHECK(Foundation::decode(bytes) == cluster.foundation);
+  CHECK_FALSE(Foundation::decode(bytes.substr(0, bytes.size() - 1)).has_value());
+}
+
+TEST_CASE("trust: a token is read as people paste it, and not with a wrong letter") {
+  const JoinToken token{
+      .role = Role::kMetadata, .secret = {1}, .authority = {2}, .servers = {{"a", 1}, {"b", 2}}};
+  const std::string text = token.text();
+  for (const std::string& pasted : {text, "\xef\xbb\xbf" + text + "\r\n", " '" + text + "' ",
+                                    text.substr(0, 72) + "\n" + text.substr(72)})
+    CHECK(JoinToken::parse(pasted) == token);
+  for (size_t i = 0; i < text.size(); ++i) {
+    std::string typed = text;
+    typed[i] = typed[i] == '0' ? '1' : '0';
+    CHECK_FALSE(JoinToken::parse(typed).has_value());
+    CHECK_FALSE(JoinToken::parse(text.substr(0, i)).has_value());
+  }
+}
+
+}  // namespace
+}  // namespace dogfs::trust::testing
