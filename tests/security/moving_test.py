@@ -1,5 +1,5 @@
-"""Changes of a cluster's security while it serves: from off to require and back, new keys, and a new
-authority. No operation of a client may fail meanwhile.
+"""Changes of a cluster's security while it serves: from off to require and back, new keys, and a
+new authority. No operation of a client may fail meanwhile.
 
     python3 tests/security/moving_test.py PROGRAM
 """

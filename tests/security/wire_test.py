@@ -1,10 +1,10 @@
-"""What the ports of a secure cluster show and stand: its traffic, other kinds of TLS, and handshakes
-that never end.
+"""What the ports of a secure cluster show and stand: its traffic, other kinds of TLS, and
+handshakes that never end.
 
     python3 tests/security/wire_test.py PROGRAM
 
-It runs in a network namespace of its own, so that the capture holds only its own traffic. Where none
-can be made (that takes CAP_SYS_ADMIN and ip), the capture is skipped.
+It runs in a network namespace of its own, so that the capture holds only its own traffic. Where
+none can be made (that takes CAP_SYS_ADMIN and ip), the capture is skipped.
 """
 
 import contextlib

@@ -155,7 +155,7 @@ void show_tokens(Output& output, const SecurityReport& report) {
 void show_certificates(Output& output, const SecurityReport& report) {
   std::vector<std::pair<crypto::Key, trust::ServerKey>> keys(report.state.servers.begin(),
                                                              report.state.servers.end());
-  std::ranges::stable_sort(keys, {}, [](const auto& row) { return row.second.name; });
+  std::ranges::sort(keys, {}, [](const auto& row) { return std::tie(row.second.name, row.first); });
   Table table({{"SERVER"}, {"ROLE"}, {"STATE"}, {"KEY"}});
   for (const auto& [key, server] : keys) {
     const std::string fingerprint = trust::fingerprint_text(trust::fingerprint_of(key));
