@@ -23,6 +23,7 @@
 #include "tools/gateway/gateway_command.h"
 #include "tools/gateway/import_command.h"
 #include "tools/gateway/policy_notes.h"
+#include "tools/gateway/publish_users.h"
 #include "tools/gateway/user_commands.h"
 
 namespace dogfs::tool {
@@ -30,7 +31,7 @@ namespace {
 
 #ifdef DOGFS_GATEWAY
 constexpr MoreNotes kGatewayNotes = policy_notes;
-constexpr PublishUsers kPublishUsers = nullptr;
+constexpr PublishUsers kPublishUsers = publish_users_keys;
 #else
 constexpr MoreNotes kGatewayNotes = nullptr;
 constexpr PublishUsers kPublishUsers = nullptr;

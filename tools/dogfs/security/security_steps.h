@@ -12,10 +12,9 @@
 
 namespace dogfs::tool {
 
-// Lets the users' access keys serve native clients, under this authority. It belongs to the part of
-// the program that has the gateway. Returns notes for a person.
-using PublishUsers = Task<Result<std::vector<std::string>>> (*)(Context, std::string root_secret,
-                                                                trust::Fingerprint authority);
+// Lets the users' access keys serve native clients, and returns notes for a person. It belongs to
+// the part of the program that has the gateway.
+using PublishUsers = Task<Result<std::vector<std::string>>> (*)(Context, std::string root_secret);
 
 struct SecurityRequest {
   std::string cluster;
@@ -60,10 +59,9 @@ Task<Result<void>> show_security_plan(Output& output, nodes::SecurityStep step,
                                       SecurityChange change);
 // The plan, then the change, then wait_until_followed().
 Task<Result<void>> plan_and_change(SecuritySession session, SecurityChange change);
-// Until every server holds the new state, unless the request says --no-wait. `again` is called
-// while some do not.
+// Until every server holds the new state, unless `no_wait`; then says "done". kUnavailable.
 Task<Result<void>> wait_until_followed(Env& env, nodes::SecurityAdmin& admin, Output& output,
-                                       bool no_wait, SecurityChange again = {});
+                                       bool no_wait);
 
 // Publishes the users' keys if the session has the root key, and else says that it cannot.
 Task<Result<void>> publish_users(SecuritySession session);

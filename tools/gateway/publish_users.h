@@ -1,0 +1,17 @@
+#pragma once
+// For `dogfs admin security`: lets the access keys of all users serve native clients, under the
+// authority that the command believes. It may be repeated, and cut off anywhere.
+
+#include <string>
+#include <vector>
+
+#include "core/base/error.h"
+#include "core/env/task.h"
+#include "tools/dogfs/cli/context.h"
+
+namespace dogfs::tool {
+
+// Returns notes for a person: what was done, and which keys serve S3 only.
+Task<Result<std::vector<std::string>>> publish_users_keys(Context context, std::string root_secret);
+
+}  // namespace dogfs::tool
