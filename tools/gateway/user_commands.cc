@@ -102,7 +102,10 @@ Result<void> tell_key_variables_apart(UserRequest& request) {
   const char* const secret = std::getenv("DOGFS_SECRET_KEY");
   if (id != nullptr && secret != nullptr && *id != '\0' && *secret != '\0') {
     TRY(target, find_cluster(request.cluster));
-    const auto report = security_report(target, nullptr);
+    // Without a key only if this key fails: the cluster notes such callers.
+    const auto own = trust_of(target.profile().value_or(std::nullopt));
+    auto report = own && *own ? security_report(target, *own) : fail(Code::kInvalid, "no login");
+    if (!report) report = security_report(target, nullptr);
     if (report ? report->state.version > 0 : !report.error().is(Code::kUnsupported)) {
       if (request.access_key == id) request.access_key.clear();
       if (request.secret_key == secret) request.secret_key.clear();

@@ -11,6 +11,9 @@
 namespace dogfs::tool {
 namespace {
 
+constexpr Duration kCertifiedWithin = 10s;
+constexpr int kInstallAttempts = 4;
+
 // Users' secrets are wrapped with the gateways' root key, so another key is never made unasked.
 Result<RootKey::Pair> root_key_for(const SecurityRequest& request, const ClusterTarget& target) {
   std::filesystem::path file = request.root_key;
@@ -54,10 +57,9 @@ struct Installation {
   RecoveryFile recovery;
   std::filesystem::path file;
   bool is_written;  // by an attempt before
-  bool taken = false;
 };
 
-Task<Result<void>> install(Env& env, nodes::SecurityAdmin& admin, Installation& work) {
+Task<Result<void>> install(nodes::SecurityAdmin& admin, Installation& work) {
   const SecurityChange change = [&](nodes::SecurityStep step) {
     return admin.install(work.recovery.foundation, step);
   };
@@ -70,11 +72,41 @@ Task<Result<void>> install(Env& env, nodes::SecurityAdmin& admin, Installation& 
       std::filesystem::remove(work.file, error);
     co_return fail(done.error());
   }
-  work.taken = true;
   work.output.object({{"recovery_file", work.file.string()}});
   work.output.line(fmt::format("{} holds all keys of this cluster: move it to a safe place",
                                work.file.string()));
-  co_return co_await wait_until_followed(env, admin, work.output, work.request.no_wait, change);
+  co_return Result<void>();
+}
+
+Task<Result<void>> install_again(nodes::SecurityAdmin& admin, trust::Foundation foundation) {
+  CO_TRY_VOID(co_await admin.install(std::move(foundation)));
+  co_return Result<void>();
+}
+
+// Only the leader that took the foundation has the secret, until the others fetch certificates.
+Task<Result<void>> wait_for_metadata_servers(Env& env, nodes::SecurityAdmin& admin) {
+  const Instant end = env.now() + kCertifiedWithin;
+  for (;; co_await env.sleep(100ms)) {
+    const auto report = co_await admin.report();
+    const auto lacks_secret = [](const auto& server) {
+      return server.role == trust::Role::kMetadata && !server.certified;
+    };
+    if (report && (env.now() >= end || std::ranges::none_of(report->servers, lacks_secret)))
+      co_return Result<void>();
+    if (env.now() >= end) co_return fail(report.error());
+  }
+}
+
+// The root key looks first, because a caller without a key would hold up the step to `require`.
+Result<void> see_it_through(const ClusterTarget& target, const RecoveryFile& recovery) {
+  for (int attempt = 1;; ++attempt) {
+    TRY(root, trust_of(recovery.profile({})));
+    auto proved = ask_security(target, root, wait_for_metadata_servers);
+    if (proved || attempt == kInstallAttempts) return proved;
+    TRY_VOID(ask_security(target, first_contact(), [&](Env&, nodes::SecurityAdmin& admin) {
+      return install_again(admin, recovery.foundation);
+    }));
+  }
 }
 
 Result<std::filesystem::path> save_root_profile(const ClusterTarget& target,
@@ -94,19 +126,15 @@ Result<std::optional<Profile>> allow_first(Output& output, const SecurityRequest
   if (file.empty()) file = target.local ? recovery_file(*target.local) : kRecoveryFileName;
   TRY(recovery, recovery_for(request, target, report, file));
   Installation work{output, request, std::move(recovery), file, report.state.version > 0};
-  const auto done = ask_security(
-      target, first_contact(),
-      [&](Env& env, nodes::SecurityAdmin& admin) { return install(env, admin, work); });
-  if (!work.taken) {
-    TRY_VOID(done);
-    return std::nullopt;
-  }
+  TRY_VOID(ask_security(target, first_contact(),
+                        [&](Env&, nodes::SecurityAdmin& admin) { return install(admin, work); }));
+  if (request.step.dry_run) return std::nullopt;
+  TRY_VOID(see_it_through(target, work.recovery));
   Profile profile = work.recovery.profile(target.metadata);
   TRY(saved, save_root_profile(target, profile));
   profile.file = saved;
   output.object({{"profile", saved.string()}});
   output.line(fmt::format("your commands use the root key in {}", saved.string()));
-  TRY_VOID(done);
   return profile;
 }
 

@@ -34,6 +34,12 @@ Task<Result<void>> move_to(SecuritySession session) {
   co_return Result<void>();
 }
 
+Task<Result<void>> finish_first_allow(SecuritySession session) {
+  CO_TRY_VOID(co_await publish_users(session));
+  co_return co_await wait_until_followed(session.context.env, session.admin, session.context.output,
+                                         session.request.no_wait);
+}
+
 // Whoever has a key never asks without it. Only a cluster without an authority needs more than a
 // change of mode, and such a cluster knows no key.
 Result<void> allow(Output& output, const SecurityRequest& request) {
@@ -45,7 +51,7 @@ Result<void> allow(Output& output, const SecurityRequest& request) {
   }
   TRY(report, security_report(target, nullptr));
   TRY(root, allow_first(output, request, target, report));
-  if (root) run_security(output, request, target, root, publish_users);
+  if (root) run_security(output, request, target, root, finish_first_allow);
   return {};
 }
 
@@ -54,6 +60,8 @@ Result<void> allow(Output& output, const SecurityRequest& request) {
 Result<void> write_recovery(const SecuritySession& session, const nodes::SecurityReport& report,
                             trust::Foundation foundation, const std::filesystem::path& file) {
   const trust::ClientCredentials& root = session.profile->credentials;
+  TRY(root_keys, trust::root_keys_of(root.access_key, root.secret, foundation.fingerprint()));
+  foundation.root_keys = std::move(root_keys);
   const RecoveryFile recovery{.cluster = report.cluster,
                               .foundation = std::move(foundation),
                               .root = {root.access_key, root.secret}};
@@ -91,23 +99,40 @@ Task<Result<void>> replace_authority(SecuritySession session) {
   if (request.step.dry_run) co_return Result<void>();
   CO_TRY_VOID(write_recovery(session, report, next, request.name));
   CO_TRY_VOID(co_await change(request.step));
-  CO_TRY_VOID(co_await wait_until_followed(session.context.env, session.admin, output,
-                                           request.no_wait, change));
+  CO_TRY_VOID(
+      co_await wait_until_followed(session.context.env, session.admin, output, request.no_wait));
   output.line("the old authority counts until: dogfs admin authority retire");
   co_return Result<void>();
 }
 
-Task<Result<void>> retire_authorities(SecuritySession session) {
+Task<Result<void>> retire_old(SecuritySession session) {
   CO_TRY_VOID(co_await report_to_root(session));
-  CO_TRY_VOID(co_await plan_and_change(
-      session, [&](SecurityStep step) { return session.admin.retire_authorities(step); }));
-  if (session.request.step.dry_run) co_return Result<void>();
+  co_return co_await plan_and_change(
+      session, [&](SecurityStep step) { return session.admin.retire_authorities(step); });
+}
+
+// Access keys name the authority that their holders believe, so all of them name the new one now.
+Task<Result<void>> endorse_anew(SecuritySession session) {
+  const Profile& root = *session.profile;
+  CO_TRY_VOID(co_await session.admin.replace_root_key(root.credentials.access_key,
+                                                      root.credentials.secret));
   CO_TRY_VOID(co_await publish_users(session));
-  if (session.profile->file.empty()) co_return Result<void>();
-  CO_TRY(report, co_await session.admin.report());
-  Profile profile = *session.profile;
-  profile.credentials.authorities = report.state.fingerprints();
-  co_return write_secret_file(profile.file, profile.text(), Existing::kReplace);
+  if (!root.file.empty())
+    CO_TRY_VOID(write_secret_file(root.file, root.text(), Existing::kReplace));
+  session.context.output.line("restart the gateways: they believe the old authority until then");
+  co_return Result<void>();
+}
+
+Result<void> retire(Output& output, const SecurityRequest& request) {
+  TRY(target, find_cluster(request.cluster));
+  TRY(profile, target.profile());
+  run_security(output, request, target, profile, retire_old);
+  if (output.exit_code() != kOk || request.step.dry_run || !profile) return {};
+  TRY(old_trust, trust_of(profile));
+  TRY(report, security_report(target, old_trust));
+  profile->credentials.authorities = report.state.fingerprints();
+  run_security(output, request, target, profile, endorse_anew);
+  return {};
 }
 
 // --- Servers' certificates ---
@@ -181,10 +206,12 @@ void add_authority_commands(CLI::App& admin, Output& output, PublishUsers publis
       group, output, "replace", "Bring in a new authority; all servers renew their keys",
       replace_authority);
   replace.with_plan().command.argument("FILE", replace.request->name, "The new recovery file");
-  add_security_command(group, output, "retire", "Stop trusting all authorities but the newest",
-                       retire_authorities)
-      .with_plan()
-      .request->publish = publish;
+  SecurityCommand old = add_security_command(
+      group, output, "retire", "Stop trusting all authorities but the newest", nullptr);
+  old.request->publish = publish;
+  old.with_plan().command.on_run([&output, request = old.request] {
+    if (const auto done = retire(output, *request); !done) output.error(done.error());
+  });
 }
 
 }  // namespace

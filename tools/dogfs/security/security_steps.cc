@@ -12,7 +12,6 @@ namespace {
 
 constexpr Duration kFollowLimit = std::chrono::minutes(2);
 constexpr Duration kLookAtServersEvery = 100ms;
-constexpr Duration kRepeatEvery = 2s;
 
 std::string laggards(const nodes::SecurityReport& report) {
   std::vector<std::string> names;
@@ -83,9 +82,9 @@ Task<Result<void>> plan_and_change(SecuritySession session, SecurityChange chang
 }
 
 Task<Result<void>> wait_until_followed(Env& env, nodes::SecurityAdmin& admin, Output& output,
-                                       bool no_wait, SecurityChange again) {
+                                       bool no_wait) {
   const Instant end = env.now() + kFollowLimit;
-  for (Instant repeat = env.now() + kRepeatEvery; !no_wait;) {
+  while (!no_wait) {
     const auto report = co_await admin.report();
     if (report && report->settled()) break;
     if (env.now() >= end && !report) co_return fail(report.error());
@@ -94,10 +93,6 @@ Task<Result<void>> wait_until_followed(Env& env, nodes::SecurityAdmin& admin, Ou
                      "the change goes on, but these servers have not followed within {} s: {}; "
                      "see their logs, and: dogfs admin security",
                      kFollowLimit / 1s, laggards(*report));
-    if (again && env.now() >= repeat) {
-      (void)co_await again({.force = true});  // the report tells whether it helped
-      repeat = env.now() + kRepeatEvery;
-    }
     co_await env.sleep(kLookAtServersEvery);
   }
   output.object({{"done", true}});
@@ -121,8 +116,7 @@ Task<Result<void>> publish_users(SecuritySession session) {
     co_return Result<void>();
   }
   CO_TRY(notes,
-         co_await session.request.publish(session.context, session.profile->credentials.secret,
-                                          report.state.fingerprints().front()));
+         co_await session.request.publish(session.context, session.profile->credentials.secret));
   if (!notes.empty()) output.object({{"users", notes}});
   for (const std::string& note : notes) output.line(printable(note));
   co_return Result<void>();
