@@ -163,6 +163,7 @@ dogfs_script_test(encryption_test      tests/process/encryption/encryption_test.
 dogfs_script_test(formats_test         tests/formats/formats_test.py    ${program})
 dogfs_script_test(secure_servers_test  tests/security/servers_test.py   ${program})
 dogfs_script_test(secure_login_test    tests/security/login_test.py     ${program})
+dogfs_script_test(secure_rights_test   tests/security/rights_test.py    ${program})
 dogfs_script_test(secure_wire_test     tests/security/wire_test.py      ${program})
 dogfs_script_test(secure_moving_test   tests/security/moving_test.py    ${program})
 dogfs_script_test(manual_test          tests/process/manual_test.py     ${program})

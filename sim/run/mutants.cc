@@ -345,6 +345,31 @@ std::vector<Mutant> identity_mutants() {
   };
 }
 
+// Of the rights of users and chunk servers at the metadata leader.
+std::vector<Mutant> rights_mutants() {
+  constexpr std::pair<std::string_view, std::string_view> kBugs[] = {
+      {"M220", "a command is applied although the state that it was judged by has changed"},
+      {"M221", "a session serves any key"},
+      {"M222", "a metadata server keeps users as it first read them"},
+      {"M223", "a disabled user's key still counts"},
+      {"M224", "a directory whose name begins with a dot counts as a bucket"},
+      {"M225", "the leader keeps a bucket's policy as it first read it"},
+      {"M226", "a handle needs neither its path nor a ticket"},
+      {"M227", "a tree is judged by its top directory alone"},
+      {"M228", "a copy needs no right to read its source"},
+      {"M229", "users write the labels of S3"},
+      {"M230", "a put needs no right"},
+      {"M231", "the removal of a file needs no right"},
+      {"M232", "stat and list need no right"},
+      {"M233", "the location of a file needs no right"},
+      {"M234", "the roles of an operation are not asked"},
+  };
+  std::vector<Mutant> all;
+  for (const auto& [id, what] : kBugs)
+    all.push_back({id, what, {Oracle::kRights, Oracle::kLockout}, "admitted.user_at_work"});
+  return all;
+}
+
 std::vector<Mutant> all_mutants() {
   std::vector<Mutant> all = first_mutants();
   for (const Mutant& mutant : later_mutants()) all.push_back(mutant);
@@ -356,6 +381,7 @@ std::vector<Mutant> all_mutants() {
   for (const Mutant& mutant : leadership_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : read_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : identity_mutants()) all.push_back(mutant);
+  for (const Mutant& mutant : rights_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : encryption_mutants()) all.push_back(mutant);
   return all;
 }

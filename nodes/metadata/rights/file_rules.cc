@@ -143,11 +143,12 @@ Result<void> clear_directory_removal(Judge& judge, const metadata::Remove& opera
 
 Result<void> clear_directory_move(Judge& judge, const metadata::Rename& operation) {
   TRY(from, judge.directory(operation.from));
+  // First, so that the refusal is the same as for a file or a missing name.
+  if (!from.key.empty()) TRY_VOID(judge.require("s3:DeleteObject", from));
   if (from.key.empty() || operation.to.rfind('/') == 0)
     return fail(Code::kDenied,
                 "only an administrator may rename a bucket, or make one by a rename");
   TRY(to, judge.directory(operation.to));
-  TRY_VOID(judge.require("s3:DeleteObject", from));
   TRY_VOID(require_creation(judge, to, {{}}));
   if (operation.from == operation.to) return {};
   const InodeId id = judge.look(operation.from)->id;
