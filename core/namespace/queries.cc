@@ -7,7 +7,10 @@
 #include "core/base/check.h"
 #include "core/base/digest.h"
 #include "core/base/limits.h"
+#include "core/base/mutation.h"
 #include "core/namespace/cluster_version.h"
+#include "core/namespace/encryption/encrypted_files.h"
+#include "core/namespace/encryption/key_ring.h"
 #include "core/namespace/layouts.h"
 #include "core/namespace/objects/judgement.h"
 #include "core/namespace/objects/labels.h"
@@ -460,9 +463,6 @@ ClusterSettings StateMachine::settings_in_force() const {
 std::string_view query_name(const Query& query) {
   static constexpr std::array<std::string_view, std::variant_size_v<Query>> kNames{
 #define QUERY(type, name, ...) #name,
-#include "core/base/mutation.h"
-#include "core/namespace/encryption/encrypted_files.h"
-#include "core/namespace/encryption/key_ring.h"
 #include "core/namespace/operations/table.def"
   };
   return kNames[query.index()];

@@ -260,6 +260,7 @@ void add_background(Examples<Operation>& out, Distinct& next) {
                                                            .placement = next,
                                                            .node = next,
                                                            .checksum = next}}});
+  out.emplace_back("change_trust", ChangeTrust{3, {{"name", "value"}, {"erased", ""}}});
   out.emplace_back("record_rollback", RecordRollback{Incarnation(3)});
   out.emplace_back("set_strategy", SetStrategy{placement::StrategyKind::kFirstHealthy});
   out.emplace_back("adopt_conversion", AdoptConversion{.length = 77,

@@ -384,7 +384,7 @@ TEST_CASE("keys have the bytes that they always had") {
 // Messages that nodes fill in themselves: their schema is all that says what bytes they have.
 TEST_CASE("no field of a message changed its number, type or name") {
   for (const std::string file :
-       {"append", "chunk", "cluster", "metadata", "namespace", "raft", "rpc"}) {
+       {"append", "chunk", "cluster", "metadata", "namespace", "raft", "rpc", "trust"}) {
     Golden golden("schema_" + file);
     for (const SchemaField& field : schema_fields(file)) {
       golden.check_if_kept(fmt::format("{}.{}", field.message, field.number),
