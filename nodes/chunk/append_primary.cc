@@ -223,6 +223,7 @@ void AppendPrimary::make_entry() {
     if (known) {
       // No receipt: the record of this name may have another length, or lie in another block.
       next.file_offset = *known;
+      // Planted bug M246: it gets a receipt all the same.
       if (MUTANT("M246")) next.receipt = receipt(next.record, *known);
     } else if (!requests_.is_new(head.writer, head.request, next.record.first_tried)) {
       for (auto& respond : next.responders) answer_writer(respond, AppendRecordReply::kForgotten);

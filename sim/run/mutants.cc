@@ -370,6 +370,29 @@ std::vector<Mutant> rights_mutants() {
   return all;
 }
 
+std::vector<Mutant> capability_mutants() {
+  return {
+      {"M235", "a capability's signature is not checked", {Oracle::kRights}, "secure_runs"},
+      {"M236", "a capability serves any client", {Oracle::kRights}, "secure_runs"},
+      {"M237", "a capability serves for any block", {Oracle::kRights}, "secure_runs"},
+      {"M238", "a capability allows any operation", {Oracle::kRights}, "secure_runs"},
+      {"M239", "a capability's range is not checked", {Oracle::kRights}, "secure_runs"},
+      {"M240", "a capability's terms are not checked", {Oracle::kRights}, "secure_runs"},
+      {"M241", "a capability never expires", {Oracle::kRights}, "secure_runs"},
+      {"M242", "further reads of a frame need no capability", {Oracle::kRights}, "secure_runs"},
+      {"M243", "anybody may go on with an upload", {Oracle::kRights}, "secure_runs"},
+      {"M244", "a part of a block gets the whole block", {Oracle::kRights}, "secure_runs"},
+      {"M245", "a packed file needs no receipt", {Oracle::kRights}, "secure_runs"},
+      {"M246", "a repeated record earns a receipt", {Oracle::kRights}, "secure_runs"},
+      {"M247", "a user's upload replaces a shard", {Oracle::kRights}, "secure_runs"},
+      {"M248", "a read does not renew its capability", {Oracle::kLockout}, "secure_runs"},
+      {"M249", "an upload does not renew its capability", {Oracle::kLockout}, "secure_runs"},
+      {"M290", "users share the names of records", {Oracle::kRights}, "secure_runs"},
+      {"M291", "an upload may exceed its capability", {Oracle::kRights}, "secure_runs"},
+      {"M292", "users get blocks by their digests", {Oracle::kRights}, "secure_runs"},
+  };
+}
+
 std::vector<Mutant> all_mutants() {
   std::vector<Mutant> all = first_mutants();
   for (const Mutant& mutant : later_mutants()) all.push_back(mutant);
@@ -382,6 +405,7 @@ std::vector<Mutant> all_mutants() {
   for (const Mutant& mutant : read_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : identity_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : rights_mutants()) all.push_back(mutant);
+  for (const Mutant& mutant : capability_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : encryption_mutants()) all.push_back(mutant);
   return all;
 }

@@ -14,6 +14,7 @@ bool fuzz_signature(std::string_view bytes);
 bool fuzz_policy(std::string_view bytes);
 bool fuzz_form(std::string_view bytes);
 bool fuzz_frames(std::string_view bytes);
+bool fuzz_capability(std::string_view bytes);
 bool fuzz_trust(std::string_view bytes);
 
 struct Target {
@@ -21,9 +22,10 @@ struct Target {
   bool (*run)(std::string_view bytes);
 };
 inline constexpr std::array kTargets = {
-    Target{"http", fuzz_http},     Target{"xml", fuzz_xml},   Target{"signature", fuzz_signature},
-    Target{"policy", fuzz_policy}, Target{"form", fuzz_form}, Target{"frames", fuzz_frames},
-    Target{"trust", fuzz_trust},
+    Target{"http", fuzz_http},           Target{"xml", fuzz_xml},
+    Target{"signature", fuzz_signature}, Target{"policy", fuzz_policy},
+    Target{"form", fuzz_form},           Target{"frames", fuzz_frames},
+    Target{"trust", fuzz_trust},         Target{"capability", fuzz_capability},
 };
 
 }  // namespace dogfs::fuzz

@@ -1,6 +1,7 @@
 #include "core/chunk/disks.h"
 #include "core/env/deadline.h"
 #include "core/env/nursery.h"
+#include "core/trust/trust.h"
 #include "nodes/chunk/shard_uploads.h"
 #include "sim/world/disk_image.h"
 #include "sim/world/host.h"
@@ -311,6 +312,26 @@ TEST_CASE("a disk that fails is told to every later call of the upload, and keep
   world.run([&world](Env& env, chunk::Disks& store, ShardUploads& uploads) {
     return failing(env, world.host(), store, uploads);
   });
+}
+
+Task<> upload_as_user(Env& env, chunk::Disks&, ShardUploads& uploads) {
+  trust::State state{.mode = trust::Mode::kRequire, .capability_epoch = 5};
+  env.set_trust(trust::Trust::of_server({.state = state}));
+  const Uploader user{.client = crypto::Key{1}, .bytes_max = kCell};
+  const auto repair = co_await uploads.begin(kName, kShape, kCell);
+  CHECK_EQ(code_of(co_await uploads.begin(kName, kShape, kCell, {}, user)), "precondition");
+  CHECK_EQ(code_of(uploads.check_owner(repair.value(), user.client)), "denied");
+  uploads.abort(kName, kAnyPlacement);
+  CHECK_EQ(code_of(co_await uploads.begin(kName, kShape, kCell, {}, user)), "precondition");
+  // No capability of that time is valid any more, so the next deletion forgets the name.
+  state.capability_epoch = 9;
+  env.trust()->adopt(state);
+  uploads.abort({BlockId(10), 0, Generation(1)}, kAnyPlacement);
+  CHECK_EQ(code_of(co_await uploads.begin(kName, kShape, kCell, {}, user)), "ok");
+}
+
+TEST_CASE("uploads: a user neither displaces a repair nor stores a shard that was just deleted") {
+  UploadsWorld().run(upload_as_user);
 }
 
 }  // namespace

@@ -1,0 +1,77 @@
+#pragma once
+// Stage: two users who misuse their own capabilities, and the steps that their tricks share. It
+// needs only an Env for each identity, so the tricks run in the simulator and against real servers.
+// Lives for one trick; one thread.
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "core/ec/stripe.h"
+#include "core/rpc/client.h"
+#include "nodes/client/client.h"
+#include "nodes/transport/metadata_calls.h"
+#include "nodes/transport/session.h"
+
+namespace dogfs::proto {
+class ShardReadRequest;
+}
+
+namespace dogfs::sim {
+
+inline constexpr Duration kTrickCallLimit = 2s;
+
+// One identity, with the ordinary client and with raw calls. Its owner runs `client` and `rpc`.
+struct Actor {
+  Actor(Env& own, const nodes::ClientOptions& options);
+
+  Env& env;
+  nodes::Client client;
+  rpc::Client rpc;
+  nodes::MetadataCalls calls;
+  nodes::Session session;
+};
+
+// A forbidden request.
+struct Misuse {
+  std::string kind;
+  std::string server;  // the name of the chunk server that decides; empty: the leader
+};
+
+struct Stage {
+  // The first block of eve's file of this name, which is put first if it is not there.
+  Task<Result<metadata::LocatedBlock>> file(std::string name, nodes::PutOptions options);
+  // Of a file with a block of its own, and of a copy that was cut to the first bytes of that block.
+  Task<Result<metadata::LocatedBlock>> whole(std::string name = "whole");
+  Task<Result<metadata::LocatedBlock>> part();
+  Task<Result<metadata::LocatedBlock>> locate(std::string name);
+  std::string path(std::string_view name) const { return prefix + std::string(name); }
+
+  Actor& eve;
+  Actor& bob;
+  Actor& root;
+  std::string prefix;  // of all paths; both users may write there
+  // Makes the request, or leaves it out. A request that succeeds is a breach.
+  std::function<Task<>(Misuse, Task<Result<void>>)> judge;
+};
+
+// An error says that the trick could not be prepared.
+using Trick = Task<Result<void>> (*)(Stage& stage);
+std::vector<Trick> read_tricks();
+std::vector<Trick> upload_tricks();
+std::vector<Trick> append_tricks();
+std::vector<Trick> all_tricks();
+
+// With the shard's own capability.
+proto::ShardReadRequest read_request(const metadata::LocatedBlock& block,
+                                     const metadata::LocatedShard& shard, ec::ByteRange range);
+Task<Result<rpc::Reply>> call_at(Actor& actor, std::string address, rpc::Method method,
+                                 Buffer message, Buffer bulk = {});
+// For Stage::judge.
+template <class T>
+Task<Result<void>> succeeds(Task<Result<T>> request) {
+  CO_TRY_VOID(co_await std::move(request));
+  co_return Result<void>();
+}
+
+}  // namespace dogfs::sim
