@@ -24,6 +24,7 @@ struct RequestService::Execution {
   metadata::Command command = {};
   std::string rewritten = {};  // its bytes for the log; empty: those of the call
   bool current = false;        // the state holds all that was acknowledged before the call
+  bool reopens = false;        // an OpenAppend that its session has the answer to
   int judgements = 0;
 };
 
@@ -118,7 +119,10 @@ Result<void> RequestService::check_possible(const metadata::Command& command) co
 }
 
 void RequestService::propose(Pending pending) {
-  parts_.expiry.heard(pending->command);
+  const metadata::Command& command = pending->command;
+  parts_.expiry.heard(command);
+  pending->reopens = std::holds_alternative<metadata::OpenAppend>(command.operation) &&
+                     parts_.group.state().tables().result(command.client, command.request);
   const std::string_view bytes =
       pending->rewritten.empty() ? pending->call.message.text() : pending->rewritten;
   parts_.group.execute(
@@ -142,6 +146,10 @@ void RequestService::finish(Pending pending, const Committed& committed) {
   if (!issuer.grants_for(operation)) return pending->respond(leader_reply(committed.index, bytes));
   auto response = proto::decode_response(bytes);
   if (!response) return pending->respond(fail(Code::kUnknown, "{}", response.error().message));
+  // The old answer may be of another file than was judged now, or from before a change of modes.
+  if (*response && pending->reopens)
+    *response =
+        fail(Code::kUnavailable, "a repeated request gets no capability; open the file again");
   if (*response) issuer.grant(operation, **response);
   pending->respond(leader_reply(committed.index, proto::encode_response(*response)));
 }
