@@ -289,9 +289,9 @@ TEST_CASE("rows of directories, files and the cluster have the bytes that they a
   check_row(golden, "file.default", FileRow{});
   check_row(golden, "referrer", ReferrerRow{.home = far, .bytes = 700});
   check_row(golden, "referrer.whole", ReferrerRow{.home = far});
-  check_row(golden, "ring key", RingKey{3, "key", WallTime{4}, 5, 6, "wrapped"});
-  check_row(golden, "encrypted directory", DirectoryRow{.encryption_key = "key"});
-  check_row(golden, "encrypted file",
+  check_row(golden, "ring_key", RingKey{3, "key", WallTime{4}, 5, 6, "wrapped"});
+  check_row(golden, "directory.encrypted", DirectoryRow{.encryption_key = "key"});
+  check_row(golden, "file.encrypted",
             FileRow{.state = FileState::kPublished,
                     .segments = {{{3, std::string(kKeySeedBytes, 's')}, 0, 7}}});
   check_row(golden, "known", KnownRow{.block = BlockId(far.value)});
