@@ -164,6 +164,7 @@ class LocalCluster(Case):
         self.dogfs("cluster", "up", "--dir", self.cluster)
         self.assertFalse(self.master.exists())
         self.assertEqual(self.refused("lacks master key", "cat", "/vault/old").stdout, b"")
+        self.assertIn(b"leader lacks master key", self.attempt("status").stdout)
         self.master.write_text(old)
         self.refused("lacks master key", "admin", "key", "list")
         self.refused("lacks master key", "put", "source", "/vault/old")

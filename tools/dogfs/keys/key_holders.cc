@@ -1,5 +1,8 @@
 #include "tools/dogfs/keys/key_holders.h"
 
+#include <algorithm>
+
+#include "core/env/deadline.h"
 #include "core/env/env.h"
 #include "core/env/nursery.h"
 #include "nodes/client/client.h"
@@ -64,6 +67,16 @@ Task<Result<void>> check_first_master_key(Context context, bool all) {
                      first->name, first->masters[0], holder.name, holder.masters[0]);
   }
   co_return Result<void>();
+}
+
+Task<std::optional<std::string>> missing_master_key_note(Context context) {
+  const auto ring = co_await within(context.env, 1s, context.client.key_ring());
+  if (!ring || ring->keys.empty() || std::ranges::count(ring->masters, ring->keys[0].master) > 0)
+    co_return std::nullopt;
+  co_return fmt::format(
+      "encrypted files cannot be read: the leader lacks master key {:016x}; see: dogfs admin key "
+      "list",
+      ring->keys[0].master);
 }
 
 Task<Result<void>> create_ring_key(Context context, std::string name) {
