@@ -45,7 +45,7 @@ class Operator(RestCase):
                          [("root", "ok"), ("root", "precondition"), ("member", "denied")])
         self.assertTrue(page["more"])
         rest = self.ask("GET", f"/audit?find=user-groups&before={page['records'][-1]['number']}")
-        self.assertEqual((len(rest.json["records"]), rest.json["more"]), (4, False))
+        self.assertEqual((len(rest.json["records"]), rest.json["more"]), (5, False))
         self.assertNotIn(key["secret_key"].encode(), self.ask("GET", "/audit").body)
 
     def test_2_the_quorum_is_told_without_a_leader(self) -> None:

@@ -58,7 +58,7 @@ class Rights(MachineCase):
             for name, content in contents.items():
                 (local / "below" / name).write_bytes(content)
             dogfs("mkdir", top)
-            dogfs("sync", local, f"{top}/tree")
+            dogfs("sync", local, f"dogfs:{top}/tree")
             dogfs("put", local / "below/blocks", f"{top}/tree/below/blocks")
             dogfs("cp", "-r", f"{top}/tree", f"{top}/copy")
             dogfs("mv", f"{top}/copy", f"{top}/moved")
@@ -67,8 +67,8 @@ class Rights(MachineCase):
                 self.assertEqual(dogfs("cat", f"{top}/tree/below/{name}", key=self.reader), content)
             dogfs("get", "-r", f"{top}/moved", f"{local}-back")
             dogfs("sum", f"{top}/moved/below/blocks")
-            dogfs("append", f"{top}/log", given=b"one\n")
-            dogfs("append", f"{top}/log", given=b"two\n")
+            dogfs("append", "-", f"{top}/log", given=b"one\n")
+            dogfs("append", "-", f"{top}/log", given=b"two\n")
             self.assertEqual(dogfs("cat", f"{top}/log"), b"one\ntwo\n")
             for reader in (key, self.reader):
                 self.assertIn(top[1:], self.names("/", reader))
@@ -82,7 +82,7 @@ class Rights(MachineCase):
         self.cluster.dogfs("mkdir", "/loot", key=self.owner)
         for words in (("cat", "/private/secret"), ("stat", "/private/secret"), ("ls", "/private"),
                       ("stat", "/private/missing"), ("du", "/private"), ("rm", "/private/secret"),
-                      ("put", "-", "/private/new"), ("append", "/private/secret"),
+                      ("put", "-", "/private/new"), ("append", "-", "/private/secret"),
                       ("mkdir", "/private/new"), ("rm", "-r", "/private"),
                       ("cp", "/private/secret", "/loot/x"), ("mv", "/private/secret", "/loot/x")):
             with self.subTest(words):
@@ -99,8 +99,8 @@ class Rights(MachineCase):
 
         def refusals(server):
             log = (self.cluster.directory / server / "audit.log").read_text()
-            return re.findall(r'user="(.*?)".* action="(.*?)" path="/private/secret" outcome="(?!ok)',
-                              log)
+            return re.findall(
+                r'user="(.*?)".* action="(.*?)" path="/private/secret" outcome="(?!ok)', log)
         eventually(lambda: ("reader", "remove") in refusals("meta-1"), "a refused command")
         eventually(lambda: ("owner", "locate") in refusals("meta-1") or
                    ("owner", "stat") in refusals("meta-1"), "a refused query")

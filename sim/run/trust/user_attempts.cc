@@ -14,7 +14,8 @@ namespace {
 // The worker may do everything below `open`, but must not delete a file `kept` in `tree` or
 // `vault`.
 constexpr std::string_view kWorkerPolicy = R"({{"Version": "2012-10-17", "Statement": [
-  {{"Effect": "Allow", "Action": "s3:*", "Resource": ["arn:aws:s3:::{0}/open/*", "arn:aws:s3:::.*"]}},
+  {{"Effect": "Allow", "Action": "s3:*",
+    "Resource": ["arn:aws:s3:::{0}/open/*", "arn:aws:s3:::.*"]}},
   {{"Effect": "Allow", "Action": "s3:CreateBucket", "Resource": "arn:aws:s3:::{0}-own"}},
   {{"Effect": "Allow", "Action": "s3:ListBucket", "Resource": "arn:aws:s3:::{0}",
     "Condition": {{"StringLike": {{"s3:prefix": "open/*"}}}}}},
