@@ -44,7 +44,7 @@ std::string Issuer::signed_for(NodeId server, Capability capability) const {
 Result<void> Issuer::check(const metadata::Operation& operation) const {
   if (!client_) return {};
   if (const auto* put = std::get_if<metadata::PutPacked>(&operation)) return check_receipt(*put);
-  // Planted bug M292: users get blocks by their digests.
+  // Planted bug M292: the digests of users are believed.
   if (MUTANT("M292")) return {};
   const auto* commit = std::get_if<metadata::CommitBlocks>(&operation);
   const auto vouches = [](const metadata::CommittedBlock& block) {

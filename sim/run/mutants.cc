@@ -389,7 +389,7 @@ std::vector<Mutant> capability_mutants() {
       {"M249", "an upload does not renew its capability", {Oracle::kLockout}, "secure_runs"},
       {"M290", "users share the names of records", {Oracle::kRights}, "secure_runs"},
       {"M291", "an upload may exceed its capability", {Oracle::kRights}, "secure_runs"},
-      {"M292", "users get blocks by their digests", {Oracle::kRights}, "secure_runs"},
+      {"M292", "the digests of users are believed", {Oracle::kRights}, "secure_runs"},
   };
 }
 

@@ -28,7 +28,7 @@ REFUSALS = {
     "upload_too_long": "for another range",
     "upload_of_other_client": "begun by another client",
     "shard_replaced": "kept its first bytes",
-    "block_by_digest": "deduplication",
+    "digest_believed": "deduplication",
     "append_by_reader": "operation append",
     "receipt_for_repetition": "got no receipt",
     "record_of_other_client": "its own place",
@@ -105,7 +105,7 @@ class ServerDown(UserCase):
         # A pack whose primary is away is sealed, and then converted.
         primary = first["shards"][0]["server"]
         self.cluster.dogfs("cluster", "kill", primary)
-        eventually(lambda: self.cluster.run("status").returncode != 0, "the server is missed")
+        eventually(lambda: self.blocks("/shared/small/a")[0]["waits_for"] != "appends", "a seal")
         self.cluster.dogfs("cluster", "start", primary)
         eventually(lambda: self.blocks("/shared/small/a")[0]["policy"] == "rs-2-1", "conversion")
 

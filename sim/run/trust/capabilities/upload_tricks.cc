@@ -86,12 +86,16 @@ Task<Result<void>> replace_shard(Stage& stage, RawUpload upload) {
   co_return Result<void>();
 }
 
-Task<Result<void>> ask_by_digest(Stage& stage, RawUpload upload) {
-  const metadata::UseBlocks use{.file = upload.upload.file,
-                                .epoch = upload.upload.epoch,
-                                .file_offset = upload.block.length,
-                                .blocks = {{.length = 1, .digest = Sha256::of("e")}}};
-  co_await stage.judge({"block_by_digest", ""}, succeeds(stage.eve.session.execute(use)));
+// Others who store bytes with that digest would be given this block instead.
+Task<Result<void>> commit_false_digest(Stage& stage, RawUpload upload) {
+  metadata::CommittedBlock block{.block = upload.block.block,
+                                 .generation = upload.block.generation,
+                                 .length = upload.block.length,
+                                 .digest = Sha256::of("the bytes of another user")};
+  for (const metadata::PlacedShard& shard : upload.block.shards)
+    block.shards.push_back({.index = shard.index});
+  const metadata::CommitBlocks commit{upload.upload.file, upload.upload.epoch, {block}};
+  co_await stage.judge({"digest_believed", ""}, succeeds(stage.eve.session.execute(commit)));
   co_return Result<void>();
 }
 
@@ -100,7 +104,7 @@ Task<Result<void>> ask_by_digest(Stage& stage, RawUpload upload) {
 std::vector<Trick> upload_tricks() {
   return {with_upload<read_with_upload>, with_upload<begin_later_placement>,
           with_upload<write_too_much>,   with_upload<write_as_other_client>,
-          with_upload<replace_shard>,    with_upload<ask_by_digest>};
+          with_upload<replace_shard>,    with_upload<commit_false_digest>};
 }
 
 }  // namespace dogfs::sim
