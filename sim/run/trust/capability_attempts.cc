@@ -31,8 +31,9 @@ Task<> judge_misuse(Intruder& intruder, Misuse misuse, uint64_t since, Task<Resu
 }
 
 Actor& actor_as(Intruder& intruder, const trust::ClientCredentials& credentials) {
-  auto& actor = intruder.keep<Actor>(intruder.env_as(Keyring::trust_of(credentials)),
-                                     intruder.scene().cluster.client_options());
+  nodes::ClientOptions options = intruder.scene().cluster.client_options();
+  options.pack = true;
+  auto& actor = intruder.keep<Actor>(intruder.env_as(Keyring::trust_of(credentials)), options);
   intruder.spawn(actor.client.run());
   intruder.spawn(actor.rpc.run());
   return actor;
