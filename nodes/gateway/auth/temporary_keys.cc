@@ -53,7 +53,7 @@ Task<s3::Result<Caller>> TemporaryKeys::caller_of(oidc::TemporaryKey key) {
   CO_TRY(policies, translate(co_await users_.policies_of(std::move(member))));
   if (policies.empty())
     co_return s3::refuse(s3::ErrorCode::kAccessDenied,
-                         "{} is in no group that has access here; ask an administrator", key.name);
+                         "no group of {} has access here; ask an administrator", key.name);
   Caller caller{.access_key = key.access_key,
                 .id = key.person_id,
                 .name = key.name,

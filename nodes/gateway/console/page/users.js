@@ -41,7 +41,7 @@ export class Users {
       h('section', { 'aria-label': 'Users' },
         h('div', { class: 'row' }, h('h2', { class: 'grow' }, 'Users'), !self.temporary && button('Add a user', () => this.add(), { icon: 'add', class: 'first' })),
         h('p', {}, this.users.length ? 'Each user has access keys, for this page and for S3. The root key may do everything.'
-          : 'Only the root key may use the gateways so far. Add a user for each person and program:'),
+          : 'There are no users yet. Add one for each person and program that needs an access key:'),
         this.users.length ? h('ul', {}, this.users.sort(byName).map((user) => this.user(user))) : command('dogfs admin user add alice --policies readwrite')),
       groupList(this), policyList(this));
   }
