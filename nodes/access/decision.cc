@@ -80,7 +80,7 @@ AccessVerdict ruled_by(Ground ground, const s3::Policy& policy, s3::Ruling rulin
 // Nothing: they are silent. A session policy denies all that it does not allow.
 std::optional<AccessVerdict> ask_user_policies(const Caller& caller,
                                                const s3::PolicyQuestion& asked) {
-  if (caller.session_policy) {
+  if (caller.session_policy && !MUTANT("M270")) {
     s3::Ruling ruling = caller.session_policy->rule(asked);
     if (ruling.judgement != Judgement::kAllowed)
       return ruled_by(Ground::kUserPolicy, *caller.session_policy, std::move(ruling));

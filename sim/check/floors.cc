@@ -71,6 +71,8 @@ constexpr Floor kFloors[] = {
     {"objects.set_retention", 200},
     {"objects.unknown", 1'000},
     {"objects_expired", 500},
+    {"sign_on.admitted", 3'000},
+    {"sign_on.refused", 7'000},
     {"object_upgrades", 20},
     {"open_reads", 150'000},
     {"open_reads.format_1", 2'000},

@@ -214,6 +214,15 @@ std::vector<Mutant> gateway_mutants() {
   };
   std::vector<Mutant> all;
   for (const auto& [id, what] : kBugs) all.push_back({id, what, {Oracle::kS3Model}, "objects"});
+  constexpr std::pair<std::string_view, std::string_view> kOfSignOn[] = {
+      {"M270", "a session policy is ignored"},
+      {"M271", "temporary credentials do not expire"},
+      {"M272", "the audience of a provider's token is not checked"},
+      {"M273", "the signature of a provider's token is not checked"},
+      {"M274", "temporary credentials keep the policies that they had at first use"},
+  };
+  for (const auto& [id, what] : kOfSignOn)
+    all.push_back({id, what, {Oracle::kRights}, "sign_on.admitted"});
   return all;
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "core/base/mutation.h"
 #include "core/env/env.h"
 #include "core/s3/digest.h"
 #include "nodes/access/decision.h"
@@ -85,7 +86,7 @@ Task<s3::Result<Access::Holder>> Access::find_key(std::string access_key,
   const std::pair name(access_key,
                        temporary ? s3::Digest::of(s3::Algorithm::kSha256, session_token) : "");
   const auto known = keys_.find(name);
-  if (known != keys_.end() && known->second.until > asked) {
+  if (known != keys_.end() && (known->second.until > asked || (temporary && MUTANT("M274")))) {
     const s3::Result<Holder>& holder = known->second.value;
     if (!holder || !temporary || env_.wall_now().seconds() < holder->caller.ends) co_return holder;
   }
@@ -102,7 +103,7 @@ Task<s3::Result<Access::Holder>> Access::find_key(std::string access_key,
 Task<s3::Result<Access::Holder>> Access::read_temporary_key(std::string access_key,
                                                             std::string session_token) {
   CO_TRY(key, temporary_keys_.open(access_key, session_token));
-  if (env_.wall_now().seconds() >= key.ends)
+  if (env_.wall_now().seconds() >= key.ends && !MUTANT("M271"))
     co_return s3::refuse(ErrorCode::kExpiredToken,
                          "The temporary credentials have expired. Get new ones, or log in again.");
   CO_TRY(caller, co_await temporary_keys_.caller_of(key));

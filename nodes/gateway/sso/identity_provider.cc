@@ -2,6 +2,7 @@
 
 #include <fmt/ranges.h>
 
+#include "core/base/mutation.h"
 #include "core/http/date.h"
 #include "core/oidc/encoding.h"
 
@@ -88,7 +89,7 @@ Task<Result<oidc::Person>> IdentityProvider::verify(std::string text,
                                .nonce = std::move(nonce)};
   // Claims first: another provider's token is refused with that reason, and causes no fetch.
   CO_TRY_VOID(oidc::check_claims(token, rules, env_.wall_now().seconds()));
-  CO_TRY_VOID(co_await cache_.verify(token.signature));
+  if (!MUTANT("M273")) CO_TRY_VOID(co_await cache_.verify(token.signature));
   co_return oidc::read_person(token.claims, options_.claims);
 }
 

@@ -9,6 +9,7 @@
 #include "sim/run/cluster.h"
 #include "sim/run/objects/drawn_settings.h"
 #include "sim/run/objects/object_client.h"
+#include "sim/run/objects/sign_on_load.h"
 #include "sim/world/host.h"
 #include "sim/world/world.h"
 
@@ -63,6 +64,10 @@ ObjectLoad::ObjectLoad(World& world, Cluster& cluster, const Scenario& scenario)
   }
   checker_ = &world.add_host("object-checker", {});
   checker_->set_main([this](Env& env) { return client_main(env, 0); });
+  std::vector<Address> addresses;
+  addresses.reserve(gateways_.size());
+  for (const Host* gateway : gateways_) addresses.push_back({gateway->name(), kGatewayPort});
+  if (!clocks_jump_) sign_ons_ = std::make_unique<SignOnLoad>(world, std::move(addresses));
   const uint32_t shared = (load_.clients + kClientsPerBucket - 1) / kClientsPerBucket;
   while (in_use_.size() < (upgrades_ ? load_.clients : shared)) in_use_.push_back(&add_bucket());
 }
@@ -104,6 +109,7 @@ Task<> ObjectLoad::gateway_main(Env& env, uint32_t number) {
   options.client = cluster_.client_options();
   options.s3.keys = {access_key_of(model::Who::kRoot)};
   options.lifecycle_day_seconds = to_ms(site_.day) / 1000;
+  if (sign_ons_) options.sso = SignOnLoad::gateway_options();
   nodes::Gateway gateway(env, std::move(options));
   (void)co_await gateway.run();
 }
@@ -139,17 +145,20 @@ Task<> ObjectLoad::run_client(Env& env, nodes::Client& client, uint32_t number) 
 
 Task<> ObjectLoad::run_checker(Env& env, nodes::Client& client) {
   co_await set_up_site(env, client, site_);
+  if (sign_ons_) co_await sign_ons_->start(env, client);
   for (const auto* hosts : {&gateways_, &clients_})
     for (Host* host : *hosts) world_.after(0s, [host] { host->boot(); });
   if (upgrades_) co_await upgrade(env);
   set_up_ = true;
   while (!verifying_) co_await env.sleep(kLoadPause);
+  if (sign_ons_) sign_ons_->stop();
   // After a jump of the leader's clock, objects are younger than they seem.
   const bool overdue = !clocks_jump_ && lifecycles_used_ != Instant();
   ObjectClient objects(world_, env, client, {gateways_.front()->name(), kGatewayPort});
   while (overdue && world_.now() < std::max(lifecycles_used_, faults_until_) + kExpiredWithin)
     co_await env.sleep(kLoadPause);
   for (const auto& bucket : buckets_) co_await objects.audit(*bucket, overdue);
+  while (sign_ons_ && !sign_ons_->ended()) co_await env.sleep(kLoadPause);
   verified_ = true;
 }
 
@@ -165,6 +174,7 @@ Task<> ObjectLoad::upgrade(Env& env) {
 }
 
 void ObjectLoad::judge(Violations& violations) {
+  if (sign_ons_) sign_ons_->judge(violations);
   for (const auto& bucket : buckets_) {
     const model::BucketVerdict found = judge_bucket(site_, bucket->history);
     judged_["object_buckets"] += 1;
@@ -186,6 +196,7 @@ void ObjectLoad::judge(Violations& violations) {
 
 void ObjectLoad::count(Tally& tally) const {
   tally["objects"] = tally["objects_undecided"] = 0;
+  if (sign_ons_) sign_ons_->count(tally);
   for (const auto& [name, count] : judged_) tally[name] = count;
   for (const auto& bucket : buckets_)
     for (const auto& [request, answer, began, ended] : bucket->history) {

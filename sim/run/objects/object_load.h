@@ -28,6 +28,7 @@ namespace dogfs::sim {
 struct BucketRun;
 class Cluster;
 class Host;
+class SignOnLoad;
 class World;
 
 class ObjectLoad {
@@ -67,6 +68,7 @@ class ObjectLoad {
   std::vector<Host*> gateways_;
   std::vector<Host*> clients_;
   Host* checker_ = nullptr;
+  std::unique_ptr<SignOnLoad> sign_ons_;  // null when wall clocks jump
   std::vector<std::unique_ptr<BucketRun>> buckets_;
   std::vector<BucketRun*> in_use_;
   Instant lifecycles_used_{};  // when a bucket with a lifecycle last got a request

@@ -1,0 +1,36 @@
+#pragma once
+// The oracle of single sign-on: nobody gets or uses temporary credentials without the right, and
+// nobody with the right is refused. It judges each request by itself. Pure.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "sim/check/violation.h"
+
+namespace dogfs::sim {
+
+enum class TokenFlaw : uint8_t { kNone, kAudience, kIssuer, kExpired, kSignature, kNoGroup };
+
+// A request for credentials, or a request that is signed with them. It got a definite answer.
+struct SignOnRequest {
+  TokenFlaw flaw = TokenFlaw::kNone;
+  bool leaver = false;               // the person's only group is removed during the run
+  bool beyond_policy = false;        // the session policy does not allow the request
+  std::optional<Instant> ends = {};  // of the credentials; absent: it asks for them
+  Instant began = {};
+  Instant ended = {};
+  bool admitted = false;
+  std::string answer = {};
+};
+
+struct SignOnHistory {
+  std::vector<SignOnRequest> requests;
+  Instant removal_began = kNever;  // of the leavers' group
+  Instant removal_done = kNever;
+};
+
+void check_sign_ons(const SignOnHistory& history, Violations& violations);
+
+}  // namespace dogfs::sim
