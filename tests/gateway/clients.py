@@ -1,5 +1,6 @@
 """Clients of S3 that people use, each as a program that puts, gets, lists and removes."""
 
+import fcntl
 import os
 import pathlib
 import shutil
@@ -301,6 +302,14 @@ class S3fs(Client):
 
 
 def install() -> None:
+    """Tests that run at the same time take turns."""
+    INSTALLED.mkdir(parents=True, exist_ok=True)
+    with (INSTALLED / "lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        install_changed()
+
+
+def install_changed() -> None:
     """What comes from PyPI and npm, once for each of their lists."""
     python, node = INSTALLED / "python", INSTALLED / "node"
     wanted, done = HERE / "requirements.txt", python / "requirements.txt"

@@ -1,6 +1,6 @@
 """The console in a real browser, on a real cluster: Debian's chromium, driven by Playwright.
 
-    python3 tests/gateway/console_test.py PROGRAM [Files | Users | Cluster | Files.test_NAME ...]
+    python3 tests/gateway/console_test.py PROGRAM [Files | Users | Cluster | SingleSignOn ...]
 
 Playwright comes from PyPI, into build/browser.
 """
@@ -35,6 +35,7 @@ import console_browser  # noqa: E402
 from console_cluster import Cluster  # noqa: E402, F401
 from console_files import Files  # noqa: E402, F401
 from console_users import Users  # noqa: E402, F401
+from sso.browser import SingleSignOn  # noqa: E402, F401
 
 if __name__ == "__main__":
     console_browser.ConsoleCase.program = sys.argv.pop(1)

@@ -6,6 +6,6 @@ if(DOGFS_SANITIZE MATCHES "fuzzer")
   foreach(file eviction http_connection http_server memory_budget request_codec tenant trusted_proxies)
     target_sources(dogfs_fuzz_targets PRIVATE nodes/gateway/http/${file}.cc)
   endforeach()
-  set_target_properties(dogfs_fuzz_targets PROPERTIES LINK_LIBRARIES "dogfs_s3;dogfs_capability;dogfs_sim_world"
-                        INTERFACE_LINK_LIBRARIES "dogfs_s3;dogfs_capability;dogfs_sim_world")
+  set_target_properties(dogfs_fuzz_targets PROPERTIES LINK_LIBRARIES "dogfs_oidc;dogfs_s3;dogfs_capability;dogfs_sim_world"
+                        INTERFACE_LINK_LIBRARIES "dogfs_oidc;dogfs_s3;dogfs_capability;dogfs_sim_world")
 endif()

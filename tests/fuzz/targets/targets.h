@@ -16,16 +16,24 @@ bool fuzz_form(std::string_view bytes);
 bool fuzz_frames(std::string_view bytes);
 bool fuzz_capability(std::string_view bytes);
 bool fuzz_trust(std::string_view bytes);
+bool fuzz_provider_token(std::string_view bytes);
+bool fuzz_session_token(std::string_view bytes);
 
 struct Target {
   std::string_view name;  // also of its folder in the corpus
   bool (*run)(std::string_view bytes);
 };
 inline constexpr std::array kTargets = {
-    Target{"http", fuzz_http},           Target{"xml", fuzz_xml},
-    Target{"signature", fuzz_signature}, Target{"policy", fuzz_policy},
-    Target{"form", fuzz_form},           Target{"frames", fuzz_frames},
-    Target{"trust", fuzz_trust},         Target{"capability", fuzz_capability},
+    Target{"http", fuzz_http},
+    Target{"xml", fuzz_xml},
+    Target{"signature", fuzz_signature},
+    Target{"policy", fuzz_policy},
+    Target{"form", fuzz_form},
+    Target{"frames", fuzz_frames},
+    Target{"trust", fuzz_trust},
+    Target{"capability", fuzz_capability},
+    Target{"provider-token", fuzz_provider_token},
+    Target{"session-token", fuzz_session_token},
 };
 
 }  // namespace dogfs::fuzz
