@@ -115,6 +115,11 @@ Result<FileRow> joined(const Tables& tables, const Found& target,
   for (const Found& source : sources) {
     const FileRow& added = source.row;
     TRY_VOID(check_encrypted_for(target.place.layout, added, source.place.name));
+    if (row.stored_length() > 0 && !added.segments.empty() && added.segments[0].key.by_customer())
+      return fail(Code::kPrecondition,
+                  "{} has a customer's key, which may not be the other file's; get the files and "
+                  "put them again as one",
+                  shown(source.place.name));
     TRY_VOID(join_segments(row, added));
     const bool head_of_blocks = row.content.empty() || !row.extents.empty();
     mixed = mixed || (!added.content.empty() && !row.extents.empty()) ||

@@ -229,7 +229,8 @@ Task<Result<bool>> has_quota_or_layout(nodes::Client& client, std::string path) 
   CO_TRY(found, co_await client.stat(path));
   const auto own = static_cast<uint32_t>(1 + std::ranges::count(path, '/'));
   const metadata::LayoutLevels& from = found.attributes.layout_from;
-  for (const uint32_t level : {from.policy, from.block_bytes, from.cell_bytes, from.content_mode})
+  for (const uint32_t level :
+       {from.policy, from.block_bytes, from.cell_bytes, from.content_mode, from.encryption_key})
     if (level == own) co_return true;
   const auto used = co_await client.use(path);
   if (!used && !used.error().is(Code::kUnsupported)) co_return fail(used.error());
