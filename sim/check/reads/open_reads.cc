@@ -20,7 +20,10 @@ void check_open_read(const OpenRead& read, const Result<Buffer>& got, Violations
   const Error& error = got.error();
   const bool blames_a_change = error.message.contains("while it was read");
   const bool lost = error.is(Code::kCorrupt);
-  if (!lost && !error.is(Code::kUnavailable) && !error.is(Code::kUnknown))
+  // Checksums find the damage of disks first, so a bad frame was written or cut so.
+  if (error.message.contains("encrypted frame"))
+    report(Oracle::kWrongBytes, fmt::format("met a bad frame: {}", error));
+  else if (!lost && !error.is(Code::kUnavailable) && !error.is(Code::kUnknown))
     report(Oracle::kLiveness, fmt::format("failed with {}", error));
   else if (!read.disturbed && (blames_a_change || (lost && read.durable)))
     report(Oracle::kDurability, fmt::format("failed, though nobody changed it: {}", error));

@@ -28,7 +28,7 @@ inline std::vector<Mutant> encryption_mutants() {
        "encryption_probes"},
       {"M254",
        "a truncation cuts into an encrypted frame",
-       {Oracle::kDurability},
+       {Oracle::kWrongBytes},
        "open_reads.encrypted"},
       {"M255",
        "a plain upload begins in an encrypted directory",

@@ -140,6 +140,7 @@ class KeyProbes {
 std::string first_encrypted_file() { return fmt::format("{}/first", model::kEncryptedDirectory); }
 
 Task<> probe_encryption(Env& env, nodes::ClientOptions options, ReadRecord& record) {
+  options.pack = true;
   KeyProbes probes(env, options, record);
   co_await nursery(env, [&](Nursery& children) { return probes.run(children); });
 }
