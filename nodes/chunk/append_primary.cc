@@ -219,7 +219,8 @@ void AppendPrimary::make_entry() {
     const auto& head = next.record.head;
     const size_t bytes = next.record.data.size();
     if (!data.empty() && end - length_ + bytes > limits::kAppendRecordBytesMax) break;
-    const auto known = requests_.find(head.writer, head.request);
+    auto known = requests_.find(head.writer, head.request);
+    if (!known) known = requests_.find(next.record.alias, head.request);
     if (known) {
       // No receipt: the record of this name may have another length, or lie in another block.
       next.file_offset = *known;

@@ -57,6 +57,8 @@ class AppendPrimary {
   };
   struct Record {
     chunk::AppendedRecord head;
+    // The writer's name under the other mode of security, which an earlier try may have had.
+    uint64_t alias = 0;
     uint64_t first_tried = 0;
     Buffer data;
     std::optional<crypto::Key> receipt_for{};  // a user who wants a receipt

@@ -134,13 +134,14 @@ void AppendService::record(rpc::Call call, rpc::Responder respond) {
                         place->block));
   // Planted bug M290: a user's records have the names that the user gives them.
   const auto client = guard.client();
-  const uint64_t writer = client && !MUTANT("M290")
-                              ? capability::writer_of(*client, request.writer())
-                              : request.writer();
+  uint64_t writer = request.writer();
+  uint64_t alias = client ? capability::writer_of(*client, writer) : writer;
+  if (guard.checks() && !MUTANT("M290")) std::swap(writer, alias);
   leader->append({.head = {.writer = writer,
                            .request = request.request(),
                            .acknowledged_below = request.acknowledged_below(),
                            .length = static_cast<uint32_t>(call.bulk.size())},
+                  .alias = alias,
                   .first_tried = request.first_tried(),
                   .data = std::move(call.bulk),
                   .receipt_for = request.receipt_wanted() ? client : std::nullopt},
