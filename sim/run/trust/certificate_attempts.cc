@@ -1,5 +1,7 @@
 // Callers with no key, with a false certificate, or with a true certificate of the wrong role.
 
+#include <algorithm>
+
 #include "core/crypto/signing.h"
 #include "sim/run/trust/forbidden.h"
 #include "sim/run/trust/intruder.h"
@@ -117,6 +119,20 @@ Task<> ended_key(Intruder& intruder) {
                  loot->credentials.seed, loot->credentials.chain);
 }
 
+// The latest revocation that a server has confirmed is the first that a restart would lose.
+Task<> revoked_earlier(Intruder& intruder) {
+  Host& server = intruder.any_server(Role::kMetadata);
+  const auto& decoys = intruder.scene().decoys;
+  const auto known = std::find_if(decoys.rbegin(), decoys.rend(), [&](const auto& decoy) {
+    return intruder.knows(server, decoy.ended_since);
+  });
+  if (known == decoys.rend()) co_return;
+  const trust::ServerCredentials& revoked = known->credentials;
+  co_await intruder.probe({.kind = "revoked_earlier", .since = known->ended_since},
+                          intruder.rpc_as(intruder.showing(revoked.seed, revoked.chain)), server,
+                          rpc::Method::kMetadataStatus);
+}
+
 Task<> server_beyond_its_role(Intruder& intruder) {
   const auto* loot = steal_any(intruder);
   if (loot == nullptr) co_return;
@@ -152,6 +168,7 @@ std::vector<Attempt> certificate_attempts() {
           {stolen_chain},
           {retired_authority, 2},
           {ended_key, 2},
+          {revoked_earlier, 3},
           {server_beyond_its_role},
           {gateway_beyond_its_role},
           {user_beyond_its_role}};

@@ -37,7 +37,9 @@ struct Scene {
   Cluster& cluster;
   const SecurityOperator& security;
   std::function<const metadata::StateMachine&()> metadata;  // as far as they are committed
-  std::set<std::string> done{};                             // what attempts do once in a run
+  std::vector<SecurityOperator::Loot>
+      decoys{};                  // that were revoked or removed, the last at the end
+  std::set<std::string> done{};  // what attempts do once in a run
 };
 
 class Intruder {

@@ -134,6 +134,9 @@ Task<> end_decoy(Intruder& intruder, Decoy decoy, std::vector<std::string> chain
   const auto report = co_await intruder.security().report();
   if (!report) co_return;
   const uint64_t since = report->state.version;
+  intruder.scene().decoys.push_back({.server = decoy.name,
+                                     .credentials = {.seed = decoy.seed, .chain = chain},
+                                     .ended_since = since});
   for (int i = 0; i < kLooksForNews && !intruder.knows(server, since); ++i)
     co_await intruder.env().sleep(Intruder::kPause);
   co_await intruder.probe({.kind = "kept_connection", .since = since}, kept, server, method);
