@@ -8,13 +8,14 @@ namespace {
 
 constexpr Duration kProbeLimit = 2s;
 
-// A refusal is an answer, too: an older build does not know the question.
+// A refusal is an answer, too: an older build does not know the question, and users may not ask it.
 Task<> probe_server(rpc::Client& connections, placement::Node node, Probed& probed) {
   const auto address = Address::parse(node.address);
   if (!address) co_return;
   const auto answer =
       co_await connections.call(*address, rpc::Method::kChunkStatus, Buffer(), kProbeLimit);
-  if (!answer && answer.error().is(Code::kUnsupported)) co_return;
+  if (!answer && (answer.error().is(Code::kUnsupported) || answer.error().is(Code::kDenied)))
+    co_return;
   proto::ChunkStatusReply reply;
   // Another server may have taken its address.
   if (!answer || !rpc::parse(answer->message, reply) || reply.store() != node.store.value)

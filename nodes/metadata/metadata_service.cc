@@ -12,6 +12,7 @@
 #include "nodes/metadata/leader_replies.h"
 #include "nodes/metadata/registration.h"
 #include "nodes/metadata/repair.h"
+#include "nodes/metadata/rights/roles.h"
 #include "nodes/metadata/rollback_guard.h"
 #include "nodes/metadata/shard_comparison.h"
 #include "nodes/metadata/shard_reports.h"
@@ -76,7 +77,7 @@ Task<Result<rpc::Reply>> MetadataService::export_rows(rpc::Call call) {
   co_return leader_reply(parts_.group.host().applied(), proto::encode_export_part(part));
 }
 
-Task<Result<rpc::Reply>> MetadataService::status(rpc::Call) {
+Task<Result<rpc::Reply>> MetadataService::status(rpc::Call call) {
   const raft::Core& core = parts_.group.host().core();
   proto::MetadataStatusReply reply;
   reply.set_node(core.self().node.value);
@@ -101,8 +102,10 @@ Task<Result<rpc::Reply>> MetadataService::status(rpc::Call) {
     describe_disks(reply);
     proto::encode(parts_.repair.report(), *reply.mutable_repair());
     reply.mutable_repair()->set_rollback(parts_.rollback.evidence());
-    for (const std::string& path : parts_.unreadable_files.paths())
-      reply.mutable_repair()->add_unreadable_files(path);
+    const trust::Role role = call.peer.principal.role;
+    if (role == trust::Role::kUnchecked || rights::kOperators.has(role))
+      for (const std::string& path : parts_.unreadable_files.paths())
+        reply.mutable_repair()->add_unreadable_files(path);
   }
   co_return rpc::Reply{rpc::serialize(reply), {}};
 }

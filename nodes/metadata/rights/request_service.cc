@@ -101,6 +101,7 @@ Result<void> RequestService::judge(Execution& execution) {
   TRY_VOID(capability::Issuer(parts_.env.trust(), parts_.group.state().tables(), principal)
                .check(command.operation));
   if (!command.clearance) return {};
+  command.wall = parts_.env.wall_now();
   execution.rewritten = proto::encode_command(command);
   if (principal.role != trust::Role::kUser) return {};
   // An added label or premise may exceed a limit, and an entry that cannot be read stops servers.
@@ -123,14 +124,15 @@ void RequestService::propose(Pending pending) {
   parts_.expiry.heard(command);
   pending->reopens = std::holds_alternative<metadata::OpenAppend>(command.operation) &&
                      parts_.group.state().tables().result(command.client, command.request);
-  const std::string_view bytes =
-      pending->rewritten.empty() ? pending->call.message.text() : pending->rewritten;
-  parts_.group.execute(
-      bytes, [this, pending = std::move(pending)](Result<Committed> committed) mutable {
-        if (committed) return finish(std::move(pending), *committed);
-        Audit(parts_.env, pending->call.peer, pending->command).ended(fail(committed.error()));
-        pending->respond(redirect_or(std::move(committed).error()));
-      });
+  Execution& execution = *pending;
+  auto then = [this, pending = std::move(pending)](Result<Committed> committed) mutable {
+    if (committed) return finish(std::move(pending), *committed);
+    Audit(parts_.env, pending->call.peer, pending->command).ended(fail(committed.error()));
+    pending->respond(redirect_or(std::move(committed).error()));
+  };
+  if (execution.rewritten.empty())
+    return parts_.group.execute(execution.call.message.text(), std::move(then));
+  parts_.group.host().propose(Buffer::take(std::move(execution.rewritten)), std::move(then));
 }
 
 void RequestService::finish(Pending pending, const Committed& committed) {
