@@ -32,7 +32,7 @@ from s3_signer import Signer  # noqa: E402
 PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve()
 SMALL = ("--meta", "1", "--chunk", "3", "--policy", "rs-2-1")
 DENIED = 5  # the exit code
-PATIENCE = 90  # seconds; only what fails waits so long
+PATIENCE = 60  # seconds; only what fails waits so long
 
 Row = dict[str, typing.Any]
 Done = subprocess.CompletedProcess[bytes]
