@@ -105,14 +105,17 @@ Task<Result<GroupView>> GroupAdmin::ask(Address address, Address& leader) {
 Task<Result<GroupView>> GroupAdmin::view() {
   CO_TRY_VOID(co_await calls_.choose_cluster(kStatusLimit));
   Result<GroupView> view = fail(Code::kUnavailable, "no metadata server was asked");
+  std::optional<Error> denial;  // a follower may not know the newest users yet
   for (const Address& server : calls_.servers()) {
     Address leader;
     view = co_await ask(server, leader);
     if (view) co_return view;
+    if (view.error().is(Code::kDenied)) denial = view.error();
     if (leader.host.empty() || leader == server) continue;
     Address ignored;
     if (auto from_leader = co_await ask(leader, ignored)) co_return from_leader;
   }
+  if (denial) co_return fail(*denial);
   co_return fail(Code::kUnavailable, "the metadata servers have no leader at the moment: {}",
                  view.error().message);
 }

@@ -35,8 +35,10 @@ class Joining(SecureCase):
         eventually(lambda: "first" in chunk_names(self.cluster), "the server joins")
         self.assert_stays_out(self.join("second", token), "second", "works only once")
         first.kill()
-        again = self.join("first", token, address)
-        again.wait_for("registered")
+        again = self.cluster.serve(*chunk_server("first", address), "--join",
+                                   self.cluster.address())
+        self.addCleanup(again.kill)
+        eventually(lambda: b"first starts" in self.cluster.run("logs").stdout, "it answers again")
         used = [row["used_by"] for row in self.cluster.rows("admin", "token", "list")]
         self.assertIn("first", used)
 

@@ -11,6 +11,7 @@ import contextlib
 import os
 import pathlib
 import resource
+import select
 import socket
 import ssl
 import subprocess
@@ -23,7 +24,7 @@ if "IN_NAMESPACE" not in os.environ and subprocess.run(
         [*ALONE, "true"], capture_output=True, check=False).returncode == 0:
     os.execvp(ALONE[0], [*ALONE, sys.executable, *sys.argv])
 
-from secure_cluster import SMALL, SecureCase, eventually  # noqa: E402
+from secure_cluster import DENIED, SMALL, SecureCase, eventually  # noqa: E402
 
 TEXT = b"the quick brown dog "
 ALL_PROTOCOLS, RECEIVE_BUFFER_FORCE = 3, 33  # ETH_P_ALL, SO_RCVBUFFORCE
@@ -77,12 +78,25 @@ class Wire(SecureCase):
         host, port = self.cluster.address(server).split(":")
         return socket.create_connection((host, int(port)), timeout=60)
 
-    def first_frame_of_a_client(self):
+    def ask_over_tls_without_a_certificate(self, server):
+        """A relay puts TLS on the connections of a client that has no key."""
         machine = self.machine()
-        with socket.create_server(("127.0.0.1", 0)) as mock:
-            machine.serve("ls", "--cluster", f"127.0.0.1:{mock.getsockname()[1]}")
-            with mock.accept()[0] as connection:
-                return connection.recv(4096)
+        with socket.create_server(("127.0.0.1", 0)) as relay, contextlib.ExitStack() as opened:
+            client = machine.serve("ls", "--cluster", f"127.0.0.1:{relay.getsockname()[1]}")
+            other_end = {}
+            while client.process.poll() is None:
+                for ready in select.select([relay, *other_end], [], [], 0.05)[0]:
+                    if ready is relay:
+                        plain = opened.enter_context(relay.accept()[0])
+                        tls = opened.enter_context(
+                            client_context().wrap_socket(self.connect(server)))
+                        other_end |= {plain: tls, tls: plain}
+                    elif came := ready.recv(1 << 16):
+                        other_end[ready].sendall(came)
+                    else:
+                        del other_end[ready]
+            self.assertEqual((tls.version(), tls.session.has_ticket), ("TLSv1.3", False))
+        return client
 
     def traffic(self, *options):
         with capture() as packets:
@@ -105,13 +119,9 @@ class Wire(SecureCase):
             self.assertFalse(known in secure, known)
 
     def test_a_client_without_a_certificate_hears_why_it_is_refused(self):
-        hello = self.first_frame_of_a_client()
-        for server in ("meta-1", "chunk-1"):
-            with client_context().wrap_socket(self.connect(server)) as tls:
-                self.assertEqual(tls.version(), "TLSv1.3")
-                tls.sendall(hello)
-                self.assertIn(b"dogfs login", tls.recv(4096))
-                self.assertFalse(tls.session.has_ticket)
+        client = self.ask_over_tls_without_a_certificate("meta-1")
+        self.assertEqual(client.process.returncode, DENIED, client.said())
+        self.assertIn("dogfs login", client.said())
 
     def test_older_versions_of_tls_are_refused(self):
         with self.connect() as plain, self.assertRaisesRegex(ssl.SSLError, "PROTOCOL_VERSION"):

@@ -22,7 +22,7 @@ namespace dogfs::tool {
 namespace {
 
 constexpr uint32_t kSmallFileClients = 16;
-constexpr uint64_t kLargeGets = 3;  // of each large file
+constexpr uint64_t kLargeGets = 8;  // of each large file
 
 // One way to use a cluster.
 struct Protection {
@@ -126,7 +126,9 @@ void SecurityBench::note(const Protection& way, const std::string& work, const c
 
 Result<void> SecurityBench::measure_files(const Protection& way, uint64_t bytes, uint32_t round) {
   const bool large = bytes == options_.bytes;
+  // They share their connections; the short command shows what handshakes cost.
   Effort effort{.clients = large ? 1 : kSmallFileClients,
+                .together = true,
                 .turns = large ? 1U : 0U,
                 .seconds = options_.seconds,
                 .profile = way.profile};

@@ -130,7 +130,7 @@ const std::vector<CommandGroup> kCommandGroups{
     {"dogfs admin security recovery-file", "dogfs admin security recovery-file recovery.json"},
     {"dogfs admin token create", "dogfs admin token create --role chunk --for 1h"},
     {"dogfs admin token list", "dogfs admin token list"},
-    {"dogfs admin token revoke", "dogfs admin token revoke 5f3c8d10"},
+    {"dogfs admin token revoke", "dogfs admin token revoke 5f3c8d10a2b4"},
     {"dogfs admin certificate list", "dogfs admin certificate list"},
     {"dogfs admin certificate renew", "dogfs admin certificate renew chunk-2"},
     {"dogfs admin certificate revoke", "dogfs admin certificate revoke chunk-2 --dry-run"},

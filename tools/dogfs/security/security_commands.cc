@@ -106,9 +106,12 @@ Task<Result<void>> replace_authority(SecuritySession session) {
 }
 
 Task<Result<void>> retire_old(SecuritySession session) {
-  CO_TRY_VOID(co_await report_to_root(session));
-  co_return co_await plan_and_change(
-      session, [&](SecurityStep step) { return session.admin.retire_authorities(step); });
+  CO_TRY(before, co_await report_to_root(session));
+  CO_TRY_VOID(co_await plan_and_change(
+      session, [&](SecurityStep step) { return session.admin.retire_authorities(step); }));
+  if (before.state.fingerprints().size() > 1 && !session.request.step.dry_run)
+    session.context.output.line("restart the gateways: they believe the old authority until then");
+  co_return Result<void>();
 }
 
 // Access keys name the authority that their holders believe, so all of them name the new one now.
@@ -119,7 +122,6 @@ Task<Result<void>> endorse_anew(SecuritySession session) {
   CO_TRY_VOID(co_await publish_users(session));
   if (!root.file.empty())
     CO_TRY_VOID(write_secret_file(root.file, root.text(), Existing::kReplace));
-  session.context.output.line("restart the gateways: they believe the old authority until then");
   co_return Result<void>();
 }
 

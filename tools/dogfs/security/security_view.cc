@@ -82,8 +82,7 @@ void add_tokens(const SecurityReport& report, Table& table, nlohmann::json& json
     if (token_state(token, report) == "unused") left.push_back(seconds_left(token, report));
   json["unused_tokens"] = left.size();
   if (left.empty()) return;
-  table.add({"tokens", fmt::format("{} unused; the first expires in {}, the last in {}",
-                                   left.size(), seconds_in_words(std::ranges::min(left)),
+  table.add({"tokens", fmt::format("{} unused; all expire within {}", left.size(),
                                    seconds_in_words(std::ranges::max(left)))});
 }
 
