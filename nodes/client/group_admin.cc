@@ -105,17 +105,21 @@ Task<Result<GroupView>> GroupAdmin::ask(Address address, Address& leader) {
 Task<Result<GroupView>> GroupAdmin::view() {
   CO_TRY_VOID(co_await calls_.choose_cluster(kStatusLimit));
   Result<GroupView> view = fail(Code::kUnavailable, "no metadata server was asked");
-  std::optional<Error> denial;  // a follower may not know the newest users yet
+  // Of a follower, which may not know the newest users, or of a server without a certificate yet.
+  std::optional<Error> denial;
+  bool admitted = false;
   for (const Address& server : calls_.servers()) {
     Address leader;
     view = co_await ask(server, leader);
     if (view) co_return view;
-    if (view.error().is(Code::kDenied)) denial = view.error();
+    if (view.error().is(Code::kDenied) || rpc_.distrusts(server))
+      denial = Error{Code::kDenied, view.error().message};
+    admitted = admitted || view.error().is(Code::kNotLeader);
     if (leader.host.empty() || leader == server) continue;
     Address ignored;
     if (auto from_leader = co_await ask(leader, ignored)) co_return from_leader;
   }
-  if (denial) co_return fail(*denial);
+  if (denial && !admitted) co_return fail(*denial);
   co_return fail(Code::kUnavailable, "the metadata servers have no leader at the moment: {}",
                  view.error().message);
 }

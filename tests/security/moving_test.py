@@ -34,7 +34,7 @@ class Moving(MachineCase):
         text = cluster_text.load(FORMATS / f"{name}.txt")
         for directory in (cluster.place / "original", cluster.directory):
             cluster_text.restore(text, directory, cluster.place / "original")
-        cluster.up("--gateway")
+        cluster.up()
         return cluster
 
     def move_to_require(self, cluster):
@@ -48,6 +48,7 @@ class Moving(MachineCase):
 
         self.assert_fails(cluster.run("admin", "security", "allow"), 1, "admin upgrade")
         eventually(lambda: not cluster.run("admin", "upgrade").returncode, "the upgrade")
+        cluster.up("--gateway")
         early = cluster.add_user("early", "readwrite")
         with under_load(cluster) as load:
             self.assertIn(b"security allow", cluster.dogfs("admin", "security"))
