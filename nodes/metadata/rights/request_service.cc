@@ -22,16 +22,17 @@ struct RequestService::Execution {
   rpc::Call call;
   rpc::Responder respond;
   metadata::Command command = {};
-  std::string rewritten = {};  // its bytes for the log; empty: those of the call
-  bool current = false;        // the state holds all that was acknowledged before the call
-  bool reopens = false;        // an OpenAppend that its session has the answer to
+  std::string rewritten;  // its bytes for the log; empty: those of the call
+  bool current = false;   // the state holds all that was acknowledged before the call
+  bool reopens = false;   // an OpenAppend that its session has the answer to
   int judgements = 0;
 };
 
 void RequestService::register_with(rpc::Server& server) {
   using rpc::Method;
   server.handle_directly(Method::kMetadataExecute, [this](rpc::Call call, rpc::Responder respond) {
-    execute(std::make_unique<Execution>(std::move(call), std::move(respond)));
+    execute(std::make_unique<Execution>(
+        Execution{.call = std::move(call), .respond = std::move(respond)}));
   });
   server.handle_directly(Method::kMetadataQuery, [this](rpc::Call call, rpc::Responder respond) {
     query(std::move(call), std::move(respond));
