@@ -119,6 +119,7 @@ void retire_authorities(State& state) {
     state.authorities[i].retired = true;
     state.authorities[i].wrapped_seed.clear();
   }
+  state.tokens.clear();  // they lead a server to believe the old authority
   std::erase_if(state.servers, [last = newest(state)](const auto& server) {
     return server.second.authority < last;
   });

@@ -24,7 +24,7 @@ bool belongs_to(const Foundation& foundation, const State& state);
 Result<void> add_authority(State& state, const Foundation& foundation);
 // Nothing: the secret is another, or the authority's seed is not kept.
 std::optional<crypto::Key> unwrap_seed(const Authority& authority, const crypto::Key& secret);
-// Retires all authorities but the newest, and forgets the keys that they certified.
+// Retires all authorities but the newest, and forgets their keys and all tokens.
 void retire_authorities(State& state);
 
 Result<void> add_token(State& state, const crypto::Key& digest, Token token);

@@ -36,6 +36,7 @@ struct ServerCredentials {
   std::optional<crypto::Key> cluster_secret{};  // of a metadata server
   std::optional<crypto::Key> next_seed{};       // for which a certificate is being asked
   crypto::Key token{};                          // the digest of the token that it joined with
+  std::vector<std::string> token_servers{};     // at which it joined
   State state{};
   bool operator==(const ServerCredentials&) const = default;
 };

@@ -38,6 +38,9 @@ ServerTrust::ServerTrust(Env& env, Role role, TrustOptions options,
       news_(env) {}
 
 std::vector<Address> ServerTrust::with_token_servers(std::vector<Address> given) const {
+  if (!options_.token && given.empty() && env_.trust() != nullptr)
+    for (const std::string& text : trust().credentials().token_servers)
+      if (auto server = Address::parse(text)) given.push_back(std::move(*server));
   if (!options_.token) return given;
   for (const Address& server : options_.token->servers)
     if (std::ranges::count(given, server) == 0) given.push_back(server);
@@ -161,6 +164,8 @@ Task<Result<void>> ServerTrust::ask_for_certificate(MetadataCalls& metadata,
   CO_TRY_VOID(rpc::parse(answer.body, reply));
   CO_TRY(state, trust::State::decode(reply.state()));
   const auto token = crypto::key_from(request.token());
+  std::vector<std::string> servers;
+  for (const Address& server : metadata.servers()) servers.push_back(server.to_string());
   const crypto::Key seed = trust().credentials().next_seed.value_or(trust().credentials().seed);
   CO_TRY_VOID(co_await keep([&](ServerCredentials& own) {
     own.seed = seed;
@@ -171,7 +176,10 @@ Task<Result<void>> ServerTrust::ask_for_certificate(MetadataCalls& metadata,
     if (const auto key = crypto::key_from(reply.capability_key()))
       own.capability_keys.insert(own.capability_keys.begin(), *key);
     own.renewed_epoch = 0;
-    if (token) own.token = trust::token_digest(*token);
+    if (token) {
+      own.token = trust::token_digest(*token);
+      own.token_servers = servers;
+    }
     if (role_ == Role::kChunk || token || state.version > own.state.version) own.state = state;
   }));
   env_.log().info("has a certificate for its key {}",

@@ -50,7 +50,7 @@ class ServerTrust {
   // Of a metadata server: the log has brought this state.
   void adopt(trust::State state);
   Task<Result<void>> keep_secret(crypto::Key cluster_secret);
-  // `given`, and those of the token.
+  // `given`, and those of the token. Without either, after load(): those at which it joined.
   std::vector<Address> with_token_servers(std::vector<Address> given) const;
 
  private:

@@ -20,6 +20,7 @@ std::string encode_saved(const SavedTrust& saved) {
   Encoder out;
   out.raw(kTrustMagic).u64(saved.saves).raw(crypto::view(own.seed)).raw(crypto::view(own.token));
   trust::write_texts(out, own.chain);
+  trust::write_texts(out, own.token_servers);
   trust::write_optional(out, own.cluster_secret);
   trust::write_optional(out, own.next_seed);
   out.u64(own.renewed_epoch).u8(static_cast<uint8_t>(own.capability_keys.size()));
@@ -39,6 +40,7 @@ Result<SavedTrust> decode_saved(std::string_view bytes) {
   own.seed = trust::read_key(in);
   own.token = trust::read_key(in);
   own.chain = trust::read_texts(in);
+  own.token_servers = trust::read_texts(in);
   own.cluster_secret = trust::read_optional(in);
   own.next_seed = trust::read_optional(in);
   own.renewed_epoch = in.u64();

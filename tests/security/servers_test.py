@@ -35,12 +35,18 @@ class Joining(SecureCase):
         eventually(lambda: "first" in chunk_names(self.cluster), "the server joins")
         self.assert_stays_out(self.join("second", token), "second", "works only once")
         first.kill()
-        again = self.cluster.serve(*chunk_server("first", address), "--join",
-                                   self.cluster.address())
+        again = self.cluster.serve(*chunk_server("first", address))
         self.addCleanup(again.kill)
         eventually(lambda: b"first starts" in self.cluster.run("logs").stdout, "it answers again")
         used = [row["used_by"] for row in self.cluster.rows("admin", "token", "list")]
         self.assertIn("first", used)
+
+    def test_only_the_root_key_gets_at_the_authority(self):
+        admin = self.cluster.add_user("operator", "admin")
+        for words in (["security", "allow"], ["security", "off"],
+                      ["token", "create", "--role", "meta"]):
+            self.assert_denied(self.cluster.run("admin", *words, key=admin), "root key")
+        self.cluster.dogfs("admin", "token", "create", "--role", "chunk", key=admin)
 
     def test_a_late_token_and_a_revoked_token_are_refused(self):
         late = self.cluster.token(lifetime="1s")

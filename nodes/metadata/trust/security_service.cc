@@ -216,6 +216,8 @@ void SecurityService::retire(State& state, Plan& plan) const {
     plan.add_plan("the cluster has one authority, so none is retired");
     return;
   }
+  if (std::ranges::any_of(state.tokens, [](const auto& token) { return !token.second.used_by; }))
+    plan.add_plan("the join tokens that were not used yet are revoked");
   trust::retire_authorities(state);
   for (const placement::Node* node : members())
     if (state.key_of(node->id) == nullptr && book_.state().key_of(node->id) != nullptr)
@@ -235,7 +237,10 @@ Result<void> SecurityService::decide(const trust::Principal& caller, const Reque
   if (caller.role != trust::Role::kAdmin)
     return fail(Code::kDenied, "only an admin changes the cluster's security; run dogfs login");
   switch (request.change_case()) {
-    case Request::kMode: return set_mode(request.mode(), state, plan);
+    case Request::kMode:
+      // Without `require` anybody can join as a metadata server, and is given the authority's key.
+      if (request.mode() < static_cast<uint32_t>(state.mode)) TRY_VOID(check_is_root(caller));
+      return set_mode(request.mode(), state, plan);
     case Request::kNextFoundation:
       TRY_VOID(check_is_root(caller));
       return tell_foundation(request.next_foundation(), state, plan);

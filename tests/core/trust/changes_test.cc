@@ -61,6 +61,13 @@ TEST_CASE("trust: the old key is valid until the new key is used") {
   CHECK_FALSE(check_claim(state, SecureCluster::server(3, Role::kChunk), NodeId(3)).has_value());
 }
 
+TEST_CASE("trust: a token ends with the authority that it names") {
+  SecureCluster cluster = with_token();
+  REQUIRE(cluster.replace_authority(50));
+  retire_authorities(cluster.state);
+  CHECK_FALSE(enrol(cluster.state, {.key = key_of(2), .token = kDigest}).has_value());
+}
+
 TEST_CASE("trust: an authority of another cluster is not added") {
   State state = SecureCluster().state;
   SecureCluster other(101);

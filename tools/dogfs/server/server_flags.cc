@@ -53,7 +53,8 @@ Result<void> check(const ServerFlags& flags, bool metadata) {
   const bool has_token = !flags.trust.token.empty() || !flags.trust.token_file.empty();
   if (flags.bootstrap && has_token)
     return fail(Code::kInvalid, "--bootstrap creates a cluster, and a token joins one; give one");
-  if (!has_token && flags.bootstrap == !flags.join.empty())
+  const bool has_joined = !flags.bootstrap && std::ranges::any_of(flags.data, has_own_key);
+  if (!has_token && !has_joined && flags.bootstrap == !flags.join.empty())
     return fail(Code::kInvalid, "give {}--join", metadata ? "one of --bootstrap and " : "");
   if (!flags.bootstrap && (flags.trust.secure || !flags.trust.recovery_file.empty()))
     return fail(Code::kInvalid,
@@ -152,7 +153,7 @@ Result<ServerConfig> config_of_flags(const ServerFlags& flags, bool metadata) {
   TRY(policy, placement::Policy::parse(flags.policy));
   config.founding.policy = policy;
   TRY_VOID(apply_trust(flags.trust, metadata, config));
-  if (!flags.bootstrap && config.seeds.empty())
+  if (!flags.bootstrap && config.seeds.empty() && std::ranges::none_of(flags.data, has_own_key))
     return fail(Code::kInvalid, "--join names no metadata server; write HOST:PORT[,HOST:PORT]");
   for (const auto& directory : flags.data) {
     const auto made = make_directory(directory);

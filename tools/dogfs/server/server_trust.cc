@@ -9,10 +9,6 @@
 namespace dogfs::tool {
 namespace {
 
-bool has_own_key(const ServerConfig& config) {
-  return file_exists(std::filesystem::path(config.data_directory) / "trust");
-}
-
 void warn_if_exposed(const std::string& file, ServerConfig& config) {
   using std::filesystem::perms;
   std::error_code error;
@@ -24,7 +20,7 @@ Result<void> apply_token(const TrustSettings& settings, bool metadata, ServerCon
   std::string text = settings.token;
   if (!settings.token_file.empty()) {
     auto read = read_small_file(settings.token_file);
-    if (!read && read.error().is(Code::kNotFound) && has_own_key(config)) return {};
+    if (!read && read.error().is(Code::kNotFound) && has_own_key(config.data_directory)) return {};
     if (!read) return fail(read.error().in("the token file"));
     warn_if_exposed(settings.token_file, config);
     text = *std::move(read);
@@ -60,7 +56,7 @@ Result<void> make_recovery_file(const std::string& file, const ServerConfig& con
 
 Result<void> apply_recovery(const TrustSettings& settings, ServerConfig& config) {
   const std::string& file = settings.recovery_file;
-  if (!file_exists(file) && has_own_key(config)) return {};
+  if (!file_exists(file) && has_own_key(config.data_directory)) return {};
   if (!file_exists(file) && settings.secure) {
     TRY_VOID(make_recovery_file(file, config));
     config.warnings.push_back(fmt::format(
@@ -80,6 +76,10 @@ Result<void> apply_recovery(const TrustSettings& settings, ServerConfig& config)
 }
 
 }  // namespace
+
+bool has_own_key(const std::string& data_directory) {
+  return file_exists(std::filesystem::path(data_directory) / "trust");
+}
 
 void add_token_flags(CLI::App& command, TrustSettings& settings) {
   command.add_option("--token", settings.token,

@@ -21,6 +21,9 @@ struct TrustSettings {
   bool secure = false;        // makes the recovery file
 };
 
+// Then the server also knows the addresses at which it joined.
+bool has_own_key(const std::string& data_directory);
+
 void add_token_flags(CLI::App& command, TrustSettings& settings);
 void add_recovery_flags(CLI::App& command, TrustSettings& settings);
 
