@@ -77,6 +77,7 @@ constexpr Floor kFloors[] = {
     {"objects.restore", 50},
     {"objects.set_retention", 200},
     {"objects.unknown", 1'000},
+    {"objects_encrypted", 2'000},
     {"objects_expired", 500},
     {"sign_on.admitted", 3'000},
     {"sign_on.refused", 7'000},

@@ -211,6 +211,11 @@ std::vector<Mutant> gateway_mutants() {
       {"M190", "a Deny of the bucket policy yields to the user's own policy"},
       {"M191", "a request for a version is judged by the action for the current version"},
       {"M192", "the conditions of a bucket policy see no facts of the request"},
+      {"M265", "any customer key passes for the key of an object"},
+      {"M266", "an object with a customer key has its MD5 as its ETag"},
+      {"M267", "a copy that asks for another key keeps the key of its source"},
+      {"M268", "a put keeps the key of a bucket whose encryption has changed"},
+      {"M269", "a part is stored without the key of its upload"},
   };
   std::vector<Mutant> all;
   for (const auto& [id, what] : kBugs) all.push_back({id, what, {Oracle::kS3Model}, "objects"});

@@ -28,6 +28,8 @@ void Evaluation::delete_bucket() {
             Status::kBucketNotEmpty);
   after_ = {};
   after_.trash = before_.trash;
+  after_.former_sses = before_.former_sses;
+  after_.sources_read = before_.sources_read;
 }
 
 void Evaluation::configure() {

@@ -25,6 +25,7 @@ class OrderSearch {
       if (!history[i].open()) answered_.push_back(i);
       if (history[i].open() && !is_read(history[i].request.verb)) open_.push_back(i);
       note_shown(i);
+      encrypts_ = encrypts_ || history[i].request.sse != Sse::kNone;
     }
     std::ranges::sort(answered_, {}, [&](size_t i) { return std::pair(history[i].ended, i); });
   }
@@ -94,8 +95,9 @@ class OrderSearch {
   bool is_shown_later(const Node& node, const Expiration& expiration) const {
     if (!is_traceable(expiration)) return false;
     const auto found = shown_by_.find({expiration.key, expiration.id});
-    return found != shown_by_.end() &&
-           std::ranges::any_of(found->second, [&](size_t i) { return !node.placed[i]; });
+    return found != shown_by_.end() && std::ranges::any_of(found->second, [&](size_t i) {
+             return !node.placed[i] && !node.state.sources_read.contains(i + 1);
+           });
   }
 
   Ruling ruling_on(const Node& node, size_t i, bool joins = false) {
@@ -120,6 +122,10 @@ class OrderSearch {
   bool place(Node& node, size_t i, bool joins) {
     const Exchange& exchange = history_[i];
     Ruling ruling = ruling_on(node, i, joins);
+    if (joins && exchange.request.verb == Verb::kCopy) {
+      node.state = std::move(ruling.after);
+      return ruling.may_succeed;
+    }
     if (exchange.open()) {
       if (!ruling.may_succeed) return false;
       node.state = std::move(ruling.after);
@@ -174,6 +180,12 @@ class OrderSearch {
            request.verb == Verb::kRestore || !node.state.quotas.empty();
   }
 
+  bool may_read_ahead(const Node& node, size_t i) const {
+    const Request& request = history_[i].request;
+    return encrypts_ && request.verb == Verb::kCopy && request.via != Interface::kNative &&
+           !node.state.sources_read.contains(i + 1);
+  }
+
   void offer_moves(Node& node, std::vector<size_t> next) {
     size_t turn = 0;
     const auto offer = [&](size_t which, int64_t cost, bool joins) {
@@ -204,6 +216,7 @@ class OrderSearch {
       const int64_t cost = passed + (history_[i].open() ? kGuessCost : 0);
       offer(i, cost, false);
       if (history_[i].request.verb == Verb::kOpenAppend) offer(i, cost, true);
+      if (may_read_ahead(node, i)) offer(i, passed + kGuessCost, true);
     }
     for (size_t i = 0; i < node.due.size(); ++i)
       if (!likely(i)) offer(history_.size() + i, passed + 1, false);
@@ -217,6 +230,7 @@ class OrderSearch {
 
   const Site& site_;
   const BucketHistory& history_;
+  bool encrypts_ = false;
   std::vector<size_t> answered_, open_;
   std::map<std::pair<std::string, std::string>, std::vector<size_t>> shown_by_;  // by key and id
   std::deque<Node> nodes_;

@@ -16,7 +16,7 @@ void add_version(const Version& version, Digest& digest) {
   digest.add(std::to_underlying(version.retention.mode)).add(ticks(version.retention.until));
   digest.add(version.legal_hold ? 1 : 0).add(version.marker ? 1 : 0);
   digest.add(ticks(version.made)).add(ticks(version.noncurrent_since));
-  digest.add(version.writers.size());
+  digest.add(version.writers.size()).add(version.sses.to_ulong());
   version.bytes.add_to(digest);
 }
 
@@ -109,6 +109,9 @@ uint64_t BucketState::digest() const {
   digest.add(std::to_underlying(versioning)).add(object_lock ? 1 : 0);
   digest.add(std::to_underlying(default_retention)).add(policy_serial).add(lifecycle_serial);
   digest.add(owner_enforced ? 1 : 0).add(blocks_public_acls ? 1 : 0);
+  digest.add(std::to_underlying(default_sse)).add(blocks_customer_keys ? 1 : 0);
+  digest.add(former_sses.to_ulong());
+  for (const auto& [serial, source] : sources_read) add_version(source, digest.add(serial));
   for (const auto& [prefix, bytes] : quotas) digest.add(prefix).add(bytes);
   for (const auto& [key, state] : keys) {
     if (state.versions.empty() && state.uploads.empty()) continue;
@@ -116,8 +119,9 @@ uint64_t BucketState::digest() const {
     for (const Version& version : state.versions) add_version(version, digest);
     for (const std::string& id : state.ids) digest.add(id);
     for (const Upload& upload : state.uploads) {
-      digest.add(upload.id);
-      for (const auto& [number, part] : upload.parts) digest.add(number).add(part.etag);
+      digest.add(upload.id).add(std::to_underlying(upload.sse));
+      for (const auto& [number, part] : upload.parts)
+        digest.add(number).add(part.etag).add(part.sses.to_ulong());
     }
   }
   for (const Trashed& entry : trash) add_version(entry.object, digest.add(entry.id));

@@ -42,6 +42,7 @@ struct Version {
   Acl acl = Acl::kPrivate;
   Retention retention = {};
   bool legal_hold = false;
+  Sses sses = only(Sse::kNone);
   std::vector<uint64_t> writers = {};  // that opened it for appends
   Instant made{};
   Instant noncurrent_since{};
@@ -49,13 +50,16 @@ struct Version {
 
 struct Part {
   Pieces bytes;
-  std::string etag;
+  std::string etag;  // the digest
+  Sses sses = only(Sse::kNone);
 };
 
 struct Upload {
   std::string id;
   Version object;  // its tag, owner, ACL and lock, and when the upload began
   std::map<uint32_t, Part> parts = {};
+  Sse sse = Sse::kNone;  // of all its parts; kNone: each gets what the bucket says then
+  bool checksum = false;
 };
 
 struct KeyState {
@@ -80,6 +84,8 @@ struct BucketState {
   Versioning versioning = Versioning::kNever;
   bool object_lock = false;
   LockMode default_retention = LockMode::kNone;
+  Sse default_sse = Sse::kNone;
+  bool blocks_customer_keys = false;
   Policy policy;
   Lifecycle lifecycle;
   uint64_t policy_serial = 0;
@@ -87,6 +93,9 @@ struct BucketState {
   std::map<std::string, uint64_t> quotas;  // bytes, by the prefix of a directory; "" for the bucket
   std::map<std::string, KeyState> keys;
   std::vector<Trashed> trash;  // by key, then the oldest first; it outlasts the bucket
+  // These outlast it, too.
+  Sses former_sses;                          // all defaults so far
+  std::map<uint64_t, Version> sources_read;  // by copies that are under way
 
   // The version with this id; for "" the latest. Either may be a delete marker. Null: none.
   const Version* find(const std::string& key, std::string_view id = {}) const;

@@ -71,6 +71,8 @@ void Evaluation::dispatch() {
     case Verb::kSetPublicAccessBlock:
     case Verb::kSetLifecycle:
     case Verb::kSetQuota: return configure();
+    case Verb::kGetEncryption:
+    case Verb::kSetEncryption: return configure_encryption();
     case Verb::kList:
     case Verb::kListVersions:
     case Verb::kListUploads: return list();
@@ -81,7 +83,7 @@ void Evaluation::dispatch() {
     case Verb::kGetTag:
     case Verb::kGetLock: return get();
     case Verb::kPut: return put();
-    case Verb::kCopy:
+    case Verb::kCopy: return moment_.joins ? read_ahead_of_copy() : copy();
     case Verb::kMove: return copy();
     case Verb::kDelete:
     case Verb::kRemoveTree: return remove();
@@ -117,13 +119,19 @@ Right Evaluation::right(std::string_view action, const std::string& key,
   Question question{.who = request_.who, .action = action, .key = key, .object = object};
   if (request_.tag) question.request_tag = *request_.tag;
   // A copy is judged with the tag that it takes over.
-  const Version* source = before_.find(request_.source, request_.source_id);
+  const Version* source = source_read_ahead();
+  if (source == nullptr) source = before_.find(request_.source, request_.source_id);
   if (!request_.tag && source != nullptr) question.request_tag = source->tag;
   // The steps of a multipart upload are judged with the tag that it was begun with.
   if (const Upload* upload = before_.find_upload(key, request_.id))
     question.request_tag = upload->object.tag;
   if (!request_.prefix.empty()) question.list_prefix = request_.prefix;
   return right_to(site_, before_, question);
+}
+
+const Version* Evaluation::source_read_ahead() const {
+  const auto found = before_.sources_read.find(moment_.serial);
+  return found == before_.sources_read.end() ? nullptr : &found->second;
 }
 
 void Evaluation::need(Right right) {

@@ -22,6 +22,7 @@ class Evaluation {
   void refuse_if(bool certain, Status status);
   void may_refuse_if(bool possible, Status status);
   Right right(std::string_view action, const std::string& key, const Version* object) const;
+  const Version* source_read_ahead() const;
   void need(Right right);
   void need(std::string_view action, const Version* object = nullptr);
   const Version* open(const std::string& key, const std::string& id, std::string_view action);
@@ -54,9 +55,18 @@ class Evaluation {
   void label();
   void set_retention(Version& version);
 
+  // encryption_operations.cc
+  void configure_encryption();
+  Sses new_encryption(Sse asked);
+  Sses kept_encryption(const Version& source);
+  void check_customer_key(Sses stored, Sse offered);
+  void hide_digest(Version& object) const;
+  void read_ahead_of_copy();
+
   // upload_operations.cc
   void begin_upload();
   void use_upload();
+  void put_part(const Upload& upload);
   void complete(const Upload& upload);
 
   // file_operations.cc

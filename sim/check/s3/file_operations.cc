@@ -84,6 +84,7 @@ void Evaluation::restore() {
   Version object = std::move(entry->object);
   after_.trash.erase(entry);
   object.serial = moment_.serial;
+  object.sses = kept_encryption(object);
   if (!object.etag_is_digest) object.etag = placeholder('e', moment_.serial);
   store(std::move(object));
 }

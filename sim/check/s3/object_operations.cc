@@ -33,6 +33,7 @@ Version Evaluation::requested_object() {
   object.acl = request_.acl;
   object.retention = request_.retention;
   object.legal_hold = request_.legal_hold;
+  object.sses = new_encryption(request_.sse);
   need("s3:PutObject");
   if (!object.tag.empty()) need(right_to_new("s3:PutObjectTagging"));
   if (object.acl != Acl::kPrivate) {
@@ -56,6 +57,7 @@ void Evaluation::store(Version object) {
   check_quotas(stored.bytes.length());
   answer_.id = stored.id;
   answer_.etag = stored.etag;
+  answer_.sses = stored.sses;
 }
 
 void Evaluation::delete_current(const std::string& key, bool to_trash) {
@@ -72,6 +74,8 @@ void Evaluation::get() {
   const Version* object = open(request_.key, request_.id,
                                verb == Verb::kGetTag ? "s3:GetObjectTagging" : "s3:GetObject");
   if (object == nullptr) return;
+  if (verb != Verb::kGetTag) check_customer_key(object->sses, request_.sse);
+  answer_.sses = object->sses;
   check_etag(*object, request_.if_match, true, Status::kConditionFailed);
   check_etag(*object, request_.if_none_match, false, Status::kNotModified);
   bytes_ = object->bytes;
@@ -94,6 +98,7 @@ void Evaluation::put() {
   object.bytes = Pieces(request_.content, request_.content_number);
   object.etag_is_digest = is_s3();
   if (is_s3()) object.etag = request_.etag;
+  hide_digest(object);
   store(std::move(object));
 }
 
@@ -101,11 +106,16 @@ void Evaluation::copy() {
   Version object = requested_object();
   const bool moves = request_.verb == Verb::kMove;
   if (moves) need(right("s3:DeleteObject", request_.source, nullptr));
-  const Version* source = open(request_.source, request_.source_id, "s3:GetObject");
+  const Version* source = source_read_ahead();
+  after_.sources_read.erase(moment_.serial);
+  if (source == nullptr) source = open(request_.source, request_.source_id, "s3:GetObject");
   if (source == nullptr) return check_write_conditions();
   object.bytes = source->bytes;
   object.etag_is_digest = source->etag_is_digest;
   if (source->etag_is_digest) object.etag = source->etag;
+  if (is_s3()) check_customer_key(source->sses, request_.source_sse);
+  if (!is_s3()) object.sses = kept_encryption(*source);
+  hide_digest(object);
   if (!request_.tag) object.tag = source->tag;
   // Copied tags may need the rights to read and to write tags.
   const bool copies_tag = !request_.tag && !source->tag.empty();

@@ -68,11 +68,12 @@ std::string_view name_of(Who who) {
 std::string_view name_of(Verb verb) {
   // clang-format off
   constexpr std::string_view kNames[] = {
-      "get", "head", "get_tag", "get_lock", "get_versioning", "list", "list_versions",
+      "get", "head", "get_tag", "get_lock", "get_versioning", "get_encryption",
+      "list", "list_versions",
       "list_uploads", "list_parts", "list_trash", "list_buckets", "unsupported",
       "create_bucket", "delete_bucket",
       "set_versioning", "set_default_retention", "set_policy", "set_bucket_acl",
-      "set_ownership", "set_public_access_block", "set_lifecycle",
+      "set_ownership", "set_public_access_block", "set_lifecycle", "set_encryption",
       "set_quota", "put", "copy", "delete", "set_tag", "set_acl", "set_retention", "set_legal_hold",
       "begin_upload", "put_part", "complete", "abort", "move", "make_directory", "truncate",
       "concatenate", "open_append", "append", "remove_tree", "move_tree", "restore"};
@@ -105,6 +106,7 @@ std::string describe(const Request& request) {
   line.text("if_match", request.if_match).text("if_none_match", request.if_none_match);
   line.text("tag", request.tag.value_or("")).number("acl", request.acl);
   line.retention(request.retention).flag("hold", request.legal_hold).flag("bypass", request.bypass);
+  line.number("sse", request.sse).number("source_sse", request.source_sse);
   line.text("prefix", request.prefix).text("delimiter", request.delimiter);
   line.text("after", request.after).flag("overdue", request.overdue);
   if (request.limit != Request().limit) line.number("limit", request.limit);
@@ -121,6 +123,7 @@ std::string describe(const Answer& answer) {
   line.text("tag", answer.tag.value_or("")).retention(answer.retention.value_or(Retention()));
   line.flag("hold", answer.legal_hold.value_or(false));
   line.number("versioning", answer.versioning.value_or(Versioning::kNever));
+  if (answer.sses != only(Sse::kNone)) line.number("sses", answer.sses.to_ulong());
   for (const Item& item : answer.items) {
     line.text("| key", item.key).text("id", item.id).text("etag", item.etag.substr(0, kEtagShown));
     line.number("length", item.length).flag("marker", item.marker).flag("latest", item.latest);

@@ -25,6 +25,7 @@ enum class Verb : uint8_t {
   kGetTag,
   kGetLock,
   kGetVersioning,
+  kGetEncryption,
   kList,
   kListVersions,
   kListUploads,
@@ -42,6 +43,7 @@ enum class Verb : uint8_t {
   kSetOwnership,
   kSetPublicAccessBlock,
   kSetLifecycle,
+  kSetEncryption,
   kSetQuota,
   // Changes of objects.
   kPut,
@@ -72,6 +74,7 @@ struct NamedPart {
   uint32_t number = 0;
   std::string etag;
   std::string crc32 = {};
+  std::string keyed_etag = {};  // that the store gave a part with a customer's key
 };
 
 struct Request {
@@ -104,8 +107,11 @@ struct Request {
   bool legal_hold = false;
   bool bypass = false;  // of a governance retention
 
+  Sse sse = Sse::kNone;  // that is asked for, or the customer's key that is offered
+  Sse source_sse = Sse::kNone;
+
   bool object_lock = false;
-  bool enables = false;  // BucketOwnerEnforced; BlockPublicAcls and IgnorePublicAcls
+  bool enables = false;  // BucketOwnerEnforced; BlockPublicAcls and IgnorePublicAcls; no SSE-C
   Versioning versioning = Versioning::kNever;
   Policy policy = {};
   Lifecycle lifecycle = {};
@@ -165,6 +171,7 @@ struct Answer {
   std::optional<Retention> retention = {};
   std::optional<bool> legal_hold = {};
   std::optional<Versioning> versioning = {};
+  Sses sses = {};  // none: not told; an answer of the model may have several
   std::vector<Item> items = {};
   std::vector<std::string> prefixes = {};
   bool more = false;

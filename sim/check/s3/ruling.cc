@@ -16,6 +16,7 @@ bool agrees(const Answer& expected, const Answer& seen, BucketState& state) {
   };
   if (expected.id && seen.id && !same_name(*expected.id, *seen.id)) return false;
   if (expected.etag && seen.etag && !same_name(*expected.etag, *seen.etag)) return false;
+  if (expected.sses.any() && (seen.sses & ~expected.sses).any()) return false;
   if (expected.items.size() != seen.items.size()) return false;
   for (size_t i = 0; i < seen.items.size(); ++i) {
     const Item& item = expected.items[i];

@@ -16,6 +16,7 @@ struct Moment {
   Instant earliest{};   // at which the request takes effect
   Instant latest{};
   // Of kOpenAppend: another writer still has the version open, and this one joins it.
+  // Of kCopy: it only reads its source now, and takes effect later.
   bool joins = false;
 };
 

@@ -2,9 +2,11 @@
 // The settings of a bucket and of an object, as typed values: the model reads no XML and no JSON.
 // Plain values.
 
+#include <bitset>
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/base/time.h"
@@ -18,6 +20,21 @@ enum class Versioning : uint8_t { kNever, kEnabled, kSuspended };
 
 // The canned ACLs.
 enum class Acl : uint8_t { kPrivate, kPublicRead, kPublicReadWrite, kAuthenticatedRead };
+
+// Server-side encryption: none, SSE-S3, aws:kms with one key, and SSE-C with two keys.
+enum class Sse : uint8_t { kNone, kS3, kKms, kCustomerA, kCustomerB };
+inline constexpr std::string_view kKmsKeyName = "objects";
+constexpr bool is_customer(Sse sse) { return sse >= Sse::kCustomerA; }
+
+// The kinds that an object may have. A customer's key is always alone in it.
+using Sses = std::bitset<std::to_underlying(Sse::kCustomerB) + 1>;
+constexpr Sses only(Sse sse) { return {1U << std::to_underlying(sse)}; }
+inline bool has(Sses kinds, Sse sse) { return kinds[std::to_underlying(sse)]; }
+// kNone: it has no customer's key.
+inline Sse customer_key_of(Sses kinds) {
+  if (has(kinds, Sse::kCustomerA)) return Sse::kCustomerA;
+  return has(kinds, Sse::kCustomerB) ? Sse::kCustomerB : Sse::kNone;
+}
 
 enum class LockMode : uint8_t { kNone, kGovernance, kCompliance };
 

@@ -11,7 +11,10 @@ void Evaluation::begin_upload() {
   KeyState& state = after_.keys[request_.key];
   answer_.id = placeholder('u', moment_.serial);
   state.ids.push_back(*answer_.id);
-  state.uploads.push_back({.id = *answer_.id, .object = requested_object()});
+  const Sse sse = request_.sse != Sse::kNone ? request_.sse : before_.default_sse;
+  answer_.sses = only(sse);
+  state.uploads.push_back(
+      {.id = *answer_.id, .object = requested_object(), .sse = sse, .checksum = request_.checksum});
 }
 
 void Evaluation::use_upload() {
@@ -28,21 +31,31 @@ void Evaluation::use_upload() {
     const bool repeated =
         verb == Verb::kComplete && current != nullptr && current->upload == request_.id;
     may_refuse_if(true, Status::kNoSuchUpload);
+    may_refuse_if(repeated && request_.sse != Sse::kNone, Status::kInvalid);
     refuse_if(!repeated, Status::kNoSuchUpload);
     if (repeated) answer_.id = current->id;
     return;
   }
+  // Only parts and checksums need the customer's key, but another key is never right.
+  if (verb == Verb::kPutPart || (verb == Verb::kComplete && upload->checksum) ||
+      request_.sse != Sse::kNone)
+    check_customer_key(only(upload->sse), request_.sse);
   if (verb == Verb::kComplete) return complete(*upload);
   if (verb == Verb::kAbort) return after_.erase_upload(request_.key, request_.id);
-  if (verb == Verb::kListParts) {
-    for (const auto& [number, part] : upload->parts)
-      answer_.items.push_back(
-          {.key = std::to_string(number), .etag = part.etag, .length = part.bytes.length()});
-    return;
-  }
+  if (verb == Verb::kPutPart) return put_part(*upload);
+  for (const auto& [number, part] : upload->parts)
+    answer_.items.push_back(
+        {.key = std::to_string(number),
+         .etag = is_customer(upload->sse) ? placeholder('p', number) : part.etag,
+         .length = part.bytes.length()});
+}
+
+void Evaluation::put_part(const Upload& upload) {
+  answer_.sses = new_encryption(upload.sse);
   auto& parts =
       std::ranges::find(after_.keys[request_.key].uploads, request_.id, &Upload::id)->parts;
-  parts[request_.part] = {Pieces(request_.content, request_.content_number), request_.etag};
+  parts[request_.part] = {Pieces(request_.content, request_.content_number), request_.etag,
+                          answer_.sses};
   check_quotas(request_.content.length);
   // The object that all parts would make has to fit the directories of its key.
   uint64_t all = 0;
@@ -51,22 +64,30 @@ void Evaluation::use_upload() {
     may_refuse_if(!prefix.empty() && request_.key.starts_with(prefix) &&
                       before_.bytes_below(prefix) + all > quota,
                   Status::kQuotaExceeded);
-  answer_.etag = request_.etag;
+  if (!is_customer(upload.sse)) answer_.etag = request_.etag;
 }
 
 void Evaluation::complete(const Upload& upload) {
   Version object = upload.object;  // it is as old as its upload
+  object.sses.reset();
+  // Parts from before and after a change of the bucket's encryption may not fit together.
+  may_refuse_if(upload.sse == Sse::kNone && before_.former_sses.any(), Status::kInvalidPart);
   for (const NamedPart& named : request_.parts) {
     const auto part = upload.parts.find(named.number);
     refuse_if(part == upload.parts.end() || part->second.etag != named.etag, Status::kInvalidPart);
     if (part == upload.parts.end()) continue;
     refuse_if(&named != &request_.parts.back() && part->second.bytes.length() < kPartBytesMin,
               Status::kPartTooSmall);
+    refuse_if(before_.default_sse != Sse::kNone && part->second.sses == only(Sse::kNone) &&
+                  part->second.bytes.length() > 0,
+              Status::kInvalidPart);
+    object.sses |= part->second.sses;
     object.bytes.append(part->second.bytes);
   }
   object.serial = moment_.serial;
   object.etag = request_.etag;
   object.upload = upload.id;
+  hide_digest(object);
   after_.erase_upload(request_.key, request_.id);
   store(std::move(object));
 }

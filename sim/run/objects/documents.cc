@@ -97,9 +97,10 @@ std::string public_access_document(bool blocks_acls) {
 std::string completion_document(const std::vector<model::NamedPart>& parts) {
   std::string text;
   for (const model::NamedPart& part : parts)
-    text += xml_element("Part",
-                        count_element("PartNumber", part.number) + xml_element("ETag", part.etag) +
-                            (part.crc32.empty() ? "" : xml_element("ChecksumCRC32", part.crc32)));
+    text += xml_element(
+        "Part", count_element("PartNumber", part.number) +
+                    xml_element("ETag", (part.keyed_etag.empty() ? part.etag : part.keyed_etag)) +
+                    (part.crc32.empty() ? "" : xml_element("ChecksumCRC32", part.crc32)));
   return xml_element("CompleteMultipartUpload", text);
 }
 

@@ -36,6 +36,14 @@ Task<> set_up_site(Env& env, nodes::Client& client, model::Site site) {
   while (site.trash && !co_await client.set_trash(kTrashSeconds)) co_await env.sleep(kObjectPause);
 }
 
+Task<bool> create_kms_key(Env& env, nodes::Client& client) {
+  for (;; co_await env.sleep(kObjectPause)) {
+    const auto made = co_await client.create_key(std::string(model::kKmsKeyName));
+    if (made || made.error().is(Code::kExists)) co_return true;
+    if (made.error().is(Code::kUnsupported)) co_return false;
+  }
+}
+
 Task<bool> ObjectClient::perform(BucketRun& bucket, Step step) {
   if (step.delay > 0s) co_await env_.sleep(step.delay);
   const size_t first = bucket.history.size();
@@ -101,7 +109,12 @@ Task<> ObjectClient::audit(BucketRun& bucket, bool overdue) {
       co_await insist(bucket, {.verb = Verb::kListVersions, .overdue = overdue});
   for (const model::Item& item : versions.items) {
     if (item.marker) continue;
-    co_await insist(bucket, {.verb = Verb::kGetLock, .key = item.key, .id = item.id});
+    for (const model::Sse key :
+         {model::Sse::kNone, model::Sse::kCustomerA, model::Sse::kCustomerB}) {
+      const model::Answer read = co_await insist(
+          bucket, {.verb = Verb::kGetLock, .key = item.key, .id = item.id, .sse = key});
+      if (read.status != model::Status::kInvalid) break;
+    }
     if (item.latest) co_await insist(bucket, {.verb = Verb::kGetTag, .key = item.key});
   }
   const model::Answer uploads = co_await insist(bucket, {.verb = Verb::kListUploads});

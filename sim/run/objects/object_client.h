@@ -26,6 +26,8 @@ nodes::AccessKey access_key_of(model::Who who);
 
 // Makes the users and the trash of the site, and tries until that is done.
 Task<> set_up_site(Env& env, nodes::Client& client, model::Site site);
+// False: the cluster cannot encrypt.
+Task<bool> create_kms_key(Env& env, nodes::Client& client);
 
 class ObjectClient {
  public:

@@ -68,8 +68,6 @@ ObjectLoad::ObjectLoad(World& world, Cluster& cluster, const Scenario& scenario)
   addresses.reserve(gateways_.size());
   for (const Host* gateway : gateways_) addresses.push_back({gateway->name(), kGatewayPort});
   if (!clocks_jump_) sign_ons_ = std::make_unique<SignOnLoad>(world, std::move(addresses));
-  const uint32_t shared = (load_.clients + kClientsPerBucket - 1) / kClientsPerBucket;
-  while (in_use_.size() < (upgrades_ ? load_.clients : shared)) in_use_.push_back(&add_bucket());
 }
 
 ObjectLoad::~ObjectLoad() = default;
@@ -88,6 +86,7 @@ BucketRun& ObjectLoad::add_bucket() {
                               .large_parts = load_.parts && number % 8 == 0 ? 1U : 0U,
                               .trash = site_.trash,
                               .short_retentions = !clocks_jump_,
+                              .encryption = encrypts_,
                               .old_cluster = upgrades_ && !set_up_};
   return *buckets_.emplace_back(
       std::make_unique<BucketRun>(number, world_.random("bucket", number), options));
@@ -110,6 +109,8 @@ Task<> ObjectLoad::gateway_main(Env& env, uint32_t number) {
   options.s3.keys = {access_key_of(model::Who::kRoot)};
   options.lifecycle_day_seconds = to_ms(site_.day) / 1000;
   if (sign_ons_) options.sso = SignOnLoad::gateway_options();
+  // It counts as TLS, which customer keys need.
+  options.secure = [](Stream stream) { return stream; };
   nodes::Gateway gateway(env, std::move(options));
   (void)co_await gateway.run();
 }
@@ -145,10 +146,16 @@ Task<> ObjectLoad::run_client(Env& env, nodes::Client& client, uint32_t number) 
 
 Task<> ObjectLoad::run_checker(Env& env, nodes::Client& client) {
   co_await set_up_site(env, client, site_);
+  if (!upgrades_) encrypts_ = co_await create_kms_key(env, client);
+  const uint32_t shared = (load_.clients + kClientsPerBucket - 1) / kClientsPerBucket;
+  while (in_use_.size() < (upgrades_ ? load_.clients : shared)) in_use_.push_back(&add_bucket());
   if (sign_ons_) co_await sign_ons_->start(env, client);
   for (const auto* hosts : {&gateways_, &clients_})
     for (Host* host : *hosts) world_.after(0s, [host] { host->boot(); });
-  if (upgrades_) co_await upgrade(env);
+  if (upgrades_) {
+    co_await upgrade(env);
+    encrypts_ = co_await create_kms_key(env, client);
+  }
   set_up_ = true;
   while (!verifying_) co_await env.sleep(kLoadPause);
   if (sign_ons_) sign_ons_->stop();
@@ -201,6 +208,7 @@ void ObjectLoad::count(Tally& tally) const {
   for (const auto& bucket : buckets_)
     for (const auto& [request, answer, began, ended] : bucket->history) {
       if (answer.status != model::Status::kUnknown) ++tally["objects"];
+      if (answer.sses.any() && answer.sses != only(model::Sse::kNone)) ++tally["objects_encrypted"];
       if (answer.status == model::Status::kDone)
         ++tally[fmt::format("objects.{}", name_of(request.verb))];
       else if (answer.status != model::Status::kUnknown || !is_read(request.verb))

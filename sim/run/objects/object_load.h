@@ -75,6 +75,7 @@ class ObjectLoad {
   Tally judged_;
   std::vector<bool> over_;
   uint32_t running_ = 0;
+  bool encrypts_ = false;
   bool set_up_ = false;
   bool stopping_ = false;
   bool verifying_ = false;

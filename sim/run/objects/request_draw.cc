@@ -43,6 +43,7 @@ class RequestSource::Draw {
         {&Draw::list, 8},
         {&Draw::list_all, 5},
         {&Draw::configure, s.shared_ || s.suspends_ || s.quota_ ? 5 : 2},
+        {&Draw::configure_encryption, s.encrypts_ ? 4 : 0},
         {&Draw::lock, s.locks_ ? 10 : 0},
         {&Draw::upload, s.uploads_ ? 18 : 0},
         {&Draw::file_command, files ? 24 : 0},
@@ -125,6 +126,27 @@ class RequestSource::Draw {
     if (source_.shared_ && one_in(3)) request_.acl = static_cast<model::Acl>(random_.below(4));
     if (one_in(source_.locks_ ? 3 : 60)) request_.retention = retention();
     request_.legal_hold = source_.locks_ && one_in(8);
+    if (source_.encrypts_ && one_in(2))
+      request_.sse = static_cast<model::Sse>(random_.between(1, 4));
+  }
+
+  // Mostly the key that is needed, as far as that is known.
+  model::Sse offered_key(model::Sse needed) {
+    constexpr model::Sse kKeys[] = {model::Sse::kNone, model::Sse::kCustomerA,
+                                    model::Sse::kCustomerB};
+    return source_.encrypts_ && one_in(5) ? pick_from(random_, kKeys) : needed;
+  }
+  model::Sse offered_key(const std::string& key) {
+    const auto found = source_.customer_keys_.find(key);
+    return offered_key(found == source_.customer_keys_.end() ? model::Sse::kNone : found->second);
+  }
+
+  void configure_encryption() {
+    request_.key.clear();
+    request_.verb = one_in(4) ? Verb::kGetEncryption : Verb::kSetEncryption;
+    if (request_.verb == Verb::kGetEncryption) return;
+    request_.sse = static_cast<model::Sse>(random_.below(3));
+    request_.enables = request_.sse != model::Sse::kNone && one_in(5);
   }
 
   void put() {
@@ -141,6 +163,7 @@ class RequestSource::Draw {
     maybe_name_version();
     if (one_in(4)) (one_in(2) ? request_.if_match : request_.if_none_match) = known_etag();
     if (request_.verb == Verb::kGet && one_in(6)) request_.length = random_.between(1, 3000);
+    request_.sse = offered_key(request_.key);
     maybe_pause();
   }
 
@@ -148,6 +171,7 @@ class RequestSource::Draw {
     request_.verb = Verb::kCopy;
     request_.source = pick_from(random_, source_.keys_);
     if (one_in(3)) name_version(request_.source, request_.source_id);
+    request_.source_sse = offered_key(request_.source);
     maybe_labels();
     maybe_write_condition();
   }
@@ -182,6 +206,7 @@ class RequestSource::Draw {
     maybe_name_version();
     if (one_in(3)) {
       request_.verb = Verb::kGetLock;
+      request_.sse = offered_key(request_.key);
       request_.who = model::Who::kRoot;
     } else if (one_in(3)) {
       request_.verb = Verb::kSetLegalHold;
@@ -269,6 +294,7 @@ class RequestSource::Draw {
     request_.verb = Verb::kPutPart;
     request_.part = known.parts.size() == 1 && one_in(2) ? 2 : 1;
     request_.checksum = known.checksum;
+    request_.sse = offered_key(known.customer_key);
     if (known.parts.contains(request_.part)) source_.replaced_ = known;
     const bool large = request_.part == 1 && source_.options_.large_parts > 0;
     source_.options_.large_parts -= large ? 1 : 0;
@@ -289,6 +315,7 @@ class RequestSource::Draw {
 
   void complete(const KnownUpload& known) {
     request_.verb = Verb::kComplete;
+    request_.sse = offered_key(known.customer_key);
     std::string digests;
     for (const auto& [number, part] : known.parts) {
       if (number > 1 && one_in(2)) break;
@@ -325,13 +352,17 @@ class RequestSource::Draw {
     request_.key.clear();
     request_.key = plain_key(verb == Verb::kDelete);
     if (has_source) request_.source = plain_key(true);
+    // Encrypted files take no records, and are joined only with their like.
+    if (source_.encrypts_ && verb >= Verb::kConcatenate) return list_all();
     // Quotas count appended bytes late.
     if (request_.key.empty() || (has_source && request_.source.empty()) ||
         (verb == Verb::kOpenAppend && source_.quota_))
       return list_all();
     request_.verb = verb;
-    // REST copies and moves into a directory that it finds at the target.
-    const bool rest = verb < Verb::kTruncate && !(has_source && has_keys_below(request_.key)) &&
+    // REST copies and moves into a directory that it finds at the target. Its move of plain bytes
+    // in an encrypted bucket is a put and a deletion.
+    const bool rest = verb < (source_.encrypts_ ? Verb::kMove : Verb::kTruncate) &&
+                      !(has_source && has_keys_below(request_.key)) &&
                       request_.who != model::Who::kAnonymous && one_in(3);
     request_.via = rest ? Interface::kRest : Interface::kNative;
     if (!rest) request_.who = model::Who::kRoot;

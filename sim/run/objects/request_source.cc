@@ -30,6 +30,7 @@ RequestSource::RequestSource(Random random, const SourceOptions& options)
   if (lifecycle_)
     opening_.push_back({.verb = Verb::kSetLifecycle, .lifecycle = draw_lifecycle(random)});
   if (shared_) opening_.push_back({.verb = Verb::kSetPolicy, .policy = draw_bucket_policy(random)});
+  encrypts_ = any && options.encryption && random.chance(1, 3);
 }
 
 void RequestSource::learn(const model::Exchange& exchange) {
@@ -41,6 +42,8 @@ void RequestSource::learn(const model::Exchange& exchange) {
   if (request.verb >= Verb::kBeginUpload && request.verb <= Verb::kAbort) learn_upload(exchange);
   if (answer.status != model::Status::kDone) return;
   if (request.verb >= Verb::kList && request.verb <= Verb::kListUploads) learn_listing(exchange);
+  if (answer.sses.any() && answer.etag && request.verb != Verb::kPutPart)
+    customer_keys_[request.key] = model::customer_key_of(answer.sses);
   if (request.verb == Verb::kListTrash) trash_ = answer.items;
   if (request.verb == Verb::kDeleteBucket) winding_up_ = false;
   if (request.verb != Verb::kBeginUpload && request.verb != Verb::kPutPart &&
@@ -86,10 +89,12 @@ void RequestSource::learn_upload(const model::Exchange& exchange) {
     uploads_seen_.erase(upload);
   if (answer.status != model::Status::kDone) return;
   if (request.verb == model::Verb::kBeginUpload) {
-    uploads_seen_.push_back({request.key, answer.id.value_or(""), request.checksum});
+    uploads_seen_.push_back({request.key, answer.id.value_or(""), request.checksum,
+                             model::customer_key_of(only(request.sse))});
     if (uploads_seen_.size() > kRemembered) uploads_seen_.pop_front();
   } else if (request.verb == model::Verb::kPutPart && upload != uploads_seen_.end()) {
     upload->parts[request.part] = request.parts.front();
+    if (is_customer(request.sse)) upload->parts[request.part].keyed_etag = answer.etag.value_or("");
   }
 }
 

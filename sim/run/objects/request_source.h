@@ -21,6 +21,7 @@ struct SourceOptions {
   bool trash = false;
   bool lifecycles = true;
   bool short_retentions = true;  // they need clocks that do not jump
+  bool encryption = false;       // the ring has the key kKmsKeyName
   bool old_cluster = false;      // S3 alone, without lifecycles and quotas
 };
 
@@ -51,6 +52,7 @@ class RequestSource {
     std::string key;
     std::string id;
     bool checksum = false;
+    model::Sse customer_key = model::Sse::kNone;
     std::map<uint32_t, model::NamedPart> parts = {};
   };
   class Draw;
@@ -64,7 +66,7 @@ class RequestSource {
   model::Who owner_ = model::Who::kAlice;
   // The subjects.
   bool versions_ = false, suspends_ = false, locks_ = false, lifecycle_ = false, shared_ = false;
-  bool quota_ = false, files_ = false, uploads_ = false;
+  bool quota_ = false, files_ = false, uploads_ = false, encrypts_ = false;
 
   std::vector<model::Request> opening_;  // makes the bucket
   size_t opened_ = 0;                    // so many of these were answered
@@ -73,7 +75,8 @@ class RequestSource {
   char unused_name_ = 'o';  // for a directory; no key begins with it, or a later letter
   std::deque<model::Item> versions_seen_;  // the latest last
   std::vector<model::Item> last_listing_;
-  std::map<std::string, std::string> etags_;  // by key
+  std::map<std::string, std::string> etags_;         // by key
+  std::map<std::string, model::Sse> customer_keys_;  // by key, as last seen
   std::deque<KnownUpload> uploads_seen_;
   std::vector<model::Item> trash_;
   std::optional<model::Request> next_page_;

@@ -50,17 +50,17 @@ Status status_of_code(std::string_view code, std::string_view message) {
 
 model::Answer refusal_in(const pugi::xml_node& error) {
   const std::string_view code = error.child_value("Code");
+  if (code == "ServerSideEncryptionConfigurationNotFoundError")
+    return {.status = Status::kDone, .sses = only(model::Sse::kNone)};
   const std::string_view message = error.child_value("Message");
   return {.status = status_of_code(code, message), .text = fmt::format("{}: {}", code, message)};
 }
 
 // An answer without a body has no code.
 Status status_without_body(int status) {
-  constexpr std::pair<int, Status> kStatuses[] = {{304, Status::kNotModified},
-                                                  {403, Status::kDenied},
-                                                  {404, Status::kNoSuchKey},
-                                                  {405, Status::kDeleteMarker},
-                                                  {412, Status::kConditionFailed}};
+  constexpr std::pair<int, Status> kStatuses[] = {
+      {304, Status::kNotModified}, {400, Status::kInvalid},      {403, Status::kDenied},
+      {404, Status::kNoSuchKey},   {405, Status::kDeleteMarker}, {412, Status::kConditionFailed}};
   const auto* const found = std::ranges::find(kStatuses, status, &std::pair<int, Status>::first);
   return found == std::end(kStatuses) ? Status::kUnknown : found->second;
 }
@@ -107,6 +107,10 @@ model::Answer success_in(const WireContext& context, Verb verb, const nodes::S3A
   model::Answer out{.status = Status::kDone};
   out.id = headers.find("x-amz-version-id").value_or(model::kNullId);
   out.etag = without_quotes(root.child("ETag") ? root.child_value("ETag") : headers.get("etag"));
+  const bool tells_encryption =
+      verb == Verb::kGet || verb == Verb::kHead || verb == Verb::kGetLock || verb == Verb::kPut ||
+      verb == Verb::kCopy || (verb >= Verb::kBeginUpload && verb <= Verb::kComplete);
+  if (const auto sse = encryption_in(headers); sse && tells_encryption) out.sses = only(*sse);
   switch (verb) {
     case Verb::kGetLock:
       out.retention = retention_in(context, headers);
@@ -122,6 +126,11 @@ model::Answer success_in(const WireContext& context, Verb verb, const nodes::S3A
     case Verb::kBeginUpload: out.id = root.child_value("UploadId"); break;
     case Verb::kGetTag: out.tag = root.child("TagSet").child("Tag").child_value("Value"); break;
     case Verb::kGetVersioning: out.versioning = versioning_in(root.child_value("Status")); break;
+    case Verb::kGetEncryption:
+      out.sses = only(sse_of_method(root.child("Rule")
+                                        .child("ApplyServerSideEncryptionByDefault")
+                                        .child_value("SSEAlgorithm")));
+      break;
     case Verb::kListBuckets:
       for (const pugi::xml_node& bucket : root.child("Buckets").children())
         if (context.bucket == bucket.child_value("Name")) out.items.emplace_back();

@@ -22,6 +22,8 @@ class S3RequestWriter {
       : context_(context), request_(request), bytes_(std::move(bytes)) {
     out_.path = '/' + context.bucket + (request.key.empty() ? "" : '/' + request.key);
     add_conditions(request, out_.headers);
+    if (!request.key.empty()) add_encryption(request.sse, "x-amz-", out_.headers);
+    add_encryption(request.source_sse, "x-amz-copy-source-", out_.headers);
     if (request.bypass) out_.headers.add("x-amz-bypass-governance-retention", "true");
   }
 
@@ -154,6 +156,10 @@ class S3RequestWriter {
         return send("PUT", "versioning",
                     xml_element("VersioningConfiguration",
                                 xml_element("Status", enables ? "Enabled" : "Suspended")));
+      case Verb::kGetEncryption: return send("GET", "encryption");
+      case Verb::kSetEncryption:
+        if (request_.sse == model::Sse::kNone) return send("DELETE", "encryption");
+        return send("PUT", "encryption", encryption_document(request_.sse, request_.enables));
       case Verb::kSetDefaultRetention: return send("PUT", "object-lock", lock_configuration());
       case Verb::kSetPolicy:
         if (request_.policy.empty()) return send("DELETE", "policy");

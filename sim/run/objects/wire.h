@@ -30,6 +30,12 @@ model::Answer from_rest(const model::Request& request, const nodes::S3Answer& an
 
 // If-Match, If-None-Match and Range.
 void add_conditions(const model::Request& request, http::Headers& headers);
+// `prefix`: "x-amz-", or "x-amz-copy-source-".
+void add_encryption(model::Sse sse, std::string_view prefix, http::Headers& headers);
+std::string encryption_document(model::Sse sse, bool blocks_customer_keys);
+model::Sse sse_of_method(std::string_view method);
+// Absent: the answer does not tell which customer's key it is.
+std::optional<model::Sse> encryption_in(const http::Headers& headers);
 std::string without_quotes(std::string_view etag);
 // A full disk has the code of a quota. Its refusal says nothing about the bucket.
 model::Status lack_of_space(std::string_view message);

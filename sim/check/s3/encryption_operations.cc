@@ -1,0 +1,59 @@
+// Server-side encryption: which kind a new object gets, and which key a request has to offer.
+
+#include "sim/check/s3/evaluation.h"
+
+namespace dogfs::sim::model {
+
+void Evaluation::configure_encryption() {
+  if (request_.verb == Verb::kGetEncryption) {
+    answer_.sses = only(before_.default_sse);
+    return need("s3:GetEncryptionConfiguration");
+  }
+  after_.default_sse = request_.sse;
+  after_.blocks_customer_keys = request_.enables;
+  if (request_.sse != Sse::kNone) after_.former_sses |= only(request_.sse);
+  need("s3:PutEncryptionConfiguration");
+}
+
+// A gateway knows the key of the bucket at the moment of the put. Native clients follow a change
+// only within a second, and so does a gateway when the bucket has no key.
+Sses Evaluation::new_encryption(Sse asked) {
+  refuse_if(is_customer(asked) && before_.blocks_customer_keys, Status::kDenied);
+  if (asked != Sse::kNone) return only(asked);
+  if (before_.default_sse == Sse::kNone) return only(Sse::kNone) | before_.former_sses;
+  if (request_.via != Interface::kNative) return only(before_.default_sse);
+  return request_.content.length > 0 ? before_.former_sses : only(Sse::kNone) | before_.former_sses;
+}
+
+void Evaluation::check_customer_key(Sses stored, Sse offered) {
+  refuse_if(customer_key_of(stored) != offered, Status::kInvalid);
+}
+
+// The ETag of an object with a customer's key is anything but the digest of its bytes.
+void Evaluation::hide_digest(Version& object) const {
+  if (customer_key_of(object.sses) == Sse::kNone) return;
+  if (!is_placeholder(object.etag)) object.wrong_etag = object.etag;
+  object.etag = placeholder('e', moment_.serial);
+  object.etag_is_digest = false;
+}
+
+// REST and native commands keep the encryption of a file, but bring no plain bytes into an
+// encrypted bucket.
+Sses Evaluation::kept_encryption(const Version& source) {
+  if (!has(source.sses, Sse::kNone) || before_.default_sse == Sse::kNone) return source.sses;
+  may_refuse_if(request_.via == Interface::kNative, Status::kPathRefused);
+  if (request_.verb != Verb::kCopy || source.bytes.length() == 0) return source.sses;
+  return (source.sses | before_.former_sses) & ~only(Sse::kNone);
+}
+
+// A copy that may get another key reads its source first, and stores the bytes later.
+void Evaluation::read_ahead_of_copy() {
+  const Version* source = open(request_.source, request_.source_id, "s3:GetObject");
+  if (source == nullptr) return;
+  if (is_s3()) check_customer_key(source->sses, request_.source_sse);
+  const bool may_get_default = request_.sse == Sse::kNone && before_.former_sses.any();
+  refuse_if(source->sses == only(request_.sse) && !may_get_default, Status::kOther);
+  after_.sources_read.insert_or_assign(moment_.serial, *source);
+}
+
+}  // namespace dogfs::sim::model
