@@ -153,9 +153,9 @@ class Actions(S3Case):
                     status = self.status(user, method, target, headers, body)
                     self.assertIn(status, [403] if denied else [200, 204])
 
-    def test_new_policy_speaks_before_encryption_is_refused(self) -> None:
-        user, asked = self.user_who_may("PutObject"), {"x-amz-server-side-encryption": "AES256"}
-        self.assertEqual(self.status(user, "PUT", "/b", asked), 501)
+    def test_new_policy_speaks_before_bad_encryption_is_refused(self) -> None:
+        user, asked = self.user_who_may("PutObject"), {"x-amz-server-side-encryption": "ROT13"}
+        self.assertEqual(self.status(user, "PUT", "/b", asked), 400)
         self.ask("DELETE", "?policy", status=204)
         self.assertEqual(self.status(user, "PUT", "/b", asked), 403)
 

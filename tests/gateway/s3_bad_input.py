@@ -1,12 +1,9 @@
-"""What is wrong, or asks for encryption, is refused and leaves nothing behind."""
+"""What is wrong is refused and leaves nothing behind."""
 
 import contextlib
 import socket
 
 from s3_case import S3Case
-from s3_signer import with_query
-
-ENCRYPTION = "x-amz-server-side-encryption"
 
 
 class BadInput(S3Case):
@@ -60,16 +57,3 @@ class BadInput(S3Case):
             self.put("/" + key)
             self.assertEqual(self.keys(), [key.replace("%25", "%")])
             self.ask("DELETE", "/" + key, status=204)
-
-    def test_encryption_is_refused(self) -> None:
-        for headers, status in [
-                ({ENCRYPTION: "AES256"}, 501), ({ENCRYPTION: "unknown"}, 400),
-                ({ENCRYPTION: "aws:kms", ENCRYPTION + "-aws-kms-key-id": "key"}, 501),
-                ({ENCRYPTION + "-customer-algorithm": "AES256"}, 400)]:
-            self.ask("PUT", "/a", "secret", headers, status)
-            self.ask("POST", "/a?uploads", "", headers, status)
-        self.ask("PUT", "?encryption", "<ServerSideEncryptionConfiguration/>", status=501)
-
-    def test_encryption_in_the_query_of_a_link_is_refused(self) -> None:
-        link = self.root.link("PUT", with_query(self.bucket + "/a", {ENCRYPTION: "AES256"}))
-        self.expect(self.root.send("PUT", link, b"secret"), 501)

@@ -23,6 +23,9 @@ def settings(variant: int) -> dict[str, Arguments]:
     return {
         "PutBucketCors": {"CORSConfiguration": {"CORSRules": [
             {"AllowedOrigins": [f"https://{variant}.example"], "AllowedMethods": ["GET"]}]}},
+        "PutBucketEncryption": {"ServerSideEncryptionConfiguration": {"Rules": [[
+            {"BlockedEncryptionTypes": {"EncryptionType": ["NONE"]}},
+            {"ApplyServerSideEncryptionByDefault": {"SSEAlgorithm": "AES256"}}][variant]]}},
         "PutBucketLifecycle": {"LifecycleConfiguration": {"Rules": [rule]}},
         "PutBucketLifecycleConfiguration": {"LifecycleConfiguration": {"Rules": [rule]}},
         "PutBucketOwnershipControls": {"OwnershipControls": {"Rules": [
@@ -66,14 +69,12 @@ REQUESTS: dict[str, Arguments] = settings(1) | dict.fromkeys("""
     "PutObjectTagging": KEY | {"Tagging": {"TagSet": [{"Key": "a", "Value": "b"}]}},
     "UploadPart": PART | {"PartNumber": 3, "Body": b"other"},
     "UploadPartCopy": PART | SOURCE | {"PartNumber": 3}}
-# No bucket has encryption. The value is the error that the operation gets.
-UNCHANGING = {"DeleteBucketEncryption": "",
-              "GetBucketEncryption": "ServerSideEncryptionConfigurationNotFoundError"}
 # Accepted, though they change nothing in Amazon S3 either, given a bucket without the feature.
 NO_EFFECT = {
     "RequestPayer": "requester",  # no bucket makes the requester pay
     "OptionalObjectAttributes": ["RestoreStatus"],  # no object is in an archive
     "AnnotationDirective": "COPY",  # no object has annotations
+    "BucketKeyEnabled": True,  # it only saves calls to the key service
     "BucketNamespace": "global",  # the default
     "Token": "1",  # of object lock; Amazon no longer asks for it
     "ContentLength": 5}  # the SDK sends it in any case
@@ -151,6 +152,12 @@ SAMPLES = {
     "ObjectLockRetainUntilDate": Sample(FUTURE, beside=LOCK),
     "ObjectOwnership": Sample("ObjectWriter"),
     "Range": Sample("bytes=1-2"),
+    "ServerSideEncryption": Sample("AES256"),
+    "SSEKMSKeyId": Sample("missing", "KMS.NotFoundException",
+                          beside={"ServerSideEncryption": "aws:kms"}),
+    # By itself each header of a customer key is incomplete.
+    **{f"{side}SSECustomer{name}": Sample("AES256", "InvalidArgument")
+       for side in ("", "CopySource") for name in ("Algorithm", "Key", "KeyMD5")},
     "TaggingDirective": Sample("REPLACE", beside={"Tagging": "a=b"}),
     "TransitionDefaultMinimumObjectSize": Sample("varies_by_storage_class"),
     "UploadIdMarker": Sample(UPLOAD, beside={"KeyMarker": "key"}),

@@ -26,7 +26,6 @@ from service_model_samples import (
     OLD,
     REQUESTS,
     SETTINGS,
-    UNCHANGING,
     UPLOAD,
     Arguments,
     Sample,
@@ -39,7 +38,7 @@ STATE = ["?acl", "?cors", "?lifecycle", "?location", "?object-lock", "?ownership
          "?policy", "?publicAccessBlock", "?tagging", "?versioning", "?versions", "?uploads",
          "/key", "/key?acl", "/key?tagging", f"/key?versionId={OLD}", f"/key?acl&versionId={OLD}",
          f"/key?tagging&versionId={OLD}", f"/key?uploadId={UPLOAD}", "-empty?versioning",
-         "-new?acl", "-new?object-lock", "-new?ownershipControls"]
+         "?encryption", "-new?acl", "-new?object-lock", "-new?ownershipControls"]
 CHANGING = re.compile(r"20[23]\d-\d\d-\d\d[T ][\d:.+]+Z?|\w{3}, \d\d \w{3} 20[23]\d [\d:]+ GMT"
                       r"|<RequestId>\w+|(?<=VersionId>)[^<@]+|(?<=UploadId>)[^<@]+"
                       r'|(?<=Id": ")[^"@]+|(?<=-id": ")[^"@]+')
@@ -160,11 +159,9 @@ def fault_of_member(trials: Trials, operation: str, name: str, shape: Any) -> st
     code, answer, state = trials.run(operation, request | {name: sample.value})
     if name in NO_EFFECT:
         return f"got {code}" if code else None
-    # By themselves most headers of encryption are incomplete. Answers to HEAD have no code.
-    if "server-side-encryption" in shape.serialization["name"]:
-        refused = code in ("NotImplemented", "InvalidArgument", "501", "400")
-        return None if refused and not state else f"got {code or 'no error'}"
-    head = {"AccessDenied": "403", "PreconditionFailed": "412", "NotImplemented": "501"}
+    # Answers to HEAD have no code.
+    head = {"AccessDenied": "403", "PreconditionFailed": "412", "NotImplemented": "501",
+            "InvalidArgument": "400"}
     if code != (head.get(sample.error, sample.error) if "Head" in operation else sample.error):
         return f"got {code or 'no error'}, and not {sample.error or 'success'}"
     if code and state:
@@ -200,8 +197,8 @@ def faults_of(trials: Trials, model: Any) -> Iterator[str]:
     if model.name not in REQUESTS:
         return
     code, _, state = trials.run(model.name, REQUESTS[model.name])
-    reads = model.http["method"] in ("GET", "HEAD") or model.name in UNCHANGING
-    if code != UNCHANGING.get(model.name, "") or bool(state) == reads:
+    reads = model.http["method"] in ("GET", "HEAD")
+    if code or bool(state) == reads:
         yield f"got {code or 'no error'}, and changed {'the bucket' if state else 'nothing'}"
     for member, shape in model.input_shape.members.items():
         optional = member not in model.input_shape.required_members
