@@ -143,6 +143,18 @@ constexpr Floor kFloors[] = {
     {"missing_mount_of_metadata", 40},
     {"disk.dead_disk.effect", 300},
     {"wall_clock", 300},
+    {"denied.capability_of_other_client", 50},
+    {"denied.capability_of_other_block", 50},
+    {"denied.capability_of_other_range", 50},
+    {"denied.neighbour_in_pack", 50},
+    {"denied.rebuild_of_other_range", 50},
+    {"denied.shard_replaced", 50},
+    {"denied.receipt_for_repetition", 50},
+    {"denied.receipt_of_other_range", 50},
+    {"denied.expired_capability", 20},
+    {"admitted.late_read", 40},
+    {"admitted.late_append", 40},
+    {"admitted.late_upload", 40},
 };
 
 constexpr Floor kCeilings[] = {{"search_undecided", 20}, {"objects_undecided", 10}};

@@ -8,7 +8,7 @@ import subprocess
 import sys
 import unittest
 
-from secure_cluster import SecureCase, eventually
+from secure_cluster import PROGRAM, SecureCase, eventually
 
 PROBE = sys.argv.pop(1)
 # What each forbidden request of tests/security/probe is told.
@@ -126,6 +126,16 @@ class ServerDown(UserCase):
             self.assertEqual(copy.read_bytes(), content)
             self.assertGreater(rows[-1]["rebuilt_bytes"], 0)
             copy.unlink()
+
+    def test_a_read_goes_on_without_a_metadata_server(self):
+        content = some_bytes(20_000_000)  # far more than the client reads ahead
+        self.as_eve("put", "-", "/shared/long", given=content)
+        with subprocess.Popen([PROGRAM, "cat", "/shared/long"], stdout=subprocess.PIPE,
+                              env=self.cluster.environment | self.eve.variables()) as reader:
+            first = reader.stdout.read(1)
+            self.cluster.dogfs("cluster", "kill", "meta-1")
+            self.addCleanup(self.cluster.dogfs, "cluster", "start", "meta-1")
+            self.assertTrue(first + reader.stdout.read() == content)
 
 
 if __name__ == "__main__":
