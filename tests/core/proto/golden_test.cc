@@ -246,6 +246,27 @@ void check_nodes(Golden& golden) {
   golden.check("node.starts", placement::encode_node(node));
 }
 
+void check_settings(Golden& golden, placement::Policy policy) {
+  SettingsRow settings{.settings = {.cluster = ClusterId(1),
+                                    .incarnation = Incarnation(2),
+                                    .cluster_version = 3,
+                                    .policy = policy,
+                                    .block_bytes = 4,
+                                    .cell_bytes = 5,
+                                    .inline_bytes = 6,
+                                    .trash_seconds = 7},
+                       .trash_clock = 8,
+                       .importing = true,
+                       .imported = 9,
+                       .checked_steps = 10,
+                       .next_client = 11,
+                       .next_node = 12};
+  check_row(golden, "settings.checking", settings);
+  settings.checked_steps = 0;
+  check_row(golden, "settings.importing", settings);
+  check_row(golden, "settings.default", SettingsRow{});
+}
+
 TEST_CASE("rows of directories, files and the cluster have the bytes that they always had") {
   Golden golden("rows");
   const InodeId here = compose_id<InodeId>(Slot(9), Incarnation(2), 300);
@@ -299,24 +320,7 @@ TEST_CASE("rows of directories, files and the cluster have the bytes that they a
   check_row(golden, "outbox", OutboxRow{LogIndex(500), far});
   check_row(golden, "outbox.waste", OutboxRow{LogIndex(500), far, Waste::kUnread, 600});
   check_row(golden, "slot", SlotRow{300, 400, 500});
-  SettingsRow settings{.settings = {.cluster = ClusterId(1),
-                                    .incarnation = Incarnation(2),
-                                    .cluster_version = 3,
-                                    .policy = policy,
-                                    .block_bytes = 4,
-                                    .cell_bytes = 5,
-                                    .inline_bytes = 6,
-                                    .trash_seconds = 7},
-                       .trash_clock = 8,
-                       .importing = true,
-                       .imported = 9,
-                       .checked_steps = 10,
-                       .next_client = 11,
-                       .next_node = 12};
-  check_row(golden, "settings.checking", settings);
-  settings.checked_steps = 0;
-  check_row(golden, "settings.importing", settings);
-  check_row(golden, "settings.default", SettingsRow{});
+  check_settings(golden, policy);
   check_nodes(golden);
   golden.finish();
 }
