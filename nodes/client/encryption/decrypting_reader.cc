@@ -13,6 +13,9 @@ namespace {
 using metadata::kPlainFrameBytes;
 using metadata::LocatedSegment;
 
+// Cells come in bursts, and each alone would cost a change of threads.
+constexpr uint64_t kDecryptedAtOnce = limits::kMiB;
+
 // Where the frame lies that has this plain byte of the file.
 uint64_t frame_start(const LocatedSegment& located, uint64_t offset) {
   return located.stored_offset + metadata::kSegmentHeaderBytes +
@@ -64,14 +67,14 @@ class DecryptingSink final : public ByteSink {
     return queue_.take(bytes);
   }
 
-  // All whole frames of the segment that have come. False: there is none.
+  // All whole frames of the segment that have come. False: they are too few yet.
   Task<Result<bool>> deliver(LocatedSegment located) {
     const uint64_t start = frame_start(located, next_);
     take(std::min<uint64_t>(queue_.size(), start - queued_from_));  // a header
     const uint64_t end = std::min(end_, located.offset + located.segment.length);
     uint64_t size = frame_end(located, end) - start;
+    if (queue_.size() < std::min(size, kDecryptedAtOnce)) co_return false;
     if (queue_.size() < size) size = queue_.size() - queue_.size() % metadata::kStoredFrameBytes;
-    if (size == 0) co_return false;
     const encryption::FrameRun run{
         .first = (next_ - located.offset) / kPlainFrameBytes,
         .ends = start + size ==
