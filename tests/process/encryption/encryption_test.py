@@ -145,7 +145,7 @@ class LocalCluster(Case):
         self.dogfs("mkdir", "/empty")
         self.dogfs("admin", "policy", "/empty", "--encrypt")
         self.refused("policy of its own", "mv", "/open", "/empty")
-        self.refused("records cannot be appended", "append", "/vault/log", stdin=b"x\n")
+        self.refused("records cannot be appended", "append", "-", "/vault/log", stdin=b"x\n")
         self.refused("deduplication", "admin", "policy", "/vault", "--content", "dedup")
         self.refused("no key", "admin", "policy", "/vault", "--key-name", "absent")
         self.assert_reads("/vault/a", joined)
@@ -177,6 +177,29 @@ class LocalCluster(Case):
         self.eventually("cat", "/vault/old")
         self.assert_reads("/vault/old", content(FRAME))
         self.assert_reads("/vault/new", content(100))
+
+
+class SecureCluster(Case):
+    def test_a_user_needs_no_master_key_and_gets_no_key_of_others(self):
+        self.environment["DOGFS_CLUSTER"] = str(self.place / "cluster")
+        self.addCleanup(self.attempt, "cluster", "down")
+        self.dogfs("cluster", "up", "--dir", "cluster", "--secure", "--meta", 1, "--chunk", 3,
+                   "--policy", "rs-2-1")
+        self.dogfs("admin", "policy", "/", "--encrypt")
+        self.dogfs("mkdir", "/admin")
+        self.put("/admin/a", content(100))
+        user = json.loads(self.dogfs("admin", "user", "add", "--json", "alice",
+                                     "--policies", "own-buckets"))
+        self.environment |= {"DOGFS_ACCESS_KEY": user["access_key"],
+                             "DOGFS_SECRET_KEY": user["secret_key"]}
+        self.dogfs("mkdir", "/alice")
+        for size in (100, FRAME + 1, 2 * MIB):
+            self.put("/alice/a", content(size))
+            self.assert_reads("/alice/a", content(size))
+            self.assertEqual(self.stat("/alice/a")["encryption"], "aes-256-gcm")
+        for words in (("cat", "/admin/a"), ("admin", "key", "export"), ("admin", "key", "rotate"),
+                      ("admin", "policy", "/alice", "--no-encrypt")):
+            self.assertEqual(self.refused("may not", *words).stdout, b"")
 
 
 class OneServer(Case):
