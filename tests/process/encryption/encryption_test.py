@@ -21,6 +21,7 @@ import unittest
 PROGRAM = str(pathlib.Path(sys.argv.pop(1)).resolve())
 KIB, MIB = 1 << 10, 1 << 20
 FRAME = 32 * KIB
+DENIED = 5  # the exit code
 TEXT = b"the dog knows this text"
 INLINE = (0, 1, 100, 4 * KIB)
 PACKED = (4 * KIB + 1, FRAME - 1, FRAME, FRAME + 1, MIB - KIB)
@@ -199,7 +200,8 @@ class SecureCluster(Case):
             self.assertEqual(self.stat("/alice/a")["encryption"], "aes-256-gcm")
         for words in (("cat", "/admin/a"), ("admin", "key", "export"), ("admin", "key", "rotate"),
                       ("admin", "policy", "/alice", "--no-encrypt")):
-            self.assertEqual(self.refused("may not", *words).stdout, b"")
+            done = self.attempt(*words)
+            self.assertEqual((done.returncode, done.stdout), (DENIED, b""), done.stderr)
 
 
 class OneServer(Case):
