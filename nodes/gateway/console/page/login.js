@@ -43,7 +43,7 @@ export async function showLogin(problem, start) {
     field('Secret key', 'secret_key', { required: true, type: 'password', autocomplete: 'current-password' }),
     !sso.enabled && error, h('button', { type: 'submit', class: !sso.enabled && 'first' }, 'Log in'),
     !sso.enabled && [quiet('The gateway printed the root key at its first start, and keeps it in a file. For a cluster on this machine:'),
-      command('cat CLUSTER/gateway/root-key.json')]);
+      command('find CLUSTER -name root-key.json -exec cat {} +')]);
   form.addEventListener('submit', (event) => {
     event.preventDefault();
     attempt(post('/session', Object.fromEntries(new FormData(form))).then(start));
