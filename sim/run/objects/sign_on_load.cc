@@ -24,6 +24,7 @@ constexpr Duration kRotateEvery = 9s;
 constexpr uint64_t kRotationsMax = 8;
 constexpr size_t kHeldMax = 4;
 constexpr Duration kSignOnPause = 200ms;
+constexpr Duration kAfterRemoval = 1500ms;
 
 crypto::Key provider_key(uint64_t number) { return crypto::derive(std::to_string(number), "key"); }
 
@@ -150,13 +151,18 @@ Task<> SignOnLoad::run_client(Env& env) {
   ended_ = true;
 }
 
+// A gateway that has just served a leaver must notice the removal, too.
 Task<> SignOnLoad::remove_leavers(Env& env, Address gateway) {
+  co_await sign_on(env, gateway, {.leaver = true}, "");
+  if (!held_.empty()) co_await use(env, gateway, held_.front());
   history_.removal_began = std::min(history_.removal_began, world_.now());
-  GatewayConnection connection(env, std::move(gateway));
+  GatewayConnection connection(env, gateway);
   const auto answer =
       co_await connection.ask({.method = "DELETE", .path = "/api/v1/user-groups/leavers"},
                               access_key_of(model::Who::kRoot), 0s);
   if (answer && (answer->good() || answer->status == 404)) history_.removal_done = world_.now();
+  co_await env.sleep(kAfterRemoval);
+  if (!held_.empty()) co_await use(env, gateway, held_.front());
 }
 
 Task<> SignOnLoad::sign_on(Env& env, Address gateway, SignOnRequest wanted, std::string policy) {
