@@ -21,7 +21,7 @@ std::string bare(std::string_view text) {
   if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);
   std::string letters(text);
   std::erase_if(letters, [](char c) { return std::string_view(" \t\r\n\"'").contains(c); });
-  return letters;
+  return letters.substr(letters.rfind('=') + 1);  // behind the name of a variable
 }
 
 }  // namespace

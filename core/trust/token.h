@@ -20,7 +20,7 @@ struct JoinToken {
 
   // "dogfs1-chunk-" and hexadecimal digits, with a checksum.
   std::string text() const;
-  // Blanks, line ends, quotes and a byte order mark around it are left out. kInvalid; the message
+  // Blanks, line ends, quotes, a byte order mark and "NAME=" are left out. kInvalid; the message
   // never repeats the text.
   static Result<JoinToken> parse(std::string_view text);
   bool operator==(const JoinToken&) const = default;

@@ -27,10 +27,13 @@ Result<SecurityReport> security_report_of(const proto::ChangeTrustReply& reply, 
 
 }  // namespace
 
+bool SecurityReport::is_awaited(const Server& server) const {
+  if (!server.certified) return state.mode != trust::Mode::kRequire;
+  return !server.current || server.renewing;
+}
+
 bool SecurityReport::settled() const {
-  return std::ranges::all_of(servers, [](const Server& server) {
-    return server.certified && server.current && !server.renewing;
-  });
+  return std::ranges::none_of(servers, [this](const Server& server) { return is_awaited(server); });
 }
 
 SecurityAdmin::SecurityAdmin(Env& env, MetadataCallOptions options, ClusterId cluster,

@@ -43,7 +43,9 @@ struct SecurityReport {
   std::vector<Caller> callers;
   WallTime now;  // of the leader, by which tokens expire
 
-  // Every server is certified and current, and none is renewing.
+  // The server has yet to follow the last change. A server that is locked out never will.
+  bool is_awaited(const Server& server) const;
+  // No server is awaited.
   bool settled() const;
 };
 

@@ -26,6 +26,13 @@ bool may_pass(const Error& error) {
   return error.is(Code::kUnavailable) || error.is(Code::kUnknown) || error.is(Code::kNotLeader);
 }
 
+std::string_view way_back(Role role) {
+  if (role == Role::kChunk)
+    return "start the server with a new --token, which dogfs admin token create prints";
+  return "start the server with a new --token, which dogfs admin token create prints; if no other "
+         "metadata server can make one, with --bootstrap and the --recovery-file";
+}
+
 }  // namespace
 
 ServerTrust::ServerTrust(Env& env, Role role, TrustOptions options,
@@ -54,10 +61,8 @@ Task<Result<void>> ServerTrust::load() {
     read = std::nullopt;
   }
   if (!read)
-    co_return fail(read.error().code,
-                   "{}. It holds this server's key: start the server with a new --token, which "
-                   "dogfs admin token create prints",
-                   read.error().message);
+    co_return fail(read.error().code, "{}. It holds this server's key: {}", read.error().message,
+                   way_back(role_));
   ServerCredentials own = read->value_or(ServerCredentials{.seed = env_.secret_key()});
   if (env_.trust() != nullptr)
     trust().replace(std::move(own));
@@ -258,8 +263,11 @@ Task<> ServerTrust::run(MetadataCalls& metadata, Self self) {
       continue;
     }
     if (!complaint) complaint.emplace(env_);
-    complaint->say("this server's certificate or trust is not up to date: {}",
-                   stepped.error().message);
+    if (!is_certified() && trust().mode() == trust::Mode::kRequire)
+      complaint->say("this server has lost its file trust: {}", way_back(role_));
+    else
+      complaint->say("this server's certificate or trust is not up to date: {}",
+                     stepped.error().message);
     co_await env_.sleep(kTrustRetryAfter);
   }
 }

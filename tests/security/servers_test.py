@@ -110,6 +110,14 @@ class Joining(SecureCase):
 
 
 class Founding(MachineCase):
+    def test_the_authority_is_replaced_without_a_server_whose_disk_was_stolen(self):
+        cluster = self.new_cluster("--secure", "--meta", 1, "--chunk", 2, "--policy", "rep-1")
+        cluster.dogfs("admin", "certificate", "revoke", "chunk-2")
+        cluster.dogfs("admin", "authority", "replace", cluster.place / "new-recovery.json")
+        cluster.dogfs("admin", "authority", "retire")
+        servers = {row["server"] for row in cluster.rows("admin", "certificate", "list")}
+        self.assertEqual(servers, {"meta-1", "chunk-1"})
+
     def test_a_local_cluster_restarts_and_replaces_lost_directories(self):
         cluster = self.new_cluster("--secure", "--chunk", 3, "--policy", "rs-2-1")
         cluster.dogfs("put", "-", "/kept", given=b"k" * 300_000)

@@ -60,7 +60,9 @@ Duration Enrolment::overdue(const crypto::Key& digest, const trust::Token& token
 }
 
 bool Enrolment::is_forgotten(const crypto::Key& digest, const trust::Token& token) {
-  return overdue(digest, token) > kTokenRemembered;
+  // A wall clock that is days ahead refuses tokens, and must not destroy them.
+  return overdue(digest, token) > kTokenRemembered &&
+         env_.now() - known_tokens_.at(digest) > kTokenRemembered;
 }
 
 Result<void> Enrolment::pin(trust::State& state, const crypto::Key& shown, const crypto::Key& key,

@@ -91,8 +91,9 @@ TEST_CASE("trust: a token is read as people paste it, and not with a wrong lette
   const JoinToken token{
       .role = Role::kMetadata, .secret = {1}, .authority = {2}, .servers = {{"a", 1}, {"b", 2}}};
   const std::string text = token.text();
-  for (const std::string& pasted : {text, "\xef\xbb\xbf" + text + "\r\n", " '" + text + "' ",
-                                    text.substr(0, 72) + "\n" + text.substr(72)})
+  for (const std::string& pasted :
+       {text, "export DOGFS_TOKEN=" + text, "\xef\xbb\xbf" + text + "\r\n", " '" + text + "' ",
+        text.substr(0, 72) + "\n" + text.substr(72)})
     CHECK(JoinToken::parse(pasted) == token);
   for (size_t i = 0; i < text.size(); ++i) {
     std::string typed = text;

@@ -16,7 +16,7 @@ constexpr Duration kLookAtServersEvery = 100ms;
 std::string laggards(const nodes::SecurityReport& report) {
   std::vector<std::string> names;
   for (const auto& server : report.servers)
-    if (!server.certified || !server.current || server.renewing) names.push_back(server.name);
+    if (report.is_awaited(server)) names.push_back(server.name);
   return printable(fmt::format("{}", fmt::join(names, ", ")));
 }
 
