@@ -355,7 +355,8 @@ std::vector<Mutant> identity_mutants() {
       {"M216",
        "the state of trust is not saved to disk",
        {Oracle::kRights, Oracle::kLockout},
-       "power_loss"},
+       "power_loss",
+       true},
   };
 }
 
