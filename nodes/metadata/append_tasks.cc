@@ -29,6 +29,15 @@ AppendTaskKind kind_of(const AppendBlock& block) {
   return block.state == LocatedState::kSealed ? AppendTaskKind::kConvert : AppendTaskKind::kSeal;
 }
 
+// The directory got its policy while the block was open. Sealed, the file takes no more records.
+bool is_now_encrypted(const metadata::Tables& tables, metadata::FileHandle file) {
+  const auto named = tables.unsealed().find(file);
+  if (named == tables.unsealed().end() || named->second == tables.packs()) return false;
+  for (InodeId directory = named->second; directory; directory = tables.parent(directory))
+    if (const auto& key = tables.layout(directory).encryption_key) return !key->empty();
+  return false;
+}
+
 }  // namespace
 
 Task<> AppendTasks::run() {
@@ -84,6 +93,7 @@ bool AppendTasks::needs_work(const AppendBlock& block, Watched& watched) {
 // An open block that lost a replica could lose what is acknowledged with the next one.
 bool AppendTasks::needs_sealing(const AppendBlock& block, Watched& watched) {
   if (block.damaged || could_be_wider(block)) return true;
+  if (is_now_encrypted(group_.state().tables(), block.file)) return true;
   NodeState worst = NodeState::kLive;
   for (const auto& shard : block.shards) worst = std::max(worst, state_of(shard.node));
   if (worst > NodeState::kSuspect) return true;

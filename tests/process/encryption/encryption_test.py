@@ -5,6 +5,7 @@ that are wrong or missing harm nothing, and rotation, import and rescue keep eve
 """
 
 import base64
+import contextlib
 import json
 import os
 import pathlib
@@ -151,6 +152,22 @@ class LocalCluster(Case):
         self.refused("no key", "admin", "policy", "/vault", "--key-name", "absent")
         self.assert_reads("/vault/a", joined)
 
+    def test_a_new_policy_ends_a_running_append(self):
+        self.dogfs("mkdir", "/logs")
+        with subprocess.Popen([PROGRAM, "append", "-", "/logs/a"], env=self.environment, bufsize=0,
+                              stdin=subprocess.PIPE, stderr=subprocess.PIPE) as append:
+            append.stdin.write(b"before\n")
+            self.eventually("stat", "/logs/a")
+            self.dogfs("admin", "policy", "/logs", "--encrypt")
+            for _ in range(100):
+                with contextlib.suppress(BrokenPipeError):
+                    append.stdin.write(b"after\n")
+                if append.poll() is not None:
+                    break
+                time.sleep(0.1)
+            self.assertIsNotNone(append.poll())
+            self.assertIn(b"records cannot be appended", append.stderr.read())
+
     def test_rotation_and_a_wrong_or_missing_master_key(self):
         self.put("/vault/old", content(FRAME))
         self.put("/open/plain", b"plain")
@@ -221,7 +238,9 @@ class OneServer(Case):
     def test_a_command_gives_the_key_and_a_credential_opens_the_import(self):
         key = os.urandom(32)
         (self.place / "key.txt").write_bytes(base64.b64encode(key))
-        self.serve("first", "--master-key-command", f"cat {shlex.quote(str(self.place))}/key.txt")
+        agent = "(while kill -0 $PPID; do sleep 1; done) 2>/dev/null &"  # keeps the pipe
+        self.serve("first", "--master-key-command",
+                   f"{agent} cat {shlex.quote(str(self.place))}/key.txt")
         self.dogfs("admin", "policy", "/", "--encrypt")
         self.put("/a", content(100))
         self.put("/b", content(200))

@@ -31,8 +31,17 @@ using SteadyTime = std::chrono::steady_clock::time_point;
 constexpr size_t kKeyTextBytesMax = size_t{64} * 1024;
 constexpr auto kKeyReadLimit = 10s;
 
-// Reads to the end, and closes the descriptor.
-Result<std::string> read_and_close(int descriptor, SteadyTime deadline) {
+// It stays to be waited for.
+bool has_ended(pid_t child) {
+  siginfo_t info{};
+  return ::waitid(P_PID, static_cast<id_t>(child), &info, WEXITED | WNOHANG | WNOWAIT) == 0 &&
+         info.si_pid != 0;
+}
+
+// Reads to the end, and closes the descriptor. The end of `writer` counts as the end, too: it may
+// have left an agent behind that holds the pipe.
+Result<std::string> read_and_close(int descriptor, SteadyTime deadline, pid_t writer = 0) {
+  constexpr auto kLookEvery = 20ms;
   std::string text;
   std::array<char, 4096> piece{};
   int error = 0;
@@ -40,12 +49,15 @@ Result<std::string> read_and_close(int descriptor, SteadyTime deadline) {
     const auto left =
         std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
     pollfd readable{.fd = descriptor, .events = POLLIN, .revents = 0};
+    const bool ended = writer != 0 && has_ended(writer);
     if (left <= 0ms || text.size() > kKeyTextBytesMax) {
       error = left <= 0ms ? ETIMEDOUT : EFBIG;
-    } else if (::poll(&readable, 1, static_cast<int>(left.count())) > 0) {
+    } else if (::poll(&readable, 1, static_cast<int>(std::min(left, kLookEvery).count())) > 0) {
       count = ::read(descriptor, piece.data(), piece.size());
       if (count > 0) text.append(piece.data(), static_cast<size_t>(count));
       if (count < 0 && errno != EINTR && errno != EAGAIN) error = errno;
+    } else if (ended) {
+      break;
     }
   }
   ::close(descriptor);
@@ -88,7 +100,7 @@ Result<std::string> run_key_command(const std::string& command, SteadyTime deadl
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) return fail_errno(errno, "it cannot be started");
   const auto child = start_shell(command, ends[1]);
   ::close(ends[1]);
-  auto text = read_and_close(ends[0], deadline);
+  auto text = read_and_close(ends[0], deadline, child.value_or(0));
   if (!child) return fail(child.error());
   int status = 0;
   while (::waitpid(*child, &status, WNOHANG) == 0) {

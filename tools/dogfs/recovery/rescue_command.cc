@@ -55,6 +55,8 @@ class RescuedFiles {
       return fail(Code::kExists, "{} is not empty; name a new directory", directory_.string());
     for (const char* name : {"files", "blocks"}) {
       fs::create_directories(directory_ / name, error);
+      // The files have lost their modes, and may have been encrypted.
+      if (!error) fs::permissions(directory_ / name, fs::perms::owner_all, error);
       if (error) return fail(Code::kIo, "{}: {}", (directory_ / name).string(), error.message());
     }
     return {};
