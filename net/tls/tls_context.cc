@@ -83,6 +83,9 @@ Stream TlsServer::secure(Stream stream) {
 Result<void> TlsClient::load(const std::string& authorities) {
   context_ = new_context();
   SSL_CTX_set_verify(context_.get(), SSL_VERIFY_PEER, nullptr);
+  // Each certificate of the file is trusted, also an intermediate authority without its root.
+  if (!authorities.empty())
+    X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context_.get()), X509_V_FLAG_PARTIAL_CHAIN);
   const int loaded = authorities.empty()
                          ? SSL_CTX_set_default_verify_paths(context_.get())
                          : SSL_CTX_load_verify_file(context_.get(), authorities.c_str());

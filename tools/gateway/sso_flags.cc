@@ -1,11 +1,13 @@
 #include "tools/gateway/sso_flags.h"
 
 #include <algorithm>
+#include <array>
 #include <cstdlib>
 #include <fstream>
 
 #include <CLI/CLI.hpp>
 
+#include "core/http/headers.h"
 #include "core/oidc/encoding.h"
 #include "tools/dogfs/cli/quantity.h"
 #include "tools/dogfs/cli/setting_text.h"
@@ -17,6 +19,19 @@ namespace {
 constexpr const char* kSecretVariable = "DOGFS_OIDC_CLIENT_SECRET";
 constexpr size_t kClientSecretBytesMax = 4096;
 
+// The list was split at its commas, so "cn=staff,dc=org" would give rights to the groups cn and dc.
+Result<std::string> read_provider_group(std::string_view text) {
+  constexpr auto kLdapTypes =  // RFC 4514, section 3
+      std::to_array<std::string_view>({"cn", "l", "st", "o", "ou", "c", "street", "dc", "uid"});
+  auto name = http::percent_decode(text);
+  if (name && std::ranges::count(kLdapTypes, http::lower_case(text)) == 0) return *std::move(name);
+  return fail(
+      Code::kInvalid,
+      "--oidc-groups: {} is a piece of an LDAP name, or has a lone %; in a provider's group "
+      "write %2C for a comma and %25 for a percent sign: cn=staff%2Cdc=org=staff",
+      oidc::cited(text));
+}
+
 // "staff" or "Domain Admins=admins". The provider's name may have an equals sign itself.
 Result<std::multimap<std::string, std::string>> read_groups(const std::vector<std::string>& items) {
   if (items.empty())
@@ -26,7 +41,7 @@ Result<std::multimap<std::string, std::string>> read_groups(const std::vector<st
   std::multimap<std::string, std::string> groups;
   for (const std::string_view item : items) {
     const size_t equals = item.rfind('=');
-    const std::string_view theirs = trimmed_setting(item.substr(0, equals));
+    TRY(theirs, read_provider_group(trimmed_setting(item.substr(0, equals))));
     const std::string_view ours = trimmed_setting(item.substr(equals + 1));
     if (theirs.empty() || !nodes::check_user_name("group", ours))
       return fail(Code::kInvalid,

@@ -54,12 +54,12 @@ class Provider(contextlib.ExitStack):
         self.cluster = cluster
         self.redirects: list[str] = []
         self.place = pathlib.Path(self.enter_context(tempfile.TemporaryDirectory()))
-        self.certificate, key = self.place / "provider.pem", self.place / "provider.key"
-        subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes",
-                        "-subj", "/CN=provider", "-addext", "subjectAltName=DNS:localhost",
-                        "-out", self.certificate, "-keyout", key], check=True, capture_output=True)
+        self.certificate = self.certify("root")
+        self.intermediate = self.certify("intermediate", "root")
+        chain, key = self.certify("provider", "intermediate"), self.place / "provider.key"
+        chain.write_text(chain.read_text() + self.intermediate.read_text())
         self.process = self.enter_context(subprocess.Popen(
-            ["node", HERE / "provider.mjs", self.certificate, key], cwd=INSTALLED, text=True,
+            ["node", HERE / "provider.mjs", chain, key], cwd=INSTALLED, text=True,
             stdin=subprocess.PIPE, stdout=subprocess.PIPE,
             stderr=self.enter_context((self.place / "provider.log").open("w"))))
         self.issuer: str = self.read()
@@ -68,6 +68,14 @@ class Provider(contextlib.ExitStack):
         cluster.ask("PUT", "/user-groups/staff", {"policies": ["readwrite"]})
         cluster.ask("POST", "/user-groups", {"name": "admins"})
         cluster.ask("PUT", "/user-groups/admins", {"policies": ["admin"]})
+
+    def certify(self, name: str, issuer: str = "") -> pathlib.Path:
+        signer = ["-CA", f"{issuer}.pem", "-CAkey", f"{issuer}.key"] if issuer else []
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt",
+                        "ec_paramgen_curve:P-256", "-nodes", "-subj", f"/CN={name}", *signer,
+                        "-addext", "subjectAltName=DNS:localhost", "-out", f"{name}.pem",
+                        "-keyout", f"{name}.key"], cwd=self.place, check=True, capture_output=True)
+        return self.place / f"{name}.pem"
 
     def read(self) -> Any:
         assert self.process.stdout

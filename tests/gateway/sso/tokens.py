@@ -75,11 +75,22 @@ class Tokens(SsoCase):
                               self.refused("IDPCommunicationError", self.assume, token, gateway))
                 self.assertEqual(gateway.ask("POST", "/session", self.cluster.key).status, 200)
 
+    def test_an_intermediate_authority_can_be_trusted_alone(self) -> None:
+        with self.provider.gateway(ca_file=self.provider.intermediate) as gateway:
+            self.assertEqual(self.read(self.assume(gateway=gateway)), b"text")
+
+    def test_a_group_with_commas_counts_only_as_a_whole(self) -> None:
+        gateway = self.enterContext(self.provider.gateway(groups="cn=staff%2Cdc=org=staff"))
+        member = self.assume(self.provider.token(groups=["cn=staff,dc=org"]), gateway)
+        self.assertEqual(self.read(member, gateway), b"text")
+        self.refused("AccessDenied", self.assume, self.provider.token(groups=["cn"]), gateway)
+
     def test_wrong_options_stop_the_gateway(self) -> None:
         wrong: list[tuple[dict[str, Any], str]] = [
             ({"issuer": "http://login.example.org"}, "must use https"),
             ({"issuer": None}, "--oidc-issuer"), ({"client_id": None}, "--oidc-client-id"),
             ({"groups": None}, "--oidc-groups"), ({"groups": "Domain Users"}, "names no group"),
+            ({"groups": "CN=staff,DC=org=staff"}, "%2C"), ({"groups": "100%=staff"}, "%25"),
             ({"max_session": "13h"}, "12h"), ({"ca_file": "/dev/null"}, "--oidc-ca-file"),
             ({"client_secret_file": self.provider.certificate}, "one line")]
         for changes, reason in wrong:
