@@ -11,6 +11,8 @@ namespace {
 
 constexpr size_t kVerifiedChainsMax = 4096;
 constexpr size_t kUnprovenHostsMax = 256;
+// In place of an endorsement. It is not signed, because it only chooses between two errors.
+constexpr std::string_view kUsersLag = "?";
 
 }  // namespace
 
@@ -106,6 +108,9 @@ Result<Principal> Trust::check_server(const TlsProof& proof, std::string_view en
   if (!server_ && authorities_.empty() && !endorsement.empty())
     if (const auto authority = endorsed_by(identity()->proof.key, endorsement))
       authorities_ = {*authority};
+  if (authorities_.empty() && insists() && endorsement == kUsersLag)
+    return fail(Code::kUnavailable,
+                "it cannot check this access key until it has caught up with a leader");
   Result<Principal> server =
       authorities_.empty()
           ? fail(Code::kDenied,
@@ -143,7 +148,8 @@ std::string Trust::endorsement_for(const crypto::Key& key) const {
   if (const auto root = state().root_keys.find(key); root != state().root_keys.end())
     return root->second.endorsement;
   const ClientKey* user = users_ ? users_(key) : nullptr;
-  return user != nullptr ? user->endorsement : "";
+  if (user != nullptr) return user->endorsement;
+  return users_lag_ && users_lag_() ? std::string(kUsersLag) : "";
 }
 
 void Trust::note_unproven(const std::string& host, bool has_key, Instant now) {

@@ -83,6 +83,9 @@ class Trust {
   // Metadata servers know the users. It is asked for each request of a user, so it must be quick.
   using Users = std::function<const ClientKey*(const crypto::Key&)>;
   void set_users(Users users) { users_ = std::move(users); }
+  // Says whether users may be missing, as after a restart without a leader. A client whose key is
+  // not found then hears "try again" instead of "wrong key".
+  void set_users_lag(std::function<bool()> lag) { users_lag_ = std::move(lag); }
   bool knows_users() const { return static_cast<bool>(users_); }
   void note_unproven(const std::string& host, bool has_key, Instant now);
   const std::map<std::string, UnprovenCaller>& unproven() const { return unproven_; }
@@ -126,6 +129,7 @@ class Trust {
   std::vector<Fingerprint> authorities_;
   std::map<std::vector<std::string>, Principal> verified_;  // chains, under these authorities
   Users users_;
+  std::function<bool()> users_lag_;
   std::map<std::string, UnprovenCaller> unproven_;  // by host
   std::vector<crypto::Mac> own_keys_;
   std::map<NodeId, crypto::Mac> node_keys_;

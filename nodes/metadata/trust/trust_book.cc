@@ -36,9 +36,16 @@ TrustBook::TrustBook(Env& env, MetadataGroup& group, MetadataState& state, Serve
     : env_(env), group_(group), log_(state), own_(own) {
   log_.when_trust_changes([this] { follow_log(false); });
   follow_log(false);
+  env_.trust()->set_users_lag([this] {
+    const raft::Core& core = group_.host().core();
+    return !core.leader() || core.log().term_at(group_.host().applied()) != core.term();
+  });
 }
 
-TrustBook::~TrustBook() { log_.when_trust_changes({}); }
+TrustBook::~TrustBook() {
+  env_.trust()->set_users_lag({});
+  log_.when_trust_changes({});
+}
 
 // A server that replays its log, or has just joined, holds a newer state than its log does.
 void TrustBook::follow_log(bool is_newest) {
