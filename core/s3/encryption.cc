@@ -112,8 +112,10 @@ bool is_secret_header(std::string_view name) {
 std::string_view kms_key_name(std::string_view key_id) {
   constexpr std::string_view kAlias = "alias/";
   if (key_id.starts_with("arn:") && key_id.contains('/'))
-    return key_id.substr(key_id.find('/') + 1);
-  return key_id.starts_with(kAlias) ? key_id.substr(kAlias.size()) : key_id;
+    key_id.remove_prefix(key_id.find('/') + 1);
+  else if (key_id.starts_with(kAlias))
+    key_id.remove_prefix(kAlias.size());
+  return key_id == "aws/s3" ? metadata::kDefaultKeyName : key_id;
 }
 
 std::string ring_key_name(const Encryption& encryption) {

@@ -41,7 +41,8 @@ http::Headers encryption_headers(const Encryption& encryption);
 // Whether the value of this header or form field is a customer's key, or its MD5.
 bool is_secret_header(std::string_view name);
 
-// "backups" for "backups", "alias/backups" and "arn:aws:kms:REGION:ACCOUNT:key/backups".
+// "backups" for "backups", "alias/backups" and "arn:aws:kms:REGION:ACCOUNT:key/backups". Amazon's
+// own key, "alias/aws/s3", is the default key.
 std::string_view kms_key_name(std::string_view key_id);
 // SSE-S3 is the default key of the cluster's ring, and aws:kms names any key of it. The empty name
 // stands for no key of the ring.

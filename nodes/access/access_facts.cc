@@ -2,6 +2,7 @@
 
 #include "core/http/date.h"
 #include "core/namespace/objects/lock_labels.h"
+#include "core/s3/encryption.h"
 #include "core/s3/policy_keys.h"
 
 namespace dogfs::nodes {
@@ -34,6 +35,17 @@ AccessFacts& AccessFacts::add_labels(const metadata::Labels& labels, int64_t now
   // A day that has begun counts, so that an upper limit holds to the second.
   const int64_t days = (retention->until - now + kDaySeconds - 1) / kDaySeconds;
   return add("s3:object-lock-remaining-retention-days", std::to_string(days));
+}
+
+AccessFacts& AccessFacts::add_encryption(
+    const std::optional<metadata::FileEncryption>& encryption) {
+  if (!encryption) return *this;
+  const s3::Encryption asked = encryption->key.by_customer()
+                                   ? s3::Encryption{s3::EncryptionKind::kCustomer}
+                                   : s3::with_ring_key(encryption->key_name);
+  for (const http::Header& header : s3::encryption_headers(asked))
+    add("s3:" + header.name, header.value);
+  return *this;
 }
 
 std::vector<std::string> AccessFacts::find(std::string_view key) const {

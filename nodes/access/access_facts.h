@@ -3,10 +3,12 @@
 // adds the facts of the caller, the time and the object. A plain value.
 
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "core/namespace/encryption/segment.h"
 #include "core/namespace/objects/labels.h"
 
 namespace dogfs::nodes {
@@ -23,6 +25,8 @@ class AccessFacts {
   // The keys that the labels of a new object, or new tags, or a new lock supply:
   // s3:RequestObjectTag/*, s3:RequestObjectTagKeys and s3:object-lock-*. `now` is in seconds.
   AccessFacts& add_labels(const metadata::Labels& labels, int64_t now);
+  // The keys s3:x-amz-server-side-encryption* of a request that asks S3 for this encryption.
+  AccessFacts& add_encryption(const std::optional<metadata::FileEncryption>& encryption);
 
   std::vector<std::string> find(std::string_view key) const;
 

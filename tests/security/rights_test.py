@@ -3,6 +3,8 @@
     python3 tests/security/rights_test.py PROGRAM
 """
 
+import base64
+import hashlib
 import json
 import os
 import random
@@ -76,6 +78,26 @@ class Rights(MachineCase):
                     dogfs(command, f"{top}/tree", key=reader)
             dogfs("rm", "-r", top)
             self.assertNotIn(top[1:], self.names("/"))
+
+    def test_a_file_with_a_customer_key_enters_no_bucket_that_refuses_such_keys(self):
+        name, secret = "x-amz-server-side-encryption-customer-", b"k" * 32
+        headers = {name + "algorithm": "AES256", name + "key": base64.b64encode(secret).decode(),
+                   name + "key-md5": base64.b64encode(hashlib.md5(secret).digest()).decode()}
+        block = ("<ServerSideEncryptionConfiguration><Rule><BlockedEncryptionTypes>"
+                 "<EncryptionType>SSE-C</EncryptionType></BlockedEncryptionTypes></Rule>"
+                 "</ServerSideEncryptionConfiguration>")
+        deny = json.dumps({"Version": "2012-10-17", "Statement": [statement(
+            "Deny", "s3:PutObject", "denying/*", Principal="*",
+            Condition={"Null": {f"s3:{name}algorithm": "false"}})]})
+        self.put("/keyed/dir/plain", key=self.writer)
+        self.cluster.s3(self.writer).ask("PUT", "/keyed/dir/secret", b"woof", headers)
+        for bucket, setting, document in (("/blocking", "encryption", block),
+                                          ("/denying", "policy", deny)):
+            self.cluster.dogfs("mkdir", bucket, key=self.writer)
+            self.s3(self.writer, "PUT", f"{bucket}?{setting}", document.encode())
+            self.cluster.dogfs("cp", "/keyed/dir/plain", bucket + "/plain", key=self.writer)
+            for command, source in (("cp", "/dir/secret"), ("mv", "/dir/secret"), ("mv", "/dir")):
+                self.refused(self.writer, command, "/keyed" + source, bucket + "/new")
 
     def test_a_user_without_the_right_is_refused_on_each_way_in_and_audited(self):
         self.put("/private/secret")

@@ -28,6 +28,19 @@ bool lacks_checksum(const std::optional<Checksum>& present, const ObjectCopy& ho
          (!present || present->first != how.checksum || present->second.contains('-'));
 }
 
+bool is_in_place(const ObjectRequest& from, const ObjectRequest& to) {
+  return from.bucket_name == to.bucket_name && from.key == to.key && from.version.empty();
+}
+
+// Whether the ring has a newer version of the file's key.
+Task<s3::Result<bool>> has_old_key(Client& client, StoredEncryption file) {
+  if (!file || file->key.by_customer()) co_return false;
+  CO_TRY(ring, translate(co_await client.key_ring()));
+  co_return std::ranges::any_of(ring.keys, [&](const metadata::RingKey& key) {
+    return key.name == file->key_name && key.id > file->key.ring_key;
+  });
+}
+
 // Encrypted or not.
 void take_checksum(Labels& labels, const Labels& source) {
   for (const metadata::Label& label : source)
@@ -69,8 +82,7 @@ Task<ObjectStore::Copied> ObjectStore::rewrite(CopyAttempt& copy) {
   ObjectBody body(env_, file, {.length = source.length, .checksum = algorithm});
   NewObject object{copy.labels, copy.how.conditions, std::move(transfer)};
   // A change of an object's key must not undo a put that came meanwhile.
-  const bool in_place = copy.from.bucket_name == copy.to.bucket_name &&
-                        copy.from.key == copy.to.key && copy.from.version.empty() &&
+  const bool in_place = is_in_place(copy.from, copy.to) &&
                         object.conditions == metadata::ObjectConditions() &&
                         source.etag.size() <= limits::kLabelNameBytesMax;
   if (in_place) object.conditions.match = {source.etag};
@@ -97,6 +109,10 @@ Task<ObjectStore::Copied> ObjectStore::share_or_rewrite(CopyAttempt& copy) {
   const bool digests = lacks_checksum(checksum_of_source(copy.from, source.labels), how);
   const bool other_key = !how.keeps_key && !have_same_key(present, chosen) && !MUTANT("M267");
   if (other_key || (digests && !present.customer_key.empty())) co_return co_await rewrite(copy);
+  if (!how.keeps_key && is_in_place(copy.from, copy.to)) {
+    CO_TRY(rotated, co_await has_old_key(client_, source.encryption));
+    if (rotated) co_return co_await rewrite(copy);
+  }
   const Labels plain = copy.labels;
   if (digests) CO_TRY_VOID(co_await add_digests(copy));
   if (!checksum_of(copy.labels)) take_checksum(copy.labels, source.labels);

@@ -31,12 +31,16 @@ Task<s3::Result<>> admit_source(RestCall& call, ObjectRequest& request, bool mov
   co_return s3::Result<>();
 }
 
-// The target was judged by the tags that the source had then.
+// The target was judged by the tags and the encryption that the source had then.
 Task<s3::Result<Labels>> labels_as_judged(metadata::ObjectVersion source,
-                                          std::vector<s3::Tag> judged) {
-  if (tags_of(source.labels) == judged) co_return copied_labels(std::move(source.labels));
-  co_return s3::refuse(s3::ErrorCode::kConditionalRequestConflict,
-                       "the tags of the source changed during the copy; try again");
+                                          std::vector<s3::Tag> judged,
+                                          StoredEncryption encryption) {
+  const auto kind = [](const StoredEncryption& stored) { return encryption_of(stored, {}, {}); };
+  if (tags_of(source.labels) == judged && kind(source.encryption) == kind(encryption))
+    co_return copied_labels(std::move(source.labels));
+  co_return s3::refuse(
+      s3::ErrorCode::kConditionalRequestConflict,
+      "the tags or the encryption of the source changed during the copy; try again");
 }
 
 // Both requests of a copy, admitted.
@@ -60,10 +64,12 @@ Task<Result<JudgedCopy>> judge_copy(RestCall& call, BucketKey from, BucketKey to
   out.how.move = options.move;
   out.how.transfer = [&call](uint64_t length) { return copy_options(call.exchange, length); };
   if (!options.replace) out.how.conditions.none_match = {"*"};
-  out.how.labels = [tags = tags_of(source.labels)](metadata::ObjectVersion tried) {
-    return labels_as_judged(std::move(tried), tags);
+  out.how.labels = [tags = tags_of(source.labels),
+                    encryption = source.encryption](metadata::ObjectVersion tried) {
+    return labels_as_judged(std::move(tried), tags, encryption);
   };
   AccessFacts facts = creation_facts(call, out.how.conditions);
+  facts.add_encryption(source.encryption);
   facts.add("s3:x-amz-copy-source",
             fmt::format("{}/{}{}{}", from.bucket, from.key,
                         options.version.empty() ? "" : "?versionId=", options.version));

@@ -154,7 +154,11 @@ struct Reading {
 Task<s3::Result<Reading>> begin_reading(S3Call& call) {
   CO_TRY_VOID(check_overrides(call));
   CO_TRY(object, co_await find_object(call, call.has("partNumber")));
-  CO_TRY_VOID(unlock_object(call, object));
+  const Done unlocked = unlock_object(call, object);
+  // A part that does not exist is told before a wrong key.
+  if (Selection part; !unlocked && call.has("partNumber"))
+    CO_TRY_VOID(select_part(call, object, part));
+  CO_TRY_VOID(unlocked);
   CO_TRY(selection, select_bytes(call, object));
   add_encryption_headers(call,
                          encryption_of(object.encryption, object.labels, call.request.encryption));

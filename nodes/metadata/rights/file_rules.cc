@@ -55,7 +55,7 @@ Result<void> require_deletions(Judge& judge, const Subject& top, InodeId id,
   const auto visit = [&](const std::string& path, const DentryRow& entry) -> Result<void> {
     const bool is_file = entry.kind == EntryKind::kFile;
     TRY(subject, is_file ? judge.file(path) : judge.directory(path));
-    if (is_file) subject.found(tables.file(entry.file())->attributes);
+    if (is_file) subject.found(tables, *tables.file(entry.file()));
     TRY_VOID(judge.require("s3:DeleteObject", subject));
     if (!is_file) TRY_VOID(judge.require_listing(subject));
     if (!is_file) TRY_VOID(check_no_settings(judge, entry.id, path));
@@ -108,7 +108,14 @@ Result<void> require_creation(Judge& judge, Subject& target, const Creation& cre
   for (const char* header : {"x-amz-storage-class", "x-amz-website-redirect-location"})
     if (auto value = find_label(creation.labels, metadata::LabelKind::kHeader, header))
       facts.add(fmt::format("s3:{}", header), *std::move(value));
+  auto encryption = creation.source != nullptr ? creation.source->encryption : std::nullopt;
+  if (creation.customer_key) encryption = metadata::FileEncryption();
+  facts.add_encryption(encryption);
   TRY_VOID(judge.require("s3:PutObject", target, facts));
+  if (encryption && encryption->key.by_customer() &&
+      target.bucket->encryption.blocks_customer_keys == true)
+    return fail(Code::kDenied, "the bucket of {} blocks files with a customer key (SSE-C)",
+                shown(target.path));
   if (!has_tags(creation.labels)) return {};
   Subject made = target;
   made.object = AccessQuestion::Object::kNew;

@@ -10,7 +10,8 @@ namespace dogfs::nodes::rights {
 struct Creation {
   const metadata::Labels& labels;
   bool if_absent = false;
-  const Subject* source = nullptr;
+  const Subject* source = nullptr;  // its encryption stays
+  bool customer_key = false;        // of a put
 };
 Result<void> require_creation(Judge& judge, Subject& target, const Creation& creation);
 // To make `target` a copy of `source`, with its tags.

@@ -142,7 +142,7 @@ void Judge::look_up(Subject& subject) {
   subject.object = AccessQuestion::Object::kMissing;
   const auto entry = look(subject.path);
   if (entry && entry->kind == EntryKind::kFile)
-    subject.found(tables().file(entry->file())->attributes);
+    subject.found(tables(), *tables().file(entry->file()));
 }
 
 std::unexpected<Error> Judge::refusal(std::string_view action, std::string_view path) const {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/crypto/mac.h"
+#include "core/namespace/encryption/encrypted_files.h"
 #include "core/namespace/tables.h"
 #include "nodes/access/decision.h"
 #include "nodes/metadata/rights/user_directory.h"
@@ -28,7 +29,12 @@ struct Subject {
   AccessQuestion::Object object = AccessQuestion::Object::kNotLookedUp;
   metadata::InodeAttributes attributes = {};  // of a file that was found
   std::string version = {};                   // not empty: the actions for versions count
+  std::optional<metadata::FileEncryption> encryption = {};  // of a file that was found
 
+  void found(const metadata::Tables& tables, const metadata::FileRow& row) {
+    found(row.attributes);
+    encryption = encryption_of(tables, row);
+  }
   void found(metadata::InodeAttributes of_file) {
     object = AccessQuestion::Object::kFound;
     attributes = std::move(of_file);

@@ -43,10 +43,15 @@ Result<void> make_users_own(const Judge& judge, metadata::InodeAttributes& attri
 }
 
 Result<void> clear_new_file(Judge& judge, const std::string& path,
-                            metadata::InodeAttributes& attributes, bool if_absent) {
+                            metadata::InodeAttributes& attributes, bool if_absent,
+                            const std::optional<metadata::KeyReference>& key = {}) {
   TRY(target, judge.file(path));
   TRY_VOID(make_users_own(judge, attributes));
-  if (!MUTANT("M230")) TRY_VOID(require_creation(judge, target, {attributes.labels, if_absent}));
+  if (!MUTANT("M230"))
+    TRY_VOID(require_creation(judge, target,
+                              {.labels = attributes.labels,
+                               .if_absent = if_absent,
+                               .customer_key = key && key->by_customer()}));
   if (std::string acl = judge.acl_of_new_object(*target.bucket); !acl.empty())
     set_label(attributes.labels, LabelKind::kXattr, metadata::kAclLabel, std::move(acl));
   return {};
@@ -122,7 +127,8 @@ template <class Put>
            std::same_as<Put, metadata::PutPacked>
 Result<void> clear(Judge& judge, Put& operation) {
   return clear_new_file(judge, operation.path, operation.attributes,
-                        operation.condition == metadata::PublishCondition::kIfAbsent);
+                        operation.condition == metadata::PublishCondition::kIfAbsent,
+                        operation.key);
 }
 
 // The sender's session holds the upload, which was judged when it began.
@@ -147,6 +153,7 @@ Result<void> clear(Judge& judge, metadata::Copy& operation) {
   judge.give_owner(operation.to, judge.acl_of_new_object(*target.bucket));
   if (!operation.attributes) return require_copy(judge, source, target, if_absent);
   if (!MUTANT("M228")) TRY_VOID(judge.require("s3:GetObject", source));
+  judge.look_up(source);
   TRY_VOID(make_users_own(judge, *operation.attributes));
   return require_creation(judge, target, {operation.attributes->labels, if_absent, &source});
 }

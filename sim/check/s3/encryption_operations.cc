@@ -52,7 +52,9 @@ void Evaluation::read_ahead_of_copy() {
   if (source == nullptr) return;
   if (is_s3()) check_customer_key(source->sses, request_.source_sse);
   const bool may_get_default = request_.sse == Sse::kNone && before_.former_sses.any();
-  refuse_if(source->sses == only(request_.sse) && !may_get_default, Status::kOther);
+  // A copy onto itself also gets the newest version of its key.
+  const bool may_renew = request_.source == request_.key && source->sses != only(Sse::kNone);
+  refuse_if(source->sses == only(request_.sse) && !may_get_default && !may_renew, Status::kOther);
   after_.sources_read.insert_or_assign(moment_.serial, *source);
 }
 

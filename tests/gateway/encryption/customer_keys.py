@@ -84,6 +84,7 @@ class CustomerKeys(EncryptionCase):
         self.assert_refused("InvalidRequest", "POST", upload, OTHER, parts)
         self.ask("POST", upload, parts)
         self.assert_holds("/a", LARGE + "234", MINE)
+        self.assert_refused("InvalidPart", "GET", "/a?partNumber=3", {})
         self.assertEqual(self.ask("GET", "/a?partNumber=2", "", MINE, 206).body, b"234")
 
     def test_a_completion_with_checksums_needs_the_key(self) -> None:
@@ -109,6 +110,18 @@ class CustomerKeys(EncryptionCase):
         self.assert_holds("/b", "kept", MINE)
         head = self.ask("HEAD", "/b", "", MINE | CHECKSUMS)
         self.assertIn("x-amz-checksum-crc64nvme", head.headers)
+
+    def test_a_rest_copy_is_judged_by_the_encryption_of_its_source(self) -> None:
+        self.put("/plain")
+        self.put("/secret", headers=MINE)
+        user = self.user_who_may("*", condition={"Null": {f"s3:{SSE}-customer-algorithm": "true"}})
+        key = {"access_key": user.access_key, "secret_key": user.secret_key}
+        session = self.gateway.ask("POST", "/session", key).json
+        token = {"Authorization": "Bearer " + session["token"]}
+        for route in ["/copy", "/move"]:
+            for source, status in [("/plain", 200), ("/secret", 403)]:
+                paths = {"from": self.bucket + source, "to": self.bucket + route + source[1:]}
+                self.expect(self.gateway.ask("POST", route, paths, token), status)
 
 
 class Transport(TlsCase, EncryptionCase):

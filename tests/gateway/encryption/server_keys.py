@@ -2,8 +2,9 @@
 
 import hashlib
 import itertools
+import json
 
-from s3_case import texts_of
+from s3_case import texts_of, wait_until
 from s3_signer import with_query
 from s3_strangers import send_form
 
@@ -59,8 +60,24 @@ class ServerKeys(EncryptionCase):
         self.assert_holds("/a", "kept", KMS)
         self.assert_holds(first, "kept", MINE)
 
+    def test_a_copy_onto_itself_takes_the_newest_version_of_its_key(self) -> None:
+        def versions_in_use() -> set[int]:
+            rows = self.gateway.run("admin", "export", "-").splitlines()
+            return {segment[2] for row in rows for segment in json.loads(row).get("segments", [])}
+
+        def renewed() -> bool:
+            self.ask("PUT", "/a", "", {"x-amz-copy-source": self.bucket + "/a"} | KMS)
+            return bool(versions_in_use() - before)
+
+        self.put("/a", headers=KMS)
+        before = versions_in_use()
+        self.gateway.run("admin", "key", "rotate", "backups")
+        wait_until("the object has the new version", renewed)
+        self.assert_holds("/a", "kept", KMS)
+
     def test_keys_are_named_as_kms_names_them(self) -> None:
-        for name in ["alias/backups", "arn:aws:kms:us-east-1:111122223333:key/backups"]:
+        for name in ["alias/backups", "alias/aws/s3",
+                     "arn:aws:kms:us-east-1:111122223333:key/backups"]:
             self.put("/a", headers=KMS | {KEY_ID: name})
             self.assert_holds("/a", "kept", KMS | {KEY_ID: name})
 
