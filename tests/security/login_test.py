@@ -45,6 +45,11 @@ class Login(SecureCase):
         other = {"DOGFS_FINGERPRINT": "sha256:" + "0" * 64}
         self.assert_denied(visitor.run("ls", "/", key=root, variables=other))
 
+    def test_a_gateway_makes_no_root_key_of_its_own_for_a_secure_cluster(self):
+        visitor = self.visitor()
+        self.assert_fails(visitor.run("gateway", "--listen", "127.0.0.1:0"), 3, "--root-key")
+        self.assertEqual(list(visitor.place.glob("*.json")), [])
+
     def test_half_a_key_is_a_mistake(self):
         half = {"DOGFS_ACCESS_KEY": self.cluster.root().access_key}
         self.assert_fails(self.visitor().run("ls", "/", variables=half), 2, "DOGFS_SECRET_KEY")

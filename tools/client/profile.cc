@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <fstream>
 #include <ranges>
+#include <tuple>
 
 #include "tools/client/user_directories.h"
 
@@ -79,7 +80,7 @@ bool is_profile_of(const fs::path& file, ClusterId cluster, const std::vector<Ad
   std::error_code error;
   if (!fs::is_regular_file(file, error)) return false;
   Profile profile{.file = file};
-  (void)read_lines(profile);
+  std::ignore = read_lines(profile);
   if (cluster) return profile.cluster == cluster;
   return std::ranges::find_first_of(profile.servers, servers) != profile.servers.end();
 }

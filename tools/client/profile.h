@@ -20,10 +20,10 @@ namespace dogfs {
 inline constexpr std::string_view kAdminProfileName = "admin.profile";
 
 struct Profile {
-  trust::ClientCredentials credentials{};
-  ClusterId cluster{};             // 0: not known
-  std::vector<Address> servers{};  // metadata servers, by which the profile is found
-  std::filesystem::path file{};    // empty: it comes from variables
+  trust::ClientCredentials credentials;
+  ClusterId cluster;             // 0: not known
+  std::vector<Address> servers;  // metadata servers, by which the profile is found
+  std::filesystem::path file;    // empty: it comes from variables
 
   std::string text() const;
   // kNotFound; kDenied, also when others may read or change the file; kInvalid.

@@ -117,16 +117,32 @@ Result<RootKey> load_root_key(Output& output, const std::string& file) {
   return root;
 }
 
+// A secure cluster would refuse every request of a gateway that made its own root key.
+Task<Result<void>> check_new_key_serves(nodes::Client& client, bool secure, std::string file) {
+  if (!secure)
+    for (const auto& server : co_await client.metadata_status())
+      secure = secure || (!server.status && server.status.error().is(Code::kDenied));
+  if (!secure) co_return Result<void>();
+  co_return fail(Code::kNotFound,
+                 "there is no {}; a gateway of a secure cluster needs a copy of the cluster's root "
+                 "key, named with --root-key",
+                 file);
+}
+
 // The options are valid: any error comes from the machine, the files or the cluster.
 Result<int> serve(Output& output, const GatewayRequest& request, const ClusterTarget& target,
                   GatewayPlan plan, LogLevel level) {
   TRY(client_secret, request.sso.read_client_secret());
   plan.gateway.sso.client_secret = std::move(client_secret);
-  if (request.secure && !file_exists(request.root_key))
-    return fail(Code::kNotFound,
-                "there is no {}; a gateway of a secure cluster needs a copy of the cluster's root "
-                "key, named with --root-key",
-                request.root_key);
+  if (!file_exists(request.root_key)) {
+    int asked_to_stop = 0;
+    const ClientBody look = [&](Env&, nodes::Client& client) {
+      return check_new_key_serves(client, request.secure, request.root_key);
+    };
+    TRY_VOID(
+        run_with_trust(nullptr, target.client_options(), look, &asked_to_stop, target.moved()));
+    if (asked_to_stop != 0) return kOk;
+  }
   TRY(root, load_root_key(output, request.root_key));
   if (!request.sso.issuer.empty() && root.key.secret.size() < kSealingSecretMin)
     return fail(Code::kInvalid,

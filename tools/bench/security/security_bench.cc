@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "core/base/words.h"
+#include "nodes/client/client.h"
 #include "tools/bench/data_scene.h"
 #include "tools/bench/pattern.h"
 #include "tools/bench/timed_command.h"
@@ -28,14 +29,14 @@ constexpr uint64_t kLargeGets = 8;  // of each large file
 struct Protection {
   std::string name;  // also of its top-level directory
   const LocalCluster* cluster;
-  std::optional<Profile> profile{};
+  std::optional<Profile> profile;
 };
 
 // Of one kind of work: for each protection, a figure of each round.
 struct SecurityRow {
   std::string work;
   std::string unit;
-  std::map<std::string, std::vector<double>> figures{};
+  std::map<std::string, std::vector<double>> figures;
 };
 
 class SecurityBench {
@@ -96,9 +97,9 @@ Result<Profile> SecurityBench::add_user(const Protection& root) {
 Result<void> SecurityBench::prepare(const LocalCluster& open, const LocalCluster& secure) {
   TRY(root, admin_profile(secure));
   const Protection tls{"tls", &secure, root};
-  const Protection encrypted{"encrypted", &open};
+  const Protection encrypted{"encrypted", &open, {}};
   TRY(user, add_user(tls));
-  ways_ = {{"open", &open}, tls, {"tls-user", &secure, user}, encrypted};
+  ways_ = {{"open", &open, {}}, tls, {"tls-user", &secure, user}, encrypted};
   for (const Protection& way : ways_)
     TRY_VOID(dogfs(way.cluster == &secure ? tls : way, {"mkdir", "/" + way.name}));
   TRY_VOID(dogfs(encrypted, {"admin", "policy", "/" + encrypted.name, "--encrypt"}));

@@ -15,8 +15,8 @@ constexpr size_t kFurtherMetadataServers = 2;
 
 struct FirstTokens {
   size_t chunk_servers = 0;  // 0: no tokens at all
-  std::vector<std::string> metadata{};
-  std::vector<std::string> chunk{};
+  std::vector<std::string> metadata;
+  std::vector<std::string> chunk;
 };
 
 Task<Result<void>> make_tokens(Env& env, nodes::SecurityAdmin& admin, FirstTokens& tokens) {

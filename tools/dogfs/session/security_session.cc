@@ -73,7 +73,7 @@ std::shared_ptr<trust::Trust> first_contact() {
 }
 
 Result<std::filesystem::path> save_login(const Profile& profile) {
-  const std::filesystem::path file = login_file(profile.cluster);
+  std::filesystem::path file = login_file(profile.cluster);
   if (file.empty())
     return fail(Code::kInvalid, "there is no place for a profile; set HOME or XDG_CONFIG_HOME");
   std::error_code error;
