@@ -477,10 +477,10 @@ Task<> Client::Parts::ask_status(MetadataServer& server) {
                                  rpc::serialize(proto::MetadataStatusRequest()), kStatusLimit);
   if (reply)
     server.status = read_status(reply->message);
+  else if (reply.error().is(Code::kUnsupported) || reply.error().is(Code::kDenied))
+    server.status = fail(reply.error());  // a server of another kind does not know the question
   else
-    server.status =
-        fail(reply.error().is(Code::kUnsupported) ? Code::kUnsupported : Code::kUnavailable, "{}",
-             reply.error().message);  // a server of another kind does not know the question
+    server.status = fail(Code::kUnavailable, "{}", reply.error().message);
 }
 
 Task<> Client::Parts::ask_all(Nursery& children, std::vector<MetadataServer>& servers) {

@@ -143,7 +143,9 @@ std::string commands_section(const CLI::App& command) {
     if (topic.group != group)
       section += fmt::format("{} {}\n", group.empty() ? "" : "\n", topic.group);
     group = topic.group;
-    section += help_entry(below->get_name(), below->get_description(), kCommandColumn);
+    // Completions and the man page know a command by the description on its line.
+    section += help_entry(below->get_name(), below->get_description(),
+                          std::max(kCommandColumn, below->get_name().size() + 4));
   }
   return section;
 }
