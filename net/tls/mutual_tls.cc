@@ -16,6 +16,9 @@ void restrict_to_cluster_tls(SSL_CTX* context) {
   CHECK(SSL_CTX_set_ciphersuites(context, "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384") == 1);
   CHECK(SSL_CTX_set1_groups_list(context, "X25519") == 1);
   CHECK(SSL_CTX_set1_sigalgs_list(context, "ed25519") == 1);
+  // The machine's openssl.cnf may have set these for its other programs.
+  CHECK(SSL_CTX_set1_client_sigalgs_list(context, "ed25519") == 1);
+  SSL_CTX_clear_options(context, SSL_OP_NO_TLSv1_3);
   CHECK(SSL_CTX_set_num_tickets(context, 0) == 1);
   SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_options(context, SSL_OP_NO_TICKET);

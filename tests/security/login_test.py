@@ -44,11 +44,33 @@ class Login(SecureCase):
         self.assertFalse((visitor.place / ".config").exists())
         other = {"DOGFS_FINGERPRINT": "sha256:" + "0" * 64}
         self.assert_denied(visitor.run("ls", "/", key=root, variables=other))
+        self.assert_denied(self.cluster.run("ls", "/", variables=other))
 
     def test_a_gateway_makes_no_root_key_of_its_own_for_a_secure_cluster(self):
         visitor = self.visitor()
         self.assert_fails(visitor.run("gateway", "--listen", "127.0.0.1:0"), 3, "--root-key")
         self.assertEqual(list(visitor.place.glob("*.json")), [])
+
+    def test_the_status_of_a_user_raises_no_false_alarm(self):
+        self.cluster.dogfs("status", "--wait", "healthy", "--timeout", "60s")
+        said = self.cluster.dogfs("status", key=self.cluster.add_user("linus", "readwrite"))
+        self.assertIn(b"healthy", said)
+        self.assertNotIn(b"policies", said)
+
+    def test_no_user_gets_the_id_of_the_root_key(self):
+        self.assert_fails(self.cluster.run("admin", "user", "add", "eve", "--secret-key", "e" * 40,
+                                           "--access-key", self.cluster.root().access_key), 4)
+
+    def test_a_file_without_a_key_is_named_and_not_to_be_removed(self):
+        file = self.cluster.place / "utf-16.json"
+        file.write_text((self.cluster.directory / "recovery.json").read_text(), encoding="utf-16")
+        self.assert_fails(self.cluster.run("login", "--root-key", file), 2, file.name, "keep it")
+
+    def test_the_settings_of_openssl_for_other_programs_do_not_break_tls(self):
+        file = self.cluster.place / "openssl.cnf"
+        file.write_text("openssl_conf=a\n[a]\nssl_conf=b\n[b]\nsystem_default=c\n[c]\n"
+                        "ClientSignatureAlgorithms=ECDSA+SHA256\nProtocol=-ALL,TLSv1.2\n")
+        self.cluster.dogfs("ls", "/", variables={"OPENSSL_CONF": str(file)})
 
     def test_half_a_key_is_a_mistake(self):
         half = {"DOGFS_ACCESS_KEY": self.cluster.root().access_key}

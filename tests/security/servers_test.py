@@ -128,6 +128,10 @@ class Founding(MachineCase):
         cluster.up("--replace-lost")
         self.assertEqual(cluster.dogfs("cat", "/kept"), b"k" * 300_000)
         eventually(lambda: cluster.rows("admin", "security")[0]["settled"], "all are certified")
+        cluster.dogfs("admin", "remove", "meta-3")
+        eventually(lambda: "revoked" in [row["state"] for row in cluster.rows(
+            "admin", "certificate", "list") if row["server"] == "meta-3"], "its key is revoked")
+        self.assert_denied(cluster.run("admin", "add", cluster.address("meta-3")), "token")
 
     def test_the_recovery_file_brings_back_a_cluster_whose_metadata_are_lost(self):
         host, address = self.machine(), free_address()

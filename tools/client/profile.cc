@@ -7,6 +7,8 @@
 #include <ranges>
 #include <tuple>
 
+#include <openssl/evp.h>
+
 #include "tools/client/user_directories.h"
 
 namespace dogfs {
@@ -130,11 +132,6 @@ Result<std::optional<Profile>> profile_of_variables() {
     TRY(named, Profile::read(file));
     return named;
   }
-  if (const std::string text = variable("DOGFS_FINGERPRINT"); !text.empty()) {
-    const auto fingerprint = trust::parse_fingerprint(text);
-    if (!fingerprint) return fail(fingerprint.error().in("DOGFS_FINGERPRINT"));
-    profile.credentials.authorities = {*fingerprint};
-  }
   return profile;
 }
 
@@ -161,8 +158,10 @@ std::optional<fs::path> find_login(ClusterId cluster, const std::vector<Address>
   return newest;
 }
 
-Result<std::optional<Profile>> find_profile(ClusterId cluster, const std::vector<Address>& servers,
-                                            const fs::path& directory) {
+namespace {
+
+Result<std::optional<Profile>> first_profile(ClusterId cluster, const std::vector<Address>& servers,
+                                             const fs::path& directory) {
   if (auto named = profile_of_variables(); !named || *named) return named;
   std::optional<fs::path> file = find_login(cluster, servers);
   std::error_code error;
@@ -177,8 +176,31 @@ Result<std::optional<Profile>> find_profile(ClusterId cluster, const std::vector
   return profile;
 }
 
+}  // namespace
+
+Result<std::optional<Profile>> find_profile(ClusterId cluster, const std::vector<Address>& servers,
+                                            const fs::path& directory) {
+  TRY(profile, first_profile(cluster, servers, directory));
+  const std::string text = variable("DOGFS_FINGERPRINT");
+  if (text.empty()) return profile;
+  const auto fingerprint = trust::parse_fingerprint(text);
+  if (!fingerprint) return fail(fingerprint.error().in("DOGFS_FINGERPRINT"));
+  if (!profile)
+    return fail(Code::kDenied,
+                "DOGFS_FINGERPRINT asks for a secure cluster, and there is no access key; run "
+                "dogfs login, or set DOGFS_ACCESS_KEY and DOGFS_SECRET_KEY");
+  profile->credentials.authorities = {*fingerprint};
+  return profile;
+}
+
 Result<std::shared_ptr<trust::Trust>> trust_of(const std::optional<Profile>& profile) {
   if (!profile) return nullptr;
+  EVP_KEYMGMT* const keys = EVP_KEYMGMT_fetch(nullptr, "ED25519", nullptr);
+  if (keys == nullptr)
+    return fail(Code::kUnsupported,
+                "OpenSSL offers no Ed25519, which a secure cluster needs; see its providers in "
+                "openssl.cnf");
+  EVP_KEYMGMT_free(keys);
   auto trust = trust::Trust::of_client(profile->credentials);
   if (!trust) return fail(trust.error().in(profile->source()));
   return trust;

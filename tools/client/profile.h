@@ -32,7 +32,7 @@ struct Profile {
   std::string source() const;
 };
 
-// DOGFS_ACCESS_KEY with DOGFS_SECRET_KEY and DOGFS_FINGERPRINT; else the file that DOGFS_PROFILE
+// DOGFS_ACCESS_KEY with DOGFS_SECRET_KEY; else the file that DOGFS_PROFILE
 // names. kInvalid when only a half of the key is set.
 Result<std::optional<Profile>> profile_of_variables();
 
@@ -44,7 +44,8 @@ std::optional<std::filesystem::path> find_login(ClusterId cluster,
 
 // The first of: the variables; the login; the admin's profile of the local cluster in `directory`,
 // in DOGFS_CLUSTER or of the last `cluster up`, if that is the cluster. Nothing: the client has no
-// key. A profile that cannot be used is an error, never passed over.
+// key. A profile that cannot be used is an error, never passed over. DOGFS_FINGERPRINT takes
+// the place of the profile's authorities.
 Result<std::optional<Profile>> find_profile(ClusterId cluster, const std::vector<Address>& servers,
                                             const std::filesystem::path& directory = {});
 

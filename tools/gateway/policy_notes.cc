@@ -112,7 +112,9 @@ Task<std::vector<std::string>> policy_notes(Context context) {
   PolicySurvey survey(context);
   const auto done = co_await within(context.env, kPoliciesCheckedWithin, survey.run());
   std::vector<std::string> notes = survey.notes();
-  if (!done) notes.push_back("not all access policies were checked: " + done.error().message);
+  // A user may not read the policies, and that is no fault of the cluster.
+  if (!done && !done.error().is(Code::kDenied))
+    notes.push_back("not all access policies were checked: " + done.error().message);
   co_return notes;
 }
 

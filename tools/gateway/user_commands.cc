@@ -69,7 +69,7 @@ Task<Result<void>> own_root_secret(nodes::SecurityAdmin& admin, std::optional<Pr
 }
 
 // From the gateways' key file. No root key is made here: the gateways would not know it.
-Result<std::string> root_secret_in(const std::filesystem::path& file) {
+Result<RootKey::Pair> root_key_in(const std::filesystem::path& file) {
   std::error_code error;
   if (!std::filesystem::exists(file, error))
     return fail(
@@ -78,11 +78,11 @@ Result<std::string> root_secret_in(const std::filesystem::path& file) {
         "of a gateway makes it; name the file with --root-key",
         file.string());
   TRY(root, read_root_key(file));
-  return root.key.secret;
+  return root.key;
 }
 
-Task<Result<std::string>> root_secret(Env& env, UserRequest request) {
-  if (!request.root_key.empty()) co_return root_secret_in(request.root_key);
+Task<Result<RootKey::Pair>> find_root_key(Env& env, UserRequest request) {
+  if (!request.root_key.empty()) co_return root_key_in(request.root_key);
   CO_TRY(target, find_cluster(request.cluster));
   CO_TRY(profile, target.profile());
   std::string secret;
@@ -91,8 +91,15 @@ Task<Result<std::string>> root_secret(Env& env, UserRequest request) {
                                              [&](Env&, nodes::SecurityAdmin& admin) {
                                                return own_root_secret(admin, profile, secret);
                                              }));
-  if (!secret.empty()) co_return secret;
-  co_return root_secret_in(target.local ? root_key_file(*target.local) : kRootKeyName);
+  if (!secret.empty()) co_return RootKey::Pair{profile->credentials.access_key, secret};
+  co_return root_key_in(target.local ? root_key_file(*target.local) : kRootKeyName);
+}
+
+Task<Result<std::string>> root_secret(Env& env, UserRequest request) {
+  CO_TRY(root, co_await find_root_key(env, request));
+  if (root.id == request.access_key)
+    co_return fail(Code::kExists, "{} is the id of the root key; give another", root.id);
+  co_return root.secret;
 }
 
 // DOGFS_ACCESS_KEY and DOGFS_SECRET_KEY are the variables of --access-key and --secret-key, too.

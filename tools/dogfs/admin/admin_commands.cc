@@ -15,6 +15,7 @@
 #include "tools/dogfs/cli/table.h"
 #include "tools/dogfs/files/policy_command.h"
 #include "tools/dogfs/session/cluster_target.h"
+#include "tools/dogfs/session/security_session.h"
 
 namespace dogfs::tool {
 namespace {
@@ -221,6 +222,25 @@ Result<void> check_meant(const GroupView& view, const nodes::GroupChange& meant)
               added->name, remove.name, remove.name);
 }
 
+// A server that was started with a new token a moment ago is about to get a new key.
+Task<Result<void>> check_not_revoked(Env& env, nodes::SecurityAdmin& admin, GroupMember server) {
+  for (const Instant end = env.now() + kStartLimit;; co_await env.sleep(kLookEvery)) {
+    CO_TRY(report, co_await admin.report());
+    bool known = false;
+    bool valid = false;
+    for (const auto& [key, pin] : report.state.servers) {
+      known = known || pin.node == server.node;
+      valid = valid || (pin.node == server.node && pin.valid());
+    }
+    if (valid || !known || report.state.mode != trust::Mode::kRequire) co_return Result<void>();
+    if (env.now() >= end)
+      co_return fail(Code::kDenied,
+                     "the key of {} was revoked; start that server with a new token first: dogfs "
+                     "admin token create --role meta",
+                     server.name);
+  }
+}
+
 Task<Result<void>> change(Session session, AdminRequest request) {
   auto& [env, client, admin, output] = session;
   GroupAdmin::Change change{.add = {}, .remove = request.member, .dry_run = request.dry_run};
@@ -231,6 +251,13 @@ Task<Result<void>> change(Session session, AdminRequest request) {
   CO_TRY(meant, co_await find_both(env, admin, change));
   CO_TRY(view, co_await admin.view());
   CO_TRY_VOID(check_meant(view, meant));
+  if (change.add && view.security == trust::Mode::kRequire) {
+    CO_TRY(target, find_cluster(request.cluster));
+    CO_TRY_VOID(co_await with_security_admin(env, target.client_options(),
+                                             [&](Env& own, nodes::SecurityAdmin& security) {
+                                               return check_not_revoked(own, security, meant.add);
+                                             }));
+  }
   CO_TRY(plan, co_await begin(env, admin, std::move(change)));
   show_plan(output, plan, request.dry_run);
   if (request.dry_run || request.no_wait) co_return Result<void>();

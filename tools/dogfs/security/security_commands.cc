@@ -107,9 +107,13 @@ Task<Result<void>> replace_authority(SecuritySession session) {
 
 Task<Result<void>> retire_old(SecuritySession session) {
   CO_TRY(before, co_await report_to_root(session));
-  CO_TRY_VOID(co_await plan_and_change(
-      session, [&](SecurityStep step) { return session.admin.retire_authorities(step); }));
-  if (before.state.fingerprints().size() > 1 && !session.request.step.dry_run)
+  const SecurityChange change = [&](SecurityStep step) {
+    return session.admin.retire_authorities(step);
+  };
+  CO_TRY_VOID(co_await show_security_plan(session.context.output, session.request.step, change));
+  if (session.request.step.dry_run) co_return Result<void>();
+  CO_TRY_VOID(co_await change(session.request.step));
+  if (before.state.fingerprints().size() > 1)
     session.context.output.line("restart the gateways: they believe the old authority until then");
   co_return Result<void>();
 }
@@ -122,7 +126,9 @@ Task<Result<void>> endorse_anew(SecuritySession session) {
   CO_TRY_VOID(co_await publish_users(session));
   if (!root.file.empty())
     CO_TRY_VOID(write_secret_file(root.file, root.text(), Existing::kReplace));
-  co_return Result<void>();
+  // Last, because a server that is down never follows.
+  co_return co_await wait_until_followed(session.context.env, session.admin, session.context.output,
+                                         session.request.no_wait || session.request.step.force);
 }
 
 Result<void> retire(Output& output, const SecurityRequest& request) {

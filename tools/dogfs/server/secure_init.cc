@@ -114,7 +114,12 @@ Result<void> SecureInit::finish(Output& output, const ClusterTarget& target,
                  {"profile", saved.string()},
                  {"meta_tokens", tokens.metadata},
                  {"chunk_tokens", tokens.chunk}});
-  if (is_new) show_next_steps(output, tokens, root_key_.string(), target.metadata.front());
+  if (is_new)
+    show_next_steps(output, tokens, root_key_.string(), target.metadata.front());
+  else
+    output.line(
+        "if the chunk servers stay silent, this authority may have been retired: begin again with "
+        "the newest recovery file");
   return {};
 }
 
