@@ -38,8 +38,13 @@ void Evaluation::hide_digest(Version& object) const {
 }
 
 // REST and native commands keep the encryption of a file, but bring no plain bytes into an
-// encrypted bucket.
+// encrypted bucket. Through REST a copy is a new object, and a move may be, so a block of customer
+// keys holds for them.
 Sses Evaluation::kept_encryption(const Version& source) {
+  const bool blocked = request_.via == Interface::kRest && before_.blocks_customer_keys &&
+                       customer_key_of(source.sses) != Sse::kNone;
+  refuse_if(blocked && request_.verb == Verb::kCopy, Status::kDenied);
+  may_refuse_if(blocked, Status::kDenied);
   if (!has(source.sses, Sse::kNone) || before_.default_sse == Sse::kNone) return source.sses;
   may_refuse_if(request_.via == Interface::kNative, Status::kPathRefused);
   if (request_.verb != Verb::kCopy || source.bytes.length() == 0) return source.sses;
