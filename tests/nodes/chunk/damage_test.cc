@@ -489,7 +489,7 @@ TEST_CASE("a cell of one shard file that is written into another never goes unno
                      .scrub = {.bytes_per_second = 4 * limits::kMiB, .delay = 1s, .every = 2s}});
   for (uint64_t i = 0; i < 4; ++i) world.put(fmt::format("/f{}", i), i);
   uint64_t spoiled = 0;
-  for (int victim = 1; victim <= 3; ++victim) {
+  for (int victim = 1; victim <= 6; ++victim) {  // eight replicas: some server has two
     const auto paths = world.shards(victim);
     if (paths.size() < 2 || spoiled > 0) continue;
     auto& image = world.cluster.chunk(victim).disk_image();

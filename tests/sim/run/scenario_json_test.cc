@@ -42,7 +42,7 @@ constexpr std::string_view kWhole = R"({
               "think": "2s", "until": "7s"},
   "security": {"mode": "required", "capability_period": "3s", "users": true, "move_at": "4s",
                "change_every": "6s", "intrude_every": "7s"},
-  "reading": {"clients": 2, "think": "2s", "until": "20s"},
+  "reading": {"clients": 2, "think": "2s", "until": "20s", "encrypted": true},
   "appending": {"clients": 2, "at_once": 3, "files": 4, "record": "8KiB", "think": "1s",
                 "until": "50s"},
   "faults": [
