@@ -209,8 +209,12 @@ Task<Result<PutResult>> FileWriter::upload(std::string path) {
     co_await abandon();
     co_return fail(refusal(stored.error()));
   }
-  auto published = co_await publish(std::move(path));
-  if (!published && !published.error().is(Code::kUnknown)) co_await abandon();
+  auto published = co_await publish(path);
+  if (published || published.error().is(Code::kUnknown)) co_return published;
+  co_await abandon();
+  // The next attempt encrypts, so S3 clients must hear an error that they repeat.
+  if (const auto again = co_await must_encrypt_after_all(path, published.error()); !again || *again)
+    co_return fail(Code::kUnavailable, "nothing was stored: {}", published.error().message);
   co_return published;
 }
 

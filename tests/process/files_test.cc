@@ -181,8 +181,8 @@ void check_json(const Cluster& cluster) {
   const Outcome stat = cluster.dogfs({"stat", "/json", "--json"});
   const auto row = stat.lines().at(0);
   CHECK((keys(row) == Keys{"block_bytes", "block_from", "blocks", "bytes", "cell_bytes",
-                           "cell_from", "content", "content_from", "inline", "modified", "path",
-                           "policy", "policy_from", "type", "version"}));
+                           "cell_from", "content", "content_from", "encryption", "inline",
+                           "modified", "path", "policy", "policy_from", "type", "version"}));
   CHECK_EQ(row.at("inline"), false);
   CHECK_EQ(row.at("bytes"), kMiB);
   CHECK_EQ(row.at("policy"), "rs-4-2");

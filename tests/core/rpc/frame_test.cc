@@ -81,7 +81,7 @@ TEST_CASE("garbage is refused as garbage") {
 TEST_CASE("a header that is whole but does not fit its type is refused with the right reason") {
   const uint32_t message_max = limits::kFrameMessageBytesMax;
   CHECK(refusal({.type = static_cast<FrameType>(0)}) == Reason::kProtocol);
-  CHECK(refusal({.type = static_cast<FrameType>(11)}) == Reason::kProtocol);
+  CHECK(refusal({.type = static_cast<FrameType>(12)}) == Reason::kProtocol);
   CHECK(refusal({.type = FrameType::kRequest, .message_bytes = message_max + 1}) ==
         Reason::kOversized);
   CHECK(refusal({.type = FrameType::kOneWay, .bulk_bytes = UINT32_MAX}) == Reason::kOversized);
