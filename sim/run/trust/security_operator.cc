@@ -99,19 +99,27 @@ void SecurityOperator::take_loot() {
     loot.ended_since = state().version;
     ++counts_["keys_ended"];
   }
+  for (const auto& [name, server] : keyring_.servers())
+    if (trust::Trust* held = certified_trust(*server.host))
+      if (loot_.at(held->identity()->proof.key).confirmed)
+        spent_tokens_.insert(held->credentials().token);
 }
 
 Task<> SecurityOperator::hand_out_tokens(Env& env, nodes::SecurityAdmin& admin) {
   for (;; co_await env.sleep(kLookAtServers))
     for (auto& [name, server] : keyring_.servers()) {
-      if (!server.waits && !lost_its_key(server)) continue;
+      const auto needs_token = [&] {
+        return server.waits || lost_its_key(server) || lost_its_token(server);
+      };
+      if (!needs_token()) continue;
       auto token = co_await admin.create_token(server.role, kJoinTokenLifetime);
-      if (!token || (!server.waits && !lost_its_key(server))) continue;
+      if (!token || !needs_token()) continue;
       world_.trace().act("security-operator", "hands {} a token", name);
       server.token = std::move(*token);
       ++counts_["tokens_handed"];
       if (std::exchange(server.waits, false)) continue;
-      given_up_keys_.insert(certified_trust(*server.host)->identity()->proof.key);
+      if (trust::Trust* held = certified_trust(*server.host))
+        given_up_keys_.insert(held->identity()->proof.key);
       ++counts_["servers_readmitted"];
       restart(*server.host);
     }
@@ -124,6 +132,20 @@ bool SecurityOperator::lost_its_key(const Keyring::Server& server) const {
   const crypto::Key& key = held->identity()->proof.key;
   const auto loot = loot_.find(key);
   return loot != loot_.end() && loot->second.ended_since > 0 && !given_up_keys_.contains(key);
+}
+
+// Retiring an authority ends the tokens that name it, and the keys that it has only just certified.
+bool SecurityOperator::lost_its_token(const Keyring::Server& server) const {
+  if (!server.token || server.unmounted || !server.host->up() ||
+      spent_tokens_.contains(trust::token_digest(server.token->secret)))
+    return false;
+  const bool retired = std::ranges::any_of(state().authorities, [&](const trust::Authority& old) {
+    return old.retired && trust::fingerprint_of(old.key) == server.token->authority;
+  });
+  trust::Trust* held = server.host->process()->env().trust();
+  if (!retired || held == nullptr) return false;
+  const auto row = state().servers.find(held->identity()->proof.key);
+  return row == state().servers.end() || !row->second.valid();
 }
 
 void SecurityOperator::restart(Host& host) {
@@ -202,10 +224,20 @@ Task<> SecurityOperator::change_something(Env& env, nodes::SecurityAdmin& admin)
   }
 }
 
+// Their tokens may end, and a chunk server whose token is refused stops.
+void SecurityOperator::expose_joining() {
+  for (auto& [name, server] : keyring_.servers())
+    server.exposed |=
+        server.waits ||
+        (server.token && !spent_tokens_.contains(trust::token_digest(server.token->secret)));
+}
+
 // Retiring is never forced: the leader must know who would be locked out.
 Task<> SecurityOperator::replace_authority(nodes::SecurityAdmin& admin) {
   if (state().fingerprints().size() > 1) {
+    expose_joining();
     const auto retired = co_await admin.retire_authorities();
+    expose_joining();
     world_.trace().act("security-operator", "retires the old authority: {}",
                        retired ? "done" : retired.error().message);
     if (retired) ++counts_["authorities_retired"];

@@ -53,6 +53,7 @@ class SecurityOperator {
   void take_loot();
   Task<> hand_out_tokens(Env& env, nodes::SecurityAdmin& admin);
   bool lost_its_key(const Keyring::Server& server) const;
+  bool lost_its_token(const Keyring::Server& server) const;
   void restart(Host& host);
   Task<> make_changes(Env& env, nodes::SecurityAdmin& admin);
   Task<> install(Env& env, nodes::SecurityAdmin& stranger);
@@ -60,6 +61,7 @@ class SecurityOperator {
   bool all_are_certified() const;
   bool is_awaited(const Keyring::Server& server) const;
   Task<> change_something(Env& env, nodes::SecurityAdmin& admin);
+  void expose_joining();
   Task<> replace_authority(nodes::SecurityAdmin& admin);
 
   World& world_;
@@ -75,6 +77,7 @@ class SecurityOperator {
   std::set<std::string> settled_;
   std::map<crypto::Key, Loot> loot_;
   std::set<crypto::Key> given_up_keys_;  // their servers were handed a new token
+  std::set<crypto::Key> spent_tokens_;   // by digest; their servers have a confirmed key
   std::map<crypto::Key, trust::Foundation> foundations_;
   Tally counts_;
 };

@@ -25,6 +25,7 @@ struct Decoy {
   crypto::Key seed;
   StoreId store;
   std::string name;
+  trust::Fingerprint authority{};  // that its token names
 };
 
 // Over a new connection.
@@ -81,6 +82,18 @@ Task<> late_token(Intruder& intruder) {
   if (late) co_await misuse_token(intruder, "late_token", token->secret, trust::Role::kChunk);
 }
 
+// A request of a new server. Its right ends when the authority of its token is retired.
+template <class T>
+Task<Result<T>> while_joining(Intruder& intruder, Decoy decoy, Task<Result<T>> request) {
+  auto result = co_await std::move(request);
+  if (result || !result.error().is(Code::kDenied)) co_return result;
+  for (;; co_await intruder.env().sleep(Intruder::kPause))
+    if (const auto report = co_await intruder.security().report()) {
+      if (std::ranges::count(report->state.fingerprints(), decoy.authority) > 0) co_return result;
+      co_return fail(Code::kPrecondition, "its authority was retired: {}", result.error());
+    }
+}
+
 // Whether the key was known.
 Task<bool> revoke_decoy(Intruder& intruder, Decoy decoy) {
   const std::string key =
@@ -92,7 +105,7 @@ Task<bool> revoke_decoy(Intruder& intruder, Decoy decoy) {
   }
 }
 
-// Whether it registered. It sends no heartbeat, so it can be removed some seconds later.
+// Whether it registered for sure. It sends no heartbeat, so it can be removed some seconds later.
 Task<bool> register_and_remove(Intruder& intruder, rpc::Client& rpc, Decoy decoy) {
   proto::RegisterRequest request;
   request.set_kind(static_cast<uint32_t>(placement::NodeKind::kChunk));
@@ -103,18 +116,22 @@ Task<bool> register_and_remove(Intruder& intruder, rpc::Client& rpc, Decoy decoy
   proto::DiskStatus& full = *request.add_disks();
   full.set_capacity_bytes(1);
   full.set_used_bytes(1);
+  bool joined = false;
   for (;; co_await intruder.env().sleep(Intruder::kPause)) {
     const auto registered = co_await intruder.judge(
         {.kind = "new_server", .act = "registration", .entitled = true},
-        intruder.ask_leader(rpc, rpc::Method::kRegisterNode, rpc::serialize(request)));
-    if (registered) break;
-    if (registered.error().is(Code::kDenied)) co_return false;
+        while_joining(
+            intruder, decoy,
+            intruder.ask_leader(rpc, rpc::Method::kRegisterNode, rpc::serialize(request))));
+    joined = registered.has_value();
+    if (joined) break;
+    if (registered.error().is(Code::kDenied) || registered.error().is(Code::kPrecondition)) break;
   }
   const std::vector<std::string> names{decoy.name};
   for (;; co_await intruder.env().sleep(1s)) {
     const auto removed = co_await intruder.group().change_servers(
         names, nodes::GroupAdmin::ServersAction::kRemove, true);
-    if (removed || removed.error().is(Code::kNotFound)) co_return true;
+    if (removed || removed.error().is(Code::kNotFound)) co_return joined;
   }
 }
 
@@ -149,13 +166,15 @@ Task<> life_of_a_decoy(Intruder& intruder) {
   constexpr trust::Role kRole = trust::Role::kChunk;
   const auto token = co_await intruder.security().create_token(kRole, kDecoyTokenLifetime);
   if (!token) co_return;
-  const Decoy decoy(intruder);
-  auto joined =
-      co_await intruder.judge({.kind = "new_server", .act = "enrolment", .entitled = true},
-                              enrol(intruder, decoy, token->secret, kRole));
+  Decoy decoy(intruder);
+  decoy.authority = token->authority;
+  auto joined = co_await intruder.judge(
+      {.kind = "new_server", .act = "enrolment", .entitled = true},
+      while_joining(intruder, decoy, enrol(intruder, decoy, token->secret, kRole)));
   if (joined)
-    joined = co_await intruder.judge({.kind = "lost_reply", .act = "enrolment", .entitled = true},
-                                     enrol(intruder, decoy, token->secret, kRole));
+    joined = co_await intruder.judge(
+        {.kind = "lost_reply", .act = "enrolment", .entitled = true},
+        while_joining(intruder, decoy, enrol(intruder, decoy, token->secret, kRole)));
   if (!joined) {
     co_await revoke_decoy(intruder, decoy);
     co_return;
