@@ -6,7 +6,7 @@
 namespace dogfs::tool {
 
 Result<std::filesystem::path> local_master_key(const std::filesystem::path& cluster_directory) {
-  const auto file = cluster_directory / "master.key";
+  auto file = cluster_directory / "master.key";
   const auto note = cluster_directory / "master.key.txt";
   std::error_code error;
   if (std::filesystem::exists(note, error)) return file;

@@ -26,7 +26,7 @@ struct Founding {
   Address address;
   std::string policy;
   ClusterId cluster;
-  std::string foundation{};  // encoded; empty: the cluster is open
+  std::string foundation;  // encoded; empty: the cluster is open
   bool may_be_created = false;
 };
 
