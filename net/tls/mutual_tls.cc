@@ -87,13 +87,6 @@ Task<Result<Stream>> MutualTls::connect(Stream stream, std::shared_ptr<const Tls
 Task<Result<Stream>> MutualTls::accept(Stream stream, std::shared_ptr<const TlsIdentity> self) {
   auto socket = wrap(std::move(stream), std::move(self), true);
   if (!socket) co_return std::unexpected(socket.error());
-  if (accepting_.size() >= kHandshakesMax) {
-    accepting_.front()->close();
-    accepting_.pop_front();
-  }
-  accepting_.push_back(socket->get());
-  const auto leave = [this](TlsSocket* left) { accepting_.remove(left); };
-  const std::unique_ptr<TlsSocket, decltype(leave)> listed(socket->get(), leave);
   if (auto done = co_await shake_hands(**socket); !done) co_return std::unexpected(done.error());
   co_return Stream(operations_, std::move(*socket));
 }

@@ -3,7 +3,6 @@
 // keys on both sides. It proves that the peer holds its key and hands the certificates up unjudged.
 // It outlives its handshakes, but not necessarily its streams. One thread.
 
-#include <list>
 #include <memory>
 
 #include "core/env/network.h"
@@ -18,8 +17,6 @@ class MutualTls {
  public:
   // Of a record of the handshake (RFC 8446, 5.1).
   static constexpr char kFirstByte = 22;
-  // Of accepted streams. One more closes the oldest, so that stalled handshakes keep nobody out.
-  static constexpr size_t kHandshakesMax = 1024;
   static constexpr size_t kChainBytesMax = 32 << 10;
 
   explicit MutualTls(Operations& operations) : operations_(operations) {}
@@ -37,7 +34,6 @@ class MutualTls {
   Operations& operations_;
   std::shared_ptr<const TlsIdentity> identity_;  // for which the context was made
   std::shared_ptr<ssl_ctx_st> context_;
-  std::list<TlsSocket*> accepting_;  // the oldest first
 };
 
 }  // namespace dogfs::net
