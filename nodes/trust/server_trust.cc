@@ -256,6 +256,8 @@ Task<> ServerTrust::run(MetadataCalls& metadata, Self self) {
     if (!is_secure()) co_await news_.wait();
     news_.reset();
     if (!is_secure()) continue;
+    if (!complaint && !is_certified() && !is_to_join() && trust().mode() == trust::Mode::kRequire)
+      env_.log().error("this server has no certificate: {}", way_back(role_));
     const auto stepped = co_await step(metadata, self);
     if (stepped) {
       complaint.reset();
@@ -263,11 +265,8 @@ Task<> ServerTrust::run(MetadataCalls& metadata, Self self) {
       continue;
     }
     if (!complaint) complaint.emplace(env_);
-    if (!is_certified() && trust().mode() == trust::Mode::kRequire)
-      complaint->say("this server has lost its file trust: {}", way_back(role_));
-    else
-      complaint->say("this server's certificate or trust is not up to date: {}",
-                     stepped.error().message);
+    complaint->say("this server's certificate or trust is not up to date: {}",
+                   stepped.error().message);
     co_await env_.sleep(kTrustRetryAfter);
   }
 }

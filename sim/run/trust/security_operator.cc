@@ -108,6 +108,10 @@ void SecurityOperator::take_loot() {
 Task<> SecurityOperator::hand_out_tokens(Env& env, nodes::SecurityAdmin& admin) {
   for (;; co_await env.sleep(kLookAtServers))
     for (auto& [name, server] : keyring_.servers()) {
+      // Without its disk it spends its token on a key that the disk does not have.
+      if (server.unmounted)
+        for (const auto& [key, loot] : loot_)
+          if (loot.server == name) given_up_keys_.erase(key);
       const auto needs_token = [&] {
         return server.waits || lost_its_key(server) || lost_its_token(server);
       };
