@@ -143,20 +143,25 @@ SnapshotFile::SnapshotFile(SnapshotPlace place, LogIndex index, std::unique_ptr<
     : place_(std::move(place)), index_(index), file_(std::move(file)) {}
 
 Task<Result<std::unique_ptr<SnapshotFile>>> SnapshotFile::open(Env& env, SnapshotPlace place,
-                                                               LogIndex index) {
+                                                               LogIndex index, bool patient) {
   const auto path = path_of(place, index);
   CO_TRY(file, co_await env.disk().open(path, OpenMode::kRead));
   std::unique_ptr<SnapshotFile> snapshot(
       new SnapshotFile(std::move(place), index, std::move(file)));
+  if (patient) snapshot->patience_ = &env;
   auto read = co_await snapshot->read_head();
   if (read) read = co_await snapshot->read_trailer();
   if (!read) co_return fail(read.error().in(path));
   co_return std::move(snapshot);
 }
 
+Task<Result<Buffer>> SnapshotFile::read_at(uint64_t offset, size_t length) {
+  return patience_ != nullptr ? read_back(*patience_, *file_, offset, length)
+                              : read_back(*file_, offset, length);
+}
+
 Task<Result<void>> SnapshotFile::read_head() {
-  CO_TRY(bytes, co_await read_back(*file_, 0,
-                                   kFixedHeadBytes + limits::kSnapshotHeadBytesMax + kCrcBytes));
+  CO_TRY(bytes, co_await read_at(0, kFixedHeadBytes + limits::kSnapshotHeadBytesMax + kCrcBytes));
   Decoder in(bytes.view());
   const bool magic = in.raw(kMagic.size()) == kMagic;
   const uint32_t version = in.u32();
@@ -184,7 +189,7 @@ Task<Result<void>> SnapshotFile::read_head() {
 Task<Result<void>> SnapshotFile::read_trailer() {
   CO_TRY(file_bytes, co_await file_->size());
   const uint64_t body = file_bytes - std::min(file_bytes, chunks_begin_ + kTrailerBytes);
-  CO_TRY(bytes, co_await read_back(*file_, chunks_begin_ + body, kTrailerBytes));
+  CO_TRY(bytes, co_await read_at(chunks_begin_ + body, kTrailerBytes));
   Decoder in(bytes.view());
   const bool magic = in.raw(kTrailerMagic.size()) == kTrailerMagic;
   size_ = in.u64();
@@ -199,7 +204,7 @@ Task<Result<void>> SnapshotFile::read_trailer() {
 Task<Result<Buffer>> SnapshotFile::read_chunk(uint64_t chunk) {
   const uint64_t place = chunks_begin_ + chunk * (kChunkBytes + kCrcBytes);
   const uint64_t length = std::min<uint64_t>(kChunkBytes, size_ - chunk * kChunkBytes);
-  CO_TRY(bytes, co_await read_back(*file_, place, kCrcBytes + length));
+  CO_TRY(bytes, co_await read_at(place, kCrcBytes + length));
   Decoder in(bytes.view());
   const uint32_t crc = in.u32();
   if (bytes.size() != kCrcBytes + length ||

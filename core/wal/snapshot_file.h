@@ -65,9 +65,10 @@ class SnapshotWriter {
 class SnapshotFile {
  public:
   // The snapshot at `index`. Its head and length are verified here, its chunks when read. Errors:
-  // kNotFound, kCorrupt, kUnsupported, kPrecondition (of another store), kIo.
+  // kNotFound, kCorrupt, kUnsupported, kPrecondition (of another store), kIo. `patient`: all reads
+  // are tried again for some seconds (read_back.h).
   static Task<Result<std::unique_ptr<SnapshotFile>>> open(Env& env, SnapshotPlace place,
-                                                          LogIndex index);
+                                                          LogIndex index, bool patient = false);
   LogIndex index() const { return index_; }
   const std::string& head() const { return head_; }
   uint64_t size() const { return size_; }
@@ -78,6 +79,7 @@ class SnapshotFile {
 
  private:
   SnapshotFile(SnapshotPlace place, LogIndex index, std::unique_ptr<File> file);
+  Task<Result<Buffer>> read_at(uint64_t offset, size_t length);
   Task<Result<void>> read_head();
   Task<Result<void>> read_trailer();
   Task<Result<Buffer>> read_chunk(uint64_t chunk);
@@ -85,6 +87,7 @@ class SnapshotFile {
   const SnapshotPlace place_;
   const LogIndex index_;
   std::unique_ptr<File> file_;
+  Env* patience_ = nullptr;  // on whose clock it waits between tries
   std::string head_;
   uint64_t chunks_begin_ = 0;
   uint64_t size_ = 0;

@@ -104,7 +104,8 @@ Task<Result<void>> RaftHost::load_newest_snapshot() {
   const raft::SnapshotMeta meta = core_->log().snapshot();
   applied_ = meta.last.index;
   if (!applied_) co_return Result<void>();
-  CO_TRY(file, co_await wal::SnapshotFile::open(env_, parts_.snapshots, applied_));
+  // A snapshot that cannot be read costs this server its membership.
+  CO_TRY(file, co_await wal::SnapshotFile::open(env_, parts_.snapshots, applied_, true));
   CO_TRY(head, raft::decode_snapshot_meta(as_bytes(file->head())));
   if (head != meta)
     co_return fail(Code::kCorrupt, "the snapshot at {} is not the one that the log names",
