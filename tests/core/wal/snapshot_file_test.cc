@@ -4,6 +4,7 @@
 
 #include "core/base/limits.h"
 #include "sim/world/disk_image.h"
+#include "sim/world/disk_model.h"
 #include "sim/world/host.h"
 #include "sim/world/world.h"
 
@@ -207,6 +208,21 @@ Task<> unfinished(Env& env) {
 TEST_CASE("a snapshot that is not published is not one, and can be discarded") {
   Rig rig;
   rig.live([](Env& env) { return unfinished(env); });
+}
+
+Task<> read_while_troubled(Env& env, Rig& rig, bool& done) {
+  REQUIRE(co_await save(env, LogIndex(3), state_of(10), 10));
+  rig.host.disk_model().set_rates({.read_error = 1'000'000});
+  rig.world.after(3s, [&rig] { rig.host.disk_model().set_rates({}); });
+  CHECK_FALSE((co_await SnapshotFile::open(env, place(), LogIndex(3))).has_value());
+  done = (co_await SnapshotFile::open(env, place(), LogIndex(3), true)).has_value();
+}
+
+TEST_CASE("a patient reader of a snapshot outlasts a disk that fails for some seconds") {
+  Rig rig;
+  bool done = false;
+  rig.live([&](Env& env) { return read_while_troubled(env, rig, done); });
+  CHECK(done);
 }
 
 }  // namespace
