@@ -1,14 +1,29 @@
 """A cluster on this machine, one chunk server larger than its files need, with a
 gateway, for tests that speak HTTP to it."""
 
+import contextlib
 import json
 import pathlib
+import socket
 import subprocess
 import tempfile
 import urllib.error
 import urllib.request
+from collections.abc import Iterator
 from types import TracebackType
 from typing import Any, Self
+
+USUAL_PORT = 9000
+
+
+@contextlib.contextmanager
+def usual_port_taken() -> Iterator[None]:
+    """A new gateway then gets a port of its own. Any other cluster would take the usual port as
+    soon as a test kills its gateway, which then could not start again."""
+    with contextlib.ExitStack() as held:
+        with contextlib.suppress(OSError):  # another program has it
+            held.enter_context(socket.create_server(("127.0.0.1", USUAL_PORT), reuse_port=True))
+        yield
 
 
 class Answer:
@@ -33,8 +48,9 @@ class LocalGateway:
         self.token = ""
 
     def __enter__(self) -> Self:
-        self.run("cluster", "up", "--gateway", "--chunk", "7",
-                 "--rebuild-after", self.rebuild_after, "--dir", str(self.directory))
+        with usual_port_taken():
+            self.run("cluster", "up", "--gateway", "--chunk", "7",
+                     "--rebuild-after", self.rebuild_after, "--dir", str(self.directory))
         home = self.directory / "gateway"
         self.address = "http://" + (home / "address").read_text().strip()
         self.key = json.loads((home / "root-key.json").read_text())
