@@ -223,12 +223,21 @@ bool Replay::adrift() const {
          state_.entries.front().index != state_.snapshot.last.index.next();
 }
 
+// The hard state that belongs to the first records may have been forgotten before them.
+Term Replay::term_max() const {
+  return state_.hard_state.term ? state_.hard_state.term : Term(limits::kRaftTermMax);
+}
+
 // Whatever went before a snapshot that stands for it went after that one's record was durable, and
 // a leader's snapshot took away what it does not follow (add_snapshot).
 Result<Recovered> Replay::take() && {
   if (adrift()) {
     return fail(Code::kCorrupt, "raft log has lost what stood between snapshot {} and entry {}",
                 state_.snapshot.last, state_.entries.front().index);
+  }
+  if (last().term > state_.hard_state.term) {
+    return fail(Code::kCorrupt, "raft log reaches {}, beyond its term {}", last(),
+                state_.hard_state.term);
   }
   return std::move(state_);
 }
@@ -254,7 +263,7 @@ Result<> Replay::add_entries(const std::vector<Entry>& entries) {
   auto& held = state_.entries;
   const bool begins = !std::exchange(any_entries_, true);
   const bool floats = first > state_.snapshot.last.index.next() &&
-                      (begins || (!held.empty() && first < held.front().index));
+                      (begins || (!held.empty() && first <= held.front().index));
   if (first <= state_.snapshot.last.index || (!floats && first > last().index.next())) {
     return fail(Code::kCorrupt, "raft log continues at entry {} after snapshot {} and entry {}",
                 first, state_.snapshot.last.index, last().index);
@@ -270,12 +279,9 @@ Result<> Replay::add_entries(const std::vector<Entry>& entries) {
   });
   if (changed == entries.end()) return {};
   if (place(*changed) < held.size()) held.resize(place(*changed));
-  // The hard state that belongs to the first entries may have been forgotten before them.
-  const bool forgotten = !state_.hard_state.term && (floats || adrift());
-  const Term term_max = forgotten ? Term(limits::kRaftTermMax) : state_.hard_state.term;
   for (const Entry& entry : std::ranges::subrange(changed, entries.end())) {
     const LogPosition before = floats && held.empty() ? LogPosition{first.prev(), Term()} : last();
-    if (!is_valid_entry(entry, before, term_max)) {
+    if (!is_valid_entry(entry, before, term_max())) {
       return fail(Code::kCorrupt, "raft log entry {}@{} cannot follow {} in term {}", entry.index,
                   entry.term, before, state_.hard_state.term);
     }
@@ -289,7 +295,7 @@ Result<> Replay::add_snapshot(const SnapshotMeta& snapshot) {
   if (snapshot.last.index < before.index) {
     return fail(Code::kCorrupt, "raft log goes back from snapshot {} to {}", before, snapshot.last);
   }
-  if (snapshot.last.term > state_.hard_state.term) {
+  if (snapshot.last.term > term_max()) {
     return fail(Code::kCorrupt, "raft snapshot {} is beyond term {}", snapshot.last,
                 state_.hard_state.term);
   }

@@ -52,7 +52,8 @@ class Replay {
   // kCorrupt when the record cannot follow those before it (a gap, a term that goes backwards, a
   // second vote): the log is damaged, and this member must not vote with it.
   Result<> add(const RecordBody& body);
-  // kCorrupt: entries are missing between the snapshot and those that are there.
+  // kCorrupt: entries are missing between the snapshot and those that are there, or no hard
+  // state reaches their term.
   Result<Recovered> take() &&;
   const Recovered& state() const { return state_; }
 
@@ -61,6 +62,7 @@ class Replay {
   Result<> add_entries(const std::vector<Entry>& entries);
   Result<> add_snapshot(const SnapshotMeta& snapshot);
   LogPosition last() const;
+  Term term_max() const;
   // Entries that begin beyond the snapshot, since those between were forgotten.
   bool adrift() const;
 

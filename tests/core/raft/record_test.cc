@@ -137,6 +137,8 @@ TEST_CASE("a log whose beginning was forgotten reaches its snapshot, or is damag
   CHECK_EQ(whole({entries(5, {1, 1}), hard, snapshot(6, 1), entries(7, {2})}), "6@1: 7@2");
   CHECK_EQ(whole({entries(8, {1, 1}), entries(7, {2}), entries(8, {2}), hard, snapshot(7, 2)}),
            "7@2: 8@2");
+  // A new leader has replaced the very first of them.
+  CHECK_EQ(whole({entries(8, {1, 1}), hard, entries(8, {2, 2}), snapshot(8, 2)}), "8@2: 9@2");
   // An older snapshot's record is between them.
   CHECK_EQ(whole({entries(5, {1, 1}), hard, snapshot(3, 1), entries(7, {1}), hard, snapshot(6, 1)}),
            "6@1: 7@1");
@@ -148,11 +150,79 @@ TEST_CASE("a log whose beginning was forgotten reaches its snapshot, or is damag
   CHECK_EQ(whole({entries(8, {2, 2}), hard, snapshot(5, 2)}), "corrupt");
   CHECK_EQ(whole({hard, snapshot(2, 1), entries(5, {1, 1})}), "corrupt");
   CHECK_EQ(whole({hard, entries(2, {1, 1})}), "corrupt");
+  // The term may come later than the first records, but it must come, and reach theirs.
+  CHECK_EQ(whole({entries(1, {1})}), "corrupt");
+  CHECK_EQ(whole({snapshot(5, 1)}), "corrupt");
+  CHECK_EQ(whole({snapshot(5, 10), hard}), "corrupt");
   CHECK_EQ(whole({entries(8, {2, 2}), hard, snapshot(5, 2), entries(6, {3})}), "5@2: 6@3");
   CHECK_EQ(whole({entries(5, {1, 1, 1}), hard, snapshot(6, 2), entries(7, {3})}), "6@2: 7@3");
   // Nothing that was not forgotten may be missing.
   CHECK_EQ(replayed_terms({hard, snapshot(2, 1), entries(3, {1}), entries(5, {1})}), "corrupt");
   CHECK_EQ(replayed_terms({entries(5, {3}), HardState{Term(2), {}}}), "corrupt");
+}
+
+// The records that a member writes, and the state that they stand for.
+struct Written {
+  void add_entries(uint64_t first, uint64_t count) {
+    const auto added = entries(first, std::vector<uint64_t>(count, term));
+    std::erase_if(held, [&](const Entry& entry) { return entry.index.value >= first; });
+    held.insert(held.end(), added.begin(), added.end());
+    if (std::exchange(term_is_new, false)) add_term();
+    records.emplace_back(added);
+  }
+  void add_term() { records.emplace_back(HardState{Term(term), {}}); }
+  void add_snapshot(const SnapshotMeta& meta) {
+    base = meta;
+    std::erase_if(held, [&](const Entry& entry) { return entry.index <= base.last.index; });
+    add_term();
+    records.emplace_back(base);
+  }
+  void add_image() {
+    add_snapshot(base);
+    for (const Entry& entry : held) records.emplace_back(std::vector<Entry>{entry});
+  }
+  void add_any(Random& random) {
+    const uint64_t next = base.last.index.value + held.size() + 1;
+    const uint64_t kind = random.below(7);
+    if (kind < 3 || held.empty()) return add_entries(next, random.between(1, 3));
+    const LogPosition some = held[random.below(held.size())].position();
+    if (kind == 3) return add_snapshot(snapshot(some.index.value, some.term.value));
+    if (kind == 4) return add_image();
+    ++term;
+    term_is_new = true;
+    if (kind == 5) return add_entries(some.index.value, random.between(1, 3));
+    held.clear();  // a leader's snapshot that this log does not lead to
+    add_snapshot(snapshot(some.index.value + random.below(4), term));
+  }
+
+  std::vector<RecordBody> records;
+  uint64_t term = 1;
+  bool term_is_new = true;
+  SnapshotMeta base = snapshot(0, 0);
+  std::vector<Entry> held;
+};
+
+TEST_CASE("any records before an image may be forgotten") {
+  for (uint64_t seed = 1; seed <= 300; ++seed) {
+    CAPTURE(seed);
+    Random random(seed);
+    Written written;
+    for (int i = 0; i < 12; ++i) written.add_any(random);
+    const size_t image = written.records.size();
+    written.add_image();
+    for (size_t kept_from = 0; kept_from <= image; ++kept_from) {
+      CAPTURE(kept_from);
+      Replay replay;
+      for (size_t i = kept_from; i < written.records.size(); ++i) {
+        const auto added = replay.add(written.records[i]);
+        REQUIRE_MESSAGE(added.has_value(), added.error().message);
+      }
+      const auto recovered = std::move(replay).take();
+      REQUIRE(recovered.has_value());
+      REQUIRE(recovered->snapshot == written.base);
+      REQUIRE(recovered->entries == written.held);
+    }
+  }
 }
 
 TEST_CASE("an image that a crash cut short takes no acknowledged entry away") {
@@ -169,7 +239,7 @@ TEST_CASE("replay refuses what cannot follow: the log is damaged") {
   CHECK_EQ(replayed_terms({hard, entries(1, {1}), entries(3, {1})}), "corrupt");  // a gap
   CHECK_EQ(replayed_terms({hard, entries(1, {2, 1})}), "corrupt");  // a term goes down
   CHECK_EQ(replayed_terms({hard, entries(1, {2}), entries(2, {1})}), "corrupt");
-  CHECK_EQ(replayed_terms({entries(1, {1})}), "corrupt");  // beyond the own term
+  CHECK_EQ(replayed_terms({hard, entries(1, {10})}), "corrupt");  // beyond the own term
   CHECK_EQ(replayed_terms({hard, snapshot(5, 10)}), "corrupt");
   CHECK_EQ(replayed_terms({hard, HardState{Term(8), {}}}), "corrupt");
   const HardState voted{Term(9), member(1)};
