@@ -36,6 +36,9 @@ struct Options {
   // this. A host gives every tick that is due before it gives anything else; those that a pause
   // swallowed it may leave out if it gives TicksLost instead, first of all.
   std::optional<uint64_t> lease_drift_percent = {};
+  // For a group that split off: a member may have missed the split, and still be needed to elect
+  // the leader that sends it the state. Under its store id it has forgotten nothing.
+  bool votes_while_blank = false;
 };
 
 // THE HOST'S OBLIGATIONS
@@ -163,6 +166,8 @@ class Core {
 
   // core_follower.cc
   void on(const SnapshotReceived& received);
+  void on(const Inherit& inherit);
+  void restore(const SnapshotMeta& snapshot);
   void receive(const Envelope& envelope, const AppendRequest& request);
   void receive(const Envelope& envelope, const TimeoutNow&);
   Follower* follow(const Envelope& envelope);  // null when this member leads the same term

@@ -27,7 +27,10 @@ Verdict verdict(const Configuration& configuration, const Votes& votes) {
 
 // A blank data directory knows no configuration and one that was replaced is not in it under its
 // new store id: neither may decide an election.
-bool Core::may_vote() const { return MUTANT("M43") || configuration().contains(options_.self); }
+bool Core::may_vote() const {
+  if (options_.votes_while_blank && !log_.last().index) return true;
+  return MUTANT("M43") || configuration().contains(options_.self);
+}
 
 // Also whom a change removes that is not known to be committed: its log may be the longest, and
 // then nobody else can lead until the others have got the change from it (thesis 4.2.2).

@@ -138,6 +138,19 @@ void Core::on(const SnapshotReceived& received) {
   const LogIndex index = snapshot.last.index;
   if (index > log_.commit() && log_.holds(snapshot.last)) log_.commit_to(index);
   if (index <= log_.commit()) return acknowledge();
+  restore(snapshot);
+}
+
+// A blank member may have voted already, in a later term than that of the split. That vote stays.
+void Core::on(const Inherit& inherit) {
+  if (log_.last().index) return;
+  const Term born = inherit.snapshot.last.term;
+  if (born > term()) become_follower(born, Member());
+  restore(inherit.snapshot);
+  restart_election_timer();
+}
+
+void Core::restore(const SnapshotMeta& snapshot) {
   log_.restore(snapshot);
   snapshot_changed_ = true;
   output_.restore = snapshot;

@@ -70,6 +70,12 @@ struct Compact {
   SnapshotMeta snapshot;
 };
 
+// The group has split off from another group, and its first snapshot is durable at this server.
+// Ignored unless the log is blank.
+struct Inherit {
+  SnapshotMeta snapshot;
+};
+
 // Hand leadership to this voter. Ignored unless leading; given up after an election timeout.
 struct TransferLeadership {
   Member to;
@@ -87,6 +93,6 @@ struct ReportSpace {
 
 using Input = std::variant<Tick, Message, Propose, ChangeMembership, ReadIndex, Persisted,
                            SnapshotReceived, SnapshotSent, Compact, TransferLeadership, StepDown,
-                           AllowCampaign, ReportSpace, TicksLost>;
+                           AllowCampaign, ReportSpace, TicksLost, Inherit>;
 
 }  // namespace dogfs::raft

@@ -76,8 +76,8 @@ struct Output {
   std::optional<PersistRequest> persist;
   // 2. Send at once, without waiting for 1. What had to wait was held back inside the core.
   std::vector<Message> messages;
-  // 3. Replace the whole state machine by the snapshot just given with SnapshotReceived. Absent
-  //    after SnapshotReceived: it was not needed, delete it.
+  // 3. Replace the whole state machine by the snapshot just given with SnapshotReceived or
+  //    Inherit. Absent after these: it was not needed, delete it.
   std::optional<SnapshotMeta> restore;
   // 4. Apply in this order, after `restore`.
   std::vector<Entry> committed;

@@ -28,21 +28,30 @@ std::string describe(const raft::Core& core) {
   if (members.joint()) out += ", and of before" + nodes_of(members.outgoing);
   return out;
 }
+
+raft::PersistRequest image_of(const raft::Core& core) {
+  raft::PersistRequest image = core.image();
+  if (image.snapshot->configuration.empty()) image.snapshot.reset();  // the group began blank here
+  // Planted bug M294: older records are released though their entries were not written again.
+  if (MUTANT("M294")) image.entries.clear();
+  return image;
+}
 }  // namespace
 
 using wal::Lsn;
 
-Task<Result<void>> RaftHost::run() {
-  if (auto loaded = co_await load_newest_snapshot(); !loaded) co_return loaded;
+void RaftHost::start() {
   if (parts_.observer != nullptr) parts_.observer->started(*core_);
   next_tick_ = env_.now() + options_.tick;
   started_ = true;
+}
+
+Task<Result<void>> RaftHost::run() {
   co_await nursery(env_, [this](Nursery& children) { return drive(children); });
   co_return fail(failure_.value_or(Error{Code::kClosed, "the raft host was stopped"}));
 }
 
 Task<> RaftHost::drive(Nursery& children) {
-  children.spawn(tick_loop());
   children.spawn(request_loop());
   children.spawn(persist_loop());
   children.spawn(snapshot_loop());
@@ -50,18 +59,14 @@ Task<> RaftHost::drive(Nursery& children) {
   while (!failure_) co_await failed_.wait();
 }
 
-Task<> RaftHost::tick_loop() {
-  for (;;) {
-    co_await env_.sleep_until(next_tick_);
-    report_space();
-    give_due_ticks();
-  }
+void RaftHost::tick(Instant now) {
+  report_space();
+  give_due_ticks(now);
 }
 
 // With leases, all that are due, so that ticks count time. But not those that a pause swallowed: a
 // follower that was given them all at once would miss a leader whose messages wait to be received.
-void RaftHost::give_due_ticks() {
-  const Instant now = env_.now();
+void RaftHost::give_due_ticks(Instant now) {
   const bool leases = core_->options().lease_drift_percent.has_value();
   if (now - next_tick_ >= (leases ? kTicksLate : 0) * options_.tick) {
     next_tick_ = now;
@@ -82,7 +87,7 @@ void RaftHost::report_space() {
 
 Task<> RaftHost::persist_loop() {
   for (;;) {
-    while (to_persist_.empty()) co_await persist_wanted_.wait();
+    while (to_persist_.empty() && rewrite_ != Rewrite::kWanted) co_await persist_wanted_.wait();
     if (auto durable = co_await persist_waiting(); !durable) {
       fail_with(durable.error().in("write-ahead log"));
       co_return;
@@ -90,13 +95,32 @@ Task<> RaftHost::persist_loop() {
   }
 }
 
+uint64_t RaftHost::log_bytes_needed() const {
+  uint64_t bytes = uncovered_bytes_;
+  for (LogIndex index = applied_.next(); index <= core_->last().index; index = index.next())
+    bytes += raft::entry_bytes(*core_->log().at(index));
+  return bytes;
+}
+
+void RaftHost::rewrite_log() {
+  if (rewrite_ != Rewrite::kNone) return;
+  rewrite_ = Rewrite::kWanted;
+  persist_wanted_.notify();
+}
+
 // Takes everything that waits as one batch: one sync covers it (group commit). A new snapshot's
 // record stands for the log before it, together with a hard state, which is written with it.
 Task<Result<void>> RaftHost::persist_waiting() {
   auto requests = std::exchange(to_persist_, {});
+  const bool rewrites = rewrite_ == Rewrite::kWanted;
+  if (rewrites) {
+    rewrite_ = Rewrite::kUnderWay;
+    requests.push_back(image_of(*core_));
+    written_.clear();
+  }
   const raft::PersistNumber last = requests.back().number;
   const LogIndex snapshot = core_->log().snapshot().last.index;
-  bool compacted = false;
+  bool compacted = rewrites;
   LogIndex highest;
   std::vector<std::string> records;
   for (auto& request : requests) {
@@ -112,7 +136,8 @@ Task<Result<void>> RaftHost::persist_waiting() {
   CO_TRY(first, co_await make_durable(std::move(records)));
   if (highest) written_.push_back({highest, first});
   step(raft::Persisted{last});
-  if (compacted) co_return co_await forget_before(snapshot, first);
+  if (compacted) CO_TRY_VOID(co_await forget_before(snapshot, first));
+  if (rewrites) rewrite_ = Rewrite::kNone;
   co_return Result<void>();
 }
 
@@ -165,6 +190,8 @@ Task<Result<Committed>> RaftHost::propose(Buffer command) {
 
 Task<Result<Committed>> RaftHost::change_membership(raft::Membership wanted) {
   if (failure_) co_return fail(Code::kUnavailable, "the server failed: {}", failure_->message);
+  if (parts_.state.unconfirmed_split())
+    co_return fail(Code::kUnavailable, "the group is being split; try again in a moment");
   const raft::ProposalId id(next_id_++);
   const auto outcome = std::make_shared<Outcome<Committed>>(env_);
   proposed_.push_back(
@@ -216,7 +243,7 @@ void RaftHost::receive(raft::Message message) {
 
 // A lease is only as good as the ticks.
 void RaftHost::step(raft::Input input) {
-  if (core_->options().lease_drift_percent) give_due_ticks();
+  if (core_->options().lease_drift_percent) give_due_ticks(env_.now());
   advance(std::move(input));
 }
 
@@ -262,6 +289,10 @@ void RaftHost::apply(const raft::Entry& entry) {
     auto answer = parts_.state.apply(entry.index, entry.payload);
     if (!answer) return fail_with(answer.error().in(fmt::format("log entry {}", entry.index)));
     reply = std::move(*answer);
+    if (auto split = parts_.state.take_split()) {
+      const auto taken = parts_.split(*std::move(split), core_->snapshot_meta(entry.index));
+      if (!taken) return fail_with(taken.error());
+    }
   } else {
     parts_.state.skip(entry.index);
   }
@@ -270,6 +301,7 @@ void RaftHost::apply(const raft::Entry& entry) {
     parts_.observer->applied(group, core_->self(), applied_, parts_.state.digest());
   settle_proposal(entry, std::move(reply));
   log_bytes_ += raft::entry_bytes(entry);
+  uncovered_bytes_ += raft::entry_bytes(entry);
   if (snapshot_is_due()) snapshot_wanted_.notify();
 }
 

@@ -4,8 +4,8 @@
 // the ReplicatedState, writes and installs snapshots, and pairs proposals and reads with their
 // outcomes. The obligations it meets are listed in core/raft/README.md.
 //
-// Owned by a node, one per group; the log, the snapshots, the peers and the state outlive it. One
-// thread. Every step of the core and what follows from it in memory happens at once, without
+// Owned by HostedGroups, one per group; the log, the snapshots, the peers and the state outlive it.
+// One thread. Every step of the core and what follows from it in memory happens at once, without
 // waiting; only the disk and snapshot transfer wait, in tasks of run(). What is proposed and asked
 // within one turn of the event loop goes into one step, and so into one append for each follower,
 // one sync and one round of the leadership check.
@@ -56,6 +56,9 @@ struct RaftHostParts {
   RaftPeers& peers;
   ReplicatedState& state;
   metadata::RaftObserver* observer;  // may be null
+  // Takes a part that splits off, and the position and members that it begins with. An error stops
+  // the group.
+  std::function<Result<void>(ReplicatedState::Split, raft::SnapshotMeta)> split;
 };
 
 // An answer of the state machine, and the index at which it was given.
@@ -72,8 +75,25 @@ class RaftHost {
   RaftHost(const RaftHost&) = delete;
   RaftHost& operator=(const RaftHost&) = delete;
 
-  // Loads the newest snapshot and then drives the group, until it fails or is cancelled.
+  // Loads the newest snapshot. A blank group has none.
+  Task<Result<void>> load();
+  // After load(): from now on the host takes messages and ticks.
+  void start();
+  // After start(): writes and sends for the group, until it fails or is cancelled.
   Task<Result<void>> run();
+  // Gives the core the ticks that are due. To be called at next_tick(), or within a tick of it.
+  void tick(Instant now);
+  Instant next_tick() const { return next_tick_; }
+
+  // The group has split off with this state. Unless the log has the state already, it becomes the
+  // first snapshot.
+  void inherit(std::unique_ptr<ReplicatedState> state, raft::SnapshotMeta birth);
+  bool inheriting() const { return inheritance_.has_value(); }
+
+  // Of the entries that no snapshot covers.
+  uint64_t log_bytes_needed() const;
+  // Writes those entries again, and then releases all older records of the write-ahead log.
+  void rewrite_log();
 
   // Replicates a command and gives the state machine's answer to it. kNotLeader and kUnavailable:
   // surely not applied. kUnknown: it may be applied, or have been. Waits as long as that takes;
@@ -86,7 +106,7 @@ class RaftHost {
 
   // Begins another membership (core/raft/membership.h); the answer comes when the first entry of
   // the change is committed, the rest follows by itself. As propose, and kPrecondition, kExists:
-  // refused, nothing has changed.
+  // refused, nothing has changed. kUnavailable, too, until a split is confirmed.
   Task<Result<Committed>> change_membership(raft::Membership wanted);
 
   // When this returns, the state holds everything that was acknowledged before the call, up to the
@@ -112,6 +132,7 @@ class RaftHost {
   bool started() const { return started_; }
 
   const raft::Core& core() const { return *core_; }
+  const ReplicatedState& state() const { return parts_.state; }
   bool leading() const { return core_->role() == raft::Role::kLeader; }
   LogIndex applied() const { return applied_; }
   // Notified when role, term or leader changed.
@@ -145,9 +166,12 @@ class RaftHost {
     Outcome<uint64_t> next;
   };
 
-  Task<Result<void>> load_newest_snapshot();
+  struct Inheritance {
+    std::unique_ptr<ReplicatedState> state;
+    raft::SnapshotMeta birth;
+  };
+
   Task<> drive(Nursery& children);
-  Task<> tick_loop();
   void report_space();
   Task<> request_loop();
   Task<> persist_loop();
@@ -172,10 +196,12 @@ class RaftHost {
   Task<> take_piece();
   Task<Result<uint64_t>> write_piece(RaftPeers::Piece piece);
   Task<Result<void>> begin_incoming(RaftPeers::Piece piece);
-  Task<Result<void>> install();
+  Task<Result<void>> take_inheritance();
+  Task<Result<void>> install_incoming();
+  Task<Result<void>> install(LogIndex index, raft::Input announcement);
 
   void step_requests();
-  void give_due_ticks();
+  void give_due_ticks(Instant now);
   void step(raft::Input input);
   void advance(raft::Input input);
   void perform(raft::Output output);
@@ -205,11 +231,14 @@ class RaftHost {
   raft::HardState hard_state_;  // the last one given to the log
   std::deque<raft::PersistRequest> to_persist_;
   Event persist_wanted_;
+  enum class Rewrite : uint8_t { kNone, kWanted, kUnderWay };
+  Rewrite rewrite_ = Rewrite::kNone;
   std::deque<raft::SnapshotOffer> snapshots_to_send_;
   Event send_wanted_;
   Sending sending_;
   uint64_t log_bytes_ = 0;             // applied since the last snapshot
-  uint64_t snapshot_bytes_ = 0;        // size of that
+  uint64_t uncovered_bytes_ = 0;       // the same, since the last snapshot that became durable
+  uint64_t snapshot_bytes_ = 0;        // size of the last snapshot
   uint64_t snapshot_delay_ = 0;        // in 1/1024 of the log after which the next one is due
   bool newest_is_spoiled_ = false;     // the newest snapshot file: to be written anew
   std::deque<raft::Entry> forgotten_;  // of the log, by the latest step
@@ -217,6 +246,8 @@ class RaftHost {
   std::shared_ptr<Arrival> arrival_;                        // a piece that snapshot_loop() takes
   std::unique_ptr<Incoming> incoming_;                      // a snapshot being received
   std::shared_ptr<ReplicatedState::Restoring> installing_;  // complete, for Output::restore
+  uint64_t installing_bytes_ = 0;                           // of its file
+  std::optional<Inheritance> inheritance_;                  // that snapshot_loop() takes
 
   uint64_t next_id_ = 1;
   raft::Propose to_propose_;               // in the next step

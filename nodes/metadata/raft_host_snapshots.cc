@@ -4,6 +4,7 @@
 // SnapshotMeta.
 #include "core/base/check.h"
 #include "core/base/coding.h"
+#include "core/base/mutation.h"
 #include "core/env/compute.h"
 #include "core/env/nursery.h"
 #include "core/env/shortage.h"
@@ -100,7 +101,7 @@ RaftHost::RaftHost(Env& env, RaftHostOptions options, const RaftHostParts& parts
 
 RaftHost::~RaftHost() = default;
 
-Task<Result<void>> RaftHost::load_newest_snapshot() {
+Task<Result<void>> RaftHost::load() {
   const raft::SnapshotMeta meta = core_->log().snapshot();
   applied_ = meta.last.index;
   if (!applied_) co_return Result<void>();
@@ -129,7 +130,13 @@ Task<Result<std::shared_ptr<ReplicatedState::Restoring>>> RaftHost::read_state(
 // the call that brought a piece is cancelled.
 Task<> RaftHost::snapshot_loop() {
   for (;;) {
-    if (arrival_) {
+    if (inheritance_) {
+      const auto taken = co_await take_inheritance();
+      if (taken) continue;
+      env_.log().warning("group {}: first snapshot: {}", core_->options().group, taken.error());
+      if (!is_shortage(taken.error())) co_return fail_with(taken.error().in("first snapshot"));
+      co_await env_.sleep(kUntilWrittenAnew);
+    } else if (arrival_) {
       co_await take_piece();
     } else if (!snapshot_is_due()) {
       co_await snapshot_wanted_.wait();
@@ -146,6 +153,8 @@ Task<> RaftHost::snapshot_loop() {
 // After as much log as was asked for; of a large state, a part of its size: it is not written over
 // and over for the sake of little news.
 bool RaftHost::snapshot_is_due() const {
+  // Only the log can bring back the part that split off. Planted bug M293: it is compacted.
+  if (parts_.state.unconfirmed_split() && !MUTANT("M293")) return false;
   if (newest_is_spoiled_) return true;
   const uint64_t after = std::max(options_.snapshot_after_bytes, snapshot_bytes_ / kLogShare);
   return log_bytes_ >= after + after / kDelayUnit * snapshot_delay_;
@@ -156,14 +165,34 @@ void RaftHost::draw_snapshot_delay() { snapshot_delay_ = env_.random().below(kDe
 Task<Result<void>> RaftHost::write_snapshot() {
   incoming_ = nullptr;  // its unfinished file is written over; the sender begins again
   const raft::SnapshotMeta meta = core_->snapshot_meta(applied_);
+  const uint64_t covered = uncovered_bytes_;
   log_bytes_ = 0;
   draw_snapshot_delay();
   const auto written = co_await write_pieces(parts_.state.freeze(), meta.last.index,
                                              raft::encode_snapshot_meta(meta));
   newest_is_spoiled_ = false;  // or found to be so once more
   CO_TRY_VOID(written);
+  uncovered_bytes_ -= covered;
   step(raft::Compact{meta});
   co_await forget(std::exchange(forgotten_, {}));
+  co_return Result<void>();
+}
+
+void RaftHost::inherit(std::unique_ptr<ReplicatedState> state, raft::SnapshotMeta birth) {
+  inheritance_.emplace(std::move(state), std::move(birth));
+  snapshot_wanted_.notify();
+}
+
+// After a restart the parent group applies its split again, and a leader may have been faster.
+Task<Result<void>> RaftHost::take_inheritance() {
+  const raft::SnapshotMeta birth = inheritance_->birth;
+  if (!core_->last().index) {
+    incoming_ = nullptr;  // as in write_snapshot()
+    CO_TRY_VOID(co_await write_pieces(inheritance_->state->freeze(), birth.last.index,
+                                      raft::encode_snapshot_meta(birth)));
+    CO_TRY_VOID(co_await install(birth.last.index, raft::Inherit{birth}));
+  }
+  co_await let_go(std::exchange(inheritance_, std::nullopt));
   co_return Result<void>();
 }
 
@@ -196,7 +225,8 @@ Task<Result<void>> RaftHost::write_pieces(std::shared_ptr<ReplicatedState::Froze
     if (!piece) break;
     written = co_await writer->append(std::move(*piece));
     // Commits come first: they share disk and processors with this.
-    co_await env_.sleep((env_.now() - begun) * kPausesPerPiece);
+    // A group that waits for its first snapshot has no commits.
+    if (applied_) co_await env_.sleep((env_.now() - begun) * kPausesPerPiece);
   }
   co_await let_go(std::move(frozen));
   if (written) written = co_await writer->publish();
@@ -300,7 +330,7 @@ Task<Result<uint64_t>> RaftHost::write_piece(RaftPeers::Piece piece) {
   incoming_->checksum.add(piece.bytes.view());
   auto taken = co_await writer.append(std::move(piece.bytes));
   if (taken && writer.size() < incoming_->file_bytes) co_return writer.size();
-  if (taken) taken = co_await install();
+  if (taken) taken = co_await install_incoming();
   if (!taken) co_await incoming_->writer->discard();
   incoming_ = nullptr;
   if (!taken) co_return fail(taken.error());
@@ -320,16 +350,22 @@ Task<Result<void>> RaftHost::begin_incoming(RaftPeers::Piece piece) {
   co_return Result<void>();
 }
 
-Task<Result<void>> RaftHost::install() {
+Task<Result<void>> RaftHost::install_incoming() {
   if (incoming_->checksum.value() != incoming_->file_checksum ||
       incoming_->writer->size() != incoming_->file_bytes)
     co_return fail(Code::kCorrupt, "the snapshot did not arrive as it was sent");
   CO_TRY_VOID(co_await incoming_->writer->publish());
-  CO_TRY(file, co_await wal::SnapshotFile::open(env_, parts_.snapshots,
-                                                incoming_->offer.snapshot.last.index));
+  co_return co_await install(incoming_->offer.snapshot.last.index,
+                             raft::SnapshotReceived{incoming_->offer});
+}
+
+// Reads the published snapshot at `index`, and lets the core decide whether it replaces the state.
+Task<Result<void>> RaftHost::install(LogIndex index, raft::Input announcement) {
+  CO_TRY(file, co_await wal::SnapshotFile::open(env_, parts_.snapshots, index));
   CO_TRY(restoring, co_await read_state(*file));
   installing_ = std::move(restoring);
-  step(raft::SnapshotReceived{incoming_->offer});
+  installing_bytes_ = file->size();
+  step(std::move(announcement));
   co_await let_go(std::exchange(installing_, nullptr));  // with the state that it replaced
   co_return Result<void>();
 }
@@ -340,7 +376,8 @@ void RaftHost::restore(const raft::SnapshotMeta& snapshot) {
     return fail_with(restored.error().in("snapshot"));
   applied_ = snapshot.last.index;
   log_bytes_ = 0;
-  snapshot_bytes_ = incoming_->file_bytes;
+  uncovered_bytes_ = 0;
+  snapshot_bytes_ = installing_bytes_;
   env_.log().info("group {}: restored the snapshot at {}", core_->options().group, snapshot.last);
   if (parts_.observer != nullptr)
     parts_.observer->applied(core_->options().group, core_->self(), applied_,

@@ -10,13 +10,18 @@ constexpr Duration kPieceLimit = std::chrono::seconds(10);
 }  // namespace
 
 void RaftPeers::send(std::span<const raft::Message> messages) {
-  std::map<NodeId, std::vector<raft::Message>> by_receiver;
-  for (const auto& message : messages) by_receiver[message.envelope.to.node].push_back(message);
-  for (const auto& [node, queue] : by_receiver) {
+  for (const auto& message : messages) unsent_[message.envelope.to.node].push_back(message);
+  if (bundles_ == 0) flush();
+}
+
+void RaftPeers::flush() {
+  for (const auto& [node, queue] : std::exchange(unsent_, {})) {
     const Address& to = address(node);
     if (to.host.empty()) continue;
-    for (auto& frame : proto::encode_raft_frames(queue))
+    for (auto& frame : proto::encode_raft_frames(queue)) {
       client_.send(to, rpc::Method::kRaftMessages, std::move(frame));
+      ++frames_sent_;
+    }
   }
 }
 

@@ -8,6 +8,7 @@
 #include <functional>
 #include <map>
 #include <span>
+#include <vector>
 
 #include "core/base/ids.h"
 #include "core/env/network.h"
@@ -33,6 +34,22 @@ class RaftPeers {
   // lost.
   void send(std::span<const raft::Message> messages);
 
+  // While a bundle lives, messages are held back. Then each receiver gets its messages together.
+  class Bundle {
+   public:
+    explicit Bundle(RaftPeers& peers) : peers_(peers) { ++peers_.bundles_; }
+    ~Bundle() {
+      if (--peers_.bundles_ == 0) peers_.flush();
+    }
+    Bundle(const Bundle&) = delete;
+    Bundle& operator=(const Bundle&) = delete;
+
+   private:
+    RaftPeers& peers_;
+  };
+  // So many frames of messages were sent so far.
+  uint64_t frames_sent() const { return frames_sent_; }
+
   // One piece of a snapshot file, named by its offer.
   struct Piece {
     raft::SnapshotOffer offer;
@@ -49,7 +66,12 @@ class RaftPeers {
   const Address& address(NodeId node) const;
 
  private:
+  void flush();
+
   rpc::Client& client_;
+  std::map<NodeId, std::vector<raft::Message>> unsent_;  // by receiver
+  int bundles_ = 0;
+  uint64_t frames_sent_ = 0;
   std::map<NodeId, Address> addresses_;
   Directory directory_;
   // Of what the directory said last: text and the same, parsed.

@@ -82,13 +82,16 @@ RaftServer::RaftServer(Env& env, const RaftServerOptions& options, Found found,
       found_(std::move(found)),
       client_(env, identity_),
       peers_(client_, addresses_of(options.peers)),
-      host_(env, host_options(options, identity_.store),
-            {*found_.wal,
-             {kSnapshotDirectory, options.cluster, identity_.store, kRootGroup},
-             peers_,
-             state,
-             options.observer},
-            std::move(found_.recovered)),
+      groups_(env,
+              {.root = host_options(options, identity_.store),
+               .segment_bytes = options.segment_bytes,
+               .make_state = options.make_state},
+              {.wal = *found_.wal,
+               .snapshots = {kSnapshotDirectory, options.cluster, identity_.store, kRootGroup},
+               .peers = peers_,
+               .state = state,
+               .observer = options.observer},
+              std::move(found_.recovered)),
       founded_(options.founded),
       over_(env) {}
 
@@ -137,15 +140,16 @@ Task<Result<RaftServer::Found>> RaftServer::read_back_log(Env& env, RaftServerOp
     found.store = *store;
   else if (options.bootstrap)
     found.store = options.bootstrap->store;
-  raft::Replay replay;
-  // Only the root group exists so far; a record of another one means that this build is too old.
+  std::map<GroupId, raft::Replay> replays;
+  raft::Replay& root = replays[kRootGroup];
   bool empty = true;
   const auto add = [&](const wal::Record& logged) -> Result<void> {
     empty = false;
     TRY(record, raft::decode_record(logged.payload.view()));
-    if (record.group != kRootGroup)
+    // A later build has written it.
+    if (record.group != kRootGroup && !options.make_state)
       return fail(Code::kUnsupported, "the log has records of group {}", record.group);
-    return replay.add(record.body);
+    return replays[record.group].add(record.body);
   };
   const wal::Options log{.directory = kWalDirectory,
                          .cluster = options.cluster,
@@ -160,13 +164,15 @@ Task<Result<RaftServer::Found>> RaftServer::read_back_log(Env& env, RaftServerOp
         Code::kCorrupt,
         "{}/ is empty, and nothing says whether it always was; treat the directory as lost",
         kWalDirectory);
-  if (found.blank && options.bootstrap && replay.state().snapshot.configuration.empty()) {
+  if (found.blank && options.bootstrap && root.state().snapshot.configuration.empty()) {
     CO_TRY(birth, first_configuration(*options.bootstrap));
-    CO_TRY_VOID(replay.add(birth));
+    CO_TRY_VOID(root.add(birth));
     found.birth = std::move(birth);
   }
-  CO_TRY(recovered, std::move(replay).take());
-  found.recovered = std::move(recovered);
+  for (auto& [group, replay] : replays) {
+    CO_TRY(recovered, std::move(replay).take());
+    found.recovered.emplace(group, std::move(recovered));
+  }
   co_return found;
 }
 
@@ -197,7 +203,7 @@ Task<> RaftServer::receive_messages(rpc::Call call) {
     std::ranges::move(std::exchange(late_, {}), std::back_inserter(*messages));
   else if (late_.empty() && env_.buggify("raft messages come again, late"))
     late_ = *messages;
-  for (auto& message : *messages) host_.receive(std::move(message));
+  groups_.receive(*std::move(messages));
 }
 
 Task<Result<rpc::Reply>> RaftServer::receive_snapshot_piece(rpc::Call call) {
@@ -207,11 +213,11 @@ Task<Result<rpc::Reply>> RaftServer::receive_snapshot_piece(rpc::Call call) {
   if (!is_in_own_name(call.peer.principal, offer.envelope))
     co_return fail(Code::kDenied, "{} sent a snapshot in the name of another member",
                    call.peer.principal.to_string());
-  CO_TRY(next, co_await host_.receive_snapshot_piece({.offer = std::move(offer),
-                                                      .file_bytes = request.file_bytes(),
-                                                      .file_checksum = request.file_checksum(),
-                                                      .offset = request.offset(),
-                                                      .bytes = std::move(call.bulk)}));
+  CO_TRY(next, co_await groups_.receive_snapshot_piece({.offer = std::move(offer),
+                                                        .file_bytes = request.file_bytes(),
+                                                        .file_checksum = request.file_checksum(),
+                                                        .offset = request.offset(),
+                                                        .bytes = std::move(call.bulk)}));
   proto::RaftSnapshotPieceReply reply;
   reply.set_next_offset(next);
   co_return rpc::Reply{rpc::serialize(reply), {}};
@@ -239,7 +245,7 @@ Task<> RaftServer::drive(Nursery& children) {
 Task<> RaftServer::watch_directory() {
   for (;;) {
     co_await env_.sleep(chunk::kLookForIdentityEvery);
-    if (host_.started() && co_await chunk::was_emptied(env_.disk(), ""))
+    if (host().started() && co_await chunk::was_emptied(env_.disk(), ""))
       end({Code::kIo,
            fmt::format("the files in {} were removed while the server ran; start it again",
                        directory_)});
@@ -249,11 +255,11 @@ Task<> RaftServer::watch_directory() {
 Task<> RaftServer::take_part() {
   Result<void> ended = co_await make_whole();
   if (ended && gate_) co_await gate_();
-  if (ended) ended = co_await host_.run();
+  if (ended) ended = co_await groups_.run();
   const Error error = ended ? Error{Code::kClosed, "stopped"} : ended.error();
   // The log is whole, but the snapshot that it stands on is not: no better than a damaged log.
   const bool damaged = error.is(Code::kCorrupt) || error.is(Code::kNotFound);
-  if (!host_.started() && damaged && has_peers_) {
+  if (!host().started() && damaged && has_peers_) {
     env_.log().error("{} is damaged; what it holds is kept below damaged-*: {}", directory_, error);
     sets_aside_ = true;
   }

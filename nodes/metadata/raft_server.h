@@ -1,6 +1,6 @@
 #pragma once
 // RaftServer: the replicated half of a metadata server: its data directory (identity, write-ahead
-// log, snapshots), its raft host and its connections to the other members, for whatever
+// log, snapshots), its Raft groups and its connections to the other members, for whatever
 // ReplicatedState it is given. Owned by the node; the state outlives it.
 //
 // A blank data directory is given a new store id, and a member is known by node and store id: a
@@ -10,6 +10,7 @@
 // lost a part, its identity or its whole log, is refused and stays as it is.
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -21,6 +22,7 @@
 #include "core/rpc/client.h"
 #include "core/rpc/server.h"
 #include "core/wal/wal.h"
+#include "nodes/metadata/groups/hosted_groups.h"
 #include "nodes/metadata/raft_host.h"
 #include "nodes/metadata/raft_peers.h"
 #include "nodes/metadata/start_book.h"
@@ -57,6 +59,7 @@ struct RaftServerOptions {
   uint64_t reserve_bytes = 0;                   // of disk, for votes and removals when it is full
   std::optional<uint64_t> lease_drift_percent;  // as raft::Options; absent: no leader lease
   metadata::RaftObserver* observer = nullptr;
+  MakeState make_state;  // for groups that split off; empty: there is only the root group
 };
 
 class RaftServer {
@@ -85,7 +88,9 @@ class RaftServer {
   // This is the first start of its directory.
   bool is_new() const { return found_.blank; }
   StartBook& starts() { return *found_.starts; }
-  RaftHost& host() { return host_; }
+  // Of the root group.
+  RaftHost& host() { return groups_.root(); }
+  HostedGroups& groups() { return groups_; }
   RaftPeers& peers() { return peers_; }
   // Its connections; run() keeps them.
   rpc::Client& client() { return client_; }
@@ -97,7 +102,7 @@ class RaftServer {
     bool blank = false;                       // no identity yet
     std::optional<raft::SnapshotMeta> birth;  // to be written before anything else
     std::unique_ptr<wal::Wal> wal;
-    raft::Recovered recovered;
+    std::map<GroupId, raft::Recovered> recovered;
     std::unique_ptr<StartBook> starts;
   };
   RaftServer(Env& env, const RaftServerOptions& options, Found found, ReplicatedState& state);
@@ -119,7 +124,7 @@ class RaftServer {
   Found found_;
   rpc::Client client_;
   RaftPeers peers_;
-  RaftHost host_;
+  HostedGroups groups_;
   const std::function<Result<void>()> founded_;
   std::function<Task<>()> gate_;
   std::optional<Error> ended_;

@@ -46,6 +46,20 @@ class ReplicatedState {
     virtual Result<void> finish() = 0;
   };
   virtual std::unique_ptr<Restoring> begin_restore() = 0;
+
+  // --- Only for a state that splits (groups/README.md) ---
+
+  struct Split {
+    GroupId group;                           // never used before in this cluster
+    std::unique_ptr<ReplicatedState> state;  // as of the entry that split it off
+  };
+  // The part that the command just applied has split off, if any. Given once.
+  virtual std::optional<Split> take_split() { return std::nullopt; }
+  // The group of the latest split, until confirmation() is applied. Until then the state must
+  // refuse another split.
+  virtual std::optional<GroupId> unconfirmed_split() const { return std::nullopt; }
+  // The command that confirms this split and no other. Applying it twice does no harm.
+  virtual Buffer confirmation() const { return {}; }
 };
 
 }  // namespace dogfs::nodes
