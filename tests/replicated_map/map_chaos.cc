@@ -24,7 +24,8 @@ class MapChaos {
         cluster_({.seed = options.seed,
                   .snapshot_after_bytes = options.snapshot_after_bytes,
                   .tail_entries = options.tail_entries,
-                  .drift_ppm_max = options.slow_and_failing ? 10'000 : 0}),
+                  .drift_ppm_max = options.slow_and_failing ? 10'000 : 0,
+                  .splits = options.splits}),
         random_(cluster_.world.random("chaos")),
         stages_(cluster_, cluster_.world.random("stages"), options.lose_disks) {}
 
@@ -32,6 +33,7 @@ class MapChaos {
     while (cluster_.world.now() < Instant(options_.under_faults)) {
       cluster_.world.run_for(std::chrono::milliseconds(random_.between(50, 800)));
       if (options_.stages && random_.chance(1, 3)) stages_.play();
+      if (options_.splits && random_.chance(1, 4)) split();
       disturb();
       if (options_.slow_and_failing) trouble();
       revive(2);
@@ -42,6 +44,7 @@ class MapChaos {
     revive(1);
     cluster_.world.run_for(5s);
     check_servers();
+    if (options_.splits) check_groups();
     cluster_.judge();
     if (MUTANT("CANARY")) cluster_.watch.violations().add(Oracle::kCanary, "the canary sings");
     return result();
@@ -55,6 +58,23 @@ class MapChaos {
   }
 
   int any_server() { return 1 + static_cast<int>(random_.below(kServers)); }
+
+  // The next fault comes soon after the split, while the new group may be writing its state.
+  void split() {
+    const auto keys = MapCluster::split_keys();
+    const std::string& key = keys[random_.below(keys.size())];
+    cluster_.groups.want_split(key, static_cast<uint32_t>(random_.below(1000)));
+    cluster_.world.run_for(std::chrono::milliseconds(random_.between(50, 400)));
+  }
+
+  void check_groups() {
+    if (cluster_.run_until([this] { return cluster_.all_vote_everywhere(); }, 30s)) return;
+    const MapOperator& groups = cluster_.groups;
+    cluster_.watch.violations().add(
+        Oracle::kLiveness, "of {} groups, the servers vote in {}, {} and {}: {}",
+        groups.groups_wanted(), groups.report(1).groups, groups.report(2).groups,
+        groups.report(3).groups, fmt::join(cluster_.world.trace().kept(), "\n"));
+  }
 
   void disturb() {
     const int number = any_server();
@@ -121,6 +141,7 @@ class MapChaos {
     result.elections = cluster_.watch.elections();
     result.snapshots = cluster_.watch.snapshots();
     result.stages = stages_.played();
+    result.groups = cluster_.groups.report(1).groups;
     result.trace_hash = cluster_.world.trace_hash();
     return result;
   }

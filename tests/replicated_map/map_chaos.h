@@ -19,6 +19,8 @@ struct MapChaosOptions {
   bool slow_and_failing = false;
   // Rare orders of events that faults at random would hardly ever make (map_stages.h).
   bool stages = false;
+  // The map splits into up to eight groups, and all of them move to a server's new disk.
+  bool splits = false;
   uint64_t snapshot_after_bytes = 500;
   uint64_t tail_entries = 10;  // whoever lags further is sent a snapshot
 };
@@ -33,6 +35,7 @@ struct MapChaosResult {
   uint64_t elections = 0;
   uint64_t stages = 0;     // played to their end
   uint64_t snapshots = 0;  // taken from another server
+  uint64_t groups = 0;     // in the end
   uint64_t trace_hash = 0;
 };
 

@@ -8,7 +8,7 @@ namespace dogfs::nodes {
 namespace {
 
 constexpr uint16_t kPort = 9;
-const std::vector<std::string> kKeys{"one", "two"};
+constexpr uint64_t kSmallSegmentBytes = 4096;
 
 std::string name(int number) { return fmt::format("meta-{}", number); }
 
@@ -35,7 +35,7 @@ MapCluster::MapCluster(const MapClusterOptions& options) : world(options.seed), 
     boot(i, true);
   }
   for (uint32_t i = 1; i <= kClients; ++i) {
-    MapClientOptions client{.number = i, .keys = kKeys, .servers = addresses()};
+    MapClientOptions client{.number = i, .keys = keys(), .servers = addresses()};
     clients_.push_back(std::make_unique<MapClient>(std::move(client), history));
     sim::Host& host = world.add_host(fmt::format("client-{}", i), {});
     host.set_main([run = clients_.back().get()](Env& env) { return run->run(env); });
@@ -43,11 +43,30 @@ MapCluster::MapCluster(const MapClusterOptions& options) : world(options.seed), 
   }
 }
 
+std::vector<std::string> MapCluster::keys() const {
+  if (options_.splits) return {"k0", "k1", "k2", "k3", "k4", "k5"};
+  return {"one", "two"};
+}
+
+std::vector<std::string> MapCluster::split_keys() {
+  return {"k1", "k2", "k3", "k4", "k5", "k6", "k7"};
+}
+
+bool MapCluster::all_vote_everywhere() const {
+  for (int number = 1; number <= kServers; ++number)
+    if (groups.report(number).groups != groups.groups_wanted()) return false;
+  return true;
+}
+
 void MapCluster::boot(int number, bool first_start) {
   MapNodeOptions options = map_node_options(number, addresses());
   options.raft.snapshot_after_bytes = options_.snapshot_after_bytes;
   options.raft.tail_entries = options_.tail_entries;
   options.raft.observer = &watch;
+  if (options_.splits) {
+    options.groups = &groups;
+    options.raft.segment_bytes = kSmallSegmentBytes;
+  }
   if (!first_start) options.raft.bootstrap.reset();
   sim::Host& host = server(number);
   host.set_main([options](Env& env) { return map_node_main(env, options); });
@@ -119,7 +138,7 @@ std::optional<std::string> MapCluster::read_finally(const std::string& key) {
 void MapCluster::judge() {
   for (auto& client : clients_) client->stop();
   world.run_for(2s);
-  for (const auto& key : kKeys) {
+  for (const auto& key : keys()) {
     const auto value = read_finally(key);
     if (value)
       history.judge(key, *value, watch.violations());

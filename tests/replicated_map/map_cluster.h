@@ -25,6 +25,8 @@ struct MapClusterOptions {
   uint64_t snapshot_after_bytes = 2000;
   uint64_t tail_entries = 1024;  // of the log, kept behind a snapshot
   int drift_ppm_max = 0;
+  // More keys, small segments of the log, and servers that attend to `groups`.
+  bool splits = false;
 };
 
 class MapCluster {
@@ -51,7 +53,12 @@ class MapCluster {
   void cut_off(int number);
   void reconnect(int number);
 
-  // Whoever was elected last.
+  // Where a test may split the map. Clients use neither of the last two groups.
+  static std::vector<std::string> split_keys();
+  // Each server is a voter of each group that is wanted.
+  bool all_vote_everywhere() const;
+
+  // Whoever was elected last in the root group.
   int leader() const { return static_cast<int>(watch.last_election().leader.value); }
   Term term() const { return watch.last_election().term; }
   // Goes on, event by event, until it is so; false if it is not within the limit.
@@ -63,8 +70,10 @@ class MapCluster {
   sim::World world;
   MapWatch watch;
   MapHistory history;
+  MapOperator groups;
 
  private:
+  std::vector<std::string> keys() const;
   void boot(int number, bool first_start);
   std::optional<std::string> read_finally(const std::string& key);
 

@@ -1,93 +1,20 @@
 #include "tests/replicated_map/map_node.h"
 
-#include "core/base/coding.h"
-#include "core/base/digest.h"
 #include "core/env/deadline.h"
 #include "core/env/nursery.h"
 
 namespace dogfs::nodes {
 namespace {
 
-class FrozenMap final : public ReplicatedState::Frozen {
- public:
-  FrozenMap(LogIndex applied, std::map<std::string, std::string> values)
-      : applied_(applied), values_(std::move(values)), next_(values_.begin()) {}
-  std::optional<std::string> next_piece(size_t) override {
-    Encoder out;
-    if (!std::exchange(head_given_, true)) return std::move(out.id(applied_)).take();
-    if (next_ == values_.end()) return std::nullopt;
-    out.text(next_->first).text(next_->second);
-    ++next_;
-    return std::move(out).take();
-  }
+const MapState& state_of(const RaftHost& host) {
+  return static_cast<const MapState&>(host.state());
+}
 
- private:
-  LogIndex applied_;
-  std::map<std::string, std::string> values_;
-  std::map<std::string, std::string>::const_iterator next_;
-  bool head_given_ = false;
-};
+std::unexpected<Error> split_off(std::string_view key) {
+  return fail(Code::kNotLeader, "the key {} belongs to another group now", key);
+}
 
 }  // namespace
-
-class MapRestoring final : public ReplicatedState::Restoring {
- public:
-  explicit MapRestoring(MapState& state) : state_(state) {}
-  Result<void> add(std::string_view piece) override {
-    Decoder in(piece);
-    if (!std::exchange(head_taken_, true)) {
-      applied_ = in.id<LogIndex>();
-    } else {
-      const std::string key(in.text());
-      values_[key] = in.text();
-    }
-    if (!in.at_end()) return fail(Code::kCorrupt, "a piece of a map snapshot is damaged");
-    return {};
-  }
-  Result<void> complete() override {
-    if (!head_taken_) return fail(Code::kCorrupt, "a map snapshot without a head");
-    return {};
-  }
-  Result<void> finish() override {
-    state_.applied_ = applied_;
-    std::swap(state_.values_, values_);
-    return {};
-  }
-
- private:
-  MapState& state_;
-  LogIndex applied_;
-  std::map<std::string, std::string> values_;
-  bool head_taken_ = false;
-};
-
-Result<Buffer> MapState::apply(LogIndex index, const Buffer& command) {
-  applied_ = index;
-  const std::string_view text = command.text();
-  const size_t space = text.find(' ');
-  if (space == std::string_view::npos) return fail(Code::kUnsupported, "no such command");
-  std::string& value = values_[std::string(text.substr(0, space))];
-  value += text.substr(space + 1);
-  return Buffer::copy(value);
-}
-
-uint64_t MapState::digest() const {
-  Digest digest;
-  for (const auto& [key, value] : values_) digest.add(key).add(value);
-  return digest.value();
-}
-
-std::unique_ptr<ReplicatedState::Frozen> MapState::freeze() {
-  return std::make_unique<FrozenMap>(applied_, values_);
-}
-std::unique_ptr<ReplicatedState::Restoring> MapState::begin_restore() {
-  return std::make_unique<MapRestoring>(*this);
-}
-
-std::string MapState::get(const std::string& key) const {
-  const auto found = values_.find(key);
-  return found == values_.end() ? "" : found->second;
-}
 
 MapNodeOptions map_node_options(int number, const std::vector<Address>& servers) {
   constexpr ClusterId kCluster{77};
@@ -107,7 +34,10 @@ MapNodeOptions map_node_options(int number, const std::vector<Address>& servers)
 }
 
 Task<Result<void>> MapNode::run() {
-  auto raft = co_await RaftServer::open(env_, options_.raft, state_);
+  RaftServerOptions options = options_.raft;
+  if (options_.groups != nullptr)
+    options.make_state = [] { return std::make_unique<MapState>(MapState::Keys::kNone); };
+  auto raft = co_await RaftServer::open(env_, std::move(options), state_);
   if (!raft) co_return fail(raft.error());
   raft_ = std::move(*raft);
   auto listener = env_.network().listen(options_.listen);
@@ -124,20 +54,37 @@ Task<Result<void>> MapNode::run() {
 
 Task<> MapNode::serve(Nursery& children, std::unique_ptr<Listener> listener) {
   children.spawn(server_->serve(std::move(listener)));
+  if (options_.groups != nullptr) children.spawn(options_.groups->attend(env_, *raft_));
   auto ended = co_await raft_->run();
   if (!ended) failure_ = ended.error();
 }
 
+// A group that lags here may still claim keys that it has given away.
+Result<RaftHost*> MapNode::owner(std::string_view key) {
+  RaftHost* found = nullptr;
+  for (RaftHost* host : raft_->groups().hosts()) {
+    if (!state_of(*host).owns(key)) continue;
+    if (found == nullptr || state_of(*found).first_key() < state_of(*host).first_key())
+      found = host;
+  }
+  if (found == nullptr) return split_off(key);
+  return found;
+}
+
 Task<Result<rpc::Reply>> MapNode::append(rpc::Call call) {
-  auto done = co_await raft_->host().propose(call.message);
-  if (!done) co_return fail(done.error());
-  co_return rpc::Reply{done->reply, {}};
+  const std::string_view key = call.message.text().substr(0, call.message.text().find(' '));
+  CO_TRY(host, owner(key));
+  CO_TRY(done, co_await host->propose(call.message));
+  if (done.reply.empty()) co_return split_off(key);
+  co_return rpc::Reply{done.reply, {}};
 }
 
 Task<Result<rpc::Reply>> MapNode::get(rpc::Call call) {
-  auto index = co_await raft_->host().read_barrier();
-  if (!index) co_return fail(index.error());
-  co_return rpc::Reply{Buffer::take(state_.get(std::string(call.message.text()))), {}};
+  const std::string key(call.message.text());
+  CO_TRY(host, owner(key));
+  CO_TRY_VOID(co_await host->read_barrier());
+  if (!state_of(*host).owns(key)) co_return split_off(key);
+  co_return rpc::Reply{Buffer::take(state_of(*host).get(key)), {}};
 }
 
 Task<> map_node_main(Env& env, MapNodeOptions options) {

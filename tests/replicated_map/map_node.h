@@ -1,38 +1,22 @@
 #pragma once
 // A three-node replicated map: the smallest thing that stands on the whole ground (seam, rpc, log,
-// Raft), in either world. Used only by tests. Keys and values are text; every write appends to its
-// key's value, so that a lost, repeated or reordered write shows.
+// Raft), in either world. Used only by tests.
 
-#include <map>
 #include <string>
 #include <vector>
 
 #include "core/rpc/server.h"
 #include "nodes/metadata/raft_server.h"
-#include "nodes/metadata/replicated_state.h"
+
+#include "tests/replicated_map/map_operator.h"
+#include "tests/replicated_map/map_state.h"
 
 namespace dogfs::nodes {
-
-class MapState final : public ReplicatedState {
- public:
-  // A command is "KEY VALUE"; the answer is the key's whole value afterwards.
-  Result<Buffer> apply(LogIndex index, const Buffer& command) override;
-  void skip(LogIndex index) override { applied_ = index; }
-  uint64_t digest() const override;
-  std::unique_ptr<Frozen> freeze() override;
-  std::unique_ptr<Restoring> begin_restore() override;
-
-  std::string get(const std::string& key) const;
-
- private:
-  friend class MapRestoring;
-  LogIndex applied_;
-  std::map<std::string, std::string> values_;
-};
 
 struct MapNodeOptions {
   RaftServerOptions raft;
   Address listen;
+  MapOperator* groups = nullptr;  // null: the map stays one group
 };
 
 // Of the server with this number, from 1, among those at the addresses, at its first start: it
@@ -47,6 +31,7 @@ class MapNode {
 
  private:
   Task<> serve(Nursery& children, std::unique_ptr<Listener> listener);
+  Result<RaftHost*> owner(std::string_view key);
   Task<Result<rpc::Reply>> append(rpc::Call call);
   Task<Result<rpc::Reply>> get(rpc::Call call);
 

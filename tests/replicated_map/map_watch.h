@@ -1,7 +1,7 @@
 #pragma once
-// MapWatch: listens to the Raft host of every server of a map and feeds the oracle of Raft safety;
-// knows who was elected last. In the real world each server has a thread of its own: hence the
-// lock. Outlives the servers.
+// MapWatch: listens to the Raft host of every server of a map and feeds an oracle of Raft safety
+// for each group; knows who was elected last in the root group. In the real world each server has a
+// thread of its own: hence the lock. Outlives the servers.
 
 #include <map>
 #include <mutex>
@@ -17,23 +17,25 @@ class MapWatch final : public metadata::RaftObserver {
  public:
   void started(const raft::Core& core) override {
     const std::lock_guard lock(mutex_);
-    safety_.started(core.self());
-    applied_.erase(core.self());
+    safety(core.options().group).started(core.self());
+    applied_.erase({core.options().group, core.self()});
   }
   void stepped(const raft::Core& core) override {
     const std::lock_guard lock(mutex_);
-    safety_.stepped({core.self(), core.role(), core.term()}, core.log());
+    safety(core.options().group).stepped({core.self(), core.role(), core.term()}, core.log());
+    if (core.options().group != kRootGroup) return;
     if (core.role() != raft::Role::kLeader || core.term() <= election_.term) return;
     election_ = {core.term(), core.self().node};
   }
-  void committed(GroupId, const raft::Member& member, const raft::Entry& entry) override {
+  void committed(GroupId group, const raft::Member& member, const raft::Entry& entry) override {
     const std::lock_guard lock(mutex_);
-    safety_.committed(member, entry);
+    safety(group).committed(member, entry);
   }
-  void applied(GroupId, const raft::Member& member, LogIndex index, uint64_t digest) override {
+  void applied(GroupId group, const raft::Member& member, LogIndex index,
+               uint64_t digest) override {
     const std::lock_guard lock(mutex_);
-    safety_.applied(member, index, digest);
-    const auto [before, is_first] = applied_.try_emplace(member, index);
+    safety(group).applied(member, index, digest);
+    const auto [before, is_first] = applied_.try_emplace({group, member}, index);
     if (!is_first && index > before->second.next()) ++snapshots_;
     before->second = index;
   }
@@ -49,7 +51,9 @@ class MapWatch final : public metadata::RaftObserver {
   }
   uint64_t elections() const {
     const std::lock_guard lock(mutex_);
-    return safety_.elections();
+    uint64_t sum = 0;
+    for (const auto& [group, safety] : safety_) sum += safety.elections();
+    return sum;
   }
   // That a server took from another, while it ran.
   uint64_t snapshots() const {
@@ -60,11 +64,15 @@ class MapWatch final : public metadata::RaftObserver {
   sim::Violations& violations() { return violations_; }
 
  private:
+  sim::RaftSafety& safety(GroupId group) {
+    return safety_.try_emplace(group, violations_).first->second;
+  }
+
   mutable std::mutex mutex_;
   sim::Violations violations_;
-  sim::RaftSafety safety_{violations_};
+  std::map<GroupId, sim::RaftSafety> safety_;
   Election election_;
-  std::map<raft::Member, LogIndex> applied_;
+  std::map<std::pair<GroupId, raft::Member>, LogIndex> applied_;
   uint64_t snapshots_ = 0;
 };
 

@@ -116,6 +116,7 @@ RealMap::RealMap() {
     node.raft.snapshot_after_bytes = kSnapshotAfterBytes;
     node.raft.tail_entries = kTailEntries;
     node.raft.observer = &watch;
+    node.groups = &groups;
     servers_.push_back(std::make_unique<Server>(std::move(process), std::move(node)));
   }
   for (auto& server : servers_) server->start();

@@ -14,6 +14,7 @@
 
 #include "tests/replicated_map/map_client.h"
 #include "tests/replicated_map/map_history.h"
+#include "tests/replicated_map/map_operator.h"
 #include "tests/replicated_map/map_watch.h"
 #include "tests/temporary_directory.h"
 
@@ -46,6 +47,7 @@ class RealMap {
 
   MapWatch watch;
   MapHistory history;
+  MapOperator groups;
 
  private:
   class Server;

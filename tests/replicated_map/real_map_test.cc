@@ -44,5 +44,23 @@ TEST_CASE(
   expect_kept(map);
 }
 
+TEST_CASE("a map of real servers keeps its promises when it splits while a server is down") {
+  RealMap map;
+  REQUIRE(map.go_on(30));
+  map.kill(3);
+  map.groups.want_split("two");
+  for (int round = 0; round < 500 && map.groups.report(1).groups < 2; ++round)
+    REQUIRE(map.go_on(20));
+  REQUIRE_EQ(map.groups.report(1).groups, 2);
+  REQUIRE(map.go_on(200));
+  map.start(3);
+  map.kill(1);
+  REQUIRE(map.go_on(100));
+  for (int number = 2; number <= kServers; ++number) map.kill(number);
+  for (int number = 1; number <= kServers; ++number) map.start(number);
+  REQUIRE(map.go_on(50));
+  expect_kept(map);
+}
+
 }  // namespace
 }  // namespace dogfs::nodes

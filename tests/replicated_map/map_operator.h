@@ -1,0 +1,48 @@
+#pragma once
+// MapOperator: what a test wants of the map's groups, and what the servers report of them. Each
+// server runs attend(): where it leads a group, it proposes the wanted splits and moves the group
+// to the newest data directory of each server. Outlives the servers; locked, because real servers
+// have threads of their own.
+
+#include <map>
+#include <mutex>
+#include <set>
+#include <string>
+
+#include "nodes/metadata/raft_server.h"
+
+namespace dogfs::nodes {
+
+class MapOperator {
+ public:
+  // As MapState::split_command. Groups are numbered from 1, in the order of these calls.
+  void want_split(std::string key, uint32_t padding = 0);
+  // The root group and one for each wanted split.
+  size_t groups_wanted() const;
+
+  struct Report {
+    size_t groups = 0;  // in which the server is a voter that has applied entries
+    size_t log_segments = 0;
+    uint64_t frames_sent = 0;
+  };
+  Report report(int server) const;
+
+  // For ever.
+  Task<> attend(Env& env, RaftServer& raft);
+
+ private:
+  struct Wanted {
+    GroupId group;
+    uint32_t padding = 0;
+  };
+  void split(RaftHost& host) const;
+  raft::Membership membership(const raft::Core& core) const;
+  void note(RaftServer& raft, size_t log_segments);
+
+  mutable std::mutex mutex_;
+  std::map<std::string, Wanted> splits_;
+  std::map<NodeId, StoreId> stores_;
+  std::map<NodeId, Report> reports_;
+};
+
+}  // namespace dogfs::nodes
