@@ -13,6 +13,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/metrics.h"
+#include "net/memory/memory_limit.h"
 
 namespace dogfs::net {
 namespace {
@@ -105,12 +106,21 @@ void ProcessTelemetry::audit(const AuditRecord& record) {
   audit_->log(spdlog::level::info, spdlog::string_view_t(line));
 }
 
-void ProcessTelemetry::describe(Metrics& metrics) const {
+MemoryUse ProcessTelemetry::memory() const {
+  MemoryUse use{.limit_bytes = memory_limit("/")};
   uint64_t pages = 0;
   uint64_t resident = 0;
   if (std::ifstream("/proc/self/statm") >> pages >> resident)  // proc(5)
-    metrics.add("process_resident_memory_bytes", "Resident memory.",
-                resident * static_cast<uint64_t>(::sysconf(_SC_PAGESIZE)));
+    use.bytes = resident * static_cast<uint64_t>(::sysconf(_SC_PAGESIZE));
+  return use;
+}
+
+void ProcessTelemetry::describe(Metrics& metrics) const {
+  const MemoryUse use = memory();
+  if (use.bytes > 0) metrics.add("process_resident_memory_bytes", "Resident memory.", use.bytes);
+  if (use.limit_bytes > 0)
+    metrics.add("dogfs_memory_limit_bytes", "Limit of the cgroup, or the machine's memory.",
+                use.limit_bytes);
   if (timespec used{}; ::clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &used) == 0)
     metrics.add("process_cpu_seconds_total", "User and system time.",
                 std::chrono::seconds(used.tv_sec) + std::chrono::nanoseconds(used.tv_nsec));

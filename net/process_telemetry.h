@@ -34,6 +34,7 @@ class ProcessTelemetry final : public Telemetry, public Log {
   std::vector<LogRecord> records(uint64_t after, bool requests, size_t most) const override;
   bool audits() const override { return audit_ != nullptr; }
   void audit(const AuditRecord& record) override;
+  MemoryUse memory() const override;
   void describe(Metrics& metrics) const override;
 
  private:

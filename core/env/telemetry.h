@@ -34,6 +34,11 @@ struct AuditRecord {
   uint64_t request = 0;
 };
 
+struct MemoryUse {
+  uint64_t bytes = 0;        // resident; 0: not known
+  uint64_t limit_bytes = 0;  // that the process can get at most; 0: not known
+};
+
 class Telemetry {
  public:
   virtual ~Telemetry() = default;
@@ -46,6 +51,7 @@ class Telemetry {
   virtual bool audits() const = 0;
   virtual void audit(const AuditRecord& record) = 0;
 
+  virtual MemoryUse memory() const = 0;
   // Memory, processor time and descriptors.
   virtual void describe(Metrics& metrics) const = 0;
 };

@@ -244,14 +244,16 @@ std::vector<DirectoryStart> restored(const ClusterMap& map, NodeId id,
   return all;
 }
 
+Result<> check_inline_bytes(uint64_t bytes) {
+  if (bytes <= limits::kInlineBytesMax) return {};
+  return fail(Code::kInvalid, "files of {} bytes cannot be kept inline; at most {} are allowed",
+              bytes, limits::kInlineBytesMax);
+}
+
 Result<> check_sizes(const CreateCluster& operation) {
   if (!operation.cluster) return fail(Code::kInvalid, "the cluster id must not be 0");
   TRY_VOID(check_block_sizes(operation.block_bytes, operation.cell_bytes));
-  if (operation.inline_bytes > limits::kInlineBytesMax) {
-    return fail(Code::kInvalid, "files of {} bytes cannot be kept inline; at most {} are allowed",
-                operation.inline_bytes, limits::kInlineBytesMax);
-  }
-  return {};
+  return check_inline_bytes(operation.inline_bytes);
 }
 
 Response apply(Tables& tables, const EntryContext& entry, const CreateCluster& operation) {
@@ -351,6 +353,20 @@ Response apply(Tables& tables, const EntryContext& entry, const SetStrategy& ope
   }
   SettingsRow row = tables.settings();
   row.settings.strategy = operation.strategy;
+  tables.put(row);
+  return Done{};
+}
+
+Response apply(Tables& tables, const EntryContext& entry, const SetInlineBytes& operation) {
+  if (entry.asker != nullptr) {
+    return fail(Code::kDenied, "user {} is not allowed to change the inline size",
+                shown(entry.asker->user));
+  }
+  TRY_VOID(check_inline_bytes(operation.bytes));
+  SettingsRow row = tables.settings();
+  const uint32_t accepted = row.inline_bytes_accepted();
+  row.former_inline_bytes = accepted > operation.bytes ? accepted : 0;
+  row.settings.inline_bytes = operation.bytes;
   tables.put(row);
   return Done{};
 }

@@ -14,6 +14,8 @@ namespace dogfs::metadata {
 
 // kInvalid for sizes that no cluster can have.
 Result<> check_sizes(const CreateCluster& operation);
+// kInvalid: no cluster can keep files of that size inline.
+Result<> check_inline_bytes(uint64_t bytes);
 
 // kPrecondition, for a person, when a chunk server comes with blank `directories` under a name that
 // the cluster knows: its disk may merely not be mounted. For the leader, before it proposes a
@@ -37,6 +39,7 @@ Result<> check_understands(const placement::Node& node, uint32_t version);
 
 // The one that an operator sends, in a session.
 Response apply(Tables& tables, const EntryContext& entry, const SetStrategy& operation);
+Response apply(Tables& tables, const EntryContext& entry, const SetInlineBytes& operation);
 
 Response apply(Tables& tables, const EntryContext& entry, const CreateCluster& operation);
 Response apply(Tables& tables, const EntryContext& entry, const SetClusterVersion& operation);

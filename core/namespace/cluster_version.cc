@@ -60,6 +60,7 @@ struct FieldVersion {
     return plain ? kFirst : kFourth;
   }
   uint32_t operator()(const BeginImport& op) const {
+    if (op.former_inline_bytes > 0) return kSecurityVersion;
     return op.strategy == placement::StrategyKind::kWeightedSpread ? kSecond : kPlacementsVersion;
   }
   uint32_t operator()(const auto&) const { return kFirst; }

@@ -137,7 +137,7 @@ Result<FileRow> joined(const Tables& tables, const Found& target,
                 "a small file and a large one cannot be joined without moving bytes; get them and "
                 "put them again as one");
   }
-  const uint32_t inline_bytes = tables.settings().settings.inline_bytes;
+  const uint32_t inline_bytes = tables.settings().inline_bytes_accepted();
   const uint64_t small = row.extents.empty() ? row.length() : row.content.size();
   if (small > inline_bytes) {
     return fail(Code::kTooLarge,

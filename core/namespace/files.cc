@@ -1,6 +1,7 @@
 #include "core/namespace/files.h"
 
 #include "core/base/check.h"
+#include "core/base/mutation.h"
 #include "core/namespace/destination.h"
 #include "core/namespace/encryption/encrypted_files.h"
 #include "core/namespace/garbage.h"
@@ -100,7 +101,9 @@ void link_file(Tables& tables, const EntryContext& entry, const Resolved& target
 }
 
 Response apply(Tables& tables, const EntryContext& entry, const PutInline& operation) {
-  const uint32_t most = tables.settings().settings.inline_bytes;
+  const SettingsRow& cluster = tables.settings();
+  const uint32_t most =
+      MUTANT("M300") ? cluster.settings.inline_bytes : cluster.inline_bytes_accepted();
   const uint64_t stored = operation.content.size();
   if ((operation.key ? plain_bytes_of(stored).value_or(0) : stored) > most) {
     return fail(Code::kTooLarge,

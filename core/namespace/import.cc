@@ -213,11 +213,14 @@ Response apply(Tables& tables, const EntryContext& entry, const BeginImport& ope
                         .block_bytes = operation.block_bytes,
                         .cell_bytes = operation.cell_bytes,
                         .inline_bytes = operation.inline_bytes}));
+  TRY_VOID(check_inline_bytes(operation.former_inline_bytes));
   TRY_VOID(raise_incarnation(row, operation.incarnation, operation.next_node));
   settings.policy = operation.policy;
   settings.block_bytes = operation.block_bytes;
   settings.cell_bytes = operation.cell_bytes;
   settings.inline_bytes = operation.inline_bytes;
+  row.former_inline_bytes =
+      operation.former_inline_bytes > operation.inline_bytes ? operation.former_inline_bytes : 0;
   settings.trash_seconds = std::min(operation.trash_seconds, limits::kTrashSecondsMax);
   settings.strategy = operation.strategy;
   row.trash_clock = operation.trash_clock;

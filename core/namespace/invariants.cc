@@ -377,10 +377,11 @@ Result<> check_known(const Contents& all) {
   return {};
 }
 
-Result<> check_blocks(const Contents& all, const ClusterSettings& settings) {
+Result<> check_blocks(const Contents& all, const SettingsRow& cluster) {
+  const ClusterSettings& settings = cluster.settings;
   References references;
   for (const auto& [file, row] : all.files) {
-    TRY_VOID(check_extents(all, file, row, settings.inline_bytes, references));
+    TRY_VOID(check_extents(all, file, row, cluster.inline_bytes_accepted(), references));
   }
   TRY_VOID(check_referrers(all, references));
   TRY_VOID(check_known(all));
@@ -476,7 +477,7 @@ Result<bool> check_kind(const Contents& all, const Tables& tables, uint64_t kind
       TRY_VOID(check_files(all));
       TRY_VOID(check_object_rows(tables));
       return true;
-    case 2: TRY_VOID(check_blocks(all, tables.settings().settings)); return true;
+    case 2: TRY_VOID(check_blocks(all, tables.settings())); return true;
     case 3: TRY_VOID(check_ids(all, tables)); return true;
     case 4: TRY_VOID(check_outbox(all, tables)); return true;
     default: return false;

@@ -538,6 +538,7 @@ std::string encode(const SettingsRow& row_of_cluster) {
   if (settings.strategy != placement::StrategyKind::kWeightedSpread)
     out.u8(static_cast<uint8_t>(settings.strategy));
   if (row_of_cluster.rolled_back_from) out.id(row_of_cluster.rolled_back_from);
+  if (row_of_cluster.former_inline_bytes > 0) out.u32(row_of_cluster.former_inline_bytes);
   return std::move(out).take();
 }
 
@@ -563,11 +564,17 @@ Result<SettingsRow> decode(std::string_view bytes) {
   row.next_client = in.plain().u64();
   row.next_node = in.plain().u32();
   constexpr auto kOther = placement::StrategyKind::kFirstHealthy;
-  // The length of the rest tells which of the two fields, of one byte and of two, are there.
+  // The length of the rest tells which of the fields, of one, two and four bytes, are there.
   if (in.plain().remaining() % 2 == 1) row.settings.strategy = in.choice(kOther, kOther);
-  if (in.plain().remaining() > 0) {
+  if (in.plain().remaining() % 4 == 2) {
     row.rolled_back_from = in.plain().id<Incarnation>();
     if (!row.rolled_back_from) in.refuse();
+  }
+  if (in.plain().remaining() > 0) {
+    row.former_inline_bytes = in.plain().u32();
+    if (row.former_inline_bytes <= row.settings.inline_bytes ||
+        row.former_inline_bytes > limits::kInlineBytesMax)
+      in.refuse();
   }
   return in.finish(row, "settings");
 }

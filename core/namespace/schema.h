@@ -301,7 +301,12 @@ struct SettingsRow {
   uint64_t checked_steps = 0;  // of the check of those that were imported
   uint64_t next_client = 1;
   uint32_t next_node = 0;
-  Incarnation rolled_back_from{};  // as RecordRollback::seen; 0: no rollback is recorded
+  Incarnation rolled_back_from{};    // as RecordRollback::seen; 0: no rollback is recorded
+  uint32_t former_inline_bytes = 0;  // the largest inline size so far; 0: that is the present one
+  // The most that a file may have inline: clients and files outlive a change of the size.
+  uint32_t inline_bytes_accepted() const {
+    return former_inline_bytes > 0 ? former_inline_bytes : settings.inline_bytes;
+  }
   bool operator==(const SettingsRow&) const = default;
 };
 

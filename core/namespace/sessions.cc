@@ -62,9 +62,9 @@ Response apply(Tables& tables, const EntryContext& entry, const RegisterClient&)
                            .results = 0,
                            .holder = entry.holder};
   tables.put(client, session);
-  return ClientRegistered{.client = client,
-                          .epoch = session.epoch,
-                          .inline_bytes = tables.settings().settings.inline_bytes};
+  const uint32_t inline_bytes =
+      MUTANT("M301") ? settings.inline_bytes_accepted() : settings.settings.inline_bytes;
+  return ClientRegistered{.client = client, .epoch = session.epoch, .inline_bytes = inline_bytes};
 }
 
 Response apply(Tables& tables, const EntryContext&, const ExpireSession& operation) {

@@ -298,6 +298,10 @@ Task<Result<Changed>> Client::set_strategy(placement::StrategyKind strategy) {
   return change(*session_, metadata::SetStrategy{strategy});
 }
 
+Task<Result<Changed>> Client::set_inline_bytes(uint32_t bytes) {
+  return change(*session_, metadata::SetInlineBytes{bytes});
+}
+
 Task<Result<Changed>> Client::set_trash(uint64_t seconds) {
   return change(*session_, metadata::SetTrash{seconds});
 }

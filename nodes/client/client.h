@@ -303,6 +303,8 @@ class Client {
   Task<Result<Changed>> set_trash(uint64_t seconds);
   // How chunk servers are chosen for shards from now on. kUnknown.
   Task<Result<Changed>> set_strategy(placement::StrategyKind strategy);
+  // The size up to which clients that start later put files inline. kInvalid, kUnknown.
+  Task<Result<Changed>> set_inline_bytes(uint32_t bytes);
   // Of a directory; what it holds already may be more. kNotFound, kPrecondition, kUnknown.
   Task<Result<Changed>> set_quota(std::string path, metadata::Quota quota);
   // How files are stored that are made in a directory and below; "/" for the cluster. kInvalid:

@@ -26,7 +26,9 @@ GroupMember member_of(const proto::MemberStatus& row) {
           .heard = row.heard(),
           .snapshot_sent = row.snapshot_sent(),
           .snapshot_bytes = row.snapshot_bytes(),
-          .short_of_space = row.short_of_space()};
+          .short_of_space = row.short_of_space(),
+          .memory_bytes = row.memory_bytes(),
+          .memory_limit_bytes = row.memory_limit_bytes()};
 }
 
 void put(const GroupMember& member, proto::GroupMember& row) {

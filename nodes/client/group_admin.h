@@ -30,6 +30,8 @@ struct GroupMember {
   uint64_t snapshot_sent = 0;
   uint64_t snapshot_bytes = 0;  // 0: it is being sent none
   bool short_of_space = false;  // its disk is full
+  uint64_t memory_bytes = 0;
+  uint64_t memory_limit_bytes = 0;  // 0: it does not report its memory
 };
 
 struct GroupView {

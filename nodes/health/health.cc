@@ -12,6 +12,7 @@
 #include "core/placement/room.h"
 #include "nodes/client/client.h"
 #include "nodes/client/group_admin.h"
+#include "nodes/health/memory.h"
 #include "nodes/health/summary.h"
 
 namespace dogfs::nodes {
@@ -342,6 +343,7 @@ bool lacks_spare_server(const ClusterStatus& status) {
 Findings findings(const GroupView& group, const ClusterStatus& status) {
   Findings out;
   judge_metadata(group, out);
+  if (auto low = memory_finding(group)) out.push_back(*std::move(low));
   judge_servers(group, status, out);
   judge_disks(group, status, out);
   judge_blocks(group, status, out);

@@ -19,7 +19,8 @@ metadata::BeginImport settings_of(const metadata::SettingsRow& row) {
           .trash_seconds = row.settings.trash_seconds,
           .trash_clock = row.trash_clock,
           .next_node = row.next_node,
-          .strategy = row.settings.strategy};
+          .strategy = row.settings.strategy,
+          .former_inline_bytes = row.former_inline_bytes};
 }
 
 }  // namespace

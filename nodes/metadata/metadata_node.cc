@@ -12,6 +12,7 @@
 #include "nodes/metadata/greetings.h"
 #include "nodes/metadata/group_service.h"
 #include "nodes/metadata/keys/key_keeper.h"
+#include "nodes/metadata/memory/memory_watch.h"
 #include "nodes/metadata/metadata_service.h"
 #include "nodes/metadata/rights/request_service.h"
 #include "nodes/metadata/rollback_guard.h"
@@ -48,9 +49,10 @@ struct MetadataNode::Parts {
         trash(env, group, deletion),
         exports(env, group),
         keys(env, group, options.master_key),
+        memory(env, group, raft->peers(), raft->client()),
         service(options.raft.cluster,
                 {env, group, raft->peers(), liveness, deletion, append_tasks, compaction, exports,
-                 repair, strays, reports, adoption, unreadable_files, rollback, trust}),
+                 repair, strays, reports, adoption, unreadable_files, rollback, trust, memory}),
         requests({env, group, raft->peers(), expiry, rollback, keys, state.users()}),
         group_service(env, group, raft->peers(), raft->client(), raft->starts()),
         server_service(env, group, raft->peers(), liveness, reports, repair, rollback, trust),
@@ -92,6 +94,7 @@ struct MetadataNode::Parts {
   Trash trash;
   Exports exports;
   KeyKeeper keys;
+  MemoryWatch memory;
   MetadataService service;
   RequestService requests;
   GroupService group_service;
@@ -174,6 +177,7 @@ Task<> MetadataNode::serve(Nursery& children, std::unique_ptr<Listener> listener
   children.spawn(parts_->greetings.run());
   children.spawn(parts_->admission.run());
   children.spawn(parts_->group_service.run());
+  if (env_.telemetry() != nullptr) children.spawn(parts_->memory.run());
   auto ended = co_await parts_->raft->run();
   if (!ended) failure_ = ended.error();
 }

@@ -10,6 +10,7 @@
 #include "nodes/metadata/adoption.h"
 #include "nodes/metadata/capabilities/renewal.h"
 #include "nodes/metadata/leader_replies.h"
+#include "nodes/metadata/memory/memory_watch.h"
 #include "nodes/metadata/registration.h"
 #include "nodes/metadata/repair.h"
 #include "nodes/metadata/rights/roles.h"
@@ -91,6 +92,8 @@ Task<Result<rpc::Reply>> MetadataService::status(rpc::Call call) {
   reply.set_last(core.last().index.value);
   reply.set_snapshot(core.log().snapshot().last.index.value);
   reply.set_cluster(cluster_.value);
+  reply.set_memory_bytes(parts_.memory.own().bytes);
+  reply.set_memory_limit_bytes(parts_.memory.own().limit_bytes);
   reply.set_security(static_cast<uint32_t>(parts_.trust.state().mode));
   reply.set_joint(core.configuration().joint());
   if (const auto* self = parts_.group.state().cluster_map().find(core.self().node)) {
@@ -136,6 +139,9 @@ void MetadataService::describe(const raft::Member& member, proto::MemberStatus& 
   if (core.followers() == nullptr) return;
   row.set_heard(core.is_heard(member));
   row.set_short_of_space(core.is_short_of_space(member));
+  const MemoryUse memory = parts_.memory.of(member);
+  row.set_memory_bytes(memory.bytes);
+  row.set_memory_limit_bytes(memory.limit_bytes);
   if (member == core.self()) row.set_match(core.durable().value);
   const auto progress = core.followers()->find(member);
   if (progress == core.followers()->end()) return;

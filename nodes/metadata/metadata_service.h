@@ -27,6 +27,7 @@ class MetadataStatusReply;
 namespace dogfs::nodes {
 
 class Adoption;
+class MemoryWatch;
 class RollbackGuard;
 class ShardReports;
 class TrustBook;
@@ -50,6 +51,7 @@ class MetadataService {
     const UnreadableFiles& unreadable_files;
     RollbackGuard& rollback;
     TrustBook& trust;
+    const MemoryWatch& memory;
   };
   MetadataService(ClusterId cluster, const Parts& parts) : cluster_(cluster), parts_(parts) {}
 

@@ -150,8 +150,9 @@ class TreeSpecification {
     uint64_t digest = 0;
   };
 
-  TreeSpecification(const Part& part, const std::vector<std::string>& stable, uint64_t inline_bytes)
-      : part_(part), inline_bytes_(inline_bytes) {
+  TreeSpecification(const Part& part, const std::vector<std::string>& stable,
+                    const SearchOptions& options)
+      : part_(part), options_(options) {
     auto tree = std::make_shared<TreeModel>();
     for (const std::string& path : stable) std::ignore = tree->make_directory(path, true);
     start_ = {tree, digest_of(tree->root())};
@@ -194,14 +195,17 @@ class TreeSpecification {
       case Act::kTruncate: return tree.truncate(asked.path, asked.cut_to);
       case Act::kSetQuota: return tree.set_quota(asked.path, asked.quota);
       case Act::kSetAttributes: return tree.set_attributes(asked.path, asked.change);
-      case Act::kConcatenate: return tree.concatenate(asked.path, asked.sources, inline_bytes_);
+      case Act::kConcatenate:
+        return tree.concatenate(asked.path, asked.sources, options_.inline_bytes);
       default: break;
     }
     std::optional<TreeModel::Version> version;  // whose file it is nobody knows without a log
     if (asked.if_version) version = {.number = {}, .changes = asked.if_version->changes};
+    const bool lies_inline = options_.lies_inline ? options_.lies_inline(asked)
+                                                  : asked.content.length <= options_.inline_bytes;
     return tree.publish(asked.path, {.length = asked.content.length,
                                      .contents = {pieces_of(asked)},
-                                     .in_blocks = asked.content.length > inline_bytes_,
+                                     .in_blocks = !lies_inline,
                                      .if_absent = asked.if_absent,
                                      .directory = std::nullopt,
                                      .version = version});
@@ -247,7 +251,7 @@ class TreeSpecification {
   }
 
   const Part& part_;
-  const uint64_t inline_bytes_;
+  const SearchOptions& options_;
   State start_;
 };
 
@@ -322,7 +326,7 @@ class Search {
                        .changes = changes(asked.act) && asked.outcome != Outcome::kRefused,
                        .hint = hint(asked)});
     }
-    const TreeSpecification specification(part, stable, options_.inline_bytes);
+    const TreeSpecification specification(part, stable, options_);
     const SearchResult result =
         LinearizationSearch(specification, std::move(calls), options_.steps_max).run();
     ++counts_.parts;

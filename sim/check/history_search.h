@@ -7,6 +7,7 @@
 // to none. A listing of such a directory counts in each part with the names of that part.
 
 #include <cstdint>
+#include <functional>
 #include <vector>
 
 #include "sim/check/history.h"
@@ -27,9 +28,12 @@ inline constexpr uint64_t kSearchStepsMax = 40'000;
 // kLinearizationSearch for each part that no order explains. `hints`, by operation, say in which
 // order to try them (LogIndex(0): late); without any, the positions that clients were told.
 // `inline_bytes`: puts up to this length live in their inode.
+// Where clients have different sizes, `lies_inline` says which puts do, and `inline_bytes` is only
+// the limit for joined files.
 struct SearchOptions {
   uint64_t inline_bytes = 0;
   uint64_t steps_max = kSearchStepsMax;
+  std::function<bool(const Operation&)> lies_inline = {};
 };
 SearchCounts search_history(const History& history, const std::vector<LogIndex>& hints,
                             const SearchOptions& options, Violations& violations);

@@ -164,10 +164,11 @@ class Checker {
   std::vector<size_t> floating_;  // answers without a position, not yet explained
   LogIndex state_since_;
   std::map<metadata::FileHandle, Upload> uploads_;
-  placement::Policy policy_;   // of the cluster
-  uint64_t inline_bytes_ = 0;  // likewise
-  std::set<NodeId> servers_;   // chunk servers that are or were of the cluster
-  std::set<size_t> consumed_;  // unknown operations that were found in the log
+  placement::Policy policy_;                  // of the cluster
+  uint32_t inline_bytes_ = 0;                 // likewise, the largest so far
+  std::optional<uint32_t> inline_bytes_set_;  // by an operator, last
+  std::set<NodeId> servers_;                  // chunk servers that are or were of the cluster
+  std::set<size_t> consumed_;                 // unknown operations that were found in the log
 };
 
 void Checker::index_commands() {
@@ -393,6 +394,17 @@ void Checker::follow_cluster(const CommittedCommand& committed) {
     policy_ = create->policy;
     inline_bytes_ = create->inline_bytes;
   }
+  const auto* resize = std::get_if<metadata::SetInlineBytes>(&operation);
+  if (resize != nullptr && first_.at({committed.command.client, committed.command.request}) ==
+                               at_position_.at(committed.position)) {
+    inline_bytes_set_ = resize->bytes;
+    inline_bytes_ = std::max(inline_bytes_, resize->bytes);
+  }
+  const auto* client = std::get_if<metadata::ClientRegistered>(&*committed.response);
+  if (client != nullptr && inline_bytes_set_ && client->inline_bytes != *inline_bytes_set_)
+    violations_.add(Oracle::kLinearizability,
+                    "a client was told an inline size of {} at {}, the model says {}",
+                    client->inline_bytes, committed.position, *inline_bytes_set_);
   const auto* announced = std::get_if<metadata::RegisterNode>(&operation);
   if (announced != nullptr && announced->kind == placement::NodeKind::kChunk)
     servers_.insert(std::get<metadata::NodeRegistered>(*committed.response).node);

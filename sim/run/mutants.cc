@@ -280,6 +280,14 @@ std::vector<Mutant> operations_mutants() {
        {Oracle::kRepairBound},
        "drill_servers_stopped"},
       {"M166", "metadata from old copies are believed", {Oracle::kRollback}, "drill_rollbacks"},
+      {"M300",
+       "a lowered inline size is demanded of clients that know the old one",
+       {Oracle::kLinearizability},
+       "inline_size_lowered"},
+      {"M301",
+       "new clients are told the inline size from before it was lowered",
+       {Oracle::kLinearizability},
+       "inline_size_lowered"},
   };
 }
 

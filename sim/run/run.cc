@@ -22,6 +22,7 @@
 #include "sim/run/load.h"
 #include "sim/run/objects/object_load.h"
 #include "sim/run/operations/drill.h"
+#include "sim/run/operations/inline_operator.h"
 #include "sim/run/operations/status_watch.h"
 #include "sim/run/raft_watch.h"
 #include "sim/run/reads/read_load.h"
@@ -64,6 +65,7 @@ class Run {
                [this]() -> const metadata::StateMachine& { return census_.state(); }),
         injector_(world_, cluster_, watch_, scenario_),
         scrub_(world_, cluster_, census_, violations_),
+        inline_(world_, cluster_, scenario_),
         status_(
             cluster_, [this]() -> const metadata::StateMachine& { return census_.state(); },
             violations_) {
@@ -157,6 +159,7 @@ class Run {
     injector_.start();
     trust_.start();
     watch_status();
+    inline_.start();
     look_at_invariants();
     if (!advance_to(Instant(scenario_.faults_until))) {
       violations_.add(Oracle::kLiveness, "{} events and no end", world_.events());
@@ -266,8 +269,11 @@ class Run {
     const LoggedTree logged = check_linearizability(history, shadow.commands(), heard);
     if (scenario_.expect.linearizable) {
       check_final(logged.tree);
-      searched_ = search_history(history, positions_in_log(history, shadow.commands()),
-                                 {.inline_bytes = scenario_.cluster.inline_bytes}, violations_);
+      const auto positions = positions_in_log(history, shadow.commands());
+      const SearchOptions search{
+          .inline_bytes = scenario_.cluster.inline_bytes,
+          .lies_inline = inline_.inline_puts(history, positions, shadow.commands())};
+      searched_ = search_history(history, positions, search, violations_);
     }
     check_bytes(history, logged.made, violations_);
     if (scenario_.expect.durable && appends_.verified())
@@ -387,6 +393,7 @@ class Run {
     census_.count(tally);
     scrub_.count(tally);
     status_.count(tally);
+    inline_.count(tally);
     count_rarer_acts(tally);
     tally["operations.done"] = record.done;
     tally["operations.refused"] = record.history.count(Outcome::kRefused);
@@ -448,6 +455,7 @@ class Run {
   TrustLoad trust_;
   Injector injector_;
   ScrubTrial scrub_;
+  InlineOperator inline_;
   StatusWatch status_;
   std::deque<Violation> marks_;  // still to come in the trace
   uint64_t final_files_checked_ = 0;

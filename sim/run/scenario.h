@@ -210,6 +210,7 @@ struct Scenario {
   Duration operator_every{};
   Duration drain_every{};   // likewise, has a chunk server emptied, or thinks better of it
   Duration status_every{};  // likewise, asks the status or ok-to-stop, and is judged
+  Duration inline_every{};  // likewise, changes the inline size
   Drill drill = Drill::kNone;
   std::vector<std::string> catches;  // the planted bugs that it is meant to find
   Duration faults_until = 40s;       // then everything heals

@@ -558,6 +558,10 @@ void draw_reading(Random random, Scenario& scenario) {
 }
 
 // In half of the runs somebody asks for the status all the time. A drill follows a third of them.
+void draw_inline_changes(Random random, Scenario& scenario) {
+  if (random.chance(1, 6)) scenario.inline_every = draw_duration(random, 1s, 5s);
+}
+
 void draw_operations(Random random, Scenario& scenario) {
   if (random.chance(1, 2)) scenario.status_every = draw_duration(random, 300ms, 2s);
   const uint64_t drill = random.below(12);
@@ -594,6 +598,7 @@ Scenario draw_scenario(uint64_t seed) {
   draw_large_puts(random.fork("large puts"), scenario);
   draw_readers(random.fork("readers"), scenario);
   draw_operations(random.fork("operations"), scenario);
+  draw_inline_changes(random.fork("inline changes"), scenario);
   draw_lease_drift(random.fork("lease drift"), scenario.cluster);
   draw_default_cells(random.fork("default cells"), scenario);
   draw_small_disks(random.fork("small disks"), scenario);

@@ -26,6 +26,34 @@ void found_anew(const Cluster& cluster) {
   for (int tries = 0; tries < 200 && cluster.dogfs({"ls", "/"}).exit_code != 0;) ++tries;
 }
 
+TEST_CASE("the inline size is lowered and raised, and larger inline files survive an export") {
+  const Cluster cluster({"--chunk", "3", "--policy", "rs-2-1"});
+  const auto size = [&] {
+    return cluster.dogfs({"admin", "inline", "--json"}).lines().at(0).at("inline_bytes");
+  };
+  const auto blocks = [&](const std::string& path) {
+    return cluster.dogfs({"stat", path, "--json"}).lines().at(0).at("blocks");
+  };
+  CHECK_EQ(size(), 4096);
+  for (const char* wrong : {"65537", "4GiB", "much"})
+    CHECK_EQ(cluster.dogfs({"admin", "inline", wrong}).exit_code, 2);
+  const std::string bytes = noise(10'000, 1);
+  REQUIRE_EQ(cluster.dogfs({"admin", "inline", "16KiB"}).exit_code, 0);
+  CHECK_EQ(cluster.put("/before", bytes).exit_code, 0);
+  REQUIRE_EQ(cluster.dogfs({"admin", "inline", "100"}).exit_code, 0);
+  CHECK_EQ(cluster.put("/after", bytes).exit_code, 0);
+  CHECK_EQ(blocks("/before"), 0);
+  CHECK_EQ(blocks("/after"), 1);
+
+  const std::string text = cluster.scratch() / "namespace.jsonl";
+  REQUIRE_EQ(cluster.dogfs({"admin", "export", text}).exit_code, 0);
+  for (const char* name : {"meta-1", "meta-2", "meta-3"}) cluster.kill(name);
+  found_anew(cluster);
+  REQUIRE_EQ(cluster.dogfs({"admin", "import", text}).exit_code, 0);
+  CHECK_EQ(size(), 100);
+  CHECK((cluster.get("/before") == bytes));
+}
+
 TEST_CASE("files survive the loss of every metadata disk by an export") {
   const Cluster cluster({"--chunk", "3", "--policy", "rs-2-1"});
   const std::string large = noise(3'000'000, 1);

@@ -42,6 +42,21 @@ TEST_CASE("status names cause, margin and outlook, and --check exits as monitori
   CHECK_EQ(status_check(cluster), 3);
 }
 
+TEST_CASE("the leader learns the memory and the limit of every metadata server") {
+  const Cluster cluster({"--meta", "3", "--chunk", "1", "--policy", "rep-1"});
+  CHECK(comes_true([&] {
+    size_t reporting = 0;
+    const nlohmann::json group = cluster.dogfs({"admin", "group", "--json"}).lines().at(0);
+    for (const auto& member : group.at("members")) {
+      if (!member.contains("memory")) continue;
+      const uint64_t bytes = member.at("memory").at("bytes");
+      const uint64_t limit = member.at("memory").at("limit_bytes");
+      if (bytes > kMiB && bytes < limit) ++reporting;
+    }
+    return reporting == 3;
+  }));
+}
+
 TEST_CASE("a data directory that is emptied under its running server is noticed") {
   const Cluster cluster({"--chunk", "4", "--policy", "rs-2-1"});
   REQUIRE(becomes_healthy(cluster));

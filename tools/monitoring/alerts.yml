@@ -148,6 +148,14 @@ groups:
           summary: "{{ $labels.instance }} is running out of file descriptors."
           next_step: "Raise LimitNOFILE of its unit, or find the client that leaves connections open."
 
+      - alert: DogfsMemoryLow
+        expr: process_resident_memory_bytes{job=~"dogfs.*"} / dogfs_memory_limit_bytes > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is running out of memory."
+          next_step: "Add memory. For a metadata server, removing files or a lower dogfs admin inline helps, too."
+
       - alert: DogfsAuditLogFailing
         expr: increase(dogfs_audit_failures_total[15m]) > 0
         for: 1m

@@ -177,6 +177,14 @@ struct SetStrategy {
   bool operator==(const SetStrategy&) const = default;
 };
 
+// The inline size that clients are told when they register from now on. Earlier clients keep
+// theirs, so the cluster goes on accepting the largest size that it ever had.
+struct SetInlineBytes {
+  uint32_t bytes = 0;
+  void describe(auto& fields) { fields(1, "bytes", bytes); }
+  bool operator==(const SetInlineBytes&) const = default;
+};
+
 // Moves the clock of the trash, which counts only while somebody counts it, and drops for good what
 // is due, at most limits::kTrashStepMax names. kPrecondition when it does not stand at `from`.
 struct AdvanceTrash {
@@ -205,6 +213,7 @@ struct BeginImport {
   uint64_t trash_clock = 0;
   uint32_t next_node = 0;
   placement::StrategyKind strategy = placement::StrategyKind::kWeightedSpread;
+  uint32_t former_inline_bytes = 0;  // as in SettingsRow
   void describe(auto& fields) {
     fields(1, "cluster", cluster);
     fields(2, "incarnation", incarnation);
@@ -216,6 +225,7 @@ struct BeginImport {
     fields(8, "trash_clock", trash_clock);
     fields(9, "next_node", next_node);
     fields(10, "strategy", strategy);
+    fields(11, "former_inline_bytes", former_inline_bytes);
   }
   bool operator==(const BeginImport&) const = default;
 };

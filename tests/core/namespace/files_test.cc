@@ -39,6 +39,49 @@ TEST_CASE("the limit of the cluster holds to the byte, and a client is told of i
   CHECK_EQ(fs.names("/"), "empty f");
 }
 
+TEST_CASE("a lowered inline size is told to new clients, and earlier clients and files go on") {
+  ClusterFixture fs;
+  REQUIRE_EQ(outcome(fs.put_inline("/old", std::string(kLimit - 1, 'x'))), "ok");
+  REQUIRE_EQ(outcome(fs.ask(SetInlineBytes{10})), "ok");
+  REQUIRE_EQ(outcome(fs.ask(SetInlineBytes{0})), "ok");
+  const auto registered = fs.lead(RegisterClient{});
+  CHECK_EQ(std::get<ClientRegistered>(*registered).inline_bytes, 0u);
+  CHECK_EQ(outcome(fs.put_inline("/f", std::string(kLimit, 'x'))), "ok");
+  CHECK_EQ(outcome(fs.put_inline("/g", std::string(kLimit + 1, 'x'))), "too_large");
+  REQUIRE_EQ(outcome(fs.put_inline("/end", "y")), "ok");
+  CHECK_EQ(outcome(fs.ask(Concatenate{.path = "/old", .sources = {"/end"}})), "ok");
+  CHECK_EQ(outcome(fs.ask(Truncate{.path = "/old", .length = kLimit / 2})), "ok");
+  CHECK(check_invariants(fs.machine).has_value());
+}
+
+TEST_CASE("the inline size can be raised up to the most that one entry carries") {
+  ClusterFixture fs;
+  CHECK_EQ(outcome(fs.ask(SetInlineBytes{limits::kInlineBytesMax + 1})), "invalid");
+  CHECK_EQ(fs.machine.settings().inline_bytes, kLimit);
+  REQUIRE_EQ(outcome(fs.ask(SetInlineBytes{0})), "ok");
+  REQUIRE_EQ(outcome(fs.ask(SetInlineBytes{limits::kInlineBytesMax})), "ok");
+  CHECK_EQ(fs.machine.tables().settings().former_inline_bytes, 0u);
+  CHECK_EQ(outcome(fs.put_inline("/f", std::string(limits::kInlineBytesMax, 'x'))), "ok");
+  CHECK(check_invariants(fs.machine).has_value());
+}
+
+TEST_CASE("a former inline size is stored beside the other optional settings") {
+  ClusterFixture fs;
+  REQUIRE_EQ(outcome(fs.ask(SetInlineBytes{1})), "ok");
+  SettingsRow row = fs.machine.tables().settings();
+  CHECK_EQ(row.former_inline_bytes, kLimit);
+  for (const auto strategy :
+       {placement::StrategyKind::kWeightedSpread, placement::StrategyKind::kFirstHealthy}) {
+    for (const Incarnation seen : {Incarnation(), Incarnation(3)}) {
+      row.settings.strategy = strategy;
+      row.rolled_back_from = seen;
+      CHECK((decode<SettingsRow>(encode(row)).value() == row));
+    }
+  }
+  row.settings.inline_bytes = row.former_inline_bytes;
+  CHECK_FALSE(decode<SettingsRow>(encode(row)).has_value());
+}
+
 TEST_CASE("a small file needs no chunk server") {
   ClusterFixture fs(0);
   CHECK_EQ(outcome(fs.put_inline("/f", "x")), "ok");

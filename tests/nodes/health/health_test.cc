@@ -1,5 +1,6 @@
 #include "nodes/health/health.h"
 
+#include "core/base/limits.h"
 #include "core/namespace/cluster_version.h"
 #include "nodes/client/client.h"
 #include "nodes/client/group_admin.h"
@@ -63,6 +64,21 @@ TEST_CASE("status warns of a clock that is off in either direction") {
     cluster.group.disks[0].clock_ahead_seconds = ahead;
     CHECK_EQ(cluster.codes(), ahead == 3 ? "" : "CLOCK_SKEW");
   }
+}
+
+TEST_CASE("status warns from 80 % of a metadata server's memory on, if the server reports it") {
+  Examined cluster;
+  cluster.group.members = {{.name = "meta-1", .part = "voter", .heard = true}};
+  GroupMember& member = cluster.group.members[0];
+  member.memory_bytes = 800 * limits::kMiB;
+  CHECK_EQ(cluster.codes(), "");
+  member.memory_limit_bytes = 1000 * limits::kMiB;
+  REQUIRE_EQ(cluster.codes(), "METADATA_MEMORY_LOW");
+  const Finding finding = findings(cluster.group, cluster.status).front();
+  CHECK_FALSE(finding.error);
+  CHECK_EQ(finding.what, "nearly out of memory: meta-1 (80 % of 1000 MiB used)");
+  --member.memory_bytes;
+  CHECK_EQ(cluster.codes(), "");
 }
 
 TEST_CASE("status names a server that died while it was emptied") {

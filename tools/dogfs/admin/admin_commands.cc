@@ -69,6 +69,8 @@ json as_json(const GroupView& view, const GroupMember& member) {
            {"lag", lag_of(view, member)},
            {"progress", member.progress},
            {"disk_full", member.short_of_space}};
+  if (member.memory_limit_bytes > 0)
+    row["memory"] = {{"bytes", member.memory_bytes}, {"limit_bytes", member.memory_limit_bytes}};
   if (member.snapshot_bytes > 0)
     row["snapshot"] = {{"sent", member.snapshot_sent}, {"bytes", member.snapshot_bytes}};
   return row;
@@ -432,6 +434,7 @@ void add_admin_commands(CLI::App& admin, Output& output) {
               false);
   add_policy_command(admin, output);
   add_placement_command(admin, output);
+  add_inline_command(admin, output);
 }
 
 }  // namespace dogfs::tool

@@ -138,6 +138,7 @@ const std::vector<CommandGroup> kCommandGroups{
     {"dogfs admin authority retire", "dogfs admin authority retire --dry-run"}}},
   {"Choose how files are stored", "files.md", {
     {"dogfs admin policy", "dogfs admin policy /archive --policy rs-6-3"},
+    {"dogfs admin inline", "dogfs admin inline 1KiB"},
     {"dogfs admin placement", "dogfs admin placement --strategy weighted-spread", "repair.md"}}},
   {"Encrypt files", "encryption.md", {
     {"dogfs admin key", "dogfs admin key list"}}},

@@ -4,10 +4,12 @@
 
 #include "core/base/limits.h"
 #include "core/env/env.h"
+#include "core/namespace/cluster.h"
 #include "core/namespace/encryption/key_names.h"
 #include "nodes/transport/directory_layouts.h"
 #include "tools/dogfs/cli/entry_text.h"
 #include "tools/dogfs/cli/policy_option.h"
+#include "tools/dogfs/cli/quantity.h"
 #include "tools/dogfs/keys/key_holders.h"
 #include "tools/dogfs/session/client_command.h"
 #include "tools/dogfs/transfer/remote_path.h"
@@ -95,6 +97,27 @@ Task<Result<void>> choose_strategy(Context context, StrategyRequest request) {
   co_return Result<void>();
 }
 
+struct InlineRequest {
+  std::string cluster;
+  std::string size;  // empty: it is only shown
+};
+
+Task<Result<void>> choose_inline_size(Context context, InlineRequest request) {
+  if (!request.size.empty()) {
+    CO_TRY(bytes, parse_bytes(request.size));
+    CO_TRY_VOID(metadata::check_inline_bytes(bytes));
+    CO_TRY_VOID(co_await context.client.set_inline_bytes(static_cast<uint32_t>(bytes)));
+  }
+  CO_TRY(status, co_await context.client.cluster_status());
+  const uint32_t size = status.settings.inline_bytes;
+  context.output.object({{"inline_bytes", size}});
+  context.output.line(size == 0 ? "0 bytes" : size_text(size));
+  if (!request.size.empty())
+    context.output.line(
+        "stored files stay as they are; restart gateways to make them use this size");
+  co_return Result<void>();
+}
+
 }  // namespace
 
 std::string layout_source(const std::string& path, uint32_t level) {
@@ -163,6 +186,13 @@ void add_placement_command(CLI::App& admin, Output& output) {
   made.command.option(
       "--strategy", made.request->strategy,
       "weighted-spread: by zones and free space. first-healthy: the first live servers");
+}
+
+void add_inline_command(CLI::App& admin, Output& output) {
+  auto made = add_client_command(
+      admin, output, "inline",
+      "Show or set the size up to which metadata servers keep a file's bytes", choose_inline_size);
+  made.command.argument("SIZE", made.request->size, "The new size, from 0 to 64KiB", "");
 }
 
 }  // namespace dogfs::tool

@@ -19,6 +19,7 @@ namespace dogfs::tool {
 
 void add_policy_command(CLI::App& admin, Output& output);
 void add_placement_command(CLI::App& admin, Output& output);
+void add_inline_command(CLI::App& admin, Output& output);
 
 // What says so, of a path: "cluster", a directory above it, or the path itself.
 std::string layout_source(const std::string& path, uint32_t level);

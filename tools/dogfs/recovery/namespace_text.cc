@@ -603,17 +603,20 @@ auto refusing(const json& object, Read read) -> Result<decltype(read(Line(object
 }  // namespace
 
 json export_header(const BeginImport& settings) {
-  return {{"dogfs_export", kExportFormat},
-          {"cluster", hex(settings.cluster)},
-          {"incarnation", settings.incarnation.value},
-          {"policy", settings.policy.text()},
-          {"block_bytes", settings.block_bytes},
-          {"cell_bytes", settings.cell_bytes},
-          {"inline_bytes", settings.inline_bytes},
-          {"trash_seconds", settings.trash_seconds},
-          {"trash_clock", settings.trash_clock},
-          {"next_node", settings.next_node},
-          {"strategy", placement::strategy_name(settings.strategy)}};
+  json header{{"dogfs_export", kExportFormat},
+              {"cluster", hex(settings.cluster)},
+              {"incarnation", settings.incarnation.value},
+              {"policy", settings.policy.text()},
+              {"block_bytes", settings.block_bytes},
+              {"cell_bytes", settings.cell_bytes},
+              {"inline_bytes", settings.inline_bytes},
+              {"trash_seconds", settings.trash_seconds},
+              {"trash_clock", settings.trash_clock},
+              {"next_node", settings.next_node},
+              {"strategy", placement::strategy_name(settings.strategy)}};
+  if (settings.former_inline_bytes > 0)
+    header["former_inline_bytes"] = settings.former_inline_bytes;
+  return header;
 }
 
 Result<BeginImport> read_export_header(const json& object) {
@@ -623,16 +626,18 @@ Result<BeginImport> read_export_header(const json& object) {
     const auto strategy =
         placement::parse_strategy(line.value("strategy", std::string("weighted-spread")));
     if (!strategy) throw Malformed{strategy.error().message};
-    return BeginImport{.cluster = id_at<ClusterId>(line, "cluster"),
-                       .incarnation = Incarnation(integer<uint16_t>(line.at("incarnation"))),
-                       .policy = policy_of(line.at("policy")),
-                       .block_bytes = integer<uint64_t>(line.at("block_bytes")),
-                       .cell_bytes = integer<uint32_t>(line.at("cell_bytes")),
-                       .inline_bytes = integer<uint32_t>(line.at("inline_bytes")),
-                       .trash_seconds = integer<uint64_t>(line.at("trash_seconds")),
-                       .trash_clock = integer<uint64_t>(line.at("trash_clock")),
-                       .next_node = integer<uint32_t>(line.at("next_node")),
-                       .strategy = *strategy};
+    return BeginImport{
+        .cluster = id_at<ClusterId>(line, "cluster"),
+        .incarnation = Incarnation(integer<uint16_t>(line.at("incarnation"))),
+        .policy = policy_of(line.at("policy")),
+        .block_bytes = integer<uint64_t>(line.at("block_bytes")),
+        .cell_bytes = integer<uint32_t>(line.at("cell_bytes")),
+        .inline_bytes = integer<uint32_t>(line.at("inline_bytes")),
+        .trash_seconds = integer<uint64_t>(line.at("trash_seconds")),
+        .trash_clock = integer<uint64_t>(line.at("trash_clock")),
+        .next_node = integer<uint32_t>(line.at("next_node")),
+        .strategy = *strategy,
+        .former_inline_bytes = integer<uint32_t>(line.value("former_inline_bytes", json(0U)))};
   });
 }
 
