@@ -557,11 +557,11 @@ void draw_reading(Random random, Scenario& scenario) {
   scenario.reading.encrypted = !scenario.cluster.version && random.chance(2, 3);
 }
 
-// In half of the runs somebody asks for the status all the time. A drill follows a third of them.
 void draw_inline_changes(Random random, Scenario& scenario) {
   if (random.chance(1, 6)) scenario.inline_every = draw_duration(random, 1s, 5s);
 }
 
+// In half of the runs somebody asks for the status all the time. A drill follows a third of them.
 void draw_operations(Random random, Scenario& scenario) {
   if (random.chance(1, 2)) scenario.status_every = draw_duration(random, 300ms, 2s);
   const uint64_t drill = random.below(12);
