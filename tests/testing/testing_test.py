@@ -21,7 +21,8 @@ PROJECT = """
 cmake_minimum_required(VERSION 3.25)
 project(small NONE)
 enable_testing()
-foreach(target dogfs dogfs-sim dogfs-bench dogfs_example_blocking process_test unit_test)
+foreach(target dogfs dogfs-sim dogfs-bench dogfs_example_blocking dogfs_capability_probe
+               process_test unit_test)
   add_custom_target(${target})
 endforeach()
 function(add name label)
