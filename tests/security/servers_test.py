@@ -27,12 +27,14 @@ class Joining(SecureCase):
 
     def assert_stays_out(self, server, name, reason):
         server.wait_for(reason)
-        self.assertNotIn(name.encode(), self.cluster.dogfs("admin", "disks"))
+        lines = self.cluster.dogfs("admin", "disks").decode().splitlines()
+        self.assertNotIn(name, [line.partition(" ")[0] for line in lines])
 
     def test_a_token_works_once_and_a_restart_needs_none(self):
         token, address = self.cluster.token(), free_address()
         first = self.join("first", token, address)
-        eventually(lambda: "first" in chunk_names(self.cluster), "the server joins")
+        first.wait_for("joined cluster")
+        self.assertIn("first", chunk_names(self.cluster))
         self.assert_stays_out(self.join("second", token), "second", "works only once")
         first.kill()
         again = self.cluster.serve(*chunk_server("first", address))
@@ -96,7 +98,7 @@ class Joining(SecureCase):
     def test_a_removed_server_stays_out_until_it_gets_a_new_token(self):
         address = free_address()
         server = self.join("removed", self.cluster.token(), address)
-        eventually(lambda: "removed" in chunk_names(self.cluster), "the server joins")
+        server.wait_for("joined cluster")  # its key is valid before its directory has an identity
         server.kill()
         eventually(lambda: not self.cluster.run("admin", "remove", "removed", "--lost").returncode,
                    "the server is removed")
