@@ -14,9 +14,11 @@
 #include "tools/dogfs/cluster_commands/cluster_view.h"
 #include "tools/dogfs/local_cluster/directory_lock.h"
 #include "tools/dogfs/local_cluster/local_gateway.h"
+#include "tools/dogfs/local_cluster/local_secrets.h"
 #include "tools/dogfs/local_cluster/port.h"
 #include "tools/dogfs/session/client_session.h"
 #include "tools/dogfs/session/cluster_target.h"
+#include "tools/dogfs/session/security_session.h"
 
 namespace dogfs::tool {
 namespace {
@@ -117,6 +119,43 @@ Task<Result<void>> wait_until_settled(Env& env, nodes::Client& client, ClusterJo
     }
     co_await env.sleep(100ms);
   }
+}
+
+// Servers that were added by hand are left out: `up` does not start them.
+std::vector<std::string> behind_in_security(const LocalCluster& cluster,
+                                            const nodes::SecurityReport& report) {
+  std::vector<std::string> names;
+  if (report.state.mode == trust::Mode::kOff) return names;
+  for (const auto& server : report.servers)
+    if (report.is_awaited(server) && cluster.find(server.name)) names.push_back(server.name);
+  return names;
+}
+
+// Each server that joins changes the state of trust, and the others hear of it a moment later.
+Task<Result<void>> wait_for_security(Env& env, nodes::SecurityAdmin& admin, LocalCluster cluster) {
+  for (const Instant end = env.now() + kJoinLimit;; co_await env.sleep(kLook)) {
+    const auto report = co_await admin.report();
+    if (!report && env.now() >= end) co_return fail(report.error());
+    if (!report) continue;
+    const auto behind = behind_in_security(cluster, *report);
+    if (behind.empty()) co_return Result<void>();
+    if (env.now() >= end)
+      co_return fail(Code::kDeadline,
+                     "the servers run, but these have not followed the last change of security "
+                     "within {} s: {}; see their logs, and: dogfs admin security",
+                     kJoinLimit / 1s, fmt::join(behind, ", "));
+  }
+}
+
+Task<Result<void>> wait_until_up(Env& env, nodes::Client& client, ClusterJoining& joining,
+                                 LocalCluster cluster, Report report) {
+  CO_TRY_VOID(co_await wait_until_settled(env, client, joining, cluster, report));
+  CO_TRY(profile, admin_profile(cluster));
+  if (!profile) co_return Result<void>();
+  co_return co_await with_security_admin(env, ClusterTarget::of(cluster).client_options(),
+                                         [&](Env& own, nodes::SecurityAdmin& admin) {
+                                           return wait_for_security(own, admin, cluster);
+                                         });
 }
 
 // Without a leader a chunk server waits, and joins when there is one.
@@ -222,7 +261,7 @@ Result<void> bring_up(LocalCluster& cluster, const Report& report, bool replace_
   TRY_VOID(start_all(cluster, joining_later, report, replace_lost));
   return wait_for(cluster, cluster.nodes(),
                   [&](Env& env, nodes::Client& client, ClusterJoining& joining) {
-                    return wait_until_settled(env, client, joining, cluster, report);
+                    return wait_until_up(env, client, joining, cluster, report);
                   });
 }
 
