@@ -94,6 +94,9 @@ Result<Target> make_target(const Tables& tables, const EntryContext& entry,
 Result<Target> find_pack(const Tables& tables, const OpenAppend& operation) {
   TRY(policy, policy_of_pack(operation.path));
   TRY(place, resolve(tables, operation.path));
+  // Each group has a few packs, whose numbers give its first slot.
+  if (slot_of_pack(operation.path).value != tables.group().slots.first)
+    return fail(Code::kInvalid, "{} is not a pack of small files", shown(operation.path));
   if (!tables.packs() || place.parent() != tables.packs()) {
     return fail(Code::kPrecondition,
                 "{} exists, but DogFS did not make it; the bytes of small files need this name: "
@@ -344,7 +347,7 @@ Result<> check_fix(const Tables& tables, const BlockRow& block, const FixAppend&
 
 // Ends a block that is no more of its file: one that got no bytes, or one of a pack.
 void leave_file(Tables& tables, const EntryContext& entry, FileHandle file, FileRow row) {
-  const InodeId directory = tables.unsealed().at(file);
+  const InodeId directory = tables.directory_of_unsealed(file);
   const Extent last = row.extents.back();
   row.extents.pop_back();
   tables.resize(directory, file, row);
@@ -452,7 +455,8 @@ Response apply(Tables& tables, const EntryContext& entry, const OpenAppend& oper
   TRY_VOID(check_plain_appends(target.place.layout, row, operation.path));
   if (row.unsealed()) return open_already(tables, target, operation.path);
   TRY_VOID(check_may_grow(tables, target));
-  const Slot slot = slot_of(target.made ? target.place.parent() : target.file.home);
+  const Slot slot = target.made ? tables.slot_of_name(target.place.parent(), target.place.name)
+                                : slot_of(target.file.file);
   const uint64_t seed = uint64_t{slot.value} << kCounterBits | tables.slot(slot).next_block;
   const auto servers = place_log(tables, row, operation.avoid, seed);
   if (servers.size() < replicas_needed(row)) {
@@ -547,7 +551,7 @@ Response apply(Tables& tables, const EntryContext& entry, const FixAppend& opera
     return Done{};
   }
   row.extents.back().length = operation.length;
-  const InodeId directory = tables.unsealed().at(operation.file);
+  const InodeId directory = tables.directory_of_unsealed(operation.file);
   tables.resize(directory, operation.file, row);
   return Done{};
 }

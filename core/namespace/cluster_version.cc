@@ -99,6 +99,8 @@ bool needs_object_rows(const Kind& op) {
 }  // namespace
 
 uint32_t version_of(const Command& command) {
+  if (command.route || !command.transaction.empty())
+    return std::max(kGroupsVersion, operation_version(command.operation));
   if (command.clearance) return std::max(kSecurityVersion, operation_version(command.operation));
   if (std::visit([](const auto& op) { return needs_encryption(op); }, command.operation))
     return kSecurityVersion;

@@ -34,7 +34,7 @@ namespace dogfs::metadata {
 //      with damage in many shards; the trash stays in place, and apart from later buckets
 //  11  operations on buckets, objects and multipart uploads; versions lie beside their keys, and
 //      all operations keep them; labels are stored compactly; holds on files
-//  12  whom the cluster trusts; sessions that belong to users; encryption at rest
+//  12  whom the cluster trusts; sessions that belong to users; encryption at rest; groups
 
 // From this one on an acknowledgement of deleted shards names their generation.
 inline constexpr uint32_t kGenerationsDeletedVersion = 3;
@@ -76,6 +76,9 @@ inline constexpr uint32_t kTrustedStatusVersion = 10;
 inline constexpr uint32_t kObjectRowsVersion = 11;
 // From this one on a cluster can be secure, and files can be encrypted.
 inline constexpr uint32_t kSecurityVersion = 12;
+
+// From this one on the metadata can be split into groups.
+inline constexpr uint32_t kGroupsVersion = 12;
 
 // The newest that this build understands.
 uint32_t newest_cluster_version();

@@ -24,6 +24,7 @@
 #include "core/namespace/operations/cluster.h"
 #include "core/namespace/operations/directories.h"
 #include "core/namespace/operations/files.h"
+#include "core/namespace/operations/groups.h"
 #include "core/namespace/operations/objects.h"
 #include "core/namespace/operations/repair.h"
 #include "core/namespace/operations/replies.h"
@@ -68,6 +69,8 @@ struct Command {
   Operation operation;
   std::optional<Asker> asker = std::nullopt;          // present: permissions are checked
   std::optional<Clearance> clearance = std::nullopt;  // only the leader writes it
+  std::optional<Route> route = std::nullopt;
+  std::string transaction = {};  // only the leader writes it (groups/evidence.h)
   void describe(auto& fields) {
     fields.constant(1, "format", kCommandFormat);
     fields(2, "client", client);
@@ -76,6 +79,8 @@ struct Command {
     fields(5, "wall", wall);
     fields(6, "asker", asker);
     fields(7, "clearance", clearance);
+    fields(8, "route", route);
+    fields(9, "transaction", transaction, limits::kProposalBytesMax);
     fields.one_of("operation", operation);
   }
   bool operator==(const Command&) const = default;

@@ -201,7 +201,7 @@ Response apply(Tables& tables, const EntryContext& entry, const Copy& operation)
   TRY_VOID(to.check_growth(tables, entry, source.row.length()));
   TRY_VOID(to.prepare(tables, entry));
 
-  const FileHandle file{to.home(), tables.new_inode(slot_of(to.home()))};
+  const FileHandle file = tables.new_file(to.home(), to.name());
   FileRow row = source.row;
   row.changes = 0;
   row.cuts = 0;

@@ -52,6 +52,11 @@ Result<> Destination::find_object(const Tables& tables, const ObjectWrite& objec
   return {};
 }
 
+std::string_view Destination::name() const {
+  if (part_) return *part_;
+  return key_ ? key_->names[key_->live - 1] : target_.name;
+}
+
 std::optional<Response> Destination::refusal() const {
   if (outcome_ == ObjectOutcome::kDone) return std::nullopt;
   return std::optional<Response>(std::in_place, refused(outcome_));

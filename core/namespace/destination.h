@@ -32,6 +32,8 @@ class Destination {
   const std::optional<DentryRow>& replaced() const { return target_.entry; }
   // The directory for the file's row. Before prepare() that of an object may lie further up.
   InodeId home() const { return key_ && !part_ ? key_->deepest() : target_.parent(); }
+  // The name in that directory that leads to the file.
+  std::string_view name() const;
   bool keeps_versions() const { return key_ && key_->keeps_versions(); }
 
   // What the new file gets of the attributes that are asked for. kInvalid, kTooLarge.

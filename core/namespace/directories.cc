@@ -6,6 +6,7 @@
 #include "core/namespace/encryption/encrypted_files.h"
 #include "core/namespace/files.h"
 #include "core/namespace/garbage.h"
+#include "core/namespace/groups/users_directory.h"
 #include "core/namespace/objects/keep.h"
 #include "core/namespace/objects/labels.h"
 #include "core/namespace/objects/locks.h"
@@ -38,14 +39,15 @@ Response accept_existing(const Tables& tables, const MakeDirectory& operation,
 
 // The directory of packs, nobody's, whoever asks first.
 Response make_packs(Tables& tables, const EntryContext& entry) {
-  if (tables.packs()) return Done{};
   const std::string_view name = kPacksDirectory.substr(1);
-  if (tables.dentry(kRootDirectory, name)) {
+  const bool taken = tables.dentry(kRootDirectory, name).has_value();
+  if (tables.packs()) return Done{};
+  if (taken) {
     return fail(Code::kExists,
                 "{} exists, but DogFS did not make it; the cluster needs this name: move it away",
                 kPacksDirectory);
   }
-  const InodeId id = tables.new_inode(tables.new_directory_slot(slot_of(kRootDirectory)));
+  const InodeId id = tables.new_directory(kRootDirectory, name);
   tables.put(id, DirectoryRow{.parent = kRootDirectory,
                               .policy = {},
                               .modified = entry.wall,
@@ -129,6 +131,16 @@ Result<> check_no_loop(const Rename& operation, const DentryRow& from, const Res
               shown(operation.to));
 }
 
+// Every group holds the directory of users, and would lack the rows below a tree that came there.
+Result<> check_not_into_users(const Tables& tables, const Rename& operation) {
+  const std::string_view top = std::string_view(operation.to).substr(0, operation.to.find('/', 1));
+  if (!tables.partitioned() || top != kUsersDirectory) return {};
+  return fail(Code::kUnsupported,
+              "a directory cannot be moved to {} in a cluster with several metadata groups; copy "
+              "its files instead",
+              shown(operation.to));
+}
+
 void take_away(Tables& tables, const EntryContext& entry, InodeId parent, std::string_view name,
                const DentryRow& target) {
   tables.erase_dentry(parent, name);
@@ -177,8 +189,7 @@ Response move_name(Tables& tables, const EntryContext& entry, const Rename& oper
 
 InodeId make_directory_below(Tables& tables, const EntryContext& entry, InodeId parent,
                              std::string_view name, std::optional<placement::Policy> policy) {
-  const Slot slot = tables.new_directory_slot(slot_of(parent));
-  const InodeId id = tables.new_inode(slot);
+  const InodeId id = tables.new_directory(parent, name);
   tables.put(id, DirectoryRow{.parent = parent,
                               .policy = policy,
                               .modified = entry.wall,
@@ -255,6 +266,7 @@ Response apply(Tables& tables, const EntryContext& entry, const Rename& operatio
   if (to.entry) TRY_VOID(check_no_bucket_replaced(tables, operation, to));
   TRY_VOID(check_encrypted_move(tables, operation, from, to));
   if (tree) {
+    TRY_VOID(check_not_into_users(tables, operation));
     TRY_VOID(check_tree_move(tables, operation, from, to));
   } else if (auto done = rename_versioned_file(tables, entry, operation, from, to)) {
     return *done;

@@ -14,6 +14,15 @@ struct EntryContext {
   ClientId client;               // whose session the command came in; 0 for a leader operation
   const Asker* asker = nullptr;  // null: permissions are not checked
   uint64_t holder = 0;           // as Clearance::holder
+  uint64_t order = 0;  // in a partitioned cluster: above that of all entries that this one saw
 };
+
+inline EntryContext context_of(LogIndex index, const Command& command) {
+  return {.index = index,
+          .wall = command.wall,
+          .client = command.client,
+          .asker = command.asker ? &*command.asker : nullptr,
+          .holder = command.clearance ? command.clearance->holder : 0};
+}
 
 }  // namespace dogfs::metadata

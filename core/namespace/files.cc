@@ -122,7 +122,7 @@ Response apply(Tables& tables, const EntryContext& entry, const PutInline& opera
                                           .cell_bytes = operation.cell_bytes}));
   TRY_VOID(to.prepare(tables, entry));
 
-  const FileHandle file{to.home(), tables.new_inode(slot_of(to.home()))};
+  const FileHandle file = tables.new_file(to.home(), to.name());
   FileRow row = published_row(tables, entry, layout, attributes, operation.modified);
   row.content = operation.content;
   row.segments = std::move(bytes.segments);

@@ -28,6 +28,11 @@ class Budget {
   uint32_t spent_ = 0;
 };
 
+// In a partitioned cluster the group that has the row takes a file or a tree apart.
+Slot outbox_slot(const Tables& tables, Slot applied_in, InodeId dropped) {
+  return tables.partitioned() ? slot_of(dropped) : applied_in;
+}
+
 // Turns blocks of a dropped file into garbage, last first; the row goes with the last of them.
 void shrink_file(Tables& tables, const EntryContext& entry, Slot slot, FileHandle file,
                  Budget& budget) {
@@ -75,7 +80,7 @@ void shrink_tree(Tables& tables, const EntryContext& entry, Slot slot, InodeId r
     const Slot slot_here = slot_of(here.directory);
     if (child->dentry.kind == EntryKind::kDirectory) {
       drop_tree(tables, entry, slot_here, child->dentry.id);
-      path.push_back({child->dentry.id, slot_here});
+      path.push_back({child->dentry.id, outbox_slot(tables, slot_here, child->dentry.id)});
       continue;
     }
     const auto file = tables.file(child->dentry.file());
@@ -231,7 +236,8 @@ void drop_file(Tables& tables, const EntryContext& entry, Slot slot, FileHandle 
     row->state = FileState::kDropped;
     return tables.put(file, *row);
   }
-  const bool local = slot == slot_of(file.home) && std::ranges::all_of(row->extents, [&](auto& e) {
+  slot = outbox_slot(tables, slot, file.file);
+  const bool local = slot == slot_of(file.file) && std::ranges::all_of(row->extents, [&](auto& e) {
                        return slot_of(e.block) == slot;
                      });
   if (local && row->extents.size() <= limits::kDirectBlocksMax) {
@@ -252,7 +258,8 @@ void drop_tree(Tables& tables, const EntryContext& entry, Slot slot, InodeId dir
   DirectoryRow row = *tables.directory(directory);
   row.parent = InodeId(0);
   tables.put(directory, row);
-  tables.put(slot, OutboxKind::kRemoveTree, directory.value, {.since = entry.index, .home = {}});
+  tables.put(outbox_slot(tables, slot, directory), OutboxKind::kRemoveTree, directory.value,
+             {.since = entry.index, .home = {}});
 }
 
 void share_block(Tables& tables, BlockId id, FileHandle first, FileHandle file) {

@@ -10,7 +10,7 @@ Response apply(Tables& tables, const EntryContext& entry, const HoldFile& operat
     return fail(Code::kNotFound, "file {} was removed or replaced", operation.file.file);
   TRY_VOID(
       check_access(entry.asker, held->attributes, EntryKind::kFile, Access::kRead, "the file"));
-  const Slot slot = slot_of(operation.file.home);
+  const Slot slot = slot_of(operation.file.file);
   if (tables.uploads().size() >= limits::kUploadsMax || !tables.has_inodes(slot))
     return fail(Code::kUnavailable, "too many files are being written or held; try again later");
   const FileHandle hold{operation.file.home, tables.new_inode(slot)};

@@ -175,6 +175,10 @@ bool is_exported(const key::Parsed& key, std::string_view value) {
       const auto node = placement::decode_node(value);
       return node && node->kind == placement::NodeKind::kChunk;
     }
+    case Tag::kShared:
+    case Tag::kLock:
+    case Tag::kGroup:
+    case Tag::kDecision:
     case Tag::kSession:
     case Tag::kSlot:
     case Tag::kTrust:

@@ -77,6 +77,10 @@ void read_row(Contents& out, const key::Parsed& parsed, std::string_view value) 
     case Tag::kSession: read_session(out, parsed.tail, value); break;
     case Tag::kOutbox: read_outbox(out, parsed.tail, value); break;
     case Tag::kNode: ++out.nodes; break;
+    case Tag::kShared:
+    case Tag::kLock:
+    case Tag::kGroup:
+    case Tag::kDecision: break;
     case Tag::kSlot: out.slots[slot_of(id)] = *decode<SlotRow>(value); break;
     case Tag::kRingKey:
     case Tag::kVersionId:

@@ -69,7 +69,8 @@ BlockId find_known(const Tables& tables, InodeId volume, const FileRow& row,
 
 // The bound ends the walk when a planted bug has made a loop.
 InodeId volume_of(const Tables& tables, InodeId directory) {
-  for (uint64_t steps = 0; directory && steps <= tables.counters().directories; ++steps) {
+  for (uint64_t steps = 0;
+       directory && steps <= tables.counters().directories + tables.shared_directories(); ++steps) {
     const auto row = tables.directory(directory);  // that of an upload may be gone
     if (!row) return InodeId(0);
     const auto& mode = row->content_mode;

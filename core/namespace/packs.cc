@@ -1,6 +1,7 @@
 #include "core/namespace/packs.h"
 
 #include <algorithm>
+#include <charconv>
 
 #include "core/base/check.h"
 #include "core/base/limits.h"
@@ -15,7 +16,7 @@
 namespace dogfs::metadata {
 namespace {
 
-constexpr uint32_t kVersion = 3;  // of clusters that have packs
+constexpr uint32_t kPacksVersion = 3;  // of clusters that have packs
 constexpr uint32_t kReplicasMax = 5;
 
 // The block, if bytes of it can be a file's. `operation`: PutPacked or MovePacked.
@@ -82,12 +83,20 @@ std::vector<Extent> exchange(FileRow& row, const MovePacked& operation) {
 
 }  // namespace
 
-std::string pack_path(const placement::Policy& policy, uint32_t number) {
-  return fmt::format("{}/{}.{}", kPacksDirectory, policy.text(), number);
+std::string pack_path(const placement::Policy& policy, uint32_t number, GroupId group) {
+  return fmt::format("{}/{}.{}", kPacksDirectory, policy.text(),
+                     group.value * limits::kPacksPerPolicy + number);
+}
+
+Slot slot_of_pack(std::string_view name) {
+  const std::string_view digits = name.substr(name.rfind('.') + 1);
+  uint32_t number = 0;
+  std::from_chars(digits.begin(), digits.end(), number);
+  return Slot(static_cast<uint16_t>(number / limits::kPacksPerPolicy));
 }
 
 bool in_packs(const Tables& tables, std::string_view path) {
-  if (tables.settings().settings.cluster_version < kVersion) return false;
+  if (tables.settings().settings.cluster_version < kPacksVersion) return false;
   if (!path.starts_with(kPacksDirectory)) return false;
   path.remove_prefix(kPacksDirectory.size());
   return path.empty() || path.starts_with('/');
@@ -103,7 +112,7 @@ Result<placement::Policy> policy_of_pack(std::string_view path) {
   const std::string_view name = path.substr(std::min(path.size(), kPacksDirectory.size() + 1));
   const auto policy = placement::Policy::parse(name.substr(0, name.rfind('.')));
   for (uint32_t i = 0; policy && i < limits::kPacksPerPolicy; ++i) {
-    if (path == pack_path(*policy, i)) return *policy;
+    if (path == pack_path(*policy, i, GroupId(slot_of_pack(name).value))) return *policy;
   }
   return fail(Code::kInvalid, "{} is not a pack of small files", shown(path));
 }
@@ -149,7 +158,7 @@ Response apply(Tables& tables, const EntryContext& entry, const PutPacked& opera
   TRY(block, claimable(tables, operation, layout.policy));
   TRY_VOID(to.prepare(tables, entry));
 
-  const FileHandle file{to.home(), tables.new_inode(slot_of(to.home()))};
+  const FileHandle file = tables.new_file(to.home(), to.name());
   FileRow row = published_row(tables, entry, layout, attributes, operation.modified);
   row.segments = std::move(bytes.segments);
   row.extents.push_back({.file_offset = 0,

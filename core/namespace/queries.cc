@@ -357,15 +357,12 @@ Result<BlockReferrers> StateMachine::referrers(BlockId id, InodeId after,
                        {.file_offset = 0, .length = block->length, .block = id, .block_offset = 0}),
       .files = {},
       .last = after};
-  const std::string begin = key::referrer(id, InodeId(after.value + 1));
   size_t seen = 0;
-  for (auto at = tables_->rows().seek(begin); at.valid(); at.next(), ++seen) {
-    const auto parsed = key::parse(at.key());
-    if (parsed->id != id.value || parsed->tag != Tag::kReferrer) break;
+  for (; const auto next = tables_->first_referrer(id, InodeId(out.last.value + 1)); ++seen) {
     out.more = seen >= limits::kReferrersPerAnswer;
     if (out.more) break;
-    out.last = key::file_of(parsed->tail);
-    const FileHandle file{decode<ReferrerRow>(at.value())->home, out.last};
+    const FileHandle file = *next;
+    out.last = file.file;
     const auto row = tables_->file(file);
     // One that is being taken apart gives up what it has by itself.
     if (!row || row->state != FileState::kPublished) continue;
@@ -436,7 +433,7 @@ QueryResponse StateMachine::answer(const Query& query, const Asker* asked_by) co
     QueryResponse operator()(const StatusQuery&) {
       return ClusterStatus{.settings = machine.settings_in_force(),
                            .counters = machine.counters(),
-                           .file_bytes = machine.tables_->use(kRootDirectory).bytes,
+                           .file_bytes = machine.tables_->own_use(kRootDirectory).bytes,
                            .map_version = machine.cluster_map().version()};
     }
   };

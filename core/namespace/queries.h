@@ -330,9 +330,11 @@ using Query = detail::VariantOf<void
 struct Question {
   Query query;
   std::optional<Asker> asker;
+  std::optional<Route> route = std::nullopt;
   void describe(auto& fields) {
     fields.one_of("query", query);
     fields(15, "asker", asker);
+    fields(100, "route", route);
   }
   bool operator==(const Question&) const = default;
 };

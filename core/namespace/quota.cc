@@ -73,6 +73,7 @@ Error refusal(const Tables& tables, InodeId directory, const std::string& most,
 Result<> check_one(const Tables& tables, InodeId directory, const Growth& growth) {
   const auto row = tables.directory(directory);
   CHECK(row.has_value(), "directory {} has no row", directory);
+  if (row->quota == Quota()) return {};
   const Use used = tables.use(directory);
   const auto& [more, less] = growth;
   if (const auto need = excess(row->quota.bytes, used.bytes, more.bytes, less.bytes))
@@ -87,7 +88,8 @@ Result<> check_one(const Tables& tables, InodeId directory, const Growth& growth
 
 std::vector<InodeId> upwards(const Tables& tables, InodeId directory) {
   std::vector<InodeId> out;
-  for (; directory && out.size() <= tables.counters().directories;
+  // The counter leaves out a group's copies of shared directories.
+  for (; directory && out.size() <= tables.counters().directories + tables.shared_directories();
        directory = tables.parent(directory)) {
     out.push_back(directory);
   }

@@ -6,6 +6,7 @@
 #include "core/base/coding.h"
 #include "core/base/limits.h"
 #include "core/namespace/encryption/encryption_rows.h"
+#include "core/namespace/groups/group_rows.h"
 #include "core/namespace/objects/hidden_names.h"
 #include "core/namespace/row_coding.h"
 
@@ -67,6 +68,7 @@ bool valid_tail(Tag tag, std::string_view tail) {
     case Tag::kDirectory:
     case Tag::kBlock:
     case Tag::kSlot:
+    case Tag::kGroup:
     case Tag::kSettings: return tail.empty();
     case Tag::kDentry: {
       const std::string_view name = visible_name(tail);
@@ -75,6 +77,9 @@ bool valid_tail(Tag tag, std::string_view tail) {
     case Tag::kVersionId: return tail.find('\0') <= limits::kNameBytesMax;
     case Tag::kFile:
     case Tag::kReferrer: return tail.size() == kIdBytes;
+    case Tag::kShared: return tail.empty() || tail.size() == kIdBytes;
+    case Tag::kLock:
+    case Tag::kDecision: return tail.size() == key::kTransactionBytes;
     case Tag::kKnown: return tail.size() == Sha256Digest::kBytes;
     case Tag::kTrust: return tail.size() <= TrustRow::kNameBytesMax;
     case Tag::kRingKey: return tail.size() == kIdBytes;
@@ -144,6 +149,12 @@ std::optional<Parsed> parse(std::string_view key) {
   if (!valid_tail(parsed.tag, parsed.tail)) return std::nullopt;
   return parsed;
 }
+
+std::string of(const Parsed& parsed) {
+  return std::move(key_of(parsed.id, parsed.tag).raw(parsed.tail)).take();
+}
+
+uint64_t id_of(std::string_view key) { return number_at(key, 0); }
 
 InodeId file_of(std::string_view tail) { return InodeId(number_at(tail, 0)); }
 Sha256Digest digest_of(std::string_view tail) {

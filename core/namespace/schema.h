@@ -28,14 +28,18 @@ enum class Tag : char {
   kDentry = 'D',
   kRingKey = 'E',
   kFile = 'F',
+  kShared = 'G',
   kKnown = 'H',
   kVersionId = 'I',
+  kLock = 'L',
   kNode = 'N',
   kOutbox = 'O',
+  kGroup = 'P',
   kReferrer = 'R',
   kSession = 'S',
   kTrust = 'T',
   kSettings = 'V',
+  kDecision = 'W',
 };
 
 enum class OutboxKind : uint8_t {
@@ -74,6 +78,10 @@ struct Parsed {
   std::string_view tail;
 };
 std::optional<Parsed> parse(std::string_view key);
+std::string of(const Parsed& parsed);
+// Of a key, or of its first nine bytes.
+uint64_t id_of(std::string_view key);
+inline Tag tag_of(std::string_view key) { return static_cast<Tag>(key[sizeof(uint64_t)]); }
 // Of tails: the file of kFile and kReferrer; kind and id of kOutbox; client and request (0: the
 // session itself) of kSession; the node of kNode; the digest of kKnown.
 InodeId file_of(std::string_view tail);

@@ -1,5 +1,6 @@
 #include "core/namespace/sessions.h"
 
+#include "core/base/digest.h"
 #include "core/base/limits.h"
 #include "core/base/mutation.h"
 #include "core/namespace/clearance/premises.h"
@@ -31,14 +32,41 @@ Response answer_once(Tables& tables, const Command& command, SessionRow& session
                 "client {} has {} answers that it has not confirmed; it has to confirm some first",
                 command.client, session.results);
   }
-  const auto& clearance = command.clearance;
-  if (clearance && !premises_hold(tables, *clearance) && !MUTANT("M220"))
-    return fail(outdated_premises());
   Response response = execute();
-  if (response && clearance && !clearance->owned_path.empty()) give_owner(tables, *clearance);
+  if (response ? std::holds_alternative<Unfinished>(*response)
+               : response.error().message == outdated_premises().message)
+    return response;
   tables.put(command.client, command.request, response);
   ++session.results;
   return response;
+}
+
+// The highest bits of a client id name the key that opened the session, so that no other key can
+// open it first in another group.
+constexpr int kHolderTagShift = 52;
+
+uint64_t tag_of_holder(uint64_t holder) {
+  return holder == 0 ? 0 : (Digest().add(holder).value() >> kHolderTagShift) | 1;
+}
+
+// A group opens a client's session with its first request. That request must be younger than the
+// end of every earlier session here, which may have applied it. The epoch keeps that bound.
+std::optional<SessionRow> session_in_group(Tables& tables, const Command& command) {
+  auto session = tables.session(command.client);
+  if (!session && tables.sessions().size() < limits::kSessionsMax) {
+    const uint64_t holder = command.clearance ? command.clearance->holder : 0;
+    const uint64_t tag = command.client.value >> kHolderTagShift;
+    if (!command.client || (tag != 0 && holder != 0 && tag != tag_of_holder(holder))) return {};
+    session = {.epoch = Epoch(tables.group().expired_at.value + 1),
+               .acknowledged_below = {},
+               .results = 0,
+               .holder = holder};
+  }
+  // Planted bug M314: a request that is older than the session is applied.
+  if (!session || (command.route->seen.value + 1 < session->epoch.value && !MUTANT("M314")))
+    return std::nullopt;
+  if (!tables.session(command.client)) tables.put(command.client, *session);
+  return session;
 }
 
 }  // namespace
@@ -55,7 +83,8 @@ Response apply(Tables& tables, const EntryContext& entry, const RegisterClient&)
                 limits::kSessionsMax);
   }
   SettingsRow settings = tables.settings();
-  const ClientId client(settings.next_client++);
+  const uint64_t tag = tables.partitioned() ? tag_of_holder(entry.holder) : 0;
+  const ClientId client(settings.next_client++ | tag << kHolderTagShift);
   tables.put(settings);
   const SessionRow session{.epoch = Epoch(entry.index.value),
                            .acknowledged_below = {},
@@ -67,7 +96,7 @@ Response apply(Tables& tables, const EntryContext& entry, const RegisterClient&)
   return ClientRegistered{.client = client, .epoch = session.epoch, .inline_bytes = inline_bytes};
 }
 
-Response apply(Tables& tables, const EntryContext&, const ExpireSession& operation) {
+Response apply(Tables& tables, const EntryContext& entry, const ExpireSession& operation) {
   const auto session = tables.session(operation.client);
   if (!session) return fail(Code::kNotFound, "client {} has no session", operation.client);
   if (session->epoch != operation.epoch) {
@@ -75,12 +104,18 @@ Response apply(Tables& tables, const EntryContext&, const ExpireSession& operati
                 operation.client, session->epoch, operation.epoch);
   }
   tables.erase_session(operation.client);
+  if (tables.partitioned()) {
+    GroupRow group = tables.group();
+    group.expired_at = entry.index;
+    tables.put(group);
+  }
   return Done{};
 }
 
 Response apply_once(Tables& tables, const Command& command,
                     const std::function<Response()>& execute) {
-  const auto found = tables.session(command.client);
+  const auto found = tables.partitioned() && command.route ? session_in_group(tables, command)
+                                                           : tables.session(command.client);
   if (!found || !serves(*found, command)) {
     return fail(
         Code::kUnknown,

@@ -1,8 +1,11 @@
+#include <utility>
+
 #include "core/base/check.h"
 #include "core/base/coding.h"
 #include "core/base/limits.h"
 #include "core/base/mutation.h"
 #include "core/namespace/btree.h"
+#include "core/namespace/groups/join.h"
 #include "core/namespace/import.h"
 #include "core/namespace/state_machine.h"
 #include "core/namespace/tables.h"
@@ -30,6 +33,7 @@ BTreeView without_sessions(const BTreeView& rows) {
 
 struct Snapshot::Rows {
   BTreeView view;
+  SlotRange slots = {};
 };
 
 Snapshot StateMachine::freeze() {
@@ -37,7 +41,16 @@ Snapshot StateMachine::freeze() {
   if (MUTANT("M15")) rows = without_sessions(rows);
   Snapshot snapshot;
   snapshot.applied_ = applied_;
-  snapshot.rows_ = std::make_shared<const Snapshot::Rows>(std::move(rows));
+  snapshot.rows_ = std::make_shared<const Snapshot::Rows>(std::move(rows), tables_->group().slots);
+  return snapshot;
+}
+
+std::optional<Snapshot> StateMachine::take_split() {
+  auto rows = std::exchange(tables_->split_off(), std::nullopt);
+  if (!rows) return std::nullopt;
+  Snapshot snapshot;
+  snapshot.applied_ = applied_;
+  snapshot.rows_ = std::make_shared<const Snapshot::Rows>(*std::move(rows));
   return snapshot;
 }
 
@@ -71,7 +84,8 @@ Snapshot::Exported Snapshot::next_rows(std::string& position, size_t bytes_max) 
     if (bytes >= bytes_max || ++seen > limits::kImportRowsMax) break;
     position = kBegun;
     position += at.key();
-    if (!is_exported(*key::parse(at.key()), at.value())) continue;
+    const key::Parsed key = *key::parse(at.key());
+    if (!is_exported(key, at.value()) || !is_owned(rows_->view, rows_->slots, key)) continue;
     bytes += at.key().size() + at.value().size();
     out.rows.push_back({std::string(at.key()), std::string(at.value())});
   }

@@ -2,8 +2,10 @@
 
 #include "core/base/check.h"
 #include "core/base/digest.h"
+#include "core/base/mutation.h"
 #include "core/namespace/adoption.h"
 #include "core/namespace/appends.h"
+#include "core/namespace/clearance/premises.h"
 #include "core/namespace/cluster.h"
 #include "core/namespace/cluster_version.h"
 #include "core/namespace/contents.h"
@@ -12,6 +14,8 @@
 #include "core/namespace/encryption/key_ring.h"
 #include "core/namespace/files.h"
 #include "core/namespace/garbage.h"
+#include "core/namespace/groups/execution.h"
+#include "core/namespace/groups/steps.h"
 #include "core/namespace/holds.h"
 #include "core/namespace/import.h"
 #include "core/namespace/known_blocks.h"
@@ -67,41 +71,43 @@ class AddressWriter {
   const placement::ClusterMap& map_;
 };
 
-Response execute(Tables& tables, const EntryContext& entry, const Operation& operation) {
-  return std::visit([&](const auto& op) { return dogfs::metadata::apply(tables, entry, op); },
-                    operation);
-}
-
 Response respond(Tables& tables, LogIndex index, const Command& command) {
   const bool create = std::holds_alternative<CreateCluster>(command.operation);
   if (!tables.created() && !create) {
     return fail(Code::kUnavailable, "the cluster is still being created; try again in a moment");
   }
   const uint32_t version = tables.created() ? tables.settings().settings.cluster_version : 0;
-  const EntryContext entry{.index = index,
-                           .wall = command.wall,
-                           .client = command.client,
-                           .asker = command.asker ? &*command.asker : nullptr,
-                           .holder = command.clearance ? command.clearance->holder : 0};
-  if (!leader_operation(command.operation)) {
-    return apply_once(tables, command, [&]() -> Response {
-      TRY_VOID(check_version(command, version));
-      TRY_VOID(check_not_importing(tables, command.operation));
-      return execute(tables, entry, command.operation);
-    });
-  }
+  const auto execute = [&]() -> Response {
+    TRY_VOID(check_version(command, version));
+    TRY_VOID(check_not_importing(tables, command.operation));
+    const EntryContext entry = context_of(index, command);
+    return tables.partitioned() ? execute_in_group(tables, entry, command)
+                                : execute_command(tables, entry, command);
+  };
+  if (!leader_operation(command.operation)) return apply_once(tables, command, execute);
   if (command.client) {
     return fail(Code::kInvalid, "{} is not an operation of a session",
                 operation_name(command.operation));
   }
-  TRY_VOID(check_version(command, version));
-  TRY_VOID(check_not_importing(tables, command.operation));
-  return execute(tables, entry, command.operation);
+  return execute();
 }
 
 }  // namespace
 
+Response execute_command(Tables& tables, const EntryContext& entry, const Command& command) {
+  const Clearance* clearance = command.client && command.clearance ? &*command.clearance : nullptr;
+  if (clearance != nullptr && !premises_hold(tables, *clearance) && !MUTANT("M220"))
+    return fail(outdated_premises());
+  Response response = std::visit(
+      [&](const auto& op) { return dogfs::metadata::apply(tables, entry, op); }, command.operation);
+  if (response && clearance != nullptr && !clearance->owned_path.empty())
+    give_owner(tables, *clearance);
+  return response;
+}
+
 StateMachine::StateMachine() : tables_(std::make_unique<Tables>()) {}
+StateMachine::StateMachine(Tables tables, LogIndex applied)
+    : tables_(std::make_unique<Tables>(std::move(tables))), applied_(applied) {}
 StateMachine::~StateMachine() = default;
 StateMachine::StateMachine(StateMachine&&) noexcept = default;
 StateMachine& StateMachine::operator=(StateMachine&&) noexcept = default;

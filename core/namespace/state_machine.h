@@ -36,7 +36,7 @@ class Snapshot {
   // after the last one. Pieces are made in order; `position` starts empty and is moved on.
   std::optional<std::string> next_piece(std::string& position, size_t bytes_max) const;
 
-  // The same for an export: no header, only rows that an import takes.
+  // The same for an export: no header, only rows that an import takes and that this group owns.
   struct Exported {
     std::vector<ImportedRow> rows;
     bool more = false;
@@ -53,6 +53,7 @@ class Snapshot {
 class StateMachine {
  public:
   StateMachine();
+  StateMachine(Tables tables, LogIndex applied);
   ~StateMachine();
   StateMachine(StateMachine&&) noexcept;
   StateMachine& operator=(StateMachine&&) noexcept;
@@ -69,6 +70,8 @@ class StateMachine {
   uint64_t digest() const;
 
   Snapshot freeze();
+  // The state of the group that the last entry has split off, if any. Given once.
+  std::optional<Snapshot> take_split();
   // Builds a state from the pieces of a snapshot: add() each in order, then complete(), which may
   // take long and run beside this machine's thread, then finish(), which alone replaces this state;
   // applied() then is the snapshot's. kCorrupt and kUnsupported leave it as it was.
@@ -134,6 +137,7 @@ class StateMachine {
 
   // The rows themselves, for check_invariants() and tests.
   const Tables& tables() const { return *tables_; }
+  Tables& tables() { return *tables_; }
 
  private:
   std::unique_ptr<Tables> tables_;

@@ -27,13 +27,6 @@ DentryRow must_decode_dentry(std::string_view bytes, InodeId directory) {
   return *row;
 }
 
-template <class Row>
-std::optional<Row> read(const BTreeView& rows, const std::string& key) {
-  const auto bytes = rows.find(key);
-  if (!bytes) return std::nullopt;
-  return must_decode<Row>(*bytes);
-}
-
 template <class T>
 Result<> verdict(const Result<T>& result) {
   if (!result) return fail(result.error());
@@ -65,6 +58,10 @@ Result<> check_value(const key::Parsed& key, std::string_view bytes) {
     case Tag::kSettings: return check_row<SettingsRow>(bytes);
     case Tag::kSession: return check_session_row(key.tail, bytes);
     case Tag::kTrust: return {};
+    case Tag::kShared:
+    case Tag::kLock:
+    case Tag::kGroup:
+    case Tag::kDecision: return check_group_row(key, bytes);
     case Tag::kNode: return verdict(placement::decode_node(bytes));
   }
   return fail(Code::kUnsupported, "a row of kind {} is not known to this build",
@@ -147,33 +144,53 @@ void note_retention(Tables::Retentions& all, FileHandle file, const FileRow& row
 
 // --- Reading ---
 
+std::optional<std::string_view> Tables::find(const std::string& key) const {
+  if (guard_ != nullptr) guard_->read(key);
+  return rows_.find(key);
+}
+
+template <class Row>
+std::optional<Row> Tables::read(const std::string& key) const {
+  const auto bytes = find(key);
+  if (!bytes) return std::nullopt;
+  return must_decode<Row>(*bytes);
+}
+
+void Tables::guard_directory(InodeId directory) const {
+  if (guard_ != nullptr) guard_->read(key::directory(directory));
+}
+
 std::optional<DirectoryRow> Tables::directory(InodeId id) const {
-  return read<DirectoryRow>(rows_, key::directory(id));
+  return read<DirectoryRow>(key::directory(id));
 }
 std::optional<DentryRow> Tables::dentry(InodeId directory, std::string_view name) const {
-  const auto bytes = rows_.find(key::dentry(directory, name));
+  const auto bytes = find(key::dentry(directory, name));
   if (!bytes) return std::nullopt;
   return must_decode_dentry(*bytes, directory);
 }
 std::optional<FileRow> Tables::file(FileHandle file) const {
-  return read<FileRow>(rows_, key::file(file));
+  return read<FileRow>(key::file(file));
 }
 std::optional<BlockRow> Tables::block(BlockId block) const {
-  return read<BlockRow>(rows_, key::block(block));
+  return read<BlockRow>(key::block(block));
 }
 std::optional<ReferrerRow> Tables::referrer(BlockId block, InodeId file) const {
-  return read<ReferrerRow>(rows_, key::referrer(block, file));
+  return read<ReferrerRow>(key::referrer(block, file));
 }
 
 std::optional<KnownRow> Tables::known(InodeId directory, const Sha256Digest& digest) const {
-  return read<KnownRow>(rows_, key::known(directory, digest));
+  return read<KnownRow>(key::known(directory, digest));
 }
 
-bool Tables::referred(BlockId block) const {
-  const auto at = rows_.seek(key::referrer(block, InodeId(0)));
-  if (!at.valid()) return false;
-  const auto parsed = must_parse(at.key());
-  return parsed.id == block.value && parsed.tag == Tag::kReferrer;
+bool Tables::referred(BlockId block) const { return first_referrer(block, InodeId()).has_value(); }
+
+std::optional<FileHandle> Tables::first_referrer(BlockId block, InodeId from) const {
+  const KeyInterval keys{key::referrer(block, from), key::all_of(block.value, Tag::kReferrer).end};
+  if (guard_ != nullptr) guard_->read_first(keys, SlotRange::of(slot_of(block)));
+  const auto at = rows_.seek(keys.begin);
+  if (!at.valid() || at.key() >= keys.end) return std::nullopt;
+  return FileHandle{must_decode<ReferrerRow>(at.value()).home,
+                    key::file_of(must_parse(at.key()).tail)};
 }
 
 std::optional<SessionRow> Tables::session(ClientId client) const {
@@ -181,11 +198,12 @@ std::optional<SessionRow> Tables::session(ClientId client) const {
   return found == sessions_.end() ? std::nullopt : std::optional(found->second);
 }
 SlotRow Tables::slot(Slot slot) const {
+  if (guard_ != nullptr) guard_->read(key::slot(slot));
   const auto found = slots_.find(slot);
   return found == slots_.end() ? SlotRow() : found->second;
 }
 std::optional<OutboxRow> Tables::outbox(Slot slot, OutboxKind kind, uint64_t id) const {
-  return read<OutboxRow>(rows_, key::outbox(slot, kind, id));
+  return read<OutboxRow>(key::outbox(slot, kind, id));
 }
 
 std::optional<Response> Tables::result(ClientId client, RequestId request) const {
@@ -203,11 +221,47 @@ std::optional<Tables::Entry> Tables::next_entry(InodeId directory, std::string_v
 }
 
 std::optional<Tables::Entry> Tables::first_entry(InodeId directory, std::string_view from) const {
-  const auto at = rows_.seek(key::dentry(directory, from));
-  if (!at.valid()) return std::nullopt;
-  const auto parsed = must_parse(at.key());
-  if (parsed.id != directory.value || parsed.tag != Tag::kDentry) return std::nullopt;
-  return Entry{std::string(parsed.tail), must_decode_dentry(at.value(), directory)};
+  const KeyInterval keys{key::dentry(directory, from),
+                         key::all_of(directory.value, Tag::kDentry).end};
+  guard_directory(directory);
+  if (guard_ != nullptr) guard_->read_first(keys, slots_of_names(directory, shared(directory)));
+  return entry_among(directory, keys);
+}
+
+std::optional<Tables::Entry> Tables::first_version(InodeId directory, std::string_view name,
+                                                   uint64_t sequence) const {
+  const KeyInterval keys{key::dentry(directory, version_name(name, sequence)),
+                         key::dentry(directory, version_name(name, 0)) + '\0'};
+  if (guard_ != nullptr) guard_->read_first(keys, SlotRange::of(slot_of_name(directory, name)));
+  return entry_among(directory, keys);
+}
+
+std::optional<Tables::Entry> Tables::entry_among(InodeId directory, const KeyInterval& keys) const {
+  const auto at = rows_.seek(keys.begin);
+  if (!at.valid() || at.key() >= keys.end) return std::nullopt;
+  return Entry{std::string(must_parse(at.key()).tail), must_decode_dentry(at.value(), directory)};
+}
+
+bool Tables::is_multipart_upload(const MultipartUpload& upload) const {
+  guard_directory(upload.id);
+  return multipart_uploads_.contains(upload);
+}
+
+const std::set<Tables::MultipartUpload>& Tables::multipart_uploads(InodeId uploads) const {
+  if (guard_ == nullptr) return multipart_uploads_;
+  for (auto at = next_entry(uploads, ""); at; at = next_entry(uploads, at->name))
+    if (at->dentry.kind == EntryKind::kDirectory) guard_directory(at->dentry.id);
+  return multipart_uploads_;
+}
+
+bool Tables::is_held(FileHandle file) const {
+  if (guard_ != nullptr) guard_->read_facts(file);
+  return holds_.contains(file);
+}
+
+InodeId Tables::directory_of_unsealed(FileHandle file) const {
+  if (guard_ != nullptr) guard_->read_facts(file);
+  return unsealed_.at(file);
 }
 
 bool Tables::keeps_objects() const {
@@ -216,16 +270,18 @@ bool Tables::keeps_objects() const {
 
 std::optional<VersionIdRow> Tables::version_id(InodeId directory, std::string_view name,
                                                std::string_view id) const {
-  return read<VersionIdRow>(rows_, key::version_id(directory, name, id));
+  return read<VersionIdRow>(key::version_id(directory, name, id));
 }
 
 const BucketSettings& Tables::bucket(InodeId directory) const {
   static constexpr BucketSettings kNone;
+  guard_directory(directory);
   const auto found = buckets_.find(directory);
   return found == buckets_.end() ? kNone : found->second;
 }
 
 bool Tables::implied(InodeId directory) const {
+  guard_directory(directory);
   const auto found = directories_.find(directory);
   return found != directories_.end() && found->second.implied;
 }
@@ -233,10 +289,10 @@ bool Tables::implied(InodeId directory) const {
 // --- Writing ---
 
 void Tables::put(InodeId directory, const DirectoryRow& row) {
-  const bool existed = directories_.contains(directory);
   const bool was_implied = implied(directory);
+  const bool existed = directories_.contains(directory);
   write(key::directory(directory), encode(row));
-  if (existed && was_implied != implied(directory))
+  if (existed && was_implied != implied(directory) && counts_name_of(directory))
     count_upwards(row.parent, {.keys = 1}, was_implied ? 1 : -1);
 }
 void Tables::put(InodeId directory, std::string_view name, std::string_view id,
@@ -246,21 +302,31 @@ void Tables::put(InodeId directory, std::string_view name, std::string_view id,
 void Tables::erase_version_id(InodeId directory, std::string_view name, std::string_view id) {
   erase(key::version_id(directory, name, id));
 }
+// A guard may end the operation, and must do so before a name and its sums are half changed.
+void Tables::guard_naming(InodeId directory, std::string_view name, const DentryRow* entry) const {
+  if (guard_ == nullptr) return;
+  if (const auto old = dentry(directory, name)) guard_->link(*old);
+  if (entry != nullptr) guard_->link(*entry);
+  guard_->write(key::dentry(directory, name), {});
+}
+
 void Tables::put(InodeId directory, std::string_view name, const DentryRow& row) {
+  guard_naming(directory, name, &row);
   std::optional<DentryRow> before;
   write(key::dentry(directory, name), encode(row, directory),
         [&](std::string_view old) { before = must_decode_dentry(old, directory); });
-  if (before) count_entry(directory, *before, -1, is_version_name(name));
-  count_entry(directory, row, 1, is_version_name(name));
+  if (before) count_entry(directory, name, *before, -1);
+  count_entry(directory, name, row, 1);
 }
 void Tables::put(FileHandle file, const FileRow& row) {
   write(key::file(file), encode(row, keeps_objects()));
 }
 void Tables::resize(InodeId directory, FileHandle file, const FileRow& row) {
   const DentryRow entry{.kind = EntryKind::kFile, .id = file.file, .home = file.home};
-  count_entry(directory, entry, -1);
+  if (guard_ != nullptr) guard_->write(key::file(file), directory);
+  count_named(directory, entry, -1);
   put(file, row);
-  count_entry(directory, entry, 1);
+  count_named(directory, entry, 1);
 }
 void Tables::put(BlockId block, const BlockRow& row) { write(key::block(block), encode(row)); }
 void Tables::put(BlockId block, InodeId file, const ReferrerRow& row) {
@@ -288,7 +354,8 @@ void Tables::erase_directory(InodeId directory) {
 void Tables::erase_dentry(InodeId directory, std::string_view name) {
   const auto entry = dentry(directory, name);
   CHECK(entry.has_value(), "erasing a name that is not there");
-  count_entry(directory, *entry, -1, is_version_name(name));
+  guard_naming(directory, name, nullptr);
+  count_entry(directory, name, *entry, -1);
   erase(key::dentry(directory, name));
 }
 void Tables::erase_file(FileHandle file) { erase(key::file(file)); }
@@ -319,12 +386,19 @@ void Tables::erase_session(ClientId client) {
   erase_range(key::session(client), last_result + std::string(1, '\0'));
 }
 
-bool Tables::has_inodes(Slot slot_number, uint64_t count) const {
-  return slot(slot_number).next_inode + count <= kCounterEnd;
+// The counters of other groups are not read for this: none of them is near its end.
+bool Tables::has_inodes(Slot slot, uint64_t count) const {
+  const auto found = local().slots_.find(slot);
+  return found == local().slots_.end() || found->second.next_inode + count <= kCounterEnd;
 }
 
-bool Tables::has_blocks(Slot slot_number, size_t count) const {
-  return slot(slot_number).next_block + count <= kCounterEnd;
+bool Tables::has_blocks(Slot slot, size_t count) const {
+  const auto found = local().slots_.find(slot);
+  return found == local().slots_.end() || found->second.next_block + count <= kCounterEnd;
+}
+
+FileHandle Tables::new_file(InodeId directory, std::string_view name) {
+  return {directory, new_inode(slot_of_name(directory, name))};
 }
 
 InodeId Tables::new_inode(Slot slot_number) {
@@ -332,6 +406,7 @@ InodeId Tables::new_inode(Slot slot_number) {
   CHECK(row.next_inode < kCounterEnd);
   const auto id = compose_id<InodeId>(slot_number, settings_.settings.incarnation, row.next_inode);
   ++row.next_inode;
+  if (guard_ != nullptr) guard_->give_out(id.value, Tag::kFile);
   put(slot_number, row);
   return id;
 }
@@ -341,6 +416,7 @@ BlockId Tables::new_block(Slot slot_number) {
   CHECK(row.next_block < kCounterEnd);
   const auto id = compose_id<BlockId>(slot_number, settings_.settings.incarnation, row.next_block);
   ++row.next_block;
+  if (guard_ != nullptr) guard_->give_out(id.value, Tag::kBlock);
   put(slot_number, row);
   return id;
 }
@@ -373,6 +449,7 @@ void Tables::write_nodes_since(MapVersion before) {
 
 void Tables::write(const std::string& key, std::string_view value,
                    const BTree::Replaced& replaced) {
+  if (guard_ != nullptr) guard_->write(key, {});
   const auto parsed = must_parse(key);
   rows_.put(key, value, [&](std::string_view old) {
     if (replaced) replaced(old);
@@ -382,6 +459,7 @@ void Tables::write(const std::string& key, std::string_view value,
 }
 
 void Tables::erase(const std::string& key) {
+  if (guard_ != nullptr) guard_->write(key, {});
   const auto parsed = must_parse(key);
   const bool erased =
       rows_.erase(key, [&](std::string_view old) { account(parsed, old, Act::kErased); });
@@ -390,8 +468,13 @@ void Tables::erase(const std::string& key) {
 
 void Tables::account(const key::Parsed& parsed, std::string_view value, Act act) {
   const int sign = act == Act::kWritten ? 1 : -1;
-  count_row(counters_, parsed, value, sign);
+  count(row_bytes_, sign, sizeof(parsed.id) + 1 + parsed.tail.size() + value.size());
+  if (counts_row(parsed)) count_row(counters_, parsed, value, sign);
   switch (parsed.tag) {
+    case Tag::kShared:
+    case Tag::kLock:
+    case Tag::kGroup:
+    case Tag::kDecision: return account_group_row(parsed, value, sign);
     case Tag::kFile: return account_upload(parsed, value, sign);
     case Tag::kDirectory: return account_directory(InodeId(parsed.id), value, sign);
     case Tag::kDentry: return account_old_versions(parsed, value, sign);
@@ -403,6 +486,7 @@ void Tables::account(const key::Parsed& parsed, std::string_view value, Act act)
     case Tag::kSession: return account_session(parsed, value, act);
     case Tag::kSlot:
       if (sign > 0) slots_[slot_of(InodeId(parsed.id))] = must_decode<SlotRow>(value);
+      if (act == Act::kErased) slots_.erase(slot_of(InodeId(parsed.id)));
       return;
     case Tag::kSettings:
       if (sign > 0) settings_ = must_decode<SettingsRow>(value);
@@ -414,22 +498,29 @@ void Tables::account(const key::Parsed& parsed, std::string_view value, Act act)
 // --- What directories hold ---
 
 Use Tables::use(InodeId directory) const {
+  if (guard_ != nullptr) guard_->read_sum(directory);
+  return own_use(directory);
+}
+
+Use Tables::own_use(InodeId directory) const {
   const auto found = directories_.find(directory);
   return found == directories_.end() ? Use() : found->second.below;
 }
 
 InodeId Tables::parent(InodeId directory) const {
+  guard_directory(directory);
   const auto found = directories_.find(directory);
   return found == directories_.end() ? InodeId(0) : found->second.parent;
 }
 
 std::optional<RingKey> Tables::ring_key(uint32_t id) const {
-  return read<RingKey>(rows_, key::ring_key(id));
+  return read<RingKey>(key::ring_key(id));
 }
 
 void Tables::put(const RingKey& row) { write(key::ring_key(row.id), encode(row)); }
 
 const Layout& Tables::layout(InodeId directory) const {
+  guard_directory(directory);
   const auto found = directories_.find(directory);
   CHECK(found != directories_.end(), "directory {} has a name and no row", directory);
   return found->second.layout;
@@ -446,11 +537,22 @@ Use Tables::use_of(const DentryRow& entry) const {
   return out;
 }
 
-void Tables::count_entry(InodeId directory, const DentryRow& entry, int sign, bool version) {
+// The copy of a directory's name carries this group's part of its sum upwards, and nothing else.
+void Tables::count_entry(InodeId directory, std::string_view name, const DentryRow& entry,
+                         int sign) {
+  if (counts_name(directory, name))
+    count_named(directory, entry, sign, is_version_name(name));
+  else if (entry.kind == EntryKind::kDirectory && entry.id != packs_)
+    count_upwards(directory, own_use(entry.id), sign);
+}
+
+void Tables::count_named(InodeId directory, const DentryRow& entry, int sign, bool version) {
   if (packs_ && entry.id == packs_) return;
   Use amount{.bytes = 0, .entries = 1, .versions = version ? 1u : 0u, .keys = version ? 0u : 1u};
   if (entry.kind == EntryKind::kDirectory) {
-    amount = use_of(entry);
+    amount = own_use(entry.id);
+    ++amount.entries;
+    amount.keys += implied(entry.id) ? 0 : 1;
   } else if (const auto row = file(entry.file())) {
     amount.bytes = row->length();
     if (row->unsealed()) note_unsealed(directory, entry, sign);
@@ -463,7 +565,8 @@ void Tables::count_entry(InodeId directory, const DentryRow& entry, int sign, bo
 
 // The bound ends the walk when a planted bug has made a loop.
 void Tables::count_upwards(InodeId directory, const Use& amount, int sign) {
-  for (size_t steps = 0; directory && steps < directories_.size(); ++steps) {
+  for (size_t steps = 0; directory && steps <= directories_.size(); ++steps) {
+    if (guard_ != nullptr) guard_->count(directory);
     const auto here = directories_.find(directory);
     if (here == directories_.end()) return;
     count(here->second.below, sign, amount);
@@ -525,7 +628,7 @@ Tables::UseScan Tables::scan_uses() const {
     if (parsed.tag == Tag::kDirectory) out.uses[id];
     if (parsed.tag != Tag::kDentry) continue;
     const DentryRow entry = must_decode_dentry(at.value(), id);
-    if (packs_ && entry.id == packs_) continue;
+    if ((packs_ && entry.id == packs_) || !counts_name(id, parsed.tail)) continue;
     Use& use = out.uses[id];
     ++use.entries;
     if (is_version_name(parsed.tail))
@@ -566,6 +669,7 @@ uint64_t Tables::sum_upwards(std::map<InodeId, Use>& uses) const {
 }
 
 void Tables::finish_restore() {
+  if (partitioned()) counters_ = scan_counters();  // rows came before that of the group
   auto scan = scan_uses();
   for (const auto& [id, use] : scan.uses) {
     const auto known = directories_.find(id);
@@ -650,13 +754,15 @@ Result<> Tables::check(const key::Parsed& key, std::string_view value) {
   return check_value(key, value);
 }
 
-Result<> Tables::restore(std::string_view key, std::string_view value) {
+Result<> Tables::check(std::string_view key, std::string_view value) {
   const auto parsed = key::parse(key);
-  if (!parsed) {
-    return fail(Code::kUnsupported, "a key of {} bytes is not known to this build", key.size());
-  }
-  TRY_VOID(check_value(*parsed, value));
-  if (parsed->tag == Tag::kNode) map_.restore(*placement::decode_node(value));
+  if (parsed) return check_value(*parsed, value);
+  return fail(Code::kUnsupported, "a key of {} bytes is not known to this build", key.size());
+}
+
+Result<> Tables::restore(std::string_view key, std::string_view value) {
+  TRY_VOID(check(key, value));
+  if (key::tag_of(key) == Tag::kNode) map_.restore(*placement::decode_node(value));
   write(std::string(key), value);
   return {};
 }
@@ -664,7 +770,8 @@ Result<> Tables::restore(std::string_view key, std::string_view value) {
 Counters Tables::scan_counters() const {
   Counters counters;
   for (auto at = rows_.seek(""); at.valid(); at.next()) {
-    count_row(counters, must_parse(at.key()), at.value(), 1);
+    const auto parsed = must_parse(at.key());
+    if (counts_row(parsed)) count_row(counters, parsed, at.value(), 1);
   }
   return counters;
 }

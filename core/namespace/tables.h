@@ -14,10 +14,13 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/base/error.h"
 #include "core/base/ids.h"
 #include "core/namespace/btree.h"
+#include "core/namespace/groups/holders.h"
+#include "core/namespace/groups/row_guard.h"
 #include "core/namespace/objects/bucket_settings.h"
 #include "core/namespace/queries.h"
 #include "core/namespace/schema.h"
@@ -45,7 +48,7 @@ class Tables {
   std::optional<OutboxRow> outbox(Slot slot, OutboxKind kind, uint64_t id) const;
   const SettingsRow& settings() const { return settings_; }
   bool created() const { return static_cast<bool>(settings_.settings.cluster); }
-  const placement::ClusterMap& map() const { return map_; }
+  const placement::ClusterMap& map() const { return local().map_; }
   const placement::Strategy& strategy() const;
   // The first dentry of a directory whose name sorts after `after`; nothing behind the last.
   struct Entry {
@@ -56,13 +59,18 @@ class Tables {
   // The first from this name on, hidden names (objects/hidden_names.h) included.
   std::optional<Entry> first_entry(InodeId directory, std::string_view from) const;
 
+  // The newest noncurrent version of a name, of those up to this sequence.
+  std::optional<Entry> first_version(InodeId directory, std::string_view name,
+                                     uint64_t sequence) const;
+  // The first file from this id on in the set of those that refer to a block.
+  std::optional<FileHandle> first_referrer(BlockId block, InodeId from) const;
   // The cluster has kObjectRowsVersion.
   bool keeps_objects() const;
   std::optional<VersionIdRow> version_id(InodeId directory, std::string_view name,
                                          std::string_view id) const;
   // Of a directory of the root; the defaults for all else.
   const BucketSettings& bucket(InodeId directory) const;
-  bool any_versioning() const { return versioned_buckets_ > 0; }
+  bool any_versioning() const { return local().versioned_buckets_ > 0 || own_ != nullptr; }
   // It exists only for the keys below it.
   bool implied(InodeId directory) const;
   // Directories with the label of a key, by the directory that they are in.
@@ -72,10 +80,14 @@ class Tables {
     InodeId id;
     auto operator<=>(const MultipartUpload&) const = default;
   };
-  const std::set<MultipartUpload>& multipart_uploads() const { return multipart_uploads_; }
+  bool is_multipart_upload(const MultipartUpload& upload) const;
+  // At least all of those in this directory.
+  const std::set<MultipartUpload>& multipart_uploads(InodeId uploads) const;
   // Directories that have a directory kOldVersions.
-  const std::set<InodeId>& old_version_holders() const { return old_version_holders_; }
-  bool is_held(FileHandle file) const { return holds_.contains(file); }
+  const std::set<InodeId>& old_version_holders() const { return backlog(old_version_holders_); }
+  bool is_held(FileHandle file) const;
+  // The directory that has the name of a file whose last block is not sealed.
+  InodeId directory_of_unsealed(FileHandle file) const;
 
   // What lies below a directory, itself not counted; nothing for one that is not there.
   Use use(InodeId directory) const;
@@ -88,13 +100,13 @@ class Tables {
   // The directory of packs, which no directory above it counts; 0: there is none.
   InodeId packs() const { return packs_; }
   // Some directory has a quota.
-  bool any_quota() const { return quotas_ > 0; }
+  bool any_quota() const { return quotas_ > 0 || own_ != nullptr; }
   std::optional<RingKey> ring_key(uint32_t id) const;
 
   const BTreeView& rows() const { return rows_; }
   const Counters& counters() const { return counters_; }
   // Keys of the outbox rows that RemoveStep works on, and of those of garbage per slot.
-  const std::set<std::string>& removals() const { return removals_; }
+  const std::set<std::string>& removals() const { return backlog(removals_); }
   const std::map<Slot, uint64_t>& garbage_slots() const { return garbage_slots_; }
   const std::map<FileHandle, OpenUpload>& uploads() const { return uploads_; }
   const std::map<ClientId, SessionRow>& sessions() const { return sessions_; }
@@ -108,7 +120,7 @@ class Tables {
   const std::map<FileHandle, InodeId>& unsealed() const { return unsealed_; }
   // Files whose retention is not released, by its clock, and the directory that has their name.
   using Retentions = std::map<std::pair<uint64_t, FileHandle>, InodeId>;
-  const Retentions& retentions() const { return retentions_; }
+  const Retentions& retentions() const { return backlog(retentions_); }
 
   // --- Writing ---
   // Whether a directory is implied may change only while it has a name.
@@ -158,12 +170,16 @@ class Tables {
   // Fresh ids of a slot, which must have some.
   InodeId new_inode(Slot slot);
   BlockId new_block(Slot slot);
+  // Ids for a file or a directory that is to get this name.
+  FileHandle new_file(InodeId directory, std::string_view name);
+  InodeId new_directory(InodeId parent, std::string_view name);
   // The slot of a directory about to be made in a directory of `parent`'s slot. It has ids left.
   Slot new_directory_slot(Slot parent);
 
   BTreeView freeze() { return rows_.freeze(); }
   // Whether a row may be restored.
   static Result<> check(const key::Parsed& key, std::string_view value);
+  static Result<> check(std::string_view key, std::string_view value);
   // A row of a snapshot. kUnsupported and kCorrupt as decode(); also for bytes that are no key.
   Result<> restore(std::string_view key, std::string_view value);
   // After the last of them: what directories hold.
@@ -185,7 +201,52 @@ class Tables {
   };
   UseScan scan_uses() const;
 
+  // --- Groups (groups/README.md); in groups/group_tables.cc ---
+
+  bool partitioned() const { return !group_.slots.all(); }
+  const GroupRow& group() const { return group_; }
+  void set_guard(RowGuard* guard) const { guard_ = guard; }
+  // Empty tables that borrow the settings and the cluster map of `own`, for a JointView.
+  static Tables view_over(const Tables& own, uint64_t clock);
+  // Of a view: the tables of its own group. Otherwise these.
+  const Tables& local() const { return own_ != nullptr ? *own_ : *this; }
+
+  // No guard hears of the reads from here on.
+  const SharedDirectory* shared(InodeId directory) const;
+  std::optional<SharedFile> shared(FileHandle file) const;
+  Marks marks() const;
+  uint32_t depth(InodeId directory) const;
+  // The part of use() that the names of this group make.
+  Use own_use(InodeId directory) const;
+  uint32_t holds_on(FileHandle file) const { return static_cast<uint32_t>(holds_.count(file)); }
+  const std::map<TransactionId, LockRow>& locks() const { return locks_; }
+  const std::set<TransactionId>& decisions() const { return decisions_; }
+  std::optional<DecisionRow> decision(const TransactionId& transaction) const;
+  uint64_t shared_directories() const { return shared_directories_.size(); }
+  uint64_t row_bytes() const { return row_bytes_; }
+  // Rises when install() may have changed the users.
+  uint64_t user_changes() const { return user_changes_; }
+
+  Slot slot_of_name(InodeId directory, std::string_view name) const;
+  void put(const GroupRow& row);
+  void mark(InodeId directory, const std::optional<SharedDirectory>& shared);
+  void mark(FileHandle file, const std::optional<SharedFile>& shared);
+  // Writes or erases a row that is no name, and changes no sum.
+  void put_row(const std::string& key, const std::optional<std::string>& value);
+  // Writes rows of any kind, each at most once, in any order.
+  void install(const std::vector<RowWrite>& writes);
+  // The rows of the group that the last entry split off, until somebody takes them.
+  std::optional<BTreeView>& split_off() { return split_off_; }
+
+  // For a view: what is so in the groups.
+  void load(const std::string& key, std::string_view value);
+  void load_use(InodeId directory, const Use& use);
+  void load_facts(FileHandle file, uint32_t holds, InodeId unsealed_in);
+  void load_retentions(const Retentions& retentions, size_t most);
+
  private:
+  class Installation;
+
   // A block of a pack.
   struct PackBlock {
     uint64_t live = 0;    // bytes of it that files have
@@ -200,7 +261,26 @@ class Tables {
   // Adds what each directory holds to all above it; returns the steps that took.
   uint64_t sum_upwards(std::map<InodeId, Use>& uses) const;
   // Adds what the entry holds to the directory and all above it, or takes it away.
-  void count_entry(InodeId directory, const DentryRow& entry, int sign, bool version = false);
+  void count_entry(InodeId directory, std::string_view name, const DentryRow& entry, int sign);
+  // The same for a name of this group.
+  void count_named(InodeId directory, const DentryRow& entry, int sign, bool version = false);
+  // Copies of rows and names count in the group that owns them.
+  bool counts_all() const { return own_ != nullptr || !partitioned(); }
+  bool counts_name(InodeId directory, std::string_view name) const;
+  bool counts_name_of(InodeId directory) const;
+  bool counts_row(const key::Parsed& key) const;
+
+  std::optional<std::string_view> find(const std::string& key) const;
+  template <class Row>
+  std::optional<Row> read(const std::string& key) const;
+  std::optional<Entry> entry_among(InodeId directory, const KeyInterval& keys) const;
+  void guard_directory(InodeId directory) const;
+  void guard_naming(InodeId directory, std::string_view name, const DentryRow* entry) const;
+  template <class Work>
+  const Work& backlog(const Work& work) const {
+    if (guard_ != nullptr) guard_->read_backlog();
+    return work;
+  }
   void count_upwards(InodeId directory, const Use& amount, int sign);
   void note_unsealed(InodeId directory, const DentryRow& entry, int sign);
   enum class Act { kWritten, kReplaced, kErased };
@@ -222,6 +302,7 @@ class Tables {
   void account_append(BlockId block, std::string_view value, int sign);
   void account_pack_block(BlockId block, std::string_view value, int sign);
   void account_referrer(BlockId block, std::string_view value, int sign);
+  void account_group_row(const key::Parsed& parsed, std::string_view value, int sign);
   void note_sparse(BlockId block);
 
   BTree rows_;
@@ -248,6 +329,16 @@ class Tables {
   SettingsRow settings_;
   std::shared_ptr<ImportCheck> import_check_;
   placement::ClusterMap map_;
+  GroupRow group_;
+  std::map<InodeId, SharedDirectory> shared_directories_;
+  uint64_t shared_files_ = 0;
+  std::map<TransactionId, LockRow> locks_;
+  std::set<TransactionId> decisions_;
+  uint64_t user_changes_ = 0;
+  uint64_t row_bytes_ = 0;
+  std::optional<BTreeView> split_off_;
+  const Tables* own_ = nullptr;  // of a view
+  mutable RowGuard* guard_ = nullptr;
 };
 
 }  // namespace dogfs::metadata

@@ -7,6 +7,7 @@
 #include "core/namespace/cluster_version.h"
 #include "core/namespace/directories.h"
 #include "core/namespace/garbage.h"
+#include "core/namespace/groups/step_size.h"
 #include "core/namespace/objects/locks.h"
 #include "core/namespace/path.h"
 #include "core/namespace/trash_origin.h"
@@ -17,12 +18,23 @@ namespace {
 constexpr std::string_view kName = ".trash";
 constexpr std::string_view kPath = "/.trash";
 constexpr size_t kClockDigits = 12;
+constexpr uint64_t kClocksApartSecondsMax = 3600;  // of two groups
 constexpr std::string_view kHex = "0123456789abcdef";
 constexpr uint32_t kVersion = 2;  // of clusters that have a trash
 
 std::optional<InodeId> find_trash(const Tables& tables) {
   const auto entry = tables.dentry(kRootDirectory, kName);
   if (!entry || entry->kind != EntryKind::kDirectory) return std::nullopt;
+  return entry->id;
+}
+
+// One group empties the trash. It holds the name, too.
+std::optional<InodeId> trash_of_group(const Tables& tables) {
+  const auto name = tables.local().rows().find(key::dentry(kRootDirectory, kName));
+  const auto entry =
+      name ? decode_dentry(*name, kRootDirectory) : DentryRow{.kind = EntryKind::kFile};
+  if (entry->kind != EntryKind::kDirectory || !tables.group().slots.contains(slot_of(entry->id)))
+    return std::nullopt;
   return entry->id;
 }
 
@@ -54,12 +66,18 @@ std::string remover(const Asker* asker) {
 }
 static_assert(3 * limits::kUserNameBytesMax + kClockDigits + 20 + 17 < limits::kNameBytesMax);
 
+struct TrashStamp {
+  uint64_t clock = 0;
+  uint64_t index = 0;
+};
+
 // As much of the name as fits, by whole characters.
-std::string name_in_trash(const Tables& tables, const EntryContext& entry, const Resolved& target) {
+std::string name_in_trash(const Tables& tables, const EntryContext& entry, const Resolved& target,
+                          TrashStamp stamp) {
   const bool has_origin = is_guarded(tables) && target.directories.size() > 1;
-  std::string out = fmt::format(
-      "{:0{}x}-{:x}{}{}-", tables.settings().trash_clock, kClockDigits, entry.index.value,
-      has_origin ? trash_origin_text(target.directories[1]) : "", remover(entry.asker));
+  std::string out =
+      fmt::format("{:0{}x}-{:x}{}{}-", stamp.clock, kClockDigits, stamp.index,
+                  has_origin ? trash_origin_text(target.directories[1]) : "", remover(entry.asker));
   std::string_view name = target.name;
   while (!name.empty()) {
     const size_t length = std::max<size_t>(1, utf8_length(name));
@@ -78,6 +96,23 @@ std::optional<uint64_t> clock_of(std::string_view name) {
   uint64_t clock = 0;
   std::from_chars(name.data(), name.data() + kClockDigits, clock, 16);
   return clock;
+}
+
+// Names sort in the order of removal. Groups have logs and clocks of their own, so there the index
+// is a count of the trash's slot, above every log index, and no earlier name has a later clock.
+TrashStamp next_trash_stamp(Tables& tables, const EntryContext& entry, InodeId trash) {
+  constexpr uint64_t kAboveLogIndexes = uint64_t{1} << 47;
+  TrashStamp stamp{tables.settings().trash_clock, entry.index.value};
+  if (!tables.partitioned()) return stamp;
+  stamp.index = kAboveLogIndexes + counter_of(tables.new_inode(slot_of(trash)));
+  for (;;) {
+    const auto later =
+        tables.next_entry(trash, fmt::format("{:0{}x}", stamp.clock + 1, kClockDigits));
+    const auto clock = later ? clock_of(later->name) : std::nullopt;
+    // A name from somebody else, or from before an import, may say any time.
+    if (!clock || *clock - stamp.clock > kClocksApartSecondsMax) return stamp;
+    stamp.clock = *clock;
+  }
 }
 
 // What remover() gave when the entry was removed.
@@ -112,6 +147,20 @@ void drop(Tables& tables, const EntryContext& entry, InodeId trash, const Tables
   } else {
     drop_file(tables, entry, slot_of(trash), found.dentry.file());
   }
+}
+
+// A transaction carries the rows of the files in one log entry, so their size bounds its step.
+size_t trash_step(const Tables& tables, const std::vector<Tables::Entry>& due) {
+  const size_t most = std::min(due.size(), limits::kTrashStepMax);
+  if (!tables.partitioned()) return most;
+  size_t count = 0;
+  for (size_t bytes = 0; count < most; ++count) {
+    const DentryRow& entry = due[count].dentry;
+    bytes += kTransactionRowBytes;
+    if (entry.kind == EntryKind::kFile) bytes += encode(*tables.file(entry.file())).size();
+    if (count > 0 && bytes > kTransactionStepBytes) break;
+  }
+  return count;
 }
 
 // Names that are due, in order, at most one more than a step may drop.
@@ -209,11 +258,12 @@ void move_to_trash(Tables& tables, const EntryContext& entry, const Resolved& ta
   if (tables.settings().settings.cluster_version >= kOriginsVersion) {
     removed.removed = Removal{.path = std::string(path), .at = entry.wall};
   }
-  tables.put(trash, name_in_trash(tables, entry, target), removed);
+  const TrashStamp stamp = next_trash_stamp(tables, entry, trash);
+  tables.put(trash, name_in_trash(tables, entry, target, stamp), removed);
 }
 
 bool trash_pending(const Tables& tables) {
-  const auto trash = find_trash(tables);
+  const auto trash = trash_of_group(tables);
   return trash && tables.next_entry(*trash, "").has_value();
 }
 
@@ -246,11 +296,12 @@ Response apply(Tables& tables, const EntryContext& entry, const AdvanceTrash& op
   settings.trash_clock = operation.to;
   tables.put(settings);
   release_retentions(tables, entry);
-  const auto trash = find_trash(tables);
+  const auto trash = trash_of_group(tables);
   if (!trash) return StepTaken{};
   auto entries = due(tables, *trash);
-  const bool more = entries.size() > limits::kTrashStepMax;
-  entries.resize(std::min(entries.size(), limits::kTrashStepMax));
+  const size_t step = trash_step(tables, entries);
+  const bool more = entries.size() > step;
+  entries.resize(step);
   for (const auto& found : entries) drop(tables, entry, *trash, found);
   return StepTaken{.entries = static_cast<uint32_t>(entries.size()), .more = more};
 }

@@ -107,7 +107,7 @@ PlacedBlock allocate(Tables& tables, FileHandle file, const std::vector<NodeId>&
                  .shards = {},
                  .cell_bytes = row.cell_bytes};
   for (const NodeId server : servers) block.shards.push_back({.node = server});
-  const BlockId id = tables.new_block(slot_of(file.home));
+  const BlockId id = tables.new_block(slot_of(file.file));
   tables.put(id, block);
   const uint64_t offset = end_of(row.extents);
   row.extents.push_back({.file_offset = offset, .length = length, .block = id, .block_offset = 0});
@@ -230,7 +230,7 @@ Response apply(Tables& tables, const EntryContext& entry, const StartUpload& ope
                                           .block_bytes = operation.block_bytes,
                                           .cell_bytes = operation.cell_bytes}));
   TRY_VOID(placement::check_fits(tables.map(), layout.policy));
-  const FileHandle file{to.home(), tables.new_inode(slot_of(to.home()))};
+  const FileHandle file = tables.new_file(to.home(), to.name());
   FileRow row{.state = FileState::kUpload,
               .policy = {},
               .modified = entry.wall,
@@ -253,7 +253,7 @@ Response apply(Tables& tables, const EntryContext& entry, const AllocateBlocks& 
   TRY_VOID(check_lengths(block_bytes_of(tables, row), operation));
   TRY(kept, kept_extents(tables, row, operation));
   // The ids to come seed the choice of servers, so that each block of a file goes elsewhere.
-  const Slot slot = slot_of(operation.file.home);
+  const Slot slot = slot_of(operation.file.file);
   if (!tables.has_blocks(slot, operation.lengths.size())) {
     return fail(Code::kTooLarge,
                 "the directory of the file has used up its block numbers; put the file into "

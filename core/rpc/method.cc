@@ -54,6 +54,8 @@ constexpr auto kRules = std::to_array<MethodRule>({
     {Method::kTransferLeadership, "transfer_leadership",  kMetadata, kAdmin},
     {Method::kRaiseVersion,       "raise_version",        kMetadata, kAdmin},
     {Method::kChangeServers,      "change_servers",       kMetadata, kOperators},
+    {Method::kChangeGroups,       "change_groups",        kMetadata, kAdmin},
+    {Method::kCallGroup,          "call_group",           kMetadata, kMetadata},
     {Method::kEnrol,              "enrol",                kMetadata, kNewcomers},
     {Method::kFetchTrust,         "fetch_trust",          kMetadata, kServers},
     {Method::kChangeTrust,        "change_trust",         kMetadata, kAdmin},

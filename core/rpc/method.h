@@ -54,6 +54,8 @@ enum class Method : uint16_t {
   kTransferLeadership = 412,
   kRaiseVersion = 413,
   kChangeServers = 414,  // chunk servers: what if they stopped; empty them; remove them
+  kChangeGroups = 415,   // the groups of a partitioned cluster: show, split, move
+  kCallGroup = 416,      // between the leaders of those groups
   kEnrol = 420,          // a server asks for a certificate
   kFetchTrust = 421,
   kChangeTrust = 422,

@@ -6,6 +6,7 @@
 #include "core/env/env.h"
 #include "core/env/nursery.h"
 #include "nodes/transport/block_reader.h"
+#include "nodes/transport/metadata_calls.h"
 #include "nodes/transport/open_commands.h"
 #include "nodes/transport/session.h"
 
@@ -145,7 +146,9 @@ Task<Result<PackedBytes>> Compactor::place(Work& work, metadata::PackedRange ran
   if (known != work.moved.end()) co_return known->second;
   const auto reader = work.reader;
   CO_TRY(bytes, co_await reader->read({range.offset, range.length}));
-  CO_TRY(stored, co_await work.packer.store_in(reader->block().policy, Buffer::join(bytes.pieces)));
+  const GroupId group = parts_.metadata.routes().group_of(slot_of(reader->block().block));
+  CO_TRY(stored,
+         co_await work.packer.store_in(reader->block().policy, Buffer::join(bytes.pieces), group));
   work.bytes += range.length;
   compacted_.bytes += range.length;
   if (work.moved.size() < limits::kMovedRangesMax) work.moved.emplace(range, stored);

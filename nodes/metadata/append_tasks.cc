@@ -38,6 +38,17 @@ bool is_now_encrypted(const metadata::Tables& tables, metadata::FileHandle file)
   return false;
 }
 
+// The group of the block does not know where the file's name is. It finishes a seal that is begun.
+Task<> seal_for_other_groups(MetadataGroup& group) {
+  std::vector<metadata::BeginSeal> seals;
+  const metadata::Tables& tables = group.state().tables();
+  for (const auto& [file, directory] : tables.unsealed())
+    if (!tables.group().slots.contains(slot_of(file.file)) && is_now_encrypted(tables, file))
+      seals.push_back({file, tables.file(file)->extents.back().block});
+  for (const metadata::BeginSeal& seal : seals)
+    (void)co_await group.propose(seal);  // else at the next look
+}
+
 }  // namespace
 
 Task<> AppendTasks::run() {
@@ -51,6 +62,7 @@ Task<> AppendTasks::run() {
 Task<> AppendTasks::watch(Term term) {
   while (group_.leads(term)) {
     look();
+    co_await seal_for_other_groups(group_);
     co_await env_.sleep(kLookForTasksEvery);
   }
 }

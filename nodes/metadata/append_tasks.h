@@ -21,6 +21,7 @@ class AppendTasks {
   Task<> run();
   // The tasks that were found for this chunk server since it last asked. Only the leader has any.
   std::vector<metadata::AppendTask> take(NodeId node);
+  bool has_work() const { return !at_work_.empty(); }
 
  private:
   // What the leader knows of a block since its election.

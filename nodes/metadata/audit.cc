@@ -87,6 +87,15 @@ std::string audit_detail(const proto::ChangeTrustRequest& asked) {
 }
 
 // Empty: it changes nothing.
+std::string audit_detail(const proto::ChangeGroupsRequest& asked) {
+  using Request = proto::ChangeGroupsRequest;
+  if (asked.dry_run() || asked.action() == Request::SHOW) return {};
+  if (asked.action() == Request::SPLIT) return fmt::format("split at slot {}", asked.at());
+  if (asked.action() == Request::MOVE)
+    return fmt::format("move group {} to {}", asked.group(), fmt::join(asked.servers(), ", "));
+  return asked.action() == Request::AUTO_ON ? "auto on" : "auto off";
+}
+
 std::string audit_detail(const rpc::Call& call) {
   const auto is = [&](rpc::Method method, auto& request) {
     return call.method == method && rpc::parse(call.message, request).has_value();
@@ -98,6 +107,8 @@ std::string audit_detail(const rpc::Call& call) {
     return fmt::format("to node {}", asked.node());
   if (proto::RaiseVersionRequest asked; is(rpc::Method::kRaiseVersion, asked) && !asked.dry_run())
     return fmt::format("to version {}", asked.version());
+  if (proto::ChangeGroupsRequest asked; is(rpc::Method::kChangeGroups, asked))
+    return audit_detail(asked);
   if (proto::ChangeTrustRequest asked; is(rpc::Method::kChangeTrust, asked))
     return audit_detail(asked);
   if (proto::EnrolRequest asked; is(rpc::Method::kEnrol, asked))

@@ -31,6 +31,7 @@ class Compaction {
   // The blocks that this chunk server is to compact and was not told of yet. Only the leader has
   // any.
   std::vector<BlockId> take(NodeId node);
+  bool has_work() const { return !at_work_.empty(); }
 
  private:
   // What the leader knows of a block since its election.

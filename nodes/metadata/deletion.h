@@ -40,6 +40,7 @@ class Deletion {
   Task<> run();
   // Committed orders for one chunk server, at most `limit`. Only the leader gives any.
   std::vector<Order> orders_for(NodeId node, size_t limit) const;
+  bool has_orders() const { return !orders_.empty(); }
   // Something waits out its grace, as this leader has seen it.
   bool waiting() const { return !first_seen_.empty(); }
   // What is to leave the disks of that server, as of the last look.

@@ -71,7 +71,8 @@ Entrance::Entrance(Env& env, EntranceOptions options, ServerTrust& trust)
   for (const Method method :
        {Method::kMetadataExecute, Method::kMetadataQuery, Method::kMetadataStaleQuery,
         Method::kMetadataExport, Method::kTransferLeadership, Method::kRaiseVersion,
-        Method::kRaftSnapshotPiece, Method::kEnrol, Method::kFetchTrust, Method::kChangeTrust})
+        Method::kChangeGroups, Method::kCallGroup, Method::kRaftSnapshotPiece, Method::kEnrol,
+        Method::kFetchTrust, Method::kChangeTrust})
     handle(method, &Entrance::refuse);
   for (const Method method : {Method::kRegisterNode, Method::kHeartbeat, Method::kShardReport})
     handle(method, &Entrance::refuse_seeker);

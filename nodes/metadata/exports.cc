@@ -1,12 +1,12 @@
 #include "nodes/metadata/exports.h"
 
 #include "core/base/limits.h"
+#include "core/base/mutation.h"
 #include "core/namespace/tables.h"
 
 namespace dogfs::nodes {
 namespace {
 
-constexpr Duration kIdleMax = 60s;
 constexpr Duration kLookEvery = 10s;
 
 metadata::BeginImport settings_of(const metadata::SettingsRow& row) {
@@ -37,28 +37,37 @@ void Exports::drop_idle() {
   std::erase_if(views_, [&](const auto& view) { return env_.now() - view.second.used > kIdleMax; });
 }
 
-Result<std::map<uint64_t, Exports::View>::iterator> Exports::open() {
-  drop_idle();
-  if (views_.size() >= limits::kExportsMax)
-    return fail(Code::kUnavailable, "{} exports are under way, which is the most; try again later",
-                views_.size());
-  View view{.snapshot = group_.freeze(),
-            .settings = settings_of(group_.state().tables().settings()),
-            .used = {}};
-  uint64_t id = 0;
-  while (id == 0 || views_.contains(id)) id = env_.random().next();
-  return views_.emplace(id, std::move(view)).first;
+metadata::BeginImport Exports::settings() const {
+  return settings_of(group_.state().tables().settings());
 }
 
-Result<proto::ExportPart> Exports::part(const proto::ExportQuestion& question) {
-  auto view = views_.find(question.id);
-  if (question.id == 0) {
-    TRY(opened, open());
-    view = opened;
-  }
+Result<void> Exports::open(uint64_t id) {
+  drop_idle();
+  if (views_.size() >= limits::kExportsMax && !views_.contains(id))
+    return fail(Code::kUnavailable, "{} exports are under way, which is the most; try again later",
+                views_.size());
+  views_.insert_or_assign(id, View{group_.freeze(), settings(), env_.now()});
+  return {};
+}
+
+Result<void> Exports::keep(uint64_t id) {
+  const auto view = views_.find(id);
   if (view == views_.end())
     return fail(Code::kNotFound, "the export took too long and was dropped; begin again");
   view->second.used = env_.now();
+  return {};
+}
+
+Result<proto::ExportPart> Exports::part(const proto::ExportQuestion& question) {
+  uint64_t id = question.id;
+  if (id == 0) {
+    while (id == 0 || views_.contains(id)) id = env_.random().next();
+    TRY_VOID(open(id));
+  }
+  TRY_VOID(keep(id));
+  const auto view = views_.find(id);
+  // Planted bug M317: each group gives its state of the moment at which its turn comes.
+  if (question.position.empty() && MUTANT("M317")) view->second.snapshot = group_.freeze();
   proto::ExportPart part{.id = view->first,
                          .position = question.position,
                          .rows = {},

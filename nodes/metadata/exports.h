@@ -17,10 +17,16 @@ class Exports {
  public:
   Exports(Env& env, MetadataGroup& group) : env_(env), group_(group) {}
 
+  static constexpr Duration kIdleMax = std::chrono::seconds(60);
+
   // Drops what is idle, for ever.
   Task<> run();
   // kUnavailable: too many are read at a time; kNotFound: this one is not, or no longer.
   Result<proto::ExportPart> part(const proto::ExportQuestion& question);
+  // For an export of several groups: freezes the state under this id, and counts it as used.
+  Result<void> open(uint64_t id);
+  Result<void> keep(uint64_t id);
+  metadata::BeginImport settings() const;
 
  private:
   struct View {
@@ -28,7 +34,6 @@ class Exports {
     metadata::BeginImport settings;
     Instant used;
   };
-  Result<std::map<uint64_t, View>::iterator> open();
   void drop_idle();
 
   Env& env_;

@@ -34,6 +34,13 @@ Task<Result<void>> check_snapshot(Env& env, Survivor survivor) {
 
 Task<Result<Survivor>> read_survivor(Env& env, chunk::StoreIdentity identity) {
   CO_TRY(recovered, co_await read_stored_log(env, identity));
+  // A survivor may lack one group's part of a transaction, and a block could lose its last
+  // reference.
+  CO_TRY(partitioned, co_await stores_other_groups(env, identity));
+  if (partitioned)
+    co_return fail(Code::kPrecondition,
+                   "the cluster has several metadata groups, which cannot be recovered by force; "
+                   "create the cluster again, and import its last export: dogfs admin import");
   Survivor survivor;
   survivor.cluster = identity.cluster;
   survivor.self = {identity.node, identity.store};

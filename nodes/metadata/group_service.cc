@@ -236,6 +236,7 @@ Result<raft::Membership> GroupService::with_replacement(const raft::Member& memb
   const raft::MemberChange change{.add = member, .remove = present(member.node)};
   if (change.remove && !core().is_silent(change.remove))
     return fail(still_runs(change.remove, member));
+  if (change.remove) TRY_VOID(may_remove_(change.remove, false));
   return raft::changed(now, change);
 }
 
@@ -290,6 +291,8 @@ Task<Result<rpc::Reply>> GroupService::change(rpc::Call call) {
                    name(change.add));
   CO_TRY(wanted, raft::changed(raft::membership_of(core().configuration()), change));
   CO_TRY_VOID(check(wanted));
+  if (change.remove && core().configuration().is_voter(change.remove))
+    CO_TRY_VOID(may_remove_(change.remove, true));
   proto::ChangeGroupReply reply;
   for (auto& line : plan(wanted)) reply.add_plan(std::move(line));
   if (!request.dry_run()) {

@@ -9,6 +9,7 @@
 //
 // Greetings (greetings.h) are answered by every member.
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -34,6 +35,9 @@ class GroupService {
       : env_(env), group_(group), peers_(peers), client_(client), starts_(starts) {}
 
   void register_with(rpc::Server& server);
+  // What the other groups say before a voter leaves. `planned`: an operator asks for it.
+  using RemovalCheck = std::function<Result<void>(const raft::Member&, bool planned)>;
+  void set_removal_check(RemovalCheck check) { may_remove_ = std::move(check); }
   // What a leader mends by itself. For ever.
   Task<> run();
 
@@ -75,6 +79,7 @@ class GroupService {
   RaftPeers& peers_;
   rpc::Client& client_;
   StartBook& starts_;
+  RemovalCheck may_remove_;
 };
 
 }  // namespace dogfs::nodes

@@ -12,7 +12,10 @@ rpc::Reply leader_reply(LogIndex index, std::string_view body) {
 }
 
 rpc::Reply redirection(const raft::Core& core, const RaftPeers& peers) {
-  const NodeId leader = core.leader().node;
+  return redirection(core.leader().node, peers);
+}
+
+rpc::Reply redirection(NodeId leader, const RaftPeers& peers) {
   proto::MetadataReply reply;
   reply.mutable_redirect()->set_leader(leader.value);
   const Address address = peers.address(leader);

@@ -16,5 +16,6 @@ rpc::Reply leader_reply(LogIndex index, std::string_view body);
 
 // For who came to a server that does not lead.
 rpc::Reply redirection(const raft::Core& core, const RaftPeers& peers);
+rpc::Reply redirection(NodeId leader, const RaftPeers& peers);
 
 }  // namespace dogfs::nodes

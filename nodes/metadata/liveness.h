@@ -20,12 +20,12 @@ struct LivenessOptions {
 class Liveness {
  public:
   Liveness(Env& env, MetadataGroup& group, LivenessOptions options = {})
-      : env_(env), group_(group), options_(options) {}
+      : env_(env), group_(group), options_(options), elected_(env.now()) {}
 
   // For ever; does something only while this server leads.
   Task<> run();
   // A heartbeat or registration of this node arrived.
-  void heard(NodeId node) { last_heard_[node] = env_.now(); }
+  void heard(NodeId node, Duration ago = {}) { last_heard_[node] = env_.now() - ago; }
   // Silent for so long, whatever the cluster map says of it.
   bool dead(NodeId node) const { return silence(node) >= options_.dead_after; }
   // For longer than a server that runs.
@@ -49,7 +49,7 @@ class Liveness {
   Env& env_;
   MetadataGroup& group_;
   const LivenessOptions options_;
-  Instant elected_{};
+  Instant elected_;
   std::map<NodeId, Instant> last_heard_;  // since the election
 };
 

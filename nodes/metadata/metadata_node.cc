@@ -4,24 +4,24 @@
 
 #include "core/env/nursery.h"
 #include "core/namespace/cluster_version.h"
+#include "core/proto/metadata.pb.h"
 #include "core/rpc/server.h"
 #include "core/rpc/telemetry_calls.h"
 #include "nodes/data_directory.h"
-#include "nodes/metadata/adoption.h"
 #include "nodes/metadata/directory_check.h"
 #include "nodes/metadata/greetings.h"
 #include "nodes/metadata/group_service.h"
+#include "nodes/metadata/groups/group_directory.h"
+#include "nodes/metadata/groups/group_keeper.h"
+#include "nodes/metadata/groups/group_servers.h"
+#include "nodes/metadata/groups/joint_exports.h"
+#include "nodes/metadata/groups/other_groups.h"
 #include "nodes/metadata/keys/key_keeper.h"
 #include "nodes/metadata/memory/memory_watch.h"
 #include "nodes/metadata/metadata_service.h"
-#include "nodes/metadata/rights/request_service.h"
-#include "nodes/metadata/rollback_guard.h"
 #include "nodes/metadata/server_service.h"
-#include "nodes/metadata/shard_reports.h"
-#include "nodes/metadata/strays.h"
 #include "nodes/metadata/trust/own_trust.h"
 #include "nodes/metadata/trust/security_service.h"
-#include "nodes/metadata/unreadable_files.h"
 
 namespace dogfs::nodes {
 
@@ -35,27 +35,22 @@ struct MetadataNode::Parts {
         trust(env, group, state, own_trust),
         enrolment(env, group, raft->peers(), trust, options.trust.capability_period),
         security(env, group, raft->peers(), trust, enrolment),
-        rollback(env, group),
-        liveness(env, group, options.liveness),
-        expiry(env, options.expiry, group),
-        deletion(env, options.deletion, group),
-        append_tasks(env, group),
-        compaction(env, options.compaction, group),
-        strays(env, group),
-        reports(env, options.report_every),
-        adoption(env, group, reports),
-        repair(env, options.repair, group, liveness, strays),
-        unreadable_files(env, group, repair),
-        trash(env, group, deletion),
-        exports(env, group),
-        keys(env, group, options.master_key),
+        keys(env, options.master_key),
+        users(env, state.users()),
+        directory(env, group, raft->peers(), raft->client(), self.address),
+        groups({env, options, group, raft->peers(), directory, keys}, raft->groups(), state),
+        root(groups.root()),
+        others(env, root, directory),
+        exports(env, root, directory),
+        keeper(env, options.groups, root, directory, others),
         memory(env, group, raft->peers(), raft->client()),
         service(options.raft.cluster,
-                {env, group, raft->peers(), liveness, deletion, append_tasks, compaction, exports,
-                 repair, strays, reports, adoption, unreadable_files, rollback, trust, memory}),
-        requests({env, group, raft->peers(), expiry, rollback, keys, state.users()}),
+                {env, group, raft->peers(), root.liveness, root.deletion, exports, root.repair,
+                 root.reports, root.chunk_work, root.decider, others, root.unreadable_files,
+                 root.rollback, trust, memory}),
         group_service(env, group, raft->peers(), raft->client(), raft->starts()),
-        server_service(env, group, raft->peers(), liveness, reports, repair, rollback, trust),
+        server_service(env, group, raft->peers(), root.liveness, root.reports, root.repair,
+                       root.rollback, trust, others),
         greetings(env, *raft, self),
         admission(env, *raft, state.machine(), std::move(self), std::move(seeds), std::move(known)),
         server(env, raft->identity()) {
@@ -67,12 +62,22 @@ struct MetadataNode::Parts {
     raft->set_gate([this] { return greetings.before_taking_part(); });
     raft->register_with(server);
     service.register_with(server);
-    requests.register_with(server);
+    groups.set_news_answer([this](const auto& news) { return others.answer_news(news); });
+    groups.register_with(server);
+    keeper.register_with(server);
+    group_service.set_removal_check(
+        [this](const raft::Member& leaver, bool planned) -> Result<void> {
+          if (planned) TRY_VOID(others.check_members_follow());
+          return others.check_can_spare(leaver);
+        });
     group_service.register_with(server);
     server_service.register_with(server);
     enrolment.register_with(server);
     security.register_with(server);
-    rpc::serve_telemetry(env, server, [this](Metrics& metrics) { group.describe(metrics); });
+    rpc::serve_telemetry(env, server, [this](Metrics& metrics) {
+      group.describe(metrics);
+      groups.describe(metrics);
+    });
   }
 
   std::unique_ptr<RaftServer> raft;
@@ -80,23 +85,16 @@ struct MetadataNode::Parts {
   TrustBook trust;
   Enrolment enrolment;
   SecurityService security;
-  RollbackGuard rollback;
-  Liveness liveness;
-  Expiry expiry;
-  Deletion deletion;
-  AppendTasks append_tasks;
-  Compaction compaction;
-  Strays strays;
-  ShardReports reports;
-  Adoption adoption;
-  Repair repair;
-  UnreadableFiles unreadable_files;
-  Trash trash;
-  Exports exports;
   KeyKeeper keys;
+  rights::TrustedUsers users;
+  GroupDirectory directory;
+  GroupServers groups;
+  GroupServer& root;
+  OtherGroups others;
+  JointExports exports;
+  GroupKeeper keeper;
   MemoryWatch memory;
   MetadataService service;
-  RequestService requests;
   GroupService group_service;
   ServerService server_service;
   Greetings greetings;
@@ -128,6 +126,7 @@ Task<Result<void>> MetadataNode::live() {
   state_.emplace();
   RaftServerOptions raft_options = options_.raft;
   raft_options.seeds = seeds();
+  raft_options.make_state = [] { return std::make_unique<MetadataState>(); };
   auto raft = co_await RaftServer::open(env_, std::move(raft_options), *state_);
   if (!raft) co_return fail(raft.error());
   parts_ = std::make_unique<Parts>(env_, options_, std::move(*raft), *state_, self(), seeds(),
@@ -158,18 +157,8 @@ Task<Result<void>> MetadataNode::check_not_lost() {
 
 Task<> MetadataNode::serve(Nursery& children, std::unique_ptr<Listener> listener) {
   children.spawn(parts_->server.serve(std::move(listener)));
-  children.spawn(parts_->rollback.run());
-  children.spawn(parts_->liveness.run());
-  children.spawn(parts_->expiry.run());
-  children.spawn(parts_->deletion.run());
-  children.spawn(parts_->append_tasks.run());
-  children.spawn(parts_->compaction.run());
-  children.spawn(parts_->strays.run());
-  children.spawn(parts_->adoption.run());
-  children.spawn(parts_->repair.run());
-  children.spawn(parts_->unreadable_files.run());
-  children.spawn(parts_->trash.run());
-  children.spawn(parts_->exports.run());
+  children.spawn(parts_->groups.run());
+  children.spawn(parts_->keeper.run());
   if (options_.master_key) children.spawn(parts_->keys.run());
   children.spawn(announce());
   children.spawn(parts_->enrolment.run());

@@ -17,6 +17,7 @@
 #include "nodes/metadata/compaction.h"
 #include "nodes/metadata/deletion.h"
 #include "nodes/metadata/expiry.h"
+#include "nodes/metadata/groups/group_options.h"
 #include "nodes/metadata/keys/master_key_source.h"
 #include "nodes/metadata/liveness.h"
 #include "nodes/metadata/metadata_state.h"
@@ -48,6 +49,7 @@ struct MetadataNodeOptions {
   CompactionOptions compaction;
   RepairOptions repair;
   LivenessOptions liveness;
+  GroupOptions groups;
   TrustOptions trust;
   Duration report_every = std::chrono::hours(6);  // that chunk servers tell of all their shards
   MasterKeySource master_key;

@@ -1,23 +1,24 @@
 #include "nodes/metadata/metadata_service.h"
 
+#include <utility>
+
 #include "core/namespace/cluster_version.h"
-#include "core/namespace/damage.h"
 #include "core/namespace/tables.h"
 #include "core/proto/cluster.pb.h"
 #include "core/proto/cluster_codec.h"
 #include "core/proto/metadata.pb.h"
 #include "core/proto/namespace_codec.h"
-#include "nodes/metadata/adoption.h"
 #include "nodes/metadata/capabilities/renewal.h"
+#include "nodes/metadata/chunk_work.h"
+#include "nodes/metadata/groups/joint_exports.h"
+#include "nodes/metadata/groups/other_groups.h"
 #include "nodes/metadata/leader_replies.h"
 #include "nodes/metadata/memory/memory_watch.h"
 #include "nodes/metadata/registration.h"
 #include "nodes/metadata/repair.h"
 #include "nodes/metadata/rights/roles.h"
 #include "nodes/metadata/rollback_guard.h"
-#include "nodes/metadata/shard_comparison.h"
 #include "nodes/metadata/shard_reports.h"
-#include "nodes/metadata/strays.h"
 #include "nodes/metadata/trust/trust_book.h"
 #include "nodes/metadata/unreadable_files.h"
 
@@ -35,18 +36,6 @@ std::optional<metadata::SetNodeSpace> space_news(const placement::Node& known,
   return metadata::SetNodeSpace{known.id, now.capacity_bytes, now.used_bytes};
 }
 
-Testimony testimony_of(const proto::HeartbeatRequest& request) {
-  constexpr uint32_t kIncarnationMax = (1u << kIncarnationBits) - 1;
-  const proto::LogMark& mark = request.furthest();
-  Testimony testimony{.node = NodeId(request.node()),
-                      .incarnation = Incarnation(
-                          static_cast<uint16_t>(std::min(mark.incarnation(), kIncarnationMax))),
-                      .furthest = {.index = LogIndex(mark.index()), .term = Term(mark.term())},
-                      .blocks = {}};
-  for (const uint64_t block : request.latest_blocks()) testimony.blocks.emplace_back(block);
-  return testimony;
-}
-
 }  // namespace
 
 void MetadataService::register_with(rpc::Server& server) {
@@ -61,7 +50,7 @@ void MetadataService::register_with(rpc::Server& server) {
   handle(Method::kRegisterNode, &MetadataService::register_node);
   handle(Method::kHeartbeat, &MetadataService::heartbeat);
   handle(Method::kShardReport, &MetadataService::shard_report);
-  serve_renewals(parts_.env, parts_.group, parts_.peers, server);
+  serve_renewals(parts_.env, parts_.group, parts_.decider, parts_.peers, server);
 }
 
 rpc::Reply MetadataService::redirect() const {
@@ -74,11 +63,12 @@ Task<Result<rpc::Reply>> MetadataService::export_rows(rpc::Call call) {
   auto safe = co_await parts_.group.host().read_barrier();
   if (!safe && safe.error().is(Code::kNotLeader)) co_return redirect();
   if (!safe) co_return fail(safe.error());
-  CO_TRY(part, parts_.exports.part(question));
+  CO_TRY(part, co_await parts_.exports.part(std::move(question)));
   co_return leader_reply(parts_.group.host().applied(), proto::encode_export_part(part));
 }
 
 Task<Result<rpc::Reply>> MetadataService::status(rpc::Call call) {
+  if (parts_.group.leading()) co_await parts_.others.survey();
   const raft::Core& core = parts_.group.host().core();
   proto::MetadataStatusReply reply;
   reply.set_node(core.self().node.value);
@@ -103,12 +93,21 @@ Task<Result<rpc::Reply>> MetadataService::status(rpc::Call call) {
   for (const auto& member : core.configuration().members()) describe(member, *reply.add_members());
   if (parts_.group.leading()) {
     describe_disks(reply);
-    proto::encode(parts_.repair.report(), *reply.mutable_repair());
-    reply.mutable_repair()->set_rollback(parts_.rollback.evidence());
     const trust::Role role = call.peer.principal.role;
-    if (role == trust::Role::kUnchecked || rights::kOperators.has(role))
-      for (const std::string& path : parts_.unreadable_files.paths())
+    const bool sees_paths = role == trust::Role::kUnchecked || rights::kOperators.has(role);
+    proto::RepairReport report = parts_.repair.report();
+    report.rollback = parts_.rollback.evidence();
+    report.unreadable_files = parts_.unreadable_files.paths();
+    parts_.others.add_to(report);
+    proto::encode(report, *reply.mutable_repair());
+    if (sees_paths)
+      for (const std::string& path : report.unreadable_files)
         reply.mutable_repair()->add_unreadable_files(path);
+    if (parts_.group.state().tables().partitioned())
+      for (proto::GroupStatus& status : parts_.others.statuses()) {
+        if (!sees_paths) status.clear_directories();
+        *reply.add_groups() = std::move(status);
+      }
   }
   co_return rpc::Reply{rpc::serialize(reply), {}};
 }
@@ -121,7 +120,9 @@ void MetadataService::describe_disks(proto::MetadataStatusReply& reply) const {
     proto::encode(disks, row);
     row.set_dead(parts_.liveness.dead(id));
     row.set_unchecked(parts_.reports.unchecked(id));
-    proto::encode(parts_.deletion.freeing(id), *row.mutable_freeing());
+    proto::FreeingReport freeing = parts_.deletion.freeing(id);
+    parts_.others.add_to(freeing, id);
+    proto::encode(freeing, *row.mutable_freeing());
   }
 }
 
@@ -182,7 +183,7 @@ Task<Result<rpc::Reply>> MetadataService::heartbeat(rpc::Call call) {
   const NodeId node(request.node());
   const placement::Node* known = parts_.group.state().cluster_map().find(node);
   if (known == nullptr || known->store.value == request.store()) {
-    CO_TRY_VOID(co_await parts_.rollback.hear(testimony_of(request)));
+    CO_TRY_VOID(co_await parts_.chunk_work.hear(request));
     known = parts_.group.state().cluster_map().find(node);
   }
   if (known == nullptr || known->store.value != request.store())
@@ -191,13 +192,12 @@ Task<Result<rpc::Reply>> MetadataService::heartbeat(rpc::Call call) {
   if (const auto news = space_news(*known, proto::disk_totals(request)))
     co_await parts_.group.propose(*news);  // refused or not: the next heartbeat says it again
   proto::HeartbeatReply reply;
-  if (request.deleted_size() > 0 && co_await record_deleted({node, proto::deleted_shards(request)}))
-    *reply.mutable_confirmed() = request.deleted();
-  parts_.repair.hold(!parts_.rollback.trusted());
-  if (parts_.rollback.trusted()) add_work(node, reply);
-  if (request.verdicts_size() > 0)
-    reply.set_verdicts_recorded(
-        static_cast<uint32_t>(co_await record_verdicts(node, proto::shard_verdicts(request))));
+  const auto verdicts = static_cast<uint32_t>(request.verdicts_size());
+  OtherGroups::Parts of_others = parts_.others.take_parts(request);
+  co_await parts_.chunk_work.answer(request, reply);
+  const bool own_recorded = std::cmp_equal(reply.verdicts_recorded(), request.verdicts_size());
+  const bool recorded = co_await parts_.others.relay(std::move(of_others), reply) && own_recorded;
+  reply.set_verdicts_recorded(recorded ? verdicts : 0);
   const LogIndex applied = parts_.group.host().applied();
   const auto term = parts_.group.host().core().log().term_at(applied);
   if (term && parts_.rollback.vouches()) {
@@ -207,7 +207,7 @@ Task<Result<rpc::Reply>> MetadataService::heartbeat(rpc::Call call) {
   }
   reply.set_cluster_version(parts_.group.state().settings().cluster_version);
   reply.set_trust_stamp(parts_.env.trust()->stamp());
-  reply.set_report_wanted(parts_.reports.take_wanted(node));
+  reply.set_report_wanted(parts_.reports.take_wanted(node) || reply.report_wanted());
   const auto& map = parts_.group.state().cluster_map();
   if (map.version() != MapVersion(request.map_version()))
     proto::encode(map.changes_since(MapVersion(request.map_version())), *reply.mutable_map());
@@ -217,81 +217,14 @@ Task<Result<rpc::Reply>> MetadataService::heartbeat(rpc::Call call) {
 void MetadataService::note(const placement::Node& node, const proto::HeartbeatRequest& request) {
   const NodeId id = node.id;
   parts_.liveness.heard(id);
-  parts_.rollback.heard_heartbeat(id, request.report_due());
   parts_.reports.set_unchecked(id, request.report_due() || request.doubts() > 0);
   const proto::DiskTotals space = proto::disk_totals(request);
   parts_.repair.heard(id, {space.capacity_bytes, space.used_bytes}, request.serves_clients(),
                       request.repair_bytes_per_second());
-  if (!request.repair_trouble().empty()) parts_.repair.failed(id, request.repair_trouble());
-  for (const uint64_t block : request.unsalvageable()) parts_.repair.unsalvageable(BlockId(block));
   disks_[id] = {id, node.name, proto::disk_reports(request), proto::decode(request.compacted())};
   if (request.wall_seconds() != 0)
     disks_[id].clock_ahead_seconds =
         static_cast<int32_t>(request.wall_seconds() - proto::wall_seconds(parts_.env.wall_now()));
-}
-
-void MetadataService::add_work(NodeId node, proto::HeartbeatReply& reply) {
-  add_orders(node, reply);
-  for (const auto& task : parts_.append_tasks.take(node))
-    proto::encode(task, *reply.add_append_tasks());
-  for (const BlockId block : parts_.compaction.take(node)) reply.add_sparse_blocks(block.value);
-  for (const auto& task : parts_.repair.take(node)) proto::encode(task, *reply.add_repair_tasks());
-}
-
-// Garbage first; what no row names waits for as long as there is some.
-void MetadataService::add_orders(NodeId node, proto::HeartbeatReply& reply) const {
-  const auto add = [&](BlockId block, uint32_t shard, Generation generation,
-                       PlacementVersion until) {
-    auto& row = *reply.add_orders();
-    row.set_block(block.value);
-    row.set_shard(shard);
-    row.set_generation(generation.value);
-    row.set_placement_version(until.value);
-  };
-  const size_t most = limits::kDeletionsPerHeartbeatMax;
-  const auto garbage = parts_.deletion.orders_for(node, most);
-  for (const auto& order : garbage)
-    add(order.block, order.shard, order.generation, order.placement_version);
-  for (const auto& stray : parts_.strays.orders_for(node, most - garbage.size()))
-    add(stray.block, stray.index, stray.generation, stray.until);
-}
-
-Task<bool> MetadataService::record_deleted(metadata::AckDeleted deleted) {
-  parts_.strays.deleted(deleted.node, deleted.shards);
-  // Before append blocks a block had one generation, and servers that do not know it said of more
-  // would stop at the entry.
-  const uint32_t version = parts_.group.state().settings().cluster_version;
-  if (version < metadata::kGenerationsDeletedVersion)
-    for (auto& shard : deleted.shards) shard.generation = {};
-  const auto done = co_await parts_.group.propose(std::move(deleted));
-  co_return done.has_value();
-}
-
-// Most verdicts change nothing: they cost no log entry, and no new survey of the blocks.
-Task<size_t> MetadataService::record_verdicts(NodeId node,
-                                              std::vector<metadata::ShardVerdict> verdicts) {
-  const size_t count = verdicts.size();
-  // Reports leave out what cannot be read, so this is the only word of a damaged stray.
-  for (const auto& verdict : verdicts)
-    if (!verdict.sound)
-      parts_.strays.suspect(node, {.block = verdict.block,
-                                   .index = verdict.index,
-                                   .generation = verdict.generation,
-                                   .until = {}});
-  // An earlier proposal of the same verdicts may have been applied after it timed out.
-  if (verdicts_in_doubt_.erase(node) > 0) parts_.repair.shards_changed();
-  std::erase_if(verdicts, [&](const metadata::ShardVerdict& verdict) {
-    return !metadata::judged(parts_.group.state().tables(), node, verdict);
-  });
-  if (verdicts.empty()) co_return count;
-  const metadata::JudgeShards judge{node, std::move(verdicts)};
-  const uint32_t version = parts_.group.state().settings().cluster_version;
-  // An old build would stop at the entry: the server says it again when there is none.
-  if (!metadata::check_version({.operation = judge}, version)) co_return 0;
-  const auto done = co_await parts_.group.propose(judge);
-  parts_.repair.shards_changed();
-  if (!done) verdicts_in_doubt_.insert(node);
-  co_return done ? count : 0;
 }
 
 Task<Result<rpc::Reply>> MetadataService::shard_report(rpc::Call call) {
@@ -299,15 +232,8 @@ Task<Result<rpc::Reply>> MetadataService::shard_report(rpc::Call call) {
   CO_TRY_VOID(rpc::parse(call.message, request));
   if (!parts_.group.leading()) co_return redirect();
   CO_TRY_VOID(parts_.trust.check_sender(call.peer, NodeId(request.node())));
-  proto::ShardReportReply reply;
   const NodeId node(request.node());
-  Testimony testimony{.node = node, .incarnation = {}, .furthest = {}, .blocks = {}};
-  for (const auto& stray : compare(parts_.group.state().tables(), request, reply)) {
-    parts_.strays.suspect(node, stray);
-    testimony.blocks.push_back(stray.block);
-  }
-  CO_TRY_VOID(co_await parts_.rollback.hear(std::move(testimony)));
-  parts_.adoption.reported(request);
+  CO_TRY(reply, co_await parts_.others.compare_page(request));
   const bool whole = request.last() && reply.checked() == 0;
   parts_.reports.add(node, request.report(), reply.missing(), reply.unknown(), whole);
   co_return leader_reply(parts_.group.host().applied(), reply.SerializeAsString());

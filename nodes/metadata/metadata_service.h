@@ -4,14 +4,10 @@
 // registers it with its rpc server; one thread.
 
 #include <map>
-#include <set>
 
 #include "core/proto/cluster_codec.h"
 #include "core/rpc/server.h"
-#include "nodes/metadata/append_tasks.h"
-#include "nodes/metadata/compaction.h"
 #include "nodes/metadata/deletion.h"
-#include "nodes/metadata/exports.h"
 #include "nodes/metadata/liveness.h"
 #include "nodes/metadata/metadata_group.h"
 #include "nodes/metadata/raft_peers.h"
@@ -26,8 +22,11 @@ class MetadataStatusReply;
 
 namespace dogfs::nodes {
 
-class Adoption;
+class ChunkWork;
+class Decider;
+class JointExports;
 class MemoryWatch;
+class OtherGroups;
 class RollbackGuard;
 class ShardReports;
 class TrustBook;
@@ -41,13 +40,12 @@ class MetadataService {
     RaftPeers& peers;
     Liveness& liveness;
     Deletion& deletion;
-    AppendTasks& append_tasks;
-    Compaction& compaction;
-    Exports& exports;
+    JointExports& exports;
     Repair& repair;
-    Strays& strays;
     ShardReports& reports;
-    Adoption& adoption;
+    ChunkWork& chunk_work;
+    Decider& decider;
+    OtherGroups& others;
     const UnreadableFiles& unreadable_files;
     RollbackGuard& rollback;
     TrustBook& trust;
@@ -63,21 +61,15 @@ class MetadataService {
   Task<Result<rpc::Reply>> register_node(rpc::Call call);
   Task<Result<rpc::Reply>> heartbeat(rpc::Call call);
   Task<Result<rpc::Reply>> shard_report(rpc::Call call);
-  Task<bool> record_deleted(metadata::AckDeleted deleted);
   void note(const placement::Node& node, const proto::HeartbeatRequest& request);
-  void add_work(NodeId node, proto::HeartbeatReply& reply);
-  void add_orders(NodeId node, proto::HeartbeatReply& reply) const;
 
   rpc::Reply redirect() const;
   void describe(const raft::Member& member, proto::MemberStatus& row) const;
   void describe_disks(proto::MetadataStatusReply& reply) const;
-  // How many of the verdicts need not be told again.
-  Task<size_t> record_verdicts(NodeId node, std::vector<metadata::ShardVerdict> verdicts);
 
   const ClusterId cluster_;
   const Parts parts_;
   std::map<NodeId, proto::DiskReports> disks_;  // as each server said last
-  std::set<NodeId> verdicts_in_doubt_;          // servers whose last verdicts were not confirmed
 };
 
 }  // namespace dogfs::nodes

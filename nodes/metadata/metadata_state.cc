@@ -1,6 +1,10 @@
 #include "nodes/metadata/metadata_state.h"
 
+#include <utility>
+
 #include "core/namespace/cluster_version.h"
+#include "core/namespace/groups/steps.h"
+#include "core/namespace/tables.h"
 #include "core/proto/namespace_codec.h"
 
 namespace dogfs::nodes {
@@ -49,22 +53,49 @@ class RestoringMetadata final : public ReplicatedState::Restoring {
 
 Result<Buffer> MetadataState::apply(LogIndex index, const Buffer& command) {
   TRY(decoded, proto::decode_command(command.text()));
+  const uint64_t user_changes = machine_.tables().user_changes();
   const metadata::Response response = machine_.apply(index, decoded);
   TRY_VOID(check_understood(machine_.settings()));
   users_.applied(decoded.operation);
+  if (machine_.tables().user_changes() != user_changes) users_.forget();
+  if (stepped_ && std::holds_alternative<metadata::StepGroup>(decoded.operation)) stepped_();
   if (trust_changed_ && std::holds_alternative<metadata::ChangeTrust>(decoded.operation))
     trust_changed_();
   return Buffer::take(proto::encode_response(response));
 }
 
 std::unique_ptr<ReplicatedState::Frozen> MetadataState::freeze() {
-  return std::make_unique<FrozenMetadata>(machine_.freeze());
+  return std::make_unique<FrozenMetadata>(inheritance_ ? *inheritance_ : machine_.freeze());
+}
+
+std::optional<ReplicatedState::Split> MetadataState::take_split() {
+  auto rows = machine_.take_split();
+  if (!rows) return std::nullopt;
+  return Split{*unconfirmed_split(), std::make_unique<MetadataState>(*std::move(rows))};
+}
+
+std::optional<GroupId> MetadataState::unconfirmed_split() const {
+  const GroupId group = machine_.tables().group().unconfirmed;
+  return group ? std::optional(group) : std::nullopt;
+}
+
+Buffer MetadataState::confirmation() const {
+  metadata::Command command;
+  command.operation =
+      metadata::as_operation(metadata::ConfirmSplit{machine_.tables().group().unconfirmed});
+  return Buffer::take(proto::encode_command(command));
+}
+
+std::shared_ptr<void> MetadataState::vacate() {
+  users_.forget();
+  return std::make_shared<metadata::StateMachine>(std::exchange(machine_, {}));
 }
 
 std::unique_ptr<ReplicatedState::Restoring> MetadataState::begin_restore() {
   return std::make_unique<RestoringMetadata>(machine_.begin_restore(), machine_, [this] {
     users_.forget();
     if (trust_changed_) trust_changed_();
+    if (stepped_) stepped_();
   });
 }
 

@@ -43,6 +43,7 @@ using wal::Lsn;
 void RaftHost::start() {
   if (parts_.observer != nullptr) parts_.observer->started(*core_);
   next_tick_ = env_.now() + options_.tick;
+  needed_at_ = env_.now();
   started_ = true;
 }
 
@@ -60,6 +61,7 @@ Task<> RaftHost::drive(Nursery& children) {
 }
 
 void RaftHost::tick(Instant now) {
+  if (resting()) return;
   report_space();
   give_due_ticks(now);
 }
@@ -238,12 +240,13 @@ void RaftHost::step_requests() {
 }
 
 void RaftHost::receive(raft::Message message) {
-  if (started_) step(std::move(message));
+  if (std::holds_alternative<raft::AppendRequest>(message.body)) wake();
+  if (started_ && !resting()) step(std::move(message));
 }
 
 // A lease is only as good as the ticks.
 void RaftHost::step(raft::Input input) {
-  if (core_->options().lease_drift_percent) give_due_ticks(env_.now());
+  if (core_->options().lease_drift_percent && !resting()) give_due_ticks(env_.now());
   advance(std::move(input));
 }
 

@@ -90,6 +90,13 @@ class RaftHost {
   void inherit(std::unique_ptr<ReplicatedState> state, raft::SnapshotMeta birth);
   bool inheriting() const { return inheritance_.has_value(); }
 
+  // The group has moved away. Unless a leader was heard within `quiet`, the state leaves the memory
+  // and the host takes no part, as if it were paused. Its log and its snapshot stay on the disk. A
+  // leader's message, or wake(), brings the state back.
+  void rest(Duration quiet);
+  void wake();
+  bool resting() const { return rest_ == Rest::kResting || rest_ == Rest::kWaking; }
+
   // Of the entries that no snapshot covers.
   uint64_t log_bytes_needed() const;
   // Writes those entries again, and then releases all older records of the write-ahead log.
@@ -133,6 +140,8 @@ class RaftHost {
 
   const raft::Core& core() const { return *core_; }
   const ReplicatedState& state() const { return parts_.state; }
+  // As far as it knows.
+  bool is_member() const { return !resting() && core_->configuration().contains(core_->self()); }
   bool leading() const { return core_->role() == raft::Role::kLeader; }
   LogIndex applied() const { return applied_; }
   // Notified when role, term or leader changed.
@@ -197,6 +206,7 @@ class RaftHost {
   Task<Result<uint64_t>> write_piece(RaftPeers::Piece piece);
   Task<Result<void>> begin_incoming(RaftPeers::Piece piece);
   Task<Result<void>> take_inheritance();
+  Task<Result<void>> change_rest();
   Task<Result<void>> install_incoming();
   Task<Result<void>> install(LogIndex index, raft::Input announcement);
 
@@ -259,6 +269,9 @@ class RaftHost {
   Event role_changed_;
   Event failed_;
   std::optional<Error> failure_;
+  enum class Rest : uint8_t { kAwake, kWanted, kResting, kWaking };
+  Rest rest_ = Rest::kAwake;
+  Instant needed_at_ = {};  // by a leader, last
   bool started_ = false;
   bool short_of_space_ = false;  // as the core knows
 };

@@ -130,7 +130,12 @@ Task<Result<std::shared_ptr<ReplicatedState::Restoring>>> RaftHost::read_state(
 // the call that brought a piece is cancelled.
 Task<> RaftHost::snapshot_loop() {
   for (;;) {
-    if (inheritance_) {
+    if (rest_ == Rest::kWanted || rest_ == Rest::kWaking) {
+      const auto changed = co_await change_rest();
+      if (changed) continue;
+      if (!is_shortage(changed.error())) co_return fail_with(changed.error().in("snapshot"));
+      co_await env_.sleep(kUntilWrittenAnew);
+    } else if (inheritance_) {
       const auto taken = co_await take_inheritance();
       if (taken) continue;
       env_.log().warning("group {}: first snapshot: {}", core_->options().group, taken.error());
@@ -153,6 +158,7 @@ Task<> RaftHost::snapshot_loop() {
 // After as much log as was asked for; of a large state, a part of its size: it is not written over
 // and over for the sake of little news.
 bool RaftHost::snapshot_is_due() const {
+  if (resting()) return false;
   // Only the log can bring back the part that split off. Planted bug M293: it is compacted.
   if (parts_.state.unconfirmed_split() && !MUTANT("M293")) return false;
   if (newest_is_spoiled_) return true;
@@ -176,6 +182,40 @@ Task<Result<void>> RaftHost::write_snapshot() {
   step(raft::Compact{meta});
   co_await forget(std::exchange(forgotten_, {}));
   co_return Result<void>();
+}
+
+void RaftHost::rest(Duration quiet) {
+  if (leading()) needed_at_ = env_.now();
+  if (rest_ != Rest::kAwake || !started_ || !applied_ || env_.now() - needed_at_ < quiet) return;
+  rest_ = Rest::kWanted;
+  snapshot_wanted_.notify();
+}
+
+void RaftHost::wake() {
+  needed_at_ = env_.now();
+  if (rest_ == Rest::kWanted) rest_ = Rest::kAwake;
+  if (rest_ != Rest::kResting) return;
+  rest_ = Rest::kWaking;
+  snapshot_wanted_.notify();
+}
+
+// The snapshot must hold all that was applied, and nothing more may be applied while it rests.
+Task<Result<void>> RaftHost::change_rest() {
+  if (rest_ == Rest::kWaking) {
+    CO_TRY_VOID(co_await load());
+    rest_ = Rest::kAwake;
+    co_return Result<void>();
+  }
+  const auto is_kept = [this] { return core_->log().snapshot().last.index == applied_; };
+  Result<void> written;
+  if (!is_kept() && !parts_.state.unconfirmed_split()) written = co_await write_snapshot();
+  const bool still = core_->role() != raft::Role::kCandidate && !leading() && !arrival_ &&
+                     core_->commit() == applied_;
+  rest_ = rest_ == Rest::kWanted && is_kept() && still ? Rest::kResting : Rest::kAwake;
+  if (!resting()) co_return written;
+  env_.log().info("group {} has moved away, and leaves the memory", core_->options().group);
+  co_await let_go(parts_.state.vacate());
+  co_return written;
 }
 
 void RaftHost::inherit(std::unique_ptr<ReplicatedState> state, raft::SnapshotMeta birth) {
@@ -294,6 +334,7 @@ Task<Result<void>> RaftHost::send_snapshot(raft::SnapshotOffer offer) {
 }
 
 Task<Result<uint64_t>> RaftHost::receive_snapshot_piece(RaftPeers::Piece piece) {
+  wake();
   if (!started_ || failure_) co_return fail(Code::kUnavailable, "not ready");
   const raft::Envelope& envelope = piece.offer.envelope;
   if (envelope.group != core_->options().group || envelope.to != core_->self())

@@ -62,6 +62,7 @@ Task<> Repair::run() {
     without_room_.clear();
     unsalvageable_.clear();
     trouble_.clear();
+    unneeded_.clear();
     const Term term = group_.term();
     // A new leader may not have applied the last losses that the one before it recorded.
     while (group_.leads(term) && !co_await group_.host().read_barrier())
@@ -74,6 +75,8 @@ Task<> Repair::run() {
         if (!group_.leads(term)) break;
         review();
         dispatch(kLookedAtPerTurn);
+        // The word of the other groups may come later.
+        if (group_.state().tables().partitioned()) co_await forget_empty();
       }
       co_await env_.sleep(options_.look_every / (given_.empty() ? 1 : kLooksWhileBusy));
     }
@@ -179,18 +182,23 @@ Task<> Repair::survey(Term term) {
   surveyed_at_ = env_.now();
   survey_took_ = surveyed_at_ - begun;
   dispatch(kLookedAtPerTurn);  // at once: it finds the blocks without a place
-  if (!held_) co_await forget_empty();
+  unneeded_.clear();
+  for (const auto& [id, since] : dead_)
+    if (!needed_.contains(id)) unneeded_[id] = group_.state().cluster_map().find(id)->changed;
+  co_await forget_empty();
 }
 
 // Not when the cluster would be too small for its policy without it.
 Task<> Repair::forget_empty() {
-  for (const auto& [id, since] : std::map(dead_)) {
+  if (held_ || !others_do_without_) co_return;
+  for (const auto& [id, changed] : std::map(unneeded_)) {
     const auto& map = group_.state().cluster_map();
     const auto* node = map.find(id);
     const bool spare = map.registered(placement::NodeKind::kChunk) >
                        group_.state().settings_in_force().policy.width();
-    if (silence_.awaited.contains(id) || needed_.contains(id) || !spare) continue;
+    if (silence_.awaited.contains(id) || !spare) continue;
     if (node == nullptr || node->state != placement::NodeState::kDead) continue;
+    if (node->changed != changed || !others_do_without_(*node)) continue;
     const metadata::SetNodeState gone{id, placement::NodeState::kGone, node->changed};
     env_.log().info("{} is dead and no block needs it: it counts as gone", node->name);
     co_await group_.propose(gone);  // refused when it has come back
@@ -276,6 +284,13 @@ uint64_t Repair::bytes_per_second(NodeId node) const {
   return known == servers_.end() ? 0 : known->second.bytes_per_second;
 }
 
+Repair::Heard Repair::heard_of(NodeId node) const {
+  const auto known = servers_.find(node);
+  if (known == servers_.end()) return {};
+  const auto& served = known->second.served_clients;
+  return {known->second.space, served && env_.now() - *served < kClientsRecent / 2};
+}
+
 void Repair::heard(NodeId node, repair::Space space, bool serves_clients,
                    uint64_t bytes_per_second) {
   Server& server = servers_[node];
@@ -338,13 +353,13 @@ void Repair::finish(BlockId block, const Given& given) {
 // An urgent block that has failed once holds up no others: it may never succeed.
 void Repair::dispatch(size_t looks_max) {
   if (held_) return;
-  bool urgent_left = false;
+  urgent_left_ = false;
   size_t looked_at = 0;
   for (auto each = queue_.begin(); each != queue_.end() && looked_at < looks_max; ++looked_at) {
     const auto [rank, block] = *each;
-    if (rank > 0 && urgent_left) break;
+    if (rank > 0 && (urgent_left_ || gives_way_)) break;
     const bool wanted = given_.contains(block) || give(block, rank);
-    urgent_left |= wanted && rank == 0 && attempts(block) == 0;
+    urgent_left_ |= wanted && rank == 0 && attempts(block) == 0;
     each = wanted ? std::next(each) : queue_.erase(each);
   }
   report_.without_place = without_place_.size();

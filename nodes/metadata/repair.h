@@ -13,6 +13,7 @@
 // Owned by the metadata node.
 
 #include <deque>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -69,6 +70,24 @@ class Repair {
   const std::set<BlockId>& unreadable() const { return unreadable_; }
   // Nothing is known of it when another server leads, or the cluster's version allows no repair.
   proto::RepairReport report() const;
+
+  // --- Beside the repair of other groups ---
+
+  bool has_work() const { return !given_.empty(); }
+  bool has_urgent() const { return group_.leading() && urgent_left_; }
+  // Another group has blocks without a margin: only such blocks are handed out.
+  void give_way(bool gives_way) { gives_way_ = gives_way; }
+  // The dead servers that the last survey found no use for, with the versions of their rows.
+  const std::map<NodeId, MapVersion>& unneeded() const { return unneeded_; }
+  // Only the root group gives a server up, and only if this says that the others do without it.
+  void set_others(std::function<bool(const placement::Node&)> do_without) {
+    others_do_without_ = std::move(do_without);
+  }
+  struct Heard {
+    repair::Space space;
+    bool serves_clients = false;
+  };
+  Heard heard_of(NodeId node) const;
 
  private:
   struct Given {
@@ -148,6 +167,10 @@ class Repair {
   uint64_t server_signs_seen_ = 0;   // when that was emptied last
   std::string trouble_;
   bool held_ = false;
+  bool gives_way_ = false;
+  bool urgent_left_ = false;  // after the last dispatch
+  std::map<NodeId, MapVersion> unneeded_;
+  std::function<bool(const placement::Node&)> others_do_without_;
   proto::RepairReport report_;
   Instant surveyed_at_{};
   Duration survey_took_{};

@@ -60,6 +60,8 @@ class ReplicatedState {
   virtual std::optional<GroupId> unconfirmed_split() const { return std::nullopt; }
   // The command that confirms this split and no other. Applying it twice does no harm.
   virtual Buffer confirmation() const { return {}; }
+  // Makes the state empty until it is restored. What it held goes with the result, on any thread.
+  virtual std::shared_ptr<void> vacate() { return nullptr; }
 };
 
 }  // namespace dogfs::nodes

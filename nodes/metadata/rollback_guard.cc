@@ -33,7 +33,10 @@ Task<> RollbackGuard::run() {
 }
 
 Task<Result<void>> RollbackGuard::hear(Testimony testimony) {
-  if (!proof_in(testimony)) co_return Result<void>();
+  if (!proof_in(testimony)) {
+    if (!own_evidence().empty()) co_await record();
+    co_return Result<void>();
+  }
   // A leader that is new, or deposed, may just be behind.
   if (!co_await group_.host().read_barrier())
     co_return fail(Code::kUnavailable, "this metadata server may not be the leader any more");
@@ -46,11 +49,29 @@ Task<Result<void>> RollbackGuard::hear(Testimony testimony) {
         "and deletes nothing. {}",
         proof->text, kWaysOut);
   if (!proof_ || proof_->at != proof->at || proof_->seen < seen) proof_ = std::move(proof);
+  co_await record();
+  co_return Result<void>();
+}
+
+Task<> RollbackGuard::record() {
   const metadata::SettingsRow& row = group_.state().tables().settings();
   if (row.settings.cluster_version >= metadata::kTrustedStatusVersion &&
-      row.rolled_back_from < seen)
-    (void)co_await group_.propose(metadata::RecordRollback{seen});  // or with the next heartbeat
-  co_return Result<void>();
+      row.rolled_back_from < proof_->seen && group_.id() == kRootGroup)
+    (void)co_await group_.propose(metadata::RecordRollback{proof_->seen});  // or the next time
+}
+
+std::string RollbackGuard::own_evidence() const {
+  return proof_ && proof_->at == group_.state().settings().incarnation ? proof_->text : "";
+}
+
+void RollbackGuard::hear_of_group(std::string evidence, Incarnation seen) {
+  const Incarnation at = group_.state().settings().incarnation;
+  if (seen >= at && own_evidence().empty()) proof_ = Proof{at, seen, std::move(evidence)};
+}
+
+void RollbackGuard::hear_of_root(std::string evidence, Incarnation incarnation) {
+  root_evidence_ = std::move(evidence);
+  root_incarnation_ = incarnation;
 }
 
 std::optional<RollbackGuard::Proof> RollbackGuard::proof_in(const Testimony& testimony) const {
@@ -60,6 +81,7 @@ std::optional<RollbackGuard::Proof> RollbackGuard::proof_in(const Testimony& tes
   if (row.importing || MUTANT("M166")) return std::nullopt;
   const Incarnation at = row.settings.incarnation;
   if (witness == nullptr) {
+    if (group_.id() != kRootGroup) return std::nullopt;  // its map may be behind
     // A cluster without chunk servers may be new, and wait for an import.
     if (testimony.node.value < row.next_node ||
         state.cluster_map().registered(placement::NodeKind::kChunk) == 0)
@@ -77,7 +99,8 @@ std::optional<RollbackGuard::Proof> RollbackGuard::proof_in(const Testimony& tes
                  fmt::format("{} knows entry {} of term {}, which the log lacks", witness->name,
                              testimony.furthest.index, testimony.furthest.term)};
   for (const BlockId block : testimony.blocks)
-    if (block >= state.allocation_mark(slot_of(block)))
+    if (state.tables().group().slots.contains(slot_of(block)) &&
+        block >= state.allocation_mark(slot_of(block)))
       return Proof{
           at, incarnation_of(block),
           fmt::format("{} has block {}, which the log never gave out", witness->name, block)};
@@ -108,7 +131,8 @@ bool RollbackGuard::has_heard_all(placement::NodeState up_to) const {
 
 bool RollbackGuard::found() const {
   const metadata::SettingsRow& row = group_.state().tables().settings();
-  return row.rolled_back_from || (proof_ && proof_->at == row.settings.incarnation);
+  return row.rolled_back_from || (proof_ && proof_->at == row.settings.incarnation) ||
+         !root_evidence_.empty();
 }
 
 std::string RollbackGuard::evidence() const {
@@ -117,7 +141,7 @@ std::string RollbackGuard::evidence() const {
 }
 
 bool RollbackGuard::trusted() const {
-  if (found()) return false;
+  if (found() || group_.state().settings().incarnation < root_incarnation_) return false;
   if (has_heard_all(placement::NodeState::kDead)) return true;
   // After a loss of power all chunk servers count as silent, and return within moments.
   return has_heard_all(placement::NodeState::kLive) &&

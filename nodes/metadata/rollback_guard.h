@@ -62,6 +62,16 @@ class RollbackGuard {
   // Gives up what the chunk servers have seen beyond this log. kPrecondition without a rollback.
   Task<Result<void>> accept();
 
+  // --- In a partitioned cluster: a rollback of one group stops all ---
+
+  // The group has started on this server while it ran, so its log is no copy.
+  void is_new() { followed_ = true; }
+  // What this group has found by itself, and the incarnation that the witness saw.
+  std::string own_evidence() const;
+  Incarnation seen() const { return proof_ ? proof_->seen : Incarnation(); }
+  void hear_of_group(std::string evidence, Incarnation seen);
+  void hear_of_root(std::string evidence, Incarnation incarnation);
+
  private:
   struct Proof {
     Incarnation at;    // of this log
@@ -73,12 +83,15 @@ class RollbackGuard {
   bool log_has(raft::LogPosition position) const;
   bool has_heard_all(placement::NodeState up_to) const;
   bool found() const;
+  Task<> record();
 
   Env& env_;
   MetadataGroup& group_;
   bool followed_ = false;  // another leader, long enough for that one to hear the witnesses
   std::map<NodeId, Instant> first_heard_;
   std::set<NodeId> heard_out_;
+  std::string root_evidence_;
+  Incarnation root_incarnation_;
   std::optional<Proof> proof_;  // before cluster version 10 the log cannot hold it
 };
 

@@ -7,6 +7,7 @@
 #include "core/proto/metadata.pb.h"
 #include "core/repair/rows.h"
 #include "nodes/metadata/audit.h"
+#include "nodes/metadata/groups/other_groups.h"
 #include "nodes/metadata/leader_replies.h"
 #include "nodes/metadata/liveness.h"
 #include "nodes/metadata/repair.h"
@@ -104,16 +105,22 @@ repair::Silence ServerService::silence() const {
 
 Task<Result<void>> ServerService::look_at_blocks(Outlook& outlook) {
   const Term term = group_.term();
-  for (BlockId after;;) {
-    after = repair::visit_blocks(group_.state(), after,
-                                 [&](BlockId block, const metadata::BlockRow& row) {
-                                   outlook.stop.add(row);
-                                   outlook.drain.add(block, row);
-                                 });
-    if (!after) co_return Result<void>();
+  const auto add = [&](BlockId block, const metadata::BlockRow& row) {
+    outlook.stop.add(row);
+    outlook.drain.add(block, row);
+  };
+  const metadata::SlotRange slots = group_.state().tables().group().slots;
+  for (BlockId after; (after = repair::visit_blocks(group_.state(), after, add));) {
     co_await env_.sleep(kPauseBetweenPages);
     if (!group_.leads(term)) co_return fail(new_leader());
   }
+  // Blocks that were counted may be in a new group now.
+  if (slots != group_.state().tables().group().slots)
+    co_return fail(Code::kUnavailable, "the metadata were split meanwhile; ask again");
+  if (slots.all()) co_return Result<void>();
+  CO_TRY_VOID(co_await others_.visit_blocks(add));
+  co_await others_.survey();
+  co_return group_.leads(term) ? Result<void>() : fail(new_leader());
 }
 
 Result<void> ServerService::check_empty(const Outlook& outlook) const {
@@ -153,7 +160,8 @@ std::string ServerService::obstacle(const Outlook& outlook) const {
   const bool under_way = std::ranges::all_of(outlook.stop.use(), [this](const auto& server) {
     return group_.state().cluster_map().find(server.first)->state == NodeState::kDraining;
   });
-  const proto::RepairReport report = repair_.report();
+  proto::RepairReport report = repair_.report();
+  others_.add_to(report);
   if (!under_way || report.failing == 0) return "";
   return fmt::format("the move of {} keeps failing. {}", counted(report.failing, "block"),
                      report.trouble);

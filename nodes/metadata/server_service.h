@@ -21,6 +21,7 @@ class ChangeServersRequest;
 namespace dogfs::nodes {
 
 class Liveness;
+class OtherGroups;
 class Repair;
 class RollbackGuard;
 class ShardReports;
@@ -30,7 +31,7 @@ class ServerService {
  public:
   ServerService(Env& env, MetadataGroup& group, RaftPeers& peers, Liveness& liveness,
                 ShardReports& reports, const Repair& repair, RollbackGuard& rollback,
-                TrustBook& trust)
+                TrustBook& trust, OtherGroups& others)
       : env_(env),
         group_(group),
         peers_(peers),
@@ -38,7 +39,8 @@ class ServerService {
         reports_(reports),
         repair_(repair),
         rollback_(rollback),
-        trust_(trust) {}
+        trust_(trust),
+        others_(others) {}
 
   void register_with(rpc::Server& server);
 
@@ -66,6 +68,7 @@ class ServerService {
   const Repair& repair_;
   RollbackGuard& rollback_;
   TrustBook& trust_;
+  OtherGroups& others_;
 };
 
 }  // namespace dogfs::nodes

@@ -1,5 +1,6 @@
 #include "nodes/metadata/shard_reports.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace dogfs::nodes {
@@ -19,10 +20,14 @@ void ShardReports::add(NodeId node, uint64_t report, uint64_t missing, uint64_t 
                  .unknown = server.under_way.unknown};
 }
 
-bool ShardReports::take_wanted(NodeId node) {
+bool ShardReports::any_wanted() const {
+  return std::ranges::any_of(servers_, [](const auto& server) { return server.second.wanted; });
+}
+
+bool ShardReports::take_wanted(NodeId node, bool periodic) {
   Server& server = servers_[node];
   if (!server.since) server.since = env_.now();
-  const bool due = env_.now() - *server.since >= every_;
+  const bool due = periodic && env_.now() - *server.since >= every_;
   if (due) server.since = env_.now();
   return std::exchange(server.wanted, false) || due;
 }

@@ -26,7 +26,9 @@ class ShardReports {
   void add(NodeId node, uint64_t report, uint64_t missing, uint64_t unknown, bool last);
   void want(NodeId node) { servers_[node].wanted = true; }
   // Whether this server is to begin a report now; says so once.
-  bool take_wanted(NodeId node);
+  // Not `periodic`: only after want().
+  bool take_wanted(NodeId node, bool periodic = true);
+  bool any_wanted() const;
   Told told(NodeId node) const;
   // Whether the server knows of losses, or may find some, that are not recorded yet. So it is until
   // a heartbeat says otherwise.

@@ -23,10 +23,21 @@ Task<Result<raft::Recovered>> read_stored_log(Env& env, chunk::StoreIdentity ide
   raft::Replay replay;
   const auto add = [&replay](const wal::Record& logged) -> Result<void> {
     TRY(record, raft::decode_record(logged.payload.view()));
-    return replay.add(record.body);
+    return record.group == kRootGroup ? replay.add(record.body) : Result<void>();
   };
   CO_TRY_VOID(co_await wal::inspect(env, stored_log(identity), add));
   co_return std::move(replay).take();
+}
+
+Task<Result<bool>> stores_other_groups(Env& env, chunk::StoreIdentity identity) {
+  bool found = false;
+  const auto look = [&found](const wal::Record& logged) -> Result<void> {
+    TRY(record, raft::decode_record(logged.payload.view()));
+    found = found || record.group != kRootGroup;
+    return {};
+  };
+  CO_TRY_VOID(co_await wal::inspect(env, stored_log(identity), look));
+  co_return found;
 }
 
 }  // namespace dogfs::nodes

@@ -15,6 +15,8 @@ Task<Result<chunk::StoreIdentity>> identity_of_log(Env& env);
 // Where it is.
 wal::Options stored_log(const chunk::StoreIdentity& identity);
 // What a server would start from: entries that were never committed may be at its end. kCorrupt.
+// Of the root group.
 Task<Result<raft::Recovered>> read_stored_log(Env& env, chunk::StoreIdentity identity);
+Task<Result<bool>> stores_other_groups(Env& env, chunk::StoreIdentity identity);
 
 }  // namespace dogfs::nodes

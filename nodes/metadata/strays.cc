@@ -1,5 +1,7 @@
 #include "nodes/metadata/strays.h"
 
+#include <algorithm>
+
 #include "core/base/mutation.h"
 #include "core/namespace/cluster_version.h"
 
@@ -72,6 +74,10 @@ std::vector<metadata::StrayShard> Strays::orders_for(NodeId node, size_t limit) 
         {.block = name.block, .index = name.index, .generation = name.generation, .until = until});
   }
   return out;
+}
+
+bool Strays::has_orders() const {
+  return std::ranges::any_of(ordered_, [](const auto& server) { return !server.second.empty(); });
 }
 
 void Strays::deleted(NodeId node, const std::vector<metadata::DeletedShard>& shards) {

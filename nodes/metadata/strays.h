@@ -23,6 +23,7 @@ class Strays {
   void suspect(NodeId node, metadata::StrayShard shard);
   // Committed orders for one chunk server, at most `limit`. Only the leader gives any.
   std::vector<metadata::StrayShard> orders_for(NodeId node, size_t limit) const;
+  bool has_orders() const;
   // The server has confirmed that these are gone.
   void deleted(NodeId node, const std::vector<metadata::DeletedShard>& shards);
 

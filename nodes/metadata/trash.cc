@@ -15,7 +15,10 @@ Task<> Trash::run() {
   }
 }
 
+// The clocks of all groups run all the time, and so stay close: one group may stamp what another
+// counts the age of.
 bool Trash::needed() const {
+  if (group_.state().tables().partitioned()) return true;
   const bool stamped = group_.state().settings().cluster_version >= metadata::kWasteVersion;
   return group_.state().trash_pending() || (stamped && deletion_.waiting());
 }
@@ -37,7 +40,10 @@ Task<> Trash::watch(Term term) {
       const uint64_t from = group_.state().trash_clock();
       auto step = co_await group_.propose(
           metadata::AdvanceTrash{from, from + static_cast<uint64_t>(passed.count())});
-      if (!step) env_.log().debug("trash: {}", step.error());
+      if (!step && step.error().is(Code::kTooLarge))
+        env_.log().warning("the trash is not emptied: {}", step.error());
+      else if (!step)
+        env_.log().debug("trash: {}", step.error());
       const auto* taken = step ? std::get_if<metadata::StepTaken>(&*step) : nullptr;
       more = taken != nullptr && taken->more;
     }

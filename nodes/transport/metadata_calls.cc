@@ -32,6 +32,7 @@ bool worth_another_try(Code code) {
 
 // The search for an answer to one request.
 struct MetadataCalls::Search {
+  GroupId group;
   Instant begun;
   Instant deadline;
   Instant refused_deadline;
@@ -53,15 +54,16 @@ MetadataCalls::MetadataCalls(Env& env, rpc::Client& rpc, MetadataCallOptions opt
   first_server_ = env_.random().below(options_.servers.size());
 }
 
-Task<Result<MetadataAnswer>> MetadataCalls::ask(rpc::Method method, Buffer message,
-                                                Duration limit) {
+Task<Result<MetadataAnswer>> MetadataCalls::ask(rpc::Method method, Buffer message, Duration limit,
+                                                GroupId group) {
   if (options_.stale && method == rpc::Method::kMetadataQuery)
     method = rpc::Method::kMetadataStaleQuery;
-  Search search{.begun = env_.now(),
+  Search search{.group = group,
+                .begun = env_.now(),
                 .deadline = env_.now() + limit,
                 .refused_deadline = env_.now() + std::min(limit, options_.refused_limit),
                 .next_server = first_server_,
-                .redirect = leader_};
+                .redirect = leader(group)};
   do {
     auto answer = co_await attempt(search, method, message);
     if (answer) co_return answer;
@@ -74,6 +76,15 @@ Task<Result<MetadataAnswer>> MetadataCalls::ask(rpc::Method method, Buffer messa
   co_return give_up(search, limit);
 }
 
+std::optional<Address> MetadataCalls::leader(GroupId group) const {
+  const auto known = leaders_.find(group);
+  return known == leaders_.end() ? std::nullopt : std::optional(known->second);
+}
+
+void MetadataCalls::forget_leader(GroupId group, const Address& server) {
+  if (leader(group) == server) leaders_.erase(group);
+}
+
 Task<Result<void>> MetadataCalls::choose_cluster(Duration limit) {
   if (rpc_.identity().cluster || options_.servers.size() < 2) co_return Result<void>();
   CO_TRY(cluster,
@@ -83,11 +94,14 @@ Task<Result<void>> MetadataCalls::choose_cluster(Duration limit) {
 }
 
 std::unexpected<Error> MetadataCalls::give_up(const Search& search, Duration limit) const {
+  const std::string leader = search.group == kRootGroup
+                                 ? "metadata leader"
+                                 : fmt::format("leader of metadata group {}", search.group);
   if (search.doubtful_attempts > 0)
-    return fail(Code::kUnknown, "sent, but no metadata leader confirmed it within {} ms: {}",
+    return fail(Code::kUnknown, "sent, but no {} confirmed it within {} ms: {}", leader,
                 to_ms(limit), search.last.message);
   if (!search.refused)
-    return fail(Code::kUnavailable, "no metadata leader answered within {} ms: {}", to_ms(limit),
+    return fail(Code::kUnavailable, "no {} answered within {} ms: {}", leader, to_ms(limit),
                 search.last.message);
   std::string reasons;
   for (const Address& server : options_.servers)
@@ -114,14 +128,14 @@ Task<Result<MetadataAnswer>> MetadataCalls::attempt(Search& search, rpc::Method 
   Result<void> parsed = reply ? rpc::parse(reply->message, body) : fail(reply.error());
   if (!parsed) {
     // Planted bug M34: whoever was the leader once is asked again and again.
-    if (MUTANT("M34") && leader_ == to) {
-      search.redirect = leader_;
+    if (MUTANT("M34") && leader(search.group) == to) {
+      search.redirect = to;
       co_await pause(search);
       co_return fail(std::move(parsed).error());
     }
     if (parsed.error().is(Code::kUnknown)) ++search.doubtful_attempts;
     search.refused = search.refused && rpc_.refusal(to);
-    if (leader_ == to) leader_.reset();
+    forget_leader(search.group, to);
     search.silent = to;
     first_server_ = search.next_server % options_.servers.size();  // not this one again
     if (parsed.error().is(Code::kUnsupported)) {
@@ -134,12 +148,14 @@ Task<Result<MetadataAnswer>> MetadataCalls::attempt(Search& search, rpc::Method 
   }
   search.refused = false;
   if (body.has_redirect()) {
-    if (leader_ == to) leader_.reset();
+    forget_leader(search.group, to);
     redirected(search, body.redirect().address());
     co_return fail(Code::kNotLeader, "{} is not the leader{}", to.to_string(),
                    body.redirect().address().empty() ? " and knows of none" : "");
   }
-  leader_ = to;
+  leaders_.insert_or_assign(search.group, to);
+  for (const uint32_t group : body.groups()) routes_.learn(GroupId(group));
+  routes_.answered(search.group, metadata::index_at(LogIndex(body.index())));
   co_return MetadataAnswer{.index = LogIndex(body.index()),
                            .body = Buffer::take(std::move(*body.mutable_body())),
                            .doubtful_attempts = search.doubtful_attempts};

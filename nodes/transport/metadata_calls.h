@@ -15,6 +15,7 @@
 // be one that is applied once (a session's request id) or may be applied twice.
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <string_view>
 #include <vector>
@@ -26,6 +27,7 @@
 #include "core/env/env.h"
 #include "core/env/network.h"
 #include "core/rpc/method.h"
+#include "nodes/transport/routes.h"
 
 namespace dogfs::rpc {
 class Client;
@@ -60,14 +62,17 @@ class MetadataCalls {
   // What the leader answers, within `limit`. Errors: the leader's own, passed through; kUnsupported
   // when none of the servers is a metadata server; kUnavailable when no attempt was executed,
   // naming what the servers said; kUnknown when one may have been.
-  Task<Result<MetadataAnswer>> ask(rpc::Method method, Buffer message, Duration limit);
+  Task<Result<MetadataAnswer>> ask(rpc::Method method, Buffer message, Duration limit,
+                                   GroupId group = kRootGroup);
 
   // Before a server is asked without this: settles which cluster is meant, if that is not known and
   // any of the servers says so. Errors of cluster_of_most.
   Task<Result<void>> choose_cluster(Duration limit);
 
   // The server that answered as leader last; none before the first answer.
-  const std::optional<Address>& leader() const { return leader_; }
+  std::optional<Address> leader(GroupId group = kRootGroup) const;
+  Routes& routes() { return routes_; }
+  Env& env() const { return env_; }
   const std::vector<Address>& servers() const { return options_.servers; }
 
  private:
@@ -77,6 +82,7 @@ class MetadataCalls {
   bool is_known_stranger(const Address& server) const;
   bool knows_only_strangers() const;
   Address next_server(Search& search) const;
+  void forget_leader(GroupId group, const Address& server);
   void redirected(Search& search, std::string_view address);
   Task<> pause(Search& search);
   std::unexpected<Error> give_up(const Search& search, Duration limit) const;
@@ -84,7 +90,8 @@ class MetadataCalls {
   Env& env_;
   rpc::Client& rpc_;
   const MetadataCallOptions options_;
-  std::optional<Address> leader_;
+  std::map<GroupId, Address> leaders_;
+  Routes routes_;
   std::vector<Address> strangers_;  // of the servers, those of another kind
   size_t first_server_ = 0;  // where the next search begins: anywhere, but behind a silent server
 };

@@ -4,6 +4,7 @@
 #include "core/env/env.h"
 #include "core/namespace/pack_path.h"
 #include "nodes/transport/appender.h"
+#include "nodes/transport/metadata_calls.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -38,11 +39,12 @@ Task<Result<PackedBytes>> Packer::store(Session& session, std::string path,
     co_return fail(Code::kUnavailable, "{} had no room a moment ago", directory);
   CO_TRY(layout, co_await layouts_.find(session, path, implied));
   if (layout.dedup) co_return fail(Code::kUnavailable, "{} shares blocks, not packs", directory);
-  co_return co_await store_in(policy.value_or(layout.policy), std::move(bytes));
+  co_return co_await store_in(policy.value_or(layout.policy), std::move(bytes),
+                              parts_.calls.routes().group_of(RouteKey{.path = path}));
 }
 
-Task<Result<PackedBytes>> Packer::store_in(placement::Policy policy, Buffer bytes) {
-  const std::string pack = metadata::pack_path(policy, number_);
+Task<Result<PackedBytes>> Packer::store_in(placement::Policy policy, Buffer bytes, GroupId group) {
+  const std::string pack = metadata::pack_path(policy, number_, group);
   const auto off = off_until_.find(pack);
   if (off != off_until_.end() && parts_.env.now() < off->second)
     co_return fail(Code::kUnavailable, "{} could not be appended to a moment ago", pack);

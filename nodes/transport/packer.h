@@ -53,8 +53,8 @@ class Packer {
   Task<Result<PackedBytes>> store(Session& session, std::string path,
                                   std::optional<placement::Policy> policy, Buffer bytes,
                                   bool implied = false);
-  // The same for a file of that policy, wherever it is.
-  Task<Result<PackedBytes>> store_in(placement::Policy policy, Buffer bytes);
+  // The same for a file of that policy in that group.
+  Task<Result<PackedBytes>> store_in(placement::Policy policy, Buffer bytes, GroupId group);
   // The path's directory is not, or not any more, what it was taken for.
   void forget(const std::string& path);
   // It has no room: for a while nothing is packed for it, so that no bytes are stored in vain.

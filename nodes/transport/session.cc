@@ -1,10 +1,18 @@
 #include "nodes/transport/session.h"
 
 #include "core/base/limits.h"
+#include "core/base/mutation.h"
 #include "core/proto/namespace_codec.h"
 #include "nodes/transport/metadata_calls.h"
+#include "nodes/transport/routed_request.h"
 
 namespace dogfs::nodes {
+namespace {
+
+// The session of any client that ends in a group meanwhile costs a try.
+constexpr int kTriesInGroup = 8;
+
+}  // namespace
 
 // A change under way: its number, until its outcome is known or given up. What was given up counts
 // as answered, so a copy that is still on its way will not be applied after a later request.
@@ -24,14 +32,15 @@ class Session::Request {
   Request(const Request&) = delete;
   Request& operator=(const Request&) = delete;
 
-  Buffer encode(metadata::Operation operation) const {
+  std::string encode(metadata::Operation operation, std::optional<metadata::Route> route) const {
     const metadata::Command command{.client = registered_->client,
                                     .request = number_,
                                     .acknowledged_below = *registered_->under_way.begin(),
                                     .wall = {},
                                     .operation = std::move(operation),
-                                    .asker = asker_};
-    return Buffer::take(proto::encode_command(command));
+                                    .asker = asker_,
+                                    .route = route};
+    return proto::encode_command(command);
   }
 
  private:
@@ -118,37 +127,55 @@ void Session::note(LogIndex answered_at) {
   ++answers_;
 }
 
+// A request is sent to one group until that group answers. Only then may another be asked, with a
+// new number: the first group remembers its referral, and will never execute the request.
 Task<Result<Session::At<metadata::Reply>>> Session::execute(metadata::Operation operation) {
-  for (bool again = false;; again = true) {
+  std::optional<RoutedRequest> way;
+  for (int expiries = 0;;) {
     CO_TRY(registered, co_await this->registered());
+    if (!way) way.emplace(calls_, limit_);
+    auto route = way->route(operation);
+    if (route && !route->seen) {
+      CO_TRY_VOID(co_await way->greet());
+      route = way->route(operation);
+    }
     const Request request(*this, registered);
     auto answer =
-        co_await calls_.ask(rpc::Method::kMetadataExecute, request.encode(operation), limit_);
+        co_await way->ask(rpc::Method::kMetadataExecute, request.encode(operation, route));
     if (!answer) co_return fail(std::move(answer).error());
-    note(answer->index);
     auto decoded = proto::decode_response(answer->body.text());
+    // Planted bug M318: a request whose first answer was lost is sent anew.
+    if (route && answer->doubtful_attempts > 0 && MUTANT("M318")) continue;
+    if (decoded && way->goes_on(*decoded)) continue;
+    note(answer->index);
     if (!decoded) co_return fail(Code::kUnknown, "an answer that says {}", decoded.error().message);
     metadata::Response& response = *decoded;
     if (response) co_return At<metadata::Reply>{answer->index, std::move(*response)};
     if (!response.error().is(Code::kUnknown)) co_return fail(std::move(response).error());
-    // The session has expired.
-    if (shared_->registered == registered) shared_->registered.reset();
-    if (again || answer->doubtful_attempts > 0) co_return fail(std::move(response).error());
+    // The session has expired. A group opens it again for a request with the index of this answer.
+    const int tries = route ? kTriesInGroup : 1;
+    if (++expiries >= tries && shared_->registered == registered) shared_->registered.reset();
+    if (expiries > tries || answer->doubtful_attempts > 0)
+      co_return fail(std::move(response).error());
   }
 }
 
 Task<Result<Session::At<metadata::Answer>>> Session::query(metadata::Query query) {
-  auto answer =
-      co_await calls_.ask(rpc::Method::kMetadataQuery,
-                          Buffer::take(proto::encode_query({std::move(query), asker_})), limit_);
-  // A question that may have been asked in vain changed nothing.
-  if (!answer && answer.error().is(Code::kUnknown))
-    co_return fail(Code::kUnavailable, "{}", answer.error().message);
-  if (!answer) co_return fail(std::move(answer).error());
-  note(answer->index);
-  CO_TRY(response, proto::decode_answer(answer->body.text()));
-  if (!response) co_return fail(std::move(response).error());
-  co_return At<metadata::Answer>{answer->index, std::move(*response)};
+  metadata::Question question{std::move(query), asker_};
+  for (RoutedRequest way(calls_, limit_);;) {
+    question.route = way.route(question.query);
+    auto answer = co_await way.ask(rpc::Method::kMetadataQuery, proto::encode_query(question));
+    // A question that may have been asked in vain changed nothing.
+    if (!answer && answer.error().is(Code::kUnknown))
+      co_return fail(Code::kUnavailable, "{}", answer.error().message);
+    if (!answer) co_return fail(std::move(answer).error());
+    auto response = proto::decode_answer(answer->body.text());
+    if (response && way.goes_on(*response)) continue;
+    note(answer->index);
+    if (!response) co_return fail(std::move(response).error());
+    if (!*response) co_return fail(std::move(*response).error());
+    co_return At<metadata::Answer>{answer->index, std::move(**response)};
+  }
 }
 
 }  // namespace dogfs::nodes

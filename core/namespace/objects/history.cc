@@ -100,8 +100,8 @@ std::optional<Version> History::latest() const {
 
 std::optional<Version> History::noncurrent_from(uint64_t sequence) const {
   if (!home_.directory) return std::nullopt;
-  auto entry = tables_.first_entry(home_.directory, version_name(home_.name, sequence));
-  if (!entry || visible_name(entry->name) != home_.name) return std::nullopt;
+  auto entry = tables_.first_version(home_.directory, home_.name, sequence);
+  if (!entry) return std::nullopt;
   return read(Version::Kind::kNoncurrent, home_.directory, *std::move(entry));
 }
 

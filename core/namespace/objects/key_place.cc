@@ -21,10 +21,6 @@ DirectoryRow implied_row(InodeId parent, WallTime modified, const Asker* asker) 
   return {.parent = parent, .modified = modified, .attributes = made_by(asker, attributes)};
 }
 
-InodeId new_directory_id(Tables& tables, InodeId parent) {
-  return tables.new_inode(tables.new_directory_slot(slot_of(parent)));
-}
-
 // A quota, a storage policy, a mode or an extended attribute outlasts the last key.
 bool is_only_for_keys(const Tables& tables, InodeId directory) {
   if (!tables.implied(directory)) return false;
@@ -114,7 +110,7 @@ void make_way(Tables& tables, const EntryContext& entry, KeyPlace& place) {
     if (place.live < place.directories.size())
       tables.erase_dentry(parent, dormant_name(name));
     else
-      place.directories.push_back(new_directory_id(tables, parent));
+      place.directories.push_back(tables.new_directory(parent, name));
     const InodeId id = place.directories[place.live];
     const auto file = tables.dentry(parent, name);
     if (file) tables.erase_dentry(parent, name);
@@ -133,7 +129,7 @@ void make_way(Tables& tables, const EntryContext& entry, KeyPlace& place) {
 void make_dormant_way(Tables& tables, const EntryContext& entry, KeyPlace& place) {
   while (!place.parent()) {
     const InodeId parent = place.directories.back();
-    const InodeId id = new_directory_id(tables, parent);
+    const InodeId id = tables.new_directory(parent, place.names[place.directories.size() - 1]);
     tables.put(id, implied_row(parent, entry.wall, nullptr));
     tables.put(parent, dormant_name(place.names[place.directories.size() - 1]),
                name_of_directory(id));

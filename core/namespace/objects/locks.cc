@@ -101,7 +101,8 @@ Result<InodeAttributes> with_retention(const Tables& tables, const EntryContext&
 Result<> check_unlocked(const Tables& tables, const EntryContext& entry,
                         const std::optional<DentryRow>& target, std::string_view path,
                         bool bypass) {
-  if (!target || !locks_hold(tables) || tables.use(kRootDirectory).locked == 0) return {};
+  if (!target || !locks_hold(tables)) return {};
+  if (!tables.partitioned() && tables.use(kRootDirectory).locked == 0) return {};
   if (target->kind == EntryKind::kDirectory) {
     const uint64_t locked = tables.use(target->id).locked;
     if (locked == 0) return {};

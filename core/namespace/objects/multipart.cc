@@ -74,7 +74,7 @@ InodeId find_upload(const Tables& tables, InodeId bucket, std::string_view key,
   const auto uploads = check_name(upload) ? tables.dentry(bucket, kUploads) : std::nullopt;
   const auto found = uploads ? tables.dentry(uploads->id, upload) : std::nullopt;
   const bool known =
-      found && tables.multipart_uploads().contains(
+      found && tables.is_multipart_upload(
                    {.uploads = uploads->id, .key = std::string(key), .id = found->id});
   return known ? found->id : InodeId();
 }
@@ -110,6 +110,10 @@ Response apply(Tables& tables, const EntryContext& entry, const BeginMultipart& 
 Response apply(Tables& tables, const EntryContext& entry, const CompleteMultipart& operation) {
   if (operation.to.upload.empty() || operation.to.part > 0 || operation.parts.empty())
     return fail(Code::kInvalid, "a completion names an upload and at least one part");
+  // The upload is read first, so that its group executes this: it has the rows of all parts.
+  const ObjectName& name = operation.to.name;
+  if (const InodeId bucket = tables.partitioned() ? find_bucket(tables, name.bucket).id : InodeId())
+    find_upload(tables, bucket, name.key, operation.to.upload);
   const std::optional<Keep> no_keep;
   const std::optional<ObjectWrite> write = operation.to;
   TRY(to, Destination::find(tables, entry, {}, no_keep, write));
@@ -125,7 +129,7 @@ Response apply(Tables& tables, const EntryContext& entry, const CompleteMultipar
   TRY_VOID(to.check_growth(tables, entry, operation.length, upload));
   TRY_VOID(to.prepare(tables, entry));
 
-  const FileHandle file{to.home(), tables.new_inode(slot_of(to.home()))};
+  const FileHandle file = tables.new_file(to.home(), to.name());
   for (size_t i = 0; i < joined->parts.size(); ++i) {
     const auto& [part, extents] = joined->parts[i];
     hand_over(tables, extents, part.file, file);

@@ -45,7 +45,7 @@ Response make_directories(Tables& tables, const EntryContext& entry, const MakeD
     place = place_of(tables, last.bucket(), std::move(names));
     make_way(tables, entry, place);
     if (place.names[place.names.size() - 2].starts_with(kReservedName)) continue;
-    const FileHandle file{place.parent(), tables.new_inode(slot_of(place.parent()))};
+    const FileHandle file = tables.new_file(place.parent(), place.name());
     add_version(tables, entry, place,
                 {file, published_row(tables, entry, layout_at(tables, place), empty, {})});
   }
@@ -241,7 +241,7 @@ void ChangedFile::begin_version(Tables& tables, const EntryContext& entry, FileR
 void ChangedFile::begin_version_as_copy(Tables& tables, const EntryContext& entry, FileHandle& file,
                                         FileRow& row) {
   if (!place_) return;
-  NewVersion copy = share_bytes(tables, *History(tables, *place_).current(), directory_);
+  NewVersion copy = share_bytes(tables, *History(tables, *place_).current(), directory_, name_);
   copy.row.attributes = without_lock(tables, std::move(copy.row.attributes));
   file = copy.file;
   add_version(tables, entry, *place_, std::move(copy));

@@ -142,14 +142,16 @@ std::map<InodeId, std::string> names_of_uploads(const Tables& tables, InodeId up
 
 class UploadReader {
  public:
-  UploadReader(const Tables& tables, InodeId uploads) : tables_(tables), uploads_(uploads) {}
+  UploadReader(const Tables& tables, InodeId uploads)
+      : tables_(tables), uploads_(uploads), all_(tables.multipart_uploads(uploads)) {}
+
+  const std::set<Tables::MultipartUpload>& all() const { return all_; }
 
   // By id.
   std::map<std::string, BegunUpload> of_key(const std::string& key) {
     std::map<std::string, BegunUpload> out;
-    const auto& all = tables_.multipart_uploads();
-    for (auto at = all.lower_bound({uploads_, key, {}});
-         at != all.end() && at->uploads == uploads_ && at->key == key; ++at) {
+    for (auto at = all_.lower_bound({uploads_, key, {}});
+         at != all_.end() && at->uploads == uploads_ && at->key == key; ++at) {
       DirectoryRow row = *tables_.directory(at->id);
       const std::string id = id_of(at->id, row.attributes.labels);
       std::erase_if(row.attributes.labels, std::not_fn(is_listed_label));
@@ -169,6 +171,7 @@ class UploadReader {
 
   const Tables& tables_;
   const InodeId uploads_;
+  const std::set<Tables::MultipartUpload>& all_;
   std::map<InodeId, std::string> names_;
 };
 
@@ -231,7 +234,7 @@ QueryResponse answer_query(const Tables& tables, const UploadsQuery& query) {
   if (!uploads || range.limit == 0) return KeyListing{bucket.outcome};
   KeyPage page(range);
   UploadReader reader(tables, uploads->id);
-  const auto& all = tables.multipart_uploads();
+  const auto& all = reader.all();
   for (std::string floor = page.floor(); !page.out.more;) {
     const auto at = all.lower_bound({uploads->id, floor, {}});
     if (at == all.end() || at->uploads != uploads->id || !at->key.starts_with(range.prefix)) break;

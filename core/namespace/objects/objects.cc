@@ -173,7 +173,7 @@ Response apply(Tables& tables, const EntryContext& entry, const CopyObject& oper
   TRY(leaves, operation.move ? check_move(tables, entry, operation, source) : InodeId());
   TRY_VOID(to.check_growth(tables, entry, version.row.length(), leaves));
   TRY_VOID(to.prepare(tables, entry));
-  NewVersion copy = share_bytes(tables, version, to.home());
+  NewVersion copy = share_bytes(tables, version, to.home(), to.name());
   copy.row.attributes = std::move(attributes);
   copy.row.modified = entry.wall;
   Reply reply = to.link(tables, entry, copy.file, std::move(copy.row));

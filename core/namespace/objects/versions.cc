@@ -17,7 +17,8 @@ namespace {
 
 // Rises with every entry, also across an import. The gaps are for versions with other ids.
 uint64_t sequence_of_entry(const Tables& tables, const EntryContext& entry) {
-  return uint64_t{tables.settings().settings.incarnation.value} << 48 | entry.index.value << 2;
+  const uint64_t order = std::max(entry.order, entry.index.value);
+  return uint64_t{tables.settings().settings.incarnation.value} << 48 | order << 2;
 }
 
 DentryRow name_of_file(FileHandle file) {
@@ -163,7 +164,7 @@ ObjectChanged add_delete_marker(Tables& tables, const EntryContext& entry, KeyPl
   if (place.keeps_versions()) make_dormant_way(tables, entry, place);
   id = retire_latest(tables, entry, place, std::move(id));
   if (!place.keeps_versions()) return {};
-  const FileHandle file{place.parent(), tables.new_inode(slot_of(place.parent()))};
+  const FileHandle file = tables.new_file(place.parent(), place.name());
   InodeAttributes attributes{.labels = {{LabelKind::kXattr, std::string(kMarkerLabel), ""}}};
   set_version_id(attributes.labels, id);
   const Version marker{
@@ -185,8 +186,8 @@ void remove_version(Tables& tables, const EntryContext& entry, KeyPlace& place,
   link_current(tables, place, next->dentry.file());
 }
 
-NewVersion share_bytes(Tables& tables, const Version& source, InodeId home) {
-  NewVersion out{.file = {home, tables.new_inode(slot_of(home))}, .row = source.row};
+NewVersion share_bytes(Tables& tables, const Version& source, InodeId home, std::string_view name) {
+  NewVersion out{.file = tables.new_file(home, name), .row = source.row};
   FileRow& row = out.row;
   set_label(row.attributes.labels, LabelKind::kHeader, kEtagLabel, source.etag());
   row.changes = 0;
@@ -201,7 +202,7 @@ NewVersion share_bytes(Tables& tables, const Version& source, InodeId home) {
 
 NewVersion take_original(Tables& tables, const KeyPlace& place) {
   const Version current = *History(tables, place).current();
-  const NewVersion copy = share_bytes(tables, current, current.directory);
+  const NewVersion copy = share_bytes(tables, current, current.directory, current.name);
   tables.erase_dentry(current.directory, current.name);
   tables.put(copy.file, copy.row);
   tables.put(current.directory, current.name, name_of_file(copy.file));
@@ -214,7 +215,7 @@ NewVersion take_original(Tables& tables, const KeyPlace& place) {
 
 Version as_file(Tables& tables, const KeyPlace& place, Version version) {
   if (!version.is_directory()) return version;
-  const NewVersion file = share_bytes(tables, version, place.parent());
+  const NewVersion file = share_bytes(tables, version, place.parent(), place.name());
   make_implied_only(tables, place.parent());
   tables.put(file.file, file.row);
   link_current(tables, place, file.file);

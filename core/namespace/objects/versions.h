@@ -41,7 +41,7 @@ void remove_version(Tables& tables, const EntryContext& entry, KeyPlace& place,
 // original, which has no name, id or lock any more, to be changed or moved.
 NewVersion take_original(Tables& tables, const KeyPlace& place);
 // A new file in `home` with the bytes and the ETag of the source, whose row is not written yet.
-NewVersion share_bytes(Tables& tables, const Version& source, InodeId home);
+NewVersion share_bytes(Tables& tables, const Version& source, InodeId home, std::string_view name);
 // Gives a directory that is an object a file in its place. Other versions stay as they are.
 Version as_file(Tables& tables, const KeyPlace& place, Version version);
 

@@ -2,14 +2,15 @@
 
 #include "core/proto/chunk.pb.h"
 #include "nodes/capability/issuer.h"
+#include "nodes/metadata/groups/decider.h"
 #include "nodes/metadata/leader_replies.h"
 
 namespace dogfs::nodes {
 namespace {
 
 // After the barrier, a new leader knows of every block that was allocated.
-Task<Result<rpc::Reply>> renew_capability(Env& env, MetadataGroup& group, RaftPeers& peers,
-                                          rpc::Call call) {
+Task<Result<rpc::Reply>> renew_capability(Env& env, MetadataGroup& group, Decider& decider,
+                                          RaftPeers& peers, rpc::Call call) {
   proto::RenewCapabilityRequest request;
   CO_TRY_VOID(rpc::parse(call.message, request));
   if (!group.leading()) co_return redirection(group.host().core(), peers);
@@ -19,18 +20,26 @@ Task<Result<rpc::Reply>> renew_capability(Env& env, MetadataGroup& group, RaftPe
   const trust::Principal& caller = call.peer.principal;
   if (caller.role == trust::Role::kStranger)
     co_return fail(Code::kDenied, "the cluster does not know this access key any more");
-  const capability::Issuer issuer(env.trust(), group.state().tables(), caller);
-  CO_TRY(renewed, issuer.renew(request.ticket()));
+  Result<std::string> renewed;
+  const auto renew = [&](const metadata::StateMachine& state) {
+    renewed = capability::Issuer(env.trust(), state.tables(), caller).renew(request.ticket());
+  };
+  if (group.state().tables().partitioned())
+    CO_TRY_VOID(co_await decider.read(renew, 0));
+  else
+    renew(group.state());
+  if (!renewed) co_return fail(std::move(renewed).error());
   proto::RenewCapabilityReply reply;
-  reply.set_capability(std::move(renewed));
+  reply.set_capability(*std::move(renewed));
   co_return leader_reply(group.host().applied(), reply.SerializeAsString());
 }
 
 }  // namespace
 
-void serve_renewals(Env& env, MetadataGroup& group, RaftPeers& peers, rpc::Server& server) {
-  server.handle(rpc::Method::kRenewCapability, [&env, &group, &peers](rpc::Call call) {
-    return renew_capability(env, group, peers, std::move(call));
+void serve_renewals(Env& env, MetadataGroup& group, Decider& decider, RaftPeers& peers,
+                    rpc::Server& server) {
+  server.handle(rpc::Method::kRenewCapability, [&env, &group, &decider, &peers](rpc::Call call) {
+    return renew_capability(env, group, decider, peers, std::move(call));
   });
 }
 

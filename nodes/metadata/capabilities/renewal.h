@@ -8,7 +8,10 @@
 
 namespace dogfs::nodes {
 
+class Decider;
+
 // The group and the peers outlive the server.
-void serve_renewals(Env& env, MetadataGroup& group, RaftPeers& peers, rpc::Server& server);
+void serve_renewals(Env& env, MetadataGroup& group, Decider& decider, RaftPeers& peers,
+                    rpc::Server& server);
 
 }  // namespace dogfs::nodes

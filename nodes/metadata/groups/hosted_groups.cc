@@ -51,7 +51,14 @@ RaftHost& HostedGroups::add(GroupId group, raft::Recovered recovered) {
       }};
   parts.snapshots.group = group;
   hosted.host = std::make_unique<RaftHost>(env_, options, parts, std::move(recovered));
+  if (added_) added_(*hosted.host, *hosted.state);
   return *hosted.host;
+}
+
+void HostedGroups::watch(Added added) {
+  added_ = std::move(added);
+  for (const auto& [group, hosted] : groups_)
+    if (added_ && group != kRootGroup) added_(*hosted.host, *hosted.state);
 }
 
 std::vector<RaftHost*> HostedGroups::hosts() const {

@@ -42,6 +42,9 @@ class HostedGroups {
   RaftHost& root() { return *root_; }
   // By group id. A host lives as long as this object.
   std::vector<RaftHost*> hosts() const;
+  // `added` hears of each group but the root group: now of those that are here, later of new ones.
+  using Added = std::function<void(RaftHost&, ReplicatedState&)>;
+  void watch(Added added);
 
  private:
   struct Hosted {
@@ -72,6 +75,7 @@ class HostedGroups {
   const RaftHostParts parts_;
   std::map<GroupId, Hosted> groups_;
   std::map<GroupId, Birth> births_;  // by the parent group
+  Added added_;
   RaftHost* root_ = nullptr;
   Nursery* children_ = nullptr;  // while the groups are driven
   std::optional<Error> failure_;

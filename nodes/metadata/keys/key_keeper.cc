@@ -25,8 +25,8 @@ const metadata::KeyReference* key_of_put(const Operation& operation) {
 
 }  // namespace
 
-KeyKeeper::KeyKeeper(Env& env, MetadataGroup& group, MasterKeySource source)
-    : env_(env), group_(group), source_(std::move(source)), missed_(env), loaded_(env) {}
+KeyKeeper::KeyKeeper(Env& env, MasterKeySource source)
+    : env_(env), source_(std::move(source)), missed_(env), loaded_(env) {}
 
 Task<> KeyKeeper::load() {
   if (!source_) co_return;
@@ -84,47 +84,42 @@ Result<crypto::Key> KeyKeeper::open(const metadata::RingKey& row) {
   return key;
 }
 
-Result<crypto::Key> KeyKeeper::open(uint32_t id) {
-  if (const auto row = tables().ring_key(id)) return open(*row);
-  return fail(lags() ? Code::kUnavailable : Code::kCorrupt, "the key ring has no key {}", id);
+Result<crypto::Key> KeyKeeper::open(View view, uint32_t id) {
+  if (const auto row = view.state.tables().ring_key(id)) return open(*row);
+  return fail(view.current ? Code::kCorrupt : Code::kUnavailable, "the key ring has no key {}", id);
 }
 
-// A new leader may not have applied all that was acknowledged.
-bool KeyKeeper::lags() const {
-  RaftHost& host = group_.host();
-  return host.core().log().term_at(host.applied()) != group_.term();
-}
-
-Result<void> KeyKeeper::admit(const metadata::Command& command) {
+Result<void> KeyKeeper::admit(View view, const metadata::Command& command) {
   const auto* key = std::visit([](const auto& op) { return key_of_put(op); }, command.operation);
-  if (key != nullptr) return admit_key(*key, user_of(command.asker));
+  if (key != nullptr) return admit_key(view, *key, user_of(command.asker));
   if (const auto* put = std::get_if<metadata::PutInline>(&command.operation))
-    return admit_plain(*put);
+    return admit_plain(view, *put);
   if (const auto* change = std::get_if<metadata::ChangeKeyRing>(&command.operation))
     for (const metadata::RingKey& row : change->keys) TRY_VOID(open(row));
   return {};
 }
 
 // The state machine would refuse the put, too, but only when its bytes are in the log.
-Result<void> KeyKeeper::admit_plain(const metadata::PutInline& put) const {
-  if (put.content.empty() || !tables().ring_key(1) || MUTANT("M259")) return {};
-  if (lags()) return fail(Code::kUnavailable, "the leader is new; try again in a moment");
-  if (!metadata::is_for_encrypted_directory(tables(), put)) return {};
+Result<void> KeyKeeper::admit_plain(View view, const metadata::PutInline& put) {
+  if (put.content.empty() || !view.state.tables().ring_key(1) || MUTANT("M259")) return {};
+  if (!view.current) return fail(Code::kUnavailable, "the leader is new; try again in a moment");
+  if (!metadata::is_for_encrypted_directory(view.state.tables(), put)) return {};
   return metadata::plain_put_refused(put.object ? put.object->name.key : put.path);
 }
 
-Result<void> KeyKeeper::admit_key(const metadata::KeyReference& key, std::string_view user) {
+Result<void> KeyKeeper::admit_key(View view, const metadata::KeyReference& key,
+                                  std::string_view user) {
   if (key.by_customer()) return {};
-  TRY(ring_key, open(key.ring_key));
+  TRY(ring_key, open(view, key.ring_key));
   if (encryption::was_granted(ring_key, key, user) || MUTANT("M260")) return {};
   return fail(Code::kDenied, "the file's key was not granted to this writer; put the file again");
 }
 
-Result<void> KeyKeeper::add_data_keys(metadata::FileLocation& location) {
+Result<void> KeyKeeper::add_data_keys(View view, metadata::FileLocation& location) {
   for (metadata::LocatedSegment& located : location.segments) {
     const metadata::KeyReference& reference = located.segment.key;
     if (reference.by_customer()) continue;
-    TRY(ring_key, open(reference.ring_key));
+    TRY(ring_key, open(view, reference.ring_key));
     const crypto::Key key = encryption::data_key_of(ring_key, reference);
     located.data_key = crypto::view(key);
   }
@@ -164,16 +159,16 @@ Result<void> KeyKeeper::add_change(const metadata::KeyRingQuery& query,
   return {};
 }
 
-metadata::QueryResponse KeyKeeper::answer(const metadata::Question& question) {
-  auto answer = group_.state().answer(question.query, question.asker ? &*question.asker : nullptr);
+metadata::QueryResponse KeyKeeper::answer(View view, const metadata::Question& question) {
+  auto answer = view.state.answer(question.query, question.asker ? &*question.asker : nullptr);
   if (!answer) return answer;
   if (auto* location = std::get_if<metadata::FileLocation>(&*answer)) {
-    TRY_VOID(add_data_keys(*location));
+    TRY_VOID(add_data_keys(view, *location));
   } else if (auto* object = std::get_if<metadata::ObjectFound>(&*answer)) {
     // Its reader asks again, and hears what is missing.
-    if (object->location && !add_data_keys(*object->location)) object->location.reset();
+    if (object->location && !add_data_keys(view, *object->location)) object->location.reset();
   } else if (auto* grant = std::get_if<metadata::KeyGrant>(&*answer)) {
-    TRY(key, open(grant->ring_key));
+    TRY(key, open(view, grant->ring_key));
     *grant =
         encryption::make_grant(grant->ring_key, key, user_of(question.asker), env_.secret_key());
   } else if (auto* ring = std::get_if<metadata::KeyRingFound>(&*answer)) {

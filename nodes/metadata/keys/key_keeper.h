@@ -15,7 +15,13 @@ namespace dogfs::nodes {
 
 class KeyKeeper {
  public:
-  KeyKeeper(Env& env, MetadataGroup& group, MasterKeySource source);
+  KeyKeeper(Env& env, MasterKeySource source);
+
+  // The state that a request is judged by. `current` as MetadataGroup::is_current.
+  struct View {
+    const metadata::StateMachine& state;
+    bool current = false;
+  };
 
   // Reads the source again. If that fails, the keys of before stay.
   Task<> load();
@@ -24,23 +30,20 @@ class KeyKeeper {
 
   // An error: the command must not enter the log. kUnsupported: it has plain bytes of an encrypted
   // directory; kDenied: its key was granted to another user; kUnavailable: no master key.
-  Result<void> admit(const metadata::Command& command);
+  Result<void> admit(View view, const metadata::Command& command);
   // The answer of the state machine, with its keys. kUnavailable: the master key is missing.
-  metadata::QueryResponse answer(const metadata::Question& question);
+  metadata::QueryResponse answer(View view, const metadata::Question& question);
 
  private:
   Result<crypto::Key> open(const metadata::RingKey& row);
-  Result<crypto::Key> open(uint32_t id);
+  Result<crypto::Key> open(View view, uint32_t id);
   std::unexpected<Error> missing(std::string_view needed);
-  Result<void> admit_plain(const metadata::PutInline& put) const;
-  Result<void> admit_key(const metadata::KeyReference& key, std::string_view user);
-  Result<void> add_data_keys(metadata::FileLocation& location);
+  static Result<void> admit_plain(View view, const metadata::PutInline& put);
+  Result<void> admit_key(View view, const metadata::KeyReference& key, std::string_view user);
+  Result<void> add_data_keys(View view, metadata::FileLocation& location);
   Result<void> add_change(const metadata::KeyRingQuery& query, metadata::KeyRingFound& found);
-  const metadata::Tables& tables() const { return group_.state().tables(); }
-  bool lags() const;
 
   Env& env_;
-  MetadataGroup& group_;
   const MasterKeySource source_;
   encryption::MasterKeys masters_;
   std::string trouble_;                        // of the last load

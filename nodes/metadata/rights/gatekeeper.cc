@@ -57,8 +57,7 @@ metadata::QueryResponse answer_chunk_server(const metadata::Tables& tables,
 
 }  // namespace
 
-Gatekeeper::Gatekeeper(Env& env, const metadata::StateMachine& state, UserDirectory& users)
-    : env_(env), state_(state), users_(users) {
+TrustedUsers::TrustedUsers(Env& env, UserDirectory& users) : env_(env) {
   if (env_.trust() == nullptr) return;
   env_.trust()->set_users([&users](const crypto::Key& key) {
     const KnownUser* user = users.find(key);
@@ -66,7 +65,7 @@ Gatekeeper::Gatekeeper(Env& env, const metadata::StateMachine& state, UserDirect
   });
 }
 
-Gatekeeper::~Gatekeeper() {
+TrustedUsers::~TrustedUsers() {
   if (env_.trust() != nullptr) env_.trust()->set_users({});
 }
 
@@ -94,8 +93,9 @@ Result<void> Gatekeeper::identify(Principal& principal) {
       "login");
 }
 
-Judge Gatekeeper::judge_of(const rpc::Peer& peer, metadata::Clearance* clearance) {
-  return Judge({.state = state_,
+Judge Gatekeeper::judge_of(const metadata::StateMachine& view, const rpc::Peer& peer,
+                           metadata::Clearance* clearance) {
+  return Judge({.state = view,
                 .buckets = buckets_,
                 .user = *users_.find(*peer.principal.key),
                 .ticket_key = env_.trust()->metadata_key(),
@@ -136,8 +136,7 @@ bool Gatekeeper::was_answered(const metadata::Command& command) const {
   return before && (!*before || std::holds_alternative<metadata::Done>(**before));
 }
 
-Result<void> Gatekeeper::clear(const rpc::Peer& peer, metadata::Command& command) {
-  const Principal& principal = peer.principal;
+Result<void> Gatekeeper::clear_session(const Principal& principal, metadata::Command& command) {
   if (principal.role == Role::kUnchecked) return {};
   const bool has_role = roles_of(command.operation).has(principal.role) || MUTANT("M234");
   if (!has_role ||
@@ -147,15 +146,22 @@ Result<void> Gatekeeper::clear(const rpc::Peer& peer, metadata::Command& command
   const bool lenient = env_.trust()->state().mode != trust::Mode::kRequire;
   command.clearance = {.holder = holder_of(principal),
                        .adopts = lenient || kOperators.has(principal.role)};
-  TRY_VOID(check_session(command));
+  return check_session(command);
+}
+
+Result<void> Gatekeeper::clear(const metadata::StateMachine& view, const rpc::Peer& peer,
+                               metadata::Command& command) {
+  const Principal& principal = peer.principal;
+  TRY_VOID(clear_session(principal, command));
   if (principal.role != Role::kUser) return {};
-  Judge judge = judge_of(peer, &*command.clearance);
+  Judge judge = judge_of(view, peer, &*command.clearance);
   auto cleared = clear_operation(judge, command.operation);
   // A rename that was done has no source any more.
   return !cleared && was_answered(command) ? Result<void>() : cleared;
 }
 
-metadata::QueryResponse Gatekeeper::answer(const rpc::Peer& peer, metadata::Question& question,
+metadata::QueryResponse Gatekeeper::answer(const metadata::StateMachine& view,
+                                           const rpc::Peer& peer, metadata::Question& question,
                                            const Answerer& answer) {
   const Principal& principal = peer.principal;
   if (principal.role == Role::kUnchecked) return answer();
@@ -165,7 +171,7 @@ metadata::QueryResponse Gatekeeper::answer(const rpc::Peer& peer, metadata::Ques
   if (principal.role == Role::kChunk)
     return answer_chunk_server(state_.tables(), principal, question.query, answer);
   if (principal.role != Role::kUser) return answer();
-  Judge judge = judge_of(peer, nullptr);
+  Judge judge = judge_of(view, peer, nullptr);
   return answer_user(judge, question.query, answer);
 }
 

@@ -11,13 +11,22 @@
 
 namespace dogfs::nodes::rights {
 
+// Tells the Trust of `env` the users, as long as it lives.
+class TrustedUsers {
+ public:
+  TrustedUsers(Env& env, UserDirectory& users);
+  ~TrustedUsers();
+  TrustedUsers(const TrustedUsers&) = delete;
+  TrustedUsers& operator=(const TrustedUsers&) = delete;
+
+ private:
+  Env& env_;
+};
+
 class Gatekeeper {
  public:
-  // It tells the Trust of `env` the users, as long as it lives.
-  Gatekeeper(Env& env, const metadata::StateMachine& state, UserDirectory& users);
-  ~Gatekeeper();
-  Gatekeeper(const Gatekeeper&) = delete;
-  Gatekeeper& operator=(const Gatekeeper&) = delete;
+  Gatekeeper(Env& env, const metadata::StateMachine& state, UserDirectory& users)
+      : env_(env), state_(state), users_(users) {}
 
   // Brings the principal up to date: the state may have moved on since the call arrived. kDenied:
   // the cluster does not know the key; kUnavailable: it has just begun to require proofs.
@@ -25,15 +34,20 @@ class Gatekeeper {
 
   // Gives the command of a checked caller its asker and its clearance. Errors: kDenied, and those
   // of user_rules.h.
-  Result<void> clear(const rpc::Peer& peer, metadata::Command& command);
+  // `view`: the state, or a view of it with the rows of other groups.
+  Result<void> clear(const metadata::StateMachine& view, const rpc::Peer& peer,
+                     metadata::Command& command);
+  // As much of that as the session needs.
+  Result<void> clear_session(const trust::Principal& principal, metadata::Command& command);
   // `answer` answers `question`, which has got its asker by then.
-  metadata::QueryResponse answer(const rpc::Peer& peer, metadata::Question& question,
-                                 const Answerer& answer);
+  metadata::QueryResponse answer(const metadata::StateMachine& view, const rpc::Peer& peer,
+                                 metadata::Question& question, const Answerer& answer);
 
  private:
   Result<void> check_session(const metadata::Command& command) const;
   bool was_answered(const metadata::Command& command) const;
-  Judge judge_of(const rpc::Peer& peer, metadata::Clearance* clearance);
+  Judge judge_of(const metadata::StateMachine& view, const rpc::Peer& peer,
+                 metadata::Clearance* clearance);
   Result<void> name_asker(const trust::Principal& principal, std::optional<metadata::Asker>& asker);
 
   Env& env_;

@@ -29,6 +29,8 @@ const std::vector<CallRight>& call_rights() {
       {{kMetadata, kTransferLeadership}, {}},
       {{kMetadata, kRaiseVersion}, {}},
       {{kMetadata, kChangeServers}, kGateway},
+      {{kMetadata, kChangeGroups}, {}},
+      {{kMetadata, kCallGroup}, kMetadata},
       {{kMetadata, kFetchTrust}, kMetadata | kChunk},
       {{kMetadata, kChangeTrust}, {}},
       {{kMetadata, kMetrics}, kGateway},

@@ -374,6 +374,7 @@ Examples<Operation> operation_examples() {
   }
   std::ranges::move(object_operation_examples(), std::back_inserter(out));
   std::ranges::move(encryption_operation_examples(), std::back_inserter(out));
+  std::ranges::move(group_operation_examples(), std::back_inserter(out));
   return out;
 }
 
@@ -423,6 +424,7 @@ Examples<Reply> reply_examples() {
       "strays_ordered",
       StraysOrdered{.shards = {{.block = next, .index = 4, .generation = next, .until = next}}});
   std::ranges::move(object_reply_examples(), std::back_inserter(out));
+  std::ranges::move(group_reply_examples(), std::back_inserter(out));
   return out;
 }
 
@@ -473,6 +475,7 @@ Examples<Answer> answer_examples() {
   out.emplace_back("block", located(next));
   std::ranges::move(object_answer_examples(), std::back_inserter(out));
   std::ranges::move(encryption_answer_examples(), std::back_inserter(out));
+  std::ranges::move(group_answer_examples(), std::back_inserter(out));
   return out;
 }
 

@@ -27,6 +27,10 @@ Examples<metadata::Answer> object_answer_examples();
 Examples<metadata::Operation> encryption_operation_examples();
 Examples<metadata::Query> encryption_query_examples();
 Examples<metadata::Answer> encryption_answer_examples();
+// Behind those (group_examples.cc).
+Examples<metadata::Operation> group_operation_examples();
+Examples<metadata::Reply> group_reply_examples();
+Examples<metadata::Answer> group_answer_examples();
 
 metadata::Asker asker_example();
 placement::Node node_example();

@@ -95,6 +95,7 @@ TEST_CASE("answers to commands have the bytes that they always had, sent and kep
       continue;
     if (std::holds_alternative<ConversionBegun>(reply)) continue;
     if (std::holds_alternative<StraysOrdered>(reply)) continue;
+    if (std::holds_alternative<Unfinished>(reply)) continue;
     const std::string bytes = metadata::encode_response(response);
     kept.check(name, bytes);
     const auto back = metadata::decode_response(bytes);

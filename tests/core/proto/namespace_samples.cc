@@ -436,7 +436,7 @@ metadata::AppendLog append_log(Random& random) {
 }
 
 Reply append_reply(size_t kind, Random& random) {
-  if (kind >= 12) return object_reply_examples().at(kind - 12).second;
+  if (kind >= 12) return first_of_kind(reply_examples(), kind);
   switch (kind) {
     case 6:
       return metadata::AppendOpened{.file = file(random),

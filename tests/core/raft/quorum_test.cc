@@ -1,3 +1,4 @@
+#include "core/base/limits.h"
 #include "core/raft/quorum.h"
 
 #include <algorithm>
@@ -80,7 +81,7 @@ TEST_CASE("a configuration is valid only if its lists are sorted, apart and with
   CHECK_FALSE(Configuration{{}, {member(1)}, {}}.valid());
   CHECK_FALSE(Configuration{{Member{NodeId(1), StoreId()}}, {}, {}}.valid());
   Configuration crowd;
-  for (uint32_t n = 1; n <= 33; ++n) crowd.voters.push_back(member(n));
+  for (uint32_t n = 0; n <= limits::kGroupMembersMax; ++n) crowd.voters.push_back(member(n + 1));
   CHECK_FALSE(crowd.valid());
 }
 

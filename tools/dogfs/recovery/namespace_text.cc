@@ -656,6 +656,10 @@ Result<json> row_to_json(const ImportedRow& row) {
     case Tag::kKnown: return known_line(*key, row.value);
     case Tag::kOutbox: return pending_line(*key, row.value);
     case Tag::kNode: return server_line(row.value);
+    case Tag::kShared:
+    case Tag::kLock:
+    case Tag::kGroup:
+    case Tag::kDecision:
     case Tag::kSession:
     case Tag::kSlot:
     case Tag::kTrust:

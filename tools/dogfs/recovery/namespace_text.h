@@ -2,7 +2,8 @@
 // The text of an export: JSON lines, one for each row of the namespace, between a first line with
 // the settings of the cluster and a last one with the count. Ids are hexadecimal, times are
 // nanoseconds since 1970, what is absent is left away. Text that is not UTF-8 (a label may hold any
-// bytes) stands as {"hex": "..."}.
+// bytes) stands as {"hex": "..."}. Rows may come in any order: a partitioned cluster gives them
+// group by group.
 //
 //   {"dogfs_export": 1, "cluster": "0f..", "incarnation": 1, "policy": "rs-4-2", ...}
 //   {"kind": "directory", "id": "..", "parent": "..", "modified": 18.., "owner": "ada"}

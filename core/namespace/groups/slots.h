@@ -1,0 +1,59 @@
+#pragma once
+// Ranges of slots, and the arithmetic that servers and clients share. A group owns one range, and
+// its id is the first slot of that range. Pure.
+
+#include <algorithm>
+#include <cstdint>
+#include <iterator>
+#include <string_view>
+#include <tuple>
+
+#include "core/base/digest.h"
+#include "core/base/ids.h"
+
+namespace dogfs::metadata {
+
+inline constexpr uint32_t kSlots = 1 << 16;
+inline constexpr size_t kGroupsMax = 1024;
+
+struct SlotRange {
+  uint16_t first = 0;
+  uint16_t last = kSlots - 1;
+
+  static SlotRange of(Slot slot) { return {slot.value, slot.value}; }
+  uint32_t size() const { return uint32_t{last} - first + 1; }
+  bool all() const { return size() == kSlots; }
+  bool contains(Slot slot) const { return first <= slot.value && slot.value <= last; }
+  bool contains(SlotRange other) const { return first <= other.first && other.last <= last; }
+  bool meets(SlotRange other) const { return first <= other.last && other.first <= last; }
+  GroupId group() const { return GroupId(first); }
+  auto fields(this auto& self) { return std::tie(self.first, self.last); }
+  bool operator==(const SlotRange&) const = default;
+};
+
+// The slot of a name in a directory that is striped over these slots.
+inline Slot stripe_slot(SlotRange slots, InodeId directory, std::string_view name) {
+  const uint64_t stripes = std::min<uint64_t>(slots.size(), kGroupsMax);
+  const uint64_t stripe = (Digest().add(directory.value).add(name).value() >> 16) % stripes;
+  return Slot(static_cast<uint16_t>(slots.first + (2 * stripe + 1) * slots.size() / (2 * stripes)));
+}
+
+// Of a map by group id that holds the root group: the entry that owns the slot, as far as is known.
+template <class Groups>
+auto owner_in(Groups& groups, Slot slot) {
+  return std::prev(groups.upper_bound(GroupId(slot.value)));
+}
+
+// The position of an answer names the group in its highest bits, and the log index in the others.
+inline constexpr int kPositionIndexBits = 48;
+inline LogIndex position_in(GroupId group, LogIndex index) {
+  return LogIndex(uint64_t{group.value} << kPositionIndexBits | index.value);
+}
+inline GroupId group_at(LogIndex position) {
+  return GroupId(static_cast<uint32_t>(position.value >> kPositionIndexBits));
+}
+inline LogIndex index_at(LogIndex position) {
+  return LogIndex(position.value & ((uint64_t{1} << kPositionIndexBits) - 1));
+}
+
+}  // namespace dogfs::metadata

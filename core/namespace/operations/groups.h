@@ -1,0 +1,69 @@
+#pragma once
+// The parts of commands, queries and answers that only a partitioned cluster has
+// (groups/README.md). Plain values.
+
+#include <cstdint>
+#include <string>
+
+#include "core/base/ids.h"
+#include "core/base/limits.h"
+
+namespace dogfs::metadata {
+
+// How a client addresses a request. A partitioned cluster refuses a request without a route.
+struct Route {
+  // A request that was referred so often is executed where it is, by a transaction.
+  static constexpr uint32_t kReferralsMax = 4;
+
+  GroupId group;
+  LogIndex seen;  // an index of that group from before the request was first sent
+  uint32_t referrals = 0;
+  void describe(auto& fields) {
+    fields(1, "group", group);
+    fields(2, "seen", seen);
+    fields(3, "referrals", referrals);
+  }
+  bool operator==(const Route&) const = default;
+};
+
+// A referral: the group of `slot` has the rows. Nothing was done. The rest is a hint for later
+// requests: the first `depth` names of the path lead to `directory`, whose names lie in the slots
+// from `first` to `last`.
+struct Elsewhere {
+  uint32_t slot = 0;
+  InodeId directory;  // 0: there is no hint
+  uint32_t depth = 0;
+  uint32_t first = 0;
+  uint32_t last = 0;
+  void describe(auto& fields) {
+    fields(1, "slot", slot);
+    fields(2, "directory", directory);
+    fields(3, "depth", depth);
+    fields(4, "first", first);
+    fields(5, "last", last);
+  }
+  bool operator==(const Elsewhere&) const = default;
+};
+
+// The same as the answer to a query.
+struct Referral {
+  Elsewhere to;
+  void describe(auto& fields) { fields(1, "to", to); }
+  bool operator==(const Referral&) const = default;
+};
+
+// The entry did nothing, and no session remembers it. The leader goes on; no client sees this.
+struct Unfinished {
+  bool locked = false;  // a transaction holds a row; otherwise the command needs a transaction
+  void describe(auto& fields) { fields(1, "locked", locked); }
+  bool operator==(const Unfinished&) const = default;
+};
+
+// A step of a transaction or of a split, encoded like a row (groups/steps.h).
+struct StepGroup {
+  std::string step;
+  void describe(auto& fields) { fields(1, "step", step, limits::kProposalBytesMax); }
+  bool operator==(const StepGroup&) const = default;
+};
+
+}  // namespace dogfs::metadata

@@ -1,0 +1,93 @@
+#pragma once
+// GroupServer: all that one group has on one server above Raft: the loops of its leader, its part
+// in transactions, and its answers to clients and to the leaders of other groups. Owned by the
+// GroupServers; one thread.
+
+#include "nodes/metadata/adoption.h"
+#include "nodes/metadata/append_tasks.h"
+#include "nodes/metadata/chunk_work.h"
+#include "nodes/metadata/compaction.h"
+#include "nodes/metadata/deletion.h"
+#include "nodes/metadata/exports.h"
+#include "nodes/metadata/groups/decider.h"
+#include "nodes/metadata/groups/participant.h"
+#include "nodes/metadata/liveness.h"
+#include "nodes/metadata/metadata_node.h"
+#include "nodes/metadata/repair.h"
+#include "nodes/metadata/rights/request_service.h"
+#include "nodes/metadata/rollback_guard.h"
+#include "nodes/metadata/shard_reports.h"
+#include "nodes/metadata/strays.h"
+#include "nodes/metadata/trash.h"
+#include "nodes/metadata/unreadable_files.h"
+
+namespace dogfs::proto {
+class BlockRowsRequest;
+class GroupNews;
+class GroupRequest;
+class GroupStatus;
+class MoveGroupRequest;
+}  // namespace dogfs::proto
+
+namespace dogfs::nodes {
+
+class KeyKeeper;
+
+class GroupServer {
+ public:
+  // What all groups of a server share.
+  struct Shared {
+    Env& env;
+    const MetadataNodeOptions& options;
+    MetadataGroup& root;
+    RaftPeers& peers;
+    GroupDirectory& directory;
+    KeyKeeper& keys;
+  };
+  GroupServer(const Shared& shared, MetadataGroup& group, MetadataState& state);
+
+  // For ever.
+  Task<> run();
+
+  // Of its leader.
+  proto::GroupStatus status();
+  Task<Result<std::string>> answer(proto::GroupRequest request);
+  // From the root group's leader, to the other groups.
+  void hear(const proto::GroupNews& news);
+
+  MetadataGroup& group;
+  RollbackGuard rollback;
+  Liveness liveness;  // judges only in the root group
+  Expiry expiry;
+  Deletion deletion;
+  AppendTasks append_tasks;
+  Compaction compaction;
+  Strays strays;
+  ShardReports reports;
+  Adoption adoption;
+  Repair repair;
+  UnreadableFiles unreadable_files;
+  Trash trash;
+  Exports exports;
+  ChunkWork chunk_work;
+  Participant participant;
+  Decider decider;
+  RequestService requests;
+
+ private:
+  Task<> drive(Nursery& children);
+  Task<> follow_root();
+  Task<Result<std::string>> relayed_heartbeat(proto::HeartbeatRequest request);
+  Task<Result<std::string>> block_rows(proto::BlockRowsRequest request);
+  Task<Result<std::string>> move(proto::MoveGroupRequest request);
+  void describe_members(proto::GroupStatus& status) const;
+  void describe_blocks(proto::GroupStatus& status) const;
+
+  const Shared shared_;
+  // The load over the last second or more.
+  Instant counted_at_;
+  uint64_t counted_ = 0;
+  uint64_t load_ = 0;
+};
+
+}  // namespace dogfs::nodes

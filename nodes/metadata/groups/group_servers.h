@@ -1,0 +1,55 @@
+#pragma once
+// GroupServers: the GroupServer of each group that this server hosts. It gives each request to its
+// group, and exchanges news with the root group's leader. Owned by the metadata node; one thread.
+
+#include <functional>
+#include <map>
+#include <memory>
+
+#include "nodes/metadata/groups/group_server.h"
+#include "nodes/metadata/groups/hosted_groups.h"
+
+namespace dogfs::nodes {
+
+class GroupServers {
+ public:
+  GroupServers(const GroupServer::Shared& shared, HostedGroups& hosted, MetadataState& root_state);
+  ~GroupServers();
+  GroupServers(const GroupServers&) = delete;
+  GroupServers& operator=(const GroupServers&) = delete;
+
+  GroupServer& root() { return *root_; }
+  // The root group's leader answers the news of a server with this.
+  using AnswerNews = std::function<proto::GroupNews(const proto::GroupNews&)>;
+  void set_news_answer(AnswerNews answer) { answer_news_ = std::move(answer); }
+
+  void register_with(rpc::Server& server);
+  // For ever.
+  Task<> run();
+  void describe(Metrics& metrics) const;
+
+ private:
+  struct Hosted {
+    std::unique_ptr<MetadataGroup> group;  // null for the root group
+    std::unique_ptr<GroupServer> server;
+  };
+
+  GroupServer& add(RaftHost& host, ReplicatedState& state);
+  GroupServer* find(const std::optional<metadata::Route>& route) const;
+  Task<> drive(Nursery& children);
+  Task<> exchange_news();
+  void rest_or_wake(const proto::GroupStatus& status);
+  void execute(rpc::Call call, rpc::Responder respond);
+  void query(rpc::Call call, rpc::Responder respond);
+  Task<Result<rpc::Reply>> stale_query(rpc::Call call);
+  Task<Result<rpc::Reply>> call_group(rpc::Call call);
+
+  const GroupServer::Shared shared_;
+  HostedGroups& hosted_;
+  std::map<GroupId, Hosted> servers_;
+  GroupServer* root_ = nullptr;
+  Nursery* children_ = nullptr;  // while run() does
+  AnswerNews answer_news_;
+};
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,62 @@
+#include "nodes/transport/routed_request.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/proto/namespace_codec.h"
+
+namespace dogfs::nodes {
+namespace {
+
+// A step that begins late still gets a chance.
+constexpr Duration kStepLimitMin = 200ms;
+
+}  // namespace
+
+RoutedRequest::RoutedRequest(MetadataCalls& calls, Duration limit)
+    : calls_(calls), deadline_(calls.env().now() + limit), limit_(limit) {}
+
+void RoutedRequest::begin(RouteKey key) {
+  key_ = std::move(key);
+  group_ = calls_.routes().group_of(*key_);
+}
+
+Task<Result<void>> RoutedRequest::greet() {
+  const metadata::Question question{.query = metadata::MapQuery{MapVersion(UINT64_MAX)},
+                                    .asker = {},
+                                    .route = metadata::Route{group_, {}, 0}};
+  const auto answer = co_await ask(rpc::Method::kMetadataQuery, proto::encode_query(question));
+  if (answer) co_return Result<void>();
+  const Error& error = answer.error();
+  co_return fail(error.is(Code::kUnknown) ? Error{Code::kUnavailable, error.message} : error);
+}
+
+Task<Result<MetadataAnswer>> RoutedRequest::ask(rpc::Method method, std::string message) {
+  const Duration left = std::exchange(asked_, true)
+                            ? std::max(deadline_ - calls_.env().now(), kStepLimitMin)
+                            : limit_;
+  return calls_.ask(method, Buffer::take(std::move(message)), left, group_);
+}
+
+bool RoutedRequest::follows(const metadata::Elsewhere* referral, const Error* error) {
+  // The refusal of a request without a route has named the groups.
+  if (!key_)
+    return error != nullptr && error->is(Code::kUnsupported) && calls_.routes().partitioned();
+  if (referral == nullptr || referrals_ > metadata::Route::kReferralsMax) return false;
+  ++referrals_;
+  group_ = calls_.routes().referred(*key_, *referral);
+  return true;
+}
+
+bool RoutedRequest::goes_on(const metadata::Response& response) {
+  return response ? follows(std::get_if<metadata::Elsewhere>(&*response), nullptr)
+                  : follows(nullptr, &response.error());
+}
+
+bool RoutedRequest::goes_on(const metadata::QueryResponse& response) {
+  if (!response) return follows(nullptr, &response.error());
+  const auto* referral = std::get_if<metadata::Referral>(&*response);
+  return follows(referral != nullptr ? &referral->to : nullptr, nullptr);
+}
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,50 @@
+#pragma once
+// RoutedRequest: the way of one command or query to the group that can execute it. In a cluster
+// with one group that way has one step. Lives in the caller's frame.
+//
+//   for (RoutedRequest way(calls, key, limit);;) {
+//     route = co_await way.next();  ask way.group();  if (!way.goes_on(response)) break;
+//   }
+
+#include <optional>
+
+#include "core/env/task.h"
+#include "nodes/transport/metadata_calls.h"
+
+namespace dogfs::nodes {
+
+class RoutedRequest {
+ public:
+  // `limit` is for all steps together.
+  RoutedRequest(MetadataCalls& calls, Duration limit);
+
+  // The route for the next step; none in a cluster with one group.
+  template <class Request>
+  std::optional<metadata::Route> route(const Request& request) {
+    if (!calls_.routes().partitioned()) return std::nullopt;
+    if (!key_) begin(route_key(request));
+    return metadata::Route{group_, calls_.routes().seen(group_), referrals_};
+  }
+  // A group takes the first command of a session only with an index that it has answered with.
+  Task<Result<void>> greet();
+  GroupId group() const { return group_; }
+  Task<Result<MetadataAnswer>> ask(rpc::Method method, std::string message);
+
+  // Whether the answer only says where to ask next. Then the request was not executed.
+  bool goes_on(const metadata::Response& response);
+  bool goes_on(const metadata::QueryResponse& response);
+
+ private:
+  void begin(RouteKey key);
+  bool follows(const metadata::Elsewhere* referral, const Error* error);
+
+  MetadataCalls& calls_;
+  const Instant deadline_;
+  const Duration limit_;
+  std::optional<RouteKey> key_;  // absent: it was sent without a route so far
+  GroupId group_;
+  uint32_t referrals_ = 0;
+  bool asked_ = false;
+};
+
+}  // namespace dogfs::nodes

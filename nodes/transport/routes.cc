@@ -1,0 +1,102 @@
+#include "nodes/transport/routes.h"
+
+#include <algorithm>
+
+#include "core/namespace/objects/key_path.h"
+#include "core/namespace/pack_path.h"
+
+namespace dogfs::nodes {
+namespace {
+
+constexpr size_t kHintsMax = 1 << 16;
+
+RouteKey key_of_object(const metadata::ObjectName& name) {
+  return {.path = metadata::path_of_key(name.bucket.name, name.key).value_or("")};
+}
+
+// The first row that the operation reads decides (core/namespace/groups/alone.cc).
+template <class Request>
+RouteKey key_of_request(const Request& request) {
+  if constexpr (std::is_same_v<Request, metadata::MovePacked>) {
+    return {.slot = slot_of(request.from)};
+  } else if constexpr (requires { request.file.home; }) {
+    if constexpr (std::is_same_v<Request, metadata::LocateQuery>)
+      if (!request.path.empty()) return {.path = request.path};
+    return {.slot = slot_of(request.file.file)};
+  } else if constexpr (requires { request.path.size(); }) {
+    if constexpr (requires { request.object->name; })
+      if (request.object) return key_of_object(request.object->name);
+    return {.path = request.path};
+  } else if constexpr (requires { request.block.value; }) {
+    return {.slot = slot_of(request.block)};
+  } else if constexpr (requires { request.from.size(); }) {
+    return {.path = request.from};
+  } else if constexpr (requires { request.from.bucket; }) {
+    return key_of_object(request.from);
+  } else if constexpr (requires { request.to.name.bucket; }) {
+    return key_of_object(request.to.name);
+  } else if constexpr (requires { request.name.bucket; }) {
+    return key_of_object(request.name);
+  } else if constexpr (requires { request.range.prefix; }) {
+    return {.path = "/" + request.bucket.name + "/" + request.range.prefix};
+  } else {
+    return {};
+  }
+}
+
+}  // namespace
+
+RouteKey route_key(const metadata::Operation& operation) {
+  return std::visit([](const auto& request) { return key_of_request(request); }, operation);
+}
+
+RouteKey route_key(const metadata::Query& query) {
+  return std::visit([](const auto& request) { return key_of_request(request); }, query);
+}
+
+void Routes::learn(GroupId group) {
+  if (group.value < metadata::kSlots) seen_.try_emplace(group);
+}
+
+void Routes::answered(GroupId group, LogIndex index) {
+  LogIndex& seen = seen_[group];
+  seen = std::max(seen, index);
+}
+
+Routes::Hints::const_iterator Routes::hint_for(std::string_view path) const {
+  for (;; path = path.substr(0, path.rfind('/'))) {
+    const auto hint = hints_.find(path);
+    if (hint != hints_.end() || !path.contains('/')) return hint;
+  }
+}
+
+GroupId Routes::group_of(const RouteKey& key) const {
+  if (key.slot) return group_of(*key.slot);
+  if (key.path.starts_with(metadata::kPacksDirectory))
+    return group_of(metadata::slot_of_pack(key.path));
+  const auto hint = hint_for(key.path);
+  if (hint == hints_.end()) return kRootGroup;
+  const auto& [directory, names] = *hint;
+  std::string_view name = key.path;
+  name.remove_prefix(std::min(directory.size() + 1, name.size()));
+  name = name.substr(0, name.find('/'));
+  return group_of(metadata::stripe_slot(names.slots, names.directory, name));
+}
+
+GroupId Routes::referred(const RouteKey& key, const metadata::Elsewhere& to) {
+  // Of a request with two paths it nearly always speaks of the first.
+  if (!key.path.empty() && to.directory && to.first <= to.last && to.last < metadata::kSlots) {
+    size_t end = 0;
+    for (uint32_t i = 0; i < to.depth && end < key.path.size(); ++i)
+      end = std::min(key.path.find('/', end + 1), key.path.size());
+    // A deeper hint has led astray.
+    const auto used = hint_for(key.path);
+    if (used != hints_.end() && used->first.size() > end) hints_.erase(used);
+    if (hints_.size() >= kHintsMax) hints_.clear();
+    hints_[key.path.substr(0, end)] = {
+        to.directory, {static_cast<uint16_t>(to.first), static_cast<uint16_t>(to.last)}};
+  }
+  return group_of(Slot(static_cast<uint16_t>(to.slot)));
+}
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,54 @@
+#pragma once
+// Routes: a caller's hints about a partitioned cluster: which groups there are, and which slots
+// have the names of which directories. A wrong hint costs a referral and does no harm. Owned by
+// MetadataCalls; one thread.
+
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "core/namespace/commands.h"
+#include "core/namespace/groups/slots.h"
+#include "core/namespace/queries.h"
+
+namespace dogfs::nodes {
+
+// What a request is about, as far as that decides its group.
+struct RouteKey {
+  std::optional<Slot> slot = {};  // of a file or a block that it names by id
+  std::string path = {};          // otherwise; empty: it is for the root group
+};
+
+RouteKey route_key(const metadata::Operation& operation);
+RouteKey route_key(const metadata::Query& query);
+
+class Routes {
+ public:
+  bool partitioned() const { return seen_.size() > 1; }
+  void learn(GroupId group);
+  GroupId group_of(Slot slot) const { return metadata::owner_in(seen_, slot)->first; }
+  GroupId group_of(const RouteKey& key) const;
+  // Gives the group to ask next.
+  GroupId referred(const RouteKey& key, const metadata::Elsewhere& to);
+
+  // The highest log index that the group has answered with; 0: it has not answered.
+  LogIndex seen(GroupId group) const { return seen_.at(group); }
+  void answered(GroupId group, LogIndex index);
+
+ private:
+  struct Names {
+    InodeId directory;
+    metadata::SlotRange slots;
+  };
+  using Hints = std::map<std::string, Names, std::less<>>;
+
+  // The hint for the deepest directory on the path, the path itself included.
+  Hints::const_iterator hint_for(std::string_view path) const;
+
+  std::map<GroupId, LogIndex> seen_{{kRootGroup, LogIndex()}};
+  Hints hints_;  // by the path of a directory; that of the root is empty
+};
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,199 @@
+#include "tests/core/namespace/groups/groups_fixture.h"
+
+#include <algorithm>
+
+#include "core/namespace/groups/alone.h"
+#include "core/namespace/groups/execution.h"
+#include "core/namespace/groups/join.h"
+#include "core/namespace/groups/packing.h"
+
+#include "tests/core/namespace/cluster_fixture.h"
+
+#include "tests/doctest.h"
+
+namespace dogfs::metadata {
+namespace {
+
+constexpr int kLockRoundsMax = 500;
+constexpr Reach kShortReach{.rows = 4, .blocks = true};  // so that scans take several rounds
+
+template <class Kind, class Variant>
+const Kind* answer_of_kind(const Result<Variant>& response) {
+  return response ? std::get_if<Kind>(&*response) : nullptr;
+}
+
+template <class T>
+void require_success(const Result<T>& result) {
+  REQUIRE_MESSAGE(result.has_value(), (result ? "" : result.error().message));
+}
+
+void require_step_done(const Response& response) {
+  require_success(response);
+  REQUIRE(std::holds_alternative<Done>(*response));
+}
+
+}  // namespace
+
+GroupsFixture::GroupsFixture() {
+  // Only servers that were given their ids can be imported elsewhere.
+  ClusterFixture fs(0);
+  for (uint32_t i = 1; i <= 6; ++i) {
+    RegisterNode joins = ClusterFixture::server(i);
+    joins.node = {};
+    require_success(fs.lead(joins));
+  }
+  client = fs.client;
+  groups.emplace(kRootGroup, std::move(fs.machine));
+}
+
+GroupId GroupsFixture::split(GroupId group, uint64_t stripe_names) {
+  const SlotRange slots = groups.at(group).tables().group().slots;
+  const Slot at(static_cast<uint16_t>(slots.first + slots.size() / 2));
+  require_step_done(step(group, SplitGroup{at, stripe_names}));
+  const auto snapshot = groups.at(group).take_split();
+  REQUIRE(snapshot.has_value());
+  const GroupId child(at.value);
+  auto restore = groups[child].begin_restore();
+  std::string position;
+  while (const auto piece = snapshot->next_piece(position, 4096))
+    require_success(restore.add(*piece));
+  require_success(restore.finish());
+  require_step_done(step(group, ConfirmSplit{child}));
+  return child;
+}
+
+Command GroupsFixture::request_to(GroupId group, Operation operation) {
+  ++request_.value;
+  return {.client = client,
+          .request = request_,
+          .acknowledged_below = request_,
+          .wall = wall,
+          .operation = std::move(operation),
+          .route = Route{.group = group, .seen = groups.at(group).applied()}};
+}
+
+Response GroupsFixture::apply(GroupId group, const Command& command) {
+  StateMachine& machine = groups.at(group);
+  return machine.apply(machine.applied().next(), command);
+}
+
+Response GroupsFixture::step(GroupId group, const GroupStep& step) {
+  return apply(group, {.operation = as_operation(step)});
+}
+
+Response GroupsFixture::lead(GroupId group, const Operation& operation) {
+  return run(group, {.wall = wall, .operation = operation});
+}
+
+Response GroupsFixture::ask(const Operation& operation) {
+  last_asked = first_asked;
+  for (uint32_t referrals = 0;; ++referrals) {
+    REQUIRE(referrals <= Route::kReferralsMax);
+    Command command = request_to(last_asked, operation);
+    command.route->referrals = referrals;
+    Response response = run(last_asked, std::move(command));
+    const auto* elsewhere = answer_of_kind<Elsewhere>(response);
+    if (elsewhere == nullptr) return response;
+    last_asked = owner_of(Slot(static_cast<uint16_t>(elsewhere->slot)));
+  }
+}
+
+QueryResponse GroupsFixture::read(const Query& query) {
+  last_asked = first_asked;
+  if (groups.size() == 1) return groups.at(kRootGroup).answer(query);
+  QueryResponse response;
+  for (uint32_t referrals = 0;; ++referrals) {
+    const StateMachine& machine = groups.at(last_asked);
+    const auto hindrance = read_alone(machine.tables(), [&] { response = machine.answer(query); });
+    if (!hindrance) return response;
+    REQUIRE_FALSE(hindrance->locked);
+    if (!hindrance->elsewhere || referrals == Route::kReferralsMax) break;
+    last_asked = owner_of(Slot(static_cast<uint16_t>(hindrance->elsewhere->slot)));
+  }
+  Transaction transaction = begin(last_asked);
+  lock_until_unhindered(transaction, [&] {
+    return read_jointly(groups.at(last_asked).tables(), transaction.evidence,
+                        [&](const StateMachine& view) { response = view.answer(query); });
+  });
+  end(transaction.id);
+  return response;
+}
+
+Response GroupsFixture::run(GroupId group, Command command) {
+  Response response = apply(group, command);
+  const auto* unfinished = answer_of_kind<Unfinished>(response);
+  if (unfinished == nullptr || unfinished->locked) return response;
+  Transaction transaction = begin(group);
+  lock_until_unhindered(transaction,
+                        [&] { return rehearse(groups.at(group), command, transaction); });
+  command.transaction = pack(transaction);
+  response = apply(group, command);
+  REQUIRE_MESSAGE(answer_of_kind<Unfinished>(response) == nullptr,
+                  "the decision needs more than its rehearsal");
+  end(transaction.id);
+  return response;
+}
+
+Transaction GroupsFixture::begin(GroupId decider) {
+  return {.id = {decider, Term(1), ++transactions_}, .index = groups.at(decider).applied()};
+}
+
+void GroupsFixture::lock_until_unhindered(Transaction& transaction, const Attempt& attempt) {
+  for (int round = 0; const auto hindrance = attempt(); ++round) {
+    REQUIRE(round < kLockRoundsMax);
+    REQUIRE_FALSE(hindrance->locked);
+    REQUIRE_FALSE(hindrance->wants.empty());
+    lock(transaction, hindrance->wants);
+  }
+}
+
+void GroupsFixture::lock(Transaction& transaction, const std::vector<Want>& wants) {
+  for (auto& [group, machine] : groups) {
+    const SlotRange slots = machine.tables().group().slots;
+    const auto meets = [slots](const Want& want) { return want.slots.meets(slots); };
+    if (group == transaction.id.decider || std::ranges::none_of(wants, meets)) continue;
+    const Claim claim = plan_claim(machine.tables(), wants, kShortReach);
+    require_step_done(step(group, LockRows{transaction.id, slots, claim}));
+    const LogIndex since = machine.tables().locks().at(transaction.id).since;
+    transaction.evidence.push_back(
+        gather_evidence(machine.tables(), machine.applied(), since, claim));
+  }
+}
+
+void GroupsFixture::end(const TransactionId& transaction) {
+  const auto decision = groups.at(transaction.decider).tables().decision(transaction);
+  const std::vector<Outcome> outcomes = decision ? decision->outcomes : std::vector<Outcome>();
+  for (const auto& [group, machine] : groups) {
+    if (!machine.tables().locks().contains(transaction)) continue;
+    UnlockRows unlock{transaction};
+    const auto own = std::ranges::find(outcomes, group, &Outcome::group);
+    if (own != outcomes.end()) {
+      check();  // with this outcome, and those behind it, not yet installed
+      unlock.outcome = *own;
+    }
+    require_step_done(step(group, unlock));
+  }
+  if (!decision) return;
+  require_step_done(step(transaction.decider, ForgetDecision{transaction}));
+  last_transaction = transaction;
+  last_outcomes = outcomes;
+  ++joint_writes;
+}
+
+std::vector<const Tables*> GroupsFixture::all_tables() const {
+  std::vector<const Tables*> all;
+  all.reserve(groups.size());
+  for (const auto& [group, machine] : groups) all.push_back(&machine.tables());
+  return all;
+}
+
+StateMachine GroupsFixture::joined() const {
+  return join_groups(all_tables(), groups.at(kRootGroup).applied());
+}
+
+void GroupsFixture::check() const {
+  require_success(check_groups(all_tables()));
+  require_success(check_invariants(joined()));
+}
+
+}  // namespace dogfs::metadata

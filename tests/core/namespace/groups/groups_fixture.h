@@ -1,0 +1,65 @@
+#pragma once
+// GroupsFixture: the state machines of all groups of a cluster, with one client. It does what
+// clients and leaders do between them: follows referrals, runs transactions, installs outcomes and
+// splits. Each call ends before the next begins. Owned by one test case, which fails when a step is
+// refused that must succeed. With one group it is the plain state machine.
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/namespace/groups/evidence.h"
+#include "core/namespace/groups/steps.h"
+#include "core/namespace/state_machine.h"
+
+namespace dogfs::metadata {
+
+class GroupsFixture {
+ public:
+  GroupsFixture();
+
+  // Splits a group in the middle, and returns the new group.
+  GroupId split(GroupId group, uint64_t stripe_names = 0);
+  GroupId owner_of(Slot slot) const { return owner_in(groups, slot)->first; }
+
+  // The next request of the client, and a read. Both begin at `first_asked`.
+  Response ask(const Operation& operation);
+  QueryResponse read(const Query& query);
+  // An operation of one group's leader.
+  Response lead(GroupId group, const Operation& operation);
+  // The next request of the client to this group; it is not sent.
+  Command request_to(GroupId group, Operation operation);
+  // One log entry, and nothing after it.
+  Response apply(GroupId group, const Command& command);
+  Response step(GroupId group, const GroupStep& step);
+
+  StateMachine joined() const;
+  void check() const;
+
+  std::map<GroupId, StateMachine> groups;
+  ClientId client;
+  WallTime wall{1};
+  GroupId first_asked;
+  GroupId last_asked;
+  // The latest transaction that wrote to other groups, and how many did.
+  TransactionId last_transaction;
+  std::vector<Outcome> last_outcomes;
+  uint64_t joint_writes = 0;
+
+ private:
+  using Attempt = std::function<std::optional<Hindrance>()>;
+
+  Response run(GroupId group, Command command);
+  Transaction begin(GroupId decider);
+  void lock_until_unhindered(Transaction& transaction, const Attempt& attempt);
+  void lock(Transaction& transaction, const std::vector<Want>& wants);
+  void end(const TransactionId& transaction);
+  std::vector<const Tables*> all_tables() const;
+
+  RequestId request_;
+  uint64_t transactions_ = 0;
+};
+
+}  // namespace dogfs::metadata

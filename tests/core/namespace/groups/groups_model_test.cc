@@ -1,0 +1,94 @@
+// A partitioned namespace beside one that is never split.
+#include <iterator>
+
+#include "tests/core/namespace/cluster_fixture.h"
+#include "tests/core/namespace/groups/random_user.h"
+
+#include "tests/doctest.h"
+
+namespace dogfs::metadata {
+namespace {
+
+constexpr uint64_t kGroupSeeds = 10;
+constexpr int kGroupActions = 250;
+constexpr int kSurveyEvery = 50;
+constexpr size_t kModelGroupsMax = 5;
+
+GroupId any_group(const GroupsFixture& fs, Random& random) {
+  return std::next(fs.groups.begin(), static_cast<ptrdiff_t>(random.below(fs.groups.size())))
+      ->first;
+}
+
+// The root group's rows first, then group by group.
+StateMachine import_of_all_groups(GroupsFixture& fs) {
+  const SettingsRow row = fs.groups.at(kRootGroup).tables().settings();
+  ClusterFixture fresh(0);
+  REQUIRE(fresh.ask(BeginImport{.cluster = row.settings.cluster,
+                                .incarnation = row.settings.incarnation,
+                                .policy = row.settings.policy,
+                                .block_bytes = row.settings.block_bytes,
+                                .cell_bytes = row.settings.cell_bytes,
+                                .inline_bytes = row.settings.inline_bytes,
+                                .next_node = row.next_node}));
+  uint64_t rows = 0;
+  for (auto& [group, machine] : fs.groups) {
+    const Snapshot snapshot = machine.freeze();
+    std::string position;
+    for (bool more = true; more;) {
+      const Snapshot::Exported part = snapshot.next_rows(position, 4096);
+      more = part.more;
+      rows += part.rows.size();
+      if (!part.rows.empty()) REQUIRE(fresh.ask(ImportRows{.rows = part.rows}));
+    }
+  }
+  for (;;) {
+    const Response response = fresh.ask(FinishImport{.rows = rows});
+    REQUIRE_MESSAGE(response.has_value(), (response ? "" : response.error().message));
+    if (std::holds_alternative<Done>(*response)) break;
+  }
+  check_sound(fresh);
+  return std::move(fresh.machine);
+}
+
+// Returns how many transactions wrote to several groups.
+uint64_t compare_with_one_group(uint64_t seed) {
+  Random random(seed);
+  GroupsFixture whole;
+  GroupsFixture parts;
+  RandomUser expected(whole);
+  RandomUser actual(parts);
+  // Directories that are made before a split lie differently from those made after it.
+  const int first_split = seed % 2 == 0 ? 0 : kGroupActions / 4;
+  for (int action = 0; action < kGroupActions; ++action) {
+    CAPTURE(action);
+    const bool may_split = action > first_split && parts.groups.size() < kModelGroupsMax;
+    if (action == first_split || (may_split && random.chance(1, 30))) {
+      const uint64_t stripe_names = random.below(2) * 3;
+      parts.split(any_group(parts, random), stripe_names);
+      parts.check();
+    }
+    parts.first_asked = any_group(parts, random);
+    const uint64_t choice = random.next();
+    const std::string said = expected.act(choice);
+    CAPTURE(said);
+    REQUIRE_EQ(actual.act(choice), said);
+    parts.check();
+    if ((action + 1) % kSurveyEvery == 0) REQUIRE_EQ(actual.survey(), expected.survey());
+  }
+  GroupsFixture imported;
+  imported.groups.at(kRootGroup) = import_of_all_groups(parts);
+  CHECK_EQ(RandomUser(imported).survey(), expected.survey());
+  return parts.joint_writes;
+}
+
+TEST_CASE("groups answer as one group does, and so does the import of their export") {
+  uint64_t joint_writes = 0;
+  for (uint64_t seed = 1; seed <= kGroupSeeds; ++seed) {
+    CAPTURE(seed);
+    joint_writes += compare_with_one_group(seed);
+  }
+  CHECK_GT(joint_writes, 5 * kGroupSeeds);
+}
+
+}  // namespace
+}  // namespace dogfs::metadata

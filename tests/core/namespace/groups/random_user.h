@@ -1,0 +1,69 @@
+#pragma once
+// RandomUser: does random things to a cluster, and says in words what came of each. The words hold
+// no ids, so two users with the same seeds must say the same, however their clusters are split.
+// Owned by one test case.
+
+#include <string>
+#include <vector>
+
+#include "core/base/random.h"
+
+#include "tests/core/namespace/groups/groups_fixture.h"
+
+namespace dogfs::metadata {
+
+class RandomUser {
+ public:
+  explicit RandomUser(GroupsFixture& fs) : fs_(fs) {}
+
+  // One action, which the seed alone chooses.
+  std::string act(uint64_t seed);
+  // All names with their lengths and sums, and all versions of objects.
+  std::string survey();
+
+ private:
+  struct Upload {
+    UploadStarted started;
+    std::string path;
+    uint64_t length = 0;
+  };
+  struct Multipart {
+    ObjectName name;
+    std::string id;
+    std::vector<NamedPart> parts = {};
+    uint64_t length = 0;
+  };
+
+  std::string path(uint64_t depth_min = 1);
+  std::string file_path();
+  ObjectName object_name();
+  std::string content();
+  std::string say(const Operation& operation);
+  Result<Upload> write_blocks(const StartUpload& start);
+
+  std::string change_names();
+  std::string change_contents();
+  std::string upload();
+  std::string change_settings();
+  std::string hold();
+  std::string change_objects();
+  std::string delete_version();
+  std::string multipart();
+  std::string put_part(Multipart& upload);
+  std::string clean_up();
+  std::string look();
+
+  std::string describe(const std::string& path);
+  std::string list(const std::string& path, bool recursive);
+  std::string list_objects(ObjectsQuery query);
+
+  GroupsFixture& fs_;
+  Random random_{0};
+  std::string subject_;  // the paths and keys that the action has drawn
+  uint64_t clock_ = 0;
+  std::vector<Upload> uploads_;
+  std::vector<std::pair<UploadStarted, FileHandle>> holds_;
+  std::vector<Multipart> multiparts_;
+};
+
+}  // namespace dogfs::metadata
