@@ -63,7 +63,8 @@ struct ClientOptions {
 };
 
 // `position` in results: the log index at which the answer holds. Of two operations the one with
-// the lower position came first; a read sees all changes up to its own.
+// the lower position came first; a read sees all changes up to its own. In a partitioned cluster
+// that holds within a group (core/namespace/groups/slots.h); a read of several groups has 0.
 
 // How a put is encrypted. An encrypted directory takes every kind, and never stores plain bytes.
 struct PutEncryption {
@@ -147,7 +148,7 @@ struct UseResult {
   metadata::DirectoryUse use;
   LogIndex position;
 };
-// Takes the rows of an export, in order of their keys. `settings` are the same each time.
+// Takes the rows of an export, by group and then by key. `settings` are the same each time.
 class RowSink {
  public:
   virtual ~RowSink() = default;

@@ -100,6 +100,7 @@ Task<Result<GroupView>> GroupAdmin::ask(Address address, Address& leader) {
                  .security = static_cast<trust::Mode>(reply.security())};
   for (const auto& row : reply.members()) view.members.push_back(member_of(row));
   for (const auto& server : reply.disks()) view.disks.push_back(proto::decode(server));
+  for (const auto& row : reply.groups()) view.groups.push_back(GroupSummary::of(row));
   view.repair = proto::decode(reply.repair());
   co_return view;
 }
@@ -210,6 +211,26 @@ Task<Result<std::vector<std::string>>> GroupAdmin::found(std::string policy, Clu
   proto::ChangeGroupReply reply;
   CO_TRY_VOID(rpc::parse(Buffer::copy(answer.message.body()), reply));
   co_return std::vector<std::string>(reply.plan().begin(), reply.plan().end());
+}
+
+Task<Result<GroupsView>> GroupAdmin::change_groups(GroupsChange change) {
+  proto::ChangeGroupsRequest request;
+  request.set_action(static_cast<proto::ChangeGroupsRequest::Action>(change.action));
+  request.set_dry_run(change.dry_run);
+  if (change.group) request.set_group(change.group->value);
+  request.set_at(change.at);
+  request.set_into(change.into);
+  for (std::string& server : change.servers) request.add_servers(std::move(server));
+  CO_TRY(answer,
+         co_await calls_.ask(rpc::Method::kChangeGroups, rpc::serialize(request), kChangeLimit));
+  proto::ChangeGroupsReply reply;
+  CO_TRY_VOID(rpc::parse(answer.body, reply));
+  GroupsView view{.plan = {reply.plan().begin(), reply.plan().end()},
+                  .groups = {},
+                  .automatic = reply.automatic(),
+                  .at = reply.at()};
+  for (const auto& row : reply.groups()) view.groups.push_back(GroupSummary::of(row));
+  co_return view;
 }
 
 uint64_t ServersView::shards() const {

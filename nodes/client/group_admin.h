@@ -13,6 +13,7 @@
 #include "core/env/task.h"
 #include "core/proto/cluster_codec.h"
 #include "core/rpc/client.h"
+#include "nodes/client/admin/metadata_groups.h"
 #include "nodes/transport/metadata_calls.h"
 
 namespace dogfs::nodes {
@@ -46,6 +47,7 @@ struct GroupView {
   std::vector<GroupMember> members;
   std::vector<proto::DiskReports> disks;  // of the chunk servers
   proto::RepairReport repair;
+  std::vector<GroupSummary> groups;  // of a partitioned cluster, this root group included
 
   // No change of the membership is under way.
   bool settled() const;
@@ -138,6 +140,11 @@ class GroupAdmin {
   // secure; the Env's trust is then that of a first contact.
   Task<Result<std::vector<std::string>>> found(std::string policy, ClusterId cluster,
                                                std::string foundation = {});
+
+  // One request about the groups of metadata; admin/group_steps.h joins them. It may be sent twice.
+  // kNotFound, kInvalid; kPrecondition: refused, with the reason; kUnavailable: try again shortly;
+  // kUnknown.
+  Task<Result<GroupsView>> change_groups(GroupsChange change);
 
   enum class ServersAction { kTell, kEmpty, kServe, kRemove, kReport };
   // Chunk servers by name or id: only tells, has them emptied, or no more, or removes them; `lost`:

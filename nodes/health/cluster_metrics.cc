@@ -2,6 +2,7 @@
 
 #include "nodes/client/client.h"
 #include "nodes/client/group_admin.h"
+#include "nodes/health/groups.h"
 #include "nodes/health/health.h"
 
 namespace dogfs::nodes {
@@ -59,6 +60,7 @@ void describe_cluster(const GroupView& group, const ClusterStatus& status, Metri
   metrics.add("dogfs_file_bytes", "The length of all files.", status.file_bytes);
   metrics.add("dogfs_garbage_bytes", "Shards that wait to be deleted.",
               status.counters.garbage_bytes);
+  describe_groups(group, metrics);
   describe_repair(group.repair, metrics);
   for (const auto& server : group.disks)
     for (const auto& disk : server.disks) describe_disk(server.name, disk, metrics);

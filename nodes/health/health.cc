@@ -12,6 +12,7 @@
 #include "core/placement/room.h"
 #include "nodes/client/client.h"
 #include "nodes/client/group_admin.h"
+#include "nodes/health/groups.h"
 #include "nodes/health/memory.h"
 #include "nodes/health/summary.h"
 
@@ -153,6 +154,10 @@ void judge_blocks(const GroupView& group, const ClusterStatus& status, Findings&
   judge_work(repair, out);
 }
 
+bool has_no_margin(size_t voters, size_t heard) {
+  return voters > 1 && heard <= voters / 2 + 1 && heard < voters;
+}
+
 void judge_metadata(const GroupView& group, Findings& out) {
   std::vector<std::string> silent;
   std::vector<std::string> full;
@@ -165,13 +170,33 @@ void judge_metadata(const GroupView& group, Findings& out) {
     if (!member.heard) silent.push_back(member.name);
     if (member.short_of_space) full.push_back(member.name);
   }
-  const bool no_margin = voters > 1 && heard <= voters / 2 + 1 && heard < voters;
-  if (!silent.empty())
+  const bool no_margin = has_no_margin(voters, heard);
+  const auto is_silent = [&](const GroupSummary::Voter& voter) {
+    return std::ranges::count(silent, voter.name) > 0;
+  };
+  const auto exposed = std::ranges::find_if(group.groups, [&](const GroupSummary& other) {
+    const auto missed = static_cast<size_t>(std::ranges::count_if(other.voters, is_silent));
+    return other.available && has_no_margin(other.voters.size(), other.voters.size() - missed);
+  });
+  if (!no_margin && exposed != group.groups.end())
+    out.push_back({"METADATA_NO_MARGIN", true,
+                   fmt::format("the leader does not hear of {}; if one more member of group {} "
+                               "goes, its names cannot be read or changed",
+                               joined(silent), exposed->id),
+                   "start it again; its log tells why it ended"});
+  else if (!silent.empty())
     out.push_back(
         {no_margin ? "METADATA_NO_MARGIN" : "METADATA_SILENT", no_margin,
          fmt::format("the leader does not hear of {}{}", joined(silent),
                      no_margin ? "; if one more goes, nothing can be read or changed" : ""),
          "start it again; its log tells why it ended"});
+  const auto moving = std::ranges::find_if(group.groups, [](const GroupSummary& other) {
+    return other.available && other.moving && other.id != kRootGroup;
+  });
+  if (silent.empty() && moving != group.groups.end())
+    out.push_back({"GROUP_MOVING", false,
+                   fmt::format("group {} is being split, or gets other members", moving->id),
+                   "wait; stop no metadata server meanwhile"});
   if (!full.empty())
     out.push_back({"METADATA_DISK_FULL", true, fmt::format("the disk of {} is full", joined(full)),
                    "make space there"});
@@ -342,6 +367,7 @@ bool lacks_spare_server(const ClusterStatus& status) {
 
 Findings findings(const GroupView& group, const ClusterStatus& status) {
   Findings out;
+  if (auto stopped = groups_finding(group)) out.push_back(*std::move(stopped));
   judge_metadata(group, out);
   if (auto low = memory_finding(group)) out.push_back(*std::move(low));
   judge_servers(group, status, out);
@@ -374,6 +400,7 @@ json status_json(const GroupView& group, const ClusterStatus& status) {
           {"version", status.settings.cluster_version},
           {"leader", group.leader.value},
           {"term", group.term.value},
+          {"groups", std::max<size_t>(group.groups.size(), 1)},
           {"files", counters.files},
           {"directories", counters.directories},
           {"file_bytes", status.file_bytes},

@@ -7,6 +7,7 @@
 #include "core/placement/failure_domains.h"
 #include "nodes/client/client.h"
 #include "nodes/client/group_admin.h"
+#include "nodes/health/groups.h"
 #include "nodes/health/health.h"
 
 namespace dogfs::nodes {
@@ -83,6 +84,8 @@ std::string rebuild_sentence(const proto::RepairReport& repair, const ClusterSta
 
 std::string summary(const GroupView& group, const ClusterStatus& status) {
   Sentences all = causes(group, status);
+  if (const std::string stopped = groups_without_quorum(group); !stopped.empty())
+    all.push_back(fmt::format("Metadata {}.", stopped));
   all.push_back(outlook(group, status));
   return paragraph(std::move(all));
 }

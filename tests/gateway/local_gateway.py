@@ -3,6 +3,7 @@ gateway, for tests that speak HTTP to it."""
 
 import contextlib
 import json
+import os
 import pathlib
 import socket
 import subprocess
@@ -14,6 +15,8 @@ from types import TracebackType
 from typing import Any, Self
 
 USUAL_PORT = 9000
+# Of metadata. Taken out of the environment, as a server warns of variables that it does not know.
+GROUPS = os.environ.pop("DOGFS_TEST_GROUPS", "")
 
 
 @contextlib.contextmanager
@@ -50,6 +53,7 @@ class LocalGateway:
     def __enter__(self) -> Self:
         with usual_port_taken():
             self.run("cluster", "up", "--gateway", "--chunk", "7",
+                     *(("--groups", GROUPS) if GROUPS else ()),
                      "--rebuild-after", self.rebuild_after, "--dir", str(self.directory))
         home = self.directory / "gateway"
         self.address = "http://" + (home / "address").read_text().strip()

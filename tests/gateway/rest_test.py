@@ -78,6 +78,7 @@ class Rest(RestCase):
         self.assertEqual(len(self.ask("GET", "/servers").json["servers"]), 7)
         group = self.ask("GET", "/group").json
         self.assertEqual(sum(member["leader"] for member in group["members"]), 1)
+        self.assertEqual(len(group["groups"]) or 1, self.ask("GET", "/status").json["groups"])
         plan = self.ask("POST", "/drain", {"servers": ["chunk-2"], "plan": True}).json
         self.assertEqual((plan["obstacle"], len(plan["targets"])), ("", 6))
         self.ask("POST", "/drain", {"servers": ["chunk-2"]})

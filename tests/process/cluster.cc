@@ -1,6 +1,8 @@
 #include "tests/process/cluster.h"
 
+#include <algorithm>
 #include <csignal>
+#include <cstdlib>
 #include <fstream>
 
 #include <nlohmann/json.hpp>
@@ -14,6 +16,11 @@ namespace fs = std::filesystem;
 Cluster::Cluster(const Arguments& shape, const std::string& program) {
   Arguments arguments{"up"};
   arguments.insert(arguments.end(), shape.begin(), shape.end());
+  // Earlier builds cannot split.
+  const char* groups = std::getenv("DOGFS_TEST_GROUPS");
+  if (groups != nullptr && *groups != '\0' && program == DOGFS_PROGRAM &&
+      std::ranges::count(shape, "--groups") == 0)
+    arguments.insert(arguments.end(), {"--groups", groups});
   const Outcome started = control(arguments, program);
   INFO(started.out, started.err);
   REQUIRE_EQ(started.exit_code, 0);

@@ -1,6 +1,7 @@
 #pragma once
 // A cluster of real server processes for one test, stopped at its end whatever happens: in order
-// first, and then whatever is left, by its pid.
+// first, and then whatever is left, by its pid. It has as many groups of metadata as the variable
+// DOGFS_TEST_GROUPS says, or one.
 
 #include <optional>
 #include <string>

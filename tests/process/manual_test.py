@@ -40,7 +40,8 @@ SHOWN = {"text", "cpp", "cmake", "json", "ini", "nginx"}  # blocks without comma
 NOT_INSTALLED = {"aws", "s3cmd", "s3fs", "restic", "promtool", "rsync", "ssh", "scp", "sudo"}
 HOSTS = ("hosta", "hostb", "hostc", "hostd")
 DIRECTORIES = ("/tmp/dogs", "/var/lib/dogfs")
-LOOKS = re.compile(r"dogfs (admin (group|disks)|cluster status|df|stat|ls|trash list)\b")
+LOOKS = re.compile(
+    r"dogfs (admin (group|groups(?! [a-z])|disks)|cluster status|df|stat|ls|trash list)\b")
 COMMAND_LIMIT = 60  # seconds
 LOOK_LIMIT = 30
 

@@ -10,6 +10,14 @@ groups:
           summary: "No metadata server leads, so requests fail."
           next_step: "Start metadata servers until a majority runs. dogfs logs --server meta works without a leader."
 
+      - alert: DogfsGroupNoQuorum
+        expr: dogfs_groups_without_quorum > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} groups of metadata have no quorum, so requests for their names fail."
+          next_step: "dogfs status names their directories, and the metadata servers to start."
+
       - alert: DogfsClusterUnseen
         expr: (max(up{job="dogfs",role="cluster"}) or vector(0)) < 1
         for: 2m

@@ -11,6 +11,7 @@
 #include "core/rpc/telemetry_calls.h"
 #include "nodes/gateway/rest/handlers.h"
 #include "nodes/health/examination.h"
+#include "nodes/health/groups.h"
 #include "nodes/health/health.h"
 #include "nodes/health/quorum.h"
 #include "nodes/health/servers_json.h"
@@ -179,8 +180,12 @@ Task<Result<void>> show_group(RestCall& call) {
                        {"behind", group.last.value - std::min(has, group.last.value)},
                        {"disk_full", member.short_of_space}});
   }
-  co_return co_await call.answer(
-      {{"term", group.term.value}, {"last", group.last.value}, {"members", members}});
+  json groups = json::array();
+  for (const GroupSummary& one : group.groups) groups.push_back(group_json(one));
+  co_return co_await call.answer({{"term", group.term.value},
+                                  {"last", group.last.value},
+                                  {"members", members},
+                                  {"groups", groups}});
 }
 
 Task<Result<void>> drain_servers(RestCall& call) {

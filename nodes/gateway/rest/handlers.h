@@ -30,6 +30,8 @@ Task<Result<void>> download_archive(RestCall& call);
 Task<Result<void>> show_rights(RestCall& call);
 
 Task<Result<void>> list_trash(RestCall& call);
+// Every later entry of the trash has a higher index in its name.
+Task<Result<uint64_t>> latest_removal(RestCall& call);
 Task<Result<void>> purge_trash(RestCall& call);
 Task<Result<void>> restore_path(RestCall& call);
 

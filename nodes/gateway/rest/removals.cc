@@ -138,8 +138,8 @@ Task<Result<void>> remove_path(RestCall& call) {
   CO_TRY(directory, co_await is_known_directory(call, call.path));
   if (directory) {
     if (!call.caller.root) {  // its files will be single entries of the trash
-      CO_TRY(before, co_await call.client.stat("/"));
-      answer["since"] = before.position.value;
+      CO_TRY(since, co_await latest_removal(call));
+      answer["since"] = since;
     }
     CO_TRY_VOID(co_await remove_directory(call));
     co_return co_await call.answer(std::move(answer));

@@ -1,5 +1,6 @@
 // The trash over REST: its entries, their way back, and their removal for good.
 
+#include <algorithm>
 #include <charconv>
 #include <map>
 
@@ -9,6 +10,7 @@
 #include "core/namespace/path.h"
 #include "core/namespace/trash_order.h"
 #include "core/namespace/trash_origin.h"
+#include "nodes/client/group_admin.h"
 #include "nodes/gateway/rest/copies.h"
 #include "nodes/gateway/rest/decisions.h"
 #include "nodes/gateway/rest/handlers.h"
@@ -264,6 +266,22 @@ Task<Result<void>> purge_all(RestCall& call, TrashView& view) {
 }
 
 }  // namespace
+
+// In a partitioned cluster no log gives the indexes, so the trash itself is asked.
+Task<Result<uint64_t>> latest_removal(RestCall& call) {
+  CO_TRY(root, co_await call.client.stat("/"));
+  CO_TRY(servers, co_await call.admin.view());
+  uint64_t latest = servers.groups.empty() ? root.position.value : 0;
+  std::string after;
+  for (bool more = !servers.groups.empty(); more;) {
+    CO_TRY(page, co_await trash_page(call, after, limits::kListPageMax));
+    more = page.more;
+    for (const ListEntry& entry : page.entries)
+      latest = std::max(latest, removal_index(entry.name));
+    if (more) after = page.entries.back().name;
+  }
+  co_return latest;
+}
 
 Task<Result<void>> list_trash(RestCall& call) {
   CO_TRY(limit, call.number("limit", limits::kListPageMax, limits::kListPageMax));

@@ -81,6 +81,35 @@ TEST_CASE("status warns from 80 % of a metadata server's memory on, if the serve
   CHECK_EQ(cluster.codes(), "");
 }
 
+TEST_CASE("status names a group without a quorum, its directories, and the servers to start") {
+  Examined cluster;
+  GroupSummary second{.id = GroupId(32768), .available = true, .directories = {"/photos"}};
+  for (uint32_t i = 1; i <= 5; ++i) {
+    const std::string name = fmt::format("meta-{}", i);
+    cluster.group.members.push_back(
+        {.node = NodeId(i), .name = name, .part = "voter", .heard = true});
+    if (i >= 3) second.voters.push_back({NodeId(i), name});
+  }
+  cluster.group.groups = {{.id = kRootGroup, .available = true}, second};
+  CHECK_EQ(cluster.codes(), "");
+  cluster.group.members[3].heard = false;
+  CHECK_EQ(cluster.codes(), "METADATA_NO_MARGIN");
+  cluster.group.members[3].heard = true;
+  cluster.group.groups[1].moving = true;
+  CHECK_EQ(cluster.codes(), "GROUP_MOVING");
+  cluster.group.groups[1].available = false;
+  REQUIRE_EQ(cluster.codes(), "GROUP_NO_QUORUM");
+  CHECK(findings(cluster.group, cluster.status).front().next.starts_with("wait"));
+  CHECK_EQ(summary(cluster.group, cluster.status), "Metadata group 32768 has no quorum.");
+
+  cluster.group.members[3].heard = cluster.group.members[4].heard = false;
+  const Finding finding = findings(cluster.group, cluster.status).front();
+  CHECK(finding.error);
+  CHECK_EQ(finding.what,
+           "group 32768 has no quorum: some names in /photos cannot be read or changed");
+  CHECK_EQ(finding.next, "start meta-4, meta-5 again, with the same data");
+}
+
 TEST_CASE("status names a server that died while it was emptied") {
   Examined cluster;
   REQUIRE(cluster.status.map.set_state(NodeId(1), placement::NodeState::kDraining));

@@ -11,6 +11,7 @@
 #include "tools/dogfs/admin/admin_disks.h"
 #include "tools/dogfs/admin/admin_servers.h"
 #include "tools/dogfs/admin/admin_session.h"
+#include "tools/dogfs/admin/groups_commands.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/table.h"
 #include "tools/dogfs/files/policy_command.h"
@@ -118,12 +119,6 @@ void show(Output& output, const GroupView& view) {
         fmt::format("the group is not whole: {} not heard; the log there says why", silent));
 }
 
-void show_plan(Output& output, const std::vector<std::string>& plan, bool dry_run) {
-  output.object({{"plan", plan}, {"dry_run", dry_run}});
-  for (const auto& line : plan) output.line(line);
-  if (dry_run) output.line("nothing was done: --dry-run");
-}
-
 Task<Result<void>> group(Session session, AdminRequest) {
   CO_TRY(view, co_await session.admin.view());
   show(session.output, view);
@@ -137,21 +132,32 @@ Task<Result<void>> disks(Session session, AdminRequest) {
   co_return Result<void>();
 }
 
+// The other groups need the server until they have moved off it.
+bool groups_have_left(const nodes::GroupView& view, const nodes::GroupChange& change) {
+  const NodeId leaver = change.remove.node;
+  return !leaver || std::ranges::none_of(view.groups, [&](const nodes::GroupSummary& group) {
+    const bool has_it =
+        leaver != change.add.node &&
+        std::ranges::count(group.voters, leaver, &nodes::GroupSummary::Voter::node) > 0;
+    return group.id != kRootGroup && (has_it || group.moving);
+  });
+}
+
 // For this change alone: another may be under way, for as long as a newcomer is silent.
 Task<Result<void>> wait_until_done(Env& env, GroupAdmin& admin, Output& output,
                                    nodes::GroupChange change) {
   const Instant end = env.now() + kWaitLimit;
   while (env.now() < end) {
     const auto view = co_await admin.view();
-    if (view && change.done_in(*view)) {
-      output.object({{"done", true}});
-      output.line("done");
+    if (view && change.done_in(*view) && groups_have_left(*view, change)) {
+      show_admin_done(output);
       co_return Result<void>();
     }
     co_await env.sleep(kLookEvery);
   }
   co_return fail(Code::kUnavailable,
-                 "the change goes on, but was not done within {} s; see: dogfs admin group",
+                 "the change goes on, but was not done within {} s; keep the servers running, and "
+                 "see: dogfs admin group, and dogfs admin groups",
                  to_ms(kWaitLimit) / 1000);
 }
 
@@ -261,7 +267,7 @@ Task<Result<void>> change(Session session, AdminRequest request) {
                                              }));
   }
   CO_TRY(plan, co_await begin(env, admin, std::move(change)));
-  show_plan(output, plan, request.dry_run);
+  show_admin_plan(output, plan, request.dry_run);
   if (request.dry_run || request.no_wait) co_return Result<void>();
   co_return co_await wait_until_done(env, admin, output, std::move(meant));
 }
@@ -301,16 +307,15 @@ Task<Result<void>> drain_servers(Session session, AdminRequest request) {
 Task<Result<void>> transfer(Session session, AdminRequest request) {
   Output& output = session.output;
   CO_TRY(plan, co_await session.admin.transfer(request.member, request.dry_run));
-  show_plan(output, plan, request.dry_run);
+  show_admin_plan(output, plan, request.dry_run);
   if (request.dry_run) co_return Result<void>();
-  output.object({{"done", true}});
-  output.line("done");
+  show_admin_done(output);
   co_return Result<void>();
 }
 
 Task<Result<void>> upgrade(Session session, AdminRequest request) {
   CO_TRY(plan, co_await session.admin.upgrade(request.dry_run));
-  show_plan(session.output, plan, request.dry_run);
+  show_admin_plan(session.output, plan, request.dry_run);
   co_return Result<void>();
 }
 
@@ -320,13 +325,13 @@ Task<Result<void>> accept_rollback(Session session, AdminRequest request) {
     co_return fail(Code::kPrecondition,
                    "there is no rollback to accept; dogfs status shows the state");
   if (!request.dry_run) CO_TRY_VOID(co_await session.admin.accept_rollback());
-  show_plan(session.output,
-            {"found: " + view.repair.rollback,
-             "given up: every change since the copy of the metadata was made",
-             "kept: the shards of newer files, without names; dogfs admin rescue reads them",
-             "then: the cluster takes writes again, and no block number is used twice",
-             "never start the metadata servers from their newer disks afterwards"},
-            request.dry_run);
+  show_admin_plan(session.output,
+                  {"found: " + view.repair.rollback,
+                   "given up: every change since the copy of the metadata was made",
+                   "kept: the shards of newer files, without names; dogfs admin rescue reads them",
+                   "then: the cluster takes writes again, and no block number is used twice",
+                   "never start the metadata servers from their newer disks afterwards"},
+                  request.dry_run);
   co_return Result<void>();
 }
 
@@ -402,6 +407,7 @@ void add_chunk_commands(CLI::App& admin, Output& output) {
 
 void add_admin_commands(CLI::App& admin, Output& output) {
   add(admin, output, "group", "Show the metadata servers: roles, log, lag", group);
+  add_groups_commands(admin, output);
 
   add(admin, output, "disks", "Show the disks of the chunk servers: state, space, shards", disks);
 

@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "nodes/client/client.h"
 #include "nodes/client/group_admin.h"
@@ -17,5 +18,9 @@ using AdminBody = std::function<Task<Result<void>>(Context, nodes::GroupAdmin&)>
 
 // As run_command(), with a GroupAdmin whose connections are kept as long as the body runs.
 void run_admin_command(Output& output, const std::string& cluster, const AdminBody& body);
+
+// How a change begins and ends, as text and as JSON.
+void show_admin_plan(Output& output, const std::vector<std::string>& plan, bool dry_run);
+void show_admin_done(Output& output);
 
 }  // namespace dogfs::tool

@@ -66,6 +66,12 @@ void show(Output& output, const Health& health, const std::vector<std::string>& 
   output.line(fmt::format("servers  {} metadata, {} chunk",
                           present(health, placement::NodeKind::kMetadata),
                           present(health, placement::NodeKind::kChunk)));
+  if (const auto& groups = health.group.groups; !groups.empty()) {
+    const auto moving = std::ranges::count(groups, true, &nodes::GroupSummary::moving);
+    output.line(fmt::format("groups   {} of {} available{}",
+                            std::ranges::count(groups, true, &nodes::GroupSummary::available),
+                            groups.size(), moving > 0 ? fmt::format(", {} moving", moving) : ""));
+  }
   output.line(fmt::format("files    {} in {}, {} in {}", counters.files,
                           counted(counters.directories, "directory", "directories"),
                           size_in_words(health.status.file_bytes),

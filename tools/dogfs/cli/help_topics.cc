@@ -105,6 +105,8 @@ const std::vector<CommandGroup> kCommandGroups{
   {"Look at the cluster", "runbook.md", {
     {"dogfs admin status", "dogfs admin status"},
     {"dogfs admin group", "dogfs admin group"},
+    {"dogfs admin groups", "dogfs admin groups\n"
+                           "dogfs admin groups split --into 4 --dry-run", "groups.md"},
     {"dogfs admin disks", "dogfs admin disks"},
     {"dogfs admin ok-to-stop", "dogfs admin ok-to-stop chunk-2 chunk-5"}}},
   {"Add and remove servers", "cluster.md", {
@@ -117,6 +119,11 @@ const std::vector<CommandGroup> kCommandGroups{
     {"dogfs admin remove", "dogfs admin remove meta-3\n"
                            "dogfs admin remove chunk-2 --lost --dry-run"},
     {"dogfs admin upgrade", "dogfs admin upgrade --dry-run", "upgrade.md"}}},
+  {"", "groups.md", {
+    {"dogfs admin groups split", "dogfs admin groups split --into 4 --dry-run\n"
+                                 "dogfs admin groups split 16384"},
+    {"dogfs admin groups move", "dogfs admin groups move 16384 meta-3 meta-4 meta-5"},
+    {"dogfs admin groups auto", "dogfs admin groups auto on"}}},
   {"Keep others out", "security.md", {
     {"dogfs admin security", "dogfs admin security\n"
                              "dogfs admin security require --dry-run"},

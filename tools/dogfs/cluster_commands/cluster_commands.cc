@@ -12,11 +12,13 @@
 #include "tools/dogfs/cli/text_file.h"
 #include "tools/dogfs/cli/warning.h"
 #include "tools/dogfs/cluster_commands/cluster_control.h"
+#include "tools/dogfs/cluster_commands/cluster_groups.h"
 #include "tools/dogfs/cluster_commands/cluster_view.h"
 #include "tools/dogfs/local_cluster/local_gateway.h"
 #include "tools/dogfs/local_cluster/local_secrets.h"
 #include "tools/dogfs/session/client_session.h"
 #include "tools/dogfs/session/cluster_target.h"
+#include "tools/dogfs/session/group_session.h"
 
 namespace dogfs::tool {
 namespace {
@@ -26,6 +28,7 @@ struct ClusterRequest {
   std::string node;
   std::optional<uint32_t> metadata;
   std::optional<uint32_t> chunk;
+  std::optional<uint32_t> groups;
   std::optional<uint32_t> disks;
   std::optional<uint32_t> zones;
   std::optional<uint64_t> block;
@@ -121,11 +124,14 @@ void show_gateway(Output& output, const LocalGateway& gateway) {
 }
 
 Result<void> up(Output& output, const ClusterRequest& request) {
+  TRY_VOID(check_group_count("--groups", request.groups.value_or(1)));
   TRY(directory, find_cluster_directory(request.directory));
   const bool founded = !holds_cluster(directory);
   TRY(cluster, founded ? create(request, directory) : open_same(request, directory));
   TRY_VOID(bring_up(cluster, report_to(output), request.replace_lost));
   remember_last_cluster(cluster.directory());
+  TRY_VOID(founded ? partition_cluster(cluster, request.groups.value_or(1))
+                   : await_cluster_groups(cluster, request.groups));
   const std::string place = cluster.directory().string();
   output.object({{"up", place}, {"founded", founded}});
   const std::string done = founded ? "a new cluster was created in " + place
@@ -238,7 +244,9 @@ void add_cluster_commands(CLI::App& app, Output& output) {
   const Command start_all =
       add(cluster, output, "up", "Create and start a cluster, or start its stopped servers", up);
   start_all.app->add_option("--meta", start_all.request->metadata,
-                            "Metadata servers of a new cluster: an odd number, else 3");
+                            "Metadata servers of a new cluster: 1, 3, 5 or more, else 3");
+  start_all.app->add_option("--groups", start_all.request->groups,
+                            "Groups into which a new cluster splits its metadata (1)");
   start_all.app->add_option("--chunk", start_all.request->chunk,
                             "Chunk servers of a new cluster, else 6");
   start_all.app->add_option("--disks", start_all.request->disks,

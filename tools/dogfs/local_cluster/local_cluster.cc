@@ -32,6 +32,9 @@ namespace {
 
 constexpr uint32_t kServersMax = 99;  // of each kind
 constexpr uint32_t kDisksMax = 8;     // of a chunk server
+// Fewer metadata servers are there for the vote, where an even number gains nothing. So many are
+// there to hold groups.
+constexpr uint32_t kEvenMetadataMin = 6;
 constexpr int kFormat = 1;
 constexpr std::chrono::milliseconds kPartLimit{5000};
 constexpr std::chrono::milliseconds kLook{20};
@@ -60,7 +63,9 @@ fs::path normal(const fs::path& directory) {
 
 Result<void> check_shape(const LocalClusterShape& shape) {
   TRY(policy, placement::Policy::parse(shape.policy));
-  if (shape.metadata < 1 || shape.metadata > kServersMax || shape.metadata % 2 == 0)
+  if (shape.metadata > kServersMax)
+    return fail(Code::kInvalid, "{} metadata servers; the most is {}", shape.metadata, kServersMax);
+  if (shape.metadata % 2 == 0 && shape.metadata < kEvenMetadataMin)
     return fail(Code::kInvalid,
                 "{} metadata servers; give an odd number, 3 survive the loss of one",
                 shape.metadata);

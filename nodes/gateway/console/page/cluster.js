@@ -1,4 +1,5 @@
-// Cluster: the findings; the chunk servers by zone, sized by their disks; traffic; the metadata group.
+// Cluster: the findings; the chunk servers by zone, sized by their disks; traffic; the metadata
+// groups.
 
 import { events, get } from './api.js';
 import { command, commandLine } from './commands.js';
@@ -77,6 +78,35 @@ function memberRows(group) {
     : [member.name, member.leader ? 'leads' : member.part === 'voter' ? 'follows' : member.part, memberState(member)]));
 }
 
+function groupState(group) {
+  if (cluster.outage) return state('unknown', 'unknown');
+  if (!group.available) return state('now', 'no quorum');
+  return group.moving ? state('soon', 'being moved') : state('fine', 'works');
+}
+
+// Of a partitioned cluster. On a narrow screen the table scrolls by itself, also by keyboard.
+function groupsTable(groups) {
+  const figure = (text) => h('td', {class: 'figure'}, text);
+  const row = (group) =>
+      h('tr', {}, h('th', {scope: 'row'}, String(group.group)), h('td', {}, groupState(group)),
+        h('td', {}, group.leader ?? '–'),
+        h('td', {}, [...group.members].sort(compareNames).join(', ')), figure(number(group.rows)),
+        figure(size(group.memory)), figure(`${number(group.load)}/s`));
+  return [
+    h('h3', {}, count(groups.length, 'group')),
+    h('div',
+      {class: 'table partition', role: 'region', 'aria-label': 'Groups of metadata', tabindex: '0'},
+      h('table', {class: 'group'},
+        h('thead', {},
+          h('tr', {},
+            ['Group', 'State', 'Leader', 'Members'].map((title) => h('th', {scope: 'col'}, title)),
+            ['Rows', 'Memory', 'Requests'].map(
+                (title) => h('th', {scope: 'col', class: 'figure'}, title)))),
+        h('tbody', {}, groups.map(row)))),
+    command('dogfs admin groups')
+  ];
+}
+
 export class Cluster {
   constructor(place, { path, signal }) {
     this.opened = path.slice(1);
@@ -133,11 +163,24 @@ export class Cluster {
 
   showMembers() {
     const rows = memberRows(this.group);
-    update(this.members, rows.length > 0 && [h('h2', {}, 'Metadata group'),
-      h('p', {}, 'Each of these servers has all names; a majority has to run.', !cluster.outage && ` ${number(this.group.last)} changes so far.`),
-      h('table', { class: 'group' },
-        h('thead', {}, h('tr', {}, ['Server', 'Role', 'State'].map((title) => h('th', { scope: 'col' }, title)))),
-        h('tbody', {}, rows.map(([name, ...cells]) => h('tr', {}, h('th', { scope: 'row' }, name), cells.map((cell) => h('td', {}, cell)))))),
-      command('dogfs admin group')]);
+    const groups = this.group?.groups ?? [];
+    const partitioned = groups.length > 0;
+    update(this.members, rows.length > 0 && [
+      h('h2', {}, 'Metadata group'),
+      h('p', {},
+        partitioned ?
+            'The names are spread over groups of these servers; a majority of each group has to run.' :
+            'Each of these servers has all names; a majority has to run.',
+        !partitioned && !cluster.outage && ` ${number(this.group.last)} changes so far.`),
+      h('table', {class: 'group'},
+        h('thead', {},
+          h('tr', {}, ['Server', 'Role', 'State'].map((title) => h('th', {scope: 'col'}, title)))),
+        h('tbody', {},
+          rows.map(
+              ([name, ...cells]) =>
+                  h('tr', {}, h('th', {scope: 'row'}, name),
+                    cells.map((cell) => h('td', {}, cell)))))),
+      command('dogfs admin group'), partitioned && groupsTable(groups)
+    ]);
   }
 }

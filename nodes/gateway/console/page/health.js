@@ -9,7 +9,7 @@ import { outageWords } from './status.js';
 import { byName, number, sentence } from './words.js';
 
 const filesLinked = 3;
-const isCause = ({ code }) => /^(SERVER|METADATA|DISK)_/.test(code);
+const isCause = ({code}) => /^(SERVER|METADATA|GROUP|DISK)_/.test(code);
 const isLoopback = (host) => /^(127\.|localhost|\[?::1)/.test(host);
 
 // The servers of `dogfs cluster up` listen on loopback; others are services of the Debian package.
@@ -47,7 +47,9 @@ const remedies = {
   METADATA_ROLLED_BACK: [run('dogfs admin accept-loss --dry-run')],
   METADATA_SILENT: [startMembers],
   METADATA_NO_MARGIN: [startMembers],
-  SERVER_DEAD: [(known) => known.status.blocks_to_repair !== 0 && startServers(known), giveUpServers],
+  GROUP_NO_QUORUM: [run('dogfs admin groups')],
+  SERVER_DEAD:
+      [(known) => known.status.blocks_to_repair !== 0 && startServers(known), giveUpServers],
   SPACE_LOW: [() => actions(link('Look through the files', '#/files')), run('dogfs du /')],
   DISK_FULL: [showDisks],
   DISK_NOT_MOUNTED: [showDisks],

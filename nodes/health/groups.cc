@@ -1,0 +1,96 @@
+#include "nodes/health/groups.h"
+
+#include <algorithm>
+#include <set>
+
+#include <fmt/ranges.h>
+#include <nlohmann/json.hpp>
+
+#include "core/base/words.h"
+#include "nodes/client/group_admin.h"
+
+namespace dogfs::nodes {
+namespace {
+
+constexpr size_t kListedOfGroupsMax = 8;  // ids or directories in one sentence
+
+std::string first_few(std::vector<std::string> all) {
+  const bool cut = all.size() > kListedOfGroupsMax;
+  if (cut) all.resize(kListedOfGroupsMax);
+  return fmt::format("{}{}", fmt::join(all, ", "), cut ? " and more" : "");
+}
+
+// Every metadata server is a member of the root group, whose leader so knows which are silent.
+bool root_misses(const GroupView& view, NodeId node) {
+  return std::ranges::none_of(
+      view.members, [&](const GroupMember& member) { return member.node == node && member.heard; });
+}
+
+}  // namespace
+
+std::string groups_without_quorum(const GroupView& view) {
+  std::vector<std::string> ids;
+  for (const GroupSummary& group : view.groups)
+    if (!group.available) ids.push_back(fmt::to_string(group.id.value));
+  if (ids.empty()) return "";
+  return fmt::format("{} {} {} no quorum", agreeing(ids.size(), "group", "groups"), first_few(ids),
+                     agreeing(ids.size(), "has", "have"));
+}
+
+std::optional<Finding> groups_finding(const GroupView& view) {
+  const std::string cause = groups_without_quorum(view);
+  if (cause.empty()) return std::nullopt;
+  std::set<std::string> directories;
+  std::set<std::string> silent;
+  for (const GroupSummary& group : view.groups) {
+    if (group.available) continue;
+    directories.insert(group.directories.begin(), group.directories.end());
+    for (const GroupSummary::Voter& voter : group.voters)
+      if (root_misses(view, voter.node)) silent.insert(voter.name);
+  }
+  const std::string concerned =
+      directories.empty() ? "some names"
+                          : "some names in " + first_few({directories.begin(), directories.end()});
+  return Finding{
+      "GROUP_NO_QUORUM", true, fmt::format("{}: {} cannot be read or changed", cause, concerned),
+      silent.empty()
+          ? "wait some seconds for an election; if it lasts, dogfs admin groups names the members, "
+            "and their logs tell why"
+          : fmt::format("start {} again, with the same data", fmt::join(silent, ", "))};
+}
+
+nlohmann::json group_json(const GroupSummary& group) {
+  using nlohmann::json;
+  return {{"group", group.id.value},
+          {"last_slot", group.last_slot},
+          {"available", group.available},
+          {"leader", group.available ? json(group.leader_name()) : json()},
+          {"term", group.term.value},
+          {"members", group.voter_names()},
+          {"moving", group.moving},
+          {"rows", group.rows},
+          {"memory", group.memory_bytes},
+          {"load", group.load},
+          {"files", group.files},
+          {"shared_directories", group.shared_directories},
+          {"directories", group.directories}};
+}
+
+void describe_groups(const GroupView& view, Metrics& metrics) {
+  uint64_t without_quorum = 0;
+  for (const GroupSummary& group : view.groups) {
+    const std::string label = metric_label("group", fmt::to_string(group.id.value));
+    metrics.add("dogfs_group_available", "1 when the group has a leader.", group.available, label);
+    without_quorum += !group.available;
+    if (!group.available) continue;  // its figures are old
+    metrics.add("dogfs_group_rows", "Rows of metadata.", group.rows, label);
+    metrics.add("dogfs_group_memory_bytes", "Its keys and values, on each member.",
+                group.memory_bytes, label);
+    metrics.add("dogfs_group_load", "Requests a second.", group.load, label);
+  }
+  metrics.add("dogfs_groups", "Raft groups of metadata.",
+              std::max<uint64_t>(view.groups.size(), 1));
+  metrics.add("dogfs_groups_without_quorum", "Groups that have no leader.", without_quorum);
+}
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,26 @@
+#pragma once
+// The groups of a partitioned cluster in its health, its JSON and its metrics, as the root
+// group's leader has last heard of them. Pure.
+
+#include <optional>
+
+#include "nodes/health/cluster_metrics.h"
+#include "nodes/health/health.h"
+
+namespace dogfs::nodes {
+
+struct GroupSummary;
+
+// "group 16384 has no quorum", or the same of several; empty when every group has one.
+std::string groups_without_quorum(const GroupView& view);
+
+// Names those groups, some of their directories, and the servers to start.
+std::optional<Finding> groups_finding(const GroupView& view);
+
+// A line of `dogfs admin groups --json`.
+nlohmann::json group_json(const GroupSummary& group);
+
+// A cluster that is not partitioned counts as one group, and has no metrics for each group.
+void describe_groups(const GroupView& view, Metrics& metrics);
+
+}  // namespace dogfs::nodes

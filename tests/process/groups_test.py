@@ -1,0 +1,264 @@
+"""A real cluster whose metadata are split into four groups, moved, and exported.
+
+    python3 tests/process/groups_test.py PROGRAM
+
+The cases of Partitioned share a cluster, and run in their order.
+"""
+
+import pathlib
+import random
+import shutil
+import sys
+import typing
+import unittest
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "security"))
+from secure_cluster import SMALL, LocalCluster, Row, eventually  # noqa: E402
+
+METADATA = [f"meta-{number}" for number in range(1, 6)]
+NAMES = [f"n{number:02}" for number in range(40)]  # so many that each group gets some
+USAGE, NOT_FOUND, IN_THE_WAY, REFUSED = 2, 3, 4, 6  # exit codes
+
+
+def noise(size: int) -> bytes:
+    return random.Random(size).randbytes(size)
+
+
+class GroupsCase(unittest.TestCase):
+    cluster: LocalCluster
+
+    def groups(self) -> list[Row]:
+        return self.cluster.rows("admin", "groups")
+
+    def assert_fails(self, code: int, text: str, *words: object) -> None:
+        done = self.cluster.run(*words)
+        self.assertEqual(done.returncode, code, (words, done.stderr))
+        self.assertIn(text, done.stderr.decode(), words)
+
+
+class Partitioned(GroupsCase):
+    files: typing.ClassVar[dict[str, bytes]] = {}
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.cluster = LocalCluster()
+        cls.addClassCleanup(cls.cluster.close)
+        cls.cluster.up("--meta", len(METADATA), "--chunk", 3, "--policy", "rs-2-1",
+                       "--block", "1MiB")
+
+    def put(self, path: str, content: bytes) -> None:
+        (self.cluster.place / "source").write_bytes(content)
+        self.cluster.dogfs("put", "source", path)
+        self.files[path] = content
+
+    def rename(self, old: str, new: str) -> None:
+        self.cluster.dogfs("mv", old, new)
+        for path in [path for path in self.files if f"{path}/".startswith(f"{old}/")]:
+            self.files[new + path.removeprefix(old)] = self.files.pop(path)
+
+    def check_files(self) -> None:
+        """The cluster has these files with these bytes, and no others."""
+        copy = self.cluster.place / "copy"
+        shutil.rmtree(copy, ignore_errors=True)
+        copy.mkdir()
+        for top in self.cluster.dogfs("ls", "/").decode().split():
+            if not top.startswith("."):
+                self.cluster.dogfs("get", "-r", "/" + top, copy)
+        found = {f"/{path.relative_to(copy)}": path.read_bytes()
+                 for path in copy.rglob("*") if path.is_file()}
+        self.assertEqual(sorted(found), sorted(self.files))
+        self.assertEqual([path for path in found if found[path] != self.files[path]], [])
+
+    def wait_until_healthy(self) -> None:
+        self.cluster.dogfs("status", "--wait", "healthy", "--timeout", "60s")
+
+    def test_01_a_plan_changes_nothing(self) -> None:
+        plan, = self.cluster.rows("admin", "groups", "split", "--into", 4, "--dry-run")
+        self.assertTrue(plan["plan"] and plan["dry_run"])
+        only, = self.groups()
+        self.assertEqual((only["group"], sorted(only["members"])), (0, METADATA))
+        self.assertIn(only["leader"], METADATA)
+        self.assertLessEqual({"rows", "memory", "load"}, set(only))
+        self.assertNotIn(b"groups", self.cluster.dogfs("status"))
+
+    def test_02_files_from_before_a_split_are_read_after_it(self) -> None:
+        self.cluster.dogfs("mkdir", "-p", *(f"/old/{name}/deep" for name in NAMES[:8]))
+        for name in NAMES[:8]:
+            self.put(f"/old/{name}/deep/inline", name.encode())
+        self.put("/old/n00/packed", noise(20_000))
+        self.put("/old/n01/large", noise(5_000_000))
+        *plans, done = self.cluster.rows("admin", "groups", "split", "--into", 4)
+        self.assertEqual((len(plans), done), (3, {"done": True}))
+        self.assertEqual([row["group"] for row in self.groups()], [0, 16384, 32768, 49152])
+        self.check_files()
+        self.wait_until_healthy()
+        self.assertIn(b"4 of 4 available", self.cluster.dogfs("status"))
+        self.cluster.dogfs("admin", "groups", "split", "--into", 4)
+        self.assertEqual(len(self.groups()), 4)
+
+    def test_03_a_striped_directory_is_listed_in_order_and_summed(self) -> None:
+        before = [row["files"] for row in self.groups()]
+        local = self.cluster.place / "striped"
+        local.mkdir()
+        for number, name in enumerate(NAMES):
+            self.files[f"/striped/{name}"] = noise(1 + 500 * number)
+            (local / name).write_bytes(self.files[f"/striped/{name}"])
+        self.cluster.dogfs("put", "-r", local, "/")
+        self.assertEqual(self.cluster.dogfs("ls", "/striped").decode().split(), NAMES)
+        used, = self.cluster.rows("du", "-s", "/striped")
+        self.assertEqual((used["entries"], used["bytes"]),
+                         (len(NAMES), sum(path.stat().st_size for path in local.iterdir())))
+        eventually(lambda: all(row["files"] > files
+                               for row, files in zip(self.groups(), before, strict=True)),
+                   "each group has some of the new files")
+
+    def test_04_renames_and_copies_cross_groups(self) -> None:
+        for name in NAMES[6:14]:
+            self.rename(f"/striped/{name}", f"/striped/renamed-{name}")
+        for name in NAMES[:4]:
+            self.rename(f"/old/{name}", f"/striped/tree-{name}")
+        for source in ("/striped/tree-n00/packed", "/striped/tree-n01/large"):
+            for name in NAMES[:4]:
+                target = f"/striped/{pathlib.PurePath(source).name}-{name}"
+                self.cluster.dogfs("cp", source, target)
+                self.files[target] = self.files[source]
+            self.cluster.dogfs("rm", "--forever", source)
+            del self.files[source]
+        self.rename("/striped", "/moved")
+        self.assertNotEqual(self.cluster.run("mv", "/moved", "/moved/tree-n00/loop").returncode, 0)
+        self.check_files()
+
+    def test_05_a_quota_over_all_groups_is_exact(self) -> None:
+        self.cluster.dogfs("mkdir", "/limited")
+        self.cluster.dogfs("quota", "/limited", "--entries", 6)
+        for name in NAMES[:6]:
+            self.put(f"/limited/{name}", b"fits")
+        for name in NAMES[6:12]:
+            self.assert_fails(REFUSED, "dogfs quota", "put", "source", f"/limited/{name}")
+        self.cluster.dogfs("rm", "--forever", "/limited/n00")
+        del self.files["/limited/n00"]
+        self.put("/limited/last", b"fits")
+        self.assertEqual(self.cluster.rows("quota", "/limited")[0]["used_entries"], 6)
+
+    def test_05_hundreds_of_files_of_all_groups_are_joined(self) -> None:
+        parts = {f"p{number:03}": bytes([number % 256]) * 5000 for number in range(300)}
+        source = self.cluster.place / "parts"
+        source.mkdir()
+        for name, content in parts.items():
+            (source / name).write_bytes(content)
+        self.cluster.dogfs("sync", source, "dogfs:/parts")
+        self.cluster.dogfs("concat", *(f"/parts/{name}" for name in parts))
+        self.files["/parts/p000"] = b"".join(parts.values())
+        self.check_files()
+
+    def test_06_a_group_moves(self) -> None:
+        for members in (METADATA[:3], METADATA[2:]):
+            before = self.groups()[1]["members"]
+            self.cluster.dogfs("admin", "groups", "move", 16384, *members, "--dry-run")
+            self.assertEqual(self.groups()[1]["members"], before)
+            self.cluster.dogfs("admin", "groups", "move", 16384, *members)
+            moved = self.groups()[1]
+            self.assertEqual((sorted(moved["members"]), moved["moving"]), (members, False))
+        self.check_files()
+
+    def test_07_the_groups_outlive_a_leader(self) -> None:
+        eventually(lambda: self.groups()[1]["leader"] in METADATA[2:], "a member leads")
+        leader = self.groups()[1]["leader"]
+        self.cluster.dogfs("cluster", "kill", leader)
+        for name in NAMES[:8]:
+            self.put(f"/moved/later-{name}", name.encode())
+        self.check_files()
+        self.cluster.dogfs("cluster", "start", leader)
+        self.wait_until_healthy()
+
+    def test_08_status_names_a_group_without_a_quorum(self) -> None:
+        def findings() -> list[Row]:
+            if self.cluster.run("admin", "group").returncode != 0:  # the root group elects
+                return []
+            return [found for found in self.cluster.rows("status")[0]["findings"]
+                    if found["code"] == "GROUP_NO_QUORUM" and "16384" in found["what"]]
+
+        for server in METADATA[3:]:
+            self.cluster.dogfs("cluster", "kill", server)
+        eventually(lambda: any("meta-4, meta-5" in found["next"] and "/" in found["what"]
+                               for found in findings()), "servers and a directory are named")
+        self.assertEqual(self.cluster.run("status", "--check").returncode, 2)
+        self.cluster.dogfs("cluster", "start", "meta-4")
+        eventually(lambda: b"no majority without" in self.cluster.run(
+            "admin", "remove", "meta-4", "--dry-run").stderr, "the group cannot spare meta-4")
+        self.cluster.up()
+        self.wait_until_healthy()
+
+    def test_09_wrong_input_changes_nothing(self) -> None:
+        def shape() -> list[object]:
+            return [(row["group"], row["members"], row["auto"]) for row in self.groups()]
+
+        before = shape()
+        for code, text, words in (
+                (USAGE, "not a group", "split first"),
+                (USAGE, "not a group", "split 65536"),
+                (NOT_FOUND, "no group 7", "split 7"),
+                (USAGE, "1 to 1024", "split --into 0"),
+                (USAGE, "1 to 1024", "split --into 1025"),
+                (USAGE, "--into", "split 0 --into 8"),
+                (IN_THE_WAY, "do not merge", "split --into 2"),
+                (USAGE, "SERVER", "move 16384"),
+                (NOT_FOUND, "no group 7", "move 7 meta-1 meta-2 meta-3"),
+                (NOT_FOUND, "meta-9", "move 16384 meta-1 meta-2 meta-9"),
+                (USAGE, "neither on nor off", "auto maybe"),
+                (USAGE, "merge", "merge")):
+            with self.subTest(words):
+                self.assert_fails(code, text, "admin", "groups", *words.split())
+        for words in ("0 meta-1 meta-2 meta-3", "16384 meta-1 meta-2 chunk-1"):
+            refused = self.cluster.run("admin", "groups", "move", *words.split())
+            self.assertIn(refused.returncode, (USAGE, NOT_FOUND, IN_THE_WAY), words)
+        self.assertEqual(shape(), before)
+
+    def test_10_auto_is_switched(self) -> None:
+        for words, automatic in (("on --dry-run", False), ("on", True), ("off", False)):
+            self.cluster.dogfs("admin", "groups", "auto", *words.split())
+            self.assertEqual({row["auto"] for row in self.groups()}, {automatic}, words)
+
+    def test_11_an_export_fills_a_new_cluster_with_other_groups(self) -> None:
+        self.cluster.dogfs("admin", "export", "names.jsonl")
+        self.assertNotEqual(self.cluster.run("admin", "import", "names.jsonl").returncode, 0)
+        for server in METADATA:
+            self.cluster.dogfs("cluster", "kill", server)
+            shutil.rmtree(self.cluster.directory / server / "data")
+        shutil.rmtree(self.cluster.directory / "founded")
+        for server in METADATA:
+            self.cluster.dogfs("cluster", "start", server)
+        eventually(lambda: self.cluster.run("ls", "/").returncode == 0, "a new leader")
+        self.cluster.dogfs("admin", "import", "names.jsonl")
+        self.cluster.up()
+        self.assertEqual(len(self.groups()), 1)
+        self.check_files()
+        self.cluster.dogfs("admin", "groups", "split")
+        self.assertEqual(len(self.groups()), 2)
+        self.check_files()
+
+
+class Up(GroupsCase):
+    def setUp(self) -> None:
+        self.cluster = LocalCluster()
+        self.addCleanup(self.cluster.close)
+
+    def test_a_new_cluster_is_split_and_keeps_its_groups(self) -> None:
+        self.cluster.up("--meta", 6, *SMALL[2:], "--groups", 3)
+        self.assertEqual([(len(row["members"]), row["moving"]) for row in self.groups()],
+                         [(6, False), (3, False), (3, False)])
+        self.cluster.dogfs("cluster", "down")
+        self.cluster.up("--groups", 3)
+        self.assert_fails(IN_THE_WAY, "dogfs admin groups split --into 5",
+                          "cluster", "up", "--groups", 5)
+        self.assert_fails(IN_THE_WAY, "3 groups", "cluster", "up", "--groups", 1)
+
+    def test_a_wrong_number_creates_nothing(self) -> None:
+        for groups in ("0", "1025", "many"):
+            self.assert_fails(USAGE, groups, "cluster", "up", "--dir", self.cluster.directory,
+                              "--groups", groups)
+        self.assertFalse(self.cluster.directory.exists())
+
+
+if __name__ == "__main__":
+    unittest.main()

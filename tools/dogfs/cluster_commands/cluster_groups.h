@@ -1,0 +1,18 @@
+#pragma once
+// The groups of metadata of a local cluster that is up. Each call blocks, for a bounded time. After
+// an error the servers stay up, with the groups that they have by then.
+
+#include <optional>
+
+#include "core/base/error.h"
+#include "tools/dogfs/local_cluster/local_cluster.h"
+
+namespace dogfs::tool {
+
+// Splits the metadata into so many groups, and waits until each rests on its own few servers.
+Result<void> partition_cluster(const LocalCluster& cluster, uint32_t groups);
+
+// Waits until every group has a leader. kPrecondition when there are not `expected` groups.
+Result<void> await_cluster_groups(const LocalCluster& cluster, std::optional<uint32_t> expected);
+
+}  // namespace dogfs::tool
