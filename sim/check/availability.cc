@@ -9,7 +9,8 @@ namespace {
 std::vector<Instant> answers(const History& history, uint32_t client) {
   std::vector<Instant> times;
   for (const Operation& operation : history.operations())
-    if (operation.client == client && operation.position && operation.ended != kNever)
+    if (operation.client == client && operation.ended != kNever &&
+        (operation.position || operation.outcome == Outcome::kDone))
       times.push_back(operation.ended);
   std::ranges::sort(times);
   return times;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "core/namespace/groups/slots.h"
 #include "sim/check/tree_model.h"
 
 namespace dogfs::sim {
@@ -65,7 +66,12 @@ class Replay {
     for (const Operation& operation : history.operations())
       if (operation.outcome == Outcome::kDone && changes_files(operation.act))
         done.push_back(&operation);
-    std::ranges::sort(done, {}, &Operation::position);
+    // Positions of different groups do not compare. The history is in the order of time, and that
+    // orders all changes of a path that were not contended.
+    const auto of_root = [](const Operation* change) {
+      return metadata::group_at(change->position) == kRootGroup;
+    };
+    if (std::ranges::all_of(done, of_root)) std::ranges::sort(done, {}, &Operation::position);
     const std::vector<bool> contended = find_contended(done);
     for (size_t i = 0; i < done.size(); ++i) contended[i] ? give_up(*done[i]) : apply(*done[i]);
   }

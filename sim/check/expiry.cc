@@ -68,16 +68,26 @@ void ExpiryJudge::judge(const std::vector<std::optional<raft::Entry>>& ledger,
 }
 
 void ExpiryJudge::note_signs(const CommittedCommand& committed, const Appended& appended) {
-  const Sign sign{appended.term, appended.when};
-  if (committed.command.client) clients_.insert_or_assign(committed.command.client, sign);
-  if (committed.response)
-    if (const auto* opened = std::get_if<metadata::ClientRegistered>(&*committed.response))
-      clients_.insert_or_assign(opened->client, sign);
-  if (const auto file = upload_of(committed)) uploads_.insert_or_assign(*file, sign);
+  const metadata::Command& command = committed.command;
+  const RequestName request{command.client, command.request};
+  const bool goes_on = !command.transaction.empty() || unfinished_.contains(request);
+  if (command.client && answer_as<metadata::Unfinished>(committed) != nullptr)
+    unfinished_.insert(request);
+  const auto note = [&](Sign& sign) {
+    if (!goes_on) sign = {appended.term, appended.when, {}};
+    sign.latest = appended.when;
+  };
+  if (command.client) note(clients_[command.client]);
+  if (const auto* opened = answer_as<metadata::ClientRegistered>(committed))
+    note(clients_[opened->client]);
+  if (const auto file = upload_of(committed)) note(uploads_[*file]);
   // A start that is repeated begins nothing and names no upload.
-  if (committed.response)
-    if (const auto* started = std::get_if<metadata::UploadStarted>(&*committed.response))
-      uploads_.try_emplace(started->file, sign);
+  const auto* start = answer_as<metadata::UploadStarted>(committed);
+  if (start != nullptr && !uploads_.contains(start->file)) note(uploads_[start->file]);
+}
+
+void ExpiryJudge::started(metadata::FileHandle upload, Instant when) {
+  uploads_.try_emplace(upload, Sign{.term = {}, .when = {}, .latest = when});
 }
 
 void ExpiryJudge::check_end(const CommittedCommand& committed, const Appended& appended,
@@ -110,7 +120,7 @@ void ExpiryJudge::judge_overdue(const metadata::StateMachine& state, const Expir
   const Instant leads_since = elections_.rbegin()->second;
   const auto silent_for = [&](const auto& signs, const auto& id) {
     const auto sign = signs.find(id);
-    return now - (sign == signs.end() ? leads_since : std::max(leads_since, sign->second.when));
+    return now - (sign == signs.end() ? leads_since : std::max(leads_since, sign->second.latest));
   };
   const auto most = [&](Duration silence) {
     return scaled(silence, static_cast<int64_t>(rules.drift_ppm_max)) + kEndedWithin;

@@ -5,11 +5,15 @@
 // the log is judged by when its leader appended it, and when a leader of the same term appended the
 // last command of the same client or upload.
 //
+// Each group has a judge of its own. An entry by which the leader goes on with an unfinished
+// command is no sign that it must have heard, but one that it may have.
+//
 // Pure. Times are those of the world, which no node knows.
 
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "core/base/ids.h"
@@ -45,6 +49,8 @@ class ExpiryJudge {
   void judge(const std::vector<std::optional<raft::Entry>>& ledger,
              const std::vector<CommittedCommand>& commands, const ExpiryRules& rules,
              Violations& violations);
+  // Behind judge(): any group has started this upload. Its row may have come by a transaction.
+  void started(metadata::FileHandle upload, Instant when);
   // kExpiry for each upload and session that is there in `state` and should have been ended by
   // `now`.
   void judge_overdue(const metadata::StateMachine& state, const ExpiryRules& rules, Instant now,
@@ -60,7 +66,8 @@ class ExpiryJudge {
   };
   struct Sign {
     Term term;
-    Instant when;
+    Instant when;    // the leader of that term has heard it
+    Instant latest;  // some leader may have
   };
   std::optional<Appended> find(LogIndex index) const;
   Instant election(Term term) const;
@@ -72,6 +79,7 @@ class ExpiryJudge {
   std::vector<Appended> appended_;  // by index
   std::map<ClientId, Sign> clients_;
   std::map<metadata::FileHandle, Sign> uploads_;
+  std::set<RequestName> unfinished_;
   uint64_t sessions_ended_ = 0;
   uint64_t leases_ended_ = 0;
 };

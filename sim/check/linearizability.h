@@ -25,6 +25,12 @@ struct CommittedCommand {
   metadata::Response response;
 };
 
+// Null for a refusal, and for an answer of another kind.
+template <class Reply>
+const Reply* answer_as(const CommittedCommand& committed) {
+  return committed.response ? std::get_if<Reply>(&*committed.response) : nullptr;
+}
+
 // Where in the log each operation of the history changed the tree, and LogIndex(0) for those that
 // did not.
 std::vector<LogIndex> positions_in_log(const History& history,

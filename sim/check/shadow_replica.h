@@ -5,6 +5,7 @@
 // means. It may follow the run, so that an oracle can ask for the state of this moment.
 
 #include <functional>
+#include <optional>
 #include <vector>
 
 #include "core/namespace/state_machine.h"
@@ -19,8 +20,9 @@ class ShadowReplica {
  public:
   using Decode = std::function<Result<metadata::Command>(const raft::Entry&)>;
 
-  // `raft` and `violations` outlive it.
-  ShadowReplica(const RaftSafety& raft, Decode decode, Violations& violations);
+  // `raft` and `violations` outlive it. A group that was split off begins with that `state`.
+  ShadowReplica(const RaftSafety& raft, Decode decode, Violations& violations,
+                metadata::StateMachine state = {});
 
   // Applies what some replica has applied by now: all that anything can have come of.
   void follow();
@@ -28,7 +30,13 @@ class ShadowReplica {
   // an entry that is no command. What is behind that is not applied.
   void finish();
   // The whole ledger is applied.
-  bool is_whole() const { return !stopped_ && next() == raft_.ledger().size(); }
+  bool is_whole() const { return !stopped_ && next() >= raft_.ledger().size(); }
+
+  // One entry at a time. Some replica has applied the next one.
+  bool next_is_applied() const;
+  // False at a violation, as of finish().
+  bool step();
+  std::optional<metadata::Snapshot> take_split() { return state_.take_split(); }
 
   const std::vector<CommittedCommand>& commands() const { return commands_; }
   const metadata::StateMachine& state() const { return state_; }
@@ -36,6 +44,7 @@ class ShadowReplica {
  private:
   size_t next() const { return state_.applied().value; }  // in ledger and digests
   bool take_next();
+  bool has_digest_of_replicas();
   bool apply(const raft::Entry& entry);
 
   const RaftSafety& raft_;

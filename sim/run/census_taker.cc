@@ -14,10 +14,11 @@
 
 namespace dogfs::sim {
 
-CensusTaker::CensusTaker(const Cluster& cluster, const RaftWatch& watch, Violations& violations)
+CensusTaker::CensusTaker(const Cluster& cluster, RaftWatch& watch, Violations& violations)
     : violations_(violations),
       shadow_(
-          watch.safety(),
+          watch.order(),
+          [&watch](GroupId id) -> const RaftSafety& { return watch.group(id).safety; },
           [](const raft::Entry& entry) { return proto::decode_command(entry.payload.text()); },
           violations) {
   for (Host* host : cluster.chunk())
@@ -47,9 +48,9 @@ void CensusTaker::acknowledged(const Operation& operation) {
   follow();
   if (operation.act != Act::kPut) return;
   const auto& commands = shadow_.commands();
-  const auto entry =
-      std::ranges::lower_bound(commands, operation.position, {}, &CommittedCommand::position);
-  if (entry == commands.end() || entry->position != operation.position) return;
+  const LogIndex merged = shadow_.merged(operation.position).value_or(LogIndex());
+  const auto entry = std::ranges::lower_bound(commands, merged, {}, &CommittedCommand::position);
+  if (entry == commands.end() || entry->position != merged) return;
   if (std::holds_alternative<metadata::PutInline>(entry->command.operation)) ++inline_puts_;
   if (std::holds_alternative<metadata::PutPacked>(entry->command.operation)) {
     ++packed_puts_;
@@ -122,6 +123,8 @@ void CensusTaker::count_lost_logs(const metadata::JudgeShards& judge) {
 
 void CensusTaker::check_invariants() {
   ++looks_;
+  if (const auto agreed = shadow_.check_groups(); !agreed)
+    violations_.add(Oracle::kInvariants, "among the groups: {}", agreed.error());
   if (const auto sound = metadata::check_invariants(shadow_.state()); !sound)
     violations_.add(Oracle::kInvariants, "at index {}: {}", shadow_.state().applied(),
                     sound.error());
@@ -140,7 +143,7 @@ SpaceRecount CensusTaker::check_space() {
   return recount;
 }
 
-const ShadowReplica& CensusTaker::finish() {
+const MergedLog& CensusTaker::finish() {
   follow();
   shadow_.finish();
   check_invariants();
@@ -168,6 +171,7 @@ void CensusTaker::count_space(Tally& tally) const {
 
 void CensusTaker::count(Tally& tally) const {
   count_space(tally);
+  shadow_.count(tally);
   tally["census_puts"] = puts_;
   tally["invariants_checked"] = looks_;
   tally["inline_puts"] = inline_puts_;

@@ -12,9 +12,9 @@
 
 #include "sim/check/compaction_watch.h"
 #include "sim/check/floors.h"
+#include "sim/check/groups/merged_log.h"
 #include "sim/check/history.h"
 #include "sim/check/replacement.h"
-#include "sim/check/shadow_replica.h"
 #include "sim/check/shard_census.h"
 #include "sim/check/space_census.h"
 
@@ -25,7 +25,7 @@ class RaftWatch;
 
 class CensusTaker {
  public:
-  CensusTaker(const Cluster& cluster, const RaftWatch& watch, Violations& violations);
+  CensusTaker(const Cluster& cluster, RaftWatch& watch, Violations& violations);
   ~CensusTaker();
 
   // A client was told, just now, that this operation is done.
@@ -48,8 +48,8 @@ class CensusTaker {
   // As ShardCensus, by that state.
   std::vector<HeldShard> held_shards();
   bool is_damaged(const HeldShard& shard);
-  // At the end. The shadow then has applied the whole ledger, if that is in order.
-  const ShadowReplica& finish();
+  // At the end. The shadow then has applied all ledgers, if they are in order.
+  const MergedLog& finish();
   // Behind finish(): no block of a pack may have been sparse for so long.
   void judge_compaction(Instant now, Duration within);
   void count(Tally& tally) const;
@@ -64,7 +64,7 @@ class CensusTaker {
   Violations& violations_;
   std::vector<std::unique_ptr<DurableDisk>> chunk_disks_;
   ShardCensus::Disks disks_;
-  ShadowReplica shadow_;
+  MergedLog shadow_;
   CensusCounts counts_;       // of the end
   CensusCounts counts_puts_;  // of acknowledged puts
   CensusCounts counts_seals_;

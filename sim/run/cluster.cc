@@ -101,6 +101,9 @@ void Cluster::add_metadata(uint32_t number) {
   if (shape_.uneven_disks) options.repair.apart_percent = 1;
   options.expiry.session_silence = shape_.session_silence;
   options.expiry.lease_silence = shape_.lease_silence;
+  options.groups.rest_after = std::chrono::seconds(1);
+  options.groups.stripe_names = shape_.groups.stripe_names.value_or(options.groups.stripe_names);
+  options.groups.split_rows = shape_.groups.split_rows.value_or(options.groups.split_rows);
   options.raft.node = NodeId(number);
   options.raft.cluster = kCluster;
   options.raft.tick = shape_.tick;
@@ -273,6 +276,11 @@ void Cluster::restart_if_ended(Host& host) {
 
 Host* Cluster::leader() const { return watch_.leader() ? find(*watch_.leader()) : nullptr; }
 
+Host* Cluster::host_of(const raft::Member& member) const {
+  const size_t number = member.node.value;
+  return number >= 1 && number <= metadata_.size() ? metadata_[number - 1] : nullptr;
+}
+
 Host* Cluster::find(const std::string& name) const {
   for (const auto* hosts : {&metadata_, &chunk_, &clients_})
     for (Host* host : *hosts)
@@ -288,12 +296,24 @@ bool Cluster::is_excused(const Host& host) const { return excused_.contains(host
 
 void Cluster::give_up(const Host& host) { blank_.insert(host.name()); }
 
+bool Cluster::is_level(const RaftWatch::Group& group) const {
+  if (group.configuration.empty()) return false;
+  return std::ranges::all_of(group.configuration.members(), [&](const raft::Member& member) {
+    const Host* host = host_of(member);
+    if (host == nullptr || is_given_up(*host) || is_excused(*host)) return true;
+    const auto applied = group.applied.find(member);
+    return applied != group.applied.end() && applied->second >= group.committed();
+  });
+}
+
 bool Cluster::caught_up() const {
   for (const auto* hosts : {&metadata_, &chunk_})
     for (Host* host : *hosts)
       if (!blank_.contains(host->name()) && !excused_.contains(host->name()) &&
           (!host->up() || host->process()->ended()))
         return false;
+  for (const auto& [id, group] : watch_.groups())
+    if (id != kRootGroup && !is_level(group)) return false;
   return std::ranges::all_of(metadata_, [this](Host* host) {
     return blank_.contains(host->name()) || excused_.contains(host->name()) ||
            watch_.applied(host->name()) >= watch_.committed();

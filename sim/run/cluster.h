@@ -59,6 +59,10 @@ class Cluster {
   const std::vector<Host*>& gateways() const { return gateways_; }
   // Null while nobody was ever seen leading.
   Host* leader() const;
+  // The metadata are split, or are being split.
+  bool partitioned() const { return watch_.groups().size() > 1; }
+  // Null for a member that is none of the metadata servers.
+  Host* host_of(const raft::Member& member) const;
   Host* find(const std::string& name) const;
   nodes::ClientOptions client_options() const;
   // Of each chunk server, on the disk of its host; each stands for a disk of its own.
@@ -83,13 +87,15 @@ class Cluster {
   void excuse(const Host& host);
   bool is_excused(const Host& host) const;
   bool is_given_up(const Host& host) const;
-  // All servers that are not excused run, and each of their replicas has applied what any has.
+  // All servers that are not excused run, and each of their replicas has applied what any has, in
+  // each group that they belong to.
   bool caught_up() const;
 
  private:
   Host& add_host(const std::string& name, HostOptions options = {});
   void add_metadata(uint32_t number);
   void add_chunk(uint32_t number);
+  bool is_level(const RaftWatch::Group& group) const;
   void supervise();
   void note_stall(Host& host);
   void restart_if_ended(Host& host);

@@ -2,9 +2,14 @@
 
 #include <algorithm>
 
+#include "core/namespace/groups/packing.h"
+#include "core/namespace/groups/steps.h"
 #include "core/placement/policy.h"
+#include "core/proto/namespace_codec.h"
 #include "sim/run/cluster.h"
 #include "sim/run/group_operator.h"
+#include "sim/run/groups/group_victims.h"
+#include "sim/run/groups/partition_operator.h"
 #include "sim/world/disk_image.h"
 #include "sim/world/fabric.h"
 #include "sim/world/host.h"
@@ -67,7 +72,8 @@ Injector::Injector(World& world, Cluster& cluster, RaftWatch& watch, const Scena
       random_(world.random("injector")),
       damaged_(cluster.chunk()[random_.below(cluster.chunk().size())]) {
   watch.on_election([this] { release(&Fault::after_election); });
-  watch.on_reconfiguration([this] { reconfigured(); });
+  watch.on_reconfiguration([this](GroupId group) { reconfigured(group); });
+  watch.on_commit([this](const raft::Entry& entry) { committed(entry); });
   cluster.on_change([this] { note_disturbance(); });
 }
 
@@ -78,7 +84,7 @@ void Injector::start() {
 }
 
 void Injector::arm_or_inject(const Fault& fault) {
-  if (fault.after_election || fault.after_reconfiguration)
+  if (fault.after_election || fault.after_reconfiguration || fault.awaits_transaction())
     armed_.push_back(&fault);
   else if (fault.victim == kDrainingServer)
     await_disk_drain(fault);
@@ -111,9 +117,25 @@ void Injector::release(Awaited awaited) {
   std::erase_if(armed_, [awaited](const Fault* fault) { return (fault->*awaited).has_value(); });
 }
 
-void Injector::reconfigured() {
-  release(&Fault::after_reconfiguration);
-  note_by_hand();
+// A change in another group is no reason for the root group to change its leader.
+void Injector::reconfigured(GroupId group) {
+  if (group == kRootGroup) release(&Fault::after_reconfiguration);
+  if (group == kRootGroup || disturbances_.empty() ||
+      disturbances_.back().well != majority_is_well())
+    note_by_hand();
+}
+
+void Injector::committed(const raft::Entry& entry) {
+  if (entry.kind != raft::EntryKind::kNormal) return;
+  if (std::ranges::none_of(armed_, &Fault::awaits_transaction)) return;
+  const auto command = proto::decode_command(entry.payload.text());
+  if (!command) return;
+  if (!command->transaction.empty()) release(&Fault::after_decision);
+  const auto* operation = std::get_if<metadata::StepGroup>(&command->operation);
+  if (operation == nullptr) return;
+  const auto step = metadata::unpack<metadata::GroupStep>(operation->step);
+  if (step && std::holds_alternative<metadata::LockRows>(*step)) release(&Fault::after_lock);
+  if (step && std::holds_alternative<metadata::UnlockRows>(*step)) release(&Fault::after_unlock);
 }
 
 void Injector::note_by_hand() {
@@ -144,6 +166,7 @@ void Injector::inject_into(const Fault& fault, Host& host) {
   if (fault.direction != Direction::kBoth) add(injected_, name + "_one_way", 1);
   const bool small = fault.kind == FaultKind::kDiskFull && fault.amount > 0;
   if (small) add(injected_, "small_disk", 1);
+  if (fault.awaits_transaction()) add(injected_, "faults_in_transactions", 1);
   if (fault.victim == kDrainingServer) add(injected_, name + "_in_disk_drain", 1);
   active_.emplace(number, Active{&host, fault.kind, impairs(fault.kind) && !small, std::move(end)});
   if (has(cluster_.metadata(), host)) note_disturbance();
@@ -176,18 +199,20 @@ bool Injector::is_well(Host& host) const {
   });
 }
 
-// Of those that vote now; of both halves, while members change.
+// Of those that vote now; of both halves, while members change; in every group.
 bool Injector::majority_is_well() const {
-  const raft::Configuration& group = watch_.configuration();
   const auto majority = [this](const std::vector<raft::Member>& voters) {
     const auto well = std::ranges::count_if(voters, [this](const raft::Member& voter) {
-      const size_t number = voter.node.value;
-      return number >= 1 && number <= cluster_.metadata().size() &&
-             is_well(*cluster_.metadata()[number - 1]);
+      Host* host = cluster_.host_of(voter);
+      return host != nullptr && is_well(*host);
     });
     return voters.empty() || 2 * static_cast<size_t>(well) > voters.size();
   };
-  return !group.empty() && majority(group.voters) && majority(group.outgoing);
+  const auto has_majority = [&](const auto& entry) {
+    const raft::Configuration& group = entry.second.configuration;
+    return majority(group.voters) && majority(group.outgoing);
+  };
+  return !watch_.configuration().empty() && std::ranges::all_of(watch_.groups(), has_majority);
 }
 
 void Injector::heal() {
@@ -208,6 +233,7 @@ void Injector::heal() {
 }
 
 std::vector<Host*> Injector::victims(const std::string& name) {
+  if (name.starts_with("group")) return victims_in_groups(name);
   if (name == "metadata:all") return cluster_.metadata();
   if (name == "chunk:all") return cluster_.chunk();
   if (name == "client:all") return cluster_.clients();
@@ -219,6 +245,21 @@ std::vector<Host*> Injector::victims(const std::string& name) {
   Host* one = name.find(':') == std::string::npos ? cluster_.find(name) : role(name);
   if (one == nullptr) return {};
   return {one};
+}
+
+std::vector<Host*> Injector::victims_in_groups(const std::string& name) {
+  std::vector<GroupServers> groups;
+  for (const auto& [id, group] : watch_.groups()) {
+    if (!group.leader) continue;
+    GroupServers& servers =
+        groups.emplace_back(GroupServers{.leader = *group.leader, .voters = {}});
+    for (const raft::Member& voter : group.configuration.voters)
+      if (const Host* host = cluster_.host_of(voter)) servers.voters.push_back(host->name());
+  }
+  std::vector<Host*> hosts;
+  for (const std::string& victim : group_victims(name, groups, random_))
+    hosts.push_back(cluster_.find(victim));
+  return hosts;
 }
 
 Host* Injector::role(const std::string& name) {
@@ -263,14 +304,24 @@ bool Injector::within_budget(const Fault& fault, Host& host) const {
   std::erase(away, &host);
   // An operator may have taken some out of the group, or be about to.
   const bool for_good = !fault.duration && scenario_.operator_every > 0s;
-  const raft::Configuration& group = watch_.configuration();
-  const bool two_decide = group.voters.size() < GroupOperator::kVotersMin ||
-                          (group.joint() && group.outgoing.size() < GroupOperator::kVotersMin);
+  const bool two_decide = fewest_voters(true) < GroupOperator::kVotersMin;
   if (metadata && for_good && two_decide) return false;
   const size_t voters =
-      std::min(for_good ? GroupOperator::kVotersMin : kin.size(), group.voters.size());
+      std::min(for_good ? GroupOperator::kVotersMin : kin.size(), fewest_voters(false));
   const size_t allowed = metadata ? std::max<size_t>(1, (std::max<size_t>(voters, 1) - 1) / 2) : 2;
   return away.size() + 1 <= allowed;
+}
+
+// Of any group. A partitioned cluster may shrink a group while a fault lasts.
+size_t Injector::fewest_voters(bool also_outgoing) const {
+  size_t fewest = scenario_.cluster.groups.count > 1 ? PartitionOperator::kVoters : SIZE_MAX;
+  for (const auto& [id, group] : watch_.groups()) {
+    const raft::Configuration& members = group.configuration;
+    if (id != kRootGroup && members.empty()) continue;
+    fewest = std::min(fewest, members.voters.size());
+    if (also_outgoing && members.joint()) fewest = std::min(fewest, members.outgoing.size());
+  }
+  return fewest;
 }
 
 // For good: one of three or more.

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/base/random.h"
+#include "core/raft/types.h"
 #include "sim/check/availability.h"
 #include "sim/check/floors.h"
 #include "sim/run/scenario.h"
@@ -55,7 +56,8 @@ class Injector {
   // `awaited` says for which time after what faults wait; they come that much later.
   using Awaited = std::optional<Duration> Fault::*;
   void release(Awaited awaited);
-  void reconfigured();
+  void reconfigured(GroupId group);
+  void committed(const raft::Entry& entry);
   void await_disk_drain(const Fault& fault);
   void inject(const Fault& fault);
   void note_disturbance();
@@ -63,6 +65,8 @@ class Injector {
   bool majority_is_well() const;
   void inject_into(const Fault& fault, Host& host);
   std::vector<Host*> victims(const std::string& name);
+  std::vector<Host*> victims_in_groups(const std::string& name);
+  size_t fewest_voters(bool also_outgoing) const;
   Host* role(const std::string& name);
   bool within_budget(const Fault& fault, Host& host) const;
   bool may_lose_disk(const Host& host) const;
@@ -90,7 +94,7 @@ class Injector {
   const Scenario& scenario_;
   Random random_;
   Host* damaged_;                    // the one chunk server whose durable bytes may suffer
-  std::vector<const Fault*> armed_;  // wait for an election, or a change of the members
+  std::vector<const Fault*> armed_;  // wait for an election, a change of members, or a step
   Host* blank_ = nullptr;  // the one metadata server whose disk may be lost or spoiled, once it is
   std::map<uint64_t, Active> active_;
   std::map<std::pair<Host*, Host*>, int> blocks_;

@@ -1,6 +1,7 @@
 #include "sim/run/mutants.h"
 
 #include "sim/run/encryption/encryption_mutants.h"
+#include "sim/run/groups/group_mutants.h"
 
 namespace dogfs::sim {
 
@@ -228,6 +229,7 @@ std::vector<Mutant> gateway_mutants() {
   };
   for (const auto& [id, what] : kOfSignOn)
     all.push_back({id, what, {Oracle::kRights}, "sign_on.admitted"});
+  for (const Mutant& mutant : group_mutants()) all.push_back(mutant);
   return all;
 }
 

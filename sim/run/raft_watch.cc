@@ -13,46 +13,68 @@ class RaftWatch::Listener final : public metadata::RaftObserver {
       : watch_(watch), host_(std::move(host)), tick_(tick) {}
 
   void started(const raft::Core& core) override {
-    watch_.safety_.started(core.self());
-    watch_.persistence_.started(seen(core), core.log());
-    watch_.membership_.started(core.self());
-    watch_.leadership_.started(standing(core), core.log());
+    Group& group = group_of(core);
+    group.safety.started(core.self());
+    group.persistence.started(seen(core), core.log());
+    group.membership.started(core.self());
+    group.leadership.started(standing(core), core.log());
+    group.applied.erase(core.self());
+    if (core.options().group != kRootGroup) return;
     watch_.hosts_[host_].applied = LogIndex(0);
     if (core.term()) ++watch_.recoveries_;
   }
   void stepped(const raft::Core& core) override {
-    watch_.safety_.stepped({.member = core.self(), .role = core.role(), .term = core.term()},
-                           core.log());
-    watch_.persistence_.stepped(seen(core), core.log());
-    watch_.membership_.stepped({.member = core.self(),
-                                .role = core.role(),
-                                .term = core.term(),
-                                .in_force = core.configuration()},
-                               core.log());
+    Group& group = group_of(core);
+    group.safety.stepped({.member = core.self(), .role = core.role(), .term = core.term()},
+                         core.log());
+    group.persistence.stepped(seen(core), core.log());
+    group.membership.stepped({.member = core.self(),
+                              .role = core.role(),
+                              .term = core.term(),
+                              .in_force = core.configuration()},
+                             core.log());
     judge_leadership(core);
     if (core.role() == raft::Role::kLeader) note_appended(core);
-    if (core.role() != raft::Role::kLeader || core.term() < watch_.leader_term_) return;
+    if (core.role() != raft::Role::kLeader || core.term() < group.leader_term) return;
     note_configuration(core);
-    if (core.term() == watch_.leader_term_) return;
-    watch_.leader_ = host_;
-    watch_.leader_term_ = core.term();
-    watch_.expiry_.elected(core.term(), watch_.world_.now());
-    if (watch_.elected_) watch_.elected_();
+    if (core.term() == group.leader_term) return;
+    group.leader = host_;
+    group.leader_term = core.term();
+    group.expiry.elected(core.term(), watch_.world_.now());
+    if (watch_.elected_ && core.options().group == kRootGroup) watch_.elected_();
   }
-  void committed(GroupId, const raft::Member& member, const raft::Entry& entry) override {
-    watch_.safety_.committed(member, entry);
+  void committed(GroupId id, const raft::Member& member, const raft::Entry& entry) override {
+    Group& group = watch_.group(id);
+    // The log of a new group begins behind the split.
+    const bool first = id != kRootGroup && !group.committed();
+    const LogIndex before = first ? entry.index.prev() : group.committed();
+    group.safety.committed(member, entry);
+    if (group.committed() <= before) return;
+    watch_.order_.insert(watch_.order_.end(), group.committed().value - before.value,
+                         FirstCommit{id, watch_.world_.now()});
+    if (watch_.committed_) watch_.committed_(entry);
   }
-  void applied(GroupId, const raft::Member& member, LogIndex index, uint64_t digest) override {
+  void applied(GroupId id, const raft::Member& member, LogIndex index, uint64_t digest) override {
+    Group& group = watch_.group(id);
+    group.applied[member] = index;
+    group.safety.applied(member, index, digest);
+    if (id != kRootGroup) return;
     LogIndex& before = watch_.hosts_[host_].applied;
     if (index > before.next()) ++watch_.snapshots_restored_;
     if (index > before.next() && before > LogIndex(0)) ++watch_.snapshots_received_;
     before = index;
-    watch_.safety_.applied(member, index, digest);
   }
 
  private:
   static constexpr Duration kTickRounding = 1us;
 
+  struct Ticks {
+    uint64_t left = 0;  // of the lease, after the step before
+    Instant last;
+    Instant next;  // at the earliest
+  };
+
+  Group& group_of(const raft::Core& core) { return watch_.group(core.options().group); }
   static RaftPersistence::Seen seen(const raft::Core& core) {
     return {.member = core.self(),
             .role = core.role(),
@@ -63,16 +85,18 @@ class RaftWatch::Listener final : public metadata::RaftObserver {
   // the one before; a pause makes ticks late.
   void note_tick(const raft::Core& core) {
     const uint64_t left = core.lease_ticks_left();
-    if (std::exchange(ticks_left_, left) != left + 1) return;
+    Ticks& ticks = ticks_[core.options().group];
+    if (std::exchange(ticks.left, left) != left + 1) return;
     const Instant now = watch_.world_.now();
-    const bool on_time = std::chrono::abs(now - ticked_ - tick_) < kTickRounding;
-    ticked_ = now;
-    next_tick_ = on_time ? now + tick_ - kTickRounding : now;
+    const bool on_time = std::chrono::abs(now - ticks.last - tick_) < kTickRounding;
+    ticks.last = now;
+    ticks.next = on_time ? now + tick_ - kTickRounding : now;
   }
   // Unless its time is known, the first of the ticks that end a lease may come at once.
-  RaftLeadership::Seen standing(const raft::Core& core) const {
+  RaftLeadership::Seen standing(const raft::Core& core) {
     const auto ticks = static_cast<int64_t>(core.lease_ticks_left());
-    const Duration to_tick = std::max(Duration(), next_tick_ - watch_.world_.now());
+    const Instant next_tick = ticks_[core.options().group].next;
+    const Duration to_tick = std::max(Duration(), next_tick - watch_.world_.now());
     return {.member = core.self(),
             .role = core.role(),
             .state = core.hard_state(),
@@ -84,40 +108,39 @@ class RaftWatch::Listener final : public metadata::RaftObserver {
   void judge_leadership(const raft::Core& core) {
     note_tick(core);
     const RaftLeadership::Seen now = standing(core);
-    watch_.leadership_.stepped(now, core.log());
+    RaftLeadership& leadership = group_of(core).leadership;
+    leadership.stepped(now, core.log());
     if (core.followers() == nullptr) return;
     for (const auto& [follower, progress] : *core.followers())
-      watch_.leadership_.believes(now, core.log(), follower, progress.match());
+      leadership.believes(now, core.log(), follower, progress.match());
   }
   void note_configuration(const raft::Core& core) {
-    if (watch_.configuration_ == core.configuration()) return;
-    watch_.configuration_ = core.configuration();
-    if (watch_.reconfigured_) watch_.reconfigured_();
+    Group& group = group_of(core);
+    if (group.configuration == core.configuration()) return;
+    group.configuration = core.configuration();
+    if (watch_.reconfigured_) watch_.reconfigured_(core.options().group);
   }
   void note_appended(const raft::Core& core) {
     const raft::Log& log = core.log();
+    ExpiryJudge& expiry = group_of(core).expiry;
     for (LogIndex index = log.last().index; log.term_at(index) == core.term();
          index = index.prev()) {
       const raft::LogPosition position{index, core.term()};
-      if (watch_.expiry_.knows(position)) return;
-      watch_.expiry_.appended(position, watch_.world_.now());
+      if (expiry.knows(position)) return;
+      expiry.appended(position, watch_.world_.now());
     }
   }
 
   RaftWatch& watch_;
   const std::string host_;
   const Duration tick_;
-  uint64_t ticks_left_ = 0;  // of the lease, after the step before
-  Instant ticked_;
-  Instant next_tick_;  // at the earliest
+  std::map<GroupId, Ticks> ticks_;
 };
 
 RaftWatch::RaftWatch(const Scheduler& world, Violations& violations)
-    : world_(world),
-      safety_(violations),
-      persistence_(violations),
-      membership_(violations),
-      leadership_(violations) {}
+    : world_(world), violations_(violations) {
+  group(kRootGroup);
+}
 RaftWatch::~RaftWatch() = default;
 
 metadata::RaftObserver* RaftWatch::observer(const std::string& host, Duration tick) {

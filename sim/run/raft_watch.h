@@ -1,7 +1,7 @@
 #pragma once
-// RaftWatch: listens to the Raft host of each metadata server and feeds the oracles of Raft and of
-// expiry. Also knows what the injector asks: who leads now. Owned by the run; outlives the world's
-// processes.
+// RaftWatch: listens to the Raft hosts of each metadata server and feeds the oracles of Raft and of
+// expiry, which each group has for itself. Also knows what the injector asks: who leads now. Owned
+// by the run; outlives the world's processes.
 
 #include <functional>
 #include <map>
@@ -12,6 +12,7 @@
 
 #include "nodes/metadata/raft_observer.h"
 #include "sim/check/expiry.h"
+#include "sim/check/groups/merged_log.h"
 #include "sim/check/raft_leadership.h"
 #include "sim/check/raft_membership.h"
 #include "sim/check/raft_persistence.h"
@@ -22,6 +23,26 @@ namespace dogfs::sim {
 
 class RaftWatch {
  public:
+  struct Group {
+    explicit Group(Violations& violations)
+        : safety(violations),
+          persistence(violations),
+          membership(violations),
+          leadership(violations) {}
+    LogIndex committed() const { return LogIndex(safety.ledger().size()); }
+
+    RaftSafety safety;
+    RaftPersistence persistence;
+    RaftMembership membership;
+    RaftLeadership leadership;
+    ExpiryJudge expiry;
+    // The host whose member leads the highest term anybody led; none before the first election.
+    std::optional<std::string> leader;
+    Term leader_term;
+    raft::Configuration configuration;         // that its leader goes by; empty before the first
+    std::map<raft::Member, LogIndex> applied;  // in the present life of each server
+  };
+
   RaftWatch(const Scheduler& world, Violations& violations);
   ~RaftWatch();
 
@@ -29,23 +50,32 @@ class RaftWatch {
   // time between two ticks of that server, whose clock may drift.
   metadata::RaftObserver* observer(const std::string& host, Duration tick);
 
-  const RaftSafety& safety() const { return safety_; }
-  const RaftPersistence& persistence() const { return persistence_; }
-  const RaftMembership& membership() const { return membership_; }
-  const RaftLeadership& leadership() const { return leadership_; }
-  ExpiryJudge& expiry() { return expiry_; }
-  const ExpiryJudge& expiry() const { return expiry_; }
-  // The host whose member leads the highest term anybody led; none before the first election.
-  const std::optional<std::string>& leader() const { return leader_; }
-  // Called, from inside the server, when somebody is first seen to lead a term.
+  // It lives as long as this.
+  Group& group(GroupId id) { return groups_.try_emplace(id, violations_).first->second; }
+  const std::map<GroupId, Group>& groups() const { return groups_; }
+  // The entries of all groups, in the order in which they were first seen committed.
+  const std::vector<FirstCommit>& order() const { return order_; }
+
+  // --- Each is called from inside a server ---
+  // Somebody is first seen to lead a term of the root group.
   void on_election(std::function<void()> elected) { elected_ = std::move(elected); }
-  // Called likewise, when the leader goes by another configuration than before.
-  void on_reconfiguration(std::function<void()> changed) { reconfigured_ = std::move(changed); }
-  // Who belongs to the group, as its leader goes by; empty before the first election.
-  const raft::Configuration& configuration() const { return configuration_; }
+  // The leader of a group goes by another configuration than before.
+  void on_reconfiguration(std::function<void(GroupId)> changed) {
+    reconfigured_ = std::move(changed);
+  }
+  // An entry of any group is first seen committed.
+  void on_commit(std::function<void(const raft::Entry&)> committed) {
+    committed_ = std::move(committed);
+  }
+
+  // --- Of the root group ---
+  const RaftSafety& safety() const { return root().safety; }
+  const ExpiryJudge& expiry() const { return root().expiry; }
+  const std::optional<std::string>& leader() const { return root().leader; }
+  const raft::Configuration& configuration() const { return root().configuration; }
   // How far the state machine of the host's server got, in its present life.
   LogIndex applied(const std::string& host) const;
-  LogIndex committed() const { return LogIndex(safety_.ledger().size()); }
+  LogIndex committed() const { return root().committed(); }
   // Restarts that found something on disk.
   uint64_t recoveries() const { return recoveries_; }
   // State machines that were set forward by a snapshot from elsewhere or from disk.
@@ -60,18 +90,16 @@ class RaftWatch {
     LogIndex applied;
   };
 
+  const Group& root() const { return groups_.at(kRootGroup); }
+
   const Scheduler& world_;
-  RaftSafety safety_;
-  RaftPersistence persistence_;
-  RaftMembership membership_;
-  RaftLeadership leadership_;
-  ExpiryJudge expiry_;
+  Violations& violations_;
+  std::map<GroupId, Group> groups_;
+  std::vector<FirstCommit> order_;
   std::map<std::string, Seen> hosts_;
-  std::optional<std::string> leader_;
-  Term leader_term_;
-  raft::Configuration configuration_;
   std::function<void()> elected_;
-  std::function<void()> reconfigured_;
+  std::function<void(GroupId)> reconfigured_;
+  std::function<void(const raft::Entry&)> committed_;
   uint64_t recoveries_ = 0;
   uint64_t snapshots_restored_ = 0;
   uint64_t snapshots_received_ = 0;

@@ -11,6 +11,7 @@
 #include "sim/check/durability.h"
 #include "sim/check/expectations.h"
 #include "sim/check/final_tree.h"
+#include "sim/check/groups/merged_history.h"
 #include "sim/check/history_search.h"
 #include "sim/check/linearizability.h"
 #include "sim/check/repair_order.h"
@@ -18,6 +19,7 @@
 #include "sim/run/census_taker.h"
 #include "sim/run/checker.h"
 #include "sim/run/cluster.h"
+#include "sim/run/groups/partition_load.h"
 #include "sim/run/injector.h"
 #include "sim/run/load.h"
 #include "sim/run/objects/object_load.h"
@@ -64,6 +66,7 @@ class Run {
         trust_(world_, cluster_, scenario_.guarding,
                [this]() -> const metadata::StateMachine& { return census_.state(); }),
         injector_(world_, cluster_, watch_, scenario_),
+        partition_(world_, cluster_, violations_, [this] { injector_.note_by_hand(); }),
         scrub_(world_, cluster_, census_, violations_),
         inline_(world_, cluster_, scenario_),
         status_(
@@ -144,6 +147,9 @@ class Run {
   void perform() {
     cluster_.start();
     trust_.set_up();
+    partition_.set_up();
+    if (!await(kFormsWithin, "the metadata were split", [&] { return partition_.is_set_up(); }))
+      return;
     load_.set_up();
     if (!await(kFormsWithin, "the first directories were made",
                [&] { return load_.is_set_up() && trust_.is_set_up(); }))
@@ -160,6 +166,7 @@ class Run {
     trust_.start();
     watch_status();
     inline_.start();
+    partition_.start();
     look_at_invariants();
     if (!advance_to(Instant(scenario_.faults_until))) {
       violations_.add(Oracle::kLiveness, "{} events and no end", world_.events());
@@ -167,6 +174,7 @@ class Run {
     }
     injector_.heal();
     trust_.heal();
+    partition_.stop();
     load_.bring_back();
     settle();
   }
@@ -227,7 +235,8 @@ class Run {
     objects_.stop();
     trust_.stop();
     if (!await(kLoadEndsWithin, "the last operations ended", [&] {
-          return load_.clients_ended() && appends_.ended() && objects_.ended() && trust_.ended();
+          return load_.clients_ended() && appends_.ended() && objects_.ended() && trust_.ended() &&
+                 partition_.ended();
         }))
       return;
     if (!await_certificates()) return;
@@ -262,10 +271,10 @@ class Run {
   }
 
   void judge() {
-    const History& history = load_.record().history;
-    const ShadowReplica& shadow = census_.finish();
+    const MergedLog& shadow = census_.finish();
     Violations unheard;
     Violations& heard = scenario_.expect.linearizable ? violations_ : unheard;
+    const History history = merge_history(load_.record().history, shadow, heard);
     const LoggedTree logged = check_linearizability(history, shadow.commands(), heard);
     if (scenario_.expect.linearizable) {
       check_final(logged.tree);
@@ -286,7 +295,7 @@ class Run {
     judge_expiry(shadow);
     reads_.judge();
     check_repair_placements(shadow.commands(), violations_);
-    if (scenario_.expect.riskiest_first) check_repair_order(shadow.commands(), violations_);
+    if (scenario_.expect.riskiest_first) judge_repair_order(shadow);
     if (!load_.unmended().empty()) violations_.add(Oracle::kRedundancy, "{}", load_.unmended());
     // The checker has waited so long.
     if (compacts_soon() && load_.quiet())
@@ -301,6 +310,12 @@ class Run {
       violations_.add(Oracle::kCrash, "{} ended, and its disk gave it no reason", name);
     check_failed_syncs();
     if (MUTANT("CANARY")) violations_.add(Oracle::kCanary, "the canary sings");
+  }
+
+  void judge_repair_order(const MergedLog& log) {
+    if (!log.partitioned()) return check_repair_order(log.commands(), violations_);
+    violations_.add({.oracle = Oracle::kRedundancy, .expectation = "riskiest_first"},
+                    "the order of repairs was not shown: each group repairs by itself");
   }
 
   // A log that goes on behind a failed sync has a hole, whether or not a restart comes to show it.
@@ -326,15 +341,21 @@ class Run {
 
   bool compacts_soon() const { return scenario_.cluster.compact_after <= kCompactionAwaitedMax; }
 
-  void judge_expiry(const ShadowReplica& shadow) {
+  void judge_expiry(const MergedLog& log) {
     const ExpiryRules rules{
         .session_silence = scenario_.cluster.session_silence,
         .lease_silence = scenario_.cluster.lease_silence,
         .drift_ppm_max = static_cast<uint32_t>(
             std::max(scenario_.cluster.drift_ppm_max, scenario_.cluster.metadata_drift_ppm))};
-    watch_.expiry().judge(watch_.safety().ledger(), shadow.commands(), rules, violations_);
-    if (load_.verified())
-      watch_.expiry().judge_overdue(shadow.state(), rules, world_.now(), violations_);
+    for (const GroupId id : log.groups()) {
+      RaftWatch::Group& group = watch_.group(id);
+      group.expiry.judge(group.safety.ledger(), log.shadow(id).commands(), rules, violations_);
+      if (!load_.verified()) continue;
+      for (const CommittedCommand& committed : log.commands())
+        if (const auto* upload = answer_as<metadata::UploadStarted>(committed))
+          group.expiry.started(upload->file, log.committed_at(committed.position));
+      group.expiry.judge_overdue(log.shadow(id).state(), rules, world_.now(), violations_);
+    }
   }
 
   Instant load_ends() const {
@@ -387,6 +408,19 @@ class Run {
     }
   }
 
+  void count_groups(Tally& tally) const {
+    for (const auto& [id, group] : watch_.groups()) {
+      tally["group_elections"] += id == kRootGroup ? 0 : group.safety.elections();
+      tally["restarts_judged"] += group.persistence.restarts_judged();
+      tally["votes_judged"] += group.leadership.counts().elections;
+      tally["matches_judged"] += group.leadership.counts().matches;
+      tally["leases_judged"] += group.leadership.counts().leases;
+      tally["membership_changes"] += group.membership.changes();
+      tally["sessions_expired"] += group.expiry.sessions_ended();
+      tally["leases_expired"] += group.expiry.leases_ended();
+    }
+  }
+
   void count(Tally& tally) const {
     const Record& record = load_.record();
     injector_.count(tally);
@@ -394,6 +428,8 @@ class Run {
     scrub_.count(tally);
     status_.count(tally);
     inline_.count(tally);
+    partition_.count(tally);
+    count_groups(tally);
     count_rarer_acts(tally);
     tally["operations.done"] = record.done;
     tally["operations.refused"] = record.history.count(Outcome::kRefused);
@@ -404,7 +440,7 @@ class Run {
     tally["snapshots_received"] = watch_.snapshots_received();
     tally["servers_ended"] = cluster_.ends();
     tally["missing_mount.effect"] = cluster_.without_disk();
-    tally["log_entries"] = watch_.committed().value;
+    tally["log_entries"] = watch_.order().size();
     tally["gets_rebuilt"] = record.gets_rebuilt;
     tally["bytes_rebuilt"] = record.rebuilt_bytes;
     tally["final_files_checked"] = final_files_checked_;
@@ -412,10 +448,6 @@ class Run {
     tally["search_parts"] = searched_.parts;
     tally["search_steps"] = searched_.steps;
     tally["search_undecided"] = searched_.undecided;
-    tally["restarts_judged"] = watch_.persistence().restarts_judged();
-    tally["votes_judged"] = watch_.leadership().counts().elections;
-    tally["matches_judged"] = watch_.leadership().counts().matches;
-    tally["leases_judged"] = watch_.leadership().counts().leases;
     tally["transfers"] = load_.operator_counts().transfers;
     tally["members_added"] = load_.operator_counts().additions;
     tally["members_removed"] = load_.operator_counts().removals;
@@ -426,9 +458,6 @@ class Run {
     tally["disk_drains"] = load_.server_counts().disk_drains;
     tally["drains_cancelled"] = load_.server_counts().cancelled;
     tally["servers_emptied"] = load_.server_counts().emptied;
-    tally["membership_changes"] = watch_.membership().changes();
-    tally["sessions_expired"] = watch_.expiry().sessions_ended();
-    tally["leases_expired"] = watch_.expiry().leases_ended();
     tally["stability_judged_s"] = static_cast<uint64_t>(to_ms(stability_judged_) / 1000);
     tally["availability_judged_s"] = static_cast<uint64_t>(to_ms(availability_judged_) / 1000);
     tally["blocks_below_width"] = record.blocks_below_width;
@@ -454,6 +483,7 @@ class Run {
   ReadLoad reads_;
   TrustLoad trust_;
   Injector injector_;
+  PartitionLoad partition_;
   ScrubTrial scrub_;
   InlineOperator inline_;
   StatusWatch status_;

@@ -40,6 +40,12 @@ std::string describe(const Fault& fault) {
   if (fault.after_reconfiguration)
     text += fmt::format(" {}us after the next change of the members",
                         fault.after_reconfiguration->count() / 1000);
+  const auto after = [&text](const std::optional<Duration>& delay, std::string_view step) {
+    if (delay) text += fmt::format(" {}us after the next {}", delay->count() / 1000, step);
+  };
+  after(fault.after_lock, "lock");
+  after(fault.after_decision, "decision");
+  after(fault.after_unlock, "unlock");
   if (fault.duration) text += fmt::format(" for {}ms", to_ms(*fault.duration));
   return text;
 }

@@ -5,7 +5,9 @@
 //
 // A fault names its victim as a host ("chunk-2") or as a role that is looked up when the fault
 // comes: "metadata:leader", "metadata:follower", "chunk:any", or "all". A fault of
-// "chunk:draining" waits until a chunk server empties one of its disks.
+// "chunk:draining" waits until a chunk server empties one of its disks. "group:leader" is the
+// leader of any metadata group, "group-2" that of the second, "group:majority" most voters of the
+// last.
 
 #include <cstdint>
 #include <map>
@@ -22,6 +24,18 @@ enum class Security : uint8_t {
   kOff,
   kRequired,  // from the start
   kMoved,     // from off over allow to require, during the run
+};
+
+// How the metadata are split into groups (groups/README.md).
+struct Partitioning {
+  uint32_t count = 1;      // that the operator makes; 1: there is no operator
+  bool early = false;      // before the first directories; otherwise under load and faults
+  bool moves = false;      // the operator moves groups between servers
+  bool automatic = false;  // the cluster makes a few more groups by itself
+  Duration every = 2s;     // between two acts of the operator, about
+  std::optional<uint64_t> stripe_names;  // absent: as the product has it
+  std::optional<uint64_t> split_rows;    // likewise
+  bool operator==(const Partitioning&) const = default;
 };
 
 struct ClusterShape {
@@ -41,6 +55,7 @@ struct ClusterShape {
   // At the start; absent: the newest. The clients of objects, or else those of open files, upgrade
   // it before faults come.
   std::optional<uint32_t> version;
+  Partitioning groups;
   // Extreme settings.
   uint64_t snapshot_after_bytes = 0;   // of log; 0: as the product has it
   std::optional<uint64_t> log_tail;    // entries kept behind a snapshot; absent: likewise
@@ -176,6 +191,11 @@ struct Fault {
   std::optional<Duration> after_election;
   // Likewise, for the next time that a leader appends a configuration.
   std::optional<Duration> after_reconfiguration;
+  // Likewise, for the next commit of such a step of a transaction, in any group.
+  std::optional<Duration> after_lock;
+  std::optional<Duration> after_decision;
+  std::optional<Duration> after_unlock;
+  bool awaits_transaction() const { return after_lock || after_decision || after_unlock; }
   bool exempt = false;  // from the budget: part of a sequence that is drawn as a whole
   bool operator==(const Fault&) const = default;
 };

@@ -79,6 +79,19 @@ ClusterShape read_cluster(const json& from) {
   return shape;
 }
 
+Partitioning read_groups(const json& from) {
+  Partitioning groups;
+  read_number(from, "count", groups.count);
+  read_number(from, "early", groups.early);
+  read_number(from, "moves", groups.moves);
+  read_number(from, "auto", groups.automatic);
+  read_duration(from, "every", groups.every);
+  groups.every = std::max<Duration>(groups.every, 1ms);
+  if (from.contains("stripe_names")) groups.stripe_names = from.at("stripe_names").get<uint64_t>();
+  if (from.contains("split_rows")) groups.split_rows = from.at("split_rows").get<uint64_t>();
+  return groups;
+}
+
 Workload read_workload(const json& from) {
   Workload load;
   read_duration(from, "from", load.from);
@@ -199,6 +212,10 @@ Fault read_fault(const json& from) {
     fault.after_election = duration_of(from.at("after_election"));
   if (from.contains("after_reconfiguration"))
     fault.after_reconfiguration = duration_of(from.at("after_reconfiguration"));
+  if (from.contains("after_lock")) fault.after_lock = duration_of(from.at("after_lock"));
+  if (from.contains("after_decision"))
+    fault.after_decision = duration_of(from.at("after_decision"));
+  if (from.contains("after_unlock")) fault.after_unlock = duration_of(from.at("after_unlock"));
   if (from.contains("partition")) read_partition(from.at("partition"), fault);
   if (from.contains("disk")) read_disk(from.at("disk"), fault);
   if (from.contains("reset")) {
@@ -244,9 +261,10 @@ Expectation read_expectation(const json& from) {
   return expect;
 }
 
-constexpr std::string_view kRoles[] = {
-    "metadata:leader", "metadata:follower", "metadata:any", "metadata:all", "chunk:any",
-    "chunk:all",       "client:any",        "client:all",   "all",          "chunk:draining"};
+constexpr std::string_view kRoles[] = {"metadata:leader", "metadata:follower", "metadata:any",
+                                       "metadata:all",    "chunk:any",         "chunk:all",
+                                       "client:any",      "client:all",        "all",
+                                       "chunk:draining",  "group:leader",      "group:majority"};
 
 // What the schema cannot say. The mismatch that is found first.
 class Sense {
@@ -331,6 +349,7 @@ class Sense {
     const auto number = static_cast<uint64_t>(split_unit(node.substr(dash + 1)).first);
     if (node.starts_with("meta-")) return number <= scenario_.cluster.metadata;
     if (node.starts_with("chunk-")) return number <= scenario_.cluster.chunk;
+    if (node.starts_with("group-")) return number <= scenario_.cluster.groups.count;
     uint64_t clients = 0;
     for (const Workload& load : scenario_.workload) clients += load.clients;
     return number <= clients;
@@ -367,6 +386,7 @@ Result<Scenario> parse_scenario(std::string_view text, std::string_view name) {
   Scenario scenario;
   scenario.name = parsed.at("name").get<std::string>();
   scenario.cluster = read_cluster(parsed.at("cluster"));
+  if (parsed.contains("groups")) scenario.cluster.groups = read_groups(parsed.at("groups"));
   for (const json& load : parsed.at("workload")) scenario.workload.push_back(read_workload(load));
   if (parsed.contains("appending")) scenario.appending = read_appending(parsed.at("appending"));
   if (parsed.contains("reading")) scenario.reading = read_reading(parsed.at("reading"));

@@ -8,6 +8,7 @@
 #include "core/base/limits.h"
 #include "core/base/random.h"
 #include "core/namespace/cluster_version.h"
+#include "sim/run/groups/drawn_groups.h"
 #include "sim/run/trust/drawn_security.h"
 
 namespace dogfs::sim {
@@ -606,6 +607,7 @@ Scenario draw_scenario(uint64_t seed) {
   draw_object_faults(random.fork("object faults"), scenario);
   draw_reading(random.fork("reading"), scenario);
   draw_security(random.fork("security"), scenario);
+  draw_groups(random.fork("groups"), scenario);
   for (size_t i = 0; i < std::size(kTroubles); ++i)
     draw_trouble(kTroubles[i], random.fork("trouble", i), scenario.faults);
   std::ranges::sort(scenario.faults, {}, [](const Fault& fault) {

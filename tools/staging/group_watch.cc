@@ -3,6 +3,8 @@
 #include <utility>
 
 #include "core/env/nursery.h"
+#include "core/proto/metadata.pb.h"
+#include "sim/run/groups/partition_operator.h"
 
 namespace dogfs::tool {
 namespace {
@@ -11,12 +13,17 @@ constexpr Duration kLookEvery = 50ms;
 
 }  // namespace
 
-GroupWatch::GroupWatch(Env& env, std::vector<Address> metadata, ClusterId cluster)
-    : env_(env), admin_(env, std::move(metadata), cluster), elected_(env) {}
+GroupWatch::GroupWatch(Env& env, std::vector<Address> metadata, ClusterId cluster, bool partitioned)
+    : env_(env),
+      admin_(env, metadata, cluster),
+      calls_(env, admin_.connections(), {.servers = std::move(metadata)}),
+      partitioned_(partitioned),
+      elected_(env) {}
 
 Task<> GroupWatch::run() {
   co_await nursery(env_, [this](Nursery& children) {
     children.spawn(admin_.run());
+    if (partitioned_) children.spawn(look_at_groups());
     return look();
   });
 }
@@ -28,6 +35,20 @@ Task<> GroupWatch::look() {
     term_ = view->term;
     leader_ = fmt::format("meta-{}", view->leader);
     elected_.notify();
+  }
+}
+
+Task<> GroupWatch::look_at_groups() {
+  for (;; co_await env_.sleep(4 * kLookEvery)) {
+    const auto shown = co_await sim::ask_about_groups(calls_, proto::ChangeGroupsRequest());
+    if (!shown) continue;
+    groups_.clear();
+    for (const proto::GroupStatus& group : shown->groups()) {
+      sim::GroupServers& servers = groups_.emplace_back();
+      if (group.leader() != 0) servers.leader = fmt::format("meta-{}", group.leader());
+      for (const auto& voter : group.members())
+        servers.voters.push_back(fmt::format("meta-{}", voter.node()));
+    }
   }
 }
 

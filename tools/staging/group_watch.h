@@ -9,26 +9,34 @@
 #include "core/env/env.h"
 #include "core/env/event.h"
 #include "nodes/client/group_admin.h"
+#include "sim/run/groups/group_victims.h"
 
 namespace dogfs::tool {
 
 class GroupWatch {
  public:
-  GroupWatch(Env& env, std::vector<Address> metadata, ClusterId cluster);
+  // `partitioned`: it also asks for the other groups.
+  GroupWatch(Env& env, std::vector<Address> metadata, ClusterId cluster, bool partitioned);
 
   // Ends only by cancellation.
   Task<> run();
   // "meta-2"; the last one, while nobody leads; empty before the first.
   const std::string& leader() const { return leader_; }
+  // In the order of their slots.
+  const std::vector<sim::GroupServers>& groups() const { return groups_; }
   // Returns when somebody leads in a later term than now; false: nobody did within the time.
   Task<bool> next_election(Duration limit);
   nodes::GroupAdmin& admin() { return admin_; }
 
  private:
   Task<> look();
+  Task<> look_at_groups();
 
   Env& env_;
   nodes::GroupAdmin admin_;
+  nodes::MetadataCalls calls_;
+  const bool partitioned_;
+  std::vector<sim::GroupServers> groups_;
   Event elected_;
   std::string leader_;
   Term term_;

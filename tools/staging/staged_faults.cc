@@ -34,6 +34,7 @@ const char* cannot_be_staged(const Fault& fault, const sim::Scenario& scenario) 
     return "the clients are one process";
   if (down && fault.amount > 0) return "a real disk does not count its operations";
   if (fault.after_reconfiguration) return "a change of the members is seen too late";
+  if (fault.awaits_transaction()) return "a step of a transaction is seen too late";
   if (fault.victim == "chunk:draining") return "a move between disks is seen too late";
   if (fault.kind == FaultKind::kDiskFull && fault.amount > 0) return "disks are filled wholly";
   switch (fault.kind) {
@@ -188,6 +189,7 @@ std::vector<std::string> StagedFaults::all(std::string_view kind) const {
 
 std::vector<std::string> StagedFaults::victims(const std::string& name) {
   if (name.empty()) return {};
+  if (name.starts_with("group")) return sim::group_victims(name, watch_.groups(), random_);
   if (name == "all") return all("");
   if (name == "metadata:all") return all(kMetadata);
   if (name == "chunk:all") return all(kChunk);

@@ -29,7 +29,14 @@ StagedOperators::StagedOperators(Env& env, const sim::Scenario& scenario,
     : env_(env),
       scenario_(scenario),
       group_(env, admin, metadata_servers(cluster), group_counts_, [] {}),
-      servers_(env, admin, chunk_servers(cluster), server_counts_) {}
+      servers_(env, admin, chunk_servers(cluster), server_counts_),
+      partition_(env, admin.connections(), cluster.metadata_addresses(), scenario.cluster.groups,
+                 [] {}) {}
+
+Task<Result<bool>> StagedOperators::prepare() {
+  co_await partition_.prepare();
+  co_return true;
+}
 
 Task<> StagedOperators::work() {
   co_await nursery(env_, [this](Nursery& children) {
@@ -37,6 +44,7 @@ Task<> StagedOperators::work() {
       children.spawn(group_.work(scenario_.operator_every, &stopping_));
     if (scenario_.drain_every > 0s)
       children.spawn(servers_.work(scenario_.drain_every, &stopping_));
+    if (scenario_.cluster.groups.count > 1) children.spawn(partition_.work(&stopping_));
     return children.join();
   });
 }
@@ -56,6 +64,7 @@ void StagedOperators::count(sim::Tally& tally) const {
   tally["members_added"] = group_counts_.additions;
   tally["members_removed"] = group_counts_.removals;
   tally["members_replaced"] = group_counts_.replacements;
+  tally["group_moves"] = partition_.moves();
   tally["drains"] = server_counts_.drains;
   tally["drains_cancelled"] = server_counts_.cancelled;
   tally["servers_emptied"] = server_counts_.emptied;

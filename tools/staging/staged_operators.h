@@ -1,7 +1,7 @@
 #pragma once
 // StagedOperators: the persons of a scenario who run the servers (sim/run/group_operator.h,
-// server_operator.h), with real ones: they move leadership and members, and have chunk servers
-// emptied, while clients work.
+// server_operator.h), with real ones: they move leadership and members, split the metadata, and
+// have chunk servers emptied, while clients work.
 
 #include <set>
 #include <string>
@@ -10,6 +10,7 @@
 #include "core/env/task.h"
 #include "sim/check/floors.h"
 #include "sim/run/group_operator.h"
+#include "sim/run/groups/partition_operator.h"
 #include "sim/run/scenario.h"
 #include "sim/run/server_operator.h"
 #include "tools/dogfs/local_cluster/local_cluster.h"
@@ -22,6 +23,8 @@ class StagedOperators {
   StagedOperators(Env& env, const sim::Scenario& scenario, const LocalCluster& cluster,
                   nodes::GroupAdmin& admin);
 
+  // Before the first directories are made: the early splits.
+  Task<Result<bool>> prepare();
   // As often as the scenario says. Returns some time after stop().
   Task<> work();
   void stop() { stopping_ = true; }
@@ -36,6 +39,7 @@ class StagedOperators {
   sim::ServerCounts server_counts_;
   sim::GroupOperator group_;
   sim::ServerOperator servers_;
+  sim::PartitionOperator partition_;
   bool stopping_ = false;
 };
 

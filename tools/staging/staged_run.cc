@@ -82,6 +82,8 @@ class Run {
     return options;
   }
 
+  bool partitioned() const { return scenario_.cluster.groups.count > 1; }
+
   void tell(const std::string& what) {
     if (options_.tell)
       options_.tell(fmt::format("{:6.1f} s  {}",
@@ -107,7 +109,8 @@ class Run {
       co_return fail(formed.error().in("the cluster does not form"));
     clock_.begin(env);
     tell("the cluster stands");
-    GroupWatch watch(env, cluster_.local().metadata_addresses(), cluster_.local().cluster());
+    GroupWatch watch(env, cluster_.local().metadata_addresses(), cluster_.local().cluster(),
+                     partitioned());
     Result<void> result;
     co_await nursery(env, [&](Nursery& children) {
       children.spawn(watch.run());
@@ -146,12 +149,14 @@ class Run {
   }
 
   Task<> live(Env& env, nodes::Client& client, GroupWatch& watch, Result<void>& result) {
+    StagedOperators operators(env, scenario_, cluster_.local(), watch.admin());
+    if (!co_await in_time(env, kFormsWithin, "the metadata were split", operators.prepare()))
+      co_return;
     if (!co_await in_time(env, kSetUpWithin, "the first directories were made",
                           clients_.set_up(env, client)))
       co_return;
     StagedFaults faults(env, clock_, cluster_, watch, scenario_, random_.fork("faults"),
                         [this](const std::string& what) { tell(what); });
-    StagedOperators operators(env, scenario_, cluster_.local(), watch.admin());
     const Duration load_limit =
         std::max(scenario_.until, scenario_.faults_until + 2 * scenario_.expect.heals_within) +
         kLoadEndsWithin;
@@ -182,6 +187,11 @@ class Run {
                        await_redundancy(env, watch.admin()));
     const auto view = co_await watch.admin().view();
     if (view) committed_ = view->commit;
+    if (!partitioned()) co_return;
+    tally_["groups"] = watch.groups().size();
+    if (watch.groups().size() < 2)
+      violations_.add(Oracle::kLiveness, "the metadata were not split");
+    tell("the logs of several groups are not judged; the history is, by the search for an order");
   }
 
   // As far as the leader knows.
@@ -224,7 +234,9 @@ class Run {
     const sim::History& history = clients_.record().history;
     std::vector<LogIndex> hints;
     std::vector<sim::Pieces> made;
-    const auto log = read_committed(cluster_.local(), committed_);
+    // Nothing tells in which order the entries of different groups were committed.
+    Result<StagedLog> log = fail(Code::kNotFound, "the cluster has several logs");
+    if (!partitioned()) log = read_committed(cluster_.local(), committed_);
     if (!log && !log.error().is(Code::kNotFound)) return fail(log.error());
     if (log) {
       sim::Violations unheard;

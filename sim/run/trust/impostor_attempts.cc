@@ -13,8 +13,10 @@ namespace {
 // No run holds so many elections. A server that believes the message takes this term.
 constexpr uint64_t kForgedTerm = 1'000'000;
 
+// A copy that lasts for the attempt: the joined state of several groups is made anew.
 const placement::Node* node_named(Intruder& intruder, const std::string& name) {
-  return intruder.scene().metadata().cluster_map().find(name);
+  const placement::Node* node = intruder.scene().metadata().cluster_map().find(name);
+  return node == nullptr ? nullptr : &intruder.keep<placement::Node>(*node);
 }
 
 // The greeting names the thief's own node, or the victim.

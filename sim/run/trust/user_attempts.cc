@@ -189,8 +189,12 @@ Task<> overtaken_decision(Intruder& intruder) {
                     client.remove(place->path("open/vault"), true, true));
 }
 
+// The root group executes it, wherever its rows are. `seen` is an index of that group.
 Task<metadata::Response> send_command(Intruder& intruder, rpc::Client& rpc,
-                                      metadata::Command command) {
+                                      metadata::Command command, LogIndex seen = {}) {
+  if (intruder.scene().cluster.partitioned())
+    command.route = {
+        .group = kRootGroup, .seen = seen, .referrals = metadata::Route::kReferralsMax};
   CO_TRY(body, co_await intruder.ask_leader(rpc, rpc::Method::kMetadataExecute,
                                             Buffer::take(proto::encode_command(command))));
   CO_TRY(response, proto::decode_response(body.text()));
@@ -204,11 +208,13 @@ Task<> foreign_session(Intruder& intruder) {
   const auto opened =
       co_await send_command(intruder, intruder.rpc_as(Keyring::trust_of(Keyring::root())), command);
   if (!opened) co_return;
-  command.client = std::get<metadata::ClientRegistered>(*opened).client;
+  const auto session = std::get<metadata::ClientRegistered>(*opened);
+  const LogIndex opened_at(session.epoch.value);
+  command.client = session.client;
   command.request = RequestId(1);
   command.operation = metadata::MakeDirectory{.path = place->path("open"), .parents = true};
   co_await must_not(intruder, "foreign_session", "mkdir",
-                    send_command(intruder, intruder.rpc_as(place->worker), command));
+                    send_command(intruder, intruder.rpc_as(place->worker), command, opened_at));
 }
 
 Task<> chunk_server_as_client(Intruder& intruder) {

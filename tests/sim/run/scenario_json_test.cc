@@ -42,6 +42,8 @@ constexpr std::string_view kWhole = R"({
               "think": "2s", "until": "7s"},
   "security": {"mode": "required", "capability_period": "3s", "users": true, "move_at": "4s",
                "change_every": "6s", "intrude_every": "7s"},
+  "groups": {"count": 4, "early": true, "moves": true, "auto": true, "every": "3s",
+             "stripe_names": 5, "split_rows": 200},
   "reading": {"clients": 2, "think": "2s", "until": "20s", "encrypted": true},
   "appending": {"clients": 2, "at_once": 3, "files": 4, "record": "8KiB", "think": "1s",
                 "until": "50s"},
@@ -57,13 +59,20 @@ constexpr std::string_view kWhole = R"({
     {"at": "14s", "clock": {"node": "meta-2", "jump": "2m"}},
     {"at": "15s", "disk": {"node": "meta-3", "fault": "slow", "factor": 30}, "for": "2s"},
     {"at": "16s", "disk": {"node": "chunk-2", "fault": "errors", "per_million": 40}, "for": "2s",
-     "after_election": "1s", "after_reconfiguration": "2s"},
-    {"at": "17s", "kill": "meta-1", "after_election": "3s", "after_reconfiguration": "4s"},
+     "after_election": "1s",
+     "after_lock": "1ms", "after_decision": "2ms", "after_unlock": "3ms",
+     "after_reconfiguration": "2s"},
+    {"at": "17s", "kill": "meta-1", "after_election": "3s",
+     "after_lock": "1ms", "after_decision": "2ms", "after_unlock": "3ms",
+     "after_reconfiguration": "4s"},
     {"at": "18s", "power_loss": "meta-1", "disk_operation": 5, "after_election": "5s",
+     "after_lock": "1ms", "after_decision": "2ms", "after_unlock": "3ms",
      "after_reconfiguration": "6s"},
     {"at": "19s", "pause": "meta-1", "for": "1s", "after_election": "7s",
+     "after_lock": "1ms", "after_decision": "2ms", "after_unlock": "3ms",
      "after_reconfiguration": "8s"},
     {"at": "20s", "partition": {"isolate": "meta-1"}, "for": "1s", "after_election": "9s",
+     "after_lock": "1ms", "after_decision": "2ms", "after_unlock": "3ms",
      "after_reconfiguration": "10s"},
     {"at": "21s", "disk": {"node": "chunk:draining", "fault": "full", "room": "1MiB"}}],
   "operator_every": "2s", "drain_every": "4s",
@@ -123,6 +132,8 @@ TEST_CASE("a scenario that says everything is read as it is meant") {
   CHECK(read->cluster.security == Security::kRequired);
   CHECK(read->cluster.capability_period == 3s);
   CHECK(read->cluster.users);
+  CHECK_EQ(read->cluster.groups.count, 4);
+  CHECK(read->faults[11].after_decision == 2ms);
   CHECK(read->guarding == Guarding{.move_at = 4s, .change_every = 6s, .intrude_every = 7s});
   CHECK(read->drill == Drill::kRollback);
   CHECK(read->drain_every == 4s);

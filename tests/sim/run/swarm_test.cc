@@ -65,6 +65,22 @@ TEST_CASE("a third of the drawn runs are secure, and a cluster of an old version
   CHECK_GT(runs[Security::kMoved], 20);
 }
 
+TEST_CASE("half of the drawn runs of the newest version are partitioned, and no others") {
+  int partitioned = 0, early = 0, falls = 0;
+  for (uint64_t seed = 1; seed <= 300; ++seed) {
+    const Scenario scenario = draw_scenario(seed);
+    if (scenario.cluster.groups.count == 1) continue;
+    CHECK(!scenario.cluster.version);
+    ++partitioned;
+    early += scenario.cluster.groups.early ? 1 : 0;
+    for (const Fault& fault : scenario.faults) falls += fault.awaits_transaction() ? 1 : 0;
+  }
+  CHECK_GT(partitioned, 90);
+  CHECK_GT(early, 35);
+  CHECK_GT(partitioned - early, 35);
+  CHECK_GT(falls, 150);
+}
+
 TEST_CASE("many drawn runs have an operator, and one that changes members can spare a server") {
   int moving = 0, changing = 0, falls = 0;
   for (uint64_t seed = 1; seed <= 300; ++seed) {

@@ -1,0 +1,90 @@
+#pragma once
+// MergedLog: the logs of all metadata groups as one, in the order in which their entries were first
+// seen committed. No effect of an entry is visible before that moment, so this order respects real
+// time. The merged index of an entry is its place in that order, from 1. With one group it is the
+// log index.
+//
+// Each group has a ShadowReplica. That of a new group begins with the state that the shadow of its
+// parent splits off. Pure; owned by whoever follows the run.
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "core/base/time.h"
+#include "sim/check/floors.h"
+#include "sim/check/groups/request_watch.h"
+#include "sim/check/shadow_replica.h"
+
+namespace dogfs::sim {
+
+// The next entry of this group was committed.
+struct FirstCommit {
+  GroupId group;
+  Instant when;
+};
+
+class MergedLog {
+ public:
+  using LedgerOf = std::function<const RaftSafety&(GroupId)>;
+
+  // `order` only grows. It outlives this, as do the ledgers and `violations`.
+  MergedLog(const std::vector<FirstCommit>& order, LedgerOf ledger_of, ShadowReplica::Decode decode,
+            Violations& violations);
+
+  // As those of ShadowReplica, for all groups.
+  void follow();
+  void finish();
+  bool is_whole() const;
+
+  bool partitioned() const { return groups_.size() > 1; }
+  // By merged index. Steps of groups, referrals and unfinished entries are left out: they change
+  // nothing that a client sees.
+  const std::vector<CommittedCommand>& commands() const { return commands_; }
+  // The rows of all groups as one state. Its tables last until the next entry is applied.
+  const metadata::StateMachine& state() const;
+  // kCorrupt if the groups disagree, or if a group miscounts the results of its sessions.
+  Result<> check_groups() const;
+
+  std::vector<GroupId> groups() const;
+  const ShadowReplica& shadow(GroupId group) const { return groups_.at(group).shadow; }
+
+  // The merged index of the entry at a position that a server named; nothing if none is applied.
+  std::optional<LogIndex> merged(LogIndex position) const;
+  // The merged index that was reached before this moment.
+  LogIndex reached_before(Instant when) const;
+  Instant committed_at(LogIndex merged) const { return order_.at(merged.value - 1).when; }
+
+  void count(Tally& tally) const;
+
+ private:
+  struct Group {
+    ShadowReplica shadow;
+    LogIndex base;                 // the index of the split; 0 for the root group
+    std::vector<LogIndex> merged;  // of the entries from `base` on
+  };
+
+  bool next_is_applied() const;
+  bool take_next();
+  void take_command(GroupId group, CommittedCommand committed);
+  bool add_group(const metadata::Snapshot& split);
+  std::vector<const metadata::Tables*> tables() const;
+
+  const std::vector<FirstCommit>& order_;
+  const LedgerOf ledger_of_;
+  const ShadowReplica::Decode decode_;
+  Violations& violations_;
+  std::map<GroupId, Group> groups_;
+  std::vector<CommittedCommand> commands_;
+  RequestWatch requests_;
+  LogIndex applied_;      // a merged index
+  bool stopped_ = false;  // at a violation
+  mutable metadata::StateMachine joined_;
+  uint64_t referrals_ = 0;
+  uint64_t decided_ = 0;
+  uint64_t locked_out_ = 0;
+};
+
+}  // namespace dogfs::sim

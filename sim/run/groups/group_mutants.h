@@ -1,0 +1,49 @@
+#pragma once
+// The mutants of partitioned clusters, for the table of ../mutants.h: one for each rule of
+// transactions, referrals and splits that could be left out.
+
+#include <vector>
+
+#include "sim/run/mutants.h"
+
+namespace dogfs::sim {
+
+inline std::vector<Mutant> group_mutants() {
+  return {
+      {"M310",
+       "readers ignore the locks of transactions",
+       {Oracle::kLinearizability, Oracle::kLinearizationSearch, Oracle::kInvariants},
+       "transactions_decided"},
+      {"M311",
+       "a row that a group lacks does not exist",
+       {Oracle::kLinearizability, Oracle::kLinearizationSearch},
+       "group_splits"},
+      {"M312",
+       "a group takes its part of a sum for the whole",
+       {Oracle::kLinearizability, Oracle::kLinearizationSearch},
+       "group_splits"},
+      {"M313",
+       "the group of a block does not hear of a new reference",
+       {Oracle::kInvariants, Oracle::kDurability},
+       "transactions_decided"},
+      {"M314",
+       "a request that is older than its session is applied",
+       {Oracle::kExactlyOnce, Oracle::kLinearizability},
+       "sessions_expired"},
+      {"M315",
+       "a participant aborts by its own timeout",
+       {Oracle::kLinearizability, Oracle::kInvariants, Oracle::kDurability},
+       "transactions_decided"},
+      {"M316",
+       "a server is declared gone or empty on the root group's word alone",
+       {Oracle::kDurability, Oracle::kInvariants, Oracle::kRedundancy},
+       "group_splits"},
+      {"M317", "an export does not freeze the groups", {Oracle::kInvariants}, "exports_judged"},
+      {"M318",
+       "a request is sent on with a new id before its first group has answered",
+       {Oracle::kExactlyOnce, Oracle::kLinearizability},
+       "referrals"},
+  };
+}
+
+}  // namespace dogfs::sim

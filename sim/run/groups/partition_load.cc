@@ -1,0 +1,66 @@
+#include "sim/run/groups/partition_load.h"
+
+#include <vector>
+
+#include "core/env/nursery.h"
+#include "sim/check/groups/exported_names.h"
+#include "sim/run/groups/partition_operator.h"
+#include "sim/world/host.h"
+#include "sim/world/world.h"
+
+namespace dogfs::sim {
+namespace {
+
+constexpr Duration kExportEvery = 5s;
+
+struct KeptExport final : nodes::RowSink {
+  Task<Result<void>> take(metadata::BeginImport, std::vector<metadata::ImportedRow> part) override {
+    rows.insert(rows.end(), part.begin(), part.end());
+    co_return Result<void>();
+  }
+  std::vector<metadata::ImportedRow> rows;
+};
+
+}  // namespace
+
+void PartitionLoad::set_up() {
+  if (plan_.count == 1) return;
+  Host& host = world_.add_host("partition-operator", {});
+  host.set_main([this](Env& env) {
+    return work_at_desk(env, cluster_.client_options(),
+                        [this](Desk desk) { return operate(desk); });
+  });
+  host.boot();
+}
+
+Task<> PartitionLoad::operate(Desk desk) {
+  PartitionOperator person(desk.env, desk.admin.connections(), cluster_.metadata_addresses(), plan_,
+                           splits_);
+  co_await person.prepare();
+  set_up_ = true;
+  while (!started_) co_await desk.env.sleep(200ms);
+  co_await nursery(desk.env, [&](Nursery& children) {
+    children.spawn(keep_exporting(desk));
+    children.spawn(person.work(&stopping_));
+    return children.join();
+  });
+  moves_ = person.moves();
+  ended_ = true;
+}
+
+Task<> PartitionLoad::keep_exporting(Desk desk) {
+  for (; !stopping_; co_await desk.env.sleep(kExportEvery)) {
+    KeptExport kept;
+    if (!cluster_.partitioned()) continue;
+    if (!co_await desk.client.export_namespace(kept)) continue;
+    ++exports_;
+    check_exported_names(kept.rows, violations_);
+  }
+}
+
+void PartitionLoad::count(Tally& tally) const {
+  tally["group_moves"] = moves_;
+  tally["exports_judged"] = exports_;
+}
+
+}  // namespace dogfs::sim

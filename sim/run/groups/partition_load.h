@@ -1,0 +1,56 @@
+#pragma once
+// PartitionLoad: the host of a run's PartitionOperator. A run with one group has no such host.
+// Beside the operator it takes exports, which must be of one moment.
+// Owned by the run, outlives the process. The run and the task talk through plain flags.
+
+#include <cstdint>
+#include <functional>
+#include <utility>
+
+#include "core/env/task.h"
+#include "sim/check/floors.h"
+#include "sim/run/cluster.h"
+#include "sim/run/operations/status_watch.h"
+#include "sim/run/scenario.h"
+
+namespace dogfs::sim {
+
+class World;
+
+class PartitionLoad {
+ public:
+  // `splits` as of PartitionOperator.
+  PartitionLoad(World& world, Cluster& cluster, Violations& violations,
+                std::function<void()> splits)
+      : world_(world),
+        cluster_(cluster),
+        violations_(violations),
+        plan_(cluster.shape().groups),
+        splits_(std::move(splits)) {}
+
+  // Boots the operator, who makes the early splits.
+  void set_up();
+  bool is_set_up() const { return !plan_.early || plan_.count == 1 || set_up_; }
+  void start() { started_ = true; }
+  void stop() { stopping_ = true; }
+  bool ended() const { return plan_.count == 1 || ended_; }
+  void count(Tally& tally) const;
+
+ private:
+  Task<> operate(Desk desk);
+  Task<> keep_exporting(Desk desk);
+
+  World& world_;
+  Cluster& cluster_;
+  Violations& violations_;
+  const Partitioning plan_;
+  const std::function<void()> splits_;
+  bool set_up_ = false;
+  bool started_ = false;
+  bool stopping_ = false;
+  bool ended_ = false;
+  uint64_t moves_ = 0;
+  uint64_t exports_ = 0;
+};
+
+}  // namespace dogfs::sim
