@@ -1,5 +1,6 @@
 #include "tools/bench/bench_commands.h"
 
+#include <algorithm>
 #include <memory>
 
 #include <CLI/CLI.hpp>
@@ -8,6 +9,7 @@
 #include "tools/bench/data_parts.h"
 #include "tools/bench/failover_bench.h"
 #include "tools/bench/gateway/gateway_bench.h"
+#include "tools/bench/groups/groups_bench.h"
 #include "tools/bench/growth_bench.h"
 #include "tools/bench/meta_bench.h"
 #include "tools/bench/namespace_bench.h"
@@ -52,6 +54,28 @@ void add_data_bench(CLI::App& bench, Output& output) {
   data.callback([&output, options] { measure(output, *options, run_data_bench); });
 }
 
+// Returns --groups, which turns `bench meta` into the benchmark of partitioned metadata.
+CLI::Option* add_groups_options(CLI::App& meta, GroupsBenchOptions& options) {
+  CLI::Option* groups =
+      meta.add_option("--groups", options.groups,
+                      "Compare so many metadata groups with one; without a number, 16")
+          ->expected(0, 1)
+          ->default_str("16")
+          ->check(CLI::Range(2, 256))
+          ->excludes("--against", "--rounds", "--operations");
+  meta.add_option("--servers", options.servers, "With --groups: metadata servers; else 12")
+      ->check(CLI::Range(3, 63))
+      ->needs(groups);
+  meta.add_option("--files", options.files, "With --groups: files, and objects; else 200000")
+      ->check(CLI::Range(256, 100'000'000))
+      ->needs(groups);
+  meta.add_option("--parts", options.parts, "With --groups: some of these, else all")
+      ->delimiter(',')
+      ->check(CLI::IsMember(std::vector<std::string>(kGroupsParts.begin(), kGroupsParts.end())))
+      ->needs(groups);
+  return groups;
+}
+
 void add_meta_bench(CLI::App& bench, Output& output) {
   CLI::App& meta = *bench.add_subcommand(
       "meta", "Commit and read metadata on a local cluster, beside a null log");
@@ -64,11 +88,23 @@ void add_meta_bench(CLI::App& bench, Output& output) {
       ->check(CLI::Range(0.05, 600.0));
   meta.add_option("--rounds", options->rounds, "Of all measurements; else 1")
       ->check(CLI::Range(1, 100));
-  meta.add_option("--in-flight", options->in_flight, "Else 1,8,64,256,1024")->delimiter(',');
+  const CLI::Option* in_flight =
+      meta.add_option("--in-flight", options->in_flight,
+                      "Else 1,8,64,256,1024; with --groups the largest counts, else 2048")
+          ->delimiter(',');
   meta.add_option("--operations", options->operations, "Else renew,create,stat,list,rename")
       ->delimiter(',')
       ->check(CLI::IsMember({"renew", "create", "stat", "list", "rename"}));
-  meta.callback([&output, options] { measure(output, *options, run_meta_bench); });
+  auto grouped = std::make_shared<GroupsBenchOptions>();
+  const CLI::Option* groups = add_groups_options(meta, *grouped);
+  meta.callback([&output, options, grouped, groups, in_flight] {
+    if (groups->count() == 0) return measure(output, *options, run_meta_bench);
+    grouped->directory = options->directory;
+    grouped->seconds = options->seconds;
+    if (in_flight->count() > 0 && !options->in_flight.empty())
+      grouped->in_flight = std::max(1U, std::ranges::max(options->in_flight));
+    measure(output, *grouped, run_groups_bench);
+  });
 }
 
 void add_failover_bench(CLI::App& bench, Output& output) {

@@ -86,7 +86,7 @@ Task<> work_beside(Nursery& children, Crew& crew, nodes::Client& further) {
 Task<Result<void>> employ(Env& env, nodes::ClientOptions options, Effort effort,
                           Operation operation, Timed& timed, nodes::Client& further) {
   Crew crew{env, effort, operation, {}, {}, {}, {}};
-  for (uint32_t i = 0; i < (effort.together ? 1 : effort.clients); ++i)
+  for (uint32_t i = 0; i < (effort.together ? effort.programs : effort.clients); ++i)
     crew.clients.push_back(std::make_unique<nodes::Client>(env, options));
   crew.begin = env.now();
   co_await nursery(env, [&](Nursery& children) { return work_beside(children, crew, further); });

@@ -41,8 +41,9 @@ using Operation =
 struct Effort {
   uint32_t clients = 1;
   bool together =
-      false;           // they share the connections and the memory of one, as a program's threads
-  uint64_t turns = 0;  // of each client; 0: as many as end within `seconds`
+      false;  // they share the connections and the memory of one, as a program's threads
+  uint32_t programs = 1;  // if together: so many such programs
+  uint64_t turns = 0;     // of each client; 0: as many as end within `seconds`
   double seconds = 0;
   // Not 0: operations begin at this rate, whatever is still under way, and are timed from when they
   // should have begun; so a store that stops for a while is not let off.

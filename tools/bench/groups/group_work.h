@@ -1,0 +1,47 @@
+#pragma once
+// The operations of the benchmark of metadata groups, and the names that they work on. Numbered
+// files lie in turn in kSpreadDirectories directories below one top-level directory; numbered
+// objects lie in one flat bucket.
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/error.h"
+#include "core/base/ids.h"
+#include "core/env/task.h"
+
+namespace dogfs::nodes {
+class Client;
+}
+
+namespace dogfs::tool::group_work {
+
+inline constexpr uint32_t kSpreadDirectories = 256;
+inline constexpr std::string_view kTop = "/spread";
+
+// The numbers of the directories that each group has.
+using Directories = std::map<GroupId, std::vector<uint32_t>>;
+
+std::string path_in(uint32_t directory, std::string_view name);
+std::string file_path(uint64_t number);
+
+// Makes the directories and the bucket.
+Task<Result<void>> prepare(nodes::Client& client);
+// Needs a numbered file in each directory.
+Task<Result<void>> find_groups(nodes::Client& client, Directories& out);
+
+// Each of these can be an Operation of timed_work.h.
+Task<Result<uint64_t>> create(nodes::Client& client, std::string path);
+Task<Result<uint64_t>> stat(nodes::Client& client, std::string path);
+Task<Result<uint64_t>> put_object(nodes::Client& client, uint64_t number);
+// From `one` to `other` in even turns, and back in odd turns.
+Task<Result<uint64_t>> swing(nodes::Client& client, std::string one, std::string other,
+                             uint64_t turn);
+// The first page of the bucket, as a directory and as S3 lists it.
+Task<Result<uint64_t>> list_names(nodes::Client& client);
+Task<Result<uint64_t>> list_objects(nodes::Client& client);
+
+}  // namespace dogfs::tool::group_work

@@ -1,0 +1,135 @@
+#include "tools/bench/groups/grouped_cluster.h"
+
+#include <algorithm>
+#include <functional>
+
+#include "core/env/env.h"
+#include "core/env/nursery.h"
+#include "core/proto/metadata.pb.h"
+#include "nodes/client/group_admin.h"
+#include "nodes/transport/metadata_calls.h"
+#include "tools/dogfs/cluster_commands/cluster_control.h"
+#include "tools/dogfs/session/cluster_target.h"
+
+namespace dogfs::tool {
+namespace {
+
+constexpr Duration kGroupsRequestLimit = 120s;  // a split takes as long as a restore
+constexpr Duration kSettleLimit = 300s;
+constexpr Duration kEvenLeadersLimit = 60s;
+constexpr Duration kAskGroupsEvery = 200ms;
+constexpr int kSettledMembersMax = 5;
+
+// Runs `work` while `connections` are kept.
+Task<> with_connections(Nursery& children, Task<> connections, Task<Result<void>> work,
+                        Result<void>& result) {
+  children.spawn(std::move(connections));
+  result = co_await std::move(work);
+}
+
+Task<Result<void>> ask_until_available(Env& env, nodes::MetadataCalls& calls, Buffer request,
+                                       proto::ChangeGroupsReply& reply) {
+  for (const Instant end = env.now() + kSettleLimit;; co_await env.sleep(kAskGroupsEvery)) {
+    auto answer = co_await calls.ask(rpc::Method::kChangeGroups, request, kGroupsRequestLimit);
+    if (answer) co_return rpc::parse(answer->body, reply);
+    const bool passes = answer.error().is(Code::kUnavailable) || answer.error().is(Code::kUnknown);
+    if (!passes || env.now() >= end) co_return fail(std::move(answer).error());
+  }
+}
+
+Task<Result<proto::ChangeGroupsReply>> change_groups(Env& env, LocalCluster cluster,
+                                                     proto::ChangeGroupsRequest request) {
+  rpc::Client rpc(env, {.cluster = cluster.cluster(), .node = {}, .store = {}, .credentials = {}});
+  nodes::MetadataCalls calls(env, rpc, {.servers = cluster.metadata_addresses()});
+  proto::ChangeGroupsReply reply;
+  Result<void> result;
+  co_await nursery(env, [&](Nursery& children) {
+    return with_connections(children, rpc.run(),
+                            ask_until_available(env, calls, rpc::serialize(request), reply),
+                            result);
+  });
+  CO_TRY_VOID(std::move(result));
+  co_return reply;
+}
+
+GroupSpread spread_in(const proto::ChangeGroupsReply& reply) {
+  GroupSpread spread;
+  std::map<uint32_t, uint32_t> leads;
+  std::map<uint32_t, uint32_t> holds;
+  for (const proto::GroupStatus& group : reply.groups()) {
+    spread.leaders[GroupId(group.group())] = NodeId(group.leader());
+    const bool large = group.group() != 0 && group.members_size() > kSettledMembersMax;
+    if (!group.available() || group.moving() || large) spread.settled = false;
+    spread.leaders_max = std::max(spread.leaders_max, ++leads[group.leader()]);
+    for (const proto::GroupMember& member : group.members())
+      spread.replicas_max = std::max(spread.replicas_max, ++holds[member.node()]);
+  }
+  return spread;
+}
+
+}  // namespace
+
+GroupedCluster::GroupedCluster(LocalCluster cluster, GroupedShape shape, int& signal)
+    : cluster_(std::move(cluster)), up_(cluster_), shape_(shape), signal_(signal) {
+  for (const LocalNode& node : cluster_.nodes())
+    if (node.metadata()) servers_.push_back(node);
+}
+
+Result<std::unique_ptr<GroupedCluster>> GroupedCluster::start(
+    const std::filesystem::path& directory, GroupedShape shape, int& signal) {
+  TRY(cluster,
+      LocalCluster::create(directory, {.metadata = shape.servers, .chunk = 1, .policy = "rep-1"}));
+  std::unique_ptr<GroupedCluster> out(new GroupedCluster(std::move(cluster), shape, signal));
+  TRY_VOID(bring_up(out->cluster_, [](const LocalNode&, const std::string&) {}));
+  if (shape.groups == 1) return out;
+  TRY_VOID(out->with_client(
+      [&](Env& env, nodes::Client&) { return out->split_into(env, shape.groups); }));
+  TRY_VOID(out->settle());
+  return out;
+}
+
+Result<void> GroupedCluster::with_client(const ClientBody& body) {
+  return run_as_owner(cluster_, body, &signal_);
+}
+
+Result<Timed> GroupedCluster::run(const Effort& effort, const Operation& operation) {
+  return run_clients(cluster_, effort, operation, signal_);
+}
+
+Task<Result<void>> GroupedCluster::split_into(Env& env, uint32_t groups) const {
+  for (;;) {
+    proto::ChangeGroupsRequest plan;
+    plan.set_action(proto::ChangeGroupsRequest::SPLIT);
+    plan.set_dry_run(true);
+    plan.set_into(groups);
+    CO_TRY(planned, co_await change_groups(env, cluster_, plan));
+    if (planned.at() == 0) co_return Result<void>();
+    proto::ChangeGroupsRequest split;
+    split.set_action(proto::ChangeGroupsRequest::SPLIT);
+    split.set_at(planned.at());
+    CO_TRY_VOID(co_await change_groups(env, cluster_, split));
+  }
+}
+
+Task<Result<void>> GroupedCluster::wait_until_settled(Env& env, GroupSpread& spread) const {
+  const Instant begin = env.now();
+  for (Instant unsettled = begin;; co_await env.sleep(kAskGroupsEvery)) {
+    CO_TRY(reply, co_await change_groups(env, cluster_, {}));
+    spread = spread_in(reply);
+    if (!spread.settled) unsettled = env.now();
+    const size_t share = (spread.leaders.size() + shape_.servers - 1) / shape_.servers;
+    const bool even = spread.leaders_max <= share || env.now() - unsettled > kEvenLeadersLimit;
+    if (spread.settled && even) co_return Result<void>();
+    if (unsettled - begin > kSettleLimit)
+      co_return fail(Code::kDeadline, "the metadata groups are not settled after {} s",
+                     kSettleLimit / 1s);
+  }
+}
+
+Result<GroupSpread> GroupedCluster::settle() {
+  GroupSpread spread;
+  TRY_VOID(with_client([&](Env& env, nodes::Client&) { return wait_until_settled(env, spread); }));
+  return spread;
+}
+
+}  // namespace dogfs::tool

@@ -1,0 +1,62 @@
+#pragma once
+// GroupedCluster: a running local cluster whose metadata are split into groups. Owned by the
+// benchmark; brought down with it. One thread; each method blocks.
+
+#include <cstdint>
+#include <filesystem>
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "core/base/error.h"
+#include "core/base/ids.h"
+#include "core/env/task.h"
+#include "tools/bench/timed_work.h"
+#include "tools/bench/workplace.h"
+#include "tools/client/client_program.h"
+#include "tools/dogfs/local_cluster/local_cluster.h"
+
+namespace dogfs::tool {
+
+struct GroupedShape {
+  uint32_t servers = 3;  // of metadata
+  uint32_t groups = 1;
+};
+
+struct GroupSpread {
+  std::map<GroupId, NodeId> leaders;
+  bool settled = true;        // all are available, none moves, and only the root group is large
+  uint32_t leaders_max = 0;   // groups that one server leads
+  uint32_t replicas_max = 0;  // groups that one server is a member of
+};
+
+class GroupedCluster {
+ public:
+  // Starts the servers below `directory`, splits, and waits until the groups are settled. `signal`
+  // outlives this; it gets the signal of an interruption, which is then an error, too.
+  static Result<std::unique_ptr<GroupedCluster>> start(const std::filesystem::path& directory,
+                                                       GroupedShape shape, int& signal);
+
+  LocalCluster& cluster() { return cluster_; }
+  GroupedShape shape() const { return shape_; }
+  const std::vector<LocalNode>& servers() const { return servers_; }
+
+  Result<void> with_client(const ClientBody& body);
+  Result<Timed> run(const Effort& effort, const Operation& operation);
+  // Waits until the groups are settled, or else kDeadline; then a while for even leaders.
+  Result<GroupSpread> settle();
+  // Splits until there are so many groups.
+  Task<Result<void>> split_into(Env& env, uint32_t groups) const;
+
+ private:
+  GroupedCluster(LocalCluster cluster, GroupedShape shape, int& signal);
+  Task<Result<void>> wait_until_settled(Env& env, GroupSpread& spread) const;
+
+  LocalCluster cluster_;
+  const Up up_;
+  const GroupedShape shape_;
+  int& signal_;
+  std::vector<LocalNode> servers_;
+};
+
+}  // namespace dogfs::tool

@@ -1,0 +1,37 @@
+#pragma once
+// The benchmark of partitioned metadata: the same work on a yardstick (3 metadata servers, one
+// group) and on a cluster of many groups. One machine cannot run many servers at full speed, so the
+// figures that count are the busiest server's CPU time and memory (tools/manual/benchmarks.md).
+
+#include <array>
+#include <cstdint>
+#include <filesystem>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/error.h"
+
+namespace dogfs::tool {
+
+class Output;
+
+// Creates are always measured: the other parts need the files.
+inline constexpr std::array<std::string_view, 8> kGroupsParts{
+    "yardstick", "stats", "idle", "objects", "renames", "restart", "split", "failover"};
+
+struct GroupsBenchOptions {
+  std::filesystem::path directory;  // empty: a temporary one
+  uint32_t groups = 16;
+  uint32_t servers = 12;
+  uint64_t files = 200'000;  // and as many objects
+  uint32_t in_flight = 2048;
+  double seconds = 2;              // of each measurement that no count ends
+  std::vector<std::string> parts;  // empty: all
+};
+
+// Reports a line for every measurement. Leaves nothing behind, also when a signal ends it: that, or
+// 0, goes to `signal`. Must run before this process has any thread.
+Result<void> run_groups_bench(Output& output, const GroupsBenchOptions& options, int& signal);
+
+}  // namespace dogfs::tool
