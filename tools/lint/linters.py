@@ -24,6 +24,8 @@ FIRST_RELEASE = ROOT / "tools/lint/first_release.txt"
 PYTHON_TOOLS = ROOT / "build/linters"
 PASSED = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache",
                       "dogfs/clang-tidy.json")
+# Newer than the compiler: earlier versions spend most of their time on system headers.
+TIDY = "clang-tidy-22"
 TOGETHER = 32  # files
 COMPILER = ["-std=c++2b", "-DBOOST_ASIO_SEPARATE_COMPILATION", "-DBOOST_ASIO_NO_DEPRECATED",
             "-DFMT_SHARED", "-DSPDLOG_COMPILED_LIB", "-DSPDLOG_FMT_EXTERNAL", "-DSPDLOG_SHARED_LIB",
@@ -115,17 +117,10 @@ def generate_sources() -> pathlib.Path:
 def tidy(path: pathlib.Path, generated: pathlib.Path) -> str:
     """What clang-tidy finds in a file and in the .cc files that it includes, or nothing."""
     done = subprocess.run(
-        ["clang-tidy-19", "--quiet", "--warnings-as-errors=*", r"--header-filter=\.cc$", path,
-         "--", *COMPILER, "-isystem", generated],
+        [TIDY, "--quiet", "--warnings-as-errors=*", r"--header-filter=\.cc$", path,
+         "--", *COMPILER, "-ferror-limit=0", "-isystem", generated],
         cwd=ROOT, capture_output=True, text=True, check=False)
     return "" if done.returncode == 0 else done.stdout + done.stderr
-
-
-def compile_errors(path: pathlib.Path, generated: pathlib.Path) -> str:
-    done = subprocess.run(
-        ["clang++-19", "-fsyntax-only", "-w", "-ferror-limit=0", *COMPILER, "-isystem", generated,
-         path], cwd=ROOT, capture_output=True, text=True, check=False)
-    return "" if done.returncode == 0 else done.stderr or "the compiler failed"
 
 
 def blamed(files: list[pathlib.Path], output: str) -> list[pathlib.Path]:
@@ -143,8 +138,7 @@ def tidy_together(files: list[pathlib.Path], generated: pathlib.Path) -> dict[pa
     with tempfile.NamedTemporaryFile("w", suffix=".cc", dir=generated) as whole:
         whole.writelines(f'#include "{file}"\n' for file in files)
         whole.flush()
-        path = pathlib.Path(whole.name)
-        output = compile_errors(path, generated) or tidy(path, generated)
+        output = tidy(pathlib.Path(whole.name), generated)
     if not output:
         return dict.fromkeys(files, "")
     apart = blamed(files, output)

@@ -1,4 +1,3 @@
-#include "core/base/limits.h"
 #include "core/raft/quorum.h"
 
 #include <algorithm>
@@ -6,6 +5,7 @@
 
 #include <rapidcheck.h>
 
+#include "core/base/limits.h"
 #include "core/base/random.h"
 
 #include "tests/doctest.h"

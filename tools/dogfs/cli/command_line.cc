@@ -168,8 +168,9 @@ std::vector<std::string> option_names(const CLI::App& command) {
 }
 
 const CLI::App& last_command(const CLI::App& app) {
-  const auto commands = app.get_subcommands();
-  return commands.empty() ? app : last_command(*commands.front());
+  const CLI::App* command = &app;
+  while (!command->get_subcommands().empty()) command = command->get_subcommands().front();
+  return *command;
 }
 
 std::string no_option(const CLI::App& command, const std::string& word) {

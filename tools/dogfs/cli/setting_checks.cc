@@ -119,8 +119,9 @@ void defer_variables(CLI::App& command, std::set<std::string>& all) {
 }
 
 const CLI::App& chosen_command(const CLI::App& app) {
-  const auto below = app.get_subcommands();
-  return below.empty() ? app : chosen_command(*below.front());
+  const CLI::App* command = &app;
+  while (!command->get_subcommands().empty()) command = command->get_subcommands().front();
+  return *command;
 }
 
 // Also those of the commands above it.
