@@ -1,8 +1,10 @@
 // The gateway of a local cluster in `dogfs cluster`.
 
+#include <filesystem>
 #include <string>
 
 #include <nlohmann/json.hpp>
+#include <unistd.h>
 
 #include "tests/process/cluster.h"
 
@@ -16,6 +18,11 @@ TEST_CASE("status, kill, start and down know the gateway, and up names the conso
   CHECK_EQ(last_row().at("type"), "node");
   CHECK_EQ(cluster.control({"kill", "gateway"}).exit_code, 3);
 
+  // Below the ports that clusters choose. Another cluster would take 9000 while the gateway is
+  // down.
+  std::filesystem::create_directory(cluster.directory() + "/gateway");
+  write_file(cluster.directory() + "/gateway/address",
+             "127.0.0.1:" + std::to_string(10'000 + ::getpid() % 10'000) + "\n");
   const Outcome up = cluster.control({"up", "--gateway"});
   REQUIRE_EQ(up.exit_code, 0);
   const nlohmann::json live = last_row();
