@@ -19,9 +19,8 @@ uint64_t permille_of(const Space& space) {
   return std::min(space.used_bytes, space.capacity_bytes) / (space.capacity_bytes / 1000 + 1);
 }
 
-bool has_ample_room(const Space& space, uint64_t bytes) {
-  return placement::room_for(bytes, space.capacity_bytes, space.used_bytes) ==
-         placement::Room::kAmple;
+placement::Room room_in(const Space& space, uint64_t bytes) {
+  return placement::room_for(bytes, space.capacity_bytes, space.used_bytes);
 }
 
 }  // namespace
@@ -68,6 +67,7 @@ std::optional<Target> Balance::move_for(const BlockRow& row) {
 }
 
 // Out of the zone that has most of the block's shards, if another one would have fewer even then.
+// As for a repair, a server that is nearly full will do.
 std::optional<Target> Balance::spread(const BlockRow& row) {
   const uint32_t most = std::ranges::max(in_zone_);
   if (most < 2 || MUTANT("M22")) return std::nullopt;
@@ -77,8 +77,7 @@ std::optional<Target> Balance::spread(const BlockRow& row) {
   for (const size_t place : emptiest_) {
     Server& server = servers_[place];
     if (in_zone_[server.zone] + 2 > most || std::ranges::count(holders_, &server) > 0) continue;
-    if (server.space.capacity_bytes > 0 && !has_ample_room(server.space, shard_bytes(row)))
-      continue;
+    if (room_in(server.space, shard_bytes(row)) == placement::Room::kNone) continue;
     if (to == nullptr || in_zone_[server.zone] < in_zone_[to->zone]) to = &server;
   }
   if (to == nullptr) return std::nullopt;
@@ -95,8 +94,8 @@ std::optional<Target> Balance::level(const BlockRow& row) {
     Server& to = servers_[place];
     if (to.permille + apart_permille_ >= used) return std::nullopt;
     const bool spread = to.zone == (*from)->zone || in_zone_[to.zone] < in_zone_[(*from)->zone];
-    const bool takes =
-        has_ample_room(to.space, shard_bytes(row)) && std::ranges::count(holders_, &to) == 0;
+    const bool takes = room_in(to.space, shard_bytes(row)) == placement::Room::kAmple &&
+                       std::ranges::count(holders_, &to) == 0;
     if (!spread || !takes || overshoots(**from, to, shard_bytes(row))) continue;
     move(**from, to, shard_bytes(row));
     return Target{static_cast<uint32_t>(from - holders_.begin()), to.id};

@@ -92,6 +92,16 @@ TEST_CASE("shards leave a zone that has more of a block than another would") {
   CHECK_EQ(std::ranges::count(scene.blocks[0].shards, NodeId(6), &metadata::ShardRow::node), 1);
 }
 
+TEST_CASE("a block is spread to a zone whose only server is nearly full, but not to a full one") {
+  Servers scene;
+  for (const char* zone : {"a", "a", "a", "b", "c"}) scene.add_server(zone);
+  scene.add_block({1, 2, 3, 4}, kCapacity / 1000);
+  scene.space[NodeId(5)].used_bytes = kCapacity;
+  CHECK_EQ(scene.look(0), 0);
+  scene.space[NodeId(5)].used_bytes = kCapacity - kCapacity / 100;
+  CHECK_EQ(scene.look(0), 1);
+}
+
 TEST_CASE("nothing moves from or to a server that is not live, or is not known to have room") {
   Servers scene;
   for (int i = 0; i < 5; ++i) scene.add_server("");
