@@ -19,10 +19,10 @@ crypto::Key drawn_key(Random random) {
   return key;
 }
 
-bool has_key_file(const Keyring::Server& server) {
-  return std::ranges::any_of(server.directories, [&server](const std::string& directory) {
+bool has_file(const Keyring::Server& server, std::string_view name) {
+  return std::ranges::any_of(server.directories, [&](const std::string& directory) {
     const auto entries = server.host->disk_image().list(directory);
-    return entries && std::ranges::count(*entries, "trust", &DirectoryEntry::name) > 0;
+    return entries && std::ranges::count(*entries, name, &DirectoryEntry::name) > 0;
   });
 }
 
@@ -83,7 +83,10 @@ Task<nodes::TrustOptions> Keyring::options_for(Env& env, Host& host, bool founds
   nodes::TrustOptions options{.capability_period = capability_period_};
   if (!secure()) co_return options;
   Server& server = servers_.at(host.name());
-  const bool blank = host.mounted() && !has_key_file(server);
+  const bool blank = host.mounted() && !has_file(server, "trust");
+  // As the manual says, a member gets its first certificate without a token.
+  const bool is_member = server.role == trust::Role::kMetadata &&
+                         security_ != Security::kRequired && has_file(server, "identity");
   const bool was_unmounted = std::exchange(server.unmounted, !host.mounted());
   const bool lost = host.disk_image().counts()[DiskFault::kLostDisk].took_effect > 0;
   if ((blank && lost) || was_unmounted || server.unmounted)
@@ -91,7 +94,7 @@ Task<nodes::TrustOptions> Keyring::options_for(Env& env, Host& host, bool founds
   server.exposed |= server.unmounted;
   if (founds && security_ == Security::kRequired)
     options.foundation = foundation_;
-  else if (blank && issues_tokens_)
+  else if (blank && issues_tokens_ && !is_member)
     server.waits = true;
   while (server.waits) co_await env.sleep(kLookForToken);
   options.token = server.token;
