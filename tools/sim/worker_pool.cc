@@ -4,6 +4,7 @@
 #include <cerrno>
 #include <csignal>
 #include <cstring>
+#include <ctime>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -17,12 +18,10 @@
 namespace dogfs::tool {
 namespace {
 
-using SteadyClock = std::chrono::steady_clock;
-
 // Answers begin with this byte; any other line is something the worker said.
 constexpr char kAnswer = '\x1e';
 constexpr size_t kLastWordsMax = 4000;
-constexpr std::chrono::seconds kJobLimit{300};  // of real time; then the worker is killed
+constexpr std::chrono::seconds kJobLimit{300};  // of processor time; then the worker is killed
 
 bool write_all(int descriptor, std::string_view text) {
   while (!text.empty()) {
@@ -76,11 +75,12 @@ class Worker {
   int descriptor() const { return descriptor_; }
   bool busy() const { return job_.has_value(); }
   uint64_t job() const { return *job_; }
-  SteadyClock::time_point began() const { return began_; }
+  // A run never waits. So a machine that is busy with other work makes no run late.
+  bool late() const { return busy() && processor_time() - began_ > kJobLimit; }
 
   bool give(uint64_t number) {
     job_ = number;
-    began_ = SteadyClock::now();
+    began_ = processor_time();
     return ::write(descriptor_, &number, sizeof number) == sizeof number;
   }
   // False at the end of the worker.
@@ -123,6 +123,13 @@ class Worker {
   }
 
  private:
+  std::chrono::seconds processor_time() const {
+    clockid_t clock{};
+    timespec used{};
+    if (::clock_getcpuclockid(pid_, &clock) == 0) ::clock_gettime(clock, &used);
+    return std::chrono::seconds(used.tv_sec);
+  }
+
   Worker(pid_t pid, int descriptor) : pid_(pid), descriptor_(descriptor) {}
 
   // Ends the process, if it has not ended, and gives its status; at most once.
@@ -138,7 +145,7 @@ class Worker {
   const int descriptor_;
   bool reaped_ = false;
   std::optional<uint64_t> job_;
-  SteadyClock::time_point began_;
+  std::chrono::seconds began_{};
   std::string received_;
   std::string last_words_;
 };
@@ -175,10 +182,9 @@ class Pool {
     std::vector<pollfd> polled;
     for (const auto& worker : workers_) polled.push_back({worker->descriptor(), POLLIN, 0});
     ::poll(polled.data(), polled.size(), 1000);
-    const auto now = SteadyClock::now();
     for (size_t i = polled.size(); i-- > 0;) {
       const bool heard = polled[i].revents != 0;
-      const bool late = workers_[i]->busy() && now - workers_[i]->began() > kJobLimit;
+      const bool late = workers_[i]->late();
       if (heard && workers_[i]->receive())
         take_answer(*workers_[i]);
       else if (heard || late)
