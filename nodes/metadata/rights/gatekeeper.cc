@@ -122,8 +122,15 @@ Result<void> Gatekeeper::check_session(const metadata::Command& command) const {
       [&](const auto& op) -> Result<void> {
         if constexpr (requires { op.file.home; }) {
           const auto upload = tables.uploads().find(op.file);
-          if (upload != tables.uploads().end() && upload->second.client != command.client)
+          if (upload == tables.uploads().end() || upload->second.client == command.client)
+            return {};
+          const auto owner = tables.session(upload->second.client);
+          if (owner && !serves(*owner, command))
             return fail(Code::kDenied, "upload {} belongs to another session", op.file.file);
+          // A client whose session has expired comes back with a new one, and is no stranger.
+          return fail(Code::kPrecondition,
+                      "upload {} was begun in an earlier session; put the file again",
+                      op.file.file);
         }
         return {};
       },
