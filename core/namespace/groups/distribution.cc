@@ -142,7 +142,7 @@ class Distributor {
     for (const auto& [key, former] : view_.former()) {
       const key::Parsed parsed = *key::parse(key);
       const auto now = tables_.rows().find(key);
-      Change change{.former = former, .now = now, .fresh = view_.is_fresh(parsed)};
+      Change change{.former = former, .now = now};
       if (former.value) change.before = holders_of(parsed, *former.value, before);
       if (now) change.after = holders_of(parsed, *now, after);
       if (parsed.tag == Tag::kSettings)
@@ -160,7 +160,6 @@ class Distributor {
   struct Change {
     const RowWrite& former;
     std::optional<std::string_view> now;
-    bool fresh = false;
     std::optional<Holders> before;
     std::optional<Holders> after;
   };
@@ -198,14 +197,28 @@ class Distributor {
     for (const auto& [group, participant] : participants) add_for(change, locks, *participant);
   }
 
-  // Nobody can ask for a row by an id that the own group is about to give out, and the id may be
-  // another at the next try. The name that leads to it is locked.
+  // An id that the own group is about to give out may be a later one at the next try, so all later
+  // ids of its slot are locked with it.
   std::vector<KeyInterval> locks_of(const Change& change) const {
     const key::Parsed key = *key::parse(change.former.key);
-    const InodeId id = is_file_key(key) ? key::file_of(key.tail) : InodeId(key.id);
-    const bool own_id = sources_.own().group().slots.contains(slot_of(id));
-    if (change.fresh && own_id && key.tag != Tag::kReferrer) return {};
-    return keys_to_lock(change.former.key, change.now ? change.now : change.former.value);
+    const auto is_given_here = [&](InodeId id) {
+      return view_.is_fresh({id.value, Tag::kDirectory, {}}) &&
+             sources_.own().group().slots.contains(slot_of(id));
+    };
+    const InodeId id(key.id);
+    const bool by_directory = key.tag != Tag::kReferrer && is_given_here(id);
+    if (!by_directory && !(is_file_key(key) && is_given_here(key::file_of(key.tail))))
+      return keys_to_lock(change.former.key, change.now ? change.now : change.former.value);
+    // Planted bug M321: new rows are not locked, and a later outcome overtakes their own.
+    if (MUTANT("M321")) return {};
+    if (by_directory)
+      return {{key::all_of(id.value, Tag()).begin, key::all_of(last_like(id).value, Tag()).begin}};
+    const FileHandle file = file_in(key);
+    return {{key::file(file), key::file({file.home, last_like(file.file)})}};
+  }
+
+  static InodeId last_like(InodeId id) {
+    return InodeId(id.value | ((uint64_t{1} << (kIncarnationBits + kCounterBits)) - 1));
   }
 
   void add_for(const Change& change, const std::vector<KeyInterval>& locks,
@@ -217,10 +230,18 @@ class Distributor {
     }
     // Planted bug M313: the group of a block does not hear of a new reference.
     if (key::tag_of(change.former.key) == Tag::kReferrer && change.now && MUTANT("M313")) return;
+    if (MUTANT("M320") && seals_file(change)) return;
     Outcome& outcome = outcomes_[participant.slots.group()];
     outcome.group = participant.slots.group();
     outcome.since = participant.since;
     outcome.writes.push_back(*write_for(change, participant.slots));
+  }
+
+  // Planted bug M320: a file changes groups with an open append block, and only one hears its seal.
+  static bool seals_file(const Change& change) {
+    return key::tag_of(change.former.key) == Tag::kFile && change.former.value && change.now &&
+           decode<FileRow>(*change.former.value)->unsealed() &&
+           !decode<FileRow>(*change.now)->unsealed();
   }
 
   // The view's clock may be that of a participant.

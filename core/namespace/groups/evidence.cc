@@ -13,8 +13,7 @@ constexpr size_t kBlockAndReferrers = 3;
 constexpr size_t kBlocksAhead = 64;
 constexpr size_t kBytesAheadMax = 256 * limits::kKiB;
 constexpr int kLevelsAhead = 8;
-
-KeyInterval all_keys() { return {"", std::string(sizeof(uint64_t) + 1, '\xff')}; }
+constexpr size_t kChainRows = 2;  // the one name, and room to see that no other follows
 
 class ClaimPlanner {
  public:
@@ -65,7 +64,23 @@ class ClaimPlanner {
     if (is_file && (levels == 0 || reach_.blocks)) take_blocks(*row);
     if (is_file || levels == 0 || tables_.shared(entry.id) != nullptr) return;
     sums_.push_back(entry.id);
-    if (levels > 1 && rows_left_ > 0) take_below(entry.id, levels - 1);
+    // A key of many levels is a chain of such directories, and would take a round for every few.
+    if (has_one_name(entry.id) && bytes_ < kBytesAheadMax) {
+      rows_left_ += kChainRows;
+      take_below(entry.id, levels);
+      rows_left_ -= std::min(rows_left_, kChainRows - 1);
+    } else if (levels > 1 && rows_left_ > 0) {
+      take_below(entry.id, levels - 1);
+    }
+  }
+
+  bool has_one_name(InodeId directory) const {
+    const KeyInterval names = key::all_of(directory.value, Tag::kDentry);
+    size_t count = 0;
+    for (Cursor at = tables_.rows().seek(names.begin);
+         count < 2 && at.valid() && at.key() < names.end; at.next())
+      ++count;
+    return count == 1;
   }
 
   // A large directory must not use up the page: its keys may not be wanted at all.
@@ -113,6 +128,8 @@ void add_evidence(const Tables& tables, std::string_view key, std::string_view v
 }
 
 }  // namespace
+
+KeyInterval all_keys() { return {"", std::string(sizeof(uint64_t) + 1, '\xff')}; }
 
 Claim plan_claim(const Tables& tables, const std::vector<Want>& wants, Reach reach) {
   ClaimPlanner planner(tables, reach);

@@ -58,8 +58,11 @@ struct Transaction {
 struct Reach {
   uint32_t rows = 0;    // of a scan
   bool blocks = false;  // also the blocks of the files that a scan meets
-  auto fields(this auto& self) { return std::tie(self.rows, self.blocks); }
+  bool whole = false;   // the whole group is locked for reading, so further rows need no log entry
+  auto fields(this auto& self) { return std::tie(self.rows, self.blocks, self.whole); }
 };
+
+KeyInterval all_keys();
 
 // The locks that serve these wants in this group.
 Claim plan_claim(const Tables& tables, const std::vector<Want>& wants, Reach reach);

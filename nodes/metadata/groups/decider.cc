@@ -23,6 +23,8 @@ constexpr Duration kConflictsPatience = 1500ms;
 constexpr Duration kParticipantLimit = 1200ms;
 constexpr Duration kLookAtDecisionsEvery = 200ms;
 constexpr int kRoundsMax = 4096;
+// Each costs a commit. A read that needs more locks whole groups, and their writers wait.
+constexpr int kRoundsOfRowLocks = 16;
 constexpr size_t kWantsKeptMax = 1024;
 constexpr uint32_t kScanRowsMin = 16;
 constexpr uint32_t kScanRowsMax = 1024;
@@ -110,6 +112,9 @@ Task<Result<bool>> Decider::lock_all(Running& running, Plan& plan) {
     auto hindrance = plan.attempt(running.transaction);
     if (!hindrance) co_return true;
     wants = std::move(hindrance->wants);
+    if (!wants.empty())
+      env_.log().debug("group {}: round {} of a transaction wants {:?} of slot {}", group_.id(),
+                       round, wants.front().keys.begin, wants.front().slots.first);
     if (hindrance->locked) {
       if (!patience) patience = group_.end_of_patience();
       const MetadataGroup::Waiter waiter(group_);
@@ -118,6 +123,7 @@ Task<Result<bool>> Decider::lock_all(Running& running, Plan& plan) {
     if (plan.wants.size() + wants.size() <= kWantsKeptMax)
       plan.wants.insert(plan.wants.end(), wants.begin(), wants.end());
     if (round % 4 == 3) plan.reach.rows = std::min(2 * plan.reach.rows, kScanRowsMax);
+    if (round == kRoundsOfRowLocks && plan.only_reads) plan.reach.whole = true;
   }
   co_return fail(Code::kTooLarge, "the request needs too many rows of other metadata groups");
 }
@@ -184,6 +190,7 @@ Task<bool> Decider::pause(Instant begun, int tries) {
 // --- Reads ---
 
 Task<Result<void>> Decider::lock_for_reading(Plan plan, std::vector<GroupId>* participants) {
+  plan.only_reads = true;
   const Instant begun = env_.now();
   for (int tries = 0;; ++tries) {
     {

@@ -51,6 +51,7 @@ class Decider {
     metadata::Reach reach;
     uint64_t export_id = 0;
     std::vector<metadata::Want> wants = {};  // of all tries so far
+    bool only_reads = false;
   };
 
   // The log entry that a command's last attempt has made ready.

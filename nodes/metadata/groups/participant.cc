@@ -14,6 +14,12 @@ constexpr Duration kLookAtLocksEvery = 150ms;
 constexpr Duration kAskDeciderLimit = 1s;
 constexpr Duration kStepPatience = 3s;
 
+bool is_locked_whole(const metadata::Tables& tables, const metadata::TransactionId& transaction) {
+  const auto lock = tables.locks().find(transaction);
+  return lock != tables.locks().end() &&
+         lock->second.claim.shared.intervals == std::vector{metadata::all_keys()};
+}
+
 }  // namespace
 
 // A lock that is seen twice has outlasted every transaction that runs undisturbed.
@@ -58,19 +64,22 @@ Task<Result<std::optional<metadata::Evidence>>> Participant::lock(LockRequest re
   if (!group_.is_current()) CO_TRY_VOID(co_await group_.host().read_barrier());
   const metadata::Tables* tables = nullptr;
   metadata::Claim claim;
+  metadata::Claim locked;
   for (const Instant end = group_.end_of_patience();;) {
     tables = &group_.state().tables();
-    claim = metadata::plan_claim(*tables, request.wants, request.reach);
-    if (is_free(request.transaction, claim)) break;
+    locked = claim = metadata::plan_claim(*tables, request.wants, request.reach);
+    if (request.reach.whole) locked.shared.add({metadata::all_keys()});
+    if (is_free(request.transaction, locked)) break;
     if (!co_await group_.stepped().wait_until(end)) co_return std::nullopt;
   }
-  const metadata::SlotRange slots = tables->group().slots;
-  CO_TRY(reply, co_await group_.propose(
-                    metadata::as_operation(metadata::LockRows{request.transaction, slots, claim})));
+  if (!claim.exclusive.empty() || !is_locked_whole(*tables, request.transaction)) {
+    const metadata::LockRows step{request.transaction, tables->group().slots, std::move(locked)};
+    CO_TRY(reply, co_await group_.propose(metadata::as_operation(step)));
+    if (!std::holds_alternative<metadata::Done>(reply)) co_return std::nullopt;
+  }
   tables = &group_.state().tables();
   const auto lock = tables->locks().find(request.transaction);
-  if (!std::holds_alternative<metadata::Done>(reply) || lock == tables->locks().end())
-    co_return std::nullopt;
+  if (lock == tables->locks().end()) co_return std::nullopt;
   if (request.export_id != 0) CO_TRY_VOID(exports_.open(request.export_id));
   co_return metadata::gather_evidence(*tables, group_.state().applied(), lock->second.since,
                                       std::move(claim));
