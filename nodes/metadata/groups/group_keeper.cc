@@ -1,6 +1,7 @@
 #include "nodes/metadata/groups/group_keeper.h"
 
 #include <algorithm>
+#include <span>
 
 #include "core/base/words.h"
 #include "core/namespace/cluster_version.h"
@@ -18,6 +19,7 @@ namespace {
 
 constexpr Duration kLookAfterGroupsEvery = 1s;
 constexpr Duration kRestAfterChange = 3s;
+constexpr Duration kUntilNextSplit = 1s;
 constexpr Duration kGroupChangeLimit = 1500ms;
 
 const GroupLayout::Group* find_group(const GroupLayout& layout, uint32_t id) {
@@ -70,6 +72,11 @@ Task<> GroupKeeper::run() {
 Task<> GroupKeeper::look_after() {
   const GroupLayout now = layout();
   if (!now.groups.front().at_rest) co_return;
+  // A new group has its parent's members. So groups that are still on all servers stay there until
+  // an operator's splits have ended; they then spread evenly, and only lose members for it.
+  const auto is_wide = [](const auto& group) { return group.voters.size() > kGroupVotersMax; };
+  if (env_.now() < splits_until_ && std::ranges::any_of(std::span(now.groups).subspan(1), is_wide))
+    co_return;
   const std::vector<GroupMove> moves = needed_moves(now);
   for (const GroupMove& needed : moves) (void)co_await move(needed);
   if (!moves.empty()) co_return;
@@ -200,7 +207,10 @@ Task<Result<void>> GroupKeeper::split_as_asked(Request request, Reply& reply) {
     reply.add_plan(
         "from then on clients of earlier releases are refused; groups never merge again");
   if (request.dry_run()) co_return Result<void>();
-  co_return co_await split(*at);
+  splits_until_ = env_.now() + 2 * kGroupChangeLimit + kUntilNextSplit;
+  const auto done = co_await split(*at);
+  if (done) splits_until_ = env_.now() + kUntilNextSplit;
+  co_return done;
 }
 
 Task<Result<void>> GroupKeeper::move_as_asked(Request request, Reply& reply) {

@@ -49,6 +49,7 @@ class GroupKeeper {
   GroupServer& root_;
   GroupDirectory& directory_;
   OtherGroups& others_;
+  Instant splits_until_;
   Instant rests_until_;  // after a split or a move by itself
 };
 

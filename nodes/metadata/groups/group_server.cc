@@ -12,6 +12,7 @@
 namespace dogfs::nodes {
 namespace {
 
+constexpr Duration kRestAfterFailedHandover = 300s;
 constexpr Duration kFollowRootEvery = 100ms;
 constexpr size_t kFollowedNodesMax = 256;
 
@@ -209,15 +210,22 @@ Task<Result<std::string>> GroupServer::answer(proto::GroupRequest request) {
     }
     case Request::kKeepExport: co_return nothing_but(exports.keep(request.keep_export()));
     case Request::kMove: co_return co_await move(request.move());
-    case Request::kHandOverTo:
-      for (const raft::Member voter : group.host().core().configuration().voters) {
-        if (voter.node.value != request.hand_over_to()) continue;
-        if (group.host().core().is_heard(voter)) group.host().transfer_leadership(voter);
-        break;
-      }
-      co_return std::string();
+    case Request::kHandOverTo: hand_over(NodeId(request.hand_over_to())); co_return std::string();
     default:
       co_return fail(Code::kUnsupported, "this server does not know the request; upgrade it");
+  }
+}
+
+// The group takes no changes until the attempt has ended. A member whose disk hangs is heard all
+// the same, and would never take over.
+void GroupServer::hand_over(NodeId successor) {
+  const raft::Core& core = group.host().core();
+  if (core.term() == handover_term_ && shared_.env.now() < next_handover_) return;
+  for (const raft::Member voter : core.configuration().voters) {
+    if (voter.node != successor || !core.is_heard(voter)) continue;
+    handover_term_ = core.term();
+    next_handover_ = shared_.env.now() + kRestAfterFailedHandover;
+    return group.host().transfer_leadership(voter);
   }
 }
 

@@ -80,6 +80,7 @@ class GroupServer {
   Task<Result<std::string>> relayed_heartbeat(proto::HeartbeatRequest request);
   Task<Result<std::string>> block_rows(proto::BlockRowsRequest request);
   Task<Result<std::string>> move(proto::MoveGroupRequest request);
+  void hand_over(NodeId successor);
   void describe_members(proto::GroupStatus& status) const;
   void describe_blocks(proto::GroupStatus& status) const;
 
@@ -88,6 +89,8 @@ class GroupServer {
   Instant counted_at_;
   uint64_t counted_ = 0;
   uint64_t load_ = 0;
+  Term handover_term_;  // in which this leader last tried to hand over
+  Instant next_handover_;
 };
 
 }  // namespace dogfs::nodes

@@ -1,7 +1,10 @@
 #include "nodes/metadata/groups/layout_plan.h"
 
 #include <algorithm>
+#include <deque>
+#include <ranges>
 #include <span>
+#include <utility>
 
 namespace dogfs::nodes {
 namespace {
@@ -31,6 +34,42 @@ size_t wanted_voters(const GroupLayout& layout, const LaidGroup& group) {
   const size_t now = group.voters.size();
   return std::min(now > kGroupVotersMax ? kGroupVoters : std::max(now, kGroupVoters),
                   layout.servers.size());
+}
+
+// A root group without names is still half the work of a group: it speaks for all.
+constexpr size_t kWorkOfGroup = 2;
+
+// Takes one group from `busy`. The server that gets it may pass one of its own on, and so forth,
+// until a server is reached that has less work even then.
+bool relieve(NodeId busy, const GroupLayout& layout, std::map<NodeId, size_t>& work,
+             std::vector<LaidGroup>& groups) {
+  std::map<NodeId, LaidGroup*> reached_by{{busy, nullptr}};
+  for (std::deque<NodeId> ahead{busy}; !ahead.empty(); ahead.pop_front()) {
+    NodeId server = ahead.front();
+    if (work[server] + kWorkOfGroup < work[busy]) {
+      while (server != busy) server = std::exchange(reached_by.at(server)->leader, server);
+      return true;
+    }
+    for (LaidGroup& group : std::span(groups).subspan(1)) {
+      if (group.leader != server || !group.at_rest) continue;
+      for (const raft::Member& voter : group.voters)
+        if (!group.silent.contains(voter.node) && !layout.silent.contains(voter.node) &&
+            reached_by.emplace(voter.node, &group).second)
+          ahead.push_back(voter.node);
+    }
+  }
+  return false;
+}
+
+bool even_one_leader(const GroupLayout& layout, std::vector<LaidGroup>& groups) {
+  std::map<NodeId, size_t> work;
+  for (const raft::Member& server : layout.servers) work[server.node] = 0;
+  for (const LaidGroup& group : groups)
+    if (group.leader) work[group.leader] += group.slots.size() > 1 ? kWorkOfGroup : 1;
+  const size_t least = work.empty() ? 0 : std::ranges::min(work | std::views::values);
+  for (const auto& [server, amount] : std::map(work))
+    if (least + kWorkOfGroup < amount && relieve(server, layout, work, groups)) return true;
+  return false;
 }
 
 }  // namespace
@@ -131,21 +170,13 @@ std::optional<GroupMove> evening_move(const GroupLayout& layout) {
 }
 
 std::map<GroupId, NodeId> handovers(const GroupLayout& layout) {
-  std::map<NodeId, size_t> led;
-  for (const LaidGroup& group : layout.groups) led[group.leader] += group.slots.size() > 1 ? 1 : 0;
-  std::map<GroupId, NodeId> out;
-  for (const LaidGroup& group : data_groups(layout)) {
-    if (!group.at_rest) continue;
-    NodeId best = group.leader;
-    for (const raft::Member& voter : group.voters)
-      if (!group.silent.contains(voter.node) && !layout.silent.contains(voter.node) &&
-          led[voter.node] < led[best])
-        best = voter.node;
-    if (led[best] + 2 > led[group.leader]) continue;
-    --led[group.leader];
-    ++led[best];
-    out[group.slots.group()] = best;
+  std::vector<LaidGroup> groups = layout.groups;
+  while (even_one_leader(layout, groups)) {
   }
+  std::map<GroupId, NodeId> out;
+  for (size_t i = 0; i < groups.size(); ++i)
+    if (groups[i].leader != layout.groups[i].leader)
+      out[groups[i].slots.group()] = groups[i].leader;
   return out;
 }
 

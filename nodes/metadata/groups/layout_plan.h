@@ -46,7 +46,7 @@ struct GroupMove {
 std::vector<GroupMove> needed_moves(const GroupLayout& layout);
 // One replica from the server with the most to the server with the fewest.
 std::optional<GroupMove> evening_move(const GroupLayout& layout);
-// The new leaders of groups, so that no server leads two more than one of its peers.
+// The new leaders of groups, so that the servers lead as evenly as their memberships allow.
 std::map<GroupId, NodeId> handovers(const GroupLayout& layout);
 
 }  // namespace dogfs::nodes

@@ -6,7 +6,9 @@
 #include <map>
 #include <sstream>
 
+#include <fcntl.h>
 #include <nlohmann/json.hpp>
+#include <sys/stat.h>
 
 #include "core/base/limits.h"
 #include "core/env/env.h"
@@ -77,6 +79,35 @@ LoopbackTraffic loopback_traffic() {
   return traffic;
 }
 
+struct WrittenSnapshot {
+  uint64_t bytes = 0;
+  double seconds = 0;
+};
+
+// From the birth of the file to its last write. The time is 0 where the file system keeps no
+// births.
+WrittenSnapshot largest_snapshot(GroupedCluster& cluster) {
+  const auto in_seconds = [](const statx_timestamp& time) {
+    return static_cast<double>(time.tv_sec) + time.tv_nsec / 1e9;
+  };
+  WrittenSnapshot largest;
+  for (const LocalNode& server : cluster.servers()) {
+    const auto directory = cluster.cluster().directory() / server.name / "data" / "snapshots";
+    std::error_code none_yet;
+    for (const auto& file : std::filesystem::directory_iterator(directory, none_yet)) {
+      struct statx facts = {};
+      if (file.path().string().ends_with("-part") ||
+          ::statx(AT_FDCWD, file.path().c_str(), 0, STATX_BASIC_STATS | STATX_BTIME, &facts) != 0 ||
+          facts.stx_size <= largest.bytes)
+        continue;
+      const bool born = (facts.stx_mask & STATX_BTIME) != 0;
+      largest = {facts.stx_size,
+                 born ? in_seconds(facts.stx_mtime) - in_seconds(facts.stx_btime) : 0};
+    }
+  }
+  return largest;
+}
+
 Task<Result<void>> stay_idle(Env& env, double seconds) {
   co_await env.sleep(std::chrono::duration_cast<Duration>(std::chrono::duration<double>(seconds)));
   co_return Result<void>();
@@ -105,6 +136,7 @@ class GroupsBench {
   Result<void> measure_parts();
   Result<void> measure(const std::string& part, const Effort& effort, const Operation& operation);
   Result<void> measure_each(const std::string& part, uint64_t count, const Numbered& operation);
+  void report_snapshot();
   Result<void> measure_idle();
   Result<void> measure_objects();
   Result<void> measure_renames();
@@ -187,6 +219,16 @@ Result<void> GroupsBench::measure_each(const std::string& part, uint64_t count,
        .programs = sessions,
        .turns = (count + workers - 1) / workers},
       [&](nodes::Client& client, uint32_t, uint64_t) { return operation(client, next++); });
+}
+
+void GroupsBench::report_snapshot() {
+  const WrittenSnapshot snapshot = largest_snapshot(*cluster_);
+  if (snapshot.seconds == 0) return;
+  nlohmann::json line = line_of("snapshot");
+  line.update({{"bytes", snapshot.bytes}, {"seconds", snapshot.seconds}});
+  output_.object(line);
+  output_.line(fmt::format("snapshot       the largest has {} MiB, and was written in {:.2f} s",
+                           snapshot.bytes / limits::kMiB, snapshot.seconds));
 }
 
 Result<void> GroupsBench::measure_idle() {
@@ -272,6 +314,7 @@ Result<void> GroupsBench::measure_parts() {
   TRY_VOID(measure_each("create", files, [](nodes::Client& client, uint64_t number) {
     return group_work::create(client, group_work::file_path(number));
   }));
+  report_snapshot();
   const auto stat = [files](nodes::Client& client, uint64_t number) {
     constexpr uint64_t kStride = 1'000'003;  // a prime: neighbours in time are far apart
     return group_work::stat(client, group_work::file_path(number * kStride % files));
