@@ -19,6 +19,8 @@ namespace dogfs::nodes {
 // Of a metadata server's data directory.
 inline constexpr const char* kWalDirectory = "wal";
 inline constexpr const char* kSnapshotDirectory = "snapshots";
+// Exists while a forced recovery changes several groups. No server starts then.
+inline constexpr const char* kRecoveringFile = "recovering";
 
 // Nothing for a blank directory. kPrecondition when it belongs to another cluster or node;
 // kCorrupt (also when it cannot be read), kUnsupported, kIo.

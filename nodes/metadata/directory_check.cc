@@ -9,13 +9,21 @@
 namespace dogfs::nodes {
 namespace {
 
+Task<Result<std::vector<DirectoryEntry>>> entries_of(Env& env, std::string directory) {
+  auto entries = co_await env.disk().list(directory);
+  if (!entries && entries.error().is(Code::kNotFound)) entries.emplace();
+  co_return entries;
+}
+
+bool has_name(const std::vector<DirectoryEntry>& entries, std::string_view prefix) {
+  return std::ranges::any_of(
+      entries, [&](const DirectoryEntry& entry) { return entry.name.starts_with(prefix); });
+}
+
 // A file of that directory has a name that begins so.
 Task<Result<bool>> has_file(Env& env, std::string directory, std::string prefix) {
-  const auto entries = co_await env.disk().list(directory);
-  if (!entries && entries.error().is(Code::kNotFound)) co_return false;
-  if (!entries) co_return fail(entries.error());
-  co_return std::ranges::any_of(
-      *entries, [&](const DirectoryEntry& entry) { return entry.name.starts_with(prefix); });
+  CO_TRY(entries, co_await entries_of(env, std::move(directory)));
+  co_return has_name(entries, prefix);
 }
 
 }  // namespace
@@ -23,7 +31,13 @@ Task<Result<bool>> has_file(Env& env, std::string directory, std::string prefix)
 Task<Result<void>> check_complete(Env& env, std::string place) {
   // Or "identity.damaged" of one that is being set aside, or "identity.new" of one that never
   // became whole.
-  CO_TRY(identity, co_await has_file(env, "", "identity"));
+  CO_TRY(top, co_await entries_of(env, ""));
+  const bool identity = has_name(top, "identity");
+  if (has_name(top, kRecoveringFile))
+    co_return fail(Code::kPrecondition,
+                   "a forced recovery of {} was cut off. Nothing was changed. Run dogfs admin "
+                   "recover again, with the same directories",
+                   place);
   CO_TRY(log, co_await has_file(env, kWalDirectory, "wal-"));
   CO_TRY(snapshots, co_await has_file(env, kSnapshotDirectory, "snapshot-"));
   if (identity ? log : !log && !snapshots) co_return Result<void>();

@@ -11,7 +11,7 @@
 namespace dogfs::nodes {
 
 // Changes nothing. `place`: what the directory is called. kPrecondition: a log without an identity,
-// or an identity without a log, with the ways out; kIo.
+// an identity without a log, or a recovery that was cut off, with the ways out; kIo.
 Task<Result<void>> check_complete(Env& env, std::string place);
 
 }  // namespace dogfs::nodes

@@ -34,13 +34,6 @@ Task<Result<void>> check_snapshot(Env& env, Survivor survivor) {
 
 Task<Result<Survivor>> read_survivor(Env& env, chunk::StoreIdentity identity) {
   CO_TRY(recovered, co_await read_stored_log(env, identity));
-  // A survivor may lack one group's part of a transaction, and a block could lose its last
-  // reference.
-  CO_TRY(partitioned, co_await stores_other_groups(env, identity));
-  if (partitioned)
-    co_return fail(Code::kPrecondition,
-                   "the cluster has several metadata groups, which cannot be recovered by force; "
-                   "create the cluster again, and import its last export: dogfs admin import");
   Survivor survivor;
   survivor.cluster = identity.cluster;
   survivor.self = {identity.node, identity.store};
@@ -73,14 +66,17 @@ raft::PersistRequest new_beginning(const Survivor& survivor) {
                        Buffer::take(proto::encode_command(raise))}}};
 }
 
-Task<> write(Nursery& children, wal::Wal& log, raft::PersistRequest request,
+Task<> write(Nursery& children, wal::Wal& log, std::map<GroupId, raft::PersistRequest> requests,
              Result<void>& written) {
   children.spawn(log.run());
-  auto ticket = log.append(kRootGroup, raft::encode_records(kRootGroup, request));
-  if (!ticket)
-    written = fail(ticket.error());
-  else
-    written = co_await log.durable(*ticket);
+  for (const auto& [group, request] : requests) {
+    auto ticket = log.append(group, raft::encode_records(group, request));
+    if (!ticket)
+      written = fail(ticket.error());
+    else
+      written = co_await log.durable(*ticket);
+    if (!written) co_return;
+  }
 }
 
 }  // namespace
@@ -92,20 +88,25 @@ Task<Result<Survivor>> inspect_survivor(Env& env) {
 
 Task<Result<Survivor>> recover_from(Env& env) {
   CO_TRY(survivor, co_await inspect_survivor(env));
+  const chunk::StoreIdentity identity{survivor.cluster, survivor.self.node, survivor.self.store};
+  std::map<GroupId, raft::PersistRequest> requests{{kRootGroup, new_beginning(survivor)}};
+  CO_TRY_VOID(co_await begin_anew(env, identity, std::move(requests)));
+  co_return survivor;
+}
+
+Task<Result<void>> begin_anew(Env& env, chunk::StoreIdentity identity,
+                              std::map<GroupId, raft::PersistRequest> requests) {
   // Whoever knew of its starts is given up.
   if (auto gone = co_await env.disk().remove(kStartsFile);
       !gone && !gone.error().is(Code::kNotFound))
     co_return fail(gone.error());
   CO_TRY_VOID(co_await env.disk().sync_directory(""));
   const auto read_already = [](const wal::Record&) { return Result<void>(); };
-  const chunk::StoreIdentity identity{survivor.cluster, survivor.self.node, survivor.self.store};
   CO_TRY(log, co_await wal::Wal::open(env, stored_log(identity), read_already));
   Result<void> written;
-  co_await nursery(env, [&](Nursery& children) {
-    return write(children, *log, new_beginning(survivor), written);
-  });
-  if (!written) co_return fail(written.error());
-  co_return survivor;
+  co_await nursery(
+      env, [&](Nursery& children) { return write(children, *log, std::move(requests), written); });
+  co_return written;
 }
 
 std::vector<std::string> describe(const Survivor& survivor) {

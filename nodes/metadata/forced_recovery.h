@@ -7,11 +7,14 @@
 // for it: the incarnation in every new id is raised. The lost servers must never come back with
 // their old directories, or they would be the old cluster beside the new one.
 
+#include <map>
 #include <string>
 #include <vector>
 
 #include "core/base/error.h"
+#include "core/chunk/store_identity.h"
 #include "core/env/env.h"
+#include "core/raft/output.h"
 #include "core/raft/types.h"
 
 namespace dogfs::nodes {
@@ -34,7 +37,12 @@ Task<Result<Survivor>> inspect_survivor(Env& env);
 // What may be lost and what will be done, in lines for a person.
 std::vector<std::string> describe(const Survivor& survivor);
 
-// Does it; durable when it returns. Errors as inspect_survivor, and kNoSpace, kIo.
+// Does it; durable when it returns. Errors as inspect_survivor, and kNoSpace, kIo. Only for a
+// cluster of one group: groups/group_recovery.h finds out whether it is one.
 Task<Result<Survivor>> recover_from(Env& env);
+
+// The last step of a recovery: forgets the starts of all servers, and adds to the logs of groups.
+Task<Result<void>> begin_anew(Env& env, chunk::StoreIdentity identity,
+                              std::map<GroupId, raft::PersistRequest> requests);
 
 }  // namespace dogfs::nodes

@@ -3,13 +3,13 @@
 // snapshot file holds the pieces of the state, each with its length in front; its head is the
 // SnapshotMeta.
 #include "core/base/check.h"
-#include "core/base/coding.h"
 #include "core/base/mutation.h"
 #include "core/env/compute.h"
 #include "core/env/nursery.h"
 #include "core/env/shortage.h"
 #include "core/raft/record.h"
 #include "nodes/metadata/raft_host.h"
+#include "nodes/metadata/snapshot_pieces.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -31,33 +31,8 @@ constexpr Duration kUntilWrittenAnew = std::chrono::milliseconds(500);
 // How many times as long as it worked on a piece the writer of a snapshot rests.
 constexpr int kPausesPerPiece = 5;
 
-// The next piece of a state with its length in front; nothing behind the last.
-std::optional<Buffer> framed_piece(ReplicatedState::Frozen& frozen) {
-  const auto piece = frozen.next_piece(kPieceBytes);
-  if (!piece) return std::nullopt;
-  Encoder out;
-  out.text(*piece);
-  return Buffer::take(std::move(out).take());
-}
-
-// Feeds the pieces of a snapshot file to a state.
-Task<Result<void>> feed(wal::SnapshotFile& file, ReplicatedState::Restoring& restoring) {
-  std::string pending;
-  for (uint64_t offset = 0; offset < file.size();) {
-    CO_TRY(bytes, co_await file.read(offset, limits::kSnapshotPieceBytes));
-    if (bytes.empty()) co_return fail(Code::kCorrupt, "a snapshot ends early");
-    offset += bytes.size();
-    pending += bytes.text();
-    Decoder in(pending);
-    size_t used = 0;
-    for (auto piece = in.text(); in.ok(); piece = in.text()) {
-      CO_TRY_VOID(restoring.add(piece));
-      used = pending.size() - in.remaining();
-    }
-    pending.erase(0, used);
-  }
-  if (!pending.empty()) co_return fail(Code::kCorrupt, "a snapshot ends within a piece");
-  co_return Result<void>();
+std::optional<Buffer> next_framed_piece(ReplicatedState::Frozen& frozen) {
+  return frozen.next_piece(kPieceBytes).transform(framed_piece);
 }
 
 Task<Result<uint32_t>> checksum_of(wal::SnapshotFile& file) {
@@ -120,7 +95,8 @@ Task<Result<void>> RaftHost::load() {
 Task<Result<std::shared_ptr<ReplicatedState::Restoring>>> RaftHost::read_state(
     wal::SnapshotFile& file) {
   std::shared_ptr<ReplicatedState::Restoring> restoring = parts_.state.begin_restore();
-  CO_TRY_VOID(co_await feed(file, *restoring));
+  CO_TRY_VOID(
+      co_await read_pieces(file, [restoring](auto piece) { return restoring->add(piece); }));
   CO_TRY_VOID(co_await offload(env_, file.size(), [restoring] { return restoring->complete(); }));
   co_return std::move(restoring);
 }
@@ -261,7 +237,8 @@ Task<Result<void>> RaftHost::write_pieces(std::shared_ptr<ReplicatedState::Froze
   Result<void> written;
   while (written) {
     const Instant begun = env_.now();
-    auto piece = co_await offload(env_, kPieceBytes, [frozen] { return framed_piece(*frozen); });
+    auto piece =
+        co_await offload(env_, kPieceBytes, [frozen] { return next_framed_piece(*frozen); });
     if (!piece) break;
     written = co_await writer->append(std::move(*piece));
     // Commits come first: they share disk and processors with this.

@@ -19,25 +19,24 @@ wal::Options stored_log(const chunk::StoreIdentity& identity) {
   return {.directory = kWalDirectory, .cluster = identity.cluster, .store = identity.store};
 }
 
-Task<Result<raft::Recovered>> read_stored_log(Env& env, chunk::StoreIdentity identity) {
-  raft::Replay replay;
-  const auto add = [&replay](const wal::Record& logged) -> Result<void> {
+Task<Result<StoredLogs>> read_stored_logs(Env& env, chunk::StoreIdentity identity) {
+  std::map<GroupId, raft::Replay> replays{{kRootGroup, {}}};
+  const auto add = [&replays](const wal::Record& logged) -> Result<void> {
     TRY(record, raft::decode_record(logged.payload.view()));
-    return record.group == kRootGroup ? replay.add(record.body) : Result<void>();
+    return replays[record.group].add(record.body);
   };
   CO_TRY_VOID(co_await wal::inspect(env, stored_log(identity), add));
-  co_return std::move(replay).take();
+  StoredLogs logs;
+  for (auto& [group, replay] : replays) {
+    CO_TRY(recovered, std::move(replay).take());
+    logs[group] = std::move(recovered);
+  }
+  co_return logs;
 }
 
-Task<Result<bool>> stores_other_groups(Env& env, chunk::StoreIdentity identity) {
-  bool found = false;
-  const auto look = [&found](const wal::Record& logged) -> Result<void> {
-    TRY(record, raft::decode_record(logged.payload.view()));
-    found = found || record.group != kRootGroup;
-    return {};
-  };
-  CO_TRY_VOID(co_await wal::inspect(env, stored_log(identity), look));
-  co_return found;
+Task<Result<raft::Recovered>> read_stored_log(Env& env, chunk::StoreIdentity identity) {
+  CO_TRY(logs, co_await read_stored_logs(env, identity));
+  co_return std::move(logs.at(kRootGroup));
 }
 
 }  // namespace dogfs::nodes

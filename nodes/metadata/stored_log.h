@@ -2,6 +2,8 @@
 // The Raft log of a metadata server that does not run, read from its data directory. Changes
 // nothing.
 
+#include <map>
+
 #include "core/base/error.h"
 #include "core/chunk/store_identity.h"
 #include "core/env/env.h"
@@ -15,8 +17,9 @@ Task<Result<chunk::StoreIdentity>> identity_of_log(Env& env);
 // Where it is.
 wal::Options stored_log(const chunk::StoreIdentity& identity);
 // What a server would start from: entries that were never committed may be at its end. kCorrupt.
+using StoredLogs = std::map<GroupId, raft::Recovered>;
+Task<Result<StoredLogs>> read_stored_logs(Env& env, chunk::StoreIdentity identity);
 // Of the root group.
 Task<Result<raft::Recovered>> read_stored_log(Env& env, chunk::StoreIdentity identity);
-Task<Result<bool>> stores_other_groups(Env& env, chunk::StoreIdentity identity);
 
 }  // namespace dogfs::nodes

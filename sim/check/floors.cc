@@ -23,6 +23,7 @@ constexpr Floor kFloors[] = {
     {"drill_disks_replaced", 150},
     {"drill_servers_stopped", 30},
     {"drill_rollbacks", 20},
+    {"drill_recoveries", 20},
     {"votes_judged", 2'000},
     {"matches_judged", 900'000},
     {"leases_judged", 600},

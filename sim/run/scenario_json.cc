@@ -400,8 +400,10 @@ Result<Scenario> parse_scenario(std::string_view text, std::string_view name) {
   read_duration(parsed, "operator_every", scenario.operator_every);
   read_duration(parsed, "drain_every", scenario.drain_every);
   read_duration(parsed, "status_every", scenario.status_every);
-  if (parsed.contains("drill"))
-    scenario.drill = parsed.at("drill") == "rollback" ? Drill::kRollback : Drill::kMaintenance;
+  const std::string drill = parsed.value("drill", "");
+  if (drill == "rollback") scenario.drill = Drill::kRollback;
+  if (drill == "recovery") scenario.drill = Drill::kRecovery;
+  if (drill == "maintenance") scenario.drill = Drill::kMaintenance;
   read_duration(parsed, "faults_until", scenario.faults_until);
   read_duration(parsed, "until", scenario.until);
   if (parsed.contains("expect")) scenario.expect = read_expectation(parsed.at("expect"));

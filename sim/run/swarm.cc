@@ -562,11 +562,12 @@ void draw_inline_changes(Random random, Scenario& scenario) {
   if (random.chance(1, 6)) scenario.inline_every = draw_duration(random, 1s, 5s);
 }
 
-// In half of the runs somebody asks for the status all the time. A drill follows a third of them.
+// In half of the runs somebody asks for the status all the time. A drill follows five in twelve.
 void draw_operations(Random random, Scenario& scenario) {
   if (random.chance(1, 2)) scenario.status_every = draw_duration(random, 300ms, 2s);
   const uint64_t drill = random.below(12);
   if (drill < 4) scenario.drill = drill == 0 ? Drill::kRollback : Drill::kMaintenance;
+  if (drill == 4) scenario.drill = Drill::kRecovery;
 }
 
 }  // namespace

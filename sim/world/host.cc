@@ -18,7 +18,7 @@ Host::Host(World& world, uint32_t id, std::string name, const HostOptions& optio
 
 Host::~Host() = default;
 
-Process& Host::boot() {
+Process& Host::boot_with(const Main& main) {
   CHECK(!up(), "{} is running already", name_);
   const bool was_off = !std::exchange(powered_, true);
   const auto incarnation = static_cast<uint32_t>(processes_.size());
@@ -28,7 +28,7 @@ Process& Host::boot() {
   if (was_off) world_.fabric().powered_on(*this);
   Process& process = *processes_.back();
   world_.prepare(*this, process.env());
-  if (main_) process.start(main_(process.env()));
+  if (main) process.start(main(process.env()));
   return process;
 }
 

@@ -45,7 +45,9 @@ class Host {
 
   void set_main(Main main) { main_ = std::move(main); }
   // Powers on if need be and starts a new process. Needs none running.
-  Process& boot();
+  Process& boot() { return boot_with(main_); }
+  // The same with another program, for this one process.
+  Process& boot_with(const Main& main);
   // The running process, or null.
   Process* process() { return up() ? processes_.back().get() : nullptr; }
   bool up() const { return !processes_.empty() && processes_.back()->alive(); }

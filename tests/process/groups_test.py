@@ -9,6 +9,7 @@ import pathlib
 import random
 import shutil
 import sys
+import time
 import typing
 import unittest
 
@@ -236,6 +237,36 @@ class Partitioned(GroupsCase):
         self.cluster.dogfs("admin", "groups", "split")
         self.assertEqual(len(self.groups()), 2)
         self.check_files()
+
+
+class Recovery(GroupsCase):
+    def test_two_survivors_of_five_bring_all_groups_back(self) -> None:
+        cluster = self.cluster = LocalCluster()
+        self.addCleanup(cluster.close)
+        cluster.up("--secure", "--meta", 5, *SMALL[2:])
+        cluster.dogfs("admin", "groups", "split", "--into", 3)
+        second = self.groups()[1]["group"]
+        cluster.dogfs("admin", "groups", "move", second, *METADATA[1:4])
+        (cluster.place / "tree").mkdir()
+        for size, name in enumerate(NAMES):
+            (cluster.place / "tree" / name).write_bytes(noise(500 * size))
+        cluster.dogfs("put", "-r", "tree", "/tree")
+        time.sleep(1)  # until every member has the last entries
+        data = [cluster.directory / server / "data" for server in METADATA]
+        self.assert_fails(REFUSED, "is in use", "admin", "recover", *data[:2], "--unsafe")
+        for server in METADATA:
+            cluster.dogfs("cluster", "kill", server)
+        for lost in data[2:]:
+            shutil.rmtree(lost)
+        self.assert_fails(IN_THE_WAY, str(second), "admin", "recover", data[0], "--unsafe")
+        self.assertIn(b"the groups agree", cluster.dogfs("admin", "recover", *data[:2], "--unsafe"))
+        cluster.up()
+        cluster.dogfs("status", "--wait", "healthy", "--timeout", "60s")
+        cluster.dogfs("get", "-r", "/tree", "copy")
+        self.assertEqual({path.name: path.read_bytes() for path in cluster.place.glob("copy/*")},
+                         {name: noise(500 * size) for size, name in enumerate(NAMES)})
+        cluster.dogfs("put", "-r", "tree", "/again")
+        eventually(lambda: all(len(row["members"]) >= 3 for row in self.groups()), "new members")
 
 
 class Up(GroupsCase):

@@ -10,24 +10,6 @@
 namespace dogfs::metadata {
 namespace {
 
-// The rows of one group, with the outcomes that it still waits for.
-BTree settled_rows(const Tables& group, const std::vector<const Tables*>& groups) {
-  BTree rows;
-  for (Cursor at = group.rows().seek(""); at.valid(); at.next()) rows.put(at.key(), at.value());
-  for (const Tables* decider : groups) {
-    for (const auto& [id, lock] : group.locks()) {
-      if (!decider->decisions().contains(id)) continue;
-      const DecisionRow decision = *decider->decision(id);
-      for (const Outcome& outcome : decision.outcomes) {
-        if (outcome.group != group.group().slots.group() || outcome.since != lock.since) continue;
-        for (const RowWrite& write : outcome.writes)
-          write.value ? rows.put(write.key, *write.value) : void(rows.erase(write.key));
-      }
-    }
-  }
-  return rows;
-}
-
 bool is_of_one_group(Tag tag) {
   return tag == Tag::kGroup || tag == Tag::kLock || tag == Tag::kDecision || tag == Tag::kSession ||
          tag == Tag::kSettings || tag == Tag::kNode;
@@ -81,6 +63,23 @@ Result<> check_closed(const BTreeView& rows, SlotRange slots, const key::Parsed&
 
 }  // namespace
 
+BTree settled_rows(const Tables& group, const std::vector<const Tables*>& groups) {
+  BTree rows;
+  for (Cursor at = group.rows().seek(""); at.valid(); at.next()) rows.put(at.key(), at.value());
+  for (const Tables* decider : groups) {
+    for (const auto& [id, lock] : group.locks()) {
+      if (!decider->decisions().contains(id)) continue;
+      const DecisionRow decision = *decider->decision(id);
+      for (const Outcome& outcome : decision.outcomes) {
+        if (outcome.group != group.group().slots.group() || outcome.since != lock.since) continue;
+        for (const RowWrite& write : outcome.writes)
+          write.value ? rows.put(write.key, *write.value) : void(rows.erase(write.key));
+      }
+    }
+  }
+  return rows;
+}
+
 bool is_owned(const BTreeView& rows, SlotRange slots, const key::Parsed& key) {
   if (slots.all()) return true;
   const auto mark = is_name_key(key)
@@ -131,9 +130,10 @@ Result<> check_groups(const std::vector<const Tables*>& groups) {
       const Holders holders = holders_of(key, at.value(), marks);
       for (const auto& [other_first, other] : all) {
         const auto wanted = holders.include(other.first) ? std::optional(at.value()) : std::nullopt;
-        if (other.second.find(at.key()) != wanted)
+        if (const auto found = other.second.find(at.key()); found != wanted)
           return wrong_row(other.first, key,
-                           fmt::format("disagrees with group {} on a row", first));
+                           fmt::format("disagrees with group {} on a row ({:?}, not {:?})", first,
+                                       found.value_or("none"), wanted.value_or("none")));
       }
     }
   }

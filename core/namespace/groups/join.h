@@ -11,6 +11,9 @@
 
 namespace dogfs::metadata {
 
+// The rows of one group, with the outcomes that it still waits for.
+BTree settled_rows(const Tables& group, const std::vector<const Tables*>& groups);
+
 // Whether the group of these slots owns the row. `rows` has the marks.
 bool is_owned(const BTreeView& rows, SlotRange slots, const key::Parsed& key);
 

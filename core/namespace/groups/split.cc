@@ -9,6 +9,7 @@
 #include "core/namespace/groups/holders.h"
 #include "core/namespace/groups/packing.h"
 #include "core/namespace/groups/users_directory.h"
+#include "core/namespace/objects/hidden_names.h"
 #include "core/namespace/tables.h"
 
 namespace dogfs::metadata {
@@ -19,7 +20,11 @@ class SplitMarks {
  public:
   SplitMarks(Tables& tables, Slot at) : tables_(tables), slots_(tables.group().slots), at_(at) {}
 
-  void run(uint64_t stripe_names) {
+  void run(uint64_t stripe_names, const Stripes& stripes) {
+    for (const auto& [directory, slots] : stripes) {
+      set_naming(directory, Naming::kStriped);
+      fresh_[directory].stripes = slots;
+    }
     if (slots_.all()) choose_first_namings();
     if (stripe_names > 0) choose_stripes(stripe_names);
     std::set<InodeId> cut;
@@ -77,16 +82,22 @@ class SplitMarks {
   // The entry cannot reach other groups. So no mark that they hold may change: neither that of the
   // directory, nor that of one of its files.
   void choose_stripes(uint64_t stripe_names) {
-    std::map<InodeId, uint64_t> names;
-    std::set<InodeId> with_shared_files;
-    each_name([&](InodeId directory, std::string_view, const DentryRow& entry) {
-      ++names[directory];
-      if (entry.kind == EntryKind::kFile && !slots_.contains(slot_of(entry.id)))
-        with_shared_files.insert(directory);
+    struct Count {
+      uint64_t names = 0;
+      uint64_t in_stripes = 0;  // their ids tell of stripes that an export has not kept
+      bool shared_files = false;
+    };
+    std::map<InodeId, Count> counts;
+    each_name([&](InodeId directory, std::string_view name, const DentryRow& entry) {
+      Count& count = counts[directory];
+      const Slot slot = slot_of(entry.id);
+      ++count.names;
+      count.in_stripes += slot == stripe_slot(slots_, directory, visible_name(name)) ? 1 : 0;
+      count.shared_files |= entry.kind == EntryKind::kFile && !slots_.contains(slot);
     });
-    for (const auto& [directory, count] : names)
-      if (count >= stripe_names && mark_of(directory) == nullptr &&
-          !with_shared_files.contains(directory))
+    for (const auto& [directory, count] : counts)
+      if ((count.names >= stripe_names || 2 * count.in_stripes > count.names) &&
+          mark_of(directory) == nullptr && !count.shared_files)
         set_naming(directory, Naming::kStriped);
   }
 
@@ -124,8 +135,8 @@ Result<> check_split(const Tables& tables, Slot at) {
   return {};
 }
 
-void split_tables(Tables& tables, Slot at, uint64_t stripe_names) {
-  SplitMarks(tables, at).run(stripe_names);
+void split_tables(Tables& tables, Slot at, uint64_t stripe_names, const Stripes& stripes) {
+  SplitMarks(tables, at).run(stripe_names, stripes);
   GroupRow lower = tables.group();
   GroupRow upper = lower;
   upper.slots.first = at.value;

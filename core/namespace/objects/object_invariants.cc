@@ -46,16 +46,18 @@ Result<> check_awaited(const Tables& tables, const key::Parsed& key, std::string
 
 }  // namespace
 
+Result<> check_object_row(const Tables& tables, const key::Parsed& key, std::string_view value) {
+  if (key.tag == Tag::kVersionId) return check_version_id(tables, key, value);
+  if (key.tag == Tag::kFile) return check_awaited(tables, key, value);
+  if (key.tag != Tag::kDentry || !is_hidden_name(key.tail)) return {};
+  const InodeId directory(key.id);
+  const auto check = is_version_name(key.tail) ? check_noncurrent : check_dormant;
+  return check(tables, directory, key.tail, *decode_dentry(value, directory));
+}
+
 Result<> check_object_rows(const Tables& tables) {
-  for (auto at = tables.rows().seek(""); at.valid(); at.next()) {
-    const key::Parsed key = *key::parse(at.key());
-    if (key.tag == Tag::kVersionId) TRY_VOID(check_version_id(tables, key, at.value()));
-    if (key.tag == Tag::kFile) TRY_VOID(check_awaited(tables, key, at.value()));
-    if (key.tag != Tag::kDentry || !is_hidden_name(key.tail)) continue;
-    const InodeId directory(key.id);
-    const auto check = is_version_name(key.tail) ? check_noncurrent : check_dormant;
-    TRY_VOID(check(tables, directory, key.tail, *decode_dentry(at.value(), directory)));
-  }
+  for (auto at = tables.rows().seek(""); at.valid(); at.next())
+    TRY_VOID(check_object_row(tables, *key::parse(at.key()), at.value()));
   return {};
 }
 

@@ -11,5 +11,6 @@ namespace dogfs::metadata {
 // - a version is a file that its id finds, and every row of an id finds its version;
 // - a file that awaits readers is held.
 Result<> check_object_rows(const Tables& tables);
+Result<> check_object_row(const Tables& tables, const key::Parsed& key, std::string_view value);
 
 }  // namespace dogfs::metadata

@@ -43,6 +43,18 @@ inline std::vector<Mutant> group_mutants() {
        "a request is sent on with a new id before its first group has answered",
        {Oracle::kExactlyOnce, Oracle::kLinearizability},
        "referrals"},
+      {"M319",
+       "each group is recovered by force alone, and forgets references",
+       {Oracle::kDurability},
+       "drill_majorities_lost"},
+      {"M320",
+       "a file changes groups with an open append block, and only one group hears its seal",
+       {Oracle::kInvariants, Oracle::kLinearizability, Oracle::kDurability},
+       "transactions_decided"},
+      {"M321",
+       "a transaction does not lock the rows that it makes, and a later outcome overtakes its own",
+       {Oracle::kInvariants},
+       "transactions_decided"},
   };
 }
 

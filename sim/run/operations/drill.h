@@ -13,6 +13,8 @@ namespace dogfs::sim {
 RunResult run_maintenance_drill(uint64_t seed, bool secure, const RunOptions& options);
 // Restores all metadata servers from copies, and then takes one of the two ways out.
 RunResult run_rollback_drill(uint64_t seed, bool secure, const RunOptions& options);
+// Loses the majority of a partitioned cluster, and recovers it by force from two survivors.
+RunResult run_recovery_drill(uint64_t seed, bool secure, const RunOptions& options);
 
 // Adds a drill to the run before it: the run passes if both do.
 void add_drill(RunResult& run, RunResult drill);

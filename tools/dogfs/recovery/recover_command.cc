@@ -1,38 +1,38 @@
 #include "tools/dogfs/recovery/recover_command.h"
 
 #include <filesystem>
+#include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
 #include "net/runtime.h"
-#include "nodes/metadata/forced_recovery.h"
+#include "nodes/metadata/groups/group_recovery.h"
 
 namespace dogfs::tool {
 namespace {
 
 struct RecoverRequest {
-  std::string directory;
+  std::vector<std::string> directories;
   bool unsafe = false;
   bool dry_run = false;
 };
 
-Task<> perform(Env& env, bool write, Result<nodes::Survivor>& result) {
-  result = write ? co_await nodes::recover_from(env) : co_await nodes::inspect_survivor(env);
-}
+Task<> perform(Task<Result<void>> work, Result<void>& result) { result = co_await std::move(work); }
 
-Result<nodes::Survivor> run_on(const RecoverRequest& request) {
+Result<void> work_in(const std::string& directory, const nodes::DirectoryWork& work) {
   // A directory that is missing would be made.
-  if (!std::filesystem::is_directory(request.directory))
-    return fail(Code::kNotFound, "{} is not a directory", request.directory);
+  if (!std::filesystem::is_directory(directory))
+    return fail(Code::kNotFound, "{} is not a directory", directory);
   net::Runtime::Options options;
   options.process.name = "recover";
-  options.process.data_directory = request.directory;
+  options.process.data_directory = directory;
   TRY(runtime, net::Runtime::make(std::move(options)));
-  Result<nodes::Survivor> result = fail(Code::kUnknown, "stopped before it was done");
-  runtime->run(perform(runtime->env(), request.unsafe && !request.dry_run, result));
+  Result<void> result = fail(Code::kUnknown, "stopped before it was done");
+  runtime->run(perform(work(runtime->env()), result));
   return result;
 }
 
@@ -42,11 +42,13 @@ void recover(Output& output, const RecoverRequest& request) {
         {Code::kInvalid,
          "this gives up whatever only the lost servers hold. See what that is with --dry-run, and "
          "do it with --unsafe"});
-  const auto survivor = run_on(request);
-  if (!survivor) return output.error(survivor.error().in(request.directory));
-  const std::vector<std::string> plan = nodes::describe(*survivor);
-  output.object({{"plan", plan}, {"dry_run", request.dry_run}, {"done", !request.dry_run}});
-  for (const auto& line : plan) output.line(line);
+  std::vector<nodes::SurvivingDirectory> directories;
+  for (const std::string& directory : request.directories)
+    directories.push_back({directory, std::bind_front(work_in, directory)});
+  const auto plan = nodes::recover_cluster(directories, request.dry_run);
+  if (!plan) return output.error(plan.error());
+  output.object({{"plan", *plan}, {"dry_run", request.dry_run}, {"done", !request.dry_run}});
+  for (const auto& line : *plan) output.line(line);
   output.line(request.dry_run ? "nothing was done: --dry-run" : "done");
 }
 
@@ -54,12 +56,13 @@ void recover(Output& output, const RecoverRequest& request) {
 
 void add_recover_command(CLI::App& admin, Output& output) {
   CLI::App& command = *admin.add_subcommand(
-      "recover", "Start the metadata again from one survivor, when a majority is lost for good");
+      "recover", "Start the metadata again from its survivors, when a majority is lost for good");
   const auto request = std::make_shared<RecoverRequest>();
   output.add_json_option(command);
   command
-      .add_option("DIRECTORY", request->directory,
-                  "Data directory of the surviving metadata server, which must not run")
+      .add_option("DIRECTORY", request->directories,
+                  "Data directory of the surviving metadata server, which must not run; in a "
+                  "partitioned cluster, those of all survivors")
       ->required();
   command.add_flag("--unsafe", request->unsafe, "Do it, whatever is lost");
   command.add_flag("--dry-run", request->dry_run, "Show what would be done, and do nothing");

@@ -130,7 +130,7 @@ Response GroupsFixture::run(GroupId group, Command command) {
   response = apply(group, command);
   REQUIRE_MESSAGE(answer_of_kind<Unfinished>(response) == nullptr,
                   "the decision needs more than its rehearsal");
-  end(transaction.id);
+  if (!delays_outcomes) end(transaction.id);
   return response;
 }
 
@@ -143,6 +143,7 @@ void GroupsFixture::lock_until_unhindered(Transaction& transaction, const Attemp
     REQUIRE(round < kLockRoundsMax);
     REQUIRE_FALSE(hindrance->locked);
     REQUIRE_FALSE(hindrance->wants.empty());
+    ++lock_rounds;
     lock(transaction, hindrance->wants);
   }
 }

@@ -35,6 +35,12 @@ class GroupsFixture {
   Response apply(GroupId group, const Command& command);
   Response step(GroupId group, const GroupStep& step);
 
+  // Goes on as the client of `other`, whose groups these are.
+  void continue_behind(const GroupsFixture& other) {
+    client = other.client;
+    request_ = other.request_;
+  }
+
   StateMachine joined() const;
   void check() const;
 
@@ -42,11 +48,13 @@ class GroupsFixture {
   ClientId client;
   WallTime wall{1};
   GroupId first_asked;
+  bool delays_outcomes = false;  // the participants of a command stay locked
   GroupId last_asked;
   // The latest transaction that wrote to other groups, and how many did.
   TransactionId last_transaction;
   std::vector<Outcome> last_outcomes;
   uint64_t joint_writes = 0;
+  uint64_t lock_rounds = 0;
 
  private:
   using Attempt = std::function<std::optional<Hindrance>()>;

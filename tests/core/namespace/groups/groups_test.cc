@@ -103,6 +103,26 @@ TEST_CASE("a shared lock stops writers, and an exclusive lock stops readers, too
   fs.check();
 }
 
+TEST_CASE("no transaction gets the copy of a new row before the outcome that makes it") {
+  TwoGroups fs;
+  REQUIRE(fs.ask(MakeDirectory{.path = "/.users"}));
+  fs.delays_outcomes = true;
+  std::string row;
+  SUBCASE("a file") {
+    REQUIRE(fs.ask(PutInline{.path = "/.users/ada", .content = "bytes"}));
+    const auto file = fs.groups.at(fs.last_asked).stat("/.users/ada").value();
+    row = key::file({file.home, file.id});
+  }
+  SUBCASE("a directory") {
+    REQUIRE(fs.ask(MakeDirectory{.path = "/shared"}));
+    row = key::directory(fs.groups.at(fs.last_asked).stat("/shared")->id);
+  }
+  const GroupId participant = fs.last_asked == kRootGroup ? fs.upper : kRootGroup;
+  REQUIRE_FALSE(fs.tables(participant).rows().find(row));
+  CHECK(met_a_lock(
+      fs.lock_rows(participant, kAnotherTransaction, {.exclusive = {{KeyInterval::of(row)}}})));
+}
+
 TEST_CASE("a late copy of a request for locks does not get an outcome installed twice") {
   TwoGroups fs;
   const std::string from = fs.file_in.at(kRootGroup);
@@ -198,6 +218,23 @@ TEST_CASE("a command with a damaged transaction is refused") {
   }
   CHECK(fs.read(StatQuery{path}).has_value());
   fs.check();
+}
+
+TEST_CASE("the rounds of a listing do not grow with the levels of a key") {
+  const auto rounds_for = [](size_t levels) {
+    GroupsFixture fs;
+    fs.split(kRootGroup);
+    REQUIRE(fs.ask(CreateBucket{.name = "deep", .labels = {}}));
+    for (char top = 'a'; top < 'i'; ++top) {
+      std::string path = fmt::format("/deep/{}", top);
+      for (size_t i = 0; i < levels; ++i) path += "/d";
+      REQUIRE(fs.ask(MakeDirectory{.path = path, .parents = true}));
+    }
+    fs.lock_rounds = 0;
+    REQUIRE(fs.read(ObjectsQuery{.bucket = {.name = "deep"}, .range = {}}));
+    return fs.lock_rounds;
+  };
+  CHECK_EQ(rounds_for(100), rounds_for(10));
 }
 
 TEST_CASE("after a split no group orders the shards of the other half deleted") {

@@ -1,0 +1,255 @@
+#include "nodes/metadata/groups/group_recovery.h"
+
+#include <algorithm>
+#include <tuple>
+
+#include "core/base/limits.h"
+#include "core/env/disk.h"
+#include "core/namespace/groups/recovery/reunion.h"
+#include "core/proto/namespace_codec.h"
+#include "core/raft/log.h"
+#include "core/raft/record.h"
+#include "nodes/data_directory.h"
+#include "nodes/metadata/forced_recovery.h"
+#include "nodes/metadata/snapshot_pieces.h"
+#include "nodes/metadata/stored_log.h"
+
+namespace dogfs::nodes {
+namespace {
+
+struct SurvivingServer {
+  const SurvivingDirectory* directory = nullptr;
+  chunk::StoreIdentity identity;
+  StoredLogs logs;
+
+  raft::Member self() const { return {identity.node, identity.store}; }
+  wal::SnapshotPlace snapshots_of(GroupId group) const {
+    return {kSnapshotDirectory, identity.cluster, identity.store, group};
+  }
+  Result<void> run(const DirectoryWork& work) const {
+    const auto done = directory->run(work);
+    return done ? done : fail(done.error().in(directory->name));
+  }
+};
+
+struct SurvivingGroup {
+  const SurvivingServer* best = nullptr;
+  raft::LogPosition last;  // of the best log
+  std::vector<const SurvivingServer*> members;
+  // Above all that any survivor has, whether it is a member or not.
+  raft::SnapshotMeta beginning;
+};
+
+using SurvivingGroups = std::map<GroupId, SurvivingGroup>;
+using GroupStates = std::map<GroupId, metadata::StateMachine>;
+
+Task<Result<void>> read_server(Env& env, SurvivingServer& server) {
+  CO_TRY(survivor, co_await inspect_survivor(env));
+  server.identity = {survivor.cluster, survivor.self.node, survivor.self.store};
+  CO_TRY(logs, co_await read_stored_logs(env, server.identity));
+  server.logs = std::move(logs);
+  co_return Result<void>();
+}
+
+Result<std::vector<SurvivingServer>> read_servers(
+    const std::vector<SurvivingDirectory>& directories) {
+  std::vector<SurvivingServer> servers;
+  for (const SurvivingDirectory& directory : directories) {
+    SurvivingServer server{.directory = &directory, .identity = {}, .logs = {}};
+    TRY_VOID(server.run([&server](Env& env) { return read_server(env, server); }));
+    for (const SurvivingServer& other : servers) {
+      if (other.identity.cluster != server.identity.cluster)
+        return fail(Code::kInvalid, "{} and {} belong to different clusters; name those of one",
+                    other.directory->name, directory.name);
+      if (other.identity.node == server.identity.node)
+        return fail(Code::kInvalid, "{} and {} both belong to node {}; name only the newer one",
+                    other.directory->name, directory.name, server.identity.node);
+    }
+    servers.push_back(std::move(server));
+  }
+  std::ranges::sort(servers, {}, &SurvivingServer::self);
+  return servers;
+}
+
+// A server that a group has left may keep a state of long ago, which must not come back.
+SurvivingGroups find_groups(const std::vector<SurvivingServer>& servers) {
+  SurvivingGroups groups;
+  for (const SurvivingServer& server : servers) {
+    for (const auto& [id, recovered] : server.logs) {
+      const raft::Log log{raft::Recovered(recovered)};
+      const raft::LogPosition last = log.last();
+      SurvivingGroup& group = groups[id];
+      raft::LogPosition& next = group.beginning.last;
+      next.term = std::max(next.term, recovered.hard_state.term.next());
+      next.index = std::max(next.index, last.index.next());
+      if (!last.index || !log.configuration().contains(server.self())) continue;
+      group.members.push_back(&server);
+      if (std::tie(last.term, last.index) <= std::tie(group.last.term, group.last.index)) continue;
+      group.best = &server;
+      group.last = last;
+    }
+  }
+  return groups;
+}
+
+Result<metadata::StateMachine> state_in(const metadata::Snapshot& snapshot) {
+  metadata::StateMachine machine;
+  auto restore = machine.begin_restore();
+  std::string position;
+  while (const auto piece = snapshot.next_piece(position, limits::kSnapshotChunkBytes))
+    TRY_VOID(restore.add(*piece));
+  TRY_VOID(restore.finish());
+  return machine;
+}
+
+// A group that has split off, and of which no survivor has a log yet, begins as the split left it.
+Result<void> take_child(SurvivingGroups& groups, GroupStates& states, GroupId parent,
+                        const raft::Entry& entry) {
+  metadata::StateMachine& machine = states.at(parent);
+  const auto rows = machine.take_split();
+  if (!rows) return {};
+  const GroupId id = machine.tables().group().unconfirmed;
+  SurvivingGroup& child = groups[id];
+  if (child.best != nullptr) return {};
+  const bool has_left = std::ranges::any_of(groups.at(parent).members, [id](const auto* server) {
+    const auto log = server->logs.find(id);
+    return log != server->logs.end() && log->second.snapshot.last.index;
+  });
+  if (has_left) return {};
+  TRY(state, state_in(*rows));
+  states[id] = std::move(state);
+  child.last = entry.position();
+  child.members = groups.at(parent).members;
+  raft::LogPosition& next = child.beginning.last;
+  next.term = std::max(next.term, entry.term.next());
+  next.index = std::max(next.index, entry.index.next());
+  return {};
+}
+
+Task<Result<void>> load_group(Env& env, SurvivingGroups& groups, GroupStates& states, GroupId id) {
+  const SurvivingServer& server = *groups.at(id).best;
+  const raft::Recovered& log = server.logs.at(id);
+  metadata::StateMachine& machine = states[id];
+  if (const LogIndex index = log.snapshot.last.index) {
+    CO_TRY(file, co_await wal::SnapshotFile::open(env, server.snapshots_of(id), index));
+    auto restore = machine.begin_restore();
+    CO_TRY_VOID(co_await read_pieces(*file, [&restore](auto piece) { return restore.add(piece); }));
+    CO_TRY_VOID(restore.finish());
+  }
+  for (const raft::Entry& entry : log.entries) {
+    if (entry.kind != raft::EntryKind::kNormal) continue;
+    CO_TRY(command, proto::decode_command(entry.payload.text()));
+    std::ignore = machine.apply(entry.index, command);
+    CO_TRY_VOID(take_child(groups, states, id, entry));
+  }
+  co_return Result<void>();
+}
+
+Result<GroupStates> load_groups(SurvivingGroups& groups) {
+  GroupStates states;
+  for (const auto& [id, group] : groups)  // a child has a higher id, and so is visited later
+    if (group.best != nullptr)
+      TRY_VOID(group.best->run([&, id](Env& env) { return load_group(env, groups, states, id); }));
+  std::erase_if(groups, [&states](const auto& group) { return !states.contains(group.first); });
+  for (auto& [id, group] : groups)
+    for (const SurvivingServer* member : group.members)
+      group.beginning.configuration.voters.push_back(member->self());
+  return states;
+}
+
+Task<Result<void>> mark_directory(Env& env) {
+  CO_TRY_VOID(co_await env.disk().open(kRecoveringFile, OpenMode::kAlways));
+  co_return co_await env.disk().sync_directory("");
+}
+
+Task<Result<void>> unmark_directory(Env& env) {
+  CO_TRY_VOID(co_await env.disk().remove(kRecoveringFile));
+  co_return co_await env.disk().sync_directory("");
+}
+
+Task<Result<void>> write_state(Env& env, wal::SnapshotPlace place, raft::SnapshotMeta meta,
+                               metadata::Snapshot state) {
+  CO_TRY(writer, co_await wal::SnapshotWriter::begin(env, std::move(place), meta.last.index,
+                                                     raft::encode_snapshot_meta(meta)));
+  std::string position;
+  while (const auto piece = state.next_piece(position, limits::kSnapshotChunkBytes))
+    CO_TRY_VOID(co_await writer->append(framed_piece(*piece)));
+  co_return co_await writer->publish();
+}
+
+Task<Result<void>> write_groups(Env& env, SurvivingServer& server, SurvivingGroups& groups,
+                                GroupStates& states) {
+  std::map<GroupId, raft::PersistRequest> records;
+  for (const auto& [id, group] : groups) {
+    if (std::ranges::count(group.members, &server) == 0) continue;
+    CO_TRY_VOID(co_await write_state(env, server.snapshots_of(id), group.beginning,
+                                     states.at(id).freeze()));
+    records[id] = {.hard_state = raft::HardState{group.beginning.last.term, {}},
+                   .snapshot = group.beginning};
+  }
+  co_return co_await begin_anew(env, server.identity, std::move(records));
+}
+
+std::vector<std::string> describe_groups(const SurvivingGroups& groups,
+                                         std::vector<std::string> changes) {
+  std::vector<std::string> lines;
+  for (const auto& [id, group] : groups) {
+    std::vector<NodeId> voters;
+    voters.reserve(group.members.size());
+    for (const SurvivingServer* member : group.members) voters.push_back(member->identity.node);
+    lines.push_back(fmt::format("group {} goes on from entry {} of term {}, on node {}", id,
+                                group.last.index, group.last.term, fmt::join(voters, ", ")));
+  }
+  lines.emplace_back("lost: whatever a group acknowledged after that entry");
+  if (changes.empty()) lines.emplace_back("the groups agree with each other");
+  std::ranges::move(changes, std::back_inserter(lines));
+  lines.emplace_back(
+      "given up, and never to be started again with their directories: all other metadata servers");
+  lines.emplace_back("then: start the survivors, and let others join with empty directories");
+  return lines;
+}
+
+Result<std::vector<std::string>> recover_one_group(const SurvivingServer& server, bool dry_run) {
+  Survivor survivor;
+  TRY_VOID(server.run([&](Env& env) {
+    return [](Task<Result<Survivor>> task, Survivor& out) -> Task<Result<void>> {
+      CO_TRY(found, co_await std::move(task));
+      out = std::move(found);
+      co_return Result<void>();
+    }(dry_run ? inspect_survivor(env) : recover_from(env), survivor);
+  }));
+  return describe(survivor);
+}
+
+}  // namespace
+
+Result<std::vector<std::string>> recover_cluster(const std::vector<SurvivingDirectory>& directories,
+                                                 bool dry_run) {
+  TRY(servers, read_servers(directories));
+  SurvivingGroups groups = find_groups(servers);
+  TRY(states, load_groups(groups));
+  if (states.empty() || (states.size() == 1 && !states.begin()->second.tables().partitioned())) {
+    if (servers.size() == 1) return recover_one_group(servers.front(), dry_run);
+    return fail(Code::kInvalid,
+                "the cluster has one metadata group; name only the directory with the latest log, "
+                "which --dry-run shows for each");
+  }
+  auto reunion = metadata::reunite(states);
+  if (!reunion)
+    return fail(reunion.error().code,
+                "{}. Nothing was changed. Name the directories of all metadata servers that are "
+                "left, or import the last export into a new cluster",
+                reunion.error().message);
+  for (auto& [id, tables] : reunion->groups)
+    states.at(id) = {std::move(tables), groups.at(id).beginning.last.index};
+  std::vector<std::string> lines = describe_groups(groups, std::move(reunion->changes));
+  if (dry_run) return lines;
+
+  for (const SurvivingServer& server : servers) TRY_VOID(server.run(mark_directory));
+  for (SurvivingServer& server : servers)
+    TRY_VOID(server.run([&](Env& env) { return write_groups(env, server, groups, states); }));
+  for (const SurvivingServer& server : servers) TRY_VOID(server.run(unmark_directory));
+  return lines;
+}
+
+}  // namespace dogfs::nodes

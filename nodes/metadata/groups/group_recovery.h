@@ -1,0 +1,33 @@
+#pragma once
+// Forced recovery of a partitioned cluster, on the data directories of all metadata servers that
+// are left. None of them may run. Each group goes on from its best log; the groups are made to
+// agree (core/namespace/groups/recovery); and the survivors that held a group become its voters.
+//
+// It may be cut off anywhere and run again. Until it has ended, no server starts on a directory
+// that it has begun to change.
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "core/base/error.h"
+#include "core/env/env.h"
+
+namespace dogfs::nodes {
+
+using DirectoryWork = std::function<Task<Result<void>>(Env&)>;
+
+struct SurvivingDirectory {
+  std::string name;  // for messages
+  // Runs the work to its end, on an Env whose disk is this directory.
+  std::function<Result<void>(const DirectoryWork&)> run;
+};
+
+// Recovers a cluster of one group (../forced_recovery.h) or of several, and returns what was lost
+// and done, in lines for a person. With `dry_run` nothing is written. Errors as of
+// inspect_survivor(); kPrecondition: no survivor holds some group; kInvalid: the directories are
+// not of different servers of one cluster.
+Result<std::vector<std::string>> recover_cluster(const std::vector<SurvivingDirectory>& directories,
+                                                 bool dry_run);
+
+}  // namespace dogfs::nodes
