@@ -140,6 +140,8 @@ Instant Fabric::arrival(const Process& from, const Process& to, size_t bytes) {
   constexpr uint64_t kStep = 10'000;
   Duration latency = options_.latency_min + Duration(random_.below(spread / kStep + 1) * kStep);
   latency += Duration(bytes * 1'000'000'000 / options_.bytes_per_second);
+  if (Processor* sender = from.processor()) sender->sent(bytes);
+  if (Processor* receiver = to.processor()) receiver->received(bytes);
   const Link& used = link(from, to);
   if (used.extra > Duration(0)) ++counts_.pieces_slowed;
   return world_.now() + latency + used.extra;

@@ -154,8 +154,12 @@ void Process::resume() {
     host_.world().schedule(host_.world().now(), *this, op);
 }
 
+void Process::model_processor(ProcessorCosts costs) {
+  processor_ = std::make_unique<Processor>(host_.world(), *this, costs);
+}
+
 bool Process::holds_back(OperationRef op) {
-  if (!paused_) return false;
+  if (!paused_) return processor_ != nullptr && processor_->holds_back(op);
   held_back_.push_back(op);
   return true;
 }

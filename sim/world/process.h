@@ -15,6 +15,7 @@
 #include "core/env/env.h"
 #include "core/env/executor.h"
 #include "core/env/network.h"
+#include "sim/world/processor.h"
 #include "sim/world/world.h"
 
 namespace dogfs::sim {
@@ -41,6 +42,9 @@ class Process final : public Operations, public World::Owner, private ExecutorTa
   void pause();
   void resume();
   bool paused() const { return paused_; }
+  // From now on the work of this process takes time. Null before.
+  void model_processor(ProcessorCosts costs);
+  Processor* processor() const { return processor_.get(); }
 
   // World::Owner
   Operations& operations() override { return *this; }
@@ -67,6 +71,7 @@ class Process final : public Operations, public World::Owner, private ExecutorTa
   bool ended_ = false;
   bool paused_ = false;
   std::deque<OperationRef> held_back_;
+  std::unique_ptr<Processor> processor_;
   std::unique_ptr<LocalClock> clock_;
   std::unique_ptr<ModelledCompute> compute_;
   std::unique_ptr<TraceLog> log_;

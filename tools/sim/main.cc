@@ -3,6 +3,7 @@
 #include <string_view>
 
 #include "tools/dogfs/cli/program.h"
+#include "tools/sim/scale_command.h"
 #include "tools/sim/sim_commands.h"
 #include "tools/sim/zone_loss_command.h"
 #include "tools/staging/run_command.h"
@@ -12,6 +13,7 @@ namespace {
 void add_commands(CLI::App& app, dogfs::tool::Output& output) {
   dogfs::tool::add_sim_commands(app, output);
   dogfs::tool::add_zone_loss_command(app, output);
+  dogfs::tool::add_scale_command(app, output);
 }
 
 }  // namespace

@@ -194,6 +194,7 @@ const std::vector<CommandGroup> kCommandGroups{
                       "dogfs sim run scenarios/power-loss-of-every-machine.json --seeds 1..2"},
     {"dogfs sim replay", "dogfs sim replay --seed 3"},
     {"dogfs sim mutants", "dogfs sim mutants --only M1,M5"},
+    {"dogfs sim scale", "dogfs sim scale --servers 12", "benchmarks.md"},
     {"dogfs sim zone-loss", "dogfs sim zone-loss --servers 30 --blocks 100000", "benchmarks.md"}}},
   {"Files and objects", "benchmarks.md", {
     {"dogfs bench data", "dogfs bench data --parts large --size 256MiB --rounds 1"},
