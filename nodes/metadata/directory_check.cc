@@ -35,7 +35,7 @@ Task<Result<void>> check_complete(Env& env, std::string place) {
   const bool identity = has_name(top, "identity");
   if (has_name(top, kRecoveringFile))
     co_return fail(Code::kPrecondition,
-                   "a forced recovery of {} was cut off. Nothing was changed. Run dogfs admin "
+                   "a forced recovery of {} was cut off. Run dogfs admin "
                    "recover again, with the same directories",
                    place);
   CO_TRY(log, co_await has_file(env, kWalDirectory, "wal-"));

@@ -240,33 +240,61 @@ class Partitioned(GroupsCase):
 
 
 class Recovery(GroupsCase):
-    def test_two_survivors_of_five_bring_all_groups_back(self) -> None:
-        cluster = self.cluster = LocalCluster()
-        self.addCleanup(cluster.close)
-        cluster.up("--secure", "--meta", 5, *SMALL[2:])
-        cluster.dogfs("admin", "groups", "split", "--into", 3)
-        second = self.groups()[1]["group"]
-        cluster.dogfs("admin", "groups", "move", second, *METADATA[1:4])
-        (cluster.place / "tree").mkdir()
-        for size, name in enumerate(NAMES):
-            (cluster.place / "tree" / name).write_bytes(noise(500 * size))
-        cluster.dogfs("put", "-r", "tree", "/tree")
+    def setUp(self) -> None:
+        self.cluster = LocalCluster()
+        self.addCleanup(self.cluster.close)
+        self.cluster.up("--secure", "--meta", 5, *SMALL[2:], "--groups", 2)
+        self.second = self.groups()[1]["group"]
+        self.data = [self.cluster.directory / server / "data" for server in METADATA]
+        self.files = {name: noise(500 * size) for size, name in enumerate(NAMES)}
+        (self.cluster.place / "tree").mkdir()
+        for name, content in self.files.items():
+            (self.cluster.place / "tree" / name).write_bytes(content)
+
+    def kill(self, servers: list[str]) -> None:
         time.sleep(1)  # until every member has the last entries
-        data = [cluster.directory / server / "data" for server in METADATA]
-        self.assert_fails(REFUSED, "is in use", "admin", "recover", *data[:2], "--unsafe")
-        for server in METADATA:
-            cluster.dogfs("cluster", "kill", server)
-        for lost in data[2:]:
-            shutil.rmtree(lost)
-        self.assert_fails(IN_THE_WAY, str(second), "admin", "recover", data[0], "--unsafe")
-        self.assertIn(b"the groups agree", cluster.dogfs("admin", "recover", *data[:2], "--unsafe"))
-        cluster.up()
-        cluster.dogfs("status", "--wait", "healthy", "--timeout", "60s")
-        cluster.dogfs("get", "-r", "/tree", "copy")
-        self.assertEqual({path.name: path.read_bytes() for path in cluster.place.glob("copy/*")},
-                         {name: noise(500 * size) for size, name in enumerate(NAMES)})
-        cluster.dogfs("put", "-r", "tree", "/again")
+        for server in servers:
+            self.cluster.dogfs("cluster", "kill", server)
+
+    def recover_first_two(self) -> bytes:
+        """The other servers join with empty directories, and all files are there."""
+        said = self.cluster.dogfs("admin", "recover", *self.data[:2], "--unsafe")
+        for number, lost in enumerate(self.data[2:]):
+            lost.rename(self.cluster.place / f"given-up-{number}")
+        self.cluster.up()
+        self.cluster.dogfs("status", "--wait", "healthy", "--timeout", "60s")
+        self.cluster.dogfs("get", "-r", "/tree", "copy")
+        self.assertEqual({path.name: path.read_bytes()
+                          for path in self.cluster.place.glob("copy/*")}, self.files)
+        return said
+
+    def test_two_survivors_of_five_bring_all_groups_back(self) -> None:
+        self.cluster.dogfs("admin", "groups", "move", self.second, *METADATA[1:4])
+        self.cluster.dogfs("put", "-r", "tree", "/tree")
+        self.assert_fails(REFUSED, "is in use", "admin", "recover", *self.data[:2], "--unsafe")
+        self.kill(METADATA)
+        self.assert_fails(IN_THE_WAY, str(self.second), "admin", "recover", self.data[0],
+                          "--unsafe")
+        self.assertIn(b"the groups agree", self.recover_first_two())
+        self.cluster.dogfs("put", "-r", "tree", "/again")
         eventually(lambda: all(len(row["members"]) >= 3 for row in self.groups()), "new members")
+        self.kill(METADATA)
+        self.assert_fails(IN_THE_WAY, "Leave given-up-0 out", "admin", "recover", self.data[0],
+                          "given-up-0", "--unsafe")
+
+    def test_the_log_of_a_former_member_beats_that_of_a_member_who_stopped_early(self) -> None:
+        self.kill(METADATA[:1])
+        self.cluster.dogfs("put", "-r", "tree", "/tree")
+        self.cluster.dogfs("admin", "groups", "move", self.second, *METADATA[2:])
+        self.kill(METADATA[1:])
+        self.assertIn(b"may have gone on elsewhere", self.recover_first_two())
+
+    def test_a_damaged_snapshot_gives_way_to_a_sound_copy(self) -> None:
+        self.cluster.dogfs("put", "-r", "tree", "/tree")
+        self.kill(METADATA)
+        for snapshot in self.data[0].glob(f"snapshots/snapshot-{self.second:08x}-*"):
+            snapshot.write_bytes(snapshot.read_bytes()[:-1])
+        self.assertIn(b"a copy is left out", self.recover_first_two())
 
 
 class Up(GroupsCase):

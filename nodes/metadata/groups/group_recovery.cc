@@ -21,7 +21,9 @@ struct SurvivingServer {
   const SurvivingDirectory* directory = nullptr;
   chunk::StoreIdentity identity;
   StoredLogs logs;
+  bool is_marked = false;  // by a recovery that was cut off
 
+  raft::Log log_of(GroupId group) const { return raft::Log(raft::Recovered(logs.at(group))); }
   raft::Member self() const { return {identity.node, identity.store}; }
   wal::SnapshotPlace snapshots_of(GroupId group) const {
     return {kSnapshotDirectory, identity.cluster, identity.store, group};
@@ -33,9 +35,10 @@ struct SurvivingServer {
 };
 
 struct SurvivingGroup {
-  const SurvivingServer* best = nullptr;
-  raft::LogPosition last;  // of the best log
+  std::vector<const SurvivingServer*> holders;  // of a log, the best first; a member or not
   std::vector<const SurvivingServer*> members;
+  raft::LogPosition last;  // of the log that it goes on from
+  std::vector<std::string> warnings;
   // Above all that any survivor has, whether it is a member or not.
   raft::SnapshotMeta beginning;
 };
@@ -48,6 +51,8 @@ Task<Result<void>> read_server(Env& env, SurvivingServer& server) {
   server.identity = {survivor.cluster, survivor.self.node, survivor.self.store};
   CO_TRY(logs, co_await read_stored_logs(env, server.identity));
   server.logs = std::move(logs);
+  CO_TRY(files, co_await env.disk().list(""));
+  server.is_marked = std::ranges::count(files, kRecoveringFile, &DirectoryEntry::name) > 0;
   co_return Result<void>();
 }
 
@@ -71,23 +76,28 @@ Result<std::vector<SurvivingServer>> read_servers(
   return servers;
 }
 
-// A server that a group has left may keep a state of long ago, which must not come back.
+// A server that a group has left may keep a state of long ago. That state is used only if it is
+// newer than that of a survivor who still takes itself for a member.
 SurvivingGroups find_groups(const std::vector<SurvivingServer>& servers) {
   SurvivingGroups groups;
   for (const SurvivingServer& server : servers) {
     for (const auto& [id, recovered] : server.logs) {
-      const raft::Log log{raft::Recovered(recovered)};
-      const raft::LogPosition last = log.last();
+      const raft::Log log = server.log_of(id);
       SurvivingGroup& group = groups[id];
       raft::LogPosition& next = group.beginning.last;
       next.term = std::max(next.term, recovered.hard_state.term.next());
-      next.index = std::max(next.index, last.index.next());
-      if (!last.index || !log.configuration().contains(server.self())) continue;
-      group.members.push_back(&server);
-      if (std::tie(last.term, last.index) <= std::tie(group.last.term, group.last.index)) continue;
-      group.best = &server;
-      group.last = last;
+      next.index = std::max(next.index, log.last().index.next());
+      if (!log.last().index) continue;
+      group.holders.push_back(&server);
+      if (log.configuration().contains(server.self())) group.members.push_back(&server);
     }
+  }
+  for (auto& [id, group] : groups) {
+    if (group.members.empty()) group.holders.clear();
+    std::ranges::sort(group.holders, std::greater(), [id](const SurvivingServer* server) {
+      const raft::LogPosition last = server->log_of(id).last();
+      return std::tuple(last.term, last.index, ~server->identity.node.value);
+    });
   }
   return groups;
 }
@@ -110,7 +120,7 @@ Result<void> take_child(SurvivingGroups& groups, GroupStates& states, GroupId pa
   if (!rows) return {};
   const GroupId id = machine.tables().group().unconfirmed;
   SurvivingGroup& child = groups[id];
-  if (child.best != nullptr) return {};
+  if (!child.holders.empty()) return {};
   const bool has_left = std::ranges::any_of(groups.at(parent).members, [id](const auto* server) {
     const auto log = server->logs.find(id);
     return log != server->logs.end() && log->second.snapshot.last.index;
@@ -126,10 +136,14 @@ Result<void> take_child(SurvivingGroups& groups, GroupStates& states, GroupId pa
   return {};
 }
 
-Task<Result<void>> load_group(Env& env, SurvivingGroups& groups, GroupStates& states, GroupId id) {
-  const SurvivingServer& server = *groups.at(id).best;
+bool is_damage(const Error& error) { return error.is(Code::kCorrupt) || error.is(Code::kNotFound); }
+
+using AfterEntry = std::function<Result<void>(const raft::Entry&)>;
+
+Task<Result<void>> replay(Env& env, const SurvivingServer* holder, GroupId id,
+                          metadata::StateMachine& machine, AfterEntry after_entry) {
+  const SurvivingServer& server = *holder;
   const raft::Recovered& log = server.logs.at(id);
-  metadata::StateMachine& machine = states[id];
   if (const LogIndex index = log.snapshot.last.index) {
     CO_TRY(file, co_await wal::SnapshotFile::open(env, server.snapshots_of(id), index));
     auto restore = machine.begin_restore();
@@ -140,16 +154,74 @@ Task<Result<void>> load_group(Env& env, SurvivingGroups& groups, GroupStates& st
     if (entry.kind != raft::EntryKind::kNormal) continue;
     CO_TRY(command, proto::decode_command(entry.payload.text()));
     std::ignore = machine.apply(entry.index, command);
-    CO_TRY_VOID(take_child(groups, states, id, entry));
+    CO_TRY_VOID(after_entry(entry));
   }
   co_return Result<void>();
+}
+
+// A damaged log gives way to the next best.
+Result<void> load_group(SurvivingGroups& groups, GroupStates& states, GroupId id) {
+  SurvivingGroup& group = groups.at(id);
+  const auto after_entry = [&](const raft::Entry& entry) {
+    return take_child(groups, states, id, entry);
+  };
+  for (const SurvivingServer* holder : group.holders) {
+    metadata::StateMachine& machine = states[id] = {};
+    const auto done =
+        holder->run([&](Env& env) { return replay(env, holder, id, machine, after_entry); });
+    if (!done && (holder == group.holders.back() || !is_damage(done.error()))) return done;
+    if (!done) {
+      group.warnings.push_back(fmt::format("a copy is left out: {}", done.error().message));
+      continue;
+    }
+    group.last = holder->log_of(id).last();
+    if (std::ranges::count(group.members, holder) == 0)
+      group.warnings.push_back(
+          fmt::format("it had left {} by then, and may have gone on elsewhere for long",
+                      holder->directory->name));
+    break;
+  }
+  return {};
+}
+
+// Each forced recovery raises it. Zero if the server has no sound state.
+Result<Incarnation> incarnation_in(const SurvivingServer& server) {
+  for (const auto& [id, log] : server.logs) {
+    metadata::StateMachine machine;
+    const auto drop_child = [&machine](const raft::Entry&) {
+      std::ignore = machine.take_split();
+      return Result<void>();
+    };
+    const auto done =
+        server.run([&, id](Env& env) { return replay(env, &server, id, machine, drop_child); });
+    if (!done && !is_damage(done.error())) return fail(done.error());
+    if (done) return machine.settings().incarnation;
+  }
+  return Incarnation();
+}
+
+// Terms and indexes do not compare across a recovery. One that was cut off has marked them all.
+Result<void> check_one_history(const std::vector<SurvivingServer>& servers) {
+  std::vector<std::pair<Incarnation, const SurvivingServer*>> all;
+  for (const SurvivingServer& server : servers) {
+    TRY(incarnation, incarnation_in(server));
+    all.emplace_back(incarnation, &server);
+  }
+  const auto [latest, current] =
+      std::ranges::max(all, {}, [](const auto& each) { return each.first; });
+  for (const auto& [incarnation, server] : all)
+    if (incarnation && incarnation < latest && !server->is_marked)
+      return fail(Code::kPrecondition,
+                  "{} is from before a recovery or an import that {} has seen, so their logs "
+                  "cannot be compared. Nothing was changed. Leave {} out",
+                  server->directory->name, current->directory->name, server->directory->name);
+  return {};
 }
 
 Result<GroupStates> load_groups(SurvivingGroups& groups) {
   GroupStates states;
   for (const auto& [id, group] : groups)  // a child has a higher id, and so is visited later
-    if (group.best != nullptr)
-      TRY_VOID(group.best->run([&, id](Env& env) { return load_group(env, groups, states, id); }));
+    TRY_VOID(load_group(groups, states, id));
   std::erase_if(groups, [&states](const auto& group) { return !states.contains(group.first); });
   for (auto& [id, group] : groups)
     for (const SurvivingServer* member : group.members)
@@ -199,6 +271,8 @@ std::vector<std::string> describe_groups(const SurvivingGroups& groups,
     for (const SurvivingServer* member : group.members) voters.push_back(member->identity.node);
     lines.push_back(fmt::format("group {} goes on from entry {} of term {}, on node {}", id,
                                 group.last.index, group.last.term, fmt::join(voters, ", ")));
+    for (const std::string& warning : group.warnings)
+      lines.push_back(fmt::format("group {}: {}", id, warning));
   }
   lines.emplace_back("lost: whatever a group acknowledged after that entry");
   if (changes.empty()) lines.emplace_back("the groups agree with each other");
@@ -224,16 +298,22 @@ Result<std::vector<std::string>> recover_one_group(const SurvivingServer& server
 }  // namespace
 
 Result<std::vector<std::string>> recover_cluster(const std::vector<SurvivingDirectory>& directories,
-                                                 bool dry_run) {
+                                                 bool dry_run,
+                                                 const BeforeWriting& before_writing) {
   TRY(servers, read_servers(directories));
   SurvivingGroups groups = find_groups(servers);
   TRY(states, load_groups(groups));
+  const bool repeats = std::ranges::any_of(servers, &SurvivingServer::is_marked);
   if (states.empty() || (states.size() == 1 && !states.begin()->second.tables().partitioned())) {
+    if (repeats)
+      return fail(Code::kPrecondition,
+                  "a recovery of several groups was cut off; name the same directories again");
     if (servers.size() == 1) return recover_one_group(servers.front(), dry_run);
     return fail(Code::kInvalid,
                 "the cluster has one metadata group; name only the directory with the latest log, "
                 "which --dry-run shows for each");
   }
+  TRY_VOID(check_one_history(servers));
   auto reunion = metadata::reunite(states);
   if (!reunion)
     return fail(reunion.error().code,
@@ -243,7 +323,9 @@ Result<std::vector<std::string>> recover_cluster(const std::vector<SurvivingDire
   for (auto& [id, tables] : reunion->groups)
     states.at(id) = {std::move(tables), groups.at(id).beginning.last.index};
   std::vector<std::string> lines = describe_groups(groups, std::move(reunion->changes));
+  if (repeats) lines.emplace_back("the run that was cut off may have made the changes it printed");
   if (dry_run) return lines;
+  if (before_writing) TRY_VOID(before_writing(lines));
 
   for (const SurvivingServer& server : servers) TRY_VOID(server.run(mark_directory));
   for (SurvivingServer& server : servers)

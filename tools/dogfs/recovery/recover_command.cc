@@ -1,13 +1,18 @@
 #include "tools/dogfs/recovery/recover_command.h"
 
+#include <cstdio>
 #include <filesystem>
 #include <functional>
 #include <memory>
 #include <string>
+#include <tuple>
+#include <utility>
 #include <vector>
 
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "net/runtime.h"
 #include "nodes/metadata/groups/group_recovery.h"
@@ -36,6 +41,16 @@ Result<void> work_in(const std::string& directory, const nodes::DirectoryWork& w
   return result;
 }
 
+// A server could not read the snapshots that another user has written.
+Result<void> check_owner(const std::string& directory) {
+  struct stat status{};
+  if (::stat(directory.c_str(), &status) != 0 || status.st_uid == ::geteuid()) return {};
+  return fail(Code::kPrecondition,
+              "{} belongs to the user with id {}. Nothing was changed. Run this command as that "
+              "user, as in: sudo -u dogfs dogfs admin recover",
+              directory, status.st_uid);
+}
+
 void recover(Output& output, const RecoverRequest& request) {
   if (!request.unsafe && !request.dry_run)
     return output.error(
@@ -45,10 +60,22 @@ void recover(Output& output, const RecoverRequest& request) {
   std::vector<nodes::SurvivingDirectory> directories;
   for (const std::string& directory : request.directories)
     directories.push_back({directory, std::bind_front(work_in, directory)});
-  const auto plan = nodes::recover_cluster(directories, request.dry_run);
+  // A run that is cut off has told its changes; the next run no longer finds them.
+  bool told = false;
+  const auto tell = [&](const std::vector<std::string>& lines) {
+    if (std::exchange(told, true)) return;
+    for (const auto& line : lines) output.line(line);
+    std::ignore = std::fflush(stdout);
+  };
+  const auto plan = nodes::recover_cluster(
+      directories, request.dry_run, [&](const std::vector<std::string>& lines) -> Result<void> {
+        for (const std::string& directory : request.directories) TRY_VOID(check_owner(directory));
+        tell(lines);
+        return {};
+      });
   if (!plan) return output.error(plan.error());
   output.object({{"plan", *plan}, {"dry_run", request.dry_run}, {"done", !request.dry_run}});
-  for (const auto& line : *plan) output.line(line);
+  tell(*plan);
   output.line(request.dry_run ? "nothing was done: --dry-run" : "done");
 }
 
