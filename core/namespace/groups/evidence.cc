@@ -21,7 +21,7 @@ class ClaimPlanner {
 
   void add(const Want& want) {
     if (want.kind == Want::Kind::kWrite) return exclusive_.push_back(want.keys);
-    if (want.kind == Want::Kind::kSum) return sums_.push_back(want.directory);
+    if (want.kind == Want::Kind::kSum) return take_sums(want.directory);
     if (want.kind == Want::Kind::kAll) return shared_.push_back(all_keys());
     const bool scans = want.kind == Want::Kind::kScan;
     rows_left_ = scans ? reach_.rows : kFewRows;
@@ -62,25 +62,37 @@ class ClaimPlanner {
     shared_.push_back(KeyInterval::of(target));
     bytes_ += 3 * target.size() + row->size();
     if (is_file && (levels == 0 || reach_.blocks)) take_blocks(*row);
-    if (is_file || levels == 0 || tables_.shared(entry.id) != nullptr) return;
-    sums_.push_back(entry.id);
+    if (is_file) return;
+    const bool in_page = levels > 0 && tables_.shared(entry.id) == nullptr;
+    if (!in_page && !reach_.chains) return;
+    if (levels > 0) sums_.push_back(entry.id);
     // A key of many levels is a chain of such directories, and would take a round for every few.
-    if (has_one_name(entry.id) && bytes_ < kBytesAheadMax) {
+    if (only_name(entry.id) && bytes_ < kBytesAheadMax) {
       rows_left_ += kChainRows;
       take_below(entry.id, levels);
       rows_left_ -= std::min(rows_left_, kChainRows - 1);
-    } else if (levels > 1 && rows_left_ > 0) {
+    } else if (in_page && levels > 1 && rows_left_ > 0) {
       take_below(entry.id, levels - 1);
     }
   }
 
-  bool has_one_name(InodeId directory) const {
+  void take_sums(InodeId directory) {
+    sums_.push_back(directory);
+    while (reach_.chains) {
+      const auto name = only_name(directory);
+      if (!name || name->kind != EntryKind::kDirectory) return;
+      sums_.push_back(directory = name->id);
+    }
+  }
+
+  // Of the names that this group holds.
+  std::optional<DentryRow> only_name(InodeId directory) const {
     const KeyInterval names = key::all_of(directory.value, Tag::kDentry);
-    size_t count = 0;
-    for (Cursor at = tables_.rows().seek(names.begin);
-         count < 2 && at.valid() && at.key() < names.end; at.next())
-      ++count;
-    return count == 1;
+    Cursor at = tables_.rows().seek(names.begin);
+    if (!at.valid() || at.key() >= names.end) return std::nullopt;
+    const DentryRow first = *decode_dentry(at.value(), directory);
+    at.next();
+    return at.valid() && at.key() < names.end ? std::nullopt : std::optional(first);
   }
 
   // A large directory must not use up the page: its keys may not be wanted at all.

@@ -59,7 +59,8 @@ struct Reach {
   uint32_t rows = 0;    // of a scan
   bool blocks = false;  // also the blocks of the files that a scan meets
   bool whole = false;   // the whole group is locked for reading, so further rows need no log entry
-  auto fields(this auto& self) { return std::tie(self.rows, self.blocks, self.whole); }
+  bool chains = false;  // every want follows directories with one name, whether shared or not
+  auto fields(this auto& self) { return std::tie(self.rows, self.blocks, self.whole, self.chains); }
 };
 
 KeyInterval all_keys();

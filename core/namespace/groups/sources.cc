@@ -22,11 +22,18 @@ void add_use(Use& sum, const Use& part) {
 }  // namespace
 
 Sources::Sources(const Tables& own, const std::vector<Evidence>& evidence) : own_(own) {
+  std::map<GroupId, Claim> claims;  // sorted once, at the end
+  const auto append = [](auto& all, const auto& more) {
+    all.insert(all.end(), more.begin(), more.end());
+  };
   for (const Evidence& told : evidence) {
     Participant& participant = participants_[told.slots.group()];
     participant.slots = told.slots;
     participant.since = told.since;
-    participant.claim.add(told.claim);
+    Claim& claim = claims[told.slots.group()];
+    append(claim.shared.intervals, told.claim.shared.intervals);
+    append(claim.exclusive.intervals, told.claim.exclusive.intervals);
+    append(claim.sums, told.claim.sums);
     for (const auto& [key, value] : told.rows) participant.rows.emplace(key, value);
     for (size_t i = 0; i < std::min(told.sums.size(), told.claim.sums.size()); ++i)
       participant.sums[told.claim.sums[i]] = told.sums[i];
@@ -34,6 +41,7 @@ Sources::Sources(const Tables& own, const std::vector<Evidence>& evidence) : own
     clock_ = std::max(clock_, told.clock);
     order_ = std::max(order_, told.order);
   }
+  for (const auto& [group, claim] : claims) participants_.at(group).claim.add(claim);
 }
 
 const Sources::Participant* Sources::participant_of(Slot slot) const {

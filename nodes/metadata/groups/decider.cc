@@ -23,6 +23,7 @@ constexpr Duration kConflictsPatience = 1500ms;
 constexpr Duration kParticipantLimit = 1200ms;
 constexpr Duration kLookAtDecisionsEvery = 200ms;
 constexpr int kRoundsMax = 4096;
+constexpr int kRoundsOfUsualPaths = 6;
 // Each costs a commit. A read that needs more locks whole groups, and their writers wait.
 constexpr int kRoundsOfRowLocks = 16;
 constexpr size_t kWantsKeptMax = 1024;
@@ -123,6 +124,7 @@ Task<Result<bool>> Decider::lock_all(Running& running, Plan& plan) {
     if (plan.wants.size() + wants.size() <= kWantsKeptMax)
       plan.wants.insert(plan.wants.end(), wants.begin(), wants.end());
     if (round % 4 == 3) plan.reach.rows = std::min(2 * plan.reach.rows, kScanRowsMax);
+    if (round == kRoundsOfUsualPaths) plan.reach.chains = true;
     if (round == kRoundsOfRowLocks && plan.only_reads) plan.reach.whole = true;
   }
   co_return fail(Code::kTooLarge, "the request needs too many rows of other metadata groups");

@@ -144,16 +144,18 @@ void GroupsFixture::lock_until_unhindered(Transaction& transaction, const Attemp
     REQUIRE_FALSE(hindrance->locked);
     REQUIRE_FALSE(hindrance->wants.empty());
     ++lock_rounds;
-    lock(transaction, hindrance->wants);
+    Reach reach = kShortReach;
+    reach.chains = round > 2;
+    lock(transaction, hindrance->wants, reach);
   }
 }
 
-void GroupsFixture::lock(Transaction& transaction, const std::vector<Want>& wants) {
+void GroupsFixture::lock(Transaction& transaction, const std::vector<Want>& wants, Reach reach) {
   for (auto& [group, machine] : groups) {
     const SlotRange slots = machine.tables().group().slots;
     const auto meets = [slots](const Want& want) { return want.slots.meets(slots); };
     if (group == transaction.id.decider || std::ranges::none_of(wants, meets)) continue;
-    const Claim claim = plan_claim(machine.tables(), wants, kShortReach);
+    const Claim claim = plan_claim(machine.tables(), wants, reach);
     require_step_done(step(group, LockRows{transaction.id, slots, claim}));
     const LogIndex since = machine.tables().locks().at(transaction.id).since;
     transaction.evidence.push_back(

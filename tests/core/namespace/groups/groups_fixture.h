@@ -62,7 +62,7 @@ class GroupsFixture {
   Response run(GroupId group, Command command);
   Transaction begin(GroupId decider);
   void lock_until_unhindered(Transaction& transaction, const Attempt& attempt);
-  void lock(Transaction& transaction, const std::vector<Want>& wants);
+  void lock(Transaction& transaction, const std::vector<Want>& wants, Reach reach);
   void end(const TransactionId& transaction);
   std::vector<const Tables*> all_tables() const;
 

@@ -237,6 +237,24 @@ TEST_CASE("the rounds of a listing do not grow with the levels of a key") {
   CHECK_EQ(rounds_for(100), rounds_for(10));
 }
 
+TEST_CASE("the rounds of a rename do not grow with the levels of its paths") {
+  const auto rounds_for = [](size_t levels) {
+    TwoGroups fs;
+    std::vector<std::string> paths;
+    for (auto [group, path] : fs.file_in) {
+      REQUIRE(fs.ask(Remove{.path = path}));
+      for (size_t i = 0; i < levels; ++i) path += "/d";
+      REQUIRE(fs.ask(MakeDirectory{.path = path, .parents = true}));
+      paths.push_back(path + "/file");
+    }
+    REQUIRE(fs.ask(PutInline{.path = paths[0], .content = "bytes"}));
+    fs.lock_rounds = 0;
+    REQUIRE(fs.ask(Rename{.from = paths[0], .to = paths[1]}));
+    return fs.lock_rounds;
+  };
+  CHECK_EQ(rounds_for(100), rounds_for(20));
+}
+
 TEST_CASE("after a split no group orders the shards of the other half deleted") {
   GroupsFixture fs;
   std::vector<PlacedBlock> blocks;
