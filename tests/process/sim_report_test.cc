@@ -1,4 +1,4 @@
-// What `dogfs sim` prints when a run fails.
+// What `dogfs sim` prints when a run fails, and of its scale.
 
 #include <string>
 
@@ -38,6 +38,19 @@ TEST_CASE("a failing simulation ends with what failed, and its replay marks the 
   CHECK(line.at("figures").contains("operations.done"));
   CHECK_EQ(line.at("violations").back().value("expectation", ""), "write_gap_max");
   CHECK_EQ(line.at("violations").back().value("limit", ""), "300ms");
+}
+
+TEST_CASE("on modelled processors, twice the metadata servers create nearly twice the files") {
+  const TemporaryDirectory scratch;
+  const Outcome ran = run(scratch, {"sim", "scale", "--servers", "6", "--json"});
+  REQUIRE_MESSAGE(ran.exit_code == 0, ran.out);
+  const auto lines = ran.lines();
+  REQUIRE_EQ(lines.size(), 2u);
+  CHECK_GT(lines[0].value("busiest_share", 0.0), 0.75);
+  CHECK_LT(lines[0].value("busiest_share", 0.0), 1.1);
+  CHECK_GT(lines[1].value("ratio", 0.0), 1.5);
+  CHECK_LT(lines[1].value("ratio", 0.0), 2.5);
+  CHECK_EQ(run(scratch, {"sim", "scale", "--servers", "3"}).exit_code, 2);
 }
 
 }  // namespace
