@@ -262,6 +262,16 @@ Task<Result<void>> write_groups(Env& env, SurvivingServer& server, SurvivingGrou
   co_return co_await begin_anew(env, server.identity, std::move(records));
 }
 
+// Every metadata server is a member of the root group.
+std::string given_up(const SurvivingGroup& root) {
+  std::string text;
+  const raft::Log log = root.holders.front()->log_of(kRootGroup);
+  for (const raft::Member& member : log.configuration().members())
+    if (std::ranges::count(root.members, member, &SurvivingServer::self) == 0)
+      text += fmt::format("node {} with store {:016x}, ", member.node, member.store.value);
+  return text + (text.empty() ? "" : "and ") + "any other metadata server";
+}
+
 std::vector<std::string> describe_groups(const SurvivingGroups& groups,
                                          std::vector<std::string> changes) {
   std::vector<std::string> lines;
@@ -277,8 +287,8 @@ std::vector<std::string> describe_groups(const SurvivingGroups& groups,
   lines.emplace_back("lost: whatever a group acknowledged after that entry");
   if (changes.empty()) lines.emplace_back("the groups agree with each other");
   std::ranges::move(changes, std::back_inserter(lines));
-  lines.emplace_back(
-      "given up, and never to be started again with their directories: all other metadata servers");
+  lines.push_back("given up, and never to be started again with their directories: " +
+                  given_up(groups.at(kRootGroup)));
   lines.emplace_back("then: start the survivors, and let others join with empty directories");
   return lines;
 }
