@@ -11,6 +11,7 @@
 #include <vector>
 
 #include <poll.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -57,6 +58,7 @@ class Worker {
       return nullptr;
     }
     if (pid == 0) {
+      ::prctl(PR_SET_PDEATHSIG, SIGKILL);  // a seed that never ends must not outlive the command
       ::close(ends[0]);
       for (const int other : others) ::close(other);
       ::dup2(ends[1], STDERR_FILENO);

@@ -85,7 +85,7 @@ Task<nodes::TrustOptions> Keyring::options_for(Env& env, Host& host, bool founds
   Server& server = servers_.at(host.name());
   const bool blank = host.mounted() && !has_file(server, "trust");
   // As the manual says, a member gets its first certificate without a token.
-  const bool is_member = server.role == trust::Role::kMetadata &&
+  const bool is_member = server.role == trust::Role::kMetadata && !server.exposed &&
                          security_ != Security::kRequired && has_file(server, "identity");
   const bool was_unmounted = std::exchange(server.unmounted, !host.mounted());
   const bool lost = host.disk_image().counts()[DiskFault::kLostDisk].took_effect > 0;
