@@ -80,6 +80,8 @@ void ExpiryJudge::note_signs(const CommittedCommand& committed, const Appended& 
   if (command.client) note(clients_[command.client]);
   if (const auto* opened = answer_as<metadata::ClientRegistered>(committed))
     note(clients_[opened->client]);
+  // The leader's own attempt to end a lease, which may meet a lock, says nothing of the writer.
+  if (std::holds_alternative<metadata::ExpireLease>(command.operation)) return;
   if (const auto file = upload_of(committed)) note(uploads_[*file]);
   // A start that is repeated begins nothing and names no upload.
   const auto* start = answer_as<metadata::UploadStarted>(committed);

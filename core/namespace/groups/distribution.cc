@@ -211,11 +211,13 @@ class Distributor {
       return keys_to_lock(change.former.key, change.now ? change.now : change.former.value);
     // Planted bug M321: new rows are not locked, and a later outcome overtakes their own.
     if (MUTANT("M321")) return {};
-    if (by_directory)
-      return {{key::all_of(id.value, Tag()).begin, key::all_of(last_like(id).value, Tag()).begin}};
+    if (by_directory) return {{keys_of(id), keys_of(last_like(id))}};
     const FileHandle file = file_in(key);
     return {{key::file(file), key::file({file.home, last_like(file.file)})}};
   }
+
+  // What all keys with this id begin with.
+  static std::string keys_of(InodeId id) { return key::directory(id).substr(0, sizeof(id.value)); }
 
   static InodeId last_like(InodeId id) {
     return InodeId(id.value | ((uint64_t{1} << (kIncarnationBits + kCounterBits)) - 1));

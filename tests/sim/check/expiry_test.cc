@@ -36,6 +36,18 @@ metadata::Operation end_lease() { return metadata::ExpireLease{kFile, Epoch(1)};
 metadata::Operation sign() { return metadata::MakeDirectory{.path = "/d"}; }
 metadata::Operation renewal() { return metadata::RenewLease{kFile, Epoch(1)}; }
 
+TEST_CASE("an attempt to end a lease is no sign of life, and a renewal behind it is") {
+  for (const uint64_t renewals : {0, 1}) {
+    Forged forged;
+    forged.elect(1, 0s);
+    forged.commit(1, 5s, end_lease());
+    forged.commands.back().response = metadata::Unfinished{.locked = true};
+    if (renewals > 0) forged.commit(1, 5s, renewal(), kClient);
+    forged.commit(1, 6s, end_lease());
+    CHECK_EQ(forged.breaches(), renewals);
+  }
+}
+
 TEST_CASE("a session that was silent for its time may be ended, not before") {
   for (const auto& [when, breaches] : {std::pair{12s, 0}, {11s, 1}}) {
     Forged forged;

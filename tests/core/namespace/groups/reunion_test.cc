@@ -1,6 +1,8 @@
 // Groups that stopped at different moments are made to agree.
 #include "core/namespace/groups/recovery/reunion.h"
 
+#include <span>
+
 #include "core/namespace/groups/join.h"
 #include "core/namespace/invariants.h"
 
