@@ -34,6 +34,11 @@ std::unexpected<Error> plain_put_refused(std::string_view path) {
               shown(path));
 }
 
+// The refusal has no code of its own, and released servers word it the same way.
+bool is_plain_put_refusal(const Error& error) {
+  return error.is(Code::kUnsupported) && error.message.contains("its bytes came unencrypted");
+}
+
 bool is_for_encrypted_directory(const Tables& tables, const PutInline& put) {
   if (put.object) {
     const ObjectName& name = put.object->name;

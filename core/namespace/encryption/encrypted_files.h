@@ -13,6 +13,7 @@ namespace dogfs::metadata {
 // The answer to a put of plain bytes into an encrypted directory: kUnsupported. A client that can
 // encrypt then asks for the directory's key.
 std::unexpected<Error> plain_put_refused(std::string_view path);
+bool is_plain_put_refusal(const Error& error);
 
 // As far as its directories exist, and whatever else would refuse the put.
 bool is_for_encrypted_directory(const Tables& tables, const PutInline& put);

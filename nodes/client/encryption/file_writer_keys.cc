@@ -1,6 +1,7 @@
 // Whether a put is encrypted, and with which key.
 #include <algorithm>
 
+#include "core/namespace/encryption/encrypted_files.h"
 #include "nodes/client/file_writer.h"
 
 namespace dogfs::nodes {
@@ -32,8 +33,15 @@ Task<Result<void>> FileWriter::choose_key(std::string path, bool ask) {
 Task<Result<bool>> FileWriter::must_encrypt_after_all(std::string path, Error refused) {
   if (key_ || !refused.is(Code::kUnsupported)) co_return false;
   parts_.packer.forget(path);
-  CO_TRY_VOID(co_await choose_key(std::move(path), true));
-  co_return key_.has_value();
+  CO_TRY_VOID(co_await choose_key(path, true));
+  if (key_ || !metadata::is_plain_put_refusal(refused)) co_return key_.has_value();
+  const auto layout = co_await parts_.packer.layouts().find(parts_.session, path,
+                                                            static_cast<bool>(options_.object));
+  if (!layout && layout.error().is(Code::kDenied)) co_return false;
+  co_return fail(Code::kUnavailable,
+                 "nothing was stored: the directory of {:?} was removed, or its encryption "
+                 "changed, during the put; try again",
+                 path);
 }
 
 // What could not be packed has ended, so its key meets the same bytes in the same frames again.
