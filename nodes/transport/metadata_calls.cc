@@ -108,9 +108,10 @@ std::unexpected<Error> MetadataCalls::give_up(const Search& search, Duration lim
     if (const auto reason = rpc_.refusal(server))
       reasons += fmt::format("{}{}", reasons.empty() ? "" : "; ", *reason);
   // A server that belongs to the cluster waits: the others may be blank, and about to join again.
+  // So does a client while any server is down: that one may prove who it is.
   const trust::Trust* const trust = env_.trust();
   const auto distrusted = [this](const Address& server) { return rpc_.distrusts(server); };
-  if (trust != nullptr && !trust->is_server() && std::ranges::any_of(options_.servers, distrusted))
+  if (trust != nullptr && !trust->is_server() && std::ranges::all_of(options_.servers, distrusted))
     return fail(Code::kDenied, "no metadata server proves who it is: {}", reasons);
   return fail(Code::kUnavailable, "no metadata server can be reached: {}", reasons);
 }
