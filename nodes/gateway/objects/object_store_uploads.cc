@@ -6,6 +6,7 @@
 #include "core/namespace/cluster_version.h"
 #include "nodes/gateway/objects/attempts.h"
 #include "nodes/gateway/objects/completion.h"
+#include "nodes/gateway/objects/object_encryption.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -112,9 +113,14 @@ Task<s3::Result<ChangedVersion>> ObjectStore::put_part(ObjectRequest& request, s
   // Only blocks can be joined without moving bytes.
   transfer.in_blocks = true;
   transfer.pack = false;
-  co_return co_await store(request, body,
-                           {.name = {}, .upload = bounded_id(std::move(upload)), .part = number},
-                           {.transfer = std::move(transfer)}, std::move(fixed));
+  auto stored =
+      co_await store(request, body, {.name = {}, .upload = bounded_id(upload), .part = number},
+                     {.transfer = std::move(transfer)}, std::move(fixed));
+  // The upload may have ended before its bucket began to block customer keys.
+  if (!stored && stored.error().code == s3::ErrorCode::kAccessDenied &&
+      !choose_encryption(*request.bucket, request.encryption))
+    CO_TRY_VOID(co_await list_parts(request, std::move(upload), 0, 0));
+  co_return stored;
 }
 
 // A client that has lost the answer asks again.
