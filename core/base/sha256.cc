@@ -17,6 +17,13 @@ int digit_value(char c) {
   return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
 }
 
+// EVP_sha256() would have every context look the algorithm up, which costs more than a short sum.
+const EVP_MD* sha256_algorithm() {
+  static const EVP_MD* const kAlgorithm = EVP_MD_fetch(nullptr, "SHA256", nullptr);
+  CHECK(kAlgorithm != nullptr);
+  return kAlgorithm;
+}
+
 }  // namespace
 
 std::optional<Sha256Digest> Sha256Digest::from_bytes(std::string_view bytes) {
@@ -47,7 +54,7 @@ std::optional<Sha256Digest> Sha256Digest::from_text(std::string_view text) {
 void Sha256::Free::operator()(evp_md_ctx_st* context) const { EVP_MD_CTX_free(context); }
 
 Sha256::Sha256() : context_(EVP_MD_CTX_new()) {
-  CHECK(context_ != nullptr && EVP_DigestInit_ex(context_.get(), EVP_sha256(), nullptr) == 1);
+  CHECK(context_ != nullptr && EVP_DigestInit_ex(context_.get(), sha256_algorithm(), nullptr) == 1);
 }
 
 Sha256::~Sha256() = default;
@@ -70,9 +77,10 @@ Sha256Digest Sha256::digest() const {
 }
 
 Sha256Digest Sha256::of(std::string_view bytes) {
-  Sha256 sum;
-  sum.add(bytes);
-  return sum.digest();
+  Sha256Digest out;
+  CHECK(EVP_Digest(bytes.data(), bytes.size(), out.bytes.data(), nullptr, sha256_algorithm(),
+                   nullptr) == 1);
+  return out;
 }
 
 }  // namespace dogfs

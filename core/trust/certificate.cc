@@ -2,6 +2,9 @@
 
 #include <algorithm>
 #include <charconv>
+#include <map>
+#include <memory>
+#include <optional>
 
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
@@ -122,6 +125,39 @@ Result<Principal> server_of(const Parsed& parsed) {
   return server;
 }
 
+// All that is asked of a certificate.
+struct Facts {
+  crypto::Key key;
+  bool authority = false;
+  Result<Principal> server;
+  std::optional<crypto::Key> signer;  // once its signature was verified
+};
+
+// A cluster has few certificates, and every connection shows some. OpenSSL takes 0.3 ms to read and
+// verify each, so the facts are kept. They follow from the bytes alone, and hold no secret.
+Result<std::shared_ptr<Facts>> facts_of(std::string_view der) {
+  constexpr size_t kKeptMax = 1024;
+  constexpr size_t kKeptBytesMax = 2048;  // of each
+  thread_local std::map<std::string, std::shared_ptr<Facts>, std::less<>> kept;
+  if (const auto found = kept.find(der); found != kept.end()) return found->second;
+  TRY(parsed, parse(der));
+  auto facts = std::make_shared<Facts>(Facts{
+      parsed.key, X509_check_ca(parsed.certificate.get()) == 1, server_of(parsed), std::nullopt});
+  if (kept.size() >= kKeptMax) kept.clear();
+  if (der.size() <= kKeptBytesMax) kept.emplace(der, facts);
+  return facts;
+}
+
+bool is_signed_by(std::string_view der, Facts& facts, const crypto::Key& issuer) {
+  if (facts.signer == issuer) return true;
+  const auto parsed = parse(der);
+  if (!parsed ||
+      X509_verify(parsed->certificate.get(), crypto::openssl_public_key(issuer).get()) != 1)
+    return false;
+  facts.signer = issuer;
+  return true;
+}
+
 }  // namespace
 
 Fingerprint fingerprint_of(const crypto::Key& key) {
@@ -159,28 +195,27 @@ std::string certify_server(const crypto::Key& issuer_seed, const Principal& serv
 }
 
 Result<crypto::Key> certified_key(std::string_view certificate) {
-  const auto parsed = parse(certificate);
-  if (!parsed) return fail(Code::kInvalid, "{}", parsed.error().message);
-  return parsed->key;
+  const auto facts = facts_of(certificate);
+  if (!facts) return fail(Code::kInvalid, "{}", facts.error().message);
+  return (*facts)->key;
 }
 
 Result<Certified> verify_chain(std::span<const std::string> chain,
                                std::span<const Fingerprint> authorities) {
   if (chain.size() < 2) return unsound("it has no certificate from an authority");
-  TRY(subject, parse(chain.front()));
-  TRY(server, server_of(subject));
-  Certified certified{.server = std::move(server)};
+  TRY(subject, facts_of(chain.front()));
+  if (!subject->server) return fail(subject->server.error());
+  Certified certified{.server = *subject->server};
   for (size_t i = 1; i < chain.size() && i <= kAuthoritiesMax; ++i) {
-    TRY(issuer, parse(chain[i]));
+    TRY(issuer, facts_of(chain[i]));
     // Planted bugs M202, M201: any key signs certificates; no key needs to.
-    if (X509_check_ca(issuer.certificate.get()) != 1 && !MUTANT("M202"))
+    if (!issuer->authority && !MUTANT("M202"))
       return unsound("its certificate was signed by a key that is no authority");
-    if (X509_verify(subject.certificate.get(), X509_get0_pubkey(issuer.certificate.get())) != 1 &&
-        !MUTANT("M201"))
+    if (!is_signed_by(chain[i - 1], *subject, issuer->key) && !MUTANT("M201"))
       return unsound("the signature of its certificate is wrong");
-    if (i == 1) certified.issuer = issuer.key;
-    if (std::ranges::count(authorities, fingerprint_of(issuer.key)) > 0) {
-      certified.anchor = issuer.key;
+    if (i == 1) certified.issuer = issuer->key;
+    if (std::ranges::count(authorities, fingerprint_of(issuer->key)) > 0) {
+      certified.anchor = issuer->key;
       return certified;
     }
     subject = std::move(issuer);
