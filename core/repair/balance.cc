@@ -85,20 +85,32 @@ std::optional<Target> Balance::spread(const BlockRow& row) {
   return Target{static_cast<uint32_t>(from - holders_.begin()), to->id};
 }
 
-// From the fullest server of the block to the emptiest that can take it.
+// From the fullest server of the block that another can relieve. The fullest of all may lie in a
+// zone that has no emptier server, and the block's spread may keep the shard in that zone.
 std::optional<Target> Balance::level(const BlockRow& row) {
   if (apart_permille_ == 0) return std::nullopt;
-  const auto from = std::ranges::max_element(holders_, {}, &Server::permille);
-  const uint64_t used = (*from)->permille;
+  fullest_.resize(holders_.size());
+  std::iota(fullest_.begin(), fullest_.end(), 0);
+  std::ranges::sort(fullest_, [this](uint32_t a, uint32_t b) {
+    return std::pair(holders_[b]->permille, a) < std::pair(holders_[a]->permille, b);
+  });
+  for (const uint32_t index : fullest_)
+    if (auto target = relieve(row, index)) return target;
+  return std::nullopt;
+}
+
+// To the emptiest server that can take the shard.
+std::optional<Target> Balance::relieve(const BlockRow& row, uint32_t index) {
+  Server& from = *holders_[index];
   for (const size_t place : emptiest_) {
     Server& to = servers_[place];
-    if (to.permille + apart_permille_ >= used) return std::nullopt;
-    const bool spread = to.zone == (*from)->zone || in_zone_[to.zone] < in_zone_[(*from)->zone];
+    if (to.permille + apart_permille_ >= from.permille) return std::nullopt;
+    const bool spread = to.zone == from.zone || in_zone_[to.zone] < in_zone_[from.zone];
     const bool takes = room_in(to.space, shard_bytes(row)) == placement::Room::kAmple &&
                        std::ranges::count(holders_, &to) == 0;
-    if (!spread || !takes || overshoots(**from, to, shard_bytes(row))) continue;
-    move(**from, to, shard_bytes(row));
-    return Target{static_cast<uint32_t>(from - holders_.begin()), to.id};
+    if (!spread || !takes || overshoots(from, to, shard_bytes(row))) continue;
+    move(from, to, shard_bytes(row));
+    return Target{index, to.id};
   }
   return std::nullopt;
 }

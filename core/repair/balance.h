@@ -42,6 +42,7 @@ class Balance {
   Server* find(NodeId id);
   std::optional<Target> spread(const metadata::BlockRow& row);
   std::optional<Target> level(const metadata::BlockRow& row);
+  std::optional<Target> relieve(const metadata::BlockRow& row, uint32_t index);
   bool overshoots(const Server& from, const Server& to, uint64_t bytes) const;
   void move(Server& from, Server& to, uint64_t bytes);
 
@@ -49,6 +50,7 @@ class Balance {
   std::vector<Server> servers_;    // that are live, by id
   std::vector<size_t> emptiest_;   // their indexes, by what is used of each
   std::vector<Server*> holders_;   // of the block that is looked at, by shard
+  std::vector<uint32_t> fullest_;  // its shards, by what is used of their servers
   std::vector<uint32_t> in_zone_;  // of its shards, by zone
 };
 

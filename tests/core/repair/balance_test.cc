@@ -83,6 +83,17 @@ TEST_CASE("a new server fills until it is nearly as full as the others, and no f
   }
 }
 
+TEST_CASE("a new server fills from its own zone when every zone has a shard of each block") {
+  Servers scene;
+  for (const char* zone : {"a", "b", "c", "d"}) scene.add_server(zone);
+  for (int i = 0; i < 50; ++i) scene.add_block({1, 2, 3, 4}, kCapacity / 100);
+  scene.add_server("c");
+  CHECK_GT(scene.look(10), 0);
+  CHECK_EQ(scene.look(10), 0);
+  CHECK_GE(scene.used_percent(5), 20);
+  CHECK_EQ(scene.space.at(NodeId(1)).used_bytes, kCapacity / 100 * 50);
+}
+
 TEST_CASE("shards leave a zone that has more of a block than another would") {
   Servers scene;
   for (const char* zone : {"a", "a", "a", "b", "b", "c"}) scene.add_server(zone);
