@@ -135,6 +135,7 @@ class Checker {
   std::optional<TreeModel::Version> version_of(PublishCondition condition,
                                                const metadata::FileVersion& version) const;
   void check_id(const Operation& stat);
+  void learn_named_file(const CommittedCommand& committed);
   void answer_reads_below(LogIndex position);
   // The tree has not changed since state_since_: it explains answers whose span meets that.
   void explain_until(LogIndex position);
@@ -162,6 +163,9 @@ class Checker {
   std::vector<size_t> reads_;                         // operations with a position, by it
   size_t next_read_ = 0;
   std::vector<size_t> floating_;  // answers without a position, not yet explained
+  // A stat without a position may have seen any file that fits it during its span.
+  std::vector<size_t> floating_stats_;
+  std::map<InodeId, std::set<uint64_t>> may_be_;
   LogIndex state_since_;
   std::map<metadata::FileHandle, Upload> uploads_;
   placement::Policy policy_;                  // of the cluster
@@ -277,8 +281,8 @@ void Checker::check_order(size_t number) {
   const bool changed = claim != claimed_.end() && claim->second == number;
   if (changed ? positions_[number] > low : positions_[number] >= low) return;
   violations_.add({.oracle = Oracle::kLinearizability, .when = operation.ended},
-                  "it stands before position {}, which was answered before it began: {}", low,
-                  describe(operation));
+                  "a stale answer: {}, though position {} was answered before it began",
+                  describe(operation), low);
 }
 
 // What a client was told of its path must have been said of it by the log meanwhile.
@@ -305,6 +309,8 @@ void Checker::sort_reads() {
     if (changes(operation.act) || !answered) continue;
     if (operation.outcome == Outcome::kRefused && says_nothing(operation)) continue;
     (operation.position ? reads_ : floating_).push_back(i);
+    if (!operation.position && operation.outcome == Outcome::kDone && operation.is.file)
+      floating_stats_.push_back(i);
   }
   std::ranges::sort(reads_, {}, [&](size_t i) { return std::pair(operations_[i].position, i); });
 }
@@ -338,6 +344,7 @@ void Checker::execute(size_t number) {
     return;
   }
   explain_until(committed.position.prev());
+  learn_named_file(committed);
   change_tree(committed, asked_by(committed));
   state_since_ = committed.position;
 }
@@ -516,6 +523,25 @@ void Checker::check_id(const Operation& stat) {
                     "the id {} is or was that of another file: {}", stat.is.file, describe(stat));
 }
 
+// Of a put over a version that only such a stat has read. Where several files fit the stat, the
+// answer to the put tells whether it saw the present one.
+void Checker::learn_named_file(const CommittedCommand& committed) {
+  const auto learn = [&](const auto* put) {
+    if (put == nullptr || numbers_.contains(put->version.file)) return;
+    const auto fitting = may_be_.find(put->version.file);
+    if (fitting == may_be_.end()) return;
+    const auto there = tree_.stat(put->path);
+    if (fitting->second.size() == 1)
+      numbers_[put->version.file] = *fitting->second.begin();
+    else if (there && fitting->second.contains((*there)->number) &&
+             (committed.response || committed.response.error().is(Code::kNoSpace)))
+      numbers_[put->version.file] = (*there)->number;
+  };
+  learn(std::get_if<PutInline>(&committed.command.operation));
+  learn(std::get_if<PutPacked>(&committed.command.operation));
+  learn(std::get_if<Publish>(&committed.command.operation));
+}
+
 void Checker::note_made(const std::string& path) {
   const auto& contents = tree_.find(path)->contents;
   made_.insert(made_.end(), contents.begin(), contents.end());
@@ -565,6 +591,10 @@ void Checker::answer_reads_below(LogIndex position) {
 }
 
 void Checker::explain_until(LogIndex position) {
+  std::erase_if(floating_stats_, [&](size_t i) { return state_since_ > bounds_[i].high; });
+  for (const size_t i : floating_stats_)
+    if (const Operation& stat = operations_[i]; position >= bounds_[i].low && !contradiction(stat))
+      may_be_[stat.is.file].insert((*tree_.stat(stat.path))->number);
   std::erase_if(floating_, [&](size_t i) {
     return position >= bounds_[i].low && state_since_ <= bounds_[i].high &&
            !contradiction(operations_[i]);

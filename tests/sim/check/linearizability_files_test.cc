@@ -239,6 +239,34 @@ TEST_CASE("the use and the quota that a directory is said to have are the model'
   CHECK_EQ(told({.use = {40, 2}, .quota = {}}), 1);
 }
 
+TEST_CASE("a stat without a position names a version like any other") {
+  const auto breaches = [](bool replaced, const metadata::Response& answer) {
+    const metadata::FileVersion version{InodeId(9), 0};
+    Forged forged;
+    forged.put_made("/a", 40, 1, 1);
+    forged.stat("/a", 40, version, 0);
+    if (replaced) forged.put_made("/a", 50, 2, 2);
+    Operation put{.act = Act::kPut, .path = "/a", .content = Forged::made(30, 3)};
+    put.number = 3;
+    put.if_version = version;
+    const size_t number = forged.begin(put);
+    forged.commit(3,
+                  metadata::PutInline{.path = "/a",
+                                      .policy = {},
+                                      .content = std::string(make_bytes(30, 3).text()),
+                                      .condition = metadata::PublishCondition::kIfVersion,
+                                      .version = version},
+                  answer);
+    answer ? forged.done(number, 3) : forged.refused(number, Code::kPrecondition, 3);
+    return linearizability_breaches(forged);
+  };
+  const metadata::Response refused = fail(Code::kPrecondition, "");
+  CHECK_EQ(breaches(false, metadata::Done{}), 0);
+  CHECK_EQ(breaches(false, refused), 1);
+  CHECK_EQ(breaches(true, metadata::Done{}), 1);
+  CHECK_EQ(breaches(true, refused), 0);
+}
+
 TEST_CASE("changes of a file are counted, and start anew with another file") {
   const auto told = [](uint64_t changes, uint16_t mode) {
     Forged forged;
