@@ -45,6 +45,7 @@ struct AppendedOperation {
   Outcome outcome = Outcome::kUnknown;
   uint64_t offset = 0;  // that was said, when done
   Instant ended;
+  Instant began{};
 };
 
 struct AppendedRead {

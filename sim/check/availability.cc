@@ -98,6 +98,19 @@ Duration check_availability(const std::vector<Disturbance>& disturbances, const 
   return calm.judged();
 }
 
+namespace {
+
+// For how long changes were under way between the two moments, summed over the changes.
+Duration time_of_changes(const History& history, Instant from, Instant until) {
+  Duration sum{};
+  for (const Operation& operation : history.operations())
+    if (changes(operation.act) && operation.began < until && operation.ended > from)
+      sum += std::min(operation.ended, until) - std::max(operation.began, from);
+  return sum;
+}
+
+}  // namespace
+
 void check_write_gap(const History& history, Instant load_ends, Duration longest,
                      Violations& violations) {
   std::vector<Instant> ends{load_ends};
@@ -108,12 +121,14 @@ void check_write_gap(const History& history, Instant load_ends, Duration longest
   std::ranges::sort(ends);
   for (size_t i = 1; i < ends.size(); ++i)
     if (const Duration gap = ends[i] - ends[i - 1]; gap > longest)
-      violations.add({.oracle = Oracle::kLiveness,
-                      .when = ends[i - 1] + longest,
-                      .expectation = "write_gap_max",
-                      .limit = limit_text(longest)},
-                     "no change was done for {} ms, until {} ms", to_ms(gap),
-                     to_ms(ends[i].time_since_epoch()));
+      violations.add(
+          {.oracle = Oracle::kLiveness,
+           .when = ends[i - 1] + longest,
+           .expectation = "write_gap_max",
+           .limit = limit_text(longest)},
+          "no change was done for {} ms, until {} ms{}", to_ms(gap),
+          to_ms(ends[i].time_since_epoch()),
+          2 * time_of_changes(history, ends[i - 1], ends[i]) < gap ? kFewChangesAsked : "");
 }
 
 }  // namespace dogfs::sim

@@ -5,6 +5,7 @@
 // disturbance no gap between answers may be longer. What counts is any answer of the group,
 // refusals included. Pure.
 
+#include <string_view>
 #include <vector>
 
 #include "core/base/time.h"
@@ -40,6 +41,9 @@ struct AvailabilityRules {
 // kLiveness for each gap. Returns for how long, in sum, answers were demanded.
 Duration check_availability(const std::vector<Disturbance>& disturbances, const History& history,
                             const AvailabilityRules& rules, Violations& violations);
+
+// Ends the text of a gap that says more of the clients than of the cluster.
+constexpr std::string_view kFewChangesAsked = "; most of that time no client asked for one";
 
 // kLiveness for each time longer than that without a change that was done. `load_ends`: later, only
 // the checks of the healed cluster go on.

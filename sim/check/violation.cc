@@ -44,6 +44,47 @@ std::string_view oracle_name(Oracle oracle) {
   UNREACHABLE("oracle {}", static_cast<int>(oracle));
 }
 
+std::string_view broken_promise(Oracle oracle) {
+  switch (oracle) {
+    case Oracle::kElectionSafety: return "two servers led in the same term";
+    case Oracle::kLogMatching: return "two metadata servers hold different entries as the same one";
+    case Oracle::kLeaderCompleteness: return "a new leader lacks an entry that was committed";
+    case Oracle::kCommittedLedger: return "a committed log entry changed";
+    case Oracle::kVotes: return "a server led without the votes of a majority";
+    case Oracle::kMatchIndex: return "a leader counted on entries that its follower lacks";
+    case Oracle::kLease: return "a server was elected while another still had a lease";
+    case Oracle::kStateDigest: return "two metadata servers disagree after the same entries";
+    case Oracle::kLinearizability:
+    case Oracle::kLinearizationSearch:
+      return "a client got an answer that no order of the operations explains";
+    case Oracle::kS3Model: return "a client got an answer that S3 would not give";
+    case Oracle::kExactlyOnce: return "a request took effect twice, or although it was refused";
+    case Oracle::kDurability: return "an acknowledged write was not safely stored";
+    case Oracle::kWrongBytes: return "a read returned bytes that nobody wrote";
+    case Oracle::kSecrecy: return "a disk holds a key, or plain bytes of an encrypted file";
+    case Oracle::kScrub: return "the scrub missed a damaged shard";
+    case Oracle::kVerdict: return "a sound shard was recorded as lost";
+    case Oracle::kInvariants: return "the metadata contradict themselves or the disks";
+    case Oracle::kPersistence: return "a metadata server did not keep what it had acknowledged";
+    case Oracle::kQuorumIntersection: return "members changed so that two majorities need not meet";
+    case Oracle::kSpace: return "stored bytes are miscounted, or never freed";
+    case Oracle::kExpiry: return "a lease or session ended too early, or never";
+    case Oracle::kIdentity: return "a server was replaced although its disk was not lost";
+    case Oracle::kRedundancy: return "the healed cluster did not regain its full redundancy";
+    case Oracle::kStatus: return "the cluster's status disagrees with its disks";
+    case Oracle::kRepairBound: return "a block without a margin was not repaired in time";
+    case Oracle::kRollback: return "metadata from old copies were believed";
+    case Oracle::kRights: return "somebody acted without the right";
+    case Oracle::kLockout: return "somebody with the right stayed locked out";
+    case Oracle::kLiveness: return "the cluster did not make progress in time";
+    case Oracle::kSituation: return "the scenario did not reach the situation that it is about";
+    case Oracle::kDeterminism: return "the same seed gave two different runs";
+    case Oracle::kCrash: return "a server or client crashed";
+    case Oracle::kCanary: return "the canary failed, as it must";
+  }
+  UNREACHABLE("oracle {}", static_cast<int>(oracle));
+}
+
 std::string describe(const Violation& violation) {
   std::string text(oracle_name(violation.oracle));
   if (!violation.expectation.empty())

@@ -55,6 +55,8 @@ enum class Oracle : uint8_t {
 };
 
 std::string_view oracle_name(Oracle oracle);  // "election_safety", ...
+// "two servers led in the same term": what its firing means, for people who do not know it.
+std::string_view broken_promise(Oracle oracle);
 
 struct Violation {
   Oracle oracle;

@@ -8,40 +8,49 @@
 #include "nodes/client/appender.h"
 #include "nodes/client/client.h"
 #include "nodes/client/memory_stream.h"
-#include "sim/run/cluster.h"
-#include "sim/world/host.h"
-#include "sim/world/world.h"
+#include "sim/record/recording.h"
+#include "sim/run/clients/machines.h"
 
 namespace dogfs::sim {
 namespace {
 
 constexpr Duration kAppendPause = 200ms;
 constexpr uint32_t kCheckerNumber = 0;
+constexpr const char* kAppendChecker = "append-checker";
 
 }  // namespace
 
-AppendLoad::AppendLoad(World& world, Cluster& cluster, const Appending& load)
-    : world_(world), options_(cluster.client_options()), load_(load), over_(load.clients) {
-  for (uint32_t i = 0; i < load.clients; ++i) {
-    hosts_.push_back(&cluster.add_user());
-    hosts_.back()->set_main([this, i](Env& env) { return client_main(env, i + 1); });
-  }
+AppendLoad::AppendLoad(Machines& machines, const Appending& load)
+    : machines_(machines), options_(machines.client_options()), load_(load), over_(load.clients) {
+  for (uint32_t i = 0; i < load.clients; ++i)
+    hosts_.push_back(machines.add(Machines::Part::kUser,
+                                  [this, i](Env& env) { return client_main(env, i + 1); }));
   if (load.clients == 0) return;
-  checker_ = &world.add_host("append-checker", {});
-  checker_->set_main([this](Env& env) { return checker_main(env); });
+  machines.add_checker(kAppendChecker, [this](Env& env) { return checker_main(env); });
 }
 
 void AppendLoad::start() {
   running_ = load_.clients;
-  for (Host* host : hosts_)
-    if (!host->up()) host->boot();
+  for (const std::string& host : hosts_) machines_.boot(host);
 }
 
 void AppendLoad::verify() {
-  if (checker_ == nullptr)
+  if (hosts_.empty())
     verified_ = true;
   else
-    checker_->boot();
+    machines_.boot(kAppendChecker);
+}
+
+void AppendLoad::record(Recording& recording) const {
+  for (const AppendedOperation& append : history_.appends) {
+    const uint32_t client = append.name.client;
+    const bool done = append.outcome == Outcome::kDone;
+    recording.add_operation(client == kCheckerNumber ? kAppendChecker : hosts_[client - 1],
+                            {append.began, append.ended < append.began ? kNever : append.ended},
+                            append.outcome,
+                            fmt::format("append record {} to {}", append.name.number, append.path),
+                            done ? fmt::format("at offset {}", append.offset) : "");
+  }
 }
 
 std::string AppendLoad::path(uint64_t file) const { return fmt::format("{}/{}", kDirectory, file); }
@@ -68,7 +77,7 @@ Task<> AppendLoad::run_lanes(Env& env, nodes::Client& client, uint32_t number) {
 Task<> AppendLoad::run_lane(Env& env, nodes::Client& client, uint32_t number, uint32_t lane) {
   Random random = env.random().fork("append", lane);
   std::map<std::string, std::unique_ptr<nodes::Appender>> open;
-  while (!stopping_ && world_.now() < Instant(load_.until)) {
+  while (!stopping_ && machines_.now() < Instant(load_.until)) {
     const std::string file = path(random.below(load_.files));
     if (random.chance(1, 8)) {
       co_await read(client, file, history_.reads);
@@ -96,10 +105,11 @@ Task<> AppendLoad::append(nodes::Appender& appender, uint32_t number, std::strin
                               .name = name,
                               .outcome = Outcome::kUnknown,
                               .offset = 0,
-                              .ended = {}});
+                              .ended = {},
+                              .began = machines_.now()});
   const auto offset = co_await appender.append(make_record(name, size));
   AppendedOperation& told = history_.appends[index];
-  told.ended = world_.now();
+  told.ended = machines_.now();
   if (offset) {
     told.outcome = Outcome::kDone;
     told.offset = *offset;
@@ -111,11 +121,12 @@ Task<> AppendLoad::append(nodes::Appender& appender, uint32_t number, std::strin
 
 Task<bool> AppendLoad::read(nodes::Client& client, std::string path,
                             std::vector<AppendedRead>& reads) {
-  AppendedRead read{.path = path, .began = world_.now(), .ended = {}, .wrong = {}, .records = {}};
+  AppendedRead read{
+      .path = path, .began = machines_.now(), .ended = {}, .wrong = {}, .records = {}};
   nodes::MemorySink sink;
   const auto got = co_await client.get(path, sink, {});
   if (!got && !got.error().is(Code::kNotFound)) co_return false;
-  read.ended = world_.now();
+  read.ended = machines_.now();
   uint64_t where = 0;
   if (auto records = take_apart(sink.bytes, where))
     read.records = std::move(*records);

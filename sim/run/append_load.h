@@ -23,16 +23,15 @@ class Appender;
 
 namespace dogfs::sim {
 
-class Cluster;
-class Host;
-class World;
+class Machines;
+class Recording;
 
 class AppendLoad {
  public:
   // The directory of the files; the others keep out of it.
   static constexpr const char* kDirectory = "/appended";
 
-  AppendLoad(World& world, Cluster& cluster, const Appending& load);
+  AppendLoad(Machines& machines, const Appending& load);
 
   // When kDirectory is there.
   void start();
@@ -46,6 +45,7 @@ class AppendLoad {
 
   const AppendHistory& history() const { return history_; }
   const std::vector<AppendedRead>& last_reads() const { return last_reads_; }
+  void record(Recording& recording) const;
 
  private:
   Task<> client_main(Env& env, uint32_t number);
@@ -58,11 +58,10 @@ class AppendLoad {
   Task<> check_all(Env& env, nodes::Client& client);
   std::string path(uint64_t file) const;
 
-  World& world_;
+  Machines& machines_;
   const nodes::ClientOptions options_;
   const Appending load_;
-  std::vector<Host*> hosts_;
-  Host* checker_ = nullptr;
+  std::vector<std::string> hosts_;
   std::function<void()> on_done_;
   AppendHistory history_;
   std::vector<AppendedRead> last_reads_;

@@ -17,6 +17,7 @@ namespace {
 constexpr ClusterId kCluster{0xD06F5};
 constexpr uint16_t kMetadataPort = 7001;
 constexpr uint16_t kChunkPort = 7002;
+constexpr uint16_t kGatewayPort = 9000;
 constexpr Duration kSuperviseEvery = 250ms;
 constexpr Duration kRestartAfter = 1s;
 // A chunk server gives a disk up that has not answered for so long (core/chunk/disks.h).
@@ -67,10 +68,10 @@ uint64_t disk_trouble(Host& host) {
 
 }  // namespace
 
-Cluster::Cluster(World& world, const ClusterShape& shape, RaftWatch& watch)
+Cluster::Cluster(World& world, const ClusterShape& shape, RaftWatch& watch, const Tuning& tuning)
     : world_(world), shape_(shape), watch_(watch), keyring_(world, shape) {
-  for (uint32_t i = 1; i <= shape.metadata; ++i) add_metadata(i);
-  for (uint32_t i = 1; i <= shape.chunk; ++i) add_chunk(i);
+  for (uint32_t i = 1; i <= shape.metadata; ++i) add_metadata(i, tuning);
+  for (uint32_t i = 1; i <= shape.chunk; ++i) add_chunk(i, tuning);
 }
 
 Host& Cluster::add_host(const std::string& name, HostOptions options) {
@@ -85,7 +86,7 @@ Host& Cluster::add_host(const std::string& name, HostOptions options) {
 
 // Only the first boot founds the group: a server that lost its disk must not vote with what it
 // forgot.
-void Cluster::add_metadata(uint32_t number) {
+void Cluster::add_metadata(uint32_t number, const Tuning& tuning) {
   nodes::MetadataNodeOptions options;
   options.listen = {metadata_name(number), kMetadataPort};
   options.founding = founding_of(shape_);
@@ -119,6 +120,7 @@ void Cluster::add_metadata(uint32_t number) {
   }
   bootstrap.store = StoreId(100 + number);
   options.raft.bootstrap = std::move(bootstrap);
+  if (tuning.metadata) tuning.metadata(options);
 
   HostOptions machine;
   const bool slow = number == world_.random("slow clock").between(1, shape_.metadata);
@@ -135,7 +137,7 @@ void Cluster::add_metadata(uint32_t number) {
   metadata_.push_back(&host);
 }
 
-void Cluster::add_chunk(uint32_t number) {
+void Cluster::add_chunk(uint32_t number, const Tuning& tuning) {
   nodes::ChunkNodeOptions options;
   options.name = fmt::format("chunk-{}", number);
   if (shape_.zones > 0) options.zone = fmt::format("zone-{}", number % shape_.zones);
@@ -154,6 +156,7 @@ void Cluster::add_chunk(uint32_t number) {
     options.directories.push_back({.path = directory});
   HostOptions machine;
   if (shape_.uneven_disks) machine.disk_bytes = kUnevenDisksFrom << number % 3;
+  if (tuning.chunk) tuning.chunk(number, options, machine);
   Host& host = add_host(options.name, machine);
   keyring_.add_server(host, trust::Role::kChunk, data_directories());
   // An operator says so when a disk was lost, not when it is merely not there.
@@ -203,6 +206,28 @@ Host& Cluster::add_user() {
   if (shape_.users) keyring_.assign(host, Keyring::credentials_of(Keyring::kWorker));
   return host;
 }
+
+std::string Cluster::add(Part part, Main main) {
+  Host& host = part == Part::kGateway ? add_gateway()
+               : part == Part::kUser  ? add_user()
+                                      : add_client();
+  host.set_main(std::move(main));
+  return host.name();
+}
+
+void Cluster::add_checker(const std::string& name, Main main) {
+  world_.add_host(name, {}).set_main(std::move(main));
+}
+
+void Cluster::boot(const std::string& name) {
+  if (Host& host = world_.host(name); !host.up()) host.boot();
+}
+
+void Cluster::boot_soon(const std::string& name) {
+  world_.after(0s, [this, name] { boot(name); });
+}
+
+Address Cluster::gateway_address(const std::string& name) const { return {name, kGatewayPort}; }
 
 nodes::ClientOptions Cluster::client_options() const {
   nodes::ClientOptions options;

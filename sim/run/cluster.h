@@ -17,6 +17,7 @@
 #include "core/env/network.h"
 #include "core/env/task.h"
 #include "nodes/client/client.h"
+#include "sim/run/clients/machines.h"
 #include "sim/run/raft_watch.h"
 #include "sim/run/scenario.h"
 #include "sim/run/trust/keyring.h"
@@ -25,16 +26,26 @@
 namespace dogfs {
 class Env;
 }
+namespace dogfs::nodes {
+struct ChunkNodeOptions;
+struct MetadataNodeOptions;
+}  // namespace dogfs::nodes
 
 namespace dogfs::sim {
 
 class World;
 
-class Cluster {
+class Cluster final : public Machines {
  public:
   static constexpr Duration kScrubEvery = 12s;  // from the beginning of one pass to the next
 
-  Cluster(World& world, const ClusterShape& shape, RaftWatch& watch);
+  // May change the options of each server, and of its machine, before it is made.
+  struct Tuning {
+    std::function<void(nodes::MetadataNodeOptions&)> metadata;
+    std::function<void(uint32_t number, nodes::ChunkNodeOptions&, HostOptions&)> chunk;
+  };
+
+  Cluster(World& world, const ClusterShape& shape, RaftWatch& watch, const Tuning& tuning = {});
   Cluster(const Cluster&) = delete;
   Cluster& operator=(const Cluster&) = delete;
 
@@ -47,6 +58,20 @@ class Cluster {
   // The same for a client that needs no more than a user's rights.
   Host& add_user();
 
+  // Machines
+  Instant now() const override { return world_.now(); }
+  Random random(std::string_view domain, uint64_t number) const override {
+    return world_.random(domain, number);
+  }
+  std::string add(Part part, Main main) override;
+  void add_checker(const std::string& name, Main main) override;
+  void boot(const std::string& name) override;
+  void boot_soon(const std::string& name) override;
+  Address gateway_address(const std::string& name) const override;
+  nodes::ClientOptions client_options() const override;
+  Cluster* simulated() override { return this; }
+
+  World& world() const { return world_; }
   // Kills a server that runs, and starts it again.
   void restart(Host& host);
 
@@ -64,7 +89,6 @@ class Cluster {
   // Null for a member that is none of the metadata servers.
   Host* host_of(const raft::Member& member) const;
   Host* find(const std::string& name) const;
-  nodes::ClientOptions client_options() const;
   // Of each chunk server, on the disk of its host; each stands for a disk of its own.
   std::vector<std::string> data_directories() const;
   // Where the metadata servers are, in the order of metadata().
@@ -93,8 +117,8 @@ class Cluster {
 
  private:
   Host& add_host(const std::string& name, HostOptions options = {});
-  void add_metadata(uint32_t number);
-  void add_chunk(uint32_t number);
+  void add_metadata(uint32_t number, const Tuning& tuning);
+  void add_chunk(uint32_t number, const Tuning& tuning);
   bool is_level(const RaftWatch::Group& group) const;
   void supervise();
   void note_stall(Host& host);

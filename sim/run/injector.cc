@@ -143,8 +143,9 @@ void Injector::note_by_hand() {
 }
 
 void Injector::inject(const Fault& fault) {
-  if (healed_) return;
+  if (healed_ || withheld_) return;
   if (fault.kind == FaultKind::kReset) {
+    tell_of_instant(fault, nullptr);
     for (uint64_t i = 0; i < fault.amount; ++i)
       if (world_.fabric().reset_one(random_)) add(injected_, "reset", 1);
     note_disturbance();
@@ -162,6 +163,11 @@ void Injector::inject_into(const Fault& fault, Host& host) {
   const uint64_t number = next_number_++;
   End end = begin(fault, host, number);
   if (!end) return;
+  if (begun_)
+    end = [undo = std::move(end), told = begun_(fault, &host, true)] {
+      told();
+      undo();
+    };
   if (fault.amount == 0 || !goes_down(fault.kind)) add(injected_, name, 1);
   if (fault.direction != Direction::kBoth) add(injected_, name + "_one_way", 1);
   const bool small = fault.kind == FaultKind::kDiskFull && fault.amount > 0;
@@ -173,6 +179,10 @@ void Injector::inject_into(const Fault& fault, Host& host) {
   const bool trap = fault.amount > 0 && goes_down(fault.kind);
   const auto duration = trap ? std::optional(kTrapPatience) : fault.duration;
   if (duration) world_.after(*duration, [this, number] { finish(number); });
+}
+
+void Injector::tell_of_instant(const Fault& fault, const Host* victim) const {
+  if (begun_) begun_(fault, victim, false);
 }
 
 void Injector::finish(uint64_t number) {
@@ -348,11 +358,13 @@ Injector::End Injector::begin(const Fault& fault, Host& host, uint64_t number) {
       if (!kill_disk(host)) return {};
       if (fault.duration) return [&host] { host.disk_model().revive(); };
       add(injected_, std::string(fault_name(fault.kind)), 1);
+      tell_of_instant(fault, &host);
       return {};
     case FaultKind::kWallClock:
       host.set_wall_offset(host.wall_offset() +
                            std::chrono::milliseconds(static_cast<int64_t>(fault.amount)));
       add(injected_, std::string(fault_name(fault.kind)), 1);
+      tell_of_instant(fault, &host);
       return {};
     case FaultKind::kReset: return {};
   }
@@ -547,6 +559,7 @@ void Injector::spoil(const Fault& fault, Host& host) {
     else
       spoiled += metadata ? image.rot_early(kLogSegments, random_) : image.rot_random(random_);
   if (spoiled == 0) return;
+  tell_of_instant(fault, &host);
   if (metadata) add(injected_, "log_damaged", 1);
   if (metadata) blank_ = &host;
   // What cannot be read is never taken for a torn write: such a metadata server has to heal.

@@ -29,6 +29,15 @@ class Injector {
 
   // Schedules every fault.
   void start();
+  // Makes one more fault happen now. It outlives this.
+  void inject_now(const Fault& fault) { arm_or_inject(fault); }
+  // Faults that have not begun do not come any more; those of Scenario::lasting neither.
+  void withhold() { withheld_ = true; }
+  void reseed(Random random) { random_ = random; }
+  // Told of each fault that takes hold, with its victim if it has one. The result is called at the
+  // end of a fault that `lasts`.
+  using Begun = std::function<std::function<void()>(const Fault&, const Host* victim, bool lasts)>;
+  void on_fault(Begun begun) { begun_ = std::move(begun); }
   // Ends every fault under way; none comes any more but those of Scenario::lasting, which come now
   // and stay. All other machines have power and run.
   void heal();
@@ -83,6 +92,7 @@ class Injector {
   uint64_t shards_to_move(Host& host) const;
   bool under_way(FaultKind kind, const Host& host) const;
   bool kill_disk(Host& host);
+  void tell_of_instant(const Fault& fault, const Host* victim) const;
   void spoil(const Fault& fault, Host& host);
   void block(Host& from, Host& to);
   void unblock(Host& from, Host& to);
@@ -100,6 +110,8 @@ class Injector {
   std::map<std::pair<Host*, Host*>, int> blocks_;
   uint64_t next_number_ = 0;
   bool healed_ = false;
+  bool withheld_ = false;
+  Begun begun_;
   std::vector<Disturbance> disturbances_;
   std::vector<std::pair<Instant, Instant>> full_;  // when metadata servers' disks were
   Tally injected_;

@@ -1,5 +1,6 @@
 #include "sim/run/json_schema.h"
 
+#include <map>
 #include <regex>
 #include <utility>
 
@@ -62,7 +63,7 @@ class Validator {
     return {path, schema.value("description", "something else"), shown(value)};
   }
 
-  static bool keeps_bounds(const json& value, const json& schema) {
+  bool keeps_bounds(const json& value, const json& schema) {
     if (schema.contains("type") && !has_type(value, schema.at("type"))) return false;
     if (schema.contains("enum")) {
       bool found = false;
@@ -76,10 +77,13 @@ class Validator {
     const size_t most = schema.value(value.is_array() ? "maxItems" : "maxProperties", SIZE_MAX);
     return value.size() >= least && value.size() <= most;
   }
-  static bool string_fits(const std::string& text, const json& schema) {
+  bool string_fits(const std::string& text, const json& schema) {
     if (text.size() < schema.value("minLength", size_t{0})) return false;
     if (!schema.contains("pattern")) return true;
-    return std::regex_search(text, std::regex(schema.at("pattern").get<std::string>()));
+    const auto pattern = schema.at("pattern").get<std::string>();
+    constexpr size_t kMatchedMax = 256;  // std::regex recurses for each character
+    return text.size() <= kMatchedMax &&
+           std::regex_search(text, patterns_.try_emplace(pattern, pattern).first->second);
   }
   static bool number_fits(const json& value, const json& schema) {
     if (value.is_number_unsigned() && value.get<uint64_t>() > INT64_MAX) return false;
@@ -150,6 +154,7 @@ class Validator {
   }
 
   const json& root_;
+  std::map<std::string, std::regex> patterns_;
 };
 
 }  // namespace

@@ -24,6 +24,7 @@ class RaftWatch::Listener final : public metadata::RaftObserver {
     if (core.term()) ++watch_.recoveries_;
   }
   void stepped(const raft::Core& core) override {
+    if (watch_.stepped_) watch_.stepped_(host_, core);
     Group& group = group_of(core);
     group.safety.stepped({.member = core.self(), .role = core.role(), .term = core.term()},
                          core.log());

@@ -68,6 +68,10 @@ class RaftWatch {
     committed_ = std::move(committed);
   }
 
+  // A member on that host has taken a step.
+  using Stepped = std::function<void(const std::string& host, const raft::Core&)>;
+  void on_step(Stepped stepped) { stepped_ = std::move(stepped); }
+
   // --- Of the root group ---
   const RaftSafety& safety() const { return root().safety; }
   const ExpiryJudge& expiry() const { return root().expiry; }
@@ -100,6 +104,7 @@ class RaftWatch {
   std::function<void()> elected_;
   std::function<void(GroupId)> reconfigured_;
   std::function<void(const raft::Entry&)> committed_;
+  Stepped stepped_;
   uint64_t recoveries_ = 0;
   uint64_t snapshots_restored_ = 0;
   uint64_t snapshots_received_ = 0;

@@ -15,6 +15,7 @@
 #include "sim/check/history_search.h"
 #include "sim/check/linearizability.h"
 #include "sim/check/repair_order.h"
+#include "sim/record/recording.h"
 #include "sim/run/append_load.h"
 #include "sim/run/census_taker.h"
 #include "sim/run/checker.h"
@@ -30,6 +31,7 @@
 #include "sim/run/reads/read_load.h"
 #include "sim/run/scrub_trial.h"
 #include "sim/run/trust/trust_load.h"
+#include "sim/run/witness/witness.h"
 #include "sim/world/disk_image.h"
 #include "sim/world/fabric.h"
 #include "sim/world/host.h"
@@ -60,9 +62,9 @@ class Run {
         cluster_(world_, scenario.cluster, watch_),
         census_(cluster_, watch_, violations_),
         load_(world_, cluster_, scenario_),
-        appends_(world_, cluster_, scenario_.appending),
-        objects_(world_, cluster_, scenario_),
-        reads_(world_, cluster_, scenario_, violations_),
+        appends_(cluster_, scenario_.appending),
+        objects_(cluster_, scenario_),
+        reads_(cluster_, scenario_, violations_),
         trust_(world_, cluster_, scenario_.guarding,
                [this]() -> const metadata::StateMachine& { return census_.state(); }),
         injector_(world_, cluster_, watch_, scenario_),
@@ -71,7 +73,15 @@ class Run {
         inline_(world_, cluster_, scenario_),
         status_(
             cluster_, [this]() -> const metadata::StateMachine& { return census_.state(); },
-            violations_) {
+            violations_),
+        witness_(cluster_, watch_, options, true) {
+    witness_.watch(injector_);
+    witness_.on_calm([this] { calm_down(); });
+    witness_.on_end([this](Recording& recording) {
+      recording.add_history(load_.record().history);
+      appends_.record(recording);
+      objects_.record(recording);
+    });
     load_.on_done([this](const Operation& operation) { census_.acknowledged(operation); });
     appends_.on_done([this] { census_.follow(); });
     load_.on_operator([this] { injector_.note_by_hand(); });
@@ -97,6 +107,7 @@ class Run {
     check_situation(scenario_.expect.situation, result.tally, violations_);
     result.violations = violations_.kept();
     mark_before(kNever);
+    witness_.finish();
     result.last_lines.assign(world_.trace().kept().begin(), world_.trace().kept().end());
     // Frames refer to the load and the cluster, which die before the world.
     for (const auto& host : world_.hosts()) host->destroy();
@@ -104,6 +115,21 @@ class Run {
   }
 
  private:
+  void calm_down() {
+    calm_from_ = world_.now();
+    injector_.withhold();
+    partition_.stop();
+    load_.bring_back();
+    reads_.stop();
+    stop_clients();
+  }
+  void stop_clients() {
+    load_.stop();
+    appends_.stop();
+    objects_.stop();
+    trust_.stop();
+  }
+
   void trace_with_marks() {
     marks_.assign(options_.marks.begin(), options_.marks.end());
     std::erase_if(marks_, [](const Violation& mark) { return !mark.when; });
@@ -198,7 +224,7 @@ class Run {
 
   bool await_operations(Duration limit) {
     const Instant deadline = world_.now() + limit;
-    const uint64_t least = scenario_.expect.operations_min;
+    const uint64_t least = calm_from_ == kNever ? scenario_.expect.operations_min : 0;
     while (load_.record().done < least && world_.now() < deadline &&
            advance_to(world_.now() + kLook)) {
     }
@@ -230,10 +256,7 @@ class Run {
       return;
     }
     if (!await_operations(std::max(rest, 2 * scenario_.expect.heals_within))) return;
-    load_.stop();
-    appends_.stop();
-    objects_.stop();
-    trust_.stop();
+    stop_clients();
     if (!await(kLoadEndsWithin, "the last operations ended", [&] {
           return load_.clients_ended() && appends_.ended() && objects_.ended() && trust_.ended() &&
                  partition_.ended();
@@ -303,7 +326,8 @@ class Run {
     check_availability_under_load(history);
     check_leader_stays();
     if (scenario_.expect.write_gap_max)
-      check_write_gap(history, load_ends(), *scenario_.expect.write_gap_max, violations_);
+      check_write_gap(history, std::min(load_ends(), calm_from_), *scenario_.expect.write_gap_max,
+                      violations_);
     check_room(history);
     check_elections(watch_.safety().elections(), scenario_.expect.elections_max, violations_);
     for (const std::string& name : cluster_.unexplained_ends())
@@ -487,6 +511,8 @@ class Run {
   ScrubTrial scrub_;
   InlineOperator inline_;
   StatusWatch status_;
+  Witness witness_;
+  Instant calm_from_ = kNever;
   std::deque<Violation> marks_;  // still to come in the trace
   uint64_t final_files_checked_ = 0;
   SearchCounts searched_;
@@ -498,7 +524,9 @@ class Run {
 }  // namespace
 
 RunResult run_scenario(const Scenario& scenario, uint64_t seed, const RunOptions& options) {
-  RunResult result = Run(scenario, seed, options).run(seed);
+  RunResult result;
+  if (!options.drill_alone) result = Run(scenario, seed, options).run(seed);
+  result.seed = seed;
   const bool secure = scenario.cluster.security != Security::kOff;
   if (result.ok() && scenario.drill == Drill::kMaintenance)
     add_drill(result, run_maintenance_drill(seed, secure, options));

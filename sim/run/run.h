@@ -7,6 +7,8 @@
 // the oracles judge. A run that stops making progress ends by its bound on events.
 
 #include <cstdint>
+#include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -18,12 +20,30 @@
 
 namespace dogfs::sim {
 
+class Recording;
+class World;
+
+// From this moment on a run makes other random choices than its seed would.
+struct Divergence {
+  Instant at;
+  uint64_t variant = 1;  // not 0
+  bool calm = false;     // also: no further fault begins, and clients and operators stop
+};
+
 struct RunOptions {
   Trace::Sink trace;  // gets every line of the run, if given
   LogLevel trace_level = LogLevel::kInfo;
   // Of an earlier run of the same scenario and seed: the trace marks the moment of each.
   std::vector<Violation> marks = {};
   uint64_t events_max = 60'000'000;
+  // Only the scenario's drill is run, and the options below apply to it instead of the run.
+  bool drill_alone = false;
+  std::optional<Divergence> divergence = {};
+  // Gets what happened: when the run has ended, or at `recorded_until` if that is sooner.
+  std::function<void(Recording&)> recorded = {};
+  Instant recorded_until = kNever;
+  // Called before the first event of each world, and with null when that world ends.
+  std::function<void(World*)> on_world = {};
 };
 
 struct RunResult {
@@ -38,6 +58,10 @@ struct RunResult {
 
   bool ok() const { return violations.empty(); }
 };
+
+// The drill has a world and a time of its own.
+bool is_of_drill(const Violation& violation);
+Violation of_drill(Violation violation);
 
 RunResult run_scenario(const Scenario& scenario, uint64_t seed, const RunOptions& options);
 

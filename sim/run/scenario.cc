@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "core/base/check.h"
+#include "core/base/words.h"
 
 namespace dogfs::sim {
 
@@ -48,6 +49,34 @@ std::string describe(const Fault& fault) {
   after(fault.after_unlock, "unlock");
   if (fault.duration) text += fmt::format(" for {}ms", to_ms(*fault.duration));
   return text;
+}
+
+std::string fault_in_words(const Fault& fault) {
+  const std::string trap =
+      fault.amount > 0 ? fmt::format(" at disk operation {}", fault.amount) : "";
+  switch (fault.kind) {
+    case FaultKind::kKill: return "killed" + trap;
+    case FaultKind::kPowerLoss: return "power loss" + trap;
+    case FaultKind::kPause: return "paused";
+    case FaultKind::kPartition: {
+      constexpr std::string_view kWays[] = {"cut off", "hears nothing", "is not heard"};
+      const std::string_view way = kWays[static_cast<size_t>(fault.direction)];
+      return fault.peer.empty() ? std::string(way) : fmt::format("{} ({})", way, fault.peer);
+    }
+    case FaultKind::kClog: return fmt::format("slow links ({} ms)", fault.amount);
+    case FaultKind::kReset: return counted(fault.amount, "connection") + " reset";
+    case FaultKind::kDiskErrors: return "disk errors";
+    case FaultKind::kDiskSlow: return fmt::format("disk {} times slower", fault.amount);
+    case FaultKind::kDiskStall: return "disk hangs";
+    case FaultKind::kBitRot: return "bit rot";
+    case FaultKind::kSectorErrors: return "unreadable sectors";
+    case FaultKind::kLostDisk: return "disk lost";
+    case FaultKind::kDeadDisk: return "a disk fails";
+    case FaultKind::kDiskFull: return fault.amount > 0 ? "disk nearly full" : "disk full";
+    case FaultKind::kWallClock: return "clock jumps";
+    case FaultKind::kMissingMount: return "disk not mounted";
+  }
+  UNREACHABLE("fault {}", static_cast<int>(fault.kind));
 }
 
 }  // namespace dogfs::sim

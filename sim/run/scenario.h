@@ -218,6 +218,8 @@ enum class Drill : uint8_t { kNone, kMaintenance, kRollback, kRecovery };
 
 struct Scenario {
   std::string name;
+  std::string description;
+  std::optional<uint64_t> seed;  // that commands take when they are given none
   ClusterShape cluster;
   std::vector<Workload> workload;
   Appending appending;
@@ -242,5 +244,7 @@ struct Scenario {
 
 // "3s kill metadata:leader for 5s", for traces.
 std::string describe(const Fault& fault);
+// "killed", "slow links (200 ms)": what the victim suffers, for pictures.
+std::string fault_in_words(const Fault& fault);
 
 }  // namespace dogfs::sim

@@ -14,6 +14,9 @@ namespace dogfs::sim {
 // `name` stands in front of errors: "scenarios/x.json: $.faults[2].for: expected ..., found ...".
 Result<Scenario> parse_scenario(std::string_view json, std::string_view name);
 
+// A file that parse_scenario() reads as an equal scenario. Members with their default are left out.
+std::string format_scenario(const Scenario& scenario);
+
 // The text of scenarios/schema.json.
 std::string_view scenario_schema();
 

@@ -101,6 +101,12 @@ void Connection::send(Side to, Kind kind, std::string bytes) {
   const Instant arrives = fabric_.arrival(*source.process, *target.process, bytes.size());
   // First in, first out, whatever latency was drawn.
   target.last_arrival = std::max(target.last_arrival, arrives);
+  if (fabric_.sent_ && kind == Kind::kBytes)
+    fabric_.sent_({.from_host = source.process->host_id(),
+                   .to_host = target.process->host_id(),
+                   .bytes = bytes,
+                   .arrives = target.last_arrival,
+                   .blocked = fabric_.blocked(*source.process, *target.process)});
   target.incoming.push_back(Piece{kind, std::move(bytes), target.last_arrival});
   fabric_.world_.after(target.last_arrival - fabric_.world_.now(),
                        [self = shared_from_this(), to] { self->arrive(to); });
@@ -132,6 +138,8 @@ void Connection::accept_piece(Side to, Piece piece) {
   if (target.failure) return;
   if (piece.kind == Kind::kEnd)
     target.end_seen = true;
+  else if (target.received.empty())
+    target.received = std::move(piece.bytes);
   else
     target.received += piece.bytes;
   serve_reader(to);

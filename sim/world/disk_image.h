@@ -68,6 +68,8 @@ class DiskImage {
 
   // Faults. Each returns false when there was nothing to spoil.
   void set_capacity(uint64_t bytes) { capacity_bytes_ = bytes; }
+  // Room that files of other programs take.
+  void add_foreign_bytes(uint64_t bytes) { used_bytes_ += bytes; }
   uint64_t capacity() const { return capacity_bytes_; }
   void evict(const Content& file) { file->evict(counts_); }
   bool add_latent_error(const std::string& path, uint64_t offset);

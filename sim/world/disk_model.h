@@ -56,6 +56,11 @@ class DiskModel {
 
   explicit DiskModel(Random random, DiskTiming timing = {});
 
+  void reseed(Random random) {
+    timing_random_ = random.fork("timing");
+    fault_random_ = random.fork("fault");
+  }
+  void set_timing(DiskTiming timing) { timing_ = timing; }
   void set_rates(DiskFaultRates rates) { rates_ = rates; }
   // Each operation takes so many times as long.
   void set_slow_factor(uint32_t factor);

@@ -8,10 +8,12 @@
 // Faults are set per directed pair of hosts, so a partition may have one direction or both.
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "core/base/random.h"
@@ -41,12 +43,23 @@ struct NetworkFaultCounts {
   uint64_t timeouts = 0;
 };
 
+// Bytes that a process hands to its connection, and when they arrive unless the link is `blocked`.
+struct Transmission {
+  uint32_t from_host = 0;
+  uint32_t to_host = 0;
+  std::string_view bytes;
+  Instant arrives;
+  bool blocked = false;
+};
+
 class Fabric {
  public:
   explicit Fabric(World& world);
   ~Fabric();
 
   void set_options(const NetworkOptions& options) { options_ = options; }
+  void reseed(Random random) { random_ = random; }
+  void on_send(std::function<void(const Transmission&)> sent) { sent_ = std::move(sent); }
 
   // Directed: what `from` sends does not reach `to`.
   void block(const Host& from, const Host& to);
@@ -92,6 +105,7 @@ class Fabric {
   NetworkOptions options_;
   Random random_;
   NetworkFaultCounts counts_;
+  std::function<void(const Transmission&)> sent_;
   std::map<std::pair<uint32_t, uint32_t>, Link> links_;
   std::map<Address, class ProcessListener*> listeners_;
   std::vector<std::weak_ptr<Connection>> connections_;

@@ -29,6 +29,7 @@ Process& Host::boot_with(const Main& main) {
   Process& process = *processes_.back();
   world_.prepare(*this, process.env());
   if (main) process.start(main(process.env()));
+  world_.life_changed(*this);
   return process;
 }
 
@@ -36,6 +37,15 @@ Process& Host::boot_with(const Main& main) {
 void Host::end_process() {
   processes_.back()->kill();
   disk_->kill();
+  world_.life_changed(*this);
+}
+
+void Host::diverge(uint64_t variant) {
+  variant_ = variant;
+  disk_model_.reseed(random("disk").fork("variant", variant));
+  disk_random_ = random("disk-image").fork("variant", variant);
+  if (Process* running = process())
+    running->env().random() = process_random(running->owner_id()).fork("node");
 }
 
 void Host::crash() {

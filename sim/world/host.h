@@ -54,6 +54,14 @@ class Host {
   bool was_booted() const { return !processes_.empty(); }
   bool powered() const { return powered_; }
 
+  // As World::diverge().
+  void diverge(uint64_t variant);
+  // Of the process with this id.
+  Random process_random(uint32_t id) const {
+    const Random own = random("process", id);
+    return variant_ == 0 ? own : own.fork("variant", variant_);
+  }
+
   void crash();
   void power_off();
   // Power loss, and the disk is gone for good: the next boot finds an empty one.
@@ -84,6 +92,7 @@ class Host {
   const HostOptions options_;
   Main main_;
   bool powered_ = true;
+  uint64_t variant_ = 0;
   Duration wall_offset_{};
   std::unique_ptr<DiskImage> disk_image_;
   std::unique_ptr<DiskImage> mount_point_;           // while the disk is not mounted

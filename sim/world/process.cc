@@ -104,7 +104,7 @@ class Process::SeededSecrets final : public Secrets {
 };
 
 Process::Process(Host& host, uint32_t id) : Operations(Executor(*this)), host_(host), id_(id) {
-  Random random = host.random("process", id);
+  Random random = host.process_random(id);
   const auto offset = Duration(static_cast<int64_t>(random.below(1'000'000'000'000)));
   clock_ = std::make_unique<LocalClock>(*this, offset, host.options().drift_ppm);
   compute_ = std::make_unique<ModelledCompute>(*this);

@@ -3,6 +3,7 @@
 // only the latest lines of note are kept, in a ring; a replay gives a sink and gets every line.
 // Nothing that a run decides depends on it.
 
+#include <algorithm>
 #include <deque>
 #include <functional>
 #include <string>
@@ -27,6 +28,12 @@ class Trace {
     level_ = level;
     sink_ = std::move(sink);
   }
+  // Likewise from kInfo up, in parts.
+  using Listener = std::function<void(LogLevel, std::string_view who, std::string_view what)>;
+  void set_listener(Listener listener) {
+    level_ = std::min(level_, LogLevel::kInfo);
+    listener_ = std::move(listener);
+  }
   bool enabled(LogLevel level) const { return level >= level_; }
   void line(LogLevel level, std::string_view who, std::string_view what);
   const std::deque<std::string>& kept() const { return kept_; }
@@ -42,6 +49,7 @@ class Trace {
   const Scheduler& scheduler_;
   LogLevel level_ = LogLevel::kWarning;
   Sink sink_;
+  Listener listener_;
   std::deque<std::string> kept_;
 };
 

@@ -65,10 +65,26 @@ void World::schedule(Instant when, Owner& owner, OperationRef op) {
     heap_.push(event);
 }
 
+void World::diverge(uint64_t variant) {
+  schedule_random_ = random("other schedule", variant);
+  fabric_->reseed(random("other network", variant));
+  for (auto& host : hosts_) host->diverge(variant);
+}
+
+void World::take_look() {
+  auto look = looks_.extract(looks_.begin());
+  now_ = std::max(now_, look.key());
+  look.mapped()();
+}
+
 bool World::refill_ready(Instant until) {
   // Ended timers are dropped before time moves to them: they must not advance it.
   while (!heap_.empty() && !heap_.top().owner->operations().exists(heap_.top().op)) heap_.pop();
   if (heap_.empty() || heap_.top().when > until) return false;
+  if (!looks_.empty() && looks_.begin()->first < heap_.top().when) {
+    take_look();
+    return true;
+  }
   now_ = heap_.top().when;
   for (; !heap_.empty() && heap_.top().when == now_; heap_.pop()) ready_.push_back(heap_.top());
   return true;
@@ -76,7 +92,8 @@ bool World::refill_ready(Instant until) {
 
 bool World::step_until(Instant until) {
   for (;;) {
-    if (ready_.empty() && !refill_ready(until)) return false;
+    while (ready_.empty())
+      if (!refill_ready(until)) return false;
     const size_t choice = ready_.size() > 1 ? schedule_random_.below(ready_.size()) : 0;
     const Event event = ready_[choice];
     ready_[choice] = ready_.back();

@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <queue>
 #include <string>
@@ -62,6 +63,18 @@ class World final : public Scheduler {
   Instant now() const override { return now_; }
   void after(Duration delay, std::move_only_function<void()> action) override;
 
+  // Calls `look` between two events, when all events up to `when` have run. It is no event itself,
+  // so a run is the same with and without it, unless `look` changes something.
+  void look_at(Instant when, std::function<void()> look) { looks_.emplace(when, std::move(look)); }
+  // Called when a process of a host has begun or ended.
+  void on_life(std::function<void(const Host&)> changed) { life_changed_ = std::move(changed); }
+  void life_changed(const Host& host) const {
+    if (life_changed_) life_changed_(host);
+  }
+  // From now on the schedule, the network, disks and processes draw other random numbers: those of
+  // this variant, which is not 0.
+  void diverge(uint64_t variant);
+
   // Runs the next event. False when there is none left.
   bool step() { return step_until(kNever); }
   // Runs events until virtual time reaches `until`; then it is that time.
@@ -105,6 +118,7 @@ class World final : public Scheduler {
   // The next event that is not later than `until`, if there is one.
   bool step_until(Instant until);
   bool refill_ready(Instant until);
+  void take_look();
 
   Instant now_{};
   uint64_t next_sequence_ = 0;
@@ -117,6 +131,8 @@ class World final : public Scheduler {
   std::vector<Event> ready_;
   Owner* running_ = nullptr;
   std::function<void(Host&, Env&)> prepare_;
+  std::function<void(const Host&)> life_changed_;
+  std::multimap<Instant, std::function<void()>> looks_;
   std::unique_ptr<OwnEvents> own_events_;
   std::unique_ptr<Fabric> fabric_;
   std::vector<std::unique_ptr<Host>> hosts_;

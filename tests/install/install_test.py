@@ -72,6 +72,19 @@ class Install(unittest.TestCase):
         self.check_plain(build)
         self.check_coroutines(build)
 
+    def test_the_simulator_finds_the_mistake_of_an_application(self) -> None:
+        prefix = self.place / "with-sim"
+        for component in ("library", "sim"):
+            run("cmake", "--install", BUILD, "--prefix", prefix, "--component", component)
+        program = self.build("sim", "-DCMAKE_CXX_COMPILER=g++", "-DDOGFS_WITH_SIM=ON",
+                             f"-DCMAKE_PREFIX_PATH={prefix}") / "orders_test"
+        found = subprocess.run(["env", "RC_PARAMS=seed=1", program], text=True, capture_output=True,
+                               timeout=600, check=False)
+        self.assertEqual(found.returncode, 1, found.stderr)
+        self.assertIn("warehouse.exists(path) == placed", found.stderr)
+        self.assertEqual(found.stderr.count(" ms, for "), 1, found.stderr)  # shrunk to one fault
+        run("env", "RC_PARAMS=seed=1 max_success=20 max_size=20", program, "--mended")
+
     def test_built_from_a_repository(self) -> None:
         # A repository of its own: the sources may have come from an archive.
         repository = self.place / "repository"

@@ -80,6 +80,36 @@ TEST_CASE("real servers keep their promises while a scenario is done to them") {
   CHECK_FALSE(left_behind(scratch));
 }
 
+TEST_CASE("appends and S3 keep their promises over slow links and failing disks, and are drawn") {
+  const TemporaryDirectory scratch;
+  const json faults = {
+      {{"at", "1s"}, {"clog", {{"node", "chunk-1"}, {"latency", "50ms"}}}, {"for", "2s"}},
+      {{"at", "2s"},
+       {"disk", {{"node", "chunk-2"}, {"fault", "errors"}, {"per_million", 300'000}}},
+       {"for", "2s"}},
+      {{"at", "3s"}, {"reset", 5}},
+      {{"at", "4s"}, {"disk", {{"node", "metadata:follower"}, {"fault", "stall"}}}, {"for", "1s"}},
+      {{"at", "5s"}, {"kill", "metadata:leader"}, {"disk_operation", 3}, {"for", "1s"}}};
+  json file = scenario(faults, {{"operations_min", 50}});
+  file["appending"] = {{"clients", 2}, {"until", "8s"}};
+  file["objects"] = {{"clients", 2}, {"until", "8s"}};
+  write_file(scratch / "scenario.json", file.dump());
+  const Outcome staged = run(
+      scratch, {"cluster", "run", scratch / "scenario.json", "--json", "-o", scratch / "run.svg"},
+      {.environment = "TMPDIR=" + scratch.path().string(), .limit = std::chrono::minutes(5)});
+  if (staged.exit_code == kDenied) {
+    MESSAGE("no network namespaces or TAP devices here");
+    return;
+  }
+  INFO(staged.out, staged.err);
+  REQUIRE_EQ(staged.exit_code, 0);
+  const json result = staged.lines().back();
+  CHECK(result.at("left_out").empty());
+  for (const char* figure : {"appends", "objects", "frames_delayed", "disk_operations_troubled"})
+    CHECK_MESSAGE(result.at("figures").at(figure) > 0, figure);
+  CHECK(read_file(scratch / "run.svg").contains("slow links (50 ms)"));
+}
+
 TEST_CASE("what a scenario expects of real servers and does not get is said") {
   const TemporaryDirectory scratch;
   const json faults = {{{"at", "2s"}, {"kill", "metadata:all"}, {"for", "2s"}}};

@@ -1,10 +1,7 @@
 #include "tools/client/dogfs/blocking_client.h"
 
 #include <algorithm>
-#include <future>
 #include <istream>
-#include <map>
-#include <mutex>
 #include <optional>
 #include <ostream>
 #include <thread>
@@ -14,14 +11,13 @@
 #include <boost/asio/post.hpp>
 
 #include "core/env/compute.h"
-#include "core/env/nursery.h"
 #include "net/loop.h"
 #include "net/process.h"
-#include "nodes/client/appender.h"
 #include "nodes/client/client.h"
 #include "nodes/client/directory_pages.h"
 #include "nodes/client/memory_stream.h"
 #include "nodes/client/open_file.h"
+#include "tools/client/client_worker.h"
 #include "tools/client/profile.h"
 
 namespace dogfs {
@@ -38,12 +34,6 @@ Result<std::vector<Address>> parse_servers(std::string_view text) {
     if (comma == std::string_view::npos) return servers;
     text.remove_prefix(comma + 1);
   }
-}
-
-template <class T>
-T value_or_throw(Result<T> result) {
-  if (!result) throw Failure(result.error().code, result.error().message);
-  if constexpr (!std::is_void_v<T>) return *std::move(result);
 }
 
 // Streams of the program. Reading and writing them may take long, so another thread does it; the
@@ -107,115 +97,41 @@ BlockingClient::Entry entry_of(std::string name, const metadata::Attributes& att
           .modified_unix = attributes.modified.nanoseconds / 1'000'000'000};
 }
 
-// Files that are appended to stay open, up to so many.
-constexpr size_t kAppendersMax = 256;
-
-}  // namespace
-
 // A thread with the real world and a client in it, for the calls of other threads.
-class BlockingClient::Worker {
+class ThreadWorker final : public BlockingClient::Worker {
  public:
-  explicit Worker(std::vector<Address> servers)
-      : options_{.metadata = std::move(servers)},
+  explicit ThreadWorker(const std::vector<Address>& servers)
+      : Worker({.metadata = servers}),
         loop_({.disk_threads = 1, .compute_threads = std::thread::hardware_concurrency() + 1}) {
     net::ProcessOptions process;
     process.name = "client";
     process.log.level = LogLevel::kError;
-    auto trust = value_or_throw(trust_of(value_or_throw(find_profile({}, options_.metadata))));
+    auto trust = value_or_throw(trust_of(value_or_throw(find_profile({}, servers))));
     process_ = value_or_throw(net::Process::make(loop_, std::move(process)));
     process_->env().set_trust(std::move(trust));
-    wake_.emplace(process_->env());
-    process_->start(serve(), [this] { loop_.stop(); });
+    process_->start(serve_in(process_->env()), [this] { loop_.stop(); });
     thread_ = std::thread([this] { loop_.run(); });
   }
 
-  ~Worker() {
+  ~ThreadWorker() override {
     enter({});
     thread_.join();
     process_->kill();
+    leave_env();
   }
-  Worker(const Worker&) = delete;
-  Worker& operator=(const Worker&) = delete;
-
-  Env& env() { return process_->env(); }
-  nodes::Client& client() { return *client_; }
-
-  // Awaits begin(worker) on the thread, and returns its result or throws its error.
-  template <class Begin>
-  auto call(Begin begin) {
-    using Outcome = std::invoke_result_t<Begin, Worker&>::value_type;
-    const auto promise = std::make_shared<std::promise<Outcome>>();  // outlives either side
-    auto done = promise->get_future();
-    enter([this, &begin, promise] { return answer(begin(*this), promise); });
-    return value_or_throw(done.get());
-  }
-
-  Task<Result<uint64_t>> append(std::string path, Buffer record) {
-    const auto open = appenders_.find(path);
-    if (open != appenders_.end()) {
-      const auto appender = open->second;
-      auto offset = co_await appender->append(record);
-      if (offset || !offset.error().is(Code::kNotFound)) co_return offset;
-      appenders_.erase(path);  // the path may name another file by now
-    }
-    CO_TRY(made, co_await client_->open_append(path, {}));
-    const std::shared_ptr<nodes::Appender> appender = std::move(made);
-    if (appenders_.size() >= kAppendersMax) appenders_.clear();
-    appenders_[path] = appender;
-    co_return co_await appender->append(record);
-  }
+  ThreadWorker(const ThreadWorker&) = delete;
+  ThreadWorker& operator=(const ThreadWorker&) = delete;
 
  private:
-  using Call = std::move_only_function<Task<>()>;
+  void post(std::function<void()> action) override { asio::post(loop_.io(), std::move(action)); }
+  void await(const std::function<bool()>&) override {}
 
-  template <class Outcome>
-  static Task<> answer(Task<Outcome> work, std::shared_ptr<std::promise<Outcome>> promise) {
-    promise->set_value(co_await std::move(work));
-  }
-
-  // From any thread. An empty call ends this one.
-  void enter(Call call) {
-    {
-      const std::scoped_lock lock(mutex_);
-      calls_.push_back(std::move(call));
-    }
-    asio::post(loop_.io(), [this] { wake_->set(); });
-  }
-
-  std::vector<Call> take_calls() {
-    const std::scoped_lock lock(mutex_);
-    return std::exchange(calls_, {});
-  }
-
-  Task<> serve() {
-    client_.emplace(env(), options_);
-    co_await nursery(env(), [this](Nursery& children) { return begin_calls(children); });
-    appenders_.clear();
-    client_.reset();
-  }
-
-  Task<> begin_calls(Nursery& children) {
-    children.spawn(client_->run());
-    while (true) {
-      co_await wake_->wait();
-      wake_->reset();
-      for (Call& call : take_calls()) {
-        if (!call) co_return;
-        children.spawn(call());
-      }
-    }
-  }
-
-  const nodes::ClientOptions options_;
   net::Loop loop_;
   std::unique_ptr<net::Process> process_;
-  std::optional<nodes::Client> client_;
-  std::map<std::string, std::shared_ptr<nodes::Appender>> appenders_;
-  std::optional<Event> wake_;
-  std::mutex mutex_;
-  std::vector<Call> calls_;  // not begun
   std::thread thread_;
 };
+
+}  // namespace
 
 // The file is used, and destroyed, only on the worker's thread.
 class BlockingClient::File::Open {
@@ -223,14 +139,15 @@ class BlockingClient::File::Open {
   Open(std::shared_ptr<Worker> worker, std::unique_ptr<nodes::OpenFile> file)
       : worker_(std::move(worker)), file_(std::move(file)), size_(file_->length()) {}
   ~Open() {
-    worker_->call([this](Worker&) { return close(std::move(file_)); });
+    worker_->call("close", "", [this](Worker&) { return close(std::move(file_)); });
   }
   Open(const Open&) = delete;
   Open& operator=(const Open&) = delete;
 
   uint64_t size() const { return size_; }
   size_t read(uint64_t offset, size_t length, nodes::ByteSink& sink) {
-    return worker_->call([&](Worker&) { return file_->read(offset, length, sink); }).bytes;
+    return worker_->call("read", "", [&](Worker&) { return file_->read(offset, length, sink); })
+        .bytes;
   }
 
  private:
@@ -258,30 +175,31 @@ size_t BlockingClient::File::read(uint64_t offset, char* into, size_t length) co
 }
 
 BlockingClient::File BlockingClient::open(const std::string& path, bool hold) {
-  auto file =
-      worker_->call([&](Worker& worker) { return worker.client().open(path, {.hold = hold}); });
+  auto file = worker_->call(
+      "open", path, [&](Worker& worker) { return worker.client().open(path, {.hold = hold}); });
   return File(std::make_shared<File::Open>(worker_, std::move(file)));
 }
 
 BlockingClient::BlockingClient(std::string_view metadata_servers)
-    : worker_(std::make_shared<Worker>(value_or_throw(parse_servers(metadata_servers)))) {}
+    : worker_(std::make_shared<ThreadWorker>(value_or_throw(parse_servers(metadata_servers)))) {}
 
 BlockingClient::~BlockingClient() = default;
 
 void BlockingClient::put(const std::string& path, std::string_view bytes) {
   nodes::MemorySource source(Buffer::copy(bytes));
-  worker_->call(
-      [&](Worker& worker) { return worker.client().put(path, source, {.size = bytes.size()}); });
+  worker_->call("put", path, [&](Worker& worker) {
+    return worker.client().put(path, source, {.size = bytes.size()});
+  });
 }
 
 void BlockingClient::put(const std::string& path, std::istream& bytes) {
   StreamSource source(worker_->env(), bytes);
-  worker_->call([&](Worker& worker) { return worker.client().put(path, source, {}); });
+  worker_->call("put", path, [&](Worker& worker) { return worker.client().put(path, source, {}); });
 }
 
 std::string BlockingClient::get(const std::string& path, uint64_t offset, uint64_t length) {
   nodes::MemorySink sink;
-  worker_->call([&](Worker& worker) {
+  worker_->call("get", path, [&](Worker& worker) {
     return worker.client().get(path, sink, {.offset = offset, .length = length});
   });
   return std::move(sink.bytes);
@@ -289,11 +207,12 @@ std::string BlockingClient::get(const std::string& path, uint64_t offset, uint64
 
 void BlockingClient::get(const std::string& path, std::ostream& bytes) {
   StreamSink sink(worker_->env(), bytes);
-  worker_->call([&](Worker& worker) { return worker.client().get(path, sink, {}); });
+  worker_->call("get", path, [&](Worker& worker) { return worker.client().get(path, sink, {}); });
 }
 
 uint64_t BlockingClient::append(const std::string& path, std::string_view record) {
-  return worker_->call([&](Worker& worker) { return worker.append(path, Buffer::copy(record)); });
+  return worker_->call("append", path,
+                       [&](Worker& worker) { return worker.append(path, Buffer::copy(record)); });
 }
 
 std::vector<BlockingClient::Entry> BlockingClient::list(const std::string& path) {
@@ -304,13 +223,14 @@ std::vector<BlockingClient::Entry> BlockingClient::list(const std::string& path)
     return pages->next();
   };
   while (!pages || !pages->at_end())
-    for (const auto& entry : worker_->call(next_page))
+    for (const auto& entry : worker_->call("list", path, next_page))
       entries.push_back(entry_of(entry.name, entry.attributes));
   return entries;
 }
 
 BlockingClient::Entry BlockingClient::stat(const std::string& path) {
-  const auto found = worker_->call([&](Worker& worker) { return worker.client().stat(path); });
+  const auto found =
+      worker_->call("stat", path, [&](Worker& worker) { return worker.client().stat(path); });
   const size_t end = path.find_last_not_of('/');
   const size_t begin = end == std::string::npos ? end : path.find_last_of('/', end);
   return entry_of(begin == std::string::npos ? "" : path.substr(begin + 1, end - begin),
@@ -328,16 +248,18 @@ bool BlockingClient::exists(const std::string& path) {
 }
 
 void BlockingClient::make_directory(const std::string& path) {
-  worker_->call(
-      [&](Worker& worker) { return worker.client().make_directory(path, true, std::nullopt); });
+  worker_->call("make_directory", path, [&](Worker& worker) {
+    return worker.client().make_directory(path, true, std::nullopt);
+  });
 }
 
 void BlockingClient::rename(const std::string& from, const std::string& to) {
-  worker_->call([&](Worker& worker) { return worker.client().rename(from, to); });
+  worker_->call("rename", from, [&](Worker& worker) { return worker.client().rename(from, to); });
 }
 
 void BlockingClient::remove(const std::string& path, bool recursive) {
-  worker_->call([&](Worker& worker) { return worker.client().remove(path, recursive); });
+  worker_->call("remove", path,
+                [&](Worker& worker) { return worker.client().remove(path, recursive); });
 }
 
 }  // namespace dogfs

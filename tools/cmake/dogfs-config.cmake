@@ -9,3 +9,18 @@ find_dependency(OpenSSL)
 find_dependency(PkgConfig)
 pkg_check_modules(isal REQUIRED IMPORTED_TARGET libisal)
 include(${CMAKE_CURRENT_LIST_DIR}/dogfs-targets.cmake)
+
+# find_package(dogfs COMPONENTS sim) adds the simulator.
+if("sim" IN_LIST dogfs_FIND_COMPONENTS)
+  if(EXISTS ${CMAKE_CURRENT_LIST_DIR}/dogfs-sim-targets.cmake)
+    find_dependency(nlohmann_json)
+    find_dependency(pugixml)
+    pkg_check_modules(xxhash REQUIRED IMPORTED_TARGET libxxhash)
+    include(${CMAKE_CURRENT_LIST_DIR}/dogfs-sim-targets.cmake)
+    set(dogfs_sim_FOUND TRUE)
+  elseif(dogfs_FIND_REQUIRED_sim)
+    set(dogfs_FOUND FALSE)
+    set(dogfs_NOT_FOUND_MESSAGE
+        "dogfs::sim is not installed; run: cmake --install build/release --component sim")
+  endif()
+endif()

@@ -75,3 +75,22 @@ function(dogfs_install_library name)
             COMPONENT library)
   endforeach()
 endfunction()
+
+# The simulator as dogfs::sim, with the servers that it runs. They are large, so only
+# `cmake --install --component sim` installs them, beside the component `library`.
+function(dogfs_install_simulator name)
+  add_library(dogfs::${name} ALIAS dogfs_${name})
+  target_include_directories(dogfs_${name} PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/tools/harness>)
+  dogfs_needed_libraries(libraries dogfs_${name})
+  dogfs_needed_libraries(installed dogfs_client)
+  list(REMOVE_ITEM libraries ${installed})
+  foreach(library ${libraries})
+    string(REGEX REPLACE "^dogfs_" "" short ${library})
+    set_target_properties(${library} PROPERTIES EXPORT_NAME ${short})
+  endforeach()
+  install(TARGETS ${libraries} EXPORT dogfs_sim ARCHIVE COMPONENT sim EXCLUDE_FROM_ALL)
+  install(EXPORT dogfs_sim NAMESPACE dogfs:: FILE dogfs-sim-targets.cmake
+          DESTINATION ${DOGFS_PACKAGE_FOLDER} COMPONENT sim EXCLUDE_FROM_ALL)
+  install(DIRECTORY ${PROJECT_SOURCE_DIR}/tools/harness/dogfs
+          DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} COMPONENT sim EXCLUDE_FROM_ALL)
+endfunction()

@@ -83,11 +83,4 @@ Result<RunLine> parse_run(std::string_view text) {
   }
 }
 
-RunLine crashed_run(uint64_t seed, const Error& error) {
-  RunLine line;
-  line.result.seed = seed;
-  line.result.violations.push_back({Oracle::kCrash, error.message});
-  return line;
-}
-
 }  // namespace dogfs::tool

@@ -18,7 +18,5 @@ struct RunLine {
 std::string format_run(const RunLine& line);
 // kInvalid for anything else.
 Result<RunLine> parse_run(std::string_view text);
-// A run whose process died.
-RunLine crashed_run(uint64_t seed, const Error& error);
 
 }  // namespace dogfs::tool

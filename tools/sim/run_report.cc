@@ -1,13 +1,13 @@
 #include "tools/sim/run_report.h"
 
 #include <algorithm>
-#include <cctype>
 #include <chrono>
 #include <iterator>
 
 #include <nlohmann/json.hpp>
 
 #include "core/base/words.h"
+#include "sim/shrink/cause.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/table.h"
 
@@ -28,26 +28,7 @@ nlohmann::json bounds_of(const std::vector<sim::Shortfall>& figures, const char*
   return rows;
 }
 
-// So that the command can be pasted into a shell.
-std::string as_shell_word(const std::string& text) {
-  const auto plain = [](unsigned char c) {
-    return std::isalnum(c) != 0 || std::string_view("/._-+").contains(static_cast<char>(c));
-  };
-  if (std::ranges::all_of(text, plain)) return text;
-  std::string word = "'";
-  for (const char c : text) word += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return word + "'";
-}
-
 }  // namespace
-
-std::string RunReport::replay_command(uint64_t seed) const {
-  std::string command = "dogfs sim replay";
-  if (!scenario_.empty()) command += " " + as_shell_word(scenario_);
-  command += fmt::format(" --seed {}", seed);
-  if (!mutant_.empty()) command += " --mutant " + mutant_;
-  return command;
-}
 
 void RunReport::note(const sim::RunResult& result) {
   if (result.ok()) return;
@@ -61,7 +42,7 @@ void RunReport::add(const RunLine& line) {
   note(result);
   if (output_.json()) {
     nlohmann::json object = nlohmann::json::parse(format_run(line));
-    if (!result.ok()) object["replay"] = replay_command(result.seed);
+    if (!result.ok()) object["replay"] = subject_.command("replay", result.seed);
     output_.object(object);
   } else if (!result.ok()) {
     output_.line(fmt::format("seed {} FAILED: {}", result.seed,
@@ -111,7 +92,9 @@ void RunReport::print_failures() const {
     output_.line("");
     output_.line(fmt::format("seed {} FAILED", seed));
     for (const sim::Violation& violation : violations) output_.line("  " + describe(violation));
-    output_.line("  replay it: " + replay_command(seed));
+    output_.line("  replay it: " + subject_.command("replay", seed));
+    if (!std::ranges::all_of(violations, sim::is_shortfall))
+      output_.line("  shrink it: " + subject_.command("shrink", seed));
   }
 }
 

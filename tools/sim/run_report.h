@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "tools/sim/seed_runs.h"
+#include "tools/sim/subject.h"
 
 namespace dogfs::tool {
 
@@ -24,7 +25,7 @@ class RunReport {
  public:
   // `scenario` is the file, `mutant` the planted bug; either may be empty.
   RunReport(Output& output, std::string scenario, std::string mutant)
-      : output_(output), scenario_(std::move(scenario)), mutant_(std::move(mutant)) {}
+      : output_(output), subject_{std::move(scenario), {}, std::move(mutant)} {}
 
   // A run has ended: its JSON, or one line if it failed.
   void add(const RunLine& line);
@@ -36,11 +37,8 @@ class RunReport {
   void print_failures() const;
 
  private:
-  std::string replay_command(uint64_t seed) const;
-
   Output& output_;
-  const std::string scenario_;
-  const std::string mutant_;
+  const Subject subject_;
   std::map<uint64_t, std::vector<sim::Violation>> failures_;  // by seed, bounded
   uint64_t failed_ = 0;
 };

@@ -4,7 +4,7 @@
 
 #include "core/base/mutation.h"
 #include "sim/run/swarm.h"
-#include "tools/sim/worker_pool.h"
+#include "tools/sim/guarded_runs.h"
 
 namespace dogfs::tool {
 namespace {
@@ -17,31 +17,20 @@ bool parse_number(std::string_view text, uint64_t& into) {
   return error == std::errc() && end == text.data() + text.size();
 }
 
-uint64_t mutant_visits() {
-#ifdef DOGFS_MUTANTS
-  return mutation::visits();
-#else
-  return 0;
-#endif
-}
+}  // namespace
 
-// In a worker.
-std::string run_one(const SeedRunsOptions& options, uint64_t seed) {
-  plant(options.mutant);
-  const sim::Scenario scenario = scenario_of(options, seed);
-  RunLine line{.result = sim::run_scenario(scenario, seed, {}), .mutant_visits = 0};
-  line.mutant_visits = mutant_visits();
+RunLine run_seed(const SeedRunsOptions& options, uint64_t seed) {
+  const sim::Capsule capsule{scenario_of(options, seed), seed};
+  RunLine line = run_capsule(capsule, options.mutant);
   if (seed % kTwiceEvery == 0 && options.mutant.empty()) {
-    const auto again = sim::run_scenario(scenario, seed, {});
+    const sim::RunResult again = run_capsule(capsule, "").result;
     if (again.trace_hash != line.result.trace_hash)
       line.result.violations.push_back(
           {sim::Oracle::kDeterminism, fmt::format("trace hash {:016x}, then {:016x}",
                                                   line.result.trace_hash, again.trace_hash)});
   }
-  return format_run(line);
+  return line;
 }
-
-}  // namespace
 
 Result<SeedRange> SeedRange::parse(std::string_view text) {
   SeedRange range;
@@ -49,7 +38,7 @@ Result<SeedRange> SeedRange::parse(std::string_view text) {
   const bool one = dots == std::string_view::npos;
   const bool right = parse_number(text.substr(0, dots), range.first) &&
                      parse_number(one ? text : text.substr(dots + 2), range.last);
-  if (!right || range.first > range.last || range.size() > kSeedsMax)
+  if (!right || range.first > range.last || range.last - range.first >= kSeedsMax)
     return fail(Code::kInvalid, "\"{}\" is no range of seeds: write 1..1000, or one number", text);
   return range;
 }
@@ -75,15 +64,14 @@ sim::Scenario scenario_of(const SeedRunsOptions& options, uint64_t seed) {
 Result<Totals> run_seeds(const SeedRunsOptions& options, const RunEnded& ended) {
   const auto began = std::chrono::steady_clock::now();
   Totals totals;
-  const auto job_ended = [&](uint64_t seed, const Result<std::string>& text) {
-    auto line = text ? parse_run(*text) : Result<RunLine>(crashed_run(seed, text.error()));
-    if (!line) line = crashed_run(seed, line.error());
-    totals.add(line->result);
-    return ended(*line);
-  };
-  TRY_VOID(run_jobs(
-      {.workers = options.workers, .first = options.seeds.first, .last = options.seeds.last},
-      [&](uint64_t seed) { return run_one(options, seed); }, job_ended));
+  TRY_VOID(run_guarded(
+      {.workers = options.workers, .count = options.seeds.size()},
+      [&](uint64_t number) { return run_seed(options, options.seeds.first + number); },
+      [&](uint64_t number, RunLine line) {
+        line.result.seed = options.seeds.first + number;
+        totals.add(line.result);
+        return ended(line);
+      }));
   totals.real = std::chrono::steady_clock::now() - began;
   return totals;
 }

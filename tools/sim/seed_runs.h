@@ -55,6 +55,9 @@ using RunEnded = std::function<bool(const RunLine& line)>;
 
 Result<Totals> run_seeds(const SeedRunsOptions& options, const RunEnded& ended);
 
+// In a worker (guarded_runs.h).
+RunLine run_seed(const SeedRunsOptions& options, uint64_t seed);
+
 // The scenario of one seed.
 sim::Scenario scenario_of(const SeedRunsOptions& options, uint64_t seed);
 

@@ -16,6 +16,7 @@
 #include "sim/run/mutants.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/table.h"
+#include "tools/sim/guarded_runs.h"
 #include "tools/sim/run_report.h"
 #include "tools/sim/seed_runs.h"
 #include "tools/staging/scenario_file.h"
@@ -25,8 +26,8 @@ namespace {
 
 struct SimOptions {
   std::string scenario;  // a file; empty: drawn
-  std::string seeds = "1..100";
-  uint64_t seed = 1;
+  std::string seeds;
+  std::optional<uint64_t> seed;
   uint32_t jobs = 0;  // 0: one per processor
   std::string level = "info";
   bool figures = false;
@@ -34,9 +35,11 @@ struct SimOptions {
   std::vector<std::string> only;  // of the mutants; empty: all
 };
 
-uint32_t workers_of(const SimOptions& options) {
-  if (options.jobs > 0) return options.jobs;
-  return static_cast<uint32_t>(std::max(1L, ::sysconf(_SC_NPROCESSORS_ONLN)));
+// Without --seeds: the seed that the file names, or else the first hundred.
+Result<SeedRange> seeds_of(const SimOptions& options,
+                           const std::optional<sim::Scenario>& scenario) {
+  if (!options.seeds.empty()) return SeedRange::parse(options.seeds);
+  return scenario && scenario->seed ? SeedRange{*scenario->seed, *scenario->seed} : SeedRange();
 }
 
 Result<std::optional<sim::Scenario>> load_scenario(const std::string& file) {
@@ -53,12 +56,13 @@ void show_progress(const Output& output, uint64_t done, uint64_t failed, uint64_
 }
 
 Result<void> run_command(Output& output, const SimOptions& options) {
+  TRY_VOID(check_mutant(options.mutant));
   SeedRunsOptions runs;
-  TRY(range, SeedRange::parse(options.seeds));
   TRY(scenario, load_scenario(options.scenario));
+  TRY(range, seeds_of(options, scenario));
   runs.seeds = range;
   runs.scenario = std::move(scenario);
-  runs.workers = workers_of(options);
+  runs.workers = workers_for(options.jobs);
   runs.mutant = options.mutant;
   RunReport report(output, options.scenario, options.mutant);
   uint64_t done = 0, failed = 0;
@@ -87,41 +91,28 @@ LogLevel level_of(const std::string& name) {
   return LogLevel::kInfo;
 }
 
-// Most oracles judge when a run is over, so a replay learns the moments to mark from a run before.
-// That one has a process of its own: if it crashes, the replay still shows the way there.
-Result<std::vector<sim::Violation>> violations_of(SeedRunsOptions runs, uint64_t seed) {
-  runs.seeds = {seed, seed};
-  std::vector<sim::Violation> violations;
-  TRY_VOID(run_seeds(runs, [&](const RunLine& line) {
-    violations = line.result.violations;
-    return true;
-  }));
-  return violations;
-}
-
-// In this process, so that a debugger and a crash show what happens.
+// In this process, so that a debugger and a crash show what happens. Most oracles judge when a run
+// is over, so a replay learns the moments to mark from a run before. That one has a process of its
+// own: if it crashes, the replay still shows the way there.
 Result<void> replay_command_run(Output& output, const SimOptions& options) {
-  SeedRunsOptions runs;
-  TRY(scenario, load_scenario(options.scenario));
-  runs.scenario = std::move(scenario);
-  runs.mutant = options.mutant;
+  // A replay line from a build with mutants also works in a build without.
+  const std::string mutant = kBugsCanBePlanted ? options.mutant : "";
+  TRY(capsule, (Subject{options.scenario, options.seed, mutant}.load()));
   sim::RunOptions run_options;
   if (!output.json()) {
-    TRY(marks, violations_of(runs, options.seed));
-    run_options.marks = std::move(marks);
+    TRY(before, run_guarded([&] { return run_capsule(capsule, mutant); }));
+    run_options.marks = std::move(before.result.violations);
   }
-  plant(options.mutant);
-  const sim::Scenario replayed = scenario_of(runs, options.seed);
-  for (const sim::Fault& fault : replayed.faults) output.line("planned: " + describe(fault));
+  for (const sim::Fault& fault : capsule.scenario.faults)
+    output.line("planned: " + describe(fault));
   run_options.trace_level = level_of(options.level);
   if (!output.json()) run_options.trace = [&output](std::string_view line) { output.line(line); };
-  const RunLine line{.result = sim::run_scenario(replayed, options.seed, run_options),
-                     .mutant_visits = 0};
+  const RunLine line = run_capsule(capsule, mutant, run_options);
   RunReport report(output, options.scenario, options.mutant);
   output.json() ? report.add(line) : report.note(line.result);
   if (options.figures) report.print_figures(line.result.tally);
   output.line(fmt::format("seed {}: {}, trace hash {:016x}, {} events, {} operations done",
-                          options.seed, line.result.ok() ? "passed" : "FAILED",
+                          capsule.seed, line.result.ok() ? "passed" : "FAILED",
                           line.result.trace_hash, line.result.events, line.result.operations));
   report.print_failures();
   if (!line.result.ok()) output.set_exit_code(kFailed);
@@ -147,7 +138,7 @@ Result<MutantOutcome> hunt(const SimOptions& options, const SeedRange& range,
   TRY(scenario, load_scenario(options.scenario));
   runs.scenario = std::move(scenario);
   runs.seeds = range;
-  runs.workers = workers_of(options);
+  runs.workers = workers_for(options.jobs);
   runs.mutant = std::string(mutant.id);
   MutantOutcome outcome;
   TRY(totals, run_seeds(runs, [&](const RunLine& line) {
@@ -202,7 +193,7 @@ Result<bool> clean_passes(Output& output, const SimOptions& options, const SeedR
   TRY(scenario, load_scenario(options.scenario));
   runs.scenario = std::move(scenario);
   runs.seeds = range;
-  runs.workers = workers_of(options);
+  runs.workers = workers_for(options.jobs);
   RunReport report(output, options.scenario, "");
   TRY(totals, run_seeds(runs, [&](const RunLine& line) {
         report.note(line.result);
@@ -220,8 +211,8 @@ Result<void> mutants_command(Output& output, const SimOptions& options) {
     return fail(Code::kInvalid,
                 "no bugs can be planted in this build: tools/build mutants dogfs "
                 "dogfs-sim && build/mutants/dogfs sim mutants");
-  TRY(range, SeedRange::parse(options.seeds));
   TRY(scenario, load_scenario(options.scenario));
+  TRY(range, seeds_of(options, scenario));
   std::vector<std::string> only = options.only;
   if (scenario && only.empty()) only = scenario->catches;
   bool good = true;
@@ -276,15 +267,16 @@ void add_sim_commands(CLI::App& app, Output& output) {
       add_command(app, output, options, "run",
                   "Run seeds, drawn or of a scenario, and check every promise", run_command);
   run->add_option("scenario", options->scenario, "A scenario file; without one, runs are drawn");
-  run->add_option("--seeds", options->seeds, "First and last seed, such as 1..1000")
-      ->capture_default_str();
+  run->add_option("--seeds", options->seeds,
+                  "First and last seed; without it the file's own seed, or 1..100");
+  run->add_option("--mutant", options->mutant, "Plant this bug (mutation build)");
   run->add_option("--jobs", options->jobs, "Worker processes; 0: one per processor");
   run->add_flag("--figures", options->figures, "Also print all counters, summed over the seeds");
 
   CLI::App* replay = add_command(app, output, options, "replay", "Run one seed and print its trace",
                                  replay_command_run);
   replay->add_option("scenario", options->scenario, "A scenario file; without one, it is drawn");
-  replay->add_option("--seed", options->seed, "The seed")->required();
+  replay->add_option("--seed", options->seed, "The seed; a file may name its own");
   replay->add_option("--level", options->level, "Least level of the lines shown")
       ->check(CLI::IsMember({"debug", "info", "warning"}))
       ->capture_default_str();
@@ -297,8 +289,8 @@ void add_sim_commands(CLI::App& app, Output& output) {
                   "Plant known bugs and see that the oracles find them", mutants_command);
   mutants->add_option("scenario", options->scenario,
                       "A scenario file that should find them; without one, runs are drawn");
-  mutants->add_option("--seeds", options->seeds, "Seeds to try each bug with")
-      ->capture_default_str();
+  mutants->add_option("--seeds", options->seeds,
+                      "Seeds to try each bug with; without it the file's own seed, or 1..100");
   mutants->add_option("--jobs", options->jobs, "Worker processes; 0: one per processor");
   mutants->add_option("--only", options->only, "Only these bugs, such as M1,M5, and the canary")
       ->delimiter(',')

@@ -162,12 +162,16 @@ class Pool {
     const auto wanted = std::min<uint64_t>(std::max<uint32_t>(options_.workers, 1), jobs);
     for (uint64_t i = 0; i < wanted; ++i) TRY_VOID(add_worker());
     for (auto& worker : workers_) feed(*worker);
-    while (std::ranges::any_of(workers_, [](const auto& worker) { return worker->busy(); }))
+    while (!stopping_ && !is_overdue() &&
+           std::ranges::any_of(workers_, [](const auto& worker) { return worker->busy(); }))
       TRY_VOID(wait());
     return {};
   }
 
  private:
+  bool is_overdue() const {
+    return options_.deadline && std::chrono::steady_clock::now() >= *options_.deadline;
+  }
   Result<void> add_worker() {
     std::vector<int> others;
     for (const auto& worker : workers_) others.push_back(worker->descriptor());

@@ -31,6 +31,7 @@ Task<> GroupWatch::run() {
 Task<> GroupWatch::look() {
   for (;; co_await env_.sleep(kLookEvery)) {
     const auto view = co_await admin_.view();
+    if (view && seen_) seen_(*view);
     if (!view || view->term <= term_) continue;
     term_ = view->term;
     leader_ = fmt::format("meta-{}", view->leader);

@@ -2,6 +2,7 @@
 // GroupWatch: who leads the metadata servers, as one sees it who asks them all the time. What it
 // tells is a moment old.
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -26,6 +27,7 @@ class GroupWatch {
   const std::vector<sim::GroupServers>& groups() const { return groups_; }
   // Returns when somebody leads in a later term than now; false: nobody did within the time.
   Task<bool> next_election(Duration limit);
+  void on_view(std::function<void(const nodes::GroupView&)> seen) { seen_ = std::move(seen); }
   nodes::GroupAdmin& admin() { return admin_; }
 
  private:
@@ -37,6 +39,7 @@ class GroupWatch {
   nodes::MetadataCalls calls_;
   const bool partitioned_;
   std::vector<sim::GroupServers> groups_;
+  std::function<void(const nodes::GroupView&)> seen_;
   Event elected_;
   std::string leader_;
   Term term_;

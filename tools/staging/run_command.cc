@@ -7,19 +7,24 @@
 #include <filesystem>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
+#include "core/base/words.h"
 #include "sim/run/run.h"
 #include "tools/dogfs/cli/output.h"
+#include "tools/dogfs/cli/shell_word.h"
 #include "tools/dogfs/cli/system_error.h"
 #include "tools/dogfs/cli/table.h"
+#include "tools/dogfs/cli/text_file.h"
+#include "tools/staging/left_out.h"
 #include "tools/staging/scenario_file.h"
-#include "tools/staging/staged_faults.h"
 #include "tools/staging/staged_run.h"
+#include "tools/view/view.h"
 
 namespace dogfs::tool {
 namespace {
@@ -29,7 +34,9 @@ namespace fs = std::filesystem;
 struct RunRequest {
   std::vector<std::string> scenarios;
   std::string directory;
-  uint64_t seed = 1;
+  std::optional<uint64_t> seed;
+  std::string view;  // the file of a picture; empty: none
+  bool plan = false;
 };
 
 // What became of one file.
@@ -49,23 +56,6 @@ Result<fs::path> new_directory(const std::string& wanted) {
   std::string name = (parent / "dogfs-run.").string() + std::string(6, 'X');
   if (::mkdtemp(name.data()) == nullptr) return fail_errno(errno, name);
   return fs::path(name);
-}
-
-// Parts of the scenario that the real servers do without, and why.
-std::map<std::string, std::string> left_out(const sim::Scenario& scenario) {
-  std::map<std::string, std::string> reasons;
-  for (const auto* faults : {&scenario.faults, &scenario.lasting})
-    for (const sim::Fault& fault : *faults)
-      if (const char* why = cannot_be_staged(fault, scenario)) reasons[sim::describe(fault)] = why;
-  if (scenario.appending.clients > 0)
-    reasons["clients that append"] = "only the clients of `workload` are here";
-  if (scenario.objects.clients > 0)
-    reasons["clients of S3"] = "only the clients of `workload` are here";
-  if (scenario.status_every > 0s || scenario.drill != sim::Drill::kNone)
-    reasons["the status and drills"] = "they are compared with simulated disks";
-  if (scenario.cluster.security != sim::Security::kOff)
-    reasons["security and intruders"] = "the staged cluster is open";
-  return reasons;
 }
 
 void report(Output& output, const sim::Scenario& scenario, bool simulated,
@@ -99,7 +89,8 @@ bool simulate(Output& output, const sim::Scenario& scenario, uint64_t seed) {
 
 // In `wanted`, or else in one that goes when the run has passed.
 Result<Verdicts> run_one(Output& output, const sim::Scenario& scenario, const std::string& wanted,
-                         uint64_t seed) {
+                         const RunRequest& request) {
+  const uint64_t seed = request.seed.value_or(scenario.seed.value_or(1));
   const auto reasons = left_out(scenario);
   for (const auto& [what, why] : reasons) output.line(fmt::format("left out: {}: {}", what, why));
   TRY(network, StagedNetwork::make(StagedCluster::names(scenario.cluster)));
@@ -108,9 +99,10 @@ Result<Verdicts> run_one(Output& output, const sim::Scenario& scenario, const st
   TRY(laid_out, StagedCluster::lay_out(directory, scenario.cluster, *network));
   const StagedOptions options{.seed = seed,
                               .tell = [&](const std::string& line) { output.line(line); }};
-  const auto result = [&]() -> Result<StagedResult> {
+  auto result = [&]() -> Result<StagedResult> {
     StagedCluster cluster(std::move(laid_out), *network);
     if (fills_disks(scenario)) TRY_VOID(cluster.mount_own_disks());
+    if (troubles_disks(scenario)) cluster.gate_disks(Random(seed));
     return run_staged(scenario, cluster, options);
   }();
   if (result) report(output, scenario, simulated, *result);
@@ -121,6 +113,12 @@ Result<Verdicts> run_one(Output& output, const sim::Scenario& scenario, const st
     output.line("the servers' logs and data are in " + directory.string());
   }
   if (!result) return fail(result.error());
+  if (!request.view.empty()) {
+    TRY(render, renderer_for(request.view));
+    result->recording.command = fmt::format("dogfs cluster run {} --seed {}",
+                                            as_shell_word(request.scenarios.front()), seed);
+    TRY_VOID(replace_file(request.view, render(result->recording)));
+  }
   return Verdicts{scenario.name, simulated, result->ok(), reasons.size()};
 }
 
@@ -133,6 +131,20 @@ void compare(Output& output, const std::vector<Verdicts>& verdicts) {
   table.print(output);
 }
 
+void print_plans(Output& output, const std::vector<sim::Scenario>& scenarios) {
+  size_t whole = 0;
+  for (const sim::Scenario& scenario : scenarios) {
+    const auto reasons = left_out(scenario);
+    output.object({{"type", "plan"}, {"name", scenario.name}, {"left_out", reasons}});
+    whole += reasons.empty() ? 1 : 0;
+    if (!reasons.empty()) output.line(scenario.name);
+    for (const auto& [what, why] : reasons)
+      output.line(fmt::format("  left out: {}: {}", what, why));
+  }
+  output.line(
+      fmt::format("{} of {} can be staged whole", whole, counted(scenarios.size(), "scenario")));
+}
+
 // An error ends it: what keeps one cluster from being judged would keep the next one, too.
 Result<void> run(Output& output, const RunRequest& request) {
   std::vector<sim::Scenario> scenarios;
@@ -142,13 +154,22 @@ Result<void> run(Output& output, const RunRequest& request) {
     TRY(scenario, read_scenario(file));
     scenarios.push_back(std::move(scenario));
   }
+  if (request.plan) {
+    print_plans(output, scenarios);
+    return {};
+  }
+  if (!request.view.empty()) TRY_VOID(renderer_for(request.view));
+  if (!request.view.empty() && request.scenarios.size() > 1)
+    return fail(Code::kInvalid, "-o draws one run; name one scenario file");
+  for (const std::string& file : request.scenarios)
+    TRY_VOID(check_spares_input(request.view, file));
   std::vector<Verdicts> verdicts;
   Result<void> ended;
   for (size_t i = 0; i < scenarios.size() && ended; ++i) {
     const bool alone = scenarios.size() == 1 || request.directory.empty();
     const std::string directory =
         alone ? request.directory : (fs::path(request.directory) / std::to_string(i + 1)).string();
-    const auto done = run_one(output, scenarios[i], directory, request.seed);
+    const auto done = run_one(output, scenarios[i], directory, request);
     if (done)
       verdicts.push_back(*done);
     else
@@ -168,8 +189,11 @@ void add_staging_commands(CLI::App& cluster, Output& output) {
   const auto request = std::make_shared<RunRequest>();
   output.add_json_option(command);
   command.add_option("scenario", request->scenarios, "Scenario files")->required();
-  command.add_option("--seed", request->seed, "Of what clients ask, and of who is \"any\"")
-      ->capture_default_str();
+  command.add_option("--seed", request->seed,
+                     "Of what clients ask, and of who is \"any\"; the file's, or 1");
+  command.add_option("-o,--output", request->view,
+                     "Draw the run, as dogfs sim view does: run.html");
+  command.add_flag("--plan", request->plan, "Only say what would be left out");
   command.add_option(
       "--dir", request->directory,
       "An empty directory for the cluster (of several files: for one each, by number); "

@@ -1,5 +1,6 @@
 #include "tools/staging/staged_clients.h"
 
+#include "sim/run/append_load.h"
 #include "sim/run/lane.h"
 
 namespace dogfs::tool {
@@ -12,6 +13,11 @@ Task<Result<bool>> StagedClients::set_up(Env& env, nodes::Client& client) {
   sim::User user(clock_, env, client, record_);
   sim::Checker checker(user);
   co_await checker.make_directories();
+  if (scenario_.appending.clients > 0)
+    co_await checker.insist({.client = sim::Checker::kNumber,
+                             .act = sim::Act::kMakeDirectory,
+                             .path = sim::AppendLoad::kDirectory},
+                            {});
   co_return true;
 }
 
@@ -57,7 +63,7 @@ Task<Result<bool>> StagedClients::verify(Env& env, nodes::Client& client) {
   sim::Checker checker(user);
   co_await checker.try_everything();
   co_await checker.read_everything(final_reads_);
-  co_await checker.walk_everything({}, final_tree_);
+  co_await checker.walk_everything({sim::AppendLoad::kDirectory}, final_tree_);
   verified_ = true;
   co_return true;
 }

@@ -3,6 +3,8 @@
 #include <csignal>
 #include <fstream>
 
+#include <sys/stat.h>
+
 #include "tools/dogfs/cli/system_error.h"
 #include "tools/dogfs/cluster_commands/cluster_control.h"
 
@@ -93,8 +95,11 @@ std::vector<fs::path> StagedCluster::disks(const LocalNode& node) const {
 Result<void> StagedCluster::start(const LocalNode& node) {
   State& state = states_[node.name];
   if (cluster_.process(node).running()) return {};
-  return network_.within(node.name, [&] {
+  const auto start = [&] {
     return cluster_.start(node, std::exchange(state.lost, false) && !node.metadata());
+  };
+  return network_.within(node.name, [&] {
+    return gate_ ? gate_->start_behind(node.name, disks(node), start) : start();
   });
 }
 
@@ -135,6 +140,7 @@ Result<size_t> StagedCluster::look_after() {
 
 Result<void> StagedCluster::stop_all() {
   const std::lock_guard lock(mutex_);
+  if (gate_) gate_->heal_all();
   for (const auto& node : cluster_.nodes()) {
     if (states_[node.name].paused > 0) TRY_VOID(signal(node, SIGCONT));
     states_[node.name] = {.down = 1};
@@ -178,6 +184,11 @@ Result<void> StagedCluster::lose_disk(const std::string& server) {
   TRY_VOID(kill(node));
   for (const auto& disk : disks(node)) TRY_VOID(erase_all(disk));
   states_[server].lost = true;
+  if (gate_)
+    gate_->change(server, [](DiskGate::Trouble& trouble) {
+      trouble.dead_disk.reset();
+      trouble.bad_sectors.clear();
+    });
   return {};
 }
 
@@ -214,6 +225,29 @@ Result<void> StagedCluster::set_full(const std::string& server, bool full) {
   const int reasons = states_[server].full += full ? 1 : -1;
   for (const auto& disk : disks(node)) TRY_VOID(StagedDisks::set_full(disk, reasons > 0));
   return {};
+}
+
+Result<void> StagedCluster::make_unreadable(const std::string& server, uint64_t sectors,
+                                            Random random) {
+  TRY(node, cluster_.find(server));
+  std::vector<fs::path> files;
+  for (const auto& disk : disks(node))
+    for (auto& file : stored_files(disk, false)) files.push_back(std::move(file));
+  for (uint64_t i = 0; i < sectors && !files.empty(); ++i) {
+    struct stat file{};
+    if (::stat(files[random.below(files.size())].c_str(), &file) != 0 || file.st_size == 0)
+      continue;
+    const DiskGate::BadSector sector{file.st_ino,
+                                     random.below(static_cast<uint64_t>(file.st_size))};
+    gate_->change(server,
+                  [&](DiskGate::Trouble& trouble) { trouble.bad_sectors.push_back(sector); });
+  }
+  return {};
+}
+
+void StagedCluster::count(sim::Tally& tally) {
+  network_.count(tally);
+  tally["disk_operations_troubled"] = gate_ ? gate_->effects() : 0;
 }
 
 Result<uint64_t> StagedCluster::rot(const std::string& server, uint64_t bits, Random random) {

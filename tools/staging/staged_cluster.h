@@ -5,8 +5,10 @@
 // reasons comes up when both are over.
 
 #include <filesystem>
+#include <functional>
 #include <map>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -14,6 +16,7 @@
 #include "core/base/random.h"
 #include "sim/run/scenario.h"
 #include "tools/dogfs/local_cluster/local_cluster.h"
+#include "tools/staging/disk_gate.h"
 #include "tools/staging/staged_disks.h"
 #include "tools/staging/staged_network.h"
 
@@ -52,6 +55,15 @@ class StagedCluster {
   // not lost or unmounted.
   Result<void> mount_own_disks();
   Result<void> set_full(const std::string& server, bool full);
+  // Before start_all(): the servers start behind a gate, which lets their disks fail.
+  void gate_disks(Random random) { gate_.emplace(random); }
+  // Needs the gate.
+  void trouble_disks(const std::string& server,
+                     const std::function<void(DiskGate::Trouble&)>& how) {
+    gate_->change(server, how);
+  }
+  Result<void> make_unreadable(const std::string& server, uint64_t sectors, Random random);
+  void count(sim::Tally& tally);
   // Flips so many bits in files of its data; how many were. Of a metadata server in the older half
   // of its log: at its end, damage cannot be told from a write that was torn.
   Result<uint64_t> rot(const std::string& server, uint64_t bits, Random random);
@@ -72,6 +84,7 @@ class StagedCluster {
   LocalCluster cluster_;
   StagedNetwork& network_;
   StagedDisks own_disks_;
+  std::optional<DiskGate> gate_;
   std::mutex mutex_;
   std::map<std::string, State> states_;
 };

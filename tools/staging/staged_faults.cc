@@ -5,6 +5,7 @@
 
 #include "core/env/compute.h"
 #include "core/env/nursery.h"
+#include "tools/staging/left_out.h"
 
 namespace dogfs::tool {
 
@@ -16,57 +17,23 @@ namespace {
 
 constexpr std::string_view kMetadata = "meta-";
 constexpr std::string_view kChunk = "chunk-";
+constexpr Duration kTrapPatience = 8s;
+
+bool takes_down(FaultKind kind) {
+  return kind == FaultKind::kKill || kind == FaultKind::kPowerLoss || kind == FaultKind::kLostDisk;
+}
 
 }  // namespace
 
-bool fills_disks(const sim::Scenario& scenario) {
-  const auto has = [&](FaultKind kind) {
-    return std::ranges::count(scenario.faults, kind, &Fault::kind) +
-               std::ranges::count(scenario.lasting, kind, &Fault::kind) >
-           0;
-  };
-  return has(FaultKind::kDiskFull) && !has(FaultKind::kLostDisk) && !has(FaultKind::kMissingMount);
-}
-
-const char* cannot_be_staged(const Fault& fault, const sim::Scenario& scenario) {
-  const bool down = fault.kind == FaultKind::kKill || fault.kind == FaultKind::kPowerLoss;
-  if (fault.victim.starts_with("client") || fault.peer.starts_with("client"))
-    return "the clients are one process";
-  if (down && fault.amount > 0) return "a real disk does not count its operations";
-  if (fault.after_reconfiguration) return "a change of the members is seen too late";
-  if (fault.awaits_transaction()) return "a step of a transaction is seen too late";
-  if (fault.victim == "chunk:draining") return "a move between disks is seen too late";
-  if (fault.kind == FaultKind::kDiskFull && fault.amount > 0) return "disks are filled wholly";
-  switch (fault.kind) {
-    case FaultKind::kKill:
-    case FaultKind::kPowerLoss:
-    case FaultKind::kPause:
-    case FaultKind::kPartition:
-    case FaultKind::kLostDisk:
-    case FaultKind::kMissingMount:
-    case FaultKind::kBitRot: return nullptr;
-    case FaultKind::kClog:
-    case FaultKind::kReset: return "the network of the machine is not slowed or reset";
-    case FaultKind::kDiskErrors:
-    case FaultKind::kDiskSlow:
-    case FaultKind::kDiskStall:
-    case FaultKind::kSectorErrors:
-    case FaultKind::kDeadDisk: return "it takes a disk that fails";
-    case FaultKind::kDiskFull:
-      return fills_disks(scenario) ? nullptr : "disks are also lost or unmounted in this scenario";
-    case FaultKind::kWallClock: return "the clock is the machine's";
-  }
-  return "it is not known";
-}
-
 StagedFaults::StagedFaults(Env& env, const sim::RunClock& clock, StagedCluster& cluster,
-                           GroupWatch& watch, const sim::Scenario& scenario, Random random,
-                           Tell tell)
+                           GroupWatch& watch, const sim::Scenario& scenario,
+                           sim::Recording& recording, Random random, Tell tell)
     : env_(env),
       clock_(clock),
       cluster_(cluster),
       watch_(watch),
       scenario_(scenario),
+      recording_(recording),
       random_(random),
       tell_(std::move(tell)) {}
 
@@ -86,6 +53,8 @@ Task<> StagedFaults::stage(Fault fault) {
     co_await env_.sleep(*fault.after_election);
   }
   if (clock_.now() >= ends) co_return;
+  if (fault.kind == FaultKind::kReset)
+    co_return co_await stage_on(fault, std::string(sim::Recording::kNetwork));
   co_await nursery(env_, [&](Nursery& children) {
     for (auto& victim : victims(fault.victim)) children.spawn(stage_on(fault, std::move(victim)));
     return children.join();
@@ -93,17 +62,45 @@ Task<> StagedFaults::stage(Fault fault) {
 }
 
 Task<> StagedFaults::stage_on(Fault fault, std::string victim) {
-  const End end = co_await begin(fault, victim);
+  const bool trap =
+      fault.kind != FaultKind::kLostDisk && takes_down(fault.kind) && fault.amount > 0;
+  if (trap && !trapped_.insert(victim).second) co_return;
+  const bool comes = !trap || co_await await_trap(victim, fault.amount);
+  const size_t span = recording_.spans().size();
+  if (comes)
+    recording_.begin(victim, sim::Recording::Kind::kFault, clock_.now(), fault_in_words(fault));
+  const End end = comes ? co_await begin(fault, victim) : End();
+  if (trap) {
+    cluster_.trouble_disks(victim, [](DiskGate::Trouble& disks) { disks.trap_after.reset(); });
+    trapped_.erase(victim);
+  }
+  if (!comes) co_return;
   const Duration rest = Instant(scenario_.faults_until) - clock_.now();
-  co_await env_.sleep(std::min(fault.duration.value_or(rest), rest));
-  if (!end) co_return;
-  co_await this->end(end);
-  tell_(fmt::format("{} is over it: {}", victim, fault_name(fault.kind)));
+  if (end) {
+    co_await env_.sleep(std::min(fault.duration.value_or(rest), rest));
+    co_await this->end(end);
+    tell_(fmt::format("{} is over it: {}", victim, fault_name(fault.kind)));
+  }
+  recording_.end(span, end ? clock_.now() : recording_.spans()[span].time.from);
+  if (takes_down(fault.kind)) recording_.set_running(victim, clock_.now(), true);
+}
+
+Task<bool> StagedFaults::await_trap(std::string victim, uint64_t operations) {
+  cluster_.trouble_disks(victim, [=](DiskGate::Trouble& disks) { disks.trap_after = operations; });
+  const Instant end = std::min(clock_.now() + kTrapPatience, Instant(scenario_.faults_until));
+  bool sprung = false;
+  while (!sprung && clock_.now() < end) {
+    co_await env_.sleep(5ms);
+    cluster_.trouble_disks(victim,
+                           [&](DiskGate::Trouble& disks) { sprung = disks.trap_after == 0U; });
+  }
+  co_return sprung;
 }
 
 // Of the machine, which may take its time.
 Task<StagedFaults::End> StagedFaults::begin(Fault fault, std::string victim) {
   ++begun_;
+  if (takes_down(fault.kind)) recording_.set_running(victim, clock_.now(), false);
   tell_(fmt::format("{}: {}", victim, fault_name(fault.kind)));
   auto begun =
       co_await offload(env_, 0, [this, &fault, victim, random = random_.fork("act", begun_)] {
@@ -128,6 +125,7 @@ Task<> StagedFaults::begin_lasting() {
     }
     for (const auto& victim : victims(fault.victim)) {
       excused_.insert(victim);
+      recording_.begin(victim, sim::Recording::Kind::kFault, clock_.now(), fault_in_words(fault));
       (void)co_await begin(fault, victim);
     }
   }
@@ -155,10 +153,42 @@ Result<StagedFaults::End> StagedFaults::act(const Fault& fault, const std::strin
       (void)flipped;
       return End();
     }
-    default:
+    case FaultKind::kClog:
+      TRY_VOID(cluster.network().slow_down(victim, std::chrono::milliseconds(fault.amount)));
+      return [&cluster, victim] { return cluster.network().slow_down(victim, 0s); };
+    case FaultKind::kReset:
+      for (uint64_t i = 0; i < fault.amount && clock_.now() < Instant(scenario_.faults_until); ++i)
+        TRY_VOID(cluster.network().reset_one(random));
+      return End();
+    case FaultKind::kKill:
+    case FaultKind::kPowerLoss:
       TRY_VOID(cluster.take_down(victim));
       return [&cluster, victim] { return cluster.bring_back(victim); };
+    default: return trouble_disks(fault, victim, random);
   }
+}
+
+Result<StagedFaults::End> StagedFaults::trouble_disks(const Fault& fault, const std::string& victim,
+                                                      Random random) {
+  if (fault.kind == FaultKind::kSectorErrors) {
+    TRY_VOID(cluster_.make_unreadable(victim, fault.amount, random));
+    return End();
+  }
+  // As in the simulator, only one of several disks dies.
+  const bool dies = fault.kind == FaultKind::kDeadDisk;
+  if (dies && (scenario_.cluster.disks < 2 || !victim.starts_with(kChunk))) return End();
+  const auto set = [this, fault, victim, disk = random.below(scenario_.cluster.disks)](bool on) {
+    cluster_.trouble_disks(victim, [&](DiskGate::Trouble& disks) {
+      if (fault.kind == FaultKind::kDiskErrors) disks.errors_per_million = on ? fault.amount : 0;
+      if (fault.kind == FaultKind::kDiskSlow) disks.slow_factor = on ? fault.amount : 1;
+      if (fault.kind == FaultKind::kDiskStall) disks.stalls += on ? 1 : -1;
+      if (fault.kind == FaultKind::kDeadDisk)
+        disks.dead_disk = on ? std::optional(disk) : std::nullopt;
+    });
+    return Result<void>();
+  };
+  TRY_VOID(set(true));
+  return dies && !fault.duration ? End() : [set] { return set(false); };
 }
 
 Result<StagedFaults::End> StagedFaults::cut_off(const Fault& fault, const std::string& victim) {
@@ -194,6 +224,7 @@ std::vector<std::string> StagedFaults::victims(const std::string& name) {
   if (name == "metadata:all") return all(kMetadata);
   if (name == "chunk:all") return all(kChunk);
   if (name.find(':') == std::string::npos) return {name};
+  if (name == "chunk:damaged") return {all(kChunk).back()};
   if (name == "metadata:leader")
     return watch_.leader().empty() ? std::vector<std::string>() : std::vector{watch_.leader()};
   std::vector<std::string> some = all(name.starts_with("chunk") ? kChunk : kMetadata);

@@ -9,6 +9,7 @@
 
 #include "core/base/random.h"
 #include "core/env/env.h"
+#include "sim/record/recording.h"
 #include "sim/run/scenario.h"
 #include "sim/world/run_clock.h"
 #include "tools/staging/group_watch.h"
@@ -16,18 +17,13 @@
 
 namespace dogfs::tool {
 
-// Why real servers cannot be done this to; nullptr: they can.
-const char* cannot_be_staged(const sim::Fault& fault, const sim::Scenario& scenario);
-// Whether disks are made full: StagedCluster::mount_own_disks has to come first.
-bool fills_disks(const sim::Scenario& scenario);
-
 class StagedFaults {
  public:
   // Told what happens, when it does.
   using Tell = std::function<void(const std::string& what)>;
   // All but the last two outlive it.
   StagedFaults(Env& env, const sim::RunClock& clock, StagedCluster& cluster, GroupWatch& watch,
-               const sim::Scenario& scenario, Random random, Tell tell);
+               const sim::Scenario& scenario, sim::Recording& recording, Random random, Tell tell);
 
   // Returns when all have ended.
   Task<> run();
@@ -43,9 +39,12 @@ class StagedFaults {
 
   Task<> stage(sim::Fault fault);
   Task<> stage_on(sim::Fault fault, std::string victim);
+  // False: the victim made too few operations on its disks.
+  Task<bool> await_trap(std::string victim, uint64_t operations);
   Task<End> begin(sim::Fault fault, std::string victim);
   Task<> end(End end);
   Result<End> act(const sim::Fault& fault, const std::string& victim, Random random);
+  Result<End> trouble_disks(const sim::Fault& fault, const std::string& victim, Random random);
   Result<End> cut_off(const sim::Fault& fault, const std::string& victim);
   std::vector<std::string> victims(const std::string& name);
   std::vector<std::string> all(std::string_view kind) const;
@@ -55,10 +54,12 @@ class StagedFaults {
   StagedCluster& cluster_;
   GroupWatch& watch_;
   const sim::Scenario& scenario_;
+  sim::Recording& recording_;
   Random random_;
   const Tell tell_;
   std::set<std::string> excused_;
   std::vector<Error> troubles_;
+  std::set<std::string> trapped_;
   uint64_t begun_ = 0;
 };
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <fstream>
+#include <sstream>
 #include <system_error>
 
 #include <fcntl.h>
@@ -19,24 +20,50 @@ namespace {
 constexpr const char* kNetwork = "10.77.0";  // seen in here alone
 constexpr const char* kBridge = "hub";
 constexpr const char* kInterface = "eth";  // of each server's machine
+constexpr const char* kDelayDevice = "late";
 constexpr const char* kNobody = "02:00:00:00:00:00";
 
-Result<void> ip(std::vector<std::string> words) {
-  words.insert(words.begin(), "ip");
+// A program of the package iproute2. What it prints is dropped, but for errors.
+Result<void> run_iproute(std::vector<std::string> words) {
   std::vector<char*> arguments;
   arguments.reserve(words.size() + 1);
   for (auto& word : words) arguments.push_back(word.data());
   arguments.push_back(nullptr);
   pid_t pid = 0;
-  if (const int error = ::posix_spawnp(&pid, "ip", nullptr, nullptr, arguments.data(), environ);
-      error != 0)
-    return fail(Code::kNotFound, "cannot run ip, of the package iproute2: {}",
+  posix_spawn_file_actions_t quiet;
+  posix_spawn_file_actions_init(&quiet);
+  posix_spawn_file_actions_addopen(&quiet, STDOUT_FILENO, "/dev/null", O_WRONLY, 0);
+  const int error = ::posix_spawnp(&pid, arguments[0], &quiet, nullptr, arguments.data(), environ);
+  posix_spawn_file_actions_destroy(&quiet);
+  if (error != 0)
+    return fail(Code::kNotFound, "cannot run {}, of the package iproute2: {}", words[0],
                 std::generic_category().message(error));
   int status = 0;
   while (::waitpid(pid, &status, 0) < 0)
-    if (errno != EINTR) return fail_errno(errno, "ip");
+    if (errno != EINTR) return fail_errno(errno, words[0]);
   if (status != 0) return fail(Code::kIo, "{} failed", fmt::join(words, " "));
   return {};
+}
+
+Result<void> ip(std::vector<std::string> words) {
+  words.insert(words.begin(), "ip");
+  return run_iproute(std::move(words));
+}
+
+// The local and remote ports of the calling thread's network, by proc_net(5).
+std::vector<std::pair<unsigned, unsigned>> established_connections() {
+  constexpr std::string_view kEstablished = "01";
+  const auto port_of = [](const std::string& address) {
+    return static_cast<unsigned>(std::stoul(address.substr(address.find(':') + 1), nullptr, 16));
+  };
+  std::vector<std::pair<unsigned, unsigned>> ports;
+  std::ifstream table("/proc/thread-self/net/tcp");
+  for (std::string line; std::getline(table, line);) {
+    std::string slot, local, remote, state;
+    std::istringstream(line) >> slot >> local >> remote >> state;
+    if (state == kEstablished) ports.emplace_back(port_of(local), port_of(remote));
+  }
+  return ports;
 }
 
 int this_space() { return ::open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC); }
@@ -75,7 +102,8 @@ StagedNetwork::~StagedNetwork() {
 Result<void> StagedNetwork::set_up() {
   spaces_[kClients] = this_space();
   TRY_VOID(ip({"link", "set", "lo", "up"}));
-  TRY_VOID(ip({"link", "add", kBridge, "type", "bridge"}));
+  TRY_VOID(ip({"link", "add", kBridge, "address", DelayLine::station_of(number_of(kClients)),
+               "type", "bridge"}));
   TRY_VOID(ip({"address", "add", address_of(kClients) + "/24", "dev", kBridge}));
   TRY_VOID(ip({"link", "set", kBridge, "up"}));
   for (const auto& host : hosts_) TRY_VOID(add(host));
@@ -95,13 +123,17 @@ Result<void> StagedNetwork::add(const std::string& host) {
   return within(host, [&]() -> Result<void> {
     TRY_VOID(ip({"link", "set", "lo", "up"}));
     TRY_VOID(ip({"address", "add", address_of(host) + "/24", "dev", kInterface}));
-    return ip({"link", "set", kInterface, "up"});
+    return ip({"link", "set", kInterface, "address", DelayLine::station_of(number_of(host)), "up"});
   });
 }
 
-std::string StagedNetwork::address_of(const std::string& host) const {
+uint8_t StagedNetwork::number_of(const std::string& host) const {
   const auto found = std::ranges::find(hosts_, host);
-  return fmt::format("{}.{}", kNetwork, host.empty() ? 254 : 1 + (found - hosts_.begin()));
+  return static_cast<uint8_t>(host.empty() ? 254 : 1 + (found - hosts_.begin()));
+}
+
+std::string StagedNetwork::address_of(const std::string& host) const {
+  return fmt::format("{}.{}", kNetwork, number_of(host));
 }
 
 Result<void> StagedNetwork::within(const std::string& host,
@@ -112,24 +144,66 @@ Result<void> StagedNetwork::within(const std::string& host,
   return done;
 }
 
-Result<void> StagedNetwork::set_neighbour(const std::string& from, const std::string& to,
-                                          bool lost) const {
+Result<void> StagedNetwork::set_neighbour(const std::string& from, const std::string& to) {
   const char* const port = from.empty() ? kBridge : kInterface;
+  const bool lost = cuts_[{from, to}] > 0;
   return within(from, [&]() -> Result<void> {
-    if (!lost) return ip({"neighbour", "delete", address_of(to), "dev", port});
-    return ip({"neighbour", "replace", address_of(to), "lladdr", kNobody, "dev", port, "nud",
+    if (!lost && !slow_.contains(from) && !slow_.contains(to))
+      return diverted_.erase({from, to}) > 0
+                 ? ip({"neighbour", "delete", address_of(to), "dev", port})
+                 : Result<void>();
+    diverted_.insert({from, to});
+    return ip({"neighbour", "replace", address_of(to), "lladdr",
+               lost ? kNobody : DelayLine::station_of(DelayLine::kOwnNumber), "dev", port, "nud",
                "permanent"});
   });
 }
 
 Result<void> StagedNetwork::cut(const std::string& from, const std::string& to) {
   const std::lock_guard lock(mutex_);
-  return cuts_[{from, to}]++ == 0 ? set_neighbour(from, to, true) : Result<void>();
+  return cuts_[{from, to}]++ == 0 ? set_neighbour(from, to) : Result<void>();
 }
 
 Result<void> StagedNetwork::join(const std::string& from, const std::string& to) {
   const std::lock_guard lock(mutex_);
-  return --cuts_[{from, to}] == 0 ? set_neighbour(from, to, false) : Result<void>();
+  return --cuts_[{from, to}] == 0 ? set_neighbour(from, to) : Result<void>();
+}
+
+Result<void> StagedNetwork::slow_down(const std::string& host, Duration delay) {
+  const std::lock_guard lock(mutex_);
+  if (!delay_line_) {
+    TRY(line, DelayLine::make(kDelayDevice));
+    TRY_VOID(ip({"link", "set", kDelayDevice, "master", kBridge, "txqueuelen", "20000", "up"}));
+    delay_line_ = std::move(line);
+  }
+  delay_line_->set_delay(number_of(host), delay);
+  delay > 0s ? void(slow_.insert(host)) : void(slow_.erase(host));
+  for (const auto& [other, space] : spaces_) {
+    if (other == host) continue;
+    TRY_VOID(set_neighbour(host, other));
+    TRY_VOID(set_neighbour(other, host));
+  }
+  return {};
+}
+
+// Without CONFIG_INET_DIAG_DESTROY ss does nothing, and the figure shows that.
+Result<void> StagedNetwork::reset_one(Random& random) {
+  const std::lock_guard lock(mutex_);
+  return within(hosts_[random.below(hosts_.size())], [&]() -> Result<void> {
+    const auto before = established_connections();
+    if (before.empty()) return {};
+    const auto [local, remote] = before[random.below(before.size())];
+    TRY_VOID(
+        run_iproute({"ss", "-K", "-t", fmt::format("sport = :{} and dport = :{}", local, remote)}));
+    resets_ += std::ranges::count(established_connections(), std::pair(local, remote)) == 0 ? 1 : 0;
+    return {};
+  });
+}
+
+void StagedNetwork::count(sim::Tally& tally) {
+  const std::lock_guard lock(mutex_);
+  tally["connections_reset"] = resets_;
+  tally["frames_delayed"] = delay_line_ ? delay_line_->frames_delayed() : 0;
 }
 
 }  // namespace dogfs::tool

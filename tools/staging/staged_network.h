@@ -11,11 +11,15 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "core/base/error.h"
+#include "core/base/random.h"
+#include "sim/check/floors.h"
+#include "tools/staging/delay_line.h"
 
 namespace dogfs::tool {
 
@@ -38,17 +42,28 @@ class StagedNetwork {
   // What `from` sends to `to` is lost, until it was joined as often as it was cut.
   Result<void> cut(const std::string& from, const std::string& to);
   Result<void> join(const std::string& from, const std::string& to);
+  // Everything from and to the host takes so much longer; 0 ends that. Errors as DelayLine::make.
+  Result<void> slow_down(const std::string& host, Duration delay);
+  // Resets one connection of a server, if there is any and the kernel can.
+  Result<void> reset_one(Random& random);
+  void count(sim::Tally& tally);
 
  private:
   explicit StagedNetwork(std::vector<std::string> hosts) : hosts_(std::move(hosts)) {}
   Result<void> set_up();
   Result<void> add(const std::string& host);
-  Result<void> set_neighbour(const std::string& from, const std::string& to, bool lost) const;
+  uint8_t number_of(const std::string& host) const;
+  // As the cuts and the slow hosts demand.
+  Result<void> set_neighbour(const std::string& from, const std::string& to);
 
   const std::vector<std::string> hosts_;
   std::map<std::string, int> spaces_;  // descriptors, by host
   std::mutex mutex_;
   std::map<std::pair<std::string, std::string>, int> cuts_;
+  std::set<std::string> slow_;
+  std::set<std::pair<std::string, std::string>> diverted_;  // links with a neighbour entry
+  std::unique_ptr<DelayLine> delay_line_;                   // from the first slow link on
+  uint64_t resets_ = 0;
 };
 
 }  // namespace dogfs::tool

@@ -16,8 +16,10 @@
 #include "tools/staging/group_watch.h"
 #include "tools/staging/staged_clients.h"
 #include "tools/staging/staged_faults.h"
+#include "tools/staging/staged_loads.h"
 #include "tools/staging/staged_log.h"
 #include "tools/staging/staged_operators.h"
+#include "tools/staging/staged_recording.h"
 
 namespace dogfs::tool {
 
@@ -33,18 +35,19 @@ constexpr Duration kMendedWithin = 180s;
 constexpr Duration kLook = 200ms;
 constexpr Duration kLookAfterEvery = 1s;
 
-// Since the cluster stood.
+// Since the cluster stood. Any thread may read it.
 class MachineClock final : public sim::RunClock {
  public:
-  void begin(Env& env) {
-    env_ = &env;
-    began_ = env.now();
+  void begin() {
+    began_ = std::chrono::steady_clock::now();
+    wall_began_ = std::chrono::system_clock::now();
   }
-  Instant now() const override { return Instant(env_->now() - began_); }
+  Instant now() const override { return Instant(std::chrono::steady_clock::now() - began_); }
+  std::chrono::system_clock::time_point wall_began() const { return wall_began_; }
 
  private:
-  Env* env_ = nullptr;
-  Instant began_;
+  std::chrono::steady_clock::time_point began_;
+  std::chrono::system_clock::time_point wall_began_;
 };
 
 class Run {
@@ -55,20 +58,25 @@ class Run {
         options_(options),
         random_(options.seed),
         client_options_(options_of(scenario, cluster.local())),
-        clients_(clock_, scenario, client_options_, random_.fork("clients")) {}
+        clients_(clock_, scenario, client_options_, random_.fork("clients")),
+        violations_([this] { return clock_.now(); }),
+        loads_(clock_, scenario, client_options_, random_.fork("loads"), violations_),
+        recorder_(recording_, placement::Policy::parse(scenario.cluster.policy)->parity_shards()) {}
 
   Result<StagedResult> run() {
     int signal = 0;
     auto done = run_with_trust(
         nullptr, client_options_,
         [this](Env& env, nodes::Client& client) { return perform(env, client); }, &signal);
+    recording_.ended = clock_.now();
     const auto stopped = cluster_.stop_all();
     TRY_VOID(done);
     TRY_VOID(stopped);
     if (signal != 0) return fail(Code::kUnavailable, "interrupted");
     TRY_VOID(judge());
     count();
-    return StagedResult{.violations = violations_.kept(), .tally = std::move(tally_)};
+    record();
+    return StagedResult{violations_.kept(), std::move(tally_), std::move(recording_)};
   }
 
  private:
@@ -101,21 +109,22 @@ class Run {
   }
 
   Task<Result<void>> perform(Env& env, nodes::Client& client) {
-    clock_.begin(env);
+    clock_.begin();
     const std::set<std::string> late = newcomers();
     for (const std::string& server : late) cluster_.hold_back(server);
     CO_TRY_VOID(co_await offload(env, 0, [this] { return cluster_.start_all(); }));
     if (auto formed = co_await within(env, kFormsWithin, await_whole(env, client, late)); !formed)
       co_return fail(formed.error().in("the cluster does not form"));
-    clock_.begin(env);
+    clock_.begin();
     tell("the cluster stands");
     GroupWatch watch(env, cluster_.local().metadata_addresses(), cluster_.local().cluster(),
                      partitioned());
+    watch.on_view([this](const nodes::GroupView& view) { recorder_.saw(clock_.now(), view); });
     Result<void> result;
     co_await nursery(env, [&](Nursery& children) {
       children.spawn(watch.run());
       children.spawn(look_after(env));
-      return live(env, client, watch, result);
+      return live(env, children, client, watch, result);
     });
     co_return result;
   }
@@ -148,14 +157,17 @@ class Run {
     }
   }
 
-  Task<> live(Env& env, nodes::Client& client, GroupWatch& watch, Result<void>& result) {
+  Task<> live(Env& env, Nursery& tasks, nodes::Client& client, GroupWatch& watch,
+              Result<void>& result) {
     StagedOperators operators(env, scenario_, cluster_.local(), watch.admin());
     if (!co_await in_time(env, kFormsWithin, "the metadata were split", operators.prepare()))
       co_return;
     if (!co_await in_time(env, kSetUpWithin, "the first directories were made",
-                          clients_.set_up(env, client)))
+                          clients_.set_up(env, client)) ||
+        !co_await in_time(env, kSetUpWithin, "the clients of objects ran",
+                          loads_.start(env, tasks)))
       co_return;
-    StagedFaults faults(env, clock_, cluster_, watch, scenario_, random_.fork("faults"),
+    StagedFaults faults(env, clock_, cluster_, watch, scenario_, recording_, random_.fork("faults"),
                         [this](const std::string& what) { tell(what); });
     const Duration load_limit =
         std::max(scenario_.until, scenario_.faults_until + 2 * scenario_.expect.heals_within) +
@@ -172,13 +184,16 @@ class Run {
     tally_["faults"] = faults.begun();
     operators.count(tally_);
     if (!worked || !result) co_return;
-    if (!co_await in_time(env, scenario_.expect.heals_within, "all servers are members again",
+    if (!co_await in_time(env, kLoadEndsWithin, "the last operations ended", loads_.stop(env)) ||
+        !co_await in_time(env, scenario_.expect.heals_within, "all servers are members again",
                           operators.bring_back(faults.excused())) ||
         !co_await in_time(env, scenario_.expect.heals_within, "all servers run and are members",
                           await_whole(env, client, faults.excused())))
       co_return;
     tell("all servers run; every file is read");
-    if (!co_await in_time(env, kVerifiedWithin, "every operation works, every file was read",
+    if (!co_await in_time(env, kVerifiedWithin, "every record and object was read",
+                          loads_.verify(env)) ||
+        !co_await in_time(env, kVerifiedWithin, "every operation works, every file was read",
                           clients_.verify(env, client)))
       co_return;
     // What stays broken, or was lost for good, may leave blocks that lack shards.
@@ -262,6 +277,7 @@ class Run {
       sim::check_durability(history, clients_.final_reads(), violations_);
     if (scenario_.expect.write_gap_max)
       sim::check_write_gap(history, load_ends(), *scenario_.expect.write_gap_max, violations_);
+    loads_.judge();
     if (log) sim::check_elections(log->elections, scenario_.expect.elections_max, violations_);
     return {};
   }
@@ -278,6 +294,18 @@ class Run {
     tally_["operations.refused"] = record.history.count(sim::Outcome::kRefused);
     tally_["operations.unknown"] = record.history.count(sim::Outcome::kUnknown);
     tally_["gets_rebuilt"] = record.gets_rebuilt;
+    loads_.count(tally_);
+    cluster_.count(tally_);
+  }
+
+  void record() {
+    recording_.title = scenario_.name;
+    recording_.simulated = false;
+    recording_.violations = violations_.kept();
+    for (const LocalNode& node : cluster_.local().nodes()) recording_.node(node.name);
+    recording_.add_history(clients_.record().history);
+    loads_.record(recording_);
+    recorder_.read_logs(cluster_.local(), clock_.wall_began());
   }
 
   const sim::Scenario& scenario_;
@@ -289,6 +317,9 @@ class Run {
   StagedClients clients_;
   LogIndex committed_;
   sim::Violations violations_;
+  StagedLoads loads_;
+  sim::Recording recording_;
+  StagedRecorder recorder_;
   sim::Tally tally_;
 };
 

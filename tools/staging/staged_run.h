@@ -11,6 +11,7 @@
 #include "core/base/error.h"
 #include "sim/check/floors.h"
 #include "sim/check/violation.h"
+#include "sim/record/recording.h"
 #include "sim/run/scenario.h"
 #include "tools/staging/staged_cluster.h"
 
@@ -19,6 +20,7 @@ namespace dogfs::tool {
 struct StagedResult {
   std::vector<sim::Violation> violations;
   sim::Tally tally;
+  sim::Recording recording;
   bool ok() const { return violations.empty(); }
 };
 

@@ -70,7 +70,7 @@ class OrderSearch {
   };
 
   void note_shown(size_t i) {
-    const auto& [request, answer, began, ended] = history_[i];
+    const auto& [request, answer, began, ended, client] = history_[i];
     constexpr Status kOfWhatExists[] = {Status::kDeleteMarker, Status::kConditionFailed,
                                         Status::kNotModified, Status::kInvalidPart,
                                         Status::kPartTooSmall};

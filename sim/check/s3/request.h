@@ -184,6 +184,7 @@ struct Exchange {
   Answer answer = {};
   Instant began{};
   Instant ended = kNever;  // also an open request takes no effect after this
+  uint32_t client = 0;     // its number among the clients of objects; 0: the checker
   bool open() const { return answer.status == Status::kUnknown; }
 };
 using BucketHistory = std::vector<Exchange>;

@@ -27,15 +27,16 @@ Task<> ask_for_ring(Nursery& children, nodes::Client& client) {
 
 }  // namespace
 
-KeyLoad::KeyLoad(World& world, Cluster& cluster, const Reading& load, ReadRecord& record)
-    : world_(world), cluster_(cluster), until_(load.until), record_(record) {
-  if (!load.encrypted) return;
-  host_ = &cluster.add_client();
+KeyLoad::KeyLoad(Cluster& cluster, Duration until, ReadRecord& record)
+    : world_(cluster.world()),
+      cluster_(cluster),
+      until_(until),
+      record_(record),
+      host_(&cluster.add_client()) {
   host_->set_main([this](Env& env) { return main(env); });
 }
 
 void KeyLoad::start() {
-  if (host_ == nullptr) return;
   if (!host_->up()) host_->boot();
   if (!std::exchange(searching_, true)) keep_searching();
 }
@@ -46,7 +47,6 @@ void KeyLoad::keep_searching() {
 }
 
 void KeyLoad::search_disks(const std::vector<std::string>& keys) {
-  if (host_ == nullptr) return;
   for (const auto* hosts : {&cluster_.metadata(), &cluster_.chunk()})
     for (Host* host : *hosts)
       for (const std::string& path : host->disk_image().files())

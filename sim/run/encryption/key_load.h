@@ -1,6 +1,6 @@
 #pragma once
-// KeyLoad: the operator of a run's encrypted directory (README.md), on a host of its own. It does
-// nothing in other runs. Owned by the ReadLoad, outlives the processes.
+// KeyLoad: the operator of a run's encrypted directory (README.md), on a host of its own.
+// Owned by the ReadLoad, outlives the processes.
 
 #include <string>
 #include <vector>
@@ -16,13 +16,13 @@ class World;
 
 class KeyLoad {
  public:
-  KeyLoad(World& world, Cluster& cluster, const Reading& load, ReadRecord& record);
+  KeyLoad(Cluster& cluster, Duration until, ReadRecord& record);
 
   void start();
   // The directory is encrypted.
-  bool is_set_up() const { return host_ == nullptr || set_up_; }
+  bool is_set_up() const { return set_up_; }
   void verify() { verifying_ = true; }
-  bool verified() const { return host_ == nullptr || verified_; }
+  bool verified() const { return verified_; }
   // Searches all disks for plain bytes and for keys.
   void judge() { search_disks(keys_); }
 

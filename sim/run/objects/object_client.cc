@@ -48,7 +48,7 @@ Task<bool> ObjectClient::perform(BucketRun& bucket, Step step) {
   if (step.delay > 0s) co_await env_.sleep(step.delay);
   const size_t first = bucket.history.size();
   for (const model::Request& request : step.requests)
-    bucket.history.push_back({.request = request, .began = world_.now()});
+    bucket.history.push_back({.request = request, .began = clock_.now(), .client = number_});
   const auto answers = co_await ask(bucket.name, step);
   bool answered = answers.has_value();
   for (size_t i = 0; i < step.requests.size(); ++i) {
@@ -59,7 +59,7 @@ Task<bool> ObjectClient::perform(BucketRun& bucket, Step step) {
       continue;
     }
     exchange.answer = last_answer_ = (*answers)[i];
-    if (!exchange.open()) exchange.ended = world_.now();
+    if (!exchange.open()) exchange.ended = clock_.now();
     answered = answered && !exchange.open();
     bucket.source.learn(exchange);
     env_.log().debug("{}: {}", bucket.name, describe(exchange));
@@ -84,7 +84,7 @@ Task<Result<std::vector<model::Answer>>> ObjectClient::ask(std::string bucket, S
     co_return Answers(step.requests.size(), answer);
   }
   const WireContext context{
-      bucket, env_.wall_now().seconds() - to_ms(world_.now().time_since_epoch()) / 1000};
+      bucket, env_.wall_now().seconds() - to_ms(clock_.now().time_since_epoch()) / 1000};
   const bool rest = request.via == model::Interface::kRest;
   std::optional<nodes::AccessKey> key;
   if (request.who != model::Who::kAnonymous) key = access_key_of(request.who);

@@ -8,7 +8,7 @@
 #include "sim/run/objects/gateway_connection.h"
 #include "sim/run/objects/native_commands.h"
 #include "sim/run/objects/request_source.h"
-#include "sim/world/scheduler.h"
+#include "sim/world/run_clock.h"
 
 namespace dogfs::sim {
 
@@ -31,8 +31,14 @@ Task<bool> create_kms_key(Env& env, nodes::Client& client);
 
 class ObjectClient {
  public:
-  ObjectClient(const Scheduler& world, Env& env, nodes::Client& client, Address gateway)
-      : world_(world), env_(env), native_(client), gateway_(env, std::move(gateway)) {}
+  // `number`: as model::Exchange::client.
+  ObjectClient(const RunClock& clock, Env& env, nodes::Client& client, Address gateway,
+               uint32_t number)
+      : clock_(clock),
+        env_(env),
+        native_(client),
+        gateway_(env, std::move(gateway)),
+        number_(number) {}
 
   // False: no answer came that says anything.
   Task<bool> perform(BucketRun& bucket, Step step);
@@ -45,10 +51,11 @@ class ObjectClient {
   // kUnavailable: nothing was sent, or nothing changed.
   Task<Result<std::vector<model::Answer>>> ask(std::string bucket, Step step);
 
-  const Scheduler& world_;
+  const RunClock& clock_;
   Env& env_;
   NativeCommands native_;
   GatewayConnection gateway_;
+  const uint32_t number_;
   model::Answer last_answer_;
 };
 

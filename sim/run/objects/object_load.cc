@@ -1,22 +1,23 @@
 #include "sim/run/objects/object_load.h"
 
 #include <algorithm>
+#include <set>
 
 #include "core/env/nursery.h"
 #include "nodes/client/group_admin.h"
 #include "nodes/gateway/gateway.h"
 #include "sim/check/s3/bucket_oracle.h"
+#include "sim/record/recording.h"
 #include "sim/run/cluster.h"
 #include "sim/run/objects/drawn_settings.h"
 #include "sim/run/objects/object_client.h"
 #include "sim/run/objects/sign_on_load.h"
-#include "sim/world/host.h"
 #include "sim/world/world.h"
 
 namespace dogfs::sim {
 namespace {
 
-constexpr uint16_t kGatewayPort = 9000;
+constexpr const char* kObjectChecker = "object-checker";
 constexpr Duration kLoadPause = 100ms;
 constexpr uint32_t kClientsPerBucket = 3;
 constexpr size_t kRequestsPerBucket = 120;
@@ -43,38 +44,36 @@ Task<> upgrade_cluster(Env& env, nodes::GroupAdmin& admin) {
 
 }  // namespace
 
-ObjectLoad::ObjectLoad(World& world, Cluster& cluster, const Scenario& scenario)
-    : world_(world),
-      cluster_(cluster),
+ObjectLoad::ObjectLoad(Machines& machines, const Scenario& scenario)
+    : machines_(machines),
       load_(scenario.objects),
-      site_(draw_site(world.random("site"))),
+      site_(draw_site(machines.random("site", 0))),
       faults_until_(scenario.faults_until),
-      clocks_jump_(std::ranges::count(scenario.faults, FaultKind::kWallClock, &Fault::kind) > 0),
+      clocks_jump_(machines.simulated() == nullptr ||
+                   std::ranges::count(scenario.faults, FaultKind::kWallClock, &Fault::kind) > 0),
       upgrades_(scenario.cluster.version.has_value()),
       over_(load_.clients) {
   set_up_ = verified_ = load_.clients == 0;
   if (load_.clients == 0) return;
-  for (uint32_t i = 0; i < load_.gateways; ++i) {
-    gateways_.push_back(&cluster.add_gateway());
-    gateways_.back()->set_main([this, i](Env& env) { return gateway_main(env, i); });
-  }
-  for (uint32_t i = 1; i <= load_.clients; ++i) {
-    clients_.push_back(&cluster.add_client());
-    clients_.back()->set_main([this, i](Env& env) { return client_main(env, i); });
-  }
-  checker_ = &world.add_host("object-checker", {});
-  checker_->set_main([this](Env& env) { return client_main(env, 0); });
   std::vector<Address> addresses;
-  addresses.reserve(gateways_.size());
-  for (const Host* gateway : gateways_) addresses.push_back({gateway->name(), kGatewayPort});
-  if (!clocks_jump_) sign_ons_ = std::make_unique<SignOnLoad>(world, std::move(addresses));
+  for (uint32_t i = 0; i < load_.gateways; ++i) {
+    gateways_.push_back(machines.add(Machines::Part::kGateway,
+                                     [this, i](Env& env) { return gateway_main(env, i); }));
+    addresses.push_back(machines.gateway_address(gateways_.back()));
+  }
+  for (uint32_t i = 1; i <= load_.clients; ++i)
+    clients_.push_back(
+        machines.add(Machines::Part::kClient, [this, i](Env& env) { return client_main(env, i); }));
+  machines.add_checker(kObjectChecker, [this](Env& env) { return client_main(env, 0); });
+  if (!clocks_jump_)
+    sign_ons_ = std::make_unique<SignOnLoad>(machines.simulated()->world(), std::move(addresses));
 }
 
 ObjectLoad::~ObjectLoad() = default;
 
 void ObjectLoad::start() {
   running_ = load_.clients;
-  if (checker_ != nullptr) checker_->boot();
+  if (load_.clients > 0) machines_.boot(kObjectChecker);
 }
 
 void ObjectLoad::verify() { verifying_ = true; }
@@ -89,13 +88,13 @@ BucketRun& ObjectLoad::add_bucket() {
                               .encryption = encrypts_,
                               .old_cluster = upgrades_ && !set_up_};
   return *buckets_.emplace_back(
-      std::make_unique<BucketRun>(number, world_.random("bucket", number), options));
+      std::make_unique<BucketRun>(number, machines_.random("bucket", number), options));
 }
 
 // Before the upgrade a request is several log entries, so each client has a bucket to itself.
 BucketRun& ObjectLoad::bucket_for(uint32_t client) {
   if (upgrades_ && !set_up_) return *in_use_[client - 1];
-  const auto turn = static_cast<size_t>(world_.now().time_since_epoch() / 4s);
+  const auto turn = static_cast<size_t>(machines_.now().time_since_epoch() / 4s);
   BucketRun*& bucket = in_use_[((client - 1) / kClientsPerBucket + turn) % in_use_.size()];
   if (is_used_up(bucket->history) && buckets_.size() < kBucketsMax) bucket = &add_bucket();
   if (bucket->history.size() == kWindUpAfter && buckets_.size() % 3 == 0) bucket->source.wind_up();
@@ -104,8 +103,8 @@ BucketRun& ObjectLoad::bucket_for(uint32_t client) {
 
 Task<> ObjectLoad::gateway_main(Env& env, uint32_t number) {
   nodes::GatewayOptions options;
-  options.listen = {gateways_[number]->name(), kGatewayPort};
-  options.client = cluster_.client_options();
+  options.listen = machines_.gateway_address(gateways_[number]);
+  options.client = machines_.client_options();
   options.s3.keys = {access_key_of(model::Who::kRoot)};
   options.lifecycle_day_seconds = to_ms(site_.day) / 1000;
   if (sign_ons_) options.sso = SignOnLoad::gateway_options();
@@ -116,7 +115,7 @@ Task<> ObjectLoad::gateway_main(Env& env, uint32_t number) {
 }
 
 Task<> ObjectLoad::client_main(Env& env, uint32_t number) {
-  nodes::Client client(env, cluster_.client_options());
+  nodes::Client client(env, machines_.client_options());
   co_await nursery(env, [&](Nursery& children) {
     children.spawn(client.run());
     return number == 0 ? run_checker(env, client) : run_client(env, client, number);
@@ -125,20 +124,20 @@ Task<> ObjectLoad::client_main(Env& env, uint32_t number) {
 
 Task<> ObjectLoad::run_client(Env& env, nodes::Client& client, uint32_t number) {
   Random random = env.random().fork("objects", number);
-  ObjectClient objects(world_, env, client,
-                       {gateways_[number % gateways_.size()]->name(), kGatewayPort});
+  ObjectClient objects(machines_, env, client,
+                       machines_.gateway_address(gateways_[number % gateways_.size()]), number);
   // After a request without an answer it only reads, until the cluster answers again.
   const Step probe{.requests = {{.verb = model::Verb::kListVersions}}};
-  for (bool answered = true; !stopping_ && world_.now() < Instant(load_.until);) {
+  for (bool answered = true; !stopping_ && machines_.now() < Instant(load_.until);) {
     BucketRun& bucket = bucket_for(number);
-    Step step = answered ? bucket.source.next(Random(random.next()), world_.now()) : probe;
+    Step step = answered ? bucket.source.next(Random(random.next()), machines_.now()) : probe;
     if (!set_up_) step.pause = {};
     answered = co_await objects.perform(bucket, std::move(step));
-    if (bucket.source.has_lifecycle()) lifecycles_used_ = world_.now();
+    if (bucket.source.has_lifecycle()) lifecycles_used_ = machines_.now();
     // Clients wake together, so that they meet in the middle of their requests.
     const Duration beat = 2 * std::max<Duration>(set_up_ ? load_.think : kLoadPause / 4, 1us);
     if (!answered) co_await env.sleep(kLoadPause);
-    if (random.chance(1, 2)) co_await env.sleep(beat - world_.now().time_since_epoch() % beat);
+    if (random.chance(1, 2)) co_await env.sleep(beat - machines_.now().time_since_epoch() % beat);
   }
   if (!over_[number - 1]) --running_;
   over_[number - 1] = true;
@@ -151,7 +150,7 @@ Task<> ObjectLoad::run_checker(Env& env, nodes::Client& client) {
   while (in_use_.size() < (upgrades_ ? load_.clients : shared)) in_use_.push_back(&add_bucket());
   if (sign_ons_) co_await sign_ons_->start(env, client);
   for (const auto* hosts : {&gateways_, &clients_})
-    for (Host* host : *hosts) world_.after(0s, [host] { host->boot(); });
+    for (const std::string& host : *hosts) machines_.boot_soon(host);
   if (upgrades_) {
     co_await upgrade(env);
     encrypts_ = co_await create_kms_key(env, client);
@@ -161,8 +160,8 @@ Task<> ObjectLoad::run_checker(Env& env, nodes::Client& client) {
   if (sign_ons_) sign_ons_->stop();
   // After a jump of the leader's clock, objects are younger than they seem.
   const bool overdue = !clocks_jump_ && lifecycles_used_ != Instant();
-  ObjectClient objects(world_, env, client, {gateways_.front()->name(), kGatewayPort});
-  while (overdue && world_.now() < std::max(lifecycles_used_, faults_until_) + kExpiredWithin)
+  ObjectClient objects(machines_, env, client, machines_.gateway_address(gateways_.front()), 0);
+  while (overdue && machines_.now() < std::max(lifecycles_used_, faults_until_) + kExpiredWithin)
     co_await env.sleep(kLoadPause);
   for (const auto& bucket : buckets_) co_await objects.audit(*bucket, overdue);
   while (sign_ons_ && !sign_ons_->ended()) co_await env.sleep(kLoadPause);
@@ -171,7 +170,8 @@ Task<> ObjectLoad::run_checker(Env& env, nodes::Client& client) {
 
 Task<> ObjectLoad::upgrade(Env& env) {
   co_await env.sleep(kOldClusterFor);
-  nodes::GroupAdmin admin(env, cluster_.metadata_addresses(), cluster_.client_options().cluster);
+  const nodes::ClientOptions options = machines_.client_options();
+  nodes::GroupAdmin admin(env, options.metadata, options.cluster);
   co_await nursery(env, [&](Nursery& children) {
     children.spawn(admin.run());
     return upgrade_cluster(env, admin);
@@ -191,8 +191,9 @@ void ObjectLoad::judge(Violations& violations) {
     if (found.verdict == Verdict::kLinearizable) continue;
     const model::Exchange& stuck = bucket->history[found.stuck];
     if (found.verdict == Verdict::kUndecided) {
-      world_.trace().act("oracle", "{} is undecided at {}; the model has: {}", bucket->name,
-                         describe(stuck), found.expected);
+      if (Cluster* cluster = machines_.simulated())
+        cluster->world().trace().act("oracle", "{} is undecided at {}; the model has: {}",
+                                     bucket->name, describe(stuck), found.expected);
       continue;
     }
     violations.add({.oracle = Oracle::kS3Model, .when = stuck.ended},
@@ -201,12 +202,32 @@ void ObjectLoad::judge(Violations& violations) {
   }
 }
 
+// A request of unknown outcome has no end, and is drawn until its client's next one.
+void ObjectLoad::record(Recording& recording) const {
+  std::set<std::pair<uint32_t, Instant>> beginnings;
+  for (const auto& bucket : buckets_)
+    for (const model::Exchange& exchange : bucket->history)
+      beginnings.emplace(exchange.client, exchange.began);
+  for (const auto& bucket : buckets_)
+    for (const model::Exchange& exchange : bucket->history) {
+      const bool done = exchange.answer.status == model::Status::kDone;
+      const Outcome answered = done ? Outcome::kDone : Outcome::kRefused;
+      const auto next = beginnings.upper_bound({exchange.client, exchange.began});
+      const bool follows = next != beginnings.end() && next->first == exchange.client;
+      recording.add_operation(
+          exchange.client == 0 ? kObjectChecker : clients_[exchange.client - 1],
+          {exchange.began, std::min(exchange.ended, follows ? next->second : kNever)},
+          exchange.open() ? Outcome::kUnknown : answered,
+          bucket->name + ": " + describe(exchange.request), describe(exchange.answer));
+    }
+}
+
 void ObjectLoad::count(Tally& tally) const {
   tally["objects"] = tally["objects_undecided"] = 0;
   if (sign_ons_) sign_ons_->count(tally);
   for (const auto& [name, count] : judged_) tally[name] = count;
   for (const auto& bucket : buckets_)
-    for (const auto& [request, answer, began, ended] : bucket->history) {
+    for (const auto& [request, answer, began, ended, client] : bucket->history) {
       if (answer.status != model::Status::kUnknown) ++tally["objects"];
       if (answer.sses.any() && answer.sses != only(model::Sse::kNone)) ++tally["objects_encrypted"];
       if (answer.status == model::Status::kDone)

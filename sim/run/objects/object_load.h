@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "core/env/task.h"
@@ -26,14 +27,13 @@ class Client;
 namespace dogfs::sim {
 
 struct BucketRun;
-class Cluster;
-class Host;
+class Machines;
+class Recording;
 class SignOnLoad;
-class World;
 
 class ObjectLoad {
  public:
-  ObjectLoad(World& world, Cluster& cluster, const Scenario& scenario);
+  ObjectLoad(Machines& machines, const Scenario& scenario);
   ~ObjectLoad();
 
   // Makes the users, and starts gateways and clients.
@@ -47,6 +47,7 @@ class ObjectLoad {
 
   void judge(Violations& violations);
   void count(Tally& tally) const;
+  void record(Recording& recording) const;
 
  private:
   Task<> gateway_main(Env& env, uint32_t number);
@@ -58,16 +59,14 @@ class ObjectLoad {
   BucketRun& bucket_for(uint32_t client);
   BucketRun& add_bucket();
 
-  World& world_;
-  Cluster& cluster_;
+  Machines& machines_;
   const Objects load_;
   const model::Site site_;
   const Instant faults_until_;
-  const bool clocks_jump_;
+  const bool clocks_jump_;  // or are real: the model cannot tell the age of an object
   const bool upgrades_;
-  std::vector<Host*> gateways_;
-  std::vector<Host*> clients_;
-  Host* checker_ = nullptr;
+  std::vector<std::string> gateways_;
+  std::vector<std::string> clients_;
   std::unique_ptr<SignOnLoad> sign_ons_;  // null when wall clocks jump
   std::vector<std::unique_ptr<BucketRun>> buckets_;
   std::vector<BucketRun*> in_use_;

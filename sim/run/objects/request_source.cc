@@ -35,7 +35,7 @@ RequestSource::RequestSource(Random random, const SourceOptions& options)
 
 void RequestSource::learn(const model::Exchange& exchange) {
   using model::Verb;
-  const auto& [request, answer, began, ended] = exchange;
+  const auto& [request, answer, began, ended, client] = exchange;
   if (exchange.open()) return;
   if (opened_ < opening_.size() && request.verb == opening_[opened_].verb) ++opened_;
   if (answer.status == model::Status::kNoSuchBucket && opened_ == opening_.size()) opened_ = 0;
@@ -62,7 +62,7 @@ void RequestSource::remember(const std::string& key, const std::string& id,
 }
 
 void RequestSource::learn_listing(const model::Exchange& exchange) {
-  const auto& [request, answer, began, ended] = exchange;
+  const auto& [request, answer, began, ended, client] = exchange;
   if (request.verb == model::Verb::kListVersions) {
     last_listing_ = answer.items;
     for (const model::Item& item : answer.items)
@@ -83,7 +83,7 @@ void RequestSource::learn_listing(const model::Exchange& exchange) {
 // An upload that has ended is kept for a while, for requests that come too late.
 void RequestSource::learn_upload(const model::Exchange& exchange) {
   constexpr size_t kRemembered = 3;
-  const auto& [request, answer, began, ended] = exchange;
+  const auto& [request, answer, began, ended, client] = exchange;
   const auto upload = std::ranges::find(uploads_seen_, request.id, &KnownUpload::id);
   if (answer.status == model::Status::kNoSuchUpload && upload != uploads_seen_.end())
     uploads_seen_.erase(upload);

@@ -21,6 +21,7 @@ constexpr Duration kBetweenPuts = 600ms;  // a heartbeat tells of the room that 
 constexpr Duration kReadAgainEvery = 2s;
 constexpr int kReadsMax = 10;  // an open log has to be sealed first when its primary is away
 constexpr const char* kRecordsFile = "/records";
+constexpr std::string_view kInDrill = "in the drill after the run, ";
 
 }  // namespace
 
@@ -40,6 +41,13 @@ ClusterShape draw_drill_shape(Random& random, bool secure) {
   return shape;
 }
 
+bool is_of_drill(const Violation& violation) { return violation.text.starts_with(kInDrill); }
+
+Violation of_drill(Violation violation) {
+  violation.text.insert(0, kInDrill);
+  return violation;
+}
+
 void add_drill(RunResult& run, RunResult drill) {
   run.trace_hash = Digest().add(run.trace_hash).add(drill.trace_hash).value();
   run.events += drill.events;
@@ -47,17 +55,15 @@ void add_drill(RunResult& run, RunResult drill) {
   for (const auto& [name, count] : drill.tally) run.tally[name] += count;
   if (drill.ok()) return;
   run.last_lines = std::move(drill.last_lines);
-  for (Violation& violation : drill.violations) {
-    violation.text = "in the drill after the run, " + violation.text;
-    run.violations.push_back(std::move(violation));
-  }
+  for (const Violation& violation : drill.violations) run.violations.push_back(of_drill(violation));
 }
 
 DrillStage::DrillStage(uint64_t seed, const ClusterShape& shape, bool judges_raft,
-                       const RunOptions& options)
-    : world_(seed),
+                       const RunOptions& options, const Cluster::Tuning& tuning)
+    : violations_([this] { return world_.now(); }),
+      world_(seed),
       watch_(world_, judges_raft ? violations_ : unheard_),
-      cluster_(world_, shape, watch_),
+      cluster_(world_, shape, watch_, tuning),
       shadow_(
           watch_.safety(),
           [](const raft::Entry& entry) { return proto::decode_command(entry.payload.text()); },
@@ -65,7 +71,8 @@ DrillStage::DrillStage(uint64_t seed, const ClusterShape& shape, bool judges_raf
       status_(
           cluster_, [this]() -> const metadata::StateMachine& { return state(); }, violations_),
       operator_(world_.add_host("operator", {})),
-      trust_(world_, cluster_, {}, [this]() -> const metadata::StateMachine& { return state(); }) {
+      trust_(world_, cluster_, {}, [this]() -> const metadata::StateMachine& { return state(); }),
+      witness_(cluster_, watch_, options, options.drill_alone) {
   if (options.trace) world_.trace().set_sink(options.trace_level, options.trace);
   world_.trace().act("operator", "begins a drill: {} on {} chunk servers", shape.policy,
                      shape.chunk);
@@ -181,6 +188,7 @@ Task<> DrillStage::read_files(Desk desk) {
 }
 
 RunResult DrillStage::result() {
+  witness_.finish();
   RunResult result;
   result.trace_hash = world_.trace_hash();
   result.events = world_.events();

@@ -12,6 +12,7 @@
 #include "sim/run/raft_watch.h"
 #include "sim/run/run.h"
 #include "sim/run/trust/trust_load.h"
+#include "sim/run/witness/witness.h"
 #include "sim/world/world.h"
 
 namespace dogfs::sim {
@@ -22,18 +23,24 @@ ClusterShape draw_drill_shape(Random& random, bool secure);
 class DrillStage {
  public:
   // Without `judges_raft` the oracles of Raft are not heard: a rollback breaks their promises.
-  DrillStage(uint64_t seed, const ClusterShape& shape, bool judges_raft, const RunOptions& options);
+  DrillStage(uint64_t seed, const ClusterShape& shape, bool judges_raft, const RunOptions& options,
+             const Cluster::Tuning& tuning = {});
   ~DrillStage();
   DrillStage(const DrillStage&) = delete;
   DrillStage& operator=(const DrillStage&) = delete;
 
   World& world() { return world_; }
   Cluster& cluster() { return cluster_; }
+  RaftWatch& watch() { return watch_; }
   StatusWatch& status() { return status_; }
   Violations& violations() { return violations_; }
   Tally& tally() { return tally_; }
   // The metadata as far as they were committed, before any rollback.
   const metadata::StateMachine& state();
+  const std::vector<CommittedCommand>& commands() {
+    shadow_.follow();
+    return shadow_.commands();
+  }
   // What was acknowledged, by path.
   std::map<std::string, std::string>& files() { return files_; }
 
@@ -63,6 +70,7 @@ class DrillStage {
   StatusWatch status_;
   Host& operator_;
   TrustLoad trust_;
+  Witness witness_;
   std::map<std::string, std::string> files_;
   uint32_t puts_ = 0;
   Tally tally_;

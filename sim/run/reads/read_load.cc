@@ -5,9 +5,7 @@
 
 #include "core/env/nursery.h"
 #include "nodes/client/group_admin.h"
-#include "sim/run/cluster.h"
-#include "sim/world/host.h"
-#include "sim/world/world.h"
+#include "sim/run/clients/machines.h"
 
 namespace dogfs::sim {
 namespace {
@@ -20,31 +18,28 @@ Task<> insist_on_upgrade(Env& env, nodes::GroupAdmin& admin) {
 
 }  // namespace
 
-ReadLoad::ReadLoad(World& world, Cluster& cluster, const Scenario& scenario, Violations& violations)
-    : world_(world),
-      cluster_(cluster),
+ReadLoad::ReadLoad(Machines& machines, const Scenario& scenario, Violations& violations)
+    : machines_(machines),
       load_(scenario.reading),
       record_{.violations = violations,
               .durable = scenario.expect.durable && scenario.within_budget,
               .usual_cell_bytes = scenario.cluster.cell_bytes,
-              .encrypted = scenario.reading.encrypted},
-      keys_(world, cluster, load_, record_),
+              .encrypted = scenario.reading.encrypted && machines.simulated() != nullptr},
       verified_(load_.clients),
       upgrades_(load_.clients > 0 && scenario.objects.clients == 0 && scenario.cluster.version) {
-  for (uint32_t i = 0; i < load_.clients; ++i) {
-    hosts_.push_back(&cluster.add_user());
-    hosts_.back()->set_main([this, i](Env& env) { return client_main(env, i); });
-  }
+  if (record_.encrypted) keys_.emplace(*machines.simulated(), load_.until, record_);
+  for (uint32_t i = 0; i < load_.clients; ++i)
+    hosts_.push_back(
+        machines.add(Machines::Part::kUser, [this, i](Env& env) { return client_main(env, i); }));
 }
 
 void ReadLoad::start() {
-  keys_.start();
-  for (Host* host : hosts_)
-    if (!host->up()) host->boot();
+  if (keys_) keys_->start();
+  for (const std::string& host : hosts_) machines_.boot(host);
 }
 
 bool ReadLoad::verified() const {
-  return keys_.verified() && std::ranges::all_of(verified_, std::identity());
+  return (!keys_ || keys_->verified()) && std::ranges::all_of(verified_, std::identity());
 }
 
 void ReadLoad::count(Tally& tally) const {
@@ -53,7 +48,7 @@ void ReadLoad::count(Tally& tally) const {
 
 // Some caches are so small that everything is pushed out again.
 Task<> ReadLoad::client_main(Env& env, uint32_t number) {
-  nodes::ClientOptions options = cluster_.client_options();
+  nodes::ClientOptions options = machines_.client_options();
   options.cache_bytes = size_t{128 << 10} << env.random().below(6);
   options.cache_repeats = env.random().chance(3, 4);
   nodes::Client client(env, std::move(options));
@@ -65,14 +60,14 @@ Task<> ReadLoad::client_main(Env& env, uint32_t number) {
 
 Task<> ReadLoad::run_reader(Env& env, nodes::Client& client, uint32_t number) {
   if (verified_[number]) co_return;
-  while (!keys_.is_set_up()) co_await env.sleep(kReadLoadPause);
+  while (keys_ && !keys_->is_set_up()) co_await env.sleep(kReadLoadPause);
   {
     Reader reader(env, client, record_);
     const bool upgrades = upgrades_ && number == 0;
     co_await reader.open_lasting(upgrades);
     if (upgrades) co_await upgrade(env);
     for (; !verifying_; co_await env.sleep(load_.think))
-      if (world_.now() < Instant(load_.until)) co_await reader.step();
+      if (machines_.now() < Instant(load_.until)) co_await reader.step();
     if (record_.durable) co_await reader.read_undisturbed();
   }
   co_await env.sleep(kReadLoadPause);  // holds are released
@@ -80,7 +75,8 @@ Task<> ReadLoad::run_reader(Env& env, nodes::Client& client, uint32_t number) {
 }
 
 Task<> ReadLoad::upgrade(Env& env) {
-  nodes::GroupAdmin admin(env, cluster_.metadata_addresses(), cluster_.client_options().cluster);
+  const nodes::ClientOptions options = machines_.client_options();
+  nodes::GroupAdmin admin(env, options.metadata, options.cluster);
   co_await nursery(env, [&](Nursery& children) {
     children.spawn(admin.run());
     return insist_on_upgrade(env, admin);

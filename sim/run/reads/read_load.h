@@ -3,6 +3,8 @@
 // run, outlives the processes. The run and the tasks talk through plain flags.
 
 #include <cstdint>
+#include <optional>
+#include <string>
 #include <vector>
 
 #include "sim/run/encryption/key_load.h"
@@ -11,38 +13,40 @@
 
 namespace dogfs::sim {
 
-class Cluster;
-class Host;
-class World;
+class Machines;
 
 class ReadLoad {
  public:
-  ReadLoad(World& world, Cluster& cluster, const Scenario& scenario, Violations& violations);
+  // Only a simulated cluster can have the encrypted directory.
+  ReadLoad(Machines& machines, const Scenario& scenario, Violations& violations);
 
   void start();
   // In a cluster that began at an old version: the lasting files are stored, and it is upgraded.
   bool is_set_up() const { return !upgrades_; }
+  // The clients change no file any more.
+  void stop() { load_.until = {}; }
   // The clients read the files that nobody has disturbed, and close all.
   void verify() {
     verifying_ = true;
-    keys_.verify();
+    if (keys_) keys_->verify();
   }
   bool verified() const;
   void count(Tally& tally) const;
   // Looks at the disks of an encrypted run.
-  void judge() { keys_.judge(); }
+  void judge() {
+    if (keys_) keys_->judge();
+  }
 
  private:
   Task<> client_main(Env& env, uint32_t number);
   Task<> run_reader(Env& env, nodes::Client& client, uint32_t number);
   Task<> upgrade(Env& env);
 
-  World& world_;
-  Cluster& cluster_;
-  const Reading load_;
+  Machines& machines_;
+  Reading load_;
   ReadRecord record_;
-  KeyLoad keys_;
-  std::vector<Host*> hosts_;
+  std::optional<KeyLoad> keys_;
+  std::vector<std::string> hosts_;
   std::vector<bool> verified_;
   bool upgrades_;
   bool verifying_ = false;

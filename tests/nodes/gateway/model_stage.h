@@ -67,7 +67,7 @@ class ModelStage {
 
   Task<> play(Env& env, Client& client, Script script) {
     co_await sim::set_up_site(env, client, site);
-    sim::ObjectClient objects(cluster.world, env, client, address());
+    sim::ObjectClient objects(cluster.world, env, client, address(), 1);
     co_await script(env, objects);
   }
 

@@ -1,5 +1,6 @@
 #include "sim/run/run.h"
 
+#include "sim/record/recording.h"
 #include "sim/run/swarm.h"
 
 #include "tests/doctest.h"
@@ -47,6 +48,38 @@ TEST_CASE("a run is a function of its scenario and seed") {
   CHECK_EQ(once.events, traced.events);
   CHECK(!trace.empty());
   CHECK_NE(once.trace_hash, run_scenario(calm(), 3, {}).trace_hash);
+}
+
+Scenario with_a_kill() {
+  Scenario scenario = calm();
+  scenario.faults = {{.at = 3s, .victim = "metadata:leader", .peer = {}, .duration = 1s}};
+  return scenario;
+}
+
+// The operations and faults of a run that began before a moment, as text.
+std::string story_of(RunOptions options, Instant until, uint64_t* hash = nullptr) {
+  std::string story;
+  options.recorded = [&](const Recording& recording) {
+    for (const Recording::Span& span : recording.spans())
+      if (span.time.from < until)
+        story += fmt::format("{} {}\n", span.time.from.time_since_epoch().count(), span.label);
+  };
+  const RunResult result = run_scenario(with_a_kill(), 1, options);
+  CHECK_MESSAGE(result.ok(), complaints(result));
+  if (hash != nullptr) *hash = result.trace_hash;
+  return story;
+}
+
+TEST_CASE("a recording changes nothing, and a divergence nothing before its moment") {
+  uint64_t hash = 0;
+  const std::string story = story_of({}, kNever, &hash);
+  CHECK_EQ(hash, run_scenario(with_a_kill(), 1, {}).trace_hash);
+  CHECK(story.contains("3000000000 killed"));
+  RunOptions other{.trace = {}, .divergence = Divergence{.at = Instant(2s)}};
+  CHECK_EQ(story_of(other, Instant(2s)), story_of({}, Instant(2s)));
+  CHECK_NE(story_of(other, kNever), story);
+  other.divergence->calm = true;
+  CHECK_FALSE(story_of(other, kNever).contains("killed"));
 }
 
 TEST_CASE("a drawn run passes, with its faults") {

@@ -10,6 +10,7 @@
 
 #include "sim/run/json_schema.h"
 #include "sim/run/mutants.h"
+#include "sim/run/swarm.h"
 
 #include "tests/doctest.h"
 
@@ -24,20 +25,23 @@ std::string contents(const std::filesystem::path& path) {
 
 constexpr std::string_view kWhole = R"({
   "$schema": "schema.json", "name": "everything that can be said",
-  "description": "in a few words", "catches": ["M5", "M39"],
+  "description": "in a few words", "catches": ["M5", "M39"], "seed": 7, "budget": true,
   "cluster": {"metadata": 5, "chunk": 8, "zones": 4, "policy": "rs-4-2", "block": "2MiB",
               "newcomers": 1, "newcomers_at": "9s",
               "disks": 2, "inline": "8KiB", "scrub": "3MiB", "tick": "60ms", "cell": "64KiB",
               "snapshot_after": "32KiB", "lease_drift_percent": 3,
               "log_tail": 7, "latency_max": "5ms", "drift_ppm": 100, "metadata_drift_ppm": 200,
               "session_silence": "20s",
-              "lease_silence": "10s", "operation_limit": "2s", "removal_step": 3},
+              "lease_silence": "10s", "operation_limit": "2s", "removal_step": 3,
+              "deletion_grace": "1.5s", "rebuild_after": "4s", "connection_timeout": "5s",
+              "append_idle": "6s", "compact_after": "7s", "compaction": "1MiB", "pack": true,
+              "uneven_disks": true, "known_content": true, "buggify": true},
   "workload": [{"from": "1s", "until": "30s", "clients": 8,
                 "mix": {"put": 3, "get": 5, "stat": 1, "list": 1, "mkdir": 1, "rename": 1,
                         "remove": 1, "copy": 2, "truncate": 3, "concatenate": 4,
                         "quota": 5, "use": 6, "attributes": 7, "replace": 8},
                 "size": ["1B", "4MiB"], "paths": 10, "at_once": 2, "depth": 4, "names": 5,
-                "think": "50ms"}],
+                "think": "50ms", "contents": 2}],
   "objects": {"clients": 3, "gateways": 2, "keys": 5, "size": "16KiB", "parts": true,
               "think": "2s", "until": "7s"},
   "security": {"mode": "required", "capability_period": "3s", "users": true, "move_at": "4s",
@@ -54,29 +58,36 @@ constexpr std::string_view kWhole = R"({
     {"at": "9s", "kill": "chunk-4", "disk_operation": 3, "for": "5s"},
     {"at": "10s", "power_loss": "all", "for": "100ms"},
     {"at": "11s", "pause": "meta-5", "for": "1s"},
-    {"at": "12s", "clog": {"node": "meta-1", "latency": "200ms"}, "for": "1s"},
-    {"at": "13s", "reset": 7},
-    {"at": "14s", "clock": {"node": "meta-2", "jump": "2m"}},
+    {"at": "12s", "clog": {"node": "meta-1", "latency": "200ms"}, "for": "1s",
+     "after_election": "1s", "exempt": true,
+     "after_lock": "1ms", "after_decision": "2ms", "after_unlock": "3ms",
+     "after_reconfiguration": "2s"},
+    {"at": "13s", "reset": 7, "after_election": "1s",
+     "after_lock": "1ms", "after_decision": "2ms", "after_unlock": "3ms",
+     "after_reconfiguration": "2s"},
+    {"at": "14s", "clock": {"node": "meta-2", "jump": "2m"}, "after_election": "1s",
+     "after_lock": "1ms", "after_decision": "2ms", "after_unlock": "3ms",
+     "after_reconfiguration": "2s"},
     {"at": "15s", "disk": {"node": "meta-3", "fault": "slow", "factor": 30}, "for": "2s"},
     {"at": "16s", "disk": {"node": "chunk-2", "fault": "errors", "per_million": 40}, "for": "2s",
      "after_election": "1s",
      "after_lock": "1ms", "after_decision": "2ms", "after_unlock": "3ms",
-     "after_reconfiguration": "2s"},
+     "after_reconfiguration": "2s", "exempt": true},
     {"at": "17s", "kill": "meta-1", "after_election": "3s",
      "after_lock": "1ms", "after_decision": "2ms", "after_unlock": "3ms",
-     "after_reconfiguration": "4s"},
+     "after_reconfiguration": "4s", "exempt": true},
     {"at": "18s", "power_loss": "meta-1", "disk_operation": 5, "after_election": "5s",
      "after_lock": "1ms", "after_decision": "2ms", "after_unlock": "3ms",
-     "after_reconfiguration": "6s"},
+     "after_reconfiguration": "6s", "exempt": true},
     {"at": "19s", "pause": "meta-1", "for": "1s", "after_election": "7s",
      "after_lock": "1ms", "after_decision": "2ms", "after_unlock": "3ms",
-     "after_reconfiguration": "8s"},
+     "after_reconfiguration": "8s", "exempt": true},
     {"at": "20s", "partition": {"isolate": "meta-1"}, "for": "1s", "after_election": "9s",
      "after_lock": "1ms", "after_decision": "2ms", "after_unlock": "3ms",
-     "after_reconfiguration": "10s"},
+     "after_reconfiguration": "10s", "exempt": true},
     {"at": "21s", "disk": {"node": "chunk:draining", "fault": "full", "room": "1MiB"}}],
   "operator_every": "2s", "drain_every": "4s",
-  "status_every": "3s", "drill": "rollback",
+  "status_every": "3s", "inline_every": "5s", "drill": "rollback",
   "lasting": [{"kill": "meta-4"},
               {"partition": {"isolate": "metadata:follower", "direction": "in"}},
               {"power_loss": "chunk-1"}, {"pause": "chunk-2"},
@@ -166,13 +177,10 @@ TEST_CASE("a mistake is refused with the place and what was expected") {
            "x.json: $.cluster.chunk: expected 1 to 32 chunk servers, found 99");
   CHECK_EQ(complaint(R"("name": "everything that can be said",)", ""),
            "x.json: $: expected a member \"name\", found an object");
-  CHECK_EQ(complaint(R"("zones")", R"("zone")"),
-           "x.json: $.cluster.zone: expected one of block, cell, chunk, disks, drift_ppm, inline, "
-           "latency_max, lease_drift_percent, lease_silence, log_tail, metadata, "
-           "metadata_drift_ppm, newcomers, "
-           "newcomers_at, operation_limit, policy, removal_step, scrub, session_silence, "
-           "snapshot_after, "
-           "tick, zones, found \"zone\"");
+  CHECK_EQ(
+      complaint(R"("gateways")", R"("gateway")"),
+      "x.json: $.objects.gateway: expected one of clients, gateways, keys, parts, size, think, "
+      "until, found \"gateway\"");
   CHECK_EQ(complaint(R"("kill": "chunk-4")", R"("kill": "chunk-9")"),
            "x.json: $.faults[3]: expected a node or a role of this cluster, found \"chunk-9\"");
   CHECK_EQ(complaint("chunk-4", "chunk:leader"),
@@ -190,7 +198,7 @@ TEST_CASE("a mistake is refused with the place and what was expected") {
            R"(x.json: $.faults[5]: expected a member "for", found {"at":"11s","pause":"meta-5"})");
   CHECK(complaint(R"("kill")", R"("murder")").find("$.faults[3]: expected at, and one of kill") !=
         std::string::npos);
-  CHECK(complaint(R"("workload": [)", R"("workload": [,)").find("x.json: line 11, column ") == 0);
+  CHECK(complaint(R"("workload": [)", R"("workload": [,)").find("x.json: line 14, column ") == 0);
 }
 
 using nlohmann::json;
@@ -254,17 +262,39 @@ TEST_CASE("every member that the schema describes is read") {
   Described left = members_of(schema);
   REQUIRE(left.size() > 100);
   strike_out(whole, schema, schema, left);
+  // A cluster of an old version cannot be secure from the start; randomised runs have one.
+  left.erase(&schema.at("definitions").at("cluster").at("properties").at("version"));
   for (const auto& [place, name] : left) FAIL_CHECK(name << " is missing in kWhole: " << *place);
 
   const auto meant = parse_scenario(kWhole, "whole");
   REQUIRE(meant);
   for (const auto& place : places_in(whole, json::json_pointer())) {
     const std::string name = place.to_string();
-    if (name == "/$schema" || name == "/description") continue;  // for people and their editors
+    if (name == "/$schema") continue;  // for editors
     json without = whole;
     without.at(place.parent_pointer()).erase(place.back());
     const auto read = parse_scenario(without.dump(), "x.json");
     CHECK_MESSAGE((!read || *read != *meant), name << " says nothing");
+  }
+}
+
+TEST_CASE("a short run heals at its end unless the file says otherwise") {
+  const auto read = parse_scenario(
+      R"({"name": "short", "cluster": {"metadata": 1, "chunk": 2, "policy": "rep-2"},
+          "workload": [], "until": "8s"})",
+      "x.json");
+  REQUIRE_MESSAGE(read, read.error().message);
+  CHECK(read->faults_until == 8s);
+}
+
+TEST_CASE("a scenario is written so that it is read as the same one") {
+  std::vector<Scenario> scenarios = {*parse_scenario(kWhole, "whole")};
+  CHECK(scenarios.front().cluster.deletion_grace == 1500ms);
+  for (uint64_t seed = 1; seed <= 100; ++seed) scenarios.push_back(draw_scenario(seed));
+  for (const Scenario& scenario : scenarios) {
+    const auto read = parse_scenario(format_scenario(scenario), scenario.name);
+    REQUIRE_MESSAGE(read, read.error().message);
+    CHECK_MESSAGE(*read == scenario, scenario.name);
   }
 }
 

@@ -33,9 +33,9 @@ class Failure : public std::runtime_error {
 };
 
 class BlockingClient {
-  class Worker;
-
  public:
+  class Worker;  // where the calls run; not for programs
+
   // What stat() and list() tell.
   struct Entry {
     std::string name;  // without its directory
@@ -66,6 +66,8 @@ class BlockingClient {
   // is first used. For a secure cluster it takes the access key from DOGFS_ACCESS_KEY and
   // DOGFS_SECRET_KEY, or from the profile that `dogfs login` wrote.
   explicit BlockingClient(std::string_view metadata_servers);
+  // For SimulatedCluster (dogfs/sim.h).
+  explicit BlockingClient(std::shared_ptr<Worker> worker) : worker_(std::move(worker)) {}
   ~BlockingClient();  // no call may be under way
   BlockingClient(const BlockingClient&) = delete;
   BlockingClient& operator=(const BlockingClient&) = delete;

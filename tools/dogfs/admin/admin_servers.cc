@@ -12,6 +12,7 @@
 #include "nodes/health/servers_json.h"
 #include "tools/dogfs/cli/entry_text.h"
 #include "tools/dogfs/cli/output.h"
+#include "tools/dogfs/cli/shell_word.h"
 #include "tools/dogfs/cli/table.h"
 
 namespace dogfs::tool {
@@ -35,22 +36,12 @@ void show_servers(Output& output, const ServersView& view) {
   table.print(output);
 }
 
-// As a shell reads it back.
-std::string shell_word(const std::string& name) {
-  constexpr std::string_view kPlain =
-      "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.:/@+";
-  if (name.find_first_not_of(kPlain) == std::string::npos) return name;
-  std::string quoted = "'";
-  for (const char letter : name) quoted += letter == '\'' ? "'\\''" : std::string(1, letter);
-  return quoted + "'";
-}
-
 // `admin remove` takes one server at a time.
 std::string removal_of(const ServersView& view) {
   std::vector<std::string> commands;
   commands.reserve(view.servers.size());
   for (const auto& server : view.servers)
-    commands.push_back("dogfs admin remove " + shell_word(server.name));
+    commands.push_back("dogfs admin remove " + as_shell_word(server.name));
   return fmt::format("{}", fmt::join(commands, " && "));
 }
 

@@ -167,12 +167,6 @@ std::vector<std::string> option_names(const CLI::App& command) {
   return names;
 }
 
-const CLI::App& last_command(const CLI::App& app) {
-  const CLI::App* command = &app;
-  while (!command->get_subcommands().empty()) command = command->get_subcommands().front();
-  return *command;
-}
-
 std::string no_option(const CLI::App& command, const std::string& word) {
   const std::string name = word.substr(0, word.find('='));
   const bool one_dash = !name.starts_with("--") && name.size() > 2;
@@ -249,6 +243,12 @@ void take_words_whole(CLI::App& app) {
       "");
   for (CLI::Option* option : app.get_options()) option->transform(whole);
   for (CLI::App* command : commands_of(app)) take_words_whole(*command);
+}
+
+const CLI::App& last_command(const CLI::App& app) {
+  const CLI::App* command = &app;
+  while (!command->get_subcommands().empty()) command = command->get_subcommands().front();
+  return *command;
 }
 
 std::string explain_usage(const CLI::App& app, const CLI::ParseError& wrong) {

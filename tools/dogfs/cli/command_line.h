@@ -26,6 +26,9 @@ Result<std::vector<std::string>> arrange_words(CLI::App& app, std::vector<std::s
 // off again.
 void take_words_whole(CLI::App& app);
 
+// The innermost command of those that the words named.
+const CLI::App& last_command(const CLI::App& app);
+
 // "dogfs cluster up".
 std::string full_name(const CLI::App& app);
 

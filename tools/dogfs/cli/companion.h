@@ -1,7 +1,7 @@
 #pragma once
 // The simulator and the benchmarks are programs of their own beside `dogfs`, so that who only
 // stores files need not build them. `dogfs sim ...` becomes `dogfs-sim ...`, as git does with its
-// commands; `dogfs cluster run` is that program's, too.
+// commands; `dogfs cluster run` and `dogfs admin rehearse` are that program's, too.
 
 #include <string>
 #include <vector>
@@ -21,6 +21,7 @@ inline constexpr Companion kCompanions[] = {
     {"", "sim", "dogfs-sim", "Run the product in the simulated world"},
     {"", "bench", "dogfs-bench", "Measure this build on this machine"},
     {"cluster", "run", "dogfs-sim", "Do to real servers what a scenario says, and judge it"},
+    {"admin", "rehearse", "dogfs-sim", "Play a step on a simulated copy of the cluster"},
 };
 
 // When the first words are a companion's command this process becomes that program. Returns when

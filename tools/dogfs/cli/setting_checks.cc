@@ -118,12 +118,6 @@ void defer_variables(CLI::App& command, std::set<std::string>& all) {
     defer_variables(*below, all);
 }
 
-const CLI::App& chosen_command(const CLI::App& app) {
-  const CLI::App* command = &app;
-  while (!command->get_subcommands().empty()) command = command->get_subcommands().front();
-  return *command;
-}
-
 // Also those of the commands above it.
 std::set<std::string> variables_of_command(const CLI::App& command) {
   std::set<std::string> variables;
@@ -180,7 +174,7 @@ void add_setting_checks(CLI::App& app) {
   std::set<std::string> all;
   defer_variables(app, all);
   app.parse_complete_callback(
-      [&app, all = std::move(all)] { warn_of_ignored_variables(chosen_command(app), all); });
+      [&app, all = std::move(all)] { warn_of_ignored_variables(last_command(app), all); });
 }
 
 }  // namespace dogfs::tool

@@ -85,6 +85,14 @@ Result<std::string> read_small_file(const std::filesystem::path& path) {
   return text;
 }
 
+Result<void> check_spares_input(const std::filesystem::path& output,
+                                const std::filesystem::path& input) {
+  std::error_code error;
+  if (!std::filesystem::equivalent(output, input, error)) return {};
+  return fail(Code::kInvalid, "{} is the input, and would be overwritten; give -o another name",
+              output.string());
+}
+
 bool file_exists(const std::filesystem::path& path) {
   std::error_code error;
   return std::filesystem::exists(path, error);

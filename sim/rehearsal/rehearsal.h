@@ -1,0 +1,62 @@
+#pragma once
+// rehearse: one run of an operator's step on a scaled copy of a real cluster (README.md). A
+// function of the rehearsal and the seed.
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "core/placement/policy.h"
+#include "core/placement/strategy_kind.h"
+#include "sim/run/run.h"
+
+namespace dogfs::sim {
+
+struct Rehearsal {
+  enum class Fate : uint8_t { kStays, kDrained, kLost, kAdded };
+  struct Server {
+    std::string name;
+    std::string domain;  // of failure
+    Fate fate = Fate::kStays;
+    uint64_t capacity_bytes = 0;
+    uint64_t used_bytes = 0;
+    uint64_t shard_bytes = 0;       // of those that are used
+    uint64_t bytes_per_second = 1;  // that it reads or writes
+
+    bool leaves() const { return fate == Fate::kDrained || fate == Fate::kLost; }
+  };
+  std::vector<Server> servers;  // those that are added come last
+  uint32_t metadata = 3;
+  placement::Policy policy;
+  placement::StrategyKind strategy = placement::StrategyKind::kWeightedSpread;
+  uint64_t repair_bytes_per_second = 1;  // the limit of each server
+  Duration rebuild_after = 600s;
+
+  // The real bytes of shards on the servers that leave, or else on all.
+  uint64_t bytes_concerned() const;
+};
+
+enum class RehearsalEnd : uint8_t { kDone, kNoRoom, kTooFewServers, kUnfinished };
+
+// In the measures of the real cluster.
+struct RehearsalOutcome {
+  RehearsalEnd end = RehearsalEnd::kDone;
+  uint64_t bytes_moved = 0;
+  uint64_t ms = 0;
+  uint64_t ms_degraded = 0;        // some block lacks a shard
+  uint64_t ms_without_margin = 0;  // the next loss would make one unreadable, or it is already
+  uint64_t blocks = 0;             // of the copy
+  uint64_t blocks_lost = 0;
+  uint64_t faults = 0;
+  uint64_t data_scale_percent = 0;
+  uint64_t time_scale_percent = 0;
+
+  // As figures of a run, and back.
+  void put_into(Tally& tally) const;
+  static RehearsalOutcome from(const Tally& tally);
+};
+
+// Needs bytes_concerned() above 0. Seed 1 has no faults. The result has the outcome in its tally.
+RunResult rehearse(const Rehearsal& rehearsal, uint64_t seed, const RunOptions& options);
+
+}  // namespace dogfs::sim

@@ -1,0 +1,69 @@
+#pragma once
+// Fields: copies named members between a JSON object and variables, in one direction or the other.
+// A function that names the members of a type so serves both to read and to write it. What is read
+// fits the schema of scenarios. Pure.
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <nlohmann/json_fwd.hpp>
+
+#include "core/base/time.h"
+
+namespace dogfs::sim {
+
+// "5s", "200ms", "12.345678901s", and back.
+std::string duration_text(Duration duration);
+Duration duration_of(std::string_view text);
+// "4MiB", "100B", and back.
+std::string size_text(uint64_t bytes);
+uint64_t size_of(std::string_view text);
+
+class Fields {
+ public:
+  // The object outlives this. A variable whose member is absent stays as it is.
+  static Fields reading(const nlohmann::ordered_json& from) { return {&from, nullptr}; }
+  static Fields writing(nlohmann::ordered_json& into) { return {nullptr, &into}; }
+
+  void operator()(const char* name, bool& value);
+  void operator()(const char* name, int32_t& value);
+  void operator()(const char* name, uint32_t& value);
+  void operator()(const char* name, uint64_t& value);
+  void operator()(const char* name, std::string& value);
+  void operator()(const char* name, std::vector<std::string>& value);
+  void operator()(const char* name, Duration& value);
+  template <class T>
+  void operator()(const char* name, std::optional<T>& value) {
+    if (has(name)) value.emplace();
+    if (value) (*this)(name, *value);
+  }
+  void size(const char* name, uint64_t& bytes);
+  void size(const char* name, uint32_t& bytes);
+  void sizes(const char* name, uint64_t& least, uint64_t& most);
+  // Written as a duration.
+  void milliseconds(const char* name, uint64_t& value);
+  // `words`: for each value of the enumeration, from 0.
+  template <class Choice>
+  void choice(const char* name, Choice& value, std::span<const std::string_view> words) {
+    std::string word(words[static_cast<size_t>(value)]);
+    (*this)(name, word);
+    for (size_t i = 0; i < words.size(); ++i)
+      if (words[i] == word) value = static_cast<Choice>(i);
+  }
+
+ private:
+  Fields(const nlohmann::ordered_json* from, nlohmann::ordered_json* into)
+      : from_(from), into_(into) {}
+  bool has(const char* name) const;
+  template <class T>
+  void copy(const char* name, T& value);
+
+  const nlohmann::ordered_json* from_;
+  nlohmann::ordered_json* into_;
+};
+
+}  // namespace dogfs::sim

@@ -1,0 +1,14 @@
+#pragma once
+// JSON laid out as a person writes a scenario: a line for each member of the whole, a line for each
+// object of a list, and lines of at most 100 characters where no single text is longer. Pure.
+
+#include <string>
+
+#include <nlohmann/json_fwd.hpp>
+
+namespace dogfs::sim {
+
+// Of an object. Ends with a line break.
+std::string lay_out(const nlohmann::ordered_json& whole);
+
+}  // namespace dogfs::sim

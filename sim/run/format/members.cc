@@ -1,0 +1,340 @@
+#include "sim/run/format/members.h"
+
+#include <algorithm>
+#include <initializer_list>
+
+#include <nlohmann/json.hpp>
+
+#include "sim/check/appends.h"
+#include "sim/run/format/fields.h"
+
+namespace dogfs::sim {
+namespace {
+
+using nlohmann::ordered_json;
+
+void cluster_members(Fields field, ClusterShape& shape) {
+  field("metadata", shape.metadata);
+  field("chunk", shape.chunk);
+  field("policy", shape.policy);
+  field("newcomers", shape.newcomers);
+  field("newcomers_at", shape.newcomers_at);
+  field("disks", shape.disks);
+  field("uneven_disks", shape.uneven_disks);
+  field("zones", shape.zones);
+  field.size("block", shape.block_bytes);
+  field.size("cell", shape.cell_bytes);
+  field.size("inline", shape.inline_bytes);
+  field.size("scrub", shape.scrub_bytes_per_second);
+  field("version", shape.version);
+  field.size("snapshot_after", shape.snapshot_after_bytes);
+  field("log_tail", shape.log_tail);
+  field("tick", shape.tick);
+  field("latency_max", shape.latency_max);
+  field("connection_timeout", shape.connection_timeout);
+  field("session_silence", shape.session_silence);
+  field("lease_silence", shape.lease_silence);
+  field("operation_limit", shape.operation_limit);
+  field("removal_step", shape.removal_step);
+  field("deletion_grace", shape.deletion_grace);
+  field("rebuild_after", shape.rebuild_after);
+  field("drift_ppm", shape.drift_ppm_max);
+  field("metadata_drift_ppm", shape.metadata_drift_ppm);
+  field("lease_drift_percent", shape.lease_drift_percent);
+  field("pack", shape.pack);
+  field("known_content", shape.known_content);
+  field("append_idle", shape.append_idle);
+  field.size("compaction", shape.compaction_bytes_per_second);
+  field("compact_after", shape.compact_after);
+  field("buggify", shape.buggify);
+}
+
+void group_members(Fields field, Partitioning& groups) {
+  field("count", groups.count);
+  field("early", groups.early);
+  field("moves", groups.moves);
+  field("auto", groups.automatic);
+  field("every", groups.every);
+  field("stripe_names", groups.stripe_names);
+  field("split_rows", groups.split_rows);
+  groups.every = std::max<Duration>(groups.every, 1ms);
+}
+
+void mix_members(Fields field, Mix& mix) {
+  field("put", mix.put);
+  field("get", mix.get);
+  field("stat", mix.stat);
+  field("list", mix.list);
+  field("mkdir", mix.mkdir);
+  field("rename", mix.rename);
+  field("remove", mix.remove);
+  field("copy", mix.copy);
+  field("truncate", mix.truncate);
+  field("concatenate", mix.concatenate);
+  field("quota", mix.quota);
+  field("use", mix.use);
+  field("attributes", mix.attributes);
+  field("replace", mix.replace);
+}
+
+void workload_members(Fields field, Workload& load) {
+  field("clients", load.clients);
+  field("at_once", load.at_once);
+  field("from", load.from);
+  field("until", load.until);
+  field("think", load.think);
+  field.sizes("size", load.size_min, load.size_max);
+  field("paths", load.paths);
+  field("depth", load.depth);
+  field("names", load.names);
+  field("contents", load.contents);
+}
+
+void appending_members(Fields field, Appending& load) {
+  field("clients", load.clients);
+  field("at_once", load.at_once);
+  field("files", load.files);
+  field.size("record", load.size_max);
+  field("think", load.think);
+  field("until", load.until);
+  load.size_max = std::max<uint64_t>(load.size_max, kRecordBytesMin);
+}
+
+void reading_members(Fields field, Reading& load) {
+  field("clients", load.clients);
+  field("think", load.think);
+  field("until", load.until);
+  field("encrypted", load.encrypted);
+  load.think = std::max<Duration>(load.think, 1ms);
+}
+
+void objects_members(Fields field, Objects& load) {
+  field("clients", load.clients);
+  field("gateways", load.gateways);
+  field("keys", load.keys);
+  field.size("size", load.size_max);
+  field("parts", load.parts);
+  field("think", load.think);
+  field("until", load.until);
+}
+
+void security_members(Fields field, Scenario& scenario) {
+  constexpr std::string_view kModes[] = {"off", "required", "moved"};
+  field.choice("mode", scenario.cluster.security, kModes);
+  field("capability_period", scenario.cluster.capability_period);
+  field("users", scenario.cluster.users);
+  field("move_at", scenario.guarding.move_at);
+  field("change_every", scenario.guarding.change_every);
+  field("intrude_every", scenario.guarding.intrude_every);
+}
+
+void expectation_members(Fields field, Expectation& expect) {
+  field("linearizable", expect.linearizable);
+  field("durable", expect.durable);
+  field("riskiest_first", expect.riskiest_first);
+  field("operations_min", expect.operations_min);
+  field("write_gap_max", expect.write_gap_max);
+  field("elections_max", expect.elections_max);
+  field("heals_within", expect.heals_within);
+}
+
+void title_members(Fields field, Scenario& scenario) {
+  field("name", scenario.name);
+  field("description", scenario.description);
+  field("catches", scenario.catches);
+  field("seed", scenario.seed);
+}
+
+void course_members(Fields field, Scenario& scenario) {
+  constexpr std::string_view kDrills[] = {"", "maintenance", "rollback", "recovery"};
+  field("budget", scenario.within_budget);
+  field("operator_every", scenario.operator_every);
+  field("drain_every", scenario.drain_every);
+  field("status_every", scenario.status_every);
+  field("inline_every", scenario.inline_every);
+  field.choice("drill", scenario.drill, kDrills);
+  field("faults_until", scenario.faults_until);
+  field("until", scenario.until);
+}
+
+// A fault is a member named `key`. That of a disk also says which `disk_fault`.
+struct FaultForm {
+  FaultKind kind;
+  const char* key;
+  std::string_view disk_fault = {};
+  const char* amount = nullptr;  // of a disk fault
+  uint64_t usual_amount = 0;
+};
+
+constexpr FaultForm kFaultForms[] = {
+    {FaultKind::kKill, "kill"},
+    {FaultKind::kPowerLoss, "power_loss"},
+    {FaultKind::kPause, "pause"},
+    {FaultKind::kPartition, "partition"},
+    {FaultKind::kClog, "clog"},
+    {FaultKind::kReset, "reset"},
+    {FaultKind::kWallClock, "clock"},
+    {FaultKind::kDiskErrors, "disk", "errors", "per_million", 100'000},
+    {FaultKind::kDiskSlow, "disk", "slow", "factor", 20},
+    {FaultKind::kDiskStall, "disk", "stall"},
+    {FaultKind::kBitRot, "disk", "bit-rot", "sectors", 1},
+    {FaultKind::kSectorErrors, "disk", "sector-errors", "sectors", 1},
+    {FaultKind::kLostDisk, "disk", "lost"},
+    {FaultKind::kDeadDisk, "disk", "dead"},
+    {FaultKind::kDiskFull, "disk", "full"},
+    {FaultKind::kMissingMount, "disk", "unmounted"},
+};
+
+const FaultForm& form_of(FaultKind kind) {
+  return *std::ranges::find(kFaultForms, kind, &FaultForm::kind);
+}
+
+bool has_details(FaultKind kind) {
+  return kind != FaultKind::kKill && kind != FaultKind::kPowerLoss && kind != FaultKind::kPause &&
+         kind != FaultKind::kReset;
+}
+
+// Those of the object that the key of a fault names.
+void detail_members(Fields field, Fault& fault) {
+  constexpr std::string_view kDirections[] = {"both", "in", "out"};
+  if (fault.kind == FaultKind::kPartition) {
+    field("isolate", fault.victim);
+    field("from", fault.peer);
+    return field.choice("direction", fault.direction, kDirections);
+  }
+  field("node", fault.victim);
+  if (fault.kind == FaultKind::kClog) return field.milliseconds("latency", fault.amount);
+  if (fault.kind == FaultKind::kWallClock) return field.milliseconds("jump", fault.amount);
+  const FaultForm& form = form_of(fault.kind);
+  std::string word(form.disk_fault);
+  field("fault", word);
+  if (fault.kind == FaultKind::kDiskFull) field.size("room", fault.amount);
+  if (form.amount != nullptr) field(form.amount, fault.amount);
+}
+
+void fault_members(Fields field, Fault& fault) {
+  if (fault.kind == FaultKind::kReset)
+    field("reset", fault.amount);
+  else if (!has_details(fault.kind))
+    field(form_of(fault.kind).key, fault.victim);
+  if (fault.kind == FaultKind::kKill || fault.kind == FaultKind::kPowerLoss)
+    field("disk_operation", fault.amount);
+  field("for", fault.duration);
+  field("after_election", fault.after_election);
+  field("after_reconfiguration", fault.after_reconfiguration);
+  field("after_lock", fault.after_lock);
+  field("after_decision", fault.after_decision);
+  field("after_unlock", fault.after_unlock);
+  field("exempt", fault.exempt);
+}
+
+template <class T>
+using Members = void (*)(Fields, T&);
+
+template <class T>
+void read_member(const ordered_json& from, const char* name, Members<T> members, T& into) {
+  if (from.contains(name)) members(Fields::reading(from.at(name)), into);
+}
+
+// The members that differ from those of `usual`, and the `required`. Empty if nothing is left.
+template <class T>
+ordered_json written(Members<T> members, T value, std::initializer_list<std::string_view> required,
+                     T usual = {}) {
+  ordered_json all = ordered_json::object();
+  ordered_json defaults = all;
+  ordered_json kept = all;
+  members(Fields::writing(all), value);
+  members(Fields::writing(defaults), usual);
+  for (const auto& [name, member] : all.items())
+    if (std::ranges::count(required, name) > 0 || defaults[name] != member) kept[name] = member;
+  return kept;
+}
+
+Fault fault_from(const ordered_json& from) {
+  const FaultForm& form = *std::ranges::find_if(kFaultForms, [&](const FaultForm& each) {
+    return from.contains(each.key) &&
+           (each.disk_fault.empty() ||
+            from.at(each.key).at("fault").get<std::string>() == each.disk_fault);
+  });
+  Fault fault{.kind = form.kind, .victim = {}, .peer = {}, .amount = form.usual_amount};
+  Fields::reading(from)("at", fault.at);
+  fault_members(Fields::reading(from), fault);
+  if (has_details(form.kind)) read_member(from, form.key, detail_members, fault);
+  return fault;
+}
+
+ordered_json fault_json(const Fault& fault, bool lasting) {
+  const FaultForm& form = form_of(fault.kind);
+  const Fault usual{.kind = fault.kind, .victim = {}, .peer = {}, .amount = form.usual_amount};
+  ordered_json out = ordered_json::object();
+  if (!lasting) out["at"] = duration_text(fault.at);
+  if (has_details(fault.kind))
+    out[form.key] = written(detail_members, fault, {"fault", "latency", "jump"}, usual);
+  out.update(written(fault_members, fault, {}, usual));
+  return out;
+}
+
+void write_clients(const Scenario& scenario, ordered_json& file) {
+  file["workload"] = ordered_json::array();
+  for (const Workload& load : scenario.workload) {
+    ordered_json& out = file["workload"].emplace_back(written(workload_members, load, {"clients"}));
+    out["mix"] = written(mix_members, load.mix, {});
+  }
+  if (scenario.appending.clients > 0)
+    file["appending"] = written(appending_members, scenario.appending, {});
+  if (scenario.reading.clients > 0)
+    file["reading"] = written(reading_members, scenario.reading, {});
+  if (scenario.objects.clients > 0)
+    file["objects"] = written(objects_members, scenario.objects, {});
+}
+
+}  // namespace
+
+Scenario scenario_from(const ordered_json& file) {
+  const auto list = [](const ordered_json& from, const char* name) {
+    return from.value(name, ordered_json::array());
+  };
+  Scenario scenario;
+  title_members(Fields::reading(file), scenario);
+  course_members(Fields::reading(file), scenario);
+  if (!file.contains("faults_until"))
+    scenario.faults_until = std::min(scenario.faults_until, scenario.until);
+  read_member(file, "cluster", cluster_members, scenario.cluster);
+  read_member(file, "groups", group_members, scenario.cluster.groups);
+  read_member(file, "security", security_members, scenario);
+  read_member(file, "appending", appending_members, scenario.appending);
+  read_member(file, "reading", reading_members, scenario.reading);
+  read_member(file, "objects", objects_members, scenario.objects);
+  read_member(file, "expect", expectation_members, scenario.expect);
+  for (const ordered_json& load : list(file, "workload")) {
+    workload_members(Fields::reading(load), scenario.workload.emplace_back());
+    read_member(load, "mix", mix_members, scenario.workload.back().mix);
+  }
+  for (const auto& fault : list(file, "faults")) scenario.faults.push_back(fault_from(fault));
+  for (const auto& fault : list(file, "lasting")) scenario.lasting.push_back(fault_from(fault));
+  for (const auto& least : list(file.value("expect", ordered_json::object()), "situation"))
+    scenario.expect.situation[least.at("figure").get<std::string>()] =
+        least.at("min").get<uint64_t>();
+  return scenario;
+}
+
+ordered_json json_of(const Scenario& scenario) {
+  ordered_json file = written(title_members, scenario, {"name"});
+  file["cluster"] = written(cluster_members, scenario.cluster, {"metadata", "chunk", "policy"});
+  if (scenario.cluster.groups.count > 1)
+    file["groups"] = written(group_members, scenario.cluster.groups, {});
+  if (!written(security_members, scenario, {}).empty())
+    file["security"] = written(security_members, scenario, {"mode"});
+  write_clients(scenario, file);
+  file["faults"] = ordered_json::array();
+  for (const Fault& fault : scenario.faults) file["faults"].push_back(fault_json(fault, false));
+  for (const Fault& fault : scenario.lasting) file["lasting"].push_back(fault_json(fault, true));
+  file.update(written(course_members, scenario, {"faults_until", "until"}));
+  ordered_json expect = written(expectation_members, scenario.expect, {});
+  for (const auto& [figure, least] : scenario.expect.situation)
+    expect["situation"].push_back({{"figure", figure}, {"min", least}});
+  if (!expect.empty()) file["expect"] = std::move(expect);
+  return file;
+}
+
+}  // namespace dogfs::sim

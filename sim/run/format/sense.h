@@ -1,0 +1,15 @@
+#pragma once
+// What the schema of scenarios cannot say: nodes that exist, a policy that the cluster can hold,
+// times in their order. Pure.
+
+#include <optional>
+
+#include "sim/run/json_schema.h"
+#include "sim/run/scenario.h"
+
+namespace dogfs::sim {
+
+// The first mistake; nothing: the scenario can be run.
+std::optional<Mismatch> find_nonsense(const Scenario& scenario);
+
+}  // namespace dogfs::sim

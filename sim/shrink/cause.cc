@@ -1,0 +1,66 @@
+#include "sim/shrink/cause.h"
+
+#include <algorithm>
+#include <ranges>
+
+#include <fmt/ranges.h>
+
+#include "sim/check/availability.h"
+#include "sim/run/run.h"
+
+namespace dogfs::sim {
+namespace {
+
+constexpr size_t kCauseWordsMax = 9;
+
+// Names, paths and numbers differ from seed to seed.
+std::string plain_words(std::string_view text) {
+  std::vector<std::string_view> words;
+  for (const auto part : std::views::split(text, ' ')) {
+    const std::string_view word(part);
+    const bool plain = word.find_first_of("0123456789/='\"") == std::string_view::npos;
+    if (plain || words.empty() || words.back() != "...") words.push_back(plain ? word : "...");
+    if (words.size() == kCauseWordsMax) break;
+  }
+  return fmt::format("{}", fmt::join(words, " "));
+}
+
+// "CHECK failed: a < b at core/raft/log.cc:71: ..." has the place "log.cc:71".
+std::string place_of_crash(std::string_view text) {
+  const size_t check = text.rfind("CHECK failed");
+  if (check == std::string_view::npos) return plain_words(text.substr(0, text.find(':')));
+  const size_t suffix = std::min(text.find(".cc:", check), text.find(".h:", check));
+  if (suffix == std::string_view::npos) return "a CHECK failed";
+  const size_t begin = text.find_last_of("/ ", suffix) + 1;
+  const size_t end = text.find_first_not_of("0123456789", text.find(':', suffix) + 1);
+  return fmt::format("a CHECK failed at {}", text.substr(begin, end - begin));
+}
+
+}  // namespace
+
+std::string cause_of(const Violation& violation) {
+  if (!violation.expectation.empty())
+    return fmt::format("{}: expect.{}", oracle_name(violation.oracle), violation.expectation);
+  return fmt::format("{}: {}", oracle_name(violation.oracle),
+                     violation.oracle == Oracle::kCrash ? place_of_crash(violation.text)
+                                                        : plain_words(violation.text));
+}
+
+std::optional<Violation> find_same_promise(const Violation& wanted,
+                                           const std::vector<Violation>& found) {
+  const bool broad = wanted.oracle == Oracle::kLiveness || wanted.oracle == Oracle::kCrash;
+  const auto same = std::ranges::find_if(found, [&](const Violation& other) {
+    return other.oracle == wanted.oracle && other.expectation == wanted.expectation &&
+           is_of_drill(other) == is_of_drill(wanted) &&
+           is_shortfall(other) == is_shortfall(wanted) &&
+           (!broad || cause_of(other) == cause_of(wanted));
+  });
+  return same == found.end() ? std::nullopt : std::optional(*same);
+}
+
+bool is_shortfall(const Violation& violation) {
+  return violation.oracle == Oracle::kSituation || violation.expectation == "operations_min" ||
+         violation.text.ends_with(kFewChangesAsked);
+}
+
+}  // namespace dogfs::sim

@@ -1,0 +1,37 @@
+#pragma once
+// Reductions: the ways to make a scenario smaller. Each gives candidates, the boldest first;
+// whether one still fails is for the shrinker to find out. None makes a scenario harsher than it
+// was, or the shrinker would end at a cluster that fails with good reason. Pure.
+
+#include <string>
+#include <vector>
+
+#include "sim/check/violation.h"
+#include "sim/run/scenario.h"
+
+namespace dogfs::sim {
+
+using Candidates = std::vector<Scenario>;
+
+// Things that a scenario can do without, and the scenario without some of them.
+struct Removal {
+  std::vector<std::string> (*things)(const Scenario&, const Violation& wanted);
+  Scenario (*without)(const Scenario&, const std::vector<std::string>& things);
+};
+extern const Removal kParts;       // kinds of clients, operators, security, groups, the drill
+extern const Removal kFaultKinds;  // all faults of one kind and victim
+extern const Removal kFaults;
+extern const Removal kSettings;  // of the cluster, and kinds of operations
+
+using Reduction = Candidates (*)(const Scenario&, const Violation& wanted);
+// Ends soon after the violation. The run stays the same up to there.
+Candidates end_at_violation(const Scenario& scenario, const Violation& wanted);
+Candidates end_sooner(const Scenario& scenario, const Violation& wanted);
+// Cuts time out before and between the faults.
+Candidates close_gaps(const Scenario& scenario, const Violation& wanted);
+Candidates lighten_load(const Scenario& scenario, const Violation& wanted);
+Candidates fewer_servers(const Scenario& scenario, const Violation& wanted);
+// Plainer faults, and round times.
+Candidates simplify_faults(const Scenario& scenario, const Violation& wanted);
+
+}  // namespace dogfs::sim

@@ -1,0 +1,98 @@
+// The reductions that leave things out.
+#include <algorithm>
+
+#include <nlohmann/json.hpp>
+
+#include "sim/run/format/members.h"
+#include "sim/shrink/reductions.h"
+
+namespace dogfs::sim {
+namespace {
+
+using nlohmann::ordered_json;
+using Things = std::vector<std::string>;
+
+// Without writers there is always a gap between writes.
+bool needs_its_load(const Violation& wanted) { return wanted.expectation == "write_gap_max"; }
+
+// Parts and settings are members of the scenario's file, named by JSON pointers.
+Things parts_in(const Scenario& scenario, const Violation& wanted) {
+  const ordered_json file = json_of(scenario);
+  Things parts;
+  for (const char* name : {"objects", "security", "groups", "appending", "reading", "drill",
+                           "status_every", "drain_every", "operator_every", "inline_every"})
+    if (file.contains(name)) parts.push_back(fmt::format("/{}", name));
+  if (file.at("cluster").contains("scrub")) parts.emplace_back("/cluster/scrub");
+  for (size_t i = 0; i < scenario.lasting.size(); ++i)
+    parts.push_back(fmt::format("/lasting/{}", i));
+  for (size_t i = 0; i < scenario.workload.size() && !needs_its_load(wanted); ++i)
+    parts.push_back(fmt::format("/workload/{}", i));
+  return parts;
+}
+
+Things settings_in(const Scenario& scenario, const Violation& wanted) {
+  const ordered_json file = json_of(scenario);
+  Things settings;
+  const auto add = [&](const std::string& object, std::initializer_list<std::string_view> kept) {
+    const ordered_json::json_pointer pointer(object);
+    if (!file.contains(pointer)) return;
+    for (const auto& [name, value] : file.at(pointer).items())
+      if (std::ranges::count(kept, name) == 0) settings.push_back(object + "/" + name);
+  };
+  add("/cluster", {"metadata", "chunk", "policy"});
+  add("/groups", {"count"});
+  add("/security", {"mode"});
+  for (size_t i = 0; i < scenario.workload.size() && !needs_its_load(wanted); ++i) {
+    add(fmt::format("/workload/{}", i),
+        {"clients", "mix", "from", "until", "think", "size", "paths"});
+    add(fmt::format("/workload/{}/mix", i), {});
+  }
+  return settings;
+}
+
+// From the last, so that places in lists stay true.
+Scenario without_members(const Scenario& scenario, const Things& pointers) {
+  ordered_json file = json_of(scenario);
+  for (auto pointer = pointers.rbegin(); pointer != pointers.rend(); ++pointer)
+    file.patch_inplace({{{"op", "remove"}, {"path", *pointer}}});
+  Scenario smaller = scenario_from(file);
+  // Only these clients upgrade an old cluster.
+  if (smaller.objects.clients + smaller.reading.clients == 0) smaller.cluster.version.reset();
+  return smaller;
+}
+
+std::string kind_of(const Fault& fault) {
+  return fmt::format("{} {}", fault_name(fault.kind),
+                     fault.victim.substr(0, fault.victim.find_first_of(":-")).substr(0, 4));
+}
+
+Things fault_kinds_in(const Scenario& scenario, const Violation&) {
+  Things kinds;
+  for (const Fault& fault : scenario.faults) kinds.push_back(kind_of(fault));
+  std::ranges::sort(kinds);
+  kinds.erase(std::ranges::unique(kinds).begin(), kinds.end());
+  return kinds;
+}
+
+Scenario without_fault_kinds(const Scenario& scenario, const Things& kinds) {
+  Scenario smaller = scenario;
+  std::erase_if(smaller.faults,
+                [&](const Fault& fault) { return std::ranges::count(kinds, kind_of(fault)) > 0; });
+  return smaller;
+}
+
+Things faults_in(const Scenario& scenario, const Violation&) {
+  Things faults;
+  for (size_t i = 0; i < scenario.faults.size(); ++i)
+    faults.push_back(fmt::format("/faults/{}", i));
+  return faults;
+}
+
+}  // namespace
+
+const Removal kParts{parts_in, without_members};
+const Removal kFaultKinds{fault_kinds_in, without_fault_kinds};
+const Removal kFaults{faults_in, without_members};
+const Removal kSettings{settings_in, without_members};
+
+}  // namespace dogfs::sim

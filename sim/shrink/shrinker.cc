@@ -1,0 +1,143 @@
+#include "sim/shrink/shrinker.h"
+
+#include <algorithm>
+#include <set>
+
+#include "core/base/digest.h"
+#include "sim/run/format/sense.h"
+#include "sim/run/scenario_json.h"
+#include "sim/shrink/reductions.h"
+
+namespace dogfs::sim {
+namespace {
+
+// Any change gives a run other luck, so a candidate gets as many seeds as these events pay for.
+constexpr uint64_t kEventsPerCandidate[] = {60'000, 200'000, 600'000};
+constexpr uint64_t kSeedsPerCandidateMax = 24;
+
+// Smaller runs would miss the other expectations, which would say nothing.
+void expect_only(const Violation& wanted, Expectation& expect) {
+  expect.operations_min = 0;
+  expect.situation.clear();
+  if (wanted.expectation != "write_gap_max") expect.write_gap_max.reset();
+  if (wanted.expectation != "elections_max") expect.elections_max.reset();
+  if (wanted.expectation != "riskiest_first") expect.riskiest_first = false;
+}
+
+class Shrinker {
+ public:
+  Shrinker(Finding failing, Judge& judge, const std::function<void(const Finding&)>& shrunk)
+      : best_(std::move(failing)), judge_(judge), shrunk_(shrunk) {}
+
+  Finding run() {
+    for (const uint64_t events : kEventsPerCandidate) {
+      events_per_candidate_ = events;
+      for (uint64_t before = UINT64_MAX; before != steps_ && !judge_.is_tired();) {
+        before = steps_;
+        make_round();
+      }
+    }
+    return std::move(best_);
+  }
+
+ private:
+  // First the steps that make runs cheaper and leave the failure as likely as it was.
+  void make_round() {
+    reduce(end_at_violation);
+    remove(kParts);
+    reduce(end_at_violation);
+    remove(kFaultKinds);
+    reduce(end_at_violation);
+    reduce(end_sooner);
+    remove(kFaults);
+    reduce(close_gaps);
+    reduce(end_at_violation);
+    reduce(lighten_load);
+    reduce(fewer_servers);
+    remove(kSettings);
+    reduce(simplify_faults);
+  }
+
+  void reduce(Reduction reduction) {
+    sweep([&] { return reduction(best_.capsule.scenario, best_.violation); });
+  }
+
+  // Delta debugging: all things at once, then halves, quarters, and at last each alone.
+  void remove(const Removal& removal) {
+    for (size_t size = removal.things(best_.capsule.scenario, best_.violation).size(); size > 0;
+         size = size == 1 ? 0 : (size + 1) / 2)
+      sweep([&] { return without_each(removal, size); });
+  }
+
+  Candidates without_each(const Removal& removal, size_t size) const {
+    const std::vector<std::string> things = removal.things(best_.capsule.scenario, best_.violation);
+    Candidates candidates;
+    for (auto first = things.begin(); first != things.end();) {
+      const auto last = first + std::min(static_cast<ptrdiff_t>(size), things.end() - first);
+      candidates.push_back(removal.without(best_.capsule.scenario, {first, last}));
+      first = last;
+    }
+    return candidates;
+  }
+
+  // Goes through the candidates once. After a success it goes on at the same place of the new ones.
+  void sweep(const std::function<Candidates()>& candidates) {
+    for (std::optional<size_t> place = 0; place && !judge_.is_tired();)
+      place = try_from(*place, candidates());
+  }
+
+  std::optional<size_t> try_from(size_t first, Candidates candidates) {
+    const uint64_t seeds =
+        std::clamp<uint64_t>(events_per_candidate_ / std::max<uint64_t>(best_.result.events, 1), 1,
+                             kSeedsPerCandidateMax);
+    Expectation expect = best_.capsule.scenario.expect;
+    expect_only(best_.violation, expect);
+    std::vector<Capsule> capsules;
+    std::vector<std::pair<size_t, uint64_t>> origins;  // the candidate, and the capsule's digest
+    for (size_t place = first; place < candidates.size(); ++place) {
+      Scenario& candidate = candidates[place];
+      if (candidate == best_.capsule.scenario || find_nonsense(candidate)) continue;
+      candidate.expect = expect;
+      const Digest text = Digest().add(format_scenario(candidate));
+      for (uint64_t i = 0; i < seeds; ++i) {
+        const uint64_t seed = i == 0 ? best_.capsule.seed : i;
+        const uint64_t digest = Digest(text).add(seed).value();
+        if (tried_.contains(digest) || (i > 0 && seed == best_.capsule.seed)) continue;
+        capsules.push_back({candidate, seed});
+        origins.emplace_back(place, digest);
+      }
+    }
+    auto verdict = capsules.empty() ? std::nullopt : judge_.first_failing(capsules, best_);
+    if (verdict) origins.resize(verdict->index + 1);
+    for (const auto& [place, digest] : origins) tried_.insert(digest);
+    if (!verdict) return std::nullopt;
+    best_ = std::move(verdict->finding);
+    ++steps_;
+    shrunk_(best_);
+    return origins.back().first;
+  }
+
+  Finding best_;
+  Judge& judge_;
+  const std::function<void(const Finding&)>& shrunk_;
+  std::set<uint64_t> tried_;
+  uint64_t events_per_candidate_ = 0;
+  uint64_t steps_ = 0;
+};
+
+}  // namespace
+
+uint64_t operations_of(const RunResult& result) {
+  uint64_t operations = 0;
+  for (const char* figure : {"operations.done", "operations.refused", "operations.unknown",
+                             "objects", "appends", "append_reads", "open_reads"})
+    if (const auto found = result.tally.find(figure); found != result.tally.end())
+      operations += found->second;
+  return operations;
+}
+
+Finding shrink(Finding failing, Judge& judge, const std::function<void(const Finding&)>& shrunk) {
+  return Shrinker(std::move(failing), judge, shrunk).run();
+}
+
+}  // namespace dogfs::sim

@@ -1,0 +1,126 @@
+// dogfs::sim as the test of another project uses it.
+
+#include <filesystem>
+#include <fstream>
+#include <iterator>
+#include <optional>
+
+#include <dogfs/sim.h>
+#include <unistd.h>
+
+#include "tests/doctest.h"
+
+namespace dogfs {
+namespace {
+
+using namespace std::chrono_literals;
+
+std::optional<Code> code_of(const std::function<void()>& call) {
+  try {
+    call();
+    return std::nullopt;
+  } catch (const Failure& failure) {
+    return failure.code();
+  }
+}
+
+// What two writers of one file did, in order, and when.
+std::string two_writers(uint64_t seed) {
+  SimulatedCluster cluster(seed);
+  cluster.inject({Fault::kKill, "metadata:leader", 100ms, 2s});
+  std::string story;
+  const auto writer = [&](const std::string& name) {
+    return [&, name, &files = cluster.add_client()] {
+      for (int i = 0; i < 5; ++i) {
+        const uint64_t offset = files.append("/log", name);
+        story += name + std::to_string(offset) + "@" + std::to_string(cluster.now().count()) + " ";
+        cluster.sleep(70ms);
+      }
+    };
+  };
+  cluster.run_together({writer("a"), writer("b")});
+  cluster.heal();
+  const std::string log = cluster.add_client().get("/log");
+  CHECK_EQ(log.size(), 10);
+  CHECK_NE(log, "aaaaabbbbb");
+  CHECK(cluster.broken_promises().empty());
+  return story;
+}
+
+TEST_CASE("programs that run together take turns, the same ones for the same seed") {
+  const std::string first = two_writers(7);
+  CHECK_EQ(two_writers(7), first);
+  CHECK_NE(two_writers(8), first);
+}
+
+TEST_CASE("a put whose reply is lost has an unknown outcome, and is stored") {
+  SimulatedCluster cluster(1);
+  BlockingClient& files = cluster.add_client();
+  files.put("/before", "x");
+  cluster.inject({Fault::kHearsNothing, "client-1", 0ms, 15s});
+  cluster.sleep(1ms);
+  CHECK(code_of([&] { files.put("/a", "text"); }) == Code::kUnknown);
+  cluster.heal();
+  CHECK_EQ(cluster.add_client().get("/a"), "text");
+}
+
+TEST_CASE("a file is read without two chunk servers, and not without three") {
+  SimulatedCluster cluster(1);
+  BlockingClient& files = cluster.add_client();
+  const std::string bytes(3 << 20, 'x');
+  files.put("/large", bytes);
+  for (const char* server : {"chunk-1", "chunk-2"}) cluster.inject({Fault::kPowerLoss, server});
+  cluster.sleep(1s);
+  CHECK(files.get("/large") == bytes);
+  cluster.inject({Fault::kKill, "chunk-3"});
+  cluster.sleep(1s);
+  CHECK(code_of([&] { files.get("/large"); }).has_value());
+}
+
+TEST_CASE("an open file may outlive its simulated cluster") {
+  std::optional<BlockingClient::File> file;
+  {
+    SimulatedCluster cluster(1);
+    BlockingClient& files = cluster.add_client();
+    files.put("/a", "text");
+    file = files.open("/a");
+  }
+  CHECK_EQ(file->read(1, 2), "ex");
+}
+
+TEST_CASE("mistakes in the use of a simulated cluster are refused") {
+  SimulatedCluster::Options small;
+  small.chunk_servers = 2;
+  CHECK(code_of([&] { SimulatedCluster(1, small); }) == Code::kInvalid);
+  SimulatedCluster cluster(1);
+  cluster.add_client();
+  for (const Fault& fault : {Fault{Fault::kKill, "chunk-7"}, Fault{Fault::kKill, "client-1"},
+                             Fault{Fault::kCutOff, "client-2"}, Fault{Fault::kKill, ""},
+                             Fault{Fault::kKill, "meta-x"}, Fault{Fault::kKill, "meta-1", -1ms}})
+    CHECK(code_of([&] { cluster.inject(fault); }) == Code::kInvalid);
+  CHECK(code_of([&] { cluster.draw("run.html"); }) == Code::kInvalid);
+  CHECK(code_of([&] { cluster.run_together({[&] { cluster.run_together({}); }}); }) ==
+        Code::kInvalid);
+  cluster.inject({Fault::kKill, "all"});
+  CHECK(code_of([&] { cluster.heal(); }) == Code::kUnavailable);
+}
+
+TEST_CASE("a recorded test is drawn with its faults") {
+  SimulatedCluster::Options options;
+  options.record = true;
+  SimulatedCluster cluster(1, options);
+  cluster.inject({Fault::kPause, "chunk-2", 0ms, 1s});
+  cluster.add_client().put("/a", "text");
+  cluster.heal();
+  const auto file =
+      std::filesystem::temp_directory_path() / ("dogfs-" + std::to_string(::getpid()) + ".svg");
+  cluster.draw(file);
+  std::ifstream stream(file);
+  const std::string picture(std::istreambuf_iterator<char>(stream), {});
+  std::filesystem::remove(file);
+  CHECK(picture.contains(">paused<"));
+  CHECK(picture.contains(">client-1<"));
+}
+
+}  // namespace
+}  // namespace dogfs

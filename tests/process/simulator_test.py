@@ -1,0 +1,164 @@
+"""The simulator's commands as processes: campaigns, and rehearsals beside a real cluster.
+
+    python3 tests/process/simulator_test.py PROGRAM [Campaigns | Rehearsals]
+"""
+
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+import sys
+import tempfile
+import time
+import unittest
+
+SOURCE = pathlib.Path(__file__).resolve().parents[2]
+PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve()
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        self.place = pathlib.Path(tempfile.mkdtemp(prefix="dogfs-sim."))
+        self.addCleanup(shutil.rmtree, self.place)
+        kept = {name: value for name, value in os.environ.items() if not name.startswith("DOGFS_")}
+        self.environment = kept | {"HOME": str(self.place), "XDG_STATE_HOME": str(self.place)}
+
+    def dogfs(self, *words, exit_code=0):
+        done = subprocess.run([PROGRAM, *map(str, words), "--json"], cwd=self.place, text=True,
+                              env=self.environment, capture_output=True, timeout=300, check=False)
+        self.assertEqual(done.returncode, exit_code, done.stdout + done.stderr)
+        return [json.loads(line) for line in done.stdout.splitlines()]
+
+
+class Campaigns(Case):
+    def scenario(self, gap):
+        path = self.place / f"it's {{}} {gap}.json"
+        path.write_text(json.dumps({
+            "name": "the leader dies", "cluster": {"metadata": 3, "chunk": 1, "policy": "rep-1"},
+            "workload": [{"clients": 1, "until": "4s", "mix": {"put": 1}, "size": ["1B", "9B"]}],
+            "faults": [{"at": "1500ms", "reset": 1}, {"at": "2s", "kill": "metadata:leader"}],
+            "faults_until": "4s", "until": "4s", "expect": {"write_gap_max": gap}}))
+        return path
+
+    def seeds_in(self, directory):
+        lines = [line for file in (self.place / directory).glob("runs-*")
+                 for line in file.read_text().splitlines() if line.endswith('"violations":[]}')]
+        return sorted(json.loads(line)["seed"] for line in lines)
+
+    def test_a_campaign_that_was_killed_goes_on_and_runs_no_seed_twice(self):
+        words = ["sim", "campaign", self.scenario("9s"), "--dir", "c", "--seeds", "1..40"]
+        with subprocess.Popen([PROGRAM, *words], cwd=self.place, env=self.environment,
+                              stdout=subprocess.DEVNULL) as first:
+            while len(self.seeds_in("c")) < 3 and first.poll() is None:
+                time.sleep(0.01)
+            first.kill()
+        with (self.place / "c/runs-1-of-1.jsonl").open("a") as file:
+            file.write('{"type": "run", "se')
+        verdict = self.dogfs("sim", "campaign", "--dir", "c")[-1]
+        self.assertEqual((verdict["ok"], verdict["seeds"]), (True, 40))
+        self.assertEqual(self.seeds_in("c"), list(range(1, 41)))
+
+    def test_failures_of_one_cause_are_one_group_with_one_shrunk_scenario(self):
+        cause, verdict = self.dogfs("sim", "campaign", self.scenario("400ms"), "--seeds", "1..3",
+                                    "--shrink-time", "20s", exit_code=1)[-2:]
+        self.assertEqual((verdict["failed"], verdict["causes"], cause["seeds"]), (3, 1, [1, 2, 3]))
+        small = json.loads((self.place / cause["shrunk"]).read_text())
+        self.assertEqual([fault.get("kill") for fault in small["faults"]], ["metadata:leader"])
+        run = self.dogfs("sim", "run", cause["shrunk"], exit_code=1)[0]
+        self.assertEqual(run["violations"][0]["expectation"], "write_gap_max")
+
+    def test_parts_of_different_campaigns_are_not_merged(self):
+        self.dogfs("sim", "campaign", self.scenario("9s"), "--dir", "a", "--seeds", "1")
+        self.dogfs("sim", "campaign", self.scenario("8s"), "--dir", "a", exit_code=2)
+        self.dogfs("sim", "campaign", self.scenario("8s"), "--dir", "b", "--seeds", "2")
+        self.dogfs("sim", "campaign", "merge", "a", "b", exit_code=2)
+
+    def test_a_campaign_has_only_the_seeds_that_it_was_asked_for(self):
+        for seeds, count in [("1..2", 2), ("9..10", 4), ("2..3", 5)]:
+            verdict = self.dogfs("sim", "campaign", self.scenario("9s"), "--seeds", seeds)[-1]
+            self.assertEqual((verdict["seeds"], verdict["missing"]), (count, 0))
+
+    def test_a_seed_whose_worker_was_killed_runs_again(self):
+        self.dogfs("sim", "campaign", self.scenario("9s"), "--dir", "c", "--seeds", "1")
+        ledger = self.place / "c/runs-1-of-1.jsonl"
+        *terms, run = map(json.loads, ledger.read_text().split("\n")[1:-1])
+        run |= {"ok": False, "violations": [{"oracle": "crash", "text": "it was killed"}]}
+        ledger.write_text("".join(json.dumps(line) + "\n" for line in [*terms, run]))
+        self.dogfs("sim", "campaign", "merge", "c", "--shrink-time", 0, exit_code=1)
+        self.dogfs("sim", "campaign", "--dir", "c")
+
+    def test_a_view_does_not_replace_its_scenario(self):
+        self.dogfs("sim", "view", self.scenario("9s"), "--seed", 1, "-o", self.scenario("9s"),
+                   exit_code=2)
+
+    def test_a_file_that_is_no_scenario_is_refused_with_the_cause(self):
+        wide = self.place / "wide.json"
+        wide.write_text(self.scenario("9s").read_text(), encoding="utf-16")
+        for file, cause in [(wide, "UTF-16"), (self.place, "directory"), ("/dev/zero", "4 MiB")]:
+            self.assertIn(cause, json.dumps(self.dogfs("sim", "run", file, exit_code=2)))
+
+    def test_a_gap_of_idle_clients_is_not_shrunk(self):
+        path = self.scenario("400ms")
+        scenario = json.loads(path.read_text()) | {"faults": []}
+        scenario["workload"][0]["think"] = "2s"
+        path.write_text(json.dumps(scenario))
+        refusal = self.dogfs("sim", "shrink", path, "--seed", 1, exit_code=4)[-1]
+        self.assertIn("no client asked", json.dumps(refusal))
+
+    def test_gnu_parallel_runs_every_seed_once(self):
+        if not shutil.which("parallel"):
+            self.skipTest("the package parallel is not installed")
+        done = subprocess.run(
+            [SOURCE / "tools/campaign/parallel", "a {} b", "1..7", "3"], cwd=self.place, text=True,
+            env=self.environment | {"DOGFS": str(PROGRAM), "SCENARIO": str(self.scenario("9s"))},
+            capture_output=True, timeout=300, check=False)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.assertIn("7 passed, 0 failed", done.stdout)
+        self.assertEqual(self.seeds_in("a {} b"), list(range(1, 8)))
+
+
+class Rehearsals(Case):
+    def shard_bytes(self, *servers):
+        return sum(file.stat().st_size for server in servers
+                   for file in (self.place / "dogs" / server).glob("data/shards/**/*")
+                   if file.is_file())
+
+    def test_a_rehearsed_drain_moves_what_the_real_one_does(self):
+        self.dogfs("cluster", "up", "--dir", "dogs", "--chunk", 9)
+        self.addCleanup(self.dogfs, "cluster", "down")
+        (self.place / "bytes").write_bytes(os.urandom(48 << 20))
+        self.dogfs("put", "--block", "1MiB", "bytes", "/bytes")
+        told = self.dogfs("admin", "rehearse", "drain", "chunk-3", "--runs", 3)[-1]
+        self.assertEqual((told["end"], told["runs"], told["runs_with_loss"]), ("done", 3, 0))
+        too_many = [f"chunk-{number}" for number in range(1, 5)]
+        refused = self.dogfs("admin", "rehearse", "drain", *too_many, "--runs", 1, exit_code=1)
+        self.assertEqual(refused[-1]["end"], "refused")
+        self.dogfs("admin", "drain", *too_many, exit_code=4)
+        self.dogfs("admin", "rehearse", "lose", "nowhere", exit_code=3)
+
+        others = [f"chunk-{number}" for number in range(1, 10) if number != 3]
+        before = self.shard_bytes(*others)
+        self.dogfs("admin", "drain", "chunk-3")
+        moved = self.shard_bytes(*others) - before
+        self.assertAlmostEqual(told["bytes"]["without_faults"] / moved, 1, delta=0.1)
+        self.assertEqual(self.dogfs("admin", "rehearse", "lose", "chunk-3")[-1]["runs"], 0)
+        added = self.dogfs("admin", "rehearse", "add", "--runs", 1)[-1]
+        self.assertEqual((added["end"], added["runs"]), ("done", 1))
+
+    def test_the_verdict_covers_open_blocks_and_other_policies(self):
+        self.dogfs("cluster", "up", "--dir", "dogs", "--meta", 1, "--chunk", 4, "--policy", "rs-2-1")
+        self.addCleanup(self.dogfs, "cluster", "down")
+        (self.place / "bytes").write_bytes(os.urandom(100_000))
+        self.dogfs("put", "bytes", "/packed")
+        every = [f"chunk-{number}" for number in range(1, 5)]
+        told = self.dogfs("admin", "rehearse", "lose", *every, exit_code=1)[-1]
+        self.assertEqual(told["end"], "loses_data")
+        (self.place / "bytes").write_bytes(os.urandom(4 << 20))
+        self.dogfs("put", "--policy", "rs-2-2", "bytes", "/wide")
+        told = self.dogfs("admin", "rehearse", "drain", "chunk-1", exit_code=1)[-1]
+        self.assertEqual(told["end"], "refused")
+
+
+if __name__ == "__main__":
+    unittest.main()

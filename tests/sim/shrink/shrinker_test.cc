@@ -1,0 +1,133 @@
+#include "sim/shrink/shrinker.h"
+
+#include <algorithm>
+
+#include "sim/run/scenario_json.h"
+#include "sim/run/swarm.h"
+#include "sim/shrink/cause.h"
+#include "sim/shrink/inevitability.h"
+
+#include "tests/doctest.h"
+
+namespace dogfs::sim {
+namespace {
+
+// Runs nothing: a capsule fails if `fails` says so.
+class RuleJudge final : public Judge {
+ public:
+  explicit RuleJudge(std::function<bool(const Capsule&)> fails) : fails_(std::move(fails)) {}
+
+  std::optional<Verdict> first_failing(const std::vector<Capsule>& capsules,
+                                       const Finding& best) override {
+    for (size_t i = 0; i < capsules.size(); ++i)
+      if (fails_(capsules[i])) return Verdict{i, {capsules[i], best.result, best.violation}};
+    return std::nullopt;
+  }
+  bool is_tired() const override { return false; }
+
+ private:
+  const std::function<bool(const Capsule&)> fails_;
+};
+
+Capsule shrunk_by(const Scenario& scenario, const std::function<bool(const Capsule&)>& fails) {
+  RuleJudge judge(fails);
+  Finding failing{{scenario, 1}, {}, {.oracle = Oracle::kDurability}};
+  failing.result.events = 200'000;
+  return shrink(failing, judge, [](const Finding&) {}).capsule;
+}
+
+// A pause, and later a partition, while somebody puts.
+bool has_the_sequence(const Capsule& capsule) {
+  const auto& faults = capsule.scenario.faults;
+  const auto pause = std::ranges::find(faults, FaultKind::kPause, &Fault::kind);
+  return std::ranges::find(pause, faults.end(), FaultKind::kPartition, &Fault::kind) !=
+             faults.end() &&
+         std::ranges::any_of(capsule.scenario.workload,
+                             [](const Workload& load) { return load.mix.put > 0; });
+}
+
+TEST_CASE("a randomised run shrinks to the two faults that it needs, as a file that can be read") {
+  const Scenario drawn = draw_scenario(4);
+  REQUIRE(has_the_sequence({drawn, 1}));
+  const Scenario small = shrunk_by(drawn, has_the_sequence).scenario;
+  CHECK_EQ(small.faults.size(), 2);
+  CHECK(small.until <= 5s);
+  CHECK_EQ(small.objects.clients, 0);
+  CHECK_EQ(small.cluster.groups.count, 1);
+  REQUIRE_EQ(small.workload.size(), 1);
+  CHECK_EQ(small.workload[0].clients, 1);
+  CHECK_EQ(small.workload[0].mix.total(), small.workload[0].mix.put);
+  CHECK(parse_scenario(format_scenario(small), "small") == small);
+}
+
+Scenario two_losses() {
+  Scenario scenario;
+  scenario.name = "two losses";
+  scenario.cluster.chunk = 8;
+  scenario.faults = {
+      {.at = 5s, .kind = FaultKind::kLostDisk, .victim = "chunk:any", .peer = {}, .duration = 1s},
+      {.at = 30s, .kind = FaultKind::kLostDisk, .victim = "chunk:any", .peer = {}, .duration = 1s}};
+  return scenario;
+}
+
+TEST_CASE("outside the budget the shrinker takes neither servers nor the time between losses") {
+  const Scenario small = shrunk_by(two_losses(), [](const Capsule& capsule) {
+                           return capsule.scenario.faults.size() == 2;
+                         }).scenario;
+  CHECK_EQ(small.cluster.chunk, 8);
+  CHECK(small.faults[0].at < 5s);
+  CHECK(small.faults[1].at - small.faults[0].at == 25s);
+}
+
+TEST_CASE("a smaller scenario that needs other luck gets another seed") {
+  const Capsule small = shrunk_by(two_losses(), [](const Capsule& capsule) {
+    return capsule.scenario.faults.size() == 2 ||
+           (capsule.scenario.faults.size() == 1 && capsule.seed == 2);
+  });
+  CHECK_EQ(small.scenario.faults.size(), 1);
+  CHECK_EQ(small.seed, 2);
+}
+
+TEST_CASE("failures have one cause when they differ only in names and numbers") {
+  const auto cause = [](Oracle oracle, const char* text) { return cause_of({oracle, text}); };
+  CHECK_EQ(cause(Oracle::kDurability, "block 7 of /a/b lacks 3 shards"),
+           cause(Oracle::kDurability, "block 812 of /c lacks 4 shards"));
+  CHECK_NE(cause(Oracle::kDurability, "block 7 lacks shards"),
+           cause(Oracle::kDurability, "record 7 is gone"));
+  CHECK_EQ(cause(Oracle::kCrash,
+                 "the process died: CHECK failed: a < b at core/raft/log.cc:71: 3 and 2"),
+           "crash: a CHECK failed at log.cc:71");
+  const Violation hung{Oracle::kLiveness, "waited in vain until all servers run"};
+  CHECK(find_same_promise(hung, {{Oracle::kScrub, ""}, hung}) == hung);
+  CHECK(
+      !find_same_promise(hung, {{Oracle::kLiveness, "waited in vain until every file was read"}}));
+  CHECK(!find_same_promise(hung, {of_drill(hung)}));
+}
+
+Inevitability moment_when(const std::function<bool(const Divergence&)>& fails) {
+  return find_inevitability({.noticed = Instant(50s), .ended = Instant(70s)},
+                            [&](const std::vector<Divergence>& divergences) {
+                              std::vector<bool> failed;
+                              failed.reserve(divergences.size());
+                              for (const Divergence& divergence : divergences)
+                                failed.push_back(fails(divergence));
+                              return failed;
+                            });
+}
+
+TEST_CASE("the moment of inevitability is found before and behind the one that an oracle names") {
+  for (const Instant decisive : {Instant(0s), Instant(12'345ms), Instant(50s), Instant(53s)}) {
+    // The planned faults would provoke the bug again and again.
+    const Inevitability found = moment_when([&](const Divergence& divergence) {
+      return !divergence.calm || divergence.at >= decisive;
+    });
+    CHECK(found.found);
+    CHECK(found.inevitable_at >= decisive);
+    CHECK(found.inevitable_at <= decisive + 10ms);
+  }
+  CHECK_FALSE(
+      moment_when([](const Divergence& divergence) { return divergence.variant % 2 == 0; }).found);
+}
+
+}  // namespace
+}  // namespace dogfs::sim

@@ -1,0 +1,169 @@
+"""The page of `dogfs sim view` in Debian's chromium, and the other formats of a run.
+
+    python3 tests/view/page_test.py PROGRAM
+
+Playwright comes from PyPI, into build/page-browser. With SCREENSHOTS=DIRECTORY it keeps a picture
+of each page, light and dark.
+"""
+
+import json
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+from xml.etree import ElementTree
+
+SOURCE = pathlib.Path(__file__).resolve().parents[2]
+sys.path.insert(0, str(SOURCE / "tests/gateway"))
+
+from browser_tools import go_on_with_browser  # noqa: E402
+
+go_on_with_browser(SOURCE / "build/page-browser")
+
+from playwright.sync_api import expect, sync_playwright  # noqa: E402
+
+PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve()
+HOSTILE = '</script><img src=x onerror="document.title=1"> & {0} \u0007'
+# The pixels of the canvas that have the colour of a failure.
+FAILURE_PIXELS = """() => {
+  const canvas = document.querySelector('canvas');
+  const pen = canvas.getContext('2d');
+  pen.fillStyle = getComputedStyle(canvas).getPropertyValue('--now');
+  const wanted = pen.fillStyle.match(/\\w\\w/g).map(pair => parseInt(pair, 16));
+  const { data } = pen.getImageData(0, 0, canvas.width, canvas.height);
+  let count = 0;
+  for (let i = 0; i < data.length; i += 4) count += wanted.every((part, j) => data[i + j] === part);
+  return count;
+}"""
+
+
+class Page(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.place = pathlib.Path(tempfile.mkdtemp(prefix="dogfs-view."))
+        cls.addClassCleanup(shutil.rmtree, cls.place)
+        first = json.loads((SOURCE / "scenarios/a-first-scenario.json").read_text())
+        busy = first["workload"][0] | {"clients": 12, "size": ["1KiB", "8KiB"]}
+        for name, change in {"passing": {}, "large": {"workload": [busy]},
+                             "failing": {"name": HOSTILE, "expect": {"write_gap_max": "400ms"}}
+                             }.items():
+            (cls.place / f"{name}.scenario").write_text(json.dumps(first | change))
+            cls.view(name, "html")
+        playwright = sync_playwright().start()
+        cls.addClassCleanup(playwright.stop)
+        cls.browser = playwright.chromium.launch(executable_path=shutil.which("chromium"))
+        cls.addClassCleanup(cls.browser.close)
+
+    @classmethod
+    def view(cls, name, suffix):
+        subprocess.run([PROGRAM, "sim", "view", f"{name}.scenario", "--seed", "1", "-o",
+                        f"{name}.{suffix}"], cwd=cls.place, check=True, capture_output=True)
+        return cls.place / f"{name}.{suffix}"
+
+    def open(self, name, scheme="light", width=1440):
+        page = self.browser.new_page(viewport={"width": width, "height": 900}, color_scheme=scheme)
+        self.addCleanup(page.close)
+        troubles = []
+        self.addCleanup(lambda: self.assertEqual(troubles, []))
+        page.on("pageerror", troubles.append)
+        page.on("console", lambda message: troubles.append(message.text))
+        page.on("request", lambda sent: sent.url.startswith("file:") or troubles.append(sent.url))
+        page.goto((self.place / f"{name}.html").as_uri())
+        expect(page.locator("#events-title")).to_contain_text("Events around")
+        if "SCREENSHOTS" in os.environ:
+            page.screenshot(path=f"{os.environ['SCREENSHOTS']}/{name}-{scheme}-{width}.png",
+                            full_page=True)
+        return page
+
+    def shown(self, page):
+        """How many microseconds the address says are shown, once it has changed."""
+        before = page.url
+        page.wait_for_url(lambda url: url != before)
+        place = dict(re.findall(r"(from|until)=(\d+)", page.url))
+        return int(place["until"]) - int(place["from"])
+
+    def test_a_passing_run_says_so_and_has_no_failure(self):
+        for scheme in ("light", "dark"):
+            page = self.open("passing", scheme)
+            expect(page.locator("h1")).to_contain_text("The run kept every promise.")
+            expect(page.locator("#detail")).to_contain_text("under 5 faults")
+            expect(page.get_by_role("button", name="Go to failure")).to_be_hidden()
+
+    def test_a_failing_run_opens_on_its_failure(self):
+        for scheme in ("light", "dark"):
+            page = self.open("failing", scheme)
+            expect(page.locator("h1")).to_contain_text(re.compile(r"At 7\.\d+ s .* progress"))
+            expect(page.locator("#story")).to_contain_text("power loss for 2 s, while it leads")
+            expect(page.locator("#events [aria-current]")).to_have_class("failure")
+            expect(page.locator("#state")).to_contain_text("down since 7.000 s")
+            self.assertGreater(page.evaluate(FAILURE_PIXELS), 300)
+
+    def test_the_name_of_a_scenario_stays_text(self):
+        page = self.open("failing")
+        expect(page.locator("#about")).to_contain_text("</script><img src=x")
+        expect(page.locator("img")).to_have_count(0)
+
+    def test_it_steps_filters_and_shows_a_node(self):
+        page = self.open("failing")
+        current = page.locator("#events [aria-current]")
+        for kind in ("Operations", "Log", "Repairs"):
+            page.get_by_label(kind, exact=True).uncheck()
+        page.locator("canvas").focus()
+        page.keyboard.press("ArrowLeft")
+        expect(current).to_contain_text("power loss")
+        page.keyboard.press("/")
+        page.keyboard.type("term 2")
+        page.get_by_role("button", name="Next event").click()
+        page.get_by_role("button", name="Next event").click()
+        expect(current).to_contain_text("becomes leader, term 2")
+        expect(page.locator("#state")).to_contain_text("leader in term 2")
+        expect(page.locator("#messages")).to_contain_text("grants its vote")
+
+    def test_it_zooms_and_its_address_keeps_the_view(self):
+        page = self.open("failing")
+        before = self.shown(page) if "#" not in page.url else None
+        page.get_by_role("button", name="Whole run").click()
+        whole = self.shown(page)
+        self.assertNotEqual(whole, before)
+        page.get_by_role("button", name="Zoom in").click()
+        self.assertAlmostEqual(self.shown(page), whole / 2, delta=2)
+        page.reload()
+        page.get_by_role("button", name="Zoom in").click()
+        self.assertAlmostEqual(self.shown(page), whole / 4, delta=2)
+
+    def test_a_run_of_a_hundred_thousand_events_can_be_walked(self):
+        for scheme in ("light", "dark"):
+            page = self.open("large", scheme)
+        events = re.search(r"([\d,]+) events", page.locator("#about").inner_text()).group(1)
+        self.assertGreater(int(events.replace(",", "")), 100_000)
+        page.get_by_label("Messages", exact=True).check()
+        expect(page.locator("#hint")).to_contain_text("too many to draw")
+        page.locator("canvas").click(position={"x": 400, "y": 130})
+        for _ in range(12):
+            page.keyboard.press("+")
+        expect(page.locator("#hint")).to_be_empty()
+        expect(page.locator("#node")).to_have_value("0")
+
+    def test_it_fits_a_phone(self):
+        page = self.open("failing", width=360)
+        self.assertEqual(page.evaluate("document.documentElement.scrollWidth"), 360)
+
+    def test_the_picture_is_xml_with_the_fault(self):
+        texts = [text.text for text in ElementTree.parse(self.view("failing", "svg")).iter()]
+        self.assertLessEqual({"power loss", "promise broken", "meta-1", "client-3"}, set(texts))
+
+    def test_slices_of_one_thread_do_not_overlap_in_the_trace_for_perfetto(self):
+        events = json.loads(self.view("failing", "json").read_text())["traceEvents"]
+        slices = sorted((e["tid"], e["ts"], e["dur"]) for e in events if e["ph"] == "X")
+        self.assertGreater(len(slices), 100)
+        for (thread, begin, length), (other, later, _) in zip(slices, slices[1:], strict=False):
+            self.assertTrue(thread != other or begin + length <= later)
+        self.assertTrue(any(event["name"].startswith("FAILED") for event in events))
+
+
+if __name__ == "__main__":
+    unittest.main()

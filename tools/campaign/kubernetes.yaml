@@ -1,0 +1,35 @@
+# A campaign as an indexed Job (Kubernetes 1.24 or later). Set the image, which has the Debian package
+# of DogFS, and make a claim `dogfs-campaign` with the access mode ReadWriteMany. When the Job is
+# complete, run `dogfs sim campaign merge /campaign` in a pod with that claim.
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: dogfs-campaign
+spec:
+  completionMode: Indexed
+  completions: 16  # equal to PARTS
+  parallelism: 16
+  backoffLimit: 32  # a pod that is evicted goes on where it was
+  template:
+    spec:
+      restartPolicy: Never
+      containers:
+        - name: part
+          image: dogfs:0.1.1
+          env:
+            - {name: SEEDS, value: 1..10000}
+            - {name: PARTS, value: "16"}
+          # Indexes count from 0, and parts from 1.
+          command:
+            - /bin/sh
+            - -c
+            - >-
+              exec dogfs sim campaign --dir /campaign --seeds "$SEEDS" --jobs 1
+              --part "`expr $JOB_COMPLETION_INDEX + 1`/$PARTS"
+          resources:
+            requests: {cpu: "1", memory: 2Gi}
+          volumeMounts:
+            - {name: campaign, mountPath: /campaign}
+      volumes:
+        - name: campaign
+          persistentVolumeClaim: {claimName: dogfs-campaign}

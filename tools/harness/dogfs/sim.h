@@ -1,0 +1,97 @@
+#pragma once
+// SimulatedCluster: a DogFS cluster on virtual time, for the tests of your own program. Its clients
+// are ordinary BlockingClients. A run depends only on its seed and on what the test does, so a
+// failure comes again. Needs C++17. Use it from one thread, or through run_together().
+//
+//   dogfs::SimulatedCluster cluster(seed);
+//   dogfs::BlockingClient& files = cluster.add_client();
+//   cluster.inject({dogfs::Fault::kKill, "metadata:leader", 0ms, 2s});
+//   files.put("/a", "text");   // takes simulated time
+//
+// Mistakes in its use throw dogfs::Failure with Code::kInvalid.
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <iosfwd>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <dogfs/blocking_client.h>
+
+namespace dogfs {
+
+struct Fault {
+  enum Kind : uint8_t {
+    kKill,          // kill -9
+    kPowerLoss,     // unsynced bytes are lost or torn, too
+    kPause,         // SIGSTOP
+    kCutOff,        // from all others
+    kHearsNothing,  // what it sends still arrives
+    kIsNotHeard,
+    kSlowLinks,   // by 300 ms
+    kSlowDisk,    // 50 times
+    kHungDisk,    // nothing completes
+    kDiskErrors,  // a tenth of the writes and syncs fail
+    kDiskFull,
+    kLostDisk,  // the server returns with an empty one
+  };
+  Kind kind = kKill;
+  // "meta-1", "chunk-3", "client-2", or a role that is looked up when the fault comes:
+  // "metadata:leader", "metadata:follower", "metadata:any", "chunk:any", "client:any", "all"
+  // servers. A client suffers only faults of the network.
+  std::string victim;
+  std::chrono::milliseconds after{0};  // from its injection until it comes
+  std::chrono::milliseconds lasts{0};  // 0: for good
+};
+
+// "metadata:leader is killed after 200 ms, for 1500 ms".
+std::ostream& operator<<(std::ostream& out, const Fault& fault);
+
+class SimulatedCluster {
+ public:
+  struct Options {
+    uint32_t metadata_servers = 3;
+    uint32_t chunk_servers = 6;
+    uint32_t zones = 0;  // 0: each chunk server is a zone of its own
+    std::string policy = "rs-4-2";
+    // After this time a client gives an operation up.
+    std::chrono::milliseconds operation_limit{10'000};
+    bool record = false;  // for draw(); about halves the speed
+  };
+
+  // Returns when the cluster answers.
+  explicit SimulatedCluster(uint64_t seed) : SimulatedCluster(seed, Options()) {}
+  SimulatedCluster(uint64_t seed, const Options& options);
+  ~SimulatedCluster();
+  SimulatedCluster(const SimulatedCluster&) = delete;
+  SimulatedCluster& operator=(const SimulatedCluster&) = delete;
+
+  // On a machine of its own: "client-1", "client-2". It lives as long as the cluster.
+  BlockingClient& add_client();
+  void inject(const Fault& fault);
+
+  // Simulated time since the servers were started.
+  std::chrono::nanoseconds now() const;
+  void sleep(std::chrono::nanoseconds time);
+  // Sleeps until all faults that end have ended, and the cluster answers again. Throws
+  // Code::kUnavailable if it does not within two minutes.
+  void heal();
+  // Runs the programs side by side. They take turns at calls of clients and at sleep(), as
+  // simulated time orders them; never two at once. Rethrows the first exception when all have
+  // ended.
+  void run_together(const std::vector<std::function<void()>>& programs);
+
+  // What the oracles of Raft have seen go wrong inside DogFS. It should stay empty.
+  std::vector<std::string> broken_promises() const;
+  // Writes the run so far as `dogfs sim view` does: .html, .svg or .json. Needs Options::record.
+  void draw(const std::string& file);
+
+ private:
+  class Stage;
+  const std::shared_ptr<Stage> stage_;
+  std::vector<std::unique_ptr<BlockingClient>> clients_;
+};
+
+}  // namespace dogfs

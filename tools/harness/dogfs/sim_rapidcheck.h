@@ -1,0 +1,53 @@
+#pragma once
+// Generators for RapidCheck: with this header a property may take a std::vector<dogfs::Fault>, and
+// a failing list shrinks to few, early and short faults. The program links rapidcheck itself.
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <utility>
+
+#include <dogfs/sim.h>
+#include <rapidcheck.h>
+
+namespace dogfs {
+
+// A fault that comes within `within`, ends by itself, and destroys no durable byte.
+inline rc::Gen<Fault> passing_fault(std::chrono::milliseconds within = std::chrono::seconds(5)) {
+  namespace gen = rc::gen;
+  constexpr int kGrainMs = 50;
+  constexpr int kLastsMaxMs = 5000;
+  const auto time = [](int least_ms, int64_t most_ms) {
+    return gen::map(gen::inRange<int64_t>(least_ms / kGrainMs, most_ms / kGrainMs + 1),
+                    [](int64_t grains) { return std::chrono::milliseconds(grains * kGrainMs); });
+  };
+  const auto of_server =
+      gen::pair(gen::element(Fault::kKill, Fault::kPowerLoss, Fault::kPause, Fault::kCutOff,
+                             Fault::kHearsNothing, Fault::kIsNotHeard, Fault::kSlowLinks,
+                             Fault::kSlowDisk, Fault::kHungDisk),
+                gen::element<std::string>("metadata:leader", "metadata:follower", "chunk:any"));
+  const auto of_client = gen::pair(
+      gen::element(Fault::kCutOff, Fault::kHearsNothing, Fault::kIsNotHeard, Fault::kSlowLinks),
+      gen::just<std::string>("client:any"));
+  const auto make = [](std::pair<Fault::Kind, std::string> what, std::chrono::milliseconds after,
+                       std::chrono::milliseconds lasts) {
+    return Fault{what.first, what.second, after, lasts};
+  };
+  // At its first sizes RapidCheck would keep all times near 0.
+  return gen::resize(rc::kNominalSize,
+                     gen::apply(make, gen::oneOf(of_server, of_server, of_client),
+                                time(0, within.count()), time(kGrainMs, kLastsMaxMs)));
+}
+
+// A smaller seed is no simpler run, so it does not shrink.
+inline rc::Gen<uint64_t> any_seed() {
+  return rc::gen::noShrink(
+      rc::gen::resize(rc::kNominalSize, rc::gen::inRange<uint64_t>(1, 1'000'000)));
+}
+
+}  // namespace dogfs
+
+template <>
+struct rc::Arbitrary<dogfs::Fault> {
+  static Gen<dogfs::Fault> arbitrary() { return dogfs::passing_fault(); }
+};

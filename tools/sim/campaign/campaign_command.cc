@@ -1,0 +1,230 @@
+#include "tools/sim/campaign/campaign_command.h"
+
+#include <charconv>
+#include <memory>
+
+#include <nlohmann/json.hpp>
+#include <unistd.h>
+
+#include "core/base/words.h"
+#include "sim/run/scenario_json.h"
+#include "tools/dogfs/cli/command.h"
+#include "tools/dogfs/cli/output.h"
+#include "tools/dogfs/cli/quantity.h"
+#include "tools/sim/campaign/campaign_report.h"
+#include "tools/sim/guarded_runs.h"
+#include "tools/sim/subject.h"
+#include "tools/staging/scenario_file.h"
+
+namespace dogfs::tool {
+namespace {
+
+struct CampaignRequest {
+  std::string file;
+  std::string directory = "campaign";
+  std::string seeds;
+  std::string part;
+  std::string mutant;
+  std::string shrink_time = "100s";
+  std::optional<uint64_t> jobs;
+  std::vector<std::string> merged;
+};
+
+// Part 2 of 8 has the seeds that leave 1 when divided by 8, so all parts take about as long.
+struct CampaignPart {
+  uint64_t number = 1;
+  uint64_t of = 1;
+
+  static Result<CampaignPart> parse(std::string_view text) {
+    CampaignPart part;
+    if (text.empty()) return part;
+    const auto first = std::from_chars(text.begin(), text.end(), part.number);
+    if (first.ec == std::errc() && first.ptr != text.end() && *first.ptr == '/') {
+      const auto second = std::from_chars(first.ptr + 1, text.end(), part.of);
+      if (second.ec == std::errc() && second.ptr == text.end() && part.number >= 1 &&
+          part.number <= part.of)
+        return part;
+    }
+    return fail(Code::kInvalid,
+                "--part is {:?}; write 2/8 for the second of eight parts, counted from 1", text);
+  }
+  bool has(uint64_t seed) const { return seed % of == number - 1; }
+  std::string name() const { return fmt::format("{}-of-{}", number, of); }
+};
+
+// On a terminal a line that is drawn over; elsewhere a line each minute.
+class CampaignProgress {
+ public:
+  CampaignProgress(Output& output, uint64_t seeds) : output_(output), seeds_(seeds) {}
+
+  void add(const sim::RunResult& result) {
+    ++done_;
+    if (!result.ok()) {
+      ++failed_;
+      output_.line(fmt::format("seed {} FAILED: {}", result.seed,
+                               sim::oracle_name(result.violations.front().oracle)));
+    }
+    const auto now = std::chrono::steady_clock::now();
+    const auto left = static_cast<uint64_t>((now - began_) / done_ * (seeds_ - done_) / 1s);
+    const std::string text = fmt::format("{} of {}, {} failed, about {} left", done_,
+                                         counted(seeds_, "seed"), failed_, seconds_in_words(left));
+    if (!output_.json() && ::isatty(STDERR_FILENO) == 1) return output_.show_progress(text);
+    if (now - told_ < 1min) return;
+    told_ = now;
+    output_.object({{"type", "progress"},
+                    {"done", done_},
+                    {"seeds", seeds_},
+                    {"failed", failed_},
+                    {"seconds_left", left}});
+    output_.line(text);
+  }
+  uint64_t failed() const { return failed_; }
+
+ private:
+  Output& output_;
+  const uint64_t seeds_;
+  const std::chrono::steady_clock::time_point began_ = std::chrono::steady_clock::now();
+  std::chrono::steady_clock::time_point told_ = began_;
+  uint64_t done_ = 0;
+  uint64_t failed_ = 0;
+};
+
+Result<CampaignReport> report_of(const CampaignRequest& request, const std::string& directory) {
+  constexpr uint64_t kDay = 86'400;
+  TRY(seconds, parse_age(request.shrink_time, 's'));
+  return CampaignReport{directory, workers_for(request.jobs),
+                        std::chrono::seconds(std::min(seconds, kDay))};
+}
+
+// What the command line leaves open is as the campaign was begun.
+Result<CampaignTerms> terms_of(const CampaignRequest& request, const Ledger& ledger) {
+  CampaignTerms terms = ledger.terms().value_or(CampaignTerms{{}, {}, {1, 1000}});
+  if (!request.mutant.empty()) terms.mutant = request.mutant;
+  TRY_VOID(check_mutant(terms.mutant));
+  if (!request.seeds.empty()) {
+    TRY(seeds, SeedRange::parse(request.seeds));
+    terms.seeds = seeds;
+  }
+  if (!request.file.empty()) {
+    TRY(scenario, read_scenario(request.file));
+    terms.scenario = sim::format_scenario(scenario);
+  }
+  return terms;
+}
+
+// A seed that failed on another build gets another chance. So does a crash, since the kernel or a
+// person may have killed its worker.
+bool is_settled(const Ledger::Entry& entry, const std::string& build) {
+  return entry.violations.empty() ||
+         (entry.build == build && entry.violations.front().oracle != sim::Oracle::kCrash);
+}
+
+// Returns how many seeds have failed.
+Result<uint64_t> run_part(Output& output, const SeedRunsOptions& options,
+                          const std::vector<SeedRange>& ranges, const CampaignPart& part,
+                          Ledger& ledger, LedgerFile& file) {
+  TRY(build, this_build());
+  std::vector<uint64_t> seeds;
+  uint64_t failed_before = 0;
+  for (const SeedRange& range : ranges) {
+    for (uint64_t i = 0; i < range.size(); ++i) {
+      const uint64_t seed = range.first + i;
+      if (!part.has(seed)) continue;
+      const auto known = ledger.seeds().find(seed);
+      if (known == ledger.seeds().end() || !is_settled(known->second, build))
+        seeds.push_back(seed);
+      else
+        failed_before += known->second.violations.empty() ? 0 : 1;
+    }
+  }
+  output.line(fmt::format("{} to run on {}", counted(seeds.size(), "seed"),
+                          counted(options.workers, "worker")));
+  CampaignProgress progress(output, seeds.size());
+  Result<void> written;
+  TRY_VOID(run_guarded(
+      {options.workers, seeds.size()},
+      [&](uint64_t number) { return run_seed(options, seeds[number]); },
+      [&](uint64_t number, RunLine line) {
+        line.result.seed = seeds[number];
+        const Ledger::Entry entry{std::chrono::system_clock::now().time_since_epoch() / 1ms, build,
+                                  line.result.violations};
+        ledger.add(line, entry);
+        progress.add(line.result);
+        written = file.write(line, entry);
+        return written.has_value();
+      }));
+  output.wipe_progress();
+  TRY_VOID(written);
+  return failed_before + progress.failed();
+}
+
+Result<void> run_campaign(Output& output, const CampaignRequest& request) {
+  TRY(part, CampaignPart::parse(request.part));
+  TRY(report, report_of(request, request.directory));
+  Ledger ledger;
+  if (auto read = ledger.read(request.directory); !read && !read.error().is(Code::kNotFound))
+    return read;
+  TRY(terms, terms_of(request, ledger));
+  TRY_VOID(ledger.agree(terms, request.directory));
+  SeedRunsOptions options{
+      .seeds = terms.seeds, .workers = report.workers, .scenario = {}, .mutant = terms.mutant};
+  if (!terms.scenario.empty()) {
+    TRY(scenario, sim::parse_scenario(terms.scenario, request.directory));
+    options.scenario = std::move(scenario);
+  }
+  LedgerFile file;
+  TRY_VOID(file.open(request.directory, part.name()));
+  TRY_VOID(file.write(terms));
+  const auto ranges = request.seeds.empty() ? ledger.ranges() : std::vector{terms.seeds};
+  TRY(failed, run_part(output, options, ranges, part, ledger, file));
+  if (request.part.empty()) return report_campaign(output, ledger, report);
+  // An engine would take another exit code for a reason to run the part again.
+  output.object({{"type", "part"}, {"part", request.part}, {"failed", failed}});
+  output.line(
+      fmt::format("part {} is done, and {} failed; dogfs sim campaign merge gives the verdict",
+                  request.part, counted(failed, "seed")));
+  return {};
+}
+
+Result<void> merge_campaign(Output& output, const CampaignRequest& request) {
+  TRY(report, report_of(request, request.merged.front()));
+  Ledger ledger;
+  for (const std::string& directory : request.merged) TRY_VOID(ledger.read(directory));
+  if (!ledger.terms())
+    return fail(Code::kNotFound,
+                "{} holds no runs of a campaign; name the directories that --dir named",
+                fmt::join(request.merged, ", "));
+  if (ledger.lines_skipped() > 0)
+    output.note(
+        fmt::format("skipped {} that could not be read", counted(ledger.lines_skipped(), "line")));
+  return report_campaign(output, ledger, report);
+}
+
+}  // namespace
+
+void add_campaign_command(CLI::App& app, Output& output) {
+  const auto request = std::make_shared<CampaignRequest>();
+  Command campaign(app, "campaign",
+                   "Run many seeds, resume them, and shrink a failure of each cause");
+  Command merge(campaign.app(), "merge", "Give the verdict on the parts of a campaign");
+  campaign.may_have_subcommand()
+      .argument("scenario", request->file, "A scenario file; without one, runs are randomised", "")
+      .option("--dir", request->directory, "Keeps the results, campaign")
+      .option("--seeds", request->seeds, "First and last seed; those it was begun with, or 1..1000")
+      .option("--part", request->part, "Only this part, such as 2/8; merge gives the verdict")
+      .option("--mutant", request->mutant, "Plant this bug (build with mutants)")
+      .on_run([&output, request] {
+        if (const auto done = run_campaign(output, *request); !done) output.error(done.error());
+      });
+  merge.arguments("directory", request->merged, "Of the parts; the first gets the shrunk scenarios")
+      .on_run([&output, request] {
+        if (const auto done = merge_campaign(output, *request); !done) output.error(done.error());
+      });
+  for (Command* command : {&campaign, &merge}) {
+    output.add_json_option(command->app());
+    command->number("--jobs", request->jobs, "Worker processes; 0: one per processor")
+        .option("--shrink-time", request->shrink_time, "For each cause, 100s; 0: shrink none");
+  }
+}
+
+}  // namespace dogfs::tool

@@ -1,0 +1,23 @@
+#pragma once
+// The verdict on a campaign: its failures by cause, a shrunk scenario for each cause, the seeds
+// that are still missing, and the floors of its figures.
+
+#include <chrono>
+#include <filesystem>
+
+#include "tools/sim/campaign/ledger.h"
+
+namespace dogfs::tool {
+
+class Output;
+
+struct CampaignReport {
+  std::filesystem::path directory;  // for the shrunk scenarios
+  uint32_t workers = 1;
+  std::chrono::seconds shrink_limit{};  // for each cause; 0: none is shrunk
+};
+
+// The ledger has terms. Sets the exit code unless all seeds have run and passed.
+Result<void> report_campaign(Output& output, const Ledger& ledger, const CampaignReport& report);
+
+}  // namespace dogfs::tool

@@ -1,0 +1,83 @@
+#pragma once
+// Ledger: what the runs of a campaign have shown, kept in a directory. Each part of a campaign
+// appends to a file of its own, runs-PART.jsonl: a line of type "campaign" at each start, and then
+// a line for each seed, as `dogfs sim run --json` prints it, with its `build` and `time`. A line
+// that a crash has cut is skipped, and its seed runs again. The latest line of a seed counts.
+
+#include <cstdint>
+#include <filesystem>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "tools/sim/seed_runs.h"
+
+namespace dogfs::tool {
+
+// What all parts of a campaign agree on.
+struct CampaignTerms {
+  std::string scenario;  // the text of its file; empty: randomised runs
+  std::string mutant;
+  SeedRange seeds;
+};
+
+class Ledger {
+ public:
+  struct Entry {
+    int64_t time = 0;  // milliseconds since 1970
+    std::string build;
+    std::vector<sim::Violation> violations;
+  };
+
+  // Adds the files of a directory. kInvalid: they are of another campaign; kNotFound, kDenied, kIo.
+  Result<void> read(const std::filesystem::path& directory);
+  // Adds the seeds. kInvalid: the scenario or the mutant is another; `where` names its place.
+  Result<void> agree(const CampaignTerms& terms, const std::string& where);
+  void add(const RunLine& line, Entry entry);
+
+  // Nothing while no part has begun.
+  const std::optional<CampaignTerms>& terms() const { return terms_; }
+  // All seeds that some part was asked for: in order, and with gaps between them.
+  const std::vector<SeedRange>& ranges() const { return ranges_; }
+  const std::map<uint64_t, Entry>& seeds() const { return seeds_; }
+  // Of the seeds that have passed.
+  const Totals& totals() const { return totals_; }
+  uint64_t lines_skipped() const { return lines_skipped_; }
+
+ private:
+  Result<void> read_line(const std::string& text, const std::string& where);
+
+  std::optional<CampaignTerms> terms_;
+  std::vector<SeedRange> ranges_;
+  std::map<uint64_t, Entry> seeds_;
+  std::set<uint64_t> counted_;
+  Totals totals_;
+  uint64_t lines_skipped_ = 0;
+};
+
+// The file of one part, locked while this lives.
+class LedgerFile {
+ public:
+  LedgerFile() = default;
+  ~LedgerFile();
+  LedgerFile(const LedgerFile&) = delete;
+  LedgerFile& operator=(const LedgerFile&) = delete;
+
+  // Makes the directory if need be. kExists: that part runs already.
+  Result<void> open(const std::filesystem::path& directory, const std::string& part);
+  Result<void> write(const CampaignTerms& terms);
+  Result<void> write(const RunLine& line, const Ledger::Entry& entry);
+
+ private:
+  Result<void> append(const std::string& line);
+
+  std::string path_;
+  int descriptor_ = -1;
+};
+
+// A checksum of this program.
+Result<std::string> this_build();
+
+}  // namespace dogfs::tool

@@ -1,0 +1,21 @@
+#pragma once
+// The failure that shrink and explain begin with: a run, and the promise of it that they follow.
+// A run may break several promises, and a smaller run need not break the others.
+
+#include <optional>
+#include <string>
+
+#include "tools/sim/subject.h"
+
+namespace dogfs::tool {
+
+// The violation of the named oracle. Without a name: of an oracle that is meant for the mutant, or
+// else the first. Nothing if there is no such violation.
+std::optional<sim::Violation> choose_violation(const sim::RunResult& result,
+                                               const std::string& mutant,
+                                               const std::string& oracle);
+
+// Runs the subject. kPrecondition: it passes, or fails in a way that cannot be followed.
+Result<sim::Finding> find_failure(const Subject& subject, const std::string& oracle);
+
+}  // namespace dogfs::tool

@@ -1,0 +1,123 @@
+#include "tools/sim/failures/shrinking.h"
+
+#include <map>
+
+#include <unistd.h>
+
+#include "core/base/words.h"
+#include "sim/run/mutants.h"
+#include "sim/run/scenario_json.h"
+#include "sim/shrink/cause.h"
+#include "tools/dogfs/cli/output.h"
+#include "tools/dogfs/cli/text_file.h"
+#include "tools/sim/guarded_runs.h"
+
+namespace dogfs::tool {
+namespace {
+
+class WorkerJudge final : public sim::Judge {
+ public:
+  explicit WorkerJudge(const Shrinking& shrinking)
+      : shrinking_(shrinking), deadline_(std::chrono::steady_clock::now() + shrinking.limit) {}
+
+  // The lowest index wins whichever run ends first, so the number of workers changes no result.
+  std::optional<Verdict> first_failing(const std::vector<sim::Capsule>& capsules,
+                                       const sim::Finding& best) override {
+    std::map<uint64_t, RunLine> ended;
+    uint64_t next = 0;
+    std::optional<Verdict> verdict;
+    const auto told = [&](uint64_t number, RunLine line) {
+      ++runs_;
+      ended.emplace(number, std::move(line));
+      for (; ended.contains(next) && !verdict; ++next) {
+        sim::RunResult& result = ended.at(next).result;
+        const auto violation = sim::find_same_promise(best.violation, result.violations);
+        if (violation && !is_cut_off(result, best) && passes_unmutated(capsules[next]))
+          verdict = Verdict{next, {capsules[next], std::move(result), *violation}};
+      }
+      return !verdict;
+    };
+    const auto make = [&](uint64_t number) {
+      return run_capsule(capsules[number], shrinking_.subject.mutant,
+                         {.trace = {}, .events_max = events_max(best)});
+    };
+    keep(run_guarded({shrinking_.workers, capsules.size(), deadline_}, make, told));
+    return verdict;
+  }
+  bool is_tired() const override {
+    return !trouble_ || std::chrono::steady_clock::now() >= deadline_;
+  }
+
+  void keep(const Result<void>& done) {
+    if (trouble_) trouble_ = done;
+  }
+  const Result<void>& trouble() const { return trouble_; }
+  uint64_t runs() const { return runs_; }
+
+ private:
+  // A candidate that takes far more events than the best so far is no progress.
+  static uint64_t events_max(const sim::Finding& best) {
+    constexpr uint64_t kSpareEvents = 300'000;
+    const uint64_t usual = sim::RunOptions().events_max;
+    return best.result.events == 0 ? usual : std::min(usual, 2 * best.result.events + kSpareEvents);
+  }
+  static bool is_cut_off(const sim::RunResult& result, const sim::Finding& best) {
+    return result.events >= events_max(best) && events_max(best) < sim::RunOptions().events_max;
+  }
+  bool passes_unmutated(const sim::Capsule& capsule) {
+    if (shrinking_.subject.mutant.empty()) return true;
+    bool passes = false;
+    ++runs_;
+    keep(run_guarded(
+        {.deadline = deadline_}, [&](uint64_t) { return run_capsule(capsule, ""); },
+        [&](uint64_t, const RunLine& line) { return passes = line.result.ok(); }));
+    return passes;
+  }
+
+  const Shrinking& shrinking_;
+  const std::chrono::steady_clock::time_point deadline_;
+  Result<void> trouble_;
+  uint64_t runs_ = 0;
+};
+
+Result<void> write_scenario(const Shrinking& shrinking, const sim::Finding& finding,
+                            const sim::Capsule& origin) {
+  const std::string& mutant = shrinking.subject.mutant;
+  sim::Scenario scenario = finding.capsule.scenario;
+  scenario.name = sim::broken_promise(finding.violation.oracle);
+  scenario.description =
+      shrinking.subject.file.empty()
+          ? fmt::format("Shrunk from the randomised run of seed {}.", origin.seed)
+          : fmt::format("Shrunk from seed {} of: {}", origin.seed, origin.scenario.name);
+  scenario.seed = finding.capsule.seed;
+  scenario.catches.clear();
+  if (!mutant.empty() && mutant != sim::canary().id) scenario.catches = {mutant};
+  return replace_file(shrinking.file, sim::format_scenario(scenario));
+}
+
+}  // namespace
+
+Result<void> check_seed_fits_file(uint64_t seed) {
+  if (seed <= INT64_MAX) return {};
+  return fail(Code::kInvalid, "a scenario file cannot name a seed above {}; take a smaller seed",
+              INT64_MAX);
+}
+
+Result<Shrunk> shrink_to_file(Output& output, const Shrinking& shrinking,
+                              const sim::Finding& failing) {
+  TRY_VOID(check_seed_fits_file(failing.capsule.seed));
+  TRY_VOID(write_scenario(shrinking, failing, failing.capsule));
+  WorkerJudge judge(shrinking);
+  sim::Finding smallest = sim::shrink(failing, judge, [&](const sim::Finding& best) {
+    judge.keep(write_scenario(shrinking, best, failing.capsule));
+    if (output.json() || ::isatty(STDERR_FILENO) == 0) return;
+    output.show_progress(fmt::format(
+        "shrinking: {}, {}, after {}", counted(best.capsule.scenario.faults.size(), "fault"),
+        counted(sim::operations_of(best.result), "operation"), counted(judge.runs(), "run")));
+  });
+  output.wipe_progress();
+  TRY_VOID(judge.trouble());
+  return Shrunk{std::move(smallest), judge.runs(), !judge.is_tired()};
+}
+
+}  // namespace dogfs::tool

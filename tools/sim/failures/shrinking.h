@@ -1,0 +1,34 @@
+#pragma once
+// Shrinks a failure with worker processes (sim/shrink), and keeps the smallest scenario so far in a
+// file, so that an interruption loses nothing.
+
+#include <chrono>
+#include <string>
+
+#include "tools/sim/subject.h"
+
+namespace dogfs::tool {
+
+class Output;
+
+struct Shrinking {
+  Subject subject;
+  std::string file;  // of the result
+  uint32_t workers = 1;
+  std::chrono::seconds limit{100};
+};
+
+struct Shrunk {
+  sim::Finding finding;
+  uint64_t runs = 0;
+  bool finished = false;  // within the limit
+};
+
+// Shows its progress on a terminal. Errors as replace_file().
+Result<Shrunk> shrink_to_file(Output& output, const Shrinking& shrinking,
+                              const sim::Finding& failing);
+
+// kInvalid.
+Result<void> check_seed_fits_file(uint64_t seed);
+
+}  // namespace dogfs::tool

@@ -1,0 +1,37 @@
+#pragma once
+// Runs in worker processes, so that a crash is a result like any other: a violation with the
+// simulated time at which it came.
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "sim/shrink/shrinker.h"
+#include "tools/sim/run_line.h"
+
+namespace dogfs::tool {
+
+using Deadline = std::optional<std::chrono::steady_clock::time_point>;
+
+struct GuardedRuns {
+  uint32_t workers = 1;
+  uint64_t count = 1;
+  Deadline deadline = {};  // then the runs under way are given up
+};
+
+// In a worker: makes the run of this number, from 0.
+using MakeRun = std::function<RunLine(uint64_t number)>;
+// In the caller, in the order in which runs end. False: enough.
+using RunTold = std::function<bool(uint64_t number, RunLine line)>;
+
+// kIo when no process can be made.
+Result<void> run_guarded(const GuardedRuns& runs, const MakeRun& make, const RunTold& told);
+Result<RunLine> run_guarded(const std::function<RunLine()>& make);
+
+// For a MakeRun: plants the mutant, if one is named, and runs the capsule.
+RunLine run_capsule(const sim::Capsule& capsule, const std::string& mutant,
+                    sim::RunOptions options = {});
+
+}  // namespace dogfs::tool

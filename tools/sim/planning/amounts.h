@@ -1,0 +1,19 @@
+#pragma once
+// Amounts as the makers of disks write them: "20TB", "2%". Pure; errors are kInvalid and name the
+// option.
+
+#include <string>
+#include <string_view>
+
+#include "core/base/error.h"
+
+namespace dogfs::tool {
+
+// kB, MB, GB, TB and PB are powers of 1000; KiB to PiB of 1024. Above 0.
+Result<double> parse_size_with_unit(std::string_view option, std::string_view text);
+// "2%" is 0.02. Above 0, and at most 100 %.
+Result<double> parse_percent(std::string_view option, std::string_view text);
+// "14.0 TB".
+std::string decimal_size_text(double bytes);
+
+}  // namespace dogfs::tool

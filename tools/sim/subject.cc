@@ -1,0 +1,61 @@
+#include "tools/sim/subject.h"
+
+#include <algorithm>
+
+#include <sched.h>
+
+#include "sim/run/mutants.h"
+#include "sim/run/swarm.h"
+#include "tools/dogfs/cli/command.h"
+#include "tools/dogfs/cli/shell_word.h"
+#include "tools/sim/seed_runs.h"
+#include "tools/staging/scenario_file.h"
+
+namespace dogfs::tool {
+
+void Subject::add_options(Command& command) {
+  command.argument("scenario", file, "A scenario file; without one, the seed draws a scenario", "")
+      .number("--seed", seed, "The seed; a file may name its own")
+      .option("--mutant", mutant, "Plant this bug, such as M5 (build with mutants)");
+}
+
+Result<sim::Capsule> Subject::load() const {
+  TRY_VOID(check_mutant(mutant));
+  if (file.empty() && !seed)
+    return fail(Code::kInvalid, "no run is named: give --seed N, a scenario file, or both");
+  if (file.empty()) return sim::Capsule{sim::draw_scenario(*seed), *seed};
+  TRY(scenario, read_scenario(file));
+  const std::optional<uint64_t> chosen = seed ? seed : scenario.seed;
+  if (!chosen) return fail(Code::kInvalid, "{} names no seed: give --seed N", file);
+  return sim::Capsule{std::move(scenario), *chosen};
+}
+
+std::string Subject::command(std::string_view name, uint64_t with_seed) const {
+  std::string text = fmt::format("dogfs sim {}", name);
+  if (!file.empty()) text += " " + as_shell_word(file.starts_with('-') ? "./" + file : file);
+  text += fmt::format(" --seed {}", with_seed);
+  return mutant.empty() ? text : text + " --mutant " + mutant;
+}
+
+Result<void> check_mutant(const std::string& mutant) {
+  if (mutant.empty()) return {};
+  if (mutant != sim::canary().id &&
+      std::ranges::count(sim::mutants(), mutant, &sim::Mutant::id) == 0)
+    return fail(Code::kInvalid, "there is no mutant {:?}; sim/README.md lists them", mutant);
+  if (!kBugsCanBePlanted)
+    return fail(
+        Code::kInvalid,
+        "this build has no mutants; make one that has: tools/build mutants dogfs dogfs-sim");
+  return {};
+}
+
+// A batch system may allow a job only some of the machine's processors.
+uint32_t workers_for(std::optional<uint64_t> jobs) {
+  constexpr uint64_t kWorkersMax = 1024;
+  if (jobs.value_or(0) > 0) return static_cast<uint32_t>(std::min(*jobs, kWorkersMax));
+  cpu_set_t allowed;
+  if (::sched_getaffinity(0, sizeof allowed, &allowed) != 0) return 1;
+  return static_cast<uint32_t>(std::max(1, CPU_COUNT(&allowed)));
+}
+
+}  // namespace dogfs::tool

@@ -1,0 +1,83 @@
+#pragma once
+// DiskGate: stands between real servers and their disks, and fails, slows or holds their
+// operations. The servers are unchanged: a filter makes the kernel ask this process before each of
+// their system calls on files (seccomp_unotify(2), Linux 5.5). Calls may come from any thread; one
+// thread of its own answers the kernel.
+
+#include <chrono>
+#include <cstdint>
+#include <filesystem>
+#include <functional>
+#include <map>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "core/base/error.h"
+#include "core/base/random.h"
+
+struct seccomp_notif;
+
+namespace dogfs::tool {
+
+class DiskGate {
+ public:
+  // A byte of a file that cannot be read until it is written over.
+  struct BadSector {
+    uint64_t inode = 0;
+    uint64_t offset = 0;
+  };
+  // What the disks of one server do.
+  struct Trouble {
+    uint64_t errors_per_million = 0;
+    uint64_t slow_factor = 1;
+    int stalls = 0;                      // reasons for which nothing completes
+    std::optional<size_t> dead_disk;     // all its operations fail
+    std::optional<uint64_t> trap_after;  // so many more operations; then all are held
+    std::vector<BadSector> bad_sectors;
+  };
+
+  explicit DiskGate(Random random) : random_(random) {}
+  ~DiskGate();
+  DiskGate(const DiskGate&) = delete;
+  DiskGate& operator=(const DiskGate&) = delete;
+
+  // The process that `start` starts is that server, with its data in `disks`. kUnsupported: the
+  // kernel has no such filters; else as `start`.
+  Result<void> start_behind(const std::string& server, std::vector<std::filesystem::path> disks,
+                            const std::function<Result<void>()>& start);
+  void change(const std::string& server, const std::function<void(Trouble&)>& how);
+  void heal_all();
+  // The operations that failed or waited so far.
+  uint64_t effects();
+
+ private:
+  using Clock = std::chrono::steady_clock;
+  struct Server {
+    std::vector<std::filesystem::path> disks;
+    Trouble trouble;
+  };
+  struct Held {
+    int listener = -1;
+    uint64_t id = 0;
+    Clock::time_point until;
+  };
+
+  void serve(const std::stop_token& stop);
+  void receive(int listener);
+  // The errno for the call, 0 to let it pass now, or nothing if it is held.
+  std::optional<int> judge(int listener, const seccomp_notif& call);
+  void release_due();
+
+  std::mutex mutex_;
+  Random random_;
+  std::map<std::string, Server> servers_;
+  std::map<int, std::string> listeners_;  // descriptors, and their servers
+  std::vector<Held> held_;
+  uint64_t effects_ = 0;
+  std::jthread thread_;
+};
+
+}  // namespace dogfs::tool

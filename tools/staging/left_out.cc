@@ -1,0 +1,71 @@
+#include "tools/staging/left_out.h"
+
+#include <algorithm>
+#include <initializer_list>
+
+namespace dogfs::tool {
+namespace {
+
+using sim::FaultKind;
+
+template <class Predicate>
+bool any_fault(const sim::Scenario& scenario, Predicate is_meant) {
+  return std::ranges::any_of(scenario.faults, is_meant) ||
+         std::ranges::any_of(scenario.lasting, is_meant);
+}
+
+bool has_fault(const sim::Scenario& scenario, std::initializer_list<FaultKind> kinds) {
+  return any_fault(
+      scenario, [&](const sim::Fault& fault) { return std::ranges::count(kinds, fault.kind) > 0; });
+}
+
+bool is_of_clients(const std::string& node) {
+  return node.starts_with("client") || node.starts_with("gateway");
+}
+
+}  // namespace
+
+bool fills_disks(const sim::Scenario& scenario) {
+  return has_fault(scenario, {FaultKind::kDiskFull}) &&
+         !has_fault(scenario, {FaultKind::kLostDisk, FaultKind::kMissingMount});
+}
+
+bool troubles_disks(const sim::Scenario& scenario) {
+  const auto is_trap = [](const sim::Fault& fault) {
+    return (fault.kind == FaultKind::kKill || fault.kind == FaultKind::kPowerLoss) &&
+           fault.amount > 0;
+  };
+  return any_fault(scenario, is_trap) ||
+         has_fault(scenario, {FaultKind::kDiskErrors, FaultKind::kDiskSlow, FaultKind::kDiskStall,
+                              FaultKind::kSectorErrors, FaultKind::kDeadDisk});
+}
+
+const char* cannot_be_staged(const sim::Fault& fault, const sim::Scenario& scenario) {
+  if (is_of_clients(fault.victim) || is_of_clients(fault.peer))
+    return "the clients and gateways are one process";
+  if (fault.after_reconfiguration) return "a change of the members is seen too late";
+  if (fault.awaits_transaction()) return "a step of a transaction is seen too late";
+  if (fault.victim == "chunk:draining") return "a move between disks is seen too late";
+  if (fault.kind == FaultKind::kWallClock) return "the clock is the machine's";
+  if (fault.kind != FaultKind::kDiskFull) return nullptr;
+  if (fault.amount > 0) return "disks are filled wholly";
+  return fills_disks(scenario) ? nullptr : "disks are also lost or unmounted in this scenario";
+}
+
+std::map<std::string, std::string> left_out(const sim::Scenario& scenario) {
+  std::map<std::string, std::string> reasons;
+  for (const auto* faults : {&scenario.faults, &scenario.lasting})
+    for (const sim::Fault& fault : *faults)
+      if (const char* why = cannot_be_staged(fault, scenario)) reasons[sim::describe(fault)] = why;
+  if (scenario.status_every > 0s || scenario.drill != sim::Drill::kNone)
+    reasons["the status and drills"] = "they are compared with simulated disks";
+  if (scenario.reading.encrypted)
+    reasons["the encrypted directory"] = "its oracle searches simulated disks";
+  if (scenario.cluster.security != sim::Security::kOff)
+    reasons["security and intruders"] = "the staged cluster is open";
+  if (scenario.within_budget)
+    reasons["the fault budget"] = "every fault comes, however many servers are away";
+  return reasons;
+}
+
+}  // namespace dogfs::tool

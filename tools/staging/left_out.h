@@ -1,0 +1,22 @@
+#pragma once
+// What real servers cannot be made to do of a scenario, and why. The README lists the reasons.
+// Pure.
+
+#include <map>
+#include <string>
+
+#include "sim/run/scenario.h"
+
+namespace dogfs::tool {
+
+// Null: the fault can be staged.
+const char* cannot_be_staged(const sim::Fault& fault, const sim::Scenario& scenario);
+// All parts that are left out, with their reasons.
+std::map<std::string, std::string> left_out(const sim::Scenario& scenario);
+
+// Whether disks are made full: StagedCluster::mount_own_disks has to come first.
+bool fills_disks(const sim::Scenario& scenario);
+// Whether a fault needs the DiskGate.
+bool troubles_disks(const sim::Scenario& scenario);
+
+}  // namespace dogfs::tool

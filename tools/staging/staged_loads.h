@@ -1,0 +1,38 @@
+#pragma once
+// StagedLoads: the clients of appends, of objects and of open files beside real servers. They are
+// the simulator's own loads, with its oracles, on StagedMachines.
+
+#include "sim/run/append_load.h"
+#include "sim/run/objects/object_load.h"
+#include "sim/run/reads/read_load.h"
+#include "tools/staging/staged_machines.h"
+
+namespace dogfs::tool {
+
+class StagedLoads {
+ public:
+  // The clock and the violations outlive it.
+  StagedLoads(const sim::RunClock& clock, const sim::Scenario& scenario,
+              const nodes::ClientOptions& options, Random random, sim::Violations& violations);
+
+  // Returns when their clients run, as tasks of the nursery.
+  Task<Result<bool>> start(Env& env, Nursery& tasks);
+  // Returns when their last operations have ended.
+  Task<Result<bool>> stop(Env& env);
+  // The cluster has healed: everything is read.
+  Task<Result<bool>> verify(Env& env);
+
+  void judge();
+  void count(sim::Tally& tally) const;
+  void record(sim::Recording& recording) const;
+
+ private:
+  const sim::Scenario scenario_;
+  sim::Violations& violations_;
+  StagedMachines machines_;
+  sim::AppendLoad appends_;
+  sim::ObjectLoad objects_;
+  sim::ReadLoad reads_;
+};
+
+}  // namespace dogfs::tool

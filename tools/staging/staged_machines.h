@@ -1,0 +1,52 @@
+#pragma once
+// StagedMachines: the machines of sim/run/clients/machines.h beside real servers. Each is a task of
+// this process, with random numbers of its own. Gateways listen on the loopback of the staged
+// network.
+
+#include <map>
+#include <memory>
+#include <string>
+
+#include "core/env/nursery.h"
+#include "sim/run/clients/machines.h"
+
+namespace dogfs::tool {
+
+class StagedMachines final : public sim::Machines {
+ public:
+  // `clients`: so many names are taken already. The clock outlives this.
+  StagedMachines(const sim::RunClock& clock, nodes::ClientOptions options, Random random,
+                 uint32_t clients);
+  ~StagedMachines() override;
+
+  // Before the first boot. The machines end with the nursery.
+  void run_in(Env& env, Nursery& tasks) {
+    env_ = &env;
+    tasks_ = &tasks;
+  }
+
+  Instant now() const override { return clock_.now(); }
+  std::string add(Part part, Main main) override;
+  void add_checker(const std::string& name, Main main) override;
+  void boot(const std::string& name) override;
+  void boot_soon(const std::string& name) override { boot(name); }
+  Address gateway_address(const std::string& name) const override;
+  nodes::ClientOptions client_options() const override { return options_; }
+  Random random(std::string_view domain, uint64_t number) const override {
+    return random_.fork(domain, number);
+  }
+  sim::Cluster* simulated() override { return nullptr; }
+
+ private:
+  struct Machine;
+
+  const sim::RunClock& clock_;
+  const nodes::ClientOptions options_;
+  const Random random_;
+  uint32_t clients_;
+  Env* env_ = nullptr;
+  Nursery* tasks_ = nullptr;
+  std::map<std::string, std::unique_ptr<Machine>> machines_;
+};
+
+}  // namespace dogfs::tool

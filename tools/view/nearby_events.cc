@@ -1,0 +1,61 @@
+#include "tools/view/nearby_events.h"
+
+#include <algorithm>
+
+#include "tools/view/lanes.h"
+
+namespace dogfs::tool {
+namespace {
+
+constexpr ptrdiff_t kEventsBefore = 12;
+constexpr ptrdiff_t kEventsAfter = 6;
+
+struct Happening {
+  Instant at;
+  uint32_t node = 0;
+  std::string text;
+  size_t order = 0;  // among those of one instant
+};
+
+std::vector<Happening> happenings_of(const sim::Recording& recording) {
+  std::vector<Happening> all;
+  for (const auto& note : recording.notes()) all.push_back({note.at, note.node, note.text});
+  for (const auto& span : recording.spans()) {
+    if (span.kind == SpanKind::kDown) continue;  // the notes say so
+    const bool operation = span.kind == SpanKind::kOperation;
+    const std::string_view verb = operation                       ? "begins: "
+                                  : span.kind == SpanKind::kFault ? "fault: "
+                                                                  : "";
+    all.push_back({span.time.from, span.node, std::string(verb) + span.label});
+    if (operation && span.time.until != kNever)
+      all.push_back({span.time.until, span.node,
+                     fmt::format("{}: {}", outcome_word(span.outcome), span.label)});
+  }
+  for (size_t i = 0; i < all.size(); ++i) all[i].order = i;
+  std::ranges::sort(all, {}, [](const Happening& each) { return std::pair(each.at, each.order); });
+  return all;
+}
+
+}  // namespace
+
+std::string events_near(const sim::Recording& recording, Instant moment) {
+  std::string text;
+  for (const auto& span : recording.spans())
+    if (span.kind == SpanKind::kFault && span.time.from <= moment && moment < span.time.until)
+      text += fmt::format("Fault under way since {}: {}, {}\n", moment_text(span.time.from),
+                          recording.nodes()[span.node], span.label);
+  const std::vector<Happening> all = happenings_of(recording);
+  const auto add = [&](auto first, auto last) {
+    for (; first != last; ++first)
+      text += fmt::format("{:>10}  {:<10} {}\n", moment_text(first->at),
+                          recording.nodes()[first->node], first->text);
+  };
+  const auto next = std::ranges::upper_bound(all, moment, {}, &Happening::at);
+  add(next - std::min(kEventsBefore, next - all.begin()), next);
+  text += fmt::format("{:>10}  >>>> INEVITABLE FROM HERE\n", moment_text(moment));
+  add(next, next + std::min(kEventsAfter, all.end() - next));
+  text.pop_back();
+  return text;
+}
+
+}  // namespace dogfs::tool

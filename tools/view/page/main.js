@@ -1,0 +1,166 @@
+// The controls, and the view that they change. The address keeps the view, so that it can be sent on.
+
+const SHOWN_MIN = 200;
+const canvas = part('timeline');
+const timeline = new Timeline(canvas);
+const clamp = (value, low, high) => Math.min(Math.max(value, low), high);
+
+const view = {
+  from: 0, until: run.ended, cursor: 0, node: suspect(), kinds: new Set(), words: [],
+  events: [], // that pass the filter
+  index: -1, // of the event at the cursor, or the last before it
+  matches(node, text) {
+    return this.words.every(word => `${nameOf(node)} ${text}`.toLowerCase().includes(word));
+  },
+};
+
+let noting;
+function draw() {
+  part('hint').textContent = timeline.draw(view);
+  clearTimeout(noting);
+  noting = setTimeout(() => {
+    const { from, until, cursor, node } = view;
+    const place = { from: Math.round(from), until: Math.round(until), at: Math.round(cursor), node: nameOf(node) };
+    history.replaceState(null, '', `#${new URLSearchParams(place)}`);
+  }, 300);
+}
+
+function update() {
+  showEvents(view, goTo);
+  showNode(view, goTo);
+  draw();
+}
+
+function show(from, length) {
+  const shown = clamp(length, SHOWN_MIN, run.ended);
+  view.from = clamp(from, 0, run.ended - shown);
+  view.until = view.from + shown;
+}
+
+function zoom(factor, around = clamp(view.cursor, view.from, view.until)) {
+  const length = view.until - view.from;
+  const next = clamp(length * factor, SHOWN_MIN, run.ended);
+  show(around - (around - view.from) * next / length, next);
+  draw();
+}
+
+function setCursor(at) {
+  const length = view.until - view.from;
+  view.cursor = clamp(at, 0, run.ended);
+  view.index = countUpTo(view.events, view.cursor) - 1;
+  if (view.cursor < view.from || view.cursor > view.until) show(view.cursor - length / 2, length);
+}
+
+function goTo(event) {
+  setCursor(event.at);
+  const index = view.events.lastIndexOf(event, view.index);
+  if (index >= 0) view.index = index;
+  view.node = event.kind === 'message' && event.to === view.node ? view.node : event.node ?? view.node;
+  update();
+}
+
+function step(by) {
+  const between = by < 0 && view.events[view.index]?.at < view.cursor;
+  const event = view.events[view.index + (between ? 0 : by)];
+  if (event) goTo(event);
+}
+
+function stepNode(by) {
+  const place = run.lanes.findIndex(lane => lane.node === view.node);
+  view.node = run.lanes[clamp(place + by, 0, run.lanes.length - 1)].node;
+  update();
+}
+
+function filter() {
+  view.kinds = new Set([...part('kinds').querySelectorAll(':checked')].map(box => box.value));
+  view.words = part('search').value.toLowerCase().split(/\s+/).filter(Boolean);
+  view.events = run.events.filter(event => event.kind === 'failure'
+    || (view.kinds.has(event.kind) && view.matches(event.node, textOf(event))));
+  setCursor(view.cursor);
+}
+
+// With the last faults before it, if they are near.
+function goToFailure() {
+  const { at } = run.failure;
+  const faults = run.spans.filter(span => span.kind === 'fault' && span.at <= at);
+  const lead = clamp(at - (faults.at(-3) ?? faults[0] ?? { at: 0 }).at + 1e6, 3e6, 30e6);
+  const from = Math.max(0, at - lead);
+  show(from, (at - from) * 1.25);
+  view.node = suspect();
+  goTo(run.events.find(event => event.kind === 'failure' && event.at === at));
+}
+
+function followAddress() {
+  const place = new URLSearchParams(location.hash.slice(1));
+  const [from, until, at] = ['from', 'until', 'at'].map(name => parseFloat(place.get(name)));
+  if (![from, until, at].every(Number.isFinite)) return run.failure ? goToFailure() : update();
+  setCursor(at);
+  show(from, until - from);
+  view.node = Math.max(0, run.nodes.indexOf(place.get('node')));
+  return update();
+}
+
+let press = null;
+function moveOverview(x) {
+  const length = view.until - view.from;
+  show((x - timeline.left) / timeline.span * run.ended - length / 2, length);
+  draw();
+}
+canvas.onpointerdown = ({ offsetX: x, offsetY: y, pointerId }) => {
+  canvas.setPointerCapture(pointerId);
+  press = { x, from: view.from, overview: y < OVERVIEW, moved: false };
+  if (press.overview) moveOverview(x);
+};
+canvas.onpointermove = ({ offsetX: x }) => {
+  if (press?.overview) moveOverview(x);
+  if (!press || press.overview || (!press.moved && Math.abs(x - press.x) < 4)) return;
+  const length = view.until - view.from;
+  press.moved = true;
+  show(press.from - (x - press.x) / timeline.span * length, length);
+  draw();
+};
+canvas.onpointerup = ({ offsetX: x, offsetY: y }) => {
+  if (press && !press.moved && !press.overview) {
+    if (x >= timeline.left) setCursor(timeline.timeAt(x));
+    view.node = timeline.nodeAt(y) ?? view.node;
+    update();
+  }
+  press = null;
+};
+canvas.onpointercancel = () => { press = null; };
+canvas.addEventListener('wheel', event => {
+  if (!event.ctrlKey && !event.metaKey) return;
+  event.preventDefault();
+  zoom(Math.exp(clamp(event.deltaY, -50, 50) / 100), timeline.timeAt(event.offsetX));
+}, { passive: false });
+
+document.onkeydown = event => {
+  if (event.target.matches('input, select') || event.ctrlKey || event.metaKey || event.altKey) return;
+  const onCanvas = event.target === canvas;
+  const action = {
+    ArrowLeft: () => step(-1), ArrowRight: () => step(1), '/': () => part('search').focus(),
+    '+': () => zoom(0.5), '=': () => zoom(0.5), '-': () => zoom(2),
+    ArrowUp: onCanvas && (() => stepNode(-1)), ArrowDown: onCanvas && (() => stepNode(1)),
+  }[event.key];
+  if (!action) return;
+  event.preventDefault();
+  action();
+};
+part('to-failure').onclick = goToFailure;
+part('whole').onclick = () => zoom(Infinity);
+part('zoom-in').onclick = () => zoom(0.5);
+part('zoom-out').onclick = () => zoom(2);
+part('previous').onclick = () => step(-1);
+part('next').onclick = () => step(1);
+part('kinds').onchange = part('search').oninput = () => { filter(); update(); };
+part('node').onchange = () => { view.node = Number(part('node').value); update(); };
+part('node').append(...[...new Set([...run.lanes.map(lane => lane.node), ...run.nodes.keys()])]
+  .map(node => element('option', { value: node }, nameOf(node))));
+matchMedia('(prefers-color-scheme: dark)').onchange = draw;
+addEventListener('resize', draw);
+addEventListener('hashchange', followAddress);
+
+showVerdict();
+showStory(goTo);
+filter();
+followAddress();

@@ -1,0 +1,30 @@
+#pragma once
+// Svg: a picture for documents, in the console's colours, light or dark as the reader's system
+// says. Styles are classes: text, quiet, small, strong, end, middle for texts; line, raised,
+// accent, chosen, fine, soon, now for shapes. Texts are escaped. Pure.
+
+#include <string>
+#include <string_view>
+
+namespace dogfs::tool {
+
+class Svg {
+ public:
+  struct Point {
+    double x = 0;
+    double y = 0;
+  };
+
+  void box(Point corner, Point size, std::string_view classes);
+  void line(Point from, Point to, std::string_view classes);
+  void text(Point at, std::string_view text, std::string_view classes);
+  std::string finish(Point size, std::string_view title) const;
+
+ private:
+  std::string shapes_;
+};
+
+// The text for HTML or XML, in valid UTF-8.
+std::string escape_markup(std::string_view text);
+
+}  // namespace dogfs::tool
