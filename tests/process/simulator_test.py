@@ -147,7 +147,8 @@ class Rehearsals(Case):
         self.assertEqual((added["end"], added["runs"]), ("done", 1))
 
     def test_the_verdict_covers_open_blocks_and_other_policies(self):
-        self.dogfs("cluster", "up", "--dir", "dogs", "--meta", 1, "--chunk", 4, "--policy", "rs-2-1")
+        self.dogfs("cluster", "up", "--dir", "dogs", "--meta", 1, "--chunk", 4,
+                   "--policy", "rs-2-1")
         self.addCleanup(self.dogfs, "cluster", "down")
         (self.place / "bytes").write_bytes(os.urandom(100_000))
         self.dogfs("put", "bytes", "/packed")

@@ -47,7 +47,7 @@ class Page(unittest.TestCase):
         cls.place = pathlib.Path(tempfile.mkdtemp(prefix="dogfs-view."))
         cls.addClassCleanup(shutil.rmtree, cls.place)
         first = json.loads((SOURCE / "scenarios/a-first-scenario.json").read_text())
-        busy = first["workload"][0] | {"clients": 12, "size": ["1KiB", "8KiB"]}
+        busy = first["workload"][0] | {"clients": 16, "at_once": 3, "size": ["1KiB", "8KiB"]}
         for name, change in {"passing": {}, "large": {"workload": [busy]},
                              "failing": {"name": HOSTILE, "expect": {"write_gap_max": "400ms"}}
                              }.items():
@@ -100,6 +100,7 @@ class Page(unittest.TestCase):
             expect(page.locator("#story")).to_contain_text("power loss for 2 s, while it leads")
             expect(page.locator("#events [aria-current]")).to_have_class("failure")
             expect(page.locator("#state")).to_contain_text("down since 7.000 s")
+            expect(page.locator("#detail")).to_contain_text("The limit is 400ms.")
             self.assertGreater(page.evaluate(FAILURE_PIXELS), 300)
 
     def test_the_name_of_a_scenario_stays_text(self):

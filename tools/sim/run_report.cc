@@ -92,9 +92,9 @@ void RunReport::print_failures() const {
     output_.line("");
     output_.line(fmt::format("seed {} FAILED", seed));
     for (const sim::Violation& violation : violations) output_.line("  " + describe(violation));
-    output_.line("  replay it: " + subject_.command("replay", seed));
     if (!std::ranges::all_of(violations, sim::is_shortfall))
       output_.line("  shrink it: " + subject_.command("shrink", seed));
+    output_.line("  replay it: " + subject_.command("replay", seed));
   }
 }
 

@@ -55,7 +55,8 @@ inline std::vector<Mutant> group_mutants() {
       {"M321",
        "a transaction does not lock the rows that it makes, and a later outcome overtakes its own",
        {Oracle::kInvariants},
-       "transactions_decided"},
+       "transactions_decided",
+       true},
   };
 }
 

@@ -281,7 +281,7 @@ TEST_CASE("every member that the schema describes is read") {
 TEST_CASE("a short run heals at its end unless the file says otherwise") {
   const auto read = parse_scenario(
       R"({"name": "short", "cluster": {"metadata": 1, "chunk": 2, "policy": "rep-2"},
-          "workload": [], "until": "8s"})",
+          "workload": [], "faults": [], "until": "8s"})",
       "x.json");
   REQUIRE_MESSAGE(read, read.error().message);
   CHECK(read->faults_until == 8s);

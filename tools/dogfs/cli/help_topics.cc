@@ -114,6 +114,7 @@ const std::vector<CommandGroup> kCommandGroups{
     {"dogfs admin add", "dogfs admin add hostd:7000"},
     {"dogfs admin replace", "dogfs admin replace meta-3 hostd:7000"},
     {"dogfs admin transfer", "dogfs admin transfer meta-2"},
+    {"dogfs admin rehearse", "dogfs admin rehearse drain chunk-2", "planning.md"},
     {"dogfs admin drain", "dogfs admin drain chunk-2 --plan\n"
                           "dogfs admin drain chunk-2:/srv/disk1/dogfs", "repair.md"},
     {"dogfs admin remove", "dogfs admin remove meta-3\n"
@@ -189,13 +190,27 @@ const std::vector<CommandGroup> kCommandGroups{
     {"dogfs admin key new-master", "dogfs admin key new-master /etc/dogfs/master.key"},
     {"dogfs admin key rotate-master", "dogfs admin key rotate-master"},
     {"dogfs admin key export", "dogfs admin key export"}}},
-  {"", "simulator.md", {
+  {"Run", "simulator.md", {
     {"dogfs sim run", "dogfs sim run --seeds 1..100\n"
                       "dogfs sim run scenarios/power-loss-of-every-machine.json --seeds 1..2"},
+    {"dogfs sim campaign", "dogfs sim campaign --dir night --seeds 1..10000", "campaigns.md"},
+    {"dogfs sim mutants", "dogfs sim mutants --only M1,M5"}}},
+  {"Understand a failure", "simulator.md", {
+    {"dogfs sim shrink", "dogfs sim shrink mine.json --seed 1 -o small.json"},
+    {"dogfs sim explain", "dogfs sim explain small.json"},
+    {"dogfs sim view", "dogfs sim view small.json -o run.html"},
     {"dogfs sim replay", "dogfs sim replay --seed 3"},
-    {"dogfs sim mutants", "dogfs sim mutants --only M1,M5"},
-    {"dogfs sim scale", "dogfs sim scale --servers 12", "benchmarks.md"},
-    {"dogfs sim zone-loss", "dogfs sim zone-loss --servers 30 --blocks 100000", "benchmarks.md"}}},
+    {"dogfs sim show", "dogfs sim show --seed 3"}}},
+  {"Plan a large cluster", "benchmarks.md", {
+    {"dogfs sim durability", "dogfs sim durability --nodes 1000 --policy rs-6-3", "planning.md"},
+    {"dogfs sim scale", "dogfs sim scale --servers 12"},
+    {"dogfs sim zone-loss", "dogfs sim zone-loss --servers 30 --blocks 100000"}}},
+  {"", "campaigns.md", {
+    {"dogfs sim campaign merge", "dogfs sim campaign merge night"}}},
+  {"", "planning.md", {
+    {"dogfs admin rehearse drain", "dogfs admin rehearse drain chunk-2"},
+    {"dogfs admin rehearse lose", "dogfs admin rehearse lose chunk-2 chunk-5"},
+    {"dogfs admin rehearse add", "dogfs admin rehearse add --servers 2 --capacity 240TB"}}},
   {"Files and objects", "benchmarks.md", {
     {"dogfs bench data", "dogfs bench data --parts large --size 256MiB --rounds 1"},
     {"dogfs bench trees", "dogfs bench trees --files 1000 --large 256MiB"},

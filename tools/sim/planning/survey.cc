@@ -97,7 +97,7 @@ std::vector<std::string> names_of(const sim::Rehearsal& step, sim::Rehearsal::Fa
   return names;
 }
 
-Task<Result<void>> take_outlook(GroupAdmin& admin, const sim::Rehearsal& step,
+Task<Result<void>> take_outlook(GroupAdmin& admin, sim::Rehearsal step,
                                 std::optional<StepOutlook>& result) {
   constexpr auto kTell = GroupAdmin::ServersAction::kTell;
   StepOutlook outlook;
