@@ -81,9 +81,8 @@ class Picture {
       const double from = x_of(margins[i].at);
       const double width = x_of(i + 1 < margins.size() ? margins[i + 1].at : until_) - from;
       const double height = 4 + 22.0 * std::max(least, 0) / most;
-      const char* signal = least <= 0               ? "now"
-                           : margins[i].lacking > 0 ? "soon faint"
-                                                    : "fine faint";
+      const char* const alarm = least <= 0 ? "now" : "soon faint";
+      const char* const signal = margins[i].lacking > 0 || least < 0 ? alarm : "fine faint";
       svg_.box({from, kTop + kMarginHeight - 2 - height}, {width, height}, signal);
       if (from < labelled || std::exchange(last, least) == least) continue;
       svg_.text({from + 2, kTop + kMarginHeight - 5 - height}, std::to_string(least), "small");

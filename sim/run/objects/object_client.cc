@@ -49,7 +49,7 @@ Task<bool> ObjectClient::perform(BucketRun& bucket, Step step) {
   const size_t first = bucket.history.size();
   for (const model::Request& request : step.requests)
     bucket.history.push_back({.request = request, .began = clock_.now(), .client = number_});
-  const auto answers = co_await ask(bucket.name, step);
+  const auto answers = co_await ask(bucket, step);
   bool answered = answers.has_value();
   for (size_t i = 0; i < step.requests.size(); ++i) {
     model::Exchange& exchange = bucket.history[first + i];
@@ -76,15 +76,16 @@ Task<bool> ObjectClient::perform(BucketRun& bucket, Step step) {
   co_return co_await perform(bucket, std::move(step));
 }
 
-Task<Result<std::vector<model::Answer>>> ObjectClient::ask(std::string bucket, Step step) {
+Task<Result<std::vector<model::Answer>>> ObjectClient::ask(BucketRun& bucket, Step step) {
   using Answers = std::vector<model::Answer>;
   const model::Request request = step.requests.front();
   if (request.via == model::Interface::kNative) {
-    CO_TRY(answer, co_await native_.perform(bucket, request, step.bytes));
+    CO_TRY(answer, co_await native_.perform(bucket.name, request, step.bytes));
     co_return Answers(step.requests.size(), answer);
   }
-  const WireContext context{
-      bucket, env_.wall_now().seconds() - to_ms(clock_.now().time_since_epoch()) / 1000};
+  if (!bucket.epoch)
+    bucket.epoch = env_.wall_now().seconds() - to_ms(clock_.now().time_since_epoch()) / 1000;
+  const WireContext context{bucket.name, *bucket.epoch};
   const bool rest = request.via == model::Interface::kRest;
   std::optional<nodes::AccessKey> key;
   if (request.who != model::Who::kAnonymous) key = access_key_of(request.who);

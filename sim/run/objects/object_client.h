@@ -19,6 +19,8 @@ struct BucketRun {
   std::string name;
   RequestSource source;
   model::BucketHistory history;
+  // WireContext::epoch. It is taken once, since two real clocks begin their seconds apart.
+  std::optional<int64_t> epoch;
 };
 
 // Every caller but the anonymous one has a key.
@@ -49,7 +51,7 @@ class ObjectClient {
 
  private:
   // kUnavailable: nothing was sent, or nothing changed.
-  Task<Result<std::vector<model::Answer>>> ask(std::string bucket, Step step);
+  Task<Result<std::vector<model::Answer>>> ask(BucketRun& bucket, Step step);
 
   const RunClock& clock_;
   Env& env_;
