@@ -7,6 +7,7 @@ namespace {
 
 Prospect prospect_from(Instant moment, uint32_t each, const Continue& go_on) {
   std::vector<Divergence> divergences;
+  divergences.reserve(size_t{2} * each);
   for (uint32_t i = 0; i < 2 * each; ++i)
     divergences.push_back({.at = moment, .variant = i + 1, .calm = i >= each});
   const std::vector<bool> failed = go_on(divergences);

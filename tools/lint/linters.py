@@ -27,11 +27,12 @@ PASSED = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / 
 # Newer than the compiler: earlier versions spend most of their time on system headers.
 TIDY = "clang-tidy-22"
 TOGETHER = 32  # files
+INCLUDED = (ROOT, ROOT / "tools/client", ROOT / "tools/harness")
 COMPILER = ["-std=c++2b", "-DBOOST_ASIO_SEPARATE_COMPILATION", "-DBOOST_ASIO_NO_DEPRECATED",
             "-DFMT_SHARED", "-DSPDLOG_COMPILED_LIB", "-DSPDLOG_FMT_EXTERNAL", "-DSPDLOG_SHARED_LIB",
             "-DDOGFS_VERSION=\"\"", "-DDOGFS_PROGRAM=\"\"", "-DDOGFS_EXAMPLE=\"\"",
             "-DDOGFS_SOURCES=\"\"", "-DDOGFS_PREVIOUS=\"\"",
-            f"-I{ROOT}", f"-I{ROOT}/tools/client"]
+            *(f"-I{folder}" for folder in INCLUDED)]
 
 
 def files_in(root: pathlib.Path) -> set[str]:
@@ -84,23 +85,30 @@ def project_files(path: pathlib.Path, found: dict[str, str]) -> dict[str, str]:
     found[name] = hashlib.sha256(text).hexdigest()
     for include in re.findall(rb'^#include ["<]([\w/.-]+)[">]', text, re.M):
         stated = include.decode().removesuffix(".pb.h")
-        for folder in (ROOT, ROOT / "tools/client"):
+        for folder in INCLUDED:
             for candidate in (folder / stated, folder / (stated + ".proto")):
                 if candidate.is_file():
                     project_files(candidate, found)
     return found
 
 
+def write_literal(file: pathlib.Path, literal: pathlib.Path) -> None:
+    literal.parent.mkdir(parents=True, exist_ok=True)
+    literal.write_text(f'R"text({file.read_text()})text"\n')
+
+
 def generate_texts(out: pathlib.Path) -> None:
-    """The files that sources include as literals (dogfs_text in tools/cmake)."""
-    gateway = ROOT / "nodes/gateway"
-    pages = sorted((gateway / "console/page").iterdir())
-    for page in [*pages, gateway / "rest/openapi.json"]:
-        literal = out / f"{page.relative_to(ROOT)}.inc"
-        literal.parent.mkdir(parents=True, exist_ok=True)
-        literal.write_text(f'R"text({page.read_text()})text"\n')
-    (out / "nodes/gateway/console/page_files.inc").write_text("".join(
-        f'{{"{page.name}",\n#include "{page.relative_to(ROOT)}.inc"\n}},\n' for page in pages))
+    """The files that sources include as literals: what CMakeLists.txt gives to dogfs_text and
+    dogfs_texts."""
+    table = (ROOT / "CMakeLists.txt").read_text()
+    for name, literal in re.findall(r"^dogfs_text\(\S+ +(\S+) +(\S+)\)", table, re.M):
+        write_literal(ROOT / name, out / literal)
+    for folder, rows in re.findall(r"^dogfs_texts\(\S+ +(\S+) +(\S+)\)", table, re.M):
+        files = sorted((ROOT / folder).iterdir())
+        for file in files:
+            write_literal(file, out / folder / f"{file.name}.inc")
+        (out / rows).write_text("".join(
+            f'{{"{file.name}",\n#include "{folder}/{file.name}.inc"\n}},\n' for file in files))
 
 
 def generate_sources() -> pathlib.Path:

@@ -161,7 +161,7 @@ void course_members(Fields field, Scenario& scenario) {
 struct FaultForm {
   FaultKind kind;
   const char* key;
-  std::string_view disk_fault = {};
+  const char* disk_fault = "";
   const char* amount = nullptr;  // of a disk fault
   uint64_t usual_amount = 0;
 };
@@ -253,7 +253,7 @@ ordered_json written(Members<T> members, T value, std::initializer_list<std::str
 Fault fault_from(const ordered_json& from) {
   const FaultForm& form = *std::ranges::find_if(kFaultForms, [&](const FaultForm& each) {
     return from.contains(each.key) &&
-           (each.disk_fault.empty() ||
+           (*each.disk_fault == '\0' ||
             from.at(each.key).at("fault").get<std::string>() == each.disk_fault);
   });
   Fault fault{.kind = form.kind, .victim = {}, .peer = {}, .amount = form.usual_amount};

@@ -48,7 +48,7 @@ std::vector<FailureGroup> group_failures(const Ledger& ledger) {
 Result<std::string> shrink_group(Output& output, const Subject& subject, const FailureGroup& group,
                                  const CampaignReport& report) {
   const std::string oracle(sim::oracle_name(group.violation.oracle));
-  const std::string file = report.directory / fmt::format("{}-{}.json", oracle, *subject.seed);
+  std::string file = report.directory / fmt::format("{}-{}.json", oracle, *subject.seed);
   if (file_exists(file)) return file;
   TRY(failing, find_failure(subject, oracle));
   const std::string unfinished = file + ".unfinished";
