@@ -120,6 +120,22 @@ class Founding(MachineCase):
         servers = {row["server"] for row in cluster.rows("admin", "certificate", "list")}
         self.assertEqual(servers, {"meta-1", "chunk-1"})
 
+    def test_a_token_that_is_used_right_after_a_removal_gives_a_key_that_stays(self):
+        cluster = self.new_cluster("--secure", "--chunk", 1, "--policy", "rep-1")
+        address = free_address()
+        command = ("meta", "--id", 4, "--listen", address, "--data", "meta-4")
+        server = cluster.serve(*command, token=cluster.token("meta"))
+        # The leader looks for keys of removed servers only now and then, so try several times.
+        for _ in range(4):
+            eventually(lambda: [member["part"] for member in cluster.rows("admin", "group")[0][
+                "members"]] == ["voter"] * 4, "the server votes")
+            eventually(lambda: cluster.rows("admin", "security")[0]["settled"], "all are certified")
+            token = cluster.token("meta")
+            server.kill()
+            cluster.dogfs("admin", "remove", "meta-4")
+            server = cluster.serve(*command, token=token)
+            cluster.dogfs("admin", "add", address)
+
     def test_a_local_cluster_restarts_and_replaces_lost_directories(self):
         cluster = self.new_cluster("--secure", "--chunk", 3, "--policy", "rs-2-1")
         cluster.dogfs("put", "-", "/kept", given=b"k" * 300_000)

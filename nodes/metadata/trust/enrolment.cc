@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/mutation.h"
 #include "core/crypto/signing.h"
 #include "core/proto/trust.pb.h"
 #include "core/trust/changes.h"
@@ -52,6 +53,22 @@ bool Enrolment::is_only_member(NodeId node, StoreId store) const {
          std::ranges::count(members, raft::Member{node, store}) == 1;
 }
 
+// Metadata servers. A key that was only issued is that of a server which is about to be added
+// again.
+std::vector<NodeId> Enrolment::removed_with_keys(const trust::State& state) const {
+  std::vector<NodeId> removed;
+  for (const auto& [id, node] : group_.state().cluster_map().nodes())
+    if (node.kind == placement::NodeKind::kMetadata && !is_member(node) &&
+        node.state == placement::NodeState::kDraining && state.key_of(id) != nullptr)
+      removed.push_back(id);
+  return removed;
+}
+
+void Enrolment::revoke_removed(trust::State& state) const {
+  if (MUTANT("M215")) return;  // planted bug: removal does not revoke
+  for (const NodeId node : removed_with_keys(state)) trust::revoke_node(state, node);
+}
+
 // Negative while the token is valid.
 Duration Enrolment::overdue(const crypto::Key& digest, const trust::Token& token) {
   const Instant since = known_tokens_.try_emplace(digest, env_.now()).first->second;
@@ -73,6 +90,8 @@ Result<void> Enrolment::pin(trust::State& state, const crypto::Key& shown, const
     return fail(Code::kUnavailable,
                 "the leader does not have the authority's key yet; run dogfs admin security allow "
                 "again, with the recovery file");
+  // First, because a revocation that came after a new key would take that key, too.
+  revoke_removed(state);
   if (request.token().empty() && key != shown) return trust::renew(state, shown, key);
   const auto role = static_cast<trust::Role>(std::min<uint32_t>(request.role(), UINT8_MAX));
   trust::Enrolment asked{
@@ -152,13 +171,11 @@ Task<Result<rpc::Reply>> Enrolment::fetch(rpc::Call call) {
 }
 
 Task<Result<void>> Enrolment::keep_in_order() {
-  // A key that was only issued is that of a removed server which is about to be added again.
-  std::vector<NodeId> left;
-  for (const auto& [id, node] : group_.state().cluster_map().nodes())
-    if (node.kind == placement::NodeKind::kMetadata && !is_member(node) &&
-        node.state == placement::NodeState::kDraining && book_.state().key_of(id) != nullptr)
-      left.push_back(id);
-  for (const NodeId node : left) CO_TRY_VOID(co_await book_.revoke(node));
+  if (!removed_with_keys(book_.state()).empty())
+    CO_TRY_VOID(co_await book_.change([&](trust::State& next) {
+      revoke_removed(next);
+      return Result<void>();
+    }));
   const auto forgotten = [this](const auto& token) {
     return is_forgotten(token.first, token.second);
   };

@@ -37,6 +37,8 @@ class Enrolment {
   Result<rpc::Reply> certificate_of(const crypto::Key& key) const;
   bool is_in_map(trust::Role role, NodeId node, StoreId store) const;
   bool is_only_member(NodeId node, StoreId store) const;
+  std::vector<NodeId> removed_with_keys(const trust::State& state) const;
+  void revoke_removed(trust::State& state) const;
   Duration overdue(const crypto::Key& digest, const trust::Token& token);
   bool is_forgotten(const crypto::Key& digest, const trust::Token& token);
   Task<Result<void>> keep_in_order();
