@@ -92,6 +92,17 @@ class Campaigns(Case):
         self.dogfs("sim", "view", self.scenario("9s"), "--seed", 1, "-o", self.scenario("9s"),
                    exit_code=2)
 
+    def test_a_view_spares_the_files_beside_it(self):
+        (self.place / "run.html.new").write_text("mine")
+        self.dogfs("sim", "view", self.scenario("9s"), "--seed", 1, "-o", "run.html")
+        self.assertEqual((self.place / "run.html.new").read_text(), "mine")
+
+    def test_a_campaign_keeps_out_of_the_directory_of_a_cluster(self):
+        self.environment["DOGFS_DIR"] = "dogs"
+        self.dogfs("sim", "campaign", self.scenario("9s"), "--seeds", "1..2")
+        self.assertEqual(self.seeds_in("campaign"), [1, 2])
+        self.assertFalse((self.place / "dogs").exists())
+
     def test_a_file_that_is_no_scenario_is_refused_with_the_cause(self):
         wide = self.place / "wide.json"
         wide.write_text(self.scenario("9s").read_text(), encoding="utf-16")

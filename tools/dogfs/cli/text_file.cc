@@ -55,8 +55,9 @@ Result<void> publish(int error, const std::string& temporary, const std::filesys
 }  // namespace
 
 Result<void> replace_file(const std::filesystem::path& path, std::string_view text) {
-  const std::string temporary = path.string() + ".new";
-  const int fd = ::open(temporary.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
+  const std::string temporary = path.string() + ".dogfs-new";
+  ::unlink(temporary.c_str());  // the leftover of a crash would keep its mode
+  const int fd = ::open(temporary.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
   return publish(write_and_close(fd, text), temporary, path, Existing::kReplace);
 }
 

@@ -10,7 +10,7 @@
 namespace dogfs::tool {
 
 // Durably makes `text` all that `path` holds. After an error the file is as it was. `path` with
-// ".new" at its end is used meanwhile. kNotFound, kDenied, kNoSpace, kIo.
+// ".dogfs-new" at its end is used meanwhile. kNotFound, kDenied, kNoSpace, kIo.
 Result<void> replace_file(const std::filesystem::path& path, std::string_view text);
 
 enum class Existing : uint8_t { kRefuse, kReplace };

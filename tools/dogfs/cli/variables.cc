@@ -30,6 +30,8 @@ constexpr std::array<std::string_view, 24> kOptions{
     "dogfs quota --entries",   "dogfs rm --forever",       "dogfs rm --recursive"};
 
 bool has_variable(const std::string& command, const std::string& option) {
+  // DOGFS_DIR names the directory of a cluster or a server.
+  if (command == "dogfs sim campaign" && option == "dir") return false;
   const auto is_above = [&](std::string_view group) {
     return (command + " ").starts_with(std::string(group) + " ");
   };

@@ -159,7 +159,6 @@ Result<uint64_t> add_master_key(const fs::path& file) {
     if (auto keys = encryption::MasterKeys::parse(text); !keys)
       return fail(keys.error().in(file.string()));
   }
-  fs::remove(target.string() + ".new", error);  // it would keep its mode
   const mode_t mask = ::umask(S_IRWXG | S_IRWXO);
   const auto written = replace_file(target, text);
   ::umask(mask);
