@@ -212,7 +212,10 @@ Result<void> mutants_command(Output& output, const SimOptions& options) {
                 "no bugs can be planted in this build: tools/build mutants dogfs "
                 "dogfs-sim && build/mutants/dogfs sim mutants");
   TRY(scenario, load_scenario(options.scenario));
-  TRY(range, seeds_of(options, scenario));
+  // A hunt ends with the first seed that kills, and a rare bug needs hundreds of drawn runs.
+  constexpr SeedRange kHunted{1, 500};
+  TRY(given, seeds_of(options, scenario));
+  const SeedRange range = !scenario && options.seeds.empty() ? kHunted : given;
   std::vector<std::string> only = options.only;
   if (scenario && only.empty()) only = scenario->catches;
   bool good = true;
@@ -290,7 +293,7 @@ void add_sim_commands(CLI::App& app, Output& output) {
   mutants->add_option("scenario", options->scenario,
                       "A scenario file that should find them; without one, runs are drawn");
   mutants->add_option("--seeds", options->seeds,
-                      "Seeds to try each bug with; without it the file's own seed, or 1..100");
+                      "Seeds to try each bug with: 1..500; of a file its own seed, or 1..100");
   mutants->add_option("--jobs", options->jobs, "Worker processes; 0: one per processor");
   mutants->add_option("--only", options->only, "Only these bugs, such as M1,M5, and the canary")
       ->delimiter(',')
