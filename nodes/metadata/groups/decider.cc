@@ -100,6 +100,9 @@ Task<> Decider::run(Nursery& children) {
 // The own group is read as it is now, the others as they were locked. A barrier behind each round
 // makes sure that the own group is not older than they are.
 Task<Result<bool>> Decider::lock_all(Running& running, Plan& plan) {
+  // The id has the present term, so only its leader may use it. A deposed leader that tried again
+  // would lock and unlock under the id of one of its successor's transactions.
+  if (!group_.leads(running.transaction.id.term)) co_return fail(deposed());
   std::vector<Want> wants = plan.wants;
   std::optional<Instant> patience;
   for (int round = 0; round < kRoundsMax; ++round) {
