@@ -58,6 +58,9 @@ Task<Result<metadata::KeyGrant>> PutKeys::grant(Session& session, std::string na
     if (!made && !made.error().is(Code::kExists) && !made.error().is(Code::kUnknown))
       co_return fail(made.error());
     found = co_await session.query_for<metadata::KeyGrant>(query);
+    if (!made && !found && found.error().is(Code::kNotFound))
+      co_return fail(Code::kUnavailable, "the key {} could not be created; try again: {}",
+                     metadata::shown(name), made.error().message);
   }
   CO_TRY_VOID(found);
   if (found->value.secret.size() != metadata::kDataKeyBytes)
