@@ -219,10 +219,23 @@ void SecurityService::retire(State& state, Plan& plan) const {
   if (std::ranges::any_of(state.tokens, [](const auto& token) { return !token.second.used_by; }))
     plan.add_plan("the join tokens that were not used yet are revoked");
   trust::retire_authorities(state);
-  for (const placement::Node* node : members())
-    if (state.key_of(node->id) == nullptr && book_.state().key_of(node->id) != nullptr)
+  const auto serving = members();
+  for (const auto& [id, node] : group_.state().cluster_map().nodes()) {
+    if (state.key_of(id) != nullptr || book_.state().key_of(id) == nullptr) continue;
+    const auto has_its_place = [&node](const placement::Node* member) {
+      return member->name == node.name || member->address == node.address;
+    };
+    if (enrolment_.is_member(node))
       plan.add_locked_out(fmt::format("{} at {} has not renewed its key; start it, or remove it",
-                                      node->name, node->address));
+                                      node.name, node.address));
+    // A dead chunk server counts as gone once no block needs it, but it may still come back.
+    else if (node.kind == placement::NodeKind::kChunk &&
+             std::ranges::none_of(serving, has_its_place))
+      plan.add_locked_out(
+          fmt::format("{0} at {1} has not renewed its key; start it, or run dogfs admin "
+                      "certificate revoke {0}",
+                      node.name, node.address));
+  }
   plan.add_plan("a profile believes the old authority until its owner runs dogfs login again");
 }
 
