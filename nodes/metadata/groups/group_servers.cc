@@ -80,7 +80,12 @@ void GroupServers::rest_or_wake(const proto::GroupStatus& status) {
   if (hosted == servers_.end() || status.group() == 0) return;
   RaftHost& host = hosted->second.server->group.host();
   const NodeId self = host.core().self().node;
-  if (std::ranges::count(status.members(), self.value, &proto::GroupMember::node) > 0)
+  // The last status of a group without a leader may be older than a move to this server.
+  const bool may_be_needed =
+      !status.available() &&
+      std::ranges::count(host.core().configuration().members(), self, &raft::Member::node) > 0;
+  if (may_be_needed ||
+      std::ranges::count(status.members(), self.value, &proto::GroupMember::node) > 0)
     host.wake();
   else if (status.available() && !status.moving())
     host.rest(shared_.options.groups.rest_after);
