@@ -109,7 +109,7 @@ Task<Result<PutResult>> FileWriter::put_small(std::string path, Buffer content) 
                  put.error().is(Code::kUnsupported) ||
                  (put.error().is(Code::kDenied) && !packed->receipt.empty()));
     if (!put && put.error().is(Code::kNoSpace)) parts_.packer.avoid(path);
-    if (!refused_here) co_return put;
+    if (!refused_here || (caller_refused_ && !MUTANT("M275"))) co_return put;
     parts_.packer.forget(path);
   }
   carried_ = std::move(content);
@@ -143,7 +143,9 @@ Task<Result<Session::At<metadata::Reply>>> FileWriter::execute(Operation operati
     if (changed != nullptr) object_ = *changed;
     if (changed == nullptr || object_.outcome == metadata::ObjectOutcome::kDone) co_return done;
     if (!options_.refused) co_return fail(Code::kPrecondition, "the object was refused");
-    CO_TRY_VOID(co_await options_.refused(object_.outcome));
+    const auto allowed = co_await options_.refused(object_.outcome);
+    caller_refused_ = !allowed;
+    CO_TRY_VOID(allowed);
   }
 }
 

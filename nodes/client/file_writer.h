@@ -138,8 +138,9 @@ class FileWriter {
   uint64_t committed_bytes_ = 0;
   uint64_t deduplicated_bytes_ = 0;
   uint32_t below_full_width_ = 0;
-  int attempts_ = 0;            // since the last commit
-  bool source_failed_ = false;  // which ends the put
+  int attempts_ = 0;             // since the last commit
+  bool source_failed_ = false;   // which ends the put
+  bool caller_refused_ = false;  // by PutOptions::refused; no other way to store may be tried
 };
 
 }  // namespace dogfs::nodes

@@ -221,6 +221,11 @@ std::vector<Mutant> gateway_mutants() {
   };
   std::vector<Mutant> all;
   for (const auto& [id, what] : kBugs) all.push_back({id, what, {Oracle::kS3Model}, "objects"});
+  all.push_back({"M275",
+                 "a packed put that the gateway refuses goes on as an upload",
+                 {Oracle::kS3Model},
+                 "objects",
+                 true});
   constexpr std::pair<std::string_view, std::string_view> kOfSignOn[] = {
       {"M270", "a session policy is ignored"},
       {"M271", "temporary credentials do not expire"},
