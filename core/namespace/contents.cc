@@ -165,7 +165,10 @@ Result<> check_quota_of_join(const Tables& tables, const Found& target,
 // A copy has the attributes of its source, but for its lock and, in another bucket, its ACL.
 InodeAttributes attributes_of_copy(const Tables& tables, const Copy& operation, FileRow source) {
   if (operation.attributes) return *operation.attributes;
-  if (tables.keeps_objects()) drop_foreign_acl(operation.from, operation.to, source);
+  if (tables.keeps_objects()) {
+    drop_foreign_acl(operation.from, operation.to, source);
+    forget_upload(operation.from, source);
+  }
   return without_lock(tables, std::move(source.attributes));
 }
 

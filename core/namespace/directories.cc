@@ -172,8 +172,9 @@ Response move_name(Tables& tables, const EntryContext& entry, const Rename& oper
   from.entry->removed.reset();  // taken back
   if (from.entry->kind == EntryKind::kFile && tables.keeps_objects()) {
     FileRow row = *tables.file(from.entry->file());
-    ++row.changes;
-    if (drop_foreign_acl(operation.from, operation.to, row)) tables.put(from.entry->file(), row);
+    const bool had_acl = drop_foreign_acl(operation.from, operation.to, row);
+    if (had_acl) ++row.changes;
+    if (forget_upload(operation.from, row) || had_acl) tables.put(from.entry->file(), row);
   }
   tables.put(to.parent(), to.name, *from.entry);
   note_own_object(tables, to.parent(), to.name);
@@ -283,9 +284,7 @@ Response apply(Tables& tables, const EntryContext& entry, const Remove& operatio
   TRY_VOID(check_not_trash(entry.asker, operation.path));
   if (tables.packs()) TRY_VOID(check_not_in_packs(tables, operation.path));
   TRY_VOID(check_directory(tables, entry.asker, target.parent(), Access::kWrite, operation.path));
-  if (operation.version) {
-    TRY_VOID(check_version(tables, target.entry, *operation.version, operation.path));
-  }
+  if (operation.version) TRY_VOID(check_removed_version(tables, operation, target));
   TRY_VOID(check_not_in_old_versions(tables, operation.path));
   if (auto done = remove_versioned(tables, entry, operation, target)) return *done;
   if (operation.keep) return remove_and_keep(tables, entry, operation, target);

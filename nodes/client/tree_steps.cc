@@ -1,6 +1,7 @@
 #include "nodes/client/tree_steps.h"
 
 #include <algorithm>
+#include <set>
 
 #include "core/env/nursery.h"
 #include "core/namespace/objects/key_path.h"
@@ -12,6 +13,11 @@ namespace dogfs::nodes {
 namespace {
 
 constexpr size_t kStepsAtOnce = 16;
+
+// The file of the key that ends with the directory's slash.
+std::string slash_of(std::string_view directory) {
+  return fmt::format("{}/{}", directory, metadata::kLastPiece);
+}
 
 // One walk. Without a target it removes.
 class TreeSteps {
@@ -41,7 +47,9 @@ class TreeSteps {
     if (!to.empty()) CO_TRY_VOID(co_await make_target(from, to, *source));
     CO_TRY_VOID(co_await take_entries(from, to));
     // A file that others stored meanwhile stays, and is an error: no key is taken twice.
-    CO_TRY_VOID(note(co_await client_.remove(from, false, true)));
+    metadata::Remove removal{.path = from, .forever = true};
+    if (slashes_taken_.erase(slash_of(from)) > 0) removal.version.emplace();
+    CO_TRY_VOID(note(co_await client_.remove(std::move(removal))));
     if (to.empty()) co_return Result<void>();
     co_return co_await give_settings(from, to, *source,
                                      quota ? quota->use.quota : metadata::Quota());
@@ -54,8 +62,9 @@ class TreeSteps {
     CO_TRY_VOID(note(co_await client_.make_directory(
         {.path = to, .parents = true, .policy = {}, .implied = implied})));
     if (!implied) co_return Result<void>();
-    const std::string marker = fmt::format("/{}", metadata::kLastPiece);
-    co_return note(co_await client_.rename(from + marker, to + marker));
+    const auto moved = co_await client_.rename(slash_of(from), slash_of(to));
+    if (moved) slashes_taken_.insert(slash_of(from));
+    co_return note(moved);
   }
 
   Task<Result<void>> give_settings(std::string from, std::string to, metadata::Attributes source,
@@ -112,6 +121,7 @@ class TreeSteps {
       const metadata::ListEntry& entry = page.entries[page.next++];
       if (entry.attributes.kind != metadata::EntryKind::kFile) continue;
       const std::string path = page.from + '/' + entry.name;
+      if (entry.name == metadata::kLastPiece) slashes_taken_.insert(path);
       auto step = page.to.empty() ? client_.remove(path, false)
                                   : client_.rename(path, page.target_of(entry.name));
       if (auto noted = note(co_await std::move(step)); !noted) page.outcome = std::move(noted);
@@ -121,6 +131,7 @@ class TreeSteps {
   Env& env_;
   Client& client_;
   Changed last_;
+  std::set<std::string> slashes_taken_;  // by slash_of(), of the directories that are being taken
 };
 
 }  // namespace

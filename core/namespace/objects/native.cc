@@ -130,6 +130,7 @@ Response move_file(Tables& tables, const EntryContext& entry, const Rename& oper
     tables.erase_dentry(from.parent(), from.name);
   }
   drop_foreign_acl(operation.from, operation.to, moved.row);
+  forget_upload(operation.from, moved.row);
   moved.lockable = !moved.row.unsealed();
   if (target) {
     add_version(tables, entry, *target, std::move(moved));
@@ -171,6 +172,17 @@ std::optional<Response> make_versioned_directory(Tables& tables, const EntryCont
     return answered(make_directories(tables, entry, operation, *place, existing));
   make_way(tables, entry, *place);
   return answered(Done{});
+}
+
+Result<> check_removed_version(const Tables& tables, const Remove& operation,
+                               const Resolved& target) {
+  const bool directory = target.entry && target.entry->kind == EntryKind::kDirectory;
+  if (!directory || operation.version != FileVersion() || !tables.keeps_objects())
+    return check_version(tables, target.entry, *operation.version, operation.path);
+  const auto slash = versioned_place(tables, operation.path, true);
+  if (!slash || !History(tables, *slash).current()) return {};
+  return fail(Code::kPrecondition, "the directory {} was made again meanwhile; repeat the command",
+              shown(operation.path));
 }
 
 std::optional<Response> remove_versioned(Tables& tables, const EntryContext& entry,

@@ -17,6 +17,10 @@ namespace dogfs::metadata {
 bool looks_empty(const Tables& tables, InodeId directory);
 bool is_directory_marker(const Tables& tables, const Tables::Entry& entry);
 
+// Of a removal that names a version: see Remove::version.
+Result<> check_removed_version(const Tables& tables, const Remove& operation,
+                               const Resolved& target);
+
 // Each gives nothing where no versions are kept, and the operation goes on as ever.
 // `existing`: so many names of the path exist.
 std::optional<Response> make_versioned_directory(Tables& tables, const EntryContext& entry,

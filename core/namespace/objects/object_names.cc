@@ -101,6 +101,13 @@ bool drop_foreign_acl(std::string_view from, std::string_view to, FileRow& row) 
   return true;
 }
 
+// Below kObjectRowsVersion a completion is itself a move out of the upload's directory.
+bool forget_upload(std::string_view from, FileRow& row) {
+  if (!has_label(row.attributes.labels, kUploadLabel) || from.contains(kUploads)) return false;
+  erase_label(row.attributes.labels, LabelKind::kXattr, kUploadLabel);
+  return true;
+}
+
 void forget_content(const Tables& tables, FileRow& row) {
   if (tables.settings().settings.cluster_version < kObjectsVersion) return;
   std::erase_if(row.attributes.labels, speaks_of_content);

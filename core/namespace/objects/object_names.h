@@ -28,6 +28,10 @@ void note_own_object(Tables& tables, InodeId directory, std::string_view name);
 // lost one.
 bool drop_foreign_acl(std::string_view from, std::string_view to, FileRow& row);
 
+// For a file that is copied or moved from the path `from`. Only the version that a completion made
+// may answer a repetition of that completion. True if the row lost the id of an upload.
+bool forget_upload(std::string_view from, FileRow& row);
+
 // The bytes of the file change: from cluster version 8 on, such labels go.
 void forget_content(const Tables& tables, FileRow& row);
 

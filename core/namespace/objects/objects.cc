@@ -98,6 +98,7 @@ Response delete_current(Tables& tables, const EntryContext& entry, const DeleteO
 Labels labels_of_copy(Labels asked, const Version& source) {
   const Labels& old = source.row.attributes.labels;
   erase_label(asked, LabelKind::kXattr, kPartsLabel);
+  erase_label(asked, LabelKind::kXattr, kUploadLabel);
   if (find_label(asked, LabelKind::kHeader, kEtagLabel)) return asked;
   if (auto parts = find_label(old, LabelKind::kXattr, kPartsLabel))
     set_label(asked, LabelKind::kXattr, kPartsLabel, *std::move(parts));

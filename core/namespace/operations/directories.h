@@ -51,9 +51,11 @@ struct Rename {
 struct Remove {
   std::string path;
   bool recursive = false;
-  bool forever = false;                     // past the trash, if there is one
-  std::optional<FileVersion> version = {};  // that the file must have; else kPrecondition
-  std::optional<Keep> keep = {};            // the file; then one that is not there is no error
+  bool forever = false;  // past the trash, if there is one
+  // That the file must have; else kPrecondition. For a directory in a bucket, FileVersion() demands
+  // that the key of its slash has no current version.
+  std::optional<FileVersion> version = {};
+  std::optional<Keep> keep = {};  // the file; then one that is not there is no error
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
     fields(2, "recursive", recursive);

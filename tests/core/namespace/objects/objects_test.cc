@@ -209,6 +209,44 @@ TEST_CASE("a completion joins the parts that its sender saw, and ends the upload
   check_sound(fs);
 }
 
+TEST_CASE("only the version that a completion made has the id of its upload") {
+  for (const std::string versioning : {"", "Enabled"}) {
+    CAPTURE(versioning);
+    ObjectFixture fs(versioning);
+    const std::string upload = fs.begin_multipart("k");
+    const Labels labels = {{LabelKind::kXattr, std::string(kUploadLabel), upload}};
+    fs.change(CompleteMultipart{{.name = ObjectFixture::name("k"), .upload = upload},
+                                {fs.put_part("k", upload, 1, 500)},
+                                labels,
+                                500});
+    const auto has_id = [&](const std::string& key) {
+      return has_label(fs.find(key).value().labels, kUploadLabel);
+    };
+    REQUIRE(fs.ask(Copy{.from = "/b/k", .to = "/b/copied"}));
+    fs.change(CopyObject{.from = ObjectFixture::name("k"),
+                         .to = {.name = ObjectFixture::name("shared")},
+                         .labels = labels});
+    CHECK(has_id("k"));
+    REQUIRE(fs.move("/b/k", "/b/moved"));
+    for (const char* key : {"copied", "shared", "moved"}) CHECK_FALSE(has_id(key));
+    check_sound(fs);
+  }
+}
+
+TEST_CASE("the removal of a directory can spare an object that came for its slash") {
+  ObjectFixture fs("Enabled");
+  const Remove bare{.path = "/b/d", .forever = true, .version = FileVersion()};
+  REQUIRE(fs.make_directory("/b/d"));
+  CHECK_EQ(outcome(fs.ask(bare)), "precondition");
+  CHECK_EQ(fs.keys(), "d/");
+  REQUIRE(fs.remove("/b/d/%s3-key:"));
+  const std::string versions = fs.versions();
+  CHECK_EQ(outcome(fs.ask(bare)), "ok");
+  CHECK_EQ(fs.versions(), versions);
+  CHECK_EQ(fs.names("/b"), "");
+  check_sound(fs);
+}
+
 TEST_CASE("a directory keeps its quota when its last object goes, and parts count for it") {
   ObjectFixture fs;
   fs.put_object("d/k", "1");
