@@ -19,7 +19,8 @@ constexpr std::string_view kProbeFile = "probe";
 constexpr std::string_view kProbedDirectory = "shards";
 constexpr std::string_view kMetadataLog = "wal";  // of a metadata server's data directory
 constexpr size_t kProbeBytes = 512;
-constexpr uint32_t kProbes = 6;  // all must fail
+constexpr size_t kRoomToJoin = 64 * limits::kKiB;  // for the identity, its copy and the certificate
+constexpr uint32_t kProbes = 6;                    // all must fail
 constexpr uint32_t kProbesAtStart = 3;
 constexpr Duration kProbeEvery = 500ms;
 constexpr uint64_t kWeightUnit = limits::kMiB;  // of free space
@@ -173,7 +174,18 @@ Task<Result<void>> Disks::prepare() {
     if (!ready) co_return fail(ready.error().in(directory->name));
     co_await look_at_space(*directory);
   }
-  co_return Result<void>();
+  // Some file systems tell less free space than they have, so a write decides.
+  Directory& first = *directories_.front();
+  if (first.space.free_bytes >= kRoomToJoin) co_return Result<void>();
+  Disk& disk = first.use->env.disk();
+  const std::string probe = path_below(first.place.path, kProbeFile);
+  const auto fits = co_await write_and_read(disk, probe, Buffer::copy(std::string(kRoomToJoin, 0)));
+  co_await disk.remove(probe);
+  if (fits) co_return Result<void>();
+  co_return fail(fits.error().code,
+                 "{}: a new chunk server needs {} KiB there ({}); make room, or name another "
+                 "directory",
+                 first.name, kRoomToJoin / limits::kKiB, fits.error().message);
 }
 
 // The first one alone makes the server; open() takes the others in, one by one, so that a crash in

@@ -54,7 +54,7 @@ class Disks {
   // nobody can tell; kUnsupported.
   Task<Result<std::optional<StoreIdentity>>> identify();
   // Of blank ones: whether they can become data directories, before anybody is told of them, and
-  // their space. Errors as Store::prepare.
+  // their space. Errors as Store::prepare; kNoSpace: the first cannot take an identity.
   Task<Result<void>> prepare();
   // Makes blank ones those of a new server: the first; open() takes the others in. Errors as
   // Store::format.

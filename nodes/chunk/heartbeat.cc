@@ -222,8 +222,10 @@ Task<Result<void>> Heartbeat::beat() {
   request.set_report_due(report_due());
   const uint64_t changes = changes_;
   testify(request);
-  auto answer =
-      co_await parts_.metadata.ask(rpc::Method::kHeartbeat, rpc::serialize(request), 4 * kInterval);
+  // While the leader is sought, a repair may bring a shard that a verdict calls lost.
+  auto answer = co_await parts_.metadata.ask(
+      rpc::Method::kHeartbeat, rpc::serialize(request), 4 * kInterval, kRootGroup,
+      [&] { return parts_.verdicts.any_outdated(static_cast<size_t>(request.verdicts_size())); });
   if (!answer) {
     // The leader does not know this server with this store: say again who it is.
     if (answer.error().is(Code::kPrecondition)) registered_ = false;

@@ -1,6 +1,7 @@
 #include "nodes/chunk/shard_verdicts.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "core/base/limits.h"
 #include "core/base/mutation.h"
@@ -58,6 +59,12 @@ std::vector<metadata::ShardVerdict> ShardVerdicts::pending() {
       current.push_back((each++)->verdict);
   }
   return current;
+}
+
+bool ShardVerdicts::any_outdated(size_t count) const {
+  return std::ranges::any_of(verdicts_ | std::views::take(count), [this](const Judged& judged) {
+    return disks_.stamp(judged.name) != judged.stamp;
+  });
 }
 
 // A repair may have replaced a file while the verdict on it was under way.

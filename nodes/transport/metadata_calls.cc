@@ -55,7 +55,7 @@ MetadataCalls::MetadataCalls(Env& env, rpc::Client& rpc, MetadataCallOptions opt
 }
 
 Task<Result<MetadataAnswer>> MetadataCalls::ask(rpc::Method method, Buffer message, Duration limit,
-                                                GroupId group) {
+                                                GroupId group, std::function<bool()> outdated) {
   if (options_.stale && method == rpc::Method::kMetadataQuery)
     method = rpc::Method::kMetadataStaleQuery;
   Search search{.group = group,
@@ -72,7 +72,7 @@ Task<Result<MetadataAnswer>> MetadataCalls::ask(rpc::Method method, Buffer messa
     search.last = std::move(answer).error();
     if (final) break;
     if (!search.redirect && search.tried >= options_.servers.size()) co_await pause(search);
-  } while (env_.now() < search.end());
+  } while (env_.now() < search.end() && !(outdated && outdated()));
   co_return give_up(search, limit);
 }
 

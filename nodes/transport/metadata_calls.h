@@ -61,9 +61,10 @@ class MetadataCalls {
 
   // What the leader answers, within `limit`. Errors: the leader's own, passed through; kUnsupported
   // when none of the servers is a metadata server; kUnavailable when no attempt was executed,
-  // naming what the servers said; kUnknown when one may have been.
+  // naming what the servers said; kUnknown when one may have been. The message is not sent again
+  // once `outdated` says so.
   Task<Result<MetadataAnswer>> ask(rpc::Method method, Buffer message, Duration limit,
-                                   GroupId group = kRootGroup);
+                                   GroupId group = kRootGroup, std::function<bool()> outdated = {});
 
   // Before a server is asked without this: settles which cluster is meant, if that is not known and
   // any of the servers says so. Errors of cluster_of_most.

@@ -65,6 +65,20 @@ TEST_CASE("a server whose disk is not mounted does not take the place of the one
   CHECK(world.readable());
 }
 
+TEST_CASE("a new disk without room for an identity does not take the place of a server") {
+  IdentityWorld world;
+  const NodeId before = world.named("chunk-3")->id;
+  world.cluster.replace_lost = true;
+  sim::Host& host = world.cluster.chunk(3);
+  host.lose_disk();
+  host.disk_image().set_capacity(4096);
+  world.cluster.world.run_for(5s);
+  host.boot();
+  world.cluster.world.run_for(10s);
+  CHECK(world.ended(3));
+  CHECK_EQ(world.named("chunk-3")->id, before);
+}
+
 TEST_CASE("all disks are mounted late, and every file is back") {
   IdentityWorld world;
   for (int i = 1; i <= 6; ++i) world.start(i, false);

@@ -52,6 +52,7 @@ class Three {
   }
   int questions = 1;
   Duration refused_limit = 1h;
+  std::function<bool()> outdated;
   Duration took{};  // the last question
   std::vector<Address> strangers;
 
@@ -99,8 +100,8 @@ class Three {
     children.spawn(rpc.run());
     for (int i = 0; i < questions; ++i) {
       const Instant begin = env.now();
-      auto answer =
-          co_await calls.ask(rpc::Method::kMetadataExecute, Buffer::copy("command"), limit_);
+      auto answer = co_await calls.ask(rpc::Method::kMetadataExecute, Buffer::copy("command"),
+                                       limit_, kRootGroup, outdated);
       if (answer)
         said_ = fmt::format("meta-{}", answer->index.value);
       else
@@ -122,6 +123,16 @@ TEST_CASE("the leader is found from any server, by redirects or by asking each")
     for (int i = 1; i <= kServers; ++i) three.server(i).names = leader;
     CHECK_EQ(three.outcome(), fmt::format("meta-{}", leader));
   }
+}
+
+TEST_CASE("a message that is outdated is not sent again") {
+  Three three;
+  const auto asked = [&] {
+    return three.server(1).asked + three.server(2).asked + three.server(3).asked;
+  };
+  three.outdated = [&] { return asked() >= 2; };
+  CHECK_EQ(three.outcome(), "unavailable");
+  CHECK_EQ(asked(), 2);
 }
 
 TEST_CASE("servers that name each other, or one that is cut off, do not hold a search up") {
