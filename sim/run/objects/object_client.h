@@ -21,6 +21,8 @@ struct BucketRun {
   model::BucketHistory history;
   // WireContext::epoch. It is taken once, since two real clocks begin their seconds apart.
   std::optional<int64_t> epoch;
+  // The client whose request began before the cluster's upgrade, and has not ended; 0: none.
+  uint32_t alone = 0;
 };
 
 // Every caller but the anonymous one has a key.

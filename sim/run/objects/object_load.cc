@@ -126,13 +126,21 @@ Task<> ObjectLoad::run_client(Env& env, nodes::Client& client, uint32_t number) 
   Random random = env.random().fork("objects", number);
   ObjectClient objects(machines_, env, client,
                        machines_.gateway_address(gateways_[number % gateways_.size()]), number);
+  for (const auto& bucket : buckets_)
+    if (bucket->alone == number) bucket->alone = 0;  // this client was killed
   // After a request without an answer it only reads, until the cluster answers again.
   const Step probe{.requests = {{.verb = model::Verb::kListVersions}}};
   for (bool answered = true; !stopping_ && machines_.now() < Instant(load_.until);) {
     BucketRun& bucket = bucket_for(number);
+    if (bucket.alone != 0) {
+      co_await env.sleep(kLoadPause);
+      continue;
+    }
+    if (upgrades_ && !set_up_) bucket.alone = number;
     Step step = answered ? bucket.source.next(Random(random.next()), machines_.now()) : probe;
     if (!set_up_) step.pause = {};
     answered = co_await objects.perform(bucket, std::move(step));
+    if (bucket.alone == number) bucket.alone = 0;
     if (bucket.source.has_lifecycle()) lifecycles_used_ = machines_.now();
     // Clients wake together, so that they meet in the middle of their requests.
     const Duration beat = 2 * std::max<Duration>(set_up_ ? load_.think : kLoadPause / 4, 1us);
