@@ -29,6 +29,7 @@ struct LocalClusterOptions {
   uint32_t inline_bytes = 0;  // so that small files have shards, too
   bool pack = false;          // likewise
   ScrubOptions scrub{.bytes_per_second = 0};
+  uint32_t version = metadata::kLatestClusterVersion;
 };
 
 class LocalCluster {

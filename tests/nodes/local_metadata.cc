@@ -13,9 +13,9 @@
 namespace dogfs::nodes::testing {
 
 MetadataModel::MetadataModel(ClusterId id, placement::Policy policy, uint64_t block_bytes,
-                             uint32_t cell_bytes, uint32_t inline_bytes)
+                             uint32_t cell_bytes, uint32_t inline_bytes, uint32_t version)
     : cluster(id) {
-  CHECK(apply(metadata::CreateCluster{id, policy, block_bytes, cell_bytes, inline_bytes})
+  CHECK(apply(metadata::CreateCluster{id, policy, block_bytes, cell_bytes, inline_bytes, version})
             .has_value());
 }
 

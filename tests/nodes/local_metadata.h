@@ -22,7 +22,8 @@ namespace dogfs::nodes::testing {
 
 struct MetadataModel {
   MetadataModel(ClusterId cluster, placement::Policy policy, uint64_t block_bytes,
-                uint32_t cell_bytes, uint32_t inline_bytes = 0);
+                uint32_t cell_bytes, uint32_t inline_bytes = 0,
+                uint32_t version = metadata::kLatestClusterVersion);
   metadata::Response apply(metadata::Operation operation);
 
   metadata::StateMachine machine;

@@ -32,6 +32,8 @@ inline constexpr std::string_view kEmptyEtag = "d41d8cd98f00b204e9800998ecf8427e
 // Of the directories of multipart uploads, beside kUploadLabel.
 inline constexpr std::string_view kKeyLabel = "s3.key";
 inline constexpr std::string_view kChecksumKindLabel = "s3.checksum";  // "SHA256 COMPOSITE"
+// Below kObjectRowsVersion: "NAME VERSION", the file that is about to become the object.
+inline constexpr std::string_view kJoinedLabel = "s3.joined";
 
 // Of buckets.
 inline constexpr std::string_view kVersioningLabel = "s3.versioning";  // "Enabled", "Suspended"

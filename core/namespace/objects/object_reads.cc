@@ -19,7 +19,8 @@ bool is_checksum(const Label& label) {
 }
 
 bool is_listed_label(const Label& label) {
-  const bool xattr = label.name == kAclLabel || label.name == kChecksumKindLabel;
+  const bool xattr =
+      label.name == kAclLabel || label.name == kChecksumKindLabel || label.name == kJoinedLabel;
   if (label.kind == LabelKind::kXattr) return xattr;
   return is_checksum(label) || label.name == "x-amz-storage-class";
 }

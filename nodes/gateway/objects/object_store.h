@@ -211,6 +211,7 @@ class ObjectStore {
   Task<Copied> share_or_rewrite(CopyAttempt& copy);
   Task<Copied> rewrite(CopyAttempt& copy);
   Task<s3::Result<>> add_digests(CopyAttempt& copy);
+  Task<s3::Result<bool>> remove_if_completed(ObjectRequest& request, metadata::BegunUpload upload);
   Task<s3::Result<ChangedVersion>> find_completed(ObjectRequest& request, std::string upload,
                                                   std::string etag);
 

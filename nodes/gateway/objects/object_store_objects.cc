@@ -76,8 +76,17 @@ Task<s3::Result<metadata::KeyListing>> ObjectStore::list(ObjectRequest& request,
 Task<s3::Result<metadata::KeyListing>> ObjectStore::list_uploads(ObjectRequest& request,
                                                                  metadata::KeyRange range) {
   range = within_bounds(std::move(range));
-  co_return co_await ask<metadata::KeyListing>(
-      request, [&] { return metadata::UploadsQuery{bucket_name_of(request), range}; });
+  for (;;) {
+    CO_TRY(page, co_await ask<metadata::KeyListing>(request, [&] {
+             return metadata::UploadsQuery{bucket_name_of(request), range};
+           }));
+    bool outdated = false;
+    for (const metadata::BegunUpload& upload : page.uploads) {
+      CO_TRY(completed, co_await remove_if_completed(request, upload));
+      outdated = outdated || completed;
+    }
+    if (!outdated) co_return std::move(page);
+  }
 }
 
 Task<s3::Result<ChangedVersion>> ObjectStore::remove(ObjectRequest& request, ObjectDeletion how) {

@@ -7,6 +7,7 @@
 #include "nodes/gateway/objects/attempts.h"
 #include "nodes/gateway/objects/completion.h"
 #include "nodes/gateway/objects/object_encryption.h"
+#include "nodes/gateway/objects/old_cluster.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -84,6 +85,12 @@ Task<s3::Result<std::string>> ObjectStore::begin_upload(ObjectRequest& request, 
   }
 }
 
+Task<s3::Result<bool>> ObjectStore::remove_if_completed(ObjectRequest& request,
+                                                        metadata::BegunUpload upload) {
+  OldCluster old(env_, client_, request.bucket);
+  co_return translate(co_await old.remove_if_completed(std::move(upload)));
+}
+
 Task<s3::Result<metadata::PartListing>> ObjectStore::list_parts(ObjectRequest& request,
                                                                 std::string upload, uint32_t after,
                                                                 uint32_t limit) {
@@ -91,6 +98,8 @@ Task<s3::Result<metadata::PartListing>> ObjectStore::list_parts(ObjectRequest& r
   CO_TRY(page, co_await ask<metadata::PartListing>(request, [&] {
            return metadata::PartsQuery{object_name_of(request), bounded_id(upload), after, limit};
          }));
+  CO_TRY(completed, co_await remove_if_completed(request, page.upload));
+  if (completed) co_return std::unexpected(refusal_of(metadata::ObjectOutcome::kNoSuchUpload));
   CO_TRY_VOID(check_offered_key(page.upload, request.encryption, false));
   for (metadata::UploadedPart& part : page.parts) open_checksums(part.labels, request.encryption);
   co_return std::move(page);
@@ -113,14 +122,9 @@ Task<s3::Result<ChangedVersion>> ObjectStore::put_part(ObjectRequest& request, s
   // Only blocks can be joined without moving bytes.
   transfer.in_blocks = true;
   transfer.pack = false;
-  auto stored =
-      co_await store(request, body, {.name = {}, .upload = bounded_id(upload), .part = number},
-                     {.transfer = std::move(transfer)}, std::move(fixed));
-  // The upload may have ended before its bucket began to block customer keys.
-  if (!stored && stored.error().code == s3::ErrorCode::kAccessDenied &&
-      !choose_encryption(*request.bucket, request.encryption))
-    CO_TRY_VOID(co_await list_parts(request, std::move(upload), 0, 0));
-  co_return stored;
+  co_return co_await store(request, body,
+                           {.name = {}, .upload = bounded_id(upload), .part = number},
+                           {.transfer = std::move(transfer)}, std::move(fixed));
 }
 
 // A client that has lost the answer asks again.
@@ -185,6 +189,12 @@ Task<s3::Result<ChangedVersion>> ObjectStore::complete_upload(ObjectRequest& req
 
 Task<s3::Result<>> ObjectStore::abort_upload(ObjectRequest& request, std::string upload) {
   CO_TRY_VOID(co_await admit_labels(request, {}));
+  if (OldCluster::has_begun(upload)) {
+    ObjectRequest lookup{request.bucket_name, request.key};
+    const auto found = co_await list_parts(lookup, upload, 0, 0);
+    // Otherwise the abort itself says so, by the newest decision.
+    if (!found && found.error().code != s3::ErrorCode::kNoSuchUpload) CO_TRY_VOID(found);
+  }
   CO_TRY_VOID(co_await perform(request, [&] {
     return metadata::AbortMultipart{object_name_of(request), bounded_id(upload)};
   }));

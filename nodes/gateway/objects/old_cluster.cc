@@ -30,6 +30,11 @@ bool conditions_hold(const metadata::ObjectConditions& conditions, const ObjectV
 
 std::string parent_of(const std::string& path) { return path.substr(0, path.rfind('/')); }
 
+Result<void> rewind(ObjectBody& body) {
+  if (body.rewind()) return {};
+  return fail(Code::kUnavailable, "the bucket was changed meanwhile; send the object again");
+}
+
 metadata::SetAttributes make_implied(std::string directory) {
   return {.path = std::move(directory),
           .labels = {{metadata::LabelKind::kXattr, std::string(metadata::kImpliedLabel), ""}}};
@@ -125,8 +130,12 @@ OldCluster::Changed OldCluster::place(metadata::ObjectWrite object, Write write,
     if (done) break;
     const Error& error = done.error();
     const bool conditional = write.condition == PublishCondition::kIfVersion;
-    if (conditional && (error.is(Code::kPrecondition) || error.is(Code::kNotFound)))
-      co_return ObjectChanged{Outcome::kConditionFailed};
+    if (conditional && (error.is(Code::kPrecondition) || error.is(Code::kNotFound))) {
+      // The condition on the ETag may still hold, as when the cluster was upgraded meanwhile.
+      Write again;
+      CO_TRY(outcome, co_await prepare(object, again));
+      co_return ObjectChanged{outcome == Outcome::kDone ? Outcome::kStale : outcome};
+    }
     const bool passing =
         error.is(Code::kNotFound) || error.is(Code::kPrecondition) || error.is(Code::kExists);
     if (!passing || placings == kPlacingsMax) co_return fail(error);
@@ -162,8 +171,7 @@ Task<> OldCluster::prune(std::string path) {
 
 OldCluster::Placed OldCluster::put_at(Write at, ObjectBody& body, PutOptions options,
                                       PutResult& out) {
-  if (!body.rewind())
-    co_return fail(Code::kUnavailable, "the bucket was changed meanwhile; send the object again");
+  CO_TRY_VOID(rewind(body));
   options.overwrite = at.condition != PublishCondition::kIfAbsent;
   if (at.condition == PublishCondition::kIfVersion) options.version = at.replaced;
   options.keep = at.keep;
@@ -196,6 +204,7 @@ Task<Result<PutResult>> OldCluster::put(ObjectBody& body, PutOptions options) {
   PutResult out;
   const auto attempt = [&](Write at) { return put_at(std::move(at), body, options, out); };
   CO_TRY(changed, co_await place(object, write, attempt));
+  if (changed.outcome == Outcome::kStale) CO_TRY_VOID(rewind(body));
   out.object = std::move(changed);
   co_return out;
 }

@@ -24,6 +24,12 @@ class OldCluster {
   // As Client::put() with PutOptions::object, but a refusal is in the result.
   Task<Result<PutResult>> put(ObjectBody& body, PutOptions options);
 
+  // Whether an upload has the id of such a cluster.
+  static bool has_begun(std::string_view upload);
+  // Takes the last step of a completion that was cut off, also after the upgrade. False: the upload
+  // has not become an object.
+  Task<Result<bool>> remove_if_completed(metadata::BegunUpload upload);
+
  private:
   using Changed = Task<Result<metadata::ObjectChanged>>;
   using Outcome = metadata::ObjectOutcome;
@@ -64,6 +70,8 @@ class OldCluster {
   Changed delete_version(metadata::DeleteObject operation, metadata::ObjectVersion version);
   Task<Result<void>> uncover(std::string key);
   Task<Result<void>> join(metadata::CompleteMultipart operation, std::string directory);
+  Task<Result<std::string>> stage(std::string directory, std::string part,
+                                  metadata::InodeAttributes attributes);
   Task<Result<void>> relabel(std::string path, metadata::Labels old,
                              std::vector<metadata::LabelChange> changes, bool replace_tags,
                              std::optional<metadata::FileVersion> version = {});

@@ -142,6 +142,29 @@ Task<> OldCluster::remove_upload(std::string upload) {
       co_await client_.remove(fmt::format("{}/{}", path_, metadata::kUploads), false, true);
 }
 
+// The cluster's own ids begin with its incarnation, which is never 0.
+bool OldCluster::has_begun(std::string_view upload) { return upload.starts_with("0000"); }
+
+// The joined part has moved to its key. A locked object is a copy, and its version stays for long.
+Task<Result<bool>> OldCluster::remove_if_completed(metadata::BegunUpload upload) {
+  const auto joined =
+      find_label(upload.labels, metadata::LabelKind::kXattr, metadata::kJoinedLabel);
+  const size_t space = joined ? joined->find(' ') : std::string::npos;
+  if (space == std::string::npos) co_return false;
+  const std::string directory = upload_path(upload.id);
+  const auto part = co_await client_.attributes(directory + '/' + joined->substr(0, space));
+  if (!part && !part.error().is(Code::kNotFound)) co_return fail(part.error());
+  if (part) {
+    CO_TRY(found, co_await find({{bucket_->name}, upload.key, joined->substr(space + 1)}));
+    if (!found.object || find_label(found.object->labels, metadata::LabelKind::kXattr,
+                                    metadata::kUploadLabel) != upload.id)
+      co_return false;
+  }
+  const auto removed = co_await client_.remove(directory, true, true);
+  if (!removed && !removed.error().is(Code::kNotFound)) co_return fail(removed.error());
+  co_return true;
+}
+
 OldCluster::Changed OldCluster::apply(metadata::AbortMultipart operation) {
   CO_TRY(upload, co_await find_upload(operation.name, operation.upload));
   if (upload.outcome != Outcome::kDone) co_return metadata::ObjectChanged{upload.outcome};
@@ -190,6 +213,22 @@ Task<Result<void>> OldCluster::join(metadata::CompleteMultipart operation, std::
   co_return Result<void>();
 }
 
+// Gives the name of the file that is to become the object. Where possible that is a copy, so that
+// the part keeps its own ETag if the completion is cut off.
+Task<Result<std::string>> OldCluster::stage(std::string directory, std::string part,
+                                            metadata::InodeAttributes attributes) {
+  if (std::ranges::any_of(attributes.labels, metadata::is_lock_label)) co_return part;
+  std::string name = "object";
+  const auto copied =
+      co_await client_.copy(metadata::Copy{.from = directory + '/' + part,
+                                           .to = directory + '/' + name,
+                                           .condition = metadata::PublishCondition::kOverwrite,
+                                           .attributes = std::move(attributes)});
+  if (copied) co_return name;
+  if (copied.error().is(Code::kTooLarge) || copied.error().is(Code::kNoSpace)) co_return part;
+  co_return fail(copied.error());
+}
+
 // A part that is locked before its move could not be aborted if the move is refused.
 OldCluster::Placed OldCluster::move_to(Write at, std::string first,
                                        metadata::InodeAttributes attributes) {
@@ -212,8 +251,13 @@ OldCluster::Changed OldCluster::apply(metadata::CompleteMultipart operation) {
   if (outcome != Outcome::kDone) co_return metadata::ObjectChanged{outcome};
   const std::string directory = upload_path(operation.to.upload);
   CO_TRY_VOID(co_await join(operation, directory));
-  const std::string first = directory + '/' + metadata::part_name(operation.parts[0].number);
   const metadata::InodeAttributes attributes{.labels = labels_of_version(operation.labels, write)};
+  CO_TRY(name,
+         co_await stage(directory, metadata::part_name(operation.parts[0].number), attributes));
+  const metadata::LabelChange joined{
+      metadata::LabelKind::kXattr, std::string(metadata::kJoinedLabel), name + ' ' + write.version};
+  CO_TRY_VOID(co_await relabel(directory, {}, {joined}, false));
+  const std::string first = directory + '/' + name;
   const auto attempt = [&](Write at) { return move_to(std::move(at), first, attributes); };
   CO_TRY(changed, co_await place(operation.to, write, attempt));
   if (changed.outcome == Outcome::kDone) co_await remove_upload(operation.to.upload);

@@ -62,11 +62,11 @@ s3::Result<uint32_t> part_number(const S3Call& call) {
 // The later steps of an upload are judged with the ACL, the tags, the lock and the encryption that
 // it was begun with, so a policy that demands these allows them. A caller who is denied learns
 // nothing of the lookup.
-Task<s3::Result<metadata::BegunUpload>> admit_upload(S3Call& call) {
+Task<s3::Result<metadata::BegunUpload>> admit_upload(S3Call& call, ObjectRequest& lookup) {
   CO_TRY(id, upload_id(call));
-  ObjectRequest lookup{call.bucket_name(), call.key()};
   auto found = co_await call.objects.list_parts(lookup, id, 0, 0);
   if (found) {
+    lookup.upload = found->upload;
     call.labels = found->upload.labels;
     take_first_headers(call, call.labels);
   } else if (const auto object = co_await call.objects.find(lookup)) {
@@ -77,6 +77,23 @@ Task<s3::Result<metadata::BegunUpload>> admit_upload(S3Call& call) {
   CO_TRY_VOID(co_await call.objects.admit(call.request));
   CO_TRY_VOID(found);
   co_return std::move(found->upload);
+}
+
+// Performs a step that calls admit_upload(). If the upload ended before the settings that deny the
+// step came, no moment had both: then the step is judged as one without an upload.
+Task<Done> with_upload(S3Call& call, Task<Done> (*step)(S3Call&, ObjectRequest&)) {
+  http::Headers headers = call.headers;
+  ObjectRequest lookup{call.bucket_name(), call.key()};
+  Done done = co_await step(call, lookup);
+  if (done || done.error().code != ErrorCode::kAccessDenied || !lookup.upload ||
+      !call.request.bucket || call.request.bucket->info.stamp == lookup.bucket->info.stamp)
+    co_return done;
+  const auto found = co_await call.objects.list_parts(lookup, lookup.upload->id, 0, 0);
+  if (found) co_return done;
+  call.headers = std::move(headers);
+  call.labels.clear();
+  CO_TRY_VOID(co_await call.objects.admit_afresh(call.request));
+  co_return std::unexpected(found.error());
 }
 
 // The rights of the call are checked with the fact of who began the upload.
@@ -180,6 +197,55 @@ s3::Result<Completion> completion_in_headers(const S3Call& call) {
   return out;
 }
 
+Task<Done> store_sent_part(S3Call& call, ObjectRequest& lookup) {
+  CO_TRY_VOID(part_number(call));
+  CO_TRY(upload, co_await admit_upload(call, lookup));
+  CO_TRY(expected, expected_bytes(call));
+  CO_TRY(part, co_await store_part(call, upload, call.exchange, std::move(expected)));
+  call.add_header("etag", quoted_etag(part.etag));
+  if (part.checksum)
+    call.add_header(s3::checksum_header(part.checksum->first), part.checksum->second);
+  co_return co_await call.answer(200);
+}
+
+Task<Done> store_copied_part(S3Call& call, ObjectRequest& lookup) {
+  CO_TRY_VOID(part_number(call));
+  CO_TRY(upload, co_await admit_upload(call, lookup));
+  CO_TRY(source, co_await find_copy_source(call));
+  CO_TRY(range, copied_range(call, source.object.length));
+  CO_TRY_VOID(co_await call.reserve(std::min(6 * range.length, kUploadMemory + kDownloadMemory)));
+  FileSource bytes(call.client, source.object.file, range.offset, range.length,
+                   source.request.encryption.customer_key);
+  ObjectBody::Expected expected;
+  expected.length = range.length;
+  CO_TRY(part, co_await store_part(call, upload, bytes, std::move(expected)));
+  add_source_version_header(call, source);
+  s3::XmlWriter xml("CopyPartResult");
+  xml.text("LastModified", xml_time(part.modified)).text("ETag", quoted_etag(part.etag));
+  write_checksum(xml, part.checksum);
+  co_return co_await call.answer(std::move(xml));
+}
+
+Task<Done> join_parts(S3Call& call, ObjectRequest& lookup) {
+  constexpr uint64_t kPartMemory = 600;  // see ObjectStore::complete_upload()
+  CO_TRY(id, upload_id(call));
+  // A repeated completion finds no upload, and still succeeds.
+  const auto upload = co_await admit_upload(call, lookup);
+  if (!upload && upload.error().code != ErrorCode::kNoSuchUpload) CO_TRY_VOID(upload);
+  CO_TRY(completion, completion_in_headers(call));
+  // The store reads all parts of the upload, however few the document names.
+  CO_TRY(body, co_await read_document(call, s3::kXmlBytesMax, kPartMemory * limits::kPartsMax));
+  CO_TRY(parts, s3::read_completion(body));
+  completion.parts = std::move(parts);
+  CO_TRY(object, co_await call.objects.complete_upload(call.request, id, std::move(completion)));
+  add_new_object_headers(call, object);
+  s3::XmlWriter xml("CompleteMultipartUploadResult");
+  xml.text("Location", object_url(call)).text("Bucket", call.bucket_name());
+  xml.text("Key", s3::xml_text(call.key())).text("ETag", quoted_etag(object.etag));
+  write_typed_checksum(xml, object.checksum);
+  co_return co_await call.answer(std::move(xml));
+}
+
 }  // namespace
 
 Task<Done> create_upload(S3Call& call) {
@@ -198,34 +264,9 @@ Task<Done> create_upload(S3Call& call) {
   co_return co_await call.answer(std::move(xml));
 }
 
-Task<Done> upload_part(S3Call& call) {
-  CO_TRY_VOID(part_number(call));
-  CO_TRY(upload, co_await admit_upload(call));
-  CO_TRY(expected, expected_bytes(call));
-  CO_TRY(part, co_await store_part(call, upload, call.exchange, std::move(expected)));
-  call.add_header("etag", quoted_etag(part.etag));
-  if (part.checksum)
-    call.add_header(s3::checksum_header(part.checksum->first), part.checksum->second);
-  co_return co_await call.answer(200);
-}
+Task<Done> upload_part(S3Call& call) { return with_upload(call, store_sent_part); }
 
-Task<Done> copy_part(S3Call& call) {
-  CO_TRY_VOID(part_number(call));
-  CO_TRY(upload, co_await admit_upload(call));
-  CO_TRY(source, co_await find_copy_source(call));
-  CO_TRY(range, copied_range(call, source.object.length));
-  CO_TRY_VOID(co_await call.reserve(std::min(6 * range.length, kUploadMemory + kDownloadMemory)));
-  FileSource bytes(call.client, source.object.file, range.offset, range.length,
-                   source.request.encryption.customer_key);
-  ObjectBody::Expected expected;
-  expected.length = range.length;
-  CO_TRY(part, co_await store_part(call, upload, bytes, std::move(expected)));
-  add_source_version_header(call, source);
-  s3::XmlWriter xml("CopyPartResult");
-  xml.text("LastModified", xml_time(part.modified)).text("ETag", quoted_etag(part.etag));
-  write_checksum(xml, part.checksum);
-  co_return co_await call.answer(std::move(xml));
-}
+Task<Done> copy_part(S3Call& call) { return with_upload(call, store_copied_part); }
 
 Task<Done> list_parts(S3Call& call) {
   CO_TRY(id, upload_id(call));
@@ -252,25 +293,7 @@ Task<Done> list_parts(S3Call& call) {
   co_return co_await call.answer(std::move(xml));
 }
 
-Task<Done> complete_upload(S3Call& call) {
-  constexpr uint64_t kPartMemory = 600;  // see ObjectStore::complete_upload()
-  CO_TRY(id, upload_id(call));
-  // A repeated completion finds no upload, and still succeeds.
-  const auto upload = co_await admit_upload(call);
-  if (!upload && upload.error().code != ErrorCode::kNoSuchUpload) CO_TRY_VOID(upload);
-  CO_TRY(completion, completion_in_headers(call));
-  // The store reads all parts of the upload, however few the document names.
-  CO_TRY(body, co_await read_document(call, s3::kXmlBytesMax, kPartMemory * limits::kPartsMax));
-  CO_TRY(parts, s3::read_completion(body));
-  completion.parts = std::move(parts);
-  CO_TRY(object, co_await call.objects.complete_upload(call.request, id, std::move(completion)));
-  add_new_object_headers(call, object);
-  s3::XmlWriter xml("CompleteMultipartUploadResult");
-  xml.text("Location", object_url(call)).text("Bucket", call.bucket_name());
-  xml.text("Key", s3::xml_text(call.key())).text("ETag", quoted_etag(object.etag));
-  write_typed_checksum(xml, object.checksum);
-  co_return co_await call.answer(std::move(xml));
-}
+Task<Done> complete_upload(S3Call& call) { return with_upload(call, join_parts); }
 
 Task<Done> abort_upload(S3Call& call) {
   CO_TRY(id, upload_id(call));

@@ -5,6 +5,7 @@
 #include <functional>
 #include <string>
 
+#include "core/namespace/cluster_version.h"
 #include "nodes/gateway/gateway.h"
 #include "sim/check/s3/bucket_oracle.h"
 #include "sim/run/objects/drawn_settings.h"
@@ -18,11 +19,19 @@ class ModelStage {
  public:
   using Script = std::function<Task<>(Env&, sim::ObjectClient&)>;
 
-  ModelStage(uint64_t seed, bool lifecycles)
+  ModelStage(uint64_t seed, bool lifecycles, uint32_t version = metadata::kLatestClusterVersion)
       : site(sim::draw_site(Random(seed).fork("site"))),
         bucket(0, Random(seed).fork("bucket"),
-               {.keys = 6, .size_max = 4 << 10, .trash = site.trash, .lifecycles = lifecycles}),
-        cluster({.chunks = 3, .policy = "rs-2-1", .inline_bytes = 512, .pack = seed % 2 == 0}),
+               {.keys = 6,
+                .size_max = 4 << 10,
+                .trash = site.trash,
+                .lifecycles = lifecycles,
+                .old_cluster = version < metadata::kObjectRowsVersion}),
+        cluster({.chunks = 3,
+                 .policy = "rs-2-1",
+                 .inline_bytes = 512,
+                 .pack = seed % 2 == 0,
+                 .version = version}),
         gateway(cluster.world.add_host("gateway", {})),
         day_(lifecycles ? to_ms(site.day) / 1000 : s3::kDaySeconds) {
     cluster.metadata.tells_time = true;

@@ -83,6 +83,20 @@ Task<> cut_each_kind(Env& env, sim::ObjectClient& objects, ModelStage& stage, Ra
   }
 }
 
+Task<> cut_completions(Env& env, sim::ObjectClient& objects, ModelStage& stage, Random random,
+                       std::set<Verb>& cut) {
+  for (int i = 0; i < 100; ++i) {
+    sim::Step step = stage.bucket.source.next(Random(random.next()), stage.cluster.world.now());
+    step.pause = {};
+    // Any cut write can leave a second null version there (core/namespace/objects/README.md).
+    if (step.requests.front().versioning == sim::model::Versioning::kSuspended) continue;
+    if (step.requests.front().verb == Verb::kComplete)
+      co_await cut_everywhere(env, objects, stage, step, cut);
+    else
+      co_await objects.perform(stage.bucket, step);
+  }
+}
+
 }  // namespace
 
 TEST_CASE("without faults every answer of S3, REST and native commands is the model's") {
@@ -118,6 +132,19 @@ TEST_CASE("a gateway that dies at any metadata call leaves the state before or a
     }));
     CHECK(stage.disagreement() == "");
   }
+}
+
+TEST_CASE("before the upgrade, too, a completion that is cut leaves the upload or the object") {
+  std::set<Verb> cut;
+  for (uint64_t seed = 1; seed <= 16; ++seed) {
+    CAPTURE(seed);
+    ModelStage stage(seed, false, metadata::kObjectRowsVersion - 1);
+    REQUIRE(stage.run([&](Env& env, sim::ObjectClient& objects) {
+      return cut_completions(env, objects, stage, Random(seed), cut);
+    }));
+    CHECK(stage.disagreement() == "");
+  }
+  CHECK(cut.contains(Verb::kComplete));
 }
 
 }  // namespace dogfs::nodes::testing
