@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/mutation.h"
 #include "core/env/nursery.h"
 #include "core/namespace/groups/execution.h"
 #include "core/namespace/groups/packing.h"
@@ -102,7 +103,7 @@ Task<> Decider::run(Nursery& children) {
 Task<Result<bool>> Decider::lock_all(Running& running, Plan& plan) {
   // The id has the present term, so only its leader may use it. A deposed leader that tried again
   // would lock and unlock under the id of one of its successor's transactions.
-  if (!group_.leads(running.transaction.id.term)) co_return fail(deposed());
+  if (!group_.leads(running.transaction.id.term) && !MUTANT("M322")) co_return fail(deposed());
   std::vector<Want> wants = plan.wants;
   std::optional<Instant> patience;
   for (int round = 0; round < kRoundsMax; ++round) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/mutation.h"
 #include "core/env/nursery.h"
 #include "core/proto/metadata.pb.h"
 #include "core/proto/namespace_codec.h"
@@ -82,7 +83,7 @@ void GroupServers::rest_or_wake(const proto::GroupStatus& status) {
   const NodeId self = host.core().self().node;
   // The last status of a group without a leader may be older than a move to this server.
   const bool may_be_needed =
-      !status.available() &&
+      !status.available() && !MUTANT("M323") &&
       std::ranges::count(host.core().configuration().members(), self, &raft::Member::node) > 0;
   if (may_be_needed ||
       std::ranges::count(status.members(), self.value, &proto::GroupMember::node) > 0)

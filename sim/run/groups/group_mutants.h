@@ -57,6 +57,16 @@ inline std::vector<Mutant> group_mutants() {
        {Oracle::kInvariants},
        "transactions_decided",
        true},
+      {"M322",
+       "a deposed leader tries a transaction again, under an id of its successor",
+       {Oracle::kInvariants, Oracle::kS3Model},
+       "transactions_decided",
+       true},
+      {"M323",
+       "a server puts a group to rest that has moved there, and whose leader has died",
+       {Oracle::kLiveness},
+       "group_splits",
+       true},
   };
 }
 
