@@ -46,7 +46,7 @@ class ShardVerdicts {
   // Those not yet recorded, the oldest first; at most kVerdictsPerEntry. A verdict on a file that
   // was replaced since is withdrawn, and the new file is judged. Call once for each heartbeat.
   std::vector<metadata::ShardVerdict> pending();
-  // Whether a file was replaced that one of the oldest `count` verdicts is about.
+  // Whether any of the oldest `count` verdicts is about a file that was replaced since.
   bool any_outdated(size_t count) const;
   // Shards that are doubted, or whose verdict is not recorded yet.
   size_t unsettled() const { return doubted_.size() + verdicts_.size(); }

@@ -192,7 +192,7 @@ Task<s3::Result<>> ObjectStore::abort_upload(ObjectRequest& request, std::string
   if (OldCluster::has_begun(upload)) {
     ObjectRequest lookup{request.bucket_name, request.key};
     const auto found = co_await list_parts(lookup, upload, 0, 0);
-    // Otherwise the abort itself says so, by the newest decision.
+    // The lookup removes an upload that was completed. The abort reports a missing upload.
     if (!found && found.error().code != s3::ErrorCode::kNoSuchUpload) CO_TRY_VOID(found);
   }
   CO_TRY_VOID(co_await perform(request, [&] {

@@ -24,7 +24,7 @@ class OldCluster {
   // As Client::put() with PutOptions::object, but a refusal is in the result.
   Task<Result<PutResult>> put(ObjectBody& body, PutOptions options);
 
-  // Whether an upload has the id of such a cluster.
+  // Whether the id is that of an upload which began below cluster version 11.
   static bool has_begun(std::string_view upload);
   // Takes the last step of a completion that was cut off, also after the upgrade. False: the upload
   // has not become an object.
