@@ -1,5 +1,6 @@
 // Local copies of private and read-only directories, made by a user whom modes bind.
 
+#include <algorithm>
 #include <csignal>
 #include <filesystem>
 #include <memory>
