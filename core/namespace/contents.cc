@@ -162,7 +162,8 @@ Result<> check_quota_of_join(const Tables& tables, const Found& target,
   return check_quota_of_moves(tables, moves, target.place.parent(), {});
 }
 
-// A copy has the attributes of its source, but for its lock and, in another bucket, its ACL.
+// A copy has the attributes of its source, but for its lock, the id of its upload and, in another
+// bucket, its ACL.
 InodeAttributes attributes_of_copy(const Tables& tables, const Copy& operation, FileRow source) {
   if (operation.attributes) return *operation.attributes;
   if (tables.keeps_objects()) {

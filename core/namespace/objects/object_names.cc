@@ -103,7 +103,9 @@ bool drop_foreign_acl(std::string_view from, std::string_view to, FileRow& row) 
 
 // Below kObjectRowsVersion a completion is itself a move out of the upload's directory.
 bool forget_upload(std::string_view from, FileRow& row) {
-  if (!has_label(row.attributes.labels, kUploadLabel) || from.contains(kUploads)) return false;
+  if (!has_label(row.attributes.labels, kUploadLabel)) return false;
+  const auto names = parse_path(from);
+  if (names && names->size() > 1 && (*names)[1] == kUploads) return false;
   erase_label(row.attributes.labels, LabelKind::kXattr, kUploadLabel);
   return true;
 }

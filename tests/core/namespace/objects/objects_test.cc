@@ -233,6 +233,19 @@ TEST_CASE("only the version that a completion made has the id of its upload") {
   }
 }
 
+TEST_CASE("a move takes the id of an upload from a key that only names the uploads' directory") {
+  ObjectFixture fs("");
+  const std::string key = fmt::format("old-{}", kUploads);
+  const std::string upload = fs.begin_multipart(key);
+  fs.change(CompleteMultipart{{.name = ObjectFixture::name(key), .upload = upload},
+                              {fs.put_part(key, upload, 1, 500)},
+                              {{LabelKind::kXattr, std::string(kUploadLabel), upload}},
+                              500});
+  REQUIRE(has_label(fs.find(key).value().labels, kUploadLabel));
+  REQUIRE(fs.move("/b/" + key, "/b/moved"));
+  CHECK_FALSE(has_label(fs.find("moved").value().labels, kUploadLabel));
+}
+
 TEST_CASE("the removal of a directory can spare an object that came for its slash") {
   ObjectFixture fs("Enabled");
   const Remove bare{.path = "/b/d", .forever = true, .version = FileVersion()};
