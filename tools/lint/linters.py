@@ -8,9 +8,9 @@ ruff and mypy come from PyPI, into build/linters. clang-tidy skips a file that p
 neither it nor what it includes of this project has changed since.
 """
 
+import collections
 import concurrent.futures
 import hashlib
-import itertools
 import json
 import os
 import pathlib
@@ -21,12 +21,14 @@ import tempfile
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 FIRST_RELEASE = ROOT / "tools/lint/first_release.txt"
+COMPILED_ALONE = ROOT / "tools/cmake/compiled_alone.cmake"
 PYTHON_TOOLS = ROOT / "build/linters"
 PASSED = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache",
                       "dogfs/clang-tidy.json")
 # Newer than the compiler: earlier versions spend most of their time on system headers.
 TIDY = "clang-tidy-22"
-TOGETHER = 32  # files
+TOGETHER = 100  # files at most
+OWN_GROUP = 40  # files from which a folder such as core/namespace is read apart from its siblings
 INCLUDED = (ROOT, ROOT / "tools/client", ROOT / "tools/harness")
 COMPILER = ["-std=c++2b", "-DBOOST_ASIO_SEPARATE_COMPILATION", "-DBOOST_ASIO_NO_DEPRECATED",
             "-DFMT_SHARED", "-DSPDLOG_COMPILED_LIB", "-DSPDLOG_FMT_EXTERNAL", "-DSPDLOG_SHARED_LIB",
@@ -150,8 +152,28 @@ def tidy_together(files: list[pathlib.Path], generated: pathlib.Path) -> dict[pa
     if not output:
         return dict.fromkeys(files, "")
     apart = blamed(files, output)
+    print(f"clang-tidy: reading {len(files)} files again, {apart[0].relative_to(ROOT)} apart",
+          flush=True)
     rest = [file for file in files if file not in apart]
     return tidy_together(rest, generated) | tidy_together(apart, generated)
+
+
+def groups_of(files: list[pathlib.Path]) -> list[list[pathlib.Path]]:
+    """Files that include much the same headers, the largest group first. A group that fails is
+    read again, so files that are known to collide are read alone from the start."""
+    listed = COMPILED_ALONE.read_text().partition("set(DOGFS_ALONE")[2].split()
+    alone = [file for file in files
+             if str(file.relative_to(ROOT)) in listed or b"\nint main(" in file.read_bytes()]
+    # Tests come last, because doctest displaces the CHECK that other files use.
+    others = sorted(set(files) - set(alone), key=lambda file: (file.match("*_test.cc"), file))
+    folders = {file: file.relative_to(ROOT).parts[:2] for file in others}
+    sizes = collections.Counter(folders.values())
+    alike = collections.defaultdict(list)
+    for file, folder in folders.items():
+        alike[folder if sizes[folder] >= OWN_GROUP else folder[:1]].append(file)
+    groups = [group[at:at + TOGETHER] for group in alike.values()
+              for at in range(0, len(group), TOGETHER)]
+    return sorted(groups, key=len, reverse=True) + [[file] for file in alone]
 
 
 def run_tidy(files: list[pathlib.Path]) -> bool:
@@ -171,11 +193,7 @@ def run_tidy(files: list[pathlib.Path]) -> bool:
         return True
     generated = generate_sources()
     good = True
-    groups = []
-    for _, folder in itertools.groupby(sorted(open_files),
-                                       lambda file: file.relative_to(ROOT).parts[0]):
-        waiting = list(folder)
-        groups += [waiting[at:at + TOGETHER] for at in range(0, len(waiting), TOGETHER)]
+    groups = groups_of(sorted(open_files))
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         for findings in pool.map(lambda group: tidy_together(group, generated), groups):
             for file, found in findings.items():
