@@ -11,7 +11,7 @@
 namespace dogfs::nodes {
 namespace {
 
-constexpr std::string_view kStartsFile = "starts";
+constexpr std::string_view kDiskStartsFile = "starts";
 constexpr std::string_view kJoiningFile = "joining";
 constexpr std::string_view kAppendsDirectory = "appends";  // of core/chunk/append_logs.h
 constexpr std::string_view kMagic = "DOGSTART";
@@ -111,9 +111,9 @@ Task<Result<placement::DirectoryStart>> DirectoryStarts::count_disk(size_t disk,
 
 Task<Result<uint64_t>> DirectoryStarts::count(size_t disk, uint64_t above) {
   Disk& on = disks_.env(disk).disk();
-  CO_TRY(before, co_await read_number(on, path_in(disks_.path(disk), kStartsFile)));
+  CO_TRY(before, co_await read_number(on, path_in(disks_.path(disk), kDiskStartsFile)));
   const uint64_t now = std::max(before, above) + 1;
-  CO_TRY_VOID(co_await write_number(on, disks_.path(disk), std::string(kStartsFile), now));
+  CO_TRY_VOID(co_await write_number(on, disks_.path(disk), std::string(kDiskStartsFile), now));
   co_return now;
 }
 

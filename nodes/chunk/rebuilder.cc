@@ -30,7 +30,7 @@ constexpr Duration kStatLimit = 2s;
 constexpr size_t kRebuildBatchBytes = 1 * limits::kMiB;
 constexpr size_t kBatchesAtOnce = 2;  // one is read while the other is decoded and sent
 constexpr size_t kRepairsMax = 64;
-constexpr size_t kTroubleBytesMax = 512;
+constexpr size_t kOwnTroubleBytesMax = 512;
 constexpr size_t kUnsalvageableMax = 1000;  // others are handed out, and found, again
 
 Task<Result<void>> done() { co_return Result<void>(); }
@@ -107,7 +107,7 @@ Task<> Rebuilder::work_off() {
     urgent_under_way_ += urgent;
     const auto done = co_await perform(std::move(task));
     if (!done) parts_.env.log().info("repair of block {}: {}", block, done.error());
-    trouble_ = done ? "" : done.error().message.substr(0, kTroubleBytesMax);
+    trouble_ = done ? "" : done.error().message.substr(0, kOwnTroubleBytesMax);
     under_way_.erase(block);
     last_done_ = parts_.env.now();
     urgent_under_way_ -= urgent;

@@ -8,7 +8,7 @@
 
 namespace dogfs::nodes {
 namespace {
-constexpr Duration kLookEvery = 1s;
+constexpr Duration kLookAtAdmissionEvery = 1s;
 constexpr Duration kAskLimit = 5s;
 constexpr int kLooksApart = 3;  // an election takes less
 
@@ -31,7 +31,7 @@ Admission::Admission(Env& env, RaftServer& raft, const metadata::StateMachine& s
 
 Task<> Admission::run() {
   for (;;) {
-    co_await env_.sleep(kLookEvery);
+    co_await env_.sleep(kLookAtAdmissionEvery);
     look_for_members();
     if (calls_ && is_copy()) co_await ask_for_place();
     if (!raft_.host().started()) continue;

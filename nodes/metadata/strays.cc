@@ -10,7 +10,7 @@ namespace {
 
 // For readers that were told a moment ago that it is there.
 constexpr Duration kGrace = 30s;
-constexpr Duration kLookEvery = 1s;
+constexpr Duration kLookForStraysEvery = 1s;
 // Of one server. What is more the next report names again.
 constexpr size_t kRememberedMax = 100'000;
 
@@ -27,7 +27,7 @@ Task<> Strays::run() {
       nodes.reserve(suspected_.size());
       for (const auto& [node, shards] : suspected_) nodes.push_back(node);
       for (const NodeId node : nodes) co_await order(node);
-      co_await env_.sleep(kLookEvery);
+      co_await env_.sleep(kLookForStraysEvery);
     }
   }
 }

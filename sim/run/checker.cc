@@ -10,7 +10,7 @@
 namespace dogfs::sim {
 namespace {
 
-constexpr Duration kRetryPause = 200ms;
+constexpr Duration kCheckerPause = 200ms;
 // Reads of the healed cluster are tried so often.
 constexpr int kTriesMax = 5;
 
@@ -50,7 +50,7 @@ Task<> Checker::insist(Operation operation, Buffer bytes) {
     const Operation& last = told(number);
     if (is_done(last, doubtful)) co_return;
     doubtful = doubtful || last.outcome == Outcome::kUnknown;
-    co_await env_.sleep(kRetryPause);
+    co_await env_.sleep(kCheckerPause);
   }
 }
 
@@ -134,7 +134,7 @@ Task<size_t> Checker::ask(Act act, std::string path) {
     const Operation& last = told(number);
     const bool passing = last.outcome != Outcome::kDone && last.code != Code::kNotFound;
     if (!passing || tries == kTriesMax) co_return number;
-    co_await env_.sleep(kRetryPause);
+    co_await env_.sleep(kCheckerPause);
   }
 }
 

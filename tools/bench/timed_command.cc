@@ -66,7 +66,7 @@ double microseconds(const timeval& time) {
   return static_cast<double>(time.tv_sec) * 1e6 + static_cast<double>(time.tv_usec);
 }
 
-std::string end_of(const std::filesystem::path& log) {
+std::string end_of_log(const std::filesystem::path& log) {
   std::ifstream in(log, std::ios::binary);
   const std::string text(std::istreambuf_iterator<char>(in), {});
   return text.substr(text.size() - std::min(text.size(), kShownBytes));
@@ -86,7 +86,7 @@ Result<CommandCost> run_timed(const std::vector<std::string>& words,
   if (signals.signal() != 0) return fail(Code::kUnavailable, "interrupted");
   if (status != 0)
     return fail(Code::kIo, "{} {} failed: {}", words[0], words.size() > 1 ? words[1] : "",
-                end_of(log));
+                end_of_log(log));
   return CommandCost{.seconds = taken.count(),
                      .cpu_us = microseconds(used.ru_utime) + microseconds(used.ru_stime)};
 }

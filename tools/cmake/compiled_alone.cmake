@@ -1,62 +1,96 @@
-# Files of a target are compiled several at a time (dogfs_compile_together), these alone: another file
-# of the target has a private name that they have, too, or their headers need the product's CHECK, which
-# doctest displaces (tests/doctest.h); and the one that tests/previous replaces.
-set(DOGFS_ALONE
+# The files of a target are compiled in batches (dogfs_compile_together). Most files here date from
+# the first release, and keep their private names. In a new file, rename what collides.
+
+# These share a batch of their own. Another file of the target has a private name that they have,
+# too, or their headers need the product's CHECK, which doctest displaces (tests/doctest.h).
+set(DOGFS_SECOND_BATCH
   core/chunk/append_file.cc
   core/chunk/store_identity.cc
   core/namespace/appends.cc
   core/namespace/cluster.cc
   core/namespace/import.cc
-  core/namespace/newest_cluster_version.cc
   core/namespace/packs.cc
-  core/namespace/permissions.cc
   core/namespace/queries.cc
   core/namespace/response_coding.cc
-  core/namespace/schema.cc
-  core/namespace/schema_blocks.cc
   core/namespace/tables.cc
+  core/raft/types.cc
   nodes/client/group_admin.cc
-  nodes/metadata/deletion.cc
-  nodes/metadata/expiry.cc
-  nodes/metadata/exports.cc
   nodes/transport/packer.cc
   nodes/transport/shard_sender.cc
   sim/check/command_origin.cc
   sim/check/linearizability.cc
+  sim/check/shard_census.cc
   sim/run/injector.cc
-  tests/conformance/file_system_test.cc
-  tests/conformance/net_test.cc
-  tests/conformance/real_world.cc
-  tests/core/chunk/append_logs_test.cc
-  tests/core/chunk/disks_test.cc
-  tests/core/chunk/store_test.cc
+  tests/conformance/compute_test.cc
+  tests/conformance/parking.cc
+  tests/core/chunk/append_fault_test.cc
+  tests/core/chunk/store_race_test.cc
+  tests/core/namespace/btree_test.cc
+  tests/core/namespace/import_test.cc
+  tests/core/namespace/trash_test.cc
   tests/core/raft/lessons_test.cc
   tests/core/raft/log_test.cc
   tests/core/raft/membership_test.cc
-  tests/core/raft/quorum_test.cc
-  tests/core/raft/record_test.cc
-  tests/nodes/client/files_test.cc
-  tests/nodes/client/inline_test.cc
-  tests/nodes/client/known_blocks_test.cc
-  tests/nodes/client/put_test.cc
+  tests/core/rpc/call_test.cc
+  tests/core/wal/wal_test.cc
+  tests/process/append_test.cc
   tests/replicated_map/real_map.cc
   tests/replicated_map/real_map_test.cc
   tests/sim/check/durability_test.cc
-  tests/sim/check/expiry_test.cc
   tests/sim/check/final_tree_test.cc
   tests/sim/check/forged_history.cc
   tests/sim/check/history_search_test.cc
   tests/sim/check/linearizability_files_test.cc
   tests/sim/check/linearizability_test.cc
   tests/sim/check/raft_persistence_test.cc
-  tests/sim/check/raft_safety_test.cc
+  tests/sim/check/shard_census_test.cc
+  tests/sim/world/world_test.cc
+  tools/bench/etcd_cluster.cc
+  tools/bench/etcd_dialect.cc
+  tools/bench/load.cc
+  tools/bench/meta_bench.cc
   tools/bench/namespace_bench.cc
-  tools/bench/null_log.cc
-  tools/bench/pattern.cc
+  tools/bench/repair_bench.cc
+  tools/bench/small_part.cc
+  tools/dogfs/files/file_commands.cc
   tools/dogfs/files/policy_command.cc
   tools/dogfs/files/read_commands.cc
   tools/dogfs/local_cluster/local_cluster.cc
-  tools/dogfs/local_cluster/port.cc
   tools/dogfs/transfer/continued_put.cc
   tools/dogfs/transfer/local_tree.cc
+)
+
+# These collide in both batches; and tests/previous replaces newest_cluster_version.cc.
+set(DOGFS_ALONE
+  core/namespace/newest_cluster_version.cc
+  core/namespace/permissions.cc
+  core/namespace/schema.cc
+  core/namespace/schema_blocks.cc
+  nodes/metadata/deletion.cc
+  nodes/metadata/expiry.cc
+  nodes/metadata/exports.cc
+  tests/conformance/file_system_test.cc
+  tests/conformance/memory_limit_test.cc
+  tests/conformance/net_test.cc
+  tests/conformance/real_world.cc
+  tests/core/chunk/append_logs_test.cc
+  tests/core/chunk/disks_test.cc
+  tests/core/chunk/store_test.cc
+  tests/core/namespace/attributes_test.cc
+  tests/core/proto/description_test.cc
+  tests/core/proto/namespace_codec_test.cc
+  tests/core/proto/namespace_samples.cc
+  tests/core/proto/schema_fields.cc
+  tests/core/raft/quorum_test.cc
+  tests/core/raft/record_test.cc
+  tests/nodes/client/files_test.cc
+  tests/nodes/client/inline_test.cc
+  tests/nodes/client/known_blocks_test.cc
+  tests/nodes/client/put_test.cc
+  tests/sim/check/expiry_test.cc
+  tests/sim/check/raft_safety_test.cc
+  tools/bench/large_part.cc
+  tools/bench/null_log.cc
+  tools/bench/pattern.cc
+  tools/dogfs/local_cluster/port.cc
 )

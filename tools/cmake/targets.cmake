@@ -1,6 +1,6 @@
 # dogfs_library(name folder LINK ...): all sources of one folder and those below it.
 # A folder that has no sources yet makes an empty library, so that the table above is always whole.
-# The files of a target are compiled some at a time, which takes half the time, and a third for tests.
+# The files of a target are compiled in batches (dogfs_compile_together).
 # They share the precompiled header of a library that they link (DOGFS_PRECOMPILED).
 
 # The sources of a folder and those below it, but for folders that are a library in a row above.
@@ -138,12 +138,26 @@ endfunction()
 
 include(tools/cmake/compiled_alone.cmake)
 
+# Divides the files of a target into even batches of at most DOGFS_BATCH. The compiler spends most of
+# its time on templates that the files have in common, and does that once for each batch.
 function(dogfs_compile_together target)
   if(DOGFS_INCREMENTAL)
     return()
   endif()
-  set_target_properties(${target} PROPERTIES UNITY_BUILD ON)
-  set_source_files_properties(${DOGFS_ALONE} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+  set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
+  set_source_files_properties(${DOGFS_SECOND_BATCH} PROPERTIES UNITY_GROUP second)
+  get_target_property(sources ${target} SOURCES)
+  foreach(file ${DOGFS_SECOND_BATCH} ${DOGFS_ALONE})
+    list(REMOVE_ITEM sources ${PROJECT_SOURCE_DIR}/${file})
+  endforeach()
+  list(LENGTH sources count)
+  math(EXPR batches "(${count} + ${DOGFS_BATCH} - 1) / ${DOGFS_BATCH}")
+  set(index 0)
+  foreach(file ${sources})
+    math(EXPR batch "${index} * ${batches} / ${count}")
+    math(EXPR index "${index} + 1")
+    set_source_files_properties(${file} PROPERTIES UNITY_GROUP ${batch})
+  endforeach()
 endfunction()
 
 function(dogfs_library name folder)

@@ -31,8 +31,8 @@ constexpr Duration kDropLimit = 2s;
 Error closed(std::string_view what) { return {Code::kClosed, std::string(what)}; }
 
 // Absent: the client is gone. `unparsed` begins with the request line if that was not parsed.
-std::optional<http::Refusal> refusal_of(error_code error, const RequestCodec& parser,
-                                        std::string_view unparsed) {
+std::optional<http::Refusal> framing_refusal(error_code error, const RequestCodec& parser,
+                                             std::string_view unparsed) {
   using beast_http::error::end_of_stream, beast_http::error::partial_message;
   if (error.category() != make_error_code(end_of_stream).category() || error == end_of_stream ||
       error == partial_message)
@@ -188,7 +188,7 @@ Task<bool> HttpConnection::read_head() {
   if (!error) co_return true;
   begin_request({.method = parser.head.method, .length = 0});
   const std::string_view unparsed = input_->unparsed().substr(0, bounds_.header_bytes);
-  if (auto refusal = refusal_of(error, parser, unparsed)) co_await refuse(*std::move(refusal));
+  if (auto refusal = framing_refusal(error, parser, unparsed)) co_await refuse(*std::move(refusal));
   co_return false;
 }
 

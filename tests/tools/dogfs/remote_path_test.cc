@@ -10,9 +10,9 @@ namespace dogfs::tool {
 namespace {
 
 // Directories and what they hold; a name with a slash at its end is a directory.
-using Tree = std::map<std::string, std::vector<std::string>>;
+using NamedTree = std::map<std::string, std::vector<std::string>>;
 
-std::vector<std::string> expand(const Tree& tree, std::string_view pattern) {
+std::vector<std::string> expand(const NamedTree& tree, std::string_view pattern) {
   PathExpansion expansion(pattern);
   while (const auto look = expansion.next()) {
     const auto names = [&](const std::string& path) {
@@ -107,11 +107,11 @@ TEST_CASE("a pattern matches whole names") {
 }
 
 TEST_CASE("a pattern in a path finds what is there, sorted") {
-  const Tree tree{{"/", {".trash/", "ada/", "bob/", "notes"}},
-                  {"/ada", {".profile", "notes", "photos/"}},
-                  {"/ada/photos", {"a.jpg", "b.jpg", "c.png"}},
-                  {"/bob", {"photos/"}},
-                  {"/bob/photos", {"a.jpg"}}};
+  const NamedTree tree{{"/", {".trash/", "ada/", "bob/", "notes"}},
+                       {"/ada", {".profile", "notes", "photos/"}},
+                       {"/ada/photos", {"a.jpg", "b.jpg", "c.png"}},
+                       {"/bob", {"photos/"}},
+                       {"/bob/photos", {"a.jpg"}}};
   using Paths = std::vector<std::string>;
   CHECK_EQ(expand(tree, "/*"), Paths{"/ada", "/bob", "/notes"});
   CHECK_EQ(expand(tree, "/*/notes"), Paths{"/ada/notes"});

@@ -9,7 +9,7 @@
 namespace dogfs::tool {
 namespace {
 
-constexpr int64_t kSecond = 1'000'000'000;
+constexpr int64_t kOneSecond = 1'000'000'000;
 
 TreeEntry file(std::string path, uint64_t bytes, int64_t modified = 0) {
   return {.path = std::move(path),
@@ -32,7 +32,7 @@ TEST_CASE("only what differs by size or time is copied, and the rest stays") {
   const Tree from{directory("a"), file("a/same", 5, 7), file("a/size", 5, 7), file("a/time", 5, 7),
                   file("new", 1), directory("nova"),    file("nova/x", 1)};
   const Tree to{directory("a"), file("a/only", 9), file("a/same", 5, 7), file("a/size", 6, 7),
-                file("a/time", 5, 7 + 3 * kSecond)};
+                file("a/time", 5, 7 + 3 * kOneSecond)};
   const SyncPlan plan = plan_sync(from, to, {});
   CHECK_EQ(paths(plan.files), Paths{"a/size", "a/time", "new", "nova/x"});
   CHECK_EQ(paths(plan.directories), Paths{"nova"});
@@ -83,14 +83,14 @@ TEST_CASE("a mode that differs is to be set, where both sides have one") {
 }
 
 TEST_CASE("times are the same when one is the other as a coarser file system keeps it") {
-  const int64_t time = 1'700'000'000 * kSecond + 123'456'789;
+  const int64_t time = 1'700'000'000 * kOneSecond + 123'456'789;
   CHECK(is_same_time({time}, {time}));
   CHECK(is_same_time({time}, {time - 89}));
   CHECK(is_same_time({time - 123'456'789}, {time}));
-  CHECK(is_same_time({-1}, {-kSecond}));
+  CHECK(is_same_time({-1}, {-kOneSecond}));
   CHECK_FALSE(is_same_time({time}, {time + 1}));
-  CHECK_FALSE(is_same_time({time}, {time + kSecond}));
-  CHECK_FALSE(is_same_time({time - 123'456'789}, {time + kSecond}));
+  CHECK_FALSE(is_same_time({time}, {time + kOneSecond}));
+  CHECK_FALSE(is_same_time({time - 123'456'789}, {time + kOneSecond}));
 }
 
 // A few names, so that two trees meet often.
@@ -104,7 +104,7 @@ Tree any_tree() {
     const bool is_directory = *rc::gen::arbitrary<bool>();
     entries.emplace(path, is_directory ? directory(path)
                                        : file(path, *rc::gen::inRange(0, 3),
-                                              *rc::gen::inRange(0, 2) * kSecond));
+                                              *rc::gen::inRange(0, 2) * kOneSecond));
     if (is_directory) directories.push_back(path + "/");
   }
   Tree tree;

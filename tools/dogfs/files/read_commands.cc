@@ -317,23 +317,23 @@ Task<Result<void>> tail(Context context, EndRequest request) {
   co_return Result<void>();
 }
 
-constexpr const char* kPaths = "Files, also as patterns in quotes: '/logs/*.log'";
+constexpr const char* kFilesToRead = "Files, also as patterns in quotes: '/logs/*.log'";
 
 }  // namespace
 
 void add_read_commands(CLI::App& app, Output& output) {
   auto whole = add_client_command(app, output, "cat", "Print files", cat);
-  whole.command.arguments("PATH", whole.request->paths, kPaths)
+  whole.command.arguments("PATH", whole.request->paths, kFilesToRead)
       .size("--offset", whole.request->offset, "First byte, as in 0 or 10MiB")
       .size("--length", whole.request->length, "At most so many bytes");
 
   auto begin = add_client_command(app, output, "head", "Print how files begin", head);
-  begin.command.arguments("PATH", begin.request->paths, kPaths)
+  begin.command.arguments("PATH", begin.request->paths, kFilesToRead)
       .option("-n,--lines", begin.request->lines, "So many lines; else 10; -5: all but the last 5")
       .option("-c,--bytes", begin.request->bytes, "So many bytes instead, as in 100 or 4KiB");
 
   auto end = add_client_command(app, output, "tail", "Print how files end", tail);
-  end.command.arguments("PATH", end.request->paths, kPaths)
+  end.command.arguments("PATH", end.request->paths, kFilesToRead)
       .option("-n,--lines", end.request->lines, "So many lines; else 10; +5: from the fifth on")
       .option("-c,--bytes", end.request->bytes, "So many bytes instead, as in 100 or 4KiB")
       .flag("-f,--follow", end.request->follows, "Print appended bytes until stopped");

@@ -155,7 +155,7 @@ struct Return {
   std::string to;
 };
 
-bool is_below(std::string_view path, std::string_view directory) {
+bool lies_below(std::string_view path, std::string_view directory) {
   return path.starts_with(directory) && path.substr(directory.size()).starts_with('/');
 }
 
@@ -165,7 +165,7 @@ Task<Result<void>> make_parents(nodes::Client& client, Return what,
                                 std::vector<std::string>& made) {
   const Return above{.from = parent_path(what.from), .to = parent_path(what.to)};
   if (co_await client.attributes(above.to)) co_return Result<void>();
-  if (!is_below(above.from, kTrashPath)) {
+  if (!lies_below(above.from, kTrashPath)) {
     CO_TRY(removed, co_await client.attributes(what.from));
     if (!find_label(removed.inode.labels, metadata::LabelKind::kHeader, metadata::kEtagLabel))
       co_return co_await make_directory_like(client, above.to, {});
@@ -254,7 +254,7 @@ class Contents {
     CO_TRY(path, remote_path(typed));
     CO_TRY(to, remote_destination(place, path));
     Return what{.from = path, .to = to};
-    if (!is_below(path, kTrashPath)) {
+    if (!lies_below(path, kTrashPath)) {
       CO_TRY(found, co_await find(path));
       if (found.size() != 1)
         co_return fail(Code::kInvalid, "--to names the place of one path; {} stands for {}", path,
@@ -277,7 +277,7 @@ class Contents {
       if (!entry.attributes.removed) continue;
       if (path == place || path == entry.attributes.removed->path)
         co_return std::vector<Return>{{place, entry.attributes.removed->path}};
-      if (!is_below(path, entry.attributes.removed->path)) continue;
+      if (!lies_below(path, entry.attributes.removed->path)) continue;
       const std::string inside = place + path.substr(entry.attributes.removed->path.size());
       if (co_await context_.client.stat(inside)) co_return std::vector<Return>{{inside, path}};
     }

@@ -53,8 +53,6 @@ struct ServerConfig {
   nodes::ChunkNodeOptions chunk_options(const std::vector<Disk*>& disks) const;
 };
 
-// "debug", "info", "warning" or "error"; kInvalid.
-Result<LogLevel> parse_log_level(std::string_view text);
 // kNotFound, kDenied, or kInvalid naming the file and what is wrong with it; kPrecondition when it
 // was copied from the directory of another server. A key that this kind of server does not read
 // gets a warning.

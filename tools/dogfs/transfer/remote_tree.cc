@@ -15,10 +15,10 @@ namespace {
 
 constexpr size_t kListingsAtOnce = 16;
 
-class Walk {
+class RemoteWalk {
  public:
-  Walk(Env& env, nodes::Client& client, std::string top, Hidden hidden,
-       std::optional<Selection> selection)
+  RemoteWalk(Env& env, nodes::Client& client, std::string top, Hidden hidden,
+             std::optional<Selection> selection)
       : client_(client),
         top_(std::move(top)),
         hidden_(hidden),
@@ -106,7 +106,7 @@ class Walk {
 
 Task<Result<Tree>> walk_remote_tree(Env& env, nodes::Client& client, std::string directory,
                                     Hidden hidden, std::optional<Selection> selection) {
-  Walk walk(env, client, std::move(directory), hidden, std::move(selection));
+  RemoteWalk walk(env, client, std::move(directory), hidden, std::move(selection));
   co_await nursery(env, [&](Nursery& children) { return walk.run(children); });
   co_return walk.take();
 }
