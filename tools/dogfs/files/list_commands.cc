@@ -16,7 +16,7 @@ namespace {
 
 using metadata::ListEntry;
 
-bool names_directory(const metadata::Attributes& attributes) {
+bool is_directory_entry(const metadata::Attributes& attributes) {
   return attributes.kind == metadata::EntryKind::kDirectory;
 }
 
@@ -44,7 +44,7 @@ void show_entry(Output& output, const ListRequest& request, const std::string& p
   row.emplace_back("name", entry.name);
   row.emplace_back("path", path);
   show_row(output, row);
-  const bool directory = names_directory(attributes);
+  const bool directory = is_directory_entry(attributes);
   const std::string shown = printable(entry.name) + (directory ? "/" : "");
   if (!request.detailed) return output.line(shown);
   const auto& inode = attributes.inode;
@@ -77,7 +77,7 @@ Task<Result<void>> list_directory(Context context, ListRequest request, std::str
     for (const auto& entry : entries) {
       const std::string place = path_below(path, entry.name);
       show_entry(context.output, request, place, entry);
-      if (request.recursive && names_directory(entry.attributes) && place != kTrashPath)
+      if (request.recursive && is_directory_entry(entry.attributes) && place != kTrashPath)
         directories.push_back(place);
     }
   };
@@ -99,7 +99,7 @@ Task<Result<void>> list_directory(Context context, ListRequest request, std::str
 Task<Result<void>> sort_path(nodes::Client& client, std::vector<ListEntry>& files,
                              std::deque<std::string>& directories, std::string path) {
   CO_TRY(found, co_await client.stat(path));
-  if (names_directory(found.attributes))
+  if (is_directory_entry(found.attributes))
     directories.push_back(std::move(path));
   else
     files.push_back({std::move(path), std::move(found.attributes)});
@@ -196,7 +196,7 @@ struct Filter {
   bool takes(const std::string& called, const metadata::Attributes& attributes) const {
     if (name && !matches_pattern(*name, called)) return false;
     if (kind && *kind != attributes.kind) return false;
-    if (bytes && (names_directory(attributes) || !bytes->holds(attributes.length))) return false;
+    if (bytes && (is_directory_entry(attributes) || !bytes->holds(attributes.length))) return false;
     const int64_t passed = (now - attributes.modified.nanoseconds) / 1'000'000'000;
     return !age || age->holds(static_cast<uint64_t>(std::max<int64_t>(passed, 0)));
   }
@@ -242,7 +242,7 @@ Task<Result<void>> find_below(Context context, Filter filter, std::string path) 
   CO_TRY(found, co_await context.client.stat(path));
   if (filter.takes(path.substr(path.rfind('/') + 1), found.attributes))
     show_found(context.output, path, found.attributes);
-  if (!names_directory(found.attributes) || filter.depth == 0) co_return Result<void>();
+  if (!is_directory_entry(found.attributes) || filter.depth == 0) co_return Result<void>();
   co_return co_await walk(context.client, path, [&](const Visited& visited) -> Result<bool> {
     const auto& attributes = visited.entry.attributes;
     if (filter.takes(visited.entry.name, attributes))
