@@ -60,7 +60,8 @@ set(DOGFS_SECOND_BATCH
   tools/dogfs/transfer/local_tree.cc
 )
 
-# These collide in both batches; and tests/previous replaces newest_cluster_version.cc.
+# These collide in both batches; and tests/previous replaces newest_cluster_version.cc. A collision
+# can be silent: kCluster of shard_file_test.cc hides a constant of a header from later files.
 set(DOGFS_ALONE
   core/namespace/newest_cluster_version.cc
   core/namespace/permissions.cc
@@ -75,6 +76,7 @@ set(DOGFS_ALONE
   tests/conformance/real_world.cc
   tests/core/chunk/append_logs_test.cc
   tests/core/chunk/disks_test.cc
+  tests/core/chunk/shard_file_test.cc
   tests/core/chunk/store_test.cc
   tests/core/namespace/attributes_test.cc
   tests/core/proto/description_test.cc
