@@ -33,6 +33,7 @@ set(DOGFS_SECOND_BATCH
   tests/core/raft/membership_test.cc
   tests/core/rpc/call_test.cc
   tests/core/wal/wal_test.cc
+  tests/nodes/chunk/uploads_test.cc
   tests/process/append_test.cc
   tests/replicated_map/real_map.cc
   tests/replicated_map/real_map_test.cc
