@@ -26,4 +26,7 @@ namespace dogfs {
                             std::string{__VA_OPT__(fmt::format(__VA_ARGS__))}); \
   } while (false)
 
-#define UNREACHABLE(...) CHECK(false __VA_OPT__(, ) __VA_ARGS__)
+// Not written with CHECK, which doctest displaces in tests.
+#define UNREACHABLE(...)                             \
+  ::dogfs::check_failed("false", __FILE__, __LINE__, \
+                        std::string{__VA_OPT__(fmt::format(__VA_ARGS__))})
