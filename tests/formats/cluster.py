@@ -13,6 +13,7 @@ from cluster_text import Row
 # A file that was appended to when all servers were killed, in clusters from version 3 on. So many
 # of its lines had been confirmed.
 GROWING, GROWING_SINCE, GROWING_LINES = "/growing", 3, 1000
+UNDER_CUSTOMER_KEY = "/bucket/encrypted/customer"  # only S3 reads this file
 
 
 def lines(first: int, end: int) -> bytes:
@@ -59,6 +60,8 @@ class Cluster:
     def stored(self, path: str) -> Row:
         """What is known of it; the SHA-256 of a file; what a directory holds, and may hold."""
         (stat,) = self.rows("stat", path)
+        if path == UNDER_CUSTOMER_KEY:
+            return {"stored": path, "stat": stat}
         if stat["type"] == "file":
             stat["sha256"] = hashlib.sha256(self.dogfs("cat", path)).hexdigest()
         else:

@@ -25,7 +25,7 @@ PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve()
 TEXTS = {path.stem: cluster_text.load(path)
          for path in sorted(pathlib.Path(__file__).resolve().parent.glob("*.txt"))}
 VERSIONS = {text.about["version"] for text in TEXTS.values()}
-RELEASED_VERSION = 9  # the newest cluster version of the latest release
+RELEASED_VERSION = 12  # the newest cluster version of the latest release
 
 # These change by themselves when append blocks are sealed and converted.
 PASSING = {"appending", "blocks"}
@@ -78,6 +78,14 @@ class Formats(unittest.TestCase):
         cluster.dogfs("put", "-", f"/{name}", given=put)
         self.assertEqual(cluster.dogfs("cat", f"/{name}"), put)
 
+    def check_login(self, cluster: Cluster) -> None:
+        """A user's stored key opens the native ports, with that user's rights."""
+        alice = Cluster(PROGRAM, cluster.directory)
+        alice.environment |= {f"DOGFS_{name.upper()}": text
+                              for name, text in objects.USER_KEY.items()}
+        self.assertEqual(alice.dogfs("cat", "/alices/own"), b"of a user")
+        self.assertRaisesRegex(AssertionError, "exit code 5", alice.dogfs, "cat", "/vault/small")
+
     def upgrade(self, cluster: Cluster) -> None:
         """Servers say which build they run within a second or two of their start."""
         for _ in range(100):
@@ -102,12 +110,14 @@ class Formats(unittest.TestCase):
             self.assertGreaterEqual(cluster.version(), version)
             self.check_stored(cluster, text)
             self.check_new_file(cluster, moment)
+            if "--secure" in text.about.get("options", ()):
+                self.check_login(cluster)
             if text.about["version"] >= GROWING_SINCE:
                 self.check_growing(cluster)
 
     def test_released_data_is_repaired(self) -> None:
         """Two of the three servers are wiped in turn, and then the third is not needed."""
-        text = max(TEXTS.values(), key=lambda each: each.about["version"])
+        text = TEXTS["89f93b8_version_9"]
         cluster = self.open(text)
         self.upgrade(cluster)
         for server in ("chunk-1", "chunk-2"):

@@ -19,7 +19,8 @@ import objects
 from cluster import GROWING, GROWING_LINES, GROWING_SINCE, Cluster, lines
 
 # Names and sizes of the local files that are put: in the inode, in a pack, in blocks of their own.
-SIZES = {"empty": 0, "small": 3000, "medium": 100_000, "large": 1_300_000, "dated": 20}
+SIZES = {"empty": 0, "small": 3000, "medium": 100_000, "large": 1_300_000, "dated": 20,
+         "frames": 66_000}  # just too large for an inode, since encrypted bytes do not compress
 DATED = 1_000_000_000  # when the file "dated" was modified
 REPAIR_SINCE = 7
 FILLER = 64 << 10  # bytes of the files that fill the log; the most that an inode takes
@@ -48,6 +49,14 @@ BEFORE_THE_SNAPSHOT = (
     (4, "put --no-pack @medium /shared/one"),
     (4, "put --no-pack @medium /shared/other"),
     (6, "put @dated /dated"),
+    (12, "mkdir /vault"),
+    (12, "put @small /vault/plain"),
+    (12, "admin policy /vault --encrypt"),
+    (12, "put @small /vault/small"),
+    (12, "put @frames /vault/frames"),
+    (12, "admin key create payroll"),
+    (12, "admin policy /vault --key-name payroll"),
+    (12, "put @dated /vault/named"),
 )
 BEHIND_THE_SNAPSHOT = (
     (1, "put @small /replaced"),
@@ -64,6 +73,12 @@ BEHIND_THE_SNAPSHOT = (
     (2, "rm /kept"),
     (6, "put @small /deep/größe/removed"),
     (6, "rm /deep/größe/removed"),
+    (12, "admin key rotate payroll"),
+    (12, "put @dated /vault/rotated"),
+    (12, "cp /vault/frames /vault/cut"),
+    (12, "truncate /vault/cut 40001"),
+    (12, "admin key new-master @cluster/master.key"),
+    (12, "admin key rotate-master"),
 )
 
 
@@ -82,13 +97,14 @@ def perform(cluster: Cluster, place: pathlib.Path, steps: tuple[tuple[int, str],
 
 def fill_log(cluster: Cluster, place: pathlib.Path) -> None:
     """Until the metadata server has taken a snapshot, which it does by the length of its log."""
-    snapshots = cluster.directory / "meta-1/data/snapshots"
+    data = cluster.directory / "meta-1/data"
+    earlier = set(data.rglob("snapshots/*"))  # a metadata group begins with a snapshot
     for _ in range(1000):
-        if snapshots.is_dir() and any(snapshots.iterdir()):
+        if set(data.rglob("snapshots/*")) - earlier:
             break
         cluster.dogfs("put", place / "filler", "/filler")
     else:
-        sys.exit(f"there is nothing in {snapshots}")
+        sys.exit(f"there is no new snapshot in {data}")
     cluster.dogfs("rm", "/filler")
 
 
@@ -161,12 +177,14 @@ def main() -> None:
         if version >= REPAIR_SINCE:
             rebuild_shards(cluster)
         perform(cluster, place, BEHIND_THE_SNAPSHOT)
+        if "--secure" in shape:
+            cluster.dogfs("admin", "certificate", "renew", "chunk-2")
         stored = [*cluster.all_stored(), *requests]
         if version >= GROWING_SINCE:
             kill_servers_under_appends(cluster)
         else:
             kill_servers(cluster)
-        cluster_text.save(text, cluster.directory, {"version": version}, stored)
+        cluster_text.save(text, cluster.directory, {"version": version, "options": shape}, stored)
     finally:
         cluster.control("down")
         shutil.rmtree(place)

@@ -7,16 +7,17 @@ import pathlib
 import re
 import sys
 
-from cluster import Cluster
+from cluster import UNDER_CUSTOMER_KEY, Cluster
 from cluster_text import Row
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "gateway"))
 from s3_signer import Signer  # noqa: E402
 
-OBJECTS_SINCE, LOCKS_SINCE = 8, 9
+OBJECTS_SINCE, LOCKS_SINCE, ENCRYPTION_SINCE = 8, 9, 12
 OLD_VERSIONS, MIGRATED_SINCE = "/%s3-versions", 11
 PART_BYTES = 5 << 20  # the least that S3 takes for a part that is not the last
-USER_KEY = {"access_key": "EXAMPLEKEYOFALICE", "secret_key": "example-secret-of-alice"}
+USER_KEY = {"access_key": "EXAMPLEKEYOFALICE", "secret_key": "example-secret-of-alice-for-all-ports"}
+CUSTOMER_KEY = b"an example of a customer's key.."
 
 VERSIONING = b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"
 LIFECYCLE = (b"<LifecycleConfiguration><Rule><ID>scratch</ID><Status>Enabled</Status>"
@@ -27,7 +28,8 @@ POLICY = json.dumps({"Version": "2012-10-17", "Statement": [
      "Resource": "arn:aws:s3:::bucket/public/*"}]}).encode()
 
 _HEADERS = re.compile(r"etag|content-type|last-modified|"
-                      r"x-amz-(meta-.*|version-id|delete-marker|object-lock-.*|tagging-count)")
+                      r"x-amz-(meta-.*|version-id|delete-marker|object-lock-.*|tagging-count|"
+                      r"server-side-encryption.*)")
 # The elements of an XML answer that hold stored facts. A later release may add other elements.
 _FACTS = re.compile(rb"<(Key|Value|VersionId|IsLatest|ETag|Size|UploadId|PartNumber|Status|Days|"
                     rb"Code)>([^<]*)<")
@@ -36,7 +38,7 @@ _FACTS = re.compile(rb"<(Key|Value|VersionId|IsLatest|ETag|Size|UploadId|PartNum
 def signer_of(cluster: Cluster, key: Row | None = None) -> Signer:
     """With the root key, unless another key is given."""
     home = cluster.directory / "gateway"
-    pair = key or json.loads((home / "root-key.json").read_text())
+    pair = key or json.loads(next(cluster.directory.rglob("root-key.json")).read_text())
     return Signer((home / "address").read_text().strip(), pair["access_key"], pair["secret_key"])
 
 
@@ -59,6 +61,21 @@ def upload_parts(s3: Signer, path: str, parts: list[bytes]) -> tuple[str, bytes]
         % (number, send(s3, "PUT", f"{target}&partNumber={number}", part))
         for number, part in enumerate(parts, 1))
     return target, b"<CompleteMultipartUpload>%s</CompleteMultipartUpload>" % listed
+
+
+def store_encrypted(s3: Signer) -> list[Row]:
+    """An object for each kind of key. Returns the requests that read the objects."""
+    sse = "x-amz-server-side-encryption"
+    customer = {
+        f"{sse}-customer-algorithm": "AES256",
+        f"{sse}-customer-key": base64.b64encode(CUSTOMER_KEY).decode(),
+        f"{sse}-customer-key-md5": base64.b64encode(hashlib.md5(CUSTOMER_KEY).digest()).decode()}
+    kinds = {"default": {sse: "AES256"}, "customer": customer,
+             "named": {sse: "aws:kms", f"{sse}-aws-kms-key-id": "payroll"}}
+    for kind, headers in kinds.items():
+        send(s3, "PUT", f"/bucket/encrypted/{kind}", f"under the {kind} key".encode(), headers)
+    return [*({"get": f"/bucket/encrypted/{kind}", "key": None} for kind in kinds),
+            {"get": UNDER_CUSTOMER_KEY, "key": None, "headers": customer}]
 
 
 def store_objects(cluster: Cluster, medium: bytes) -> list[Row]:
@@ -88,6 +105,8 @@ def store_objects(cluster: Cluster, medium: bytes) -> list[Row]:
             "x-amz-object-lock-retain-until-date": "2120-01-01T00:00:00Z"})
         targets.append("/locked/record")
     rows: list[Row] = [{"get": target, "key": None} for target in targets]
+    if cluster.version() >= ENCRYPTION_SINCE:
+        rows += store_encrypted(s3)
     cluster.dogfs("admin", "user", "add", "alice", "--policies", "own-buckets",
                   "--access-key", USER_KEY["access_key"], "--secret-key", USER_KEY["secret_key"])
     send(signer_of(cluster, USER_KEY), "PUT", "/alices")
@@ -109,7 +128,8 @@ def check_migrated(cluster: Cluster, path: str, stat: Row) -> None:
 
 
 def answer_to(cluster: Cluster, request: Row) -> Row:
-    answer = signer_of(cluster, request["key"]).ask("GET", request["get"])
+    s3 = signer_of(cluster, request["key"])
+    answer = s3.ask("GET", request["get"], headers=request.get("headers", {}))
     seen: Row = {"status": answer.status}
     if "xml" in answer.headers.get("content-type", ""):
         return seen | {"facts": [  # an error only repeats what the request named
