@@ -31,6 +31,7 @@ struct TcpSocket::State : std::enable_shared_from_this<State> {
   Operations& operations;
   asio::ip::tcp::socket socket;
   Address peer;
+  bool local = false;
   bool closed = false;
 
   OperationRef reader;
@@ -95,6 +96,8 @@ TcpSocket::TcpSocket(Operations& operations, asio::ip::tcp::socket socket)
   state_->socket.non_blocking(true, error);
   state_->socket.set_option(asio::ip::tcp::no_delay(true), error);
   state_->peer = address_of(state_->socket.remote_endpoint(error));
+  state_->local =
+      !error && address_of(state_->socket.local_endpoint(error)).host == state_->peer.host;
 }
 
 TcpSocket::~TcpSocket() { close(); }
@@ -143,5 +146,7 @@ void TcpSocket::close() {
 }
 
 Address TcpSocket::peer() const { return state_->peer; }
+
+bool TcpSocket::is_local() const { return state_->local; }
 
 }  // namespace dogfs::net

@@ -23,6 +23,7 @@ class TcpSocket final : public Socket {
   void write(std::span<const asio::const_buffer> from, OperationRef op) override;
   void close() override;
   Address peer() const override;
+  bool is_local() const override;
   // Waits for the first byte, and leaves it to be read. Completes without an error; with no byte
   // when the connection has ended.
   void peek(char& into, OperationRef op);

@@ -63,6 +63,8 @@ class Socket {
   virtual Address peer() const = 0;
   // What the peer showed in TLS; null without TLS, or if it showed nothing.
   virtual const TlsProof* proof() const { return nullptr; }
+  // Both ends have the same IP address, so the bytes cross no network.
+  virtual bool is_local() const { return false; }
 };
 
 class Stream {
@@ -78,6 +80,7 @@ class Stream {
   bool is_open() const { return socket_ != nullptr; }
   Address peer() const { return socket_->peer(); }
   const TlsProof* proof() const { return socket_->proof(); }
+  bool is_local() const { return socket_->is_local(); }
   // For a world that puts a socket of its own around this one.
   std::unique_ptr<Socket> release() { return std::move(socket_); }
   // Pending operations end with operation_aborted.

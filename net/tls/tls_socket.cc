@@ -300,4 +300,6 @@ void TlsSocket::close() {
 
 Address TlsSocket::peer() const { return state_->stream.peer(); }
 
+bool TlsSocket::is_local() const { return state_->stream.is_local(); }
+
 }  // namespace dogfs::net

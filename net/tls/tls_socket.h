@@ -25,6 +25,7 @@ class TlsSocket final : public Socket {
   void write(std::span<const asio::const_buffer> from, OperationRef op) override;
   void close() override;
   Address peer() const override;
+  bool is_local() const override;
   const TlsProof* proof() const override { return proof_ ? &*proof_ : nullptr; }
 
   // Completes without an error, when the handshake is done or has failed.

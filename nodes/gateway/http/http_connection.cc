@@ -196,6 +196,7 @@ Task<bool> HttpConnection::read_head() {
 void HttpConnection::begin_request(HttpRequest request) {
   request_ = std::move(request);
   request_.peer = stream_.peer();
+  request_.local = stream_.is_local();
   request_.number = ++server_.last_request_;
   request_.secure = static_cast<bool>(server_.secure_);
   answered_ = false;

@@ -45,6 +45,7 @@ struct HttpRequest {
   std::shared_ptr<RequestNote> note = std::make_shared<RequestNote>();
   MemoryBudget::Share* memory = nullptr;  // null: there is no budget
   bool secure = false;                    // the client used TLS
+  bool local = false;                     // the connection comes from the address that it goes to
 
   // False: it has neither Content-Length nor Transfer-Encoding, and `length` is 0.
   bool declares_body() const {
