@@ -30,9 +30,11 @@ nlohmann::json session_json(const RestCall& call) {
 bool is_https(const RestCall& call) { return call.origin().starts_with("https:"); }
 
 // With the prefix, browsers let neither another host of the domain nor plain HTTP plant a login.
-std::string login_cookie(const RestCall& call) {
-  return fmt::format("{}{}-sso", is_https(call) ? "__Host-" : "", call.cookie_name);
+std::string console_cookie(const RestCall& call) {
+  return fmt::format("{}{}", is_https(call) ? "__Host-" : "", call.cookie_name);
 }
+
+std::string login_cookie(const RestCall& call) { return console_cookie(call) + "-sso"; }
 
 http::Headers cookie_headers(const RestCall& call, std::string_view name, std::string_view value,
                              int64_t seconds) {
@@ -43,16 +45,18 @@ http::Headers cookie_headers(const RestCall& call, std::string_view name, std::s
   return headers;
 }
 
+// Of two cookies with the name neither counts: a page on a bucket's host has planted the second.
 std::string cookie_value(const RestCall& call, std::string_view name) {
+  std::vector<std::string_view> values;
   for (std::string_view left = call.headers().get("cookie"); !left.empty();) {
     const size_t end = std::min(left.find(';'), left.size());
     const std::string_view cookie = http::trimmed(left.substr(0, end));
     left.remove_prefix(std::min(end + 1, left.size()));
     const size_t equals = std::min(cookie.find('='), cookie.size());
     if (cookie.substr(0, equals) == name && equals < cookie.size())
-      return std::string(cookie.substr(equals + 1));
+      values.push_back(cookie.substr(equals + 1));
   }
-  return {};
+  return values.size() == 1 ? std::string(values.front()) : std::string();
 }
 
 template <class T>
@@ -104,8 +108,10 @@ Task<Result<void>> find_caller(RestCall& call) {
   if (http::lower_case(authorization.substr(0, kBearer.size())) == kBearer)
     co_return co_await check_token(
         call, std::string(http::trimmed(authorization.substr(kBearer.size()))));
-  std::string token = cookie_value(call, call.cookie_name);
+  std::string token = cookie_value(call, console_cookie(call));
   if (token.empty() || !authorization.empty()) co_return co_await check_signature(call);
+  // A bucket's host is the same site, so browsers send the cookie for its images and scripts, too.
+  call.exchange.add_header("cross-origin-resource-policy", "same-origin");
   const std::string& method = call.exchange.request().method;
   if (method != "GET" && method != "HEAD" && !call.headers().has(kConsoleHeader))
     co_return fail(Code::kDenied,
@@ -173,14 +179,15 @@ Task<Result<void>> log_in(RestCall& call) {
     answer["token"] = token;
     co_return co_await call.answer(std::move(answer));
   }
-  co_return co_await call.answer(std::move(answer), cookie_headers(call, call.cookie_name, token,
-                                                                   call.session.ends - call.now()));
+  co_return co_await call.answer(
+      std::move(answer),
+      cookie_headers(call, console_cookie(call), token, call.session.ends - call.now()));
 }
 
 Task<Result<void>> show_session(RestCall& call) { return call.answer(session_json(call)); }
 
 Task<Result<void>> log_out(RestCall& call) {
-  return call.answer(nlohmann::json::object(), cookie_headers(call, call.cookie_name, "", 0));
+  return call.answer(nlohmann::json::object(), cookie_headers(call, console_cookie(call), "", 0));
 }
 
 Task<Result<void>> show_sso(RestCall& call) {
@@ -209,7 +216,7 @@ Task<Result<void>> finish_sso_login(RestCall& call) {
   if (token.size() > kCookieBytesMax)
     co_return fail(Code::kTooLarge, "{} is in too many of the --oidc-groups for a cookie",
                    key->name);
-  http::Headers headers = cookie_headers(call, call.cookie_name, token, key->ends - call.now());
+  http::Headers headers = cookie_headers(call, console_cookie(call), token, key->ends - call.now());
   headers.add("set-cookie", cookie_headers(call, login_cookie(call), "", 0).get("set-cookie"));
   co_return co_await call.answer(session_json(call), std::move(headers));
 }
