@@ -71,6 +71,10 @@ constexpr std::string_view kServiceActionNames =
     "PutStorageLensConfiguration PutStorageLensConfigurationTagging "
     "SubmitMultiRegionAccessPointRoutes UpdateAccessGrantsLocation UpdateJobPriority "
     "UpdateJobStatus UpdateStorageLensGroup ";
+// Of operations that only MinIO has.
+constexpr std::string_view kMinioObjectActionNames = "PutObjectFanOut ResetBucketReplicationState ";
+constexpr std::string_view kMinioBucketActionNames =
+    "ForceDeleteBucket GetBucketQOS ListenBucketNotification ListenNotification PutBucketQOS ";
 constexpr std::string_view kClusterActionNames =
     "CreatePolicy CreateUser DeletePolicy DeleteUser DrainServer ListUsers Prometheus ServerInfo "
     "SetQuota ";
@@ -86,6 +90,8 @@ std::vector<PolicyAction> list_policy_actions() {
   add("s3", kObjectActionNames, ActionTarget::kObject);
   add("s3", kBucketActionNames, ActionTarget::kBucket);
   add("s3", kServiceActionNames, ActionTarget::kService);
+  add("s3", kMinioObjectActionNames, ActionTarget::kObject);
+  add("s3", kMinioBucketActionNames, ActionTarget::kBucket);
   add("admin", kClusterActionNames, ActionTarget::kCluster);
   return out;
 }
@@ -125,6 +131,21 @@ const PolicyAction* find_action(std::string_view name) {
   const auto all = policy_actions();
   const auto found = std::ranges::find(all, http::lower_case(name), &PolicyAction::lower_name);
   return found == all.end() ? nullptr : &*found;
+}
+
+bool is_other_service(std::string_view service) {
+  constexpr auto kServices =
+      std::to_array<std::string_view>({"admin", "iam", "kms", "memory", "s3-object-lambda",
+                                       "s3express", "s3tables", "s3vectors", "sts"});
+  return std::ranges::count(kServices, service) > 0;
+}
+
+bool is_foreign_action(std::string_view name, bool in_bucket_policy) {
+  const std::string lower = http::lower_case(name);
+  if (lower == "s3:headbucket" || lower == "s3:deletebucketcors") return true;
+  const size_t colon = lower.find(':');
+  return !in_bucket_policy && colon != std::string::npos &&
+         is_other_service(lower.substr(0, colon));
 }
 
 std::string_view action_on_version(std::string_view action) {

@@ -26,6 +26,12 @@ std::span<const PolicyAction> policy_actions();
 // The case of `name` does not count. Null: there is no such action.
 const PolicyAction* find_action(std::string_view name);
 
+// Whether the gateway knows this service of AWS or MinIO as another than S3: "kms", "admin".
+bool is_other_service(std::string_view service);
+// An action or a pattern of another store that the gateway never asks for, though it may offer the
+// same thing under another action. To allow it is harmless; a denial of it would not hold.
+bool is_foreign_action(std::string_view name, bool in_bucket_policy);
+
 // The action that counts when a request names a version: "s3:GetObjectVersion" for "s3:GetObject".
 // `action` itself if S3 has none.
 std::string_view action_on_version(std::string_view action);

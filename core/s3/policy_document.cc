@@ -70,6 +70,28 @@ bool can_have_key(const PolicyAction& action, KeyScope scope) {
   return true;
 }
 
+// Programs that export policies write null or an empty list for the unused element of a pair.
+PolicyJson without_unused_elements(PolicyJson statement) {
+  const auto is_unused = [&](const std::string& name) {
+    return statement.contains(name) && statement.at(name).empty();
+  };
+  for (const std::string name : {"Action", "Principal", "Resource"}) {
+    const std::string negated = "Not" + name;
+    if (statement.contains(name) && is_unused(negated)) statement.erase(negated);
+    if (is_unused(name)) statement.erase(name);
+  }
+  if (is_unused("Condition")) statement.erase("Condition");
+  return statement;
+}
+
+// "kms" for "arn:aws:kms:REGION:ACCOUNT:key/ID".
+std::string_view service_of_arn(std::string_view arn) {
+  constexpr std::string_view kScheme = "arn:";
+  if (!arn.starts_with(kScheme)) return {};
+  arn.remove_prefix(arn.find(':', kScheme.size()) + 1);
+  return arn.substr(0, arn.find(':'));
+}
+
 // Reads one statement into the document.
 class StatementReader {
  public:
@@ -98,6 +120,7 @@ class StatementReader {
   void read_principal(const std::string& text);
   void read_actions();
   Actions named_actions(const PolicyPattern& pattern) const;
+  bool is_only_for_cluster() const;
   void read_resources();
   void add_resource(const std::string& text, std::string_view path);
   void check_deny_reaches_resources(const std::vector<std::string>& paths);
@@ -141,6 +164,8 @@ void StatementReader::read() {
   if (!out_.allows && effect != "Deny") reject(out_.incomplete, "Effect must be Allow or Deny");
   read_principals();
   read_actions();
+  // Only foreign actions: the statement allows nothing, whatever its resources and conditions are.
+  if (out_.allows && !out_.actions.negated && actions_.empty() && !document_.of_bucket) return;
   read_resources();
   read_conditions();
 }
@@ -234,6 +259,8 @@ void StatementReader::read_actions() {
   for (const std::string& text : read_items("Action", out_.actions)) {
     PolicyPattern pattern(http::lower_case(text), PatternKind::kWild);
     Actions named = named_actions(pattern);
+    const bool permits = out_.allows != out_.actions.negated;
+    if (named.empty() && permits && is_foreign_action(text, document_.of_bucket)) continue;
     if (named.empty() && find_action(text) != nullptr)
       note(cited(text) + " belongs in the policy of a user");
     else if (named.empty())
@@ -250,10 +277,23 @@ void StatementReader::add_resource(const std::string& text, std::string_view pat
   out_.resources.patterns.push_back(*std::move(pattern));
 }
 
+bool StatementReader::is_only_for_cluster() const {
+  return !actions_.empty() && std::ranges::all_of(actions_, [](const Actions& actions) {
+    return std::ranges::all_of(actions, [](const PolicyAction* action) {
+      return action->target == ActionTarget::kCluster;
+    });
+  });
+}
+
 void StatementReader::read_resources() {
+  // MinIO writes admin: actions without a resource.
+  if (!json_.contains("Resource") && !json_.contains("NotResource") && is_only_for_cluster())
+    return add_resource("*", "*");
   PolicyElement& resources = out_.resources;
   std::vector<std::string> paths;
   for (const std::string& text : read_items("Resource", resources)) {
+    const bool foreign = !document_.of_bucket && is_other_service(service_of_arn(text));
+    if (foreign && out_.allows && !resources.negated) continue;
     auto path = read_resource_path(text);
     if (!path) {
       reject(resources.incomplete, text, path.error());
@@ -346,16 +386,20 @@ void StatementReader::read_condition(const std::string& comparison, const std::s
 std::string read_statements(std::string_view text, PolicyDocument& out) {
   if (text.size() > kPolicyBytesMax)
     return fmt::format("The policy has more than {} bytes", kPolicyBytesMax);
-  const auto json = read_json_object(text);
+  auto json = read_json_object(text);
   if (!json) {
     const std::string place = place_of_syntax_error(text);
     return "The policy " + (place.empty() ? json.error() : "is not valid JSON at " + place);
   }
-  const std::string unknown = unknown_field(*json, {"Version", "Id", "Statement"});
+  // `mc admin policy info` prints the policy beside its name and dates.
+  if (json->contains("PolicyName") && !json->contains("Statement"))
+    if (PolicyJson inner = json->value("Policy", PolicyJson()); inner.is_object())
+      *json = std::move(inner);
+  const std::string unknown = unknown_field(*json, {"Version", "Id", "ID", "Statement"});
   if (!unknown.empty()) return "The policy has the unknown field " + unknown;
   const PolicyJson version = json->value("Version", PolicyJson("2008-10-17"));
   const bool variables = version == std::string(kVersionWithVariables);
-  if (!variables && version != "2008-10-17")
+  if (!variables && version != "2008-10-17" && version != PolicyJson(""))
     return fmt::format("The Version of the policy must be {}", kVersionWithVariables);
   const PolicyJson statements = json->value("Statement", PolicyJson::array());
   const PolicyJson list = statements.is_array() ? statements : PolicyJson::array({statements});
@@ -364,7 +408,7 @@ std::string read_statements(std::string_view text, PolicyDocument& out) {
   for (const PolicyJson& statement : list) {
     if (!statement.is_object())
       return fmt::format("Statement {}: an object is required", out.statements.size() + 1);
-    StatementReader(out, statement, variables).read();
+    StatementReader(out, without_unused_elements(statement), variables).read();
   }
   return "";
 }

@@ -113,6 +113,31 @@ TEST_CASE("the understood parts of a stored policy keep their meaning") {
   CHECK(judge_stored("{") == Judgement::kDenied);
 }
 
+TEST_CASE("an exported policy allows the actions that exist here, and no others") {
+  const std::string text = R"({"ID": "", "Version": "", "Statement": [
+      {"Effect": "Allow", "Action": ["admin:Heal", "admin:ServerInfo"]},
+      {"Effect": "Allow", "Action": ["kms:*"], "Resource": []},
+      {"Effect": "Deny", "Action": "s3:ForceDeleteBucket", "Resource": "*"},
+      {"Effect": "Allow", "Action": ["s3:HeadBucket", "s3:GetObject", "kms:Decrypt"],
+       "Resource": ["arn:aws:kms:r:1:key/k", "*"], "NotAction": [], "Condition": null}]})";
+  for (const std::string& whole : {text, R"({"PolicyName": "p", "Policy": )" + text + "}"}) {
+    const auto policy = Policy::of_user(whole);
+    REQUIRE(policy);
+    const auto ruling = [&](std::string action) {
+      return policy->judge({.action = std::move(action), .resource = "arn:aws:s3:::b/k"});
+    };
+    CHECK(ruling("s3:GetObject") == Judgement::kAllowed);
+    CHECK(ruling("admin:ServerInfo") == Judgement::kAllowed);
+    CHECK(ruling("s3:PutObject") == Judgement::kSilent);
+    CHECK(ruling("admin:CreateUser") == Judgement::kSilent);
+  }
+  for (const char* unsafe : {R"("Effect": "Deny", "Action": "kms:Decrypt", "Resource": "*")",
+                             R"("Effect": "Allow", "NotAction": "admin:Heal", "Resource": "*")",
+                             R"("Effect": "Allow", "NotAction": [], "Resource": "*")",
+                             R"("Effect": "Allow", "Action": ["admin:*", "s3:*"])"})
+    CHECK_FALSE(Policy::of_user(fmt::format(R"({{"Statement": {{{}}}}})", unsafe)));
+}
+
 TEST_CASE("a renamed bucket keeps its denials, and loses permissions for its old name") {
   const Elements secret{{"Resource", R"("arn:aws:s3:::b/secret/*")"}};
   CHECK(judge_stored(policy_with(secret), "new", "secret/k") == Judgement::kDenied);
