@@ -7,7 +7,7 @@ namespace dogfs::s3 {
 namespace {
 
 constexpr size_t kLineMax = 1024;
-constexpr size_t kTrailersMax = 32;
+constexpr size_t kTrailerLinesMax = 32;
 constexpr std::string_view kTrailerSignature = "x-amz-trailer-signature";
 
 std::unexpected<Error> broken(std::string_view why) {
@@ -23,7 +23,7 @@ std::unexpected<Error> wrong_signature() {
 
 Result<> ChunkedBody::add(const Buffer& bytes, std::vector<Buffer>& out) {
   for (size_t at = 0; at < bytes.size();) {
-    if (state_ == State::kEnded) return broken("data follow the last chunk");
+    if (state_ == State::kEnded) state_ = State::kTrailer;
     if (state_ == State::kData) {
       const size_t length = std::min<uint64_t>(left_, bytes.size() - at);
       Buffer piece = bytes.slice(at, length);
@@ -40,8 +40,10 @@ Result<> ChunkedBody::add(const Buffer& bytes, std::vector<Buffer>& out) {
     if (line_.size() > kLineMax) return broken("a line does not end");
     if (end == rest.npos) return {};
     at += end + 1;
-    if (!line_.ends_with('\r')) return broken("a line ends without a carriage return");
-    line_.pop_back();
+    if (line_.ends_with('\r'))
+      line_.pop_back();
+    else if (state_ != State::kTrailer)
+      return broken("a line ends without a carriage return");
     if (auto taken = take_line(); !taken) return taken;
     line_.clear();
   }
@@ -54,7 +56,7 @@ Result<> ChunkedBody::take_line() {
     case State::kDataEnd:
       if (!line_.empty()) return broken("a chunk is longer than its size");
       return end_chunk();
-    default: return line_.empty() ? end_trailers() : take_trailer();
+    default: return take_trailer();
   }
 }
 
@@ -72,6 +74,7 @@ Result<> ChunkedBody::begin_chunk() {
     return {};
   }
   if (auto ended = end_chunk(); !ended) return ended;
+  left_ = kTrailerLinesMax;
   state_ = State::kTrailer;
   return {};
 }
@@ -88,18 +91,27 @@ Result<> ChunkedBody::end_chunk() {
 }
 
 Result<> ChunkedBody::take_trailer() {
-  const size_t colon = line_.find(':');
-  if (colon == line_.npos || trailers_.size() >= kTrailersMax)
-    return broken("a trailer is not a header");
-  const std::string name = http::lower_case(line_.substr(0, colon));
-  const std::string value(http::trimmed(std::string_view(line_).substr(colon + 1)));
-  if (name != kTrailerSignature) trailer_text_ += name + ':' + value + '\n';
-  trailers_.add(name, value);
+  if (left_ == 0) return broken("too many lines follow the last chunk");
+  --left_;
+  if (!line_.empty()) {
+    const size_t colon = line_.find(':');
+    if (colon == line_.npos) return broken("a trailer is not a header");
+    if (trailers_.has(kTrailerSignature)) return broken("a trailer follows the signature");
+    const std::string name = http::lower_case(line_.substr(0, colon));
+    const std::string value(http::trimmed(std::string_view(line_).substr(colon + 1)));
+    if (trailers_.find(name).value_or(value) != value) return broken("a trailer has two values");
+    trailers_.add(name, value);
+    if (name != kTrailerSignature)
+      trailer_text_ += name + ':' + value + '\n';
+    else if (auto checked = check_trailer_signature(); !checked)
+      return checked;
+  }
+  if (!signing_ || trailer_text_.empty() || trailers_.has(kTrailerSignature))
+    state_ = State::kEnded;
   return {};
 }
 
-Result<> ChunkedBody::end_trailers() {
-  state_ = State::kEnded;
+Result<> ChunkedBody::check_trailer_signature() {
   if (!signing_ || trailer_text_.empty()) return {};
   const std::string to_sign =
       fmt::format("AWS4-HMAC-SHA256-TRAILER\n{}\n{}\n{}\n{}", signing_->time, signing_->scope,

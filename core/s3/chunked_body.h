@@ -8,6 +8,9 @@
 //   x-amz-checksum-crc32c:sOO8/Q==\r\n
 //   x-amz-trailer-signature:d81f82fc...\r\n
 //   \r\n
+//
+// Clients differ behind the last chunk: lines end with or without a carriage return, and empty
+// lines stand before, between and behind the trailers, or nowhere.
 
 #include <cstdint>
 #include <memory>
@@ -38,7 +41,7 @@ class ChunkedBody {
 
   // Adds the object's bytes among these to `out`.
   Result<> add(const Buffer& bytes, std::vector<Buffer>& out);
-  // All of it came, and was right.
+  // The body may end here: all of it came, and was right.
   bool ended() const { return state_ == State::kEnded; }
   const http::Headers& trailers() const { return trailers_; }
 
@@ -48,12 +51,12 @@ class ChunkedBody {
   Result<> begin_chunk();
   Result<> end_chunk();
   Result<> take_trailer();
-  Result<> end_trailers();
+  Result<> check_trailer_signature();
 
   std::optional<ChunkSigning> signing_;
   State state_ = State::kSize;
   std::string line_;
-  uint64_t left_ = 0;      // of the chunk
+  uint64_t left_ = 0;      // bytes of the chunk; behind the last chunk, lines that may follow
   std::string signature_;  // that the chunk claims
   std::unique_ptr<Digest> sum_;
   std::string trailer_text_;  // that is signed

@@ -178,9 +178,33 @@ TEST_CASE("unsigned chunks bring their checksum behind them") {
   CHECK_EQ(body.trailers().get("x-amz-checksum-crc32"), "NhCmhg==");
 }
 
+TEST_CASE("trailers end as clients end them, and count only with their signature") {
+  const auto is_whole = [](const std::string& text, std::optional<ChunkSigning> signing) {
+    ChunkedBody body(std::move(signing));
+    return take_apart(body, text, 7) && body.ended() && body.trailers().get("sum") == "1";
+  };
+  std::string chunks = chunked_example();
+  chunks.resize(chunks.size() - 2);
+  const std::string to_sign = fmt::format("AWS4-HMAC-SHA256-TRAILER\n{}\n{}\n{}\n{}", kTime,
+                                          kScope.text(), chunks.substr(chunks.rfind('=') + 1, 64),
+                                          to_hex(Digest::of(Algorithm::kSha256, "sum:1\n")));
+  const std::string signature =
+      "x-amz-trailer-signature:" + to_hex(hmac_sha256(chunk_signing().key, to_sign)) + "\r\n";
+  for (const std::string trailer : {"sum:1\r\n", "sum:1\n\r\n\r\n", "sum:1\n", "\r\nsum:1\r\n"}) {
+    CAPTURE(trailer);
+    CHECK(is_whole("0\r\n" + trailer, {}));
+    CHECK_FALSE(is_whole("0\r\n" + trailer + "more", {}));
+    CHECK_FALSE(is_whole("0\r\n" + trailer + std::string(100, '\n'), {}));
+    CHECK(is_whole(chunks + trailer + signature + "\r\n", chunk_signing()));
+    CHECK_FALSE(is_whole(chunks + trailer + "\r\n", chunk_signing()));
+    CHECK_FALSE(is_whole(chunks + trailer + "b:2\r\n" + signature, chunk_signing()));
+    CHECK_FALSE(is_whole(chunks + trailer + signature + "b:2\r\n", chunk_signing()));
+  }
+}
+
 TEST_CASE("what is not in chunks is refused") {
   for (const char* wrong :
-       {"hello\r\n", "5\r\nhelloX\r\n", "5\nhello", "0\r\n\r\nmore", "0\r\nno colon\r\n\r\n"}) {
+       {"hello\r\n", "5\r\nhelloX\r\n", "5\nhello", "0\r\n\r\nmore\n", "0\r\nno colon\r\n\r\n"}) {
     CAPTURE(wrong);
     ChunkedBody body(std::nullopt);
     CHECK_EQ(take_apart(body, wrong, 100).error().code, ErrorCode::kIncompleteBody);
