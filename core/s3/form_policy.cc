@@ -45,18 +45,80 @@ bool begins_with(std::string_view name, std::string_view value, std::string_view
   }
 }
 
+// Stops when the result is longer than a form may be.
+std::string with_filename(std::string_view text, std::string_view filename) {
+  constexpr std::string_view kVariable = "${filename}";
+  std::string out;
+  while (out.size() <= kFormFieldsBytesMax && text.contains(kVariable)) {
+    const size_t at = text.find(kVariable);
+    out.append(text.substr(0, at)).append(filename);
+    text.remove_prefix(at + kVariable.size());
+  }
+  out += text;
+  return out;
+}
+
+// Encoders for MIME break lines, and some encoders leave the padding out.
+std::optional<std::string> decode_form_policy(std::string_view policy) {
+  std::string text(policy);
+  std::erase_if(text, [](char c) { return c == '\r' || c == '\n' || c == ' '; });
+  if (text.size() % 4 > 1) text.append(4 - text.size() % 4, '=');
+  return from_base64(text);
+}
+
+// S3 documents more than JSON allows: a comma behind the last item, and the escapes \$ and \v.
+std::string as_strict_json(std::string_view text) {
+  std::string out;
+  bool quoted = false;
+  for (size_t at = 0; at < text.size(); ++at) {
+    const char c = text[at];
+    if (quoted && c == '\\') {
+      const std::string_view escape = text.substr(at++, 2);
+      out += escape == "\\$" ? "$" : escape == "\\v" ? "\\u000b" : escape;
+      continue;
+    }
+    if (c == '"') quoted = !quoted;
+    if (!quoted && (c == ']' || c == '}')) {
+      const size_t last = out.find_last_not_of(" \t\r\n");
+      if (last != std::string::npos && out[last] == ',') out[last] = ' ';
+    }
+    out += c;
+  }
+  return out;
+}
+
+// ISO 8601 with Z, or with an offset such as +02:00 or -0500.
+std::optional<int64_t> read_form_expiration(const std::string& text) {
+  const size_t sign = text.find_first_of("+-", text.find('T'));
+  if (sign == std::string::npos) return http::parse_iso_date(text);
+  std::string zone = text.substr(sign + 1);
+  if (zone.size() == 4) zone.insert(2, ":");
+  const auto local = http::parse_iso_date(text.substr(0, sign) + 'Z');
+  const auto offset = http::parse_iso_date("1970-01-01T" + zone + ":00Z");
+  if (!local || !offset) return std::nullopt;
+  return text[sign] == '+' ? *local - *offset : *local + *offset;
+}
+
+// 1024, "1024" or 1.024e3.
+std::optional<uint64_t> read_form_size(const json& value) {
+  if (value.is_number_unsigned()) return value.get<uint64_t>();
+  std::string text = value.is_string() ? value.get<std::string>() : value.dump();
+  if (text.ends_with(".0")) text.resize(text.size() - 2);
+  const int64_t size = http::parse_integer(text).value_or(-1);
+  if (size < 0) return std::nullopt;
+  return static_cast<uint64_t>(size);
+}
+
 // What the conditions of a policy say, one after another.
 class Conditions {
  public:
-  explicit Conditions(const FormFields& fields) : fields_(fields) {}
+  Conditions(const FormFields& fields, std::string_view filename)
+      : fields_(fields), filename_(filename) {}
 
   Result<> add(const json& condition) {
     if (condition.is_object() && !condition.empty()) {
-      for (const auto& [name, value] : condition.items()) {
-        if (!value.is_string())
-          return invalid_policy("a condition has a value that is not a string");
-        if (auto checked = check("eq", name, value.get<std::string>()); !checked) return checked;
-      }
+      for (const auto& [name, value] : condition.items())
+        if (auto checked = check("eq", name, value); !checked) return checked;
       return {};
     }
     if (!condition.is_array() || condition.size() != 3 || !condition[0].is_string())
@@ -65,11 +127,10 @@ class Conditions {
     if (word == "content-length-range") return bound(condition[1], condition[2]);
     if (word != "eq" && word != "starts-with")
       return invalid_policy("a condition is neither eq, starts-with nor content-length-range");
-    if (!condition[1].is_string() || !condition[2].is_string() ||
-        !condition[1].get<std::string>().starts_with('$'))
+    if (!condition[1].is_string() || !condition[1].get<std::string>().starts_with('$'))
       return invalid_policy(
           "a condition needs the name of a field, with a $ in front, and a string");
-    return check(word, condition[1].get<std::string>().substr(1), condition[2].get<std::string>());
+    return check(word, condition[1].get<std::string>().substr(1), condition[2]);
   }
 
   // Nothing may come that the owner did not think of.
@@ -81,9 +142,16 @@ class Conditions {
   }
 
  private:
-  Result<> check(std::string_view word, std::string_view field_name, const std::string& wanted) {
+  Result<> check(std::string_view word, std::string_view field_name, const json& operand) {
+    if (operand.is_structured() || operand.is_null())
+      return invalid_policy("a condition has a value that is neither a string nor a number");
+    std::string wanted = operand.is_string() ? operand.get<std::string>() : operand.dump();
     const std::string name = http::lower_case(field_name);
     named_.insert(name);
+    // SDKs copy each field into a condition. Only for fields that describe the file may that leave
+    // a choice: an exact key or type stays exact.
+    if (name.starts_with("x-amz-meta-") || name == "content-disposition")
+      wanted = with_filename(wanted, filename_);
     const std::string_view value = field(fields_, name);
     if (word == "eq" ? value == wanted : begins_with(name, value, wanted)) return {};
     return forbidden(fmt::format("Policy Condition failed: [\"{}\", \"${}\", \"{}\"]", word,
@@ -91,12 +159,8 @@ class Conditions {
   }
 
   Result<> bound(const json& least, const json& most) {
-    const auto number = [](const json& value) -> std::optional<uint64_t> {
-      if (value.is_number_unsigned()) return value.get<uint64_t>();
-      return std::nullopt;
-    };
-    const auto from = number(least);
-    const auto to = number(most);
+    const auto from = read_form_size(least);
+    const auto to = read_form_size(most);
     if (!from || !to || *from > *to)
       return invalid_policy("content-length-range needs two numbers, the lower one first");
     bounds_ = {std::max(bounds_.least, *from), std::min(bounds_.most, *to)};
@@ -104,6 +168,7 @@ class Conditions {
   }
 
   const FormFields& fields_;
+  std::string_view filename_;
   std::set<std::string> named_;
   FormBounds bounds_;
 };
@@ -115,22 +180,36 @@ std::string_view field(const FormFields& fields, std::string_view name) {
   return found == fields.end() ? std::string_view() : found->second;
 }
 
-Result<FormBounds> check_form(const FormFields& fields, std::string_view policy, int64_t now) {
-  const auto text = from_base64(policy);
+Result<> expand_filename(FormFields& fields, std::string_view filename) {
+  size_t bytes = 0;
+  for (auto& [name, value] : fields) {
+    value = with_filename(value, filename);
+    bytes += name.size() + value.size();
+    if (bytes > kFormFieldsBytesMax)
+      return refuse(ErrorCode::kMaxPostPreDataLengthExceeded,
+                    "With the name of the file, the fields of the form have more than {} bytes",
+                    kFormFieldsBytesMax);
+  }
+  return {};
+}
+
+Result<FormBounds> check_form(const FormFields& fields, std::string_view policy, int64_t now,
+                              std::string_view filename) {
+  const auto text = decode_form_policy(policy);
   if (!text) return invalid_policy("the policy is not in base64");
-  const auto read = read_json_object(*text);
+  const auto read = read_json_object(as_strict_json(*text));
   if (!read) return invalid_policy("the policy " + read.error());
   const json& document = *read;
   const auto expiration = document.find("expiration");
   const auto conditions = document.find("conditions");
   if (expiration == document.end() || !expiration->is_string())
     return invalid_policy("it has no expiration");
-  const auto expires = http::parse_iso_date(expiration->get<std::string>());
+  const auto expires = read_form_expiration(expiration->get<std::string>());
   if (!expires) return invalid_policy("expiration must look like 2030-01-01T00:00:00Z");
   if (conditions == document.end() || !conditions->is_array())
     return invalid_policy("it has no list of conditions");
   if (*expires < now) return forbidden("Policy expired.");
-  Conditions all(fields);
+  Conditions all(fields, filename);
   for (const json& condition : *conditions)
     if (auto added = all.add(condition); !added) return std::unexpected(added.error());
   return all.end();

@@ -17,13 +17,20 @@ using FormFields = std::map<std::string, std::string>;
 // "" when it is not there.
 std::string_view field(const FormFields& fields, std::string_view name);
 
+// Of the names and values of all fields together.
+inline constexpr size_t kFormFieldsBytesMax = size_t{64} * 1024;
+
+// Puts the name of the uploaded file in place of each ${filename}. kMaxPostPreDataLengthExceeded.
+Result<> expand_filename(FormFields& fields, std::string_view filename);
+
 // How many bytes the file may have.
 struct FormBounds {
   uint64_t least = 0;
   uint64_t most = UINT64_MAX;
 };
 // Refuses a policy that cannot be read, or that does not allow these fields at `now` (seconds).
-// `fields` has the bucket, and the key as the object will have it. The policy is in base64.
-Result<FormBounds> check_form(const FormFields& fields, std::string_view policy, int64_t now);
+// `fields` has the bucket, and has passed expand_filename(). The policy is in base64.
+Result<FormBounds> check_form(const FormFields& fields, std::string_view policy, int64_t now,
+                              std::string_view filename = {});
 
 }  // namespace dogfs::s3

@@ -53,6 +53,15 @@ Result<std::vector<Tag>> checked(std::vector<Tag> tags, size_t most) {
   return tags;
 }
 
+Result<std::vector<Tag>> read_tag_set(const pugi::xml_node& set, size_t most) {
+  TRY_VOID(xml::check_supported(set, {"Tag"}));
+  std::vector<Tag> tags;
+  for (const pugi::xml_node& node : set.children())
+    if (xml::local_name(node) == "Tag")
+      tags.push_back({xml::text_of(node, "Key"), xml::text_of(node, "Value")});
+  return checked(std::move(tags), most);
+}
+
 }  // namespace
 
 Result<std::vector<CompletedPart>> read_completion(std::string_view xml) {
@@ -125,12 +134,7 @@ Result<std::vector<Tag>> read_tags(std::string_view xml, size_t most) {
   const pugi::xml_node set = xml::child(*root, "TagSet");
   if (!set) return xml::malformed("it has no TagSet");
   TRY_VOID(xml::check_supported(*root, {"TagSet"}));
-  TRY_VOID(xml::check_supported(set, {"Tag"}));
-  std::vector<Tag> tags;
-  for (const pugi::xml_node& node : set.children())
-    if (xml::local_name(node) == "Tag")
-      tags.push_back({xml::text_of(node, "Key"), xml::text_of(node, "Value")});
-  return checked(std::move(tags), most);
+  return read_tag_set(set, most);
 }
 
 Result<std::vector<Tag>> read_tag_header(std::string_view text, size_t most) {
@@ -141,13 +145,14 @@ Result<std::vector<Tag>> read_tag_header(std::string_view text, size_t most) {
   return checked(std::move(tags), most);
 }
 
-Result<std::string> read_location(std::string_view xml) {
-  if (xml.empty()) return std::string();
+Result<BucketConfiguration> read_bucket_configuration(std::string_view xml, size_t tags_max) {
+  if (xml.empty()) return BucketConfiguration();
   pugi::xml_document document;
   const auto root = xml::parse(document, xml, "CreateBucketConfiguration");
   if (!root) return std::unexpected(root.error());
-  TRY_VOID(xml::check_supported(*root, {"LocationConstraint"}));
-  return xml::text_of(*root, "LocationConstraint");
+  TRY_VOID(xml::check_supported(*root, {"LocationConstraint", "Tags"}));
+  TRY(tags, read_tag_set(xml::child(*root, "Tags"), tags_max));
+  return BucketConfiguration{xml::text_of(*root, "LocationConstraint"), std::move(tags)};
 }
 
 Result<std::string> read_versioning(std::string_view xml) {

@@ -48,8 +48,12 @@ Result<std::vector<Tag>> read_tags(std::string_view xml, size_t most);
 // The same as a query, "a=1&b=2", in the header x-amz-tagging.
 Result<std::vector<Tag>> read_tag_header(std::string_view text, size_t most);
 
-// The region in a request that makes a bucket; empty: none is named.
-Result<std::string> read_location(std::string_view xml);
+struct BucketConfiguration {
+  std::string location;  // empty: no region is named
+  std::vector<Tag> tags;
+};
+// The body of CreateBucket, which may be empty.
+Result<BucketConfiguration> read_bucket_configuration(std::string_view xml, size_t tags_max);
 // "Enabled" or "Suspended".
 Result<std::string> read_versioning(std::string_view xml);
 

@@ -77,6 +77,10 @@ std::string UnknownName::text() const {
                      value ? fmt::format(" with the value '{}'", shown(*value)) : "");
 }
 
+bool understands_parameter(const Vocabulary& known, std::string_view name, std::string_view value) {
+  return listed_parameter(known, name, value) == Listed::kYes;
+}
+
 std::optional<UnknownName> find_unknown(const Vocabulary& known, std::string_view method,
                                         const http::Query& query, const http::Headers& headers) {
   for (const auto& [name, value] : query)

@@ -7,7 +7,8 @@
 // in a request that writes also If-Match, If-None-Match, If-Unmodified-Since and Content-Range.
 // An x-amz-* parameter counts as a header, because presigned URLs carry headers in their query.
 // Names for signing and tracing are always understood. So are other parameters that begin with
-// "x-", which S3 reserves for its users.
+// "x-", which S3 reserves for its users. Reads and uploads drop further parameters before this
+// check (address/foreign_parameters.h).
 
 #include <array>
 #include <optional>
@@ -34,6 +35,7 @@ struct UnknownName {
   std::string text() const;
 };
 
+bool understands_parameter(const Vocabulary& known, std::string_view name, std::string_view value);
 // The first parameter or header of the request that `known` lacks.
 std::optional<UnknownName> find_unknown(const Vocabulary& known, std::string_view method,
                                         const http::Query& query, const http::Headers& headers);

@@ -1,9 +1,8 @@
 #include "nodes/gateway/gateway.h"
 
-#include <algorithm>
-
 #include "core/env/nursery.h"
 #include "core/namespace/cluster_version.h"
+#include "core/s3/address/host.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -12,6 +11,7 @@ constexpr Duration kAskAgain = 1s;
 
 // A stored page gets an origin of its own, so that its scripts cannot use a session of the console.
 // Every read carries the header, because a cache may give any answer to a browser later.
+// A bucket's own host never serves the console, so its pages keep their origin.
 constexpr std::string_view kSandbox =
     "sandbox allow-scripts allow-forms allow-popups allow-downloads";
 
@@ -97,17 +97,14 @@ Task<> Gateway::serve_client(HttpExchange& exchange, bool own) {
   const HttpRequest& request = exchange.request();
   if (own && RestService::serves(request.path)) co_return co_await rest_.serve(exchange);
   if (own && StsService::serves(request)) co_return co_await sts_.serve(exchange);
-  if (request.method == "GET" || request.method == "HEAD")
+  if (own && (request.method == "GET" || request.method == "HEAD"))
     exchange.add_header("content-security-policy", kSandbox);
   co_await s3_.serve(exchange);
 }
 
 // With a virtual-hosted bucket all paths are keys.
 bool Gateway::names_bucket(const HttpRequest& request) const {
-  const std::string_view host = request.headers.get("host");
-  const std::string_view name = host.substr(0, host.find(':'));
-  return std::ranges::any_of(
-      options_.s3.domains, [&](const std::string& domain) { return name.ends_with('.' + domain); });
+  return !s3::read_host(request.headers.get("host"), options_.s3.domains).bucket.empty();
 }
 
 }  // namespace dogfs::nodes

@@ -10,7 +10,9 @@ from s3_case import S3Case
 
 def send_form(case: S3Case, fields: dict[str, str], query: str = "") -> Answer:
     body = "".join(f'--B\r\nContent-Disposition: form-data; name="{name}"\r\n\r\n{value}\r\n'
-                   for name, value in (fields | {"file": "sent"}).items()) + "--B--\r\n"
+                   for name, value in fields.items())
+    body += ('--B\r\nContent-Disposition: form-data; name="file"; filename="f.txt"\r\n\r\n'
+             "sent\r\n--B--\r\n")
     return case.root.send("POST", case.bucket + query, body.encode(),
                           {"content-type": "multipart/form-data; boundary=B"})
 

@@ -14,6 +14,7 @@ SUBJECTS = ["s3_actions", "s3_answers", "s3_bad_input", "s3_checksums", "s3_http
             "s3_lifecycles", "s3_locks", "s3_removals", "s3_rights",
             "s3_signatures", "s3_start", "s3_strangers", "s3_tls", "s3_trash", "s3_unknown",
             "s3_versions", "s3_conditions", "s3_native", "s3_reads",
+            "ordinary.buckets", "ordinary.hosts", "ordinary.parameters",
             "encryption.customer_keys", "encryption.server_keys"]
 
 
@@ -23,5 +24,6 @@ def load_tests(loader: unittest.TestLoader, *_: object) -> unittest.TestSuite:
 
 if __name__ == "__main__":
     os.environ["DOGFS_LIFECYCLE_DAY"] = "1s"
+    os.environ["DOGFS_DOMAIN"] = "store.dogs.test,dogs.test"
     with LocalGateway(sys.argv.pop(1)) as S3Case.gateway:
         unittest.main()

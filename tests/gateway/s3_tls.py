@@ -16,19 +16,24 @@ class TlsCase(S3Case):
         super().setUp()
         self.certificate, self.key = self.place / "certificate.pem", self.place / "key.pem"
         trust = self.renew()
-        log = self.place / "log"
+        host = self.start_gateway("127.0.0.1", "--tls-cert", str(self.certificate),
+                                  "--tls-key", str(self.key))
+        self.secure = dataclasses.replace(self.root, host=host, tls=trust)
+
+    def start_gateway(self, address: str, *options: str) -> str:
+        """Returns the address with its port."""
+        log = self.place / f"log-{address}"
         with log.open("w") as output:
             process = self.enterContext(subprocess.Popen(
                 [self.gateway.program, "gateway", "--cluster", self.gateway.directory,
                  "--root-key", self.gateway.directory / "gateway/root-key.json",
-                 "--listen", "127.0.0.1:0", "--tls-cert", self.certificate, "--tls-key", self.key],
+                 "--listen", f"{address}:0", *options],
                 stdout=output, stderr=output))
         self.addCleanup(process.kill)
-        serves = re.compile(r"console on \D*(127\.0\.0\.1:\d+)")
+        serves = re.compile(r"console on \D*([\d.]+:\d+)")
         wait_until("it serves", lambda: serves.search(log.read_text()) or process.poll())
         self.assertIsNone(process.poll(), log.read_text())
-        host = serves.findall(log.read_text())[0]
-        self.secure = dataclasses.replace(self.root, host=host, tls=trust)
+        return str(serves.findall(log.read_text())[0])
 
     def renew(self, name: str = "IP:127.0.0.1") -> ssl.SSLContext:
         """Writes a new certificate and key. Returns a context that trusts only them."""

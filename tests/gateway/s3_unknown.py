@@ -16,7 +16,7 @@ class Unknown(S3Case):
 
     def test_unknown_operations_do_not_run_as_plain_ones(self) -> None:
         for method in ("PUT", "DELETE", "GET"):
-            for query in ("annotation", "nextYear=1", "partNumber=1&part", "tagging&acl"):
+            for query in ("annotation", "VersionID=1", "partNumber=1&part", "tagging&acl"):
                 self.ask(method, f"/a?{query}", status=501)
             self.ask(method, "/a", "", {"x-amz-next-year": "1"}, 501)
         for query in ("partNumber=1", "versionId=null"):

@@ -188,8 +188,12 @@ def status_of(model: Any, bucket: str, query: str = "", more: Headers | None = N
 
 def faults_of(trials: Trials, model: Any) -> Iterator[str]:
     name = trials.bucket.name
-    statuses = [status_of(model, name, "notInventedYet"),
-                status_of(model, name, "", {"x-amz-not-invented": "1"})]
+    reads = model.http["method"] in ("GET", "HEAD")
+    statuses = [status_of(model, name, "", {"x-amz-not-invented": "1"})]
+    if not reads:
+        statuses.append(status_of(model, name, "notInventedYet"))
+    elif status_of(model, name, "notInventedYet") != status_of(model, name):
+        yield "has to ignore a parameter that names nothing"
     if model.name not in REQUESTS:
         statuses += [status_of(model, name), status_of(model, name + "-empty")]
     if set(statuses) != {501} or trials.bucket.state() != trials.bucket.before:
@@ -197,7 +201,6 @@ def faults_of(trials: Trials, model: Any) -> Iterator[str]:
     if model.name not in REQUESTS:
         return
     code, _, state = trials.run(model.name, REQUESTS[model.name])
-    reads = model.http["method"] in ("GET", "HEAD")
     if code or bool(state) == reads:
         yield f"got {code or 'no error'}, and changed {'the bucket' if state else 'nothing'}"
     for member, shape in model.input_shape.members.items():

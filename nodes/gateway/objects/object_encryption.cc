@@ -50,10 +50,8 @@ s3::Result<s3::Encryption> choose_encryption(const Bucket& bucket, s3::Encryptio
                       "BlockedEncryptionTypes NONE allows them.");
   if (asked.kind != EncryptionKind::kKms || !asked.key_id.empty()) return asked;
   if (by_default.kind == EncryptionKind::kKms) return by_default;
-  return s3::refuse(ErrorCode::kInvalidArgument,
-                    "aws:kms needs the name of a key in {}-aws-kms-key-id. For the default key, "
-                    "ask for AES256.",
-                    s3::kEncryptionHeader);
+  asked.key_id = metadata::kDefaultKeyName;
+  return asked;
 }
 
 PutEncryption key_for_put(const s3::Encryption& encryption) {

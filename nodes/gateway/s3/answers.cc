@@ -14,7 +14,7 @@ std::string xml_time(WallTime time) { return http::iso_date(time.seconds()); }
 std::string object_url(const S3Call& call) {
   const HttpRequest& request = call.exchange.request();
   const std::string key = http::percent_encode(call.key(), true);
-  if (call.bucket_in_host) return fmt::format("{}/{}", request.origin(), key);
+  if (!call.host.bucket.empty()) return fmt::format("{}/{}", request.origin(), key);
   return fmt::format("{}/{}/{}", request.origin(), http::percent_encode(call.bucket_name()), key);
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/mutation.h"
 #include "core/s3/object_lock.h"
 #include "nodes/gateway/s3/answers.h"
 #include "nodes/gateway/s3/condition_keys.h"
@@ -45,7 +46,7 @@ Done check_bucket_options(const S3Call& call, const s3::Acl& acl) {
 }
 
 Task<s3::Result<Labels>> new_bucket_labels(S3Call& call, s3::Acl acl) {
-  Labels out;
+  Labels out = call.labels;
   const auto set = [&out](std::string_view name, std::string value) {
     set_label(out, metadata::LabelKind::kXattr, name, std::move(value));
   };
@@ -64,8 +65,30 @@ Task<s3::Result<Labels>> new_bucket_labels(S3Call& call, s3::Acl acl) {
 bool is_as_asked(const Bucket& bucket, const s3::Acl& acl, const Labels& labels) {
   const auto has = [&](std::string_view name) { return has_label(labels, name); };
   const auto ownership = find_label(labels, metadata::LabelKind::kXattr, metadata::kOwnershipLabel);
+  const std::vector<s3::Tag> tags = tags_of(labels);
+  if (!tags.empty() && tags != tags_of(bucket.info.labels)) return false;
   return bucket.acl == acl && (bucket.has_lock() || !has(metadata::kLockConfigurationLabel)) &&
          ownership.value_or(bucket.ownership) == bucket.ownership;
+}
+
+// Tools create their bucket before each upload, and go on if they hear that it is theirs. As within
+// an account of Amazon, that is every bucket which ListBuckets shows to the caller.
+Task<Done> create_or_find_bucket(S3Call& call, s3::Acl acl, Labels labels) {
+  constexpr int kAttemptsMax = 4;
+  for (int attempt = 1;; ++attempt) {
+    Done created = co_await call.objects.create_bucket(call.bucket_name(), labels);
+    if (created || created.error().code != ErrorCode::kBucketAlreadyExists || MUTANT("M332"))
+      co_return created;
+    const auto there = co_await call.objects.bucket(call.bucket_name());
+    if (!there && there.error().code != ErrorCode::kNoSuchBucket) CO_TRY_VOID(there);
+    // The bucket was deleted meanwhile, or a file has the name.
+    if (!there && attempt < kAttemptsMax) continue;
+    if (!there || !call.access.lists(call.caller, **there, request_facts(call))) co_return created;
+    if (is_as_asked(**there, acl, labels)) co_return Done();
+    co_return s3::refuse(
+        ErrorCode::kBucketAlreadyOwnedByYou,
+        "You have this bucket already. Its owner, ACL, tags and settings were not changed.");
+  }
 }
 
 // Whether ListBuckets shows the bucket. A listing of buckets does not carry their regions.
@@ -131,20 +154,15 @@ Task<Done> create_bucket(S3Call& call) {
                          "The specified bucket is not valid: a name has 3 to 63 lower-case "
                          "letters, digits, dots and dashes");
   CO_TRY(body, co_await read_document(call));
-  CO_TRY(location, s3::read_location(body));
-  call.location = std::move(location);
+  CO_TRY(configuration, s3::read_bucket_configuration(body, kBucketTagsMax));
+  call.location = std::move(configuration.location);
+  call.labels = in_order(labels_of(configuration.tags));
   CO_TRY_VOID(check_account_rights(call));
   CO_TRY(asked, s3::read_acl_headers(call.headers, call.caller.id, call.caller.id));
   CO_TRY(acl, co_await call.access.resolve_grantees(call.caller, std::move(asked)));
   CO_TRY_VOID(check_bucket_options(call, acl));
   CO_TRY(labels, co_await new_bucket_labels(call, acl));
-  const Done created = co_await call.objects.create_bucket(call.bucket_name(), labels);
-  if (!created) {
-    if (created.error().code != ErrorCode::kBucketAlreadyExists) co_return created;
-    const auto there = co_await call.objects.bucket(call.bucket_name());
-    if (!there && there.error().code != ErrorCode::kNoSuchBucket) CO_TRY_VOID(there);
-    if (!there || !is_as_asked(**there, acl, labels)) co_return created;
-  }
+  CO_TRY_VOID(co_await create_or_find_bucket(call, std::move(acl), std::move(labels)));
   call.add_header("location", '/' + call.bucket_name());
   co_return co_await call.answer(200);
 }

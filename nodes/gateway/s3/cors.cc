@@ -22,7 +22,10 @@ bool apply_cors_rules(const S3Call& call, const Bucket& bucket, const s3::CorsRe
 
 Task<> add_cors_headers(S3Call& call) {
   const std::string_view origin = call.headers.get("origin");
-  if (origin.empty() || call.bucket_name().empty() || call.method() == "OPTIONS") co_return;
+  if (call.bucket_name().empty()) co_return;
+  // A cache may keep the answer until the bucket has rules, so the present rules do not matter.
+  if (call.method() == "GET" || call.method() == "HEAD") call.add_header("vary", "Origin");
+  if (origin.empty() || call.method() == "OPTIONS") co_return;
   const auto bucket = co_await call.objects.bucket(call.bucket_name());
   const std::string_view method =
       call.headers.find("access-control-request-method").value_or(call.method());

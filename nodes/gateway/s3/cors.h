@@ -7,7 +7,7 @@
 namespace dogfs::nodes::s3api {
 
 // Adds the headers that the bucket's rules give a request with an Origin. A refusal gets them, too,
-// or the page could not read the error.
+// or the page could not read the error. Every read gets Vary, so that caches tell origins apart.
 Task<> add_cors_headers(S3Call& call);
 
 }  // namespace dogfs::nodes::s3api

@@ -16,6 +16,7 @@ using s3::EncryptionKind;
 bool comes_from_this_machine(const HttpRequest& request) {
   for (const std::string_view name : {"x-forwarded-for", "x-forwarded-proto", "forwarded"})
     if (request.headers.has(name)) return false;
+  if (request.local) return true;
   std::string_view host = request.peer.host;
   if (host.starts_with('[')) host = host.substr(1, host.size() - 2);
   const auto peer = s3::AddressRange::parse(host);

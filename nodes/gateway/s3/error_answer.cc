@@ -46,6 +46,7 @@ s3::Error with_names(s3::Error error, const ObjectRequest& request) {
                  {"MaxSizeAllowed", std::to_string(limits::kKeyBytesMax)}};
       break;
     case ErrorCode::kBucketAlreadyExists:
+    case ErrorCode::kBucketAlreadyOwnedByYou:
     case ErrorCode::kBucketNotEmpty:
     case ErrorCode::kInvalidBucketName:
     case ErrorCode::kNoSuchBucket:

@@ -20,7 +20,6 @@ namespace {
 using http::FormReader;
 using s3::ErrorCode;
 
-constexpr size_t kFieldsBytesMax = 64 * limits::kKiB;
 constexpr size_t kFieldsReadAtOnce = 16 * limits::kKiB;
 
 std::unexpected<s3::Error> broken_form() {
@@ -49,7 +48,8 @@ class FormBody final : public ByteSource {
   Task<s3::Result<s3::FormFields>> read_fields() {
     s3::FormFields fields;
     std::string* value = nullptr;
-    for (size_t bytes = 0, parts = 0; bytes <= kFieldsBytesMax && parts <= http::kHeadersMax;) {
+    for (size_t bytes = 0, parts = 0;
+         bytes <= s3::kFormFieldsBytesMax && parts <= http::kHeadersMax;) {
       switch (reader_.next()) {
         case FormReader::Event::kWaits:
           if (!co_await more(kFieldsReadAtOnce)) co_return broken_form();
@@ -113,11 +113,8 @@ class FormBody final : public ByteSource {
   Buffer rest_;
 };
 
-s3::Result<std::string> key_of_form(const s3::FormFields& fields, std::string_view filename) {
-  constexpr std::string_view kFilename = "${filename}";
+s3::Result<std::string> key_of_form(const s3::FormFields& fields) {
   std::string key(s3::field(fields, "key"));
-  if (const size_t at = key.find(kFilename); at != std::string::npos)
-    key.replace(at, kFilename.size(), filename);
   if (!key.empty()) return key;
   return s3::refuse(ErrorCode::kUserKeyMustBeSpecified,
                     "The form needs the field key, in front of the file");
@@ -202,15 +199,16 @@ Task<Done> post_form(S3Call& call) {
   if (!boundary) co_return broken_form();
   FormBody form(call.exchange, *boundary);
   CO_TRY(fields, co_await form.read_fields());
-  CO_TRY(key, key_of_form(fields, form.filename()));
-  call.request.key = fields["key"] = std::move(key);
+  CO_TRY_VOID(s3::expand_filename(fields, form.filename()));
+  CO_TRY(key, key_of_form(fields));
+  call.request.key = std::move(key);
   fields["bucket"] = call.bucket_name();
   call.exchange.request().note->path += '/' + call.key();
   CO_TRY_VOID(take_fields_as_headers(call, fields));
   CO_TRY_VOID(co_await authenticate_form(call, fields));
   ObjectBody::Expected expected;
   if (const std::string_view policy = s3::field(fields, "policy"); !policy.empty()) {
-    CO_TRY(bounds, s3::check_form(fields, policy, call.now()));
+    CO_TRY(bounds, s3::check_form(fields, policy, call.now(), form.filename()));
     expected.bounds = bounds;
   }
   CO_TRY_VOID(co_await read_encryption_headers(call));

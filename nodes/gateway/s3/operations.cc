@@ -60,6 +60,8 @@ constexpr Rights kDeleteRights = {
 constexpr Rights kCreateBucketRights = {
     {{"s3:CreateBucket", kAccount},
      {"s3:PutBucketAcl", kAccount, shares_bucket},
+     {"s3:TagResource", kAccount, sets_tags},
+     {"s3:PutBucketTagging", kAccount, sets_tags},
      {"s3:PutBucketOwnershipControls", kAccount, sets_ownership},
      {"s3:PutBucketObjectLockConfiguration", kAccount, enables_lock},
      {"s3:PutBucketVersioning", kAccount, enables_lock}}};
@@ -106,10 +108,8 @@ constexpr std::string_view kSourceHeaders =
 constexpr std::string_view kConditionHeaders = "if-match if-none-match";
 // It asks for the status of restores from archives, which no object has.
 constexpr std::string_view kListHeader = "x-amz-optional-object-attributes=RestoreStatus";
-// After an upload from a form, the gateway adds bucket, key and etag to the address that it
-// redirects to, and that may be an object or a listing.
 constexpr std::string_view kReadParameters =
-    "bucket key etag versionId partNumber response-cache-control response-content-disposition "
+    "versionId partNumber response-cache-control response-content-disposition "
     "response-content-encoding response-content-language response-content-type response-expires";
 
 // The first row that fits is the operation.
@@ -185,14 +185,13 @@ constexpr auto kOperations = std::to_array<Operation>({
      kDeleteRights, {}, "", {kBypassHeader}},
     {"PostObject", kBucket, "POST", "", post_form,
      kPutRights, kPutKeys, "", {kAclHeaders, kObjectHeaders}, is_form, false},
-    // MinIO's clients ask every server for metadata, and work without it.
     {"ListObjectsV2", kBucket, "GET", "list-type=2", list_objects_v2,
      needs("s3:ListBucket"), {kListKeys},
-     "prefix delimiter encoding-type max-keys continuation-token start-after fetch-owner "
-     "metadata=true", {kListHeader}},
+     "prefix delimiter encoding-type max-keys continuation-token start-after fetch-owner",
+     {kListHeader}},
     {"ListObjects", kBucket, "GET", "", list_objects,
      needs("s3:ListBucket"), {kListKeys},
-     "prefix delimiter encoding-type max-keys marker bucket key etag", {kListHeader}},
+     "prefix delimiter encoding-type max-keys marker", {kListHeader}},
     {"HeadBucket", kBucket, "HEAD", "", head_bucket, needs("s3:ListBucket")},
     {"CreateBucket", kBucket, "PUT", "", create_bucket,
      kCreateBucketRights, {kAclKeys, "s3:LocationConstraint s3:x-amz-object-ownership"}, "",

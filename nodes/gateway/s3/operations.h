@@ -53,6 +53,9 @@ std::string logged_action(const Operation& operation, bool of_version);
 
 // Null: S3 has no such operation, or the gateway lacks it.
 const Operation* find_operation(const S3Call& call);
+// Removes from `call.query` the parameters that a read or an upload ignores, so that no handler
+// and no policy sees them. False: there were none.
+bool drop_foreign_parameters(S3Call& call);
 // kNotImplemented, naming the operation, parameter or header that is not supported.
 Done check_understood(const S3Call& call);
 

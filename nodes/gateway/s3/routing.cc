@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/s3/address/foreign_parameters.h"
 #include "core/s3/policy_actions.h"
 #include "core/s3/vocabulary.h"
 #include "nodes/gateway/s3/operations.h"
@@ -47,12 +48,40 @@ Target target_of(const S3Call& call) {
   return call.key().empty() ? Target::kBucket : Target::kObject;
 }
 
-std::optional<s3::UnknownName> find_unknown_in(const S3Call& call, const Operation& operation) {
-  const std::string parameters = fmt::format("{} {}", operation.selector, operation.parameters);
+std::string parameters_of(const Operation& operation) {
+  return fmt::format("{} {}", operation.selector, operation.parameters);
+}
+
+// The result refers to `parameters`.
+s3::Vocabulary vocabulary_of(const Operation& operation, std::string_view parameters) {
   const auto& own = operation.headers;
-  return s3::find_unknown(
-      {http::trimmed(parameters), {kCommonHeaders, kBodyHeaders, own[0], own[1], own[2], own[3]}},
-      call.method(), call.query, call.headers);
+  return {http::trimmed(parameters),
+          {kCommonHeaders, kBodyHeaders, own[0], own[1], own[2], own[3]}};
+}
+
+bool is_upload(const Operation& operation) { return operation.rights[0].action == "s3:PutObject"; }
+
+bool ignores_parameter(const Operation& operation, std::string_view name, std::string_view value) {
+  if (is_upload(operation)) return s3::upload_ignores(name, value);
+  if (operation.method != "GET" && operation.method != "HEAD") return false;
+  return operation.target == Target::kObject ? s3::object_read_ignores(name, value)
+                                             : s3::bucket_read_ignores(name);
+}
+
+// SDKs name the operation in x-id. Applications also make links for parts from links for PutObject.
+std::optional<s3::UnknownName> find_other_id(const S3Call& call, const Operation& operation) {
+  for (const auto& [name, value] : call.query)
+    if (http::lower_case(name) == "x-id" && value != operation.name && value != "PutObject")
+      return s3::UnknownName{.name = name, .value = value};
+  return std::nullopt;
+}
+
+std::optional<s3::UnknownName> find_unknown_in(const S3Call& call, const Operation& operation) {
+  const std::string parameters = parameters_of(operation);
+  auto unknown = s3::find_unknown(vocabulary_of(operation, parameters), call.method(), call.query,
+                                  call.headers);
+  if (unknown || !is_upload(operation)) return unknown;
+  return find_other_id(call, operation);
 }
 
 // "PutBucketWebsite", or "PUT on a bucket with the query parameter abac".
@@ -84,6 +113,17 @@ const Operation* find_operation(const S3Call& call) {
            (row.applies == nullptr || row.applies(call));
   });
   return found == all.end() ? nullptr : &*found;
+}
+
+bool drop_foreign_parameters(S3Call& call) {
+  if (call.operation == nullptr || call.query.empty()) return false;
+  const std::string parameters = parameters_of(*call.operation);
+  const s3::Vocabulary known = vocabulary_of(*call.operation, parameters);
+  const auto is_foreign = [&](const auto& item) {
+    return !s3::understands_parameter(known, item.first, item.second) &&
+           ignores_parameter(*call.operation, item.first, item.second);
+  };
+  return std::erase_if(call.query, is_foreign) > 0;
 }
 
 Done check_understood(const S3Call& call) {

@@ -9,6 +9,7 @@
 
 #include "core/env/env.h"
 #include "core/http/percent.h"
+#include "core/s3/address/host.h"
 #include "core/s3/error.h"
 #include "core/s3/signature.h"
 #include "core/s3/xml.h"
@@ -45,7 +46,7 @@ struct S3Call {
   http::Query query = {};
   // With the x-amz-* parameters of a presigned URL. Of a form: its fields.
   http::Headers headers = {};
-  bool bucket_in_host = false;  // as in photos.s3.example.org
+  s3::Host host = {};
   const Operation* operation = nullptr;
   Signature signature = {};
   Caller caller = {};

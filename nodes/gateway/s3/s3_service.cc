@@ -10,6 +10,7 @@
 #include "nodes/gateway/s3/error_answer.h"
 #include "nodes/gateway/s3/operations.h"
 #include "nodes/gateway/s3/rights.h"
+#include "nodes/gateway/s3/unknown_host.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -28,8 +29,7 @@ Task<Done> authenticate_v2(S3Call& call, s3::AuthorizationV2 authorization) {
   const HttpRequest& request = call.exchange.request();
   CO_TRY(holder, co_await call.access.find_key(authorization.access_key, call.session_token()));
   CO_TRY_VOID(s3::verify_v2({request.method, request.path, request.query, call.headers},
-                            authorization, call.bucket_in_host ? call.bucket_name() : "",
-                            holder.secret, call.now()));
+                            authorization, call.host.bucket, holder.secret, call.now()));
   call.signature.version = s3api::kSignatureV2;
   call.signature.place = signature_place(authorization.expires.has_value());
   if (!authorization.expires)
@@ -47,7 +47,8 @@ bool is_checksum_of_nothing(std::string_view name, std::string_view value) {
 }
 
 // A presigned URL may have headers in its query.
-void take_headers_from_query(S3Call& call) {
+void collect_headers(S3Call& call) {
+  call.headers = call.exchange.request().headers;
   for (const auto& [parameter, value] : call.query) {
     const std::string name = http::lower_case(parameter);
     if (name.starts_with("x-amz-") && http::is_token(name) &&
@@ -92,7 +93,7 @@ Task<> S3Service::serve(HttpExchange& exchange) {
   if (call.caller.anonymous() && is_failed_login(done.error()))
     co_await access_.failed_logins().add(exchange, LoginWay::kS3,
                                          std::string(error_name(done.error().code)));
-  co_await answer_error(call, done.error());
+  co_await answer_error(call, with_host_advice(call, done.error()));
 }
 
 Task<Done> S3Service::handle(S3Call& call) {
@@ -103,7 +104,9 @@ Task<Done> S3Service::handle(S3Call& call) {
   if (call.operation == nullptr || call.operation->signed_request)
     CO_TRY_VOID(co_await authenticate(call));
   call.exchange.request().note->user = call.caller.name;
+  if (drop_foreign_parameters(call)) collect_headers(call);
   CO_TRY_VOID(check_understood(call));
+  if (call.host.unknown) CO_TRY_VOID(co_await check_unknown_host(call));
   guard(call);
   if (!call.operation->signed_request) co_return co_await call.operation->handler(call);
   if (call.has("versionId")) CO_TRY_VOID(s3api::check_version_id(call.request.version));
@@ -122,18 +125,13 @@ Done S3Service::parse(S3Call& call) const {
     return s3::refuse(ErrorCode::kInvalidUri, "The query has more than {} parameters",
                       http::kHeadersMax);
   call.query = *std::move(query);
-  call.headers = request.headers;
-  take_headers_from_query(call);
+  collect_headers(call);
   std::string_view rest(*path);
   rest.remove_prefix(std::min<size_t>(1, rest.size()));
-  const std::string_view host = request.headers.get("host");
-  const std::string_view name = host.substr(0, host.find(':'));
+  call.host = s3::read_host(request.headers.get("host"), options_.domains);
   std::string& bucket = call.request.bucket_name;
-  for (const std::string& domain : options_.domains)
-    if (name.size() > domain.size() + 1 && name.ends_with('.' + domain))
-      bucket = name.substr(0, name.size() - domain.size() - 1);
-  call.bucket_in_host = !bucket.empty();
-  if (!call.bucket_in_host) {
+  bucket = call.host.bucket;
+  if (bucket.empty()) {
     const size_t slash = std::min(rest.find('/'), rest.size());
     bucket = rest.substr(0, slash);
     rest.remove_prefix(std::min(slash + 1, rest.size()));

@@ -78,6 +78,30 @@ TEST_CASE("a policy allows what it names, until it expires") {
   }
 }
 
+TEST_CASE("a policy is read as applications write it") {
+  std::string policy = to_base64(R"({"expiration": "1970-01-01T02:01:00.5+02:00", "conditions": [
+      {"key": "\$a,]\\$"}, {"status": 201}, ["content-length-range", "3", 1.0e3], ], })");
+  policy.insert(60, "\r\n");
+  const FormFields fields{{"key", "$a,]\\$"}, {"status", "201"}};
+  const auto bounds = check_form(fields, policy, 60);
+  REQUIRE(bounds);
+  CHECK_EQ(bounds->least, 3);
+  CHECK_EQ(bounds->most, 1000);
+  CHECK_FALSE(check_form(fields, policy, 61));
+}
+
+TEST_CASE("the name of the file widens no exact key or type, and cannot inflate a form") {
+  for (const std::string name : {"x-amz-meta-a", "key", "content-type"}) {
+    FormFields fields{{name, "${filename}"}};
+    REQUIRE(expand_filename(fields, "f"));
+    const std::string policy = R"({"expiration": "2030-01-01T00:00:00Z", "conditions": [{")" +
+                               name + R"(": "${filename}"}]})";
+    CHECK_EQ(check_form(fields, to_base64(policy), 0, "f").has_value(), name == "x-amz-meta-a");
+  }
+  FormFields twice{{"a", "${filename}${filename}"}};
+  CHECK_FALSE(expand_filename(twice, std::string(kFormFieldsBytesMax / 2, 'f')));
+}
+
 TEST_CASE("a policy bounds the size, and a malformed one is refused") {
   const auto check = [](std::string_view conditions, std::string_view rest = "") {
     const std::string text = fmt::format(
@@ -89,9 +113,11 @@ TEST_CASE("a policy bounds the size, and a malformed one is refused") {
   CHECK_EQ(bounds->least, 1);
   CHECK_EQ(bounds->most, 9);
   for (const char* wrong :
-       {"{}", "1", R"(["eq", "key", "foo.txt"])", R"(["ends-with", "$key", "t"])", R"({"key": 1})",
-        R"(["content-length-range", 0])", R"(["content-length-range", -1, 0])",
-        R"(["content-length-range", 2, 1])", R"(["eq", "$key"])", "[[[["}) {
+       {"{}", "1", R"(["eq", "key", "foo.txt"])", R"(["ends-with", "$key", "t"])", R"({"key": []})",
+        R"(["content-length-range", "-1", "9"])", R"(["content-length-range", 0, "9k"])",
+        R"(["content-length-range", 0, 1e30])", R"(["content-length-range", 0])",
+        R"(["content-length-range", -1, 0])", R"(["content-length-range", 2, 1])",
+        R"(["eq", "$key"])", "[[[["}) {
     CAPTURE(wrong);
     CHECK_EQ(check(wrong).error().code, ErrorCode::kInvalidPolicyDocument);
   }

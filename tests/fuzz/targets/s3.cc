@@ -64,7 +64,7 @@ bool fuzz_xml(std::string_view bytes) {
          s3::read_lock_configuration(bytes) || s3::read_retention(bytes, kNow) ||
          s3::read_legal_hold(bytes) || s3::read_listing(bytes) ||
          s3::read_public_access_block(bytes) || s3::read_ownership(bytes) ||
-         s3::read_location(bytes);
+         s3::read_bucket_configuration(bytes, 50);
 }
 
 // Lines: the path, the query, headers; behind an empty one, a body in chunks. The secret depends on

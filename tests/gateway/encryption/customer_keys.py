@@ -1,7 +1,9 @@
 """SSE-C: only the customer's key reads an object, and the cluster keeps nothing that tells it."""
 
 import base64
+import dataclasses
 import hashlib
+import subprocess
 
 from s3_case import texts_of
 from s3_tls import TlsCase
@@ -125,6 +127,14 @@ class CustomerKeys(EncryptionCase):
 
 
 class Transport(TlsCase, EncryptionCase):
+    def test_a_key_from_the_address_of_this_machine_needs_no_tls(self) -> None:
+        addresses = subprocess.check_output(["hostname", "-I"], text=True).split()
+        if not addresses or ":" in addresses[0]:
+            self.skipTest("this machine has no IPv4 address but loopback")
+        near = dataclasses.replace(self.root, host=self.start_gateway(addresses[0]))
+        self.expect(near.ask("PUT", self.bucket + "/a", b"kept", MINE), 200)
+        self.expect(near.ask("GET", self.bucket + "/a", b"", MINE | {"forwarded": "for=a"}), 400)
+
     def test_a_key_from_another_machine_needs_tls(self) -> None:
         proxied = {"x-forwarded-for": "192.0.2.7", "x-forwarded-proto": "https"}
         self.assertIn(b"needs HTTPS", self.ask("PUT", "/a", "kept", MINE | proxied, 400).body)

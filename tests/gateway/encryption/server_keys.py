@@ -81,10 +81,18 @@ class ServerKeys(EncryptionCase):
             self.put("/a", headers=KMS | {KEY_ID: name})
             self.assert_holds("/a", "kept", KMS | {KEY_ID: name})
 
+    def test_kms_without_a_key_id_is_the_default_key(self) -> None:
+        unnamed = {SSE: "aws:kms"}
+        self.put("/put", headers=unnamed)
+        self.put("/copy", "", unnamed | {"x-amz-copy-source": self.bucket + self.put("/plain")})
+        self.ask("POST", *self.begin_upload("/parts", unnamed))
+        for key in ("/put", "/copy", "/parts"):
+            self.assert_holds(key, "kept", unnamed | {KEY_ID: "default"})
+
     def test_wrong_requests_store_nothing(self) -> None:
         for code, headers in [
                 ("KMS.NotFoundException", KMS | {KEY_ID: "missing"}),
-                ("InvalidArgument", {SSE: "aws:kms"}), ("InvalidArgument", {SSE: "unknown"}),
+                ("InvalidArgument", {SSE: "unknown"}),
                 ("InvalidArgument", {SSE: ""}), ("InvalidArgument", {KEY_ID: "backups"}),
                 ("InvalidArgument", KMS | AES), ("InvalidArgument", AES | MINE),
                 ("InvalidArgument", KMS | {KEY_ID: "alias/"}),

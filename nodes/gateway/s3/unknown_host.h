@@ -1,0 +1,16 @@
+#pragma once
+// Requests to a host that --domain does not cover. Such a host is either the gateway's own name, or
+// has a bucket in front of that name, and the request does not say which. The path names the bucket
+// then; these functions limit the harm if the client meant the host. Plain functions.
+
+#include "nodes/gateway/s3/s3_call.h"
+
+namespace dogfs::nodes::s3api {
+
+// kInvalidRequest for a request whose bucket is probably the beginning of a key.
+Task<Done> check_unknown_host(S3Call& call);
+
+// Names --domain in an error that a bucket in the host would cause.
+s3::Error with_host_advice(const S3Call& call, s3::Error error);
+
+}  // namespace dogfs::nodes::s3api

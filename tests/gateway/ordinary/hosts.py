@@ -1,0 +1,72 @@
+"""Buckets in host names, and the headers that browsers act on. The gateway has the domains
+dogs.test and store.dogs.test."""
+
+import json
+
+from local_gateway import Answer
+from s3_case import S3Case, xml
+from s3_strangers import send_form
+
+
+class Hosts(S3Case):
+    def below(self, domain: str, method: str, target: str, body: bytes = b"") -> Answer:
+        return self.root.ask(method, target, body, {"host": f"{self.bucket[1:]}.{domain}"})
+
+    def test_a_page_keeps_its_origin_only_on_the_host_of_its_bucket(self) -> None:
+        self.put("/api/v1/session")
+        for domain in ("dogs.test", "store.dogs.test:81", "DOGS.Test", "dogs.test."):
+            page = self.below(domain, "GET", "/api/v1/session")
+            self.assertEqual((page.body, page.headers["content-security-policy"]), (b"kept", None))
+        for host in ("dogs.test", "store.dogs.test", ".dogs.test", "hotdogs.test", "[::1]:81"):
+            page = self.ask("GET", "/api/v1/session", "", {"host": host})
+            self.assertIn("sandbox", page.headers["content-security-policy"])
+
+    def test_an_unknown_domain_is_explained_and_changes_no_bucket(self) -> None:
+        self.ask("PUT", "-empty")
+        for method, target, body in [
+                ("PUT", "/stray", b""), ("PUT", "/stray/", b""), ("PUT", "/stray", b"text"),
+                ("PUT", "/A_b", b""), ("PUT", "/stray/a", b""), ("PUT", "/", b""),
+                ("GET", "/stray", b""), ("GET", "/?list-type=2", b""),
+                ("POST", "/stray?uploads", b""), ("DELETE", self.bucket + "-empty", b"")]:
+            self.assertIn(b"--domain", self.below("cats.test", method, target, body).body, target)
+        for method, target in [("GET", "/"), ("PUT", self.bucket + "-empty/a")]:
+            self.assertIn(b"--domain localhost", self.below("localhost", method, target).body)
+        missing = {"host": "missing.cats.test"}
+        self.expect(self.root.ask("PUT", "/stray?x-id=PutObject", b"", missing), 400)
+        self.expect(self.root.ask("HEAD", "/stray"), 404)
+        self.assertEqual(self.keys("-empty"), [])
+
+    def test_path_style_works_under_any_name(self) -> None:
+        self.ask("PUT", "-new", "", {"host": "gateway.cats.test"})
+        self.expect(self.below("cats.test", "PUT", self.bucket + "-new"), 200)
+        self.expect(self.below("cats.test", "PUT", self.bucket + "-new/a", b"kept"), 200)
+        self.assert_kept("-new/a")
+
+
+class Pages(S3Case):
+    def test_other_hosts_neither_use_nor_replace_the_session_of_the_console(self) -> None:
+        for scheme in ("http", "https"):
+            headers = {"x-dogfs-console": "1", "x-forwarded-proto": scheme}
+            opened = self.root.send("POST", "/api/v1/session",
+                                    json.dumps(self.gateway.key).encode(), headers)
+            cookie = opened.headers["set-cookie"].partition(";")[0]
+            self.assertEqual(cookie.startswith("__Host-"), scheme == "https")
+            for sent, status in [(f"{cookie}; {cookie}", 401), (cookie, 200)]:
+                answer = self.root.send("GET", "/api/v1/session", b"", headers | {"cookie": sent})
+                self.expect(answer, status)
+            self.assertEqual(answer.headers["cross-origin-resource-policy"], "same-origin")
+
+    def test_every_read_varies_by_origin(self) -> None:
+        self.put("/a")
+        rule = xml("CORSRule", AllowedMethod="GET", AllowedOrigin="http://a.test")
+        self.ask("PUT", "?cors", xml("CORSConfiguration", rule))
+        for target, headers, status in [
+                ("/a", {}, 200), ("/a", {"origin": "http://a.test"}, 200), ("/b", {}, 404),
+                ("/a", {"origin": "http://b.test"}, 200), ("/a", {"if-none-match": "*"}, 304)]:
+            self.assertIn("Origin", self.ask("GET", target, "", headers, status).headers["vary"])
+
+    def test_a_form_names_its_file_in_any_field(self) -> None:
+        self.ask("PUT", "?acl", "", {"x-amz-acl": "public-read-write"})
+        fields = {"key": "${filename}/${filename}", "x-amz-meta-was": "<${filename}>"}
+        self.expect(send_form(self, fields), 204)
+        self.assertEqual(self.ask("GET", "/f.txt/f.txt").headers["x-amz-meta-was"], "<f.txt>")
