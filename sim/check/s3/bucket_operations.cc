@@ -10,8 +10,9 @@ namespace dogfs::sim::model {
 void Evaluation::create_bucket() {
   need(right_to(site_, BucketState(), {.who = request_.who, .action = "s3:CreateBucket"}));
   if (before_.exists) {
-    // In us-east-1 an owner who creates the bucket again gets 200.
-    may_refuse_if(true, Status::kBucketExists);
+    // In us-east-1 an owner who creates the bucket again gets 200. The owner is never told
+    // that the name is taken; other users may have the bucket in their list, too.
+    may_refuse_if(true, Status::kBucketOwned);
     return refuse_if(request_.who != before_.owner, Status::kBucketExists);
   }
   after_.exists = true;

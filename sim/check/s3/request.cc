@@ -87,8 +87,8 @@ std::string_view name_of(Status status) {
   constexpr std::string_view kNames[] = {
       "unknown", "done", "denied", "no_such_bucket", "no_such_key", "no_such_version",
       "no_such_upload", "delete_marker", "condition_failed", "not_modified", "bucket_exists",
-      "bucket_not_empty", "bucket_state", "invalid", "invalid_part", "part_too_small", "bad_digest",
-      "quota_exceeded", "not_implemented", "path_refused", "other"};
+      "bucket_owned", "bucket_not_empty", "bucket_state", "invalid", "invalid_part",
+      "part_too_small", "bad_digest", "quota_exceeded", "not_implemented", "path_refused", "other"};
   // clang-format on
   static_assert(std::size(kNames) == std::to_underlying(Status::kOther) + 1);
   return kNames[std::to_underlying(status)];

@@ -137,6 +137,7 @@ enum class Status : uint8_t {
   kConditionFailed,
   kNotModified,
   kBucketExists,
+  kBucketOwned,
   kBucketNotEmpty,
   kBucketState,
   kInvalid,

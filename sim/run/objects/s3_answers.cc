@@ -24,7 +24,7 @@ Status status_of_code(std::string_view code, std::string_view message) {
       {"MethodNotAllowed", Status::kDeleteMarker},
       {"PreconditionFailed", Status::kConditionFailed},
       {"BucketAlreadyExists", Status::kBucketExists},
-      {"BucketAlreadyOwnedByYou", Status::kBucketExists},
+      {"BucketAlreadyOwnedByYou", Status::kBucketOwned},
       {"BucketNotEmpty", Status::kBucketNotEmpty},
       {"InvalidBucketState", Status::kBucketState},
       {"InvalidRequest", Status::kInvalid},

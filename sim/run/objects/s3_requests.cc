@@ -81,6 +81,7 @@ class S3RequestWriter {
   void send_bytes() {
     out_.method = "PUT";
     out_.body = bytes_;
+    if (request_.content_number % 5 == 0) add_parameter("trace", "7");
     const bool large = bytes_.size() >= model::kPartBytesMin;
     const bool signs = request_.who != model::Who::kAnonymous && !large;
     const bool other_way = signs && request_.content_number % 2 == 0;
@@ -105,7 +106,8 @@ class S3RequestWriter {
     out_.headers.add("x-amz-trailer", "x-amz-checksum-crc32");
     const std::string chunk =
         bytes_.empty() ? "" : fmt::format("{:x}\r\n{}\r\n", bytes_.size(), bytes_.text());
-    out_.body = Buffer::take(fmt::format("{}0\r\nx-amz-checksum-crc32:{}\r\n\r\n", chunk, crc));
+    const std::string_view end = request_.content_number % 4 == 0 ? "\n\r\n\r\n" : "\r\n\r\n";
+    out_.body = Buffer::take(fmt::format("{}0\r\nx-amz-checksum-crc32:{}{}", chunk, crc, end));
   }
 
   void list(std::string_view subresource, std::string_view after, std::string_view id,
@@ -188,17 +190,24 @@ class S3RequestWriter {
     struct Unknown {
       std::string_view method;
       std::string_view parameter;
+      std::string_view value;
       std::string_view header;
     };
-    constexpr Unknown kUnknown[] = {{"PUT", "annotation", ""},
-                                    {"DELETE", "annotation", ""},
-                                    {"PUT", "renameObject", "x-amz-rename-source"},
-                                    {"DELETE", "notInventedYet", ""},
-                                    {"PUT", "", "x-amz-write-offset-bytes"},
-                                    {"DELETE", "", "x-amz-if-not-invented-yet"}};
+    constexpr Unknown kUnknown[] = {{"PUT", "annotation", "", ""},
+                                    {"DELETE", "annotation", "", ""},
+                                    {"PUT", "renameObject", "", "x-amz-rename-source"},
+                                    {"DELETE", "notInventedYet", "", ""},
+                                    {"PUT", "notInventedYet", "", ""},
+                                    {"DELETE", "trace", "7", ""},
+                                    {"PUT", "UploadID", "7", ""},
+                                    {"PUT", "Tagging", "7", ""},
+                                    {"PUT", "x-id", "RenameObject", ""},
+                                    {"PUT", "", "", "x-amz-write-offset-bytes"},
+                                    {"DELETE", "", "", "x-amz-if-not-invented-yet"}};
     const Unknown& unknown = kUnknown[request_.content_number % std::size(kUnknown)];
     if (!unknown.header.empty()) out_.headers.add(unknown.header, "1");
-    send(std::string(unknown.method), unknown.parameter);
+    if (!unknown.parameter.empty()) out_.query.emplace_back(unknown.parameter, unknown.value);
+    send(std::string(unknown.method), "");
   }
 
   void on_object() {
@@ -208,7 +217,7 @@ class S3RequestWriter {
     switch (request_.verb) {
       case Verb::kGetLock: out_.headers.add("x-amz-checksum-mode", "ENABLED"); [[fallthrough]];
       case Verb::kGet: return send("GET", "");
-      case Verb::kHead: return send("HEAD", "");
+      case Verb::kHead: add_parameter("v", "3"); return send("HEAD", "");
       case Verb::kGetTag: return send("GET", "tagging");
       case Verb::kPut: add_labels(); return send_bytes();
       case Verb::kCopy: return copy();
