@@ -216,8 +216,8 @@ class S3RequestWriter {
         xml_element("Key", model::kTagName) + xml_element("Value", request_.tag.value_or(""));
     switch (request_.verb) {
       case Verb::kGetLock: out_.headers.add("x-amz-checksum-mode", "ENABLED"); [[fallthrough]];
-      case Verb::kGet: return send("GET", "");
-      case Verb::kHead: add_parameter("v", "3"); return send("HEAD", "");
+      case Verb::kGet: add_parameter("v", "3"); return send("GET", "");
+      case Verb::kHead: return send("HEAD", "");
       case Verb::kGetTag: return send("GET", "tagging");
       case Verb::kPut: add_labels(); return send_bytes();
       case Verb::kCopy: return copy();
