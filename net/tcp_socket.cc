@@ -2,6 +2,12 @@
 
 #include <algorithm>
 
+#include <linux/sock_diag.h>
+#include <linux/sockios.h>
+#include <netinet/tcp.h>
+#include <poll.h>
+#include <sys/ioctl.h>
+
 #include "core/base/check.h"
 
 namespace dogfs::net {
@@ -12,6 +18,22 @@ constexpr size_t kSmallReadBytes = size_t{32} * 1024;
 
 bool must_wait(const error_code& error) {
   return error == asio::error::would_block || error == asio::error::try_again;
+}
+
+// Also after a failure, which the next write tells.
+bool is_writable(int socket) {
+  pollfd asked{.fd = socket, .events = POLLOUT, .revents = 0};
+  return ::poll(&asked, 1, 0) != 0;
+}
+
+// Half of a send buffer may go to the kernel's bookkeeping (socket(7)). If the kernel does not
+// tell, writes wait instead.
+size_t free_send_bytes(int socket) {
+  std::array<uint32_t, SK_MEMINFO_VARS> memory{};
+  socklen_t size = sizeof memory;
+  if (::getsockopt(socket, SOL_SOCKET, SO_MEMINFO, memory.data(), &size) != 0) return INT32_MAX;
+  const uint32_t all = memory[SK_MEMINFO_SNDBUF];
+  return (all - std::min(all, memory[SK_MEMINFO_WMEM_QUEUED])) / 2;
 }
 
 }  // namespace
@@ -41,7 +63,8 @@ struct TcpSocket::State : std::enable_shared_from_this<State> {
 
   OperationRef writer;
   std::array<asio::const_buffer, Stream::kGatherMax> from;
-  size_t from_count = 0;
+  size_t from_count = 0;  // 0: the writer only waits for room
+  size_t unsent_max = 0;
   bool waits_writable = false;
 };
 
@@ -59,6 +82,8 @@ void TcpSocket::State::serve_reader() {
 
 void TcpSocket::State::serve_writer() {
   if (!operations.pending(writer)) return;
+  if (from_count == 0)
+    return is_writable(socket.native_handle()) ? operations.complete(writer, {}) : wait_writable();
   error_code error = asio::error::interrupted;
   size_t count = 0;
   while (error == asio::error::interrupted)
@@ -130,6 +155,29 @@ void TcpSocket::write(std::span<const asio::const_buffer> from, OperationRef op)
   state.writer = op;
   state.from_count = from.size();
   std::copy(from.begin(), from.end(), state.from.begin());
+  state.serve_writer();
+}
+
+size_t TcpSocket::room(size_t unsent_max) {
+  constexpr size_t kRoomMin = 1024;
+  if (state_->closed) return kRoomMin;
+  const int socket = state_->socket.native_handle();
+  const auto limit = static_cast<int>(unsent_max);
+  if (std::exchange(state_->unsent_max, unsent_max) != unsent_max)
+    ::setsockopt(socket, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &limit, sizeof limit);
+  if (!is_writable(socket)) return 0;
+  size_t room = free_send_bytes(socket);
+  if (int unsent = 0; limit > 0 && ::ioctl(socket, SIOCOUTQNSD, &unsent) == 0)
+    room = std::min(room, static_cast<size_t>(std::max(limit - unsent, 0)));
+  return std::max(room, kRoomMin);
+}
+
+void TcpSocket::wait_for_room(OperationRef op) {
+  State& state = *state_;
+  CHECK(!state.operations.pending(state.writer), "two writes at a time");
+  if (state.closed) return state.operations.complete(op, asio::error::operation_aborted);
+  state.writer = op;
+  state.from_count = 0;
   state.serve_writer();
 }
 

@@ -63,6 +63,12 @@ class Socket {
   virtual Address peer() const = 0;
   // What the peer showed in TLS; null without TLS, or if it showed nothing.
   virtual const TlsProof* proof() const { return nullptr; }
+  // About how many bytes writes would take now without waiting; not 0 if they would fail. From now
+  // on a kernel accepts `unsent_max` bytes that it cannot send yet (0: its default). So with 1
+  // there is room only when all is sent.
+  virtual size_t room(size_t unsent_max) = 0;
+  // Completes when there is room. No read or write may be under way. Cancelling it harms nothing.
+  virtual void wait_for_room(OperationRef op) = 0;
 };
 
 class Stream {
@@ -108,6 +114,15 @@ class Stream {
         [socket = socket_.get(), from, count](OperationRef op) {
           socket->write(std::span(from).first(count), op);
         });
+  }
+
+  size_t room(size_t unsent_max) { return socket_->room(unsent_max); }
+  void wait_for_room(OperationRef op) { socket_->wait_for_room(op); }
+  template <class Token>
+  auto async_wait_for_room(Token&& token) {
+    return initiate<void(error_code)>(
+        *operations_, std::forward<Token>(token),
+        [socket = socket_.get()](OperationRef op) { socket->wait_for_room(op); });
   }
 
  private:

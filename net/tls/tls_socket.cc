@@ -84,6 +84,7 @@ struct TlsSocket::State : std::enable_shared_from_this<State> {
   OperationRef shaker;
   OperationRef reader;
   asio::mutable_buffer into;
+  OperationRef room_waiter;  // until the stream has taken the wire
   OperationRef writer;
   std::vector<asio::const_buffer> from;
   size_t taken = 0;  // of those; the writer hears of it when the stream has it
@@ -135,6 +136,9 @@ void TlsSocket::State::advance() {
   if (!established && (read_error || write_error)) end(read_error ? read_error : write_error);
   if (established || read_error) operations.complete(shaker, {});
   if (read_error) operations.complete(reader, read_error);
+  if (write_error) operations.complete(room_waiter, write_error);
+  if (wire.empty() && operations.pending(room_waiter))
+    stream.wait_for_room(std::exchange(room_waiter, {}));
   if (write_error)
     operations.complete(writer, write_error);
   else if (taken > 0 && wire.empty())
@@ -286,6 +290,21 @@ void TlsSocket::write(std::span<const asio::const_buffer> from, OperationRef op)
   if (asio::buffer_size(from) == 0) return state_->operations.complete(op, {});
   state_->writer = op;
   state_->from.assign(from.begin(), from.end());
+  state_->advance();
+}
+
+// The caller may pause now, so the buffers of a burst are freed.
+size_t TlsSocket::room(size_t unsent_max) {
+  State& state = *state_;
+  if (!state.wire.empty() && !state.write_error) return 0;
+  for (std::string* buffer : {&state.wire, &state.output})
+    if (buffer->empty()) buffer->shrink_to_fit();
+  const size_t room = state.stream.room(unsent_max);
+  return room - room / 128;  // for the headers and tags of records
+}
+
+void TlsSocket::wait_for_room(OperationRef op) {
+  state_->room_waiter = op;
   state_->advance();
 }
 

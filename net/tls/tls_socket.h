@@ -23,6 +23,8 @@ class TlsSocket final : public Socket {
 
   void read(asio::mutable_buffer into, OperationRef op) override;
   void write(std::span<const asio::const_buffer> from, OperationRef op) override;
+  size_t room(size_t unsent_max) override;
+  void wait_for_room(OperationRef op) override;
   void close() override;
   Address peer() const override;
   const TlsProof* proof() const override { return proof_ ? &*proof_ : nullptr; }

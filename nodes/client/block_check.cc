@@ -28,9 +28,15 @@ Task<Result<void>> BlockCheck::add(Part part) {
     next_ = 0;
     sum_ = std::make_shared<Sha256>();
   }
-  if (part.block != block_ || part.offset != next_) {
+  if (part.block != block_ || part.offset > next_) {
     block_ = BlockId(0);
     co_return Result<void>();
+  }
+  uint64_t summed = next_ - part.offset;
+  for (Buffer& piece : part.pieces) {
+    const size_t repeated = std::min<uint64_t>(summed, piece.size());
+    piece = piece.suffix(repeated);
+    summed -= repeated;
   }
   next_ += bytes_of(part.pieces);
   co_await add_to_sum(env_, sum_, std::move(part.pieces));

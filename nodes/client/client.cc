@@ -17,6 +17,7 @@
 #include "nodes/client/file_hold.h"
 #include "nodes/client/file_writer.h"
 #include "nodes/client/open_file.h"
+#include "nodes/client/pace/paced_reader.h"
 #include "nodes/client/tree_steps.h"
 #include "nodes/transport/metadata_calls.h"
 #include "nodes/transport/packer.h"
@@ -81,6 +82,15 @@ Result<MetadataServerStatus> read_status(const Buffer& message) {
 Task<Result<Changed>> change(Session& session, metadata::Operation operation) {
   CO_TRY(done, co_await session.execute(std::move(operation)));
   co_return Changed{done.position};
+}
+
+Task<Result<std::shared_ptr<FilePlaces>>> places_of_get(ReadPath& reads, Session& session,
+                                                        std::string path, GetOptions& options) {
+  if (options.location)
+    co_return std::make_shared<FilePlaces>(reads, session, *std::move(options.location),
+                                           UINT64_MAX);
+  co_return co_await FilePlaces::open(
+      reads, session, where_is(std::move(path), options.file, {options.offset, options.length}));
 }
 
 }  // namespace
@@ -168,20 +178,22 @@ Task<Result<GetResult>> Client::get(std::string path, ByteSink& sink, GetOptions
   CO_TRY_VOID(metadata::parse_path(path));
   ReadPath& reads = parts_->reads;
   const bool located = options.location.has_value();
-  std::shared_ptr<FilePlaces> places;
-  if (located) {
-    places =
-        std::make_shared<FilePlaces>(reads, *session_, *std::move(options.location), UINT64_MAX);
-  } else {
-    CO_TRY(found, co_await FilePlaces::open(
-                      reads, *session_,
-                      where_is(std::move(path), options.file, {options.offset, options.length})));
-    places = std::move(found);
-  }
+  CO_TRY(places, co_await places_of_get(reads, *session_, std::move(path), options));
   uint64_t delivered = 0;
   auto got = co_await read_plain_bytes(reads, places, sink, std::move(options), delivered);
   // As the question that was spared would have been answered by now.
   if (!got && located && places->gone() && delivered == 0) got.error().code = Code::kNotFound;
+  co_return got;
+}
+
+Task<Result<GetResult>> Client::get(std::string path, PacedSink& sink, GetOptions options) {
+  CO_TRY_VOID(metadata::parse_path(path));
+  const bool located = options.location.has_value();
+  CO_TRY(places, co_await places_of_get(parts_->reads, *session_, std::move(path), options));
+  PacedReader reader(parts_->reads, places, sink, options);
+  auto got = co_await reader.read();
+  if (!got && located && places->gone() && reader.delivered() == 0)
+    got.error().code = Code::kNotFound;
   co_return got;
 }
 

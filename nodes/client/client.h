@@ -215,6 +215,7 @@ struct MetadataServer {
 
 class Appender;
 class OpenFile;
+class PacedSink;
 class Packer;
 class Session;
 struct AppendOptions;
@@ -245,6 +246,8 @@ class Client {
   // changed before all of it was read; kCorrupt: it has too few because some are damaged, or it is
   // not what its digest says; an error of the sink. The sink may then have taken a part.
   Task<Result<GetResult>> get(std::string path, ByteSink& sink, GetOptions options);
+  // The same for a receiver that may be slow (pace/paced_sink.h); without `progress`.
+  Task<Result<GetResult>> get(std::string path, PacedSink& sink, GetOptions options);
 
   // Opens a file for reads at any offsets (open_file.h). kNotFound; kPrecondition: it is a
   // directory; kUnsupported: a hold needs cluster version 11.

@@ -25,6 +25,7 @@ class FileHold {
   static Task<> keep_until(std::shared_ptr<FileHold> hold, std::shared_ptr<Event> closed);
   // A hold that is not released expires.
   Task<> release();
+  bool taken() const { return lease_.has_value(); }
 
  private:
   // False: the file is gone.

@@ -189,6 +189,14 @@ bool FilePlaces::take_refresh_turn() {
   return true;
 }
 
+void FilePlaces::keep_only_near(uint64_t offset) {
+  constexpr size_t kKeptExtents = 32;
+  while (extents_.size() > kKeptExtents) {
+    const bool passed = std::next(extents_.begin(), 2)->first <= offset;
+    extents_.erase(passed ? extents_.begin() : std::prev(extents_.end()));
+  }
+}
+
 // The extents that are furthest from the offset `near` make room.
 void FilePlaces::learn(std::vector<metadata::LocatedBlock> blocks, uint64_t near) {
   const Instant now = path_.env.now();

@@ -56,6 +56,8 @@ class FilePlaces {
   bool may_have_moved(const Located& extent) const;
   // For places that still work, though not all of them. True at most every few seconds.
   bool take_refresh_turn();
+  // Saves memory: of many extents it forgets all but a few around this offset.
+  void keep_only_near(uint64_t offset);
 
  private:
   Task<Result<metadata::FileLocation>> ask(uint64_t offset);

@@ -44,14 +44,15 @@ Task<> refresh(std::shared_ptr<FilePlaces> places, FilePlaces::Extent extent, ui
 }  // namespace
 
 FileReader::FileReader(ReadPath& path, std::shared_ptr<FilePlaces> places, ByteSink& sink,
-                       const GetOptions& options)
+                       const GetOptions& options, ReadSeries* series)
     : path_(path),
       places_(std::move(places)),
       sink_(sink),
       options_(options),
       next_offset_(std::min(options.offset, places_->length())),
       end_(next_offset_ + std::min(options.length, places_->length() - next_offset_)),
-      check_(path.env),
+      own_series_{.check = BlockCheck(path.env)},
+      series_(series != nullptr ? *series : own_series_),
       result_{.position = places_->position()} {}
 
 Task<Result<GetResult>> FileReader::read() {
@@ -70,7 +71,9 @@ Task<Result<GetResult>> FileReader::read() {
 Task<Result<void>> FileReader::read_blocks() {
   const ec::ByteRange range{next_offset_, end_ - next_offset_};
   if (range.length <= kPieceBytes) {
-    if (end_ < places_->length()) fetch_ahead(path_.readahead.after(places_->file().file, range));
+    // A series chooses by itself how much to fetch.
+    if (end_ < places_->length() && !series_.reached)
+      fetch_ahead(path_.readahead.after(places_->file().file, range));
     if (auto extent = places_->known(range.offset);
         extent && first_piece(*extent, range.offset, end_) == range) {
       Piece piece(path_.env, std::move(extent), range);
@@ -204,9 +207,10 @@ void FileReader::fetch_ahead(ec::ByteRange range) {
 }
 
 Task<Result<void>> FileReader::deliver(Piece& piece) {
+  series_.reached = piece.range.offset;
   for (BlockCheck::Part& part : piece.parts) {
     if (part.digest) {
-      auto sound = co_await check_.add(part);
+      auto sound = co_await series_.check.add(part);
       // A client that is wrong about it costs others nothing but what they might have shared.
       if (!sound || path_.env.buggify("a sound block is disowned"))
         co_await disown(path_.calls.calls, {.block = part.block, .digest = *part.digest});

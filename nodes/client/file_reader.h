@@ -14,11 +14,17 @@
 
 namespace dogfs::nodes {
 
+// The state of reads that continue each other.
+struct ReadSeries {
+  BlockCheck check;                      // of what is delivered
+  std::optional<uint64_t> reached = {};  // the stored offset of the piece that was delivered last
+};
+
 class FileReader {
  public:
   // Of the options it uses the range, `progress`, `trace` and `hold`.
   FileReader(ReadPath& path, std::shared_ptr<FilePlaces> places, ByteSink& sink,
-             const GetOptions& options);
+             const GetOptions& options, ReadSeries* series = nullptr);
 
   Task<Result<GetResult>> read();
   // What the sink has taken.
@@ -54,7 +60,8 @@ class FileReader {
   const GetOptions& options_;
   uint64_t next_offset_;  // of the file; what lies before was asked for
   const uint64_t end_;    // of the range
-  BlockCheck check_;      // of what is delivered
+  ReadSeries own_series_;
+  ReadSeries& series_;
   GetResult result_;
 };
 

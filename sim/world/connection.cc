@@ -41,6 +41,18 @@ void Connection::write(Side side, std::span<const asio::const_buffer> from, Oper
   serve_writer(side);
 }
 
+// As in Linux, a few free bytes do not count.
+size_t Connection::room(Side side) const {
+  if (end(side).closed || end(side).failure) return kWindowBytes;
+  const size_t unused = kWindowBytes - std::min(kWindowBytes, end(other(side)).window_used);
+  return unused < kWindowBytes / 8 ? 0 : unused;
+}
+
+void Connection::wait_for_room(Side side, OperationRef op) {
+  end(side).room_waiter = op;
+  serve_writer(side);
+}
+
 void Connection::serve_reader(Side side) {
   End& mine = end(side);
   Process& process = *mine.process;
@@ -74,6 +86,7 @@ void Connection::serve_reader(Side side) {
 void Connection::serve_writer(Side side) {
   End& mine = end(side);
   Process& process = *mine.process;
+  if (process.pending(mine.room_waiter) && room(side) > 0) process.complete(mine.room_waiter, {});
   if (!process.pending(mine.writer)) return;
   if (mine.closed) return process.complete(mine.writer, asio::error::operation_aborted);
   if (mine.failure) return process.complete(mine.writer, mine.failure);
@@ -182,6 +195,7 @@ void Connection::close(Side side) {
   if (!mine.process->alive()) return;
   mine.process->complete(mine.reader, asio::error::operation_aborted);
   mine.process->complete(mine.writer, asio::error::operation_aborted);
+  mine.process->complete(mine.room_waiter, asio::error::operation_aborted);
   if (mine.failure || mine.vanished) return;
   // Bytes that were never read turn an orderly end into a reset, as in TCP.
   const bool unread = mine.received.size() > mine.read_offset;

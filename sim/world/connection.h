@@ -31,6 +31,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   // The application's calls (see Socket).
   void read(Side side, asio::mutable_buffer into, OperationRef op);
   void write(Side side, std::span<const asio::const_buffer> from, OperationRef op);
+  size_t room(Side side) const;
+  void wait_for_room(Side side, OperationRef op);
   void close(Side side);
   // Completes, without an error, as soon as a read would; takes nothing.
   void peek(Side side, OperationRef op);
@@ -73,6 +75,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
     OperationRef reader;
     asio::mutable_buffer read_into;
     bool peeking = false;  // the reader takes nothing
+    OperationRef room_waiter;
     OperationRef writer;
     std::vector<asio::const_buffer> write_from;
     std::deque<Piece> incoming;  // in flight towards this end
@@ -111,6 +114,9 @@ class ConnectionSocket final : public Socket {
   void write(std::span<const asio::const_buffer> from, OperationRef op) override {
     connection_->write(side_, from, op);
   }
+  // Written bytes are sent at once, so none count as unsent.
+  size_t room(size_t) override { return connection_->room(side_); }
+  void wait_for_room(OperationRef op) override { connection_->wait_for_room(side_, op); }
   void close() override { connection_->close(side_); }
   Address peer() const override { return connection_->address(Connection::other(side_)); }
   const TlsProof* proof() const override { return proof_ ? &*proof_ : nullptr; }

@@ -118,10 +118,11 @@ class DecryptingSink final : public ByteSink {
 }  // namespace
 
 Task<Result<GetResult>> read_plain_bytes(ReadPath& path, std::shared_ptr<FilePlaces> places,
-                                         ByteSink& sink, GetOptions options, uint64_t& delivered) {
+                                         ByteSink& sink, GetOptions options, uint64_t& delivered,
+                                         ReadSeries* series) {
   CO_TRY_VOID(encryption::check_customer_key(places->encryption(), options.customer_key));
   if (!places->encryption()) {
-    FileReader reader(path, std::move(places), sink, options);
+    FileReader reader(path, std::move(places), sink, options, series);
     auto got = co_await reader.read();
     delivered = reader.delivered();
     co_return got;
@@ -130,7 +131,7 @@ Task<Result<GetResult>> read_plain_bytes(ReadPath& path, std::shared_ptr<FilePla
   CO_TRY(range, co_await frames.start());
   const GetOptions stored{
       .offset = range.offset, .length = range.length, .trace = options.trace, .hold = options.hold};
-  FileReader reader(path, places, frames, stored);
+  FileReader reader(path, places, frames, stored, series);
   auto got = co_await reader.read();
   delivered = frames.delivered();
   if (!got) co_return got;

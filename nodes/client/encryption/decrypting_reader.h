@@ -9,8 +9,11 @@
 
 namespace dogfs::nodes {
 
+struct ReadSeries;
+
 // Errors as of Client::get(). `delivered`: the bytes that the sink has taken, also after an error.
 Task<Result<GetResult>> read_plain_bytes(ReadPath& path, std::shared_ptr<FilePlaces> places,
-                                         ByteSink& sink, GetOptions options, uint64_t& delivered);
+                                         ByteSink& sink, GetOptions options, uint64_t& delivered,
+                                         ReadSeries* series = nullptr);
 
 }  // namespace dogfs::nodes

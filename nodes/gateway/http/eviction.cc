@@ -1,6 +1,7 @@
 #include "nodes/gateway/http/eviction.h"
 
 #include <algorithm>
+#include <tuple>
 
 namespace dogfs::nodes {
 namespace {
@@ -20,12 +21,13 @@ bool lags(const Occupant& occupant, Duration least) {
 }
 
 // The most delayed connection of the heaviest tenant, among the eligible connections; or null.
+// Idle connections go before requests.
 Occupant* choose_victim(std::span<Occupant> occupants, const Usage& usage, auto eligible) {
   Occupant* victim = nullptr;
-  std::pair<Usage::Load, Duration> worst;
+  std::tuple<Usage::Load, bool, Duration> worst;
   for (Occupant& occupant : occupants) {
     if (occupant.evicted || !eligible(occupant)) continue;
-    const std::pair rank(usage.load(occupant.tenant), delay_of(occupant));
+    const std::tuple rank(usage.load(occupant.tenant), !occupant.in_request, delay_of(occupant));
     if (victim != nullptr && rank <= worst) continue;
     victim = &occupant;
     worst = rank;
@@ -45,7 +47,7 @@ struct Holdings {
   void evict_until(std::span<Occupant> occupants, uint64_t bytes, auto eligible) {
     while (returning < bytes) {
       Occupant* victim = choose_victim(occupants, usage, [&](const Occupant& occupant) {
-        return occupant.bytes > 0 && eligible(occupant);
+        return occupant.bytes > 0 && !occupant.yielding && eligible(occupant);
       });
       if (victim == nullptr) return;
       victim->evicted = true;

@@ -19,6 +19,7 @@ struct Occupant {
   std::optional<Duration> queued = {};  // for memory
   bool in_request = false;              // false: it is idle, or its headers are incomplete
   bool evicted = false;                 // it is closed, and its memory will come back
+  bool yielding = false;                // its memory will come back soon without an eviction
 };
 
 // Marks connections until `limit` are left, as far as the rules allow. Gives the tenant that has

@@ -27,6 +27,11 @@ constexpr size_t kHeadReadBytes = 4 * limits::kKiB;
 // The rest of a body is read and dropped, so that the client sees the answer before the end.
 constexpr uint64_t kDroppedMax = 64 * limits::kMiB;
 constexpr Duration kDropLimit = 2s;
+// For a client that takes no byte of an answer. TCP shows progress only in steps of 64 KiB or more,
+// so a slow reader looks like a reader that pauses.
+constexpr Duration kAnswerPause = 1h;
+constexpr Duration kStuckAfter = 2s;                   // a write, though there seemed to be room
+constexpr uint64_t kUnflushedMax = 64 * limits::kKiB;  // fits a client's receive buffer
 
 Error closed(std::string_view what) { return {Code::kClosed, std::string(what)}; }
 
@@ -105,8 +110,10 @@ HttpConnection::~HttpConnection() {
 Occupant HttpConnection::occupant() const {
   Occupant occupant{.tenant = memory_ ? request_.tenant() : tenant_, .evicted = evicted_.is_set()};
   if (waits_since_) occupant.lag = lag_ + (env_.now() - *waits_since_);
+  occupant.in_request = memory_ || awaits_room_;
   if (!memory_) return occupant;
-  occupant.in_request = true;
+  const bool stuck = waits_since_ && !awaits_room_ && env_.now() - *waits_since_ >= kStuckAfter;
+  occupant.yielding = memory_->yielding() && !stuck;
   occupant.bytes = memory_->bytes();
   occupant.charged = memory_->charged();
   if (const auto since = memory_->queued_since()) occupant.queued = env_.now() - *since;
@@ -133,9 +140,25 @@ void HttpConnection::moved(uint64_t bytes) {
 }
 
 Task<> HttpConnection::run() {
-  while (co_await serve_next()) {
+  for (bool more = true; more;) {
+    more = co_await serve_next();
+    if (unflushed_ > kUnflushedMax && !broken_ && (!more || input_->buffer.size() == 0))
+      co_await flush();
   }
   stream_.close();
+}
+
+// The kernel soon discards the unsent bytes of a closed socket whose peer does not read. So a
+// connection is neither closed nor idle until its answer is sent. Each half counts as progress.
+Task<> HttpConnection::flush() {
+  constexpr size_t kFirstLimit = 4 * limits::kMiB;
+  if (stream_.room(1) == 0) {
+    for (size_t limit = kFirstLimit; limit > kUnflushedMax && !broken_; limit /= 2)
+      std::ignore = co_await await_room(limit, std::nullopt);
+    std::ignore = co_await await_room(1, std::nullopt);
+  }
+  stream_.room(0);
+  unflushed_ = 0;
 }
 
 // True when another request may follow.
@@ -201,6 +224,7 @@ void HttpConnection::begin_request(HttpRequest request) {
   answered_ = false;
   awaits_continue_ = false;
   answer_left_ = 0;
+  if (input_->buffer.size() == 0) unflushed_ = 0;
   lag_ = {};
   const int64_t now = env_.wall_now().nanoseconds;
   add_header("date", http::http_date(now / 1'000'000'000));
@@ -299,17 +323,40 @@ Task<Result<void>> HttpConnection::write(Buffer bytes) {
   co_return Result<void>();
 }
 
+Task<Result<size_t>> HttpConnection::await_room(size_t unsent_max,
+                                                std::optional<Duration> patience) {
+  for (;;) {
+    if (const size_t room = stream_.room(unsent_max); room > 0) co_return room;
+    const ClientWait limit(*this, kAnswerPause);
+    awaits_room_ = true;
+    const auto waited =
+        co_await (patience ? within(env_, *patience, wait_for_room()) : wait_for_room());
+    awaits_room_ = false;
+    if (waited) continue;
+    if (patience) co_return 0;  // a failure shows at the next call
+    broken_ = true;
+    co_return fail(limit.expired() ? closed("the client stopped reading") : waited.error());
+  }
+}
+
+Task<Result<void>> HttpConnection::wait_for_room() {
+  const auto [error] = co_await stream_.async_wait_for_room(kAsTuple);
+  if (error) co_return fail(closed("the client went away"));
+  co_return Result<void>();
+}
+
 Task<Result<void>> HttpConnection::send(std::string head, Buffer body) {
   std::array buffers = {asio::const_buffer(head.data(), head.size()),
                         asio::const_buffer(body.data(), body.size())};
   while (asio::buffer_size(buffers) > 0) {
-    const ClientWait limit(*this, bounds_.pause);
+    const ClientWait limit(*this, kAnswerPause);
     const auto [error, bytes] = co_await stream_.async_write_some(buffers, kAsTuple);
     broken_ = broken_ || error.failed();
     if (error)
       co_return fail(
           closed(limit.expired() ? "the client stopped reading" : "the client went away"));
     moved(bytes);
+    unflushed_ += bytes;
     const size_t of_head = std::min(bytes, buffers[0].size());
     buffers[0] += of_head;
     buffers[1] += bytes - of_head;

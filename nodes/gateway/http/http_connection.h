@@ -32,6 +32,7 @@ class HttpConnection final : public HttpExchange {
   Task<Result<void>> write(Buffer bytes) override;
   Task<Result<Buffer>> read(size_t max) override;
   Task<> hold(Duration time) override;
+  Task<Result<size_t>> await_room(size_t unsent_max, std::optional<Duration> patience) override;
   bool answered() const override { return answered_; }
 
  private:
@@ -50,6 +51,8 @@ class HttpConnection final : public HttpExchange {
   Result<void> check_rate(uint64_t bytes);
   void moved(uint64_t bytes);
   Task<bool> drop_body();
+  Task<> flush();
+  Task<Result<void>> wait_for_room();
   Task<Result<void>> send(std::string head, Buffer body);
   void begin_request(HttpRequest request);
   std::string head_of(const HttpResponse& response, uint64_t length) const;
@@ -73,6 +76,8 @@ class HttpConnection final : public HttpExchange {
   uint64_t answer_left_ = 0;
   std::string head_;  // of an answer that was begun; it goes out with the first bytes
   bool broken_ = false;
+  bool awaits_room_ = false;
+  uint64_t unflushed_ = 0;  // bytes that the kernel may still have
   Event evicted_;
   std::optional<MemoryBudget::Share> memory_;  // while the handler runs
   std::optional<Instant> waits_since_;         // for the client

@@ -95,6 +95,9 @@ class HttpExchange : public ByteSource, public ByteSink {
   virtual Task<Result<void>> begin(HttpResponse response, uint64_t length) = 0;
   // An answer was begun.
   virtual bool answered() const = 0;
+  // Waits until write() can take bytes at once, and gives about how many; 0 when `patience` has run
+  // out. `unsent_max` is that of Socket::room(). kClosed: the client is gone.
+  virtual Task<Result<size_t>> await_room(size_t unsent_max, std::optional<Duration> patience) = 0;
 };
 
 }  // namespace dogfs::nodes

@@ -23,7 +23,7 @@ struct HttpBounds {
   size_t header_bytes = 16 * limits::kKiB;  // S3 allows 8 KiB; presigned URLs are longer
   Duration idle = 60s;                      // between two requests
   Duration header = 30s;                    // from a request's first byte to the end of its headers
-  Duration pause = 60s;                     // without a byte of a body, or without taking one
+  Duration pause = 60s;                     // without a byte of a request's body
   uint64_t body_rate = limits::kKiB;        // bytes a second, on average, from the first pause on
   uint64_t memory = 144 * limits::kMiB;     // that all requests hold together (memory_budget.h)
 };

@@ -52,6 +52,26 @@ Task<Result<void>> MemoryBudget::Share::reserve(uint64_t bytes) {
                  "the gateway is busy with other transfers; try again, or give it more --memory");
 }
 
+bool MemoryBudget::Share::try_reserve(uint64_t bytes) {
+  if (bytes <= reserved_) return true;
+  wanted_ = bytes;
+  if (others_wait() || budget_.missing_for(*this) > 0) return false;
+  budget_.grant(*this);
+  return true;
+}
+
+void MemoryBudget::Share::shrink(uint64_t bytes) {
+  CHECK(!queued_since_);
+  const uint64_t kept = std::min(bytes, reserved_);
+  const uint64_t freed = reserved_ - kept + std::exchange(borrowed_, 0);
+  if (freed == 0) return;
+  budget_.used_ -= freed;
+  budget_.used_by_small_ = budget_.used_by_small_ - if_small(reserved_) + if_small(kept);
+  budget_.usage_.remove(tenant_, freed);
+  reserved_ = kept;
+  budget_.serve_queue();
+}
+
 bool MemoryBudget::Share::borrow(uint64_t bytes) {
   if (!budget_.queue_.empty() || budget_.used_ + bytes > budget_.bytes_ / 2) return false;
   budget_.take(*this, bytes);
@@ -83,6 +103,12 @@ void MemoryBudget::take(const Share& share, uint64_t bytes) {
   used_ += bytes;
   if (share.queued_since_) used_by_queued_ += bytes;
   usage_.add(share.tenant_, bytes);
+}
+
+void MemoryBudget::grant(Share& share) {
+  take(share, share.wanted_ - share.reserved_);
+  used_by_small_ = used_by_small_ - if_small(share.reserved_) + if_small(share.wanted_);
+  share.reserved_ = share.wanted_;
 }
 
 // The load that its tenant will have with it. So a huge claim does not block modest claims.
@@ -125,8 +151,9 @@ MemoryBudget::Share* MemoryBudget::next_admitted() const {
   if (first == nullptr || used_ == used_by_queued_ || missing_for(*first) == 0) return first;
   if (!large_first || small == nullptr || missing_for(*small) > 0) return nullptr;
   // Beyond the part that is kept for them, small shares would starve a lighter tenant's transfer.
-  const bool starves =
-      large->tenant_ != small->tenant_ && used_by_small_ + small->wanted_ > bytes_ / 8;
+  // The endless rounds of downloads would starve their own tenant's, too.
+  const bool starves = (large->tenant_ != small->tenant_ || small->yielding_) &&
+                       used_by_small_ + small->wanted_ > bytes_ / 8;
   return starves ? nullptr : small;
 }
 
@@ -135,9 +162,7 @@ void MemoryBudget::serve_queue() {
     // After a request that had to wait, another request's claim counts.
     if (queue_.size() > 1 && share->queued_since_ != env_.now()) shortage_.set();
     share->leave_queue();
-    take(*share, share->wanted_ - share->reserved_);
-    used_by_small_ = used_by_small_ - if_small(share->reserved_) + if_small(share->wanted_);
-    share->reserved_ = share->wanted_;
+    grant(*share);
     share->turn_.notify();
   }
 }

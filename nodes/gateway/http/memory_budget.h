@@ -42,15 +42,24 @@ class MemoryBudget {
     // Grows to so many bytes; one call at a time. kUnavailable: it was queued for too long, or
     // cancel() was called.
     Task<Result<void>> reserve(uint64_t bytes);
+    // Grows to so many bytes only if that needs no waiting.
+    bool try_reserve(uint64_t bytes);
+    // Gives back all but so many reserved bytes.
+    void shrink(uint64_t bytes);
     // So many more, if the budget is mostly free; for memory that is useful but not needed.
     bool borrow(uint64_t bytes);
     // Grows to so many bytes at once, even beyond the budget: for memory that is allocated already.
     void charge(uint64_t bytes);
     void cancel();
+    // It holds memory only for short rounds, whatever its client does (download.h).
+    void set_yielding(bool yielding) { yielding_ = yielding; }
 
     const Tenant& tenant() const { return tenant_; }
     uint64_t bytes() const { return reserved_ + borrowed_ + charged_; }
     uint64_t charged() const { return charged_; }
+    bool yielding() const { return yielding_; }
+    bool cancelled() const { return cancelled_; }
+    bool others_wait() const { return budget_.waiting() > 0; }
     // Absent: it is not queued.
     std::optional<Instant> queued_since() const { return queued_since_; }
 
@@ -67,6 +76,7 @@ class MemoryBudget {
     std::optional<Instant> queued_since_;
     std::list<Share*>::iterator place_;
     bool cancelled_ = false;
+    bool yielding_ = false;
     Event turn_;
   };
 
@@ -92,6 +102,7 @@ class MemoryBudget {
   uint64_t missing_for(const Share& share) const;
   Share* next_admitted() const;
   void serve_queue();
+  void grant(Share& share);
   void take(const Share& share, uint64_t bytes);
 
   Env& env_;

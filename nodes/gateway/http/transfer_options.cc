@@ -34,15 +34,8 @@ metadata::WantedBytes wanted_bytes(const http::Headers& headers) {
           .at_end = in_shorter->offset != range->offset};
 }
 
-Task<Result<GetOptions>> get_options(HttpExchange& exchange, metadata::FileHandle file,
-                                     http::ByteRange bytes) {
-  CO_TRY_VOID(co_await exchange.reserve(std::min(2 * bytes.length, kDownloadMemory)));
-  GetOptions options;
-  options.offset = bytes.offset;
-  options.length = bytes.length;
-  options.file = file;
-  options.trace = exchange.request().number;
-  co_return options;
+GetOptions get_options(const HttpRequest& request, http::ByteRange bytes) {
+  return {.offset = bytes.offset, .length = bytes.length, .trace = request.number};
 }
 
 }  // namespace dogfs::nodes

@@ -12,9 +12,7 @@ namespace dogfs::nodes {
 PutOptions put_options(const HttpRequest& request, std::optional<uint64_t> size);
 // For a put whose bytes come from another file. Reserves the memory for both. kUnavailable.
 Task<Result<PutOptions>> copy_options(HttpExchange& exchange, uint64_t size);
-// Waits for memory. kUnavailable.
-Task<Result<GetOptions>> get_options(HttpExchange& exchange, metadata::FileHandle file,
-                                     http::ByteRange bytes);
+GetOptions get_options(const HttpRequest& request, http::ByteRange bytes);
 
 // The bytes that a download with these headers will probably send.
 metadata::WantedBytes wanted_bytes(const http::Headers& headers);

@@ -141,7 +141,7 @@ class ObjectStore {
   Task<s3::Result<metadata::ObjectVersion>> find(ObjectRequest& request, bool with_parts = false);
   // Bytes of a version that find() gave, to their end, whatever replaces it meanwhile. kNotFound:
   // it was gone before the first byte, so find() again. Other errors as of Client::get().
-  Task<Result<GetResult>> read(metadata::FileHandle file, ByteSink& sink, GetOptions range);
+  Task<Result<GetResult>> read(metadata::FileHandle file, PacedSink& sink, GetOptions range);
   // An empty page for a limit of 0.
   Task<s3::Result<metadata::KeyListing>> list(ObjectRequest& request, metadata::KeyRange range,
                                               bool versions, bool with_tags = false);

@@ -53,7 +53,7 @@ Task<s3::Result<metadata::ObjectVersion>> ObjectStore::find(ObjectRequest& reque
                                            : metadata::ObjectOutcome::kNoSuchVersion));
 }
 
-Task<Result<GetResult>> ObjectStore::read(metadata::FileHandle file, ByteSink& sink,
+Task<Result<GetResult>> ObjectStore::read(metadata::FileHandle file, PacedSink& sink,
                                           GetOptions range) {
   range.file = file;
   range.hold = true;

@@ -7,6 +7,7 @@
 
 #include "core/namespace/path.h"
 #include "core/s3/digest.h"
+#include "nodes/gateway/http/download.h"
 #include "nodes/gateway/http/transfer_options.h"
 #include "nodes/gateway/rest/decisions.h"
 #include "nodes/gateway/rest/downloads.h"
@@ -41,13 +42,15 @@ std::string archive_name(std::string_view key, bool directory) {
 }
 
 // Passes the bytes of a file on, and computes their CRC.
-class SummingSink final : public ByteSink {
+class SummingSink final : public PacedSink {
  public:
-  explicit SummingSink(ByteSink& next) : next_(next) {}
+  explicit SummingSink(PacedSink& next) : next_(next) {}
 
-  Task<Result<void>> write(Buffer bytes) override {
-    sum_->add(bytes.text());
-    return next_.write(std::move(bytes));
+  Task<Result<uint64_t>> next_round(ec::ByteRange rest) override { return next_.next_round(rest); }
+  Task<Result<size_t>> offer(Buffer bytes) override {
+    CO_TRY(taken, co_await next_.offer(bytes));
+    sum_->add(bytes.text().substr(0, taken));
+    co_return taken;
   }
   uint32_t end() {
     uint32_t crc = 0;
@@ -56,7 +59,7 @@ class SummingSink final : public ByteSink {
   }
 
  private:
-  ByteSink& next_;
+  PacedSink& next_;
   const std::unique_ptr<s3::Digest> sum_ = s3::Digest::make(s3::Algorithm::kCrc32);
 };
 
@@ -91,7 +94,9 @@ class ArchivePlan {
     return directory_.offset + directory_.bytes + zip_end(directory_).size();
   }
 
-  Task<Result<void>> send() {
+  Task<Result<void>> send(HttpResponse response) {
+    download_.emplace(call_.env, call_.exchange,
+                      Download::Answer{std::move(response), length(), bytes_});
     for (File& file : files_) CO_TRY_VOID(co_await send_file(file));
     std::string records;
     for (const File& file : files_) {
@@ -143,8 +148,8 @@ class ArchivePlan {
   Task<Result<void>> send_file(File& file) {
     CO_TRY_VOID(co_await write(zip_header(file.entry)));
     if (const uint64_t length = file.entry.length; length > 0) {
-      SummingSink sink(call_.exchange);
-      CO_TRY(options, co_await get_options(call_.exchange, file.handle, {0, length}));
+      SummingSink sink(*download_);
+      GetOptions options = get_options(call_.exchange.request(), {0, length});
       CO_TRY(read, co_await call_.objects.read(file.handle, sink, std::move(options)));
       if (read.bytes != length)
         co_return fail(Code::kPrecondition, "{} was truncated", metadata::shown(file.entry.name));
@@ -154,12 +159,13 @@ class ArchivePlan {
   }
 
   Task<Result<void>> write(std::string bytes) {
-    return call_.exchange.write(Buffer::take(std::move(bytes)));
+    return download_->write(Buffer::take(std::move(bytes)));
   }
 
   RestCall& call_;
   std::deque<File> files_;
   ZipDirectory directory_;
+  std::optional<Download> download_;
   uint64_t bytes_ = 0;  // of `files_`
 };
 
@@ -188,8 +194,7 @@ Task<Result<void>> download_archive(RestCall& call) {
     response.headers.set("content-length", std::to_string(plan.length()));
     co_return co_await call.exchange.answer(std::move(response), {});
   }
-  CO_TRY_VOID(co_await call.exchange.begin(std::move(response), plan.length()));
-  co_return co_await plan.send();
+  co_return co_await plan.send(std::move(response));
 }
 
 }  // namespace dogfs::nodes::rest

@@ -9,6 +9,7 @@
 #include "core/http/etag.h"
 #include "core/namespace/path.h"
 #include "core/s3/signature.h"
+#include "nodes/gateway/http/download.h"
 #include "nodes/gateway/http/transfer_options.h"
 #include "nodes/gateway/rest/conditions.h"
 #include "nodes/gateway/rest/decisions.h"
@@ -64,23 +65,6 @@ void set_preview_headers(std::string_view name, http::Headers& headers) {
               "default-src 'none'; img-src 'self'; media-src 'self'; style-src 'unsafe-inline'; "
               "frame-ancestors 'self'; sandbox");
 }
-
-// Begins the answer with the first bytes: until then an error can be answered.
-class FileAnswer final : public ByteSink {
- public:
-  FileAnswer(HttpExchange& exchange, HttpResponse response, uint64_t length)
-      : exchange_(exchange), response_(std::move(response)), length_(length) {}
-
-  Task<Result<void>> write(Buffer bytes) override {
-    if (!exchange_.answered()) CO_TRY_VOID(co_await exchange_.begin(response_, length_));
-    co_return co_await exchange_.write(std::move(bytes));
-  }
-
- private:
-  HttpExchange& exchange_;
-  const HttpResponse response_;
-  const uint64_t length_;
-};
 
 Result<metadata::ObjectVersion> refuse_directory(std::string_view path) {
   return fail(Code::kPrecondition, "{} is a directory; GET /api/v1/list lists its entries",
@@ -159,8 +143,8 @@ Task<Result<void>> send_file(RestCall& call, ReadableFile readable) {
     (void)co_await call.exchange.answer(std::move(response), {});
     co_return Result<void>();
   }
-  FileAnswer answer(call.exchange, std::move(response), bytes.length);
-  CO_TRY(options, co_await get_options(call.exchange, file.file, bytes));
+  Download answer(call.env, call.exchange, {std::move(response), bytes.length});
+  GetOptions options = get_options(call.exchange.request(), bytes);
   options.location = std::move(readable.request.location);
   CO_TRY_VOID(co_await call.objects.read(file.file, answer, std::move(options)));
   co_return Result<void>();

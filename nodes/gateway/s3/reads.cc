@@ -10,6 +10,7 @@
 #include "core/http/etag.h"
 #include "core/namespace/objects/lock_labels.h"
 #include "core/namespace/path.h"
+#include "nodes/gateway/http/download.h"
 #include "nodes/gateway/http/transfer_options.h"
 #include "nodes/gateway/s3/answers.h"
 #include "nodes/gateway/s3/encryption.h"
@@ -168,22 +169,12 @@ Task<s3::Result<Reading>> begin_reading(S3Call& call) {
   co_return Reading{std::move(object), std::move(selection)};
 }
 
-// Begins the answer with the first bytes: until then the client can be told of an error.
-class AnswerSink final : public ByteSink {
- public:
-  AnswerSink(HttpExchange& exchange, const Selection& selection)
-      : exchange_(exchange), selection_(selection) {}
-
-  Task<Result<void>> write(Buffer bytes) override {
-    if (!exchange_.answered())
-      CO_TRY_VOID(co_await exchange_.begin(selection_.response, selection_.bytes.length));
-    co_return co_await exchange_.write(std::move(bytes));
-  }
-
- private:
-  HttpExchange& exchange_;
-  const Selection& selection_;
-};
+// The list of an object's parts can be long.
+uint64_t memory_of_labels(const ObjectVersion& object) {
+  uint64_t bytes = 0;
+  for (const auto& label : object.labels) bytes += label.value.size();
+  return bytes;
+}
 
 // The page of parts that the headers ask for.
 Done write_object_parts(const S3Call& call, s3::XmlWriter& xml, const ObjectParts& parts) {
@@ -258,10 +249,11 @@ Task<Done> get_object(S3Call& call) {
     const auto& [object, selection] = reading;
     if (selection.bytes.length == 0)
       co_return co_await call.answer(selection.response.status, selection.response.headers);
-    CO_TRY(options, translate(co_await get_options(call.exchange, object.file, selection.bytes)));
+    GetOptions options = get_options(call.exchange.request(), selection.bytes);
     options.location = std::move(call.request.location);
     options.customer_key = call.request.encryption.customer_key;
-    AnswerSink sink(call.exchange, selection);
+    Download sink(call.env, call.exchange,
+                  {selection.response, selection.bytes.length, memory_of_labels(object)});
     const auto read = co_await call.objects.read(object.file, sink, std::move(options));
     if (read) co_return Done();
     if (call.exchange.answered()) {

@@ -1,0 +1,77 @@
+#include "nodes/client/pace/paced_reader.h"
+
+#include <algorithm>
+
+#include "core/base/mutation.h"
+#include "core/env/nursery.h"
+#include "nodes/client/encryption/decrypting_reader.h"
+
+namespace dogfs::nodes {
+namespace {
+
+// Such a range mostly needs one round, and is not worth the log entries of a hold.
+constexpr uint64_t kUnheldBytesMax = 2 * limits::kMiB;
+
+}  // namespace
+
+PacedReader::PacedReader(ReadPath& path, std::shared_ptr<FilePlaces> places, PacedSink& sink,
+                         const GetOptions& options)
+    : path_(path),
+      places_(std::move(places)),
+      sink_(sink),
+      options_(options),
+      length_(std::min(options.length, places_->plain_length() -
+                                           std::min(options.offset, places_->plain_length()))),
+      series_{.check = BlockCheck(path.env)},
+      result_{.position = places_->position()} {}
+
+Task<Result<GetResult>> PacedReader::read() {
+  if (length_ > 0 && length_ <= kUnheldBytesMax && !places_->incomplete())
+    CO_TRY_VOID(co_await read_round());
+  if (result_.bytes == length_) co_return result_;
+  FileHold hold(path_.env, places_->session(), {places_->file(), places_->opening()});
+  // The rest of its blocks will have to be asked for.
+  if (options_.hold && places_->incomplete()) CO_TRY_VOID(co_await hold.try_to_take());
+  Result<void> outcome;
+  co_await nursery(path_.env, [&](Nursery& children) {
+    if (options_.hold) children.spawn(hold.keep());
+    return read_rounds(hold, outcome);
+  });
+  co_await hold.release();
+  CO_TRY_VOID(outcome);
+  co_return result_;
+}
+
+// Only of a held file can the places be asked for again, whatever replaces it.
+Task<> PacedReader::read_rounds(const FileHold& hold, Result<void>& outcome) {
+  while (outcome && result_.bytes < length_) {
+    outcome = co_await read_round();
+    if (hold.taken() && series_.reached) places_->keep_only_near(*series_.reached);
+  }
+}
+
+Task<Result<void>> PacedReader::read_round() {
+  const ec::ByteRange rest{options_.offset + result_.bytes, length_ - result_.bytes};
+  CO_TRY(length, co_await sink_.next_round(rest));
+  // Planted bug M342: a later round forgets where the first has ended.
+  GetOptions round{.offset = MUTANT("M342") ? options_.offset : rest.offset,
+                   .length = std::min(length, rest.length),
+                   .trace = series_.reached ? 0 : options_.trace,
+                   .customer_key = options_.customer_key};
+  uint64_t written = 0;
+  auto got = co_await read_plain_bytes(path_, places_, *this, std::move(round), written, &series_);
+  if (got) result_.rebuilt_bytes += got->rebuilt_bytes;
+  if (got || std::exchange(interrupted_, false)) co_return Result<void>();
+  co_return fail(std::move(got).error());
+}
+
+Task<Result<void>> PacedReader::write(Buffer bytes) {
+  const size_t size = bytes.size();
+  CO_TRY(taken, co_await sink_.offer(std::move(bytes)));
+  result_.bytes += taken;
+  interrupted_ = taken < size;
+  if (interrupted_) co_return fail(Code::kClosed, "the sink has ended the round");
+  co_return Result<void>();
+}
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,23 @@
+#pragma once
+// PacedSink: the receiver of a get that may be slow, or pause. The get proceeds in rounds whose
+// lengths the sink chooses, and holds no bytes of the file between them. The client uses it from
+// one task at a time, and only while the get runs. An error of either call ends the get.
+
+#include "core/base/buffer.h"
+#include "core/base/error.h"
+#include "core/ec/stripe.h"
+#include "core/env/task.h"
+
+namespace dogfs::nodes {
+
+class PacedSink {
+ public:
+  virtual ~PacedSink() = default;
+  // Waits until it can take bytes. Gives how many of `rest` to fetch now; at least one.
+  virtual Task<Result<uint64_t>> next_round(ec::ByteRange rest) = 0;
+  // Gives how many of the bytes it took. Fewer than all end the round: the get drops the bytes that
+  // it has fetched, and fetches them again later.
+  virtual Task<Result<size_t>> offer(Buffer bytes) = 0;
+};
+
+}  // namespace dogfs::nodes

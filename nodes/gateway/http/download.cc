@@ -1,0 +1,126 @@
+#include "nodes/gateway/http/download.h"
+
+#include <algorithm>
+
+namespace dogfs::nodes {
+namespace {
+
+// Checksums and encryption work on such units, so shorter rounds would cost as much.
+constexpr uint64_t kRoundUnit = 32 * limits::kKiB;
+constexpr uint64_t kRoundBytesMax = limits::kMiB;
+// An answer up to this length is fetched at once.
+constexpr uint64_t kShortAnswerMax = 2 * limits::kMiB;
+
+// The window doubles when the client takes two windows within kDownloadPatience, and halves for
+// each kWindowHalvesAfter that it takes instead. With the widest window the client counts as fast.
+constexpr size_t kSendWindowMin = 128 * limits::kKiB;
+constexpr size_t kSendWindowFirst = 256 * limits::kKiB;
+constexpr size_t kSendWindowMax = 4 * limits::kMiB;
+constexpr Duration kDownloadPatience = 400ms;
+constexpr Duration kWindowHalvesAfter = 2s;
+// Then a stream gives its memory to requests that wait.
+constexpr Duration kStreamTurn = 500ms;
+// As much as the head of a request, which the budget does not count either.
+constexpr uint64_t kUncountedBytesMax = 16 * limits::kKiB;
+
+}  // namespace
+
+Download::Download(Env& env, HttpExchange& exchange, Answer answer)
+    : env_(env),
+      exchange_(exchange),
+      memory_(*exchange.request().memory),
+      answer_(std::move(answer)),
+      kept_(answer_.kept_memory > kUncountedBytesMax ? answer_.kept_memory : 0),
+      window_(answer_.length <= kShortAnswerMax ? kSendWindowMax : kSendWindowFirst) {
+  memory_.assign(exchange.request().tenant());
+  memory_.set_yielding(kept_ == 0);
+}
+
+Task<Result<uint64_t>> Download::next_round(ec::ByteRange rest) {
+  memory_.shrink(kept_);
+  if (answer_.length <= kRoundUnit)
+    room_ = answer_.length;  // not worth the system calls
+  else
+    CO_TRY_VOID(co_await await_room(std::nullopt));
+  streams_ = rest.length > kShortAnswerMax && begin_stream();
+  const uint64_t length = streams_ ? rest.length : round_length(rest);
+  if (!streams_) CO_TRY_VOID(co_await reserve(kept_ + 2 * length));
+  patience_ = kDownloadPatience;
+  first_offer_.reset();
+  co_return length;
+}
+
+// A new client is presumed fast only while memory is ample.
+bool Download::begin_stream() {
+  if (!exchange_.answered()) return memory_.borrow(kDownloadMemory);
+  return window_ == kSendWindowMax && memory_.try_reserve(kept_ + kDownloadMemory);
+}
+
+uint64_t Download::round_length(ec::ByteRange rest) const {
+  if (!exchange_.answered() && rest.length <= kShortAnswerMax) return rest.length;
+  const uint64_t length = std::clamp<uint64_t>(room_, kRoundUnit, kRoundBytesMax);
+  return rest.length <= length ? rest.length : length - (rest.offset + length) % kRoundUnit;
+}
+
+// An answer that has begun cannot become a refusal, so it waits as long as it must.
+Task<Result<void>> Download::reserve(uint64_t bytes) {
+  for (;;) {
+    auto reserved = co_await memory_.reserve(bytes);
+    if (reserved || !exchange_.answered()) co_return reserved;
+    if (memory_.cancelled())
+      co_return fail(Code::kClosed, "the connection was closed to make room");
+  }
+}
+
+Task<Result<size_t>> Download::offer(Buffer bytes) {
+  if (!first_offer_) first_offer_ = env_.now();
+  if (streams_ && memory_.others_wait() && env_.now() - *first_offer_ >= kStreamTurn) co_return 0;
+  size_t taken = 0;
+  while (taken < bytes.size()) {
+    const size_t left = bytes.size() - taken;
+    if (room_ < std::min<size_t>(left, kRoundUnit)) CO_TRY_VOID(co_await await_room(patience_));
+    if (room_ == 0) break;
+    const size_t length = std::min(room_, left);
+    const bool cut = length > 1 && env_.buggify("a download ends its round early");
+    const Buffer piece = bytes.slice(taken, cut ? length / 2 : length);
+    CO_TRY_VOID(co_await send(piece));
+    taken += piece.size();
+    if (cut) break;
+  }
+  co_return taken;
+}
+
+Task<Result<void>> Download::write(Buffer bytes) {
+  memory_.shrink(kept_);
+  return send(std::move(bytes));
+}
+
+Task<Result<void>> Download::await_room(std::optional<Duration> patience) {
+  const Instant began = env_.now();
+  CO_TRY(room, co_await exchange_.await_room(window_, patience));
+  room_ = room;
+  const Duration waited = env_.now() - began;
+  patience_ -= std::min(patience_, waited);
+  for (waited_ += waited; waited_ >= kWindowHalvesAfter; waited_ -= kWindowHalvesAfter) {
+    window_ = std::max(window_ / 2, kSendWindowMin);
+    sent_ = 0;
+  }
+  if (room == 0) window_ = std::min(window_, kSendWindowMax / 2);
+  co_return Result<void>();
+}
+
+Task<Result<void>> Download::send(Buffer bytes) {
+  if (!exchange_.answered())
+    CO_TRY_VOID(co_await exchange_.begin(answer_.response, answer_.length));
+  room_ -= std::min(room_, bytes.size());
+  sent_ += bytes.size();
+  if (sent_ >= 2 * window_) {
+    if (waited_ < kDownloadPatience) window_ = std::min(2 * window_, kSendWindowMax);
+    sent_ = 0;
+    waited_ = {};
+    patience_ = kDownloadPatience;
+  }
+  co_return co_await exchange_.write(std::move(bytes));
+}
+
+}  // namespace dogfs::nodes

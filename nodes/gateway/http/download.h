@@ -1,0 +1,52 @@
+#pragma once
+// Download: sends the bytes of files at the pace of the client. A fast client gets a stream, with
+// bytes fetched ahead. Any other client gets short rounds of the bytes that its socket can take,
+// and holds no memory between them. The answer begins with the first bytes, so until then an error
+// can be answered instead. Owned by a handler, for one answer.
+
+#include "nodes/client/pace/paced_sink.h"
+#include "nodes/gateway/http/http_exchange.h"
+
+namespace dogfs::nodes {
+
+class Download final : public PacedSink {
+ public:
+  struct Answer {
+    HttpResponse response;
+    uint64_t length = 0;
+    uint64_t kept_memory = 0;  // of the request's reservation, which the handler still needs
+  };
+  // The request has a share of the memory budget.
+  Download(Env& env, HttpExchange& exchange, Answer answer);
+  ~Download() override { memory_.set_yielding(false); }
+  Download(const Download&) = delete;
+  Download& operator=(const Download&) = delete;
+
+  // kClosed: the client is gone; kUnavailable, only before the answer has begun: no memory.
+  Task<Result<uint64_t>> next_round(ec::ByteRange rest) override;
+  Task<Result<size_t>> offer(Buffer bytes) override;
+  // For a few bytes between files. It takes all of them.
+  Task<Result<void>> write(Buffer bytes);
+
+ private:
+  bool begin_stream();
+  uint64_t round_length(ec::ByteRange rest) const;
+  Task<Result<void>> reserve(uint64_t bytes);
+  Task<Result<void>> await_room(std::optional<Duration> patience);
+  Task<Result<void>> send(Buffer bytes);
+
+  Env& env_;
+  HttpExchange& exchange_;
+  MemoryBudget::Share& memory_;
+  const Answer answer_;
+  const uint64_t kept_;
+  size_t window_;        // the unsent bytes that the kernel may keep; follows the client's pace
+  size_t room_ = 0;      // bytes that the socket takes without waiting
+  uint64_t sent_ = 0;    // since the window was last judged
+  Duration waited_{};    // for the client, likewise
+  Duration patience_{};  // for the client, before fetched bytes are dropped
+  bool streams_ = false;
+  std::optional<Instant> first_offer_;  // of this round
+};
+
+}  // namespace dogfs::nodes
