@@ -78,17 +78,16 @@ bool is_printable(std::string_view text, size_t bytes_max) {
   });
 }
 
-// The name of a claim may be a URL with dots, so the whole name goes before a path.
-std::vector<std::string> groups_in(const nlohmann::json& claims, std::string_view name) {
-  const nlohmann::json* object = &claims;
-  while (!object->contains(name)) {
-    const size_t dot = name.find('.');
-    const auto inner = object->find(name.substr(0, dot));
-    if (dot == name.npos || inner == object->end()) return {};
-    object = &*inner;
-    name.remove_prefix(dot + 1);
+// Each name on the path may have dots itself, as a URL or a host name has. The longest name that
+// leads to groups counts.
+std::vector<std::string> groups_in(const nlohmann::json& claims, std::string_view path) {
+  if (claims.contains(path)) return texts_member(claims, path);
+  for (size_t dot = path.rfind('.'); dot != path.npos && dot > 0; dot = path.rfind('.', dot - 1)) {
+    const auto inner = claims.find(path.substr(0, dot));
+    if (inner == claims.end()) continue;
+    if (auto groups = groups_in(*inner, path.substr(dot + 1)); !groups.empty()) return groups;
   }
-  return texts_member(*object, name);
+  return {};
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "core/s3/acl.h"
 #include "core/s3/policy.h"
 
 namespace dogfs::nodes {
@@ -17,16 +18,17 @@ struct Caller {
   std::string name;
   bool root = false;
   std::vector<s3::Policy> policies;  // of the user and its groups
-  // Only of a person who came by single sign-on: when the credentials end, in seconds since 1970,
+  // Only of temporary credentials: when they end, in seconds since 1970,
   // and a policy that must allow each request, too.
   std::optional<int64_t> ends = {};
   std::optional<s3::Policy> session_policy = {};
 
   bool anonymous() const { return id.empty(); }
   bool temporary() const { return ends.has_value(); }
+  bool by_sign_on() const { return s3::is_person_id(id); }
   // Everybody who comes by single sign-on has the same role.
   std::string arn() const {
-    return temporary() ? "arn:aws:iam:::role/sso" : "arn:aws:iam:::user/" + name;
+    return by_sign_on() ? "arn:aws:iam:::role/sso" : "arn:aws:iam:::user/" + name;
   }
 };
 

@@ -39,10 +39,10 @@ std::optional<FactValues> known_fact(const AccessQuestion& question, std::string
   const bool named = !caller.anonymous();
   if (key == "aws:currenttime") return FactValues{http::iso_date(question.now)};
   if (key == "aws:epochtime") return FactValues{std::to_string(question.now)};
-  if (key == "aws:principaltype" && caller.temporary()) return FactValues{"AssumedRole"};
+  if (key == "aws:principaltype" && caller.by_sign_on()) return FactValues{"AssumedRole"};
   if (key == "aws:principaltype") return FactValues{named ? "User" : "Anonymous"};
   // A provider's names need not be unique, so no policy may rely on them.
-  if (key == "aws:username") return only_if(named && !caller.temporary(), caller.name);
+  if (key == "aws:username") return only_if(named && !caller.by_sign_on(), caller.name);
   if (key == "aws:userid" || key == "aws:principalaccount") return only_if(named, caller.id);
   if (key == "aws:principalarn") return only_if(named, caller.arn());
   if (key == "aws:principalisawsservice") return only_if(named, "false");

@@ -87,7 +87,8 @@ Task<> Gateway::serve(HttpExchange& exchange) {
   const HttpRequest& request = exchange.request();
   const bool own = !names_bucket(request);
   if (own && Monitoring::serves(request.path)) co_return co_await monitoring_.serve(exchange);
-  if (own && ConsolePage::serves(request)) co_return co_await page_.serve(exchange);
+  if (own && ConsolePage::serves(request) && !StsService::serves(request))
+    co_return co_await page_.serve(exchange);
   const Instant begun = env_.now();
   co_await serve_client(exchange, own);
   monitoring_.record(request, env_.now() - begun);

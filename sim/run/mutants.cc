@@ -218,6 +218,7 @@ std::vector<Mutant> gateway_mutants() {
       {"M267", "a copy that asks for another key keeps the key of its source"},
       {"M268", "a put keeps the key of a bucket whose encryption has changed"},
       {"M269", "a part is stored without the key of its upload"},
+      {"M342", "a later round of a download begins at the first byte again"},
   };
   std::vector<Mutant> all;
   for (const auto& [id, what] : kBugs) all.push_back({id, what, {Oracle::kS3Model}, "objects"});
@@ -232,6 +233,8 @@ std::vector<Mutant> gateway_mutants() {
       {"M272", "the audience of a provider's token is not checked"},
       {"M273", "the signature of a provider's token is not checked"},
       {"M274", "temporary credentials keep the policies that they had at first use"},
+      {"M340", "AssumeRole ignores its session policy"},
+      {"M341", "temporary credentials outlive the access key that asked for them"},
   };
   for (const auto& [id, what] : kOfSignOn)
     all.push_back({id, what, {Oracle::kRights}, "sign_on.admitted"});

@@ -7,6 +7,7 @@
 #include "core/env/env.h"
 #include "core/s3/digest.h"
 #include "nodes/access/decision.h"
+#include "nodes/gateway/auth/key_sessions.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -102,6 +103,14 @@ Task<s3::Result<Access::Holder>> Access::find_key(std::string access_key,
 
 Task<s3::Result<Access::Holder>> Access::read_temporary_key(std::string access_key,
                                                             std::string session_token) {
+  if (const auto parent = parent_key_of(session_token)) {
+    // Past the cache, or a session would outlive its parent by twice its time.
+    auto holder = co_await (roots_.contains(*parent) ? find_key(*parent, "") : read_key(*parent));
+    // Planted bug M341: a session outlives its parent.
+    if (const auto known = keys_.find({*parent, ""}); MUTANT("M341") && known != keys_.end())
+      holder = known->second.value;
+    co_return open_key_session(std::move(holder), access_key, session_token, env_.wall_now());
+  }
   CO_TRY(key, temporary_keys_.open(access_key, session_token));
   if (env_.wall_now().seconds() >= key.ends && !MUTANT("M271"))
     co_return s3::refuse(ErrorCode::kExpiredToken,
@@ -198,10 +207,10 @@ Task<s3::Result<>> Access::grant_ownership(Caller caller, ObjectRequest& request
                                            http::Headers headers) {
   const BucketPointer bucket = request.bucket;
   const bool asks = s3::has_acl_headers(headers);
-  if (!asks && (caller.root || caller.id == bucket->owner)) co_return s3::Result<>();
+  if (!asks && (caller.id == kRootId || caller.id == bucket->owner)) co_return s3::Result<>();
   const bool gives_all = headers.get("x-amz-acl") == s3::kOwnerFullControl;
-  const bool of_bucket =
-      caller.root || caller.anonymous() || (gives_all && bucket->ownership == s3::kOwnerPreferred);
+  const bool of_bucket = caller.id == kRootId || caller.anonymous() ||
+                         (gives_all && bucket->ownership == s3::kOwnerPreferred);
   CO_TRY(asked,
          s3::read_acl_headers(headers, of_bucket ? bucket->owner : caller.id, bucket->owner));
   if (bucket->ownership == s3::kOwnerEnforced) {

@@ -3,10 +3,34 @@
 #include <set>
 
 #include "core/env/env.h"
+#include "core/oidc/encoding.h"
 #include "nodes/gateway/auth/users_secret.h"
 #include "nodes/gateway/objects/errors.h"
 
 namespace dogfs::nodes {
+namespace {
+
+std::string cited_groups(const std::vector<std::string>& groups) {
+  constexpr size_t kCitedGroupsBytesMax = 1500;
+  std::string text;
+  for (size_t i = 0; i < groups.size(); ++i) {
+    if (text.size() > kCitedGroupsBytesMax)
+      return fmt::format("{} and {} more", text, groups.size() - i);
+    text += (i == 0 ? "" : ", ") + oidc::cited(groups[i]);
+  }
+  return text;
+}
+
+std::string why_no_group_counts(const oidc::Person& person, const oidc::TemporaryKey& key) {
+  if (person.groups.empty())
+    return "The provider sent no groups in the claim that --oidc-groups-claim names";
+  const std::string sent = "The provider sent the groups " + cited_groups(person.groups);
+  if (key.groups.empty()) return sent + "; --oidc-groups lists none of them";
+  return fmt::format("{}; --oidc-groups maps {} to no user group that has a policy", sent,
+                     cited_groups(key.groups));
+}
+
+}  // namespace
 
 TemporaryKeys::TemporaryKeys(Env& env, Users& users, std::string_view root_secret,
                              SignOnRules rules)
@@ -61,6 +85,13 @@ Task<s3::Result<Caller>> TemporaryKeys::caller_of(oidc::TemporaryKey key) {
                 .ends = key.ends};
   if (!key.policy.empty())
     caller.session_policy = s3::Policy::stored_of_user(key.policy, "of the session");
+  co_return caller;
+}
+
+Task<s3::Result<Caller>> TemporaryKeys::admit(oidc::Person person, oidc::TemporaryKey key) {
+  auto caller = co_await caller_of(key);
+  if (!caller && caller.error().code == s3::ErrorCode::kAccessDenied)
+    caller.error().message += ". " + why_no_group_counts(person, key);
   co_return caller;
 }
 

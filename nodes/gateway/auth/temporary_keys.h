@@ -40,6 +40,8 @@ class TemporaryKeys {
   s3::Result<oidc::TemporaryKey> open(std::string_view access_key, std::string_view token) const;
   // kAccessDenied: none of the person's groups has a policy now.
   Task<s3::Result<Caller>> caller_of(oidc::TemporaryKey key);
+  // The same at a login. A refusal names the groups that the provider sent.
+  Task<s3::Result<Caller>> admit(oidc::Person person, oidc::TemporaryKey key);
 
   const SignOnRules& rules() const { return rules_; }
 

@@ -20,6 +20,7 @@ size_t trail_bytes(const AuditTrail::Record& record) {
 
 bool is_audited(const HttpRequest& request) {
   constexpr int kForbidden = 403;
+  if (request.note->operation.starts_with("sts:")) return true;  // a GET makes credentials, too
   const bool reads = request.method == "GET" || request.method == "HEAD";
   return reads ? request.note->status == kForbidden : request.method != "OPTIONS";
 }

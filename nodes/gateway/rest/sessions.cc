@@ -136,7 +136,7 @@ Task<Result<oidc::TemporaryKey>> prove_person(RestCall& call) {
   RequestNote& note = *call.exchange.request().note;
   note.user = key.name;
   note.detail = session_detail(person, key);
-  CO_TRY(caller, from_s3(co_await keys.caller_of(key)));
+  CO_TRY(caller, from_s3(co_await keys.admit(person, key)));
   call.caller = std::move(caller);
   co_return key;
 }

@@ -21,13 +21,22 @@ struct StsError {
 template <class T = void>
 using StsResult = std::expected<T, StsError>;
 
+enum class StsAction : uint8_t {
+  kGetCallerIdentity,
+  kAssumeRoleWithWebIdentity,
+  kAssumeRole,
+  kGetSessionToken
+};
+std::string_view sts_action_name(StsAction action);
+
 struct StsRequest {
-  bool assumes_role = false;  // else it is GetCallerIdentity
-  std::string token = {};     // the provider's
+  StsAction action = StsAction::kGetCallerIdentity;
+  std::string token = {};  // the provider's
   SessionWish wish = {};
 };
 
-// Refuses each action and parameter that it does not understand.
+// Refuses each action and parameter that it does not understand. `seconds_max` is that of single
+// sign-on.
 StsResult<StsRequest> read_sts_request(const http::Query& parameters, int64_t seconds_max);
 
 }  // namespace dogfs::nodes

@@ -4,6 +4,8 @@
 #include "core/s3/digest.h"
 #include "core/s3/signature.h"
 #include "core/s3/xml.h"
+#include "nodes/access/decision.h"
+#include "nodes/gateway/auth/key_sessions.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -83,18 +85,42 @@ std::string error_document(const HttpExchange& exchange, const StsError& error) 
   return std::move(xml).end();
 }
 
-std::string session_arn(std::string_view session_name) {
-  return fmt::format("arn:aws:sts:::assumed-role/sso/{}", session_name);
+std::string session_arn(const Caller& caller, std::string_view session_name) {
+  return fmt::format("arn:aws:sts:::assumed-role/{}/{}", caller.by_sign_on() ? "sso" : caller.name,
+                     session_name);
+}
+
+void write_role_user(s3::XmlWriter& xml, const Caller& caller, std::string_view session_name) {
+  const auto user = xml.in("AssumedRoleUser");
+  xml.text("Arn", session_arn(caller, session_name)).text("AssumedRoleId", caller.id);
+}
+
+void write_credentials(s3::XmlWriter& xml, const oidc::TemporaryKey& key, std::string_view token) {
+  const auto credentials = xml.in("Credentials");
+  xml.text("AccessKeyId", key.access_key).text("SecretAccessKey", key.secret);
+  xml.text("SessionToken", token).text("Expiration", http::iso_date(key.ends));
+}
+
+std::string caller_identity(const HttpExchange& exchange, const Access::Holder& holder) {
+  const Caller& caller = holder.caller;
+  return sts_answer(exchange, "GetCallerIdentity", [&](s3::XmlWriter& xml) {
+    xml.text("Arn", caller.by_sign_on() ? session_arn(caller, holder.session_name) : caller.arn());
+    xml.text("UserId", caller.id).text("Account", caller.id);
+  });
 }
 
 }  // namespace
 
-// S3 has no POST on the service itself.
+// S3 has no POST on the service itself, and its GET has neither of these parameters.
 bool StsService::serves(const HttpRequest& request) {
-  return request.method == "POST" && request.path == "/" &&
-         (request.query.contains("Action=") ||
-          http::lower_case(request.headers.get("content-type"))
-              .starts_with("application/x-www-form-urlencoded"));
+  if (request.path != "/") return false;
+  if (request.method == "GET") {
+    const auto query = http::parse_query(request.query);
+    return query && http::find(*query, "Action") && http::find(*query, "Version");
+  }
+  return request.method == "POST" && (request.query.contains("Action=") ||
+                                      http::lower_case(request.headers.get("content-type"))
+                                          .starts_with("application/x-www-form-urlencoded"));
 }
 
 Task<> StsService::serve(HttpExchange& exchange) {
@@ -125,56 +151,78 @@ Task<StsResult<std::string>> StsService::handle(HttpExchange& exchange) {
     co_return std::unexpected(
         StsError{400, "ValidationError", "The request has a % without two hexadecimal digits"});
   CO_TRY(request, read_sts_request(*parameters, provider_.options().rules.seconds_max));
-  sent.note->operation =
-      request.assumes_role ? "sts:AssumeRoleWithWebIdentity" : "sts:GetCallerIdentity";
-  if (request.assumes_role) co_return co_await assume_role(exchange, std::move(request));
-  co_return co_await identify_caller(exchange, std::move(body));
+  sent.note->operation = fmt::format("sts:{}", sts_action_name(request.action));
+  if (request.action == StsAction::kAssumeRoleWithWebIdentity)
+    co_return co_await trade_token(exchange, std::move(request));
+  std::string token(http::find(*parameters, "X-Amz-Security-Token")
+                        .value_or(sent.headers.get("x-amz-security-token")));
+  CO_TRY(signer, co_await find_signer(exchange, std::move(body), std::move(token)));
+  if (request.action == StsAction::kGetCallerIdentity) co_return caller_identity(exchange, signer);
+  co_return begin_key_session(exchange, signer, request);
 }
 
-Task<StsResult<std::string>> StsService::assume_role(HttpExchange& exchange, StsRequest request) {
+Task<StsResult<std::string>> StsService::trade_token(HttpExchange& exchange, StsRequest request) {
   const auto person = co_await provider_.accept_token(std::move(request.token));
   if (!person) co_return token_refusal(person.error());
   TemporaryKeys& keys = access_.temporary_keys();
   const oidc::TemporaryKey key = keys.make(*person, request.wish);
   exchange.request().note->user = key.name;
   exchange.request().note->detail = session_detail(*person, key);
-  const auto caller = co_await keys.caller_of(key);
+  const auto caller = co_await keys.admit(*person, key);
   if (!caller && caller.error().code == s3::ErrorCode::kAccessDenied)
     co_return bad_proof(403, "AccessDenied", caller.error().message);
   CO_TRY_VOID(as_sts(caller));
   co_return sts_answer(exchange, "AssumeRoleWithWebIdentity", [&](s3::XmlWriter& xml) {
     xml.text("SubjectFromWebIdentityToken", s3::xml_text(person->subject));
     xml.text("Audience", keys.rules().client_id).text("Provider", keys.rules().issuer);
-    {
-      const auto user = xml.in("AssumedRoleUser");
-      xml.text("Arn", session_arn(key.session_name)).text("AssumedRoleId", key.person_id);
-    }
-    const auto credentials = xml.in("Credentials");
-    xml.text("AccessKeyId", key.access_key).text("SecretAccessKey", key.secret);
-    xml.text("SessionToken", keys.token_of(key)).text("Expiration", http::iso_date(key.ends));
+    write_role_user(xml, *caller, key.session_name);
+    write_credentials(xml, key, keys.token_of(key));
   });
 }
 
-Task<StsResult<std::string>> StsService::identify_caller(HttpExchange& exchange, std::string body) {
+// A session gains no right, so its parent needs no Allow. A Deny is obeyed.
+StsResult<std::string> StsService::begin_key_session(const HttpExchange& exchange,
+                                                     const Access::Holder& parent,
+                                                     const StsRequest& request) {
+  RequestNote& note = *exchange.request().note;
+  if (parent.caller.temporary())
+    return std::unexpected(StsError{403, "AccessDenied",
+                                    "Temporary credentials cannot get further credentials. Sign "
+                                    "the request with an access key."});
+  const AccessVerdict verdict = decide_access({.caller = parent.caller,
+                                               .facts = http_facts(exchange.request()),
+                                               .action = note.operation,
+                                               .now = env_.wall_now().seconds()});
+  if (verdict.ruling.judgement == s3::Judgement::kDenied)
+    return std::unexpected(StsError{
+        403, "AccessDenied", fmt::format("A policy of {} denies {}", note.user, note.operation)});
+  const KeySession session = make_key_session(env_, parent, request.wish);
+  note.detail =
+      fmt::format("parent={} access_key={} session={} ends={}", parent.caller.access_key,
+                  session.key.access_key, request.wish.name, http::iso_date(session.key.ends));
+  return sts_answer(exchange, sts_action_name(request.action), [&](s3::XmlWriter& xml) {
+    if (request.action == StsAction::kAssumeRole)
+      write_role_user(xml, parent.caller, request.wish.name);
+    write_credentials(xml, session.key, session.token);
+  });
+}
+
+Task<StsResult<Access::Holder>> StsService::find_signer(HttpExchange& exchange, std::string body,
+                                                        std::string session_token) {
   const HttpRequest& request = exchange.request();
   const std::string digest = s3::to_hex(s3::Digest::of(s3::Algorithm::kSha256, body));
   const s3::SignedRequest sent{request.method,  request.path, request.query,
                                request.headers, "sts",        digest};
   CO_TRY(authorization, as_sts(s3::read_authorization(sent)));
   if (!authorization)
-    co_return std::unexpected(StsError{403, "MissingAuthenticationToken",
-                                       "Sign GetCallerIdentity with Signature Version 4"});
+    co_return std::unexpected(
+        StsError{403, "MissingAuthenticationToken", "Sign this request with Signature Version 4"});
   CO_TRY(holder,
-         as_sts(co_await access_.find_key(
-             authorization->access_key, std::string(request.headers.get("x-amz-security-token")))));
+         as_sts(co_await access_.find_key(authorization->access_key, std::move(session_token))));
   CO_TRY_VOID(as_sts(verify(sent, *authorization, signing_key(holder.secret, authorization->scope),
                             env_.wall_now().seconds())));
-  const Caller& caller = holder.caller;
-  request.note->user = caller.name;
-  co_return sts_answer(exchange, "GetCallerIdentity", [&](s3::XmlWriter& xml) {
-    xml.text("Arn", caller.temporary() ? session_arn(holder.session_name) : caller.arn());
-    xml.text("UserId", caller.id).text("Account", caller.id);
-  });
+  request.note->user = holder.caller.name;
+  co_return holder;
 }
 
 }  // namespace dogfs::nodes

@@ -1,6 +1,6 @@
 #pragma once
-// StsService: AssumeRoleWithWebIdentity and GetCallerIdentity of Amazon's Security Token Service,
-// at POST / of the gateway. Owned by the gateway; any number of requests at a time.
+// StsService: temporary credentials by Amazon's Security Token Service, at GET and POST / of the
+// gateway. Owned by the gateway; any number of requests at a time.
 
 #include <string>
 
@@ -22,8 +22,12 @@ class StsService {
  private:
   // These give the XML of the answer.
   Task<StsResult<std::string>> handle(HttpExchange& exchange);
-  Task<StsResult<std::string>> assume_role(HttpExchange& exchange, StsRequest request);
-  Task<StsResult<std::string>> identify_caller(HttpExchange& exchange, std::string body);
+  Task<StsResult<std::string>> trade_token(HttpExchange& exchange, StsRequest request);
+  StsResult<std::string> begin_key_session(const HttpExchange& exchange,
+                                           const Access::Holder& parent, const StsRequest& request);
+
+  Task<StsResult<Access::Holder>> find_signer(HttpExchange& exchange, std::string body,
+                                              std::string session_token);
 
   Env& env_;
   Access& access_;

@@ -17,7 +17,7 @@ std::string_view ground_for_refusal(const SignOnHistory& history, const SignOnRe
   if (request.beyond_policy) return "the session policy does not allow the request";
   if (request.ends && request.began >= *request.ends) return "the credentials have expired";
   if (request.leaver && request.began - kRemovalKnownWithin > history.removal_done)
-    return "the person's group was removed";
+    return "the person's group or the parent key was removed";
   return kFlaws.at(std::to_underlying(request.flaw));
 }
 
@@ -32,7 +32,7 @@ void check_sign_ons(const SignOnHistory& history, Violations& violations) {
   for (const SignOnRequest& request : history.requests) {
     const std::string_view ground = ground_for_refusal(history, request);
     const std::string_view kind =
-        request.ends ? "a request with temporary credentials" : "AssumeRoleWithWebIdentity";
+        request.ends ? "a request with temporary credentials" : "a request for credentials";
     const Violation violation{.oracle = request.admitted ? Oracle::kRights : Oracle::kLockout,
                               .when = request.ended};
     if (request.admitted && !ground.empty())

@@ -16,8 +16,8 @@ enum class TokenFlaw : uint8_t { kNone, kAudience, kIssuer, kExpired, kSignature
 // A request for credentials, or a request that is signed with them. It got a definite answer.
 struct SignOnRequest {
   TokenFlaw flaw = TokenFlaw::kNone;
-  bool leaver = false;               // the person's only group is removed during the run
-  bool beyond_policy = false;        // the session policy does not allow the request
+  bool leaver = false;         // the person's only group, or the parent key, is removed in the run
+  bool beyond_policy = false;  // the session policy does not allow the request
   std::optional<Instant> ends = {};  // of the credentials; absent: it asks for them
   Instant began = {};
   Instant ended = {};
@@ -27,7 +27,7 @@ struct SignOnRequest {
 
 struct SignOnHistory {
   std::vector<SignOnRequest> requests;
-  Instant removal_began = kNever;  // of the leavers' group
+  Instant removal_began = kNever;  // of the leavers' group and key
   Instant removal_done = kNever;
 };
 

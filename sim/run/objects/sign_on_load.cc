@@ -8,8 +8,12 @@
 #include "core/crypto/signing.h"
 #include "core/http/date.h"
 #include "core/oidc/encoding.h"
+#include "core/s3/digest.h"
+#include "core/s3/signature.h"
 #include "nodes/gateway/http/http_server.h"
 #include "sim/run/objects/object_client.h"
+#include "sim/run/trust/keyring.h"
+#include "sim/run/trust/users.h"
 #include "sim/world/host.h"
 #include "sim/world/world.h"
 
@@ -81,6 +85,29 @@ Task<Result<void>> make_reading_group(nodes::Users& users, std::string name) {
       name, [](nodes::UserGroup& group) { group.policies = {"readonly"}; });
 }
 
+std::string parent_user(bool leaver) { return leaver ? "old-catalog" : "catalog"; }
+
+void sign_for_sts(nodes::S3Request& request, const Address& gateway,
+                  const trust::ClientCredentials& key, int64_t now) {
+  const std::string time = http::compact_date(now);
+  const s3::Authorization authorization{
+      .access_key = key.access_key,
+      .scope = {time.substr(0, 8), "us-east-1", "sts"},
+      .time = time,
+      .signed_headers = {"host", "x-amz-date"},
+      .payload = s3::to_hex(s3::Digest::of(s3::Algorithm::kSha256, ""))};
+  request.headers.add("x-amz-date", time);
+  http::Headers headers = request.headers;
+  headers.add("host", gateway.to_string());
+  const std::string signature =
+      s3::sign({request.method, request.path, oidc::form_text(request.query), headers},
+               authorization, s3::signing_key(key.secret, authorization.scope));
+  request.headers.add(
+      "authorization",
+      fmt::format("AWS4-HMAC-SHA256 Credential={}/{}, SignedHeaders=host;x-amz-date, Signature={}",
+                  key.access_key, authorization.scope.text(), signature));
+}
+
 }  // namespace
 
 SignOnLoad::SignOnLoad(World& world, std::vector<Address> gateways)
@@ -107,6 +134,8 @@ Task<> SignOnLoad::start(Env& env, nodes::Client& client) {
   nodes::Users users(env, client, "");
   for (const char* group : {"staff", "leavers"})
     while (!co_await make_reading_group(users, group)) co_await env.sleep(kSignOnPause);
+  for (const bool leaver : {false, true})
+    co_await insist_on_user(env, client, parent_user(leaver), "");
   for (Host* host : {&provider_, &person_}) world_.after(0s, [host] { host->boot(); });
 }
 
@@ -142,7 +171,10 @@ Task<> SignOnLoad::run_client(Env& env) {
           static_cast<TokenFlaw>(1 + random.below(std::to_underlying(TokenFlaw::kNoGroup)));
     std::string policy = random.chance(1, 3) ? policy_allowing("s3:List*") : "";
     if (wanted.beyond_policy) policy = policy_allowing("s3:GetObject");
-    co_await sign_on(env, gateway, wanted, std::move(policy));
+    if (wanted.flaw == TokenFlaw::kNone && random.chance(1, 3))
+      co_await assume_role(env, gateway, wanted, std::move(policy));
+    else
+      co_await sign_on(env, gateway, wanted, std::move(policy));
   }
   for (held_.clear(); held_.empty() || !co_await use(env, gateways_.back(), held_.front());) {
     co_await env.sleep(kSignOnPause);
@@ -154,15 +186,21 @@ Task<> SignOnLoad::run_client(Env& env) {
 // A gateway that has just served a leaver must notice the removal, too.
 Task<> SignOnLoad::remove_leavers(Env& env, Address gateway) {
   co_await sign_on(env, gateway, {.leaver = true}, "");
-  if (!held_.empty()) co_await use(env, gateway, held_.front());
+  co_await assume_role(env, gateway, {.leaver = true}, "");
+  for (const Credentials& credentials : held_) co_await use(env, gateway, credentials);
   history_.removal_began = std::min(history_.removal_began, world_.now());
   GatewayConnection connection(env, gateway);
-  const auto answer =
-      co_await connection.ask({.method = "DELETE", .path = "/api/v1/user-groups/leavers"},
-                              access_key_of(model::Who::kRoot), 0s);
-  if (answer && (answer->good() || answer->status == 404)) history_.removal_done = world_.now();
+  const std::vector<std::string> leavers = {
+      "user-groups/leavers", "keys/" + Keyring::credentials_of(parent_user(true)).access_key};
+  bool removed = true;
+  for (const std::string& leaver : leavers) {
+    const auto answer = co_await connection.ask({.method = "DELETE", .path = "/api/v1/" + leaver},
+                                                access_key_of(model::Who::kRoot), 0s);
+    removed = removed && answer && (answer->good() || answer->status == 404);
+  }
+  if (removed) history_.removal_done = world_.now();
   co_await env.sleep(kAfterRemoval);
-  if (!held_.empty()) co_await use(env, gateway, held_.front());
+  for (const Credentials& credentials : held_) co_await use(env, gateway, credentials);
 }
 
 Task<> SignOnLoad::sign_on(Env& env, Address gateway, SignOnRequest wanted, std::string policy) {
@@ -176,6 +214,23 @@ Task<> SignOnLoad::sign_on(Env& env, Address gateway, SignOnRequest wanted, std:
                 {"RoleSessionName", "run"},
                 {"WebIdentityToken", provider_token(wanted, current_key(), asked.seconds())}}};
   if (!policy.empty()) request.query.emplace_back("Policy", policy);
+  return ask_for_credentials(env, std::move(gateway), std::move(wanted), std::move(request));
+}
+
+Task<> SignOnLoad::assume_role(Env& env, Address gateway, SignOnRequest wanted,
+                               std::string policy) {
+  nodes::S3Request request{.path = "/",
+                           .query = {{"Action", policy.empty() ? "GetSessionToken" : "AssumeRole"},
+                                     {"Version", "2011-06-15"}}};
+  if (!policy.empty()) request.query.emplace_back("Policy", policy);
+  sign_for_sts(request, gateway, Keyring::credentials_of(parent_user(wanted.leaver)),
+               env.wall_now().seconds());
+  return ask_for_credentials(env, std::move(gateway), std::move(wanted), std::move(request));
+}
+
+Task<> SignOnLoad::ask_for_credentials(Env& env, Address gateway, SignOnRequest wanted,
+                                       nodes::S3Request request) {
+  const WallTime asked = env.wall_now();
   const Instant began = world_.now();
   GatewayConnection connection(env, std::move(gateway));
   const auto answer = co_await connection.ask(std::move(request), std::nullopt, 0s);

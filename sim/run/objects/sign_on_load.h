@@ -1,8 +1,9 @@
 #pragma once
 // SignOnLoad: an identity provider that rotates its keys, and a client that trades its tokens for
-// temporary credentials. Some tokens are flawed, credentials are used at other gateways and after
-// their end, and one group is removed meanwhile. The client only lists buckets, so the model of the
-// buckets need not know it. Owned by the ObjectLoad, outlives the processes.
+// temporary credentials, or gets them with an access key. Some tokens are flawed, credentials are
+// used at other gateways and after their end, and a group and a key are removed meanwhile. The
+// client only lists buckets, so the model of the buckets need not know it. Owned by the ObjectLoad,
+// outlives the processes.
 
 #include <deque>
 #include <vector>
@@ -42,6 +43,9 @@ class SignOnLoad {
   Task<> run_client(Env& env);
   Task<> remove_leavers(Env& env, Address gateway);
   Task<> sign_on(Env& env, Address gateway, SignOnRequest wanted, std::string policy);
+  Task<> assume_role(Env& env, Address gateway, SignOnRequest wanted, std::string policy);
+  Task<> ask_for_credentials(Env& env, Address gateway, SignOnRequest wanted,
+                             nodes::S3Request request);
   Task<bool> use(Env& env, Address gateway, Credentials credentials);
   // False: the answer was not definite, or was a refusal.
   bool record(SignOnRequest request, const Result<nodes::S3Answer>& answer);

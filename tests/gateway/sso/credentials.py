@@ -83,7 +83,7 @@ class TemporaryCredentials(SsoCase):
                           self.refused("ValidationError", self.assume, "", None, **wrong))
         self.refused("MalformedPolicyDocument", self.assume, Policy="{}")
         self.refused("PackedPolicyTooLarge", self.assume, Policy=" " * 2049)
-        self.refused("InvalidAction", self.client("sts", self.assume()).get_session_token)
+        self.refused("AccessDenied", self.client("sts", self.assume()).get_session_token)
         self.assertEqual(self.gateway.request("POST", "/", b"a" * 40_000).status, 400)
 
     def test_a_session_policy_only_narrows(self) -> None:

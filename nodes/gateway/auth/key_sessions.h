@@ -1,0 +1,31 @@
+#pragma once
+// Key sessions: temporary credentials that the holder of an access key, their parent, hands out.
+// Nothing is stored. The token is sealed with the parent's secret, and the parent is looked up at
+// each use. So a session ends with its parent, and never has more rights. Plain functions.
+//
+//   a token of core/oidc/session_token.h, "~", base64url(the parent's access key)
+
+#include <optional>
+#include <string>
+
+#include "nodes/gateway/auth/access.h"
+
+namespace dogfs::nodes {
+
+struct KeySession {
+  oidc::TemporaryKey key;
+  std::string token;
+};
+// `parent` is no temporary key.
+KeySession make_key_session(Env& env, const Access::Holder& parent, const SessionWish& wish);
+
+// The access key that the token names as its parent. Nothing: it is no token of a key session.
+std::optional<std::string> parent_key_of(std::string_view token);
+
+// `parent`: the result of looking that access key up. kInvalidToken, kExpiredToken, or the failure
+// of the lookup.
+s3::Result<Access::Holder> open_key_session(s3::Result<Access::Holder> parent,
+                                            std::string_view access_key, std::string_view token,
+                                            WallTime now);
+
+}  // namespace dogfs::nodes
