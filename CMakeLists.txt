@@ -185,6 +185,7 @@ dogfs_script_test(secure_servers_test  tests/security/servers_test.py   ${progra
 dogfs_script_test(secure_login_test    tests/security/login_test.py     ${program})
 dogfs_script_test(secure_rights_test   tests/security/rights_test.py    ${program})
 dogfs_script_test(capabilities_test    tests/security/capabilities_test.py ${program} $<TARGET_FILE:dogfs_capability_probe>)
+dogfs_script_test(secure_https_test    tests/security/https_test.py     ${program})
 dogfs_script_test(secure_wire_test     tests/security/wire_test.py      ${program})
 dogfs_script_test(secure_moving_test   tests/security/moving_test.py    ${program})
 dogfs_script_test(manual_test          tests/process/manual_test.py     ${program})

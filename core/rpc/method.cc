@@ -59,6 +59,8 @@ constexpr auto kRules = std::to_array<MethodRule>({
     {Method::kEnrol,              "enrol",                kMetadata, kNewcomers},
     {Method::kFetchTrust,         "fetch_trust",          kMetadata, kServers},
     {Method::kChangeTrust,        "change_trust",         kMetadata, kAdmin},
+    {Method::kCertifyGateway,     "certify_gateway",      kMetadata, kGateway},
+    {Method::kHttpsAuthorities,   "https_authorities",    kMetadata, kKnown},
     {Method::kMetrics,            "metrics",              kServers,  kOperators},
     {Method::kLogs,               "logs",                 kServers,  kOperators},
     {Method::kKeepLogs,           "keep_logs",            kServers,  kGateway},

@@ -59,6 +59,8 @@ enum class Method : uint16_t {
   kEnrol = 420,          // a server asks for a certificate
   kFetchTrust = 421,
   kChangeTrust = 422,
+  kCertifyGateway = 430,
+  kHttpsAuthorities = 431,  // has no request; the body of the reply is PEM
 
   // Watching any server, 5xx.
   kMetrics = 500,

@@ -1,5 +1,6 @@
 #include "net/tls/tls_context.h"
 
+#include <algorithm>
 #include <array>
 #include <mutex>
 #include <optional>
@@ -10,6 +11,7 @@
 #include <sys/stat.h>
 
 #include "core/base/check.h"
+#include "net/tls/certificate_dates.h"
 #include "net/tls/tls_socket.h"
 
 namespace dogfs::net {
@@ -60,18 +62,61 @@ Result<void> TlsServer::load() {
     return fail(Code::kInvalid,
                 "cannot use the key {}: {}; give the key of {} in PEM, without a passphrase", key_,
                 take_tls_error(), certificate_);
-  use_shared_ticket_keys(context.get(), loaded_);
+  return adopt(std::move(context), "the certificate " + certificate_, loaded_);
+}
+
+Result<void> TlsServer::use(const std::string& chain, EVP_PKEY* key, const std::string& series) {
+  auto context = new_context();
+  const std::unique_ptr<BIO, decltype(&BIO_free)> text(BIO_new_mem_buf(chain.c_str(), -1),
+                                                       BIO_free);
+  bool sound = true;
+  for (bool first = true; sound && BIO_eof(text.get()) == 0; first = false) {
+    X509* const read = PEM_read_bio_X509(text.get(), nullptr, nullptr, nullptr);
+    sound = read != nullptr && (first ? SSL_CTX_use_certificate(context.get(), read)
+                                      : SSL_CTX_add1_chain_cert(context.get(), read)) == 1;
+    X509_free(read);
+  }
+  if (!sound || SSL_CTX_use_PrivateKey(context.get(), key) != 1 ||
+      SSL_CTX_check_private_key(context.get()) != 1)
+    return fail(Code::kInvalid, "cannot use the new certificate: {}", take_tls_error());
+  return adopt(std::move(context), "the new certificate", series);
+}
+
+// Every client needs the first two certificates. For the later ones it may have a path of its own.
+Result<void> TlsServer::adopt(std::shared_ptr<SSL_CTX> context, const std::string& name,
+                              const std::string& series) {
+  const int64_t now = env_.wall_now().seconds();
+  const auto chain = dates_of_chain(context.get());
+  for (size_t i = 0; i < chain.size(); ++i) {
+    const auto valid =
+        chain[i].check(now, i == 0 ? name : fmt::format("issuer {} in the chain of {}", i, name));
+    if (!valid && i >= 2) env_.log().warning("tls: {}", valid.error().message);
+    if (valid || i >= 2) continue;
+    if (now < chain[i].begins && !certificate_.empty()) retry_at_ = chain[i].begins;
+    return fail(valid.error());
+  }
+  use_shared_ticket_keys(context.get(), series);
   context_ = std::move(context);
+  expires_ = std::ranges::min(chain, {}, &CertificateDates::ends).ends;
+  expiry_logged_ = now > expires_;
   return {};
 }
 
-Stream TlsServer::secure(Stream stream) {
-  if (stamp() != loaded_) {
+void TlsServer::refresh() {
+  const int64_t now = env_.wall_now().seconds();
+  if (stamp() != loaded_ || (retry_at_ && now >= *retry_at_)) {
+    retry_at_.reset();
     if (const auto loaded = load())
       env_.log().info("tls: {} was changed, and is used from now on", certificate_);
     else
       env_.log().warning("tls: the old certificate stays in use: {}", loaded.error());
   }
+  if (now > expires_ && !std::exchange(expiry_logged_, true))
+    env_.log().warning("tls: the certificate in use has expired, and clients refuse it; renew it");
+}
+
+Stream TlsServer::secure(Stream stream) {
+  refresh();
   SSL* session = SSL_new(context_.get());
   CHECK(session != nullptr);
   SSL_set_accept_state(session);
@@ -89,9 +134,19 @@ Result<void> TlsClient::load(const std::string& authorities) {
   const int loaded = authorities.empty()
                          ? SSL_CTX_set_default_verify_paths(context_.get())
                          : SSL_CTX_load_verify_file(context_.get(), authorities.c_str());
-  if (loaded == 1) return {};
+  if (loaded == 1) return authorities.empty() ? Result<void>() : check_dates(authorities);
   return fail(Code::kInvalid, "cannot use the certificates in {}: {}; give a file in PEM",
               authorities, take_tls_error());
+}
+
+// A bundle may keep expired authorities beside their successors.
+Result<void> TlsClient::check_dates(const std::string& authorities) {
+  Result<void> valid;
+  for (const CertificateDates& dates : dates_of_authorities(context_.get())) {
+    valid = dates.check(env_.wall_now().seconds(), "the certificate in " + authorities);
+    if (valid) expires_ = std::min(dates.ends, expires_.value_or(dates.ends));
+  }
+  return expires_ ? Result<void>() : valid;
 }
 
 Stream TlsClient::secure(Stream stream) {

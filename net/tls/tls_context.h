@@ -1,14 +1,16 @@
 #pragma once
 // TlsServer and TlsClient put TLS 1.2 or later on streams. The server reads its certificate again
-// when the files change, and keeps the old one until the new one is whole. Each outlives its
-// streams, and the Env outlives it. One thread.
+// when the files change, and keeps the old one until the new one is whole and valid. Each outlives
+// its streams, and the Env outlives it. One thread.
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "core/env/env.h"
 #include "core/env/network.h"
 
+struct evp_pkey_st;
 struct ssl_ctx_st;
 
 namespace dogfs::net {
@@ -16,20 +18,32 @@ namespace dogfs::net {
 class TlsServer {
  public:
   // Files in PEM: the certificate with its chain, and its key without a passphrase.
+  // Both are empty for a server that is given its certificates by use().
   TlsServer(Env& env, std::string certificate, std::string key)
       : env_(env), certificate_(std::move(certificate)), key_(std::move(key)) {}
 
   // Before the first stream. kInvalid names the file and what is wrong with it.
   Result<void> load();
+  // A chain in PEM. Servers with the same `series` resume each other's sessions. kInvalid.
+  Result<void> use(const std::string& chain, evp_pkey_st* key, const std::string& series);
+  // Follows the files, and logs when the certificate has expired. secure() does that, too.
+  void refresh();
   Stream secure(Stream stream);
+  // The earliest end in the chain that is served, in seconds since 1970.
+  int64_t expires() const { return expires_; }
 
  private:
   std::string stamp() const;
+  Result<void> adopt(std::shared_ptr<ssl_ctx_st> context, const std::string& name,
+                     const std::string& series);
 
   Env& env_;
   const std::string certificate_;
   const std::string key_;
-  std::string loaded_;  // the stamp of the files at the last attempt
+  std::string loaded_;               // the stamp of the files at the last attempt
+  std::optional<int64_t> retry_at_;  // the files become valid then
+  int64_t expires_ = 0;
+  bool expiry_logged_ = false;
   std::shared_ptr<ssl_ctx_st> context_;
 };
 
@@ -43,10 +57,15 @@ class TlsClient {
   Stream secure(Stream stream);
   // Why TLS ended a stream last; empty: it never did.
   const std::string& failure() const { return failure_; }
+  // The earliest end among the authorities of the file that were valid at load().
+  std::optional<int64_t> expires() const { return expires_; }
 
  private:
+  Result<void> check_dates(const std::string& authorities);
+
   Env& env_;
   const std::string host_;
+  std::optional<int64_t> expires_;
   std::string failure_;
   std::shared_ptr<ssl_ctx_st> context_;
 };

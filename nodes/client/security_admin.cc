@@ -146,4 +146,23 @@ Task<Result<SecurityPlan>> SecurityAdmin::revoke(std::string server, SecuritySte
   return change(std::move(request), step);
 }
 
+Task<Result<std::string>> SecurityAdmin::https_authorities() {
+  CO_TRY(answer, co_await calls_.ask(rpc::Method::kHttpsAuthorities, {}, limit_));
+  co_return std::string(answer.body.text());
+}
+
+Task<Result<GatewayCertificate>> SecurityAdmin::certify_gateway(std::string public_key,
+                                                                std::vector<std::string> names,
+                                                                std::string issuers) {
+  proto::CertifyGatewayRequest request;
+  request.set_key(std::move(public_key));
+  request.mutable_names()->Assign(names.begin(), names.end());
+  request.set_issuers(std::move(issuers));
+  CO_TRY(answer,
+         co_await calls_.ask(rpc::Method::kCertifyGateway, rpc::serialize(request), limit_));
+  proto::CertifyGatewayReply reply;
+  CO_TRY_VOID(rpc::parse(answer.body, reply));
+  co_return GatewayCertificate{reply.chain(), reply.issuers()};
+}
+
 }  // namespace dogfs::nodes

@@ -59,6 +59,11 @@ struct SecurityStep {
   bool force = false;
 };
 
+struct GatewayCertificate {
+  std::string chain;    // in PEM
+  std::string issuers;  // changes when an authority is replaced or retired
+};
+
 class SecurityAdmin {
  public:
   SecurityAdmin(Env& env, MetadataCallOptions options, ClusterId cluster = {},
@@ -90,6 +95,13 @@ class SecurityAdmin {
   Task<Result<SecurityPlan>> renew(std::string server, SecurityStep step = {});
   // Locks a server out without removing it, as after a theft: by its name, or a key's fingerprint.
   Task<Result<SecurityPlan>> revoke(std::string server, SecurityStep step = {});
+
+  // HTTPS (core/trust/https_authority.h). The certificates that clients trust, in PEM.
+  Task<Result<std::string>> https_authorities();
+  // Only for a gateway. The chain is empty if `issuers` are still those of the cluster.
+  Task<Result<GatewayCertificate>> certify_gateway(std::string public_key,
+                                                   std::vector<std::string> names,
+                                                   std::string issuers);
 
  private:
   Task<Result<proto::ChangeTrustReply>> ask(proto::ChangeTrustRequest request);

@@ -36,7 +36,8 @@ Gateway::Gateway(Env& env, GatewayOptions options)
       server_(
           env, options_.bounds, [this](HttpExchange& exchange) { return serve(exchange); },
           options_.secure, options_.proxies),
-      monitoring_({env, client_, admin_, access_, server_, *options_.records, options_.thread}),
+      monitoring_({env, client_, admin_, access_, server_, *options_.records, options_.thread,
+                   options_.certificates}),
       rest_(env, client_, admin_, objects_, access_, provider_, *options_.records,
             RestOptions{options_.s3.region, options_.s3.keys}),
       lifecycles_(env, client_, objects_, options_.lifecycle_day_seconds) {}

@@ -184,6 +184,10 @@ std::string Monitoring::own_metrics() const {
   if (const Telemetry* telemetry = parts_.env.telemetry()) telemetry->describe(metrics);
   tell();
   parts_.records.describe(metrics);
+  for (const auto& [name, end] : parts_.certificates)
+    metrics.add("dogfs_certificate_expiry_timestamp_seconds",
+                "End of a certificate, in seconds since 1970.", static_cast<uint64_t>(end()),
+                metric_label("certificate", name));
   return metrics.text();
 }
 

@@ -10,6 +10,9 @@
 
 namespace dogfs::nodes {
 
+// By the name of a certificate: when it expires, in seconds since 1970.
+using CertificateEnds = std::map<std::string, std::function<int64_t()>>;
+
 class Monitoring {
  public:
   struct Parts {
@@ -20,6 +23,7 @@ class Monitoring {
     const HttpServer& server;
     GatewayRecords& records;
     uint32_t thread = 0;
+    CertificateEnds certificates = {};
   };
   explicit Monitoring(const Parts& parts) : parts_(parts) {}
 

@@ -192,6 +192,8 @@ class Monitoring(unittest.TestCase):
             self.assertEqual(set(rule["annotations"]), {"summary", "next_step"})
             measurement, comparison, _ = rule["query"].rsplit(" ", 2)
             self.assertIn(comparison, ("<", ">"))
+            if rule["name"] == "DogfsCertificateExpiring":  # this gateway has no certificate
+                continue
             self.prometheus.wait_for(measurement.replace(" or vector(0)", ""))
 
     def test_11_no_leader(self) -> None:

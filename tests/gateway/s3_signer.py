@@ -27,9 +27,9 @@ def with_query(target: str, query: dict[str, str]) -> str:
     return target + ("&" if "?" in target else "?") + encoded(query)
 
 
-def stamp_and_scope() -> tuple[str, str]:
+def stamp_and_scope(service: str = "s3") -> tuple[str, str]:
     stamp = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
-    return stamp, f"{stamp[:8]}/us-east-1/s3/aws4_request"
+    return stamp, f"{stamp[:8]}/us-east-1/{service}/aws4_request"
 
 
 @dataclasses.dataclass(frozen=True)
@@ -40,6 +40,7 @@ class Signer:
     access_key: str
     secret_key: str
     tls: ssl.SSLContext | None = None
+    service: str = "s3"
 
     def signature(self, method: str, target: str, headers: Headers, when: tuple[str, str]) -> str:
         path, _, query = target.partition("?")
@@ -54,7 +55,7 @@ class Signer:
         return key.hex()
 
     def signed(self, method: str, target: str, headers: Headers) -> Headers:
-        stamp, scope = when = stamp_and_scope()
+        stamp, scope = when = stamp_and_scope(self.service)
         whole = {"host": self.host, "x-amz-date": stamp, "x-amz-content-sha256": UNSIGNED} | headers
         return whole | {"authorization": (
             f"{ALGORITHM} Credential={self.access_key}/{scope}, "

@@ -40,6 +40,8 @@ struct GatewayRequest {
   std::string audit_log;
   std::string tls_cert;
   std::string tls_key;
+  bool tls_from_cluster = false;
+  std::vector<std::string> tls_names;
   std::optional<std::string> memory;
   std::string lifecycle_day = "1d";
   uint32_t threads = 0;
@@ -62,6 +64,31 @@ Result<uint32_t> threads_for(uint32_t asked, uint64_t memory) {
               asked * kThreadMemory / limits::kMiB);
 }
 
+Result<HttpsPlan> https_plan(const GatewayRequest& request, const Address& listen) {
+  if (request.tls_cert.empty() != request.tls_key.empty())
+    return fail(Code::kInvalid, "give both --tls-cert and --tls-key, or neither");
+  if (request.tls_from_cluster && !request.tls_cert.empty())
+    return fail(Code::kInvalid, "give --tls-from-cluster or --tls-cert, not both");
+  if (!request.tls_from_cluster && !request.tls_names.empty())
+    return fail(Code::kInvalid, "--tls-names needs --tls-from-cluster");
+  if (!request.tls_from_cluster) return HttpsPlan{request.tls_cert, request.tls_key, {}};
+  TRY(names, https_names(request.tls_names, listen, request.domains));
+  return HttpsPlan{.names = std::move(names)};
+}
+
+void add_https_options(CLI::App& command, GatewayRequest& request) {
+  command.add_option("--tls-cert", request.tls_cert,
+                     "Serve HTTPS with this certificate chain (PEM); read again when it changes");
+  command.add_option("--tls-key", request.tls_key, "The key of that certificate (PEM)");
+  command.add_flag(
+      "--tls-from-cluster", request.tls_from_cluster,
+      "Serve HTTPS with a certificate of the cluster's authority; see dogfs admin authority pem");
+  command
+      .add_option("--tls-names", request.tls_names,
+                  "Further host names and IP addresses for that certificate")
+      ->delimiter(',');
+}
+
 Result<GatewayPlan> gateway_plan(const GatewayRequest& request) {
   constexpr uint64_t kMemoryMin = 128 * limits::kMiB;
   constexpr uint64_t kOwnMemory = 48 * limits::kMiB;  // of the program and its connections
@@ -76,8 +103,7 @@ Result<GatewayPlan> gateway_plan(const GatewayRequest& request) {
   if (day == 0 || day > s3::kDaySeconds)
     return fail(Code::kInvalid, "--lifecycle-day must be from 1s to 1d");
   if (request.root_key.empty()) return fail(Code::kInvalid, "--root-key must name a file");
-  if (request.tls_cert.empty() != request.tls_key.empty())
-    return fail(Code::kInvalid, "give both --tls-cert and --tls-key, or neither");
+  TRY(https, https_plan(request, listen));
   auto proxies = nodes::TrustedProxies::parse(request.trusted_proxies);
   if (!proxies) return fail(proxies.error().in("--trusted-proxies"));
   TRY(sso, request.sso.options());
@@ -92,8 +118,7 @@ Result<GatewayPlan> gateway_plan(const GatewayRequest& request) {
                                  .proxies = *std::move(proxies),
                                  .sso = std::move(sso)},
                      .threads = threads,
-                     .tls_cert = request.tls_cert,
-                     .tls_key = request.tls_key,
+                     .https = std::move(https),
                      .provider_authorities = request.sso.authorities};
 }
 
@@ -213,9 +238,7 @@ void add_gateway_command(CLI::App& app, Output& output) {
       ->capture_default_str();
   command.add_option("--audit-log", request->audit_log,
                      "File that gets a line for each change: who, what, from where, outcome");
-  command.add_option("--tls-cert", request->tls_cert,
-                     "Serve HTTPS with this certificate chain (PEM); read again when it changes");
-  command.add_option("--tls-key", request->tls_key, "The key of that certificate (PEM)");
+  add_https_options(command, *request);
   command.add_option(
       "--memory", request->memory,
       "Memory to stay within; more lets more transfers run at once. Else 256MiB for each thread");

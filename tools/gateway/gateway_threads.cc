@@ -12,7 +12,6 @@
 
 #include "core/env/nursery.h"
 #include "net/loop_thread.h"
-#include "net/tls/tls_context.h"
 #include "tools/gateway/sso_flags.h"
 
 namespace dogfs::tool {
@@ -73,14 +72,24 @@ class GatewayThreads {
     auto trust = trust::Trust::of_client(plan_.credentials);
     if (!trust) co_return note_failure(trust.error().in("the root key"));
     env.set_trust(*std::move(trust));
-    net::TlsServer tls(env, plan_.tls_cert, plan_.tls_key);
-    if (!plan_.tls_cert.empty()) {
-      if (auto loaded = tls.load(); !loaded) co_return note_failure(std::move(loaded).error());
-      options.secure = [&tls](Stream stream) { return tls.secure(std::move(stream)); };
+    GatewayHttps https(env, plan_.https, options.client);
+    co_await nursery(env, [&](Nursery& children) {
+      return serve_with(env, children, https, std::move(options));
+    });
+  }
+
+  Task<> serve_with(Env& env, Nursery& children, GatewayHttps& https,
+                    nodes::GatewayOptions options) {
+    if (plan_.https.enabled()) {
+      if (auto started = co_await https.start(children); !started)
+        co_return note_failure(std::move(started).error());
+      options.secure = [&https](Stream stream) { return https.server().secure(std::move(stream)); };
+      options.certificates["https"] = [&https] { return https.server().expires(); };
     }
     ProviderTlsClients provider_tls(env, plan_.provider_authorities);
-    if (auto checked = provider_tls.check_authorities(); !checked)
-      co_return note_failure(checked.error().in("--oidc-ca-file"));
+    const auto expires = provider_tls.check_authorities();
+    if (!expires) co_return note_failure(expires.error().in("--oidc-ca-file"));
+    if (*expires) options.certificates["oidc-ca"] = [at = **expires] { return at; };
     options.sso.tls = provider_tls.hooks();
     nodes::Gateway gateway(env, std::move(options));
     const auto ended = co_await gateway.run();

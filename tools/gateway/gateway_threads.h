@@ -8,14 +8,14 @@
 #include "core/trust/trust.h"
 #include "net/runtime.h"
 #include "nodes/gateway/gateway.h"
+#include "tools/gateway/gateway_https.h"
 
 namespace dogfs::tool {
 
 struct GatewayPlan {
   nodes::GatewayOptions gateway;  // of each thread
   uint32_t threads = 1;
-  std::string tls_cert;  // empty: plain HTTP
-  std::string tls_key;
+  HttpsPlan https;
   trust::ClientCredentials credentials = {};  // each thread makes its own Trust of them
   std::string provider_authorities = {};      // a file in PEM; empty: those of the system
 };

@@ -124,9 +124,11 @@ Result<std::string> SsoFlags::read_client_secret() const {
   return checked_secret(text, secret_file);
 }
 
-Result<void> ProviderTlsClients::check_authorities() const {
-  if (authorities_.empty()) return {};
-  return net::TlsClient(env_, "").load(authorities_);
+Result<std::optional<int64_t>> ProviderTlsClients::check_authorities() const {
+  if (authorities_.empty()) return std::nullopt;
+  net::TlsClient client(env_, "");
+  TRY_VOID(client.load(authorities_));
+  return client.expires();
 }
 
 Result<Stream> ProviderTlsClients::secure(Stream stream, const std::string& host) {

@@ -43,8 +43,8 @@ class ProviderTlsClients {
   ProviderTlsClients(Env& env, std::string authorities)
       : env_(env), authorities_(std::move(authorities)) {}
 
-  // kInvalid: the file cannot be used.
-  Result<void> check_authorities() const;
+  // Gives when the first authority of the file expires. kInvalid: the file cannot be used.
+  Result<std::optional<int64_t>> check_authorities() const;
   nodes::ProviderTls hooks();
 
  private:

@@ -148,6 +148,14 @@ groups:
           summary: "{{ $labels.instance }} keeps restarting."
           next_step: "Read the journal on that machine. dogfs logs has only what came after the last start."
 
+      - alert: DogfsCertificateExpiring
+        expr: (dogfs_certificate_expiry_timestamp_seconds - time()) / 86400 < 14
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The certificate {{ $labels.certificate }} of {{ $labels.instance }} has less than 14 days left."
+          next_step: "Renew the file of --tls-cert or --oidc-ca-file. The gateway's log says why a new certificate is not used."
+
       - alert: DogfsDescriptorsLow
         expr: process_open_fds{job=~"dogfs.*"} / process_max_fds > 0.8
         for: 5m

@@ -9,6 +9,7 @@
 #include "core/trust/changes.h"
 #include "nodes/metadata/audit.h"
 #include "nodes/metadata/leader_replies.h"
+#include "nodes/metadata/trust/https_service.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -114,6 +115,7 @@ Result<void> revoke_keys(const std::string& name, State& state, ChangeTrustReply
 }  // namespace
 
 void SecurityService::register_with(rpc::Server& server) {
+  register_https_service(server, {env_, group_, peers_, book_});
   server.handle(rpc::Method::kChangeTrust,
                 audited(env_, [this](rpc::Call call) { return change(std::move(call)); }));
 }
@@ -236,6 +238,9 @@ void SecurityService::retire(State& state, Plan& plan) const {
                       "certificate revoke {0}",
                       node.name, node.address));
   }
+  plan.add_plan(
+      "clients of gateways with --tls-from-cluster need a new file from: dogfs admin authority "
+      "pem");
   plan.add_plan("a profile believes the old authority until its owner runs dogfs login again");
 }
 

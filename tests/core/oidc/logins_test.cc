@@ -1,5 +1,6 @@
 // Where a provider may be, the messages of a login, and session tokens.
 #include "core/oidc/code_flow.h"
+#include "core/oidc/provider_token.h"
 #include "core/oidc/session_token.h"
 #include "core/s3/acl.h"
 
@@ -10,6 +11,14 @@ namespace {
 
 Result<ProviderMetadata> metadata_with(std::string_view members) {
   return read_metadata(fmt::format(R"({{"issuer": "https://idp", {}}})", members), "https://idp");
+}
+
+TEST_CASE("any name on the path to the groups may have dots") {
+  for (const std::string_view claims :
+       {R"({"sub": "s", "a.b": {"c.d": ["staff"]}})",
+        R"({"sub": "s", "a": {"b.c": {"d": "staff"}}})",
+        R"({"sub": "s", "a.b.c": 1, "a.b": {}, "a": {"b": {"c": {"d": ["staff"]}}}})"})
+    CHECK(read_person(claims, {.groups = "a.b.c.d"})->groups == std::vector<std::string>{"staff"});
 }
 
 TEST_CASE("plain http leads only to loopback") {

@@ -86,6 +86,11 @@ class TemporaryCredentials(SsoCase):
         self.refused("AccessDenied", self.client("sts", self.assume()).get_session_token)
         self.assertEqual(self.gateway.request("POST", "/", b"a" * 40_000).status, 400)
 
+    def test_a_refusal_names_the_groups_that_came(self) -> None:
+        for groups, told in ((["/Staff"], '"/Staff"'), ([], "--oidc-groups-claim")):
+            token = self.provider.token(groups=groups)
+            self.assertIn(told, self.refused("AccessDenied", self.assume, token))
+
     def test_a_session_policy_only_narrows(self) -> None:
         s3 = self.client("s3", self.assume())
         own = f"{self.bucket}-own"

@@ -142,6 +142,7 @@ const std::vector<CommandGroup> kCommandGroups{
     {"dogfs admin certificate list", "dogfs admin certificate list"},
     {"dogfs admin certificate renew", "dogfs admin certificate renew chunk-2"},
     {"dogfs admin certificate revoke", "dogfs admin certificate revoke chunk-2 --dry-run"},
+    {"dogfs admin authority pem", "dogfs admin authority pem"},
     {"dogfs admin authority replace", "dogfs admin authority replace new-recovery.json"},
     {"dogfs admin authority retire", "dogfs admin authority retire --dry-run"}}},
   {"Choose how files are stored", "files.md", {

@@ -1,5 +1,7 @@
 #include "tools/dogfs/security/security_commands.h"
 
+#include <ranges>
+
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
@@ -143,6 +145,14 @@ Result<void> retire(Output& output, const SecurityRequest& request) {
   return {};
 }
 
+Task<Result<void>> print_https_authorities(SecuritySession session) {
+  CO_TRY(pem, co_await session.admin.https_authorities());
+  session.context.output.object({{"pem", pem}});
+  for (const auto line : std::views::split(pem, '\n'))
+    if (!line.empty()) session.context.output.line(std::string_view(line));
+  co_return Result<void>();
+}
+
 // --- Servers' certificates ---
 
 Task<Result<void>> renew_certificates(SecuritySession session) {
@@ -210,6 +220,9 @@ void add_authority_commands(CLI::App& admin, Output& output, PublishUsers publis
   CLI::App& group =
       *admin.add_subcommand("authority", "Replace the key that signs servers' certificates");
   group.require_subcommand(1);
+  add_security_command(group, output, "pem",
+                       "Print the certificate that HTTPS clients of gateways trust",
+                       print_https_authorities);
   SecurityCommand replace = add_security_command(
       group, output, "replace", "Bring in a new authority; all servers renew their keys",
       replace_authority);

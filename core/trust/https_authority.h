@@ -1,0 +1,39 @@
+#pragma once
+// The certificates that a cluster gives its gateways for HTTPS. Browsers take no Ed25519, so each
+// authority has an HTTPS authority: a P-256 key that is derived from its seed. Native ports take
+// only Ed25519, so these certificates give no right there. Plain functions; OpenSSL draws the nonce
+// of each signature.
+
+#include <span>
+#include <string>
+#include <vector>
+
+#include "core/base/error.h"
+#include "core/base/time.h"
+#include "core/crypto/signing.h"
+
+namespace dogfs::trust {
+
+inline constexpr Duration kHttpsLifetime = std::chrono::days(90);
+
+crypto::OpenSslKey https_key(const crypto::Key& seed);
+// A SubjectPublicKeyInfo in DER.
+std::string https_public_key(const crypto::Key& seed);
+
+// Each is an IP address, or a host name that may begin with "*.". kInvalid.
+Result<void> check_https_names(std::span<const std::string> names);
+
+struct HttpsIssuer {
+  std::vector<crypto::Key> seeds;  // of the authorities that count, the oldest first; at least one
+  crypto::Key nonce{};             // random, for serial numbers
+  WallTime now;
+};
+
+// The self-signed certificates of the HTTPS authorities, in PEM. They do not expire.
+std::string https_authorities(const HttpsIssuer& issuer);
+// A chain in PEM. The newest authority signs the key, and each authority signs the next, so a
+// client may trust any of them. kInvalid.
+Result<std::string> certify_gateway(const HttpsIssuer& issuer, std::string_view public_key,
+                                    std::span<const std::string> names);
+
+}  // namespace dogfs::trust

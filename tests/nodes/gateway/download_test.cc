@@ -1,0 +1,129 @@
+// Downloads follow the pace of their clients, in simulated time.
+#include "nodes/gateway/http/download.h"
+
+#include <boost/asio/as_tuple.hpp>
+#include <boost/asio/read.hpp>
+#include <boost/asio/write.hpp>
+
+#include "nodes/client/block_check.h"
+#include "nodes/gateway/http/http_server.h"
+
+#include "tests/nodes/local_cluster.h"
+
+#include "tests/doctest.h"
+
+namespace dogfs::nodes::testing {
+namespace {
+
+// A client that reads so many bytes, rests, and so on.
+struct ViewerPace {
+  size_t step = limits::kMiB;
+  Duration rest{};
+};
+
+// An HTTP server that sends one file of a cluster.
+struct DownloadStage {
+  explicit DownloadStage(HttpBounds bounds) {
+    cluster.start([this, bounds](Env& env, Client& client) { return serve(env, client, bounds); });
+    cluster.world.run_for(10s);
+    REQUIRE(server != nullptr);
+  }
+
+  Task<> serve(Env& env, Client& client, HttpBounds bounds) {
+    MemorySource source(content);
+    if (!co_await client.put("/f", source, {})) co_return;
+    HttpServer running(env, bounds,
+                       [&](HttpExchange& asked) { return handle(env, client, asked); });
+    server = &running;
+    co_await running.serve(env.network().listen({cluster.client_host.name(), 80}).value());
+  }
+
+  Task<> handle(Env& env, Client& client, HttpExchange& exchange) {
+    if (exchange.request().path == "/upload") {
+      exchange.request().note->user = "other";
+      if (co_await exchange.reserve(kUploadMemory)) ++uploads;
+      co_return co_await env.sleep(30s);
+    }
+    Download download(env, exchange, {.length = content.size()});
+    std::ignore = co_await client.get("/f", download, {.hold = true});
+  }
+
+  Task<> view(Env& env, std::string path, ViewerPace pace) {
+    constexpr auto kTuple = asio::as_tuple(asio::use_awaitable);
+    Stream stream = (co_await env.network().connect({cluster.client_host.name(), 80})).value();
+    const std::string head = "GET " + path + " HTTP/1.0\r\n\r\n";
+    co_await asio::async_write(stream, asio::buffer(head), kTuple);
+    std::string received;
+    for (std::string step(pace.step, ' ');; co_await env.sleep(pace.rest)) {
+      const auto [error, bytes] = co_await asio::async_read(stream, asio::buffer(step), kTuple);
+      received.append(step, 0, bytes);
+      if (error) break;
+    }
+    if (received.ends_with(content)) ++whole;
+  }
+
+  void clients(int count, ViewerPace pace, Duration then, const std::string& path = "/") {
+    for (int i = 0; i < count; ++i) {
+      sim::Host& host = cluster.world.add_host(fmt::format("viewer-{}", ++started), {});
+      host.set_main([this, path, pace](Env& env) { return view(env, path, pace); });
+      host.boot();
+    }
+    cluster.world.run_for(then);
+  }
+
+  const std::string content = pattern(3 * limits::kMiB, 1);
+  const HttpServer* server = nullptr;
+  int started = 0;
+  int whole = 0;
+  int uploads = 0;
+  LocalCluster cluster{{.chunks = 3, .policy = "rs-2-1"}};
+};
+
+TEST_CASE("a download survives a crawl and a long pause, and holds no memory meanwhile") {
+  DownloadStage stage({});
+  stage.clients(1, {.step = 2 * limits::kMiB, .rest = 20min}, 2s);
+  CHECK_EQ(stage.server->figures().connections, 1);
+  CHECK_EQ(stage.server->figures().reserved_bytes, 0);
+  stage.clients(1, {.step = 10'000, .rest = 10s}, 0s);
+  stage.clients(1, {.rest = 24h}, 55min);
+  CHECK_EQ(stage.whole, 2);
+  CHECK_EQ(stage.server->figures().connections, 1);
+  stage.cluster.world.run_for(6min);
+  CHECK_EQ(stage.server->figures().connections, 0);
+}
+
+TEST_CASE("slow viewers leave room for a fast client, and wait while others need the memory") {
+  DownloadStage stage({.memory = kUploadMemory});
+  stage.clients(30, {.step = 32 * limits::kKiB, .rest = 1s}, 10s);
+  stage.clients(1, {}, 1s);
+  CHECK_EQ(stage.whole, 1);
+  stage.clients(1, {}, 1s, "/upload");
+  CHECK_EQ(stage.uploads, 1);
+  stage.cluster.world.run_for(25s);
+  CHECK_EQ(stage.server->figures().queued_requests, 30);
+  stage.cluster.world.run_for(2min);
+  CHECK_EQ(stage.whole, 31);
+  CHECK_EQ(stage.server->totals().evicted, 0);
+}
+
+Task<> check_overlapping_parts(Env& env, std::string last, bool& sound) {
+  BlockCheck check(env);
+  BlockCheck::Part part{BlockId(1), 6, Sha256::of("abcdef"), 0, {Buffer::take("abcd")}};
+  std::ignore = co_await check.add(part);
+  part.offset = 1;
+  part.pieces = {Buffer::take("bc"), Buffer::take(std::move(last))};
+  sound = (co_await check.add(part)).has_value();
+}
+
+TEST_CASE("a block is checked against its digest though some bytes are fetched twice") {
+  for (const std::string last : {"def", "deX"}) {
+    bool sound = false;
+    LocalCluster cluster({.chunks = 3, .policy = "rs-2-1"});
+    REQUIRE(
+        cluster.run([&](Env& env, Client&) { return check_overlapping_parts(env, last, sound); }));
+    CHECK_EQ(sound, last == "def");
+  }
+}
+
+}  // namespace
+}  // namespace dogfs::nodes::testing

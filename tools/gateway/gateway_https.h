@@ -1,0 +1,51 @@
+#pragma once
+// GatewayHttps: the certificate of one thread of a gateway, from files or from the cluster's
+// authority. The key of a certificate from the cluster never leaves memory. After a failed renewal
+// the old certificate stays in use. Owned by the thread; it outlives the Gateway.
+
+#include <string>
+#include <vector>
+
+#include "core/env/nursery.h"
+#include "net/tls/tls_context.h"
+#include "nodes/client/client.h"
+#include "nodes/client/security_admin.h"
+
+namespace dogfs::tool {
+
+struct HttpsPlan {
+  std::string certificate;  // files
+  std::string key;
+  std::vector<std::string> names;  // for a certificate from the cluster
+
+  bool enabled() const { return !certificate.empty() || !names.empty(); }
+};
+
+// The names by which clients reach a gateway: `given`, its domains, and those of its address.
+// kInvalid.
+Result<std::vector<std::string>> https_names(std::vector<std::string> given, const Address& listen,
+                                             const std::vector<std::string>& domains);
+
+class GatewayHttps {
+ public:
+  GatewayHttps(Env& env, HttpsPlan plan, const nodes::ClientOptions& cluster);
+
+  // Returns with the first certificate, and renews it in `children`. It waits for a cluster that
+  // does not answer.
+  Task<Result<void>> start(Nursery& children);
+  net::TlsServer& server() { return server_; }
+
+ private:
+  Task<Result<void>> renew();
+  Task<> keep_current();
+  void complain(const Error& error);
+
+  Env& env_;
+  const HttpsPlan plan_;
+  net::TlsServer server_;
+  nodes::SecurityAdmin cluster_;
+  std::string issuers_;  // of the certificate in use
+  Instant next_complaint_ = Instant::min();
+};
+
+}  // namespace dogfs::tool
