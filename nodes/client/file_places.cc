@@ -10,6 +10,7 @@ namespace dogfs::nodes {
 namespace {
 
 constexpr size_t kKnownExtentsMax = 16 * limits::kBlocksPerLocation;
+constexpr std::string_view kChangedMeanwhile = "while it was read; read it again";
 constexpr Duration kRefreshEvery = 5s;
 
 bool has_byte(const metadata::LocatedBlock& extent, uint64_t offset) {
@@ -34,10 +35,12 @@ bool still_gives(const metadata::LocatedBlock& now, const metadata::LocatedBlock
 }
 
 Error changed_meanwhile(std::string_view how) {
-  return {Code::kUnavailable, fmt::format("the file was {} while it was read; read it again", how)};
+  return {Code::kUnavailable, fmt::format("the file was {} {}", how, kChangedMeanwhile)};
 }
 
 }  // namespace
+
+bool is_changed_meanwhile(const Error& error) { return error.message.ends_with(kChangedMeanwhile); }
 
 // What is appended to the file belongs to it as far as it goes now. Of a file of many blocks the
 // first answer says nothing of the last one.

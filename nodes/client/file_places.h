@@ -13,6 +13,9 @@
 
 namespace dogfs::nodes {
 
+// Whether a read has failed because its file was changed, so that another attempt cannot help.
+bool is_changed_meanwhile(const Error& error);
+
 class FilePlaces {
  public:
   struct Located : metadata::LocatedBlock {

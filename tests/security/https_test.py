@@ -24,7 +24,8 @@ from s3_signer import Signer
 DAY = 86400
 EXPIRY = 'dogfs_certificate_expiry_timestamp_seconds{certificate="https"}'
 FILES = ("--tls-cert", "chain.pem", "--tls-key", "key.pem")
-AUTHORITY = "[ca]\ndefault_ca=own\n[own]\ndatabase=index\npolicy=any\n[any]\ncommonName=supplied\n"
+AUTHORITY = ("[ca]\ndefault_ca=own\n[own]\ndatabase=index\nserial=serial\npolicy=any\n"
+             "[any]\ncommonName=supplied\n")
 
 
 def metric(client: Signer, name: str) -> int:

@@ -11,6 +11,9 @@ namespace {
 
 // Such a range mostly needs one round, and is not worth the log entries of a hold.
 constexpr uint64_t kUnheldBytesMax = 2 * limits::kMiB;
+// Over hours some server will restart. A receiver that has a part of the file would rather wait.
+constexpr Duration kOutageEndured = 20s;
+constexpr Duration kOutagePause = 1s;
 
 }  // namespace
 
@@ -42,10 +45,20 @@ Task<Result<GetResult>> PacedReader::read() {
   co_return result_;
 }
 
-// Only of a held file can the places be asked for again, whatever replaces it.
 Task<> PacedReader::read_rounds(const FileHold& hold, Result<void>& outcome) {
-  while (outcome && result_.bytes < length_) {
+  std::optional<Instant> outage;  // began
+  while (result_.bytes < length_) {
+    const uint64_t before = result_.bytes;
     outcome = co_await read_round();
+    if (result_.bytes > before) outage.reset();
+    if (!outcome) {
+      if (!outage) outage = path_.env.now();
+      const bool may_pass =
+          outcome.error().is(Code::kUnavailable) && !is_changed_meanwhile(outcome.error());
+      if (!may_pass || result_.bytes == 0 || path_.env.now() - *outage >= kOutageEndured) co_return;
+      co_await path_.env.sleep(kOutagePause);
+    }
+    // Only of a held file can the places be asked for again, whatever replaces it.
     if (hold.taken() && series_.reached) places_->keep_only_near(*series_.reached);
   }
 }

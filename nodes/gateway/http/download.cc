@@ -44,8 +44,12 @@ Task<Result<uint64_t>> Download::next_round(ec::ByteRange rest) {
     CO_TRY_VOID(co_await await_room(std::nullopt));
   streams_ = rest.length > kShortAnswerMax && begin_stream();
   const uint64_t length = streams_ ? rest.length : round_length(rest);
-  if (!streams_) CO_TRY_VOID(co_await reserve(kept_ + 2 * length));
-  patience_ = kDownloadPatience;
+  // A round of a long answer is fetched with the memory of the longest round. That bounds the
+  // rounds under way: hundreds of them would queue at the chunk servers, and time out there.
+  const uint64_t least = answer_.length > kShortAnswerMax ? kRoundBytesMax : 0;
+  if (!streams_) CO_TRY_VOID(co_await reserve(kept_ + 2 * std::max(length, least)));
+  // A round that was cut to fit the socket does not wait for the client with that memory.
+  patience_ = streams_ || length > std::max<uint64_t>(room_, kRoundUnit) ? kDownloadPatience : 0s;
   first_offer_.reset();
   co_return length;
 }
@@ -118,7 +122,7 @@ Task<Result<void>> Download::send(Buffer bytes) {
     if (waited_ < kDownloadPatience) window_ = std::min(2 * window_, kSendWindowMax);
     sent_ = 0;
     waited_ = {};
-    patience_ = kDownloadPatience;
+    if (streams_) patience_ = kDownloadPatience;
   }
   co_return co_await exchange_.write(std::move(bytes));
 }

@@ -106,6 +106,17 @@ TEST_CASE("slow viewers leave room for a fast client, and wait while others need
   CHECK_EQ(stage.server->totals().evicted, 0);
 }
 
+TEST_CASE("a download that has begun outlasts a restart of the chunk servers") {
+  DownloadStage stage({});
+  stage.clients(1, {.step = 256 * limits::kKiB, .rest = 1s}, 2s);
+  for (int i = 1; i <= 3; ++i) stage.cluster.chunk(i).crash();
+  stage.cluster.world.run_for(18s);
+  CHECK_EQ(stage.whole, 0);
+  for (int i = 1; i <= 3; ++i) stage.cluster.chunk(i).boot();
+  stage.cluster.world.run_for(1min);
+  CHECK_EQ(stage.whole, 1);
+}
+
 Task<> check_overlapping_parts(Env& env, std::string last, bool& sound) {
   BlockCheck check(env);
   BlockCheck::Part part{BlockId(1), 6, Sha256::of("abcdef"), 0, {Buffer::take("abcd")}};
