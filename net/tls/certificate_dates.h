@@ -1,5 +1,6 @@
 #pragma once
-// The dates of the certificates in a TLS context, in seconds since 1970. Plain functions.
+// The dates of the certificates in a TLS context, in seconds since 1970. Plain functions; the
+// context stays with its owner.
 
 #include <cstdint>
 #include <string_view>

@@ -45,7 +45,7 @@ Task<Result<GetResult>> PacedReader::read() {
   co_return result_;
 }
 
-Task<> PacedReader::read_rounds(const FileHold& hold, Result<void>& outcome) {
+Task<> PacedReader::read_rounds(FileHold& hold, Result<void>& outcome) {
   std::optional<Instant> outage;  // began
   while (result_.bytes < length_) {
     const uint64_t before = result_.bytes;

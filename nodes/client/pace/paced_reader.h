@@ -22,7 +22,7 @@ class PacedReader final : private ByteSink {
   uint64_t delivered() const { return result_.bytes; }
 
  private:
-  Task<> read_rounds(const FileHold& hold, Result<void>& outcome);
+  Task<> read_rounds(FileHold& hold, Result<void>& outcome);
   Task<Result<void>> read_round();
   Task<Result<void>> write(Buffer bytes) override;
 
