@@ -54,9 +54,12 @@ Task<Result<uint64_t>> Download::next_round(ec::ByteRange rest) {
   co_return length;
 }
 
-// A new client is presumed fast only while memory is ample.
+// A new client is presumed fast while memory is ample. Among many slow clients that would mostly
+// fetch bytes in vain.
 bool Download::begin_stream() {
-  if (!exchange_.answered()) return memory_.borrow(kDownloadMemory);
+  constexpr size_t kSlowCrowd = 16;
+  if (!exchange_.answered())
+    return exchange_.slow_clients() < kSlowCrowd && memory_.borrow(kDownloadMemory);
   return window_ == kSendWindowMax && memory_.try_reserve(kept_ + kDownloadMemory);
 }
 

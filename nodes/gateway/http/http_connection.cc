@@ -339,6 +339,12 @@ Task<Result<size_t>> HttpConnection::await_room(size_t unsent_max,
   }
 }
 
+size_t HttpConnection::slow_clients() const {
+  return static_cast<size_t>(std::ranges::count_if(server_.open_, [](const HttpConnection* other) {
+    return other->awaits_room_ && other->memory_ && other->memory_->bytes() == 0;
+  }));
+}
+
 Task<Result<void>> HttpConnection::wait_for_room() {
   const auto [error] = co_await stream_.async_wait_for_room(kAsTuple);
   if (error) co_return fail(closed("the client went away"));

@@ -33,6 +33,7 @@ class HttpConnection final : public HttpExchange {
   Task<Result<Buffer>> read(size_t max) override;
   Task<> hold(Duration time) override;
   Task<Result<size_t>> await_room(size_t unsent_max, std::optional<Duration> patience) override;
+  size_t slow_clients() const override;
   bool answered() const override { return answered_; }
 
  private:

@@ -98,6 +98,8 @@ class HttpExchange : public ByteSource, public ByteSink {
   // Waits until write() can take bytes at once, and gives about how many; 0 when `patience` has run
   // out. `unsent_max` is that of Socket::room(). kClosed: the client is gone.
   virtual Task<Result<size_t>> await_room(size_t unsent_max, std::optional<Duration> patience) = 0;
+  // The connections of this server whose clients do not keep up with their downloads.
+  virtual size_t slow_clients() const = 0;
 };
 
 }  // namespace dogfs::nodes
