@@ -10,6 +10,7 @@ namespace dogfs::nodes {
 namespace {
 
 constexpr size_t kKnownExtentsMax = 16 * limits::kBlocksPerLocation;
+constexpr std::string_view kChangedMeanwhile = "while it was read; read it again";
 constexpr Duration kRefreshEvery = 5s;
 
 bool has_byte(const metadata::LocatedBlock& extent, uint64_t offset) {
@@ -34,10 +35,12 @@ bool still_gives(const metadata::LocatedBlock& now, const metadata::LocatedBlock
 }
 
 Error changed_meanwhile(std::string_view how) {
-  return {Code::kUnavailable, fmt::format("the file was {} while it was read; read it again", how)};
+  return {Code::kUnavailable, fmt::format("the file was {} {}", how, kChangedMeanwhile)};
 }
 
 }  // namespace
+
+bool is_changed_meanwhile(const Error& error) { return error.message.ends_with(kChangedMeanwhile); }
 
 // What is appended to the file belongs to it as far as it goes now. Of a file of many blocks the
 // first answer says nothing of the last one.
@@ -187,6 +190,14 @@ bool FilePlaces::take_refresh_turn() {
   if (gone_ || now - asked_ < kRefreshEvery) return false;
   asked_ = now;
   return true;
+}
+
+void FilePlaces::keep_only_near(uint64_t offset) {
+  constexpr size_t kKeptExtents = 32;
+  while (extents_.size() > kKeptExtents) {
+    const bool passed = std::next(extents_.begin(), 2)->first <= offset;
+    extents_.erase(passed ? extents_.begin() : std::prev(extents_.end()));
+  }
 }
 
 // The extents that are furthest from the offset `near` make room.

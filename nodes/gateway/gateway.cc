@@ -36,7 +36,8 @@ Gateway::Gateway(Env& env, GatewayOptions options)
       server_(
           env, options_.bounds, [this](HttpExchange& exchange) { return serve(exchange); },
           options_.secure, options_.proxies),
-      monitoring_({env, client_, admin_, access_, server_, *options_.records, options_.thread}),
+      monitoring_({env, client_, admin_, access_, server_, *options_.records, options_.thread,
+                   options_.certificates}),
       rest_(env, client_, admin_, objects_, access_, provider_, *options_.records,
             RestOptions{options_.s3.region, options_.s3.keys}),
       lifecycles_(env, client_, objects_, options_.lifecycle_day_seconds) {}
@@ -87,7 +88,8 @@ Task<> Gateway::serve(HttpExchange& exchange) {
   const HttpRequest& request = exchange.request();
   const bool own = !names_bucket(request);
   if (own && Monitoring::serves(request.path)) co_return co_await monitoring_.serve(exchange);
-  if (own && ConsolePage::serves(request)) co_return co_await page_.serve(exchange);
+  if (own && ConsolePage::serves(request) && !StsService::serves(request))
+    co_return co_await page_.serve(exchange);
   const Instant begun = env_.now();
   co_await serve_client(exchange, own);
   monitoring_.record(request, env_.now() - begun);
