@@ -86,6 +86,12 @@ bool needs_encryption(const Kind& op) {
 }
 
 template <class Kind>
+bool is_rewrite(const Kind& op) {
+  if constexpr (requires { op.condition; }) return op.condition == PublishCondition::kRewrite;
+  return false;
+}
+
+template <class Kind>
 bool needs_object_rows(const Kind& op) {
   if constexpr (requires { op.object; }) {
     if (op.object) return true;
@@ -99,6 +105,8 @@ bool needs_object_rows(const Kind& op) {
 }  // namespace
 
 uint32_t version_of(const Command& command) {
+  if (std::visit([](const auto& op) { return is_rewrite(op); }, command.operation))
+    return kKeyReplacementVersion;
   if (command.route || !command.transaction.empty())
     return std::max(kGroupsVersion, operation_version(command.operation));
   if (command.clearance) return std::max(kSecurityVersion, operation_version(command.operation));

@@ -1,12 +1,15 @@
 #include "core/namespace/destination.h"
 
 #include "core/base/mutation.h"
+#include "core/namespace/encryption/rewrites.h"
+#include "core/namespace/objects/hidden_names.h"
 #include "core/namespace/objects/judgement.h"
 #include "core/namespace/objects/keep.h"
 #include "core/namespace/objects/key_path.h"
 #include "core/namespace/objects/locks.h"
 #include "core/namespace/objects/multipart.h"
 #include "core/namespace/objects/versions.h"
+#include "core/namespace/path.h"
 #include "core/namespace/permissions.h"
 #include "core/namespace/quota.h"
 
@@ -15,6 +18,9 @@ namespace dogfs::metadata {
 Result<Destination> Destination::find(const Tables& tables, const EntryContext& entry,
                                       const PlaceWanted& wanted, const std::optional<Keep>& keep,
                                       const std::optional<ObjectWrite>& object) {
+  if (wanted.condition == PublishCondition::kRewrite)
+    return fail(Code::kInvalid, "only a put with a key of the ring can rewrite {}",
+                shown(wanted.path));
   Destination out(wanted.path, keep);
   if (object) {
     TRY_VOID(check_no_asker(entry.asker));
@@ -24,6 +30,18 @@ Result<Destination> Destination::find(const Tables& tables, const EntryContext& 
   TRY(target, file_place(tables, entry, wanted));
   out.target_ = std::move(target);
   if (!MUTANT("M179")) out.key_ = versioned_place(tables, wanted.path);
+  return out;
+}
+
+Result<Destination> Destination::of_rewrite(const Tables& tables, const EntryContext& entry,
+                                            const PlaceWanted& wanted,
+                                            const std::optional<Keep>& keep,
+                                            const std::optional<ObjectWrite>& object) {
+  TRY(found, find_rewritten(tables, entry, wanted, object));
+  Destination out(wanted.path, keep);
+  out.target_.directories = {found.old.directory};
+  out.target_.layout = std::move(found.layout);
+  out.rewritten_ = std::move(found.old);
   return out;
 }
 
@@ -53,6 +71,7 @@ Result<> Destination::find_object(const Tables& tables, const ObjectWrite& objec
 }
 
 std::string_view Destination::name() const {
+  if (rewritten_) return visible_name(rewritten_->name);
   if (part_) return *part_;
   return key_ ? key_->names[key_->live - 1] : target_.name;
 }
@@ -88,6 +107,11 @@ Result<> Destination::check_room(const Tables& tables) const {
 
 Result<> Destination::check_growth(const Tables& tables, const EntryContext& entry, uint64_t length,
                                    InodeId from) const {
+  if (rewritten_) {
+    if (length == rewritten_->row.length()) return {};
+    return fail(Code::kPrecondition, "{} has {} bytes, and cannot be rewritten with {}",
+                shown(path_), rewritten_->row.length(), length);
+  }
   if (!key_) return metadata::check_growth(tables, target_, length, keep_);
   if (part_) {
     TRY_VOID(metadata::check_growth(tables, target_, length));
@@ -104,6 +128,7 @@ Result<> Destination::check_growth(const Tables& tables, const EntryContext& ent
 }
 
 Result<> Destination::prepare(Tables& tables, const EntryContext& entry) {
+  if (rewritten_) return {};
   if (key_ && !part_) {
     make_way(tables, entry, *key_);
     return {};
@@ -116,7 +141,9 @@ Result<> Destination::prepare(Tables& tables, const EntryContext& entry) {
 Reply Destination::link(Tables& tables, const EntryContext& entry, FileHandle file, FileRow row,
                         bool lockable) {
   ObjectChanged changed{.modified = row.modified};
-  if (key_ && !part_) {
+  if (rewritten_) {
+    link_rewritten(tables, entry, *rewritten_, file, std::move(row));
+  } else if (key_ && !part_) {
     changed = add_version(tables, entry, *key_, {file, std::move(row), version_, lockable});
   } else {
     if (part_) target_.name = *part_;

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "core/namespace/files.h"
+#include "core/namespace/objects/history.h"
 #include "core/namespace/objects/key_place.h"
 
 namespace dogfs::metadata {
@@ -20,7 +21,10 @@ class Destination {
   // For Publish, PutInline and PutPacked.
   template <class Put>
   static Result<Destination> of(const Tables& tables, const EntryContext& entry, const Put& put) {
-    return find(tables, entry, {put.path, put.condition, put.version}, put.keep, put.object);
+    const PlaceWanted wanted{put.path, put.condition, put.version};
+    if (put.condition == PublishCondition::kRewrite && put.key && !put.key->by_customer())
+      return of_rewrite(tables, entry, wanted, put.keep, put.object);
+    return find(tables, entry, wanted, put.keep, put.object);
   }
 
   // The answer, if an object is refused. No other method may be called then.
@@ -52,6 +56,9 @@ class Destination {
 
  private:
   Destination(std::string_view path, const std::optional<Keep>& keep) : path_(path), keep_(keep) {}
+  static Result<Destination> of_rewrite(const Tables& tables, const EntryContext& entry,
+                                        const PlaceWanted& wanted, const std::optional<Keep>& keep,
+                                        const std::optional<ObjectWrite>& object);
   Result<> find_object(const Tables& tables, const ObjectWrite& object);
 
   std::string_view path_;
@@ -62,7 +69,8 @@ class Destination {
   std::optional<std::string> part_;  // its name in the upload's directory, which target_ has
   std::string version_;              // the id that is wanted
   ObjectOutcome outcome_ = ObjectOutcome::kDone;
-  InodeId kept_in_;  // as of place_of_former()
+  std::optional<Version> rewritten_;  // the file whose place the new file takes
+  InodeId kept_in_;                   // as of place_of_former()
 };
 
 }  // namespace dogfs::metadata

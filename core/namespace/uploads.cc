@@ -306,7 +306,8 @@ Response apply(Tables& tables, const EntryContext& entry, const Publish& operati
   if (auto refusal = to.refusal()) return *std::move(refusal);
   TRY(attributes, to.attributes(tables, entry, operation.attributes));
   // The directories of a key may come and go while its bytes are written.
-  if (!operation.object && to.home() != operation.file.home) {
+  const bool by_path = !operation.object && operation.condition != PublishCondition::kRewrite;
+  if (by_path && to.home() != operation.file.home) {
     return fail(Code::kPrecondition,
                 "the directory of {} was replaced while the file was written; put the file again",
                 shown(operation.path));

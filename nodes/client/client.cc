@@ -164,6 +164,15 @@ Task<Result<PutResult>> Client::put(std::string path, ByteSource& source, PutOpt
   co_return co_await writer.put(std::move(path));
 }
 
+Task<Result<PutResult>> Client::rewrite(std::string path, ByteSource& source, PutOptions options) {
+  CO_TRY_VOID(metadata::parse_path(path));
+  Parts& p = *parts_;
+  FileWriter writer(
+      {p.env, p.rpc, *session_, *packer_, p.health, p.options, p.copied_bytes, p.keys}, source,
+      std::move(options));
+  co_return co_await writer.put_in_place(std::move(path));
+}
+
 Task<Result<GetResult>> Client::get(std::string path, ByteSink& sink, GetOptions options) {
   CO_TRY_VOID(metadata::parse_path(path));
   ReadPath& reads = parts_->reads;
@@ -372,6 +381,13 @@ Task<Result<UseResult>> Client::use(std::string path) {
   CO_TRY(found,
          co_await session_->query_for<metadata::DirectoryUse>(metadata::UseQuery{std::move(path)}));
   co_return UseResult{std::move(found.value), found.position};
+}
+
+Task<Result<metadata::FileLocation>> Client::locate(metadata::FileHandle file, uint64_t offset) {
+  const metadata::LocateQuery query{
+      .file = file, .offset = offset, .reading = metadata::Reading::kPlain};
+  CO_TRY(found, co_await session_->query_for<metadata::FileLocation>(query));
+  co_return std::move(found.value);
 }
 
 Task<Result<FileShards>> Client::shards(std::string path, KnownShards& known) {

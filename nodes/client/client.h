@@ -240,6 +240,12 @@ class Client {
   // kUnknown; an error of the source.
   Task<Result<PutResult>> put(std::string path, ByteSource& source, PutOptions options);
 
+  // Stores the same bytes again, under the ring's key that the options name; for administrators.
+  // The file must have `options.version`, and keeps its attributes, time and ETag. `options.object`
+  // may name a noncurrent version. Errors of put(); kPrecondition: the file was changed; kDenied:
+  // it is locked; kUnsupported below cluster version 13.
+  Task<Result<PutResult>> rewrite(std::string path, ByteSource& source, PutOptions options);
+
   // Gives a range of a file to `sink`, in order. kNotFound; kPrecondition: it is a directory;
   // kUnavailable: a block has too few readable shards, naming how many of how many, or the file was
   // changed before all of it was read; kCorrupt: it has too few because some are damaged, or it is
@@ -341,6 +347,8 @@ class Client {
   // Ends the open block of a file that is appended to. Its writers go on in the next block.
   Task<Result<void>> close_appends(metadata::FileHandle file);
 
+  // The blocks and segments from a plain offset on, as many as one answer holds. kNotFound.
+  Task<Result<metadata::FileLocation>> locate(metadata::FileHandle file, uint64_t offset);
   // Where the shards of a file are, as their servers say. `known` spares questions that were asked
   // before. kNotFound; kPrecondition: it is a directory.
   Task<Result<FileShards>> shards(std::string path, KnownShards& known);

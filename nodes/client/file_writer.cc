@@ -60,6 +60,11 @@ Task<Result<PutResult>> FileWriter::put(std::string path) {
   co_return co_await upload(std::move(path));
 }
 
+Task<Result<PutResult>> FileWriter::put_in_place(std::string path) {
+  in_place_ = true;
+  return put(std::move(path));
+}
+
 // All of the source, when it ends within the limit. Otherwise what was read of it is carried over.
 Task<Result<std::optional<Buffer>>> FileWriter::read_small() {
   if (options_.in_blocks) co_return std::nullopt;
@@ -118,7 +123,7 @@ Task<Result<PutResult>> FileWriter::put_small(std::string path, Buffer content) 
 
 // As far as can be seen: another file is there than the condition wants.
 Task<bool> FileWriter::is_in_vain(std::string path) {
-  if (options_.overwrite && !options_.version) co_return false;
+  if (in_place_ || (options_.overwrite && !options_.version)) co_return false;
   const auto found =
       co_await parts_.session.query_for<metadata::Attributes>(metadata::StatQuery{path});
   const bool gone = !found && found.error().is(Code::kNotFound);
@@ -138,6 +143,9 @@ Task<Result<Session::At<metadata::Reply>>> FileWriter::execute(Operation operati
   for (;;) {
     if constexpr (requires { operation.attributes; }) operation.attributes = attributes();
     if (options_.object) operation.object = options_.object();
+    // To StartUpload, a version id is that of a version to be made.
+    if (std::is_same_v<Operation, metadata::StartUpload> && in_place_ && operation.object)
+      operation.object->name.version.clear();
     CO_TRY(done, co_await parts_.session.execute(operation));
     const auto* changed = std::get_if<metadata::ObjectChanged>(&done.value);
     if (changed != nullptr) object_ = *changed;
@@ -467,6 +475,7 @@ Task<Result<void>> FileWriter::rewrite() {
 
 metadata::PublishCondition FileWriter::condition() const {
   using metadata::PublishCondition;
+  if (in_place_) return PublishCondition::kRewrite;
   if (options_.version) return PublishCondition::kIfVersion;
   return options_.overwrite ? PublishCondition::kOverwrite : PublishCondition::kIfAbsent;
 }

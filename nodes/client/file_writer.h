@@ -48,6 +48,7 @@ class FileWriter {
   ~FileWriter();
 
   Task<Result<PutResult>> put(std::string path);
+  Task<Result<PutResult>> put_in_place(std::string path);  // as Client::rewrite()
 
  private:
   // A block that is not committed.
@@ -138,7 +139,8 @@ class FileWriter {
   uint64_t committed_bytes_ = 0;
   uint64_t deduplicated_bytes_ = 0;
   uint32_t below_full_width_ = 0;
-  int attempts_ = 0;             // since the last commit
+  int attempts_ = 0;  // since the last commit
+  bool in_place_ = false;
   bool source_failed_ = false;   // which ends the put
   bool caller_refused_ = false;  // by PutOptions::refused; no other way to store may be tried
 };

@@ -14,7 +14,7 @@ SUBJECTS = ["s3_actions", "s3_answers", "s3_bad_input", "s3_checksums", "s3_http
             "s3_lifecycles", "s3_locks", "s3_removals", "s3_rights",
             "s3_signatures", "s3_start", "s3_strangers", "s3_tls", "s3_trash", "s3_unknown",
             "s3_versions", "s3_conditions", "s3_native", "s3_reads",
-            "encryption.customer_keys", "encryption.server_keys"]
+            "encryption.customer_keys", "encryption.existing_files", "encryption.server_keys"]
 
 
 def load_tests(loader: unittest.TestLoader, *_: object) -> unittest.TestSuite:

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/mutation.h"
+#include "core/namespace/cluster_version.h"
 #include "core/namespace/objects/judgement.h"
 #include "core/namespace/objects/key_place.h"
 #include "core/namespace/path.h"
@@ -25,7 +26,44 @@ bool has_plain_bytes(const FileRow& row) {
   return row.segments.empty() && (row.length() > 0 || row.unsealed());
 }
 
+// Whether both paths have their encryption from the same directory. The trash inherits the
+// encryption of the root, wherever its files came from.
+bool stays_in_encrypted_directory(const Tables& tables, const Rename& operation,
+                                  const Resolved& from, const Resolved& to) {
+  const std::string_view root = directory_at_level(operation.to, to.layout.from.encryption_key);
+  if (!operation.from.starts_with("/.trash/"))
+    return root == directory_at_level(operation.from, from.layout.from.encryption_key);
+  const std::string_view entry = directory_at_level(operation.from, 3);
+  const auto removed = resolve(tables, entry)->entry->removed;
+  return removed && removed->path + operation.from.substr(entry.size()) == operation.to;
+}
+
+// The moved tree would take the place of an empty directory, and end its encryption.
+Result<> check_encryption_stays(const Tables& tables, const Rename& operation, const Resolved& to) {
+  if (!to.entry || to.entry->kind != EntryKind::kDirectory ||
+      tables.layout(to.entry->id).encryption_key.value_or("").empty())
+    return {};
+  return fail(Code::kPrecondition,
+              "{} is encrypted by a policy of its own, which would be lost; move the files into "
+              "it, or remove it first",
+              shown(operation.to));
+}
+
 }  // namespace
+
+std::string_view directory_at_level(std::string_view path, uint32_t level) {
+  size_t end = 0;
+  for (uint32_t names = 1; names < level && end != std::string_view::npos; ++names)
+    end = path.find('/', end + 1);
+  return path.substr(0, std::max<size_t>(end, 1));
+}
+
+std::unexpected<Error> plain_file_refused(std::string_view path) {
+  return fail(Code::kPrecondition,
+              "{} is not encrypted, and would stay so in an encrypted directory; get it, and put "
+              "it there",
+              shown(path));
+}
 
 std::unexpected<Error> plain_put_refused(std::string_view path) {
   return fail(Code::kUnsupported,
@@ -78,17 +116,20 @@ Result<PutBytes> bytes_of_put(const Tables& tables, const LayoutInForce& layout,
 Result<> check_encrypted_for(const LayoutInForce& layout, const FileRow& row,
                              std::string_view path) {
   if (layout.encryption_key.empty() || !has_plain_bytes(row) || MUTANT("M252")) return {};
-  return fail(Code::kPrecondition,
-              "{} is not encrypted, and would stay so in an encrypted directory; get it, and put "
-              "it there",
-              shown(path));
+  return plain_file_refused(path);
 }
 
 // Files from before the policy may move within the encrypted directory, and back from the trash.
 Result<> check_encrypted_move(const Tables& tables, const Rename& operation, const Resolved& from,
                               const Resolved& to) {
-  if (to.layout.encryption_key.empty() || !from.layout.encryption_key.empty()) return {};
+  const bool strict = tables.settings().settings.cluster_version >= kKeyReplacementVersion;
+  if (strict) TRY_VOID(check_encryption_stays(tables, operation, to));
+  if (to.layout.encryption_key.empty()) return {};
+  if (strict && stays_in_encrypted_directory(tables, operation, from, to)) return {};
   const DentryRow& moved = *from.entry;
+  if (!from.layout.encryption_key.empty() &&
+      (!strict || moved.kind == EntryKind::kDirectory || MUTANT("M387")))
+    return {};
   if (moved.removed && moved.removed->path == operation.to) return {};
   if (moved.kind == EntryKind::kFile)
     return check_encrypted_for(to.layout, *tables.file(moved.file()), operation.from);

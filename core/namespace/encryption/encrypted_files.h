@@ -28,6 +28,12 @@ Result<PutBytes> bytes_of_put(const Tables& tables, const LayoutInForce& layout,
                               const std::optional<KeyReference>& key, uint64_t stored_bytes,
                               std::string_view path);
 
+// The directory on the path that has this level, as LayoutLevels count it.
+std::string_view directory_at_level(std::string_view path, uint32_t level);
+
+// The answer to a copy or move of a plain file into an encrypted directory: kPrecondition.
+std::unexpected<Error> plain_file_refused(std::string_view path);
+
 // Each is kPrecondition if plain bytes would enter an encrypted directory.
 Result<> check_encrypted_for(const LayoutInForce& layout, const FileRow& row,
                              std::string_view path);

@@ -37,6 +37,8 @@ std::vector<RingKey> key_ring(const Tables& tables) {
 
 Result<RingKey> current_key(const Tables& tables, std::string_view name) {
   const auto ring = key_ring(tables);
+  const auto oldest = MUTANT("M383") ? std::ranges::find(ring, name, &RingKey::name) : ring.end();
+  if (oldest != ring.end()) return *oldest;
   for (const RingKey& key : ring | std::views::reverse)
     if (key.name == name) return key;
   return no_such_key(name);

@@ -122,9 +122,14 @@ struct UseBlocks {
   bool operator==(const UseBlocks&) const = default;
 };
 
-enum class PublishCondition : uint8_t { kOverwrite = 1, kIfAbsent = 2, kIfVersion = 3 };
+enum class PublishCondition : uint8_t {
+  kOverwrite = 1,
+  kIfAbsent = 2,
+  kIfVersion = 3,
+  kRewrite = 4,  // as kIfVersion, and only the file's key changes (../encryption/rewrites.h)
+};
 constexpr std::pair<PublishCondition, PublishCondition> choices(PublishCondition) {
-  return {PublishCondition::kOverwrite, PublishCondition::kIfVersion};
+  return {PublishCondition::kOverwrite, PublishCondition::kRewrite};
 }
 
 // Links the upload at its path, whole, and drops the file that was there. The blocks committed so

@@ -2,6 +2,9 @@
 #include <algorithm>
 
 #include "core/base/mutation.h"
+#include "core/namespace/objects/key_path.h"
+#include "nodes/client/encryption/existing_files.h"
+#include "nodes/client/encryption/stored_files.h"
 #include "nodes/gateway/objects/attempts.h"
 #include "nodes/gateway/objects/file_source.h"
 
@@ -54,6 +57,25 @@ Task<s3::Result<PutOptions>> options_of_transfer(ObjectCopy how, uint64_t length
   co_return PutOptions{.size = length};
 }
 
+// Gives a plain source the key of the target's directory. A put and a deletion would leave the
+// plain bytes in the trash, or in a noncurrent version.
+Task<Result<void>> encrypt_before_move(Client& client, const ObjectRequest& from,
+                                       const ObjectRequest& to, metadata::ObjectVersion source,
+                                       PutOptions transfer) {
+  CO_TRY(status, co_await client.cluster_status());
+  CO_TRY_VOID(check_can_rewrite(status.settings.cluster_version));
+  CO_TRY(target, metadata::path_of_key(to.bucket_name, to.key));
+  CO_TRY(directory, co_await directory_above(client, target));
+  if (directory.encryption_key.empty()) co_return Result<void>();
+  CO_TRY(file, stored_version(from.bucket_name, source));
+  auto done = co_await rewrite_stored_file(client, std::move(file), directory.encryption_key,
+                                           std::move(transfer));
+  // The next attempt meets the source as it is by now.
+  if (done || done.error().is(Code::kPrecondition) || done.error().is(Code::kNotFound))
+    co_return Result<void>();
+  co_return fail(done.error().in("the file must be encrypted to enter an encrypted directory"));
+}
+
 }  // namespace
 
 // Reads the source, and gives the labels the checksum and the ETag of an object that is one piece.
@@ -90,12 +112,6 @@ Task<ObjectStore::Copied> ObjectStore::rewrite(CopyAttempt& copy) {
   if (!stored && in_place && stored.error().code == s3::ErrorCode::kPreconditionFailed)
     co_return metadata::ObjectOutcome::kStale;
   CO_TRY_VOID(stored);
-  if (!copy.how.move) co_return *std::move(stored);
-  // A source that was replaced meanwhile stays.
-  const auto removed = co_await remove(copy.from, {.conditions = {.match = {source.etag}}});
-  if (!removed && removed.error().code != s3::ErrorCode::kPreconditionFailed &&
-      removed.error().code != s3::ErrorCode::kNoSuchKey)
-    co_return std::unexpected(removed.error());
   co_return *std::move(stored);
 }
 
@@ -125,7 +141,11 @@ Task<ObjectStore::Copied> ObjectStore::share_or_rewrite(CopyAttempt& copy) {
   // Plain bytes may not enter an encrypted directory.
   if (!changed && changed.error().is(Code::kPrecondition) && !source.encryption) {
     copy.labels = plain;
-    co_return co_await rewrite(copy);
+    if (!how.move) co_return co_await rewrite(copy);
+    CO_TRY(transfer, co_await options_of_transfer(how, source.length));
+    CO_TRY_VOID(translate(
+        co_await encrypt_before_move(client_, copy.from, copy.to, source, std::move(transfer))));
+    co_return metadata::ObjectOutcome::kStale;
   }
   CO_TRY_VOID(translate(changed));
   if (changed->outcome != metadata::ObjectOutcome::kDone) co_return changed->outcome;

@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "core/namespace/path.h"
+#include "nodes/client/encryption/plain_moves.h"
 #include "nodes/gateway/http/transfer_options.h"
 #include "nodes/gateway/rest/decisions.h"
 #include "nodes/gateway/rest/handlers.h"
@@ -31,12 +32,15 @@ Task<s3::Result<>> admit_source(RestCall& call, ObjectRequest& request, bool mov
   co_return s3::Result<>();
 }
 
-// The target was judged by the tags and the encryption that the source had then.
+// The target was judged by the tags and the encryption that the source had then. A move encrypts
+// a plain source, which keeps its ETag and its time.
 Task<s3::Result<Labels>> labels_as_judged(metadata::ObjectVersion source,
-                                          std::vector<s3::Tag> judged,
-                                          StoredEncryption encryption) {
+                                          metadata::ObjectVersion judged) {
   const auto kind = [](const StoredEncryption& stored) { return encryption_of(stored, {}, {}); };
-  if (tags_of(source.labels) == judged && kind(source.encryption) == kind(encryption))
+  const bool rewritten =
+      !judged.encryption && source.etag == judged.etag && source.modified == judged.modified;
+  if (tags_of(source.labels) == tags_of(judged.labels) &&
+      (rewritten || kind(source.encryption) == kind(judged.encryption)))
     co_return copied_labels(std::move(source.labels));
   co_return s3::refuse(
       s3::ErrorCode::kConditionalRequestConflict,
@@ -64,9 +68,8 @@ Task<Result<JudgedCopy>> judge_copy(RestCall& call, BucketKey from, BucketKey to
   out.how.move = options.move;
   out.how.transfer = [&call](uint64_t length) { return copy_options(call.exchange, length); };
   if (!options.replace) out.how.conditions.none_match = {"*"};
-  out.how.labels = [tags = tags_of(source.labels),
-                    encryption = source.encryption](metadata::ObjectVersion tried) {
-    return labels_as_judged(std::move(tried), tags, encryption);
+  out.how.labels = [judged = source](metadata::ObjectVersion tried) {
+    return labels_as_judged(std::move(tried), judged);
   };
   AccessFacts facts = creation_facts(call, out.how.conditions);
   facts.add_encryption(source.encryption);
@@ -106,7 +109,9 @@ Task<Result<bool>> has_acls(RestCall& call, Folder folder) {
   co_return false;
 }
 
-Task<Result<void>> move_directory(RestCall& call, std::string from, std::string to, bool replace) {
+// Gives a warning, or an empty text.
+Task<Result<std::string>> move_directory(RestCall& call, std::string from, std::string to,
+                                         bool replace) {
   CO_TRY(source, folder_at(call, from));
   CO_TRY(target, folder_at(call, to));
   const bool into_bucket = source && target && !target->prefix.empty();
@@ -117,8 +122,9 @@ Task<Result<void>> move_directory(RestCall& call, std::string from, std::string 
     by_keys = found;
   }
   if (!by_keys || !into_bucket) {
+    CO_TRY(warning, co_await check_plain_move(call.client, from, to));
     CO_TRY_VOID(co_await call.client.rename(from, to, !replace));
-    co_return Result<void>();
+    co_return warning;
   }
   if (to == from || to.starts_with(from + '/'))
     co_return fail(Code::kInvalid, "{} cannot go into itself", metadata::shown(from));
@@ -129,7 +135,8 @@ Task<Result<void>> move_directory(RestCall& call, std::string from, std::string 
     co_return fail(Code::kExists, "{} exists already; to move into it, end \"to\" with a slash",
                    metadata::shown(to));
   CO_TRY_VOID(co_await pass_over_keys(call, *source, *target, true));
-  co_return co_await remove_if_bare(call, from);
+  CO_TRY_VOID(co_await remove_if_bare(call, from));
+  co_return std::string();
 }
 
 // An ACL that a file outside all buckets still has must not come to count again.
@@ -173,14 +180,17 @@ Task<Result<void>> copy_or_move(RestCall& call, bool move) {
     co_return fail(Code::kPrecondition, "{} is a directory; copy the files in it",
                    metadata::shown(from));
   if (directory) {
-    CO_TRY_VOID(co_await move_directory(call, from, to, options.replace));
-    co_return co_await call.answer({{"path", to}});
+    CO_TRY(warning, co_await move_directory(call, from, to, options.replace));
+    co_return co_await answer_moved(call, to, warning);
   }
   CO_TRY(source, object_at(call, from));
   CO_TRY(target, object_at(call, to));
   if (!source || !target) {
+    CO_TRY(warning, co_await check_plain_move(call.client, from, to));
     CO_TRY_VOID(co_await copy_plain_file(call, from, to, options));
-  } else if (source->bucket != target->bucket || source->key != target->key) {
+    co_return co_await answer_moved(call, to, warning);
+  }
+  if (source->bucket != target->bucket || source->key != target->key) {
     CO_TRY_VOID(co_await copy_object(call, *source, *target, options));
   } else {
     CO_TRY_VOID(co_await judge_copy(call, *source, *target, options));
@@ -219,6 +229,12 @@ Task<Result<void>> move_with_acl(RestCall& call, std::string from, std::string t
   CO_TRY_VOID(co_await call.client.remove(
       metadata::Remove{.path = from, .forever = true, .version = copy.from_version}));
   co_return Result<void>();
+}
+
+Task<Result<void>> answer_moved(RestCall& call, std::string path, std::string warning) {
+  nlohmann::json answer{{"path", std::move(path)}};
+  if (!warning.empty()) answer["warning"] = std::move(warning);
+  co_return co_await call.answer(std::move(answer));
 }
 
 Task<Result<void>> move_path(RestCall& call) { return copy_or_move(call, true); }

@@ -22,4 +22,7 @@ Task<Result<void>> copy_object(RestCall& call, BucketKey from, BucketKey to, Cop
 Task<Result<void>> move_with_acl(RestCall& call, std::string from, std::string to,
                                  std::optional<std::string> acl, bool replace);
 
+// The answer to a move or a restore. An empty warning is left out.
+Task<Result<void>> answer_moved(RestCall& call, std::string path, std::string warning);
+
 }  // namespace dogfs::nodes::rest

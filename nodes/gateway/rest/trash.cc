@@ -10,6 +10,7 @@
 #include "core/namespace/path.h"
 #include "core/namespace/trash_order.h"
 #include "core/namespace/trash_origin.h"
+#include "nodes/client/encryption/plain_moves.h"
 #include "nodes/client/group_admin.h"
 #include "nodes/gateway/rest/copies.h"
 #include "nodes/gateway/rest/decisions.h"
@@ -210,6 +211,11 @@ uint64_t removal_index(std::string_view name) {
   return index;
 }
 
+Task<Result<void>> answer_restored(RestCall& call, std::string path) {
+  std::string warning = co_await warning_of_plain_files(call.client, path);
+  co_return co_await answer_moved(call, std::move(path), std::move(warning));
+}
+
 // Undoes the removal of a folder that went key by key. A key that exists again stays as it is.
 Task<Result<void>> restore_folder(RestCall& call, TrashView& view, std::string path,
                                   uint64_t since) {
@@ -230,7 +236,7 @@ Task<Result<void>> restore_folder(RestCall& call, TrashView& view, std::string p
       if (back) ++restored;
     }
   }
-  if (restored > 0) co_return co_await call.answer({{"path", path}});
+  if (restored > 0) co_return co_await answer_restored(call, path);
   co_return fail(Code::kNotFound, "the trash has no files of {} to restore", metadata::shown(path));
 }
 
@@ -351,7 +357,7 @@ Task<Result<void>> restore_path(RestCall& call) {
                    "{} exists; move it away, or name another destination with \"to\"",
                    metadata::shown(to));
   CO_TRY_VOID(restored);
-  co_return co_await call.answer({{"path", to}});
+  co_return co_await answer_restored(call, to);
 }
 
 }  // namespace dogfs::nodes::rest

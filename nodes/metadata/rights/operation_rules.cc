@@ -260,6 +260,8 @@ template <class Operation>
 bool speaks_as_gateway(const Operation& operation) {
   if constexpr (requires { operation.object; })
     if (operation.object) return true;
+  if constexpr (requires { operation.condition; })
+    if (operation.condition == metadata::PublishCondition::kRewrite) return true;
   if constexpr (requires { operation.keep; }) return operation.keep.has_value();
   return false;
 }

@@ -9,6 +9,7 @@
 
 #include "nodes/client/appender.h"
 #include "nodes/client/client.h"
+#include "nodes/client/encryption/plain_moves.h"
 #include "nodes/client/memory_stream.h"
 #include "nodes/client/open_file.h"
 #include "tools/client/client_program.h"
@@ -19,6 +20,7 @@ using nodes::Appender;
 using nodes::AppendOptions;
 using nodes::ByteSink;
 using nodes::ByteSource;
+using nodes::check_plain_move;
 using nodes::Client;
 using nodes::ClientOptions;
 using nodes::GetOptions;

@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "core/namespace/path.h"
+#include "nodes/client/encryption/plain_moves.h"
 #include "tools/dogfs/cli/entry_text.h"
 #include "tools/dogfs/cli/policy_option.h"
 #include "tools/dogfs/cli/progress.h"
@@ -213,14 +214,25 @@ Task<Result<void>> copy_file(Context context, FileRequest request, TakenPlaces& 
   co_return Result<void>();
 }
 
+void show_moved(Output& output, const std::string& from, const std::string& to,
+                const std::string& warning) {
+  nlohmann::json row{{"moved", from}, {"to", to}};
+  if (!warning.empty()) {
+    row["warning"] = warning;
+    output.note(warning);
+  }
+  output.object(row);
+}
+
 Task<Result<void>> move_path(Context context, Target target, TakenPlaces& places,
                              std::string from) {
   CO_TRY(to, target.of(from));
   CO_TRY_VOID(check_not_below(from, to));
   CO_TRY_VOID(places.check(to, from));
+  CO_TRY(warning, co_await nodes::check_plain_move(context.client, from, to));
   CO_TRY_VOID(co_await context.client.rename(from, to));
   places.add(to, from);
-  context.output.object({{"moved", from}, {"to", to}});
+  show_moved(context.output, from, to, warning);
   co_return Result<void>();
 }
 
@@ -246,12 +258,13 @@ Task<Result<void>> move_directory(Context context, std::string from, std::string
                    "{} has a quota or a policy of its own, which would be lost if {} took its "
                    "place; to move it into that directory: dogfs mv {} {}/",
                    to, from, from, to);
+  CO_TRY(warning, co_await nodes::check_plain_move(context.client, from, to));
   auto moved = co_await context.client.rename(from, to);
   if (!moved && moved.error().is(Code::kPrecondition))
     co_return fail(Code::kPrecondition, "{}; to move it into that directory: dogfs mv {} {}/",
                    moved.error().message, from, to);
   if (!moved) co_return fail(std::move(moved).error());
-  context.output.object({{"moved", from}, {"to", to}});
+  show_moved(context.output, from, to, warning);
   co_return Result<void>();
 }
 

@@ -5,11 +5,14 @@
 #include "core/base/limits.h"
 #include "core/env/env.h"
 #include "core/namespace/cluster.h"
+#include "core/namespace/encryption/encrypted_files.h"
 #include "core/namespace/encryption/key_names.h"
+#include "nodes/client/encryption/existing_files.h"
 #include "nodes/transport/directory_layouts.h"
 #include "tools/dogfs/cli/entry_text.h"
 #include "tools/dogfs/cli/policy_option.h"
 #include "tools/dogfs/cli/quantity.h"
+#include "tools/dogfs/files/encryption_report.h"
 #include "tools/dogfs/keys/key_holders.h"
 #include "tools/dogfs/session/client_command.h"
 #include "tools/dogfs/transfer/remote_path.h"
@@ -26,6 +29,7 @@ struct PolicyRequest {
   bool inherit = false;
   bool encrypt = false;
   bool no_encrypt = false;
+  bool existing = false;
   std::optional<std::string> key;
 };
 
@@ -59,24 +63,42 @@ Task<Result<void>> await_encryption(Context context, std::string path) {
   CO_TRY(found, co_await context.client.use(std::move(path)));
   if (found.use.use.bytes > 0)
     context.output.note(
-        "files that are there already stay as they are; to encrypt one, put it again");
+        "files that are there already stay as they are; to encrypt them, add --existing");
+  co_return Result<void>();
+}
+
+// Before the policy changes. A path that is encrypted already keeps its key, unless one is named.
+Task<Result<void>> prepare_for_existing(Context context, std::string path, PolicyRequest& request) {
+  if (request.no_encrypt)
+    co_return fail(
+        Code::kInvalid,
+        "--existing does not go with --no-encrypt; to decrypt a file, get it and put it again");
+  CO_TRY(status, co_await context.client.cluster_status());
+  CO_TRY_VOID(nodes::check_can_rewrite(status.settings.cluster_version));
+  CO_TRY(found, co_await context.client.attributes(std::move(path)));
+  if (request.encrypt && !request.key && !found.encryption_key.empty())
+    request.key = found.encryption_key;
   co_return Result<void>();
 }
 
 Task<Result<void>> policy(Context context, PolicyRequest request) {
   CO_TRY(path, remote_path(request.path));
   CO_TRY(layout, parse_layout(request.layout));
+  const std::string named_key = request.key.value_or("");
+  if (request.existing) CO_TRY_VOID(co_await prepare_for_existing(context, path, request));
   CO_TRY(key, co_await key_to_set(context, request));
   layout.encryption_key = key;
   if (request.inherit || layout != metadata::Layout()) {
     CO_TRY_VOID(co_await context.client.set_layout(path, layout, request.inherit));
   }
   CO_TRY(found, co_await context.client.stat(path));
-  if (!key.value_or("").empty()) CO_TRY_VOID(co_await await_encryption(context, path));
+  if (!request.existing && !key.value_or("").empty())
+    CO_TRY_VOID(co_await await_encryption(context, path));
   json row{{"path", path}, {"policy", found.attributes.policy.text()}};
   add_layout(path, found.attributes, row);
   context.output.object(row);
   layout_table(row).print(context.output);
+  if (request.existing) co_return co_await encrypt_and_report(context, path, named_key);
   co_return Result<void>();
 }
 
@@ -122,11 +144,7 @@ Task<Result<void>> choose_inline_size(Context context, InlineRequest request) {
 
 std::string layout_source(const std::string& path, uint32_t level) {
   if (level == 0) return "cluster";
-  if (level == 1) return "/";
-  size_t end = 0;
-  for (uint32_t names = 1; names < level && end != path.npos; ++names)
-    end = path.find('/', end + 1);
-  return path.substr(0, end);
+  return std::string(metadata::directory_at_level(path, level));
 }
 
 void add_layout(const std::string& path, const metadata::Attributes& attributes, json& row) {
@@ -175,6 +193,8 @@ void add_policy_command(CLI::App& admin, Output& output) {
   add_content_option(made.command.app(), made.request->layout);
   made.command.flag("--encrypt", made.request->encrypt, "Encrypt new files")
       .option("--key-name", made.request->key, "Encrypt new files with this key of the ring")
+      .flag("--existing", made.request->existing,
+            "Also encrypt existing files, and renew older keys")
       .flag("--no-encrypt", made.request->no_encrypt, "Do not encrypt new files");
   made.command.flag("--inherit", made.request->inherit, "Use the settings of the parent directory");
 }

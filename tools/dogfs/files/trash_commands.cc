@@ -10,6 +10,7 @@
 #include "core/env/env.h"
 #include "core/namespace/objects/labels.h"
 #include "core/namespace/trash_order.h"
+#include "nodes/client/encryption/plain_moves.h"
 #include "tools/dogfs/cli/entry_text.h"
 #include "tools/dogfs/cli/quantity.h"
 #include "tools/dogfs/cli/table.h"
@@ -220,7 +221,13 @@ Task<Result<void>> put_back(Context context, Return what, bool merge) {
                    what.to, what.from, directories ? "; or join the two with --merge" : "");
   }
   if (!moved) co_return fail(std::move(moved).error());
-  show_row(context.output, {{"restored", what.to}, {"from", what.from}});
+  Row row{{"restored", what.to}, {"from", what.from}};
+  const std::string warning = co_await nodes::warning_of_plain_files(context.client, what.to);
+  if (!warning.empty()) {
+    row.emplace_back("warning", warning);
+    context.output.note(warning);
+  }
+  show_row(context.output, row);
   context.output.line(printable(what.to));
   co_return Result<void>();
 }

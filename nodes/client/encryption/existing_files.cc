@@ -1,0 +1,308 @@
+#include "nodes/client/encryption/existing_files.h"
+
+#include <algorithm>
+#include <map>
+
+#include "core/base/mutation.h"
+#include "core/env/nursery.h"
+#include "core/namespace/cluster_version.h"
+#include "nodes/client/directory_pages.h"
+#include "nodes/client/encryption/stored_files.h"
+#include "nodes/transport/directory_layouts.h"
+
+namespace dogfs::nodes {
+namespace {
+
+constexpr int kEncryptionPassesMax = 4;
+constexpr size_t kRewritesAtOnce = 16;
+// Larger files are rewritten one at a time, which bounds the memory.
+constexpr uint64_t kParallelRewriteBytesMax = 2 * limits::kMiB;
+
+bool is_at_or_below(const std::string& path, const std::string& directory) {
+  return directory == "/" || path == directory || path.starts_with(directory + '/');
+}
+
+void add_remaining(RemainingFiles& remaining, uint64_t bytes, std::string example) {
+  ++remaining.files;
+  remaining.bytes += bytes;
+  if (remaining.examples.size() < RemainingFiles::kExamplesMax)
+    remaining.examples.push_back(std::move(example));
+}
+
+std::string name_in_report(const StoredFile& file) {
+  return file.object ? fmt::format("{} (version {})", file.path, file.object->version) : file.path;
+}
+
+class ExistingFiles {
+ public:
+  ExistingFiles(Env& env, Client& client, std::string path, EncryptionOptions options)
+      : env_(env), client_(client), path_(std::move(path)), options_(std::move(options)) {}
+
+  // Files change and move during a pass, so the passes end with one that finds no work.
+  Task<Result<EncryptionReport>> run() {
+    for (again_ = true; again_ && passes_ < kEncryptionPassesMax;) {
+      CO_TRY_VOID(co_await begin_pass());
+      CO_TRY_VOID(co_await walk_stored_files(client_, path_, visitor(&ExistingFiles::take_page)));
+    }
+    CO_TRY_VOID(co_await survey_trash());
+    CO_TRY_VOID(co_await survey_buckets());
+    co_return std::move(report_);
+  }
+
+ private:
+  using Page = std::vector<StoredFile>;
+
+  StoredFileVisitor visitor(Task<Result<void>> (ExistingFiles::*visit)(Page)) {
+    return {[this, visit](Page page) { return (this->*visit)(std::move(page)); },
+            [this](const std::string& path, const Error& error) {
+              note_failure({.path = path}, error);
+            }};
+  }
+
+  Task<Result<void>> begin_pass() {
+    CO_TRY(ring, co_await client_.key_ring());
+    // Clients, this client included, follow a new policy or key only after this time.
+    if (ring.keys.size() != names_.size()) co_await env_.sleep(kLayoutLifetime);
+    for (const metadata::RingKey& key : ring.keys) {
+      names_[key.id] = key.name;
+      newest_[key.name] = key.id;
+    }
+    CO_TRY(status, co_await client_.cluster_status());
+    const metadata::Counters& counters = status.counters;
+    report_.running_puts = has_rotations() ? counters.uploads : 0;
+    report_.unused_pack_bytes =
+        counters.pack_bytes - std::min(counters.pack_bytes, counters.packed_bytes);
+    report_.remaining = {};
+    report_.customer_keys = 0;
+    again_ = false;
+    ++passes_;
+    co_return check_can_rewrite(status.settings.cluster_version);
+  }
+
+  bool has_rotations() const { return names_.size() > newest_.size(); }
+
+  // `required`: the name that the key must have; empty: any.
+  bool is_outdated(uint32_t key, const std::string& required) const {
+    const auto name = names_.find(key);
+    if (name == names_.end()) return false;
+    return newest_.at(name->second) != key || (!required.empty() && required != name->second);
+  }
+
+  // Each segment of a joined file has a key of its own, and a listing shows only the first.
+  Task<Result<bool>> has_outdated_key(StoredFile file, std::string required) {
+    if (!file.encryption || file.encryption->key.by_customer() || file.length == 0) co_return false;
+    if (is_outdated(file.encryption->key.ring_key, required)) co_return true;
+    if ((!has_rotations() && required.empty()) || MUTANT("M386")) co_return false;
+    for (uint64_t offset = 0; offset < file.length;) {
+      CO_TRY(location, co_await client_.locate(file.handle, offset));
+      const uint64_t asked = offset;
+      for (const metadata::LocatedSegment& located : location.segments) {
+        if (is_outdated(located.segment.key.ring_key, required)) co_return true;
+        offset = located.offset + located.segment.length;
+      }
+      if (offset <= asked) break;  // it was cut meanwhile
+    }
+    co_return false;
+  }
+
+  Task<Result<void>> take_page(Page page) {
+    Page small;
+    Page large;
+    for (; !page.empty(); page.pop_back()) {
+      Page& lane = page.back().length <= kParallelRewriteBytesMax ? small : large;
+      lane.push_back(std::move(page.back()));
+    }
+    co_await nursery(env_, [&](Nursery& children) {
+      for (size_t i = std::min(kRewritesAtOnce, small.size()); i > 0; --i)
+        children.spawn(take_files(small));
+      children.spawn(take_files(large));
+      return children.join();
+    });
+    co_return outcome_;
+  }
+
+  Task<> take_files(Page& left) {
+    while (outcome_ && !left.empty()) {
+      const StoredFile file = std::move(left.back());
+      left.pop_back();
+      auto done = co_await take_file(file);
+      if (!done) done = co_await judge_failure(file, done.error());
+      if (!done) outcome_ = std::move(done);
+    }
+  }
+
+  std::string required_key(const StoredFile& file) const {
+    return file.directory_key == options_.key_name ? options_.key_name : "";
+  }
+
+  std::string key_for(const StoredFile& file) const {
+    return file.encryption && required_key(file).empty() ? file.encryption->key_name
+                                                         : file.directory_key;
+  }
+
+  Task<Result<void>> take_file(StoredFile file) {
+    if (file.encryption && file.encryption->key.by_customer()) ++report_.customer_keys;
+    CO_TRY(outdated, co_await has_outdated_key(file, required_key(file)));
+    if (!outdated && !file.has_plain_bytes()) co_return Result<void>();
+    if (key_for(file).empty()) {
+      add_remaining(report_.remaining.unencrypted_directories, file.length, name_in_report(file));
+      co_return Result<void>();
+    }
+    if (file.object) {
+      CO_TRY(now, co_await look_again(client_, file));
+      file.locked = now && now->locked;
+    }
+    if (file.locked) {
+      add_remaining(report_.remaining.locked, file.length, name_in_report(file));
+      co_return Result<void>();
+    }
+    if (file.appending) {  // the next pass knows its length
+      CO_TRY_VOID(co_await client_.close_appends(file.handle));
+      co_return fail(Code::kUnavailable, "it is being appended to");
+    }
+    PutOptions put;
+    if (options_.begins) put.progress = options_.begins(file.path);
+    CO_TRY_VOID(co_await rewrite_stored_file(client_, file, key_for(file), std::move(put)));
+    ++(outdated ? report_.rekeyed : report_.encrypted);
+    if (file.object) ++report_.versions;
+    report_.bytes += file.length;
+    again_ = true;
+    co_return Result<void>();
+  }
+
+  // Gives an error if all other files would fail, too.
+  Task<Result<void>> judge_failure(StoredFile file, Error error) {
+    CO_TRY_VOID(co_await client_.check_key(key_for(file)));
+    const auto now = co_await look_again(client_, file);
+    const bool changed =
+        now && (!*now || (*now)->handle != file.handle || (*now)->changes != file.changes ||
+                (*now)->appending != file.appending);
+    if (changed && passes_ < kEncryptionPassesMax)
+      again_ = true;
+    else
+      note_failure(file, error);
+    co_return Result<void>();
+  }
+
+  void note_failure(const StoredFile& file, const Error& error) {
+    if (report_.remaining.failed.files == 0) report_.failure = error.code;
+    add_remaining(report_.remaining.failed, file.length,
+                  fmt::format("{}: {}", name_in_report(file), error.message));
+  }
+
+  Task<Result<void>> survey_trash() {
+    for (DirectoryPages pages(client_, "/.trash"); !pages.at_end();) {
+      const auto entries = co_await pages.next();
+      if (!entries) co_return unless_gone(entries.error());
+      for (const metadata::ListEntry& entry : *entries) {
+        const auto surveyed = co_await survey_removed(entry);
+        if (!surveyed) CO_TRY_VOID(unless_gone(surveyed.error()));
+      }
+    }
+    co_return Result<void>();
+  }
+
+  static Result<void> unless_gone(const Error& error) {
+    if (error.is(Code::kNotFound) || error.is(Code::kPrecondition)) return {};
+    return fail(error);
+  }
+
+  // An entry of unknown origin may be from this tree.
+  Task<Result<void>> survey_removed(metadata::ListEntry entry) {
+    const std::string was = entry.attributes.removed ? entry.attributes.removed->path : path_;
+    std::string place = "/.trash/" + entry.name;
+    if (is_at_or_below(path_, was))
+      place += path_.substr(was.size());
+    else if (!is_at_or_below(was, path_))
+      co_return Result<void>();
+    listed_bytes_ = 0;
+    CO_TRY_VOID(co_await walk_stored_files(client_, place, visitor(&ExistingFiles::count_removed)));
+    if (entry.attributes.kind == metadata::EntryKind::kFile) co_return Result<void>();
+    // No listing shows the noncurrent versions of a removed bucket.
+    CO_TRY(all, co_await client_.use(place));
+    if (all.use.use.bytes > listed_bytes_)
+      add_remaining(report_.remaining.trash, all.use.use.bytes - listed_bytes_,
+                    place + " (noncurrent versions, not examined)");
+    co_return Result<void>();
+  }
+
+  Task<Result<void>> count_removed(Page page) {
+    for (const StoredFile& file : page) {
+      listed_bytes_ += file.length;
+      CO_TRY(outdated, co_await has_outdated_key(file, ""));
+      if (outdated || file.has_plain_bytes())
+        add_remaining(report_.remaining.trash, file.length, file.path);
+    }
+    co_return Result<void>();
+  }
+
+  Task<Result<void>> survey_buckets() {
+    if (path_ != "/") {
+      const std::string folder = path_ + '/';
+      const size_t end = folder.find('/', 1);
+      co_return co_await survey_uploads(folder.substr(1, end - 1), folder.substr(end + 1));
+    }
+    for (DirectoryPages pages(client_, "/"); !pages.at_end();) {
+      CO_TRY(entries, co_await pages.next());
+      for (const metadata::ListEntry& entry : entries)
+        if (entry.attributes.kind == metadata::EntryKind::kDirectory)
+          CO_TRY_VOID(co_await survey_uploads(entry.name, ""));
+    }
+    co_return Result<void>();
+  }
+
+  Task<Result<void>> survey_uploads(std::string bucket, std::string prefix) {
+    metadata::UploadsQuery query{{bucket}, {.prefix = std::move(prefix)}};
+    for (bool more = true; more;) {
+      CO_TRY(page, co_await client_.ask_objects<metadata::KeyListing>(query));
+      for (const metadata::BegunUpload& upload : page.uploads)
+        CO_TRY_VOID(co_await survey_parts(bucket, upload));
+      more = page.more;
+      query.range.after = page.last;
+      query.range.after_id = page.last_id;
+    }
+    co_return Result<void>();
+  }
+
+  Task<Result<void>> survey_parts(std::string bucket, metadata::BegunUpload upload) {
+    const metadata::PartsQuery query{
+        .name = {{bucket}, upload.key}, .upload = upload.id, .limit = limits::kPartsMax};
+    CO_TRY(found, co_await client_.ask_objects<metadata::PartListing>(query));
+    for (const metadata::UploadedPart& part : found.parts)
+      if (part.length > 0 && (!part.encryption || is_outdated(part.encryption->key.ring_key, "")))
+        add_remaining(report_.remaining.upload_parts, part.length,
+                      fmt::format("/{}/{} (part {} of upload {})", bucket, upload.key, part.number,
+                                  upload.id));
+    co_return Result<void>();
+  }
+
+  Env& env_;
+  Client& client_;
+  const std::string path_;
+  const EncryptionOptions options_;
+  std::map<uint32_t, std::string> names_;   // of the ring's keys
+  std::map<std::string, uint32_t> newest_;  // version of each name
+  EncryptionReport report_;
+  Result<void> outcome_;
+  uint64_t listed_bytes_ = 0;  // of the entry of the trash that is surveyed
+  int passes_ = 0;
+  bool again_ = false;
+};
+
+}  // namespace
+
+Result<void> check_can_rewrite(uint32_t cluster_version) {
+  if (cluster_version >= metadata::kKeyReplacementVersion) return {};
+  return fail(Code::kUnsupported,
+              "encrypting existing files needs cluster version {}, this cluster is at {}; when all "
+              "servers run a build that knows it: dogfs admin upgrade",
+              metadata::kKeyReplacementVersion, cluster_version);
+}
+
+Task<Result<EncryptionReport>> encrypt_existing(Env& env, Client& client, std::string path,
+                                                EncryptionOptions options) {
+  ExistingFiles files(env, client, std::move(path), std::move(options));
+  co_return co_await files.run();
+}
+
+}  // namespace dogfs::nodes

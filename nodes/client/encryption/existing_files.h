@@ -1,0 +1,60 @@
+#pragma once
+// Encrypts the files that exist below a path: plain files in encrypted directories, and all files
+// with an older version of their key. Noncurrent versions are included. For administrators.
+//
+// Each file changes by one log entry, and only if nobody has changed it since it was read. So the
+// work may be cancelled anywhere; the next call skips the files that are done.
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "nodes/client/client.h"
+
+namespace dogfs::nodes {
+
+struct EncryptionOptions {
+  // Files in the directories of this key get it even if they have a key of another name.
+  std::string key_name;
+  // Called before a file is read. Gives the PutOptions::progress of its rewrite, or nothing.
+  std::function<std::function<void(uint64_t)>(const std::string& path)> begins;
+};
+
+// Files that are still plain, or still have an older version of their key.
+struct RemainingFiles {
+  static constexpr size_t kExamplesMax = 10;
+  uint64_t files = 0;
+  uint64_t bytes = 0;
+  std::vector<std::string> examples;  // paths, perhaps with a cause
+};
+
+struct EncryptionReport {
+  uint64_t encrypted = 0;  // were plain
+  uint64_t rekeyed = 0;    // had another key
+  uint64_t versions = 0;   // of both, noncurrent versions
+  uint64_t bytes = 0;
+
+  struct Remaining {
+    RemainingFiles failed;
+    RemainingFiles locked;
+    RemainingFiles unencrypted_directories;
+    RemainingFiles trash;
+    RemainingFiles upload_parts;
+  } remaining;
+  Code failure = Code::kUnavailable;  // of the first file that failed
+  uint64_t customer_keys = 0;         // files whose key the cluster does not have
+  // Of the whole cluster. Such a put may have begun with an older key.
+  uint64_t running_puts = 0;
+  uint64_t unused_pack_bytes = 0;  // of the whole cluster; open packs are not counted
+};
+
+// kUnsupported, with the next step, below kKeyReplacementVersion.
+Result<void> check_can_rewrite(uint32_t cluster_version);
+
+// A file that fails is reported, and the work goes on. kNotFound; kDenied; kUnsupported;
+// kUnavailable: there is no leader, or the leader lacks the master key.
+Task<Result<EncryptionReport>> encrypt_existing(Env& env, Client& client, std::string path,
+                                                EncryptionOptions options);
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,93 @@
+#include "nodes/client/encryption/plain_moves.h"
+
+#include "core/namespace/encryption/encrypted_files.h"
+#include "core/namespace/path.h"
+#include "nodes/client/encryption/stored_files.h"
+#include "nodes/transport/directory_layouts.h"
+
+namespace dogfs::nodes {
+namespace {
+
+struct PlainFiles {
+  std::string first;    // in an encrypted directory
+  bool others = false;  // in directories without encryption
+  bool hidden = false;  // the user may not list all directories
+};
+
+Task<Result<void>> note_plain_files(std::vector<StoredFile> files, PlainFiles& found) {
+  for (const StoredFile& file : files) {
+    if (!file.has_plain_bytes()) continue;
+    if (!file.directory_key.empty()) {
+      found.first = file.path;
+      co_return fail(Code::kExists, "the search is over");
+    }
+    found.others = true;
+  }
+  co_return Result<void>();
+}
+
+Task<Result<PlainFiles>> find_plain_files(Client& client, std::string path) {
+  PlainFiles found;
+  const StoredFileVisitor visitor{.files = [&found](std::vector<StoredFile> files) {
+    return note_plain_files(std::move(files), found);
+  }};
+  const auto walked = co_await walk_stored_files(client, std::move(path), visitor);
+  found.hidden = !walked && walked.error().is(Code::kDenied);
+  if (!walked && found.first.empty() && !found.hidden) co_return fail(walked.error());
+  co_return found;
+}
+
+// Empty: the directory of `path` is not encrypted.
+Task<Result<std::string>> encryption_root_above(Client& client, std::string path) {
+  CO_TRY(directory, co_await client.attributes(directory_of(path)));
+  if (directory.encryption_key.empty()) co_return std::string();
+  co_return std::string(metadata::directory_at_level(path, directory.layout_from.encryption_key));
+}
+
+Task<Result<PlainFiles>> plain_files_entering(Client& client, std::string from, std::string to) {
+  if (directory_of(from) == directory_of(to)) co_return PlainFiles();
+  CO_TRY(target, co_await encryption_root_above(client, to));
+  if (target.empty()) co_return PlainFiles();
+  CO_TRY(source, co_await encryption_root_above(client, from));
+  if (source == target && !from.starts_with("/.trash/")) co_return PlainFiles();
+  co_return co_await find_plain_files(client, from);
+}
+
+std::string warning_of_unchecked(std::string_view path) {
+  return fmt::format("{} could not be checked for unencrypted files", metadata::shown(path));
+}
+
+}  // namespace
+
+Task<Result<std::string>> check_plain_move(Client& client, std::string from, std::string to) {
+  const auto found = co_await plain_files_entering(client, from, to);
+  if (!found) {
+    for (const Code code : {Code::kNotFound, Code::kPrecondition, Code::kInvalid, Code::kDenied})
+      if (found.error().is(code)) co_return std::string();
+    co_return fail(found.error());
+  }
+  if (!found->first.empty() && !from.starts_with("/.trash/"))
+    co_return metadata::plain_file_refused(found->first);
+  if (found->hidden) co_return warning_of_unchecked(to);
+  if (found->first.empty() && !found->others) co_return std::string();
+  co_return fmt::format(
+      "{} brings unencrypted bytes into an encrypted directory; to encrypt them: dogfs admin "
+      "policy DIRECTORY --encrypt --existing",
+      metadata::shown(to));
+}
+
+Task<std::string> warning_of_plain_files(Client& client, std::string path) {
+  const auto top = co_await client.attributes(path);
+  if (!top || top->encryption ||
+      (top->kind == metadata::EntryKind::kDirectory && top->encryption_key.empty()))
+    co_return std::string();
+  const auto found = co_await find_plain_files(client, path);
+  if (!found || found->hidden) co_return warning_of_unchecked(path);
+  if (found->first.empty()) co_return std::string();
+  co_return fmt::format(
+      "{} {} not encrypted, although the directory is; an administrator can run: dogfs admin "
+      "policy PATH --existing",
+      metadata::shown(path), found->first == path ? "is" : "holds files that are");
+}
+
+}  // namespace dogfs::nodes

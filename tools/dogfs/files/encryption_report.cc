@@ -1,0 +1,103 @@
+#include "tools/dogfs/files/encryption_report.h"
+
+#include <array>
+
+#include <nlohmann/json.hpp>
+
+#include "core/base/words.h"
+#include "nodes/client/encryption/existing_files.h"
+#include "tools/dogfs/cli/entry_text.h"
+#include "tools/dogfs/cli/progress.h"
+
+namespace dogfs::tool {
+namespace {
+
+using nodes::EncryptionReport;
+
+struct RemainingKind {
+  nodes::RemainingFiles EncryptionReport::Remaining::* member;
+  const char* key;
+  const char* place;
+  const char* advice;
+};
+constexpr std::array<RemainingKind, 5> kRemainingKinds{{
+    {&EncryptionReport::Remaining::failed, "failed", "failed", "run the command again"},
+    {&EncryptionReport::Remaining::locked, "locked", "locked versions",
+     "run the command again when the locks have ended"},
+    {&EncryptionReport::Remaining::unencrypted_directories, "unencrypted_directories",
+     "unencrypted directories", "give those directories --encrypt --existing"},
+    {&EncryptionReport::Remaining::trash, "trash", "trash",
+     "remove them for good with: dogfs rm -r /.trash/NAME"},
+    {&EncryptionReport::Remaining::upload_parts, "upload_parts", "multipart uploads",
+     "abort the uploads, or send the parts again"},
+}};
+
+nlohmann::json encryption_json(const std::string& path, const EncryptionReport& report) {
+  nlohmann::json out{{"path", path},
+                     {"encrypted", report.encrypted},
+                     {"rekeyed", report.rekeyed},
+                     {"noncurrent_versions", report.versions},
+                     {"bytes", report.bytes},
+                     {"customer_keys", report.customer_keys},
+                     {"running_puts", report.running_puts},
+                     {"unused_pack_bytes", report.unused_pack_bytes}};
+  for (const RemainingKind& kind : kRemainingKinds) {
+    const nodes::RemainingFiles& left = report.remaining.*kind.member;
+    out["remaining"][kind.key] = {
+        {"files", left.files}, {"bytes", left.bytes}, {"examples", left.examples}};
+  }
+  return out;
+}
+
+void print_remaining_copies(Output& output, const EncryptionReport& report) {
+  output.line("plain copies, and copies with an older key, can remain here:");
+  for (const RemainingKind& kind : kRemainingKinds) {
+    const nodes::RemainingFiles& left = report.remaining.*kind.member;
+    if (left.files == 0) continue;
+    output.line(fmt::format("  {}: {}, {}; {}", kind.place, counted(left.files, "file"),
+                            size_in_words(left.bytes), kind.advice));
+    for (const std::string& example : left.examples) output.line("    " + printable(example));
+    if (left.files > left.examples.size())
+      output.line(fmt::format("    and {} more", left.files - left.examples.size()));
+  }
+  if (report.running_puts > 0)
+    output.line(fmt::format("  running puts: {} in the cluster; run the command again after them",
+                            report.running_puts));
+  output.line(
+      "  packs: old bytes of small files, until half of their pack is unused and compacted");
+  output.line("  chunk servers: old blocks, until they are freed; see dogfs admin disks");
+  output.line(
+      "  metadata servers: old bytes of inline files, until logs and snapshots are replaced");
+  output.line("  elsewhere: copies in other directories, exports, backups, free space of disks");
+}
+
+}  // namespace
+
+Task<Result<void>> encrypt_and_report(Context context, std::string path, std::string key_name) {
+  Output& output = context.output;
+  Progress progress(context.env, output, std::nullopt);
+  const nodes::EncryptionOptions options{
+      .key_name = std::move(key_name),
+      .begins = [&progress](const std::string&) { return progress.callback(); }};
+  const auto report = co_await nodes::encrypt_existing(context.env, context.client, path, options);
+  if (!report && report.error().is(Code::kUnavailable))
+    co_return fail(Code::kUnavailable, "{}. Run the command again to continue",
+                   report.error().message);
+  CO_TRY_VOID(report);
+  output.object(encryption_json(path, *report));
+  output.line(fmt::format("encrypted {}, and gave {} a new key: {}, including {}",
+                          counted(report->encrypted, "file"), counted(report->rekeyed, "file"),
+                          size_in_words(report->bytes),
+                          counted(report->versions, "noncurrent version")));
+  if (report->customer_keys > 0)
+    output.line(
+        fmt::format("skipped {} with a customer's key", counted(report->customer_keys, "file")));
+  print_remaining_copies(output, *report);
+  const uint64_t failed = report->remaining.failed.files;
+  const uint64_t left = failed + report->remaining.locked.files;
+  if (left == 0) co_return Result<void>();
+  co_return fail(failed > 0 ? report->failure : Code::kPrecondition,
+                 "{} could not be encrypted; the report names the causes", counted(left, "file"));
+}
+
+}  // namespace dogfs::tool

@@ -1,0 +1,14 @@
+#pragma once
+// The work and the report of `dogfs admin policy --existing`.
+
+#include <string>
+
+#include "tools/dogfs/session/client_command.h"
+
+namespace dogfs::tool {
+
+// `key_name`: as in nodes::EncryptionOptions. Fails after the report if a file that should have
+// been encrypted is not.
+Task<Result<void>> encrypt_and_report(Context context, std::string path, std::string key_name);
+
+}  // namespace dogfs::tool
