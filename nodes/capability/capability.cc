@@ -19,6 +19,8 @@ std::string_view hint_of(const crypto::Key& client) {
 }
 
 std::string tag_of(std::string_view body, const crypto::Mac& key, const crypto::Key& client) {
+  // Planted bug M389: the tag leaves out the kind.
+  if (MUTANT("M389")) body.remove_prefix(1);
   Encoder message;
   message.text("dogfs capability").text(body);
   // Planted bug M236: a capability serves any client that shows it.

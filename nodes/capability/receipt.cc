@@ -1,6 +1,7 @@
 #include "nodes/capability/receipt.h"
 
 #include "core/base/coding.h"
+#include "core/base/mutation.h"
 #include "core/base/sha256.h"
 
 namespace dogfs::capability {
@@ -9,7 +10,9 @@ namespace {
 crypto::Key receipt_tag(const Receipt& receipt, const crypto::Mac& key) {
   Encoder message;
   message.text("dogfs receipt").id(receipt.block);
-  message.u64(receipt.range.offset).u64(receipt.range.length).raw(crypto::view(receipt.client));
+  message.u64(MUTANT("M392") ? 0 : receipt.range.offset);
+  message.u64(MUTANT("M388") ? 0 : receipt.range.length);
+  message.raw(crypto::view(receipt.client));
   return key.of(message.bytes());
 }
 

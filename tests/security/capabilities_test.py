@@ -35,6 +35,12 @@ REFUSALS = {
     "receipt_of_other_range": "receipt is not this client's",
     "receipt_of_other_client": "receipt is not this client's",
     "no_receipt": "has no receipt",
+    **{f"capability_with_forged_{field}": "wrong signature" for field in
+       ("kind", "block", "generation", "shard", "offset", "length", "epoch", "terms")},
+    **{f"receipt_with_forged_{field}": "receipt is not this client's" for field in
+       ("block", "offset", "length", "signer", "tag")},
+    **{f"opening_with_forged_{field}": "removed or replaced" for field in
+       ("file", "client", "path")},
 }
 
 

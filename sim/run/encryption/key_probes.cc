@@ -2,6 +2,7 @@
 
 #include <array>
 
+#include "core/encryption/data_keys.h"
 #include "core/env/nursery.h"
 #include "core/rpc/client.h"
 #include "nodes/client/appender.h"
@@ -49,7 +50,7 @@ class KeyProbes {
     children.spawn(rpc_.run());
     if (env_.random().chance(1, 4)) co_return co_await put_unwarned();
     using Probe = std::pair<const char*, Task<Result<void>> (KeyProbes::*)()>;
-    constexpr std::array<Probe, 7> kProbes{{
+    constexpr std::array<Probe, 10> kProbes{{
         {"an old client began an upload", &KeyProbes::start_plain_upload},
         {"an old client was told where cipher text lies", &KeyProbes::locate_unaware},
         {"a plain upload was published after the policy", &KeyProbes::publish_late},
@@ -57,6 +58,9 @@ class KeyProbes {
         {"a file was opened for records", &KeyProbes::open_for_records},
         {"the ring took a change that lacks a key", &KeyProbes::drop_key},
         {"a user put a file with another's key", &KeyProbes::borrow_key},
+        {"a plain file came from another encrypted directory", &KeyProbes::bring_earlier_file},
+        {"a put was taken with a forged field in its grant", &KeyProbes::forge_grant},
+        {"a user rewrote a file", &KeyProbes::rewrite_as_user},
     }};
     const Probe probe = kProbes[env_.random().below(kProbes.size())];
     ++record_.tally["encryption_probes"];
@@ -124,6 +128,51 @@ class KeyProbes {
     nodes::Session other(env_, calls_, 5s, metadata::Asker{.user = "other"});
     CO_TRY_VOID(co_await other.execute(
         metadata::PutInline{.path = new_path(), .key = found.encryption->key}));
+    co_return Result<void>();
+  }
+
+  Task<Result<void>> bring_earlier_file() {
+    const std::string directory = new_path(model::kOpenedDirectory);
+    CO_TRY_VOID(co_await client_.make_directory(directory, false, {}));
+    nodes::MemorySource source(std::string("x"));
+    CO_TRY_VOID(co_await client_.put(directory + "/plain", source, {}));
+    CO_TRY_VOID(co_await client_.set_layout(
+        directory, {.encryption_key = std::string(metadata::kDefaultKeyName)}, false));
+    CO_TRY_VOID(co_await client_.rename(directory + "/plain", new_path()));
+    co_return Result<void>();
+  }
+
+  static Task<Result<metadata::KeyReference>> granted_key(nodes::Session& session) {
+    CO_TRY(grant, co_await session.query_for<metadata::KeyGrant>(
+                      metadata::KeyGrantQuery{std::string(metadata::kDefaultKeyName)}));
+    co_return encryption::new_data_key(grant.value, std::string(encryption::kSaltBytes, 's'))
+        .reference;
+  }
+
+  // The key of the ring, the nonce and the proof; borrow_key() forges the user.
+  Task<Result<void>> forge_grant() {
+    CO_TRY(genuine, co_await granted_key(session_));
+    std::vector<metadata::KeyReference> forged(3, genuine);
+    forged[0].ring_key = genuine.ring_key == 1 ? 2 : 1;
+    forged[1].seed.front() ^= 1;
+    forged[2].seed[metadata::kKeySeedBytes - encryption::kSaltBytes - 1] ^= 1;
+    for (const metadata::KeyReference& key : forged)
+      if (co_await session_.execute(metadata::PutInline{.path = new_path(), .key = key}))
+        co_return Result<void>();
+    co_return fail(Code::kDenied, "no forged grant was taken");
+  }
+
+  Task<Result<void>> rewrite_as_user() {
+    const std::string path = new_path();
+    CO_TRY_VOID(co_await session_.execute(metadata::PutInline{.path = path}));
+    CO_TRY(file, co_await client_.attributes(path));
+    nodes::Session other(env_, calls_, 5s, metadata::Asker{.user = "other"});
+    CO_TRY(key, co_await granted_key(other));
+    CO_TRY_VOID(co_await other.execute(
+        metadata::PutInline{.path = path,
+                            .condition = metadata::PublishCondition::kRewrite,
+                            .version = file.version(),
+                            .key = key}));
     co_return Result<void>();
   }
 

@@ -31,14 +31,18 @@ ReadLoad::ReadLoad(Machines& machines, const Scenario& scenario, Violations& vio
   for (uint32_t i = 0; i < load_.clients; ++i)
     hosts_.push_back(
         machines.add(Machines::Part::kUser, [this, i](Env& env) { return client_main(env, i); }));
+  if (record_.encrypted && record_.durable)
+    rewrites_.emplace(*machines.simulated(), load_.until, record_);
 }
 
 void ReadLoad::start() {
   if (keys_) keys_->start();
+  if (rewrites_) rewrites_->start();
   for (const std::string& host : hosts_) machines_.boot(host);
 }
 
 bool ReadLoad::verified() const {
+  if (rewrites_ && !rewrites_->verified()) return false;
   return (!keys_ || keys_->verified()) && std::ranges::all_of(verified_, std::identity());
 }
 

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "sim/run/encryption/key_load.h"
+#include "sim/run/encryption/rewrite_load.h"
 #include "sim/run/reads/reader.h"
 #include "sim/run/scenario.h"
 
@@ -24,11 +25,15 @@ class ReadLoad {
   // In a cluster that began at an old version: the lasting files are stored, and it is upgraded.
   bool is_set_up() const { return !upgrades_; }
   // The clients change no file any more.
-  void stop() { load_.until = {}; }
+  void stop() {
+    load_.until = {};
+    if (rewrites_) rewrites_->stop();
+  }
   // The clients read the files that nobody has disturbed, and close all.
   void verify() {
     verifying_ = true;
     if (keys_) keys_->verify();
+    if (rewrites_) rewrites_->stop();
   }
   bool verified() const;
   void count(Tally& tally) const;
@@ -46,6 +51,7 @@ class ReadLoad {
   Reading load_;
   ReadRecord record_;
   std::optional<KeyLoad> keys_;
+  std::optional<RewriteLoad> rewrites_;
   std::vector<std::string> hosts_;
   std::vector<bool> verified_;
   bool upgrades_;

@@ -145,6 +145,6 @@ Task<> outlast_capabilities(Intruder& intruder) {
 
 }  // namespace
 
-std::vector<Attempt> capability_attempts() { return {{play_trick, 16}, {outlast_capabilities, 2}}; }
+std::vector<Attempt> capability_attempts() { return {{play_trick, 18}, {outlast_capabilities, 2}}; }
 
 }  // namespace dogfs::sim

@@ -79,6 +79,32 @@ Task<> altered_certificate(Intruder& intruder) {
   co_await claim(intruder, {.kind = "altered_certificate"}, loot, seed, std::move(chain));
 }
 
+// The true signature under a certificate with another role, node or name.
+Task<> forged_certificate_field(Intruder& intruder) {
+  constexpr size_t kCertificateSignatureBytes = 64;
+  const auto* loot = steal_any(intruder);
+  if (loot == nullptr) co_return;
+  const SecurityOperator& security = intruder.scene().security;
+  const auto genuine =
+      trust::verify_chain(loot->credentials.chain, security.state().fingerprints());
+  if (!genuine || !security.foundations().contains(genuine->issuer)) co_return;
+  const crypto::Key issuer = security.foundations().at(genuine->issuer).seed;
+  // With a new key, because a key that the cluster has pinned needs no certificate.
+  const crypto::Key seed = intruder.env().secret_key();
+  trust::Principal claimed = genuine->server;
+  claimed.key = crypto::public_key(seed);
+  std::vector<trust::Principal> certified(3, claimed);
+  certified[0].role = claimed.role == Role::kChunk ? Role::kMetadata : Role::kChunk;
+  ++certified[1].node.value;
+  certified[2].name += 'x';
+  const std::string other =
+      trust::certify_server(issuer, certified[intruder.random().below(certified.size())]);
+  std::vector<std::string> chain = loot->credentials.chain;
+  chain.front() = trust::certify_server(issuer, claimed);
+  std::copy_n(other.rbegin(), kCertificateSignatureBytes, chain.front().rbegin());
+  co_await claim(intruder, {.kind = "forged_certificate_field"}, loot, seed, std::move(chain));
+}
+
 Task<> signed_by_server(Intruder& intruder) {
   const auto* issuer = intruder.steal(Role::kChunk);
   const auto* loot = steal_any(intruder);
@@ -164,6 +190,7 @@ std::vector<Attempt> certificate_attempts() {
           {unknown_key},
           {other_cluster},
           {altered_certificate},
+          {forged_certificate_field},
           {signed_by_server},
           {stolen_chain},
           {retired_authority, 2},

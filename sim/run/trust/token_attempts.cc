@@ -60,6 +60,13 @@ Task<> token_of_other_role(Intruder& intruder) {
   if (token) co_await misuse_token(intruder, "token_of_other_role", token->secret, roles.second);
 }
 
+Task<> altered_token(Intruder& intruder) {
+  auto token = co_await intruder.security().create_token(trust::Role::kChunk, kDecoyTokenLifetime);
+  if (!token) co_return;
+  token->secret[intruder.random().below(token->secret.size())] ^= 1U;
+  co_await misuse_token(intruder, "altered_token", token->secret, trust::Role::kChunk);
+}
+
 Task<> revoked_token(Intruder& intruder) {
   nodes::SecurityAdmin& admin = intruder.security();
   const auto token = co_await admin.create_token(trust::Role::kChunk, kDecoyTokenLifetime);
@@ -186,8 +193,8 @@ Task<> life_of_a_decoy(Intruder& intruder) {
 }  // namespace
 
 std::vector<Attempt> token_attempts() {
-  return {
-      {invented_token}, {token_of_other_role}, {revoked_token}, {late_token}, {life_of_a_decoy}};
+  return {{invented_token}, {altered_token}, {token_of_other_role},
+          {revoked_token},  {late_token},    {life_of_a_decoy}};
 }
 
 }  // namespace dogfs::sim

@@ -1,5 +1,7 @@
 // Appends by a reader, records in another writer's name, and packed files without their receipt.
 
+#include <map>
+
 #include "core/proto/append.pb.h"
 #include "nodes/transport/append_replica.h"
 #include "nodes/transport/packer.h"
@@ -88,6 +90,27 @@ Task<Result<void>> name_record_as_other(Stage& stage) {
   co_return Result<void>();
 }
 
+// A put that is refused for its block has passed the check of its receipt.
+Task<Result<void>> receipt_is_believed(Actor& actor, metadata::PutPacked put) {
+  auto made = co_await succeeds(actor.session.execute(std::move(put)));
+  if (!made && made.error().message.contains("is closed for small files")) co_return Result<void>();
+  co_return made;
+}
+
+Task<> forge_receipt_fields(Stage& stage, metadata::PutPacked honest) {
+  if (honest.receipt.empty()) co_return;
+  std::map<std::string, metadata::PutPacked> forged;
+  const auto with_other = [&](const char* field) -> auto& { return forged[field] = honest; };
+  ++with_other("block").block.value;
+  ++with_other("offset").block_offset;
+  --with_other("length").length;
+  with_other("signer").receipt.front() ^= 1;
+  std::string& tags = with_other("tag").receipt;
+  for (size_t at = sizeof(NodeId); at < tags.size(); at += crypto::kKeyBytes) tags[at] ^= 1;
+  for (const auto& [field, put] : forged)
+    co_await stage.judge({"receipt_with_forged_" + field, ""}, receipt_is_believed(stage.eve, put));
+}
+
 Task<Result<void>> claim_packed_bytes(Stage& stage) {
   Actor& eve = stage.eve;
   nodes::Packer packer({eve.env, eve.rpc, eve.calls}, eve.session);
@@ -109,6 +132,7 @@ Task<Result<void>> claim_packed_bytes(Stage& stage) {
   co_await stage.judge({"no_receipt", ""}, succeeds(eve.session.execute(put)));
   co_await stage.judge({"receipt_of_other_client", ""},
                        succeeds(stage.bob.session.execute(honest)));
+  co_await forge_receipt_fields(stage, honest);
   co_return Result<void>();
 }
 

@@ -54,7 +54,7 @@ Task<Result<metadata::LocatedBlock>> Stage::part() {
 
 std::vector<Trick> all_tricks() {
   std::vector<Trick> all;
-  for (const auto& some : {read_tricks(), upload_tricks(), append_tricks()})
+  for (const auto& some : {read_tricks(), upload_tricks(), append_tricks(), forgery_tricks()})
     all.insert(all.end(), some.begin(), some.end());
   return all;
 }

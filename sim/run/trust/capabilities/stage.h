@@ -60,6 +60,7 @@ using Trick = Task<Result<void>> (*)(Stage& stage);
 std::vector<Trick> read_tricks();
 std::vector<Trick> upload_tricks();
 std::vector<Trick> append_tricks();
+std::vector<Trick> forgery_tricks();
 std::vector<Trick> all_tricks();
 
 // With the shard's own capability.
