@@ -63,14 +63,15 @@ class RewriteRound {
 
   std::string path(std::string_view name) const { return fmt::format("{}/{}", top_, name); }
 
-  Task<Result<Buffer>> put(std::string name, size_t size) {
+  Task<Result<Buffer>> put(std::string name, size_t size, std::string key = {}) {
     Buffer bytes = make_bytes(size, ++record_.last_number | uint64_t{1} << 63);
     nodes::MemorySource source(bytes);
     const nodes::PutOptions options{
         .attributes = {.owner = "ann",
                        .mode = 0640,
                        .labels = {{metadata::LabelKind::kTag, "name", name}}},
-        .in_blocks = size == kThreeFramesBytes};
+        .in_blocks = size == kThreeFramesBytes,
+        .encryption = {std::move(key)}};
     CO_TRY_VOID(co_await client_.put(path(name), source, options));
     co_return bytes;
   }
@@ -157,9 +158,10 @@ class RewriteRound {
     co_return seen;
   }
 
+  // The put names its key, so it mostly arrives between the read and the write of the rewrite.
   Task<> overwrite() {
-    co_await env_.sleep(1ms * env_.random().below(4));
-    overwritten_ = co_await put(kContestedName, kContestedBytes);
+    if (env_.random().chance(1, 4)) co_await env_.sleep(1ms * env_.random().below(4));
+    overwritten_ = co_await put(kContestedName, kContestedBytes, kRewriteKey);
   }
 
   // A writer replaces one file while that file is rewritten. Some first attempts are cut off.
