@@ -16,7 +16,7 @@ SUBJECTS = ["s3_actions", "s3_answers", "s3_bad_input", "s3_checksums", "s3_http
             "s3_versions", "s3_conditions", "s3_native", "s3_reads",
             "ordinary.buckets", "ordinary.hosts", "ordinary.parameters",
             "sso.key_sessions",
-            "encryption.customer_keys", "encryption.server_keys"]
+            "encryption.customer_keys", "encryption.existing_files", "encryption.server_keys"]
 
 
 def load_tests(loader: unittest.TestLoader, *_: object) -> unittest.TestSuite:
