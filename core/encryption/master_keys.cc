@@ -70,6 +70,14 @@ std::vector<uint64_t> MasterKeys::fingerprints() const {
   return out;
 }
 
+void MasterKeys::retain(const MasterKeys& former, uint64_t needed) {
+  const size_t most = keys_.size() + metadata::kMasterKeysMax;
+  for (const crypto::Key& key : former.keys_)
+    if (std::ranges::count(keys_, key) == 0 &&
+        (keys_.size() < most || fingerprint_of(key) == needed))
+      keys_.push_back(key);
+}
+
 void MasterKeys::wrap(metadata::RingKey& row, const crypto::Key& key, uint64_t master,
                       const crypto::Key& random) const {
   const auto wrapper = std::ranges::find(keys_, master, fingerprint_of);

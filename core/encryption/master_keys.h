@@ -25,6 +25,8 @@ class MasterKeys {
 
   bool empty() const { return keys_.empty(); }
   std::vector<uint64_t> fingerprints() const;
+  // Appends keys of `former` that are not among these: `needed`, and the first kMasterKeysMax.
+  void retain(const MasterKeys& former, uint64_t needed);
 
   // Sets the fingerprints and the wrapping of `row`, whose id and name are set. `master` is among
   // fingerprints().

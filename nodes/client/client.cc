@@ -364,6 +364,10 @@ Task<Result<Changed>> Client::rewrap_keys() {
   return change_key_ring(*session_, RingChange::kRewrap, {});
 }
 
+Task<Result<Changed>> Client::replace_key_ring(metadata::ChangeKeyRing ring) {
+  return change(*session_, std::move(ring));
+}
+
 Task<Result<Changed>> Client::set_quota(std::string path, metadata::Quota quota) {
   return change(*session_, metadata::SetQuota{std::move(path), quota});
 }

@@ -324,6 +324,8 @@ class Client {
   Task<Result<Changed>> rotate_key(std::string name);
   // Wraps all keys with the first master key of the leader, by one log entry.
   Task<Result<Changed>> rewrap_keys();
+  // Sends a ring that the caller has prepared (admin/master_keys.h). The leader checks every row.
+  Task<Result<Changed>> replace_key_ring(metadata::ChangeKeyRing ring);
 
   // What lies below a directory, known without a walk. kNotFound.
   Task<Result<UseResult>> use(std::string path);

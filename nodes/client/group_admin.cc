@@ -31,6 +31,20 @@ GroupMember member_of(const proto::MemberStatus& row) {
           .memory_limit_bytes = row.memory_limit_bytes()};
 }
 
+KeyCensus key_census_in(const proto::MetadataStatusReply& reply) {
+  KeyCensus census;
+  if (!reply.key_holders().empty()) census.needed = reply.key_holders(0).needed();
+  for (const auto& member : reply.members()) {
+    KeyHolder holder{
+        .node = NodeId(member.node()), .name = member.name(), .address = member.address()};
+    for (const auto& row : reply.key_holders())
+      if (row.node() == member.node()) holder.read(row);
+    holder.earlier_release = member.node() == reply.node() && !holder.answers;
+    if (census.find(holder.node) == nullptr) census.holders.push_back(std::move(holder));
+  }
+  return census;
+}
+
 void put(const GroupMember& member, proto::GroupMember& row) {
   row.set_node(member.node.value);
   row.set_store(member.store.value);
@@ -102,6 +116,7 @@ Task<Result<GroupView>> GroupAdmin::ask(Address address, Address& leader) {
   for (const auto& server : reply.disks()) view.disks.push_back(proto::decode(server));
   for (const auto& row : reply.groups()) view.groups.push_back(GroupSummary::of(row));
   view.repair = proto::decode(reply.repair());
+  view.master_keys = key_census_in(reply);
   co_return view;
 }
 
@@ -184,6 +199,7 @@ Task<Result<GroupChange>> GroupAdmin::meant(Change change) {
 Task<Result<std::vector<std::string>>> GroupAdmin::change(Change change) {
   proto::ChangeGroupRequest request;
   request.set_dry_run(change.dry_run);
+  request.set_risk_master_key(change.force);
   CO_TRY(meant, co_await this->meant(std::move(change)));
   if (meant.add.node) put(meant.add, *request.mutable_add());
   if (meant.remove.node) put(meant.remove, *request.mutable_remove());

@@ -14,6 +14,7 @@
 #include "core/proto/cluster_codec.h"
 #include "core/rpc/client.h"
 #include "nodes/client/admin/metadata_groups.h"
+#include "nodes/transport/key_census.h"
 #include "nodes/transport/metadata_calls.h"
 
 namespace dogfs::nodes {
@@ -48,6 +49,7 @@ struct GroupView {
   std::vector<proto::DiskReports> disks;  // of the chunk servers
   proto::RepairReport repair;
   std::vector<GroupSummary> groups;  // of a partitioned cluster, this root group included
+  KeyCensus master_keys = {};        // of the members
 
   // No change of the membership is under way.
   bool settled() const;
@@ -126,6 +128,7 @@ class GroupAdmin {
     std::optional<Address> add;  // a running metadata server
     std::string remove;          // name or id; empty: nobody
     bool dry_run = false;
+    bool force = false;  // also if the master key leaves with the member
   };
   // Who that is. kNotFound; kInvalid: no metadata server is there; kUnavailable.
   Task<Result<GroupChange>> meant(Change change);

@@ -4,6 +4,7 @@
 #include "nodes/client/group_admin.h"
 #include "nodes/health/groups.h"
 #include "nodes/health/health.h"
+#include "nodes/health/master_key.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -61,6 +62,7 @@ void describe_cluster(const GroupView& group, const ClusterStatus& status, Metri
   metrics.add("dogfs_garbage_bytes", "Shards that wait to be deleted.",
               status.counters.garbage_bytes);
   describe_groups(group, metrics);
+  describe_master_key(group, metrics);
   describe_repair(group.repair, metrics);
   for (const auto& server : group.disks)
     for (const auto& disk : server.disks) describe_disk(server.name, disk, metrics);

@@ -3,15 +3,49 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/env/deadline.h"
 #include "nodes/health/server_probe.h"
 
 namespace dogfs::nodes {
+namespace {
+
+constexpr Duration kRingAnswerLimit = 1s;
+
+Task<> probe_master_keys(Env& env, GroupAdmin& admin, GroupView& group) {
+  KeyCensus& keys = group.master_keys;
+  keys.holders = co_await ask_key_holders(env, admin.connections(), keys.holders);
+  if (const KeyHolder* leader = keys.find(group.leader); leader != nullptr && leader->current)
+    keys.needed = leader->needed;
+}
+
+// A leader of an earlier release names its master keys only with the ring.
+Task<> ask_earlier_leader(Env& env, Client& client, GroupView& group) {
+  for (KeyHolder& holder : group.master_keys.holders) {
+    if (holder.node != group.leader || !holder.earlier_release) continue;
+    const auto ring = co_await within(env, kRingAnswerLimit, client.key_ring());
+    if (!ring || ring->keys.empty()) continue;
+    group.master_keys.needed = ring->keys[0].master;
+    holder.read(*ring);
+  }
+}
+
+}  // namespace
+
+Task<Result<GroupView>> examine_metadata(Env& env, Client& client, GroupAdmin& admin) {
+  CO_TRY_VOID(co_await client.cluster_status());  // waits for a leader
+  CO_TRY(group, co_await admin.view());
+  co_await probe_master_keys(env, admin, group);
+  co_await ask_earlier_leader(env, client, group);
+  co_return group;
+}
 
 Task<Result<Health>> examine(Env& env, Client& client, GroupAdmin& admin) {
   CO_TRY(before, co_await client.cluster_status());
   const Probed probed = co_await probe_chunk_servers(env, admin.connections(), before.map);
   CO_TRY(status, co_await client.cluster_status());
   CO_TRY(group, co_await admin.view());
+  if (group.master_keys.needed != 0) co_await probe_master_keys(env, admin, group);
+  co_await ask_earlier_leader(env, client, group);
   // A leader that was deposed a moment ago.
   if (group.commit < status.position) group.repair.surveyed = false;
   for (auto& server : group.disks) {

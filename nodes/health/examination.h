@@ -23,6 +23,9 @@ struct Health {
 
 Task<Result<Health>> examine(Env& env, Client& client, GroupAdmin& admin);
 
+// The leader's view, with the master keys as each metadata server names them now.
+Task<Result<GroupView>> examine_metadata(Env& env, Client& client, GroupAdmin& admin);
+
 struct StopOutlook {
   ServersView view;                  // its `servers` are the named ones
   std::vector<std::string> stopped;  // others that do not answer, and count as stopping with them

@@ -13,6 +13,7 @@
 #include "nodes/client/client.h"
 #include "nodes/client/group_admin.h"
 #include "nodes/health/groups.h"
+#include "nodes/health/master_key.h"
 #include "nodes/health/memory.h"
 #include "nodes/health/summary.h"
 
@@ -369,6 +370,7 @@ Findings findings(const GroupView& group, const ClusterStatus& status) {
   Findings out;
   if (auto stopped = groups_finding(group)) out.push_back(*std::move(stopped));
   judge_metadata(group, out);
+  for (Finding& finding : master_key_findings(group)) out.push_back(std::move(finding));
   if (auto low = memory_finding(group)) out.push_back(*std::move(low));
   judge_servers(group, status, out);
   judge_disks(group, status, out);
@@ -397,6 +399,7 @@ json status_json(const GroupView& group, const ClusterStatus& status) {
           {"summary", summary(group, status)},
           {"findings", found},
           {"notes", notes(group, status)},
+          {"master_key", master_key_json(group)},
           {"version", status.settings.cluster_version},
           {"leader", group.leader.value},
           {"term", group.term.value},

@@ -9,6 +9,7 @@
 #include "nodes/client/group_admin.h"
 #include "nodes/health/groups.h"
 #include "nodes/health/health.h"
+#include "nodes/health/master_key.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -86,6 +87,7 @@ std::string summary(const GroupView& group, const ClusterStatus& status) {
   Sentences all = causes(group, status);
   if (const std::string stopped = groups_without_quorum(group); !stopped.empty())
     all.push_back(fmt::format("Metadata {}.", stopped));
+  all.push_back(master_key_sentence(group));
   all.push_back(outlook(group, status));
   return paragraph(std::move(all));
 }

@@ -7,6 +7,8 @@
 #include "core/proto/metadata.pb.h"
 #include "core/rpc/client.h"
 #include "nodes/metadata/audit.h"
+#include "nodes/metadata/keys/key_guards.h"
+#include "nodes/metadata/keys/key_watch.h"
 #include "nodes/metadata/leader_replies.h"
 
 namespace dogfs::nodes {
@@ -29,6 +31,12 @@ Result<void> check_named(const raft::Member& member) {
   if (member.node && member.store) return {};
   return fail(Code::kInvalid, "member {} of the metadata group lacks its node id or its store id",
               member);
+}
+
+std::optional<KeyHolder> newcomer_in(const proto::ChangeGroupRequest& request) {
+  if (!request.has_add()) return std::nullopt;
+  const proto::GroupMember& row = request.add();
+  return KeyHolder{.node = NodeId(row.node()), .name = row.name(), .address = row.address()};
 }
 
 size_t survives(size_t voters) { return (voters - 1) / 2; }
@@ -272,6 +280,9 @@ Task<Result<rpc::Reply>> GroupService::change(rpc::Call call) {
                    client_.identity().cluster.value);
   if (!group_.leading()) co_return redirect();
   CO_TRY_VOID(co_await group_.host().read_barrier());
+  KeyCensus keys = keys_.census();
+  if (keys.needed != 0) keys = co_await keys_.survey(newcomer_in(request));
+  if (!group_.leading()) co_return redirect();
   raft::MemberChange change;
   if (!request.has_add() && !request.has_remove())
     co_return fail(Code::kInvalid, "a change adds a server, removes one, or does both");
@@ -295,6 +306,12 @@ Task<Result<rpc::Reply>> GroupService::change(rpc::Call call) {
     CO_TRY_VOID(may_remove_(change.remove, true));
   proto::ChangeGroupReply reply;
   for (auto& line : plan(wanted)) reply.add_plan(std::move(line));
+  const auto key_stays = check_key_stays(keys, change, wanted.voters);
+  if (!key_stays && !request.risk_master_key())
+    co_return fail(Code::kPrecondition, "{}. To go on regardless, give --force",
+                   key_stays.error().message);
+  if (const auto safe = key_stays ? check_has_key(keys, change.add.node) : key_stays; !safe)
+    reply.add_plan("warning: " + safe.error().message);
   if (!request.dry_run()) {
     if (request.has_add()) {
       // Where a member is, it has said itself.
@@ -368,6 +385,8 @@ std::vector<std::string> GroupService::plan(const raft::Membership& wanted) cons
 Task<Result<rpc::Reply>> GroupService::transfer(rpc::Call call) {
   proto::TransferLeadershipRequest request;
   CO_TRY_VOID(rpc::parse(call.message, request));
+  KeyCensus keys = keys_.census();
+  if (keys.needed != 0 && group_.leading()) keys = co_await keys_.survey();
   if (!group_.leading()) co_return redirect();
   const NodeId node(request.node());
   const raft::Configuration& now = core().configuration();
@@ -378,6 +397,7 @@ Task<Result<rpc::Reply>> GroupService::transfer(rpc::Call call) {
   if (!core().is_heard(*heir))
     co_return fail(Code::kPrecondition, "{} does not answer; start it, or choose another",
                    name(*heir));
+  if (!keys.lacks(core().self().node)) CO_TRY_VOID(check_has_key(keys, node));
   proto::TransferLeadershipReply reply;
   reply.add_plan(*heir == core().self()
                      ? fmt::format("{} leads already", name(*heir))

@@ -27,12 +27,14 @@ class MemberStart;
 
 namespace dogfs::nodes {
 
+class KeyWatch;
+
 class GroupService {
  public:
   // `client`: with which servers that ask to join are called.
   GroupService(Env& env, MetadataGroup& group, RaftPeers& peers, rpc::Client& client,
-               StartBook& starts)
-      : env_(env), group_(group), peers_(peers), client_(client), starts_(starts) {}
+               StartBook& starts, KeyWatch& keys)
+      : env_(env), group_(group), peers_(peers), client_(client), starts_(starts), keys_(keys) {}
 
   void register_with(rpc::Server& server);
   // What the other groups say before a voter leaves. `planned`: an operator asks for it.
@@ -79,6 +81,7 @@ class GroupService {
   RaftPeers& peers_;
   rpc::Client& client_;
   StartBook& starts_;
+  KeyWatch& keys_;
   RemovalCheck may_remove_;
 };
 

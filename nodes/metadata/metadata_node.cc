@@ -35,20 +35,22 @@ struct MetadataNode::Parts {
         trust(env, group, state, own_trust),
         enrolment(env, group, raft->peers(), trust, options.trust.capability_period),
         security(env, group, raft->peers(), trust, enrolment),
-        keys(env, options.master_key),
+        held_keys(env, options.master_key, group),
+        key_watch(env, held_keys, group, raft->peers(), raft->client()),
+        keys(env, held_keys, key_watch),
         users(env, state.users()),
         directory(env, group, raft->peers(), raft->client(), self.address),
         groups({env, options, group, raft->peers(), directory, keys}, raft->groups(), state),
         root(groups.root()),
         others(env, root, directory),
         exports(env, root, directory),
-        keeper(env, options.groups, root, directory, others),
+        keeper(env, options.groups, root, directory, others, key_watch),
         memory(env, group, raft->peers(), raft->client()),
         service(options.raft.cluster,
                 {env, group, raft->peers(), root.liveness, root.deletion, exports, root.repair,
                  root.reports, root.chunk_work, root.decider, others, root.unreadable_files,
-                 root.rollback, trust, memory}),
-        group_service(env, group, raft->peers(), raft->client(), raft->starts()),
+                 root.rollback, trust, memory, key_watch}),
+        group_service(env, group, raft->peers(), raft->client(), raft->starts(), key_watch),
         server_service(env, group, raft->peers(), root.liveness, root.reports, root.repair,
                        root.rollback, trust, others),
         greetings(env, *raft, self),
@@ -85,6 +87,8 @@ struct MetadataNode::Parts {
   TrustBook trust;
   Enrolment enrolment;
   SecurityService security;
+  HeldKeys held_keys;
+  KeyWatch key_watch;
   KeyKeeper keys;
   rights::TrustedUsers users;
   GroupDirectory directory;
@@ -132,7 +136,7 @@ Task<Result<void>> MetadataNode::live() {
   parts_ = std::make_unique<Parts>(env_, options_, std::move(*raft), *state_, self(), seeds(),
                                    known_, trust_->server());
   for (const auto& [node, address] : known_) parts_->raft->peers().learn(node, address);
-  co_await parts_->keys.load();
+  co_await parts_->held_keys.load();
   auto listener = env_.network().listen(options_.listen);
   if (!listener) co_return fail(listener.error());
   if (options_.listening) options_.listening();
@@ -159,7 +163,8 @@ Task<> MetadataNode::serve(Nursery& children, std::unique_ptr<Listener> listener
   children.spawn(parts_->server.serve(std::move(listener)));
   children.spawn(parts_->groups.run());
   children.spawn(parts_->keeper.run());
-  if (options_.master_key) children.spawn(parts_->keys.run());
+  children.spawn(parts_->held_keys.run());
+  children.spawn(parts_->key_watch.run([this] { return parts_->groups.led(); }));
   children.spawn(announce());
   children.spawn(parts_->enrolment.run());
   children.spawn(stay_trusted());

@@ -12,6 +12,7 @@
 #include "nodes/metadata/chunk_work.h"
 #include "nodes/metadata/groups/joint_exports.h"
 #include "nodes/metadata/groups/other_groups.h"
+#include "nodes/metadata/keys/key_watch.h"
 #include "nodes/metadata/leader_replies.h"
 #include "nodes/metadata/memory/memory_watch.h"
 #include "nodes/metadata/registration.h"
@@ -68,6 +69,11 @@ Task<Result<rpc::Reply>> MetadataService::export_rows(rpc::Call call) {
 }
 
 Task<Result<rpc::Reply>> MetadataService::status(rpc::Call call) {
+  proto::MetadataStatusRequest request;
+  CO_TRY_VOID(rpc::parse(call.message, request));
+  const KeyCommand command = request.run_key_command() ? KeyCommand::kRun : KeyCommand::kLastResult;
+  if (request.only_master_keys())
+    co_return co_await parts_.keys.answer(call.peer.principal.role, command);
   if (parts_.group.leading()) co_await parts_.others.survey();
   const raft::Core& core = parts_.group.host().core();
   proto::MetadataStatusReply reply;
@@ -91,6 +97,7 @@ Task<Result<rpc::Reply>> MetadataService::status(rpc::Call call) {
     reply.set_address(self->address);
   }
   for (const auto& member : core.configuration().members()) describe(member, *reply.add_members());
+  parts_.keys.describe(call.peer.principal.role, reply);
   if (parts_.group.leading()) {
     describe_disks(reply);
     const trust::Role role = call.peer.principal.role;

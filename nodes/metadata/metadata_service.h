@@ -25,6 +25,7 @@ namespace dogfs::nodes {
 class ChunkWork;
 class Decider;
 class JointExports;
+class KeyWatch;
 class MemoryWatch;
 class OtherGroups;
 class RollbackGuard;
@@ -50,6 +51,7 @@ class MetadataService {
     RollbackGuard& rollback;
     TrustBook& trust;
     const MemoryWatch& memory;
+    KeyWatch& keys;
   };
   MetadataService(ClusterId cluster, const Parts& parts) : cluster_(cluster), parts_(parts) {}
 

@@ -90,7 +90,9 @@ void Cluster::add_metadata(uint32_t number, const Tuning& tuning) {
   nodes::MetadataNodeOptions options;
   options.listen = {metadata_name(number), kMetadataPort};
   options.founding = founding_of(shape_);
-  options.master_key = [this](Env&) { return given_text(master_keys_); };
+  options.master_key.read = [this, number](Env&) {
+    return given_text(master_key_files_.read(*metadata_[number - 1]));
+  };
   options.deletion.grace = shape_.deletion_grace;
   options.deletion.step_entries = shape_.removal_step;
   options.compaction = {.sparse_for = shape_.compact_after,

@@ -18,6 +18,7 @@
 #include "core/env/task.h"
 #include "nodes/client/client.h"
 #include "sim/run/clients/machines.h"
+#include "sim/run/encryption/master_key_files.h"
 #include "sim/run/raft_watch.h"
 #include "sim/run/scenario.h"
 #include "sim/run/trust/keyring.h"
@@ -94,8 +95,9 @@ class Cluster final : public Machines {
   // Where the metadata servers are, in the order of metadata().
   std::vector<Address> metadata_addresses() const;
   Address address_of(const Host& server) const;
-  // The text that all metadata servers read their master keys from. It lies on no disk.
-  std::string& master_keys() { return master_keys_; }
+  // A text of master keys that opens the ring.
+  std::string& master_keys() { return master_key_files_.right_text(); }
+  MasterKeyFiles& master_key_files() { return master_key_files_; }
 
   // Servers that ended by themselves.
   uint64_t ends() const { return ends_; }
@@ -133,7 +135,7 @@ class Cluster final : public Machines {
   std::set<std::string> blank_;  // given up
   std::set<std::string> excused_;
   std::function<void()> changed_ = [] {};
-  std::string master_keys_ = std::string(64, '7');
+  MasterKeyFiles master_key_files_;
   uint64_t ends_ = 0;
   uint64_t without_disk_ = 0;
   std::map<std::string, uint64_t> trouble_seen_;  // by host, when it last ended

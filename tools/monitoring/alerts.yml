@@ -59,6 +59,22 @@ groups:
           summary: "{{ $value }} blocks would not survive another failure."
           next_step: "Stop no further server. dogfs status shows the repair."
 
+      - alert: DogfsMasterKeyMissing
+        expr: dogfs_master_key_missing > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "A leader lacks the master key, so encrypted files cannot be read or stored."
+          next_step: "dogfs status names the key, and the metadata servers that need it."
+
+      - alert: DogfsMasterKeyUnsaved
+        expr: dogfs_master_key_unsaved > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The master key is only in memory, so a restart may lose all encrypted files."
+          next_step: "Stop no metadata server. Put the key's file back, or rotate the key as dogfs status says."
+
       - alert: DogfsHealthError
         expr: dogfs_health_status > 1
         for: 2m

@@ -111,6 +111,7 @@ Task<Result<void>> cluster_status(RestCall& call) {
     answer["summary"] = "";
     answer["findings"] = json::array();
     answer["notes"] = json::array();
+    answer["master_key"]["servers"] = json::array();
     answer["unreadable_files"] = json::array();
   }
   co_return co_await call.answer(std::move(answer));

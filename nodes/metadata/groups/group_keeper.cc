@@ -12,6 +12,8 @@
 #include "nodes/metadata/groups/group_directory.h"
 #include "nodes/metadata/groups/group_server.h"
 #include "nodes/metadata/groups/other_groups.h"
+#include "nodes/metadata/keys/key_guards.h"
+#include "nodes/metadata/keys/key_watch.h"
 #include "nodes/metadata/leader_replies.h"
 
 namespace dogfs::nodes {
@@ -42,6 +44,10 @@ GroupLayout GroupKeeper::layout() const {
     if (core.configuration().is_voter(server)) out.servers.push_back(server);
   for (const raft::Member& server : out.servers)
     if (server != core.self() && !core.is_heard(server)) out.silent.insert(server.node);
+  const KeyCensus keys = keys_.census();
+  for (const raft::Member& server : out.servers)
+    if (keys.lacks(server.node) || (keys.needed != 0 && keys.find(server.node) == nullptr))
+      out.keyless.insert(server.node);
   for (const proto::GroupStatus& status : others_.statuses()) {
     GroupLayout::Group& group = out.groups.emplace_back();
     group.slots = {static_cast<uint16_t>(status.group()),
@@ -214,6 +220,9 @@ Task<Result<void>> GroupKeeper::split_as_asked(Request request, Reply& reply) {
 }
 
 Task<Result<void>> GroupKeeper::move_as_asked(Request request, Reply& reply) {
+  KeyCensus keys = keys_.census();
+  if (keys.needed != 0) keys = co_await keys_.survey();
+  if (!root_.group.leading()) co_return fail(Code::kUnavailable, "another server has come to lead");
   const GroupLayout now = layout();
   const GroupLayout::Group* group = find_group(now, request.group());
   if (group == nullptr) co_return no_such_group(request.group());
@@ -242,6 +251,7 @@ Task<Result<void>> GroupKeeper::move_as_asked(Request request, Reply& reply) {
   if (wanted.voters.size() < least || wanted.voters.size() > kGroupVotersMax)
     co_return fail(Code::kInvalid, "a group has {} to {} members; name all that it is to have",
                    least, kGroupVotersMax);
+  CO_TRY_VOID(check_key_of_move(keys, group->voters, wanted.voters));
   reply.add_plan(fmt::format("group {} is on {}, and moves to {}; new members get its {} first",
                              wanted.group, names(group->voters), names(wanted.voters),
                              counted(group->rows, "row")));

@@ -16,13 +16,19 @@ namespace dogfs::nodes {
 
 class GroupDirectory;
 class GroupServer;
+class KeyWatch;
 class OtherGroups;
 
 class GroupKeeper {
  public:
   GroupKeeper(Env& env, GroupOptions options, GroupServer& root, GroupDirectory& directory,
-              OtherGroups& others)
-      : env_(env), options_(options), root_(root), directory_(directory), others_(others) {}
+              OtherGroups& others, KeyWatch& keys)
+      : env_(env),
+        options_(options),
+        root_(root),
+        directory_(directory),
+        others_(others),
+        keys_(keys) {}
 
   void register_with(rpc::Server& server);
   // For ever.
@@ -49,6 +55,7 @@ class GroupKeeper {
   GroupServer& root_;
   GroupDirectory& directory_;
   OtherGroups& others_;
+  KeyWatch& keys_;
   Instant splits_until_;
   Instant rests_until_;  // after a split or a move by itself
 };

@@ -1,10 +1,12 @@
 #include "nodes/metadata/groups/group_recovery.h"
 
 #include <algorithm>
+#include <set>
 #include <tuple>
 
 #include "core/base/limits.h"
 #include "core/env/disk.h"
+#include "core/namespace/encryption/key_ring.h"
 #include "core/namespace/groups/recovery/reunion.h"
 #include "core/proto/namespace_codec.h"
 #include "core/raft/log.h"
@@ -293,7 +295,23 @@ std::vector<std::string> describe_groups(const SurvivingGroups& groups,
   return lines;
 }
 
-Result<std::vector<std::string>> recover_one_group(const SurvivingServer& server, bool dry_run) {
+// A rotation may be among the lost entries, so the ring may need a former master key again. The
+// line goes before the last, which says to start the servers.
+void add_master_key_line(const GroupStates& states, std::vector<std::string>& lines) {
+  std::set<uint64_t> masters;
+  for (const auto& [id, state] : states)
+    for (const metadata::RingKey& row : metadata::key_ring(state.tables()))
+      masters.insert(row.master);
+  if (masters.empty()) return;
+  lines.insert(lines.end() - 1,
+               fmt::format("encrypted files need master key {:016x}, which may be a former key: "
+                           "erase no key file of any server until dogfs admin key rotate-master "
+                           "has succeeded",
+                           fmt::join(masters, " and ")));
+}
+
+Result<std::vector<std::string>> recover_one_group(const SurvivingServer& server,
+                                                   const GroupStates& states, bool dry_run) {
   Survivor survivor;
   TRY_VOID(server.run([&](Env& env) {
     return [](Task<Result<Survivor>> task, Survivor& out) -> Task<Result<void>> {
@@ -302,7 +320,9 @@ Result<std::vector<std::string>> recover_one_group(const SurvivingServer& server
       co_return Result<void>();
     }(dry_run ? inspect_survivor(env) : recover_from(env), survivor);
   }));
-  return describe(survivor);
+  std::vector<std::string> lines = describe(survivor);
+  add_master_key_line(states, lines);
+  return lines;
 }
 
 }  // namespace
@@ -318,7 +338,7 @@ Result<std::vector<std::string>> recover_cluster(const std::vector<SurvivingDire
     if (repeats)
       return fail(Code::kPrecondition,
                   "a recovery of several groups was cut off; name the same directories again");
-    if (servers.size() == 1) return recover_one_group(servers.front(), dry_run);
+    if (servers.size() == 1) return recover_one_group(servers.front(), states, dry_run);
     return fail(Code::kInvalid,
                 "the cluster has one metadata group; name only the directory with the latest log, "
                 "which --dry-run shows for each");
@@ -333,6 +353,7 @@ Result<std::vector<std::string>> recover_cluster(const std::vector<SurvivingDire
   for (auto& [id, tables] : reunion->groups)
     states.at(id) = {std::move(tables), groups.at(id).beginning.last.index};
   std::vector<std::string> lines = describe_groups(groups, std::move(reunion->changes));
+  add_master_key_line(states, lines);
   if (repeats) lines.emplace_back("the run that was cut off may have made the changes it printed");
   if (dry_run) return lines;
   if (before_writing) TRY_VOID(before_writing(lines));

@@ -92,19 +92,24 @@ void GroupServers::rest_or_wake(const proto::GroupStatus& status) {
     host.rest(shared_.options.groups.rest_after);
 }
 
+std::vector<MetadataGroup*> GroupServers::led() const {
+  std::vector<MetadataGroup*> groups;
+  for (const auto& [id, hosted] : servers_)
+    if (hosted.server->group.leading()) groups.push_back(&hosted.server->group);
+  return groups;
+}
+
 void GroupServers::describe(Metrics& metrics) const {
   uint64_t hosted_groups = 0;
-  uint64_t led = 0;
   uint64_t transactions = 0;
   for (const auto& [group, hosted] : servers_) {
     const RaftHost& host = hosted.server->group.host();
     hosted_groups += host.is_member() ? 1 : 0;
-    led += host.leading() ? 1 : 0;
     transactions += hosted.server->decider.transactions();
   }
   metrics.add("dogfs_groups_hosted", "Metadata groups that this server is a member of.",
               hosted_groups);
-  metrics.add("dogfs_groups_led", "Metadata groups that this server leads.", led);
+  metrics.add("dogfs_groups_led", "Metadata groups that this server leads.", led().size());
   metrics.add("dogfs_transactions_total", "Transactions across groups that this server began.",
               transactions);
 }

@@ -19,6 +19,8 @@ class GroupServers {
   GroupServers& operator=(const GroupServers&) = delete;
 
   GroupServer& root() { return *root_; }
+  // The groups that this server leads.
+  std::vector<MetadataGroup*> led() const;
   // The root group's leader answers the news of a server with this.
   using AnswerNews = std::function<proto::GroupNews(const proto::GroupNews&)>;
   void set_news_answer(AnswerNews answer) { answer_news_ = std::move(answer); }

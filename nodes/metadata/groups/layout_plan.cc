@@ -54,7 +54,7 @@ bool relieve(NodeId busy, const GroupLayout& layout, std::map<NodeId, size_t>& w
       if (group.leader != server || !group.at_rest) continue;
       for (const raft::Member& voter : group.voters)
         if (!group.silent.contains(voter.node) && !layout.silent.contains(voter.node) &&
-            reached_by.emplace(voter.node, &group).second)
+            !layout.keyless.contains(voter.node) && reached_by.emplace(voter.node, &group).second)
           ahead.push_back(voter.node);
     }
   }
@@ -139,8 +139,8 @@ std::vector<GroupMove> needed_moves(const GroupLayout& layout) {
     std::ranges::sort(chosen, {}, [&](const raft::Member& server) {
       const bool stays = has_node(group.voters, server.node);
       const bool few = group.voters.size() <= kGroupVotersMax;
-      return std::tuple(!(stays && few), layout.silent.contains(server.node), replicas[server.node],
-                        server);
+      return std::tuple(!(stays && few), layout.silent.contains(server.node),
+                        layout.keyless.contains(server.node), replicas[server.node], server);
     });
     chosen.resize(wanted);
     for (const raft::Member& voter : chosen)
@@ -157,7 +157,10 @@ std::optional<GroupMove> evening_move(const GroupLayout& layout) {
   std::ranges::sort(servers, {}, [&](const raft::Member& server) {
     return std::pair(replicas[server.node], server);
   });
-  const raft::Member fewest = servers.front();
+  const auto taker = std::ranges::find_if(
+      servers, [&](const raft::Member& server) { return !layout.keyless.contains(server.node); });
+  if (taker == servers.end()) return std::nullopt;
+  const raft::Member fewest = *taker;
   const raft::Member most = servers.back();
   if (replicas[most.node] < replicas[fewest.node] + 2) return std::nullopt;
   for (const LaidGroup& group : data_groups(layout)) {

@@ -29,6 +29,7 @@ struct GroupLayout {
   std::vector<Group> groups;          // the root group first
   std::vector<raft::Member> servers;  // the root group's voters
   std::set<NodeId> silent;            // of those
+  std::set<NodeId> keyless = {};      // they lack the master key, or were not asked for it yet
 };
 
 // The slot at which to split this group; nothing if it has only one.

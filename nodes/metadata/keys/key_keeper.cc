@@ -4,14 +4,13 @@
 
 #include "core/base/mutation.h"
 #include "core/encryption/data_keys.h"
+#include "core/encryption/given_up_keys.h"
 #include "core/namespace/encryption/encrypted_files.h"
 #include "core/namespace/encryption/key_names.h"
 #include "core/namespace/encryption/key_ring.h"
 
 namespace dogfs::nodes {
 namespace {
-
-constexpr Duration kKeyLoadPause = 1s;
 
 std::string_view user_of(const std::optional<metadata::Asker>& asker) {
   return asker ? std::string_view(asker->user) : std::string_view();
@@ -25,47 +24,10 @@ const metadata::KeyReference* key_of_put(const Operation& operation) {
 
 }  // namespace
 
-KeyKeeper::KeyKeeper(Env& env, MasterKeySource source)
-    : env_(env), source_(std::move(source)), missed_(env), loaded_(env) {}
-
-Task<> KeyKeeper::load() {
-  if (!source_) co_return;
-  while (loading_) co_await loaded_.wait();
-  const Instant begun = env_.now();
-  if (begun < rests_until_) co_return;
-  struct Leave {
-    KeyKeeper& keeper;
-    ~Leave() {
-      keeper.loading_ = false;
-      keeper.loaded_.notify();
-    }
-  } const leave{*this};
-  loading_ = true;
-  const auto text = co_await source_(env_);
-  rests_until_ = env_.now() + (env_.now() - begun);
-  auto keys = text ? encryption::MasterKeys::parse(*text) : fail(text.error());
-  const std::string trouble =
-      keys ? "" : keys.error().message.substr(0, metadata::kKeyTroubleBytesMax);
-  if (!keys && trouble != trouble_) env_.log().warning("the master key is not read: {}", trouble);
-  trouble_ = trouble;
-  if (!keys) co_return;
-  masters_ = *std::move(keys);
-  opened_.clear();
-}
-
-Task<> KeyKeeper::run() {
-  for (;;) {
-    co_await missed_.wait();
-    missed_.reset();
-    co_await load();
-    co_await env_.sleep(kKeyLoadPause);
-  }
-}
-
 std::unexpected<Error> KeyKeeper::missing(std::string_view needed) {
-  missed_.set();
-  std::string why = trouble_;
-  if (!source_) why = "it was started without one";
+  held_.missed();
+  std::string why = held_.trouble();
+  if (!held_.has_source()) why = "it was started without one";
   if (why.empty()) why = "it was given another";
   return fail(Code::kUnavailable,
               "the metadata server lacks {}: {}. Give it the key with --master-key-file or "
@@ -76,7 +38,14 @@ std::unexpected<Error> KeyKeeper::missing(std::string_view needed) {
 Result<crypto::Key> KeyKeeper::open(const metadata::RingKey& row) {
   const std::string name = metadata::encode(row);
   if (const auto known = opened_.find(name); known != opened_.end()) return known->second;
-  auto key = masters_.unwrap(row);
+  const metadata::RingKey wrapped = encryption::before_giving_up(row);
+  auto key = held_.keys().unwrap(wrapped);
+  if (!key && encryption::is_given_up(row))
+    return fail(Code::kCorrupt,
+                "key {} of the ring needs master key {:016x}, which was given up as lost. If it is "
+                "found, add it to the end of the master key's file, and run: dogfs admin key "
+                "rotate-master",
+                row.id, wrapped.master);
   if (!key && key.error().is(Code::kNotFound))
     return missing(fmt::format("master key {:016x}", row.master));
   if (opened_.size() >= 2 * metadata::kRingKeysMax) opened_.clear();
@@ -95,8 +64,50 @@ Result<void> KeyKeeper::admit(View view, const metadata::Command& command) {
   if (const auto* put = std::get_if<metadata::PutInline>(&command.operation))
     return admit_plain(view, *put);
   if (const auto* change = std::get_if<metadata::ChangeKeyRing>(&command.operation))
-    for (const metadata::RingKey& row : change->keys) TRY_VOID(open(row));
+    return admit_ring(view, *change);
+  if (std::holds_alternative<metadata::BeginImport>(command.operation)) return admit_import(view);
   return {};
+}
+
+// The import would replace these keys, or find them at its end and never finish. The state machine
+// refuses a cluster that has files.
+Result<void> KeyKeeper::admit_import(View view) {
+  const metadata::Tables& tables = view.state.tables();
+  if (tables.settings().importing || tables.counters().files > 0 || !tables.ring_key(1)) return {};
+  return fail(Code::kPrecondition,
+              "keys were created in this cluster, and an export brings its own key ring. Nothing "
+              "was changed. Start the metadata server again with an empty directory, and import "
+              "before any key is created");
+}
+
+Result<void> KeyKeeper::admit_ring(View view, const metadata::ChangeKeyRing& change) {
+  const metadata::Tables& tables = view.state.tables();
+  bool gives_up = false;
+  for (const metadata::RingKey& row : change.keys) {
+    if (!encryption::is_given_up(row)) {
+      TRY_VOID(open(row));
+      continue;
+    }
+    const auto old = tables.ring_key(row.id);
+    if (!old || encryption::given_up(*old, row.master) != row)
+      return fail(Code::kPrecondition, "the key ring was changed meanwhile; try again");
+    gives_up = gives_up || !encryption::is_given_up(*old);
+  }
+  const auto first = tables.ring_key(1);
+  if (change.keys.empty() || (first && first->master == change.keys[0].master && !gives_up))
+    return {};
+  return admit_master(change, gives_up);
+}
+
+// A follower with another key would otherwise go unnoticed until it is needed.
+Result<void> KeyKeeper::admit_master(const metadata::ChangeKeyRing& change, bool gives_up) {
+  TRY(census, watch_.census_for(metadata::encode(change.keys.back())));
+  if (gives_up) TRY_VOID(census.check_is_lost());
+  auto first = census.common_first_key();
+  if (!first && census.needed == 0) first.error().code = Code::kUnsupported;  // not set up
+  if (!first) return fail(first.error());
+  if (*first == change.keys[0].master) return {};
+  return fail(Code::kPrecondition, "the master key's file was changed meanwhile; try again");
 }
 
 // The state machine would refuse the put, too, but only when its bytes are in the log.
@@ -129,10 +140,11 @@ Result<void> KeyKeeper::add_data_keys(View view, metadata::FileLocation& locatio
 // A new key is wrapped like the others, so the ring always has one master key.
 Result<void> KeyKeeper::add_change(const metadata::KeyRingQuery& query,
                                    metadata::KeyRingFound& found) {
-  found.masters = masters_.fingerprints();
-  found.trouble = trouble_;
+  found.masters = held_.stored();
+  found.trouble = held_.trouble();
   if (query.add.empty() && !query.rewrap) return {};
-  if (masters_.empty()) {
+  const bool takes_first = query.rewrap || found.keys.empty();
+  if (takes_first && found.masters.empty()) {
     auto none = missing("a master key");
     if (found.keys.empty()) none.error().code = Code::kUnsupported;  // encryption is not set up
     return none;
@@ -140,11 +152,16 @@ Result<void> KeyKeeper::add_change(const metadata::KeyRingQuery& query,
   metadata::ChangeKeyRing& change = found.change;
   change.keys = found.keys;
   change.from_master = found.keys.empty() ? 0 : found.keys.front().master;
-  const uint64_t master =
-      query.rewrap || found.keys.empty() ? found.masters[0] : change.from_master;
+  const uint64_t master = takes_first ? found.masters[0] : change.from_master;
+  if (std::ranges::count(held_.keys().fingerprints(), master) == 0)
+    return missing(fmt::format("master key {:016x}", master));
   for (metadata::RingKey& row : change.keys) {
-    TRY(key, open(row));
-    if (row.master != master) masters_.wrap(row, key, master, env_.secret_key());
+    const auto key = open(row);
+    const bool given_up = encryption::is_given_up(row);
+    if (!key && !given_up) return fail(key.error());
+    if (key && (given_up || row.master != master))
+      held_.keys().wrap(row, *key, master, env_.secret_key());
+    row.master = master;
   }
   if (query.add.empty()) return {};
   TRY_VOID(metadata::check_key_name(query.add));
@@ -154,7 +171,7 @@ Result<void> KeyKeeper::add_change(const metadata::KeyRingQuery& query,
                         .name = query.add,
                         .created = env_.wall_now()};
   const crypto::Key key = env_.secret_key();
-  masters_.wrap(row, key, master, env_.secret_key());
+  held_.keys().wrap(row, key, master, env_.secret_key());
   change.keys.push_back(std::move(row));
   return {};
 }

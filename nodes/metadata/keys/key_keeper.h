@@ -1,21 +1,19 @@
 #pragma once
-// KeyKeeper: holds a metadata server's master keys, and does all that needs them, outside the state
+// KeyKeeper: does all that needs a metadata server's master keys, outside the state
 // machine. It judges commands before they enter the log, and adds keys to answers. The caller has
 // checked the asker's rights before. Owned by the metadata node; one thread.
 
 #include <map>
 #include <string>
 
-#include "core/encryption/master_keys.h"
-#include "core/env/event.h"
-#include "nodes/metadata/keys/master_key_source.h"
+#include "nodes/metadata/keys/key_watch.h"
 #include "nodes/metadata/metadata_group.h"
 
 namespace dogfs::nodes {
 
 class KeyKeeper {
  public:
-  KeyKeeper(Env& env, MasterKeySource source);
+  KeyKeeper(Env& env, HeldKeys& held, KeyWatch& watch) : env_(env), held_(held), watch_(watch) {}
 
   // The state that a request is judged by. `current` as MetadataGroup::is_current.
   struct View {
@@ -23,13 +21,12 @@ class KeyKeeper {
     bool current = false;
   };
 
-  // Reads the source again. If that fails, the keys of before stay.
-  Task<> load();
-  // Loads whenever a key was missed.
-  Task<> run();
+  HeldKeys& held() { return held_; }
+  KeyWatch& watch() { return watch_; }
 
   // An error: the command must not enter the log. kUnsupported: it has plain bytes of an encrypted
   // directory; kDenied: its key was granted to another user; kUnavailable: no master key.
+  // kPrecondition, or kUnsupported for the first key: the servers have different master keys.
   Result<void> admit(View view, const metadata::Command& command);
   // The answer of the state machine, with its keys. kUnavailable: the master key is missing.
   metadata::QueryResponse answer(View view, const metadata::Question& question);
@@ -40,18 +37,16 @@ class KeyKeeper {
   std::unexpected<Error> missing(std::string_view needed);
   static Result<void> admit_plain(View view, const metadata::PutInline& put);
   Result<void> admit_key(View view, const metadata::KeyReference& key, std::string_view user);
+  static Result<void> admit_import(View view);
+  Result<void> admit_ring(View view, const metadata::ChangeKeyRing& change);
+  Result<void> admit_master(const metadata::ChangeKeyRing& change, bool gives_up);
   Result<void> add_data_keys(View view, metadata::FileLocation& location);
   Result<void> add_change(const metadata::KeyRingQuery& query, metadata::KeyRingFound& found);
 
   Env& env_;
-  const MasterKeySource source_;
-  encryption::MasterKeys masters_;
-  std::string trouble_;                        // of the last load
+  HeldKeys& held_;
+  KeyWatch& watch_;
   std::map<std::string, crypto::Key> opened_;  // keys of the ring, by their rows
-  Event missed_;
-  Event loaded_;
-  bool loading_ = false;
-  Instant rests_until_;  // so a caller who asks again after a slow command gets its result
 };
 
 }  // namespace dogfs::nodes

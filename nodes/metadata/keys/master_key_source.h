@@ -10,8 +10,11 @@
 
 namespace dogfs::nodes {
 
-// Called at the start, and again when a key is missed or an operator asks. One call at a time. It
-// must end within seconds, and its errors must hold no key. Empty: the server has no master key.
-using MasterKeySource = std::function<Task<Result<std::string>>(Env&)>;
+struct MasterKeySource {
+  // One call at a time. It must end within seconds, and its errors must hold no key. Empty: the
+  // server has no master key.
+  std::function<Task<Result<std::string>>(Env&)> read;
+  bool is_command = false;  // it may be slow or cost money, so it is read seldom
+};
 
 }  // namespace dogfs::nodes

@@ -42,7 +42,8 @@ void RequestService::query(rpc::Peer peer, rpc::Responder respond, metadata::Que
 
 Task<Result<rpc::Reply>> RequestService::stale_query(rpc::Peer peer, metadata::Question question) {
   CO_TRY_VOID(check_founded());
-  if (std::holds_alternative<metadata::KeyRingQuery>(question.query)) co_await parts_.keys.load();
+  if (std::holds_alternative<metadata::KeyRingQuery>(question.query))
+    co_await parts_.keys.held().load();
   if (auto answered = answer_alone(peer, question)) co_return *std::move(answered);
   if (!parts_.group.leading()) co_return redirect();
   co_return co_await answer_jointly(std::move(peer), std::move(question));
@@ -68,7 +69,12 @@ std::optional<Result<rpc::Reply>> RequestService::answer_alone(rpc::Peer& peer,
                                                                const metadata::Question& question) {
   if (auto known = identify(peer, question); !known) return fail(std::move(known).error());
   const metadata::StateMachine& state = parts_.group.state();
-  const auto tell = [&](const metadata::QueryResponse& response, bool with_groups) {
+  const auto tell = [&](const metadata::QueryResponse& response,
+                        bool with_groups) -> Result<rpc::Reply> {
+    // This is no answer, so the client asks again, and finds the leader that has the master key.
+    if (!response && response.error().is(Code::kUnavailable) &&
+        parts_.keys.watch().expects_successor(parts_.group))
+      return fail(response.error());
     return reply(state.applied(), proto::encode_answer(response), with_groups);
   };
   if (!partitioned() || std::holds_alternative<metadata::MapQuery>(question.query))
@@ -109,6 +115,9 @@ Task<Result<rpc::Reply>> RequestService::answer_jointly(rpc::Peer peer,
   }
   auto done = co_await parts_.decider.read(read, rows_asked_for(question.query));
   if (!done) co_return redirect_or(std::move(done).error());
+  if (!response && response.error().is(Code::kUnavailable) &&
+      parts_.keys.watch().expects_successor(parts_.group))
+    co_return fail(response.error());
   co_return reply({}, proto::encode_answer(response), false);
 }
 

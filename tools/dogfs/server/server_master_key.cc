@@ -29,7 +29,10 @@ Result<void> settle_master_key(ServerConfig& config) {
 
 nodes::MasterKeySource master_key_source(const MasterKeyPlace& place) {
   if (place.empty()) return {};
-  return [place](Env& env) { return offload(env, 0, [place] { return read_master_keys(place); }); };
+  const auto read = [place](Env& env) {
+    return offload(env, 0, [place] { return read_master_keys(place); });
+  };
+  return {.read = read, .is_command = place.file.empty()};
 }
 
 }  // namespace dogfs::tool

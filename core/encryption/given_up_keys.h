@@ -1,0 +1,17 @@
+#pragma once
+// Keys of the ring whose master key was given up as lost. Such a row names the ring's new master
+// key, and keeps its old wrapping, so it opens again if the lost key is found. Pure functions.
+//
+//   wrapped   "lost" | u64 fingerprint of the lost master key | the old wrapping
+
+#include "core/namespace/encryption/ring_messages.h"
+
+namespace dogfs::encryption {
+
+bool is_given_up(const metadata::RingKey& row);
+// The row for a ring that has the master key `master`. It may have been given up before.
+metadata::RingKey given_up(metadata::RingKey row, uint64_t master);
+// The row as it was before. Other rows stay as they are.
+metadata::RingKey before_giving_up(metadata::RingKey row);
+
+}  // namespace dogfs::encryption

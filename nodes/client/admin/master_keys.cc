@@ -1,0 +1,98 @@
+#include "nodes/client/admin/master_keys.h"
+
+#include <algorithm>
+#include <map>
+
+#include "core/encryption/given_up_keys.h"
+#include "core/env/nursery.h"
+
+namespace dogfs::nodes {
+namespace {
+
+constexpr int kCensusAttemptsMax = 3;
+
+Task<> read_keys_of_ring(Nursery& children, Client& client, KeyHolder& holder) {
+  children.spawn(client.run());
+  if (const auto found = co_await client.key_ring()) holder.read(*found);
+}
+
+// Such a server names its keys only in a stale answer about the ring.
+Task<> ask_earlier_release(Env& env, KeyHolder& holder) {
+  Client client(
+      env, {.metadata = {*Address::parse(holder.address)}, .refused_limit = 200ms, .stale = true});
+  co_await nursery(env,
+                   [&](Nursery& children) { return read_keys_of_ring(children, client, holder); });
+}
+
+// The newest version of each name, if that version was given up.
+std::map<std::string, metadata::RingKey> keys_to_renew(const std::vector<metadata::RingKey>& ring) {
+  std::map<std::string, metadata::RingKey> newest;
+  for (const metadata::RingKey& row : ring) newest[row.name] = row;
+  std::erase_if(newest, [](const auto& key) { return !encryption::is_given_up(key.second); });
+  return newest;
+}
+
+std::unexpected<Error> ring_is_empty() {
+  return fail(Code::kPrecondition, "the key ring is empty, so any master key will do");
+}
+
+}  // namespace
+
+Task<Result<KeyCensus>> take_key_census(Env& env, Client& client, GroupAdmin& admin) {
+  KeyCensus census;
+  // The query waits for a leader, who may hand over before the view is asked for.
+  for (int attempt = 1; census.holders.empty(); ++attempt) {
+    CO_TRY(ring, co_await client.key_ring());
+    const auto view = co_await admin.view();
+    if (!view && attempt >= kCensusAttemptsMax) co_return fail(view.error());
+    if (view) census = {ring.keys.empty() ? 0 : ring.keys[0].master, view->master_keys.holders};
+  }
+  census.holders =
+      co_await ask_key_holders(env, admin.connections(), census.holders, KeyCommand::kRun);
+  for (KeyHolder& holder : census.holders)
+    if (holder.earlier_release) co_await ask_earlier_release(env, holder);
+  co_return census;
+}
+
+Task<Result<MasterKeyRotation>> rotate_master_key(Env& env, Client& client, GroupAdmin& admin,
+                                                  bool force) {
+  CO_TRY(census, co_await take_key_census(env, client, admin));
+  if (census.needed == 0) co_return ring_is_empty();
+  const auto silent = std::ranges::find(census.holders, false, &KeyHolder::answers);
+  if (silent != census.holders.end() && !force)
+    co_return fail(Code::kPrecondition,
+                   "{} does not answer, and may lack the new master key; start it, or give --force",
+                   silent->name);
+  CO_TRY_VOID(census.common_first_key());
+  CO_TRY_VOID(co_await client.rewrap_keys());
+  CO_TRY(after, co_await client.key_ring());
+  if (after.keys.empty()) co_return ring_is_empty();
+  MasterKeyRotation rotation{.from = census.needed, .to = after.keys[0].master};
+  for (const KeyHolder& holder : census.holders)
+    if (holder.answers) rotation.servers.push_back(holder.name);
+  co_return rotation;
+}
+
+Task<Result<MasterKeyRotation>> give_up_master_key(Env& env, Client& client, GroupAdmin& admin,
+                                                   bool dry_run) {
+  CO_TRY(census, co_await take_key_census(env, client, admin));
+  CO_TRY(ring, co_await client.key_ring());
+  if (ring.keys.empty()) co_return ring_is_empty();
+  MasterKeyRotation rotation{.from = census.needed, .to = census.needed};
+  const auto lost = census.check_is_lost();
+  if (const auto left = keys_to_renew(ring.keys); !lost && !left.empty()) {  // a run was cut off
+    rotation.from = encryption::before_giving_up(left.begin()->second).master;
+  } else {
+    CO_TRY_VOID(lost);
+    CO_TRY(first, census.common_first_key());
+    rotation.to = first;
+    for (metadata::RingKey& row : ring.keys) row = encryption::given_up(row, first);
+    if (!dry_run) CO_TRY_VOID(co_await client.replace_key_ring({ring.keys, rotation.from}));
+  }
+  if (dry_run) co_return rotation;
+  for (const auto& [name, row] : keys_to_renew(ring.keys))
+    CO_TRY_VOID(co_await client.rotate_key(name));
+  co_return rotation;
+}
+
+}  // namespace dogfs::nodes

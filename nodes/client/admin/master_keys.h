@@ -1,0 +1,30 @@
+#pragma once
+// An operator's steps with the master key, for the command line, the REST API and the simulator.
+// Each step may be cut off anywhere and repeated. One thread.
+
+#include "nodes/client/client.h"
+#include "nodes/client/group_admin.h"
+
+namespace dogfs::nodes {
+
+// Every metadata server reads its file or runs its command for the answer.
+Task<Result<KeyCensus>> take_key_census(Env& env, Client& client, GroupAdmin& admin);
+
+// Fingerprints. They are equal if the ring had the servers' first key already.
+struct MasterKeyRotation {
+  uint64_t from = 0;
+  uint64_t to = 0;
+  std::vector<std::string> servers = {};  // that a rotation has checked, by name
+};
+
+// Wraps the ring with the first key of the servers. kPrecondition: the ring is empty, the servers
+// have different first keys, or a server does not answer and `force` is not set.
+Task<Result<MasterKeyRotation>> rotate_master_key(Env& env, Client& client, GroupAdmin& admin,
+                                                  bool force);
+
+// Moves the ring to the first key of the servers without its master key, and adds a new version of
+// each named key. Older files stay unreadable. kPrecondition: a server may hold the master key.
+Task<Result<MasterKeyRotation>> give_up_master_key(Env& env, Client& client, GroupAdmin& admin,
+                                                   bool dry_run);
+
+}  // namespace dogfs::nodes

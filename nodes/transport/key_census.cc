@@ -1,0 +1,161 @@
+#include "nodes/transport/key_census.h"
+
+#include <algorithm>
+
+#include "core/base/mutation.h"
+#include "core/env/nursery.h"
+#include "core/proto/metadata.pb.h"
+#include "core/rpc/client.h"
+
+namespace dogfs::nodes {
+namespace {
+
+constexpr Duration kKeyAnswerLimit = 1s;
+constexpr Duration kKeyCommandAnswerLimit = 25s;  // a run that is under way, and the next
+
+Task<> ask_key_holder(rpc::Client& connections, KeyHolder& holder, KeyCommand command) {
+  holder = {.node = holder.node, .name = holder.name, .address = holder.address};
+  const auto address = Address::parse(holder.address);
+  if (!address) co_return;
+  proto::MetadataStatusRequest request;
+  request.set_only_master_keys(true);
+  request.set_run_key_command(command == KeyCommand::kRun);
+  const auto answer = co_await connections.call<proto::MetadataStatusReply>(
+      *address, rpc::Method::kMetadataStatus, request,
+      command == KeyCommand::kRun ? kKeyCommandAnswerLimit : kKeyAnswerLimit);
+  // Another server may have taken the address, or this server waits with an empty directory.
+  if (!answer || answer->message.node() != holder.node.value || answer->message.store() == 0)
+    co_return;
+  holder.earlier_release = answer->message.key_holders().empty();
+  if (!holder.earlier_release) holder.read(answer->message.key_holders(0));
+}
+
+// Only a server that runs is given the time for its command.
+Task<> ask_running_key_holder(rpc::Client& connections, KeyHolder& holder, KeyCommand command) {
+  co_await ask_key_holder(connections, holder, KeyCommand::kLastResult);
+  if (holder.answers && command == KeyCommand::kRun)
+    co_await ask_key_holder(connections, holder, command);
+}
+
+}  // namespace
+
+std::string_view holding_name(KeyHolding holding) {
+  switch (holding) {
+    case KeyHolding::kNone: return "none";
+    case KeyHolding::kMemory: return "memory";
+    case KeyHolding::kStored: return "stored";
+    case KeyHolding::kUnknown: break;
+  }
+  return "unknown";
+}
+
+KeyHolding KeyHolder::holding(uint64_t master) const {
+  if (!answers || master == 0) return KeyHolding::kUnknown;
+  if (std::ranges::count(stored, master) > 0) return KeyHolding::kStored;
+  return std::ranges::count(held, master) > 0 ? KeyHolding::kMemory : KeyHolding::kNone;
+}
+
+void KeyHolder::read(const proto::MasterKeyHolder& row) {
+  answers = true;
+  stored.assign(row.stored().begin(), row.stored().end());
+  held.assign(row.held().begin(), row.held().end());
+  trouble = row.trouble();
+  needed = row.needed();
+  current = row.current();
+}
+
+void KeyHolder::read(const metadata::KeyRingFound& found) {
+  answers = true;
+  trouble = found.trouble;
+  held = found.masters;
+  if (trouble.empty()) stored = held;
+}
+
+void KeyHolder::write(proto::MasterKeyHolder& row) const {
+  row.set_node(node.value);
+  for (const uint64_t master : stored) row.add_stored(master);
+  for (const uint64_t master : held) row.add_held(master);
+  row.set_trouble(trouble);
+  row.set_needed(needed);
+  row.set_current(current);
+}
+
+const KeyHolder* KeyCensus::find(NodeId node) const {
+  const auto found = std::ranges::find(holders, node, &KeyHolder::node);
+  return found == holders.end() ? nullptr : &*found;
+}
+
+KeyHolding KeyCensus::holding(NodeId node) const {
+  const KeyHolder* holder = find(node);
+  return holder == nullptr ? KeyHolding::kUnknown : holder->holding(needed);
+}
+
+std::vector<std::string> KeyCensus::names(KeyHolding holding) const {
+  std::vector<std::string> out;
+  for (const KeyHolder& holder : holders)
+    if (holder.holding(needed) == holding) out.push_back(holder.name);
+  return out;
+}
+
+Result<uint64_t> KeyCensus::common_first_key() const {
+  const KeyHolder* first = nullptr;
+  for (const KeyHolder& holder : holders) {
+    if (!holder.answers) continue;
+    if (!holder.trouble.empty())
+      return fail(Code::kPrecondition, "{} cannot read its master key: {}", holder.name,
+                  holder.trouble);
+    if (holder.stored.empty())
+      return fail(Code::kPrecondition,
+                  "{} has no master key; make one with: dogfs admin key new-master FILE, and "
+                  "start every metadata server with a copy: --master-key-file FILE",
+                  holder.name);
+    if (first == nullptr) first = &holder;
+    if (holder.stored[0] != first->stored[0] && !MUTANT("M373"))
+      return fail(Code::kPrecondition,
+                  "{} has master key {:016x} first, and {} has {:016x}; give all metadata "
+                  "servers the same keys",
+                  first->name, first->stored[0], holder.name, holder.stored[0]);
+  }
+  if (first != nullptr) return first->stored[0];
+  return fail(Code::kPrecondition, "no metadata server names its master keys; see: dogfs status");
+}
+
+Result<void> KeyCensus::check_outlasts_stop(const std::set<NodeId>& stopping) const {
+  if (needed == 0 || !names(KeyHolding::kStored).empty() || MUTANT("M374")) return {};
+  for (const KeyHolder& holder : holders)
+    if (stopping.contains(holder.node) && !lacks(holder.node))
+      return fail(Code::kPrecondition,
+                  "no metadata server finds master key {:016x} in its file or command, so the "
+                  "memory of {} may hold the last copy. First {}",
+                  needed, holder.name, kSaveMasterKeyAdvice);
+  return {};
+}
+
+Result<void> KeyCensus::check_is_lost() const {
+  for (const KeyHolder& holder : holders) {
+    if (holds(holder.node))
+      return fail(Code::kPrecondition,
+                  "master key {:016x} is not lost: {} holds it. To replace it without a loss: "
+                  "dogfs admin key rotate-master",
+                  needed, holder.name);
+    if (holder.earlier_release)
+      return fail(Code::kPrecondition, "{} runs an earlier release; upgrade it first", holder.name);
+    if (!holder.answers)
+      return fail(Code::kPrecondition,
+                  "{} does not answer, and may hold master key {:016x}; start it, or remove it",
+                  holder.name, needed);
+  }
+  return {};
+}
+
+Task<std::vector<KeyHolder>> ask_key_holders(Env& env, rpc::Client& connections,
+                                             std::vector<KeyHolder> servers, KeyCommand command) {
+  co_await nursery(env, [&](Nursery& children) {
+    for (KeyHolder& holder : servers)
+      children.spawn(ask_running_key_holder(connections, holder, command));
+    return children.join();
+  });
+  co_return servers;
+}
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,81 @@
+#pragma once
+// KeyCensus: which metadata server holds which master keys, by their fingerprints. Servers and
+// operators ask the same question, and judge the answers by the same rules. Plain values.
+
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/error.h"
+#include "core/base/ids.h"
+#include "core/env/env.h"
+#include "core/namespace/encryption/ring_messages.h"
+
+namespace dogfs::proto {
+class MasterKeyHolder;
+}
+namespace dogfs::rpc {
+class Client;
+}
+
+namespace dogfs::nodes {
+
+// kMemory: the server has the key until it stops.
+enum class KeyHolding : uint8_t { kUnknown, kNone, kMemory, kStored };
+std::string_view holding_name(KeyHolding holding);
+
+struct KeyHolder {
+  NodeId node;
+  std::string name;
+  std::string address;
+  bool earlier_release = false;       // the server runs, but does not know the question
+  bool answers = false;               // the fields below are known
+  std::vector<uint64_t> stored = {};  // in its file or from its command, the first key first
+  std::vector<uint64_t> held = {};    // in its memory
+  std::string trouble = {};           // why its file or command could not be read
+  uint64_t needed = 0;                // by its copy of the ring
+  bool current = false;               // as MetadataGroup::is_current
+
+  KeyHolding holding(uint64_t master) const;
+  void read(const proto::MasterKeyHolder& row);
+  // The answer of an earlier release.
+  void read(const metadata::KeyRingFound& found);
+  void write(proto::MasterKeyHolder& row) const;
+};
+
+struct KeyCensus {
+  uint64_t needed = 0;  // the ring's master key; 0: the ring is empty
+  std::vector<KeyHolder> holders = {};
+
+  const KeyHolder* find(NodeId node) const;
+  // These speak of the needed key. Nobody lacks it while the ring is empty.
+  KeyHolding holding(NodeId node) const;
+  bool holds(NodeId node) const { return holding(node) >= KeyHolding::kMemory; }
+  bool lacks(NodeId node) const { return holding(node) == KeyHolding::kNone; }
+  std::vector<std::string> names(KeyHolding holding) const;
+
+  // The checks give kPrecondition, with the next step.
+
+  // The first key of all servers that answer, if it is the same: the ring may move to that key.
+  Result<uint64_t> common_first_key() const;
+  // No server that may have the needed key stops while no file has that key.
+  Result<void> check_outlasts_stop(const std::set<NodeId>& stopping) const;
+  // All servers answer, and none has the needed key.
+  Result<void> check_is_lost() const;
+};
+
+inline constexpr std::string_view kSaveMasterKeyAdvice =
+    "put the key's file back from a copy. Without a copy, move the key ring to a new key: dogfs "
+    "admin key new-master FILE, give every metadata server that file, and run: dogfs admin key "
+    "rotate-master";
+
+// A server reads its key file for each answer. Its key command may be slow or cost money.
+enum class KeyCommand : uint8_t { kLastResult, kRun };
+
+// Asks all at once. Takes node, name and address of each server, and gives them in the same order.
+Task<std::vector<KeyHolder>> ask_key_holders(Env& env, rpc::Client& connections,
+                                             std::vector<KeyHolder> servers,
+                                             KeyCommand command = KeyCommand::kLastResult);
+
+}  // namespace dogfs::nodes
