@@ -180,6 +180,7 @@ dogfs_script_test(matrix_test          tests/process/matrix_test.py     ${progra
 dogfs_script_test(groups_test          tests/process/groups_test.py     ${program})
 dogfs_script_test(simulator_test       tests/process/simulator_test.py  ${program})
 dogfs_script_test(encryption_test      tests/process/encryption/encryption_test.py ${program})
+dogfs_script_test(master_key_test      tests/process/encryption/master_key_test.py ${program})
 dogfs_script_test(formats_test         tests/formats/formats_test.py    ${program})
 dogfs_script_test(secure_servers_test  tests/security/servers_test.py   ${program})
 dogfs_script_test(secure_login_test    tests/security/login_test.py     ${program})

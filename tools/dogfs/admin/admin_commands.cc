@@ -12,6 +12,7 @@
 #include "tools/dogfs/admin/admin_servers.h"
 #include "tools/dogfs/admin/admin_session.h"
 #include "tools/dogfs/admin/groups_commands.h"
+#include "tools/dogfs/admin/ok_to_stop.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/table.h"
 #include "tools/dogfs/files/policy_command.h"
@@ -39,6 +40,7 @@ struct AdminRequest {
   std::vector<std::string> servers;  // chunk servers
   bool cancel = false;
   bool lost = false;
+  bool force = false;
 };
 
 // What a command works with; all of it outlives the command.
@@ -252,6 +254,7 @@ Task<Result<void>> check_not_revoked(Env& env, nodes::SecurityAdmin& admin, Grou
 Task<Result<void>> change(Session session, AdminRequest request) {
   auto& [env, client, admin, output] = session;
   GroupAdmin::Change change{.add = {}, .remove = request.member, .dry_run = request.dry_run};
+  change.force = request.force;
   if (!request.address.empty()) {
     CO_TRY(address, Address::parse(request.address));
     change.add = address;
@@ -292,8 +295,8 @@ Task<Result<void>> remove(Session session, AdminRequest request) {
 }
 
 Task<Result<void>> ok_to_stop(Session session, AdminRequest request) {
-  return tell_whether_to_stop(session.env, session.client, session.admin, session.output,
-                              std::move(request.servers));
+  return answer_ok_to_stop({session.env, session.client, session.output}, session.admin,
+                           std::move(request.servers));
 }
 
 Task<Result<void>> drain_servers(Session session, AdminRequest request) {
@@ -384,19 +387,19 @@ void add_dry_run(const AdminCommand& command, bool waits) {
                           "Return when the change has begun");
 }
 
-void add_servers(const AdminCommand& command) {
-  command.app->add_option("SERVER", command.request->servers, "Chunk servers: chunk-2")->required();
+void add_servers(const AdminCommand& command, const std::string& what) {
+  command.app->add_option("SERVER", command.request->servers, what)->required();
 }
 
 void add_chunk_commands(CLI::App& admin, Output& output) {
   const AdminCommand stop =
       add(admin, output, "ok-to-stop",
-          "Tell whether data can be read and written without chunk servers", ok_to_stop);
-  add_servers(stop);
+          "Tell whether data can be read and written without these servers", ok_to_stop);
+  add_servers(stop, "Chunk or metadata servers: chunk-2, meta-1");
   const AdminCommand empty =
       add(admin, output, "drain", "Empty chunk servers, or one disk given as SERVER:DIRECTORY",
           drain_servers);
-  add_servers(empty);
+  add_servers(empty, "Chunk servers: chunk-2");
   empty.app->add_flag("--plan,--dry-run", empty.request->dry_run,
                       "Show what would be moved, and do nothing");
   empty.app->add_flag("--cancel", empty.request->cancel, "Stop it; they take shards again");
@@ -421,12 +424,14 @@ void add_admin_commands(CLI::App& admin, Output& output) {
   add_dry_run(leave, true);
   leave.app->add_flag("--lost", leave.request->lost,
                       "A chunk server that never comes back: its shards are rebuilt at once");
+  leave.app->add_flag("--force", leave.request->force, "Go on although files become unreadable");
   add_chunk_commands(admin, output);
   const AdminCommand swap =
       add(admin, output, "replace", "Put a metadata server in the place of another", change);
   add_member(swap, "Name or id of the one that leaves");
   add_address(swap);
   add_dry_run(swap, true);
+  swap.app->add_flag("--force", swap.request->force, "Also if the new server lacks the master key");
   const AdminCommand lead =
       add(admin, output, "transfer", "Hand leadership to another metadata server", transfer);
   add_member(lead, "Name or id of the one that is to lead");

@@ -14,7 +14,6 @@
 #include "tools/dogfs/cli/entry_text.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/quantity.h"
-#include "tools/dogfs/keys/key_holders.h"
 #include "tools/dogfs/session/client_session.h"
 
 namespace dogfs::tool {
@@ -104,7 +103,6 @@ void show(Output& output, const Health& health, const std::vector<std::string>& 
 Task<> report(Context context, Health health, MoreNotes more_notes) {
   std::vector<std::string> more;
   if (more_notes != nullptr) more = co_await more_notes(context);
-  if (auto note = co_await missing_master_key_note(context)) more.push_back(*std::move(note));
   show(context.output, health, more);
 }
 

@@ -189,6 +189,7 @@ const std::vector<CommandGroup> kCommandGroups{
     {"dogfs admin key rotate", "dogfs admin key rotate payroll"},
     {"dogfs admin key new-master", "dogfs admin key new-master /etc/dogfs/master.key"},
     {"dogfs admin key rotate-master", "dogfs admin key rotate-master"},
+    {"dogfs admin key give-up-master", "dogfs admin key give-up-master"},
     {"dogfs admin key export", "dogfs admin key export"}}},
   {"Run", "simulator.md", {
     {"dogfs sim run", "dogfs sim run --seeds 1..100\n"

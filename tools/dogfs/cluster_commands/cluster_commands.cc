@@ -13,8 +13,10 @@
 #include "tools/dogfs/cli/warning.h"
 #include "tools/dogfs/cluster_commands/cluster_control.h"
 #include "tools/dogfs/cluster_commands/cluster_groups.h"
+#include "tools/dogfs/cluster_commands/cluster_master_key.h"
 #include "tools/dogfs/cluster_commands/cluster_view.h"
 #include "tools/dogfs/local_cluster/local_gateway.h"
+#include "tools/dogfs/local_cluster/local_master_key.h"
 #include "tools/dogfs/local_cluster/local_secrets.h"
 #include "tools/dogfs/session/client_session.h"
 #include "tools/dogfs/session/cluster_target.h"
@@ -35,6 +37,8 @@ struct ClusterRequest {
   std::optional<uint32_t> inline_bytes;
   std::optional<std::string> policy;
   std::string rebuild_after;
+  MasterKeyPlace master_key;
+  bool force = false;
   bool replace_lost = false;
   bool gateway = false;
   bool secure = false;
@@ -126,8 +130,10 @@ void show_gateway(Output& output, const LocalGateway& gateway) {
 Result<void> up(Output& output, const ClusterRequest& request) {
   TRY_VOID(check_group_count("--groups", request.groups.value_or(1)));
   TRY(directory, find_cluster_directory(request.directory));
+  TRY_VOID(check_given_master_key(directory, request.master_key));
   const bool founded = !holds_cluster(directory);
   TRY(cluster, founded ? create(request, directory) : open_same(request, directory));
+  TRY_VOID(link_given_master_key(cluster.directory(), request.master_key));
   TRY_VOID(bring_up(cluster, report_to(output), request.replace_lost));
   remember_last_cluster(cluster.directory());
   TRY_VOID(founded ? partition_cluster(cluster, request.groups.value_or(1))
@@ -193,6 +199,10 @@ Result<void> start(Output& output, const ClusterRequest& request) {
   TRY(cluster, open_cluster(request));
   if (request.node == kGatewayName) return start_and_show_gateway(output, cluster);
   TRY(node, cluster.find(request.node));
+  if (node.metadata()) {
+    TRY_VOID(check_given_master_key(cluster.directory(), request.master_key));
+    TRY_VOID(link_given_master_key(cluster.directory(), request.master_key));
+  }
   TRY_VOID(start_server(cluster, node, request.replace_lost));
   report_to(output)(node, fmt::format("started on {}", node.address.to_string()));
   return {};
@@ -200,6 +210,7 @@ Result<void> start(Output& output, const ClusterRequest& request) {
 
 Result<void> down(Output& output, const ClusterRequest& request) {
   TRY(cluster, open_cluster(request));
+  if (!request.force) TRY_VOID(check_master_key_is_saved(cluster));
   const auto gateway = stop_gateway(cluster);
   if (gateway.value_or(false)) report_step(output, kGatewayName, "stopped");
   TRY_VOID(bring_down(cluster, report_to(output)));
@@ -220,6 +231,14 @@ void add_replace_lost(const Command& command) {
   command.app->add_flag("--replace-lost", command.request->replace_lost,
                         "Empty data directories of chunk servers replace those that the cluster "
                         "knows. The shards in the old directories count as lost");
+}
+
+void add_given_master_key(const Command& command) {
+  MasterKeyPlace& place = command.request->master_key;
+  command.app->add_option("--master-key-file", place.file,
+                          "Your own master key; master.key in the directory becomes a link to it");
+  // It is hidden, and exists so that its variable is refused and not ignored.
+  command.app->add_option("--master-key-command", place.command)->group("");
 }
 
 Command add(CLI::App& cluster, Output& output, const std::string& name, const std::string& what,
@@ -271,6 +290,7 @@ void add_cluster_commands(CLI::App& app, Output& output) {
   start_all.app->add_flag("--secure", start_all.request->secure,
                           "A new cluster speaks TLS, and serves only those who prove who they are");
   add_replace_lost(start_all);
+  add_given_master_key(start_all);
 
   add(cluster, output, "status", "Show every server and what the cluster holds", status);
   const Command end = add(cluster, output, "kill", "Kill a server as kill -9 does", kill);
@@ -279,7 +299,10 @@ void add_cluster_commands(CLI::App& app, Output& output) {
   begin.app->add_option("NODE", begin.request->node, "As in meta-1, chunk-3 or gateway")
       ->required();
   add_replace_lost(begin);
-  add(cluster, output, "down", "Stop every server; files stay", down);
+  add_given_master_key(begin);
+  const Command stop_all = add(cluster, output, "down", "Stop every server; files stay", down);
+  stop_all.app->add_flag("--force", stop_all.request->force,
+                         "Also if the master key is only in the memory of the servers");
 }
 
 }  // namespace dogfs::tool

@@ -7,12 +7,15 @@
 #include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
+#include "core/encryption/given_up_keys.h"
 #include "core/encryption/ring_text.h"
 #include "core/encryption/text_lines.h"
+#include "nodes/client/admin/master_keys.h"
 #include "tools/dogfs/cli/entry_text.h"
 #include "tools/dogfs/cli/table.h"
 #include "tools/dogfs/cli/terminal_text.h"
 #include "tools/dogfs/keys/key_holders.h"
+#include "tools/dogfs/master_key/key_files.h"
 #include "tools/dogfs/master_key/master_key_place.h"
 #include "tools/dogfs/session/client_command.h"
 
@@ -22,8 +25,16 @@ namespace {
 struct KeyRequest {
   std::string cluster;
   std::string name;
+  std::string file;
   bool force = false;
 };
+
+template <Task<Result<void>> (*perform)(Context, nodes::GroupAdmin&, KeyRequest)>
+Task<Result<void>> asking_servers(Context context, KeyRequest request) {
+  return with_key_admin(context, [context, request](nodes::GroupAdmin& admin) {
+    return perform(context, admin, request);
+  });
+}
 
 std::string fingerprint_text(uint64_t fingerprint) { return fmt::format("{:016x}", fingerprint); }
 
@@ -33,44 +44,57 @@ void print_ring(Output& output, const std::vector<metadata::RingKey>& ring) {
   Table table({{"KEY"}, {"ID", Table::Align::kRight}, {"CREATED"}, {"MASTER KEY"}, {"USE"}});
   for (const metadata::RingKey& key : ring) {
     const bool is_current = current[key.name] == key.id;
+    const uint64_t master = encryption::before_giving_up(key).master;
+    const bool given_up = encryption::is_given_up(key);
+    const char* const use = is_current ? "new files" : "older files";
     output.object({{"key", key.name},
                    {"id", key.id},
                    {"created", utc(key.created)},
-                   {"master_key", fingerprint_text(key.master)},
+                   {"master_key", fingerprint_text(master)},
+                   {"given_up", given_up},
                    {"current", is_current}});
     table.add({printable(key.name), std::to_string(key.id), utc(key.created),
-               fingerprint_text(key.master), is_current ? "new files" : "older files"});
+               fingerprint_text(master), given_up ? "given up" : use});
   }
   if (!ring.empty()) return table.print(output);
   output.line("the key ring is empty; begin with: dogfs admin policy PATH --encrypt");
 }
 
-// A server that lacks the ring's master key is an error: as the leader it would refuse reads.
-Task<Result<void>> list_keys(Context context, KeyRequest) {
-  CO_TRY(ring, co_await context.client.key_ring());
-  CO_TRY(holders, co_await ask_key_holders(context));
-  print_ring(context.output, ring.keys);
+void print_holders(Output& output, const nodes::KeyCensus& census) {
   Table table({{"SERVER"}, {"HOLDS MASTER KEYS"}, {""}});
-  Result<void> verdict;
-  for (const KeyHolder& holder : holders) {
-    std::vector<std::string> masters(holder.masters.size());
-    std::ranges::transform(holder.masters, masters.begin(), fingerprint_text);
-    context.output.object({{"server", holder.name},
-                           {"answers", holder.answers},
-                           {"master_keys", masters},
-                           {"trouble", holder.trouble}});
-    const std::string none = holder.answers ? "none" : "not known";
-    table.add({printable(holder.name),
-               masters.empty() ? none : fmt::to_string(fmt::join(masters, " ")),
-               printable(holder.trouble)});
-    if (ring.keys.empty() || !holder.answers) continue;
-    if (std::ranges::count(holder.masters, ring.keys[0].master) == 0)
-      verdict = fail(Code::kUnavailable, "{} lacks master key {:016x}; give it that key",
-                     holder.name, ring.keys[0].master);
+  for (const nodes::KeyHolder& holder : census.holders) {
+    const nodes::KeyHolding holding = holder.holding(census.needed);
+    std::vector<std::string> masters(holder.stored.size());
+    std::ranges::transform(holder.stored, masters.begin(), fingerprint_text);
+    if (holding == nodes::KeyHolding::kMemory) masters.push_back(fingerprint_text(census.needed));
+    const std::string trouble = holder.answers ? holder.trouble : "it does not answer";
+    output.object({{"server", holder.name},
+                   {"answers", holder.answers},
+                   {"master_keys", masters},
+                   {"holds", nodes::holding_name(holding)},
+                   {"trouble", trouble}});
+    if (holding == nodes::KeyHolding::kMemory) masters.back() += " (only in memory)";
+    if (masters.empty()) masters.emplace_back(holder.answers ? "none" : "not known");
+    table.add(
+        {printable(holder.name), fmt::to_string(fmt::join(masters, " ")), printable(trouble)});
   }
+  table.print(output);
+}
+
+// A server that would start without the ring's master key is an error.
+Task<Result<void>> list_keys(Context context, nodes::GroupAdmin& admin, KeyRequest) {
+  CO_TRY(census, co_await nodes::take_key_census(context.env, context.client, admin));
+  CO_TRY(ring, co_await context.client.key_ring());
+  print_ring(context.output, ring.keys);
   context.output.line("");
-  table.print(context.output);
-  co_return verdict;
+  print_holders(context.output, census);
+  if (const auto names = census.names(nodes::KeyHolding::kMemory); !names.empty())
+    co_return fail(Code::kUnavailable, "{} has master key {:016x} only in memory; {}", names[0],
+                   census.needed, nodes::kSaveMasterKeyAdvice);
+  if (const auto names = census.names(nodes::KeyHolding::kNone); !names.empty())
+    co_return fail(Code::kUnavailable, "{} lacks master key {:016x}; give it that key", names[0],
+                   census.needed);
+  co_return Result<void>();
 }
 
 Task<Result<void>> create_key(Context context, KeyRequest request) {
@@ -89,16 +113,13 @@ Task<Result<void>> rotate_key(Context context, KeyRequest request) {
   co_return Result<void>();
 }
 
-Task<Result<void>> rotate_master_key(Context context, KeyRequest request) {
-  CO_TRY(before, co_await context.client.key_ring());
-  if (before.keys.empty())
-    co_return fail(Code::kPrecondition, "the key ring is empty, so any master key will do");
-  CO_TRY_VOID(co_await check_first_master_key(context, !request.force));
-  CO_TRY_VOID(co_await context.client.rewrap_keys());
-  CO_TRY(after, co_await context.client.key_ring());
-  const std::string from = fingerprint_text(before.keys.at(0).master);
-  const std::string to = fingerprint_text(after.keys.at(0).master);
-  context.output.object({{"master_key", to}, {"former_master_key", from}});
+Task<Result<void>> rotate_master(Context context, nodes::GroupAdmin& admin, KeyRequest request) {
+  CO_TRY(rotation,
+         co_await nodes::rotate_master_key(context.env, context.client, admin, request.force));
+  const std::string from = fingerprint_text(rotation.from);
+  const std::string to = fingerprint_text(rotation.to);
+  context.output.object(
+      {{"master_key", to}, {"former_master_key", from}, {"servers", rotation.servers}});
   if (from == to) {
     context.output.line(fmt::format(
         "the ring has master key {} already; add another: dogfs admin key new-master FILE", to));
@@ -110,9 +131,37 @@ Task<Result<void>> rotate_master_key(Context context, KeyRequest request) {
   co_return Result<void>();
 }
 
-Task<Result<void>> export_ring(Context context, KeyRequest) {
+Task<Result<void>> give_up_master(Context context, nodes::GroupAdmin& admin, KeyRequest request) {
+  CO_TRY(rotation,
+         co_await nodes::give_up_master_key(context.env, context.client, admin, !request.force));
+  const std::vector<std::string> plan{
+      fmt::format("given up: master key {:016x}, and the files that are encrypted under it",
+                  rotation.from),
+      "kept: those files and their wrapped keys, in case the master key is found",
+      fmt::format("then: the ring has master key {:016x}, and new files get new keys",
+                  rotation.to)};
+  context.output.object({{"plan", plan},
+                         {"done", request.force},
+                         {"master_key", fingerprint_text(rotation.to)},
+                         {"former_master_key", fingerprint_text(rotation.from)}});
+  for (const std::string& line : plan) context.output.line(line);
+  if (!request.force)
+    co_return fail(Code::kPrecondition, "nothing was done; if no copy is left, give --force");
+  context.output.line("done");
+  co_return Result<void>();
+}
+
+Task<Result<void>> export_ring(Context context, KeyRequest request) {
   CO_TRY(ring, co_await context.client.key_ring());
   if (ring.keys.empty()) co_return fail(Code::kNotFound, "the key ring is empty");
+  if (request.file != "-") {
+    CO_TRY_VOID(save_key_ring(request.file, ring.keys));
+    context.output.object({{"file", request.file}, {"keys", ring.keys.size()}});
+    context.output.line(printable(fmt::format("{} has the key ring, which needs master key {:016x}",
+                                              request.file, ring.keys[0].master)));
+    co_return Result<void>();
+  }
+  keep_from_others(kStandardOutputPath);
   const std::string text = encryption::ring_text(ring.keys);
   context.output.object({{"key_ring", text}});
   for (const auto& [number, line] : encryption::text_lines(text)) context.output.line(line);
@@ -139,7 +188,7 @@ void add_key_commands(CLI::App& admin, Output& output) {
   CLI::App& key = *admin.add_subcommand("key", "Keys of encrypted files");
   key.require_subcommand(1);
   add_client_command(key, output, "list", "Show the key ring, and who holds its master key",
-                     list_keys);
+                     asking_servers<list_keys>);
   auto create =
       add_client_command(key, output, "create", "Add a named key to the ring", create_key);
   create.command.argument("NAME", create.request->name,
@@ -149,12 +198,18 @@ void add_key_commands(CLI::App& admin, Output& output) {
   rotate.command.argument("NAME", rotate.request->name, "A key of the ring",
                           std::string(metadata::kDefaultKeyName));
   add_new_master_command(key, output);
-  auto master = add_client_command(
-      key, output, "rotate-master",
-      "Wrap the ring with the first master key of the metadata servers", rotate_master_key);
+  auto master =
+      add_client_command(key, output, "rotate-master",
+                         "Wrap the ring with the first master key of the metadata servers",
+                         asking_servers<rotate_master>);
   master.command.flag("--force", master.request->force, "Also while a metadata server is down");
-  add_client_command(key, output, "export", "Print the wrapped key ring, for dogfs admin rescue",
-                     export_ring);
+  auto lost = add_client_command(key, output, "give-up-master",
+                                 "Go on with a new master key when every copy of the old is lost",
+                                 asking_servers<give_up_master>);
+  lost.command.flag("--force", lost.request->force, "Do it; the encrypted files stay unreadable");
+  auto save = add_client_command(key, output, "export",
+                                 "Save the wrapped key ring, for dogfs admin rescue", export_ring);
+  save.command.argument("FILE", save.request->file, "- is standard output", "-");
 }
 
 }  // namespace dogfs::tool

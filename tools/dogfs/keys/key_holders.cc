@@ -1,87 +1,40 @@
 #include "tools/dogfs/keys/key_holders.h"
 
-#include <algorithm>
+#include <functional>
 
-#include "core/env/deadline.h"
-#include "core/env/env.h"
-#include "core/env/nursery.h"
-#include "nodes/client/client.h"
+#include "nodes/client/admin/master_keys.h"
 #include "tools/dogfs/cli/output.h"
 
 namespace dogfs::tool {
 namespace {
 
-Task<> ask_with(Nursery& children, nodes::Client& client, KeyHolder& holder) {
-  children.spawn(client.run());
-  auto found = co_await client.key_ring();
-  holder.answers = found.has_value();
-  holder.trouble = found ? found->trouble : found.error().message;
-  if (found) holder.masters = std::move(found->masters);
-}
-
-Task<> ask_holder(Env& env, Address address, KeyHolder& holder) {
-  nodes::Client client(env,
-                       {.metadata = {std::move(address)}, .refused_limit = 200ms, .stale = true});
-  co_await nursery(env, [&](Nursery& children) { return ask_with(children, client, holder); });
+// The leader checks this, too, but it runs no key command, and cannot ask earlier releases.
+Task<Result<void>> check_first_master_key(Context context, nodes::GroupAdmin& admin) {
+  CO_TRY(census, co_await nodes::take_key_census(context.env, context.client, admin));
+  CO_TRY_VOID(census.common_first_key());
+  co_return Result<void>();
 }
 
 }  // namespace
 
-Task<Result<std::vector<KeyHolder>>> ask_key_holders(Context context) {
+Task<Result<void>> with_key_admin(Context context, GroupAdminBody body) {
   CO_TRY(status, co_await context.client.cluster_status());
-  std::vector<KeyHolder> holders;
+  nodes::ClientOptions options;
+  options.cluster = status.settings.cluster;
   for (const auto& [id, node] : status.map.nodes()) {
-    if (node.kind != placement::NodeKind::kMetadata || node.state == placement::NodeState::kGone)
-      continue;
-    KeyHolder holder{.name = node.name};
-    if (auto address = Address::parse(node.address))
-      co_await ask_holder(context.env, *std::move(address), holder);
-    holders.push_back(std::move(holder));
+    const auto address = Address::parse(node.address);
+    if (node.kind == placement::NodeKind::kMetadata && address)
+      options.metadata.push_back(*address);
   }
-  co_return holders;
-}
-
-Task<Result<void>> check_first_master_key(Context context, bool all) {
-  CO_TRY(holders, co_await ask_key_holders(context));
-  const KeyHolder* first = nullptr;
-  for (const KeyHolder& holder : holders) {
-    if (!holder.answers && all)
-      co_return fail(Code::kPrecondition,
-                     "{} does not answer, and may lack the new master key; start it, or give "
-                     "--force",
-                     holder.name);
-    if (!holder.answers) continue;
-    if (!holder.trouble.empty())
-      co_return fail(Code::kPrecondition, "{} cannot read its master key: {}", holder.name,
-                     holder.trouble);
-    if (holder.masters.empty())
-      co_return fail(Code::kPrecondition,
-                     "{} has no master key; make one with: dogfs admin key new-master FILE, and "
-                     "start every metadata server with a copy: --master-key-file FILE",
-                     holder.name);
-    if (first == nullptr) first = &holder;
-    if (holder.masters[0] != first->masters[0])
-      co_return fail(Code::kPrecondition,
-                     "{} has master key {:016x} first, and {} has {:016x}; give all metadata "
-                     "servers the same keys",
-                     first->name, first->masters[0], holder.name, holder.masters[0]);
-  }
-  co_return Result<void>();
-}
-
-Task<std::optional<std::string>> missing_master_key_note(Context context) {
-  const auto ring = co_await within(context.env, 1s, context.client.key_ring());
-  if (!ring || ring->keys.empty() || std::ranges::count(ring->masters, ring->keys[0].master) > 0)
-    co_return std::nullopt;
-  co_return fmt::format(
-      "encrypted files cannot be read: the leader lacks master key {:016x}; see: dogfs admin key "
-      "list",
-      ring->keys[0].master);
+  if (options.metadata.empty())
+    co_return fail(Code::kUnavailable, "the cluster is still being created; try again in a moment");
+  co_return co_await with_group_admin(context.env, std::move(options), std::move(body));
 }
 
 Task<Result<void>> create_ring_key(Context context, std::string name) {
   CO_TRY(ring, co_await context.client.key_ring());
-  if (ring.keys.empty()) CO_TRY_VOID(co_await check_first_master_key(context, false));
+  if (ring.keys.empty())
+    CO_TRY_VOID(co_await with_key_admin(context, std::bind_front(check_first_master_key, context)));
   CO_TRY_VOID(co_await context.client.create_key(std::move(name)));
   context.output.note(
       "encrypted files are lost without the master key and the key ring. Keep copies of both away "

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <csignal>
 #include <cstdlib>
+#include <optional>
 #include <thread>
 
 #include <CLI/CLI.hpp>
@@ -12,6 +13,7 @@
 #include <openssl/rand.h>
 #include <poll.h>
 #include <spawn.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -112,6 +114,28 @@ Result<std::string> run_key_command(const std::string& command, SteadyTime deadl
   return fail(Code::kUnavailable, "it ended with exit code {}", WEXITSTATUS(status));
 }
 
+// Of two programs that add a key at once, the second would drop the key of the first. It goes
+// without the lock where the file system has none, or a server holds the directory.
+class KeyDirectoryLock {
+ public:
+  explicit KeyDirectoryLock(const fs::path& file)
+      : descriptor_(::open(file.has_parent_path() ? file.parent_path().c_str() : ".",
+                           O_RDONLY | O_DIRECTORY | O_CLOEXEC)) {
+    const SteadyTime deadline = std::chrono::steady_clock::now() + kKeyReadLimit;
+    while (::flock(descriptor_, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK &&
+           std::chrono::steady_clock::now() < deadline)
+      std::this_thread::sleep_for(2ms);
+  }
+  ~KeyDirectoryLock() {
+    if (descriptor_ >= 0) ::close(descriptor_);
+  }
+  KeyDirectoryLock(const KeyDirectoryLock&) = delete;
+  KeyDirectoryLock& operator=(const KeyDirectoryLock&) = delete;
+
+ private:
+  const int descriptor_;
+};
+
 }  // namespace
 
 void add_master_key_options(CLI::App& command, MasterKeyPlace& place) {
@@ -147,7 +171,16 @@ Result<uint64_t> add_master_key(const fs::path& file) {
   const fs::path target = fs::weakly_canonical(file, error);
   if (error) return fail_errno(error.value(), file.string());
   struct stat before{};
-  const bool exists = ::stat(target.c_str(), &before) == 0;
+  const bool exists = ::lstat(target.c_str(), &before) == 0;
+  if (exists && S_ISLNK(before.st_mode))
+    return fail(Code::kPrecondition,
+                "{} is a link to a file that is missing; mount its disk, or remove the link if the "
+                "file is lost",
+                file.string());
+  if (exists && !S_ISREG(before.st_mode))
+    return fail(Code::kInvalid, "{} is not a regular file; name the key's file", file.string());
+  std::optional<KeyDirectoryLock> lock;
+  if (exists) lock.emplace(target);
   crypto::Key key{};
   CHECK(RAND_priv_bytes(key.data(), static_cast<int>(key.size())) == 1);
   const uint64_t fingerprint = encryption::fingerprint_of(key);
@@ -159,10 +192,7 @@ Result<uint64_t> add_master_key(const fs::path& file) {
     if (auto keys = encryption::MasterKeys::parse(text); !keys)
       return fail(keys.error().in(file.string()));
   }
-  const mode_t mask = ::umask(S_IRWXG | S_IRWXO);
-  const auto written = replace_file(target, text);
-  ::umask(mask);
-  TRY_VOID(written);
+  TRY_VOID(write_secret_file(target, text, exists ? Existing::kReplace : Existing::kRefuse));
   // The server's user must still read it.
   if (exists && (::chown(target.c_str(), before.st_uid, before.st_gid) != 0 ||
                  ::chmod(target.c_str(), before.st_mode & (S_IRWXU | S_IRGRP)) != 0))

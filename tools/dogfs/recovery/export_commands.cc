@@ -1,5 +1,7 @@
 #include "tools/dogfs/recovery/export_commands.h"
 
+#include <algorithm>
+#include <filesystem>
 #include <memory>
 #include <string>
 #include <vector>
@@ -9,6 +11,7 @@
 
 #include "nodes/client/client.h"
 #include "tools/dogfs/cli/output.h"
+#include "tools/dogfs/master_key/key_files.h"
 #include "tools/dogfs/recovery/namespace_text.h"
 #include "tools/dogfs/session/client_session.h"
 #include "tools/dogfs/session/cluster_target.h"
@@ -39,26 +42,47 @@ class TextSink final : public nodes::RowSink {
     if (!std::exchange(begun_, true)) text = export_header(settings).dump() + "\n";
     for (const auto& row : rows) {
       CO_TRY(line, row_to_json(row));
+      if (line.at("kind") == "key") master_key_ = line.at("master");
       text += line.dump() + "\n";
     }
     if (text.empty()) co_return Result<void>();
     co_return co_await file_.write(Buffer::take(std::move(text)));
   }
+  // The fingerprint of the exported ring's master key; null without a ring.
+  const json& master_key() const { return master_key_; }
 
  private:
   LocalSink& file_;
+  json master_key_;
   bool begun_ = false;
 };
 
+// A sink gives its file the mode of the file that it replaces.
+Result<std::unique_ptr<LocalSink>> open_export(Env& env, const std::string& local) {
+  const std::string name = "namespace.jsonl";
+  std::filesystem::path target = local == "-" ? kStandardOutputPath : local;
+  std::error_code error;
+  if (std::filesystem::is_directory(target, error)) target /= name;
+  if (target != kStandardOutputPath) TRY_VOID(check_holds_no_key(target));
+  keep_from_others(target);
+  const PrivateFiles private_files;
+  return LocalSink::open(env, local, name);
+}
+
 Task<Result<void>> export_all(Env& env, nodes::Client& client, Output& output,
                               ExportRequest request) {
-  CO_TRY(file, LocalSink::open(env, request.local, "namespace.jsonl"));
+  CO_TRY(file, open_export(env, request.local));
   TextSink sink(*file);
   CO_TRY(exported, co_await client.export_namespace(sink));
   const json end{{"end", true}, {"rows", exported.rows}};
   CO_TRY_VOID(co_await file->write(Buffer::take(end.dump() + "\n")));
   CO_TRY_VOID(file->commit());
-  output.object({{"exported", exported.rows}, {"local", file->path()}});
+  json done{{"exported", exported.rows}, {"local", file->path()}};
+  if (!sink.master_key().is_null()) done["master_key"] = sink.master_key();
+  output.object(done);
+  if (request.local != "-" && !sink.master_key().is_null())
+    output.line(fmt::format("keep master key {} for as long as this export, in another place",
+                            sink.master_key().get<std::string>()));
   if (request.local != "-") output.line(fmt::format("{} rows exported", exported.rows));
   co_return Result<void>();
 }
@@ -162,6 +186,18 @@ Task<Result<void>> import_lines(Lines& lines, Importer& importer) {
   }
 }
 
+// The import has succeeded all the same: the key can be given later, and plain files need none.
+Task<> note_missing_master_key(nodes::Client& client, Output& output) {
+  const auto ring = co_await client.key_ring();
+  if (!ring || ring->keys.empty() || std::ranges::count(ring->masters, ring->keys[0].master) > 0)
+    co_return;
+  output.object({{"missing_master_key", fmt::format("{:016x}", ring->keys[0].master)}});
+  output.note(fmt::format(
+      "the encrypted files need master key {:016x}, from the time of the export; add it to the "
+      "--master-key-file of every metadata server",
+      ring->keys[0].master));
+}
+
 Task<Result<void>> import_all(Env& env, nodes::Client& client, Output& output,
                               ExportRequest request) {
   CO_TRY(file, LocalSource::open(env, request.local));
@@ -180,6 +216,7 @@ Task<Result<void>> import_all(Env& env, nodes::Client& client, Output& output,
   output.object({{"imported", importer.count()}});
   output.line(fmt::format("{} rows imported", importer.count()));
   output.line("if dogfs status now reports METADATA_ROLLED_BACK, run: dogfs admin accept-loss");
+  co_await note_missing_master_key(client, output);
   co_return Result<void>();
 }
 

@@ -18,6 +18,7 @@
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/system_error.h"
 #include "tools/dogfs/cli/text_file.h"
+#include "tools/dogfs/master_key/key_files.h"
 #include "tools/dogfs/recovery/rescue.h"
 #include "tools/dogfs/recovery/rescue_keys.h"
 
@@ -55,7 +56,7 @@ class RescuedFiles {
       return fail(Code::kExists, "{} is not empty; name a new directory", directory_.string());
     for (const char* name : {"files", "blocks"}) {
       fs::create_directories(directory_ / name, error);
-      // The files have lost their modes, and may have been encrypted.
+      // A default access control list overrides the umask.
       if (!error) fs::permissions(directory_ / name, fs::perms::owner_all, error);
       if (error) return fail(Code::kIo, "{}: {}", (directory_ / name).string(), error.message());
     }
@@ -181,6 +182,9 @@ Result<void> rescue(Output& output, const RescueRequest& request) {
   if (request.into.empty())
     return fail(Code::kInvalid, "say where the files are to go: --into DIRECTORY");
   TRY(keys, RescueKeys::open(request.key_ring, request.master_key));
+  if (request.key_ring.empty() && !request.master_key.empty())
+    output.note("the master key opens no file without the key ring; give --key-ring, too");
+  const PrivateFiles private_files;  // the files have lost their modes, and may have been encrypted
   TRY(blocks, find_blocks(request.sources));
   RescuedFiles files(request.into);
   TRY_VOID(files.make());
@@ -242,7 +246,7 @@ void add_rescue_command(CLI::App& admin, Output& output) {
                  "Data directories of chunk servers, or what holds them; they are only read")
       .option("--into", request->into, "A new directory for the files")
       .option("--key-ring", request->key_ring,
-              "For encrypted files: what dogfs admin key export printed")
+              "For encrypted files: the file of dogfs admin key export or admin export")
       .on_run([&output, request] {
         if (const auto rescued = rescue(output, *request); !rescued) output.error(rescued.error());
       });

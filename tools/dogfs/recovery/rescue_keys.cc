@@ -4,11 +4,16 @@
 #include <fstream>
 #include <iterator>
 
+#include <nlohmann/json.hpp>
+
 #include "core/encryption/data_keys.h"
 #include "core/encryption/frames.h"
+#include "core/encryption/given_up_keys.h"
 #include "core/encryption/master_keys.h"
 #include "core/encryption/ring_text.h"
+#include "core/namespace/schema.h"
 #include "tools/dogfs/cli/system_error.h"
+#include "tools/dogfs/recovery/namespace_text.h"
 
 namespace dogfs::tool {
 namespace {
@@ -62,6 +67,25 @@ std::vector<uint64_t> header_offsets(const fs::path& block) {
   return offsets;
 }
 
+// From a saved ring, or from an export. A damaged line of an export costs only its own key.
+Result<std::vector<metadata::RingKey>> read_ring(std::istream& file) {
+  if (file.peek() != '{') return encryption::parse_ring_text(read_up_to(file, uint64_t{4} << 20));
+  std::vector<metadata::RingKey> ring;
+  std::string ring_lines;  // a saved ring may have been appended to any file
+  for (std::string text; std::getline(file, text);) {
+    if (text.starts_with("ring-key ")) ring_lines += text + '\n';
+    if (!text.contains("\"wrapped\"")) continue;
+    const auto line = nlohmann::json::parse(text, nullptr, false);
+    if (!line.is_object() || !line.contains("kind") || line.at("kind") != "key") continue;
+    const auto row = row_from_json(line);
+    if (!row) continue;
+    TRY(key, metadata::decode<metadata::RingKey>(row->value));
+    ring.push_back(std::move(key));
+  }
+  if (ring.empty()) return encryption::parse_ring_text(ring_lines);
+  return ring;
+}
+
 }  // namespace
 
 Result<RescueKeys> RescueKeys::open(const std::string& ring_file, const MasterKeyPlace& master) {
@@ -72,12 +96,13 @@ Result<RescueKeys> RescueKeys::open(const std::string& ring_file, const MasterKe
     return fail(Code::kInvalid, "--key-ring needs --master-key-file or --master-key-command");
   std::ifstream file(ring_file, std::ios::binary);
   if (!file) return fail_errno(errno, fmt::format("cannot read {}", ring_file));
-  const auto ring = encryption::parse_ring_text(read_up_to(file, uint64_t{4} << 20));
+  const auto ring = read_ring(file);
   if (!ring) return fail(ring.error().in(ring_file));
   TRY(text, read_master_keys(place));
   TRY(masters, encryption::MasterKeys::parse(text));
   for (const metadata::RingKey& row : *ring) {
-    const auto key = masters.unwrap(row);
+    const auto key = masters.unwrap(encryption::before_giving_up(row));
+    if (!key && encryption::is_given_up(row)) continue;
     if (!key) return fail(key.error().in(ring_file + " cannot be opened"));
     keys.ring_[row.id] = *key;
   }

@@ -1,0 +1,39 @@
+#pragma once
+// Local files that hold key rings, exports or rescued bytes: they are for their owner alone, and
+// never take the place of a key. The functions block.
+
+#include <filesystem>
+#include <vector>
+
+#include <sys/stat.h>
+
+#include "core/base/error.h"
+#include "core/namespace/encryption/ring_messages.h"
+
+namespace dogfs::tool {
+
+inline constexpr const char* kStandardOutputPath = "/dev/stdout";
+
+// While it lives, the process creates files and directories for their owner alone.
+class PrivateFiles {
+ public:
+  PrivateFiles() : before_(::umask(S_IRWXG | S_IRWXO)) {}
+  ~PrivateFiles() { ::umask(before_); }
+  PrivateFiles(const PrivateFiles&) = delete;
+  PrivateFiles& operator=(const PrivateFiles&) = delete;
+
+ private:
+  const mode_t before_;
+};
+
+// Takes all rights on a regular file from group and others, or warns. Other paths stay as they are.
+void keep_from_others(const std::filesystem::path& path);
+
+// kExists: the file holds a master key, a key ring, a secret key or a private key.
+Result<void> check_holds_no_key(const std::filesystem::path& path);
+
+// kExists: the file holds anything but an older copy of this ring.
+Result<void> save_key_ring(const std::filesystem::path& path,
+                           const std::vector<metadata::RingKey>& ring);
+
+}  // namespace dogfs::tool
