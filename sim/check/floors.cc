@@ -99,6 +99,7 @@ constexpr Floor kFloors[] = {
     {"encryption_probes", 700},
     {"unwarned_puts", 300},
     {"master_keys_rotated", 120},
+    {"key_mishaps", 150},
     {"secure_runs", 100},
     {"runs_with_users", 30},
     {"moves_to_require", 30},

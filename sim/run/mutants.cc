@@ -1,6 +1,7 @@
 #include "sim/run/mutants.h"
 
 #include "sim/run/encryption/encryption_mutants.h"
+#include "sim/run/encryption/master_key_mutants.h"
 #include "sim/run/groups/group_mutants.h"
 
 namespace dogfs::sim {
@@ -438,6 +439,7 @@ std::vector<Mutant> all_mutants() {
   for (const Mutant& mutant : rights_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : capability_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : encryption_mutants()) all.push_back(mutant);
+  for (const Mutant& mutant : master_key_mutants()) all.push_back(mutant);
   return all;
 }
 

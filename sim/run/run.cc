@@ -85,6 +85,7 @@ class Run {
     load_.on_done([this](const Operation& operation) { census_.acknowledged(operation); });
     appends_.on_done([this] { census_.follow(); });
     load_.on_operator([this] { injector_.note_by_hand(); });
+    cluster_.master_key_files().on_keyless([this] { injector_.note_by_hand(); });
     load_.on_redundancy([this] { return census_.lack(); });
     if (compacts_soon()) load_.on_compaction([this] { return census_.compacted(); });
     if (options.trace) trace_with_marks();

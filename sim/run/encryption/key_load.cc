@@ -3,11 +3,13 @@
 #include <algorithm>
 
 #include "core/encryption/master_keys.h"
-#include "core/env/nursery.h"
+#include "core/env/deadline.h"
+#include "nodes/client/admin/master_keys.h"
 #include "nodes/client/memory_stream.h"
 #include "sim/check/encryption/secrecy.h"
 #include "sim/check/s3/object_paths.h"
 #include "sim/run/cluster.h"
+#include "sim/run/encryption/key_mishaps.h"
 #include "sim/run/encryption/key_probes.h"
 #include "sim/world/disk_image.h"
 #include "sim/world/host.h"
@@ -19,11 +21,7 @@ namespace {
 constexpr Duration kKeyLoadStep = 700ms;
 constexpr Duration kSearchDisksEvery = 5s;
 constexpr uint64_t kFirstFileBytes = 70 << 10;
-
-Task<> ask_for_ring(Nursery& children, nodes::Client& client) {
-  children.spawn(client.run());
-  (void)co_await client.key_ring();
-}
+constexpr Duration kKeyMishapLimit = 3s;
 
 }  // namespace
 
@@ -43,6 +41,7 @@ void KeyLoad::start() {
 
 void KeyLoad::keep_searching() {
   search_disks({});
+  if (!host_->up()) cluster_.master_key_files().restore();
   if (!verified_) world_.after(kSearchDisksEvery, [this] { keep_searching(); });
 }
 
@@ -56,26 +55,28 @@ void KeyLoad::search_disks(const std::vector<std::string>& keys) {
 }
 
 Task<> KeyLoad::main(Env& env) {
-  nodes::Client client(env, cluster_.client_options());
-  co_await nursery(env, [&](Nursery& children) {
-    children.spawn(client.run());
-    return operate(env, client);
-  });
+  cluster_.master_key_files().restore();
+  return work_at_desk(env, cluster_.client_options(), [this](Desk desk) { return operate(desk); });
 }
 
-Task<> KeyLoad::operate(Env& env, nodes::Client& client) {
+Task<> KeyLoad::operate(Desk desk) {
+  Env& env = desk.env;
+  nodes::Client& client = desk.client;
   while (!set_up_) {
     set_up_ = (co_await set_up(client)).has_value();
     if (!set_up_) co_await env.sleep(kKeyLoadStep);
   }
   for (; !verifying_; co_await env.sleep(kKeyLoadStep)) {
     if (world_.now() >= Instant(until_)) continue;
-    const uint64_t act = env.random().below(8);
+    const uint64_t act = env.random().below(9);
     if (act == 0) {
       if (co_await client.rotate_key(std::string(metadata::kDefaultKeyName)))
         ++record_.tally["ring_keys_rotated"];
     } else if (act == 1) {
-      if (co_await rotate_master_key(env, client)) ++record_.tally["master_keys_rotated"];
+      if (co_await rotate_master_key(desk)) ++record_.tally["master_keys_rotated"];
+    } else if (act == 2) {
+      (void)co_await within(env, kKeyMishapLimit, suffer_key_mishap(desk, cluster_, record_));
+      cluster_.master_key_files().restore();
     } else {
       co_await probe_encryption(env, cluster_.client_options(), record_);
     }
@@ -97,22 +98,21 @@ Task<Result<void>> KeyLoad::set_up(nodes::Client& client) {
 }
 
 // As the manual tells it. A rotation that was cut off goes on where it was.
-Task<Result<void>> KeyLoad::rotate_master_key(Env& env, nodes::Client& client) {
+Task<Result<void>> KeyLoad::rotate_master_key(Desk desk) {
+  Env& env = desk.env;
+  nodes::Client& client = desk.client;
   if (new_master_key_.empty()) {
     const crypto::Key key = env.secret_key();
     keys_.emplace_back(crypto::view(key));
     new_master_key_ = crypto::to_hex(keys_.back());
+    std::string former_text = cluster_.master_keys();
     cluster_.master_keys().insert(0, new_master_key_ + '\n');
+    if (env.random().chance(1, 2)) {
+      (void)co_await within(env, kKeyMishapLimit, rotate_with_mishap(desk, std::move(former_text)));
+      cluster_.master_key_files().restore();
+    }
   }
-  for (const Address& server : cluster_.metadata_addresses()) {
-    nodes::ClientOptions options = cluster_.client_options();
-    options.metadata = {server};
-    options.stale = true;
-    options.operation_limit = 500ms;
-    nodes::Client asker(env, std::move(options));
-    co_await nursery(env, [&](Nursery& children) { return ask_for_ring(children, asker); });
-  }
-  CO_TRY_VOID(co_await client.rewrap_keys());
+  CO_TRY_VOID(co_await nodes::rotate_master_key(env, client, desk.admin, true));
   CO_TRY(ring, co_await client.key_ring());
   CO_TRY(masters, encryption::MasterKeys::parse(new_master_key_));
   for (const metadata::RingKey& row : ring.keys) {
@@ -120,6 +120,27 @@ Task<Result<void>> KeyLoad::rotate_master_key(Env& env, nodes::Client& client) {
     if (std::ranges::count(keys_, crypto::view(key)) == 0) keys_.emplace_back(crypto::view(key));
   }
   cluster_.master_keys() = std::exchange(new_master_key_, {});
+  co_return Result<void>();
+}
+
+// Either the new key overwrites every file, so that the rotation depends on the servers' memory,
+// or one server is forgotten.
+Task<Result<void>> KeyLoad::rotate_with_mishap(Desk desk, std::string former_text) {
+  MasterKeyFiles& files = cluster_.master_key_files();
+  if (desk.env.random().chance(1, 2)) {
+    for (const Host* server : cluster_.metadata()) files.replace(*server, new_master_key_);
+    CO_TRY_VOID(co_await nodes::rotate_master_key(desk.env, desk.client, desk.admin, false));
+    ++record_.tally["master_keys_saved_from_memory"];
+    co_return Result<void>();
+  }
+  const Host& forgotten = *cluster_.metadata()[desk.env.random().below(cluster_.metadata().size())];
+  files.replace(forgotten, std::move(former_text));
+  ++record_.tally["key_mishaps.forgotten_server"];
+  CO_TRY(rotation, co_await nodes::rotate_master_key(desk.env, desk.client, desk.admin, false));
+  if (std::ranges::count(rotation.servers, forgotten.name()) > 0 &&
+      !files.has(forgotten, rotation.to))
+    record_.violations.add(Oracle::kDurability, "the ring was moved to a master key that {} lacks",
+                           forgotten.name());
   co_return Result<void>();
 }
 

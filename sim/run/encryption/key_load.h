@@ -13,6 +13,7 @@ namespace dogfs::sim {
 class Cluster;
 class Host;
 class World;
+struct Desk;
 
 class KeyLoad {
  public:
@@ -28,9 +29,10 @@ class KeyLoad {
 
  private:
   Task<> main(Env& env);
-  Task<> operate(Env& env, nodes::Client& client);
+  Task<> operate(Desk desk);
   Task<Result<void>> set_up(nodes::Client& client);
-  Task<Result<void>> rotate_master_key(Env& env, nodes::Client& client);
+  Task<Result<void>> rotate_master_key(Desk desk);
+  Task<Result<void>> rotate_with_mishap(Desk desk, std::string former_text);
   Task<Result<void>> read_first_file(nodes::Client& client);
   void search_disks(const std::vector<std::string>& keys);
   void keep_searching();

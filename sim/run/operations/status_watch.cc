@@ -19,7 +19,7 @@ bool bears_on_shards(const nodes::Finding& finding) {
       "CLOCK_SKEW",    "METADATA_SILENT",   "METADATA_NO_MARGIN", "METADATA_DISK_FULL",
       "DISK_FAILING",  "DISK_FULL",         "SPACE_LOW",          "NO_ROOM_FOR_PUTS",
       "TOO_FEW_ZONES", "BLOCKS_NOT_SPREAD", "GROUP_MOVING"};
-  return std::ranges::count(kOthers, finding.code) == 0;
+  return std::ranges::count(kOthers, finding.code) == 0 && !finding.code.starts_with("MASTER_KEY_");
 }
 
 }  // namespace

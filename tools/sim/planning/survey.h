@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "core/placement/cluster_map.h"
 #include "sim/rehearsal/rehearsal.h"
 
 namespace dogfs::tool {
