@@ -28,11 +28,19 @@ bool worth_another_try(Code code) {
          code == Code::kDeadline || code == Code::kClosed;
 }
 
+// A leader has answered, but lacks another group. Errors on the wire have only a code and a text.
+bool blames_other_group(const Error& error) {
+  const std::string& text = error.message;
+  return error.is(Code::kUnavailable) && text.contains("metadata group ") &&
+         (text.contains("has no quorum") || text.contains("does not answer"));
+}
+
 }  // namespace
 
 // The search for an answer to one request.
 struct MetadataCalls::Search {
   GroupId group;
+  bool only_reads = false;
   Instant begun;
   Instant deadline;
   Instant refused_deadline;
@@ -44,6 +52,8 @@ struct MetadataCalls::Search {
   std::optional<Address> redirect;
   std::optional<Address> silent;  // did not answer last
   Error last{Code::kUnavailable, "no metadata server was asked"};
+  // Later redirects, and the attempt that the deadline cuts short, must not hide this cause.
+  std::optional<std::string> missing_group = {};
 
   Instant end() const { return refused ? refused_deadline : deadline; }
 };
@@ -59,6 +69,7 @@ Task<Result<MetadataAnswer>> MetadataCalls::ask(rpc::Method method, Buffer messa
   if (options_.stale && method == rpc::Method::kMetadataQuery)
     method = rpc::Method::kMetadataStaleQuery;
   Search search{.group = group,
+                .only_reads = method == rpc::Method::kMetadataQuery,
                 .begun = env_.now(),
                 .deadline = env_.now() + limit,
                 .refused_deadline = env_.now() + std::min(limit, options_.refused_limit),
@@ -70,7 +81,9 @@ Task<Result<MetadataAnswer>> MetadataCalls::ask(rpc::Method method, Buffer messa
     const bool final = !worth_another_try(answer.error().code);
     if (final && search.doubtful_attempts == 0) co_return answer;
     search.last = std::move(answer).error();
+    if (final) search.missing_group.reset();
     if (final) break;
+    if (blames_other_group(search.last)) search.missing_group = search.last.message;
     if (!search.redirect && search.tried >= options_.servers.size()) co_await pause(search);
   } while (env_.now() < search.end() && !(outdated && outdated()));
   co_return give_up(search, limit);
@@ -94,15 +107,19 @@ Task<Result<void>> MetadataCalls::choose_cluster(Duration limit) {
 }
 
 std::unexpected<Error> MetadataCalls::give_up(const Search& search, Duration limit) const {
+  const Code code = search.doubtful_attempts > 0 ? Code::kUnknown : Code::kUnavailable;
+  const bool may_be_done = code == Code::kUnknown && !search.only_reads;
+  if (search.missing_group)
+    return fail(code, "{}{}", may_be_done ? "sent, but not confirmed: " : "",
+                *search.missing_group);
   const std::string leader = search.group == kRootGroup
                                  ? "metadata leader"
                                  : fmt::format("leader of metadata group {}", search.group);
-  if (search.doubtful_attempts > 0)
+  if (may_be_done)
     return fail(Code::kUnknown, "sent, but no {} confirmed it within {} ms: {}", leader,
                 to_ms(limit), search.last.message);
-  if (!search.refused)
-    return fail(Code::kUnavailable, "no {} answered within {} ms: {}", leader, to_ms(limit),
-                search.last.message);
+  if (!search.refused || code == Code::kUnknown)
+    return fail(code, "no {} answered within {} ms: {}", leader, to_ms(limit), search.last.message);
   std::string reasons;
   for (const Address& server : options_.servers)
     if (const auto reason = rpc_.refusal(server))

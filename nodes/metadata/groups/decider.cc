@@ -162,9 +162,15 @@ Task<> Decider::lock_in(GroupId group, LockRequest request, Running& running,
   auto told = answer ? metadata::unpack<std::optional<metadata::Evidence>>(answer->text())
                      : fail(answer.error());
   if (!told) {
-    locked =
-        fail(Code::kUnavailable, "the request needs metadata group {}, which does not answer: {}",
-             group, told.error().message);
+    // A slow group must not take the blame from a group without a quorum.
+    if (directory_.is_missed(group))
+      locked = fail(Code::kUnavailable,
+                    "the request needs metadata group {}, which has no quorum; see: dogfs status",
+                    group);
+    else if (locked)
+      locked =
+          fail(Code::kUnavailable, "the request needs metadata group {}, which does not answer: {}",
+               group, told.error().message);
     co_return;
   }
   auto& all = running.transaction.evidence;
