@@ -47,12 +47,17 @@ std::optional<Finding> groups_finding(const GroupView& view) {
     directories.insert(group.directories.begin(), group.directories.end());
     for (const GroupSummary::Voter& voter : group.voters)
       if (root_misses(view, voter.node)) silent.insert(voter.name);
+    if (!group.voters.empty()) continue;
+    // A new leader of the root group has never heard this group, so any server may be a member.
+    for (const GroupMember& member : view.members)
+      if (!member.heard) silent.insert(member.name);
   }
   const std::string concerned =
       directories.empty() ? "some names"
                           : "some names in " + first_few({directories.begin(), directories.end()});
   return Finding{
-      "GROUP_NO_QUORUM", true, fmt::format("{}: {} cannot be read or changed", cause, concerned),
+      "GROUP_NO_QUORUM", true,
+      fmt::format("metadata {}: {} cannot be read or changed", cause, concerned),
       silent.empty()
           ? "wait some seconds for an election; if it lasts, dogfs admin groups names the members, "
             "and their logs tell why"

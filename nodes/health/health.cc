@@ -138,6 +138,12 @@ void judge_blocks(const GroupView& group, const ClusterStatus& status, Findings&
     return;
   }
   const auto unchecked = unchecked_servers(group, status);
+  if (!repair.surveyed && !groups_without_quorum(group).empty()) {
+    out.push_back({"BLOCKS_UNCHECKED", false,
+                   "the blocks of a metadata group without a quorum are not checked or repaired",
+                   "checks and repairs resume when the quorum is back"});
+    return;
+  }
   if (!repair.surveyed) {
     out.push_back({"BLOCKS_UNCHECKED", false,
                    "the leader is looking at all blocks, because it is new, or servers or shards "
@@ -178,25 +184,29 @@ void judge_metadata(const GroupView& group, Findings& out) {
     const auto missed = static_cast<size_t>(std::ranges::count_if(other.voters, is_silent));
     return other.available && has_no_margin(other.voters.size(), other.voters.size() - missed);
   });
+  const std::string restart(agreeing(silent.size(), "start it again; its log tells why it ended",
+                                     "start them again; their logs tell why they ended"));
   if (!no_margin && exposed != group.groups.end())
-    out.push_back({"METADATA_NO_MARGIN", true,
-                   fmt::format("the leader does not hear of {}; if one more member of group {} "
-                               "goes, its names cannot be read or changed",
-                               joined(silent), exposed->id),
-                   "start it again; its log tells why it ended"});
+    out.push_back(
+        {"METADATA_NO_MARGIN", true,
+         fmt::format("the leader does not hear of {}; if one more member of metadata group {} "
+                     "goes, its names cannot be read or changed",
+                     joined(silent), exposed->id),
+         restart});
   else if (!silent.empty())
     out.push_back(
         {no_margin ? "METADATA_NO_MARGIN" : "METADATA_SILENT", no_margin,
          fmt::format("the leader does not hear of {}{}", joined(silent),
                      no_margin ? "; if one more goes, nothing can be read or changed" : ""),
-         "start it again; its log tells why it ended"});
+         restart});
   const auto moving = std::ranges::find_if(group.groups, [](const GroupSummary& other) {
     return other.available && other.moving && other.id != kRootGroup;
   });
   if (silent.empty() && moving != group.groups.end())
-    out.push_back({"GROUP_MOVING", false,
-                   fmt::format("group {} is being split, or gets other members", moving->id),
-                   "wait; stop no metadata server meanwhile"});
+    out.push_back(
+        {"GROUP_MOVING", false,
+         fmt::format("metadata group {} is being split, or gets other members", moving->id),
+         "wait; stop no metadata server meanwhile"});
   if (!full.empty())
     out.push_back({"METADATA_DISK_FULL", true, fmt::format("the disk of {} is full", joined(full)),
                    "make space there"});
@@ -210,6 +220,18 @@ Finding died_in_drain(const proto::RepairReport& repair, const std::string& name
                 : fmt::format("start it again to finish the drain, or have its shards rebuilt "
                               "now: dogfs admin remove {} --lost",
                               name)};
+}
+
+// The end of the advice to start dead servers. It agrees with the summary's word on rebuilding.
+std::string_view without_dead_servers(const GroupView& group, const ClusterStatus& status) {
+  const proto::RepairReport& repair = group.repair;
+  if (!repair.rollback.empty() || status.settings.cluster_version < metadata::kPlacementsVersion)
+    return "; nothing is rebuilt at present";
+  if (repair.lost + repair.unreadable > 0) return "; some blocks have too few shards to be rebuilt";
+  if (repair.without_room > 0) return ", or make room: the other servers are too full to rebuild";
+  if (repair.without_place > 0 || lacks_spare_server(status))
+    return ", or add a chunk server: each rebuilt shard needs a server of its own";
+  return "; the shards of a server that stays away are rebuilt on the others";
 }
 
 void judge_servers(const GroupView& group, const ClusterStatus& status, Findings& out) {
@@ -230,12 +252,10 @@ void judge_servers(const GroupView& group, const ClusterStatus& status, Findings
       full.push_back(fmt::format("{} ({} % used)", node.name, percent));
   }
   if (!dead.empty())
-    out.push_back(
-        {"SERVER_DEAD", false,
-         fmt::format("{} {} dead", joined(dead), agreeing(dead.size(), "is", "are")),
-         fmt::format(
-             "start {} again; the shards of a server that stays away are rebuilt on the others",
-             agreeing(dead.size(), "it", "them"))});
+    out.push_back({"SERVER_DEAD", false,
+                   fmt::format("{} {} dead", joined(dead), agreeing(dead.size(), "is", "are")),
+                   fmt::format("start {} again{}", agreeing(dead.size(), "it", "them"),
+                               without_dead_servers(group, status))});
   if (!silent.empty())
     out.push_back(
         {"SERVER_SILENT", false,

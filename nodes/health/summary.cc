@@ -61,9 +61,9 @@ Sentences causes(const GroupView& group, const ClusterStatus& status) {
 std::string margin_sentence(const proto::RepairReport& repair) {
   if (const uint64_t unreadable = repair.lost + repair.unreadable; unreadable > 0)
     return counted(unreadable, "block") + " cannot be read.";
-  if (repair.margin == 0 || repair.damaged > 0) return "No further chunk server may fail.";
-  if (repair.margin == 1) return "One more server may fail.";
-  return fmt::format("{} more servers may fail.", repair.margin);
+  if (repair.margin == 0 || repair.damaged > 0) return "Some data survives no further failure.";
+  if (repair.margin == 1) return "The data survives one more failure.";
+  return fmt::format("The data survives {} more failures.", repair.margin);
 }
 
 std::string rebuild_sentence(const proto::RepairReport& repair, const ClusterStatus& status) {
@@ -91,6 +91,8 @@ std::string summary(const GroupView& group, const ClusterStatus& status) {
 }
 
 std::string outlook(const GroupView& group, const ClusterStatus& status) {
+  if (!groups_without_quorum(group).empty())
+    return "Some files and folders cannot be reached until more metadata servers answer.";
   if (!group.repair.surveyed || group.repair.blocks == 0) return "";
   return paragraph({margin_sentence(group.repair), rebuild_sentence(group.repair, status)});
 }
@@ -121,6 +123,9 @@ std::vector<std::string> layout_notes(const GroupView& group, const ClusterStatu
 
 std::vector<std::string> notes(const GroupView& group, const ClusterStatus& status) {
   std::vector<std::string> all = layout_notes(group, status);
+  if (!groups_without_quorum(group).empty())
+    all.emplace_back(
+        "the counts of files and bytes may leave out metadata groups without a quorum");
   if (group.security == trust::Mode::kAllow)
     all.emplace_back(
         "security is `allow`, which keeps nobody out; close the cluster with: dogfs admin security "

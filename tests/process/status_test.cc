@@ -32,7 +32,8 @@ TEST_CASE("status names cause, margin and outlook, and --check exits as monitori
   CHECK(healthy.contains("note     all chunk servers run on one machine"));
   cluster.kill("chunk-3");
   CHECK_EQ(status_check(cluster), 1);
-  const std::regex summary(R"(^chunk-3 is \w+ since \d\d:\d\d UTC\. 3 more servers may fail\. )"
+  const std::regex summary(R"(^chunk-3 is \w+ since \d\d:\d\d UTC\. The data survives 3 more )"
+                           R"(failures\. )"
                            R"(Rebuilding waits for another chunk server\.)");
   CHECK(comes_true([&] { return std::regex_search(cluster.dogfs({"status"}).out, summary); }));
   cluster.kill("chunk-1");

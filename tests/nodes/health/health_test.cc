@@ -100,14 +100,18 @@ TEST_CASE("status names a group without a quorum, its directories, and the serve
   cluster.group.groups[1].available = false;
   REQUIRE_EQ(cluster.codes(), "GROUP_NO_QUORUM");
   CHECK(findings(cluster.group, cluster.status).front().next.starts_with("wait"));
-  CHECK_EQ(summary(cluster.group, cluster.status), "Metadata group 32768 has no quorum.");
+  CHECK_EQ(summary(cluster.group, cluster.status),
+           "Metadata group 32768 has no quorum. Some files and folders cannot be reached until "
+           "more metadata servers answer.");
 
   cluster.group.members[3].heard = cluster.group.members[4].heard = false;
   const Finding finding = findings(cluster.group, cluster.status).front();
   CHECK(finding.error);
   CHECK_EQ(finding.what,
-           "group 32768 has no quorum: some names in /photos cannot be read or changed");
+           "metadata group 32768 has no quorum: some names in /photos cannot be read or changed");
   CHECK_EQ(finding.next, "start meta-4, meta-5 again, with the same data");
+  cluster.group.groups[1].voters.clear();  // as a new leader knows the group
+  CHECK_EQ(findings(cluster.group, cluster.status).front().next, finding.next);
 }
 
 TEST_CASE("status names a server that died while it was emptied") {
@@ -182,11 +186,15 @@ TEST_CASE("status names the cause, then the margin, then what happens when") {
                       .since_wall_seconds = 86400 + 5 * 3600 + 8 * 60,
                       .rebuild_in_seconds = 540}};
   CHECK(summary(cluster.group, cluster.status).ends_with("waits for another chunk server."));
+  const auto advice = [&] { return findings(cluster.group, cluster.status).front().next; };
+  CHECK(advice().starts_with("start it again, or add a chunk server"));
   cluster.status.settings.policy = placement::Policy::parse("rs-3-2").value();
-  CHECK_EQ(
-      summary(cluster.group, cluster.status),
-      "chunk-3 is dead since 05:08 UTC. One more server may fail. Rebuilding starts in 9 minutes.");
+  CHECK_EQ(summary(cluster.group, cluster.status),
+           "chunk-3 is dead since 05:08 UTC. The data survives one more failure. Rebuilding starts "
+           "in 9 minutes.");
+  CHECK(advice().ends_with("are rebuilt on the others"));
   repair.without_place = repair.without_room = 7;
+  CHECK(advice().contains("make room"));
   CHECK(summary(cluster.group, cluster.status).ends_with("Rebuilding waits for room."));
   for (const Finding& finding : findings(cluster.group, cluster.status))
     CHECK_FALSE(finding.next.contains("no action"));

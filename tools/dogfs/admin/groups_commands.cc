@@ -85,11 +85,12 @@ void show_metadata_groups(Output& output, const GroupsView& view) {
     row["auto"] = view.automatic;
     output.object(row);
     const char* state = group.moving ? "moving" : "ok";
+    const auto known = [&](const std::string& figure) { return group.available ? figure : "-"; };
     table.add({fmt::to_string(group.id.value),
                group.available ? printable(group.leader_name()) : "-",
                printable(fmt::format("{}", fmt::join(group.voter_names(), ","))),
-               fmt::to_string(group.rows), size_in_words(group.memory_bytes),
-               fmt::format("{}/s", group.load), group.available ? state : "no quorum"});
+               known(fmt::to_string(group.rows)), known(size_in_words(group.memory_bytes)),
+               known(fmt::format("{}/s", group.load)), group.available ? state : "no quorum"});
   }
   table.print(output);
   output.line(fmt::format("{}; auto is {}", counted(view.groups.size(), "group"),
