@@ -84,6 +84,9 @@ static_assert(kAppendRecordBytesMax + kAppendHeadBytesMax < kAppendBatchBytesMax
 static_assert(kPackedBytesMax <= kAppendRecordBytesMax, "a packed file is one record");
 static_assert(kPackedBytesMax <= kBlockBytesMin, "and fits any block");
 
+// Access keys whose last use a server remembers.
+inline constexpr size_t kKeyUsesMax = 20'000;
+
 // Frames (core/rpc).
 inline constexpr uint32_t kFrameMessageBytesMax = 4 * kMiB;
 inline constexpr uint32_t kFrameBulkBytesMax = 4 * kMiB;

@@ -59,6 +59,7 @@ enum class Method : uint16_t {
   kEnrol = 420,          // a server asks for a certificate
   kFetchTrust = 421,
   kChangeTrust = 422,
+  kKeyUses = 440,  // when access keys were last used
 
   // Watching any server, 5xx.
   kMetrics = 500,

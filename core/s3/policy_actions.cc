@@ -72,8 +72,8 @@ constexpr std::string_view kServiceActionNames =
     "SubmitMultiRegionAccessPointRoutes UpdateAccessGrantsLocation UpdateJobPriority "
     "UpdateJobStatus UpdateStorageLensGroup ";
 constexpr std::string_view kClusterActionNames =
-    "CreatePolicy CreateUser DeletePolicy DeleteUser DrainServer ListUsers Prometheus ServerInfo "
-    "SetQuota ";
+    "CreatePolicy CreateUser DeletePolicy DeleteUser DrainServer ListUsers ManageEncryptionKeys "
+    "ManageMetadataGroups ManageSecurity Prometheus ServerInfo SetQuota SetStoragePolicy ";
 
 std::vector<PolicyAction> list_policy_actions() {
   std::vector<PolicyAction> out;

@@ -37,6 +37,15 @@ std::vector<std::string> names_in(const UserJson& json, const char* name) {
   return out;
 }
 
+// Releases that know no expiry find no holder in a key that expires, and so refuse the key.
+const char* holder_field(bool expires) { return expires ? "user_until_expiry" : "user"; }
+
+// An expiry that cannot be read has passed.
+std::optional<int64_t> expiry_in(const UserJson& json) {
+  if (!json.contains("expires")) return std::nullopt;
+  return json.at("expires").is_number_integer() ? json.at("expires").get<int64_t>() : 0;
+}
+
 UserJson json_of(std::string_view text) { return UserJson::parse(text, nullptr, false); }
 
 }  // namespace
@@ -57,10 +66,11 @@ UserGroup read_group(std::string name, std::string_view text) {
 
 StoredKey read_stored_key(std::string_view text) {
   const UserJson json = json_of(text);
-  return {.user_id = text_in(json, "user"),
+  return {.user_id = text_in(json, holder_field(json.contains("expires"))),
           .wrapped_secret = text_in(json, "secret"),
           .public_key = text_in(json, "public"),
-          .endorsement = text_in(json, "endorsement")};
+          .endorsement = text_in(json, "endorsement"),
+          .expires = expiry_in(json)};
 }
 
 std::string text_of_user(const User& user) {
@@ -77,7 +87,9 @@ std::string text_of_group(const UserGroup& group) {
 }
 
 std::string text_of_key(const StoredKey& key) {
-  UserJson json{{"user", key.user_id}, {"secret", key.wrapped_secret}};
+  UserJson json{{holder_field(key.expires.has_value()), key.user_id},
+                {"secret", key.wrapped_secret}};
+  if (key.expires) json["expires"] = *key.expires;
   if (!key.public_key.empty()) json["public"] = key.public_key;
   if (!key.endorsement.empty()) json["endorsement"] = key.endorsement;
   return json.dump();

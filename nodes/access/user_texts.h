@@ -4,6 +4,8 @@
 // metadata servers read them. Plain values and pure functions. A field that cannot be read is
 // empty.
 
+#include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -38,10 +40,15 @@ struct StoredKey {
   // For native clients (core/trust/client_key.h), in hexadecimal. Empty: the key serves S3 only.
   std::string public_key = {};
   std::string endorsement = {};
+  std::optional<int64_t> expires = {};  // seconds since 1970
 
   std::string user_name() const { return user_id.substr(0, user_id.rfind('.')); }
   bool operator==(const StoredKey&) const = default;
 };
+
+inline bool has_expired(std::optional<int64_t> expires, int64_t now) {
+  return expires && *expires <= now;
+}
 
 User read_user(std::string name, std::string_view text);
 UserGroup read_group(std::string name, std::string_view text);

@@ -4,6 +4,7 @@
 
 #include "core/env/nursery.h"
 #include "core/namespace/cluster_version.h"
+#include "nodes/gateway/auth/key_dates.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -60,6 +61,8 @@ Task<Result<void>> Gateway::run() {
 Task<> Gateway::serve_when_ready(Nursery& children, std::unique_ptr<Listener> listener,
                                  Result<void>& ended) {
   children.spawn(monitoring_.keep_telling());
+  if (env_.telemetry() != nullptr)
+    children.spawn(report_key_uses(env_, client_, admin_.connections(), access_.key_uses()));
   if (options_.thread > 0) co_return co_await server_.serve(std::move(listener));
   children.spawn(monitoring_.forward_log(fmt::format("gateway-{}", listener->address().port),
                                          options_.client.metadata));

@@ -19,6 +19,7 @@
 #include "nodes/metadata/keys/key_keeper.h"
 #include "nodes/metadata/memory/memory_watch.h"
 #include "nodes/metadata/metadata_service.h"
+#include "nodes/metadata/rights/key_use_book.h"
 #include "nodes/metadata/server_service.h"
 #include "nodes/metadata/trust/own_trust.h"
 #include "nodes/metadata/trust/security_service.h"
@@ -36,7 +37,8 @@ struct MetadataNode::Parts {
         enrolment(env, group, raft->peers(), trust, options.trust.capability_period),
         security(env, group, raft->peers(), trust, enrolment),
         keys(env, options.master_key),
-        users(env, state.users()),
+        key_uses(env, state.machine(), raft->client()),
+        users(env, state.users(), key_uses.uses()),
         directory(env, group, raft->peers(), raft->client(), self.address),
         groups({env, options, group, raft->peers(), directory, keys}, raft->groups(), state),
         root(groups.root()),
@@ -72,6 +74,7 @@ struct MetadataNode::Parts {
         });
     group_service.register_with(server);
     server_service.register_with(server);
+    key_uses.register_with(server);
     enrolment.register_with(server);
     security.register_with(server);
     rpc::serve_telemetry(env, server, [this](Metrics& metrics) {
@@ -86,6 +89,7 @@ struct MetadataNode::Parts {
   Enrolment enrolment;
   SecurityService security;
   KeyKeeper keys;
+  rights::KeyUseBook key_uses;
   rights::TrustedUsers users;
   GroupDirectory directory;
   GroupServers groups;
@@ -167,6 +171,7 @@ Task<> MetadataNode::serve(Nursery& children, std::unique_ptr<Listener> listener
   children.spawn(parts_->admission.run());
   children.spawn(parts_->group_service.run());
   if (env_.telemetry() != nullptr) children.spawn(parts_->memory.run());
+  if (env_.telemetry() != nullptr) children.spawn(parts_->key_uses.run());
   auto ended = co_await parts_->raft->run();
   if (!ended) failure_ = ended.error();
 }

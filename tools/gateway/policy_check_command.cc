@@ -1,189 +1,30 @@
 #include "tools/gateway/policy_check_command.h"
 
-#include <algorithm>
-
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
 #include "core/env/env.h"
-#include "core/s3/policy_actions.h"
-#include "core/s3/policy_keys.h"
-#include "nodes/access/decision.h"
-#include "nodes/gateway/auth/users.h"
-#include "nodes/gateway/objects/object_store.h"
+#include "nodes/gateway/auth/policy_check.h"
 #include "tools/dogfs/cli/entry_text.h"
 #include "tools/dogfs/session/client_command.h"
 
 namespace dogfs::tool {
 namespace {
 
-using nodes::AccessQuestion;
-using nodes::AccessVerdict;
-
-constexpr std::string_view kAnonymousUser = "*";
-
-struct PolicyCheck {
+struct PolicyCheckRequest {
   std::string cluster;
-  std::string user;
-  std::string action;
-  std::string resource;
-  std::string version;
-  std::vector<std::string> conditions;  // KEY=VALUE
+  nodes::PolicyCheck check;
 };
 
-Task<Result<nodes::Caller>> find_caller(Context context, std::string name, bool& disabled) {
-  if (name == kAnonymousUser) co_return nodes::Caller();
-  if (name == nodes::kRootId) co_return nodes::Caller{.id = name, .name = name, .root = true};
+Task<Result<void>> check_policy(Context context, PolicyCheckRequest request) {
   nodes::Users users(context.env, context.client, "");
-  CO_TRY(user, co_await users.find_user(name));
-  CO_TRY(policies, co_await users.policies_of(user));
-  disabled = user.disabled;
-  co_return nodes::Caller{.id = user.id, .name = user.name, .policies = std::move(policies)};
-}
-
-Result<nodes::AccessFacts> read_conditions(const std::vector<std::string>& conditions) {
-  constexpr std::string_view kRequestTag = "s3:requestobjecttag/";
-  nodes::AccessFacts facts;
-  for (const std::string& condition : conditions) {
-    const size_t equals = condition.find('=');
-    const std::string key = s3::policy_key(condition.substr(0, equals));
-    if (equals == condition.npos || s3::find_condition_key(key) == nullptr)
-      return fail(Code::kInvalid,
-                  "--condition {}: give a supported condition key and its value, as in "
-                  "aws:SourceIp=10.0.0.7",
-                  condition);
-    if (nodes::is_supplied_by_decision(key))
-      return fail(Code::kInvalid,
-                  "--condition {}: this key comes from the user, the clock, the object or "
-                  "--version-id; leave it out",
-                  condition);
-    facts.add(key, condition.substr(equals + 1));
-    if (key.starts_with(kRequestTag))
-      facts.add("s3:requestobjecttagkeys", key.substr(kRequestTag.size()));
-  }
-  return facts;
-}
-
-// "arn:aws:s3:::photos/dog.jpg", "photos/dog.jpg", "/photos/dog.jpg", or "*" for no bucket.
-Result<nodes::ObjectRequest> read_resource(std::string_view text, const s3::PolicyAction& action) {
-  const std::string_view given = text;
-  for (const std::string_view prefix :
-       {s3::kResourcePrefix, std::string_view("s3://"), std::string_view("/")})
-    if (given.starts_with(prefix)) text.remove_prefix(prefix.size());
-  if (text == "*") text = {};
-  const size_t slash = std::min(text.find('/'), text.size());
-  nodes::ObjectRequest out{.bucket_name = std::string(text.substr(0, slash)),
-                           .key = std::string(text.substr(std::min(slash + 1, text.size())))};
-  const auto wrong = [&](std::string_view needed) {
-    return fail(Code::kInvalid, "{} does not apply to {}; give {}", action.name, given, needed);
-  };
-  if (action.target == s3::ActionTarget::kObject) {
-    if (out.bucket_name.empty() || out.key.empty()) return wrong("an object, as in BUCKET/KEY");
-  } else if (action.target == s3::ActionTarget::kBucket) {
-    if (out.bucket_name.empty() || !out.key.empty()) return wrong("the name of a bucket");
-  } else if (!text.empty()) {
-    return wrong("'*'");
-  }
-  return out;
-}
-
-// As in the gateway, the store repeats the decision if the bucket changes before the lookup.
-Task<s3::Result<>> decide_with_lookup(nodes::ObjectStore& objects, nodes::ObjectRequest& request,
-                                      AccessQuestion question, AccessVerdict& verdict) {
-  const nodes::BucketPointer bucket = request.bucket;
-  question.bucket = bucket.get();
-  verdict = decide_access(question);
-  if (verdict.outcome != AccessVerdict::Outcome::kNeedsObject) co_return s3::Result<>();
-  CO_TRY(found, co_await objects.look(request));
-  question.set_object(found);
-  verdict = decide_access(question);
-  co_return s3::Result<>();
-}
-
-struct Explanation {
-  std::string_view decided_by;  // for JSON
-  std::string reason;
-};
-
-std::string describe_statement(const AccessVerdict& verdict, std::string_view kind) {
-  const s3::Ruling& ruling = verdict.ruling;
-  if (ruling.statement == 0) return fmt::format("{} {} is unreadable", kind, verdict.policy);
-  return fmt::format("statement {}{} of {} {} {}", ruling.statement,
-                     ruling.sid.empty() ? "" : " (" + ruling.sid + ")", kind, verdict.policy,
-                     verdict.allowed() ? "allows it"
-                     : ruling.in_doubt ? "is a Deny that cannot be evaluated"
-                                       : "denies it");
-}
-
-Explanation explain(const AccessVerdict& verdict) {
-  using enum AccessVerdict::Ground;
-  switch (verdict.ground) {
-    case kRootKey: return {"root", "the root key may do everything"};
-    case kUserPolicy: return {"user_policy", describe_statement(verdict, "the policy")};
-    case kBucketPolicy:
-      return {"bucket_policy", describe_statement(verdict, "the policy of the bucket")};
-    case kBucketOwner: return {"bucket_owner", "the user owns the bucket"};
-    case kObjectOwner: return {"object_owner", "the user owns the object"};
-    case kBucketAcl: return {"bucket_acl", "the ACL of the bucket grants it"};
-    case kObjectAcl: return {"object_acl", "the ACL of the object grants it"};
-    case kOwnBuckets: return {"own_buckets", "users may list their own buckets"};
-    case kMissingObject:
-      return {"missing_object", verdict.outcome == AccessVerdict::Outcome::kMissing
-                                    ? "no policy allows it, and there is no such object"
-                                    : "there is no such object, and s3:ListBucket is not allowed"};
-    case kNothingAllows: break;
-  }
-  return {"default", "no policy, ACL or ownership allows it"};
-}
-
-void show_verdict(Output& output, const PolicyCheck& check, std::string_view action,
-                  const AccessVerdict& verdict, const Explanation& why) {
-  nlohmann::json json{{"user", check.user},           {"action", action},
-                      {"resource", check.resource},   {"allowed", verdict.allowed()},
-                      {"decided_by", why.decided_by}, {"reason", why.reason}};
-  if (verdict.ruling.judgement != s3::Judgement::kSilent) {
-    json["policy"] = verdict.policy;
-    json["statement"] = verdict.ruling.statement;
-    json["sid"] = verdict.ruling.sid;
-  }
-  output.object(json);
-  output.line(
-      printable(fmt::format("{}: {}", verdict.allowed() ? "allowed" : "denied", why.reason)));
-}
-
-Task<Result<void>> check_policy(Context context, PolicyCheck check) {
-  const s3::PolicyAction* action = s3::find_action(check.action);
-  if (action == nullptr)
-    co_return fail(Code::kInvalid, "there is no action {}; give a single one, as in s3:GetObject",
-                   check.action);
-  CO_TRY(request, read_resource(check.resource, *action));
-  request.version = check.version;
-  CO_TRY(facts, read_conditions(check.conditions));
-  bool disabled = false;
-  CO_TRY(caller, co_await find_caller(context, check.user, disabled));
-  const AccessQuestion question{.caller = caller,
-                                .facts = facts,
-                                .action = action->name,
-                                .bucket_name = request.bucket_name,
-                                .key = request.key,
-                                .version = request.version,
-                                .now = context.env.wall_now().seconds()};
-  AccessVerdict verdict;
-  if (request.bucket_name.empty() || action->name == "s3:CreateBucket") {
-    verdict = decide_access(question);
-  } else {
-    nodes::ObjectStore objects(context.env, context.client);
-    request.admit = [&](nodes::ObjectRequest& admitted) {
-      return decide_with_lookup(objects, admitted, question, verdict);
-    };
-    const auto decided = co_await objects.admit_afresh(request);
-    if (!decided && decided.error().code == s3::ErrorCode::kNoSuchBucket)
-      co_return fail(Code::kNotFound, "there is no bucket {}", request.bucket_name);
-    CO_TRY_VOID(nodes::from_s3(decided));
-  }
-  if (disabled) verdict = {};
-  show_verdict(context.output, check, effective_action(question), verdict,
-               disabled ? Explanation{"disabled", "the user is disabled"} : explain(verdict));
+  nodes::ObjectStore objects(context.env, context.client);
+  CO_TRY(verdict,
+         co_await nodes::explain_access(users, objects, request.check, context.env.wall_now()));
+  context.output.object(verdict);
+  context.output.line(
+      printable(fmt::format("{}: {}", verdict.value("allowed", false) ? "allowed" : "denied",
+                            verdict.value("reason", ""))));
   co_return Result<void>();
 }
 
@@ -193,12 +34,13 @@ void add_policy_check_command(CLI::App& user_policy, Output& output) {
   auto check = add_client_command(user_policy, output, "check",
                                   "Say whether a user may do an action, and which rule decides",
                                   check_policy);
-  check.command.argument("USER", check.request->user, "Name of a user; '*' for anonymous callers")
-      .argument("ACTION", check.request->action, "As in s3:GetObject")
-      .argument("RESOURCE", check.request->resource, "An ARN, BUCKET, BUCKET/KEY, or '*'")
-      .option("--version-id", check.request->version, "The request names this version");
+  check.command
+      .argument("USER", check.request->check.user, "Name of a user; '*' for anonymous callers")
+      .argument("ACTION", check.request->check.action, "As in s3:GetObject")
+      .argument("RESOURCE", check.request->check.resource, "An ARN, BUCKET, BUCKET/KEY, or '*'")
+      .option("--version-id", check.request->check.version, "The request names this version");
   check.command.app()
-      .add_option("--condition", check.request->conditions,
+      .add_option("--condition", check.request->check.conditions,
                   "A condition key of the request, as in aws:SourceIp=10.0.0.7; may be repeated")
       ->allow_extra_args(false);
 }

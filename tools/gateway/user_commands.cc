@@ -14,6 +14,7 @@
 #include "tools/dogfs/security/security_steps.h"
 #include "tools/dogfs/session/client_command.h"
 #include "tools/dogfs/session/cluster_target.h"
+#include "tools/gateway/key_date_commands.h"
 #include "tools/gateway/policy_check_command.h"
 
 namespace dogfs::tool {
@@ -37,6 +38,7 @@ struct UserRequest {
   std::string groups;    // likewise
   std::string access_key;
   std::string secret_key;
+  std::string expires_in = "never";
   bool replace = false;
 };
 
@@ -174,12 +176,13 @@ Task<Result<void>> add_user(Context context, UserRequest request) {
   const NameList groups = split_names(request.groups);
   for (const std::string& policy : policies) CO_TRY_VOID(co_await users.find_policy(policy));
   for (const std::string& group : groups) CO_TRY_VOID(co_await users.find_group(group));
+  CO_TRY(expires, parse_key_expiry(context.env, request.expires_in));
   CO_TRY_VOID(co_await users.add_user(request.name, request.mail));
   CO_TRY_VOID(co_await users.change_user(request.name, [&](User& user) {
     user.policies = policies;
     user.groups = groups;
   }));
-  const auto key = co_await users.add_key(request.name, given_key(request));
+  const auto key = co_await users.add_key(request.name, given_key(request), expires);
   if (!key) {
     (void)co_await users.remove_user(request.name);
     co_return fail(key.error());
@@ -208,22 +211,13 @@ Task<Result<void>> enable_user(Context context, UserRequest request) {
   return set_disabled(context, request.name, false);
 }
 
-Task<Result<void>> list_keys(Context context, UserRequest) {
-  Users users(context.env, context.client, "");
-  CO_TRY(keys, co_await users.list_keys());
-  Table table({{""}, {""}});
-  for (const nodes::UserKey& key : keys) {
-    context.output.object({{"access_key", key.key.id}, {"user", key.user}});
-    table.add({key.key.id, key.user});
-  }
-  table.print(context.output);
-  co_return Result<void>();
-}
+Task<Result<void>> list_keys(Context context, UserRequest) { return list_access_keys(context); }
 
 Task<Result<void>> add_key(Context context, UserRequest request) {
   CO_TRY(secret, co_await root_secret(context.env, request));
   Users users(context.env, context.client, secret);
-  CO_TRY(key, co_await users.add_key(request.name, given_key(request)));
+  CO_TRY(expires, parse_key_expiry(context.env, request.expires_in));
+  CO_TRY(key, co_await users.add_key(request.name, given_key(request), expires));
   show_new_key(context.output, key);
   co_return Result<void>();
 }
@@ -351,6 +345,7 @@ void add_key_options(UserCommand& made, Output& output,
       .option("--access-key", made.request->access_key,
               "Use this access key instead of a new random key")
       .option("--secret-key", made.request->secret_key, "The secret key for --access-key")
+      .option("--expires-in", made.request->expires_in, "How long the key works, as in 90d (never)")
       .on_run([&output, request = made.request, perform] {
         if (const auto told = tell_key_variables_apart(*request); !told)
           return output.error(told.error());
@@ -392,6 +387,7 @@ void add_single_users(CLI::App& admin, Output& output) {
   auto remove_one =
       add_client_command(keys.command.app(), output, "remove", "Remove an access key", remove_key);
   remove_one.command.argument("KEY", remove_one.request->name, "The access key, not its secret");
+  add_key_expire_command(keys.command.app(), output);
 }
 
 void add_groups(CLI::App& admin, Output& output) {

@@ -118,6 +118,9 @@ Task<s3::Result<Access::Holder>> Access::read_key(std::string access_key) {
   if (!user && is_absent(user.error())) co_return unknown_key();
   CO_TRY_VOID(translate(user));
   if (user->disabled || user->id != key->user_id) co_return unknown_key();
+  if (has_expired(key->expires, env_.wall_now().seconds()))
+    co_return s3::refuse(ErrorCode::kInvalidAccessKeyId,
+                         "The access key has expired. Ask an administrator for a new key.");
   if (key->key.secret.empty()) {
     env_.log().warning("the secret of access key {} was wrapped with another root key", access_key);
     co_return unknown_key();
@@ -132,11 +135,19 @@ Task<s3::Result<Access::Holder>> Access::read_key(std::string access_key) {
 
 Task<s3::Result<Caller>> Access::log_in(std::string access_key, std::string secret) {
   auto holder = co_await find_key(std::move(access_key), "");
-  if (holder && s3::equal_secrets(holder->secret, secret)) co_return std::move(holder->caller);
+  if (holder && s3::equal_secrets(holder->secret, secret)) {
+    note_use(holder->caller, "rest");
+    co_return std::move(holder->caller);
+  }
   if (!holder && holder.error().code != ErrorCode::kInvalidAccessKeyId)
     co_return std::unexpected(holder.error());
   co_return s3::refuse(ErrorCode::kAccessDenied,
-                       "the access key is unknown, or the secret key is wrong");
+                       "the access key is unknown or has expired, or the secret key is wrong");
+}
+
+void Access::note_use(const Caller& caller, std::string_view way) {
+  if (caller.anonymous() || caller.root || caller.temporary()) return;
+  key_uses_.note(caller.access_key, env_.wall_now().seconds(), way);
 }
 
 // A change under If-Match tells whether the object has that ETag, so it needs the right to read.

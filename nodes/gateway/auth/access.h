@@ -18,6 +18,7 @@
 #include "nodes/gateway/auth/users.h"
 #include "nodes/gateway/http/http_exchange.h"
 #include "nodes/gateway/objects/object_store.h"
+#include "nodes/transport/key_uses.h"
 
 namespace dogfs::nodes {
 
@@ -69,6 +70,10 @@ class Access {
   // exist.
   Task<s3::Result<>> check_principals(s3::Policy policy);
 
+  // The caller has proved to hold its access key. `way`: as in KeyUses::Use.
+  void note_use(const Caller& caller, std::string_view way);
+
+  KeyUses& key_uses() { return key_uses_; }
   Users& users() { return users_; }
   TemporaryKeys& temporary_keys() { return temporary_keys_; }
   FailedLogins& failed_logins() { return failed_logins_; }
@@ -92,6 +97,7 @@ class Access {
   std::map<std::string, Holder> roots_;
   std::map<std::pair<std::string, std::string>, KnownKey>
       keys_;  // by access key, and the digest of a session token
+  KeyUses key_uses_;
 };
 
 }  // namespace dogfs::nodes

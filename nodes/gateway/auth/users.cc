@@ -31,7 +31,9 @@ UserKey key_of(const UsersRecord& record, std::string_view root_secret) {
                                     stored.wrapped_secret);
   return {.key = {.id = record.name, .secret = secret.value_or("")},
           .user_id = stored.user_id,
-          .user = stored.user_name()};
+          .user = stored.user_name(),
+          .created = record.made,
+          .expires = stored.expires};
 }
 
 bool knows_authority(const Env& env) {
@@ -161,7 +163,8 @@ Task<Result<void>> Users::remove_user(std::string name) {
   co_return Result<void>();
 }
 
-Task<Result<UserKey>> Users::add_key(std::string user, std::optional<AccessKey> given) {
+Task<Result<UserKey>> Users::add_key(std::string user, std::optional<AccessKey> given,
+                                     std::optional<int64_t> expires) {
   CO_TRY(found, co_await find_user(user));
   if (root_secret_.empty())
     co_return fail(Code::kInvalid, "creating an access key needs the secret of the root key");
@@ -169,8 +172,8 @@ Task<Result<UserKey>> Users::add_key(std::string user, std::optional<AccessKey> 
   CO_TRY_VOID(check_key(key));
   const std::string wrapped =
       wrap_secret(root_secret_, owner_of_secret(key.id, found.id), key.secret);
-  const StoredKey stored =
-      with_public_half(env_, key, {.user_id = found.id, .wrapped_secret = wrapped});
+  const StoredKey stored = with_public_half(
+      env_, key, {.user_id = found.id, .wrapped_secret = wrapped, .expires = expires});
   const auto added =
       co_await records_.add(std::string(kKeyKind), {key.id, text_of_key(stored), {}});
   if (!added) co_return fail(with_subject(added.error(), "access key", key.id));
@@ -189,6 +192,17 @@ Task<Result<std::vector<UserKey>>> Users::list_keys() {
   std::vector<UserKey> out;
   for (const UsersRecord& record : records) out.push_back(key_of(record, root_secret_));
   co_return out;
+}
+
+Task<Result<void>> Users::set_key_expiry(std::string id, std::optional<int64_t> expires) {
+  CO_TRY_VOID(check_key({id, std::string(kSecretMin, ' ')}));
+  const auto done = co_await change_record(std::string(kKeyKind), id, [&](UsersRecord record) {
+    StoredKey stored = read_stored_key(record.text);
+    stored.expires = expires;
+    return text_of_key(stored);
+  });
+  if (!done) co_return fail(with_subject(done.error(), "access key", id));
+  co_return Result<void>();
 }
 
 Task<Result<void>> Users::remove_key(std::string id) {

@@ -35,6 +35,8 @@ struct UserKey {
   AccessKey key;        // without its secret if that was wrapped with another root key
   std::string user_id;  // of its holder
   std::string user;
+  WallTime created = {};
+  std::optional<int64_t> expires = {};  // seconds since 1970
 };
 
 // `kind`: "user", "group" or "policy". kInvalid.
@@ -54,7 +56,10 @@ class Users {
   Task<Result<void>> remove_user(std::string name);
 
   // `given`: a key that clients have already; else a new key is made.
-  Task<Result<UserKey>> add_key(std::string user, std::optional<AccessKey> given);
+  Task<Result<UserKey>> add_key(std::string user, std::optional<AccessKey> given,
+                                std::optional<int64_t> expires = {});
+  // Absent: never. A key that has expired works again with a later time.
+  Task<Result<void>> set_key_expiry(std::string id, std::optional<int64_t> expires);
   Task<Result<UserKey>> find_key(std::string id);
   Task<Result<std::vector<UserKey>>> list_keys();
   Task<Result<void>> remove_key(std::string id);

@@ -159,6 +159,7 @@ Task<Done> authenticate_form(S3Call& call, s3::FormFields& fields) {
                     .time = old ? std::nullopt : http::parse_compact_date(authorization->time)};
   call.caller = std::move(holder.caller);
   call.exchange.request().note->user = call.caller.name;
+  call.access.note_use(call.caller, "s3");
   co_return Done();
 }
 

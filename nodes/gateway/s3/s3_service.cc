@@ -103,6 +103,7 @@ Task<Done> S3Service::handle(S3Call& call) {
   if (call.operation == nullptr || call.operation->signed_request)
     CO_TRY_VOID(co_await authenticate(call));
   call.exchange.request().note->user = call.caller.name;
+  call.access.note_use(call.caller, "s3");
   CO_TRY_VOID(check_understood(call));
   guard(call);
   if (!call.operation->signed_request) co_return co_await call.operation->handler(call);

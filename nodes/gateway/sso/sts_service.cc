@@ -171,6 +171,7 @@ Task<StsResult<std::string>> StsService::identify_caller(HttpExchange& exchange,
                             env_.wall_now().seconds())));
   const Caller& caller = holder.caller;
   request.note->user = caller.name;
+  access_.note_use(caller, "s3");
   co_return sts_answer(exchange, "GetCallerIdentity", [&](s3::XmlWriter& xml) {
     xml.text("Arn", caller.temporary() ? session_arn(holder.session_name) : caller.arn());
     xml.text("UserId", caller.id).text("Account", caller.id);

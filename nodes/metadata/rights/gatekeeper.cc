@@ -5,6 +5,7 @@
 #include "core/namespace/packs.h"
 #include "core/namespace/sessions.h"
 #include "core/trust/trust.h"
+#include "nodes/access/user_texts.h"
 #include "nodes/metadata/rights/roles.h"
 
 namespace dogfs::nodes::rights {
@@ -57,11 +58,19 @@ metadata::QueryResponse answer_chunk_server(const metadata::Tables& tables,
 
 }  // namespace
 
-TrustedUsers::TrustedUsers(Env& env, UserDirectory& users) : env_(env) {
+TrustedUsers::TrustedUsers(Env& env, UserDirectory& users, KeyUses& uses) : env_(env) {
   if (env_.trust() == nullptr) return;
-  env_.trust()->set_users([&users](const crypto::Key& key) {
+  env_.trust()->set_users([this, &users, &uses](const crypto::Key& key) -> const trust::ClientKey* {
     const KnownUser* user = users.find(key);
-    return user != nullptr ? &user->key : nullptr;
+    if (user == nullptr) return nullptr;
+    const int64_t now = env_.wall_now().seconds();
+    if (has_expired(user->expires, now)) {
+      // With its endorsement the client still recognises the cluster, and hears the reason.
+      expired_ = {.key = key, .role = Role::kStranger, .endorsement = user->key.endorsement};
+      return &expired_;
+    }
+    uses.note(user->caller.access_key, now, "native");
+    return &user->key;
   });
 }
 
@@ -75,6 +84,12 @@ Result<void> Gatekeeper::identify(Principal& principal) {
   if (trust == nullptr || trust->state().authorities.empty() || principal.pinned || server)
     return {};
   if (const KnownUser* user = principal.key ? users_.find(*principal.key) : nullptr) {
+    if (has_expired(user->expires, env_.wall_now().seconds())) {
+      principal = {.role = Role::kStranger, .key = principal.key};
+      return fail(Code::kDenied,
+                  "the access key {} has expired; ask an administrator for a new key",
+                  user->caller.access_key);
+    }
     principal.role = user->key.role;
     principal.name = user->key.name;
     return {};

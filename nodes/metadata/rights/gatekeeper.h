@@ -8,19 +8,21 @@
 #include "core/env/env.h"
 #include "core/rpc/types.h"
 #include "nodes/metadata/rights/user_rules.h"
+#include "nodes/transport/key_uses.h"
 
 namespace dogfs::nodes::rights {
 
-// Tells the Trust of `env` the users, as long as it lives.
+// Tells the Trust of `env` the users, as long as it lives, and notes the uses of their keys.
 class TrustedUsers {
  public:
-  TrustedUsers(Env& env, UserDirectory& users);
+  TrustedUsers(Env& env, UserDirectory& users, KeyUses& uses);
   ~TrustedUsers();
   TrustedUsers(const TrustedUsers&) = delete;
   TrustedUsers& operator=(const TrustedUsers&) = delete;
 
  private:
   Env& env_;
+  trust::ClientKey expired_;  // the last answer for a key that has expired
 };
 
 class Gatekeeper {

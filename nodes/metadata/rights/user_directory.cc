@@ -99,6 +99,7 @@ std::optional<KnownUser> UserDirectory::read_holder(const crypto::Key& key,
                         .endorsement = crypto::from_hex(stored.endorsement).value_or("")},
                 .caller = {.access_key = access_key, .id = user.id, .name = user.name},
                 .asker = {.user = user.name, .groups = std::move(user.groups)}};
+  out.expires = stored.expires;
   for (const std::string& name : policies) {
     const BuiltInPolicy* built_in = find_built_in(name);
     const auto policy = built_in != nullptr ? std::optional<std::string>(built_in->text)

@@ -18,6 +18,7 @@ struct KnownUser {
   trust::ClientKey key;
   Caller caller;
   metadata::Asker asker;
+  std::optional<int64_t> expires = {};  // of the access key, in seconds since 1970
 };
 
 class UserDirectory {

@@ -168,6 +168,7 @@ const std::vector<CommandGroup> kCommandGroups{
     {"dogfs admin user enable", "dogfs admin user enable alice"},
     {"dogfs admin user key", "dogfs admin user key add alice"},
     {"dogfs admin user key add", "dogfs admin user key add alice"},
+    {"dogfs admin user key expire", "dogfs admin user key expire EXAMPLEKEY234567ABCD 90d"},
     {"dogfs admin user key remove", "dogfs admin user key remove EXAMPLEKEY234567ABCD"},
     {"dogfs admin user-group list", "dogfs admin user-group list"},
     {"dogfs admin user-group add", "dogfs admin user-group add staff --policies own-buckets"},
