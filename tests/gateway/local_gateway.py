@@ -43,7 +43,9 @@ class Answer:
 
 
 class LocalGateway:
-    def __init__(self, program: str, rebuild_after: str = "2s") -> None:
+    def __init__(self, program: str, rebuild_after: str = "2s",
+                 shape: str = "--chunk 7") -> None:
+        self.shape = shape.split()
         self.rebuild_after = rebuild_after
         self.program = pathlib.Path(program).resolve()
         self.place = tempfile.TemporaryDirectory(prefix="dogfs-gateway-")
@@ -52,12 +54,13 @@ class LocalGateway:
 
     def __enter__(self) -> Self:
         with usual_port_taken():
-            self.run("cluster", "up", "--gateway", "--chunk", "7",
-                     *(("--groups", GROUPS) if GROUPS else ()),
+            self.run("cluster", "up", "--gateway", *self.shape,
+                     *(("--groups", GROUPS) if GROUPS and "--groups" not in self.shape else ()),
                      "--rebuild-after", self.rebuild_after, "--dir", str(self.directory))
         home = self.directory / "gateway"
         self.address = "http://" + (home / "address").read_text().strip()
-        self.key = json.loads((home / "root-key.json").read_text())
+        keys = self.directory if "--secure" in self.shape else home
+        self.key = json.loads((keys / "root-key.json").read_text())
         self.token = self.ask("POST", "/session", self.key).json["token"]
         return self
 

@@ -101,7 +101,8 @@ class BucketCase(RestCase):
     """Each test has a bucket of the root key."""
 
     def setUp(self) -> None:
-        self.root = Signer(self.gateway.address.removeprefix("http://"), **self.gateway.key)
+        self.root = Signer(self.gateway.address.removeprefix("http://"),
+                           self.gateway.key["access_key"], self.gateway.key["secret_key"])
         self.bucket = self.new_bucket()
         self.gateway.run("trash", "1d")
 

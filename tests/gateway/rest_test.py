@@ -17,7 +17,7 @@ from rest_case import Description, RestCase
 
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
 SUBJECTS = ["rest_folders", "rest_http", "rest_operator", "rest_rights",
-            "rest_settings", "rest_trash"]
+            "rest_settings", "rest_trash", "admin.rest"]
 
 
 class Rest(RestCase):
@@ -319,6 +319,13 @@ class Routes(RestCase):
         described = {(method, re.sub(r"{\w+}", "*", path)): operation["x-actions"]
                      for (method, path), operation in self.operations().items() if method != "head"}
         self.assertEqual(described, routes)
+
+    def test_every_change_has_words_in_the_audit_log(self) -> None:
+        words = (SOURCE / "nodes/gateway/rest/admin/audit_words.cc").read_text()
+        for method, path in self.operations():
+            if method not in ("get", "head") and path != "/session":
+                route = re.sub(r"{\w+}", "*", path[1:])
+                self.assertIn(f'"{method.upper()} {route}"', words)
 
     def test_operations_have_ids_and_tags(self) -> None:
         operations = self.operations().values()

@@ -3,6 +3,7 @@
 #include <ranges>
 
 #include "core/base/limits.h"
+#include "nodes/gateway/rest/admin/audit_words.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -42,11 +43,13 @@ void AuditTrail::add(const HttpRequest& request, WallTime now) {
 
 std::vector<AuditTrail::Record> AuditTrail::find(const Query& query) const {
   std::vector<Record> found;
+  const std::string words = http::lower_case(query.text);
   for (const Record& record : std::views::reverse(records_)) {
     if (found.size() == query.limit) break;
     const RequestNote& note = record.note;
     const bool matches = note.user.contains(query.text) || note.operation.contains(query.text) ||
-                         note.path.contains(query.text) || note.detail.contains(query.text);
+                         note.path.contains(query.text) || note.detail.contains(query.text) ||
+                         http::lower_case(operation_title(note.operation)).contains(words);
     if (record.number < query.before && matches) found.push_back(record);
   }
   return found;

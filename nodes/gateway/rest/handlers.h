@@ -69,11 +69,32 @@ Task<Result<void>> show_drains(RestCall& call);
 Task<Result<void>> drain_servers(RestCall& call);
 Task<Result<void>> keep_servers(RestCall& call);
 
+Task<Result<void>> list_metadata_groups(RestCall& call);
+Task<Result<void>> split_metadata_group(RestCall& call);
+Task<Result<void>> move_metadata_group(RestCall& call);
+Task<Result<void>> automate_metadata_groups(RestCall& call);
+
+Task<Result<void>> show_security(RestCall& call);
+Task<Result<void>> set_security_mode(RestCall& call);
+Task<Result<void>> create_join_token(RestCall& call);
+Task<Result<void>> revoke_join_token(RestCall& call);
+Task<Result<void>> renew_certificates(RestCall& call);
+Task<Result<void>> revoke_certificate(RestCall& call);
+
+Task<Result<void>> list_ring_keys(RestCall& call);
+Task<Result<void>> create_ring_key(RestCall& call);
+Task<Result<void>> rotate_ring_key(RestCall& call);
+Task<Result<void>> rewrap_key_ring(RestCall& call);
+Task<Result<void>> export_key_ring(RestCall& call);
+Task<Result<void>> set_storage_policy(RestCall& call);
+
 Task<Result<void>> list_users(RestCall& call);
 Task<Result<void>> add_user(RestCall& call);
 Task<Result<void>> change_user(RestCall& call);
 Task<Result<void>> remove_user(RestCall& call);
+Task<Result<void>> list_access_keys(RestCall& call);
 Task<Result<void>> add_key(RestCall& call);
+Task<Result<void>> set_key_expiry(RestCall& call);
 Task<Result<void>> remove_key(RestCall& call);
 Task<Result<void>> list_user_groups(RestCall& call);
 Task<Result<void>> add_user_group(RestCall& call);
@@ -82,6 +103,7 @@ Task<Result<void>> remove_user_group(RestCall& call);
 Task<Result<void>> list_policies(RestCall& call);
 Task<Result<void>> store_policy(RestCall& call);
 Task<Result<void>> remove_policy(RestCall& call);
+Task<Result<void>> check_user_access(RestCall& call);
 Task<Result<void>> list_audit_records(RestCall& call);
 
 }  // namespace dogfs::nodes::rest

@@ -18,6 +18,11 @@ nlohmann::json entry_json(std::string_view name, const metadata::Attributes& att
                         {"bytes", attributes.length},
                         {"modified", time_text(attributes.modified)},
                         {"policy", attributes.policy.text()}};
+  const auto& of_file = attributes.encryption;
+  const std::string& key = of_file ? of_file->key_name : attributes.encryption_key;
+  out["encryption"] = key.empty() ? "none" : "aes-256-gcm";
+  if (of_file && of_file->key.by_customer()) out["encryption"] = "customer-key";
+  if (!key.empty()) out["encryption_key"] = key;
   if (!attributes.removed) return out;
   out["was"] = attributes.removed->path;
   out["removed"] = time_text(attributes.removed->at);

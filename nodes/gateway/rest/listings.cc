@@ -1,6 +1,8 @@
 // Reads of the namespace over REST: `dogfs ls` and `dogfs stat`. Entries come from the directory,
 // since only that knows their storage policies; the caller sees those that S3 would list.
 
+#include <array>
+
 #include <nlohmann/json.hpp>
 
 #include "core/http/date.h"
@@ -19,6 +21,15 @@ namespace {
 using metadata::EntryKind;
 using metadata::ListEntry;
 using nlohmann::json;
+
+// Members of an object's attributes, and the action without which each is left out.
+constexpr auto kGuardedMembers = std::to_array<std::pair<const char*, const char*>>({
+    {"legal_hold", "s3:GetObjectLegalHold"},
+    {"retention", "s3:GetObjectRetention"},
+    {"content_type", "s3:GetObject"},
+    {"tags", "s3:GetObjectTagging"},
+    {"owner", "s3:GetObjectAcl"},
+});
 
 // A directory that the caller may list.
 struct ListedDirectory {
@@ -122,9 +133,26 @@ void add_lock(const Labels& labels, json& answer) {
                            {"until", http::iso_date(retention->until)}};
 }
 
+void add_type_and_tags(const Labels& labels, json& answer) {
+  if (auto type = find_label(labels, metadata::LabelKind::kHeader, "content-type"))
+    answer["content_type"] = *std::move(type);
+  answer["tags"] = json::object();
+  for (const s3::Tag& tag : tags_of(labels)) answer["tags"][tag.name] = tag.value;
+}
+
+// The directory that has made a setting. Level 1 is "/", and level 0 the cluster's default.
+std::string setting_source(const std::string& path, uint32_t level) {
+  if (level <= 1) return level == 0 ? "cluster" : "/";
+  size_t end = 0;
+  for (; level > 1 && end != path.npos; --level) end = path.find('/', end + 1);
+  return path.substr(0, end);
+}
+
 Task<Result<json>> stat_directory(RestCall& call, std::string path) {
   CO_TRY(attributes, co_await call.client.attributes(path));
   json answer = entry_json(name_of(path), attributes);
+  answer["policy_from"] = setting_source(path, attributes.layout_from.policy);
+  answer["encryption_from"] = setting_source(path, attributes.layout_from.encryption_key);
   bool lists = call.caller.root;
   if (const auto folder = folder_of(path)) {
     CO_TRY(bucket, from_s3(co_await call.objects.bucket(folder->bucket)));
@@ -163,10 +191,12 @@ Task<Result<json>> stat_object(RestCall& call, std::string path, BucketKey key) 
   json answer = entry_json(name_of(path), *attributes);
   answer["etag"] = object.etag;
   add_lock(object.labels, answer);
-  CO_TRY(hold, co_await would_allow(call, "s3:GetObjectLegalHold", request, object.labels));
-  CO_TRY(retention, co_await would_allow(call, "s3:GetObjectRetention", request, object.labels));
-  if (!hold) answer.erase("legal_hold");
-  if (!retention) answer.erase("retention");
+  add_type_and_tags(object.labels, answer);
+  answer["owner"] = s3::name_of_id(request.bucket->acl_of(object.labels).owner);
+  for (const auto& [member, action] : kGuardedMembers) {
+    CO_TRY(allowed, co_await would_allow(call, action, request, object.labels));
+    if (!allowed) answer.erase(member);
+  }
   co_return answer;
 }
 
@@ -182,6 +212,8 @@ Task<Result<json>> stat_json(RestCall& call, std::string path) {
   json answer = entry_json(name_of(path), found.attributes);
   answer["etag"] = file_etag(found.attributes);
   add_lock(found.attributes.inode.labels, answer);
+  add_type_and_tags(found.attributes.inode.labels, answer);
+  if (!found.attributes.inode.owner.empty()) answer["owner"] = found.attributes.inode.owner;
   co_return answer;
 }
 

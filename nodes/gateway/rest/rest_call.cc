@@ -19,9 +19,11 @@ constexpr std::string_view kUnsignedPayload = "UNSIGNED-PAYLOAD";
 // The members of a body that the audit log may have: never a secret.
 std::string audited_part(const nlohmann::json& body) {
   auto out = nlohmann::json::object();
-  for (const char* name :
-       {"from", "to", "name", "user", "servers", "plan", "policies", "groups", "disabled",
-        "version", "access_key", "bytes", "entries", "enabled", "seconds", "path"})
+  for (const char* name : {"from",       "to",       "name",           "user",     "servers",
+                           "plan",       "policies", "groups",         "disabled", "version",
+                           "access_key", "bytes",    "entries",        "enabled",  "seconds",
+                           "path",       "mode",     "role",           "server",   "force",
+                           "group",      "policy",   "encryption_key", "inherit",  "never"})
     if (body.contains(name)) out[name] = body[name];
   constexpr size_t kAuditedBytesMax = 10'000;
   return out.dump().substr(0, kAuditedBytesMax);
@@ -113,6 +115,14 @@ Result<std::string> text_of(const nlohmann::json& body, const char* name) {
   const auto found = body.find(name);
   if (found != body.end() && found->is_string()) return found->get<std::string>();
   return fail(Code::kInvalid, "the body must have the member \"{}\", a string", name);
+}
+
+Result<std::optional<uint64_t>> number_of(const nlohmann::json& body, const char* name,
+                                          uint64_t most) {
+  const auto found = body.find(name);
+  if (found == body.end()) return std::nullopt;
+  if (found->is_number_unsigned() && found->get<uint64_t>() <= most) return found->get<uint64_t>();
+  return fail(Code::kInvalid, "\"{}\" must be a whole number from 0 to {}", name, most);
 }
 
 bool flag_of(const nlohmann::json& body, const char* name) {

@@ -76,6 +76,9 @@ struct RestCall {
 // A member of the body that read_json() gave. kInvalid: it is missing, or not a string.
 Result<std::string> text_of(const nlohmann::json& body, const char* name);
 bool flag_of(const nlohmann::json& body, const char* name);
+// Absent if the member is. kInvalid: it is not a whole number from 0 to `most`.
+Result<std::optional<uint64_t>> number_of(const nlohmann::json& body, const char* name,
+                                          uint64_t most);
 
 using RestHandler = Task<Result<void>> (*)(RestCall& call);
 

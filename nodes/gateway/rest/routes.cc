@@ -28,7 +28,7 @@ constexpr auto kRoutes = std::to_array<Route>({
     {"POST", "append/*", append_record, "s3:PutObject"},
     {"GET", "stat", stat_path,
      "s3:ListAllMyBuckets s3:ListBucket s3:GetObject s3:GetObjectRetention "
-     "s3:GetObjectLegalHold s3:GetBucketVersioning"},
+     "s3:GetObjectLegalHold s3:GetBucketVersioning s3:GetObjectTagging s3:GetObjectAcl"},
     {"GET", "list", list_directory, "s3:ListAllMyBuckets s3:ListBucket"},
     {"POST", "directories", make_directory, "s3:CreateBucket s3:PutObject s3:ListBucket",
      {"", "path:string parents:boolean"}},
@@ -100,12 +100,46 @@ constexpr auto kRoutes = std::to_array<Route>({
     {"POST", "drain", drain_servers, "admin:DrainServer", {"", "servers:array plan:boolean"}},
     {"POST", "drain/cancel", keep_servers, "admin:DrainServer", {"", "servers:array"}},
 
+    {"GET", "metadata-groups", list_metadata_groups, "admin:ServerInfo"},
+    {"POST", "metadata-groups/split", split_metadata_group, "admin:ManageMetadataGroups",
+     {"", "group:number at:number plan:boolean"}},
+    {"POST", "metadata-groups/move", move_metadata_group, "admin:ManageMetadataGroups",
+     {"", "group:number servers:array plan:boolean"}},
+    {"PUT", "metadata-groups/auto", automate_metadata_groups, "admin:ManageMetadataGroups",
+     {"", "enabled:boolean plan:boolean"}},
+
+    {"GET", "security", show_security, "admin:ServerInfo"},
+    {"PUT", "security/mode", set_security_mode, "admin:ManageSecurity",
+     {"", "mode:string plan:boolean force:boolean"}},
+    {"POST", "tokens", create_join_token, "admin:ManageSecurity",
+     {"", "role:string seconds:number"}},
+    {"POST", "tokens/revoke", revoke_join_token, "admin:ManageSecurity",
+     {"", "token:string"}},
+    {"POST", "certificates/renew", renew_certificates, "admin:ManageSecurity",
+     {"", "server:string plan:boolean force:boolean"}},
+    {"POST", "certificates/revoke", revoke_certificate, "admin:ManageSecurity",
+     {"", "server:string plan:boolean force:boolean"}},
+
+    {"GET", "encryption/keys", list_ring_keys, "admin:ServerInfo"},
+    {"POST", "encryption/keys", create_ring_key, "admin:ManageEncryptionKeys",
+     {"", "name:string"}},
+    {"POST", "encryption/rotate", rotate_ring_key, "admin:ManageEncryptionKeys",
+     {"", "name:string"}},
+    {"POST", "encryption/rotate-master", rewrap_key_ring, "admin:ManageEncryptionKeys",
+     {"", "force:boolean"}},
+    {"POST", "encryption/export", export_key_ring, "admin:ManageEncryptionKeys"},
+    {"PUT", "storage-policy", set_storage_policy, "admin:SetStoragePolicy",
+     {"", "path:string policy:string encryption_key:string inherit:boolean"}},
+
     {"GET", "users", list_users, "admin:ListUsers"},
-    {"POST", "users", add_user, "admin:CreateUser", {"", "name:string policies:array"}},
+    {"POST", "users", add_user, "admin:CreateUser",
+     {"", "name:string policies:array seconds:number"}},
     {"PUT", "users/*", change_user, "admin:CreateUser",
      {"", "policies:array groups:array disabled:boolean"}},
     {"DELETE", "users/*", remove_user, "admin:DeleteUser"},
-    {"POST", "keys", add_key, "admin:CreateUser", {"", "user:string"}},
+    {"GET", "keys", list_access_keys, "admin:ListUsers"},
+    {"POST", "keys", add_key, "admin:CreateUser", {"", "user:string seconds:number"}},
+    {"PUT", "keys/*", set_key_expiry, "admin:CreateUser", {"", "seconds:number never:boolean"}},
     {"DELETE", "keys/*", remove_key, "admin:DeleteUser"},
     {"GET", "user-groups", list_user_groups, "admin:ListUsers"},
     {"POST", "user-groups", add_user_group, "admin:CreateUser", {"", "name:string"}},
@@ -114,6 +148,7 @@ constexpr auto kRoutes = std::to_array<Route>({
     {"GET", "policies", list_policies, "admin:ListUsers"},
     {"PUT", "policies/*", store_policy, "admin:CreatePolicy", {"", "text:string replace:boolean"}},
     {"DELETE", "policies/*", remove_policy, "admin:DeletePolicy"},
+    {"GET", "policy-check", check_user_access, "admin:ServerInfo admin:ListUsers"},
     {"GET", "audit", list_audit_records, "admin:ServerInfo admin:ListUsers"},
 });
 // clang-format on
@@ -145,6 +180,15 @@ std::string methods_at(std::string_view path) {
 std::vector<std::string_view> action_names(std::string_view actions) {
   std::vector<std::string_view> out;
   for (const auto name : std::views::split(actions, ' ')) out.emplace_back(name);
+  return out;
+}
+
+std::vector<std::string_view> all_admin_actions() {
+  std::vector<std::string_view> out;
+  for (const Route& route : kRoutes)
+    for (const std::string_view action : action_names(route.actions))
+      if (action.starts_with("admin:") && std::ranges::count(out, action) == 0)
+        out.push_back(action);
   return out;
 }
 

@@ -29,5 +29,7 @@ const Route* find_route(std::string_view method, std::string_view path);
 // For the header Allow: "GET, HEAD, PUT". Empty: no route has this path.
 std::string methods_at(std::string_view path);
 std::vector<std::string_view> action_names(std::string_view actions);
+// The "admin:" actions of all routes.
+std::vector<std::string_view> all_admin_actions();
 
 }  // namespace dogfs::nodes::rest

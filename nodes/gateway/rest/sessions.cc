@@ -8,6 +8,7 @@
 #include "core/oidc/encoding.h"
 #include "core/s3/signature.h"
 #include "nodes/gateway/rest/handlers.h"
+#include "nodes/gateway/rest/routes.h"
 #include "nodes/gateway/sso/identity_provider.h"
 
 namespace dogfs::nodes::rest {
@@ -19,11 +20,17 @@ constexpr std::string_view kConsoleHeader = "x-dogfs-console";
 constexpr int64_t kSsoLoginSeconds = 900;
 constexpr size_t kCookieBytesMax = 4000;  // browsers drop longer cookies
 
+// A hint for which buttons a page offers.
+std::vector<std::string_view> admin_actions(const RestCall& call) {
+  std::vector<std::string_view> held = all_admin_actions();
+  std::erase_if(held, [&](std::string_view action) { return !call.is_admin(action); });
+  return held;
+}
+
 nlohmann::json session_json(const RestCall& call) {
-  return {{"access_key", call.session.access_key},
-          {"name", call.caller.name},
-          {"admin", call.is_admin("admin:ServerInfo")},
-          {"temporary", call.caller.temporary()},
+  return {{"access_key", call.session.access_key},      {"name", call.caller.name},
+          {"admin", call.is_admin("admin:ServerInfo")}, {"root", call.caller.root},
+          {"admin_actions", admin_actions(call)},       {"temporary", call.caller.temporary()},
           {"ends", http::iso_date(call.session.ends)}};
 }
 
@@ -145,6 +152,7 @@ Task<Result<oidc::TemporaryKey>> prove_person(RestCall& call) {
 
 Task<Result<void>> authenticate(RestCall& call) {
   auto found = co_await find_caller(call);
+  if (found) call.access.note_use(call.caller, "rest");
   if (found)
     call.exchange.request().note->user = call.caller.name;
   else if (found.error().is(Code::kDenied))

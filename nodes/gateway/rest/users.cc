@@ -4,7 +4,10 @@
 #include <nlohmann/json.hpp>
 
 #include "core/http/date.h"
+#include "nodes/gateway/auth/key_dates.h"
+#include "nodes/gateway/auth/policy_check.h"
 #include "nodes/gateway/http/transfer_options.h"
+#include "nodes/gateway/rest/admin/audit_words.h"
 #include "nodes/gateway/rest/handlers.h"
 
 namespace dogfs::nodes::rest {
@@ -40,8 +43,16 @@ Task<Result<void>> check_groups(RestCall& call, std::vector<std::string> names) 
 Result<void> check_may_make_keys(const RestCall& call) {
   if (!call.caller.temporary()) return {};
   return fail(Code::kDenied,
-              "a temporary session cannot make access keys, which would outlive it; log in with an "
-              "access key");
+              "a temporary session cannot make or prolong access keys, which would outlive it; log "
+              "in with an access key");
+}
+
+// Absent: never.
+Result<std::optional<int64_t>> asked_expiry(const RestCall& call, const json& body) {
+  TRY(seconds, number_of(body, "seconds", UINT32_MAX));
+  if (!seconds) return std::nullopt;
+  TRY(expires, expiry_after(*seconds, call.env.wall_now()));
+  return expires;
 }
 
 json key_json(const UserKey& key) {
@@ -77,11 +88,12 @@ Task<Result<void>> add_user(RestCall& call) {
   CO_TRY(name, text_of(body, "name"));
   const auto policies = names_in(body, "policies").value_or(std::vector<std::string>());
   CO_TRY_VOID(co_await check_policies(call, policies));
+  CO_TRY(expires, asked_expiry(call, body));
   Users& users = call.access.users();
   CO_TRY_VOID(co_await users.add_user(name, ""));
   CO_TRY_VOID(
       co_await users.change_user(name, [&policies](User& user) { user.policies = policies; }));
-  CO_TRY(key, co_await users.add_key(name, std::nullopt));
+  CO_TRY(key, co_await users.add_key(name, std::nullopt, expires));
   co_return co_await call.answer(key_json(key));
 }
 
@@ -113,8 +125,29 @@ Task<Result<void>> add_key(RestCall& call) {
   CO_TRY_VOID(check_may_make_keys(call));
   CO_TRY(body, co_await call.read_json());
   CO_TRY(user, text_of(body, "user"));
-  CO_TRY(key, co_await call.access.users().add_key(user, std::nullopt));
+  CO_TRY(expires, asked_expiry(call, body));
+  CO_TRY(key, co_await call.access.users().add_key(user, std::nullopt, expires));
   co_return co_await call.answer(key_json(key));
+}
+
+Task<Result<void>> list_access_keys(RestCall& call) {
+  CO_TRY(keys, co_await call.access.users().list_keys());
+  auto uses = co_await collect_key_uses(call.env, call.client, call.admin.connections());
+  if (uses) uses->merge(call.access.key_uses().text());
+  json listed = json::array();
+  for (const UserKey& key : keys) listed.push_back(key_dates_json(key, uses, call.env.wall_now()));
+  co_return co_await call.answer({{"keys", listed}});
+}
+
+Task<Result<void>> set_key_expiry(RestCall& call) {
+  CO_TRY_VOID(check_may_make_keys(call));
+  CO_TRY(body, co_await call.read_json());
+  CO_TRY(expires, asked_expiry(call, body));
+  if (expires.has_value() == flag_of(body, "never"))
+    co_return fail(Code::kInvalid, R"(give either "seconds" from now, or "never": true)");
+  const std::string id = call.path.substr(1);
+  CO_TRY_VOID(co_await call.access.users().set_key_expiry(id, expires));
+  co_return co_await call.answer({{"access_key", id}});
 }
 
 Task<Result<void>> remove_key(RestCall& call) {
@@ -178,6 +211,18 @@ Task<Result<void>> remove_policy(RestCall& call) {
   co_return co_await call.answer({{"removed", name}});
 }
 
+Task<Result<void>> check_user_access(RestCall& call) {
+  PolicyCheck check{.user = call.parameter("user"),
+                    .action = call.parameter("action"),
+                    .resource = call.parameter("resource", "*"),
+                    .version = call.parameter("version")};
+  for (const auto& [name, value] : call.query)
+    if (name == "condition") check.conditions.push_back(value);
+  CO_TRY(verdict, co_await explain_access(call.access.users(), call.objects, std::move(check),
+                                          call.env.wall_now()));
+  co_return co_await call.answer(std::move(verdict));
+}
+
 Task<Result<void>> list_audit_records(RestCall& call) {
   CO_TRY(limit, call.number("limit", kAuditPageMax, kAuditPageMax));
   CO_TRY(before, call.number("before", UINT64_MAX, UINT64_MAX));
@@ -193,6 +238,7 @@ Task<Result<void>> list_audit_records(RestCall& call) {
                        {"user", record.note.user},
                        {"from", peer_text(record.from)},
                        {"action", record.note.operation},
+                       {"title", operation_title(record.note.operation)},
                        {"path", record.note.path},
                        {"detail", record.note.detail},
                        {"outcome", record.note.error.empty() ? "ok" : record.note.error},
