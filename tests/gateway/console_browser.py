@@ -21,10 +21,11 @@ class ConsoleCase(unittest.TestCase):
     browser: Browser
     local: pathlib.Path
     page: Page
+    shape = "--chunk 7"
 
     @classmethod
     def setUpClass(cls) -> None:
-        cls.gateway = cls.enterClassContext(LocalGateway(cls.program, rebuild_after="10m"))
+        cls.gateway = cls.enterClassContext(LocalGateway(cls.program, "10m", cls.shape))
         cls.gateway.run("trash", "1d")
         playwright = cls.enterClassContext(sync_playwright())
         cls.browser = playwright.chromium.launch(executable_path="/usr/bin/chromium",

@@ -101,7 +101,7 @@ class Cluster(ConsoleCase):
         page = self.page
         self.server("kill", "chunk-3")
         expect(self.safety).to_have_text(re.compile(
-            r"chunk-3 is dead since \d\d:\d\d\. One more server may fail\. "
+            r"chunk-3 is dead since \d\d:\d\d\. The data survives one more failure\. "
             r"Rebuilding starts in \d+ minutes\."), timeout=LONG_MS)
         self.visit("activity")
         expect(page.locator(".findings")).to_contain_text("Rebuilding starts in")

@@ -172,7 +172,7 @@ class Files(ConsoleCase):
         self.row("film.bin").click()
         self.assertEqual(sent, [1, 2, 2, 3, 3, 4])
         expect(page.locator(".shards .there")).to_have_count(4 * 6)
-        expect(self.panel).to_contain_text("with all shards. Any 2 servers may fail.")
+        expect(self.panel).to_contain_text("all shards. It survives the loss of any 2 servers.")
         self.assertTrue(self.download().read_bytes() == film.read_bytes(), "the bytes differ")
 
     def test_folders_are_dropped_replaced_and_downloaded_whole(self) -> None:

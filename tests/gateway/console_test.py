@@ -1,6 +1,6 @@
 """The console in a real browser, on a real cluster: Debian's chromium, driven by Playwright.
 
-    python3 tests/gateway/console_test.py PROGRAM [Files | Users | Cluster | SingleSignOn ...]
+    python3 tests/gateway/console_test.py PROGRAM [Files | Users | Cluster | Administration ...]
 
 Playwright comes from PyPI, into build/browser.
 """
@@ -14,6 +14,7 @@ from browser_tools import go_on_with_browser
 go_on_with_browser(pathlib.Path(__file__).resolve().parents[2] / "build/browser")
 
 import console_browser  # noqa: E402
+from admin.browser import Administration  # noqa: E402, F401
 from console_cluster import Cluster  # noqa: E402, F401
 from console_files import Files  # noqa: E402, F401
 from console_users import Users  # noqa: E402, F401

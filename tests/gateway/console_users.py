@@ -126,7 +126,7 @@ class Users(ConsoleCase):
         self.visit("activity")
         page.get_by_role("searchbox").fill("user-groups")
         expect(page.locator(".audit li")).to_have_count(2)
-        expect(page.locator(".audit li").last).to_contain_text("staff")
+        expect(page.locator(".audit li").last).to_contain_text("Add user group staff")
 
     def test_each_place_fits_a_phone_and_has_a_heading(self) -> None:
         page = self.page
@@ -136,7 +136,8 @@ class Users(ConsoleCase):
         page.set_viewport_size(PHONE)
         for place, last in (("files?select=narrow", "[aria-label=Tags] p"), ("cluster", ".group"),
                             ("files/narrow", ".entry"), ("activity", ".audit"),
-                            ("trash", ".state p"), ("users/both", ".more")):
+                            ("trash", ".state p"), ("security", ".command"),
+                            ("users/both", ".more")):
             self.visit(place)
             expect(page.locator(last).first).to_be_visible()
             expect(page.get_by_role("heading", level=1)).to_have_count(1)

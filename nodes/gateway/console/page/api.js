@@ -2,7 +2,8 @@
 
 import { withQuery } from './paths.js';
 
-export const user = { name: '', admin: false, temporary: false };
+export const user = { name: '', admin: false, root: false, temporary: false, actions: [] };
+export const may = (action) => user.actions.includes(`admin:${action}`);
 export const events = new EventTarget();
 export const emit = (name, detail) => events.dispatchEvent(new CustomEvent(name, { detail }));
 

@@ -7,10 +7,40 @@ import { exactDate, sentence } from './words.js';
 
 const pageSize = 50;
 
-const recordItem = ({ time, user, from, action, path, detail, outcome, request }) => h('li', {}, exactDate(time),
-  h('span', { class: 'cut', title: `From ${from}, request ${request}` }, named(user || 'anonymous')),
-  h('p', {}, h('span', { class: 'strong' }, action), ' ', named(path), ' ', !['{}', JSON.stringify({ path })].includes(detail) && h('bdi', { class: 'quiet small' }, detail)),
-  h('span', { class: 'is' }, icon(outcome === 'ok' ? 'fine' : 'now'), outcome));
+const outcomes = new Map(Object.entries({
+  ok: 'done', invalid: 'refused: invalid input', denied: 'refused: not allowed', AccessDenied: 'refused: not allowed', not_found: 'refused: not found',
+  exists: 'refused: exists already', precondition: 'refused: not possible now', unsupported: 'refused: not supported', too_large: 'refused: too large',
+  no_space: 'failed: no space', unavailable: 'failed: no answer', deadline: 'failed: took too long', unknown: 'outcome unknown',
+}));
+const spaced = (code) => code.replace(/([a-z])([A-Z])/g, '$1 $2').replaceAll('_', ' ').toLowerCase();
+const valueWords = (value) => (typeof value === 'boolean' ? (value ? 'yes' : 'no')
+  : [value].flat().map((part) => (typeof part === 'string' ? part : JSON.stringify(part))).join(', ') || 'none');
+
+// The detail of a REST request is a part of its JSON body; other details are plain text.
+function bodyOf(detail) {
+  try {
+    return detail.startsWith('{') ? JSON.parse(detail) : null;
+  } catch {  // cut at its limit
+    return null;
+  }
+}
+
+function recordItem({ time, user, from, action, title = action, path, detail, outcome, request }) {
+  const body = bodyOf(detail);
+  const members = Object.entries(body ?? {}).filter(([key, value]) => key !== 'plan' && value !== null);
+  const main = !action.endsWith('*') && members.find(([key]) => ['path', 'from', 'name', 'user', 'server', 'group'].includes(key));
+  const isName = /^rest:\w+ (?!files|append).*\*$/.test(action);
+  const subject = main ? valueWords(main[1]) : isName ? path.slice(1) : path;
+  const rest = body ? members.filter((member) => member !== main).map(([key, value]) => `${key === 'groups' ? 'user groups' : spaced(key)}: ${valueWords(value)}`).join('; ')
+    : detail.replace(/^(GET|HEAD|PUT|POST|DELETE)$/, '');
+  const planned = body?.plan === true && action !== 'rest:session' && !action.includes('sso');
+  const words = action === 'rest:session' && outcome === 'ok' ? (body ? 'Log in' : 'Log out') : planned ? `Plan: ${title.toLowerCase()}` : title;
+  return h('li', {}, exactDate(time),
+    h('span', { class: 'cut', title: `From ${from}, request ${request}` }, named(user || 'anonymous')),
+    h('p', {}, h('span', { class: 'strong', title: action }, words), ' ', named(subject), ' ', h('bdi', { class: 'quiet small' }, rest)),
+    h('span', { class: 'is', title: outcome }, icon(outcome === 'ok' ? 'fine' : 'now'),
+      outcome === 'ok' && planned ? 'nothing changed' : outcomes.get(outcome) ?? `failed: ${spaced(outcome)}`));
+}
 
 export function auditLog(signal) {
   const search = h('input', { type: 'search', placeholder: 'Find a user, action or path', 'aria-label': 'Find in the audit log' });

@@ -1,20 +1,41 @@
 // The panel of the selected entries: preview, actions, facts, settings, and where the shards are.
 
-import { get } from './api.js';
+import { events, get } from './api.js';
 import { bucketSections } from './bucket.js';
-import { command, commandLine } from './commands.js';
-import { button, fill, h, iconButton, named, quiet, update, waiting } from './dom.js';
+import { command, commandLine, s3Line } from './commands.js';
+import { button, fact, fill, h, iconButton, named, quiet, update, waiting } from './dom.js';
 import { download, downloadLine, removeEntries, removeLine, share } from './file_actions.js';
 import { rightsAt } from './listing.js';
 import { moveEntries, renameEntry } from './move.js';
 import { preview } from './preview.js';
 import { quotaSection } from './quota.js';
-import { shardMap, storageWords } from './shards.js';
+import { shardMap } from './shards.js';
+import { lacksMasterKey } from './status.js';
+import { encryptionWords, isEncrypted, needsCustomerKey, storageSection } from './storage.js';
 import { versionSection } from './versions.js';
 import { count, date, number, sentence, size } from './words.js';
 
-const fact = (name, ...value) => h('div', {}, h('dt', {}, name), h('dd', {}, value));
 const isFolder = (entry) => entry.type === 'directory';
+
+const objectFacts = ({ owner, content_type: type, etag, tags }) => [owner && fact('Owner', named(owner)), type && fact('Type', type),
+  etag && fact('ETag', h('code', {}, etag)),
+  tags && fact('Tags', Object.keys(tags).length ? h('ul', {}, Object.entries(tags).map(([key, value]) => h('li', {}, named(key), ' = ', named(value)))) : 'none')].filter(Boolean);
+
+// The preview, or the reason why the file cannot be read here.
+function contentOf(path, entry, signal) {
+  if (needsCustomerKey(entry)) return h('p', {}, 'Only a client with the key of this file can read it. DogFS does not keep that key.');
+  if (!isEncrypted(entry)) return preview(path, entry, signal);
+  const box = h('div');
+  let locked;
+  const show = () => {
+    if (locked === lacksMasterKey()) return;
+    locked = lacksMasterKey();
+    fill(box, locked ? h('p', { class: 'error' }, 'It cannot be read until the metadata servers have their master key again.') : preview(path, entry, signal));
+  };
+  events.addEventListener('cluster', show, { signal });
+  show();
+  return box;
+}
 
 export const panel = () => h('aside', { class: 'details', 'aria-label': 'Selected', hidden: true });
 
@@ -48,11 +69,12 @@ export class Details {
     const { files, entries, rights } = this;
     const single = entries.length === 1 && entries[0];
     const movable = rights.read && rights.delete && (files.path !== '/' || files.rights.write);
+    const readable = rights.read && !entries.some(needsCustomerKey);
     update(this.toolbar,
       single && isFolder(single) && button('Open', () => files.open(single), { icon: 'folder' }),
       !entries.some(({ deleted }) => deleted) && [
-        rights.read && button('Download', () => download(files, entries), { icon: 'download' }),
-        single && !isFolder(single) && files.path !== '/' && rights.read && button('Share', () => share(files.pathOf(single)), { icon: 'share' }),
+        readable && button('Download', () => download(files, entries), { icon: 'download' }),
+        single && !isFolder(single) && files.path !== '/' && readable && button('Share', () => share(files.pathOf(single)), { icon: 'share' }),
         single && movable && files.rights.write && button('Rename', () => renameEntry(files, single), { icon: 'rename' }),
         movable && button('Move', () => moveEntries(files, entries), { icon: 'move' }),
         rights.delete && button('Delete', () => removeEntries(files, entries), { icon: 'remove' })]);
@@ -61,7 +83,9 @@ export class Details {
   commands(entries) {
     if (entries.length > 20 || entries.some(({ deleted }) => deleted)) return null;
     const { files } = this;
-    return h('section', {}, h('h3', {}, 'The same in a terminal'), command(downloadLine(files, entries)),
+    const withKey = entries.length === 1 && needsCustomerKey(entries[0])
+      && s3Line('s3', 'cp', `s3:/${files.pathOf(entries[0])}`, '.', '--sse-c', 'AES256', '--sse-c-key', 'fileb://KEY');
+    return h('section', {}, h('h3', {}, 'The same in a terminal'), command(withKey || downloadLine(files, entries)),
       entries.length === 1 && !isFolder(entries[0]) && command(commandLine('why', files.pathOf(entries[0]))),
       files.rights.delete && command(removeLine(files, entries)));
   }
@@ -71,6 +95,7 @@ export class Details {
     const plain = present.filter((entry) => !isFolder(entry));
     const parts = [plain.length && `${count(plain.length, 'file')} with ${size(plain.reduce((sum, { bytes }) => sum + bytes, 0))}`,
       present.length > plain.length && count(present.length - plain.length, 'folder'),
+      entries.some(needsCustomerKey) && `${number(entries.filter(needsCustomerKey).length)} readable only with the client’s own key`,
       entries.length > present.length && count(entries.length - present.length, 'deleted entry', 'deleted entries')];
     return h('p', {}, parts.filter(Boolean).join(', '));
   }
@@ -88,16 +113,18 @@ export class Details {
     }, () => files.rights);
     if (entry.deleted) return [h('p', {}, isFolder(entry) ? 'All files in this folder are deleted.' : ['Deleted on ', date(entry.modified), '.']), versions];
     const facts = h('dl', {}, !isFolder(entry) && fact('Size', h('span', { title: count(entry.bytes, 'byte') }, size(entry.bytes))),
-      fact('Changed', date(entry.modified)), isFolder(entry) && fact('New files', storageWords(entry.policy)));
+      fact('Changed', date(entry.modified)), !isFolder(entry) && fact('At rest', encryptionWords(entry)));
     const settings = h('div', { class: 'settings' });
     Promise.all([get('/stat', { path }, signal), allowed]).then(([found, rights]) => {
+      facts.append(...objectFacts(found));
       if (found.retention) facts.append(fact('Locked', 'until ', date(found.retention.until), ` (${found.retention.mode.toLowerCase()})`));
       if (found.legal_hold) facts.append(fact('Locked', 'by a legal hold'));
+      if (isFolder(entry)) fill(settings, storageSection(found, changed));
       if (!found.below) return;
       facts.prepend(fact('Holds', `${count(found.below.entries, 'entry', 'entries')}, ${size(found.below.bytes)}`));
-      fill(settings, quotaSection(found, rights, changed), files.path === '/' && bucketSections(found, rights, changed));
+      fill(settings, settings.firstChild, quotaSection(found, rights, changed), files.path === '/' && bucketSections(found, rights, changed));
     }, (error) => fill(settings, quiet(sentence(error.message))));
-    return isFolder(entry) ? [facts, settings] : [preview(path, entry, signal), facts, settings, versions, this.shards(path)];
+    return isFolder(entry) ? [facts, settings] : [contentOf(path, entry, signal), facts, settings, versions, this.shards(path)];
   }
 
   shards(path) {

@@ -7,14 +7,14 @@ import { sentence } from './words.js';
 let dialogsMade = 0;
 
 // Shows a form, and calls `act` with its values. If that fails the dialog stays, with the reason and
-// the typed text. `line` gives the command line for the values.
-export function ask({ title, fields = [], verb, act, line, danger = false, cancel = true }) {
+// the typed text. `line` gives the command line for the values. A dialog that `stays` shows its result.
+export function ask({ title, fields = [], verb, act, line, danger = false, cancel = true, stays = false }) {
   const id = `dialog-${++dialogsMade}`;
   const error = h('p', { class: 'error', role: 'alert' });
   const shownLine = h('div');
   const send = h('button', { type: 'submit', class: danger ? 'danger' : 'first' }, verb);
   const form = h('form', { method: 'dialog' }, h('h2', { id }, title), fields, error, line && shownLine,
-    h('div', { class: 'row end' }, cancel && button('Cancel', () => dialog.close()), send));
+    h('div', { class: 'row end' }, cancel && button(stays ? 'Close' : 'Cancel', () => dialog.close()), send));
   const dialog = h('dialog', { 'aria-labelledby': id }, form);
   const values = () => Object.fromEntries(new FormData(form));
   const showLine = () => { if (line) fill(shownLine, command(line(values()))); };
@@ -26,7 +26,7 @@ export function ask({ title, fields = [], verb, act, line, danger = false, cance
     error.textContent = '';
     try {
       await act(values());
-      dialog.close();
+      if (!stays) dialog.close();
     } catch (refused) {
       error.textContent = sentence(refused.message);
     }
@@ -56,6 +56,10 @@ export const inform = (title, fields, verb = 'Done') => ask({ title, fields, ver
 
 export const field = (label, name, properties = {}) =>
   h('label', {}, h('span', {}, label), h('input', { name, autocomplete: 'off', spellcheck: 'false', ...properties }));
+
+// `options`: [value, text] for each.
+export const choice = (label, name, options, chosen) => h('label', {}, h('span', {}, label),
+  h('select', { name }, options.map(([value, text]) => h('option', { value, selected: value === chosen }, text))));
 
 export const checkbox = (label, properties) =>
   h('label', { class: 'check' }, h('input', { type: 'checkbox', ...properties }), h('span', {}, label));

@@ -45,6 +45,7 @@ const icons = {
   remove: 'M3 4.5h10M6 4.5v-2h4v2M4.5 4.5l.5 9h6l.5-9',
   back: 'M6 3L2.5 6.5 6 10M2.5 6.5h7a4 4 0 0 1 0 7h-3',
   refresh: 'M13.5 2.5v3.5H10M13.2 6A5.5 5.5 0 1 0 13.4 9',
+  lock: 'M3.5 7h9v7h-9zM5.5 7V4.5a2.5 2.5 0 0 1 5 0V7',
   close: 'M4 4l8 8M12 4l-8 8',
   fine: 'M3.5 8.5l3 3 6-7',
   soon: 'M8 2.5l6 11H2zM8 7v3M8 11.7v.3',
@@ -72,7 +73,18 @@ export const iconButton = (name, label, onclick) =>
 export const link = (text, href) => h('a', { class: 'button', href }, text);
 export const actions = (...buttons) => h('div', { class: 'row actions' }, buttons);
 export const quiet = (...text) => h('p', { class: 'quiet' }, text);
+export const state = (signal, text) => h('span', { class: `is ${signal}` }, icon(signal), text);
+export const fact = (name, ...value) => h('div', {}, h('dt', {}, name), h('dd', {}, value));
+export const heading = (text, ...buttons) => h('div', { class: 'row actions' }, h('h2', { class: 'wide' }, text), buttons);
+export const rowButton = (verb, thing, onclick) => button(`${verb}…`, onclick, { class: 'plain', 'aria-label': `${verb} ${thing}` });
 export const pageTitle = (text) => h('h1', { class: 'unseen' }, text);
+
+// A table whose rows are [name, ...cells]. A column without a title holds buttons. On a phone each
+// row becomes a block, in which the cells carry their titles.
+export const records = (label, titles, rows) => h('table', { class: 'records', 'aria-label': label },
+  h('thead', {}, h('tr', {}, titles.map((title) => h('th', { scope: 'col' }, title || h('span', { class: 'unseen' }, 'Actions'))))),
+  h('tbody', {}, rows.map(([name, ...cells]) => h('tr', {}, h('th', { scope: 'row' }, name),
+    cells.map((cell, i) => h('td', titles[i + 1] ? { 'data-title': titles[i + 1] } : { class: 'buttons' }, cell))))));
 
 // A name in a right-to-left script must not reorder the sentence around it.
 export const named = (name) => h('bdi', {}, name);

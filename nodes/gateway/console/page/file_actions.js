@@ -71,8 +71,9 @@ export function makeFolder(files) {
 async function takeBack(files, removals) {
   const line = removals.map(({ removed, version }) => (version ? restoreLine(removed, version) : commandLine('trash', 'restore', removed))).join('\n');
   try {
-    for (const { removed, version, since } of removals) await post(version ? '/versions/restore' : '/trash/restore', { path: removed, version, since });
-    notice([subject(removals.map(({ removed }) => removed)), ' back.'], { line });
+    const warnings = [];
+    for (const { removed, version, since } of removals) warnings.push((await post(version ? '/versions/restore' : '/trash/restore', { path: removed, version, since })).warning);
+    notice([subject(removals.map(({ removed }) => removed)), ' back.'], { line, warnings });
   } catch (error) {
     complain(error);
   }

@@ -2,7 +2,7 @@
 
 import { post, put, remove } from './api.js';
 import { commandLine } from './commands.js';
-import { ask, field } from './dialogs.js';
+import { ask, checkbox, field } from './dialogs.js';
 import { actions, button, h } from './dom.js';
 import { notice } from './notices.js';
 import { meaning, policyChoices, toggled } from './policies.js';
@@ -44,10 +44,11 @@ function groupItem(page, { name, policies }) {
   return page.opener(placeOfGroup(name),
     [h('span', { class: 'strong' }, name), h('span', {}, `may ${policies.map(meaning).join('; ') || 'do nothing yet'}`), h('span', { class: 'figure' }, count(members.length, 'user'))],
     () => [policyChoices(page.policies, policies, setPolicy),
-      h('p', {}, members.length ? `Its users: ${members.join(', ')}. ` : '', 'Open a user to change the user’s groups.'),
+      h('fieldset', {}, h('legend', {}, h('h3', {}, 'Members')), page.users.length ? h('div', { class: 'choices' }, page.users.map((user) => checkbox(user.name,
+        { name: `member ${user.name}`, checked: members.includes(user.name), onchange: ({ target }) => page.setGroup(user.name, name, target.checked) }))) : h('p', {}, 'There are no users yet.')),
       !members.length && actions(button('Remove the group…', () => removeGroup(page, name), { icon: 'remove' }))]);
 }
 
-export const groupList = (page) => h('section', { 'aria-label': 'Groups' },
-  h('div', { class: 'row' }, h('h2', { class: 'grow' }, 'Groups'), button('Add a group', () => add(page), { icon: 'add' })),
+export const groupList = (page) => h('section', { 'aria-label': 'User groups' },
+  h('div', { class: 'row' }, h('h2', { class: 'grow' }, 'User groups'), button('Add a group', () => add(page), { icon: 'add' })),
   page.groups.length ? h('ul', {}, page.groups.sort(byName).map((group) => groupItem(page, group))) : h('p', {}, 'A group gives its policies to all its users.'));

@@ -9,7 +9,7 @@ import { outageWords } from './status.js';
 import { byName, number, sentence } from './words.js';
 
 const filesLinked = 3;
-const isCause = ({code}) => /^(SERVER|METADATA|GROUP|DISK)_/.test(code);
+const isCause = ({code}) => /^(SERVER|METADATA|GROUP|MASTER|DISK)_/.test(code);
 const isLoopback = (host) => /^(127\.|localhost|\[?::1)/.test(host);
 
 // The servers of `dogfs cluster up` listen on loopback; others are services of the Debian package.
@@ -34,6 +34,7 @@ const giveUpServers = ({ servers }) => actions(servers.map(({ name }) => button(
 const drainServers = ({ servers }) => actions(servers.filter(({ state }) => state === 'live').map(({ name }) => button(`Drain all of ${name}…`, () => drain(name))));
 const showDisks = ({ servers }) => actions(servers.map(({ name }) => link(`Show the disks of ${name}`, `#/cluster/${encodeURIComponent(name)}`)));
 const watchRepair = ({ status }) => status.blocks_under_repair > 0 && actions(link('Watch the repair', '#/activity'));
+const showMasterKey = () => actions(link('Show who holds the master key', '#/security'));
 const run = (line) => () => command(line);
 
 // Each remedy gets the status, and the servers and members that the finding names.
@@ -47,7 +48,10 @@ const remedies = {
   METADATA_ROLLED_BACK: [run('dogfs admin accept-loss --dry-run')],
   METADATA_SILENT: [startMembers],
   METADATA_NO_MARGIN: [startMembers],
-  GROUP_NO_QUORUM: [run('dogfs admin groups')],
+  GROUP_NO_QUORUM: [(known) => startMembers(known) || command('dogfs admin groups')],
+  MASTER_KEY_MISSING: [showMasterKey],
+  MASTER_KEY_UNSAVED: [showMasterKey],
+  MASTER_KEY_INCOMPLETE: [showMasterKey],
   SERVER_DEAD:
       [(known) => known.status.blocks_to_repair !== 0 && startServers(known), giveUpServers],
   SPACE_LOW: [() => actions(link('Look through the files', '#/files')), run('dogfs du /')],
@@ -62,7 +66,7 @@ export const item = (signal, title, ...rest) => h('li', {}, icon(signal), h('div
 
 function findingItem({ code, severity, what, next }, { status, servers, members }) {
   const [statement] = what.split('. Files, some or all: ');
-  const words = statement.split(/[\s,:;]+/);
+  const words = (code === 'GROUP_NO_QUORUM' ? next : statement).split(/[\s,:;]+/);
   const mentioned = (all) => all.filter(({ name }) => words.includes(name)).sort(byName);
   const known = { status, servers: mentioned(servers), members: mentioned(members) };
   const beginsWithName = [...servers, ...members].some(({ name }) => name === words[0]);

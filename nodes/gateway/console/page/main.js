@@ -11,6 +11,7 @@ import { focusPlace } from './input.js';
 import { findSession, showLogin } from './login.js';
 import { complain, notices } from './notices.js';
 import { last } from './paths.js';
+import { Security } from './security.js';
 import { following, poll, pollMs, safety } from './status.js';
 import { measure } from './traffic.js';
 import { Trash } from './trash.js';
@@ -22,6 +23,7 @@ const places = {
   files: { title: 'Files', Place: Files },
   cluster: { title: 'Cluster', Place: Cluster, admin: true },
   users: { title: 'Users', Place: Users, admin: true },
+  security: { title: 'Security', Place: Security, admin: true },
   activity: { title: 'Activity', Place: Activity },
   trash: { title: 'Trash', Place: Trash, tab: 'files' },
 };
@@ -69,7 +71,7 @@ async function logOut() {
 }
 
 function start(session) {
-  Object.assign(user, { name: session.name, admin: session.admin, temporary: session.temporary });
+  Object.assign(user, { name: session.name, admin: session.admin, root: session.root, temporary: session.temporary, actions: session.admin_actions ?? [] });
   fill(document.body, h('div', { class: 'frame' },
     h('header', {},
       h('a', { class: 'mark', href: '#/files' }, h('img', { src: '/-/icon.svg', alt: '' }), 'DogFS'), tabs,

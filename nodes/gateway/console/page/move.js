@@ -2,13 +2,14 @@
 // a file at the target is replaced. The dialog names such files, and needs consent to replace them.
 
 import { get, post, unlessStatus } from './api.js';
-import { quoted } from './commands.js';
+import { commandLine, quoted } from './commands.js';
 import { ask, checkbox, field } from './dialogs.js';
 import { fill, h, named } from './dom.js';
 import { subject } from './file_actions.js';
 import { Listing } from './listing.js';
 import { complain, notice } from './notices.js';
 import { join, last, parent } from './paths.js';
+import { isEncrypted } from './storage.js';
 import { count } from './words.js';
 
 const entryAt = (path) => get('/stat', { path }).catch(unlessStatus(404)).catch(unlessStatus(403));
@@ -22,6 +23,21 @@ async function planMoves(sources, target) {
   return moves.map((move) => ({ ...move, replace: Boolean(there?.byKey.has(`file ${last(move.to)}`)) }));
 }
 
+// Marks the moves of plain files into an encrypted folder, which the gateway encrypts on their way.
+async function markEncrypting(moves, plain) {
+  if (!moves.some(({ from }) => plain.includes(from))) return moves;
+  const [here, there] = await Promise.all([moves[0].from, moves[0].to].map((path) => entryAt(parent(path))));
+  const enters = there && isEncrypted(there) && there.encryption_from !== here?.encryption_from;
+  return moves.map((move) => ({ ...move, encrypts: enters && plain.includes(move.from) }));
+}
+
+// `dogfs mv` moves no bytes, and so refuses to encrypt.
+function moveLine({ from, to, encrypts }) {
+  if (!encrypts) return commandLine('mv', from, to);
+  const copy = 'dogfs-move.tmp';
+  return [commandLine('get', from, copy), commandLine('put', copy, to), commandLine('rm', '--forever', from), `rm ${quoted(copy)}`].join(' &&\n');
+}
+
 function planWords(moves, target) {
   const replaced = moves.filter(({ replace }) => replace).map(({ to }) => to);
   if (!replaced.length) return moves.length === 1 && moves[0].to !== target && h('p', {}, 'It becomes ', named(moves[0].to), '.');
@@ -32,7 +48,9 @@ function planWords(moves, target) {
 
 async function undo(files, moves) {
   try {
-    for (const { from, to } of moves) await post('/move', { from: to, to: from });
+    const warnings = [];
+    for (const { from, to } of moves) warnings.push((await post('/move', { from: to, to: from })).warning);
+    if (warnings.some(Boolean)) notice('The move is undone.', { warnings });
   } catch (error) {
     complain(error);
   }
@@ -43,16 +61,20 @@ async function undo(files, moves) {
 function askForTarget(files, entries, { title, verb, input, targetOf }) {
   const sources = entries.map((entry) => files.pathOf(entry));
   let intoFolder = false;  // without a slash behind it, `dogfs mv` would replace an empty folder
-  const line = ({ to }) => `dogfs mv ${[...sources, intoFolder ? join(targetOf(to), '') : targetOf(to)].map(quoted).join(' ')}`;
+  const plain = entries.filter((entry) => entry.type === 'file' && entry.bytes && !isEncrypted(entry)).map((entry) => files.pathOf(entry));
+  let encrypting = null;  // all moves, if some encrypt
+  const line = ({ to }) => encrypting?.map(moveLine).join('\n') ?? `dogfs mv ${[...sources, intoFolder ? join(targetOf(to), '') : targetOf(to)].map(quoted).join(' ')}`;
   const outcome = h('div', { class: 'outcome', 'aria-live': 'polite' });
   const typed = input.querySelector('input');
   const finished = [];
   let warned = new Set();
   const remaining = () => sources.slice(finished.length);
+  const plan = async (to) => markEncrypting(await planMoves(remaining(), targetOf(to)), plain);
   const showPlan = (moves, to) => {
     warned = new Set(moves.filter(({ replace }) => replace).map((move) => move.to));
     intoFolder = moves.some((move) => move.to !== targetOf(to));
-    fill(outcome, planWords(moves, targetOf(to)));
+    encrypting = moves.some(({ encrypts }) => encrypts) ? moves : null;
+    fill(outcome, planWords(moves, targetOf(to)), encrypting && h('p', {}, 'That folder is encrypted, so plain files are encrypted as they move. Their older versions stay plain.'));
     typed.form.dispatchEvent(new Event('input'));
   };
   let timer;
@@ -60,22 +82,25 @@ function askForTarget(files, entries, { title, verb, input, targetOf }) {
     const to = typed.value;
     showPlan([], to);
     clearTimeout(timer);
-    timer = setTimeout(() => planMoves(remaining(), targetOf(to)).then((moves) => { if (typed.value === to) showPlan(moves, to); }, () => {}), 150);
+    timer = setTimeout(() => plan(to).then((moves) => { if (typed.value === to) showPlan(moves, to); }, () => {}), 150);
   });
   const act = async ({ to, replace }) => {
     clearTimeout(timer);
-    const moves = await planMoves(remaining(), targetOf(to));
+    const moves = await plan(to);
     if (!moves.length) throw new Error('nothing would change; give another name or folder');
     const agreed = moves.every((move) => !move.replace || (replace && warned.has(move.to)));
     showPlan(moves, to);
     if (!agreed) throw new Error('nothing was moved; give another target, or agree to replace');
     try {
-      for (const move of moves) finished.push({ ...move, to: (await post('/move', move)).path });
+      for (const move of moves) {
+        const { path, warning } = await post('/move', { from: move.from, to: move.to, replace: move.replace });
+        finished.push({ ...move, to: path, warning });
+      }
     } finally {
       await (finished.length === 1 && parent(finished[0].to) === files.path ? files.reveal(last(finished[0].to)) : files.read());
     }
     notice([subject(sources), sources.length === 1 ? [' now ', named(finished[0].to)] : [' now in ', named(parent(finished[0].to))], '.'],
-      { line: line({ to }), action: !finished.some((move) => move.replace) && 'Undo', act: () => undo(files, finished) });
+      { line: line({ to }), warnings: finished.map(({ warning }) => warning), action: !finished.some((move) => move.replace) && 'Undo', act: () => undo(files, finished) });
   };
   ask({ title, verb, fields: [input, outcome], line, act });
   return typed;

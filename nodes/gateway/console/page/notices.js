@@ -12,15 +12,16 @@ export const done = [];  // the actions in this page, the newest first
 // `text`: a string, or a list of strings and elements.
 export const record = (text, line) => done.unshift({ text: h('p', {}, text).cloneNode(true), line, at: new Date() });
 
-export function notice(text, { bad = false, line, action, act } = {}) {
-  if (!bad) record(text, line);
+export function notice(text, { bad = false, line, action, act, warnings = [] } = {}) {
+  const warning = warnings.filter(Boolean).map((one) => ` ${sentence(one)}`).join('');
+  if (!bad) record([text, warning], line);
   const box = h('div', { class: bad ? 'notice bad' : 'notice' });
-  fill(box, icon(bad ? 'now' : 'fine'), h('p', {}, text),
+  fill(box, icon(bad ? 'now' : warning ? 'soon' : 'fine'), h('p', {}, text, warning),
     action && button(action, () => { box.remove(); act(); }, { class: 'plain strong' }),
     line && command(line), iconButton('close', 'Close the notice', () => box.remove()));
   fill(notices, box);
   const expire = () => (box.matches(':hover, :focus-within') ? setTimeout(expire, shownMs) : box.remove());
-  if (!bad) setTimeout(expire, shownMs);
+  if (!bad && !warning) setTimeout(expire, shownMs);
 }
 
 export function complain(error) {

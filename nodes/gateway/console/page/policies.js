@@ -17,7 +17,7 @@ const policyAddress = (name) => `/policies/${encodeURIComponent(name)}`;
 export const meaning = (policy) => meanings.get(policy) ?? `do what ${policy} allows`;
 export const toggled = (names, name, on) => [...names.filter((other) => other !== name), ...(on ? [name] : [])];
 
-export const policyChoices = (policies, attached, set) => h('fieldset', {}, h('legend', {}, 'May'), policies.map(({ name }) =>
+export const policyChoices = (policies, attached, set) => h('fieldset', {}, h('legend', {}, h('h3', {}, 'May')), policies.map(({ name }) =>
   checkbox([meaning(name), meanings.has(name) && [' ', h('span', { class: 'quiet small' }, name)]],
     { name: `policy ${name}`, checked: attached.includes(name), onchange: ({ target }) => set(name, target.checked) })));
 
@@ -61,5 +61,5 @@ function policyItem(page, policy) {
 }
 
 export const policyList = (page) => h('section', { 'aria-label': 'Policies' },
-  h('div', { class: 'row' }, h('h2', { class: 'grow' }, 'Policies'), button('Add a policy', () => edit(page, null), { icon: 'add' })),
+  h('div', { class: 'row' }, h('h2', { class: 'grow' }, 'Access policies'), button('Add a policy', () => edit(page, null), { icon: 'add' })),
   h('ul', {}, page.policies.map((policy) => policyItem(page, policy))));

@@ -23,7 +23,7 @@ function safetyWords(blocks) {
   const state = !lacking ? `${count(blocks.length, 'block')}, with all shards.`
     : blocks.length === 1 ? `It has ${shards}, and needs ${worst.needed}.` : `${number(lacking)} of ${count(blocks.length, 'block')} lack shards.`;
   if (margin === 0) return `${state} The next loss may make it unreadable.`;
-  return `${state} ${lacking ? count(margin, 'more server') : `Any ${count(margin, 'server')}`} may fail.`;
+  return `${state} It survives ${lacking ? (margin === 1 ? 'one more failure' : `${margin} more failures`) : `the loss of any ${count(margin, 'server')}`}.`;
 }
 
 // A row for each server, with a square for each of its shards. A small file in a pack has another

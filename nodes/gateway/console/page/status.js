@@ -10,6 +10,8 @@ const giveUpMs = 30000;
 
 // `outage`: null, or {since, gateway: the gateway itself is silent, quorum: the answer of /quorum}.
 export const cluster = { status: null, at: null, outage: null, repairSeconds: null, mostToRepair: 0 };
+export const hasFinding = (wanted) => Boolean(cluster.status?.findings.some(({ code }) => code === wanted));
+export const lacksMasterKey = () => cluster.status?.master_key?.state === 'missing';
 const repairSamples = [];
 let polling = false;
 
@@ -102,9 +104,12 @@ export function safety() {
   if (outage) return ['now', outageWords(outage).join(' ') + (at ? ` This page is from ${clock(at)}.` : '')];
   if (!status) return ['unknown', 'Asking the cluster…'];
   const unreadable = status.blocks_lost || status.blocks_unreadable;
-  const urgent = unreadable || status.blocks_at_risk || status.findings.some(({ severity }) => severity === 'error');
+  const urgent = unreadable || lacksMasterKey() || status.blocks_at_risk || status.findings.some(({ severity }) => severity === 'error');
   const summary = inLocalTime(status.summary);
   const words = (...parts) => parts.filter(Boolean).join(' ');
+  const locked = lacksMasterKey() && 'Encrypted files cannot be read: the master key is missing.';
+  // Before the blocks are counted, only a metadata group without a quorum gives an outlook.
+  if (locked || (status.blocks_to_repair === null && status.outlook)) return ['now', summary || words(locked, status.outlook)];
   if (status.blocks_to_repair === null) return [urgent ? 'now' : 'soon', words(summary, 'The leader is checking all blocks.')];
   if (status.blocks_to_repair) {
     const anonymous = words(!unreadable && 'Some files have less than full redundancy.', status.outlook);

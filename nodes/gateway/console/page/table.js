@@ -3,6 +3,7 @@
 import { h, icon, named } from './dom.js';
 import { onDoubleClick } from './input.js';
 import { kindOf } from './preview.js';
+import { encryptionWords, isEncrypted } from './storage.js';
 import { compareNames, date, size } from './words.js';
 
 const rowHeight = 40;
@@ -17,6 +18,11 @@ const orders = {
   time: (a, b) => Number(timeOf(a) > timeOf(b)) - Number(timeOf(a) < timeOf(b)),
 };
 const tapOpens = (event) => event.pointerType === 'touch' || matchMedia('(max-width: 760px)').matches;
+
+function lock(entry) {
+  const label = `${isFolder(entry) ? 'New files are' : 'It is'} ${encryptionWords(entry)}`;
+  return h('span', { class: 'is', role: 'img', 'aria-label': label, title: label }, icon('lock'));
+}
 
 export class Table {
   // `view` has open(entry), up(), remove(entries) and selected(entries). `order` is {by, descending};
@@ -90,7 +96,7 @@ export class Table {
     const chosen = this.chosen.has(keyOf(entry));
     const row = h('div', { class: 'entry', role: 'row', id: `row-${index}`, 'aria-rowindex': index + 2, 'aria-selected': String(chosen) },
       h('span', { role: 'gridcell', class: 'pick' }, h('input', { type: 'checkbox', tabindex: '-1', checked: chosen, 'aria-label': 'Select' })),
-      h('span', { role: 'gridcell', class: 'name', title: entry.name }, icon(isFolder(entry) ? 'folder' : kindOf(entry.name)), named(entry.name)),
+      h('span', { role: 'gridcell', class: 'name', title: entry.name }, icon(isFolder(entry) ? 'folder' : kindOf(entry.name)), named(entry.name), isEncrypted(entry) && lock(entry)),
       h('span', { role: 'gridcell', class: 'size' }, entry.deleted ? 'deleted' : !isFolder(entry) && size(entry.bytes)),
       h('span', { role: 'gridcell', class: 'time' }, timeOf(entry) && date(timeOf(entry))));
     row.style.transform = `translateY(${index * rowHeight}px)`;

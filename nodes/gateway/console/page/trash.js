@@ -71,16 +71,17 @@ export class Trash {
   // Stops at the first entry whose path is taken, and asks for another path.
   async takeBack(entries) {
     const restored = [];
+    const warnings = [];
     let failure;
     try {
       for (const { place, name } of entries) {
-        await post('/trash/restore', { path: place });
+        warnings.push((await post('/trash/restore', { path: place })).warning);
         restored.push(name);
       }
     } catch (error) {
       failure = error;
     }
-    if (restored.length) notice([subject(restored), ' back.'], { line: commandLine('trash', 'restore', ...restored) });
+    if (restored.length) notice([subject(restored), ' back.'], { line: commandLine('trash', 'restore', ...restored), warnings });
     if (failure?.status === 409) this.takeBackTo(entries[restored.length], failure);
     else if (failure) complain(failure);
     await this.read();
@@ -94,8 +95,8 @@ export class Trash {
       fields: [obstacle && h('p', {}, obstacle.code === 'exists' ? [named(name), ' exists again, so this needs another path.'] : sentence(obstacle.message)),
         field('To this path', 'to', { required: true, value: obstacle ? suggestion : name })],
       act: async ({ to }) => {
-        const { path } = await post('/trash/restore', { path: place, to: to.endsWith('/') ? to + last(name) : to });
-        notice([named(name), ' is back as ', named(path), '.'], { line: line({ to }) });
+        const { path, warning } = await post('/trash/restore', { path: place, to: to.endsWith('/') ? to + last(name) : to });
+        notice([named(name), ' is back as ', named(path), '.'], { line: line({ to }), warnings: [warning] });
         await this.read();
       },
     });

@@ -1,20 +1,17 @@
 // Users: who may use the gateways, with which access keys, groups and policies.
 
+import { accessKeys, expiryField, expiryFlags, expirySeconds, showKey } from './access_keys.js';
 import { events, get, post, put, remove, user as self } from './api.js';
 import { command, commandLine } from './commands.js';
-import { ask, askToType, checkbox, field, inform } from './dialogs.js';
-import { actions, button, fill, h, icon, pageTitle, quiet, waiting } from './dom.js';
+import { ask, askToType, checkbox, field } from './dialogs.js';
+import { actions, button, fill, h, icon, pageTitle, waiting } from './dom.js';
 import { groupList } from './groups.js';
 import { complain, notice } from './notices.js';
 import { meaning, policyChoices, policyList, toggled } from './policies.js';
+import { checkAccess } from './policy_check.js';
 import { byName, count, sentence } from './words.js';
 
 const userAddress = (name) => `/users/${encodeURIComponent(name)}`;
-
-function showKey(key) {
-  inform(`A key for ${key.user}`, [h('p', {}, 'The secret key is shown only this once.'),
-    h('div', { class: 'stack' }, quiet('Access key'), command(key.access_key), quiet('Secret key'), command(key.secret_key))], 'I have kept it');
-}
 
 // The address names the opened user, #/users/alice, or group, #/users?group=staff.
 export class Users {
@@ -27,9 +24,9 @@ export class Users {
   }
 
   async read() {
-    const work = Promise.all(['/users', '/user-groups', '/policies'].map((route) => get(route)));
+    const work = Promise.all(['/users', '/user-groups', '/policies', '/keys'].map((route) => get(route)));
     try {
-      [{ users: this.users }, { groups: this.groups }, { policies: this.policies }] = await (this.users ? work : waiting(this.page, 'Reading the users…', work));
+      [{ users: this.users }, { groups: this.groups }, { policies: this.policies }, { keys: this.keys }] = await (this.users ? work : waiting(this.page, 'Reading the users…', work));
       this.show();
     } catch (error) {
       fill(this.page, h('section', {}, h('p', { class: 'error' }, sentence(error.message)), actions(button('Try again', () => this.read()))));
@@ -69,50 +66,42 @@ export class Users {
       h('span', { class: 'figure' }, count(user.keys.length, 'key'))], () => this.details(user));
   }
 
-  details({ name, policies, groups, keys, disabled }) {
-    const setMember = (member, value, on) => () =>
-      put(userAddress(name), { [member]: toggled(this.users.find((user) => user.name === name)[member], value, on) });
-    const setPolicy = (policy, on) => this.change(setMember('policies', policy, on), `${name} ${on ? 'has' : 'no longer has'} the policy ${policy}.`,
-      commandLine('admin', 'user-policy', on ? 'attach' : 'detach', policy, '--user', name));
-    const setGroup = (group, on) => this.change(setMember('groups', group, on), `${name} ${on ? 'is' : 'is no longer'} in the group ${group}.`,
+  // `list`: "policies" or "groups".
+  toggle(name, list, value, on) {
+    return put(userAddress(name), { [list]: toggled(this.users.find((user) => user.name === name)[list], value, on) });
+  }
+
+  setGroup(name, group, on) {
+    this.change(() => this.toggle(name, 'groups', group, on), `${name} ${on ? 'is' : 'is no longer'} in the group ${group}.`,
       commandLine('admin', 'user-group', on ? 'join' : 'leave', group, name));
+  }
+
+  details({ name, policies, groups, keys, disabled }) {
+    const setPolicy = (policy, on) => this.change(() => this.toggle(name, 'policies', policy, on), `${name} ${on ? 'has' : 'no longer has'} the policy ${policy}.`,
+      commandLine('admin', 'user-policy', on ? 'attach' : 'detach', policy, '--user', name));
     const verb = disabled ? 'enable' : 'disable';
     return [policyChoices(this.policies, policies, setPolicy),
-      this.groups.length > 0 && h('fieldset', {}, h('legend', {}, 'Groups'), this.groups.map((group) =>
-        checkbox(group.name, { name: `group ${group.name}`, checked: groups.includes(group.name), onchange: ({ target }) => setGroup(group.name, target.checked) }))),
-      h('ul', { 'aria-label': 'Access keys' }, keys.map((key) => h('li', { class: 'row' }, h('code', {}, key),
-        button('Remove…', () => this.removeKey(name, key), { class: 'plain', 'aria-label': `Remove the key ${key}` })))),
+      this.groups.length > 0 && h('fieldset', {}, h('legend', {}, h('h3', {}, 'User groups')), this.groups.map((group) =>
+        checkbox(group.name, { name: `group ${group.name}`, checked: groups.includes(group.name), onchange: ({ target }) => this.setGroup(name, group.name, target.checked) }))),
+      accessKeys(this, { name, keys }),
       actions(
-        !self.temporary && button('Add a key', () => this.change(() => post('/keys', { user: name }).then(showKey), `${name} has another key.`, commandLine('admin', 'user', 'key', 'add', name)), { icon: 'add' }),
+        button('Check access…', () => checkAccess(name)),
         button(disabled ? 'Enable' : 'Disable', () => this.change(() => put(userAddress(name), { disabled: !disabled }), `${name} is ${verb}d.`, commandLine('admin', 'user', verb, name)), { 'data-name': 'state' }),
         button('Remove the user…', () => this.remove(name), { icon: 'remove' }))];
   }
 
   add() {
-    const line = ({ name, policy }) => commandLine('admin', 'user', 'add', name || 'NAME', ...(policy ? ['--policies', policy] : []));
+    const line = ({ name, policy, days }) => commandLine('admin', 'user', 'add', name || 'NAME', ...(policy ? ['--policies', policy] : []), ...expiryFlags(days));
     ask({
       title: 'Add a user', verb: 'Add', line,
       fields: [field('Name', 'name', { required: true }), h('label', {}, h('span', {}, 'May'), h('select', { name: 'policy' },
-        this.policies.map(({ name }) => h('option', { value: name, selected: name === 'readonly' }, meaning(name))), h('option', { value: '' }, 'do nothing yet')))],
-      act: async ({ name, policy }) => {
-        const key = await post('/users', { name, policies: policy ? [policy] : [] });
-        notice(`${name} is added.`, { line: line({ name, policy }) });
+        this.policies.map(({ name }) => h('option', { value: name, selected: name === 'readonly' }, meaning(name))), h('option', { value: '' }, 'do nothing yet'))), expiryField()],
+      act: async ({ name, policy, days }) => {
+        const key = await post('/users', { name, policies: policy ? [policy] : [], seconds: expirySeconds(days) });
+        notice(`${name} is added.`, { line: line({ name, policy, days }) });
         this.opened = `/${encodeURIComponent(name)}`;
         await this.read();
         showKey(key);
-      },
-    });
-  }
-
-  removeKey(name, key) {
-    const line = commandLine('admin', 'user', 'key', 'remove', key);
-    ask({
-      title: `Remove this key of ${name}?`, verb: 'Remove', danger: true, line: () => line,
-      fields: [h('p', {}, 'Programs and shared links that use ', h('code', {}, key), ' stop working at once. This cannot be taken back.')],
-      act: async () => {
-        await remove(`/keys/${encodeURIComponent(key)}`);
-        notice(`The key ${key} is removed.`, { line });
-        await this.read();
       },
     });
   }

@@ -4,7 +4,8 @@ import { h } from './dom.js';
 
 export const number = (value) => value.toLocaleString('en');
 export const count = (value, one, many = `${one}s`) => `${number(value)} ${value === 1 ? one : many}`;
-export const sentence = (text) => text.charAt(0).toUpperCase() + text.slice(1) + (/[.!?]$/.test(text) ? '' : '.');
+// A server's name, such as meta-1, keeps its spelling.
+export const sentence = (text) => (/^\S*-\d/.test(text) ? text : text.charAt(0).toUpperCase() + text.slice(1)) + (/[.!?]$/.test(text) ? '' : '.');
 
 // In powers of 1024, as the command line counts.
 export function size(bytes) {
@@ -29,6 +30,11 @@ const timeIn = (timeStyle) => {
 };
 export const date = timeIn('short');
 export const exactDate = timeIn('medium');
+// "3 days ago", "in 2 hours"
+export function relative(text) {
+  const seconds = (new Date(text) - Date.now()) / 1000;
+  return h('time', { datetime: text, title: text }, seconds > 0 ? `in ${duration(seconds)}` : seconds > -120 ? 'just now' : `${duration(-seconds)} ago`);
+}
 export const clock = (time) => time.toLocaleTimeString('en-GB', { hour: '2-digit', minute: '2-digit' });
 
 // "DSC_2" comes before "DSC_10".
