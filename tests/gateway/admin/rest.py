@@ -64,11 +64,9 @@ class Administration(BucketCase):
         self.ask("POST", "/encryption/rotate", {"name": "pay"})
         subprocess.run([self.gateway.program, "admin", "key", "new-master",
                         self.gateway.directory / "master.key"], check=True, capture_output=True)
-        self.gateway.run("admin", "key", "list")  # the servers read the file again
-        former = self.ask("GET", "/encryption/keys").json["keys"][0]["master_key"]
-        self.until(lambda: self.gateway.ask("POST", "/encryption/rotate-master", {})
-                   .json.get("master_key", former) != former)
-        master = self.ask("POST", "/encryption/rotate-master", {}).json["master_key"]
+        rotation = self.ask("POST", "/encryption/rotate-master", {}).json
+        master = rotation["master_key"]
+        self.assertNotEqual(master, rotation["former_master_key"])
         keys = self.ask("GET", "/encryption/keys").json["keys"]
         self.assertEqual([(key["current"], key["master_key"]) for key in keys],
                          [(False, master), (True, master)])

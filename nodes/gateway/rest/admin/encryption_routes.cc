@@ -7,6 +7,7 @@
 
 #include "core/encryption/ring_text.h"
 #include "core/namespace/encryption/key_names.h"
+#include "nodes/client/admin/master_keys.h"
 #include "nodes/gateway/rest/handlers.h"
 #include "nodes/gateway/rest/json.h"
 #include "nodes/gateway/rest/places.h"
@@ -17,9 +18,7 @@ namespace {
 
 using nlohmann::json;
 
-std::string master_of_key(const metadata::RingKey& key) {
-  return fmt::format("{:016x}", key.master);
-}
+std::string master_key_text(uint64_t fingerprint) { return fmt::format("{:016x}", fingerprint); }
 
 Task<Result<std::string>> read_ring_key_name(RestCall& call) {
   CO_TRY(body, co_await call.read_json());
@@ -61,7 +60,7 @@ Task<Result<void>> list_ring_keys(RestCall& call) {
     keys.push_back({{"key", key.name},
                     {"id", key.id},
                     {"created", time_text(key.created)},
-                    {"master_key", master_of_key(key)},
+                    {"master_key", master_key_text(key.master)},
                     {"current", current[key.name] == key.id}});
   co_return co_await call.answer({{"keys", keys}});
 }
@@ -78,20 +77,12 @@ Task<Result<void>> rotate_ring_key(RestCall& call) {
   co_return co_await call.answer({{"name", name}});
 }
 
-// The leader checks the keys of the servers that answer.
 Task<Result<void>> rewrap_key_ring(RestCall& call) {
   CO_TRY(body, co_await call.read_json());
-  CO_TRY(before, co_await filled_ring(call));
-  CO_TRY(group, co_await call.admin.view());
-  if (!group.silent().empty() && !flag_of(body, "force"))
-    co_return fail(Code::kPrecondition,
-                   "{} silent, and may lack the new master key; start all metadata servers, or "
-                   "force the rotation",
-                   group.silent());
-  CO_TRY_VOID(co_await call.client.rewrap_keys());
-  CO_TRY(after, co_await filled_ring(call));
-  co_return co_await call.answer({{"master_key", master_of_key(after.back())},
-                                  {"former_master_key", master_of_key(before.back())}});
+  CO_TRY(rotation,
+         co_await rotate_master_key(call.env, call.client, call.admin, flag_of(body, "force")));
+  co_return co_await call.answer({{"master_key", master_key_text(rotation.to)},
+                                  {"former_master_key", master_key_text(rotation.from)}});
 }
 
 // A POST, so that the audit log has each export.
