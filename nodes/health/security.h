@@ -1,5 +1,6 @@
 #pragma once
-// The state of a cluster's security as JSON, for `dogfs admin security` and the REST API. Pure.
+// The state of a cluster's security as JSON: its mode, join tokens and certificates. The command
+// line and the REST API share these forms, so that both agree. Pure.
 
 #include <nlohmann/json_fwd.hpp>
 
