@@ -76,8 +76,8 @@ constexpr std::string_view kMinioObjectActionNames = "PutObjectFanOut ResetBucke
 constexpr std::string_view kMinioBucketActionNames =
     "ForceDeleteBucket GetBucketQOS ListenBucketNotification ListenNotification PutBucketQOS ";
 constexpr std::string_view kClusterActionNames =
-    "CreatePolicy CreateUser DeletePolicy DeleteUser DrainServer ListUsers Prometheus ServerInfo "
-    "SetQuota ";
+    "CreatePolicy CreateUser DeletePolicy DeleteUser DrainServer ListUsers ManageEncryptionKeys "
+    "ManageMetadataGroups ManageSecurity Prometheus ServerInfo SetQuota SetStoragePolicy ";
 
 std::vector<PolicyAction> list_policy_actions() {
   std::vector<PolicyAction> out;

@@ -19,6 +19,7 @@
 #include "nodes/metadata/keys/key_keeper.h"
 #include "nodes/metadata/memory/memory_watch.h"
 #include "nodes/metadata/metadata_service.h"
+#include "nodes/metadata/rights/key_use_book.h"
 #include "nodes/metadata/server_service.h"
 #include "nodes/metadata/trust/own_trust.h"
 #include "nodes/metadata/trust/security_service.h"
@@ -38,7 +39,8 @@ struct MetadataNode::Parts {
         held_keys(env, options.master_key, group),
         key_watch(env, held_keys, group, raft->peers(), raft->client()),
         keys(env, held_keys, key_watch),
-        users(env, state.users()),
+        key_uses(env, state.machine(), raft->client()),
+        users(env, state.users(), key_uses.uses()),
         directory(env, group, raft->peers(), raft->client(), self.address),
         groups({env, options, group, raft->peers(), directory, keys}, raft->groups(), state),
         root(groups.root()),
@@ -74,6 +76,7 @@ struct MetadataNode::Parts {
         });
     group_service.register_with(server);
     server_service.register_with(server);
+    key_uses.register_with(server);
     enrolment.register_with(server);
     security.register_with(server);
     rpc::serve_telemetry(env, server, [this](Metrics& metrics) {
@@ -90,6 +93,7 @@ struct MetadataNode::Parts {
   HeldKeys held_keys;
   KeyWatch key_watch;
   KeyKeeper keys;
+  rights::KeyUseBook key_uses;
   rights::TrustedUsers users;
   GroupDirectory directory;
   GroupServers groups;
@@ -172,6 +176,7 @@ Task<> MetadataNode::serve(Nursery& children, std::unique_ptr<Listener> listener
   children.spawn(parts_->admission.run());
   children.spawn(parts_->group_service.run());
   if (env_.telemetry() != nullptr) children.spawn(parts_->memory.run());
+  if (env_.telemetry() != nullptr) children.spawn(parts_->key_uses.run());
   auto ended = co_await parts_->raft->run();
   if (!ended) failure_ = ended.error();
 }

@@ -104,6 +104,7 @@ Task<Done> S3Service::handle(S3Call& call) {
   if (call.operation == nullptr || call.operation->signed_request)
     CO_TRY_VOID(co_await authenticate(call));
   call.exchange.request().note->user = call.caller.name;
+  call.access.note_use(call.caller, "s3");
   if (drop_foreign_parameters(call)) collect_headers(call);
   CO_TRY_VOID(check_understood(call));
   if (call.host.unknown) CO_TRY_VOID(co_await check_unknown_host(call));
