@@ -1,6 +1,7 @@
 // The wrappers against published vectors, and against every changed bit.
 #include "core/crypto/aead.h"
 #include "core/crypto/mac.h"
+#include "core/crypto/sealing.h"
 #include "core/crypto/signing.h"
 
 #include "tests/doctest.h"
@@ -56,6 +57,27 @@ TEST_CASE("crypto: a wrapped secret opens only unchanged, with its key and what 
     CHECK_FALSE(unwrap({1}, "owner", changed).has_value());
     CHECK_FALSE(unwrap({1}, "owner", wrapped.substr(0, bit / 8)).has_value());
   }
+}
+
+TEST_CASE(
+    "crypto: a sealed secret opens only unchanged, for its recipient and what is bound to it") {
+  for (uint8_t seed = 1; seed < 16; ++seed)
+    CHECK(unseal({seed}, "", seal_for(public_key({seed}), {0, seed}, "", "secret").value()) ==
+          "secret");
+  const std::string sealed = seal_for(public_key({1}), {2}, "owner", "secret").value();
+  CHECK_FALSE(unseal({3}, "owner", sealed).has_value());
+  CHECK_FALSE(unseal({1}, "other", sealed).has_value());
+  for (size_t byte = 0; byte < sealed.size(); ++byte) {
+    std::string changed = sealed;
+    changed[byte] = static_cast<char>(changed[byte] ^ 0x80);
+    CHECK_FALSE(unseal({1}, "owner", changed).has_value());
+    CHECK_FALSE(unseal({1}, "owner", sealed.substr(0, byte)).has_value());
+  }
+}
+
+TEST_CASE("crypto: nothing is sealed for a point of small order") {
+  for (const Key& point : {Key{0}, Key{1}})
+    CHECK_FALSE(seal_for(point, {2}, "", "secret").has_value());
 }
 
 TEST_CASE("crypto: hexadecimal text has two digits for each byte, and nothing else") {
