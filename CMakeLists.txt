@@ -183,6 +183,7 @@ dogfs_script_test(encryption_test      tests/process/encryption/encryption_test.
 dogfs_script_test(formats_test         tests/formats/formats_test.py    ${program})
 dogfs_script_test(secure_servers_test  tests/security/servers_test.py   ${program})
 dogfs_script_test(secure_login_test    tests/security/login_test.py     ${program})
+dogfs_script_test(root_key_test        tests/security/root_key_test.py     ${program})
 dogfs_script_test(secure_rights_test   tests/security/rights_test.py    ${program})
 dogfs_script_test(capabilities_test    tests/security/capabilities_test.py ${program} $<TARGET_FILE:dogfs_capability_probe>)
 dogfs_script_test(secure_wire_test     tests/security/wire_test.py      ${program})

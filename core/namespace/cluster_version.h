@@ -35,6 +35,7 @@ namespace dogfs::metadata {
 //  11  operations on buckets, objects and multipart uploads; versions lie beside their keys, and
 //      all operations keep them; labels are stored compactly; holds on files
 //  12  whom the cluster trusts; sessions that belong to users; encryption at rest; groups
+//  13  old root keys count beside the current key; users' secrets are sealed for root keys
 
 // From this one on an acknowledgement of deleted shards names their generation.
 inline constexpr uint32_t kGenerationsDeletedVersion = 3;
@@ -79,6 +80,9 @@ inline constexpr uint32_t kSecurityVersion = 12;
 
 // From this one on the metadata can be split into groups.
 inline constexpr uint32_t kGroupsVersion = 12;
+
+// From this one on the root key can be replaced, and admins make access keys without it.
+inline constexpr uint32_t kKeyReplacementVersion = 13;
 
 // The newest that this build understands.
 uint32_t newest_cluster_version();

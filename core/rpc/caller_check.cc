@@ -4,6 +4,7 @@
 
 #include "core/base/mutation.h"
 #include "core/env/env.h"
+#include "core/env/telemetry.h"
 #include "core/trust/trust.h"
 
 namespace dogfs::rpc {
@@ -16,6 +17,36 @@ void CallerCheck::identify() {
   if (trust == nullptr) return;
   peer_.principal = trust->identify(connection_.proof());
   generation_ = trust->generation();
+}
+
+void CallerCheck::audit_login() {
+  const trust::Trust* const trust = env_.trust();
+  const trust::Principal& caller = peer_.principal;
+  if (trust == nullptr || !trust->knows_users() || trust->state().authorities.empty()) return;
+  if (!caller.key || caller.pinned || connection_.greeting().is_server) return;
+  if (trust->endorsement_for(*caller.key).empty())
+    audit_refusal("login", "unknown access key, wrong secret or disabled user");
+}
+
+// A key that the cluster does not know has no name, and is told by its first bytes.
+void CallerCheck::audit_refusal(std::string_view action, std::string_view detail) {
+  constexpr size_t kShownBytes = 8;
+  Telemetry* const telemetry = env_.telemetry();
+  if (telemetry == nullptr || !telemetry->audits()) return;
+  const trust::Principal& caller = peer_.principal;
+  const std::string user =
+      caller.key && caller.name.empty()
+          ? "key:" + crypto::to_hex(crypto::view(*caller.key).substr(0, kShownBytes))
+          : caller.name;
+  if (!env_.trust()->is_new_refusal(fmt::format("{} {} {}", peer_.address.host, user, action),
+                                    env_.now()))
+    return;
+  telemetry->audit({.user = user,
+                    .from = peer_.address.to_string(),
+                    .action = action,
+                    .path = "",
+                    .detail = detail,
+                    .outcome = code_name(Code::kDenied)});
 }
 
 bool CallerCheck::is_about_to_upgrade() const {
@@ -50,6 +81,10 @@ Result<void> CallerCheck::admit(Method method) {
   if (error.is(Code::kDenied) && !std::exchange(refusal_logged_, true))
     env_.log().info("rpc: {} from {} is refused: {}", method_name(method),
                     peer_.address.to_string(), error.message);
+  // A server that is about to join asks for the status before it has a certificate.
+  const bool joins = connection_.greeting().is_server && method == Method::kMetadataStatus;
+  if (error.is(Code::kDenied) && !joins)
+    audit_refusal(caller.key ? method_name(method) : "login", caller.key ? "" : "no credentials");
   return fail(std::move(error));
 }
 

@@ -15,6 +15,8 @@ class CallerCheck {
 
   // After the handshake.
   void identify();
+  // A client whose key is not known hangs up without a request, so the handshake is audited.
+  void audit_login();
   // kDenied; kUnavailable for a caller that is about to come back with a better proof.
   Result<void> admit(Method method);
   // True once: the caller has a key, and is to be asked to use it.
@@ -24,6 +26,7 @@ class CallerCheck {
 
  private:
   bool is_about_to_upgrade() const;
+  void audit_refusal(std::string_view action, std::string_view detail);
   Error refusal(Method method) const;
 
   Env& env_;

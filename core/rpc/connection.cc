@@ -80,7 +80,9 @@ Task<std::expected<Peer, Ending>> Connection::read_hello(FrameType expected, Ide
 Task<std::expected<Peer, Ending>> Connection::greet(Identity self) {
   const Outgoing hello{
       .header = {.type = FrameType::kHello},
-      .message = encode_hello(self, options_.window, {.has_key = env_.trust() != nullptr}),
+      .message = encode_hello(self, options_.window,
+                              {.has_key = env_.trust() != nullptr,
+                               .is_server = env_.trust() != nullptr && env_.trust()->is_server()}),
       .bulk = {}};
   if (auto failed = co_await write_now(hello)) co_return std::unexpected(std::move(*failed));
   auto peer = co_await read_hello(FrameType::kHelloReply, std::move(self));
@@ -103,9 +105,11 @@ Task<std::expected<Peer, Ending>> Connection::answer_hello(Identity self) {
     if (worth_telling(peer.error())) co_await turn_away(peer.error());
     co_return peer;
   }
+  // A server's unknown key is not audited as a login, so it must not learn whether the key is good.
+  const TlsProof* const login = greeting_.is_server ? nullptr : proof();
   const Outgoing reply{
       .header = {.type = FrameType::kHelloReply},
-      .message = encode_hello(self, options_.window, servers_greeting(env_.trust(), proof())),
+      .message = encode_hello(self, options_.window, servers_greeting(env_.trust(), login)),
       .bulk = {}};
   if (auto failed = co_await write_now(reply)) co_return std::unexpected(std::move(*failed));
   co_return peer;

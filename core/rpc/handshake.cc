@@ -24,6 +24,7 @@ Buffer encode_hello(const Identity& identity, uint64_t window, const Greeting& g
   hello.set_window(window);
   hello.set_security(static_cast<uint32_t>(greeting.security));
   hello.set_has_key(greeting.has_key);
+  hello.set_is_server(greeting.is_server);
   hello.set_endorsement(greeting.endorsement);
   return serialize(hello);
 }
@@ -53,6 +54,7 @@ std::expected<Peer, Ending> decode_hello(const Buffer& message, Greeting* greeti
     *greeting = {.security = static_cast<trust::Mode>(
                      std::min(hello.security(), static_cast<uint32_t>(trust::Mode::kRequire))),
                  .has_key = hello.has_key(),
+                 .is_server = hello.is_server(),
                  .endorsement = hello.endorsement()};
   return peer;
 }

@@ -15,6 +15,7 @@ namespace dogfs::rpc {
 struct Greeting {
   trust::Mode security = trust::Mode::kOff;  // of a server's cluster
   bool has_key = false;                      // a client would speak TLS, if it were asked to
+  bool is_server = false;                    // a client's key is no access key
   std::string endorsement{};                 // by the client's key (core/trust/client_key.h)
 };
 

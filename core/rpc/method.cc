@@ -17,6 +17,8 @@ constexpr Roles kKnown = kServers | kOperators | kUser;
 constexpr Roles kAnyKey = kKnown | kStranger;
 constexpr Roles kNewcomers = kServers | kStranger | kNobody;  // a token makes up for a revoked key
 constexpr Roles kBlockUsers = kChunk | kOperators | kStranger;
+// A stranger is told that its key is no root key, and nothing else.
+constexpr Roles kRootKeyUsers = kOperators | kMetadata | kStranger;
 
 // clang-format off
 constexpr auto kRules = std::to_array<MethodRule>({
@@ -59,6 +61,7 @@ constexpr auto kRules = std::to_array<MethodRule>({
     {Method::kEnrol,              "enrol",                kMetadata, kNewcomers},
     {Method::kFetchTrust,         "fetch_trust",          kMetadata, kServers},
     {Method::kChangeTrust,        "change_trust",         kMetadata, kAdmin},
+    {Method::kChangeRootKey,      "change_root_key",      kMetadata, kRootKeyUsers},
     {Method::kMetrics,            "metrics",              kServers,  kOperators},
     {Method::kLogs,               "logs",                 kServers,  kOperators},
     {Method::kKeepLogs,           "keep_logs",            kServers,  kGateway},

@@ -59,6 +59,7 @@ enum class Method : uint16_t {
   kEnrol = 420,          // a server asks for a certificate
   kFetchTrust = 421,
   kChangeTrust = 422,
+  kChangeRootKey = 425,
 
   // Watching any server, 5xx.
   kMetrics = 500,

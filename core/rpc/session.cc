@@ -36,6 +36,7 @@ Task<> Session::run() {
   }
   peer_ = std::move(*greeted);
   caller_.identify();
+  caller_.audit_login();
   note_proof(false);
   outbox_.restart(peer_.window);
   co_await nursery(env_, [this](Nursery& children) { return serve(children); });

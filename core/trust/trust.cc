@@ -11,6 +11,8 @@ namespace {
 
 constexpr size_t kVerifiedChainsMax = 4096;
 constexpr size_t kUnprovenHostsMax = 256;
+constexpr size_t kRefusalsMax = 256;
+constexpr Duration kSameRefusalWithin = 5s;
 // In place of an endorsement. It is not signed, because it only chooses between two errors.
 constexpr std::string_view kUsersLag = "?";
 
@@ -158,6 +160,13 @@ void Trust::note_unproven(const std::string& host, bool has_key, Instant now) {
         unproven_, {}, [](const auto& caller) { return caller.second.last; }));
   UnprovenCaller& caller = unproven_[host];
   caller = {.last = now, .requests = caller.requests + 1, .has_key = has_key};
+}
+
+bool Trust::is_new_refusal(std::string refusal, Instant now) {
+  std::erase_if(refusals_,
+                [now](const auto& old) { return now - old.second >= kSameRefusalWithin; });
+  if (refusals_.size() >= kRefusalsMax) return !refusals_.contains(refusal);
+  return refusals_.emplace(std::move(refusal), now).second;
 }
 
 // --- Of a server ---

@@ -89,6 +89,8 @@ class Trust {
   bool knows_users() const { return static_cast<bool>(users_); }
   void note_unproven(const std::string& host, bool has_key, Instant now);
   const std::map<std::string, UnprovenCaller>& unproven() const { return unproven_; }
+  // A refused client tries again many times. False if the same was refused in the last seconds.
+  bool is_new_refusal(std::string refusal, Instant now);
 
   // --- Of a server ---
   const ServerCredentials& credentials() const { return credentials_; }
@@ -134,6 +136,7 @@ class Trust {
   std::vector<crypto::Mac> own_keys_;
   std::map<NodeId, crypto::Mac> node_keys_;
   std::optional<crypto::Mac> metadata_key_;
+  std::map<std::string, Instant> refusals_;
 };
 
 // The key with which the leader signs for the chunk server that has the public key `server`.

@@ -59,6 +59,7 @@ StoredKey read_stored_key(std::string_view text) {
   const UserJson json = json_of(text);
   return {.user_id = text_in(json, "user"),
           .wrapped_secret = text_in(json, "secret"),
+          .sealed_secrets = names_in(json, "sealed"),
           .public_key = text_in(json, "public"),
           .endorsement = text_in(json, "endorsement")};
 }
@@ -78,6 +79,7 @@ std::string text_of_group(const UserGroup& group) {
 
 std::string text_of_key(const StoredKey& key) {
   UserJson json{{"user", key.user_id}, {"secret", key.wrapped_secret}};
+  if (!key.sealed_secrets.empty()) json["sealed"] = key.sealed_secrets;
   if (!key.public_key.empty()) json["public"] = key.public_key;
   if (!key.endorsement.empty()) json["endorsement"] = key.endorsement;
   return json.dump();

@@ -17,6 +17,9 @@ inline constexpr std::string_view kUserKind = "users";
 inline constexpr std::string_view kKeyKind = "keys";
 inline constexpr std::string_view kGroupKind = "groups";
 inline constexpr std::string_view kPolicyKind = "policies";
+// The one record of this kind is the text of a trust::RootKeys.
+inline constexpr std::string_view kRootKind = "root";
+inline constexpr std::string_view kRootRecord = "keys";
 
 struct User {
   std::string name;
@@ -34,7 +37,8 @@ struct UserGroup {
 
 struct StoredKey {
   std::string user_id;
-  std::string wrapped_secret;
+  std::string wrapped_secret;                    // with one root key; may be empty
+  std::vector<std::string> sealed_secrets = {};  // for each other root key
   // For native clients (core/trust/client_key.h), in hexadecimal. Empty: the key serves S3 only.
   std::string public_key = {};
   std::string endorsement = {};

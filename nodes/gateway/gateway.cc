@@ -4,6 +4,7 @@
 
 #include "core/env/nursery.h"
 #include "core/namespace/cluster_version.h"
+#include "nodes/gateway/auth/root_key/root_key_watch.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -59,21 +60,33 @@ Task<Result<void>> Gateway::run() {
 
 Task<> Gateway::serve_when_ready(Nursery& children, std::unique_ptr<Listener> listener,
                                  Result<void>& ended) {
+  CHECK(!options_.s3.keys.empty(), "a gateway has a root key");
+  RootKeyWatch root_key(env_, client_, admin_.connections(), options_.client.metadata,
+                        options_.s3.keys.front(), listener->address().port);
+  if (const auto checked = co_await root_key.check(); !checked) {
+    ended = fail(checked.error());
+    co_return;
+  }
   children.spawn(monitoring_.keep_telling());
   if (options_.thread > 0) co_return co_await server_.serve(std::move(listener));
   children.spawn(monitoring_.forward_log(fmt::format("gateway-{}", listener->address().port),
                                          options_.client.metadata));
   children.spawn(server_.serve(std::move(listener)));
   children.spawn(provider_.check());
-  ended = co_await check_version();
-  if (ended) co_await lifecycles_.run();
+  ended = co_await check_version(root_key);
+  if (!ended) co_return;
+  children.spawn(lifecycles_.run());
+  ended = co_await root_key.run();
 }
 
 // Waits until the cluster answers.
-Task<Result<void>> Gateway::check_version() {
+Task<Result<void>> Gateway::check_version(RootKeyWatch& root_key) {
   for (;; co_await env_.sleep(kAskAgain)) {
     const auto status = co_await client_.cluster_status();
-    if (!status) continue;
+    if (!status) {
+      CO_TRY_VOID(co_await root_key.check());
+      continue;
+    }
     const uint32_t version = status->settings.cluster_version;
     if (version >= metadata::kObjectsVersion) co_return Result<void>();
     co_return fail(Code::kUnsupported,

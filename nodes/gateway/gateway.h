@@ -18,6 +18,8 @@
 
 namespace dogfs::nodes {
 
+class RootKeyWatch;
+
 struct GatewayOptions {
   Address listen;
   ClientOptions client;
@@ -39,13 +41,14 @@ class Gateway {
   Gateway(Env& env, GatewayOptions options);
 
   // Serves until it is cancelled. kExists: the address is in use; kUnavailable, kInvalid: it is no
-  // address of this machine; kUnsupported: the cluster version is too low.
+  // address of this machine; kUnsupported: the cluster version is too low; kDenied: its root key
+  // does not count.
   Task<Result<void>> run();
 
  private:
   Task<> serve_when_ready(Nursery& children, std::unique_ptr<Listener> listener,
                           Result<void>& ended);
-  Task<Result<void>> check_version();
+  Task<Result<void>> check_version(RootKeyWatch& root_key);
   Task<> serve(HttpExchange& exchange);
   Task<> serve_client(HttpExchange& exchange, bool own);
   bool names_bucket(const HttpRequest& request) const;

@@ -5,6 +5,7 @@
 #include "core/env/telemetry.h"
 #include "core/proto/metadata.pb.h"
 #include "core/proto/namespace_codec.h"
+#include "core/proto/root_key.pb.h"
 #include "core/proto/trust.pb.h"
 
 namespace dogfs::nodes {
@@ -73,7 +74,7 @@ std::string audit_detail(const proto::ChangeTrustRequest& asked) {
       return fmt::format("security {}", trust::mode_name(static_cast<trust::Mode>(asked.mode())));
     case Request::kNextFoundation: return "fetch the authority's key";
     case Request::kRetire: return "retire old authorities";
-    case Request::kRootKeys: return "replace the root key";
+    case Request::kRootKeys: return "set the root key and its endorsement";
     case Request::kToken:
       return fmt::format("create a {} token",
                          trust::role_name(static_cast<trust::Role>(asked.token().role())));
@@ -111,6 +112,10 @@ std::string audit_detail(const rpc::Call& call) {
     return audit_detail(asked);
   if (proto::ChangeTrustRequest asked; is(rpc::Method::kChangeTrust, asked))
     return audit_detail(asked);
+  if (proto::RootKeyRequest asked; is(rpc::Method::kChangeRootKey, asked)) {
+    if (asked.has_replace()) return "replace the root key";
+    return asked.has_retire_all_but() ? "retire old root keys" : "";
+  }
   if (proto::EnrolRequest asked; is(rpc::Method::kEnrol, asked))
     return fmt::format("certify {}{}", asked.name(), asked.token().empty() ? "" : " by a token");
   proto::ChangeServersRequest asked;

@@ -72,7 +72,7 @@ Entrance::Entrance(Env& env, EntranceOptions options, ServerTrust& trust)
        {Method::kMetadataExecute, Method::kMetadataQuery, Method::kMetadataStaleQuery,
         Method::kMetadataExport, Method::kTransferLeadership, Method::kRaiseVersion,
         Method::kChangeGroups, Method::kCallGroup, Method::kRaftSnapshotPiece, Method::kEnrol,
-        Method::kFetchTrust, Method::kChangeTrust})
+        Method::kFetchTrust, Method::kChangeTrust, Method::kChangeRootKey})
     handle(method, &Entrance::refuse);
   for (const Method method : {Method::kRegisterNode, Method::kHeartbeat, Method::kShardReport})
     handle(method, &Entrance::refuse_seeker);

@@ -21,6 +21,7 @@
 #include "nodes/metadata/metadata_service.h"
 #include "nodes/metadata/server_service.h"
 #include "nodes/metadata/trust/own_trust.h"
+#include "nodes/metadata/trust/root_key_service.h"
 #include "nodes/metadata/trust/security_service.h"
 
 namespace dogfs::nodes {
@@ -33,6 +34,7 @@ struct MetadataNode::Parts {
       : raft(std::move(opened)),
         group(env, raft->host(), state),
         trust(env, group, state, own_trust),
+        root_keys(env, group, raft->peers(), trust),
         enrolment(env, group, raft->peers(), trust, options.trust.capability_period),
         security(env, group, raft->peers(), trust, enrolment),
         keys(env, options.master_key),
@@ -72,6 +74,7 @@ struct MetadataNode::Parts {
         });
     group_service.register_with(server);
     server_service.register_with(server);
+    root_keys.register_with(server);
     enrolment.register_with(server);
     security.register_with(server);
     rpc::serve_telemetry(env, server, [this](Metrics& metrics) {
@@ -83,6 +86,7 @@ struct MetadataNode::Parts {
   std::unique_ptr<RaftServer> raft;
   MetadataGroup group;
   TrustBook trust;
+  RootKeyService root_keys;
   Enrolment enrolment;
   SecurityService security;
   KeyKeeper keys;

@@ -71,6 +71,11 @@ Task<Result<void>> replace_saved(Disk& disk, std::string directory, std::string 
 
 }  // namespace
 
+Result<trust::ServerCredentials> TrustFile::decode(std::string_view bytes) {
+  TRY(saved, decode_saved(bytes));
+  return std::move(saved.credentials);
+}
+
 std::vector<TrustFile::Copy> TrustFile::copies() const {
   std::vector<Copy> all;
   for (const Directory& directory : directories_())

@@ -23,6 +23,9 @@ class TrustFile {
 
   explicit TrustFile(Directories directories) : directories_(std::move(directories)) {}
 
+  // The bytes of one copy. kCorrupt.
+  static Result<trust::ServerCredentials> decode(std::string_view bytes);
+
   // Nothing if there is no file. kCorrupt: every copy is damaged; kIo.
   Task<Result<std::optional<trust::ServerCredentials>>> read();
   // Durable in at least one copy when it returns. kIo, kNoSpace.

@@ -114,8 +114,9 @@ class Login(SecureCase):
             self.assertEqual(other.dogfs("ls", "/"), b"")
             if not options:
                 self.assert_fails(other.run("cluster", "up", "--secure", *SMALL[:2]), 4, "open")
-                (row,) = other.rows("admin", "user", "add", "bob", "--root-key",
-                                    self.cluster.directory / "root-key.json",
+                file = other.place / "root-key.json"
+                file.write_text('{"access_key": "ROOT", "secret_key": "secret-of-root"}')
+                (row,) = other.rows("admin", "user", "add", "bob", "--root-key", file,
                                     key=Key("KEYOFBOB", "secret-of-bob"))
                 self.assertEqual(row["access_key"], "KEYOFBOB")
 

@@ -13,6 +13,7 @@
 
 #include "net/runtime.h"
 #include "nodes/gateway/gateway.h"
+#include "nodes/gateway/objects/users_records.h"
 #include "tools/dogfs/cli/exit_code.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/quantity.h"
@@ -117,14 +118,23 @@ Result<RootKey> load_root_key(Output& output, const std::string& file) {
   return root;
 }
 
-// A secure cluster would refuse every request of a gateway that made its own root key.
+// A cluster that is secure, or whose root key was replaced, would refuse a gateway that made its
+// own root key.
 Task<Result<void>> check_new_key_serves(nodes::Client& client, bool secure, std::string file) {
+  bool answers = false;
   if (!secure)
-    for (const auto& server : co_await client.metadata_status())
+    for (const auto& server : co_await client.metadata_status()) {
+      answers = answers || (server.status && server.status->role == "leader");
       secure = secure || (!server.status && server.status.error().is(Code::kDenied));
-  if (!secure) co_return Result<void>();
+    }
+  if (!secure) {
+    nodes::UsersRecords records(client);
+    if (!answers ||
+        !co_await records.read(std::string(nodes::kRootKind), std::string(nodes::kRootRecord)))
+      co_return Result<void>();
+  }
   co_return fail(Code::kNotFound,
-                 "there is no {}; a gateway of a secure cluster needs a copy of the cluster's root "
+                 "there is no {}; a gateway of this cluster needs a copy of the cluster's root "
                  "key, named with --root-key",
                  file);
 }

@@ -6,9 +6,8 @@
 
 namespace dogfs::tool {
 
-Task<Result<std::vector<std::string>>> publish_users_keys(Context context,
-                                                          std::string root_secret) {
-  nodes::Users users(context.env, context.client, std::move(root_secret));
+Task<Result<std::vector<std::string>>> publish_users_keys(Context context, RootKey::Pair root) {
+  nodes::Users users(context.env, context.client, root.secret, root.id);
   CO_TRY(published, co_await users.publish_keys());
   std::vector<std::string> notes;
   if (published.changed > 0)

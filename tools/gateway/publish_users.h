@@ -8,10 +8,11 @@
 #include "core/base/error.h"
 #include "core/env/task.h"
 #include "tools/dogfs/cli/context.h"
+#include "tools/dogfs/local_cluster/root_key.h"
 
 namespace dogfs::tool {
 
 // Returns notes for a person: what was done, and which keys serve S3 only.
-Task<Result<std::vector<std::string>>> publish_users_keys(Context context, std::string root_secret);
+Task<Result<std::vector<std::string>>> publish_users_keys(Context context, RootKey::Pair root);
 
 }  // namespace dogfs::tool

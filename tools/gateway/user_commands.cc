@@ -1,20 +1,20 @@
 #include "tools/gateway/user_commands.h"
 
 #include <algorithm>
-#include <filesystem>
 #include <fstream>
 #include <iterator>
 
 #include <nlohmann/json.hpp>
 
+#include "core/namespace/cluster_version.h"
 #include "nodes/gateway/auth/users.h"
 #include "tools/dogfs/cli/table.h"
-#include "tools/dogfs/local_cluster/local_secrets.h"
 #include "tools/dogfs/local_cluster/root_key.h"
 #include "tools/dogfs/security/security_steps.h"
 #include "tools/dogfs/session/client_command.h"
 #include "tools/dogfs/session/cluster_target.h"
 #include "tools/gateway/policy_check_command.h"
+#include "tools/gateway/root_key/root_key_session.h"
 
 namespace dogfs::tool {
 namespace {
@@ -60,46 +60,39 @@ void add_name(NameList& names, const std::string& name) {
   if (std::ranges::count(names, name) == 0) names.push_back(name);
 }
 
-// The secret of the command's own key, if the cluster knows that as its root key.
-Task<Result<void>> own_root_secret(nodes::SecurityAdmin& admin, std::optional<Profile> profile,
-                                   std::string& secret) {
+// How the secret of a new key is stored.
+struct SecretKeeping {
+  RootKey::Pair root;       // empty: it is sealed for the public halves in `trusted`
+  trust::RootKeys trusted;  // empty in an open cluster
+};
+
+Task<Result<void>> learn_root_keys(nodes::SecurityAdmin& admin, trust::RootKeys& keys) {
   CO_TRY(report, co_await admin.report());
-  if (is_root_key(report.state, profile)) secret = profile->credentials.secret;
+  keys = trust::RootKeys::of(report.state);
   co_return Result<void>();
 }
 
-// From the gateways' key file. No root key is made here: the gateways would not know it.
-Result<RootKey::Pair> root_key_in(const std::filesystem::path& file) {
-  std::error_code error;
-  if (!std::filesystem::exists(file, error))
-    return fail(
-        Code::kNotFound,
-        "secrets of users are wrapped with the root key, and there is no {}. The first start "
-        "of a gateway makes it; name the file with --root-key",
-        file.string());
-  TRY(root, read_root_key(file));
-  return root.key;
-}
-
-Task<Result<RootKey::Pair>> find_root_key(Env& env, UserRequest request) {
-  if (!request.root_key.empty()) co_return root_key_in(request.root_key);
+Task<Result<SecretKeeping>> secret_keeping(Context context, UserRequest request) {
   CO_TRY(target, find_cluster(request.cluster));
   CO_TRY(profile, target.profile());
-  std::string secret;
+  trust::RootKeys trusted;
   if (profile)
-    CO_TRY_VOID(co_await with_security_admin(env, target.client_options(),
-                                             [&](Env&, nodes::SecurityAdmin& admin) {
-                                               return own_root_secret(admin, profile, secret);
-                                             }));
-  if (!secret.empty()) co_return RootKey::Pair{profile->credentials.access_key, secret};
-  co_return root_key_in(target.local ? root_key_file(*target.local) : kRootKeyName);
-}
-
-Task<Result<std::string>> root_secret(Env& env, UserRequest request) {
-  CO_TRY(root, co_await find_root_key(env, request));
-  if (root.id == request.access_key)
-    co_return fail(Code::kExists, "{} is the id of the root key; give another", root.id);
-  co_return root.secret;
+    CO_TRY_VOID(co_await with_security_admin(
+        context.env, target.client_options(),
+        [&](Env&, nodes::SecurityAdmin& admin) { return learn_root_keys(admin, trusted); }));
+  if (profile && request.root_key.empty() && !trusted.counts(identity_of(key_in(*profile)))) {
+    CO_TRY(status, co_await context.client.cluster_status());
+    if (status.settings.cluster_version >= metadata::kKeyReplacementVersion)
+      co_return SecretKeeping{{}, trusted};
+  }
+  CO_TRY(found, find_root_key(request.root_key, target, {.trusted = trusted}));
+  if (found.root.key.id == request.access_key)
+    co_return fail(Code::kExists, "{} is the id of the root key; give another", request.access_key);
+  if (!trusted.counts(identity_of(found.root.key)))
+    CO_TRY_VOID(co_await with_root_keys(
+        context.env, context.client, target.client_options(),
+        [&](RootKeySession session) { return check_found_key(session, found); }));
+  co_return SecretKeeping{found.root.key, trusted};
 }
 
 // DOGFS_ACCESS_KEY and DOGFS_SECRET_KEY are the variables of --access-key and --secret-key, too.
@@ -168,8 +161,9 @@ std::optional<nodes::AccessKey> given_key(const UserRequest& request) {
 
 // Nothing is made when a name is wrong.
 Task<Result<void>> add_user(Context context, UserRequest request) {
-  CO_TRY(secret, co_await root_secret(context.env, request));
-  Users users(context.env, context.client, secret);
+  CO_TRY(keeping, co_await secret_keeping(context, request));
+  Users users(context.env, context.client, keeping.root.secret, keeping.root.id);
+  users.secrets().assume(keeping.trusted);
   const NameList policies = split_names(request.policies);
   const NameList groups = split_names(request.groups);
   for (const std::string& policy : policies) CO_TRY_VOID(co_await users.find_policy(policy));
@@ -221,8 +215,9 @@ Task<Result<void>> list_keys(Context context, UserRequest) {
 }
 
 Task<Result<void>> add_key(Context context, UserRequest request) {
-  CO_TRY(secret, co_await root_secret(context.env, request));
-  Users users(context.env, context.client, secret);
+  CO_TRY(keeping, co_await secret_keeping(context, request));
+  Users users(context.env, context.client, keeping.root.secret, keeping.root.id);
+  users.secrets().assume(keeping.trusted);
   CO_TRY(key, co_await users.add_key(request.name, given_key(request)));
   show_new_key(context.output, key);
   co_return Result<void>();
@@ -347,7 +342,7 @@ void add_key_options(UserCommand& made, Output& output,
   made.command
       .option("--root-key", made.request->root_key,
               "File with the gateways' root key; not needed for a local cluster, or when you "
-              "are logged in with that key")
+              "are logged in as an admin")
       .option("--access-key", made.request->access_key,
               "Use this access key instead of a new random key")
       .option("--secret-key", made.request->secret_key, "The secret key for --access-key")

@@ -24,6 +24,8 @@
 #include "tools/gateway/import_command.h"
 #include "tools/gateway/policy_notes.h"
 #include "tools/gateway/publish_users.h"
+#include "tools/gateway/root_key/root_key_commands.h"
+#include "tools/gateway/root_key/root_key_session.h"
 #include "tools/gateway/user_commands.h"
 
 namespace dogfs::tool {
@@ -32,9 +34,11 @@ namespace {
 #ifdef DOGFS_GATEWAY
 constexpr MoreNotes kGatewayNotes = policy_notes;
 constexpr PublishUsers kPublishUsers = publish_users_keys;
+constexpr CheckRootKey kCheckRootKey = check_root_key;
 #else
 constexpr MoreNotes kGatewayNotes = nullptr;
 constexpr PublishUsers kPublishUsers = nullptr;
+constexpr CheckRootKey kCheckRootKey = nullptr;
 #endif
 
 void add_gateway_commands(CLI::App& app, CLI::App& admin, Output& output) {
@@ -42,8 +46,10 @@ void add_gateway_commands(CLI::App& app, CLI::App& admin, Output& output) {
   add_gateway_command(app, output);
   add_import_command(app, output);
   add_user_commands(admin, output);
+  add_root_key_commands(admin, output);
 #else
-  for (const auto& [group, name] : {std::pair(&app, "gateway"), {&app, "import"}, {&admin, "user"}})
+  for (const auto& [group, name] :
+       {std::pair(&app, "gateway"), {&app, "import"}, {&admin, "user"}, {&admin, "root-key"}})
     group->add_subcommand(name, "Not in this build")->prefix_command()->callback([&output] {
       output.error({Code::kUnsupported,
                     "this build has no gateway; add it with: tools/build release dogfs"});
@@ -65,7 +71,7 @@ void add_commands(CLI::App& app, Output& output) {
   admin.require_subcommand(1);
   add_init_command(admin, output);
   add_admin_commands(admin, output);
-  add_security_commands(admin, output, kPublishUsers);
+  add_security_commands(admin, output, kPublishUsers, kCheckRootKey);
   add_recover_command(admin, output);
   add_gateway_commands(app, admin, output);
   add_export_commands(admin, output);

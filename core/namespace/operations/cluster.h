@@ -16,7 +16,7 @@
 namespace dogfs::metadata {
 
 // The highest version of commands that this build knows (cluster_version.h).
-inline constexpr uint32_t kLatestClusterVersion = 12;
+inline constexpr uint32_t kLatestClusterVersion = 13;
 
 // The first entry of a new cluster. kExists when it is one already with another id.
 struct CreateCluster {

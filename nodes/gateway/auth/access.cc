@@ -64,7 +64,8 @@ Access::Access(Env& env, Client& client, ObjectStore& objects, std::vector<Acces
                SignOnRules sign_on)
     : env_(env),
       objects_(objects),
-      users_(env, client, roots.empty() ? "" : roots.front().secret),
+      users_(env, client, roots.empty() ? "" : roots.front().secret,
+             roots.empty() ? "" : roots.front().id),
       temporary_keys_(env, users_, roots.empty() ? "" : roots.front().secret, std::move(sign_on)),
       failed_logins_(env) {
   CHECK(!roots.empty() || temporary_keys_.rules().issuer.empty(), "the root key seals sessions");

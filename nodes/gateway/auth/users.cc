@@ -20,15 +20,9 @@ User user_of(const UsersRecord& record) { return read_user(record.name, record.t
 
 UserGroup group_of(const UsersRecord& record) { return read_group(record.name, record.text); }
 
-// The text that a wrapped secret is bound to.
-std::string owner_of_secret(std::string_view key, std::string_view user_id) {
-  return fmt::format("{} {}", key, user_id);
-}
-
-UserKey key_of(const UsersRecord& record, std::string_view root_secret) {
+UserKey key_of(const UsersRecord& record, const SecretStore& secrets) {
   const StoredKey stored = read_stored_key(record.text);
-  const auto secret = unwrap_secret(root_secret, owner_of_secret(record.name, stored.user_id),
-                                    stored.wrapped_secret);
+  const auto secret = secrets.open(record.name, stored);
   return {.key = {.id = record.name, .secret = secret.value_or("")},
           .user_id = stored.user_id,
           .user = stored.user_name()};
@@ -100,8 +94,10 @@ Result<void> check_user_name(std::string_view kind, std::string_view name) {
       kind, kUserNameMax, kSigns);
 }
 
-Users::Users(Env& env, Client& client, std::string root_secret)
-    : env_(env), records_(client), root_secret_(std::move(root_secret)) {}
+Users::Users(Env& env, Client& client, std::string root_secret, std::string root_id)
+    : env_(env),
+      records_(client),
+      secrets_(env, client, {std::move(root_id), std::move(root_secret)}) {}
 
 Task<Result<void>> Users::change_record(std::string kind, std::string name,
                                         std::function<std::string(UsersRecord)> change) {
@@ -163,16 +159,10 @@ Task<Result<void>> Users::remove_user(std::string name) {
 
 Task<Result<UserKey>> Users::add_key(std::string user, std::optional<AccessKey> given) {
   CO_TRY(found, co_await find_user(user));
-  if (root_secret_.empty())
-    co_return fail(Code::kInvalid, "creating an access key needs the secret of the root key");
   AccessKey key = given ? *given : AccessKey{make_key_id(env_), make_secret(env_)};
   CO_TRY_VOID(check_key(key));
-  const std::string wrapped =
-      wrap_secret(root_secret_, owner_of_secret(key.id, found.id), key.secret);
-  const StoredKey stored =
-      with_public_half(env_, key, {.user_id = found.id, .wrapped_secret = wrapped});
-  const auto added =
-      co_await records_.add(std::string(kKeyKind), {key.id, text_of_key(stored), {}});
+  const StoredKey stored = with_public_half(env_, key, {.user_id = found.id, .wrapped_secret = ""});
+  const auto added = co_await secrets_.add(key, stored);
   if (!added) co_return fail(with_subject(added.error(), "access key", key.id));
   co_return UserKey{.key = std::move(key), .user_id = found.id, .user = found.name};
 }
@@ -181,13 +171,13 @@ Task<Result<UserKey>> Users::find_key(std::string id) {
   CO_TRY_VOID(check_key({id, std::string(kSecretMin, ' ')}));
   const auto record = co_await records_.read(std::string(kKeyKind), id);
   if (!record) co_return fail(with_subject(record.error(), "access key", id));
-  co_return key_of(*record, root_secret_);
+  co_return key_of(*record, secrets_);
 }
 
 Task<Result<std::vector<UserKey>>> Users::list_keys() {
   CO_TRY(records, co_await records_.list(std::string(kKeyKind)));
   std::vector<UserKey> out;
-  for (const UsersRecord& record : records) out.push_back(key_of(record, root_secret_));
+  for (const UsersRecord& record : records) out.push_back(key_of(record, secrets_));
   co_return out;
 }
 
@@ -204,11 +194,11 @@ Task<Result<Users::Published>> Users::publish_keys() {
   if (!knows_authority(env_))
     co_return fail(Code::kPrecondition,
                    "the cluster has no authority yet; run: dogfs admin security allow");
-  if (root_secret_.empty())
+  if (!secrets_.has_root_key())
     co_return fail(Code::kInvalid, "publishing access keys needs the secret of the root key");
   Published out;
   for (UsersRecord& record : records) {
-    UserKey key = key_of(record, root_secret_);
+    UserKey key = key_of(record, secrets_);
     if (!trust::check_secret(key.key.secret)) {
       auto& left_out = key.key.secret.empty() ? out.unreadable : out.short_secrets;
       key.key.secret.clear();

@@ -12,6 +12,7 @@
 
 #include "core/s3/policy.h"
 #include "nodes/access/user_texts.h"
+#include "nodes/gateway/auth/root_key/secret_store.h"
 #include "nodes/gateway/objects/users_records.h"
 
 namespace dogfs {
@@ -19,11 +20,6 @@ class Env;
 }
 
 namespace dogfs::nodes {
-
-struct AccessKey {
-  std::string id;
-  std::string secret;
-};
 
 struct UserPolicy {
   std::string name;
@@ -42,8 +38,10 @@ Result<void> check_user_name(std::string_view kind, std::string_view name);
 
 class Users {
  public:
-  // `root_secret`: of the root key; may be empty if no secret is read or made.
-  Users(Env& env, Client& client, std::string root_secret);
+  // `root_secret` and `root_id`: of the root key; may be empty if no secret is read.
+  Users(Env& env, Client& client, std::string root_secret, std::string root_id = "");
+
+  SecretStore& secrets() { return secrets_; }
 
   Task<Result<User>> add_user(std::string name, std::string mail);
   Task<Result<User>> find_user(std::string name);
@@ -88,7 +86,7 @@ class Users {
 
   Env& env_;
   UsersRecords records_;
-  const std::string root_secret_;
+  SecretStore secrets_;
 };
 
 }  // namespace dogfs::nodes

@@ -14,6 +14,11 @@ class Env;
 
 namespace dogfs::nodes {
 
+struct AccessKey {
+  std::string id;
+  std::string secret;
+};
+
 // `owner` is bound to it: a wrapped secret that is moved to another key or user opens no more.
 std::string wrap_secret(std::string_view root_secret, std::string_view owner,
                         std::string_view secret);

@@ -7,6 +7,7 @@
 #include "core/namespace/cluster_version.h"
 #include "core/proto/trust.pb.h"
 #include "core/trust/changes.h"
+#include "core/trust/root_keys.h"
 #include "nodes/metadata/audit.h"
 #include "nodes/metadata/leader_replies.h"
 
@@ -37,18 +38,16 @@ Result<void> check_is_root(const trust::Principal& caller) {
   return fail(Code::kDenied, "only the root key may do this, not {}", caller.to_string());
 }
 
+// The current key comes again to endorse a new authority. That ends no replacement under way.
 Result<void> replace_root_keys(const proto::RootKeys& given, State& state, ChangeTrustReply& plan) {
-  state.root_keys.clear();
-  for (const proto::RootKey& row : given.keys()) {
-    const crypto::Key key = crypto::key_from(row.key()).value_or(crypto::Key{});
-    const auto role = state.root_keys.empty() ? trust::Role::kAdmin : trust::Role::kGateway;
-    if (role_from(row.role()) != role || !trust::endorsed_by(key, row.endorsement()) ||
-        state.servers.contains(key))
-      break;
-    state.root_keys[key] = {key, role, std::string(trust::kRootName), row.endorsement()};
-  }
-  if (state.root_keys.size() != 2 || given.keys_size() != 2)
-    return fail(Code::kInvalid, "a root key comes as an admin's key and a gateway's key");
+  std::vector<trust::ClientKey> keys;
+  for (const proto::RootKey& row : given.keys())
+    keys.push_back({crypto::key_from(row.key()).value_or(crypto::Key{}), role_from(row.role()),
+                    std::string(trust::kRootName), row.endorsement()});
+  const auto before = trust::RootKeys::of(state).current;
+  TRY_VOID(trust::add_root_key(state, keys));
+  if (before == keys.back().key) return {};
+  trust::retire_root_keys(state);
   plan.add_plan("the root key is replaced; commands and gateways with the old key are refused");
   return {};
 }
@@ -198,7 +197,8 @@ Result<void> SecurityService::tell_foundation(bool next, const State& state, Pla
     return fail(Code::kUnavailable, "the leader does not have the authority's key yet");
   trust::Foundation foundation{
       .secret = *secret, .seed = *seed, .chain = state.chain_of(last), .root_keys = {}};
-  for (const auto& [key, root] : state.root_keys) foundation.root_keys.push_back(root);
+  for (const auto& [key, root] : state.root_keys)
+    if (root.name != trust::kOldRootName) foundation.root_keys.push_back(root);
   if (next) {
     foundation.seed = env_.secret_key();
     foundation.chain.insert(foundation.chain.begin(),

@@ -388,8 +388,8 @@ TEST_CASE("keys have the bytes that they always had") {
 
 // Messages that nodes fill in themselves: their schema is all that says what bytes they have.
 TEST_CASE("no field of a message changed its number, type or name") {
-  for (const std::string file :
-       {"append", "chunk", "cluster", "metadata", "namespace", "raft", "rpc", "trust"}) {
+  for (const std::string file : {"append", "chunk", "cluster", "metadata", "namespace", "raft",
+                                 "root_key", "rpc", "trust"}) {
     Golden golden("schema_" + file);
     for (const SchemaField& field : schema_fields(file)) {
       golden.check_if_kept(fmt::format("{}.{}", field.message, field.number),

@@ -129,6 +129,7 @@ const std::vector<CommandGroup> kCommandGroups{
     {"dogfs admin security", "dogfs admin security\n"
                              "dogfs admin security require --dry-run"},
     {"dogfs admin token", "dogfs admin token create --role chunk --for 1h"},
+    {"dogfs admin root-key", "dogfs admin root-key replace new-root-key.json"},
     {"dogfs admin certificate", "dogfs admin certificate list"},
     {"dogfs admin authority", "dogfs admin authority replace new-recovery.json"}}},
   {"", "security.md", {
@@ -136,6 +137,8 @@ const std::vector<CommandGroup> kCommandGroups{
     {"dogfs admin security allow", "dogfs admin security allow --root-key root-key.json"},
     {"dogfs admin security require", "dogfs admin security require --dry-run"},
     {"dogfs admin security recovery-file", "dogfs admin security recovery-file recovery.json"},
+    {"dogfs admin root-key replace", "dogfs admin root-key replace new-root-key.json"},
+    {"dogfs admin root-key retire", "dogfs admin root-key retire --dry-run"},
     {"dogfs admin token create", "dogfs admin token create --role chunk --for 1h"},
     {"dogfs admin token list", "dogfs admin token list"},
     {"dogfs admin token revoke", "dogfs admin token revoke 5f3c8d10a2b4"},

@@ -87,7 +87,7 @@ Result<LocalGateway> start_gateway(const LocalCluster& cluster) {
   if (error) return fail_errno(error.value(), fmt::format("cannot make {}", home.string()));
   PortAllocator ports;  // kept until it listens, or two gateways could both find kPort free
   TRY(address, address_in(home, ports));
-  TRY(root, read_root_key(root_key_file(cluster)));
+  TRY(root, local_root_key(cluster));
   ServerProcess process(home);
   if (!process.running()) {
     if (const auto vacated = wait_until_vacated("the gateway", address); !vacated)

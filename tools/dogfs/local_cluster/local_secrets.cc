@@ -2,9 +2,25 @@
 
 #include "tools/dogfs/cli/text_file.h"
 #include "tools/dogfs/local_cluster/local_gateway.h"
-#include "tools/dogfs/local_cluster/recovery_file.h"
 
 namespace dogfs::tool {
+namespace {
+
+// Gives `file` the new key in one step, after a copy of the file was kept.
+Result<void> supersede_key_file(const std::filesystem::path& file, const RootKey::Pair& key,
+                                const std::string& text) {
+  if (file_exists(file)) {
+    if (const auto before = read_root_key(file); before && before->key == key) return {};
+    TRY(old, read_small_file(file));
+    const auto copy = [&](int number) { return fmt::format("{}.{}.old", file.string(), number); };
+    int number = 1;
+    while (file_exists(copy(number))) ++number;
+    TRY_VOID(write_secret_file(copy(number), old, Existing::kRefuse));
+  }
+  return write_secret_file(file, text, Existing::kReplace);
+}
+
+}  // namespace
 
 std::filesystem::path root_key_file(const LocalCluster& cluster) {
   const auto own = cluster.directory() / "root-key.json";
@@ -26,14 +42,52 @@ std::filesystem::path token_file(const LocalCluster& cluster, const LocalNode& n
 Result<void> make_secrets(const LocalCluster& cluster) {
   if (!cluster.created_secure() || file_exists(cluster.directory() / "founded")) return {};
   if (!file_exists(recovery_file(cluster))) {
-    TRY(root, read_root_key(cluster.directory() / "root-key.json", true));
+    const auto file = cluster.directory() / "root-key.json";
+    const RootKey fresh{.key = new_root_key(), .secure = true, .cluster = cluster.cluster()};
+    if (!file_exists(file)) TRY_VOID(fresh.write(file));
+    TRY(root, read_root_key(file));
+    TRY_VOID(root.check_made_for(cluster.cluster(), file.string()));
     TRY(made, RecoveryFile::make(cluster.cluster(), root.key));
     TRY_VOID(made.write(recovery_file(cluster)));
   }
   TRY(recovery, RecoveryFile::read(recovery_file(cluster)));
+  TRY_VOID(recovery.root_key().check_made_for(cluster.cluster(), recovery_file(cluster).string()));
   return write_secret_file(admin_profile_file(cluster),
                            recovery.profile(cluster.metadata_addresses()).text(),
                            Existing::kReplace);
+}
+
+Result<RootKey> local_root_key(const LocalCluster& cluster) {
+  const auto file = cluster.directory() / "root-key.json";
+  if (file_exists(root_key_file(cluster))) return read_root_key(root_key_file(cluster));
+  RootKey root{.key = {}, .secure = true, .cluster = cluster.cluster()};
+  if (file_exists(admin_profile_file(cluster))) {
+    TRY(profile, Profile::read(admin_profile_file(cluster)));
+    root.key = {profile.credentials.access_key, profile.credentials.secret};
+  } else if (file_exists(recovery_file(cluster))) {
+    TRY(recovery, RecoveryFile::read(recovery_file(cluster)));
+    root.key = recovery.root;
+  } else if (cluster.created_secure()) {
+    return fail(Code::kNotFound,
+                "there is no {}; put a copy there, or see: dogfs admin root-key replace --help",
+                file.string());
+  } else {
+    return read_root_key(root_key_file(cluster));
+  }
+  TRY_VOID(root.write(file));
+  return root;
+}
+
+Result<void> adopt_root_key(const LocalCluster& cluster, const RootKey& root,
+                            const std::optional<RecoveryFile>& recovery,
+                            const std::optional<Profile>& profile) {
+  auto file = root_key_file(cluster);
+  if (!file_exists(file) && (recovery || !has_gateway(cluster)))
+    file = cluster.directory() / "root-key.json";
+  TRY_VOID(supersede_key_file(file, root.key, root.text()));
+  if (!recovery || !profile) return {};
+  TRY_VOID(supersede_key_file(recovery_file(cluster), root.key, recovery->text()));
+  return write_secret_file(admin_profile_file(cluster), profile->text(), Existing::kReplace);
 }
 
 Result<std::optional<Profile>> admin_profile(const LocalCluster& cluster) {

@@ -11,6 +11,7 @@
 
 #include "tools/client/profile.h"
 #include "tools/dogfs/local_cluster/local_cluster.h"
+#include "tools/dogfs/local_cluster/recovery_file.h"
 
 namespace dogfs::tool {
 
@@ -22,6 +23,12 @@ std::filesystem::path token_file(const LocalCluster& cluster, const LocalNode& n
 // Of a cluster that is created secure: writes those files that are missing. Does nothing once a
 // metadata server was started, or for another cluster.
 Result<void> make_secrets(const LocalCluster& cluster);
+// For the gateway. A secure cluster's missing file is written again from its other secrets.
+Result<RootKey> local_root_key(const LocalCluster& cluster);
+// After a replacement. Files with another key are kept as NAME.1.old and so on. May be repeated.
+Result<void> adopt_root_key(const LocalCluster& cluster, const RootKey& root,
+                            const std::optional<RecoveryFile>& recovery,
+                            const std::optional<Profile>& profile);
 // Nothing for an open cluster. Errors of Profile::read.
 Result<std::optional<Profile>> admin_profile(const LocalCluster& cluster);
 

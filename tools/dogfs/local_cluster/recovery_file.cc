@@ -1,7 +1,10 @@
 #include "tools/dogfs/local_cluster/recovery_file.h"
 
+#include <algorithm>
+
 #include <nlohmann/json.hpp>
 
+#include "core/trust/root_keys.h"
 #include "net/system_secrets.h"
 #include "tools/dogfs/cli/settings_file.h"
 #include "tools/dogfs/cli/text_file.h"
@@ -27,6 +30,10 @@ Result<RecoveryFile> recovery_of(SettingsFile& file) {
   TRY_VOID(file.finish());
   if (!bytes || !recovery.cluster) return fail(Code::kInvalid, "its id or its keys are damaged");
   TRY(foundation, trust::Foundation::decode(*bytes));
+  const crypto::Key root = trust::root_identity(recovery.root.id, recovery.root.secret);
+  if (std::ranges::count(foundation.root_keys, root, &trust::ClientKey::key) == 0)
+    return fail(Code::kInvalid,
+                "its access_key and secret_key are not the root key of its authority");
   recovery.foundation = std::move(foundation);
   return recovery;
 }
@@ -50,14 +57,18 @@ Result<RecoveryFile> RecoveryFile::read(const std::filesystem::path& path) {
               path.string(), recovery.error().message);
 }
 
-Result<void> RecoveryFile::write(const std::filesystem::path& path) const {
+std::string RecoveryFile::text() const {
   const nlohmann::json text{{"format", kRecoveryFormat},
                             {"cluster", fmt::format("{:016x}", cluster.value)},
                             {"fingerprint", trust::fingerprint_text(foundation.fingerprint())},
                             {"foundation", crypto::to_hex(foundation.encode())},
                             {"access_key", root.id},
                             {"secret_key", root.secret}};
-  return write_secret_file(path, text.dump(2) + '\n', Existing::kRefuse);
+  return text.dump(2) + '\n';
+}
+
+Result<void> RecoveryFile::write(const std::filesystem::path& path) const {
+  return write_secret_file(path, text(), Existing::kRefuse);
 }
 
 Profile RecoveryFile::profile(std::vector<Address> servers) const {

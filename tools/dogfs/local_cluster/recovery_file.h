@@ -23,9 +23,11 @@ struct RecoveryFile {
   static Result<RecoveryFile> make(ClusterId cluster, const RootKey::Pair& root);
   // kNotFound, kDenied; kInvalid names the file and the fault.
   static Result<RecoveryFile> read(const std::filesystem::path& path);
+  std::string text() const;
   // Durably. kExists: no file is ever replaced.
   Result<void> write(const std::filesystem::path& path) const;
 
+  RootKey root_key() const { return {.key = root, .secure = true, .cluster = cluster}; }
   // Of the root key, for the cluster at these servers.
   Profile profile(std::vector<Address> servers) const;
 };

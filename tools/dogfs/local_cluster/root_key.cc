@@ -1,5 +1,6 @@
 #include "tools/dogfs/local_cluster/root_key.h"
 
+#include <charconv>
 #include <fstream>
 
 #include <nlohmann/json.hpp>
@@ -8,6 +9,8 @@
 #include "core/base/check.h"
 #include "tools/dogfs/cli/system_error.h"
 #include "tools/dogfs/cli/text_file.h"
+#include "tools/dogfs/cli/warning.h"
+#include "tools/dogfs/local_cluster/recovery_file.h"
 
 namespace dogfs::tool {
 namespace {
@@ -33,23 +36,49 @@ std::string drawn(size_t length, std::string_view letters) {
 }
 static_assert(kUpper.size() == 32 && kAny.size() == 64, "no letter is more frequent than another");
 
-Result<RootKey> make_key(const fs::path& file, bool secure) {
-  RootKey root{.key = new_root_key(), .made = true, .secure = secure};
-  json text{{"access_key", root.key.id}, {"secret_key", root.key.secret}};
-  if (secure) text["secure"] = true;
-  TRY_VOID(write_secret_file(file, text.dump(2) + '\n', Existing::kReplace));
-  return root;
+Result<RootKey> make_key(const fs::path& file) {
+  const RootKey root{.key = new_root_key(), .made = true};
+  const auto written = root.write(file);
+  if (written) return root;
+  // Another gateway was faster.
+  if (written.error().is(Code::kExists) && file_exists(file)) return read_root_key(file);
+  return fail(written.error());
+}
+
+void warn_if_others_read(const fs::path& file) {
+  std::error_code error;
+  if ((fs::status(file, error).permissions() & fs::perms::others_read) != fs::perms::none)
+    warn(fmt::format("all users may read {0}; close it: chmod 600 {0}", file.string()));
 }
 
 }  // namespace
+
+Result<void> RootKey::check_made_for(ClusterId meant, const std::string& file) const {
+  if (!cluster || cluster == meant) return {};
+  return fail(Code::kDenied,
+              "{} holds the root key of another cluster, {:016x}; each cluster needs a root key of "
+              "its own, so name another file",
+              file, cluster.value);
+}
+
+std::string RootKey::text() const {
+  json text{{"access_key", key.id}, {"secret_key", key.secret}};
+  if (secure) text["secure"] = true;
+  if (cluster) text["cluster"] = fmt::format("{:016x}", cluster.value);
+  return text.dump(2) + '\n';
+}
+
+Result<void> RootKey::write(const fs::path& file) const {
+  return write_secret_file(file, text(), Existing::kRefuse);
+}
 
 RootKey::Pair new_root_key() {
   return {.id = drawn(kIdLength, kUpper), .secret = drawn(kSecretLength, kAny)};
 }
 
-Result<RootKey> read_root_key(const fs::path& path, bool secure) {
+Result<RootKey> read_root_key(const fs::path& path) {
   std::error_code error;
-  if (!fs::exists(path, error) && !error) return make_key(path, secure);
+  if (!fs::exists(path, error) && !error) return make_key(path);
   std::ifstream file(path);
   if (!file) return fail_errno(errno, fmt::format("cannot read the root key {}", path.string()));
   const json text = json::parse(file, nullptr, false);
@@ -58,12 +87,19 @@ Result<RootKey> read_root_key(const fs::path& path, bool secure) {
                ? text.at(name).get<std::string>()
                : std::string();
   };
+  warn_if_others_read(path);
+  if (text.contains("foundation")) {
+    TRY(recovery, RecoveryFile::read(path));
+    return recovery.root_key();
+  }
   RootKey root{.key = {.id = member("access_key"), .secret = member("secret_key")}};
   root.secure = text.is_object() && text.contains("secure") && text.at("secure") == true;
+  const std::string cluster = member("cluster");
+  std::from_chars(cluster.data(), cluster.data() + cluster.size(), root.cluster.value, 16);
   if (!root.key.id.empty() && !root.key.secret.empty()) return root;
   return fail(Code::kInvalid,
               "{} holds no key; it has to look like {{\"access_key\": \"...\", \"secret_key\": "
-              "\"...\"}}. Without the file a new key is made",
+              "\"...\"}}; keep it, and give another copy of the root key or the recovery file",
               path.string());
 }
 

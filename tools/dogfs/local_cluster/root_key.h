@@ -5,6 +5,7 @@
 #include <filesystem>
 
 #include "core/base/error.h"
+#include "core/base/ids.h"
 
 namespace dogfs::tool {
 
@@ -15,16 +16,24 @@ struct RootKey {
   struct Pair {
     std::string id;
     std::string secret;
+    bool operator==(const Pair&) const = default;
   };
   Pair key;
   bool made = false;  // just now
   // It was made for a secure cluster, so a gateway with it never speaks without TLS.
   bool secure = false;
+  ClusterId cluster{};  // for which it was made; 0: its file does not say
+
+  // kDenied, naming `file`: it was made for another cluster.
+  Result<void> check_made_for(ClusterId meant, const std::string& file) const;
+  std::string text() const;
+  // Durably. kExists: no file is ever replaced.
+  Result<void> write(const std::filesystem::path& file) const;
 };
 
 RootKey::Pair new_root_key();
-// Makes it if the file is missing, marked as `secure` says. kDenied, kIo; kInvalid, naming the
-// file: it holds no key.
-Result<RootKey> read_root_key(const std::filesystem::path& file, bool secure = false);
+// From its own file or from a recovery file. Makes the key of an open cluster if the file is
+// missing. kDenied, kIo; kInvalid, naming the file: it holds no key, or is damaged.
+Result<RootKey> read_root_key(const std::filesystem::path& file);
 
 }  // namespace dogfs::tool

@@ -2,6 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "core/trust/root_keys.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/text_file.h"
 #include "tools/dogfs/local_cluster/local_gateway.h"
@@ -14,8 +15,35 @@ namespace {
 constexpr Duration kCertifiedWithin = 10s;
 constexpr int kInstallAttempts = 4;
 
+// The gateway of a local cluster always starts with the key in the cluster's directory.
+Result<void> check_fits(const SecurityRequest& request, const ClusterTarget& target,
+                        const RootKey& root, const std::string& source) {
+  if (target.local && file_exists(root_key_file(*target.local))) {
+    TRY(own, read_root_key(root_key_file(*target.local)));
+    if (own.key != root.key)
+      return fail(Code::kDenied,
+                  "{} is not this cluster's root key, which is in {}; leave out --root-key", source,
+                  root_key_file(*target.local).string());
+  }
+  return request.check != nullptr ? request.check(target, root, source) : Result<void>();
+}
+
+Result<void> check_named_root_key(const std::string& file, const trust::State& state) {
+  if (file.empty()) return {};
+  if (!file_exists(file))
+    return fail(Code::kNotFound, "there is no {}, and the cluster has its root key already", file);
+  TRY(root, read_root_key(file));
+  if (trust::RootKeys::of(state).counts(trust::root_identity(root.key.id, root.key.secret)))
+    return {};
+  return fail(Code::kDenied,
+              "the cluster has another root key than the key in {0}. To change to that key: dogfs "
+              "admin root-key replace {0} --existing",
+              file);
+}
+
 // Users' secrets are wrapped with the gateways' root key, so another key is never made unasked.
-Result<RootKey::Pair> root_key_for(const SecurityRequest& request, const ClusterTarget& target) {
+Result<RootKey::Pair> root_key_for(const SecurityRequest& request, const ClusterTarget& target,
+                                   ClusterId cluster) {
   std::filesystem::path file = request.root_key;
   const bool local_default = file.empty() && target.local;
   if (file.empty()) file = target.local ? root_key_file(*target.local) : kRootKeyName;
@@ -25,10 +53,19 @@ Result<RootKey::Pair> root_key_for(const SecurityRequest& request, const Cluster
                   "there is no {}; name the gateways' root key with --root-key. If this cluster "
                   "never had a gateway, add --new-root-key",
                   file.string());
-    if (request.step.dry_run) return new_root_key();
     if (local_default) file = target.local->directory() / "root-key.json";
+    const RootKey made{.key = new_root_key(), .cluster = cluster};
+    TRY_VOID(check_fits(request, target, made, "a new key"));
+    if (!request.step.dry_run) TRY_VOID(made.write(file));
+    return made.key;
   }
   TRY(root, read_root_key(file));
+  if (request.new_root_key && root.cluster != cluster)
+    return fail(Code::kExists,
+                "{} exists, and is never overwritten; name a new file with --root-key, or leave "
+                "out --new-root-key",
+                file.string());
+  TRY_VOID(check_fits(request, target, root, file.string()));
   return root.key;
 }
 
@@ -41,9 +78,10 @@ Result<RecoveryFile> recovery_for(const SecurityRequest& request, const ClusterT
                   "{} exists, and is not of this cluster's authority; name a new file with "
                   "--recovery-file",
                   file.string());
-    TRY(root, root_key_for(request, target));
+    TRY(root, root_key_for(request, target, report.cluster));
     return RecoveryFile::make(report.cluster, root);
   }
+  TRY_VOID(check_named_root_key(request.root_key, report.state));
   auto written = RecoveryFile::read(file);
   if (written &&
       std::ranges::count(report.state.fingerprints(), written->foundation.fingerprint()) > 0)
@@ -118,6 +156,26 @@ Result<std::filesystem::path> save_root_profile(const ClusterTarget& target,
 }
 
 }  // namespace
+
+Result<void> check_given_files(const SecurityRequest& request, const ClusterTarget& target,
+                               const Profile& profile) {
+  std::string root_key = request.root_key;
+  if (root_key.empty() && request.new_root_key)
+    root_key = target.local ? root_key_file(*target.local) : kRootKeyName;
+  if (root_key.empty() && request.recovery_file.empty()) return {};
+  TRY(own, trust_of(profile));
+  TRY(report, security_report(target, own));
+  TRY_VOID(check_named_root_key(root_key, report.state));
+  if (request.recovery_file.empty()) return {};
+  const auto written = RecoveryFile::read(request.recovery_file);
+  if (written &&
+      std::ranges::count(report.state.fingerprints(), written->foundation.fingerprint()) > 0)
+    return {};
+  return fail(Code::kPrecondition,
+              "the cluster has its authority already, and {} is not its recovery file; leave out "
+              "--recovery-file. For a new file: dogfs admin security recovery-file FILE",
+              request.recovery_file);
+}
 
 Result<std::optional<Profile>> allow_first(Output& output, const SecurityRequest& request,
                                            const ClusterTarget& target,

@@ -14,4 +14,9 @@ Result<std::optional<Profile>> allow_first(Output& output, const SecurityRequest
                                            const ClusterTarget& target,
                                            const nodes::SecurityReport& report);
 
+// For a later `allow`, which changes no key: fails if the request names keys that are not the
+// cluster's. Blocks.
+Result<void> check_given_files(const SecurityRequest& request, const ClusterTarget& target,
+                               const Profile& profile);
+
 }  // namespace dogfs::tool

@@ -49,13 +49,8 @@ Result<RootKey::Pair> key_of(const LoginRequest& request) {
       return fail(Code::kInvalid, "give an access key or --root-key, not both");
     if (!file_exists(request.root_key))
       return fail(Code::kNotFound, "there is no file {}", request.root_key);
-    const auto root = read_root_key(request.root_key);
-    if (root) return root->key;
-    if (!root.error().is(Code::kInvalid)) return fail(root.error());
-    return fail(Code::kInvalid,
-                "{} holds no access_key and secret_key as JSON in UTF-8; keep it, and give another "
-                "copy of the root key or the recovery file",
-                request.root_key);
+    TRY(root, read_root_key(request.root_key));
+    return root.key;
   }
   RootKey::Pair key{std::string(trimmed_setting(request.access_key)), ""};
   if (key.id.empty()) key.id = ask_for("DOGFS_ACCESS_KEY", "Access key: ", false);

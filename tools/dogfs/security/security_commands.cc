@@ -3,6 +3,7 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
+#include "core/trust/root_keys.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/text_file.h"
 #include "tools/dogfs/local_cluster/recovery_file.h"
@@ -46,6 +47,7 @@ Result<void> allow(Output& output, const SecurityRequest& request) {
   TRY(target, find_cluster(request.cluster));
   TRY(profile, target.profile());
   if (profile) {
+    TRY_VOID(check_given_files(request, target, *profile));
     run_security(output, request, target, profile, move_to<trust::Mode::kAllow>);
     return {};
   }
@@ -78,6 +80,9 @@ Task<Result<nodes::SecurityReport>> report_to_root(SecuritySession session) {
     co_return fail(Code::kPrecondition, "this cluster has no authority; see: dogfs admin security");
   if (!is_root_key(report.state, session.profile))
     co_return fail(Code::kDenied, "this takes the root key: dogfs login --root-key FILE");
+  const trust::ClientCredentials& own = session.profile->credentials;
+  if (trust::RootKeys::of(report.state).current != trust::root_identity(own.access_key, own.secret))
+    co_return fail(Code::kDenied, "this takes the new root key: dogfs login --root-key FILE");
   co_return report;
 }
 
@@ -158,7 +163,7 @@ Task<Result<void>> revoke_certificate(SecuritySession session) {
   co_return Result<void>();
 }
 
-void add_mode_commands(CLI::App& admin, Output& output, PublishUsers publish) {
+void add_mode_commands(CLI::App& admin, Output& output, PublishUsers publish, CheckRootKey check) {
   SecurityCommand security = add_security_command(
       admin, output, "security", "Show what is open, what expires, and the command that closes it",
       show_report<show_security>);
@@ -168,6 +173,7 @@ void add_mode_commands(CLI::App& admin, Output& output, PublishUsers publish) {
   SecurityCommand first = add_security_command(
       modes, output, "allow", "Give all servers certificates, and still serve everybody", nullptr);
   first.request->publish = publish;
+  first.request->check = check;
   first.with_plan()
       .command
       .option("--root-key", first.request->root_key,
@@ -224,8 +230,9 @@ void add_authority_commands(CLI::App& admin, Output& output, PublishUsers publis
 
 }  // namespace
 
-void add_security_commands(CLI::App& admin, Output& output, PublishUsers publish) {
-  add_mode_commands(admin, output, publish);
+void add_security_commands(CLI::App& admin, Output& output, PublishUsers publish,
+                           CheckRootKey check) {
+  add_mode_commands(admin, output, publish, check);
   add_token_commands(admin, output);
   add_certificate_commands(admin, output);
   add_authority_commands(admin, output, publish);

@@ -6,8 +6,9 @@
 
 namespace dogfs::tool {
 
-// `publish` may be null.
-void add_security_commands(CLI::App& admin, Output& output, PublishUsers publish);
+// `publish` and `check` may be null.
+void add_security_commands(CLI::App& admin, Output& output, PublishUsers publish,
+                           CheckRootKey check);
 void add_token_commands(CLI::App& admin, Output& output);
 void add_login_commands(CLI::App& app, Output& output);
 

@@ -115,8 +115,8 @@ Task<Result<void>> publish_users(SecuritySession session) {
     output.note("the users' keys were not looked at: that takes the root key");
     co_return Result<void>();
   }
-  CO_TRY(notes,
-         co_await session.request.publish(session.context, session.profile->credentials.secret));
+  const trust::ClientCredentials& root = session.profile->credentials;
+  CO_TRY(notes, co_await session.request.publish(session.context, {root.access_key, root.secret}));
   if (!notes.empty()) output.object({{"users", notes}});
   for (const std::string& note : notes) output.line(printable(note));
   co_return Result<void>();

@@ -8,13 +8,17 @@
 
 #include "tools/dogfs/cli/command.h"
 #include "tools/dogfs/cli/context.h"
+#include "tools/dogfs/local_cluster/root_key.h"
 #include "tools/dogfs/session/security_session.h"
 
 namespace dogfs::tool {
 
 // Lets the users' access keys serve native clients, and returns notes for a person. It belongs to
 // the part of the program that has the gateway.
-using PublishUsers = Task<Result<std::vector<std::string>>> (*)(Context, std::string root_secret);
+using PublishUsers = Task<Result<std::vector<std::string>>> (*)(Context, RootKey::Pair root);
+// Of the same part. Blocks. kDenied: the key, which comes from `file`, is not the cluster's.
+using CheckRootKey = Result<void> (*)(const ClusterTarget&, const RootKey&,
+                                      const std::string& file);
 
 struct SecurityRequest {
   std::string cluster;
@@ -27,6 +31,7 @@ struct SecurityRequest {
   bool no_wait = false;
   nodes::SecurityStep step;
   PublishUsers publish = nullptr;
+  CheckRootKey check = nullptr;
 };
 
 // All of it outlives the command's task.

@@ -5,6 +5,7 @@
 #include "core/placement/policy.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/text_file.h"
+#include "tools/dogfs/cli/warning.h"
 #include "tools/dogfs/session/security_session.h"
 
 namespace dogfs::tool {
@@ -46,6 +47,31 @@ void show_next_steps(Output& output, const FirstTokens& tokens, const std::strin
   output.line(fmt::format("A gateway needs a copy of {}, as its --root-key.", root_key));
 }
 
+// A key that merely lies in the working directory is an earlier cluster's.
+Result<RootKey::Pair> key_for_new_cluster(const std::filesystem::path& file, bool named) {
+  if (!file_exists(file)) return new_root_key();
+  if (!named)
+    return fail(Code::kExists,
+                "{} exists, and may be the root key of another cluster; move it away, or name a "
+                "new file with --root-key",
+                file.string());
+  TRY(root, read_root_key(file));
+  TRY_VOID(root.check_made_for({}, file.string()));
+  warn(fmt::format("the root key is taken from the existing {}; no other cluster should have it",
+                   file.string()));
+  return root.key;
+}
+
+Result<void> check_or_restore_key(const std::string& file, const RecoveryFile& recovery) {
+  if (!file_exists(file)) return recovery.root_key().write(file);
+  TRY(root, read_root_key(file));
+  if (root.key == recovery.root) return {};
+  return fail(Code::kInvalid,
+              "{} and the recovery file hold different root keys; give the newest recovery file, "
+              "or leave out --root-key",
+              file);
+}
+
 }  // namespace
 
 Result<SecureInit> SecureInit::prepare(const SecureInitOptions& options, ClusterId cluster) {
@@ -58,6 +84,7 @@ Result<SecureInit> SecureInit::prepare(const SecureInitOptions& options, Cluster
                   "{0} is the recovery file of cluster {1:016x}. To bring that cluster back, add "
                   "--cluster-id {1:016x}; for a new cluster, name another --recovery-file",
                   init.file_.string(), recovery.cluster.value);
+    if (!options.root_key.empty()) TRY_VOID(check_or_restore_key(options.root_key, recovery));
     init.recovery_ = std::move(recovery);
     return init;
   }
@@ -68,11 +95,14 @@ Result<SecureInit> SecureInit::prepare(const SecureInitOptions& options, Cluster
                 "cluster. Bring an open cluster back without --secure",
                 init.file_.string());
   init.root_key_ = options.root_key.empty() ? kRootKeyName : options.root_key;
-  TRY(root, read_root_key(init.root_key_, true));
-  if (root.made) init.made_.push_back(init.root_key_);
-  auto recovery = RecoveryFile::make({}, root.key);
-  const auto written =
-      recovery ? recovery->write(init.file_) : fail(recovery.error().in(init.root_key_.string()));
+  TRY(root, key_for_new_cluster(init.root_key_, !options.root_key.empty()));
+  auto recovery = RecoveryFile::make({}, root);
+  if (!recovery) return fail(recovery.error().in(init.root_key_.string()));
+  if (!file_exists(init.root_key_)) {
+    TRY_VOID(recovery->root_key().write(init.root_key_));
+    init.made_.push_back(init.root_key_);
+  }
+  const auto written = recovery->write(init.file_);
   if (!written) {
     init.withdraw();
     return fail(written.error());

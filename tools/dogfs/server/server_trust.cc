@@ -1,7 +1,12 @@
 #include "tools/dogfs/server/server_trust.h"
 
+#include <fstream>
+#include <sstream>
+
 #include <CLI/CLI.hpp>
 
+#include "nodes/trust/trust_file.h"
+#include "tools/dogfs/cli/system_error.h"
 #include "tools/dogfs/cli/text_file.h"
 #include "tools/dogfs/local_cluster/recovery_file.h"
 #include "tools/dogfs/server/server_config.h"
@@ -63,6 +68,11 @@ Result<void> apply_recovery(const TrustSettings& settings, ServerConfig& config)
         "{0} is new and holds all keys of this cluster. Log in with: dogfs login --root-key {0}; "
         "then move the file to a safe place",
         file));
+  } else if (settings.secure && !has_own_key(config.data_directory)) {
+    config.warnings.push_back(
+        fmt::format("{} exists already, so its cluster is brought back with its keys; a new "
+                    "cluster needs another --recovery-file",
+                    file));
   }
   TRY(recovery, RecoveryFile::read(file));
   warn_if_exposed(file, config);
@@ -70,6 +80,12 @@ Result<void> apply_recovery(const TrustSettings& settings, ServerConfig& config)
   if (meant && meant != recovery.cluster)
     return fail(Code::kInvalid, "{} is the recovery file of cluster {:016x}, not of {:016x}", file,
                 recovery.cluster.value, meant.value);
+  const auto own = read_own_key(config.data_directory);
+  if (own && own->cluster_secret && own->cluster_secret != recovery.foundation.secret)
+    return fail(Code::kInvalid,
+                "{} is the recovery file of another cluster than the one in {}; leave it out, or "
+                "give the right file",
+                file, config.data_directory);
   config.founds = recovery.cluster;
   config.trust.foundation = std::move(recovery.foundation);
   return {};
@@ -79,6 +95,17 @@ Result<void> apply_recovery(const TrustSettings& settings, ServerConfig& config)
 
 bool has_own_key(const std::string& data_directory) {
   return file_exists(std::filesystem::path(data_directory) / "trust");
+}
+
+Result<trust::ServerCredentials> read_own_key(const std::string& data_directory) {
+  const std::string path = std::filesystem::path(data_directory) / "trust";
+  const std::ifstream file(path, std::ios::binary);
+  if (!file) return fail_errno(errno, fmt::format("cannot read the server's key {}", path));
+  std::ostringstream bytes;
+  bytes << file.rdbuf();
+  auto own = nodes::TrustFile::decode(bytes.view());
+  if (!own) return fail(own.error().in(path));
+  return own;
 }
 
 void add_token_flags(CLI::App& command, TrustSettings& settings) {

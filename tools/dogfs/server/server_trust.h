@@ -5,6 +5,7 @@
 #include <string>
 
 #include "core/base/error.h"
+#include "core/trust/trust.h"
 
 namespace CLI {
 class App;
@@ -23,6 +24,8 @@ struct TrustSettings {
 
 // Then the server also knows the addresses at which it joined.
 bool has_own_key(const std::string& data_directory);
+// From its file `trust`, also while the server runs. kNotFound, kDenied, kCorrupt.
+Result<trust::ServerCredentials> read_own_key(const std::string& data_directory);
 
 void add_token_flags(CLI::App& command, TrustSettings& settings);
 void add_recovery_flags(CLI::App& command, TrustSettings& settings);

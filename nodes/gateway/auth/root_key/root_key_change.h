@@ -1,0 +1,42 @@
+#pragma once
+// RootKeyChange: an operator's steps to another root key, in an open or a secure cluster. Each step
+// may be cut off anywhere, and is then repeated. In a secure cluster the Env has the trust of a
+// root key. One thread.
+
+#include "nodes/client/security_admin.h"
+#include "nodes/gateway/auth/root_key/root_key_calls.h"
+#include "nodes/gateway/auth/root_key/secret_store.h"
+
+namespace dogfs::nodes {
+
+// kUnsupported below the cluster version that has replacements; errors of RootKeys::replace.
+Result<void> check_replaceable(const RootKeyReport& report, const AccessKey& next);
+
+class RootKeyChange {
+ public:
+  // `client` and `calls` outlive it.
+  RootKeyChange(Env& env, Client& client, RootKeyCalls& calls)
+      : env_(env), client_(client), calls_(calls) {}
+
+  // kDenied, with the evidence, when this is no root key of the cluster. An open cluster whose root
+  // key was never replaced has only its users' secrets and its gateways to tell by.
+  Task<Result<void>> check(AccessKey root);
+
+  // `present` opens the users' secrets; it is empty if it is lost.
+  Task<Result<SecurityPlan>> plan_replacement(AccessKey present, AccessKey next);
+  // Afterwards `next` is the current key, and reads all secrets that `present` reads.
+  Task<Result<void>> replace(AccessKey present, AccessKey next);
+
+  // If `patient`, it waits some seconds for the leader to know which gateways run. kDenied:
+  // `current` is not the current key.
+  Task<Result<SecurityPlan>> plan_retirement(AccessKey current, bool patient);
+  // Afterwards no other key counts, or reads a secret that `current` reads.
+  Task<Result<void>> retire(AccessKey current);
+
+ private:
+  Env& env_;
+  Client& client_;
+  RootKeyCalls& calls_;
+};
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,61 @@
+#include "nodes/gateway/auth/root_key/root_key_watch.h"
+
+#include "core/base/limits.h"
+#include "core/base/mutation.h"
+
+namespace dogfs::nodes {
+namespace {
+
+constexpr Duration kAnnounceEvery = 1s;
+constexpr Duration kAnnounceLimit = 2s;
+constexpr Duration kAnnounceRefusedLimit = 200ms;
+constexpr Duration kDoubtEvery = 10min;
+static_assert(kAnnounceEvery + kAnnounceLimit < limits::kGatewaySilenceMax);
+
+}  // namespace
+
+RootKeyWatch::RootKeyWatch(Env& env, Client& client, rpc::Client& rpc, std::vector<Address> servers,
+                           const AccessKey& root, uint16_t port)
+    : env_(env),
+      calls_(env, rpc, {.servers = std::move(servers), .refused_limit = kAnnounceRefusedLimit},
+             kAnnounceLimit),
+      secrets_(env, client, root),
+      id_(root.id),
+      key_(root_identity(root)),
+      port_(port) {}
+
+void RootKeyWatch::doubt(std::string_view cause) {
+  if (env_.now() < next_doubt_) return;
+  next_doubt_ = env_.now() + kDoubtEvery;
+  env_.log().warning("gateway: check --root-key and --cluster; with the root key {}, {}", id_,
+                     cause);
+}
+
+Task<Result<bool>> RootKeyWatch::check() {
+  const auto report = co_await calls_.announce(key_, port_);
+  if (!report) {
+    if (report.error().is(Code::kDenied)) doubt(report.error().message);
+    co_return false;
+  }
+  if (report->keys().counts(key_)) co_return true;
+  // Planted bug M353: the gateway of an open cluster outlives its root key.
+  if (report->refused || (report->recorded.current && !MUTANT("M353")))
+    co_return fail(Code::kDenied,
+                   "the root key {} is of another cluster, or was retired; start the gateway with "
+                   "the cluster's current key as --root-key",
+                   id_);
+  if (report->authority) doubt("this gateway will be refused once the cluster requires proofs");
+  co_return true;
+}
+
+Task<Result<void>> RootKeyWatch::run() {
+  for (bool surveyed = false;; co_await env_.sleep(kAnnounceEvery)) {
+    CO_TRY(answered, co_await check());
+    if (surveyed || !answered) continue;
+    const auto found = co_await secrets_.survey();
+    surveyed = found.has_value();
+    if (found && found->opens_none()) doubt("no secret of a user opens, so all users are refused");
+  }
+}
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,33 @@
+#pragma once
+// RootKeyWatch: tells the metadata leader which root key a gateway has, and learns whether that key
+// counts. Doubts go to the log. Owned by the gateway; one thread.
+
+#include "nodes/gateway/auth/root_key/root_key_calls.h"
+#include "nodes/gateway/auth/root_key/secret_store.h"
+
+namespace dogfs::nodes {
+
+class RootKeyWatch {
+ public:
+  // `client` and `rpc` outlive it, and are run by their owner. `port`: at which the gateway serves.
+  RootKeyWatch(Env& env, Client& client, rpc::Client& rpc, std::vector<Address> servers,
+               const AccessKey& root, uint16_t port);
+
+  // Asks once, briefly. False: no leader answered. kDenied: the gateway must not serve.
+  Task<Result<bool>> check();
+  // Returns only with that error.
+  Task<Result<void>> run();
+
+ private:
+  void doubt(std::string_view cause);
+
+  Env& env_;
+  RootKeyCalls calls_;
+  SecretStore secrets_;
+  const std::string id_;
+  const crypto::Key key_;
+  const uint16_t port_;
+  Instant next_doubt_ = Instant::min();
+};
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,58 @@
+#pragma once
+// SecretStore: the secrets of users' keys, as the holder of one root key or of none can read and
+// store them. It keeps each secret readable for exactly the root keys that count. Owned by its
+// user; any number of calls at a time, each safe to cut off and to repeat.
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "core/trust/root_keys.h"
+#include "nodes/access/user_texts.h"
+#include "nodes/gateway/auth/users_secret.h"
+#include "nodes/gateway/objects/users_records.h"
+
+namespace dogfs::nodes {
+
+crypto::Key root_identity(const AccessKey& root);
+
+class SecretStore {
+ public:
+  // `root` may be empty.
+  SecretStore(Env& env, Client& client, AccessKey root)
+      : env_(env), records_(client), root_(std::move(root)) {}
+
+  bool has_root_key() const { return !root_.secret.empty(); }
+  // For a caller without a root key: whom to seal secrets for, as long as there is no record.
+  void assume(trust::RootKeys keys) { assumed_ = std::move(keys); }
+
+  // Nothing: the secret is not stored for this root key.
+  std::optional<std::string> open(std::string_view id, const StoredKey& stored) const;
+  // Adds the record of a new key. kExists; kPrecondition: this root key does not count.
+  Task<Result<void>> add(AccessKey key, StoredKey stored);
+
+  struct Survey {
+    size_t readable = 0;
+    std::vector<std::string> unreadable{};  // "the key AKIA... of alice"
+    bool opens_none() const { return readable == 0 && !unreadable.empty(); }
+  };
+  // A secret that the root key `other` opens counts as readable, too.
+  Task<Result<Survey>> survey(const SecretStore* other = nullptr);
+  // Changes the record of root keys; `change` is called again when somebody else was faster.
+  Task<Result<void>> change_root_keys(std::function<Result<void>(trust::RootKeys&)> change);
+  // Stores each secret that this root key opens for the recorded root keys, and for no other.
+  Task<Result<void>> store_all_anew();
+
+ private:
+  Task<Result<trust::RootKeys>> root_keys();
+  Result<StoredKey> stored_for(const trust::RootKeys& keys, const AccessKey& key,
+                               StoredKey stored) const;
+  Task<Result<void>> store_anew(AccessKey key, UsersRecord record);
+
+  Env& env_;
+  UsersRecords records_;
+  const AccessKey root_;
+  trust::RootKeys assumed_;
+};
+
+}  // namespace dogfs::nodes
