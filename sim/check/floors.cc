@@ -107,6 +107,8 @@ constexpr Floor kFloors[] = {
     {"revocations", 90},
     {"servers_readmitted", 310},
     {"keys_ended", 2'500},
+    {"root_keys_retired", 200},
+    {"denied.retired_root_key", 150},
     {"authorities_replaced", 130},
     {"authorities_retired", 110},
     {"capability_epochs", 1'100},

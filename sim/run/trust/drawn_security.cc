@@ -3,10 +3,15 @@
 namespace dogfs::sim {
 
 void draw_security(Random random, Scenario& scenario) {
-  if (!random.chance(1, 3)) return;
   const auto milliseconds = [&random](uint64_t low, uint64_t high) {
     return std::chrono::milliseconds(random.between(low, high));
   };
+  if (!random.chance(1, 3)) {
+    // An open cluster has only its gateways' root key to replace.
+    if (scenario.objects.clients > 0 && random.chance(1, 2))
+      scenario.guarding.change_every = milliseconds(1500, 6000);
+    return;
+  }
   // A cluster of an old version is open until it is upgraded.
   const bool moved = scenario.cluster.version || random.chance(1, 4);
   scenario.cluster.security = moved ? Security::kMoved : Security::kRequired;

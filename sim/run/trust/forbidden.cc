@@ -34,6 +34,7 @@ const std::vector<CallRight>& call_rights() {
       {{kMetadata, kFetchTrust}, kMetadata | kChunk},
       {{kMetadata, kChangeTrust}, {}},
       {{kMetadata, kMetrics}, kGateway},
+      {{kMetadata, kChangeRootKey}, kMetadata | kGateway | kStranger},
       {{kMetadata, kLogs}, kGateway},
       {{kChunk, kShardBegin}, kChunk | kGateway | kUser | kStranger},
       {{kChunk, kShardRead}, kChunk | kGateway | kUser | kStranger},

@@ -5,6 +5,7 @@
 #include "sim/check/s3/object_paths.h"
 #include "sim/run/append_load.h"
 #include "sim/run/trust/intruder.h"
+#include "sim/run/trust/root_key_load.h"
 #include "sim/run/trust/users.h"
 #include "sim/world/world.h"
 
@@ -25,6 +26,8 @@ TrustLoad::TrustLoad(World& world, Cluster& cluster, const Guarding& guarding,
       guarding_(guarding),
       operator_(std::make_unique<SecurityOperator>(world, cluster)),
       scene_(std::make_unique<Scene>(world, cluster, *operator_, std::move(metadata))) {
+  if (guarding.change_every > 0s)
+    root_keys_ = std::make_unique<RootKeyLoad>(world, cluster, guarding.change_every);
   if (!cluster.keyring().secure() || guarding.intrude_every == 0s) return;
   for (int i = 1; i <= kIntruders; ++i) {
     Host& host = world.add_host(fmt::format("intruder-{}", i), {});
@@ -61,7 +64,15 @@ void TrustLoad::start() {
   operator_->begin_changes(guarding_.move_at, guarding_.change_every);
   running_ = intruders_.size();
   for (Host* host : intruders_) host->boot();
+  if (root_keys_) root_keys_->start();
 }
+
+void TrustLoad::stop() {
+  stopping_ = true;
+  if (root_keys_) root_keys_->stop();
+}
+
+bool TrustLoad::ended() const { return running_ == 0 && (!root_keys_ || root_keys_->ended()); }
 
 void TrustLoad::heal() {
   operator_->heal();
@@ -77,6 +88,7 @@ Task<> TrustLoad::intrude(Env& env, Host& host) {
 }
 
 void TrustLoad::judge(const History& history, Violations& violations) const {
+  if (root_keys_) root_keys_->judge(violations);
   if (!cluster_.keyring().secure()) return;
   check_trials(cluster_.keyring().history(), violations);
   check_clients_served(history, healed_, violations);
@@ -86,6 +98,7 @@ void TrustLoad::count(Tally& tally) const {
   tally["secure_runs"] = cluster_.keyring().secure() ? 1 : 0;
   tally["runs_with_users"] = cluster_.shape().users ? 1 : 0;
   operator_->count(tally);
+  if (root_keys_) root_keys_->count(tally);
   count_trials(cluster_.keyring().history(), tally);
 }
 

@@ -1,6 +1,6 @@
 #pragma once
 // TrustLoad: what a secure run adds to an open run: the security operator, the intruders, and their
-// verdict. Owned by the run; in an open cluster it does nothing.
+// verdict. Owned by the run; in an open cluster it only replaces the root key.
 
 #include <functional>
 #include <memory>
@@ -16,6 +16,7 @@ class StateMachine;
 
 namespace dogfs::sim {
 
+class RootKeyLoad;
 class SecurityOperator;
 struct Scene;
 
@@ -35,8 +36,8 @@ class TrustLoad {
   void start();
   void heal();
   // Intruders end after the attempt that they are in.
-  void stop() { stopping_ = true; }
-  bool ended() const { return running_ == 0; }
+  void stop();
+  bool ended() const;
   // Who is still locked out; empty: nobody.
   std::string unsettled() const;
 
@@ -53,6 +54,7 @@ class TrustLoad {
   const Guarding guarding_;
   std::unique_ptr<SecurityOperator> operator_;
   std::unique_ptr<Scene> scene_;
+  std::unique_ptr<RootKeyLoad> root_keys_;  // null: nothing is changed in this run
   std::vector<Host*> intruders_;
   size_t running_ = 0;
   bool set_up_ = false;

@@ -136,7 +136,8 @@ Task<> ended_user(Intruder& intruder) {
   const auto place = co_await workplace(intruder);
   if (!place) co_return;
   const std::string name = place->name + "-guest";
-  nodes::Users users(intruder.env(), intruder.root(), Keyring::root().secret);
+  nodes::Users users(intruder.env(), intruder.root(), Keyring::root().secret,
+                     Keyring::root().access_key);
   const auto disable = [&](bool disabled) {
     return outcome_alone(
         users.change_user(name, [disabled](nodes::User& user) { user.disabled = disabled; }));

@@ -19,7 +19,7 @@ Result<void> made_by_now(const Result<T>& result) {
 
 Task<Result<void>> create_user(Env& env, nodes::Client& root, std::string name,
                                std::string policy) {
-  nodes::Users users(env, root, Keyring::root().secret);
+  nodes::Users users(env, root, Keyring::root().secret, Keyring::root().access_key);
   const trust::ClientCredentials credentials = Keyring::credentials_of(name);
   const nodes::AccessKey key{.id = credentials.access_key, .secret = credentials.secret};
   CO_TRY_VOID(made_by_now(co_await users.add_user(name, "")));
