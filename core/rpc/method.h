@@ -59,6 +59,7 @@ enum class Method : uint16_t {
   kEnrol = 420,          // a server asks for a certificate
   kFetchTrust = 421,
   kChangeTrust = 422,
+  kChangeRootKey = 425,
   kCertifyGateway = 430,
   kHttpsAuthorities = 431,  // has no request; the body of the reply is PEM
   kKeyUses = 440,  // when access keys were last used

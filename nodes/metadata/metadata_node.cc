@@ -22,6 +22,7 @@
 #include "nodes/metadata/rights/key_use_book.h"
 #include "nodes/metadata/server_service.h"
 #include "nodes/metadata/trust/own_trust.h"
+#include "nodes/metadata/trust/root_key_service.h"
 #include "nodes/metadata/trust/security_service.h"
 
 namespace dogfs::nodes {
@@ -34,6 +35,7 @@ struct MetadataNode::Parts {
       : raft(std::move(opened)),
         group(env, raft->host(), state),
         trust(env, group, state, own_trust),
+        root_keys(env, group, raft->peers(), trust),
         enrolment(env, group, raft->peers(), trust, options.trust.capability_period),
         security(env, group, raft->peers(), trust, enrolment),
         held_keys(env, options.master_key, group),
@@ -77,6 +79,7 @@ struct MetadataNode::Parts {
     group_service.register_with(server);
     server_service.register_with(server);
     key_uses.register_with(server);
+    root_keys.register_with(server);
     enrolment.register_with(server);
     security.register_with(server);
     rpc::serve_telemetry(env, server, [this](Metrics& metrics) {
@@ -88,6 +91,7 @@ struct MetadataNode::Parts {
   std::unique_ptr<RaftServer> raft;
   MetadataGroup group;
   TrustBook trust;
+  RootKeyService root_keys;
   Enrolment enrolment;
   SecurityService security;
   HeldKeys held_keys;

@@ -35,6 +35,7 @@ const std::vector<CallRight>& call_rights() {
       {{kMetadata, kChangeTrust}, kGateway},
       {{kMetadata, kMetrics}, kGateway},
       {{kMetadata, kCertifyGateway}, kGateway},
+      {{kMetadata, kChangeRootKey}, kMetadata | kGateway | kStranger},
       {{kMetadata, kLogs}, kGateway},
       {{kChunk, kShardBegin}, kChunk | kGateway | kUser | kStranger},
       {{kChunk, kShardRead}, kChunk | kGateway | kUser | kStranger},
