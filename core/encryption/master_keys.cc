@@ -5,9 +5,9 @@
 
 #include "core/base/check.h"
 #include "core/base/coding.h"
+#include "core/base/saved_text.h"
 #include "core/crypto/aead.h"
 #include "core/crypto/mac.h"
-#include "core/encryption/text_lines.h"
 
 namespace dogfs::encryption {
 namespace {
@@ -48,7 +48,9 @@ uint64_t fingerprint_of(const crypto::Key& key) {
 
 Result<MasterKeys> MasterKeys::parse(std::string_view text) {
   MasterKeys out;
-  for (const auto& [number, line] : text_lines(text)) {
+  TRY(lines, saved_lines(text));
+  for (const auto& [number, whole] : lines) {
+    const std::string_view line = saved_value(std::string_view(whole).substr(0, whole.find('#')));
     const auto bytes = line.ends_with('=') ? key_from_base64(line) : crypto::from_hex(line);
     const auto key = crypto::key_from(bytes.value_or(""));
     if (!key)

@@ -2,9 +2,10 @@
 
 #include <charconv>
 #include <optional>
+#include <ranges>
 
+#include "core/base/saved_text.h"
 #include "core/crypto/key.h"
-#include "core/encryption/text_lines.h"
 
 namespace dogfs::encryption {
 namespace {
@@ -42,9 +43,10 @@ std::string ring_text(const std::vector<metadata::RingKey>& ring) {
 
 Result<std::vector<metadata::RingKey>> parse_ring_text(std::string_view text) {
   std::vector<metadata::RingKey> ring;
-  for (const auto& [number, line] : text_lines(text)) {
+  TRY(lines, saved_lines(text));
+  for (const auto& [number, line] : lines) {
     if (!line.starts_with(kRingLineStart)) continue;
-    auto key = parse_ring_line(line);
+    auto key = parse_ring_line(without_comment(line));
     if (!key) return fail(Code::kInvalid, "the key in line {} is damaged", number);
     ring.push_back(*std::move(key));
   }

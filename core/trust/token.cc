@@ -1,6 +1,7 @@
 #include "core/trust/token.h"
 
 #include "core/base/coding.h"
+#include "core/base/saved_text.h"
 #include "core/base/sha256.h"
 
 namespace dogfs::trust {
@@ -17,9 +18,11 @@ std::string check_of(std::string_view prefix, std::string_view body) {
 }
 
 // Without what an editor, a shell or a mail program puts around it, or into it.
-std::string bare(std::string_view text) {
-  if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);
-  std::string letters(text);
+Result<std::string> bare(std::string_view text) {
+  TRY(lines, saved_lines(text));
+  std::string letters;
+  for (const SavedLine& line : lines)
+    letters += without_comment(line.text.substr(0, line.text.find('#')));
   std::erase_if(letters, [](char c) { return std::string_view(" \t\r\n\"'").contains(c); });
   return letters.substr(letters.rfind('=') + 1);  // behind the name of a variable
 }
@@ -34,7 +37,7 @@ std::string JoinToken::text() const {
 }
 
 Result<JoinToken> JoinToken::parse(std::string_view text) {
-  const std::string letters = bare(text.substr(0, kTokenLettersMax));
+  TRY(letters, bare(text.substr(0, kTokenLettersMax)));
   JoinToken token;
   if (letters.starts_with(kMetadataPrefix)) token.role = Role::kMetadata;
   const std::string_view prefix = token.role == Role::kMetadata ? kMetadataPrefix : kChunkPrefix;

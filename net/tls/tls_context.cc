@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 
 #include "core/base/check.h"
+#include "net/tls/pem_file.h"
 #include "net/tls/tls_socket.h"
 
 namespace dogfs::net {
@@ -51,11 +52,13 @@ std::string TlsServer::stamp() const {
 
 Result<void> TlsServer::load() {
   loaded_ = stamp();
+  TRY(certificate_pem, PemFile::open(certificate_));
+  TRY(key_pem, PemFile::open(key_));
   auto context = new_context();
-  if (SSL_CTX_use_certificate_chain_file(context.get(), certificate_.c_str()) != 1)
+  if (SSL_CTX_use_certificate_chain_file(context.get(), certificate_pem.path()) != 1)
     return fail(Code::kInvalid, "cannot use the certificate {}: {}; give a file in PEM",
                 certificate_, take_tls_error());
-  if (SSL_CTX_use_PrivateKey_file(context.get(), key_.c_str(), SSL_FILETYPE_PEM) != 1 ||
+  if (SSL_CTX_use_PrivateKey_file(context.get(), key_pem.path(), SSL_FILETYPE_PEM) != 1 ||
       SSL_CTX_check_private_key(context.get()) != 1)
     return fail(Code::kInvalid,
                 "cannot use the key {}: {}; give the key of {} in PEM, without a passphrase", key_,
@@ -86,9 +89,9 @@ Result<void> TlsClient::load(const std::string& authorities) {
   // Each certificate of the file is trusted, also an intermediate authority without its root.
   if (!authorities.empty())
     X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context_.get()), X509_V_FLAG_PARTIAL_CHAIN);
-  const int loaded = authorities.empty()
-                         ? SSL_CTX_set_default_verify_paths(context_.get())
-                         : SSL_CTX_load_verify_file(context_.get(), authorities.c_str());
+  TRY(pem, PemFile::open(authorities));
+  const int loaded = authorities.empty() ? SSL_CTX_set_default_verify_paths(context_.get())
+                                         : SSL_CTX_load_verify_file(context_.get(), pem.path());
   if (loaded == 1) return {};
   return fail(Code::kInvalid, "cannot use the certificates in {}: {}; give a file in PEM",
               authorities, take_tls_error());

@@ -62,8 +62,8 @@ class Login(SecureCase):
                                            "--access-key", self.cluster.root().access_key), 4)
 
     def test_a_file_without_a_key_is_named_and_not_to_be_removed(self):
-        file = self.cluster.place / "utf-16.json"
-        file.write_text((self.cluster.directory / "recovery.json").read_text(), encoding="utf-16")
+        file = self.cluster.place / "cut.json"
+        file.write_text((self.cluster.directory / "recovery.json").read_text()[:-20])
         self.assert_fails(self.cluster.run("login", "--root-key", file), 2, file.name, "keep it")
 
     def test_the_settings_of_openssl_for_other_programs_do_not_break_tls(self):

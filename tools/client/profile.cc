@@ -4,11 +4,12 @@
 #include <charconv>
 #include <cstdlib>
 #include <fstream>
-#include <ranges>
 #include <tuple>
 
 #include <openssl/evp.h>
 
+#include "core/base/saved_text.h"
+#include "tools/client/private_file.h"
 #include "tools/client/user_directories.h"
 
 namespace dogfs {
@@ -18,17 +19,23 @@ namespace fs = std::filesystem;
 
 constexpr size_t kProfileBytesMax = 64 << 10;
 
-std::string_view without_blanks(std::string_view text) {
-  constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
-  constexpr std::string_view kBlanks = " \t\r\n";
-  if (text.starts_with(kByteOrderMark)) text.remove_prefix(kByteOrderMark.size());
-  text.remove_prefix(std::min(text.find_first_not_of(kBlanks), text.size()));
-  return text.substr(0, text.find_last_not_of(kBlanks) + 1);
+// Quotes keep a part of the value from being read as a comment.
+std::string as_profile_value(const std::string& value) {
+  if (saved_value(value) == value) return value;
+  const std::string quoted = '"' + value + '"';
+  return saved_value(quoted) == value ? quoted : '\'' + value + '\'';
+}
+
+// Earlier builds wrote a passphrase such as "my #1 dog ..." without quotes.
+std::string_view profile_value(std::string_view name, std::string_view text) {
+  const std::string_view value = saved_value(text);
+  return name == "secret_key" && value.size() < trust::kSecretLettersMin ? without_padding(text)
+                                                                         : value;
 }
 
 std::string variable(const char* name) {
   const char* const value = std::getenv(name);
-  return std::string(without_blanks(value == nullptr ? "" : value));
+  return std::string(without_padding(value == nullptr ? "" : value));
 }
 
 // `server` and `fingerprint` may be repeated.
@@ -59,16 +66,15 @@ Result<void> read_lines(Profile& profile) {
   std::string text(kProfileBytesMax, '\0');
   file.read(text.data(), static_cast<std::streamsize>(text.size()));
   text.resize(static_cast<size_t>(file.gcount()));
-  size_t number = 0;
+  const auto lines = saved_lines(text);
+  if (!lines) return fail(lines.error().in("the profile " + profile.source()));
   size_t wrong = 0;
-  for (const auto part : std::views::split(text, '\n')) {
-    ++number;
-    const std::string_view line = without_blanks(std::string_view(part));
-    if (line.empty() || line.starts_with('#')) continue;
+  for (const auto& [number, whole] : *lines) {
+    const std::string_view line = whole;
     const size_t equals = line.find('=');
+    const std::string_view name = without_padding(line.substr(0, equals));
     const bool taken = equals != std::string_view::npos &&
-                       take_line(profile, without_blanks(line.substr(0, equals)),
-                                 without_blanks(line.substr(equals + 1)));
+                       take_line(profile, name, profile_value(name, line.substr(equals + 1)));
     if (!taken && wrong == 0) wrong = number;
   }
   if (wrong == 0) return {};
@@ -95,8 +101,9 @@ std::string Profile::text() const {
   for (const Address& server : servers) out += fmt::format("server = {}\n", server.to_string());
   for (const auto& authority : credentials.authorities)
     out += fmt::format("fingerprint = {}\n", trust::fingerprint_text(authority));
-  return out + fmt::format("access_key = {}\nsecret_key = {}\n", credentials.access_key,
-                           credentials.secret);
+  return out + fmt::format("access_key = {}\nsecret_key = {}\n",
+                           as_profile_value(credentials.access_key),
+                           as_profile_value(credentials.secret));
 }
 
 Result<Profile> Profile::read(const fs::path& file) {
@@ -105,7 +112,7 @@ Result<Profile> Profile::read(const fs::path& file) {
   if (error)
     return fail(error == std::errc::permission_denied ? Code::kDenied : Code::kNotFound,
                 "cannot read the profile {}: {}", file.string(), error.message());
-  if ((status.permissions() & (fs::perms::group_all | fs::perms::others_all)) != fs::perms::none)
+  if (!is_private_file(file, status.permissions()))
     return fail(Code::kDenied,
                 "other users have access to the profile {0}, so it is not used; close it with: "
                 "chmod 600 {0}",

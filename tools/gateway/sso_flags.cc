@@ -7,6 +7,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "core/base/saved_text.h"
 #include "core/http/headers.h"
 #include "core/oidc/encoding.h"
 #include "tools/dogfs/cli/quantity.h"
@@ -121,7 +122,10 @@ Result<std::string> SsoFlags::read_client_secret() const {
   std::string text(kClientSecretBytesMax + 1, '\0');
   file.read(text.data(), static_cast<std::streamsize>(text.size()));
   text.resize(static_cast<size_t>(file.gcount()));
-  return checked_secret(text, secret_file);
+  if (text.size() > kClientSecretBytesMax) return checked_secret(text, secret_file);
+  const auto secret = saved_secret(text);
+  if (!secret) return fail(secret.error().in(secret_file));
+  return checked_secret(*secret, secret_file);
 }
 
 Result<void> ProviderTlsClients::check_authorities() const {

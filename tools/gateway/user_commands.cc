@@ -2,13 +2,13 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
 #include <iterator>
 
 #include <nlohmann/json.hpp>
 
 #include "nodes/gateway/auth/users.h"
 #include "tools/dogfs/cli/table.h"
+#include "tools/dogfs/cli/text_file.h"
 #include "tools/dogfs/local_cluster/local_secrets.h"
 #include "tools/dogfs/local_cluster/root_key.h"
 #include "tools/dogfs/security/security_steps.h"
@@ -122,12 +122,6 @@ Result<void> tell_key_variables_apart(UserRequest& request) {
   ::unsetenv("DOGFS_ACCESS_KEY");
   ::unsetenv("DOGFS_SECRET_KEY");
   return {};
-}
-
-Result<std::string> text_of_file(const std::string& path) {
-  std::ifstream file(path);
-  if (!file) return fail(Code::kNotFound, "cannot read {}", path);
-  return std::string(std::istreambuf_iterator<char>(file), {});
 }
 
 // --- Users and their keys ---
@@ -305,7 +299,7 @@ Task<Result<void>> show_user_policy(Context context, UserRequest request) {
 
 Task<Result<void>> add_user_policy(Context context, UserRequest request) {
   Users users(context.env, context.client, "");
-  CO_TRY(text, text_of_file(request.other));
+  CO_TRY(text, read_json_text(request.other));
   co_return co_await users.add_policy(request.name, text, request.replace);
 }
 

@@ -92,7 +92,7 @@ class Tokens(SsoCase):
             ({"groups": None}, "--oidc-groups"), ({"groups": "Domain Users"}, "names no group"),
             ({"groups": "CN=staff,DC=org=staff"}, "%2C"), ({"groups": "100%=staff"}, "%25"),
             ({"max_session": "13h"}, "12h"), ({"ca_file": "/dev/null"}, "--oidc-ca-file"),
-            ({"client_secret_file": self.provider.certificate}, "one line")]
+            ({"client_secret_file": self.provider.certificate}, "only the secret")]
         for changes, reason in wrong:
             done = subprocess.run(
                 [self.cluster.program, "gateway", "--cluster", self.cluster.directory, "--root-key",

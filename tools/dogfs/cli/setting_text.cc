@@ -1,15 +1,14 @@
 #include "tools/dogfs/cli/setting_text.h"
 
 #include <algorithm>
-#include <array>
 #include <cstdint>
+
+#include "core/base/saved_text.h"
 
 namespace dogfs::tool {
 namespace {
 
 constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
-constexpr std::array<std::string_view, 6> kPaddings{" ",  "\t",       "\r",
-                                                    "\n", "\xc2\xa0", kByteOrderMark};
 
 bool is_invisible_byte(char c) { return static_cast<uint8_t>(c) < ' ' || c == 0x7f; }
 
@@ -17,16 +16,7 @@ bool is_quote_mark(char c) { return c == '"' || c == '\''; }
 
 }  // namespace
 
-std::string_view trimmed_setting(std::string_view text) {
-  for (size_t before = 0; before != text.size();) {
-    before = text.size();
-    for (const std::string_view padding : kPaddings) {
-      if (text.starts_with(padding)) text.remove_prefix(padding.size());
-      if (text.ends_with(padding)) text.remove_suffix(padding.size());
-    }
-  }
-  return text;
-}
+std::string_view trimmed_setting(std::string_view text) { return without_padding(text); }
 
 std::string flaw_of_setting(std::string_view text) {
   if (text.empty()) return "";

@@ -11,6 +11,7 @@
 #include <nlohmann/json.hpp>
 
 #include "core/base/limits.h"
+#include "core/base/saved_text.h"
 #include "core/namespace/path.h"
 #include "tools/dogfs/cli/nearest_word.h"
 #include "tools/dogfs/cli/setting_text.h"
@@ -35,10 +36,7 @@ Result<std::string> read_settings_text(const std::filesystem::path& path) {
   text.resize(static_cast<size_t>(file.gcount()));
   if (text.size() > kSettingsBytesMax)
     return fail(Code::kInvalid, "the file is larger than 1 MiB, too large for settings");
-  // The parser would take a zero byte for the end of the file.
-  if (text.contains('\0'))
-    return fail(Code::kInvalid, "the file contains zero bytes, as UTF-16 does; save it as UTF-8");
-  return text;
+  return saved_json(text);
 }
 
 // Of two values for one key the parser would keep the last without a word.

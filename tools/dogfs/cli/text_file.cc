@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "core/base/saved_text.h"
 #include "tools/dogfs/cli/system_error.h"
 
 namespace dogfs::tool {
@@ -83,6 +84,13 @@ Result<std::string> read_small_file(const std::filesystem::path& path) {
   if (count < 0) return fail_errno(error, fmt::format("cannot read {}", path.string()));
   if (size > kBytesMax) return fail(Code::kInvalid, "{} is too long", path.string());
   text.resize(size);
+  return text;
+}
+
+Result<std::string> read_json_text(const std::filesystem::path& path) {
+  TRY(bytes, read_small_file(path));
+  auto text = saved_json(bytes);
+  if (!text) return fail(text.error().in(path.string()));
   return text;
 }
 

@@ -20,6 +20,8 @@ Result<void> write_secret_file(const std::filesystem::path& path, std::string_vi
 
 // Up to 64 KiB. kNotFound, kDenied, kIo, kInvalid.
 Result<std::string> read_small_file(const std::filesystem::path& path);
+// The same for JSON as people save it (core/base/saved_text.h). It is not parsed.
+Result<std::string> read_json_text(const std::filesystem::path& path);
 // kInvalid: `output` is the file `input`, under any name.
 Result<void> check_spares_input(const std::filesystem::path& output,
                                 const std::filesystem::path& input);

@@ -7,8 +7,8 @@
 #include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
+#include "core/base/saved_text.h"
 #include "core/encryption/ring_text.h"
-#include "core/encryption/text_lines.h"
 #include "tools/dogfs/cli/entry_text.h"
 #include "tools/dogfs/cli/table.h"
 #include "tools/dogfs/cli/terminal_text.h"
@@ -115,7 +115,8 @@ Task<Result<void>> export_ring(Context context, KeyRequest) {
   if (ring.keys.empty()) co_return fail(Code::kNotFound, "the key ring is empty");
   const std::string text = encryption::ring_text(ring.keys);
   context.output.object({{"key_ring", text}});
-  for (const auto& [number, line] : encryption::text_lines(text)) context.output.line(line);
+  CO_TRY(lines, saved_lines(text));
+  for (const auto& [number, line] : lines) context.output.line(line);
   co_return Result<void>();
 }
 

@@ -1,12 +1,9 @@
 #include "tools/dogfs/local_cluster/root_key.h"
 
-#include <fstream>
-
 #include <nlohmann/json.hpp>
 #include <openssl/rand.h>
 
 #include "core/base/check.h"
-#include "tools/dogfs/cli/system_error.h"
 #include "tools/dogfs/cli/text_file.h"
 
 namespace dogfs::tool {
@@ -50,8 +47,7 @@ RootKey::Pair new_root_key() {
 Result<RootKey> read_root_key(const fs::path& path, bool secure) {
   std::error_code error;
   if (!fs::exists(path, error) && !error) return make_key(path, secure);
-  std::ifstream file(path);
-  if (!file) return fail_errno(errno, fmt::format("cannot read the root key {}", path.string()));
+  TRY(file, read_json_text(path));
   const json text = json::parse(file, nullptr, false);
   const auto member = [&](const char* name) {
     return text.is_object() && text.contains(name) && text.at(name).is_string()

@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "core/base/check.h"
+#include "core/base/saved_text.h"
 #include "core/base/time.h"
 #include "core/encryption/master_keys.h"
 #include "tools/dogfs/cli/system_error.h"
@@ -138,7 +139,7 @@ Result<std::string> read_master_keys(const MasterKeyPlace& place) {
   auto text = place.file.empty() ? run_key_command(place.command, deadline)
                                  : read_key_file(place.file, deadline);
   const auto keys = text ? encryption::MasterKeys::parse(*text) : fail(text.error());
-  if (keys) return text;
+  if (keys) return decode_saved_text(*text);
   return fail(keys.error().in(place.file.empty() ? "the master key command" : place.file));
 }
 
@@ -155,7 +156,7 @@ Result<uint64_t> add_master_key(const fs::path& file) {
                                  crypto::to_hex(crypto::view(key)));
   if (exists) {
     TRY(older, read_master_keys({.file = target.string()}));
-    text += older.substr(older.starts_with("\xef\xbb\xbf") ? 3 : 0);
+    text += older;
     if (auto keys = encryption::MasterKeys::parse(text); !keys)
       return fail(keys.error().in(file.string()));
   }

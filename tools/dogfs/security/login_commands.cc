@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 #include <unistd.h>
 
+#include "core/base/saved_text.h"
 #include "core/env/nursery.h"
 #include "nodes/client/group_admin.h"
 #include "tools/dogfs/cli/output.h"
@@ -26,18 +27,33 @@ struct LoginRequest {
   std::string fingerprint;
 };
 
+// A pipe may stay open, so no more than the line is read. That rules out decoding it as a whole.
+Result<std::string> next_piped_value() {
+  std::string line;
+  while (std::getline(std::cin, line)) {
+    if (line.contains('\0'))
+      return fail(Code::kInvalid,
+                  "standard input contains zero bytes, as UTF-16 does; give the key in UTF-8");
+    TRY(value, saved_secret(line));
+    if (!value.empty()) return value;
+  }
+  return std::string();
+}
+
 // From the variable; else a line of standard input, which a terminal does not show if `hidden`.
-std::string ask_for(const char* variable, const char* prompt, bool hidden) {
+Result<std::string> ask_for(const char* variable, const char* prompt, bool hidden) {
   std::string line;
   const char* const value = variable == nullptr ? nullptr : std::getenv(variable);
   const bool terminal = ::isatty(STDIN_FILENO) == 1;
   if (value != nullptr && *value != '\0') {
     line = value;
-  } else if (terminal && hidden) {
+  } else if (!terminal) {
+    return next_piped_value();
+  } else if (hidden) {
     const char* const typed = ::getpass(prompt);
     if (typed != nullptr) line = typed;
   } else {
-    if (terminal) std::cerr << prompt << std::flush;
+    std::cerr << prompt << std::flush;
     std::getline(std::cin, line);
   }
   return std::string(trimmed_setting(line));
@@ -58,11 +74,15 @@ Result<RootKey::Pair> key_of(const LoginRequest& request) {
                 request.root_key);
   }
   RootKey::Pair key{std::string(trimmed_setting(request.access_key)), ""};
-  if (key.id.empty()) key.id = ask_for("DOGFS_ACCESS_KEY", "Access key: ", false);
+  if (key.id.empty()) {
+    TRY(id, ask_for("DOGFS_ACCESS_KEY", "Access key: ", false));
+    key.id = std::move(id);
+  }
   // The variable may hold the secret of another key.
   const char* const named = std::getenv("DOGFS_ACCESS_KEY");
   const bool variable_fits = named == nullptr || *named == '\0' || key.id == named;
-  key.secret = ask_for(variable_fits ? "DOGFS_SECRET_KEY" : nullptr, "Secret key: ", true);
+  TRY(secret, ask_for(variable_fits ? "DOGFS_SECRET_KEY" : nullptr, "Secret key: ", true));
+  key.secret = std::move(secret);
   if (key.id.empty() || key.secret.empty())
     return fail(Code::kInvalid,
                 "no key was given: name the access key, and give its secret at the prompt, on "
