@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include "core/base/limits.h"
+#include "core/base/mutation.h"
 #include "core/namespace/adoption.h"
 #include "core/namespace/cluster_version.h"
 
@@ -31,6 +32,22 @@ bool awaits_adoption(const metadata::Tables& tables, BlockId block, Generation g
   return generation == metadata::kLogGeneration.next() &&
          metadata::is_converted_since(
              tables, {.block = block, .generation = generation, .placement = {}, .node = {}});
+}
+
+// No further conversion of the block begins until an abandoned conversion is deleted.
+bool holds_up_conversion(const metadata::Tables& tables, BlockId block) {
+  const auto row = tables.block(block);
+  return row && row->has_log() && row->append->former.size() >= limits::kFormerGenerationsMax;
+}
+
+// A dead server confirms no deletion, and does not count as gone while the block needs it. So the
+// block would wait for ever. A server that dies during its drain keeps that state. Should the
+// server return, its report shows these shards as orphans. Mutant M365: the block waits.
+bool cannot_wait_for(const metadata::StateMachine& state, BlockId block, NodeId node) {
+  const placement::NodeState known = state.cluster_map().find(node)->state;
+  return (known == placement::NodeState::kDead || known == placement::NodeState::kDraining) &&
+         holds_up_conversion(state.tables(), block) && !state.tables().block(block)->is_garbage() &&
+         !MUTANT("M365");
 }
 
 }  // namespace
@@ -143,7 +160,7 @@ void Deletion::sort_out(BlockId block, const std::vector<metadata::GarbageShard>
   const bool named =
       group_.state().settings().cluster_version >= metadata::kGenerationsDeletedVersion;
   for (const auto& shard : shards) {
-    if (is_gone(shard.node)) {
+    if (is_gone(shard.node) || (named && cannot_wait_for(group_.state(), block, shard.node))) {
       found.lost[shard.node].push_back({.block = block,
                                         .index = shard.index,
                                         .generation = named ? shard.generation : Generation(0)});
@@ -185,10 +202,7 @@ Duration Deletion::grace_of(const metadata::GarbageBlock& block) const {
 // Nobody has read an abandoned conversion. It gets no grace once it stands in the way of the next
 // attempt, which may be what a log that lacks a replica waits for.
 Duration Deletion::grace_of(const metadata::FormerName& name) const {
-  const auto row = group_.state().tables().block(name.block);
-  const bool in_the_way =
-      row && row->has_log() && row->append->former.size() >= limits::kFormerGenerationsMax;
-  return in_the_way ? Duration(0) : options_.grace;
+  return holds_up_conversion(group_.state().tables(), name.block) ? Duration(0) : options_.grace;
 }
 
 // Of servers that are not heard nothing is known, and nothing would be freed there now.
