@@ -73,17 +73,32 @@ Task<Result<void>> ServerTrust::load() {
   co_return Result<void>();
 }
 
+// The file takes one call at a time.
+class ServerTrust::SavingTurn {
+ public:
+  explicit SavingTurn(ServerTrust& owner) : owner_(owner) { owner_.saving_ = true; }
+  ~SavingTurn() {
+    owner_.saving_ = false;
+    owner_.saved_.notify();
+  }
+  SavingTurn(const SavingTurn&) = delete;
+  SavingTurn& operator=(const SavingTurn&) = delete;
+
+ private:
+  ServerTrust& owner_;
+};
+
+Task<> ServerTrust::copy_to_all_disks() {
+  if (!is_certified() || !file_.lacks_copies()) co_return;
+  while (saving_) co_await saved_.wait();
+  const SavingTurn turn(*this);
+  co_await file_.add_missing_copies();
+}
+
 // Nothing is used before it is saved. The log may bring a newer state meanwhile.
 Task<Result<void>> ServerTrust::keep(Change change) {
   while (saving_) co_await saved_.wait();
-  struct Turn {
-    ServerTrust& self;
-    ~Turn() {
-      self.saving_ = false;
-      self.saved_.notify();
-    }
-  } const turn{*this};
-  saving_ = true;
+  const SavingTurn turn(*this);
   ServerCredentials next = trust().credentials();
   change(next);
   const uint64_t stamp = next.state.stamp();
@@ -134,6 +149,33 @@ Task<Result<void>> ServerTrust::join(MetadataCalls& metadata, Self self) {
 // With a token, as a member of a cluster that allows it, or to replace its key. A server that has a
 // certificate asks for that of a new key, and keeps the old key until the new key works.
 Task<Result<void>> ServerTrust::enrol(MetadataCalls& metadata, Self self) {
+  const auto is_refused = [](const Result<void>& done) {
+    return !done && done.error().is(Code::kDenied);
+  };
+  const bool has_token = is_to_join();
+  const bool offered_before =
+      is_certified() ? trust().credentials().next_seed.has_value() : file_.exists();
+  auto enrolled = co_await offer_key(metadata, self);
+  // The key of an earlier attempt may have been pinned and then revoked, while the token is good.
+  // Mutant M360: that refusal is blamed on the token.
+  if (is_refused(enrolled) && has_token && offered_before && !MUTANT("M360")) {
+    const crypto::Key fresh = env_.secret_key();
+    CO_TRY_VOID(co_await keep([&](ServerCredentials& own) {
+      own.next_seed.reset();
+      if (own.chain.empty()) own.seed = fresh;
+    }));
+    enrolled = co_await offer_key(metadata, self);
+  }
+  if (!is_refused(enrolled) || !is_certified()) co_return enrolled;
+  if (has_token) {
+    env_.log().warning("this server keeps its certificate: {}", enrolled.error().message);
+    options_.token.reset();
+  }
+  CO_TRY_VOID(co_await keep([](ServerCredentials& own) { own.next_seed.reset(); }));
+  co_return enrolled;
+}
+
+Task<Result<void>> ServerTrust::offer_key(MetadataCalls& metadata, Self self) {
   const bool replaces = is_certified();
   const crypto::Key fresh = env_.secret_key();
   CO_TRY_VOID(co_await keep([&](ServerCredentials& own) {
@@ -151,14 +193,7 @@ Task<Result<void>> ServerTrust::enrol(MetadataCalls& metadata, Self self) {
     request.set_new_key_proof(crypto::sign(*next, crypto::view(trust().identity()->proof.key)));
   }
   trust().heard_of(trust::Mode::kAllow, false);
-  auto enrolled = co_await ask_for_certificate(metadata, request);
-  if (enrolled || !replaces || !enrolled.error().is(Code::kDenied)) co_return enrolled;
-  if (!request.token().empty()) {
-    env_.log().warning("this server keeps its certificate: {}", enrolled.error().message);
-    options_.token.reset();
-  }
-  CO_TRY_VOID(co_await keep([](ServerCredentials& own) { own.next_seed.reset(); }));
-  co_return enrolled;
+  co_return co_await ask_for_certificate(metadata, std::move(request));
 }
 
 Task<Result<void>> ServerTrust::ask_for_certificate(MetadataCalls& metadata,
@@ -234,6 +269,7 @@ Task<Result<void>> ServerTrust::step(MetadataCalls& metadata, Self self) {
     CO_TRY(changed, co_await fetch(metadata, self));
     if (changed) continue;
     CO_TRY_VOID(saved);
+    co_await copy_to_all_disks();
     const trust::ServerKey* const pin = trust().server_key(trust().identity()->proof.key);
     if (pin == nullptr || !trust::is_due(trust().state(), *pin)) co_return Result<void>();
     CO_TRY_VOID(co_await enrol(metadata, self));

@@ -45,6 +45,9 @@ class ServerTrust {
 
   // --- From then on ---
   Task<> run(MetadataCalls& metadata, Self self);
+  // Gives the key to each disk that lacks it. Call it only after the leader has accepted that key,
+  // since a copy that could not be read may hold a newer key.
+  Task<> copy_to_all_disks();
   // The leader's state has this stamp.
   void heard(uint64_t stamp);
   // Of a metadata server: the log has brought this state.
@@ -54,6 +57,7 @@ class ServerTrust {
   std::vector<Address> with_token_servers(std::vector<Address> given) const;
 
  private:
+  class SavingTurn;
   using Change = std::function<void(trust::ServerCredentials&)>;
   trust::Trust& trust() const { return *env_.trust(); }
   bool is_certified() const { return !trust().credentials().chain.empty(); }
@@ -61,6 +65,7 @@ class ServerTrust {
   Task<Result<void>> keep(Change change);
   Task<Result<void>> step(MetadataCalls& metadata, Self self);
   Task<Result<void>> enrol(MetadataCalls& metadata, Self self);
+  Task<Result<void>> offer_key(MetadataCalls& metadata, Self self);
   Task<Result<void>> ask_for_certificate(MetadataCalls& metadata, proto::EnrolRequest request);
   Task<Result<bool>> fetch(MetadataCalls& metadata, Self self);
   void forget_old_capability_key();

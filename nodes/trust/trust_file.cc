@@ -1,5 +1,8 @@
 #include "nodes/trust/trust_file.h"
 
+#include <algorithm>
+
+#include "core/base/mutation.h"
 #include "core/env/disk.h"
 #include "core/trust/key_coding.h"
 
@@ -13,6 +16,8 @@ constexpr int kTrustReadAttempts = 3;
 struct SavedTrust {
   uint64_t saves = 0;
   trust::ServerCredentials credentials;
+  // A server that starts without its old disks counts anew, on a key that nobody has certified.
+  std::pair<bool, uint64_t> rank() const { return {!credentials.chain.empty(), saves}; }
 };
 
 std::string encode_saved(const SavedTrust& saved) {
@@ -80,17 +85,19 @@ std::vector<TrustFile::Copy> TrustFile::copies() const {
 }
 
 Task<Result<std::optional<trust::ServerCredentials>>> TrustFile::read() {
-  std::optional<trust::ServerCredentials> newest;
+  std::optional<SavedTrust> newest;
+  newest_ = {};
   std::optional<Error> failure;
   bool missing = false;
   for (const Copy& copy : copies()) {
     auto saved = co_await read_saved(copy.directory.env->disk(), copy.path);
     for (int i = 1; i < kTrustReadAttempts && !saved && !saved.error().is(Code::kNotFound); ++i)
       saved = co_await read_saved(copy.directory.env->disk(), copy.path);
-    if (saved && (!newest || saved->saves > saves_)) {
-      saves_ = saved->saves;
-      newest = std::move(saved->credentials);
+    if (saved && (!newest || saved->rank() > newest->rank())) {
+      newest = *saved;
+      current_.clear();
     }
+    if (saved && saved->rank() == newest->rank()) current_.push_back(copy);
     if (saved) continue;
     if (saved.error().is(Code::kNotFound))
       missing = true;
@@ -99,18 +106,41 @@ Task<Result<std::optional<trust::ServerCredentials>>> TrustFile::read() {
   }
   // A disk that has failed hides nothing that the others lack.
   if (!newest && failure && (failure->is(Code::kCorrupt) || !missing)) co_return fail(*failure);
-  co_return newest;
+  if (!newest) co_return std::nullopt;
+  saves_ = newest->saves;
+  newest_ = Buffer::take(encode_saved(*newest));
+  co_return std::move(newest->credentials);
 }
 
 Task<Result<void>> TrustFile::write(trust::ServerCredentials credentials) {
   const Buffer bytes = Buffer::take(encode_saved({++saves_, std::move(credentials)}));
+  current_.clear();
   Result<void> outcome = fail(Code::kIo, "no data directory can be used");
   for (const Copy& copy : copies()) {
-    auto written =
-        co_await replace_saved(copy.directory.env->disk(), copy.directory.path, copy.path, bytes);
+    auto written = co_await write_copy(copy, bytes);
     if (!outcome) outcome = written ? written : fail(written.error().in("the file " + copy.path));
   }
+  if (outcome) newest_ = bytes;
   co_return outcome;
+}
+
+Task<Result<void>> TrustFile::write_copy(Copy copy, Buffer bytes) {
+  CO_TRY_VOID(co_await replace_saved(copy.directory.env->disk(), copy.directory.path, copy.path,
+                                     std::move(bytes)));
+  current_.push_back(std::move(copy));
+  co_return Result<void>();
+}
+
+bool TrustFile::lacks_copies() const {
+  // Mutant M361: a new disk gets no key.
+  if (newest_.empty() || MUTANT("M361")) return false;
+  return std::ranges::any_of(
+      copies(), [this](const Copy& copy) { return std::ranges::count(current_, copy) == 0; });
+}
+
+Task<> TrustFile::add_missing_copies() {
+  for (const Copy& copy : copies())
+    if (std::ranges::count(current_, copy) == 0) co_await write_copy(copy, newest_);
 }
 
 }  // namespace dogfs::nodes

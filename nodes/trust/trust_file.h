@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/buffer.h"
 #include "core/env/env.h"
 #include "core/trust/trust.h"
 
@@ -17,6 +18,7 @@ class TrustFile {
   struct Directory {
     Env* env = nullptr;  // whose disk it is on
     std::string path;
+    bool operator==(const Directory&) const = default;
   };
   // Those that can be used at the moment.
   using Directories = std::function<std::vector<Directory>()>;
@@ -27,16 +29,25 @@ class TrustFile {
   Task<Result<std::optional<trust::ServerCredentials>>> read();
   // Durable in at least one copy when it returns. kIo, kNoSpace.
   Task<Result<void>> write(trust::ServerCredentials credentials);
+  bool exists() const { return !newest_.empty(); }
+  // Some directory lacks the newest copy: its disk is new, was away, or failed a write.
+  bool lacks_copies() const;
+  // Writes those copies. A disk that refuses is tried again by the next call.
+  Task<> add_missing_copies();
 
  private:
   struct Copy {
     Directory directory;
     std::string path;
+    bool operator==(const Copy&) const = default;
   };
   std::vector<Copy> copies() const;
+  Task<Result<void>> write_copy(Copy copy, Buffer bytes);
 
   Directories directories_;
   uint64_t saves_ = 0;
+  Buffer newest_;              // empty while there is no file
+  std::vector<Copy> current_;  // the copies that hold newest_
 };
 
 }  // namespace dogfs::nodes
