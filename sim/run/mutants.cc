@@ -376,6 +376,35 @@ std::vector<Mutant> identity_mutants() {
   };
 }
 
+// Of servers' keys in the procedures of an operator.
+std::vector<Mutant> server_key_mutants() {
+  return {
+      {"M360",
+       "a token is dropped because the key offered with it was revoked",
+       {Oracle::kLockout, Oracle::kLiveness},
+       "servers_readmitted",
+       true},
+      {"M361", "a new disk gets no key", {Oracle::kLockout}, "drill_keyless_disks"},
+      {"M362",
+       "the key on a disk that was given up stays valid",
+       {Oracle::kRights},
+       "drill_keys_discarded"},
+      {"M363",
+       "a forced recovery leaves the keys of lost servers valid",
+       {Oracle::kRights},
+       "drill_keys_discarded"},
+      {"M364",
+       "the plan of a revocation counts on servers that are down",
+       {Oracle::kDurability},
+       "drill_revocations"},
+      {"M365",
+       "a conversion waits for deletions on a dead server",
+       {Oracle::kRedundancy},
+       "",
+       true},
+  };
+}
+
 // Of the rights of users and chunk servers at the metadata leader.
 std::vector<Mutant> rights_mutants() {
   constexpr std::pair<std::string_view, std::string_view> kBugs[] = {
@@ -435,6 +464,7 @@ std::vector<Mutant> all_mutants() {
   for (const Mutant& mutant : leadership_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : read_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : identity_mutants()) all.push_back(mutant);
+  for (const Mutant& mutant : server_key_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : rights_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : capability_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : encryption_mutants()) all.push_back(mutant);

@@ -12,6 +12,7 @@
 #include "sim/check/content.h"
 #include "sim/run/operations/drill.h"
 #include "sim/run/operations/drill_stage.h"
+#include "sim/run/operations/key_steps.h"
 
 namespace dogfs::sim {
 namespace {
@@ -130,6 +131,7 @@ class RecoveryDrill {
   }
 
   bool lose_majority() {
+    lost_key_ = key_in_use(*servers_.back());
     early().power_off();
     // Sometimes the end comes in the middle of a transaction.
     if (random_.chance(1, 2))
@@ -181,7 +183,9 @@ class RecoveryDrill {
       return false;
     }
     for (const std::string& line : *lines) stage_.world().trace().act("operator", "{}", line);
-    for (Host* server : servers_) server->boot();
+    for (Host* server : {&early(), &late()}) server->boot();
+    if (!await_end_of_key(stage_, lost_key_)) return false;
+    for (Host* server : std::span(servers_).subspan(2)) server->boot();
     return true;
   }
 
@@ -244,6 +248,7 @@ class RecoveryDrill {
   std::vector<Host*> servers_;  // the survivors first
   std::vector<Settled> settled_;
   Tree found_;
+  std::optional<crypto::Key> lost_key_;
   bool lost_ = false;
   uint64_t events_ = 0;
 };

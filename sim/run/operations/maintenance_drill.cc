@@ -4,6 +4,7 @@
 #include "sim/run/operations/disk_copy.h"
 #include "sim/run/operations/drill.h"
 #include "sim/run/operations/drill_stage.h"
+#include "sim/run/operations/key_steps.h"
 #include "sim/world/disk_image.h"
 
 namespace dogfs::sim {
@@ -56,6 +57,9 @@ class MaintenanceDrill {
     for (int i = 0; goes_on && i < kMaintenanceSteps; ++i)
       goes_on = stage_.store(1, true) && stage_.await_whole() && step() && stage_.await_whole() &&
                 stage_.read_everything();
+    if (goes_on && start_with_keyless_disk(stage_, any_server()))
+      revoke_by_plan(stage_, random_.chance(1, 2) ? servers_ : stage_.cluster().metadata(),
+                     random_);
     return stage_.result();
   }
 
@@ -73,6 +77,7 @@ class MaintenanceDrill {
 
   bool replace_disk(Host& host) {
     const auto directories = stage_.cluster().data_directories();
+    const auto key = key_in_use(host);
     host.power_off();
     DiskCopy others(host.disk_image());
     if (directories.size() > 1) {
@@ -83,7 +88,9 @@ class MaintenanceDrill {
     }
     host.boot();
     ++stage_.tally()["drill_disks_replaced"];
-    return true;
+    // The status is asked first, since it must not be green too early.
+    return directories.size() == 1 || !key ||
+           (stage_.await_whole() && await_end_of_key(stage_, key));
   }
 
   // One after the other, for as long as ok-to-stop says yes.
