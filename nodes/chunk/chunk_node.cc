@@ -226,7 +226,10 @@ Task<Result<void>> ChunkNode::open(std::optional<chunk::StoreIdentity> identity,
   CO_TRY_VOID(
       co_await trust_->join(parts_->metadata, {identity->node, identity->store, options_.name}));
   auto starts = std::make_unique<DirectoryStarts>(env_, *disks_);
+  registration.replace_lost = options_.replace_lost;
   CO_TRY_VOID(co_await announce(registration, *starts));
+  registration.replace_lost = false;  // a disk that fails later is not given up
+  co_await trust_->copy_to_all_disks();
   CO_TRY(logs, co_await chunk::AppendDisks::open(env_, *disks_));
   parts_->serving.emplace(env_, options_, parts_->rpc_client, parts_->metadata, *trust_,
                           Parts::Serving::Disks{*disks_, std::move(logs), std::move(starts)},

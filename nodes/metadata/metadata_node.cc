@@ -21,6 +21,7 @@
 #include "nodes/metadata/metadata_service.h"
 #include "nodes/metadata/server_service.h"
 #include "nodes/metadata/trust/own_trust.h"
+#include "nodes/metadata/trust/revocation_cost.h"
 #include "nodes/metadata/trust/security_service.h"
 
 namespace dogfs::nodes {
@@ -34,7 +35,6 @@ struct MetadataNode::Parts {
         group(env, raft->host(), state),
         trust(env, group, state, own_trust),
         enrolment(env, group, raft->peers(), trust, options.trust.capability_period),
-        security(env, group, raft->peers(), trust, enrolment),
         keys(env, options.master_key),
         users(env, state.users()),
         directory(env, group, raft->peers(), raft->client(), self.address),
@@ -51,6 +51,8 @@ struct MetadataNode::Parts {
         group_service(env, group, raft->peers(), raft->client(), raft->starts()),
         server_service(env, group, raft->peers(), root.liveness, root.reports, root.repair,
                        root.rollback, trust, others),
+        revocation_cost({env, group, raft->client(), root.liveness, others, server_service}),
+        security(env, group, raft->peers(), trust, enrolment, revocation_cost),
         greetings(env, *raft, self),
         admission(env, *raft, state.machine(), std::move(self), std::move(seeds), std::move(known)),
         server(env, raft->identity()) {
@@ -84,7 +86,6 @@ struct MetadataNode::Parts {
   MetadataGroup group;
   TrustBook trust;
   Enrolment enrolment;
-  SecurityService security;
   KeyKeeper keys;
   rights::TrustedUsers users;
   GroupDirectory directory;
@@ -97,6 +98,8 @@ struct MetadataNode::Parts {
   MetadataService service;
   GroupService group_service;
   ServerService server_service;
+  RevocationCost revocation_cost;
+  SecurityService security;
   Greetings greetings;
   Admission admission;
   rpc::Server server;

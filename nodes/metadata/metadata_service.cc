@@ -165,12 +165,13 @@ Task<Result<rpc::Reply>> MetadataService::register_node(rpc::Call call) {
   if (blank && !parts_.rollback.evidence().empty())
     co_return fail(Code::kUnavailable,
                    "no new server joins while the metadata are rolled back; see dogfs status");
-  auto reply = co_await register_chunk_server(parts_.group, parts_.liveness, std::move(request));
+  auto reply = co_await register_chunk_server(parts_.group, parts_.liveness, request);
   if (!reply && reply.error().is(Code::kNotLeader)) co_return redirect();
   if (!reply) co_return fail(reply.error());
   parts_.reports.set_unchecked(NodeId(reply->node()), true);
   if (blank) parts_.rollback.joined(NodeId(reply->node()));
   CO_TRY_VOID(co_await parts_.trust.confirm(call.peer.principal, NodeId(reply->node())));
+  CO_TRY_VOID(co_await parts_.trust.renew_after_lost_disk(std::move(request)));
   reply->set_trust_stamp(parts_.env.trust()->stamp());
   co_return leader_reply(parts_.group.host().applied(), reply->SerializeAsString());
 }

@@ -104,11 +104,14 @@ repair::Silence ServerService::silence() const {
 }
 
 Task<Result<void>> ServerService::look_at_blocks(Outlook& outlook) {
-  const Term term = group_.term();
-  const auto add = [&](BlockId block, const metadata::BlockRow& row) {
+  return visit_blocks([&outlook](BlockId block, const metadata::BlockRow& row) {
     outlook.stop.add(row);
     outlook.drain.add(block, row);
-  };
+  });
+}
+
+Task<Result<void>> ServerService::visit_blocks(repair::VisitBlock add) {
+  const Term term = group_.term();
   const metadata::SlotRange slots = group_.state().tables().group().slots;
   for (BlockId after; (after = repair::visit_blocks(group_.state(), after, add));) {
     co_await env_.sleep(kPauseBetweenPages);

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "core/repair/drain_plan.h"
+#include "core/repair/rows.h"
 #include "core/repair/stop.h"
 #include "core/rpc/server.h"
 #include "nodes/metadata/metadata_group.h"
@@ -43,6 +44,8 @@ class ServerService {
         others_(others) {}
 
   void register_with(rpc::Server& server);
+  // The blocks of all groups. kUnavailable.
+  Task<Result<void>> visit_blocks(repair::VisitBlock add);
 
  private:
   struct Outlook {

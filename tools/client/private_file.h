@@ -1,5 +1,6 @@
 #pragma once
-// Whether a file that holds a secret is closed to other users.
+// Whether a file that holds a secret is closed to other users. Keeps no state; a file whose ACL
+// cannot be read is judged by its mode alone.
 
 #include <filesystem>
 

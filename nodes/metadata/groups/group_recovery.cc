@@ -13,6 +13,7 @@
 #include "nodes/metadata/forced_recovery.h"
 #include "nodes/metadata/snapshot_pieces.h"
 #include "nodes/metadata/stored_log.h"
+#include "nodes/metadata/trust/survivor_keys.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -293,7 +294,24 @@ std::vector<std::string> describe_groups(const SurvivingGroups& groups,
   return lines;
 }
 
-Result<std::vector<std::string>> recover_one_group(const SurvivingServer& server, bool dry_run) {
+// kPrecondition if a survivor would be locked out and `refuses` is set.
+Result<std::vector<std::string>> describe_keys(const std::vector<SurvivingServer>& servers,
+                                               const GroupStates& states, bool refuses) {
+  std::vector<std::string> lines;
+  if (!states.contains(kRootGroup)) return lines;
+  const metadata::Tables& root = states.at(kRootGroup).tables();
+  for (const SurvivingServer& server : servers)
+    TRY_VOID(server.run(
+        [&](Env& env) { return check_survivor_key(env, &root, server.identity.node, lines); }));
+  if (refuses && !lines.empty())
+    return fail(Code::kPrecondition, "{}. Nothing was changed. To go on, add --force",
+                fmt::join(lines, "; "));
+  std::ranges::move(keys_after_recovery(root), std::back_inserter(lines));
+  return lines;
+}
+
+Result<std::vector<std::string>> recover_one_group(const SurvivingServer& server, bool dry_run,
+                                                   const std::vector<std::string>& keys) {
   Survivor survivor;
   TRY_VOID(server.run([&](Env& env) {
     return [](Task<Result<Survivor>> task, Survivor& out) -> Task<Result<void>> {
@@ -302,23 +320,26 @@ Result<std::vector<std::string>> recover_one_group(const SurvivingServer& server
       co_return Result<void>();
     }(dry_run ? inspect_survivor(env) : recover_from(env), survivor);
   }));
-  return describe(survivor);
+  std::vector<std::string> lines = describe(survivor);
+  lines.insert(lines.end(), keys.begin(), keys.end());
+  return lines;
 }
 
 }  // namespace
 
 Result<std::vector<std::string>> recover_cluster(const std::vector<SurvivingDirectory>& directories,
-                                                 bool dry_run,
-                                                 const BeforeWriting& before_writing) {
+                                                 bool dry_run, const BeforeWriting& before_writing,
+                                                 bool force) {
   TRY(servers, read_servers(directories));
   SurvivingGroups groups = find_groups(servers);
   TRY(states, load_groups(groups));
+  TRY(keys, describe_keys(servers, states, !dry_run && !force));
   const bool repeats = std::ranges::any_of(servers, &SurvivingServer::is_marked);
   if (states.empty() || (states.size() == 1 && !states.begin()->second.tables().partitioned())) {
     if (repeats)
       return fail(Code::kPrecondition,
                   "a recovery of several groups was cut off; name the same directories again");
-    if (servers.size() == 1) return recover_one_group(servers.front(), dry_run);
+    if (servers.size() == 1) return recover_one_group(servers.front(), dry_run, keys);
     return fail(Code::kInvalid,
                 "the cluster has one metadata group; name only the directory with the latest log, "
                 "which --dry-run shows for each");
@@ -333,6 +354,7 @@ Result<std::vector<std::string>> recover_cluster(const std::vector<SurvivingDire
   for (auto& [id, tables] : reunion->groups)
     states.at(id) = {std::move(tables), groups.at(id).beginning.last.index};
   std::vector<std::string> lines = describe_groups(groups, std::move(reunion->changes));
+  lines.insert(lines.end(), keys.begin(), keys.end());
   if (repeats) lines.emplace_back("the run that was cut off may have made the changes it printed");
   if (dry_run) return lines;
   if (before_writing) TRY_VOID(before_writing(lines));

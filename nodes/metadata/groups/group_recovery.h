@@ -30,8 +30,10 @@ using BeforeWriting = std::function<Result<void>(const std::vector<std::string>&
 // and done, in lines for a person. With `dry_run` nothing is written. Errors as of
 // inspect_survivor(); kPrecondition: no survivor holds some group, or a directory is from before an
 // earlier recovery; kInvalid: the directories are not of different servers of one cluster.
+// Without `force`, also kPrecondition: a survivor has no valid key.
 Result<std::vector<std::string>> recover_cluster(const std::vector<SurvivingDirectory>& directories,
                                                  bool dry_run,
-                                                 const BeforeWriting& before_writing = {});
+                                                 const BeforeWriting& before_writing = {},
+                                                 bool force = false);
 
 }  // namespace dogfs::nodes

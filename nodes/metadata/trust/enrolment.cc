@@ -53,13 +53,14 @@ bool Enrolment::is_only_member(NodeId node, StoreId store) const {
          std::ranges::count(members, raft::Member{node, store}) == 1;
 }
 
-// Metadata servers. A key that was only issued is that of a server which is about to be added
-// again.
+// Metadata servers that an operator removed, or that a forced recovery gave up. A key that was only
+// issued is that of a server which is about to be added again. Mutant M363: only the first kind.
 std::vector<NodeId> Enrolment::removed_with_keys(const trust::State& state) const {
   std::vector<NodeId> removed;
   for (const auto& [id, node] : group_.state().cluster_map().nodes())
     if (node.kind == placement::NodeKind::kMetadata && !is_member(node) &&
-        node.state == placement::NodeState::kDraining && state.key_of(id) != nullptr)
+        state.key_of(id) != nullptr &&
+        (node.state == placement::NodeState::kDraining || !MUTANT("M363")))
       removed.push_back(id);
   return removed;
 }

@@ -9,6 +9,7 @@
 #include "core/trust/changes.h"
 #include "nodes/metadata/audit.h"
 #include "nodes/metadata/leader_replies.h"
+#include "nodes/metadata/trust/revocation_cost.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -273,11 +274,28 @@ Result<void> SecurityService::decide(const trust::Principal& caller, const Reque
   }
 }
 
+Task<Result<std::vector<std::string>>> SecurityService::cost_of(trust::Principal caller,
+                                                                Request request, State before) {
+  State after = before;
+  Plan plan;
+  CO_TRY_VOID(decide(caller, request, after, plan));
+  co_return co_await cost_.of(std::move(before), std::move(after));
+}
+
 Task<Result<rpc::Reply>> SecurityService::change(rpc::Call call) {
   Request request;
   CO_TRY_VOID(rpc::parse(call.message, request));
   if (!group_.leading()) co_return redirection(group_.host().core(), peers_);
   Plan reply;
+  // A forced revocation waits for no other server.
+  std::optional<State> judged;
+  std::vector<std::string> losses;
+  if (request.has_revoke() && (request.dry_run() || !request.force())) {
+    CO_TRY_VOID(co_await book_.barrier());
+    judged = book_.state();
+    CO_TRY(found, co_await cost_of(call.peer.principal, request, *judged));
+    losses = std::move(found);
+  }
   if (request.change_case() == Request::CHANGE_NOT_SET) {
     CO_TRY_VOID(co_await book_.barrier());
   } else {
@@ -285,7 +303,10 @@ Task<Result<rpc::Reply>> SecurityService::change(rpc::Call call) {
       reply.Clear();
       State decided = next;
       TRY_VOID(decide(call.peer.principal, request, decided, reply));
+      for (const std::string& loss : losses) reply.add_locked_out(loss);
       if (request.dry_run()) return {};
+      if (judged && !newly_revoked(*judged, next).empty())
+        return fail(Code::kUnavailable, "another key was revoked meanwhile; ask again");
       if (!reply.locked_out().empty() && !request.force())
         return fail(Code::kPrecondition,
                     "that would lock somebody out: {}; to do it anyway, add --force",

@@ -12,11 +12,13 @@ class ChangeTrustReply;
 
 namespace dogfs::nodes {
 
+class RevocationCost;
+
 class SecurityService {
  public:
   SecurityService(Env& env, MetadataGroup& group, const RaftPeers& peers, TrustBook& book,
-                  const Enrolment& enrolment)
-      : env_(env), group_(group), peers_(peers), book_(book), enrolment_(enrolment) {}
+                  const Enrolment& enrolment, RevocationCost& cost)
+      : env_(env), group_(group), peers_(peers), book_(book), enrolment_(enrolment), cost_(cost) {}
 
   void register_with(rpc::Server& server);
 
@@ -25,6 +27,8 @@ class SecurityService {
   using Plan = proto::ChangeTrustReply;
 
   Task<Result<rpc::Reply>> change(rpc::Call call);
+  Task<Result<std::vector<std::string>>> cost_of(trust::Principal caller, Request request,
+                                                 trust::State before);
   Result<void> decide(const trust::Principal& caller, const Request& request, trust::State& state,
                       Plan& plan);
   Result<void> install(const trust::Principal& caller, std::string_view bytes, trust::State& state,
@@ -40,6 +44,7 @@ class SecurityService {
   const RaftPeers& peers_;
   TrustBook& book_;
   const Enrolment& enrolment_;
+  RevocationCost& cost_;
 };
 
 }  // namespace dogfs::nodes

@@ -1,5 +1,7 @@
 #include "nodes/metadata/trust/trust_book.h"
 
+#include <algorithm>
+
 #include "core/base/mutation.h"
 #include "core/namespace/trust/trust_rows.h"
 #include "core/proto/cluster.pb.h"
@@ -119,6 +121,24 @@ Task<Result<void>> TrustBook::confirm(trust::Principal server, NodeId node) {
   const std::string name = known->name;
   co_return co_await change(
       [&](trust::State& next) { return trust::confirm(next, server, node, name); });
+}
+
+Task<Result<void>> TrustBook::renew_after_lost_disk(proto::RegisterRequest request) {
+  const NodeId node(request.node());
+  const placement::Node* const known = group_.state().cluster_map().find(node);
+  const auto is_left_out = [&](const placement::DirectoryStart& before) {
+    return std::ranges::none_of(request.starts(), [&](const auto& start) {
+      return start.directory() == before.directory.value;
+    });
+  };
+  // Mutant M362: the key on that disk stays valid.
+  if (!request.replace_lost() || known == nullptr || state().key_of(node) == nullptr ||
+      std::ranges::none_of(known->starts, is_left_out) || MUTANT("M362"))
+    co_return Result<void>();
+  co_return co_await change([node](trust::State& next) {
+    if (const auto* const key = next.key_of(node)) next.servers.at(key->first).renew = true;
+    return Result<void>();
+  });
 }
 
 Task<Result<void>> TrustBook::revoke(NodeId node) {

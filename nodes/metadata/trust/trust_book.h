@@ -43,6 +43,8 @@ class TrustBook {
   // Makes the server's key that of the node, if it came with a key.
   Task<Result<void>> confirm(trust::Principal server, NodeId node);
   Task<Result<void>> revoke(NodeId node);
+  // A disk that its server has given up still holds the key. So that server is asked to renew.
+  Task<Result<void>> renew_after_lost_disk(proto::RegisterRequest request);
 
  private:
   void follow_log(bool is_newest);

@@ -39,6 +39,7 @@ struct AdminRequest {
   std::vector<std::string> servers;  // chunk servers
   bool cancel = false;
   bool lost = false;
+  bool force = false;
 };
 
 // What a command works with; all of it outlives the command.
@@ -267,19 +268,46 @@ Task<Result<void>> change(Session session, AdminRequest request) {
                                              }));
   }
   CO_TRY(plan, co_await begin(env, admin, std::move(change)));
+  if (view.security != trust::Mode::kOff && meant.remove.node &&
+      meant.remove.node != meant.add.node)
+    plan.push_back(
+        fmt::format("the key of {} is revoked. Its disk holds the authority's key: erase the disk, "
+                    "or run dogfs admin authority replace",
+                    meant.remove.name));
   show_admin_plan(output, plan, request.dry_run);
   if (request.dry_run || request.no_wait) co_return Result<void>();
   co_return co_await wait_until_done(env, admin, output, std::move(meant));
 }
 
-Task<Result<bool>> is_chunk_server(nodes::Client& client, std::string name) {
-  CO_TRY(status, co_await client.cluster_status());
-  const placement::Node* node = status.map.find(std::string_view(name));
-  co_return node != nullptr && node->kind == placement::NodeKind::kChunk;
+Task<Result<void>> revoke_gone_server(nodes::SecurityAdmin& admin, Output& output,
+                                      AdminRequest request) {
+  CO_TRY(plan, co_await admin.revoke(request.member, {.dry_run = request.dry_run}));
+  plan.lines.insert(plan.lines.begin(), request.member + " counts as gone already");
+  show_admin_plan(output, plan.lines, request.dry_run);
+  if (!request.dry_run) show_admin_done(output);
+  co_return Result<void>();
+}
+
+// A dead chunk server counts as gone once no block needs it, and keeps its key in case it returns.
+bool is_gone_chunk_server(const placement::ClusterMap& map, std::string_view name) {
+  return map.find(name) == nullptr && std::ranges::any_of(map.nodes(), [name](const auto& row) {
+           return row.second.kind == placement::NodeKind::kChunk && row.second.name == name;
+         });
 }
 
 Task<Result<void>> remove(Session session, AdminRequest request) {
-  CO_TRY(chunk, co_await is_chunk_server(session.client, request.member));
+  CO_TRY(status, co_await session.client.cluster_status());
+  if (is_gone_chunk_server(status.map, request.member)) {
+    CO_TRY(view, co_await session.admin.view());
+    CO_TRY(target, find_cluster(request.cluster));
+    if (view.security != trust::Mode::kOff)
+      co_return co_await with_security_admin(
+          session.env, target.client_options(), [&](Env&, nodes::SecurityAdmin& admin) {
+            return revoke_gone_server(admin, session.output, request);
+          });
+  }
+  const placement::Node* const node = status.map.find(std::string_view(request.member));
+  const bool chunk = node != nullptr && node->kind == placement::NodeKind::kChunk;
   if (!chunk && request.lost)
     co_return fail(Code::kInvalid, "--lost goes with a chunk server, and {} is none",
                    request.member);
@@ -287,8 +315,9 @@ Task<Result<void>> remove(Session session, AdminRequest request) {
   if (request.dry_run)
     co_return co_await tell_whether_to_remove(session.env, session.client, session.admin,
                                               session.output, request.member, request.lost);
-  co_return co_await remove_chunk_server(session.admin, session.output, request.member,
-                                         request.lost);
+  co_return co_await remove_chunk_server(
+      session.admin, session.output,
+      {.server = request.member, .lost = request.lost, .force = request.force});
 }
 
 Task<Result<void>> ok_to_stop(Session session, AdminRequest request) {
@@ -421,6 +450,7 @@ void add_admin_commands(CLI::App& admin, Output& output) {
   add_dry_run(leave, true);
   leave.app->add_flag("--lost", leave.request->lost,
                       "A chunk server that never comes back: its shards are rebuilt at once");
+  leave.app->add_flag("--force", leave.request->force, "Go on although files become unreadable");
   add_chunk_commands(admin, output);
   const AdminCommand swap =
       add(admin, output, "replace", "Put a metadata server in the place of another", change);

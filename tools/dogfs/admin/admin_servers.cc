@@ -87,6 +87,12 @@ class DrainNews {
   std::string last_;
 };
 
+// An open cluster has no keys to speak of.
+Task<> tell_of_key(GroupAdmin& admin, Output& output, std::string text) {
+  const auto view = co_await admin.view();
+  if (view && view->security != trust::Mode::kOff) output.line("key      " + printable(text));
+}
+
 Task<Result<void>> drain_disk(Env& env, GroupAdmin& admin, Output& output, DrainRequest request) {
   using DiskAction = GroupAdmin::DiskAction;
   if (request.servers.size() > 1)
@@ -109,7 +115,12 @@ Task<Result<void>> drain_disk(Env& env, GroupAdmin& admin, Output& output, Drain
                  {"logs", disk.logs}});
   output.line(fmt::format("{} {}, {}, {}", name, disk.draining ? "draining" : "live",
                           counted(disk.shards, "shard"), counted(disk.logs, "append log")));
-  if (!request.cancel) show_plan(output, disk.bytes, disk.targets, disk.bytes_per_second);
+  if (!request.cancel) {
+    show_plan(output, disk.bytes, disk.targets, disk.bytes_per_second);
+    co_await tell_of_key(admin, output,
+                         "the disk holds the server's key; keep it until the start with "
+                         "--replace-lost, which renews that key");
+  }
   if (request.plan) output.line("this is possible; nothing was done");
   if (action != DiskAction::kEmpty || request.no_wait) co_return Result<void>();
   for (DrainNews news(output); disk.shards + disk.logs > 0;) {
@@ -220,6 +231,9 @@ Task<Result<void>> drain(Env& env, GroupAdmin& admin, Output& output, DrainReque
   uint64_t bytes = 0;
   for (const auto& server : before.servers) bytes += server.bytes;
   show_plan(output, bytes, before.targets, before.bytes_per_second);
+  co_await tell_of_key(
+      admin, output,
+      "the disks hold their server's key; keep them until dogfs admin remove has revoked it");
   if (before.exposed > 0)
     output.line(
         fmt::format("warning  afterwards {} would not survive the loss of one zone or machine",
@@ -254,10 +268,12 @@ Task<Result<void>> tell_whether_to_remove(Env& env, nodes::Client& client, Group
   if (!view.servers.at(0).silent)
     co_return fail(Code::kPrecondition, "{} would not be removed, as it still runs: stop it first",
                    server);
+  co_await tell_of_key(admin, output,
+                       "would be revoked; the server could return only with a new token");
   if (view.lost > 0)
     co_return fail(Code::kPrecondition,
                    "no: without {}, {} would be lost for good; start the server again if you can. "
-                   "Without --dry-run it is removed all the same",
+                   "With --force it is removed all the same",
                    server, counted(view.lost, "block"));
   // Puts leave out servers that are stopped, but not servers that the cluster lacks.
   CO_TRY(status, co_await client.cluster_status());
@@ -269,12 +285,23 @@ Task<Result<void>> tell_whether_to_remove(Env& env, nodes::Client& client, Group
   co_return Result<void>();
 }
 
-Task<Result<void>> remove_chunk_server(GroupAdmin& admin, Output& output, std::string server,
-                                       bool lost) {
-  CO_TRY(view, co_await admin.change_servers({std::move(server)}, Action::kRemove, lost));
+Task<Result<void>> remove_chunk_server(GroupAdmin& admin, Output& output, RemovalRequest request) {
+  if (request.lost && !request.force) {
+    CO_TRY(plan, co_await admin.change_servers({request.server}, Action::kTell));
+    if (plan.lost > 0) {
+      show_servers(output, plan);
+      co_return fail(Code::kPrecondition,
+                     "nothing was done: without {}, {} would be lost for good; {}, or add --force",
+                     request.server, counted(plan.lost, "block"),
+                     plan.servers.at(0).silent ? "start the server again if you can"
+                                               : "drain the server while it still runs");
+    }
+  }
+  CO_TRY(view, co_await admin.change_servers({request.server}, Action::kRemove, request.lost));
   output.object(
       {{"done", true}, {"removed", view.servers.front().name}, {"blocks_lost", view.lost}});
   output.line(fmt::format("{} is removed", view.servers.front().name));
+  co_await tell_of_key(admin, output, "is revoked; the server can return only with a new token");
   if (view.lost > 0)
     output.line(
         fmt::format("warning: {} cannot be read without it. Keep its disks: started with them, "

@@ -37,7 +37,12 @@ Task<Result<void>> drain(Env& env, nodes::GroupAdmin& admin, Output& output, Dra
 Task<Result<void>> tell_whether_to_remove(Env& env, nodes::Client& client, nodes::GroupAdmin& admin,
                                           Output& output, std::string server, bool lost);
 
-Task<Result<void>> remove_chunk_server(nodes::GroupAdmin& admin, Output& output, std::string server,
-                                       bool lost);
+struct RemovalRequest {
+  std::string server;
+  bool lost = false;   // although it has shards
+  bool force = false;  // although blocks are lost with it
+};
+Task<Result<void>> remove_chunk_server(nodes::GroupAdmin& admin, Output& output,
+                                       RemovalRequest request);
 
 }  // namespace dogfs::tool

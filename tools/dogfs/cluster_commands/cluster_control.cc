@@ -8,6 +8,7 @@
 
 #include "core/env/env.h"
 #include "core/env/nursery.h"
+#include "tools/dogfs/cli/text_file.h"
 #include "tools/dogfs/cluster_commands/cluster_joining.h"
 #include "tools/dogfs/cluster_commands/cluster_log.h"
 #include "tools/dogfs/cluster_commands/cluster_tokens.h"
@@ -247,21 +248,52 @@ Result<void> start_all(LocalCluster& cluster, const std::vector<LocalNode>& node
   return {};
 }
 
+std::string way_back_in(const LocalCluster& cluster, const LocalNode& node) {
+  const std::string stop =
+      cluster.process(node).running() ? fmt::format("dogfs cluster kill {} && ", node.name) : "";
+  return fmt::format(
+      "is left out, because its key was revoked; to let it in again: {}dogfs cluster start {}",
+      stop, node.name);
+}
+
 }  // namespace
 
 Result<void> bring_up(LocalCluster& cluster, const Report& report, bool replace_lost) {
   TRY(lock, DirectoryLock::take(cluster.directory()));
+  const bool secure = cluster.created_secure() || file_exists(admin_profile_file(cluster));
   std::vector<LocalNode> first;
-  std::vector<LocalNode> joining_later;  // their tokens come from the leader
-  for (const auto& node : cluster.nodes())
-    (needs_token(cluster, node) && !cluster.process(node).running() ? joining_later : first)
-        .push_back(node);
+  std::vector<LocalNode>
+      later;  // the leader makes their tokens, and knows whether their keys count
+  std::vector<LocalNode> returning;
+  for (const auto& node : cluster.nodes()) {
+    const bool is_new = needs_token(cluster, node) && !cluster.process(node).running();
+    (is_new || (secure && !node.metadata()) ? later : first).push_back(node);
+    if (!is_new || !(node.metadata() || replace_lost)) returning.push_back(node);
+  }
   TRY_VOID(start_all(cluster, first, report, replace_lost));
-  TRY_VOID(hand_out_tokens(cluster, joining_later));
-  TRY_VOID(start_all(cluster, joining_later, report, replace_lost));
-  return wait_for(cluster, cluster.nodes(),
-                  [&](Env& env, nodes::Client& client, ClusterJoining& joining) {
-                    return wait_until_up(env, client, joining, cluster, report);
+  // Without a leader the chunk servers start all the same: they wait, and say so in their logs.
+  const auto asked = locked_out_servers(cluster, returning);
+  const auto locked_out = asked.value_or(std::set<std::string>());
+  const LocalCluster rest = cluster.without(locked_out);
+  if (rest.metadata_addresses().empty())
+    return fail(
+        Code::kDenied,
+        "every metadata server's key was revoked; stop the server, remove its files trust and "
+        "trust.copy, and start it once with: dogfs meta --bootstrap --recovery-file FILE");
+  for (const auto& node : returning)
+    if (locked_out.contains(node.name)) report(node, way_back_in(cluster, node));
+  std::erase_if(later, [&](const LocalNode& node) { return locked_out.contains(node.name); });
+  std::vector<LocalNode> joining = later;
+  std::erase_if(joining, [&](const LocalNode& node) {
+    return !needs_token(cluster, node) || cluster.process(node).running();
+  });
+  if (!joining.empty()) TRY_VOID(asked);
+  TRY_VOID(hand_out_tokens(cluster, joining));
+  TRY_VOID(start_all(cluster, later, report, replace_lost));
+  if (!asked && asked.error().is(Code::kUnknown)) return fail(asked.error());  // interrupted
+  return wait_for(rest, rest.nodes(),
+                  [&](Env& env, nodes::Client& client, ClusterJoining& started) {
+                    return wait_until_up(env, client, started, rest, report);
                   });
 }
 

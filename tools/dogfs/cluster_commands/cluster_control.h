@@ -17,6 +17,7 @@ using Report = std::function<void(const LocalNode& node, const std::string& done
 
 // Starts what does not run and waits until a leader stands and every server has joined and is live.
 // In a secure cluster, each has then also heard of the last change of security.
+// A server whose key was revoked is left out: only start_server() undoes a revocation.
 // When a server ends by itself the error is its own, or carries the end of its log. kExists:
 // somebody else listens where a server should. Servers that were started stay up.
 // `replace_lost`: as LocalCluster::start.

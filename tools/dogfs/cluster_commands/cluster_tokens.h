@@ -2,6 +2,8 @@
 // Join tokens for the servers of a secure local cluster: `cluster up` and `cluster start` fetch
 // them as an operator would, and leave each in its server's directory.
 
+#include <set>
+#include <string>
 #include <vector>
 
 #include "tools/dogfs/local_cluster/local_cluster.h"
@@ -10,6 +12,11 @@ namespace dogfs::tool {
 
 // The cluster is secure, and this server has neither a certificate nor the recovery file.
 bool needs_token(const LocalCluster& cluster, const LocalNode& node);
+
+// The names of those among `nodes` whose key was revoked, or ended with its authority. Empty for an
+// open cluster; a secure cluster needs a leader.
+Result<std::set<std::string>> locked_out_servers(const LocalCluster& cluster,
+                                                 const std::vector<LocalNode>& nodes);
 
 // Writes a token for each of these servers that needs one, or whose key the leader does not take.
 // Needs a leader.

@@ -312,6 +312,12 @@ std::vector<Address> LocalCluster::metadata_addresses() const {
   return addresses;
 }
 
+LocalCluster LocalCluster::without(const std::set<std::string>& names) const {
+  LocalCluster rest = *this;
+  std::erase_if(rest.nodes_, [&](const LocalNode& node) { return names.contains(node.name); });
+  return rest;
+}
+
 Result<LocalNode> LocalCluster::find(std::string_view name) const {
   std::string names;
   for (const auto& node : nodes_) {

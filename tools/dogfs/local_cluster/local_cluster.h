@@ -17,6 +17,7 @@
 #include <filesystem>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -74,6 +75,8 @@ class LocalCluster {
   // A first metadata server of such a cluster, until it has been a member.
   bool certifies_itself(const LocalNode& node) const;
   const std::vector<LocalNode>& nodes() const { return nodes_; }
+  // A view for watching the other servers. It must not start any: that would save the shorter list.
+  LocalCluster without(const std::set<std::string>& names) const;
   std::vector<Address> metadata_addresses() const;
   // Where its servers were while it was another's directory, and where they are.
   const std::map<Address, Address>& moved() const { return moved_; }

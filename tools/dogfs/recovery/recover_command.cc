@@ -23,6 +23,7 @@ namespace {
 struct RecoverRequest {
   std::vector<std::string> directories;
   bool unsafe = false;
+  bool force = false;
   bool dry_run = false;
 };
 
@@ -68,11 +69,13 @@ void recover(Output& output, const RecoverRequest& request) {
     std::ignore = std::fflush(stdout);
   };
   const auto plan = nodes::recover_cluster(
-      directories, request.dry_run, [&](const std::vector<std::string>& lines) -> Result<void> {
+      directories, request.dry_run,
+      [&](const std::vector<std::string>& lines) -> Result<void> {
         for (const std::string& directory : request.directories) TRY_VOID(check_owner(directory));
         tell(lines);
         return {};
-      });
+      },
+      request.force);
   if (!plan) return output.error(plan.error());
   output.object({{"plan", *plan}, {"dry_run", request.dry_run}, {"done", !request.dry_run}});
   tell(*plan);
@@ -92,6 +95,7 @@ void add_recover_command(CLI::App& admin, Output& output) {
                   "partitioned cluster, those of all survivors")
       ->required();
   command.add_flag("--unsafe", request->unsafe, "Do it, whatever is lost");
+  command.add_flag("--force", request->force, "Go on although a survivor has no valid key");
   command.add_flag("--dry-run", request->dry_run, "Show what would be done, and do nothing");
   command.callback([&output, request] { recover(output, *request); });
 }

@@ -153,8 +153,18 @@ Task<Result<void>> renew_certificates(SecuritySession session) {
 // The server will never follow, and locking it out is the purpose.
 Task<Result<void>> revoke_certificate(SecuritySession session) {
   const SecurityRequest& request = session.request;
+  const auto preview = co_await session.admin.revoke(request.name, {.dry_run = true});
+  // After a theft, a plan that cannot be made must not stand in the way of --force.
+  if (!preview && (request.step.dry_run || !request.step.force)) co_return fail(preview.error());
+  if (preview) print_plan(session.context.output, *preview, request.step.dry_run);
+  if (request.step.dry_run) co_return Result<void>();
+  if (!request.step.force && !preview->locked_out.empty())
+    co_return fail(
+        Code::kPrecondition,
+        "nothing was done, because the cluster needs that server. To replace its key while it "
+        "serves: dogfs admin certificate renew; to revoke it anyway, add --force");
   CO_TRY(plan, co_await session.admin.revoke(request.name, request.step));
-  print_plan(session.context.output, plan, request.step.dry_run);
+  if (!preview) print_plan(session.context.output, plan, false);
   co_return Result<void>();
 }
 

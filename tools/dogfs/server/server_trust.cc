@@ -20,7 +20,9 @@ Result<void> apply_token(const TrustSettings& settings, bool metadata, ServerCon
   std::string text = settings.token;
   if (!settings.token_file.empty()) {
     auto read = read_small_file(settings.token_file);
-    if (!read && read.error().is(Code::kNotFound) && has_own_key(config.data_directory)) return {};
+    const bool has_key = has_own_key(config.data_directory) ||
+                         std::ranges::any_of(config.more_directories, has_own_key);
+    if (!read && read.error().is(Code::kNotFound) && has_key) return {};
     if (!read) return fail(read.error().in("the token file"));
     warn_if_exposed(settings.token_file, config);
     text = *std::move(read);
