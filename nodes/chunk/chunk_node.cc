@@ -264,7 +264,9 @@ Task<Result<chunk::StoreIdentity>> ChunkNode::join(Registration registration) {
   registration.replace_lost = options_.replace_lost;
   const auto joined = co_await register_node(env_, parts_->metadata, *disks_, registration);
   if (!joined) {
-    co_await end_joining(first, disks_->path(0));
+    // The key may have been revoked after the registration took effect. With a new token the
+    // server must come back as the same store.
+    if (!joined.error().is(Code::kDenied)) co_await end_joining(first, disks_->path(0));
     co_return fail(joined.error());
   }
   const chunk::StoreIdentity identity{

@@ -53,13 +53,13 @@ class MaintenanceDrill {
     }
     stage_.cluster().start();
     stage_.world().run_for(5s);  // all have joined
-    bool goes_on = stage_.await_whole() && stage_.store(kFirstFiles, false);
+    bool goes_on = stage_.await_whole() && start_with_keyless_disk(stage_, *servers_.front()) &&
+                   stage_.store(kFirstFiles, false);
     for (int i = 0; goes_on && i < kMaintenanceSteps; ++i)
       goes_on = stage_.store(1, true) && stage_.await_whole() && step() && stage_.await_whole() &&
                 stage_.read_everything();
-    if (goes_on && start_with_keyless_disk(stage_, any_server()))
-      revoke_by_plan(stage_, random_.chance(1, 2) ? servers_ : stage_.cluster().metadata(),
-                     random_);
+    if (goes_on && revoke_by_plan(stage_, stage_.cluster().metadata(), random_))
+      revoke_by_plan(stage_, servers_, random_);
     return stage_.result();
   }
 
