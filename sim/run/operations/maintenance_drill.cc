@@ -53,8 +53,8 @@ class MaintenanceDrill {
     }
     stage_.cluster().start();
     stage_.world().run_for(5s);  // all have joined
-    bool goes_on = stage_.await_whole() && start_with_keyless_disk(stage_, *servers_.front()) &&
-                   stage_.store(kFirstFiles, false);
+    bool goes_on = stage_.await_whole() && stage_.store(kFirstFiles, false) &&
+                   start_with_keyless_disk(stage_, *servers_.front());
     for (int i = 0; goes_on && i < kMaintenanceSteps; ++i)
       goes_on = stage_.store(1, true) && stage_.await_whole() && step() && stage_.await_whole() &&
                 stage_.read_everything();
