@@ -183,6 +183,8 @@ dogfs_script_test(encryption_test      tests/process/encryption/encryption_test.
 dogfs_script_test(master_key_test      tests/process/encryption/master_key_test.py ${program})
 dogfs_script_test(formats_test         tests/formats/formats_test.py    ${program})
 dogfs_script_test(secure_servers_test  tests/security/servers_test.py   ${program})
+dogfs_script_test(server_keys_test     tests/security/server_keys_test.py ${program})
+dogfs_script_test(saved_files_test     tests/security/saved_files_test.py ${program})
 dogfs_script_test(secure_login_test    tests/security/login_test.py     ${program})
 dogfs_script_test(root_key_test        tests/security/root_key_test.py     ${program})
 dogfs_script_test(secure_rights_test   tests/security/rights_test.py    ${program})

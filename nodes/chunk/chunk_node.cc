@@ -226,7 +226,10 @@ Task<Result<void>> ChunkNode::open(std::optional<chunk::StoreIdentity> identity,
   CO_TRY_VOID(
       co_await trust_->join(parts_->metadata, {identity->node, identity->store, options_.name}));
   auto starts = std::make_unique<DirectoryStarts>(env_, *disks_);
+  registration.replace_lost = options_.replace_lost;
   CO_TRY_VOID(co_await announce(registration, *starts));
+  registration.replace_lost = false;  // a disk that fails later is not given up
+  co_await trust_->copy_to_all_disks();
   CO_TRY(logs, co_await chunk::AppendDisks::open(env_, *disks_));
   parts_->serving.emplace(env_, options_, parts_->rpc_client, parts_->metadata, *trust_,
                           Parts::Serving::Disks{*disks_, std::move(logs), std::move(starts)},
@@ -261,7 +264,9 @@ Task<Result<chunk::StoreIdentity>> ChunkNode::join(Registration registration) {
   registration.replace_lost = options_.replace_lost;
   const auto joined = co_await register_node(env_, parts_->metadata, *disks_, registration);
   if (!joined) {
-    co_await end_joining(first, disks_->path(0));
+    // The key may have been revoked after the registration took effect. With a new token the
+    // server must come back as the same store.
+    if (!joined.error().is(Code::kDenied)) co_await end_joining(first, disks_->path(0));
     co_return fail(joined.error());
   }
   const chunk::StoreIdentity identity{

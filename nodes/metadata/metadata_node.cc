@@ -22,6 +22,7 @@
 #include "nodes/metadata/rights/key_use_book.h"
 #include "nodes/metadata/server_service.h"
 #include "nodes/metadata/trust/own_trust.h"
+#include "nodes/metadata/trust/revocation_cost.h"
 #include "nodes/metadata/trust/root_key_service.h"
 #include "nodes/metadata/trust/security_service.h"
 
@@ -37,7 +38,6 @@ struct MetadataNode::Parts {
         trust(env, group, state, own_trust),
         root_keys(env, group, raft->peers(), trust),
         enrolment(env, group, raft->peers(), trust, options.trust.capability_period),
-        security(env, group, raft->peers(), trust, enrolment),
         held_keys(env, options.master_key, group),
         key_watch(env, held_keys, group, raft->peers(), raft->client()),
         keys(env, held_keys, key_watch),
@@ -57,6 +57,8 @@ struct MetadataNode::Parts {
         group_service(env, group, raft->peers(), raft->client(), raft->starts(), key_watch),
         server_service(env, group, raft->peers(), root.liveness, root.reports, root.repair,
                        root.rollback, trust, others),
+        revocation_cost({env, group, raft->client(), root.liveness, others, server_service}),
+        security(env, group, raft->peers(), trust, enrolment, revocation_cost),
         greetings(env, *raft, self),
         admission(env, *raft, state.machine(), std::move(self), std::move(seeds), std::move(known)),
         server(env, raft->identity()) {
@@ -93,7 +95,6 @@ struct MetadataNode::Parts {
   TrustBook trust;
   RootKeyService root_keys;
   Enrolment enrolment;
-  SecurityService security;
   HeldKeys held_keys;
   KeyWatch key_watch;
   KeyKeeper keys;
@@ -109,6 +110,8 @@ struct MetadataNode::Parts {
   MetadataService service;
   GroupService group_service;
   ServerService server_service;
+  RevocationCost revocation_cost;
+  SecurityService security;
   Greetings greetings;
   Admission admission;
   rpc::Server server;

@@ -1,7 +1,6 @@
 #include "tools/gateway/user_commands.h"
 
 #include <algorithm>
-#include <fstream>
 #include <iterator>
 
 #include <nlohmann/json.hpp>
@@ -9,6 +8,7 @@
 #include "core/namespace/cluster_version.h"
 #include "nodes/gateway/auth/users.h"
 #include "tools/dogfs/cli/table.h"
+#include "tools/dogfs/cli/text_file.h"
 #include "tools/dogfs/local_cluster/root_key.h"
 #include "tools/dogfs/security/security_steps.h"
 #include "tools/dogfs/session/client_command.h"
@@ -117,12 +117,6 @@ Result<void> tell_key_variables_apart(UserRequest& request) {
   ::unsetenv("DOGFS_ACCESS_KEY");
   ::unsetenv("DOGFS_SECRET_KEY");
   return {};
-}
-
-Result<std::string> text_of_file(const std::string& path) {
-  std::ifstream file(path);
-  if (!file) return fail(Code::kNotFound, "cannot read {}", path);
-  return std::string(std::istreambuf_iterator<char>(file), {});
 }
 
 // --- Users and their keys ---
@@ -294,7 +288,7 @@ Task<Result<void>> show_user_policy(Context context, UserRequest request) {
 
 Task<Result<void>> add_user_policy(Context context, UserRequest request) {
   Users users(context.env, context.client, "");
-  CO_TRY(text, text_of_file(request.other));
+  CO_TRY(text, read_json_text(request.other));
   co_return co_await users.add_policy(request.name, text, request.replace);
 }
 

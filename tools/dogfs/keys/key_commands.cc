@@ -7,9 +7,9 @@
 #include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
+#include "core/base/saved_text.h"
 #include "core/encryption/given_up_keys.h"
 #include "core/encryption/ring_text.h"
-#include "core/encryption/text_lines.h"
 #include "nodes/client/admin/master_keys.h"
 #include "tools/dogfs/cli/entry_text.h"
 #include "tools/dogfs/cli/table.h"
@@ -164,7 +164,8 @@ Task<Result<void>> export_ring(Context context, KeyRequest request) {
   keep_from_others(kStandardOutputPath);
   const std::string text = encryption::ring_text(ring.keys);
   context.output.object({{"key_ring", text}});
-  for (const auto& [number, line] : encryption::text_lines(text)) context.output.line(line);
+  CO_TRY(lines, saved_lines(text));
+  for (const auto& [number, line] : lines) context.output.line(line);
   co_return Result<void>();
 }
 

@@ -1,13 +1,11 @@
 #include "tools/dogfs/local_cluster/root_key.h"
 
 #include <charconv>
-#include <fstream>
 
 #include <nlohmann/json.hpp>
 #include <openssl/rand.h>
 
 #include "core/base/check.h"
-#include "tools/dogfs/cli/system_error.h"
 #include "tools/dogfs/cli/text_file.h"
 #include "tools/dogfs/cli/warning.h"
 #include "tools/dogfs/local_cluster/recovery_file.h"
@@ -79,8 +77,7 @@ RootKey::Pair new_root_key() {
 Result<RootKey> read_root_key(const fs::path& path) {
   std::error_code error;
   if (!fs::exists(path, error) && !error) return make_key(path);
-  std::ifstream file(path);
-  if (!file) return fail_errno(errno, fmt::format("cannot read the root key {}", path.string()));
+  TRY(file, read_json_text(path));
   const json text = json::parse(file, nullptr, false);
   const auto member = [&](const char* name) {
     return text.is_object() && text.contains(name) && text.at(name).is_string()
