@@ -4,6 +4,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "core/trust/root_keys.h"
 #include "nodes/client/security_admin.h"
 
 namespace dogfs::nodes {
@@ -40,12 +41,15 @@ std::vector<std::string> open_doors(const SecurityReport& report) {
     open.emplace_back("whoever reaches a server may read, change and delete everything");
   if (report.state.fingerprints().size() > 1)
     open.emplace_back("an old authority still counts, and so does its recovery file");
+  if (!trust::RootKeys::of(report.state).old.empty())
+    open.emplace_back("an old root key still counts");
   return open;
 }
 
 std::string next_command(const SecurityReport& report) {
   if (report.state.mode == trust::Mode::kOff) return "dogfs admin security allow";
   if (report.state.mode == trust::Mode::kAllow) return "dogfs admin security require";
+  if (!trust::RootKeys::of(report.state).old.empty()) return "dogfs admin root-key retire";
   return report.state.fingerprints().size() > 1 ? "dogfs admin authority retire" : "";
 }
 
