@@ -272,7 +272,10 @@ Result<void> SecurityService::decide(const trust::Principal& caller, const Reque
     case Request::kNextFoundation:
       TRY_VOID(check_is_root(caller));
       return tell_foundation(request.next_foundation(), state, plan);
-    case Request::kRetire: retire(state, plan); return {};
+    case Request::kRetire:
+      TRY_VOID(check_is_root(caller));
+      retire(state, plan);
+      return {};
     case Request::kRootKeys:
       TRY_VOID(check_is_root(caller));
       return replace_root_keys(request.root_keys(), state, plan);
