@@ -186,7 +186,7 @@ dogfs_script_test(secure_servers_test  tests/security/servers_test.py   ${progra
 dogfs_script_test(server_keys_test     tests/security/server_keys_test.py ${program})
 dogfs_script_test(saved_files_test     tests/security/saved_files_test.py ${program})
 dogfs_script_test(secure_login_test    tests/security/login_test.py     ${program})
-dogfs_script_test(root_key_test        tests/security/root_key_test.py     ${program})
+dogfs_script_test(root_key_test        tests/security/root_key_test.py  ${program})
 dogfs_script_test(secure_rights_test   tests/security/rights_test.py    ${program})
 dogfs_script_test(capabilities_test    tests/security/capabilities_test.py ${program} $<TARGET_FILE:dogfs_capability_probe>)
 dogfs_script_test(secure_https_test    tests/security/https_test.py     ${program})

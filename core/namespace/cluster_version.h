@@ -35,7 +35,8 @@ namespace dogfs::metadata {
 //  11  operations on buckets, objects and multipart uploads; versions lie beside their keys, and
 //      all operations keep them; labels are stored compactly; holds on files
 //  12  whom the cluster trusts; sessions that belong to users; encryption at rest; groups
-//  13  old root keys count beside the current key; users' secrets are sealed for root keys
+//  13  old root keys count beside the current key; users' secrets are sealed for root keys; files
+//      are encrypted in place; no plain file moves between encrypted directories
 
 // From this one on an acknowledgement of deleted shards names their generation.
 inline constexpr uint32_t kGenerationsDeletedVersion = 3;

@@ -62,7 +62,7 @@ enum class Method : uint16_t {
   kChangeRootKey = 425,
   kCertifyGateway = 430,
   kHttpsAuthorities = 431,  // has no request; the body of the reply is PEM
-  kKeyUses = 440,  // when access keys were last used
+  kKeyUses = 440,           // when access keys were last used
 
   // Watching any server, 5xx.
   kMetrics = 500,

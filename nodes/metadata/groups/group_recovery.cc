@@ -327,7 +327,8 @@ Result<std::vector<std::string>> describe_keys(const std::vector<SurvivingServer
   return lines;
 }
 
-Result<std::vector<std::string>> recover_one_group(const SurvivingServer& server, const GroupStates& states, bool dry_run,
+Result<std::vector<std::string>> recover_one_group(const SurvivingServer& server,
+                                                   const GroupStates& states, bool dry_run,
                                                    const std::vector<std::string>& keys) {
   Survivor survivor;
   TRY_VOID(server.run([&](Env& env) {
