@@ -5,6 +5,7 @@
 #include "core/base/mutation.h"
 #include "core/encryption/data_keys.h"
 #include "core/encryption/given_up_keys.h"
+#include "core/namespace/cluster_version.h"
 #include "core/namespace/encryption/encrypted_files.h"
 #include "core/namespace/encryption/key_names.h"
 #include "core/namespace/encryption/key_ring.h"
@@ -93,6 +94,10 @@ Result<void> KeyKeeper::admit_ring(View view, const metadata::ChangeKeyRing& cha
       return fail(Code::kPrecondition, "the key ring was changed meanwhile; try again");
     gives_up = gives_up || !encryption::is_given_up(*old);
   }
+  if (gives_up && view.state.settings().cluster_version < metadata::kKeyReplacementVersion)
+    return fail(Code::kUnsupported,
+                "giving up a master key needs cluster version {}; run: dogfs admin upgrade",
+                metadata::kKeyReplacementVersion);
   const auto first = tables.ring_key(1);
   if (change.keys.empty() || (first && first->master == change.keys[0].master && !gives_up))
     return {};
