@@ -174,6 +174,7 @@ endif()
 # Tests in Python. Those with a LABEL belong to the second tier of tools/test, to its part of that name
 # (`lint`: to linters).
 set(program $<TARGET_FILE:dogfs>)
+dogfs_script_test(key_table_test       tests/security/key_table_test.py ${program})
 dogfs_script_test(quickstart_test      tests/process/quickstart_test.py ${program})
 dogfs_script_test(hosts_test           tests/process/hosts_test.py      ${program})
 dogfs_script_test(matrix_test          tests/process/matrix_test.py     ${program})

@@ -44,6 +44,17 @@ class Logins(SsoCase):
         self.assertEqual(read.body, b"text")
         self.check_refused("refused the code", answer, browser | host)
 
+    def test_client_secret(self) -> None:
+        """Its row in tools/manual/keys.md."""
+        file = self.provider.place / "next-secret"
+        file.write_text("the next secret")
+        with self.provider.gateway(client_secret_file=file) as restarted:
+            self.provider.tell("configure", secret=file.read_text(),
+                               redirects=self.provider.redirects)
+            self.check_refused("invalid_client", *self.begin())
+            finished = restarted.ask("POST", "/sso/session", *self.begin(restarted))
+        self.assertEqual(finished.json["name"], "sso:alice")
+
     def test_a_login_is_bound_to_its_browser(self) -> None:
         (answer, browser), (other_answer, other_browser) = self.begin(), self.begin()
         self.check_refused("begun no login", answer, CONSOLE)
