@@ -67,7 +67,7 @@ export async function giveUp(name) {
     const plan = await get('/removal', { server: name });
     const lost = plan.servers[0].shards > 0;
     const losesBlocks = plan.blocks_lost_without > 0;
-    const line = commandLine('admin', 'remove', name, ...(lost ? ['--lost'] : []));
+    const line = commandLine('admin', 'remove', name, ...(lost ? ['--lost'] : []), ...(losesBlocks ? ['--force'] : []));
     const verb = lost ? 'Give up' : 'Remove';
     const dialog = {
       title: `${verb} ${name}?`, verb, fields: removalWords(plan),
