@@ -180,7 +180,7 @@ TEST_CASE("a lost file of appends is called lost, and can be replaced") {
   }
   SUBCASE("its servers are removed") {
     for (const size_t i : {0, 1}) {
-      const Arguments remove{"admin", "remove", copies.at(i).at("server"), "--lost", "--force"};
+      const Arguments remove{"admin", "remove", copies.at(i).at("server"), "--lost"};
       CHECK(comes_true([&] { return cluster.dogfs(remove).exit_code == 0; }));
     }
   }

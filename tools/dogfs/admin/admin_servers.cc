@@ -271,10 +271,11 @@ Task<Result<void>> tell_whether_to_remove(Env& env, nodes::Client& client, Group
   co_await tell_of_key(admin, output,
                        "would be revoked; the server could return only with a new token");
   if (view.lost > 0)
-    co_return fail(Code::kPrecondition,
-                   "no: without {}, {} would be lost for good; start the server again if you can. "
-                   "With --force it is removed all the same",
-                   server, counted(view.lost, "block"));
+    co_return fail(
+        Code::kPrecondition,
+        "no: without {}, {} would be lost for good; start the server again if you can. "
+        "Without --dry-run it is removed all the same; a secure cluster asks for --force",
+        server, counted(view.lost, "block"));
   // Puts leave out servers that are stopped, but not servers that the cluster lacks.
   CO_TRY(status, co_await client.cluster_status());
   const bool too_small =
@@ -286,7 +287,9 @@ Task<Result<void>> tell_whether_to_remove(Env& env, nodes::Client& client, Group
 }
 
 Task<Result<void>> remove_chunk_server(GroupAdmin& admin, Output& output, RemovalRequest request) {
-  if (request.lost && !request.force) {
+  // A secure cluster revokes the key, and so locks out the last holder of those blocks.
+  CO_TRY(group, co_await admin.view());
+  if (request.lost && !request.force && group.security != trust::Mode::kOff) {
     CO_TRY(plan, co_await admin.change_servers({request.server}, Action::kTell));
     if (plan.lost > 0) {
       show_servers(output, plan);
