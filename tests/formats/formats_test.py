@@ -145,6 +145,24 @@ class Formats(unittest.TestCase):
             self.assertNotIn("%s3-versions", [row["name"] for row in cluster.rows("ls", bucket)])
         self.check_stored(cluster, text)
 
+    def test_released_keys_are_replaced(self) -> None:
+        text = TEXTS["2c24ecc_version_12_groups"]
+        cluster = self.open(text)
+        self.upgrade(cluster)
+        cluster.dogfs("admin", "root-key", "replace", cluster.directory.parent / "new.json")
+        cluster.control("kill", "gateway")
+        cluster.control("start", "gateway")
+        cluster.dogfs("admin", "root-key", "retire")
+        self.check_login(cluster)
+        self.check_stored(cluster, text._replace(  # the users' secrets were sealed anew
+            stored=[row for row in text.stored if not row["stored"].startswith("/.users")]))
+        cluster.dogfs("admin", "policy", "/vault", "--existing")
+        self.assertIn(b"key payroll", cluster.dogfs("stat", "/vault/plain"))
+        for row in text.stored:
+            if row["stored"].startswith("/vault/"):
+                self.assertEqual(cluster.stored(row["stored"])["stat"]["sha256"],
+                                 row["stat"]["sha256"])
+
     def test_clusters_of_all_versions_are_here(self) -> None:
         self.assertEqual(VERSIONS, set(range(1, RELEASED_VERSION + 1)))
 

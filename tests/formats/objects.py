@@ -16,7 +16,8 @@ from s3_signer import Signer  # noqa: E402
 OBJECTS_SINCE, LOCKS_SINCE, ENCRYPTION_SINCE = 8, 9, 12
 OLD_VERSIONS, MIGRATED_SINCE = "/%s3-versions", 11
 PART_BYTES = 5 << 20  # the least that S3 takes for a part that is not the last
-USER_KEY = {"access_key": "EXAMPLEKEYOFALICE", "secret_key": "example-secret-of-alice-for-all-ports"}
+USER_KEY = {"access_key": "EXAMPLEKEYOFALICE",
+            "secret_key": "example-secret-of-alice-for-all-ports"}
 CUSTOMER_KEY = b"an example of a customer's key.."
 
 VERSIONING = b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"

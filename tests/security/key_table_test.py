@@ -176,7 +176,8 @@ class Rows(MachineCase):
 
         lost = valid_keys()
         self.cluster.dogfs("cluster", "kill", server)
-        (self.home / server / "data/trust").unlink()
+        for name in ("trust", "trust.copy"):
+            (self.home / server / "data" / name).unlink()
         self.cluster.dogfs("cluster", "start", server)
         eventually(lambda: valid_keys() not in ([], lost), "the server has another key")
         self.assert_served()
@@ -219,7 +220,7 @@ class Rows(MachineCase):
         key = self.cluster.add_user("ada", "readonly")
         s3 = self.cluster.s3(key)
         token = s3.send("POST", "/api/v1/session", json.dumps(dataclasses.asdict(key)).encode(),
-                        {"Content-Type": "application/json"}).json()["token"]
+                        {"Content-Type": "application/json"}).json["token"]
         request = ("GET", "/api/v1/files" + FILE, b"", {"Authorization": f"Bearer {token}"})
         self.assertEqual(s3.send(*request).body, TEXT)
         self.admin("user", "key", "remove", key.access_key)
