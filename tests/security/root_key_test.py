@@ -91,6 +91,26 @@ class Replacement(RootKeyCase):
         host.dogfs("admin", "authority", "retire")
         host.dogfs("ls", "/", key=early)
 
+    def test_no_recovery_file_is_missing_or_outdated_unnoticed(self):
+        cluster = self.new_cluster(*TINY, "--secure")
+        for file, code in (("./new.json", 2), ("missing/recovery.json", 3)):
+            self.assert_fails(cluster.run(*REPLACE, "new.json", "--recovery-file", file), code)
+        self.assertEqual(cluster.rows("admin", "root-key")[0]["old"], [])
+        cluster.dogfs(*REPLACE, "new.json")
+        cluster.dogfs(*RETIRE)
+        self.assertIn(b"same root key", cluster.dogfs(*REPLACE, "new.json"))
+        cluster.dogfs("admin", "authority", "replace", "third.json")
+        cluster.dogfs("admin", "authority", "retire")
+        self.assert_fails(cluster.run(*REPLACE, "new.json"), 4, "earlier authority")
+        own, third = (json.loads(file.read_text())["fingerprint"] for file in
+                      (cluster.directory / "recovery.json", cluster.place / "third.json"))
+        self.assertEqual(own, third)
+        cluster.dogfs("cluster", "kill", "meta-1")
+        for file in cluster.directory.glob("meta-1/data/trust*"):
+            file.unlink()
+        cluster.dogfs("cluster", "start", "meta-1")
+        eventually(lambda: cluster.run("ls", "/").returncode == 0, "the server has a new key")
+
     def test_an_open_cluster_changes_its_root_key_and_stops_gateways_with_the_old_key(self):
         cluster = self.new_cluster(*TINY, "--gateway")
         old, ada = cluster.root(), cluster.add_user("ada", "readwrite")

@@ -38,6 +38,8 @@ Task<Result<bool>> FileWriter::must_encrypt_after_all(std::string path, Error re
   const auto layout = co_await parts_.packer.layouts().find(parts_.session, path,
                                                             static_cast<bool>(options_.object));
   if (!layout && layout.error().is(Code::kDenied)) co_return false;
+  if (!layout && layout.error().is(Code::kNotFound) && !options_.object)
+    co_return fail(layout.error());
   co_return fail(Code::kUnavailable,
                  "nothing was stored: the directory of {:?} was removed, or its encryption "
                  "changed, during the put; try again",

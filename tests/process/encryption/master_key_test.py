@@ -10,6 +10,7 @@ import os
 import re
 import shutil
 import socket
+import struct
 import subprocess
 import time
 import unittest
@@ -50,6 +51,21 @@ class Case(shared.Case):
 
     def assert_private(self, name):
         self.assertEqual((self.place / name).stat().st_mode & 0o077, 0, name)
+
+
+class KeyFile(Case):
+    def test_a_new_key_keeps_the_acl(self):
+        file, name = self.place / "own.key", "system.posix_acl_access"
+        self.new_master(file)
+        # The owner, a named user, the group, the mask and others.
+        entries = ((1, 6, -1), (2, 4, 4242), (4, 0, -1), (16, 4, -1), (32, 0, -1))
+        acl = struct.pack("<I", 2) + b"".join(struct.pack("<HHi", *entry) for entry in entries)
+        try:
+            os.setxattr(file, name, acl)
+        except OSError:
+            self.skipTest("the file system has no ACLs")
+        self.new_master(file)
+        self.assertEqual(os.getxattr(file, name), acl)
 
 
 class LocalCluster(Case):
@@ -96,7 +112,7 @@ class LocalCluster(Case):
 
         current = self.key.read_text()
         self.key.write_text(current + lost)
-        self.dogfs("admin", "key", "rotate-master")
+        self.assertIn(b"open again: 1 of 1", self.dogfs("admin", "key", "rotate-master"))
         self.dogfs("cluster", "down")
         self.key.write_text(current)
         self.dogfs("cluster", "up")
@@ -104,6 +120,7 @@ class LocalCluster(Case):
         self.assert_reads("/vault/b", b"new")
 
     def test_files_are_private_and_no_key_is_overwritten_or_ignored(self):
+        self.refused("there is no", "put", "own.key", "/vault/missing/small")
         self.put("/vault/large", shared.content(2 * shared.MIB))
         (self.place / "yesterday").write_text("an export that all could read")
         for name in ("names", "yesterday"):
@@ -119,7 +136,7 @@ class LocalCluster(Case):
             self.dogfs("admin", "key", "export", "ring")
         self.assert_private("ring")
         self.refused("not overwritten", "admin", "export", "ring")
-        for name in ("cluster/master.key", "cluster/recovery.json"):
+        for name in ("cluster/master.key", "cluster/recovery.json", "cluster/meta-1/data/trust"):
             self.refused("not overwritten", "admin", "export", name)
             self.refused("not overwritten", "admin", "key", "export", name)
 

@@ -114,12 +114,19 @@ Task<Result<void>> rotate_key(Context context, KeyRequest request) {
 }
 
 Task<Result<void>> rotate_master(Context context, nodes::GroupAdmin& admin, KeyRequest request) {
+  CO_TRY(before, co_await context.client.key_ring());
   CO_TRY(rotation,
          co_await nodes::rotate_master_key(context.env, context.client, admin, request.force));
   const std::string from = fingerprint_text(rotation.from);
   const std::string to = fingerprint_text(rotation.to);
   context.output.object(
       {{"master_key", to}, {"former_master_key", from}, {"servers", rotation.servers}});
+  if (const auto lost = std::ranges::count_if(before.keys, encryption::is_given_up); lost > 0) {
+    CO_TRY(after, co_await context.client.key_ring());
+    const auto found = lost - std::ranges::count_if(after.keys, encryption::is_given_up);
+    context.output.line(fmt::format("given-up keys that open again: {} of {}", found, lost));
+    if (found > 0 && from == to) co_return Result<void>();
+  }
   if (from == to) {
     context.output.line(fmt::format(
         "the ring has master key {} already; add another: dogfs admin key new-master FILE", to));

@@ -417,7 +417,12 @@ Result<void> LocalCluster::start(const LocalNode& node, bool replace_lost) {
 }
 
 bool LocalCluster::certifies_itself(const LocalNode& node) const {
-  return secure_ && node.metadata() && !file_exists(founded_file(node));
+  if (!secure_ || !node.metadata()) return false;
+  if (!file_exists(founded_file(node))) return true;
+  // Nobody could give a token to the only metadata server, if its key is lost.
+  const fs::path data = directory_ / node.name / "data";
+  return metadata_addresses().size() == 1 && file_exists(data / "identity") &&
+         !file_exists(data / "trust");
 }
 
 fs::path LocalCluster::founded_file(const LocalNode& node) const {

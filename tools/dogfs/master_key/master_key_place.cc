@@ -10,12 +10,14 @@
 
 #include <CLI/CLI.hpp>
 #include <fcntl.h>
+#include <linux/limits.h>
 #include <openssl/rand.h>
 #include <poll.h>
 #include <spawn.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include "core/base/check.h"
@@ -137,6 +139,25 @@ class KeyDirectoryLock {
   const int descriptor_;
 };
 
+constexpr const char* kKeyAclAttribute = "system.posix_acl_access";
+
+// Empty if the file has no access control list.
+std::string acl_of_key_file(const fs::path& file) {
+  std::string acl(XATTR_SIZE_MAX, '\0');
+  const ssize_t size = ::getxattr(file.c_str(), kKeyAclAttribute, acl.data(), acl.size());
+  acl.resize(size > 0 ? static_cast<size_t>(size) : 0);
+  return acl;
+}
+
+// With an ACL, the group's bits of a mode are the ACL's mask (acl(5)), so the ACL comes first.
+bool restore_key_readers(const fs::path& file, const struct stat& before, const std::string& acl) {
+  if (acl.empty()) ::removexattr(file.c_str(), kKeyAclAttribute);  // the directory's default
+  return ::chown(file.c_str(), before.st_uid, before.st_gid) == 0 &&
+         (acl.empty() ||
+          ::setxattr(file.c_str(), kKeyAclAttribute, acl.data(), acl.size(), 0) == 0) &&
+         ::chmod(file.c_str(), before.st_mode & (S_IRWXU | S_IRGRP)) == 0;
+}
+
 }  // namespace
 
 void add_master_key_options(CLI::App& command, MasterKeyPlace& place) {
@@ -193,10 +214,10 @@ Result<uint64_t> add_master_key(const fs::path& file) {
     if (auto keys = encryption::MasterKeys::parse(text); !keys)
       return fail(keys.error().in(file.string()));
   }
+  const std::string acl = acl_of_key_file(target);
   TRY_VOID(write_secret_file(target, text, exists ? Existing::kReplace : Existing::kRefuse));
   // The server's user must still read it.
-  if (exists && (::chown(target.c_str(), before.st_uid, before.st_gid) != 0 ||
-                 ::chmod(target.c_str(), before.st_mode & (S_IRWXU | S_IRGRP)) != 0))
+  if (exists && !restore_key_readers(target, before, acl))
     return fail_errno(errno, fmt::format("{} has the new key, but not its owner", file.string()));
   return fingerprint;
 }

@@ -10,7 +10,9 @@
 #include <nlohmann/json.hpp>
 
 #include "nodes/client/client.h"
+#include "nodes/trust/trust_file.h"
 #include "tools/dogfs/cli/output.h"
+#include "tools/dogfs/cli/text_file.h"
 #include "tools/dogfs/master_key/key_files.h"
 #include "tools/dogfs/recovery/namespace_text.h"
 #include "tools/dogfs/session/client_session.h"
@@ -64,6 +66,10 @@ Result<std::unique_ptr<LocalSink>> open_export(Env& env, const std::string& loca
   std::error_code error;
   if (std::filesystem::is_directory(target, error)) target /= name;
   if (target != kStandardOutputPath) TRY_VOID(check_holds_no_key(target));
+  if (std::filesystem::is_regular_file(target, error) &&
+      nodes::TrustFile::decode(read_small_file(target).value_or("")))
+    return fail(Code::kExists, "{} holds a server's key, and is not overwritten; name another file",
+                target.string());
   keep_from_others(target);
   const PrivateFiles private_files;
   return LocalSink::open(env, local, name);

@@ -8,6 +8,7 @@
 #include "core/trust/root_keys.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/text_file.h"
+#include "tools/dogfs/local_cluster/local_secrets.h"
 #include "tools/dogfs/local_cluster/recovery_file.h"
 #include "tools/dogfs/security/first_allow.h"
 #include "tools/dogfs/security/security_view.h"
@@ -125,6 +126,20 @@ Task<Result<void>> retire_old(SecuritySession session) {
   co_return Result<void>();
 }
 
+// The only metadata server of a local cluster certifies itself from this file.
+Task<Result<void>> renew_local_recovery(SecuritySession session) {
+  if (!session.target.local) co_return Result<void>();
+  const auto file = recovery_file(*session.target.local);
+  auto recovery = RecoveryFile::read(file);
+  const trust::ClientCredentials& root = session.profile->credentials;
+  if (!recovery || recovery->root.secret != root.secret) co_return Result<void>();
+  CO_TRY(foundation, co_await session.admin.foundation());
+  CO_TRY(keys, trust::root_keys_of(root.access_key, root.secret, foundation.fingerprint()));
+  foundation.root_keys = std::move(keys);
+  recovery->foundation = std::move(foundation);
+  co_return write_secret_file(file, recovery->text(), Existing::kReplace);
+}
+
 // Access keys name the authority that their holders believe, so all of them name the new one now.
 Task<Result<void>> endorse_anew(SecuritySession session) {
   const Profile& root = *session.profile;
@@ -133,6 +148,7 @@ Task<Result<void>> endorse_anew(SecuritySession session) {
   CO_TRY_VOID(co_await publish_users(session));
   if (!root.file.empty())
     CO_TRY_VOID(write_secret_file(root.file, root.text(), Existing::kReplace));
+  CO_TRY_VOID(co_await renew_local_recovery(session));
   // Last, because a server that is down never follows.
   co_return co_await wait_until_followed(session.context.env, session.admin, session.context.output,
                                          session.request.no_wait || session.request.step.force);

@@ -1,8 +1,12 @@
 // `dogfs admin root-key replace`: the keys and files around nodes::RootKeyChange::replace.
 
+#include <cerrno>
+
 #include <nlohmann/json.hpp>
+#include <unistd.h>
 
 #include "tools/dogfs/cli/output.h"
+#include "tools/dogfs/cli/system_error.h"
 #include "tools/dogfs/cli/text_file.h"
 #include "tools/dogfs/local_cluster/local_secrets.h"
 #include "tools/dogfs/local_cluster/recovery_file.h"
@@ -20,6 +24,24 @@ Result<std::shared_ptr<trust::Trust>> trust_of_metadata_server(const std::string
   auto trust = trust::Trust::of_server(std::move(credentials));
   trust->heard_of(trust::Mode::kAllow, false);
   return trust;
+}
+
+std::filesystem::path resolved_key_path(const std::filesystem::path& file) {
+  std::error_code error;
+  const auto resolved =
+      std::filesystem::weakly_canonical(std::filesystem::absolute(file, error), error);
+  return error ? file : resolved;
+}
+
+// An earlier run may have written the file, and the authority may have been replaced since.
+Result<void> write_or_confirm(const RecoveryFile& recovery, const std::filesystem::path& file) {
+  if (!file_exists(file)) return recovery.write(file);
+  TRY(written, RecoveryFile::read(file));
+  if (written.foundation.fingerprint() == recovery.foundation.fingerprint()) return {};
+  return fail(Code::kExists,
+              "{} holds an earlier authority, and is never overwritten; repeat the command with a "
+              "new --recovery-file",
+              file.string());
 }
 
 class RootKeyReplacement {
@@ -108,9 +130,13 @@ Result<void> RootKeyReplacement::choose_recovery_file() {
   if (recovery_file_.empty())
     recovery_file_ =
         std::filesystem::path(options_.file).replace_extension().concat("-recovery.json");
-  if (recovery_file_ == options_.file)
+  const auto resolved = resolved_key_path(recovery_file_);
+  if (resolved == resolved_key_path(options_.file))
     return fail(Code::kInvalid, "the root key and the recovery file need a file each");
-  if (!file_exists(recovery_file_)) return {};
+  if (!file_exists(recovery_file_)) {  // it is written only after the cluster has changed
+    if (::access(resolved.parent_path().c_str(), W_OK | X_OK) == 0) return {};
+    return fail_errno(errno, fmt::format("cannot write {}", recovery_file_.string()));
+  }
   const auto written = RecoveryFile::read(recovery_file_);
   if (written && written->root == next_.key) return {};
   return fail(Code::kExists, "{} exists, and is never overwritten; name a new --recovery-file",
@@ -187,7 +213,10 @@ Result<void> RootKeyReplacement::log_in() {
 
 Task<Result<void>> RootKeyReplacement::finish(Env& env, nodes::SecurityAdmin& admin) {
   output_.object({{"root_key", options_.file}, {"access_key", next_.key.id}});
-  output_.line(fmt::format("{} holds the new root key", options_.file));
+  output_.line(options_.file +
+               (is_repeated()
+                    ? " holds the same root key as before; for another key, name a new file"
+                    : " holds the new root key"));
   std::optional<RecoveryFile> recovery;
   if (report_.authority) {
     CO_TRY_VOID(co_await wait_for_authority(env, admin));
@@ -195,7 +224,7 @@ Task<Result<void>> RootKeyReplacement::finish(Env& env, nodes::SecurityAdmin& ad
     CO_TRY(keys, trust::root_keys_of(next_.key.id, next_.key.secret, foundation.fingerprint()));
     foundation.root_keys = std::move(keys);
     recovery = {.cluster = report_.cluster, .foundation = std::move(foundation), .root = next_.key};
-    if (!file_exists(recovery_file_)) CO_TRY_VOID(recovery->write(recovery_file_));
+    CO_TRY_VOID(write_or_confirm(*recovery, recovery_file_));
     output_.object({{"recovery_file", recovery_file_.string()}});
     output_.line(fmt::format("{} holds all keys of this cluster: move it to a safe place",
                              recovery_file_.string()));
