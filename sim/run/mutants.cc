@@ -489,6 +489,7 @@ std::vector<Mutant> all_mutants() {
   for (const Mutant& mutant : rights_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : capability_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : encryption_mutants()) all.push_back(mutant);
+  for (const Mutant& mutant : rewrite_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : master_key_mutants()) all.push_back(mutant);
   return all;
 }

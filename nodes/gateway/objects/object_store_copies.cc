@@ -59,9 +59,8 @@ Task<s3::Result<PutOptions>> options_of_transfer(ObjectCopy how, uint64_t length
 
 // Gives a plain source the key of the target's directory. A put and a deletion would leave the
 // plain bytes in the trash, or in a noncurrent version.
-Task<Result<void>> encrypt_before_move(Client& client, const ObjectRequest& from,
-                                       const ObjectRequest& to, metadata::ObjectVersion source,
-                                       PutOptions transfer) {
+Task<Result<void>> encrypt_before_move(Client& client, ObjectRequest from, ObjectRequest to,
+                                       metadata::ObjectVersion source, PutOptions transfer) {
   CO_TRY(status, co_await client.cluster_status());
   CO_TRY_VOID(check_can_rewrite(status.settings.cluster_version));
   CO_TRY(target, metadata::path_of_key(to.bucket_name, to.key));

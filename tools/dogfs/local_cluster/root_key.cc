@@ -35,7 +35,7 @@ std::string drawn(size_t length, std::string_view letters) {
 static_assert(kUpper.size() == 32 && kAny.size() == 64, "no letter is more frequent than another");
 
 Result<RootKey> make_key(const fs::path& file) {
-  const RootKey root{.key = new_root_key(), .made = true};
+  RootKey root{.key = new_root_key(), .made = true};
   const auto written = root.write(file);
   if (written) return root;
   // Another gateway was faster.

@@ -1,5 +1,6 @@
 #pragma once
 // `dogfs admin root-key`, with `replace` and `retire`. The Output outlives the command line.
+// A command that was cut off can be repeated.
 
 #include <string>
 
