@@ -87,13 +87,27 @@ std::string as_strict_json(std::string_view text) {
   return out;
 }
 
-// ISO 8601 with Z, or with an offset such as +02:00 or -0500.
+// Scripts write "2030-6-1T8:05:00", and Java leaves out seconds that are zero.
+std::string as_full_utc_time(std::string text) {
+  for (size_t at = text.find_first_of("-T:"); at < text.size();
+       at = text.find_first_of("-T:", at + 1))
+    if (std::min(text.find_first_not_of("0123456789", at + 1), text.size()) == at + 2)
+      text.insert(at + 1, "0");
+  return text + (std::ranges::count(text, ':') == 1 ? ":00Z" : "Z");
+}
+
+// ISO 8601 with Z, or with an offset such as +02:00, +02 or -0500.
 std::optional<int64_t> read_form_expiration(const std::string& text) {
+  constexpr size_t kExpirationBytesMax = 64;
+  if (text.size() > kExpirationBytesMax) return std::nullopt;
+  if (text.ends_with('Z'))
+    return http::parse_iso_date(as_full_utc_time(text.substr(0, text.size() - 1)));
   const size_t sign = text.find_first_of("+-", text.find('T'));
-  if (sign == std::string::npos) return http::parse_iso_date(text);
+  if (sign == std::string::npos) return std::nullopt;
   std::string zone = text.substr(sign + 1);
+  if (zone.size() == 2) zone += "00";
   if (zone.size() == 4) zone.insert(2, ":");
-  const auto local = http::parse_iso_date(text.substr(0, sign) + 'Z');
+  const auto local = http::parse_iso_date(as_full_utc_time(text.substr(0, sign)));
   const auto offset = http::parse_iso_date("1970-01-01T" + zone + ":00Z");
   if (!local || !offset) return std::nullopt;
   return text[sign] == '+' ? *local - *offset : *local + *offset;

@@ -92,6 +92,15 @@ std::string_view service_of_arn(std::string_view arn) {
   return arn.substr(0, arn.find(':'));
 }
 
+// These actions need no Allow, so only a denial has an effect. Null: `name` is none of them.
+const PolicyAction* find_session_action(std::string_view name) {
+  static const std::vector<PolicyAction> kAll = {
+      {"sts:AssumeRole", "sts:assumerole", ActionTarget::kService},
+      {"sts:GetSessionToken", "sts:getsessiontoken", ActionTarget::kService}};
+  const auto found = std::ranges::find(kAll, http::lower_case(name), &PolicyAction::lower_name);
+  return found == kAll.end() ? nullptr : &*found;
+}
+
 // Reads one statement into the document.
 class StatementReader {
  public:
@@ -259,6 +268,8 @@ void StatementReader::read_actions() {
   for (const std::string& text : read_items("Action", out_.actions)) {
     PolicyPattern pattern(http::lower_case(text), PatternKind::kWild);
     Actions named = named_actions(pattern);
+    if (!out_.allows && !document_.of_bucket)
+      if (const PolicyAction* action = find_session_action(text)) named.push_back(action);
     const bool permits = out_.allows != out_.actions.negated;
     if (named.empty() && permits && is_foreign_action(text, document_.of_bucket)) continue;
     if (named.empty() && find_action(text) != nullptr)

@@ -16,6 +16,11 @@ constexpr size_t kPemBytesMax = size_t{16} << 20;
 
 // Without indentation and comments.
 Result<std::string> plain_pem(std::string_view bytes) {
+  // A sequence of ASN.1 whose length takes one or two more bytes.
+  if (bytes.starts_with("\x30\x81") || bytes.starts_with("\x30\x82"))
+    return fail(Code::kInvalid, "it is in DER or PKCS #12; convert it with openssl");
+  // Some programs write the zero byte that ends a string. The mark rules out UTF-16.
+  if (bytes.contains("-----END")) bytes = bytes.substr(0, bytes.find_last_not_of('\0') + 1);
   TRY(lines, saved_lines(bytes));
   std::string text;
   for (const SavedLine& line : lines) {

@@ -54,6 +54,15 @@ class Tls(TlsCase):
         self.expect(self.secure.ask("PUT", self.bucket + "/a", content), 200)
         self.assertTrue(self.secure.ask("GET", self.bucket + "/a").body == content)
 
+    def test_der_is_named_and_a_final_zero_byte_is_harmless(self) -> None:
+        renewed = dataclasses.replace(self.secure, tls=self.renew())
+        text = self.certificate.read_text()
+        self.certificate.write_bytes(ssl.PEM_cert_to_DER_cert(text))
+        self.expect(self.secure.ask("GET", self.bucket), 200)
+        wait_until("it is named", lambda: "in DER" in (self.place / "log-127.0.0.1").read_text())
+        self.certificate.write_text(text + "\0")
+        self.expect(renewed.ask("GET", self.bucket), 200)
+
     def test_old_certificate_stays_until_a_new_one_is_whole(self) -> None:
         old = self.certificate.read_bytes()
         renewed = dataclasses.replace(self.secure, tls=self.renew())

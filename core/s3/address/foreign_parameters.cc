@@ -45,7 +45,9 @@ bool bucket_read_ignores(std::string_view name) {
 
 // "?location" asks for an operation; "?location=footer" on an object is a page's own parameter.
 bool object_read_ignores(std::string_view name, std::string_view value) {
-  if (is_parameter_of(name, {kObjectParameters}) || MUTANT("M330")) return false;
+  if (MUTANT("M330")) return false;
+  if (is_parameter_of(name, {kObjectParameters}))
+    return http::lower_case(name) == "part" && !value.empty();  // S3 has no such parameter
   return !value.empty() || !is_parameter_of(name, {kBucketChangeParameters, kBucketReadParameters});
 }
 

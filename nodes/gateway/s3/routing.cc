@@ -64,6 +64,10 @@ bool is_upload(const Operation& operation) { return operation.rights[0].action =
 bool ignores_parameter(const Operation& operation, std::string_view name, std::string_view value) {
   if (is_upload(operation)) return s3::upload_ignores(name, value);
   if (operation.method != "GET" && operation.method != "HEAD") return false;
+  // The option of a listing changes nothing if it is empty, or if the operation lists nothing.
+  if (operation.target == Target::kBucket && name != "list-type" &&
+      (value.empty() || operation.parameters.empty()))
+    return s3::object_read_ignores(name, "");
   return operation.target == Target::kObject ? s3::object_read_ignores(name, value)
                                              : s3::bucket_read_ignores(name);
 }

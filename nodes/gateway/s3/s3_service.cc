@@ -1,6 +1,7 @@
 #include "nodes/gateway/s3/s3_service.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "core/http/date.h"
 #include "core/namespace/path.h"
@@ -55,6 +56,26 @@ void collect_headers(S3Call& call) {
         !is_checksum_of_nothing(name, value) && !call.headers.has(name))
       call.headers.add(name, value);
   }
+}
+
+// Browsers send "?sale=50%" as it was written. In a read, such an item stands for itself. No
+// signature covers a query that cannot be decoded, so signed requests are refused.
+std::optional<http::Query> read_s3_query(const HttpRequest& request) {
+  auto strict = http::parse_query(request.query);
+  if (strict || (request.method != "GET" && request.method != "HEAD") ||
+      request.headers.has("authorization") || request.query.contains("Signature="))
+    return strict;
+  std::string escaped;
+  for (const auto part : std::views::split(std::string_view(request.query), '&')) {
+    const std::string_view item(part);
+    const bool literal = !http::percent_decode(item);
+    for (const char c : item) {
+      escaped += c;
+      if (literal && c == '%') escaped += "25";
+    }
+    escaped += '&';
+  }
+  return http::parse_query(escaped);
 }
 
 // Never the whole query: it may hold a signature.
@@ -118,7 +139,7 @@ Task<Done> S3Service::handle(S3Call& call) {
 Done S3Service::parse(S3Call& call) const {
   using s3::ErrorCode;
   const HttpRequest& request = call.exchange.request();
-  auto query = http::parse_query(request.query);
+  auto query = read_s3_query(request);
   const auto path = http::percent_decode(request.path);
   if (!query || !path)
     return s3::refuse(ErrorCode::kInvalidUri, "The URI has a % without two hexadecimal digits");

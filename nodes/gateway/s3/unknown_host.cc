@@ -79,6 +79,13 @@ Task<Done> check_unknown_host(S3Call& call) {
 }
 
 s3::Error with_host_advice(const S3Call& call, s3::Error error) {
+  // The missing bucket of a copy may be its source.
+  if (error.code == ErrorCode::kNoSuchBucket && !call.host.bucket.empty() &&
+      !call.headers.has("x-amz-copy-source"))
+    error.message = fmt::format(
+        "The specified bucket does not exist. By the gateway's --domain, the host {} names the "
+        "bucket {}.",
+        call.host.name, call.host.bucket);
   if (!may_come_from_host(call, error.code) || buckets_of_host(call).empty()) return error;
   if (!error.message.ends_with('.')) error.message += '.';
   error.message += fmt::format(

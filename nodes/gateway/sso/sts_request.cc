@@ -150,8 +150,8 @@ StsResult<StsRequest> read_sts_request(const http::Query& parameters, int64_t se
   if (action != StsAction::kAssumeRoleWithWebIdentity) return read_key_session(action, parameters);
   TRY_VOID(check_names(parameters, {"Action", "Version", "RoleArn", "RoleSessionName",
                                     "WebIdentityToken", "DurationSeconds", "Policy"}));
-  TRY_VOID(check_role(value("RoleArn").value_or("")));
-  TRY(name, read_session_name(value("RoleSessionName").value_or("")));
+  if (const auto role = value("RoleArn")) TRY_VOID(check_role(*role));
+  TRY(name, read_session_name(value("RoleSessionName").value_or("session")));
   TRY(seconds, read_duration(value("DurationSeconds"), seconds_max));
   TRY(policy, read_session_policy(value("Policy")));
   return StsRequest{.action = action,

@@ -1,11 +1,14 @@
 #include "nodes/gateway/sso/sts_service.h"
 
+#include <algorithm>
+
 #include "core/http/date.h"
 #include "core/s3/digest.h"
 #include "core/s3/signature.h"
 #include "core/s3/xml.h"
 #include "nodes/access/decision.h"
 #include "nodes/gateway/auth/key_sessions.h"
+#include "nodes/gateway/objects/errors.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -158,6 +161,16 @@ Task<StsResult<std::string>> StsService::handle(HttpExchange& exchange) {
                         .value_or(sent.headers.get("x-amz-security-token")));
   CO_TRY(signer, co_await find_signer(exchange, std::move(body), std::move(token)));
   if (request.action == StsAction::kGetCallerIdentity) co_return caller_identity(exchange, signer);
+  // SDKs renew by the announced end, so that must not lie behind the end of the key.
+  if (!signer.caller.root && !signer.caller.temporary()) {
+    const auto key = co_await access_.users().find_key(signer.caller.access_key);
+    // A key that was removed just now still counts, as for every other request.
+    if (!key && !key.error().is(Code::kNotFound))
+      co_return std::unexpected(as_sts(translate(key.error())));
+    if (key && key->expires)
+      request.wish.seconds =
+          std::min(request.wish.seconds, *key->expires - env_.wall_now().seconds());
+  }
   co_return begin_key_session(exchange, signer, request);
 }
 

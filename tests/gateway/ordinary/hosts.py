@@ -1,6 +1,7 @@
 """Buckets in host names, and the headers that browsers act on. The gateway has the domains
 dogs.test and store.dogs.test."""
 
+import base64
 import json
 
 from local_gateway import Answer
@@ -36,6 +37,10 @@ class Hosts(S3Case):
         self.expect(self.root.ask("HEAD", "/stray"), 404)
         self.assertEqual(self.keys("-empty"), [])
 
+    def test_a_missing_bucket_of_a_host_is_explained(self) -> None:
+        answer = self.expect(self.below("eu-west-1.dogs.test", "GET", "/a"), 404)
+        self.assertIn(b"--domain", answer.body)
+
     def test_path_style_works_under_any_name(self) -> None:
         self.ask("PUT", "-new", "", {"host": "gateway.cats.test"})
         self.expect(self.below("cats.test", "PUT", self.bucket + "-new"), 200)
@@ -64,6 +69,14 @@ class Pages(S3Case):
                 ("/a", {}, 200), ("/a", {"origin": "http://a.test"}, 200), ("/b", {}, 404),
                 ("/a", {"origin": "http://b.test"}, 200), ("/a", {"if-none-match": "*"}, 304)]:
             self.assertIn("Origin", self.ask("GET", target, "", headers, status).headers["vary"])
+
+    def test_a_form_expires_at_a_shortened_time(self) -> None:
+        for end, status in [("2090-6-1T8:5:0.5Z", 204), ("2090-01-01T00:00Z", 204),
+                            ("2090-01-01T00:00-05", 204), ("2020-6-1T8:05Z", 403),
+                            ("2090-01-01Z", 400), ("2090-01-01T00:00:00", 400)]:
+            policy = {"expiration": end, "conditions": [{"bucket": self.bucket[1:], "key": "a"}]}
+            signed = self.root.form_v2(base64.b64encode(json.dumps(policy).encode()).decode())
+            self.expect(send_form(self, {"key": "a"} | signed), status)
 
     def test_a_form_names_its_file_in_any_field(self) -> None:
         self.ask("PUT", "?acl", "", {"x-amz-acl": "public-read-write"})

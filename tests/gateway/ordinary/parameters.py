@@ -8,13 +8,24 @@ class Parameters(S3Case):
     def test_reads_ignore_foreign_parameters(self) -> None:
         self.put("/a", headers={"x-amz-acl": "public-read"})
         for query in ("rev=9", "1234", "w=", "id=5", "location=footer", "prefix=p", "x-id=Mine",
-                      "X-Amz-Storage-Class=GLACIER", "response-time=4"):
+                      "X-Amz-Storage-Class=GLACIER", "response-time=4", "part=2", "sale=50%&a=%u0"):
             for method, body in [("GET", b"kept"), ("HEAD", b"")]:
                 answer = self.root.send(method, f"{self.bucket}/a?{query}")
                 self.assertEqual((answer.status, answer.body), (200, body), query)
         for listing in ("?", "?list-type=2&", "?versions&"):
             self.assertEqual(self.keys(listing + "Version=2006-03-01"), ["a"])
         self.expect(self.root.ask("GET", "/?Version=2006-03-01"), 200)
+
+    def test_idle_options_of_listings_are_ignored(self) -> None:
+        self.ask("HEAD", "?max-keys=0")
+        for query in ("?acl&delimiter=%2F", "?list-type=2&marker="):
+            self.ask("GET", query)
+        self.ask("GET", "?list-type=2&marker=a", status=501)
+
+    def test_a_signature_covers_no_broken_query(self) -> None:
+        signed = self.root.signed("GET", self.bucket, {})
+        self.expect(self.root.send("GET", self.bucket + "?acl&a=%", b"", signed), 400)
+        self.expect(self.root.send("GET", self.root.link("GET", self.bucket) + "&a=%"), 400)
 
     def test_an_ignored_parameter_has_no_effect(self) -> None:
         self.put("/a")

@@ -72,6 +72,11 @@ class TemporaryCredentials(SsoCase):
         self.assertIn(b"ExpiredToken", self.gateway.request("GET", link).body)
         self.assertEqual(self.rest(credentials, "GET", "/session").status, 401)
 
+    def test_the_role_and_the_name_of_a_session_are_optional(self) -> None:
+        answer = self.client("sts").assume_role_with_web_identity(
+            WebIdentityToken=self.provider.token())
+        self.assertTrue(answer["AssumedRoleUser"]["Arn"].endswith("/sso/session"))
+
     def test_parameters_are_understood_or_refused(self) -> None:
         for seconds, parameters in ((3600, {}), (900, {"DurationSeconds": 900})):
             left = self.assume("", None, **parameters)["Expiration"].timestamp() - time.time()

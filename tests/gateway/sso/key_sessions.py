@@ -7,7 +7,7 @@ import json
 import urllib.parse
 
 from local_gateway import Answer
-from s3_case import S3Case, texts_of, wait_until
+from s3_case import S3Case, date_in, texts_of, wait_until
 from s3_signer import Headers, Signer, encoded
 
 
@@ -79,6 +79,23 @@ class KeySessions(S3Case):
         root = base64.urlsafe_b64encode(self.root.access_key.encode()).decode().rstrip("=")
         changed = dataclasses.replace(weak, token=weak.token.split("~")[0] + "~" + root)
         self.assertIn(b"InvalidToken", changed.ask("GET", "/").body)
+
+    def new_user(self, **fields: object) -> Signer:
+        key = self.gateway.ask("POST", "/users", {"name": self.bucket[1:]} | fields).json
+        return Signer(self.root.host, key["access_key"], key["secret_key"])
+
+    def test_a_session_is_announced_to_end_with_its_key(self) -> None:
+        answer = sts(self.new_user(policies=[], seconds=600), "AssumeRole")
+        self.assertLess(texts_of(answer, "Expiration")[0], date_in(700))
+        self.expect(self.session(answer).ask("GET", "/"), 200)
+
+    def test_a_policy_can_forbid_sessions(self) -> None:
+        text = json.dumps({"Statement": [
+            {"Effect": "Deny", "Action": "sts:AssumeRole", "Resource": "*"}]})
+        self.expect(self.gateway.ask("PUT", "/policies/no-roles", {"text": text}), 200)
+        user = self.new_user(policies=["no-roles"])
+        self.expect(sts(user, "AssumeRole"), 403)
+        self.expect(sts(user, "GetSessionToken"), 200)
 
     def test_bad_requests_get_no_credentials(self) -> None:
         self.expect(sts(dataclasses.replace(self.root, secret_key="wrong"), "AssumeRole"), 403)
