@@ -69,8 +69,8 @@ Task<bool> HeldKeys::refresh() {
   const uint64_t awaited = loads_ + (loading_ ? 2 : 1);
   wanted_.set();
   for (const Instant end = env_.now() + kKeyFileAwaited; loads_ < awaited;)
-    if (!co_await loaded_.wait_until(end)) co_return stored_.empty();
-  co_return true;
+    if (!co_await loaded_.wait_until(end)) break;
+  co_return loads_ >= awaited || stored_.empty();
 }
 
 void HeldKeys::missed() {

@@ -50,8 +50,8 @@ struct RootKeyLoad::Round {
   Env& env;
   Holder first;
   Holder next;
-  Holder gateway;                        // with the next key
-  std::vector<nodes::AccessKey> made{};  // acknowledged keys of users
+  Holder gateway;                      // with the next key
+  std::vector<nodes::AccessKey> made;  // acknowledged keys of users
   int makers = 0;
   bool played = false;
 };

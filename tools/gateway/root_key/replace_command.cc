@@ -145,8 +145,8 @@ Result<void> RootKeyReplacement::choose_recovery_file() {
 
 // With --lost, a key that turns up is used all the same, because it saves the users' secrets.
 Result<void> RootKeyReplacement::choose_present_key() {
-  auto found = find_root_key(options_.root_key, target_, report_);
-  if (found) present_ = *std::move(found);
+  const auto found = find_root_key(options_.root_key, target_, report_);
+  if (found) present_ = *found;
   if (present_ || options_.lost || is_repeated()) return {};
   return fail(found.error().code, "{}. If every copy is lost, add --lost", found.error().message);
 }
