@@ -352,18 +352,21 @@ Result<std::vector<std::string>> recover_cluster(const std::vector<SurvivingDire
   TRY(servers, read_servers(directories));
   SurvivingGroups groups = find_groups(servers);
   TRY(states, load_groups(groups));
-  TRY(keys, describe_keys(servers, states, !dry_run && !force));
   const bool repeats = std::ranges::any_of(servers, &SurvivingServer::is_marked);
   if (states.empty() || (states.size() == 1 && !states.begin()->second.tables().partitioned())) {
     if (repeats)
       return fail(Code::kPrecondition,
                   "a recovery of several groups was cut off; name the same directories again");
-    if (servers.size() == 1) return recover_one_group(servers.front(), states, dry_run, keys);
+    if (servers.size() == 1) {
+      TRY(keys, describe_keys(servers, states, !dry_run && !force));
+      return recover_one_group(servers.front(), states, dry_run, keys);
+    }
     return fail(Code::kInvalid,
                 "the cluster has one metadata group; name only the directory with the latest log, "
                 "which --dry-run shows for each");
   }
   TRY_VOID(check_one_history(servers));
+  TRY(keys, describe_keys(servers, states, !dry_run && !force));
   auto reunion = metadata::reunite(states);
   if (!reunion)
     return fail(reunion.error().code,
