@@ -44,6 +44,16 @@ std::vector<std::string> addresses(const std::string& directory) {
   return result;
 }
 
+// A running server may rename a file between its listing and its copy.
+void copy_running(const Cluster& cluster, const Directory& target) {
+  REQUIRE(eventually([&] {
+    fs::remove_all(target.path());
+    std::error_code error;
+    fs::copy(cluster.directory(), target.path(), fs::copy_options::recursive, error);
+    return !error;
+  }));
+}
+
 }  // namespace
 
 TEST_CASE("what is done to a copy of a running cluster is not done to the original") {
@@ -53,8 +63,8 @@ TEST_CASE("what is done to a copy of a running cluster is not done to the origin
   const auto processes = original.pids();
   const Directory copy(original, "copy");
   const Directory second(original, "second");
-  fs::copy(original.directory(), copy.path(), fs::copy_options::recursive);
-  fs::copy(original.directory(), second.path(), fs::copy_options::recursive);
+  copy_running(original, copy);
+  copy_running(original, second);
 
   // Before anything else was done to it, too.
   const std::string config = copy.path() + "/chunk-1/server.json";

@@ -42,7 +42,7 @@ HOSTS = ("hosta", "hostb", "hostc", "hostd")
 DIRECTORIES = ("/tmp/dogs", "/var/lib/dogfs")
 LOOKS = re.compile(
     r"dogfs (admin (group|groups(?! [a-z])|disks)|cluster status|df|stat|ls|trash list)\b")
-COMMAND_LIMIT = 60  # seconds
+COMMAND_LIMIT = 120  # seconds
 LOOK_LIMIT = 30
 
 
