@@ -182,7 +182,8 @@ dogfs_script_test(groups_test          tests/process/groups_test.py     ${progra
 dogfs_script_test(simulator_test       tests/process/simulator_test.py  ${program})
 dogfs_script_test(encryption_test      tests/process/encryption/encryption_test.py ${program})
 dogfs_script_test(master_key_test      tests/process/encryption/master_key_test.py ${program})
-dogfs_script_test(formats_test         tests/formats/formats_test.py    ${program})
+dogfs_script_test(formats_test         tests/formats/formats_test.py    ${program} -k Releases)
+dogfs_script_test(migrations_test      tests/formats/formats_test.py    ${program} -k Migrations)
 dogfs_script_test(secure_servers_test  tests/security/servers_test.py   ${program})
 dogfs_script_test(server_keys_test     tests/security/server_keys_test.py ${program})
 dogfs_script_test(saved_files_test     tests/security/saved_files_test.py ${program})
@@ -214,4 +215,5 @@ dogfs_script_test(lint_test            tests/lint/lint_test.py          LABEL li
 
 # The longest first, so that none is left to run alone.
 set_tests_properties(install_test package_test gateway_clients_test manual_test hosts_test
-                     process_test.staging process_test.bench sim_test chunk_test PROPERTIES COST 1000)
+                     process_test.staging process_test.bench sim_test chunk_test formats_test gateway_s3_test
+                     console_test PROPERTIES COST 1000)

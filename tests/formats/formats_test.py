@@ -115,6 +115,8 @@ class Formats(unittest.TestCase):
             if text.about["version"] >= GROWING_SINCE:
                 self.check_growing(cluster)
 
+
+class Migrations(Formats):
     def test_released_data_is_repaired(self) -> None:
         """Two of the three servers are wiped in turn, and then the third is not needed."""
         text = TEXTS["89f93b8_version_9"]
@@ -163,12 +165,14 @@ class Formats(unittest.TestCase):
                 self.assertEqual(cluster.stored(row["stored"])["stat"]["sha256"],
                                  row["stat"]["sha256"])
 
+
+class Releases(Formats):
     def test_clusters_of_all_versions_are_here(self) -> None:
         self.assertEqual(VERSIONS, set(range(1, RELEASED_VERSION + 1)))
 
 
 for stem, text in TEXTS.items():
-    setattr(Formats, f"test_{stem}", lambda self, text=text: self.check(text))
+    setattr(Releases, f"test_{stem}", lambda self, text=text: self.check(text))
 
 if __name__ == "__main__":
     unittest.main(argv=[sys.argv[0], "-v", *sys.argv[1:]])
