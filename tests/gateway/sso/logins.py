@@ -51,7 +51,8 @@ class Logins(SsoCase):
         with self.provider.gateway(client_secret_file=file) as restarted:
             self.provider.tell("configure", secret=file.read_text(),
                                redirects=self.provider.redirects)
-            self.check_refused("invalid_client", *self.begin())
+            refusal = self.gateway.ask("POST", "/sso/session", *self.begin())
+            self.assertEqual((refusal.status, refusal.headers["Set-Cookie"]), (503, None))
             finished = restarted.ask("POST", "/sso/session", *self.begin(restarted))
         self.assertEqual(finished.json["name"], "sso:alice")
 
