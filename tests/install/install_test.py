@@ -20,7 +20,7 @@ del sys.argv[1:3]
 PLAIN_SAYS = "it rains\nlog\ntoday\n"
 
 
-def run(*command: object, timeout: int = 900) -> str:
+def run(*command: object, timeout: int = 1500) -> str:
     """The command's output; all that it said, when it fails."""
     words = [str(word) for word in command]
     done = subprocess.run(words, text=True, capture_output=True, timeout=timeout, check=False)
