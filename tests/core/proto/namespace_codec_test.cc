@@ -183,7 +183,7 @@ TEST_CASE("lists over their limits and enums that do not exist are refused") {
            Code::kInvalid);
   CHECK_EQ(refusal(metadata::RegisterNode{.kind = static_cast<placement::NodeKind>(0)}),
            Code::kInvalid);
-  CHECK_EQ(refusal(metadata::Publish{.condition = static_cast<metadata::PublishCondition>(4)}),
+  CHECK_EQ(refusal(metadata::Publish{.condition = static_cast<metadata::PublishCondition>(5)}),
            Code::kInvalid);
 }
 
