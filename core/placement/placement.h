@@ -77,8 +77,9 @@ struct NewBlock {
 };
 
 // The server of each shard of a new block: width() entries, of which the trailing ones are zero
-// (unplaced) when fewer servers than width() but at least min_shards() are live.
-// kUnavailable below that, naming both numbers; kPrecondition as check_fits().
+// (unplaced) when too few servers are live, or when slow servers are left out. At least
+// min_shards() are placed. kUnavailable if fewer servers are live, naming both numbers;
+// kPrecondition as check_fits().
 Result<std::vector<NodeId>> place_block(const Strategy& strategy, const ClusterMap& map,
                                         const Policy& policy, const NewBlock& block);
 inline Result<std::vector<NodeId>> place_block(const Strategy& strategy, const ClusterMap& map,
