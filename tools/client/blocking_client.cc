@@ -2,49 +2,30 @@
 
 #include <algorithm>
 #include <istream>
-#include <optional>
 #include <ostream>
-#include <thread>
 #include <utility>
 
-#include <boost/asio/io_context.hpp>
-#include <boost/asio/post.hpp>
-
 #include "core/env/compute.h"
-#include "net/loop.h"
-#include "net/process.h"
-#include "nodes/client/client.h"
-#include "nodes/client/directory_pages.h"
 #include "nodes/client/memory_stream.h"
-#include "nodes/client/open_file.h"
 #include "tools/client/client_worker.h"
-#include "tools/client/profile.h"
+#include "tools/client/file_requests.h"
+#include "tools/client/thread_worker.h"
 
 namespace dogfs {
 namespace {
 
 constexpr size_t kPieceBytes = 2 * limits::kMiB;
 
-Result<std::vector<Address>> parse_servers(std::string_view text) {
-  std::vector<Address> servers;
-  while (true) {
-    const size_t comma = text.find(',');
-    TRY(server, Address::parse(text.substr(0, comma)));
-    servers.push_back(std::move(server));
-    if (comma == std::string_view::npos) return servers;
-    text.remove_prefix(comma + 1);
-  }
-}
-
 // Streams of the program. Reading and writing them may take long, so another thread does it; the
 // caller waits meanwhile.
 class StreamSource final : public nodes::ByteSource {
  public:
-  StreamSource(Env& env, std::istream& stream) : env_(env), stream_(stream) {}
+  StreamSource(BlockingClient::Worker& worker, std::istream& stream)
+      : worker_(worker), stream_(stream) {}
 
   Task<Result<Buffer>> read(size_t max) override {
     const size_t size = std::min(max, kPieceBytes);
-    return offload(env_, size, [&stream = stream_, size]() -> Result<Buffer> {
+    return offload(worker_.env(), size, [&stream = stream_, size]() -> Result<Buffer> {
       std::string piece(size, '\0');
       stream.read(piece.data(), static_cast<std::streamsize>(size));
       if (stream.bad()) return fail(Code::kIo, "the stream that was to be stored cannot be read");
@@ -54,16 +35,17 @@ class StreamSource final : public nodes::ByteSource {
   }
 
  private:
-  Env& env_;
+  BlockingClient::Worker& worker_;
   std::istream& stream_;
 };
 
 class StreamSink final : public nodes::ByteSink {
  public:
-  StreamSink(Env& env, std::ostream& stream) : env_(env), stream_(stream) {}
+  StreamSink(BlockingClient::Worker& worker, std::ostream& stream)
+      : worker_(worker), stream_(stream) {}
 
   Task<Result<void>> write(Buffer bytes) override {
-    return offload(env_, bytes.size(), [&stream = stream_, bytes]() -> Result<void> {
+    return offload(worker_.env(), bytes.size(), [&stream = stream_, bytes]() -> Result<void> {
       const std::string_view text = bytes.text();
       stream.write(text.data(), static_cast<std::streamsize>(text.size()));
       if (!stream) return fail(Code::kIo, "the stream for the file's bytes takes no more");
@@ -72,96 +54,38 @@ class StreamSink final : public nodes::ByteSink {
   }
 
  private:
-  Env& env_;
+  BlockingClient::Worker& worker_;
   std::ostream& stream_;
 };
 
-// Memory of a caller that waits, and that has room for all bytes of the read.
-class CallersMemory final : public nodes::ByteSink {
- public:
-  explicit CallersMemory(char* into) : into_(into) {}
-
-  Task<Result<void>> write(Buffer bytes) override {
-    into_ = std::ranges::copy(bytes.text(), into_).out;
-    co_return Result<void>();
-  }
-
- private:
-  char* into_;
-};
-
-BlockingClient::Entry entry_of(std::string name, const metadata::Attributes& attributes) {
-  return {.name = std::move(name),
-          .directory = attributes.kind == metadata::EntryKind::kDirectory,
-          .bytes = attributes.length,
-          .modified_unix = attributes.modified.nanoseconds / 1'000'000'000};
+BlockingClient::Entry entry_of(FileFacts facts) {
+  return {.name = std::move(facts.name),
+          .directory = facts.directory,
+          .bytes = facts.bytes,
+          .modified_unix = facts.modified.seconds()};
 }
 
-// A thread with the real world and a client in it, for the calls of other threads.
-class ThreadWorker final : public BlockingClient::Worker {
- public:
-  explicit ThreadWorker(const std::vector<Address>& servers)
-      : Worker({.metadata = servers}),
-        loop_({.disk_threads = 1, .compute_threads = std::thread::hardware_concurrency() + 1}) {
-    net::ProcessOptions process;
-    process.name = "client";
-    process.log.level = LogLevel::kError;
-    auto trust = value_or_throw(trust_of(value_or_throw(find_profile({}, servers))));
-    process_ = value_or_throw(net::Process::make(loop_, std::move(process)));
-    process_->env().set_trust(std::move(trust));
-    process_->start(serve_in(process_->env()), [this] { loop_.stop(); });
-    thread_ = std::thread([this] { loop_.run(); });
-  }
-
-  ~ThreadWorker() override {
-    enter({});
-    thread_.join();
-    process_->kill();
-    leave_env();
-  }
-  ThreadWorker(const ThreadWorker&) = delete;
-  ThreadWorker& operator=(const ThreadWorker&) = delete;
-
- private:
-  void post(std::function<void()> action) override { asio::post(loop_.io(), std::move(action)); }
-  void await(const std::function<bool()>&) override {}
-
-  net::Loop loop_;
-  std::unique_ptr<net::Process> process_;
-  std::thread thread_;
-};
+std::shared_ptr<BlockingClient::Worker> worker_for(std::string_view metadata_servers) {
+  ClientSetup setup{.options = {.metadata = value_or_throw(parse_servers(metadata_servers))}};
+  setup.profile = value_or_throw(find_profile({}, setup.options.metadata));
+  return value_or_throw(start_worker(std::move(setup)));
+}
 
 }  // namespace
 
-// The file is used, and destroyed, only on the worker's thread.
-class BlockingClient::File::Open {
+// An open file or an upload of the worker.
+class BlockingClient::Handle {
  public:
-  Open(std::shared_ptr<Worker> worker, std::unique_ptr<nodes::OpenFile> file)
-      : worker_(std::move(worker)), file_(std::move(file)), size_(file_->length()) {}
-  ~Open() {
-    worker_->call("close", "", [this](Worker&) { return close(std::move(file_)); });
-  }
-  Open(const Open&) = delete;
-  Open& operator=(const Open&) = delete;
+  Handle(std::shared_ptr<Worker> of, uint64_t kept) : worker(std::move(of)), number(kept) {}
+  ~Handle() { worker->release(number); }
+  Handle(const Handle&) = delete;
+  Handle& operator=(const Handle&) = delete;
 
-  uint64_t size() const { return size_; }
-  size_t read(uint64_t offset, size_t length, nodes::ByteSink& sink) {
-    return worker_->call("read", "", [&](Worker&) { return file_->read(offset, length, sink); })
-        .bytes;
-  }
-
- private:
-  static Task<Result<void>> close(std::unique_ptr<nodes::OpenFile> file) {
-    file.reset();
-    co_return Result<void>();
-  }
-
-  const std::shared_ptr<Worker> worker_;
-  std::unique_ptr<nodes::OpenFile> file_;
-  const uint64_t size_;
+  const std::shared_ptr<Worker> worker;
+  const uint64_t number;
 };
 
-uint64_t BlockingClient::File::size() const { return open_->size(); }
+uint64_t BlockingClient::File::size() const { return size_; }
 
 std::string BlockingClient::File::read(uint64_t offset, size_t length) const {
   std::string bytes(std::min<uint64_t>(length, size() - std::min(offset, size())), '\0');
@@ -170,71 +94,90 @@ std::string BlockingClient::File::read(uint64_t offset, size_t length) const {
 }
 
 size_t BlockingClient::File::read(uint64_t offset, char* into, size_t length) const {
-  CallersMemory sink(into);
-  return open_->read(offset, length, sink);
+  return handle_->worker->call(requests::read(handle_->number, offset, into, length)).number;
 }
 
-BlockingClient::File BlockingClient::open(const std::string& path, bool hold) {
-  auto file = worker_->call(
-      "open", path, [&](Worker& worker) { return worker.client().open(path, {.hold = hold}); });
-  return File(std::make_shared<File::Open>(worker_, std::move(file)));
+void BlockingClient::Writer::write(std::string_view bytes) {
+  handle_->worker->call(requests::write(handle_->number, bytes));
 }
+
+void BlockingClient::Writer::commit() { handle_->worker->call(requests::commit(handle_->number)); }
 
 BlockingClient::BlockingClient(std::string_view metadata_servers)
-    : worker_(std::make_shared<ThreadWorker>(value_or_throw(parse_servers(metadata_servers)))) {}
+    : worker_(worker_for(metadata_servers)) {}
 
 BlockingClient::~BlockingClient() = default;
 
+BlockingClient::File BlockingClient::open(const std::string& path, bool hold) {
+  const Reply opened = worker_->call(requests::open(path, hold, ""));
+  return {std::make_shared<Handle>(worker_, opened.number), opened.entries.front().bytes};
+}
+
+BlockingClient::Writer BlockingClient::create(const std::string& path) {
+  return create(path, WriteOptions());
+}
+
+BlockingClient::Writer BlockingClient::create(const std::string& path,
+                                              const WriteOptions& options) {
+  const Reply created = worker_->call(requests::create(path, options));
+  return Writer(std::make_shared<Handle>(worker_, created.number));
+}
+
 void BlockingClient::put(const std::string& path, std::string_view bytes) {
-  nodes::MemorySource source(Buffer::copy(bytes));
-  worker_->call("put", path, [&](Worker& worker) {
-    return worker.client().put(path, source, {.size = bytes.size()});
-  });
+  put(path, bytes, WriteOptions());
+}
+
+void BlockingClient::put(const std::string& path, std::string_view bytes,
+                         const WriteOptions& options) {
+  worker_->call(requests::put(path, bytes, options));
 }
 
 void BlockingClient::put(const std::string& path, std::istream& bytes) {
-  StreamSource source(worker_->env(), bytes);
-  worker_->call("put", path, [&](Worker& worker) { return worker.client().put(path, source, {}); });
+  StreamSource source(*worker_, bytes);
+  worker_->call(requests::put(path, source, {}));
 }
 
 std::string BlockingClient::get(const std::string& path, uint64_t offset, uint64_t length) {
   nodes::MemorySink sink;
-  worker_->call("get", path, [&](Worker& worker) {
-    return worker.client().get(path, sink, {.offset = offset, .length = length});
-  });
+  worker_->call(requests::get(path, {.offset = offset, .length = length}, "", &sink));
   return std::move(sink.bytes);
 }
 
 void BlockingClient::get(const std::string& path, std::ostream& bytes) {
-  StreamSink sink(worker_->env(), bytes);
-  worker_->call("get", path, [&](Worker& worker) { return worker.client().get(path, sink, {}); });
+  StreamSink sink(*worker_, bytes);
+  worker_->call(requests::get(path, {}, "", &sink));
 }
 
 uint64_t BlockingClient::append(const std::string& path, std::string_view record) {
-  return worker_->call("append", path,
-                       [&](Worker& worker) { return worker.append(path, Buffer::copy(record)); });
+  return worker_->call(requests::append(path, record)).number;
 }
 
 std::vector<BlockingClient::Entry> BlockingClient::list(const std::string& path) {
+  return list_page(path, "", SIZE_MAX);
+}
+
+std::vector<BlockingClient::Entry> BlockingClient::list_page(const std::string& path,
+                                                             const std::string& after,
+                                                             size_t count) {
   std::vector<Entry> entries;
-  std::optional<nodes::DirectoryPages> pages;  // made on the thread of the client
-  const auto next_page = [&](Worker& worker) {
-    if (!pages) pages.emplace(worker.client(), path);
-    return pages->next();
-  };
-  while (!pages || !pages->at_end())
-    for (const auto& entry : worker_->call("list", path, next_page))
-      entries.push_back(entry_of(entry.name, entry.attributes));
+  for (bool more = true; more && entries.size() < count;) {
+    Reply page = worker_->call(requests::list(path, entries.empty() ? after : entries.back().name,
+                                              count - entries.size()));
+    more = page.number != 0 && !page.entries.empty();
+    for (FileFacts& facts : page.entries) entries.push_back(entry_of(std::move(facts)));
+  }
   return entries;
 }
 
 BlockingClient::Entry BlockingClient::stat(const std::string& path) {
-  const auto found =
-      worker_->call("stat", path, [&](Worker& worker) { return worker.client().stat(path); });
-  const size_t end = path.find_last_not_of('/');
-  const size_t begin = end == std::string::npos ? end : path.find_last_of('/', end);
-  return entry_of(begin == std::string::npos ? "" : path.substr(begin + 1, end - begin),
-                  found.attributes);
+  return entry_of(std::move(worker_->call(requests::stat(path)).entries.front()));
+}
+
+std::string BlockingClient::version(const std::string& path) {
+  FileFacts facts = std::move(worker_->call(requests::stat(path)).entries.front());
+  if (facts.directory)
+    throw Failure(Code::kPrecondition, fmt::format("{:?} is a directory, not a file", path));
+  return std::move(facts.version);
 }
 
 bool BlockingClient::exists(const std::string& path) {
@@ -248,9 +191,7 @@ bool BlockingClient::exists(const std::string& path) {
 }
 
 void BlockingClient::make_directory(const std::string& path) {
-  worker_->call("make_directory", path, [&](Worker& worker) {
-    return worker.client().make_directory(path, true, std::nullopt);
-  });
+  worker_->call(requests::make_directory(path, true));
 }
 
 void BlockingClient::rename(const std::string& from, const std::string& to) {
@@ -258,13 +199,26 @@ void BlockingClient::rename(const std::string& from, const std::string& to) {
 }
 
 std::string BlockingClient::rename_with_warning(const std::string& from, const std::string& to) {
-  const auto begin = [&](Worker& worker) { return worker.client().rename(from, to); };
-  return worker_->call("rename", from, begin).warning;
+  return worker_->call(requests::rename(from, to, {})).text;
+}
+
+void BlockingClient::copy(const std::string& from, const std::string& to) {
+  copy(from, to, WriteOptions());
+}
+
+void BlockingClient::copy(const std::string& from, const std::string& to,
+                          const WriteOptions& options) {
+  worker_->call(requests::copy(from, to, options));
 }
 
 void BlockingClient::remove(const std::string& path, bool recursive) {
-  worker_->call("remove", path,
-                [&](Worker& worker) { return worker.client().remove(path, recursive); });
+  worker_->call(requests::remove(path, recursive, ""));
+}
+
+void BlockingClient::remove_version(const std::string& path, const std::string& version) {
+  if (version.empty())
+    throw Failure(Code::kInvalid, "the version is empty; take it from BlockingClient::version()");
+  worker_->call(requests::remove(path, false, version));
 }
 
 }  // namespace dogfs

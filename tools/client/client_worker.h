@@ -1,9 +1,12 @@
 #pragma once
-// BlockingClient::Worker: a client in an event loop, and the calls that wait for it from outside. A
-// subclass supplies the loop: a thread in the real world, or the simulator (tools/harness).
+// BlockingClient::Worker: a client in an event loop, and the calls that threads begin from outside.
+// It serves BlockingClient and the C interface. A subclass supplies the loop: a thread in the real
+// world (thread_worker.h), or the simulator (tools/harness).
+//
+// The worker owns the open files and uploads, and callers hold only their handles. So a client can
+// end at any moment: its calls then fail, and no object of a caller points into its loop.
 
 #include <functional>
-#include <future>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -13,9 +16,12 @@
 
 #include "core/env/nursery.h"
 #include "nodes/client/client.h"
+#include "tools/client/call.h"
 #include "tools/client/dogfs/blocking_client.h"
 
 namespace dogfs {
+
+class Upload;
 
 template <class T>
 T value_or_throw(Result<T> result) {
@@ -30,64 +36,68 @@ class BlockingClient::Worker {
   Worker(const Worker&) = delete;
   Worker& operator=(const Worker&) = delete;
 
+  // From any thread outside the loop:
+
+  // Throws a Failure if the client takes no more calls.
+  virtual std::shared_ptr<Call> begin(Request request);
+  // Whether the call has ended.
+  virtual bool await(Call& call, Call::Patience patience) { return call.wait(patience); }
+  // Returns when the call has ended. A change that is cut short has an unknown outcome.
+  void cancel(const std::shared_ptr<Call>& call);
+  // Begins and awaits a call. Returns its reply, or throws its error.
+  Reply call(Request request);
+  // Closes an open file or abandons an upload, and does not wait for that.
+  void release(uint64_t handle);
+  // Ends the calls under way, and refuses later ones.
+  virtual void shut_down() = 0;
+  // This process is a fork, and the loop runs only in its parent. Nothing here may be touched.
+  virtual bool is_inherited() const { return false; }
+
+  // From the loop:
+
   Env& env() { return *env_; }
   nodes::Client& client() { return *client_; }
-
-  // Awaits begin(worker) in the loop, and returns its result or throws its error. `what` and
-  // `path` name the call.
-  template <class Begin>
-  auto call(std::string_view what, std::string_view path, Begin begin) {
-    using Outcome = std::invoke_result_t<Begin, Worker&>::value_type;
-    const auto promise = std::make_shared<std::promise<Outcome>>();  // outlives either side
-    auto done = promise->get_future();
-    const std::scoped_lock held(*this);
-    enter([this, &begin, promise] { return answer(begin(*this), promise); });
-    await([&done] { return done.wait_for(0s) == std::future_status::ready; });
-    Outcome outcome = done.get();
-    ended(what, path, outcome ? nullptr : &outcome.error());
-    return value_or_throw(std::move(outcome));
-  }
-
-  // Around each call, for a loop that its callers run themselves.
-  virtual void lock() {}
-  virtual void unlock() {}
-
+  const nodes::ClientOptions& options() const { return options_; }
   Task<Result<uint64_t>> append(std::string path, Buffer record);
+  // Both give a new handle. An upload begins to run.
+  uint64_t keep(std::shared_ptr<nodes::OpenFile> file);
+  uint64_t keep(const std::shared_ptr<Upload>& upload);
+  // kClosed: the handle was released, or belongs to an earlier life of the client.
+  Result<std::shared_ptr<nodes::OpenFile>> file(uint64_t handle) const;
+  Result<std::shared_ptr<Upload>> upload(uint64_t handle) const;
 
  protected:
-  using Call = std::move_only_function<Task<>()>;
-
   // The root task of the loop.
   Task<> serve_in(Env& env);
-  // From any thread. An empty call ends the root task.
-  void enter(Call call);
-  // When the root task is gone, and before its Env goes.
+  // When the root task was destroyed, and before its Env goes.
   void leave_env();
-
   // From any thread: has the loop run the action.
   virtual void post(std::function<void()> action) = 0;
-  // Runs the loop until `answered`, unless the loop runs by itself.
-  virtual void await(const std::function<bool()>& answered) = 0;
-  // Directly behind await(). The error is null for a call that is done.
-  virtual void ended(std::string_view /*what*/, std::string_view /*path*/, const Error* /*error*/) {
-  }
 
  private:
-  template <class Outcome>
-  static Task<> answer(Task<Outcome> work, std::shared_ptr<std::promise<Outcome>> promise) {
-    promise->set_value(co_await std::move(work));
-  }
-  std::vector<Call> take_calls();
+  class EndsCall;
+  using Action = std::move_only_function<void()>;
+
+  // False: the client takes no more calls.
+  bool enter(Action action);
+  std::vector<Action> take_actions();
   Task<> serve();
-  Task<> begin_calls(Nursery& children);
+  Task<> run_actions(Nursery& children);
+  Task<> run(EndsCall ends);
+  Task<> perform(std::shared_ptr<Call> call);
 
   const nodes::ClientOptions options_;
   Env* env_ = nullptr;
+  Nursery* children_ = nullptr;
   std::optional<nodes::Client> client_;
   std::map<std::string, std::shared_ptr<nodes::Appender>> appenders_;
+  std::map<uint64_t, std::shared_ptr<nodes::OpenFile>> files_;
+  std::map<uint64_t, std::shared_ptr<Upload>> uploads_;
+  uint64_t last_handle_ = 0;
   std::optional<Event> wake_;
-  std::mutex mutex_;
-  std::vector<Call> calls_;  // not begun
+  std::mutex mutex_;  // of the following
+  bool serving_ = false;
+  std::vector<Action> actions_;
 };
 
 }  // namespace dogfs

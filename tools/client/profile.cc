@@ -188,6 +188,10 @@ Result<std::optional<Profile>> first_profile(ClusterId cluster, const std::vecto
 Result<std::optional<Profile>> find_profile(ClusterId cluster, const std::vector<Address>& servers,
                                             const fs::path& directory) {
   TRY(profile, first_profile(cluster, servers, directory));
+  return with_pinned_authority(std::move(profile));
+}
+
+Result<std::optional<Profile>> with_pinned_authority(std::optional<Profile> profile) {
   const std::string text = variable("DOGFS_FINGERPRINT");
   if (text.empty()) return profile;
   const auto fingerprint = trust::parse_fingerprint(text);

@@ -49,6 +49,9 @@ std::optional<std::filesystem::path> find_login(ClusterId cluster,
 Result<std::optional<Profile>> find_profile(ClusterId cluster, const std::vector<Address>& servers,
                                             const std::filesystem::path& directory = {});
 
+// For a profile that the caller has from elsewhere: DOGFS_FINGERPRINT, as in find_profile().
+Result<std::optional<Profile>> with_pinned_authority(std::optional<Profile> profile);
+
 // For Env::set_trust; null without a profile. kInvalid: the secret is too short.
 Result<std::shared_ptr<trust::Trust>> trust_of(const std::optional<Profile>& profile);
 

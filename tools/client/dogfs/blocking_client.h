@@ -32,7 +32,18 @@ class Failure : public std::runtime_error {
   Code code_;
 };
 
+// Only in a simulated cluster (dogfs/sim.h): a fault has killed the program before this call. Its
+// further calls fail alike and change nothing, so its destructors and handlers cannot clean up.
+class Killed : public Failure {
+ public:
+  explicit Killed(const std::string& message) : Failure(Code::kClosed, message) {}
+};
+// Takes the place of Killed after a thousand such calls, to end a loop that retries for ever.
+struct KilledForGood {};
+
 class BlockingClient {
+  class Handle;
+
  public:
   class Worker;  // where the calls run; not for programs
 
@@ -42,6 +53,15 @@ class BlockingClient {
     bool directory = false;
     uint64_t bytes = 0;         // of a file
     int64_t modified_unix = 0;  // seconds
+  };
+
+  struct WriteOptions {
+    bool if_absent = false;         // Code::kExists if a file is there
+    std::string if_version = {};    // Code::kPrecondition unless the file has this version()
+    bool parents = false;           // makes the directories above the file
+    std::string policy = {};        // such as "rep-3", in place of the directory's storage policy
+    std::string key_name = {};      // encrypts the file with this key of the cluster's key ring
+    std::string customer_key = {};  // or with these 32 bytes, which every reader must then give
   };
 
   // One version of a file, as open() found it. Reads at any offsets do not ask the metadata servers
@@ -57,9 +77,22 @@ class BlockingClient {
 
    private:
     friend class BlockingClient;
-    class Open;
-    explicit File(std::shared_ptr<Open> open) : open_(std::move(open)) {}
-    std::shared_ptr<Open> open_;
+    File(std::shared_ptr<Handle> handle, uint64_t size) : handle_(std::move(handle)), size_(size) {}
+    std::shared_ptr<Handle> handle_;
+    uint64_t size_;
+  };
+
+  // A file that is written piece by piece, by one thread at a time. It appears at commit(). If the
+  // last copy of the Writer is destroyed before that, nothing is stored.
+  class Writer {
+   public:
+    void write(std::string_view bytes);
+    void commit();
+
+   private:
+    friend class BlockingClient;
+    explicit Writer(std::shared_ptr<Handle> handle) : handle_(std::move(handle)) {}
+    std::shared_ptr<Handle> handle_;
   };
 
   // Addresses HOST:PORT of some of the cluster's metadata servers, between commas. Connects when it
@@ -75,6 +108,12 @@ class BlockingClient {
   // Stores a file, in place of one that is there. The directory has to be there.
   void put(const std::string& path, std::string_view bytes);
   void put(const std::string& path, std::istream& bytes);
+  void put(const std::string& path, std::string_view bytes, const WriteOptions& options);
+  Writer create(const std::string& path);
+  Writer create(const std::string& path, const WriteOptions& options);
+  // Moves no bytes: the two files share their blocks, with their key and storage policy.
+  void copy(const std::string& from, const std::string& to);
+  void copy(const std::string& from, const std::string& to, const WriteOptions& options);
 
   // All of a file, or a part: fewer bytes when the file ends before.
   std::string get(const std::string& path, uint64_t offset = 0, uint64_t length = UINT64_MAX);
@@ -89,8 +128,12 @@ class BlockingClient {
 
   // What a directory holds, by name.
   std::vector<Entry> list(const std::string& path);
+  // A page: the `count` entries that follow the name `after`, or fewer at the end.
+  std::vector<Entry> list_page(const std::string& path, const std::string& after, size_t count);
   Entry stat(const std::string& path);
   bool exists(const std::string& path);
+  // Of a file, for conditions. Ask for the version before you read the bytes that you will replace.
+  std::string version(const std::string& path);
 
   // Makes a directory and those above it; one that is there is no error.
   void make_directory(const std::string& path);
@@ -99,6 +142,8 @@ class BlockingClient {
   std::string rename_with_warning(const std::string& from, const std::string& to);
   // A directory only when it is empty, or with all that is in it.
   void remove(const std::string& path, bool recursive = false);
+  // Code::kPrecondition unless the file has this version().
+  void remove_version(const std::string& path, const std::string& version);
 
  private:
   const std::shared_ptr<Worker> worker_;

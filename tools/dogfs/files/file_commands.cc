@@ -8,6 +8,7 @@
 
 #include "core/namespace/api/path.h"
 #include "nodes/client/encryption/plain_moves.h"
+#include "tools/client/file_version.h"
 #include "tools/dogfs/cli/policy_option.h"
 #include "tools/dogfs/cli/progress.h"
 #include "tools/dogfs/cli/text/entry_text.h"
@@ -57,10 +58,6 @@ bool is_directory(const nodes::StatResult& found) {
 
 // --- stat ---
 
-std::string version_text(const metadata::FileVersion& version) {
-  return fmt::format("{:x}-{}", version.file.value, version.changes);
-}
-
 std::string_view label_group(metadata::LabelKind kind) {
   switch (kind) {
     case metadata::LabelKind::kXattr: return "xattrs";
@@ -75,7 +72,7 @@ json stat_row(const std::string& path, const metadata::Attributes& attributes) {
   for (const auto& [key, value] : entry_row(attributes))
     std::visit([&row, &key](const auto& given) { row[key] = given; }, value);
   if (attributes.kind == metadata::EntryKind::kFile)
-    row["version"] = version_text(attributes.version());
+    row["version"] = file_version_text(attributes.version());
   if (attributes.inode.accessed) row["accessed"] = utc(*attributes.inode.accessed);
   for (const auto& label : attributes.inode.labels)
     row[std::string(label_group(label.kind))][label.name] = label.value;

@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <charconv>
 #include <filesystem>
 #include <optional>
 #include <string>
@@ -7,6 +6,7 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
+#include "tools/client/file_version.h"
 #include "tools/dogfs/cli/last_name.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/policy_option.h"
@@ -66,23 +66,12 @@ struct Put {
   Before before() const { return as_new ? Before::kReplaced : Before::kKept; }
 };
 
-// As `stat` shows it: the file's id, a dash, and how often it was changed.
 Result<std::optional<metadata::FileVersion>> parse_version(
     const std::optional<std::string>& given) {
   if (!given) return std::nullopt;
-  const std::string& text = *given;
-  const size_t dash = text.find('-');
-  metadata::FileVersion version;
-  const char* const end = text.data() + text.size();
-  const char* const middle = text.data() + std::min(dash, text.size());
-  const auto file = std::from_chars(text.data(), middle, version.file.value, 16);
-  const auto changes = dash == text.npos ? std::from_chars_result{end, std::errc::invalid_argument}
-                                         : std::from_chars(middle + 1, end, version.changes);
-  const bool good = file.ec == std::errc() && file.ptr == middle && changes.ec == std::errc() &&
-                    changes.ptr == end;
-  if (good) return version;
+  if (const auto version = parse_file_version(*given)) return version;
   return fail(Code::kInvalid, "'{}' is not a version; `dogfs stat` shows the version of a file",
-              text);
+              *given);
 }
 
 Result<nodes::PutOptions> put_options(const Put& request) {

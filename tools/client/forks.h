@@ -1,0 +1,30 @@
+#pragma once
+// Makes fork() safe for a program with clients. A child has only the thread that forked, so a lock
+// that another thread held, such as one of OpenSSL's, would stay held there for ever. Therefore the
+// threads of all clients rest between two pieces of work while the process is copied.
+
+#include <cstddef>
+#include <cstdint>
+
+namespace dogfs {
+
+namespace net {
+class Loop;
+}
+
+// The loop and its pool rest during each fork while this object lives.
+class RestsDuringForks {
+ public:
+  RestsDuringForks(net::Loop& loop, size_t compute_threads);
+  ~RestsDuringForks();
+  RestsDuringForks(const RestsDuringForks&) = delete;
+  RestsDuringForks& operator=(const RestsDuringForks&) = delete;
+
+ private:
+  net::Loop& loop_;
+};
+
+// Differs between a process and each of its forks.
+uint64_t fork_generation();
+
+}  // namespace dogfs
