@@ -31,7 +31,7 @@ Gateway::Gateway(Env& env, GatewayOptions options)
       client_(env, with_cache(options_.client)),
       admin_(env, options_.client.metadata, options_.client.cluster),
       objects_(env, client_),
-      access_(env, client_, objects_, options_.s3.keys, options_.sso.rules),
+      access_(env, client_, objects_, options_.s3.keys, options_.sso.rules, options_.signers_clock),
       provider_(env, options_.sso),
       sts_(env, access_, provider_),
       s3_(env, client_, objects_, access_, options_.s3),

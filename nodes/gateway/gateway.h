@@ -35,6 +35,9 @@ struct GatewayOptions {
   uint32_t thread = 0;
   std::shared_ptr<GatewayRecords> records = std::make_shared<GatewayRecords>();
   std::function<void(const Address&)> listening = {};  // hears of the address, with its port
+  // The clock of those who sign requests, if it is not the gateway's: real programs sign the
+  // requests to a simulated gateway.
+  std::function<WallTime()> signers_clock = {};
 };
 
 class Gateway {

@@ -62,8 +62,9 @@ AccessFacts http_facts(const HttpRequest& request) {
 }
 
 Access::Access(Env& env, Client& client, ObjectStore& objects, std::vector<AccessKey> roots,
-               SignOnRules sign_on)
+               SignOnRules sign_on, std::function<WallTime()> signers_clock)
     : env_(env),
+      signers_clock_(std::move(signers_clock)),
       objects_(objects),
       users_(env, client, roots.empty() ? "" : roots.front().secret,
              roots.empty() ? "" : roots.front().id),

@@ -5,11 +5,13 @@
 //
 // This class does the lookups for the rules in nodes/access/decision.h. A failed lookup denies.
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "core/env/env.h"
 #include "core/s3/policy/policy.h"
 #include "nodes/access/access_facts.h"
 #include "nodes/access/caller.h"
@@ -29,7 +31,10 @@ class Access {
  public:
   // `roots`: each may do everything. Secrets of users are wrapped with the first.
   Access(Env& env, Client& client, ObjectStore& objects, std::vector<AccessKey> roots,
-         SignOnRules sign_on);
+         SignOnRules sign_on, std::function<WallTime()> signers_clock = {});
+
+  // The time by which the dates of signatures are judged (GatewayOptions::signers_clock).
+  WallTime signers_now() const { return signers_clock_ ? signers_clock_() : env_.wall_now(); }
 
   struct Holder {
     Caller caller;
@@ -90,6 +95,7 @@ class Access {
   Task<s3::Result<bool>> user_exists(std::string name, std::string id);
 
   Env& env_;
+  const std::function<WallTime()> signers_clock_;
   ObjectStore& objects_;
   Users users_;
   TemporaryKeys temporary_keys_;

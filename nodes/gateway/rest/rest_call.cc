@@ -52,7 +52,9 @@ AccessFacts RestCall::facts() const {
   out.add("s3:signatureversion", "AWS4-HMAC-SHA256")
       .add("s3:authType", presigned_at ? "REST-QUERY-STRING" : "REST-HEADER")
       .add("s3:x-amz-content-sha256", payload.empty() ? std::string(kUnsignedPayload) : payload);
-  if (presigned_at) out.add("s3:signatureAge", std::to_string((now() - *presigned_at) * 1000));
+  if (presigned_at)
+    out.add("s3:signatureAge",
+            std::to_string((access.signers_now().seconds() - *presigned_at) * 1000));
   return out;
 }
 

@@ -101,7 +101,8 @@ Task<Result<void>> check_signature(RestCall& call) {
   CO_TRY(holder,
          counting_failure(call, co_await call.access.find_key(authorization.access_key, token)));
   const std::string key = signing_key(holder.secret, authorization.scope);
-  CO_TRY_VOID(counting_failure(call, verify(signed_request, authorization, key, call.now())));
+  CO_TRY_VOID(counting_failure(
+      call, verify(signed_request, authorization, key, call.access.signers_now().seconds())));
   call.session = {authorization.access_key, call.now(), holder.caller.temporary() ? token : ""};
   call.payload = authorization.payload;
   if (authorization.expires) call.presigned_at = http::parse_compact_date(authorization.time);

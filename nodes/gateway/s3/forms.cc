@@ -210,7 +210,8 @@ Task<Done> post_form(S3Call& call) {
   CO_TRY_VOID(co_await authenticate_form(call, fields));
   ObjectBody::Expected expected;
   if (const std::string_view policy = s3::field(fields, "policy"); !policy.empty()) {
-    CO_TRY(bounds, s3::check_form(fields, policy, call.now(), form.filename()));
+    CO_TRY(bounds,
+           s3::check_form(fields, policy, call.access.signers_now().seconds(), form.filename()));
     expected.bounds = bounds;
   }
   CO_TRY_VOID(co_await read_encryption_headers(call));

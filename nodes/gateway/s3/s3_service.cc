@@ -30,7 +30,8 @@ Task<Done> authenticate_v2(S3Call& call, s3::AuthorizationV2 authorization) {
   const HttpRequest& request = call.exchange.request();
   CO_TRY(holder, co_await call.access.find_key(authorization.access_key, call.session_token()));
   CO_TRY_VOID(s3::verify_v2({request.method, request.path, request.query, call.headers},
-                            authorization, call.host.bucket, holder.secret, call.now()));
+                            authorization, call.host.bucket, holder.secret,
+                            call.access.signers_now().seconds()));
   call.signature.version = s3api::kSignatureV2;
   call.signature.place = signature_place(authorization.expires.has_value());
   if (!authorization.expires)
@@ -178,7 +179,7 @@ Task<Done> S3Service::authenticate(S3Call& call) {
   const auto known = signing_keys_.find(name);
   std::string key = known != signing_keys_.end() ? known->second
                                                  : signing_key(holder.secret, authorization->scope);
-  CO_TRY_VOID(verify(sent, *authorization, key, call.now()));
+  CO_TRY_VOID(verify(sent, *authorization, key, call.access.signers_now().seconds()));
   if (signing_keys_.size() >= kSigningKeysMax) signing_keys_.clear();
   signing_keys_.try_emplace(name, key);
   call.signature = {.version = s3api::kSignatureV4,

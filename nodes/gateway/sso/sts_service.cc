@@ -233,7 +233,7 @@ Task<StsResult<Access::Holder>> StsService::find_signer(HttpExchange& exchange, 
   CO_TRY(holder,
          as_sts(co_await access_.find_key(authorization->access_key, std::move(session_token))));
   CO_TRY_VOID(as_sts(verify(sent, *authorization, signing_key(holder.secret, authorization->scope),
-                            env_.wall_now().seconds())));
+                            access_.signers_now().seconds())));
   request.note->user = holder.caller.name;
   access_.note_use(holder.caller, "s3");
   co_return holder;

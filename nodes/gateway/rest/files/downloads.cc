@@ -237,7 +237,7 @@ Task<Result<void>> share_file(RestCall& call) {
                    "{} cannot be shared: a link leads to a file that lies in a bucket, which is a "
                    "directory of /",
                    metadata::shown(path));
-  const int64_t now = call.now();
+  const int64_t now = call.access.signers_now().seconds();
   const int64_t ends =
       std::min(now + static_cast<int64_t>(seconds), call.caller.ends.value_or(INT64_MAX));
   co_return co_await call.answer({{"url", presigned_url(call, readable.request, seconds, now)},
