@@ -95,6 +95,7 @@ class Recording {
   uint64_t left_out() const { return left_out_; }
 
   std::string title;
+  std::string verdict;  // says how a user's own program has failed; empty: it has not
   std::string command;  // that repeats the run
   bool simulated = true;
   Instant ended;

@@ -211,8 +211,14 @@ Host& Cluster::add_client() {
   return host;
 }
 
-Host& Cluster::add_gateway() {
-  Host& host = *gateways_.emplace_back(&add_client());
+Host& Cluster::add_gateway() { return equip_as_gateway(add_client()); }
+
+Host& Cluster::add_outside_gateway() {
+  return equip_as_gateway(add_host(fmt::format("gateway-{}", gateways_.size() + 1)));
+}
+
+Host& Cluster::equip_as_gateway(Host& host) {
+  gateways_.push_back(&host);
   trust::ClientCredentials credentials = Keyring::root();
   credentials.use = trust::KeyUse::kGateway;
   credentials.follows = true;
@@ -328,7 +334,7 @@ Host* Cluster::host_of(const raft::Member& member) const {
 }
 
 Host* Cluster::find(const std::string& name) const {
-  for (const auto* hosts : {&metadata_, &chunk_, &clients_})
+  for (const auto* hosts : {&metadata_, &chunk_, &clients_, &gateways_})
     for (Host* host : *hosts)
       if (host->name() == name) return host;
   return nullptr;

@@ -57,6 +57,9 @@ class Cluster final : public Machines {
   Host& add_client();
   // The same for a gateway, which is a client of the cluster.
   Host& add_gateway();
+  // The same for a gateway that serves programs outside the simulator. It is "gateway-1", and no
+  // client.
+  Host& add_outside_gateway();
   // The same for a client that needs no more than a user's rights.
   Host& add_user();
 
@@ -125,6 +128,7 @@ class Cluster final : public Machines {
 
  private:
   Host& add_host(const std::string& name, HostOptions options = {});
+  Host& equip_as_gateway(Host& host);
   void add_metadata(uint32_t number, const Tuning& tuning);
   void add_chunk(uint32_t number, const Tuning& tuning);
   bool is_level(const RaftWatch::Group& group) const;

@@ -43,6 +43,10 @@ class Injector {
   using Begun = std::function<std::function<void()>(const Fault&, const Host* victim, bool lasts)>;
   // Those who were given before are still told.
   void on_fault(Begun begun);
+  // Tells them of a fault that somebody else makes happen. Call the result at the fault's end.
+  std::function<void()> tell_of(const Fault& fault, const Host& victim) const {
+    return begun_ ? begun_(fault, &victim, true) : [] {};
+  }
   // Ends every fault under way; none comes any more but those of Scenario::lasting, which come now
   // and stay. All other machines have power and run.
   void heal();

@@ -20,7 +20,7 @@ class Process::LocalClock final : public Clock {
   }
   WallTime wall_now() const override {
     const Duration since_start = world_now() + process_.host_.read_wall_offset();
-    return WallTime{kWallEpoch.count() + since_start.count()};
+    return WallTime{process_.host_.world().wall_start().nanoseconds + since_start.count()};
   }
   void complete_at(Instant when, OperationRef op) override {
     if (when == kNever) return;
@@ -32,7 +32,6 @@ class Process::LocalClock final : public Clock {
 
  private:
   static constexpr int64_t kMillion = 1'000'000;
-  static constexpr Duration kWallEpoch = std::chrono::seconds(1'700'000'000);
 
   static Duration scale(Duration time, int64_t numerator, int64_t denominator) {
     const auto wide = static_cast<__int128>(time.count()) * numerator / denominator;

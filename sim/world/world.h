@@ -61,6 +61,9 @@ class World final : public Scheduler {
   }
 
   Instant now() const override { return now_; }
+  // What the wall clocks show when the run begins. Set it before the first event.
+  WallTime wall_start() const { return wall_start_; }
+  void set_wall_start(WallTime start) { wall_start_ = start; }
   void after(Duration delay, std::move_only_function<void()> action) override;
 
   // Calls `look` between two events, when all events up to `when` have run. It is no event itself,
@@ -121,6 +124,7 @@ class World final : public Scheduler {
   void take_look();
 
   Instant now_{};
+  WallTime wall_start_{1'700'000'000'000'000'000};
   uint64_t next_sequence_ = 0;
   uint64_t events_ = 0;
   Random root_random_;

@@ -10,7 +10,7 @@ set(DOGFS_LESS_INLINED
 set(DOGFS_LIGHT
     trust repair access oidc metadata_leader metadata_security metadata_partition node_metadata
     gateway_sso gateway_rest gateway_import gateway_console client cli cli_headers transfer
-    sim_run sim_shrink sim_rehearsal view sim)
+    sim_run sim_shrink sim_rehearsal view sim c c_sim)
 # Runs when a server starts or joins; or reads a command line, calls other libraries and prints.
 set(DOGFS_UNOPTIMISED
     health node_server metadata_membership master_key local_cluster session cluster_commands keys

@@ -20,7 +20,7 @@ struct Turns::Program {
 };
 
 void Turns::lock() {
-  if (holder_ == std::this_thread::get_id())
+  if (is_held_here())
     throw Failure(
         Code::kInvalid,
         "a stream of put() or get() called the simulated cluster; call it before or after");

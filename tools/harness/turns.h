@@ -22,6 +22,7 @@ class Turns {
   // Throws Code::kInvalid if this thread holds the lock already.
   void lock();
   void unlock();
+  bool is_held_here() const { return holder_ == std::this_thread::get_id(); }
 
   // All of the following need the lock, and may let go of it meanwhile.
 

@@ -2,7 +2,8 @@
 #
 #   dogfs          what a machine of a cluster needs: the programs (the component `programs`), and units,
 #                  configuration, manuals and completion (`debian`, left out by cmake --install)
-#   libdogfs-dev   the client library (`library`), where the project has install rules for it
+#   libdogfs-dev   the client library for C++ and C (`library`), where the project has install rules for it
+#   libdogfs-sim-dev   the simulator as a library (`sim`), likewise
 #
 # Included when all install rules are known.
 
@@ -67,8 +68,16 @@ if("library" IN_LIST components)
   list(APPEND CPACK_COMPONENTS_ALL library)
   set(CPACK_DEBIAN_LIBRARY_PACKAGE_NAME libdogfs-dev)
   set(CPACK_DEBIAN_LIBRARY_PACKAGE_SECTION libdevel)
-  set(CPACK_DEBIAN_LIBRARY_DESCRIPTION "distributed file and object store, client library for C++")
+  set(CPACK_DEBIAN_LIBRARY_DESCRIPTION "distributed file and object store, client library for C++ and C")
   set(CPACK_DEBIAN_LIBRARY_PACKAGE_DEPENDS "libboost1.81-dev, libfmt-dev, libisal-dev, \
 libprotobuf-dev, libspdlog-dev, libssl-dev, pkg-config")
+endif()
+if("sim" IN_LIST components)
+  list(APPEND CPACK_COMPONENTS_ALL sim)
+  set(CPACK_DEBIAN_SIM_PACKAGE_NAME libdogfs-sim-dev)
+  set(CPACK_DEBIAN_SIM_PACKAGE_SECTION libdevel)
+  set(CPACK_DEBIAN_SIM_DESCRIPTION "distributed file and object store, simulator for your own tests")
+  set(CPACK_DEBIAN_SIM_PACKAGE_DEPENDS "libdogfs-dev (= ${PROJECT_VERSION}), libpugixml-dev, \
+libxxhash-dev, nlohmann-json3-dev")
 endif()
 include(CPack)

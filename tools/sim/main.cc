@@ -8,6 +8,7 @@
 #include "tools/sim/failures/failure_commands.h"
 #include "tools/sim/planning/planning_commands.h"
 #include "tools/sim/scale_command.h"
+#include "tools/sim/serve/serve_command.h"
 #include "tools/sim/sim_commands.h"
 #include "tools/sim/traffic_command.h"
 #include "tools/sim/zone_loss_command.h"
@@ -21,6 +22,7 @@ void add_commands(CLI::App& app, dogfs::tool::Output& output) {
   dogfs::tool::add_shrink_command(app, output);
   dogfs::tool::add_explain_command(app, output);
   dogfs::tool::add_view_command(app, output);
+  dogfs::tool::add_serve_command(app, output);
   dogfs::tool::add_campaign_command(app, output);
   dogfs::tool::add_durability_command(app, output);
   dogfs::tool::add_costs_command(app, output);

@@ -79,7 +79,7 @@ std::string data_of(const sim::Recording& recording) {
   json run = {{"title", recording.title},         {"command", recording.command},
               {"simulated", recording.simulated}, {"ended", microseconds_of(recording.ended)},
               {"leftOut", recording.left_out()},  {"nodes", recording.nodes()},
-              {"violations", json::array()}};
+              {"violations", json::array()},      {"programFailed", !recording.verdict.empty()}};
   for (const sim::Violation& violation : recording.violations)
     run["violations"].push_back({{"at", microseconds_of(violation.when.value_or(recording.ended))},
                                  {"oracle", sim::oracle_name(violation.oracle)},

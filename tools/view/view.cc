@@ -15,7 +15,8 @@ Result<Renderer> renderer_for(const std::string& file) {
 }
 
 std::string headline_of(const sim::Recording& recording) {
-  if (recording.violations.empty()) return "The run kept every promise.";
+  if (recording.violations.empty())
+    return recording.verdict.empty() ? "The run kept every promise." : recording.verdict;
   const sim::Violation& first = recording.violations.front();
   return fmt::format("{} {}.", first.when ? "At " + moment_text(*first.when) : "In this run",
                      sim::broken_promise(first.oracle));

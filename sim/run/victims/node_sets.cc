@@ -64,6 +64,8 @@ std::vector<std::string> members_of_name(const Scenario& scenario, const std::st
   }
   const uint32_t gateway = number_behind(kGatewayPrefix, name);
   if (gateway == 0 && name != "gateway:all") return {name};
+  if (scenario.objects.clients == 0 && gateway > 0)
+    return {name};  // of Cluster::add_outside_gateway()
   for (ClientHost& client : clients_in_order(scenario))
     if (client.gateway > 0 && (gateway == 0 || client.gateway == gateway))
       hosts.push_back(std::move(client.name));

@@ -43,7 +43,8 @@ struct Fault {
   Kind kind = kKill;
   // "meta-1", "chunk-3", "client-2", or a role that is looked up when the fault comes:
   // "metadata:leader", "metadata:follower", "metadata:any", "chunk:any", "client:any", "all"
-  // servers. A client suffers only faults of the network.
+  // servers, and "gateway:any" behind an endpoint. A client suffers only faults of the network; see
+  // ProgramFault for the others.
   std::string victim;
   std::chrono::milliseconds after{0};  // from its injection until it comes
   std::chrono::milliseconds lasts{0};  // 0: for good
@@ -51,6 +52,25 @@ struct Fault {
 
 // "metadata:leader is killed after 200 ms, for 1500 ms".
 std::ostream& operator<<(std::ostream& out, const Fault& fault);
+
+// A fault of your own program. It comes at a call of a client, or at a request to an endpoint.
+struct ProgramFault {
+  enum Kind : uint8_t {
+    // A change is made, and its reply never comes: the call ends with Code::kUnknown, and an
+    // endpoint closes the connection. The two losses count only the calls that change something.
+    kLostReply,
+    kLostRequest,  // the same, but the change is not made
+    kKill,         // this call and all later ones throw Killed; an endpoint drops the requests
+    kPause,        // the call waits for `lasts`, while other programs go on
+  };
+  Kind kind = kLostReply;
+  std::string victim = "client:any";  // "client-2", or whichever program makes the call
+  uint32_t after_calls = 0;           // so many calls pass first
+  std::chrono::milliseconds lasts{0};
+};
+
+// "client:any is killed after 2 calls".
+std::ostream& operator<<(std::ostream& out, const ProgramFault& fault);
 
 class SimulatedCluster {
  public:
@@ -61,8 +81,19 @@ class SimulatedCluster {
     std::string policy = "rs-4-2";
     // After this time a client gives an operation up.
     std::chrono::milliseconds operation_limit{10'000};
-    bool record = false;  // for draw(); about halves the speed
+    bool record = false;                // for draw(); about halves the speed
+    int64_t date_unix = 1'700'000'000;  // of the servers' clocks at the start, in seconds
   };
+
+  // A real port on loopback that serves S3 and REST from this cluster.
+  struct Endpoint {
+    std::string name;  // of the program's machine, as a victim: "client-2"
+    std::string url;
+    std::string access_key;
+    std::string secret_key;
+  };
+
+  class Stage;  // where the cluster runs; not for programs
 
   // Returns when the cluster answers.
   explicit SimulatedCluster(uint64_t seed) : SimulatedCluster(seed, Options()) {}
@@ -73,17 +104,28 @@ class SimulatedCluster {
 
   // On a machine of its own: "client-1", "client-2". It lives as long as the cluster.
   BlockingClient& add_client();
+  // Simulated time passes while its requests wait, and by a step of 100 ms before each.
+  Endpoint add_endpoint();
+  // Optional, before each request to an endpoint: throws Killed, waits out a pause, and lets the
+  // other programs of run_together() take their turn.
+  void before_request(const Endpoint& endpoint);
+
   void inject(const Fault& fault);
+  void inject_into_program(const ProgramFault& fault);
 
   // Simulated time since the servers were started.
   std::chrono::nanoseconds now() const;
   void sleep(std::chrono::nanoseconds time);
   // Sleeps until all faults that end have ended, and the cluster answers again. Throws
-  // Code::kUnavailable if it does not within two minutes.
+  // Code::kUnavailable if it does not within two minutes. Faults of programs that have not come
+  // never will, and the clients of killed programs work again.
   void heal();
+  // Runs a program. False: a fault has killed it; disregard whatever it did from then on. Its
+  // client works again, for the next life of the program.
+  bool run(const std::function<void()>& program);
   // Runs the programs side by side. They take turns at calls of clients and at sleep(), as
   // simulated time orders them; never two at once. Rethrows the first exception when all have
-  // ended.
+  // ended. A killed program ends quietly, and its client works again afterwards.
   void run_together(const std::vector<std::function<void()>>& programs);
 
   // What the oracles of Raft have seen go wrong inside DogFS. It should stay empty.
@@ -92,9 +134,9 @@ class SimulatedCluster {
   void draw(const std::string& file);
 
  private:
-  class Stage;
   const std::shared_ptr<Stage> stage_;
   std::vector<std::unique_ptr<BlockingClient>> clients_;
+  std::vector<std::shared_ptr<void>> endpoints_;
 };
 
 }  // namespace dogfs

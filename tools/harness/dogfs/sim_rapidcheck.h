@@ -1,6 +1,7 @@
 #pragma once
-// Generators for RapidCheck: with this header a property may take a std::vector<dogfs::Fault>, and
-// a failing list shrinks to few, early and short faults. The program links rapidcheck itself.
+// Generators for RapidCheck: with this header a property may take a std::vector<dogfs::Fault> or
+// of dogfs::ProgramFault, and a failing list shrinks to few, early and short faults. The program
+// links rapidcheck itself.
 
 #include <chrono>
 #include <cstdint>
@@ -39,6 +40,20 @@ inline rc::Gen<Fault> passing_fault(std::chrono::milliseconds within = std::chro
                                 time(0, within.count()), time(kGrainMs, kLastsMaxMs)));
 }
 
+// A fault of any program, at one of its first calls.
+inline rc::Gen<ProgramFault> program_fault(uint32_t within_calls = 10) {
+  namespace gen = rc::gen;
+  const auto make = [](ProgramFault::Kind kind, uint32_t calls, int seconds) {
+    return ProgramFault{kind, "client:any", calls,
+                        std::chrono::seconds(kind == ProgramFault::kPause ? seconds : 0)};
+  };
+  return gen::resize(rc::kNominalSize,
+                     gen::apply(make,
+                                gen::element(ProgramFault::kLostReply, ProgramFault::kLostRequest,
+                                             ProgramFault::kKill, ProgramFault::kPause),
+                                gen::inRange<uint32_t>(0, within_calls), gen::inRange(1, 61)));
+}
+
 // A smaller seed is no simpler run, so it does not shrink.
 inline rc::Gen<uint64_t> any_seed() {
   return rc::gen::noShrink(
@@ -50,4 +65,9 @@ inline rc::Gen<uint64_t> any_seed() {
 template <>
 struct rc::Arbitrary<dogfs::Fault> {
   static Gen<dogfs::Fault> arbitrary() { return dogfs::passing_fault(); }
+};
+
+template <>
+struct rc::Arbitrary<dogfs::ProgramFault> {
+  static Gen<dogfs::ProgramFault> arbitrary() { return dogfs::program_fault(); }
 };

@@ -33,7 +33,7 @@ function fillTable(table, rows, otherwise) {
 }
 
 function showVerdict() {
-  const signal = run.failure ? 'now' : 'fine';
+  const signal = run.failure || run.programFailed ? 'now' : 'fine';
   const count = kind => run.spans.filter(span => span.kind === kind).length;
   part('signal').classList.add(signal);
   part('signal').firstChild.setAttribute('d', SIGNALS[signal]);

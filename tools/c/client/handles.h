@@ -1,0 +1,40 @@
+#pragma once
+// What the pointers of the C interface point to, and the one place where exceptions become
+// statuses.
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "tools/c/client/dogfs/c.h"
+#include "tools/client/client_worker.h"
+
+struct dogfs_client {
+  std::shared_ptr<dogfs::BlockingClient::Worker> worker;
+};
+
+struct dogfs_call {
+  // Both null for a call that had ended when it was made.
+  std::shared_ptr<dogfs::BlockingClient::Worker> worker;
+  std::shared_ptr<dogfs::Call> under_way;
+  int status = DOGFS_PENDING;
+  dogfs::Reply reply;                // after an error, its text is the message
+  std::vector<dogfs_entry> entries;  // point into the reply
+};
+
+namespace dogfs::c {
+
+// A call that has ended, with the reply of `work` or with the error that `work` throws.
+dogfs_call* ended_call(const std::function<Reply()>& work);
+// Begins the request that `make` gives; ends at once if `make` throws.
+dogfs_call* begun_call(dogfs_client* client, const std::function<Request()>& make);
+
+// Throws Code::kInvalid for a null pointer.
+template <class T>
+T* required(T* pointer, const char* name) {
+  if (pointer != nullptr) return pointer;
+  throw Failure(Code::kInvalid, fmt::format("the argument `{}` is NULL", name));
+}
+
+}  // namespace dogfs::c

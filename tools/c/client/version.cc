@@ -1,0 +1,3 @@
+#include "tools/c/client/dogfs/c.h"
+
+const char* dogfs_version() { return DOGFS_VERSION; }

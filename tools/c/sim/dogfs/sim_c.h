@@ -1,0 +1,53 @@
+#pragma once
+// The simulator for any language that can call C: link libdogfs-sim.so.1, which also holds all of
+// dogfs/c.h, in place of libdogfs.so.1. The functions mirror SimulatedCluster of dogfs/sim.h, which
+// describes them. Each returns a call that has ended, for its status and results.
+//
+// dogfs_wait() on a call of a simulated client runs the simulator until that call has ended,
+// whatever time it is given.
+
+#include <dogfs/c.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+typedef struct dogfs_sim dogfs_sim;
+
+// Sets *sim, or NULL after an error. Options: metadata_servers, chunk_servers, zones, policy,
+// timeout_ms, date (seconds since 1970), and the flag record.
+dogfs_call* dogfs_sim_start(uint64_t seed, dogfs_options options, dogfs_sim** sim);
+// From any thread: kills all programs for good, and closes the endpoints.
+void dogfs_sim_stop(dogfs_sim* sim);
+// Stops, and frees the pointer. Clients are freed by dogfs_free_client(). Takes NULL.
+void dogfs_sim_free(dogfs_sim* sim);
+
+// The text is the client's name.
+dogfs_call* dogfs_sim_add_client(dogfs_sim* sim, dogfs_client** client);
+// The text has four lines: name, URL, access key and secret key.
+dogfs_call* dogfs_sim_add_endpoint(dogfs_sim* sim);
+dogfs_call* dogfs_sim_before_request(dogfs_sim* sim, const char* endpoint_name);
+
+// `kind` is the number of a Fault::Kind, or of a ProgramFault::Kind.
+dogfs_call* dogfs_sim_inject(dogfs_sim* sim, int kind, const char* victim, int64_t after_ms,
+                             int64_t lasts_ms);
+dogfs_call* dogfs_sim_inject_into_program(dogfs_sim* sim, int kind, const char* victim,
+                                          uint32_t after_calls, int64_t lasts_ms);
+
+// The number is the simulated time in nanoseconds.
+dogfs_call* dogfs_sim_now(dogfs_sim* sim);
+dogfs_call* dogfs_sim_sleep(dogfs_sim* sim, int64_t nanoseconds);
+dogfs_call* dogfs_sim_heal(dogfs_sim* sim);
+// Starts the clients and endpoints of killed programs again.
+dogfs_call* dogfs_sim_restart(dogfs_sim* sim);
+// Calls program(0) to program(count - 1), each on a thread of its own, and one at a time.
+dogfs_call* dogfs_sim_run_together(dogfs_sim* sim, void (*program)(size_t index), size_t count);
+
+// The text has a line for each.
+dogfs_call* dogfs_sim_broken_promises(dogfs_sim* sim);
+// `verdict` is the headline of the picture; NULL says whether the cluster kept its promises.
+dogfs_call* dogfs_sim_draw(dogfs_sim* sim, const char* file, const char* verdict);
+
+#ifdef __cplusplus
+}
+#endif

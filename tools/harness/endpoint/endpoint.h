@@ -1,0 +1,98 @@
+#pragma once
+// Endpoint: a real HTTP port on loopback, behind which the gateway of a stage answers. The program
+// at the port has a simulated machine of its own. One thread runs the world, and only while a
+// request waits, so requests that come one after another give the same run each time.
+
+#include <chrono>
+#include <condition_variable>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "core/base/digest.h"
+#include "tools/harness/endpoint/loopback_server.h"
+#include "tools/harness/stage.h"
+
+namespace dogfs::sim {
+
+struct EndpointOptions {
+  uint16_t port = 0;  // 0: a free port
+  // Passes before a request that finds no other under way. After a request that has failed it is
+  // four times as long as before, up to 64 times, as the pauses between a program's retries grow.
+  Duration step = 100ms;
+  bool real_time = false;             // a reply takes as long as it took in the simulator
+  uint32_t lost_replies_percent = 0;  // of the requests that change something
+  // Hears of each request that has failed. Called under the stage's lock.
+  std::function<void(std::string text)> on_failure = {};
+  // If set, POST /-/sim/heal calls this under the stage's lock, and no reply is lost from then on.
+  std::function<void()> heal = {};
+};
+
+struct EndpointTotals {
+  uint64_t requests = 0;
+  uint64_t server_errors = 0;  // with a status from 500 up
+  uint64_t slow = 0;           // took a second or more
+  uint64_t lost_replies = 0;   // the gateway had sent the whole reply
+  uint64_t broken = 0;         // other requests without a whole reply
+  uint64_t hash = 0;           // of each request's method, status and simulated times
+};
+
+class Endpoint {
+ public:
+  // Throws Failure. Neither this nor the destructor may be called under the stage's lock.
+  Endpoint(std::shared_ptr<Stage> stage, EndpointOptions options);
+  ~Endpoint();
+  Endpoint(const Endpoint&) = delete;
+  Endpoint& operator=(const Endpoint&) = delete;
+
+  const SimulatedCluster::Endpoint& access() const { return access_; }
+  EndpointTotals totals();
+
+ private:
+  using RealClock = std::chrono::steady_clock;
+  struct Passage {
+    std::shared_ptr<Exchange> exchange;
+    Instant began = {};
+    Loss loss = Loss::kNone;
+  };
+
+  void pass(const std::shared_ptr<Exchange>& exchange);
+  void stop_passing();
+  void pump();
+  void heal(Exchange& exchange);
+  void admit(Passage passage);
+  // Runs the world for a slice. Adds the exchanges that have ended.
+  void advance(std::vector<std::shared_ptr<Exchange>>& ended);
+  void conclude(Passage& passage);
+
+  const std::shared_ptr<Stage> stage_;
+  const EndpointOptions options_;
+  SimulatedCluster::Endpoint access_;
+
+  // Under the stage's lock. Only the pump touches the requests under way.
+  Host* host_ = nullptr;
+  Address gateway_;
+  Random random_;
+  std::vector<Passage> under_way_;
+  uint32_t step_factor_ = 1;
+  bool healed_ = false;
+  RealClock::time_point real_origin_;  // when simulated time would have been 0, at its real pace
+  EndpointTotals totals_;
+  Digest digest_;
+
+  std::mutex mutex_;  // of the following three
+  std::vector<std::shared_ptr<Exchange>> arrived_;
+  std::vector<std::shared_ptr<Exchange>> answered_;
+  bool stopping_ = false;
+  std::condition_variable changed_;
+
+  std::optional<LoopbackServer> server_;
+  std::thread pump_;
+};
+
+}  // namespace dogfs::sim

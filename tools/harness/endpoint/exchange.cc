@@ -1,0 +1,70 @@
+#include "tools/harness/endpoint/exchange.h"
+
+#include <tuple>
+#include <utility>
+
+#include <boost/asio/as_tuple.hpp>
+#include <boost/asio/write.hpp>
+
+#include "core/env/deadline.h"
+#include "tools/harness/endpoint/framing.h"
+
+namespace dogfs::sim {
+namespace {
+
+constexpr Duration kGatewayAcceptsWithin = 10s;
+constexpr Duration kGatewayRepliesWithin = 120s;
+constexpr size_t kReplyPieceBytes = 64 << 10;
+constexpr int kFirstFinalStatus = 200;
+
+Task<> send_request(Stream& stream, Exchange& exchange) {
+  std::ignore = co_await asio::async_write(stream, asio::buffer(exchange.request),
+                                           asio::as_tuple(asio::use_awaitable));
+}
+
+// False: the connection has ended.
+Task<bool> receive_more(Stream& stream, Exchange& exchange) {
+  std::string piece(kReplyPieceBytes, '\0');
+  const auto [error, count] =
+      co_await stream.async_read_some(asio::buffer(piece), asio::as_tuple(asio::use_awaitable));
+  exchange.reply.append(piece, 0, count);
+  co_return !error;
+}
+
+// The endpoint has said "100 Continue" itself, so the gateway's is dropped.
+Task<> receive_reply(Stream& stream, Exchange& exchange) {
+  const auto of = exchange.method == "HEAD" ? Framing::Of::kReplyToHead : Framing::Of::kReply;
+  while (exchange.status == 0) {
+    Framing framing(of);
+    while (framing.scan(exchange.reply) != Framing::State::kComplete)
+      if (!co_await receive_more(stream, exchange)) co_return;
+    if (framing.head().status < kFirstFinalStatus) {
+      exchange.reply.erase(0, framing.size());
+      continue;
+    }
+    exchange.status = framing.head().status;
+    exchange.keeps_alive = framing.head().keeps_alive;
+  }
+}
+
+// A gateway that refuses a request replies before it has read the body.
+Task<> converse(Env& env, Address gateway, std::shared_ptr<Exchange> exchange) {
+  auto stream = co_await within(env, kGatewayAcceptsWithin, env.network().connect(gateway));
+  if (!stream) co_return;
+  const Deadline deadline(env, *stream, kGatewayRepliesWithin);
+  co_await nursery(env, [&](Nursery& children) {
+    children.spawn(send_request(*stream, *exchange));
+    return receive_reply(*stream, *exchange);
+  });
+}
+
+}  // namespace
+
+Task<> ask_gateway(Env& env, Address gateway, std::shared_ptr<Exchange> exchange) {
+  // As a parameter this is destroyed with the frame, also if the task never runs.
+  std::shared_ptr<Exchange> ends(exchange.get(),
+                                 [exchange](Exchange* ended) { ended->ended = true; });
+  return converse(env, std::move(gateway), std::move(ends));
+}
+
+}  // namespace dogfs::sim

@@ -1,0 +1,33 @@
+#pragma once
+// Exchange: a whole HTTP request of a real program, and what the simulated gateway replies.
+
+#include <memory>
+#include <string>
+
+#include "core/env/network.h"
+#include "core/env/task.h"
+
+namespace dogfs {
+class Env;
+}
+
+namespace dogfs::sim {
+
+struct Exchange {
+  std::string request;
+  std::string method;
+  std::string target;
+
+  std::string reply;  // as far as it came
+  int status = 0;     // 0: no whole reply came
+  bool keeps_alive = false;
+  bool ended = false;
+
+  bool changes() const { return method != "GET" && method != "HEAD" && method != "OPTIONS"; }
+};
+
+// Sends the request on a simulated connection of its own, so that the run does not depend on how
+// the program uses its connections. The exchange has ended when the task has, or is destroyed.
+Task<> ask_gateway(Env& env, Address gateway, std::shared_ptr<Exchange> exchange);
+
+}  // namespace dogfs::sim

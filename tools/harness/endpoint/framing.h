@@ -1,0 +1,45 @@
+#pragma once
+// Framing: finds where one HTTP message ends in the bytes of a connection, which stay as they are.
+// It leaves every other judgement to the gateway.
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+
+namespace dogfs::sim {
+
+class Framing {
+ public:
+  enum class Of : uint8_t { kRequest, kReply, kReplyToHead };
+  enum class State : uint8_t { kIncomplete, kComplete, kMalformed };
+  struct Head {
+    bool complete = false;
+    std::string method;  // of a request
+    std::string target;
+    bool expects_continue = false;
+    uint64_t length = 0;  // of the body, if the head states it
+    int status = 0;       // of a reply
+    bool keeps_alive = false;
+  };
+
+  explicit Framing(Of of);
+  ~Framing();
+  Framing(const Framing&) = delete;
+  Framing& operator=(const Framing&) = delete;
+
+  // `received` begins with the message, and only grows between calls.
+  State scan(std::string_view received);
+  const Head& head() const { return head_; }
+  // The bytes of a complete message.
+  size_t size() const { return size_; }
+
+  class Parser;
+
+ private:
+  Head head_;
+  size_t size_ = 0;
+  const std::unique_ptr<Parser> parser_;
+};
+
+}  // namespace dogfs::sim

@@ -1,0 +1,35 @@
+#pragma once
+// HostWorker: the Worker of a client on a simulated machine. Whoever awaits a call runs the world.
+
+#include <memory>
+#include <string>
+
+#include "tools/client/client_worker.h"
+#include "tools/harness/stage.h"
+
+namespace dogfs::sim {
+
+class HostWorker final : public BlockingClient::Worker {
+ public:
+  explicit HostWorker(std::shared_ptr<Stage> stage);
+  ~HostWorker() override;
+  HostWorker(const HostWorker&) = delete;
+  HostWorker& operator=(const HostWorker&) = delete;
+
+  const std::string& name() const { return host_->name(); }
+
+  std::shared_ptr<Call> begin(Request request) override;
+  // Simulated time costs little real time, so this waits until the call has ended.
+  bool await(Call& call, Call::Patience patience) override;
+  void shut_down() override;
+
+ private:
+  void post(std::function<void()> action) override;
+  Task<Result<Reply>> perform_with_loss(Request request, Loss loss);
+
+  const std::shared_ptr<Stage> stage_;
+  Host* host_ = nullptr;
+  std::shared_ptr<bool> serves_ = std::make_shared<bool>(true);  // for events of the world
+};
+
+}  // namespace dogfs::sim

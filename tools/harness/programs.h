@@ -1,0 +1,74 @@
+#pragma once
+// Programs: the machines of the user's programs on a stage, and the faults that wait for their
+// calls (ProgramFault of dogfs/sim.h). Owned by the Stage, and used under its lock.
+
+#include <deque>
+#include <functional>
+#include <list>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "core/base/error.h"
+#include "sim/run/scenario.h"
+#include "tools/harness/dogfs/sim.h"
+
+namespace dogfs::sim {
+
+class Host;
+class Injector;
+
+enum class Loss : uint8_t { kNone, kReply, kRequest };
+
+// Follows the name of a call in pictures.
+inline std::string_view words_of_loss(Loss loss) {
+  if (loss == Loss::kNone) return "";
+  return loss == Loss::kReply ? " (its reply is lost)" : " (the request is lost)";
+}
+
+class Programs {
+ public:
+  struct Life {
+    std::function<void()> start;  // boots the host
+    std::function<void()> ended;  // after the host has crashed
+  };
+
+  explicit Programs(Injector& injector) : injector_(injector) {}
+
+  // Starts the program.
+  void add(Host& host, Life life);
+  // Ends the program for good, if it was added.
+  void remove(Host& host);
+  Host* find(const std::string& name) const;
+
+  // kInvalid.
+  Result<void> inject(const ProgramFault& fault);
+  void withdraw_faults() { waiting_.clear(); }
+
+  // Counts a call, and kills or pauses the program if a fault is due. Gives the length of the
+  // pause.
+  Duration begin_call(Host& host);
+  // Counts a call that changes something.
+  Loss begin_change(Host& host);
+  bool is_dead(const Host& host) const;
+  // Starts the killed programs again.
+  void restart();
+
+ private:
+  struct Program {
+    Host* host;
+    Life life;
+    std::function<void()> end_of_death = {};  // set while the program is dead
+  };
+  // Takes the first fault of these two kinds that is due, and counts the call for the others.
+  std::optional<ProgramFault> take_due(const Host& host, ProgramFault::Kind one,
+                                       ProgramFault::Kind other);
+
+  Injector& injector_;
+  std::map<std::string, Program> programs_;
+  std::list<ProgramFault> waiting_;
+  std::deque<Fault> pauses_;  // the injector refers to them
+};
+
+}  // namespace dogfs::sim

@@ -1,0 +1,111 @@
+#pragma once
+// Stage: a simulated cluster that programs outside the simulator use. It is the substance of
+// SimulatedCluster (dogfs/sim.h, which describes the methods), of its C interface and of
+// `dogfs sim serve`. Shared with clients and endpoints, which may outlive their cluster.
+//
+// The methods may be called from any thread, and throw Failure. The parts need the lock `turns`.
+
+#include <atomic>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "sim/run/cluster.h"
+#include "sim/run/injector.h"
+#include "sim/run/witness/recorder.h"
+#include "sim/world/world.h"
+#include "tools/harness/dogfs/sim.h"
+#include "tools/harness/programs.h"
+#include "tools/harness/turns.h"
+
+namespace dogfs {
+
+class SimulatedCluster::Stage {
+ public:
+  static constexpr size_t kProgramsMax = 200;  // clients and endpoints, and in run_together()
+
+  struct Setup {
+    uint64_t seed = 0;
+    sim::Scenario scenario;  // only its cluster and its faults count
+    std::optional<WallTime> date = {};
+    bool record = false;
+    std::string title;
+  };
+  // Both return when the cluster answers.
+  static std::shared_ptr<Stage> start(uint64_t seed, const Options& options);
+  static std::shared_ptr<Stage> start(Setup setup);
+
+  explicit Stage(Setup setup);
+  ~Stage();
+  Stage(const Stage&) = delete;
+  Stage& operator=(const Stage&) = delete;
+
+  void inject(const Fault& fault);
+  void inject_into_program(const ProgramFault& fault);
+  std::chrono::nanoseconds now();
+  void sleep(std::chrono::nanoseconds time);
+  void heal();
+  bool run(const std::function<void()>& program);
+  void run_together(const std::vector<std::function<void()>>& together);
+  void restart_programs();
+  void before_request(const std::string& endpoint);
+  std::vector<std::string> broken_promises();
+  // An empty verdict says whether the cluster kept its promises.
+  void draw(const std::string& file, const std::string& verdict);
+  // Every later call of a program throws Killed.
+  void stop() { stopped_ = true; }
+
+  // These need the lock.
+
+  // A machine for a client or an endpoint.
+  sim::Host& add_program_host();
+  // Until a leader answers, and the chunk servers are live. Throws Code::kUnavailable.
+  void await_answers();
+  // Starts the gateway at the first call.
+  Address gateway();
+  // Before each call of a program: throws Killed, or waits out a pause.
+  void before_call(sim::Host& host);
+  // Whether before_request() has preceded this request of the endpoint.
+  bool take_announcement(const sim::Host& host) { return announced_.erase(host.name()) > 0; }
+  // `error`: null for a call that is done.
+  void record_call(const sim::Host& host, Instant began, std::string what, const Error* error);
+
+  const sim::Scenario scenario;
+  sim::World world;
+  sim::Violations violations;
+  sim::RaftWatch watch;
+  sim::Cluster cluster;
+  sim::Injector injector;
+  sim::Turns turns;
+  std::optional<sim::Recorder> recorder;
+  sim::Programs programs;
+
+ private:
+  void sleep_until(Instant when);
+  Task<> ask(Env& env);
+  Task<> ask_until_whole(Env& env, nodes::Client& client);
+  void check_runs() const;
+  [[noreturn]] void refuse_killed();
+  bool ran_to_end(const std::function<void()>& program);
+
+  const std::string title_;
+  std::atomic<bool> stopped_ = false;
+  std::deque<sim::Fault> faults_;
+  Instant faults_end_;
+  uint64_t probes_ = 0;
+  Random think_random_;
+  std::set<std::string> announced_;
+  std::map<std::thread::id, uint32_t> refused_calls_;  // of the threads of killed programs
+};
+
+namespace sim {
+using Stage = SimulatedCluster::Stage;
+}
+
+}  // namespace dogfs

@@ -1,0 +1,121 @@
+#include "tools/sim/serve/served_cluster.h"
+
+#include <algorithm>
+#include <mutex>
+#include <utility>
+
+#include "sim/run/victims/node_sets.h"
+#include "sim/world/fabric.h"
+#include "tools/client/file_requests.h"
+#include "tools/harness/host_worker.h"
+
+namespace dogfs::tool {
+namespace {
+
+constexpr const char* kServedGateway = "gateway-1";
+
+std::vector<std::string> with_gateway_for_clients(const std::vector<std::string>& names) {
+  std::vector<std::string> replaced;
+  for (const std::string& name : names) {
+    const bool client = name.starts_with("client") || name.starts_with("gateway");
+    if (!client)
+      replaced.push_back(name);
+    else if (std::ranges::count(replaced, kServedGateway) == 0)
+      replaced.emplace_back(kServedGateway);
+  }
+  return replaced;
+}
+
+// Requests fail sooner than on a real cluster, so that short faults show.
+sim::Scenario cluster_of_drawn_faults() {
+  sim::Scenario scenario;
+  scenario.cluster.operation_limit = EndlessFaults::kOperationLimit;
+  scenario.cluster.pack = nodes::ClientOptions().pack;
+  return scenario;
+}
+
+}  // namespace
+
+Result<sim::Scenario> as_served(sim::Scenario scenario) {
+  if (scenario.cluster.version || scenario.cluster.older_build)
+    return fail(
+        Code::kInvalid,
+        "the scenario begins at an older cluster version, and nobody would upgrade it here; "
+        "remove cluster.version and cluster.older_build");
+  sim::Scenario served{.name = scenario.name,
+                       .seed = scenario.seed,
+                       .cluster = scenario.cluster,
+                       .faults = scenario.faults,
+                       .lasting = scenario.lasting,
+                       .faults_until = scenario.faults_until,
+                       .until = scenario.until,
+                       .within_budget = scenario.within_budget};
+  // These need operators.
+  served.cluster.groups = {};
+  served.cluster.security = sim::Security::kOff;
+  served.cluster.users = false;
+  for (auto* faults : {&served.faults, &served.lasting})
+    for (sim::Fault& fault : *faults)
+      for (std::string* nodes : {&fault.victim, &fault.peer})
+        *nodes = sim::list_of(with_gateway_for_clients(sim::names_in(*nodes)));
+  bool placed = false;  // the gateway, in the first site that names a client or a gateway
+  for (sim::NetworkSite& site : served.cluster.sites) {
+    site.nodes = with_gateway_for_clients(site.nodes);
+    if (placed) std::erase(site.nodes, kServedGateway);
+    placed = placed || std::ranges::count(site.nodes, kServedGateway) > 0;
+  }
+  return served;
+}
+
+ServedCluster::ServedCluster(ServedRun run)
+    : stage_(sim::Stage::start({.seed = run.seed,
+                                .scenario = run.scenario.value_or(cluster_of_drawn_faults()),
+                                .date = run.date,
+                                .record = run.record,
+                                .title = fmt::format("dogfs sim serve, seed {}", run.seed)})) {
+  run.endpoint.on_failure = [this](const std::string& text) { note(text); };
+  run.endpoint.heal = [this] {
+    stage_->injector.heal();
+    stage_->await_answers();
+    note("the faults have ended");
+  };
+  endpoint_.emplace(stage_, std::move(run.endpoint));
+  sim::HostWorker(stage_).call(requests::make_directory("/" + run.bucket, false));
+  const std::scoped_lock held(stage_->turns);
+  begin_faults(!run.scenario);
+}
+
+std::vector<std::string> ServedCluster::take_events() {
+  const std::scoped_lock held(stage_->turns);
+  return std::exchange(events_, {});
+}
+
+void ServedCluster::begin_faults(bool drawn) {
+  sim::World& world = stage_->world;
+  const sim::Scenario& scenario = stage_->scenario;
+  stage_->injector.on_fault([this](const sim::Fault& fault, const sim::Host* victim, bool) {
+    note(fmt::format("{}: {}", victim != nullptr ? victim->name() : "network",
+                     sim::fault_in_words(fault)));
+    return [] {};
+  });
+  if (drawn) {
+    endless_.emplace(world, stage_->injector);
+    return;
+  }
+  sim::NetworkOptions network;
+  network.latency_max = scenario.cluster.latency_max;
+  network.timeout = scenario.cluster.connection_timeout;
+  world.fabric().set_options(network);
+  for (const auto& [from, to] : sim::distant_pairs(scenario))
+    world.fabric().set_distance(world.host(from), world.host(to), scenario.cluster.site_latency);
+  stage_->injector.start();
+  world.after(std::max<Duration>(0s, Instant(scenario.faults_until) - world.now()),
+              [this] { stage_->injector.heal(); });
+}
+
+void ServedCluster::note(const std::string& text) {
+  const int64_t ms = to_ms(stage_->world.now().time_since_epoch());
+  events_.push_back(fmt::format("{:>4}.{:03} s  {}", ms / 1000, ms % 1000, text));
+}
+
+}  // namespace dogfs::tool

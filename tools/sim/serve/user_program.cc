@@ -1,0 +1,78 @@
+#include "tools/sim/serve/user_program.h"
+
+#include <array>
+#include <csignal>
+#include <string_view>
+
+#include <spawn.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "tools/dogfs/cli/exit_code.h"
+#include "tools/dogfs/cli/system_error.h"
+
+namespace dogfs::tool {
+namespace {
+
+// Settings of an SDK's own behaviour are the user's. Those that lead elsewhere are not.
+bool leads_elsewhere(std::string_view variable) {
+  for (const std::string_view prefix :
+       {"AWS_ENDPOINT", "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS=", "AWS_ACCESS_KEY", "AWS_SECRET",
+        "AWS_SESSION_TOKEN=", "AWS_SECURITY_TOKEN=", "AWS_PROFILE=", "AWS_DEFAULT_PROFILE=",
+        "AWS_REGION=", "AWS_DEFAULT_REGION=", "AWS_ROLE_", "AWS_WEB_IDENTITY_",
+        "AWS_ALLOW_HTTP=", "S3_BUCKET="})
+    if (variable.starts_with(prefix)) return true;
+  return false;
+}
+
+}  // namespace
+
+std::vector<std::string> variables_for(const SimulatedCluster::Endpoint& endpoint,
+                                       const std::string& bucket) {
+  return {"AWS_ENDPOINT_URL=" + endpoint.url,
+          "AWS_ACCESS_KEY_ID=" + endpoint.access_key,
+          "AWS_SECRET_ACCESS_KEY=" + endpoint.secret_key,
+          "AWS_REGION=us-east-1",
+          "AWS_DEFAULT_REGION=us-east-1",
+          "AWS_ALLOW_HTTP=true",
+          "S3_BUCKET=" + bucket};
+}
+
+Result<UserProgram> UserProgram::start(const std::string& command,
+                                       std::vector<std::string> variables) {
+  std::vector<char*> environment;
+  for (char** own = environ; *own != nullptr; ++own)
+    if (!leads_elsewhere(*own)) environment.push_back(*own);
+  for (std::string& variable : variables) environment.push_back(variable.data());
+  environment.push_back(nullptr);
+  std::array<std::string, 3> words{"sh", "-c", command};
+  const std::array<char*, 4> arguments{words[0].data(), words[1].data(), words[2].data(), nullptr};
+
+  posix_spawnattr_t attributes;
+  ::posix_spawnattr_init(&attributes);
+  sigset_t none;
+  sigemptyset(&none);
+  ::posix_spawnattr_setsigmask(&attributes, &none);
+  ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK);
+  pid_t pid = 0;
+  const int error =
+      ::posix_spawn(&pid, "/bin/sh", nullptr, &attributes, arguments.data(), environment.data());
+  ::posix_spawnattr_destroy(&attributes);
+  if (error != 0) return fail_errno(error, "cannot start /bin/sh for the command of --run");
+  return UserProgram(pid);
+}
+
+std::optional<int> UserProgram::exit_code() {
+  int status = 0;
+  const pid_t ended = exit_code_ ? 0 : ::waitpid(pid_, &status, WNOHANG);
+  if (ended < 0) exit_code_ = kFailed;
+  if (ended > 0)
+    exit_code_ = WIFEXITED(status) ? WEXITSTATUS(status) : kSignalled + WTERMSIG(status);
+  return exit_code_;
+}
+
+void UserProgram::send(int signal) const {
+  if (!exit_code_) ::kill(pid_, signal);
+}
+
+}  // namespace dogfs::tool
