@@ -132,6 +132,102 @@ TEST_CASE("mistakes in the use of a simulated cluster are refused") {
   CHECK(code_of([&] { cluster.heal(); }) == Code::kUnavailable);
 }
 
+TEST_CASE("a lost reply and a lost request are unknown outcomes with the default options") {
+  SimulatedCluster cluster(1);
+  BlockingClient& files = cluster.add_client();
+  cluster.inject_into_program({ProgramFault::kLostReply, "client-1", 1});
+  cluster.inject_into_program({ProgramFault::kLostRequest, "client:any", 2});
+  files.put("/first", "x");
+  CHECK(code_of([&] { files.put("/stored", "x"); }) == Code::kUnknown);
+  CHECK(files.exists("/stored"));
+  CHECK(code_of([&] { files.put("/dropped", "x"); }) == Code::kUnknown);
+  CHECK_FALSE(files.exists("/dropped"));
+}
+
+// Takes a lock file, and gives it back when its scope is left.
+class FileLock {
+ public:
+  explicit FileLock(BlockingClient& files) : files_(files) {
+    files.put("/lock", "", {.if_absent = true});
+  }
+  ~FileLock() {
+    code_of([this] { files_.remove("/lock"); });
+  }
+  FileLock(const FileLock&) = delete;
+  FileLock& operator=(const FileLock&) = delete;
+
+ private:
+  BlockingClient& files_;
+};
+
+TEST_CASE("a program that is killed before any of its calls changes nothing from then on") {
+  for (uint32_t calls = 0; calls <= 5; ++calls) {
+    CAPTURE(calls);
+    SimulatedCluster cluster(1);
+    BlockingClient& files = cluster.add_client();
+    cluster.inject_into_program({ProgramFault::kKill, "client:any", calls});
+    const bool ended = cluster.run([&] {
+      const FileLock lock(files);
+      BlockingClient::Writer result = files.create("/result");
+      result.write(std::string(3 << 20, 'x'));
+      result.commit();
+    });
+    cluster.heal();
+    CHECK_EQ(ended, calls == 5);
+    CHECK_EQ(files.exists("/lock"), calls >= 1 && calls <= 4);
+    CHECK_EQ(files.exists("/result"), calls >= 4);
+  }
+}
+
+TEST_CASE("a killed program that retries for ever ends, and the others go on") {
+  SimulatedCluster cluster(1);
+  BlockingClient& victim = cluster.add_client();
+  BlockingClient& other = cluster.add_client();
+  cluster.inject_into_program({ProgramFault::kKill, "client-1"});
+  const auto insist = [&](BlockingClient& files, const char* path) {
+    while (code_of([&] { files.put(path, "x"); })) cluster.sleep(1ms);
+  };
+  cluster.run_together({[&] { insist(victim, "/a"); }, [&] { insist(other, "/b"); }});
+  CHECK_FALSE(victim.exists("/a"));
+  CHECK(victim.exists("/b"));
+}
+
+TEST_CASE("a version keeps a paused program from undoing a later write") {
+  SimulatedCluster cluster(1);
+  BlockingClient& slow = cluster.add_client();
+  BlockingClient& quick = cluster.add_client();
+  quick.put("/data", "first");
+  cluster.inject_into_program({ProgramFault::kPause, "client-1", 1, 30s});
+  std::string seen;
+  const auto late_writer = [&] {
+    seen = slow.version("/data");
+    CHECK(code_of([&] { slow.put("/data", "stale", {.if_version = seen}); }) ==
+          Code::kPrecondition);
+  };
+  cluster.run_together({late_writer, [&] {
+                          cluster.sleep(10s);
+                          quick.copy("/data", "/old/data", {.parents = true});
+                          quick.put("/data", "fresh");
+                        }});
+  CHECK(code_of([&] { slow.remove_version("/data", seen); }) == Code::kPrecondition);
+  CHECK_EQ(slow.get("/data") + slow.get("/old/data"), "freshfirst");
+  slow.remove_version("/data", slow.version("/data"));
+  CHECK_FALSE(slow.exists("/data"));
+}
+
+TEST_CASE("a writer without a commit stores nothing, and a listing comes in pages") {
+  SimulatedCluster cluster(1);
+  BlockingClient& files = cluster.add_client();
+  files.make_directory("/d");
+  files.create("/d/abandoned").write(std::string(5 << 20, 'x'));
+  for (const char* path : {"/d/a", "/d/b", "/d/c"}) files.create(path).commit();
+  cluster.sleep(2s);
+  const auto page = files.list_page("/d", "a", 1);
+  REQUIRE_EQ(page.size(), 1);
+  CHECK_EQ(page.front().name, "b");
+  CHECK_EQ(files.list("/d").size(), 3);
+}
+
 TEST_CASE("a recorded test is drawn with its faults") {
   SimulatedCluster::Options options;
   options.record = true;

@@ -9,9 +9,8 @@ HostWorker::HostWorker(std::shared_ptr<Stage> stage)
     : Worker(stage->cluster.client_options()), stage_(std::move(stage)) {
   const std::scoped_lock held(stage_->turns);
   host_ = &stage_->add_program_host();
-  host_->set_main([this](Env& env) { return serve_in(env); });
-  stage_->programs.add(*host_,
-                       {.start = [this] { host_->boot(); }, .ended = [this] { leave_env(); }});
+  stage_->programs.add(*host_, {.main = [this](Env& env) { return serve_in(env); },
+                                .ended = [this] { leave_env(); }});
 }
 
 HostWorker::~HostWorker() { shut_down(); }

@@ -10,18 +10,22 @@ namespace {
 
 constexpr std::string_view kAnyProgram = "client:any";
 
+Task<> idle_program(Env&) { co_return; }
+
 }  // namespace
 
 void Programs::add(Host& host, Life life) {
-  programs_.emplace(host.name(), Program{.host = &host, .life = std::move(life)})
-      .first->second.life.start();
+  host.set_main(life.main ? life.main : idle_program);
+  programs_.emplace(host.name(), Program{.host = &host, .ended = std::move(life.ended)});
+  host.boot();
 }
 
 void Programs::remove(Host& host) {
   const auto program = programs_.extract(host.name());
+  host.set_main(idle_program);  // the injector starts all machines when it heals
   if (!program || program.mapped().end_of_death) return;
   host.crash();
-  program.mapped().life.ended();
+  program.mapped().ended();
 }
 
 Host* Programs::find(const std::string& name) const {
@@ -54,7 +58,7 @@ Duration Programs::begin_call(Host& host) {
   Program& program = programs_.at(host.name());
   program.end_of_death = injector_.tell_of({.kind = FaultKind::kKill}, host);
   host.crash();
-  program.life.ended();
+  program.ended();
   return {};
 }
 
@@ -73,7 +77,7 @@ void Programs::restart() {
   for (auto& [name, program] : programs_) {
     if (!program.end_of_death) continue;
     std::exchange(program.end_of_death, nullptr)();
-    program.life.start();
+    program.host->boot();
   }
 }
 

@@ -12,11 +12,11 @@
 
 #include "core/base/error.h"
 #include "sim/run/scenario.h"
+#include "sim/world/host.h"
 #include "tools/harness/dogfs/sim.h"
 
 namespace dogfs::sim {
 
-class Host;
 class Injector;
 
 enum class Loss : uint8_t { kNone, kReply, kRequest };
@@ -30,8 +30,8 @@ inline std::string_view words_of_loss(Loss loss) {
 class Programs {
  public:
   struct Life {
-    std::function<void()> start;  // boots the host
-    std::function<void()> ended;  // after the host has crashed
+    Host::Main main = {};                 // empty: the process has no task of its own
+    std::function<void()> ended = [] {};  // after the host has crashed
   };
 
   explicit Programs(Injector& injector) : injector_(injector) {}
@@ -58,7 +58,7 @@ class Programs {
  private:
   struct Program {
     Host* host;
-    Life life;
+    std::function<void()> ended;
     std::function<void()> end_of_death = {};  // set while the program is dead
   };
   // Takes the first fault of these two kinds that is due, and counts the call for the others.

@@ -21,6 +21,9 @@ struct dogfs_sim {
 namespace dogfs::c {
 namespace {
 
+static_assert(int{DOGFS_FAULT_LOST_DISK} == int{Fault::kLostDisk});
+static_assert(int{DOGFS_PROGRAM_PAUSE} == int{ProgramFault::kPause});
+
 SimulatedCluster::Options cluster_options_in(dogfs_options given) {
   constexpr uint64_t kCountMax = 1'000'000;  // the stage knows the true limits
   constexpr uint64_t kLastDate = 7'000'000'000;

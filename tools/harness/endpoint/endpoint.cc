@@ -11,13 +11,11 @@ namespace {
 
 // The world runs so long at a time, and then new requests may enter.
 constexpr Duration kPumpSlice = 2ms;
-constexpr uint32_t kStepGrowth = 4;
+constexpr uint32_t kStepGrowth = 8;
 constexpr uint32_t kStepFactorMax = 64;
 constexpr Duration kSlowReply = 1s;
 constexpr int kFirstClientError = 400;
 constexpr int kFirstServerError = 500;
-
-Task<> no_main(Env&) { co_return; }
 
 // A query may hold a signature.
 std::string request_in_words(const Exchange& exchange) {
@@ -45,7 +43,7 @@ Endpoint::Endpoint(std::shared_ptr<Stage> stage, EndpointOptions options)
     host_ = &stage_->add_program_host();
     gateway_ = stage_->gateway();
     random_ = host_->random("lost replies");
-    stage_->programs.add(*host_, {.start = [this] { host_->boot_with(no_main); }, .ended = [] {}});
+    stage_->programs.add(*host_, {});
   } catch (const Failure&) {
     stop_passing();
     throw;

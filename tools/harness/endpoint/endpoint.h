@@ -23,7 +23,7 @@ namespace dogfs::sim {
 struct EndpointOptions {
   uint16_t port = 0;  // 0: a free port
   // Passes before a request that finds no other under way. After a request that has failed it is
-  // four times as long as before, up to 64 times, as the pauses between a program's retries grow.
+  // eight times as long as before, up to 64 times, as the pauses between a program's retries grow.
   Duration step = 100ms;
   bool real_time = false;             // a reply takes as long as it took in the simulator
   uint32_t lost_replies_percent = 0;  // of the requests that change something

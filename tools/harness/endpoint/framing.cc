@@ -37,6 +37,7 @@ class BeastFraming final : public Framing::Parser, beast::http::basic_parser<kRe
       if (failure && failure != beast::http::error::need_more) return Framing::State::kMalformed;
       if (count == 0) break;
     }
+    if (head_.complete) head_.length = this->content_length().value_or(0);
     if (!this->is_done()) return Framing::State::kIncomplete;
     head_.keeps_alive = this->keep_alive();
     return Framing::State::kComplete;
@@ -56,9 +57,7 @@ class BeastFraming final : public Framing::Parser, beast::http::basic_parser<kRe
       head_.expects_continue = beast::iequals(value, "100-continue");
   }
   void on_header_impl(Failure&) override { head_.complete = true; }
-  void on_body_init_impl(const boost::optional<uint64_t>& length, Failure&) override {
-    head_.length = length.value_or(0);
-  }
+  void on_body_init_impl(const boost::optional<uint64_t>&, Failure&) override {}
   size_t on_body_impl(Text body, Failure&) override { return body.size(); }
   void on_chunk_header_impl(uint64_t, Text, Failure&) override {}
   size_t on_chunk_body_impl(uint64_t, Text body, Failure&) override { return body.size(); }

@@ -3,6 +3,8 @@
 // another, with calm between them. Each ends by itself and destroys no durable byte, so a program
 // that retries gets through. Owned by a ServedCluster.
 
+#include <vector>
+
 #include "core/base/random.h"
 #include "sim/run/scenario.h"
 
@@ -15,7 +17,7 @@ namespace dogfs::tool {
 
 class EndlessFaults {
  public:
-  // Of the gateway. About half of the faults last longer.
+  // Of the gateway. Each outage lasts longer.
   static constexpr Duration kOperationLimit = 2s;
 
   EndlessFaults(sim::World& world, sim::Injector& injector);
@@ -29,6 +31,7 @@ class EndlessFaults {
   sim::World& world_;
   sim::Injector& injector_;
   Random random_;
+  std::vector<size_t> families_to_come_;  // each round has a fault of each family
   sim::Fault latest_;
 };
 

@@ -14,6 +14,29 @@ extern "C" {
 
 typedef struct dogfs_sim dogfs_sim;
 
+// As Fault::Kind.
+enum {
+  DOGFS_FAULT_KILL,
+  DOGFS_FAULT_POWER_LOSS,
+  DOGFS_FAULT_PAUSE,
+  DOGFS_FAULT_CUT_OFF,
+  DOGFS_FAULT_HEARS_NOTHING,
+  DOGFS_FAULT_IS_NOT_HEARD,
+  DOGFS_FAULT_SLOW_LINKS,
+  DOGFS_FAULT_SLOW_DISK,
+  DOGFS_FAULT_HUNG_DISK,
+  DOGFS_FAULT_DISK_ERRORS,
+  DOGFS_FAULT_DISK_FULL,
+  DOGFS_FAULT_LOST_DISK,
+};
+// As ProgramFault::Kind.
+enum {
+  DOGFS_PROGRAM_LOST_REPLY,
+  DOGFS_PROGRAM_LOST_REQUEST,
+  DOGFS_PROGRAM_KILL,
+  DOGFS_PROGRAM_PAUSE,
+};
+
 // Sets *sim, or NULL after an error. Options: metadata_servers, chunk_servers, zones, policy,
 // timeout_ms, date (seconds since 1970), and the flag record.
 dogfs_call* dogfs_sim_start(uint64_t seed, dogfs_options options, dogfs_sim** sim);
@@ -28,7 +51,6 @@ dogfs_call* dogfs_sim_add_client(dogfs_sim* sim, dogfs_client** client);
 dogfs_call* dogfs_sim_add_endpoint(dogfs_sim* sim);
 dogfs_call* dogfs_sim_before_request(dogfs_sim* sim, const char* endpoint_name);
 
-// `kind` is the number of a Fault::Kind, or of a ProgramFault::Kind.
 dogfs_call* dogfs_sim_inject(dogfs_sim* sim, int kind, const char* victim, int64_t after_ms,
                              int64_t lasts_ms);
 dogfs_call* dogfs_sim_inject_into_program(dogfs_sim* sim, int kind, const char* victim,
@@ -45,7 +67,7 @@ dogfs_call* dogfs_sim_run_together(dogfs_sim* sim, void (*program)(size_t index)
 
 // The text has a line for each.
 dogfs_call* dogfs_sim_broken_promises(dogfs_sim* sim);
-// `verdict` is the headline of the picture; NULL says whether the cluster kept its promises.
+// `verdict` says how your program has failed, as the headline of the picture; NULL if it has not.
 dogfs_call* dogfs_sim_draw(dogfs_sim* sim, const char* file, const char* verdict);
 
 #ifdef __cplusplus
