@@ -22,6 +22,7 @@ PYTHON_TOOLS = ROOT / "build/linters"
 LINTERS = ("shellcheck", "ruff", "mypy", "clang-tidy")
 # Newer modules may use those of the first release, which have no types.
 MYPY = ["--strict", "--no-error-summary", "--follow-imports=silent",
+        "--config-file", ROOT / "tools/lint/mypy.ini",
         "--untyped-calls-exclude=layers", "--untyped-calls-exclude=source"]
 
 

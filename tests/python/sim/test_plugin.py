@@ -1,0 +1,68 @@
+"""The pytest plugin, in runs of pytest of their own."""
+
+import importlib.util
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import textwrap
+
+ROOT = pathlib.Path(__file__).parents[3]
+EXAMPLE = ROOT / "tests/example/python/lock_example.py"
+PLUGIN = [] if importlib.util.find_spec("dogfs_sim") else ["-p", "dogfs.pytest_plugin"]
+FEWER_EXAMPLES = """
+from hypothesis import Phase, settings
+settings.register_profile("quick", max_examples=30, phases=[Phase.generate, Phase.shrink])
+settings.load_profile("quick")
+"""
+
+
+def run_pytest(place, source, *options):
+    (place / "conftest.py").write_text(FEWER_EXAMPLES)
+    (place / "test_own.py").write_text(textwrap.dedent(source))
+    return subprocess.run([sys.executable, "-m", "pytest", "-v", *PLUGIN, *options], cwd=place,
+                          env={**os.environ, "COLUMNS": "200"}, text=True, check=False, timeout=300,
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT).stdout
+
+
+def page_named_in(output):
+    return pathlib.Path(re.search(r"Its run is drawn in (\S+)", output)[1]).read_text()
+
+
+def test_the_example_finds_a_retried_conditional_write_and_shrinks_to_one_fault(tmp_path):
+    assert len(EXAMPLE.read_text().splitlines()) < 40
+    output = run_pytest(tmp_path, EXAMPLE.read_text(), "--hypothesis-seed=1")
+    assert "[take_lock] FAILED" in output and "[take_lock_mended] PASSED" in output, output
+    shrunk = re.search(r"faults = (\[.*\]), seed", output)[1]
+    assert re.findall(r"Fault\(kind='(\w+)'", shrunk) == ["lost_reply"], output
+    assert "The simulated DogFS cluster had seed" in output
+    page = page_named_in(output)
+    assert "PUT /jobs/lock (its reply is lost)" in page and "The test failed" in page
+
+
+def test_the_manual_s_tests_pass(tmp_path):
+    manual = (ROOT / "tools/manual/testing.md").read_text()
+    blocks = re.findall(r"```python\n(.*?)```", manual, re.S)
+    output = run_pytest(tmp_path, "\n".join(blocks), "--hypothesis-seed=1")
+    assert re.search(r"= \d+ passed in", output), output
+
+
+def test_fixtures_share_a_cluster_and_a_failure_names_its_seed_and_page(tmp_path):
+    source = """
+        import pytest
+
+        @pytest.mark.dogfs(seeds=3, chunk_servers=3, policy="rep-3")
+        def test_own(dogfs_cluster, dogfs_client, dogfs_fs, dogfs_s3):
+            dogfs_s3.create_bucket(Bucket="data")
+            dogfs_client.put("/data/a", b"x")
+            assert dogfs_fs.cat_file("/data/a") == b"x"
+            assert dogfs_cluster.seed != 2, "<b>two</b>"
+    """
+    output = run_pytest(tmp_path, source)
+    assert "1 failed, 2 passed" in output and "Repeat it with --dogfs-seeds 2" in output, output
+    page = page_named_in(output)
+    assert "&lt;b&gt;two" in page and '"chunk-3"' in page and '"chunk-4"' not in page
+    assert len(list((tmp_path / "dogfs-runs").iterdir())) == 1
+    assert "= 2 passed" in run_pytest(tmp_path, source, "--dogfs-seeds", "5..6")
+    assert "the lowest first" in run_pytest(tmp_path, source, "--dogfs-seeds", "6..5")

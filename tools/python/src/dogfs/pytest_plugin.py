@@ -1,0 +1,143 @@
+"""The pytest plugin: fixtures of a simulated cluster, and the seed and the page of each failure."""
+
+import hashlib
+import pathlib
+import re
+from collections.abc import Generator, Iterator
+from typing import TYPE_CHECKING, Any
+
+import pytest
+
+from dogfs import sim
+from dogfs.client import Client
+
+if TYPE_CHECKING:
+    from dogfs.filesystem import DogFileSystem
+
+_CLUSTER = pytest.StashKey[sim.Cluster]()
+
+
+def _seed_range(text: str) -> range:
+    if not (found := re.fullmatch(r"([0-9]+)(?:\.\.([0-9]+))?", text.strip())):
+        raise pytest.UsageError(f"--dogfs-seeds takes a seed or a range such as 1..20, not {text!r}")
+    seeds = range(int(found[1]), int(found[2] or found[1]) + 1)
+    if not 0 < seeds.stop - seeds.start <= 100_000:
+        raise pytest.UsageError(f"--dogfs-seeds {text} must hold 1 to 100000 seeds, the lowest first")
+    return seeds
+
+
+def pytest_addoption(parser: pytest.Parser) -> None:
+    group = parser.getgroup("dogfs", "simulated DogFS clusters")
+    group.addoption("--dogfs-seeds", metavar="FIRST..LAST",
+                    help="run each test of the dogfs fixtures with this seed, or with these seeds")
+    group.addoption("--dogfs-pages", metavar="DIR", default="dogfs-runs",
+                    help="where failed runs are drawn (default: dogfs-runs)")
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    config.addinivalue_line(
+        "markers", "dogfs(seeds=1, **options): how many seeds the dogfs fixtures try, or which; "
+        "the options are those of dogfs.sim.Cluster")
+    if (given := config.getoption("--dogfs-seeds")) is not None:
+        _seed_range(given)
+
+
+def _marked_options(node: Any) -> dict[str, Any]:
+    """The nearest marker wins, option by option."""
+    options: dict[str, Any] = {}
+    for marker in node.iter_markers("dogfs"):
+        if marker.args:
+            raise TypeError("the marker dogfs takes only named arguments, such as seeds=20")
+        options = {**marker.kwargs, **options}
+    return options
+
+
+def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
+    if "dogfs_seed" not in metafunc.fixturenames:
+        return
+    seeds = _marked_options(metafunc.definition).get("seeds", 1)
+    if (given := metafunc.config.getoption("--dogfs-seeds")) is not None:
+        seeds = _seed_range(given)
+    elif isinstance(seeds, int):
+        seeds = range(1, seeds + 1)
+    metafunc.parametrize("dogfs_seed", list(seeds), ids="seed{}".format, indirect=True)
+
+
+def _page_of(item: pytest.Item) -> pathlib.Path:
+    name = re.sub(r"[^\w-]+", "_", item.name, flags=re.ASCII).strip("_")[:100]
+    unique = hashlib.sha256(item.nodeid.encode()).hexdigest()[:6]
+    directory: str = item.config.getoption("--dogfs-pages")
+    return item.config.invocation_params.dir / directory / f"{name}-{unique}.html"
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, object, object]:
+    before, sim.default_page = sim.default_page, lambda: _page_of(item)
+    try:
+        return (yield)
+    finally:
+        sim.default_page = before
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_call(item: pytest.Item) -> Generator[None, None, None]:
+    yield
+    if _CLUSTER in item.stash:
+        item.stash[_CLUSTER].check()
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_makereport(
+    item: pytest.Item, call: pytest.CallInfo[None]
+) -> Generator[None, pytest.TestReport, pytest.TestReport]:
+    report = yield
+    if report.failed and call.excinfo is not None and _CLUSTER in item.stash:
+        cluster = item.stash[_CLUSTER]
+        words = f"{cluster.report(call.excinfo.value)}\nRepeat it with --dogfs-seeds {cluster.seed}"
+        if add_section := getattr(report.longrepr, "addsection", None):
+            add_section("dogfs", words)
+        else:
+            report.sections.append(("dogfs", words))
+    return report
+
+
+@pytest.fixture
+def dogfs_seed(request: pytest.FixtureRequest) -> int:
+    """The seed of dogfs_cluster."""
+    seed: int = getattr(request, "param", 1)
+    return seed
+
+
+@pytest.fixture
+def dogfs_cluster(request: pytest.FixtureRequest, dogfs_seed: int) -> Iterator[sim.Cluster]:
+    """A simulated cluster. With Hypothesis, make a dogfs.sim.Cluster inside the test instead."""
+    options = _marked_options(request.node)
+    options.pop("seeds", None)
+    cluster = request.node.stash[_CLUSTER] = sim.Cluster(dogfs_seed, **options)
+    yield cluster
+    del request.node.stash[_CLUSTER]
+    cluster.close()
+
+
+@pytest.fixture
+def dogfs_client(dogfs_cluster: sim.Cluster) -> Client:
+    """A client of dogfs_cluster."""
+    return dogfs_cluster.client()
+
+
+@pytest.fixture
+def dogfs_fs(dogfs_cluster: sim.Cluster) -> "DogFileSystem":
+    """An fsspec file system of dogfs_cluster."""
+    return dogfs_cluster.filesystem()
+
+
+@pytest.fixture
+def dogfs_endpoint(dogfs_cluster: sim.Cluster) -> sim.Endpoint:
+    """A port on loopback at which dogfs_cluster serves S3 and REST."""
+    return dogfs_cluster.endpoint()
+
+
+@pytest.fixture
+def dogfs_s3(dogfs_cluster: sim.Cluster, dogfs_endpoint: sim.Endpoint) -> Any:
+    """A boto3 client for dogfs_endpoint."""
+    return dogfs_cluster.s3(dogfs_endpoint)

@@ -1,0 +1,380 @@
+"""A DogFS cluster on simulated time, for the tests of your own program.
+
+    with Cluster(seed) as cluster:
+        files = cluster.client()
+        cluster.inject(Fault("kill", "metadata:leader", after=0.1, lasts=2))
+        files.put("/a", b"text")
+
+A run depends only on its seed and on the calls of the test, so a failure comes again. The module
+needs the wheel dogfs-sim. Times are seconds.
+"""
+
+import ctypes
+import dataclasses
+import datetime
+import functools
+import importlib.util
+import math
+import os
+import pathlib
+import threading
+from collections.abc import Callable, Sequence
+from ctypes import POINTER, c_char_p, c_int, c_int64, c_size_t, c_uint32, c_uint64, c_void_p
+from typing import TYPE_CHECKING, Any, Literal, Self, TypeAlias, TypeVar, get_args
+
+from dogfs import _native
+from dogfs.client import Client
+from dogfs.errors import Killed
+
+if TYPE_CHECKING:
+    from dogfs.filesystem import DogFileSystem
+
+T = TypeVar("T")
+
+# Both in the order of dogfs/sim.h.
+FaultKind: TypeAlias = Literal[
+    "kill", "power_loss", "pause", "cut_off", "hears_nothing", "is_not_heard", "slow_links",
+    "slow_disk", "hung_disk", "disk_errors", "disk_full", "lost_disk"]
+ProgramFaultKind: TypeAlias = Literal["lost_reply", "lost_request", "kill", "pause"]
+
+
+@dataclasses.dataclass(frozen=True)
+class Fault:
+    """A fault of a server, or of a client's network.
+
+    The victim is a name such as "chunk-3", or a role: "metadata:leader", "metadata:follower",
+    "metadata:all", "chunk:any", "gateway:any", "client:any", "all".
+    """
+
+    kind: FaultKind
+    victim: str
+    after: float = 0  # from its injection
+    lasts: float | None = None  # None: for good
+
+
+@dataclasses.dataclass(frozen=True)
+class ProgramFault:
+    """A fault of your own program, which comes at one of its calls or requests.
+
+    After "lost_reply" a change is made and after "lost_request" it is not; both count only changes,
+    and leave the outcome unknown. "kill" raises Killed. "pause" holds the call for `lasts`.
+    """
+
+    kind: ProgramFaultKind
+    after_calls: int = 0  # so many calls pass first
+    lasts: float = 0
+    victim: str = "client:any"  # or the name of a client or an endpoint
+
+
+@dataclasses.dataclass(frozen=True)
+class Endpoint:
+    """A real port on loopback that serves S3 and REST from a simulated cluster."""
+
+    name: str  # as a victim of faults
+    url: str
+    access_key: str
+    secret_key: str
+
+    @property
+    def variables(self) -> dict[str, str]:
+        """For the environment of a subprocess, or as the storage options of delta-rs."""
+        return {"AWS_ENDPOINT_URL": self.url, "AWS_ACCESS_KEY_ID": self.access_key,
+                "AWS_SECRET_ACCESS_KEY": self.secret_key, "AWS_REGION": "us-east-1",
+                "AWS_ALLOW_HTTP": "true"}
+
+
+_Program = ctypes.CFUNCTYPE(None, c_size_t)
+_SIM, _CALL = c_void_p, _native.Call
+_FUNCTIONS: dict[str, tuple[Any, Sequence[Any]]] = {
+    "sim_start": (_CALL, [c_uint64, POINTER(c_char_p), POINTER(c_void_p)]),
+    "sim_stop": (None, [_SIM]),
+    "sim_free": (None, [_SIM]),
+    "sim_add_client": (_CALL, [_SIM, POINTER(c_void_p)]),
+    "sim_add_endpoint": (_CALL, [_SIM]),
+    "sim_before_request": (_CALL, [_SIM, c_char_p]),
+    "sim_inject": (_CALL, [_SIM, c_int, c_char_p, c_int64, c_int64]),
+    "sim_inject_into_program": (_CALL, [_SIM, c_int, c_char_p, c_uint32, c_int64]),
+    "sim_now": (_CALL, [_SIM]),
+    "sim_sleep": (_CALL, [_SIM, c_int64]),
+    "sim_heal": (_CALL, [_SIM]),
+    "sim_restart": (_CALL, [_SIM]),
+    "sim_run_together": (_CALL, [_SIM, _Program, c_size_t]),
+    "sim_broken_promises": (_CALL, [_SIM]),
+    "sim_draw": (_CALL, [_SIM, c_char_p, c_char_p]),
+}
+_SECONDS_MAX = 30 * 86400
+
+# Names the page of a failed run that has no `page` of its own. The pytest plugin sets it.
+default_page: Callable[[], pathlib.Path] | None = None
+
+
+@functools.cache
+def _library() -> ctypes.CDLL:
+    wheel = importlib.util.find_spec("dogfs_sim")
+    directory = pathlib.Path(wheel.origin).parent if wheel and wheel.origin else None
+    try:
+        return _native.load("libdogfs-sim.so.1", directory, _native.CLIENT_FUNCTIONS | _FUNCTIONS)
+    except OSError as error:
+        raise ImportError(f"the simulator of DogFS cannot be loaded: {error}; install the wheel "
+                          "dogfs-sim, or set DOGFS_LIBRARY_DIR to a build directory") from error
+
+
+def _milliseconds(seconds: float, name: str) -> int:
+    if not 0 <= seconds <= _SECONDS_MAX:
+        raise ValueError(f"`{name}` is {seconds}; give 0 to {_SECONDS_MAX} seconds")
+    return math.ceil(round(seconds * 1000, 6))
+
+
+def _number_of(kind: str, kinds: Any) -> int:
+    if kind not in get_args(kinds):
+        raise ValueError(f"there is no such fault as {kind!r}; the kinds are: "
+                         + ", ".join(get_args(kinds)))
+    return get_args(kinds).index(kind)
+
+
+def _is_failure(error: BaseException) -> bool:
+    """Test runners also end a test by exceptions, to skip it or to draw other values."""
+    steers = type(error).__module__.startswith("hypothesis")
+    return not steers and (isinstance(error, Exception | Killed) or type(error).__name__ == "Failed")
+
+
+class _Threads:
+    """The threads that may call a cluster. Calls of any other would not repeat with the seed."""
+
+    def __init__(self, any_thread: bool) -> None:
+        self.any_thread = any_thread
+        self.owner = threading.get_ident()
+        self.programs: set[int] = set()  # of run_together()
+        self.pid = os.getpid()
+        self.closed = False
+
+    def is_known(self) -> bool:
+        return threading.get_ident() == self.owner or threading.get_ident() in self.programs
+
+    def check(self) -> None:
+        if self.pid != os.getpid():
+            raise RuntimeError("a simulated cluster works only in the process that made it; "
+                               "give other processes an endpoint()")
+        if self.closed and threading.get_ident() not in self.programs:
+            raise ValueError("the simulated cluster is closed; make another")
+        if not self.any_thread and not self.is_known():
+            raise RuntimeError("a second thread has called a simulated cluster, so the seed would "
+                               "not repeat the run; use run_together(), or allow this with "
+                               "Cluster(threads=True)")
+
+
+class Cluster:
+    """Servers, their network and their disks, in this process. Simulated time passes only in calls.
+
+    A client gives an operation up after `timeout`. `date` sets the servers' clocks, which otherwise
+    begin on 2023-11-14. With `threads`, any thread may call, in an order that no seed repeats. If a
+    `with` block ends by an exception, the run is drawn to `page`, and the exception names the seed.
+    """
+
+    _pointer = c_void_p()
+
+    def __init__(self, seed: int = 1, *, metadata_servers: int = 3, chunk_servers: int = 6,
+                 zones: int = 0, policy: str = "rs-4-2", timeout: float = 10,
+                 date: datetime.datetime | None = None, threads: bool = False,
+                 page: str | os.PathLike[str] | None = None) -> None:
+        if not isinstance(seed, int) or not 0 <= seed < 2**64:
+            raise ValueError(f"the seed is {seed!r}; give a whole number from 0 to 2**64 - 1")
+        self.seed = seed
+        self._page = page
+        self._threads = _Threads(threads)
+        self._s3_clients: list[Any] = []
+        self._library = _library()
+        self._pointer = c_void_p()
+        options = _native.options(
+            metadata_servers=metadata_servers, chunk_servers=chunk_servers, zones=zones,
+            policy=policy, timeout_ms=_milliseconds(timeout, "timeout"),
+            date=date and int(date.timestamp()), record=True)
+        with self._library.dogfs_sim_start(seed, options, ctypes.byref(self._pointer)) as call:
+            call.wait()
+
+    def __del__(self) -> None:
+        pointer, self._pointer = self._pointer, c_void_p()
+        if pointer and self._threads.pid == os.getpid():
+            self._library.dogfs_sim_free(pointer)
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, kind: object, error: BaseException | None, trace: object) -> None:
+        try:
+            if error is None:
+                self.check()
+            elif _is_failure(error):
+                error.add_note(self.report(error))
+        finally:
+            self.close()
+
+    def _call(self, function: str, *arguments: object) -> _native.Call:
+        self._threads.check()
+        call: _native.Call = getattr(self._library, f"dogfs_sim_{function}")(self._pointer,
+                                                                             *arguments)
+        return call.wait()
+
+    def close(self) -> None:
+        """End the endpoints. The cluster and its clients take no more calls."""
+        self._threads.closed = True
+        if self._threads.pid == os.getpid():
+            self._library.dogfs_sim_stop(self._pointer)
+        while self._s3_clients:
+            self._s3_clients.pop().close()
+
+    def client(self) -> Client:
+        """A new client, on a machine of its own."""
+        self._threads.check()
+        add = functools.partial(self._library.dogfs_sim_add_client, self._pointer)
+        return Client._simulated(_native.Connection(self._library, add, self._threads.check))
+
+    def filesystem(self) -> "DogFileSystem":
+        """An fsspec file system over a new client."""
+        from dogfs.filesystem import DogFileSystem
+        return DogFileSystem(client=self.client(), skip_instance_cache=True)
+
+    def endpoint(self) -> Endpoint:
+        """A new endpoint, for any S3 client, thread or process. Time passes with each request."""
+        return Endpoint(*self._call("add_endpoint").text().split("\n"))
+
+    def s3(self, endpoint: Endpoint | None = None, **config: Any) -> Any:
+        """A boto3 client for a new endpoint, or for this one. `config` is for botocore's Config.
+
+        Unlike a client that you make yourself, it takes turns in run_together(), raises Killed, and
+        does not sleep in real time before it retries.
+        """
+        from dogfs._boto3 import s3_client
+        endpoint = endpoint or self.endpoint()
+        name = _native.encoded(endpoint.name)
+
+        def before_request() -> None:
+            if self._threads.is_known():  # boto3 moves large files on threads of its own
+                self._call("before_request", name)
+
+        self._s3_clients.append(s3_client(endpoint, before_request, config))
+        return self._s3_clients[-1]
+
+    def inject(self, *faults: Fault | ProgramFault) -> None:
+        """Times and calls count from now."""
+        for fault in faults:
+            if isinstance(fault, Fault):
+                if fault.lasts == 0:
+                    raise ValueError("the fault lasts 0 seconds; give a time, or None for good")
+                self._call("inject", _number_of(fault.kind, FaultKind),
+                           _native.encoded(fault.victim), _milliseconds(fault.after, "after"),
+                           _milliseconds(fault.lasts or 0, "lasts"))
+            elif not isinstance(fault, ProgramFault):
+                raise TypeError(f"inject() takes faults, not {type(fault).__name__}; "
+                                "spread a list with inject(*faults)")
+            elif not 0 <= fault.after_calls < 2**32:
+                raise ValueError(f"`after_calls` is {fault.after_calls}; give 0 or more")
+            else:
+                self._call("inject_into_program", _number_of(fault.kind, ProgramFaultKind),
+                           _native.encoded(fault.victim), fault.after_calls,
+                           _milliseconds(fault.lasts, "lasts"))
+
+    def now(self) -> float:
+        """Simulated seconds since the servers were started. Use it in place of time.monotonic()."""
+        return self._call("now").number() / 1e9
+
+    def sleep(self, seconds: float) -> None:
+        """Let simulated time pass, in place of time.sleep(). A minute costs about a second."""
+        _milliseconds(seconds, "seconds")
+        left = round(seconds * 1e9)
+        while True:  # in pieces, between which Ctrl-C is heard
+            piece = min(left, 10**10)
+            self._call("sleep", piece)
+            if (left := left - piece) == 0:
+                return
+
+    def heal(self) -> None:
+        """Wait until the faults have ended and the cluster answers. No ProgramFault comes any more.
+
+        Raises Unavailable if a fault without an end keeps the cluster from answering.
+        """
+        self._call("heal")
+
+    def run(self, program: Callable[..., T], *arguments: object) -> T | Killed:
+        """Run a program. If a fault kills it, return the Killed, and start its client again."""
+        try:
+            return program(*arguments)
+        except Killed as killed:
+            return killed
+        finally:
+            if not self._threads.closed:
+                self._call("restart")
+
+    def run_together(self, *programs: Callable[[], T]) -> list[T | Killed]:
+        """Run programs side by side, and return their results as run() does.
+
+        They take turns at each call and at sleep(), in an order that the seed decides. So none may
+        hold a lock across a call. The first exception is raised when all have ended.
+        """
+        self._threads.check()
+        if threading.get_ident() in self._threads.programs:
+            raise RuntimeError("run_together() was called by one of its programs; "
+                               "list all programs in one call")
+        if not all(callable(program) for program in programs):
+            raise TypeError("run_together() takes functions; spread a list with *programs")
+        results: dict[int, T | Killed] = {}
+        errors: list[BaseException] = []
+
+        def perform(index: int) -> None:
+            self._threads.programs.add(threading.get_ident())
+            try:
+                results[index] = programs[index]()
+            except Killed as killed:
+                results[index] = killed
+            except BaseException as error:
+                errors.append(error)
+            finally:
+                self._threads.programs.discard(threading.get_ident())
+
+        self._conduct(_Program(perform), len(programs)).wait()
+        if errors:
+            raise errors[0]
+        return [results[index] for index in range(len(programs))]
+
+    def _conduct(self, perform: object, count: int) -> _native.Call:
+        """On another thread, so that this thread hears Ctrl-C, which closes the cluster."""
+        calls: list[_native.Call] = []
+        ended = threading.Event()
+
+        def conduct() -> None:
+            calls.append(self._library.dogfs_sim_run_together(self._pointer, perform, count))
+            ended.set()
+
+        threading.Thread(target=conduct, name="dogfs.sim", daemon=True).start()
+        try:
+            ended.wait()
+        except BaseException:
+            self.close()
+            ended.wait(5)  # the programs end at their next call
+            raise
+        return calls[0]
+
+    def check(self) -> None:
+        """Raise AssertionError if the simulator's oracles have seen DogFS itself go wrong."""
+        if not self._threads.closed and (broken := self._call("broken_promises").text()):
+            error = AssertionError(f"DogFS broke a promise; please report this:\n{broken}")
+            error.add_note(self.report(error))
+            raise error
+
+    def draw(self, file: str | os.PathLike[str], verdict: str | None = None) -> None:
+        """Write the run so far: a page (.html), a picture (.svg) or a trace for Perfetto (.json)."""
+        self._call("draw", os.fsencode(file), verdict and verdict.encode(errors="replace"))
+
+    def report(self, error: BaseException) -> str:
+        """Draw the run that ended with this error, if it has a page. Return words on both."""
+        words = f"The simulated DogFS cluster had seed {self.seed}."
+        page = self._page or (default_page and default_page())
+        if not page or self._threads.closed:
+            return words
+        first_line = str(error).strip().partition("\n")[0][:120]
+        try:
+            pathlib.Path(page).parent.mkdir(parents=True, exist_ok=True)
+            self.draw(page, f"The test failed: {first_line or type(error).__name__}")
+        except (OSError, ValueError, RuntimeError) as trouble:
+            return f"{words} Its run cannot be drawn: {trouble}"
+        return f"{words} Its run is drawn in {page}"
