@@ -62,6 +62,13 @@ class Install(unittest.TestCase):
         self.assertIn('read "dog"', run(build / "coroutines", self.address))
         run(PROGRAM, "rm", "-r", "/photos", "--cluster", self.address)
 
+    def check_simulator_from_c(self, prefix: pathlib.Path) -> None:
+        (library,) = prefix.rglob("libdogfs-sim.so")
+        program = self.place / "simulated"
+        run("gcc", "-std=c99", "-Wall", "-Werror", f"-I{prefix}/include", "-o", program,
+            SOURCE / "tests/install/simulated.c", library, f"-Wl,-rpath,{library.parent}")
+        self.assertEqual(run(program), "unknown, and stored\n")
+
     def test_found_with_gcc(self) -> None:
         build = self.build("gcc", "-DCMAKE_CXX_COMPILER=g++",
                            f"-DCMAKE_PREFIX_PATH={self.place}/installed")
@@ -74,9 +81,14 @@ class Install(unittest.TestCase):
         self.check_coroutines(build)
 
     def test_the_simulator_finds_the_mistake_of_an_application(self) -> None:
-        prefix = self.place / "with-sim"
-        for component in ("library", "sim"):
-            run("cmake", "--install", BUILD, "--prefix", prefix, "--component", component)
+        packages = self.place / "packages"
+        run("cpack", "-G", "DEB", "--config", BUILD / "CPackConfig.cmake", "-B", packages,
+            "-D", "CPACK_COMPONENTS_ALL=library;sim")
+        for name in ("libdogfs-dev", "libdogfs-sim-dev"):
+            (package,) = packages.glob(f"{name}_*.deb")
+            run("dpkg-deb", "--extract", package, self.place / "with-sim")
+        prefix = self.place / "with-sim/usr"
+        self.check_simulator_from_c(prefix)
         program = self.build("sim", "-DCMAKE_CXX_COMPILER=g++", "-DDOGFS_WITH_SIM=ON",
                              f"-DCMAKE_PREFIX_PATH={prefix}") / "orders_test"
         found = subprocess.run(["env", "RC_PARAMS=seed=1", program], text=True, capture_output=True,
