@@ -60,7 +60,7 @@ Task<Result<Reply>> HostWorker::perform_with_loss(Request request, Loss loss) {
   }
   stage_->record_call(*host_, began,
                       fmt::format("{} {}{}", request.verb, request.path, words_of_loss(loss)),
-                      outcome ? nullptr : &outcome.error());
+                      outcome ? nullptr : &outcome.error(), loss);
   co_return outcome;
 }
 

@@ -49,6 +49,10 @@ WallTime real_time() {
   return {std::chrono::nanoseconds(std::chrono::system_clock::now().time_since_epoch()).count()};
 }
 
+Task<> insist_on_directory(Env& env, nodes::Client& client, std::string path) {
+  while (!co_await client.make_directory(path, true, std::nullopt)) co_await env.sleep(100ms);
+}
+
 Task<> outside_gateway_main(Env& env, nodes::GatewayOptions options) {
   nodes::Gateway gateway(env, std::move(options));
   const auto ended = co_await gateway.run();
@@ -82,6 +86,7 @@ SimulatedCluster::Stage::Stage(Setup setup)
       turns(world),
       programs(injector),
       title_(std::move(setup.title)),
+      command_(std::move(setup.command)),
       think_random_(world.random("programs think")) {
   if (setup.date) world.set_wall_start(*setup.date);
   if (setup.record) recorder.emplace(cluster, watch).watch(injector);
@@ -211,7 +216,9 @@ void SimulatedCluster::Stage::draw(const std::string& file, const std::string& v
   if (!recorder) throw Failure(Code::kInvalid, "the run was not recorded; set the option `record`");
   const tool::Renderer render = value_or_throw(tool::renderer_for(file));
   sim::Recording& recording = recorder->finish();
+  recording.ended += recording.ended.time_since_epoch() / 30;  // the last call matters most
   recording.title = title_;
+  recording.command = command_;
   recording.verdict = verdict;
   recording.violations = violations.kept();
   std::ofstream out(file, std::ios::binary);
@@ -266,12 +273,19 @@ void SimulatedCluster::Stage::refuse_killed() {
 }
 
 void SimulatedCluster::Stage::record_call(const sim::Host& host, Instant began, std::string what,
-                                          const Error* error) {
+                                          const Error* error, sim::Loss loss) {
   if (!recorder) return;
+  sim::Recording& recording = recorder->recording();
+  if (loss != sim::Loss::kNone)
+    recording.end(
+        recording.begin(host.name(), sim::Recording::Kind::kFault, began,
+                        fmt::format("{} lost", loss == sim::Loss::kReply ? "reply" : "request"),
+                        what),
+        world.now());
   sim::Outcome outcome = sim::Outcome::kDone;
   if (error != nullptr)
     outcome = error->is(Code::kUnknown) ? sim::Outcome::kUnknown : sim::Outcome::kRefused;
-  recorder->recording().add_operation(
+  recording.add_operation(
       host.name(), {began, world.now()}, outcome, std::move(what),
       error != nullptr ? error->message : "",
       error != nullptr && !sim::was_not_served({.outcome = outcome, .code = error->code}));
@@ -284,22 +298,32 @@ void SimulatedCluster::Stage::sleep_until(Instant when) {
 }
 
 void SimulatedCluster::Stage::await_answers() {
+  await_probe([this](Env& env, nodes::Client& client) { return ask_until_whole(env, client); });
+}
+
+void SimulatedCluster::Stage::make_bucket(const std::string& name) {
+  await_probe([path = "/" + name](Env& env, nodes::Client& client) {
+    return insist_on_directory(env, client, path);
+  });
+}
+
+void SimulatedCluster::Stage::await_probe(const Probe& probe) {
   sim::Host& host = world.add_host(fmt::format("probe-{}", ++probes_), {});
-  const sim::Process& probe = host.boot_with([this](Env& env) { return ask(env); });
+  const sim::Process& process = host.boot_with([&](Env& env) { return probe_main(env, probe); });
   const Instant deadline = world.now() + kAnswersWithin;
-  turns.await([&] { return probe.ended() || world.now() >= deadline; });
-  if (probe.ended()) return;
+  turns.await([&] { return process.ended() || world.now() >= deadline; });
+  if (process.ended()) return;
   host.crash();
   throw Failure(Code::kUnavailable,
                 "the simulated cluster does not answer after two minutes; a fault without an end "
                 "may be the cause");
 }
 
-Task<> SimulatedCluster::Stage::ask(Env& env) {
+Task<> SimulatedCluster::Stage::probe_main(Env& env, Probe probe) {
   nodes::Client client(env, cluster.client_options());
   co_await nursery(env, [&](Nursery& children) {
     children.spawn(client.run());
-    return ask_until_whole(env, client);
+    return probe(env, client);
   });
 }
 

@@ -36,6 +36,7 @@ class SimulatedCluster::Stage {
     std::optional<WallTime> date = {};
     bool record = false;
     std::string title;
+    std::string command = {};  // that repeats the run
   };
   // Both return when the cluster answers.
   static std::shared_ptr<Stage> start(uint64_t seed, const Options& options);
@@ -67,6 +68,8 @@ class SimulatedCluster::Stage {
   sim::Host& add_program_host();
   // Until a leader answers, and the chunk servers are live. Throws Code::kUnavailable.
   void await_answers();
+  // By a client of the stage itself, before the faults begin.
+  void make_bucket(const std::string& name);
   // Starts the gateway at the first call.
   Address gateway();
   // Before each call of a program: throws Killed, or waits out a pause.
@@ -74,7 +77,8 @@ class SimulatedCluster::Stage {
   // Whether before_request() has preceded this request of the endpoint.
   bool take_announcement(const sim::Host& host) { return announced_.erase(host.name()) > 0; }
   // `error`: null for a call that is done.
-  void record_call(const sim::Host& host, Instant began, std::string what, const Error* error);
+  void record_call(const sim::Host& host, Instant began, std::string what, const Error* error,
+                   sim::Loss loss);
 
   const sim::Scenario scenario;
   sim::World world;
@@ -88,13 +92,16 @@ class SimulatedCluster::Stage {
 
  private:
   void sleep_until(Instant when);
-  Task<> ask(Env& env);
+  using Probe = std::function<Task<>(Env&, nodes::Client&)>;
+  void await_probe(const Probe& probe);
+  Task<> probe_main(Env& env, Probe probe);
   Task<> ask_until_whole(Env& env, nodes::Client& client);
   void check_runs() const;
   [[noreturn]] void refuse_killed();
   bool ran_to_end(const std::function<void()>& program);
 
   const std::string title_;
+  const std::string command_;
   std::atomic<bool> stopped_ = false;
   std::deque<sim::Fault> faults_;
   Instant faults_end_;

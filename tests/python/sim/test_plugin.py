@@ -38,7 +38,7 @@ def test_the_example_finds_a_retried_conditional_write_and_shrinks_to_one_fault(
     assert re.findall(r"Fault\(kind='(\w+)'", shrunk) == ["lost_reply"], output
     assert "The simulated DogFS cluster had seed" in output
     page = page_named_in(output)
-    assert "PUT /jobs/lock (its reply is lost)" in page and "The test failed" in page
+    assert all(words in page for words in ("PUT /jobs/lock", '"reply lost"', "The test failed"))
 
 
 def test_the_manual_s_tests_pass(tmp_path):

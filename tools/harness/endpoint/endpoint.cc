@@ -195,7 +195,8 @@ void Endpoint::conclude(Passage& passage) {
   const auto error = error_of(exchange);
   if (failed && options_.on_failure)
     options_.on_failure(fmt::format("{}: {}", words, error->message));
-  stage_->record_call(*host_, passage.began, std::move(words), error ? &*error : nullptr);
+  stage_->record_call(*host_, passage.began, std::move(words), error ? &*error : nullptr,
+                      passage.loss);
 }
 
 }  // namespace dogfs::sim

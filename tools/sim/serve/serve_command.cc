@@ -187,7 +187,7 @@ Result<bool> serve_one_seed(Output& output, const ServeRequest& request, const S
                  {"simulated_ms", simulated_ms},
                  {"hash", hash},
                  {"violations", broken},
-                 {"replay", replay_of_serve(request, run)}});
+                 {"replay", run.replay}});
   output.line(fmt::format(
       "seed {} {}: {} requests in {} simulated s; {} with status 5xx, {} slow, {} lost replies, {} "
       "broken connections; hash {}",
@@ -197,7 +197,7 @@ Result<bool> serve_one_seed(Output& output, const ServeRequest& request, const S
   const std::string verdict =
       code == 0 ? "" : fmt::format("The command ended with exit code {}.", code);
   if (code != 0) output.line(fmt::format("  the command ended with exit code {}", code));
-  if (!ok) output.line("  replay it: " + replay_of_serve(request, run));
+  if (!ok) output.line("  replay it: " + run.replay);
   if (run.record) served.stage().draw(request.picture, verdict);
   return ok;
 }
@@ -208,6 +208,7 @@ Result<void> run_serve(Output& output, const ServeRequest& request) {
   net::raise_descriptor_limit();
   HeldSignals signals;
   for (run.seed = seeds.first;; ++run.seed) {
+    run.replay = replay_of_serve(request, run);
     TRY(passed, serve_one_seed(output, request, run, signals));
     if (!passed) output.set_exit_code(kFailed);
     if (signals.signal() != 0 && request.command)

@@ -6,8 +6,6 @@
 
 #include "sim/run/victims/node_sets.h"
 #include "sim/world/fabric.h"
-#include "tools/client/file_requests.h"
-#include "tools/harness/host_worker.h"
 
 namespace dogfs::tool {
 namespace {
@@ -72,7 +70,8 @@ ServedCluster::ServedCluster(ServedRun run)
                                 .scenario = run.scenario.value_or(cluster_of_drawn_faults()),
                                 .date = run.date,
                                 .record = run.record,
-                                .title = fmt::format("dogfs sim serve, seed {}", run.seed)})) {
+                                .title = fmt::format("dogfs sim serve, seed {}", run.seed),
+                                .command = run.replay})) {
   run.endpoint.on_failure = [this](const std::string& text) { note(text); };
   run.endpoint.heal = [this] {
     stage_->injector.heal();
@@ -80,8 +79,8 @@ ServedCluster::ServedCluster(ServedRun run)
     note("the faults have ended");
   };
   endpoint_.emplace(stage_, std::move(run.endpoint));
-  sim::HostWorker(stage_).call(requests::make_directory("/" + run.bucket, false));
   const std::scoped_lock held(stage_->turns);
+  stage_->make_bucket(run.bucket);
   begin_faults(!run.scenario);
 }
 

@@ -19,6 +19,7 @@ struct ServedRun {
   WallTime date = {};
   std::string bucket = {};  // is made before the faults begin
   bool record = false;
+  std::string replay = {};  // the command that repeats the run
   sim::EndpointOptions endpoint = {};
 };
 

@@ -8,7 +8,7 @@ const clamp = (value, low, high) => Math.min(Math.max(value, low), high);
 
 const view = {
   from: 0, until: run.ended, cursor: 0, node: suspect(), kinds: new Set(), words: [],
-  folded: Boolean(run.failure), // idle lanes are left out
+  folded: Boolean(run.failure) || run.programFailed, // idle lanes are left out
   events: [], // that pass the filter
   index: -1, // of the event at the cursor, or the last before it
   matches(node, text) {
@@ -102,7 +102,11 @@ function goToFailure() {
 function followAddress() {
   const place = new URLSearchParams(location.hash.slice(1));
   const [from, until, at] = ['from', 'until', 'at'].map(name => parseFloat(place.get(name)));
-  if (![from, until, at].every(Number.isFinite)) return run.failure ? goToFailure() : update();
+  if (![from, until, at].every(Number.isFinite)) {
+    if (run.failure) return goToFailure();
+    const lastCall = run.programFailed && run.events.findLast(event => event.kind === 'operation');
+    return lastCall ? goTo(lastCall) : update();
+  }
   view.folded = place.get('idle') === 'folded';
   setCursor(at);
   show(from, until - from);
