@@ -1,5 +1,7 @@
 #pragma once
-// The Worker of the real world: a thread with an event loop and a client in it.
+// The Worker of the real world: a thread with an event loop and a client in it. Shared by the
+// client and its open files; any thread may call it. The thread ends with the last of them, or at
+// shut_down().
 
 #include <map>
 #include <memory>

@@ -1,5 +1,6 @@
 #pragma once
 // HostWorker: the Worker of a client on a simulated machine. Whoever awaits a call runs the world.
+// Shared by a client and its open files. Any thread may call it; it takes the stage's lock itself.
 
 #include <memory>
 #include <string>

@@ -1,4 +1,4 @@
-"""Two processes commit to one Delta table through `dogfs sim serve --run`; then the table is checked.
+"""Two processes commit to a Delta table under `dogfs sim serve --run`, and the table is checked.
 
 Every commit that was acknowledged must be there, and no row that nobody wrote.
 """

@@ -62,7 +62,7 @@ def test_fixtures_share_a_cluster_and_a_failure_names_its_seed_and_page(tmp_path
     output = run_pytest(tmp_path, source)
     assert "1 failed, 2 passed" in output and "Repeat it with --dogfs-seeds 2" in output, output
     page = page_named_in(output)
-    assert "&lt;b&gt;two" in page and '"chunk-3"' in page and '"chunk-4"' not in page
+    assert "b&#62;two" in page and '"chunk-3"' in page and '"chunk-4"' not in page
     assert len(list((tmp_path / "dogfs-runs").iterdir())) == 1
     assert "= 2 passed" in run_pytest(tmp_path, source, "--dogfs-seeds", "5..6")
     assert "the lowest first" in run_pytest(tmp_path, source, "--dogfs-seeds", "6..5")

@@ -1,5 +1,6 @@
 #pragma once
-// Exchange: a whole HTTP request of a real program, and what the simulated gateway replies.
+// Exchange: a whole HTTP request of a real program, and what the simulated gateway replies. The
+// simulated world owns it until it has ended, and then the thread of its connection.
 
 #include <memory>
 #include <string>

@@ -13,7 +13,6 @@
 // Paths are UTF-8 and begin with a slash. Texts are copied, but bytes and buffers stay in use until
 // the call has ended or is freed. Options are NULL, or names and values in turn, ending with NULL.
 // Flags have the value "1" or "0". An unknown option gives DOGFS_INVALID.
-//
 // In the child of a fork(), the parent's clients give DOGFS_CLOSED: connect again.
 
 #include <stddef.h>

@@ -19,10 +19,10 @@ _CLUSTER = pytest.StashKey[sim.Cluster]()
 
 def _seed_range(text: str) -> range:
     if not (found := re.fullmatch(r"([0-9]+)(?:\.\.([0-9]+))?", text.strip())):
-        raise pytest.UsageError(f"--dogfs-seeds takes a seed or a range such as 1..20, not {text!r}")
+        raise pytest.UsageError(f"--dogfs-seeds takes a seed or a range as 1..20, not {text!r}")
     seeds = range(int(found[1]), int(found[2] or found[1]) + 1)
     if not 0 < seeds.stop - seeds.start <= 100_000:
-        raise pytest.UsageError(f"--dogfs-seeds {text} must hold 1 to 100000 seeds, the lowest first")
+        raise pytest.UsageError(f"--dogfs-seeds {text}: give 1 to 100000 seeds, the lowest first")
     return seeds
 
 

@@ -135,7 +135,8 @@ def _number_of(kind: str, kinds: Any) -> int:
 def _is_failure(error: BaseException) -> bool:
     """Test runners also end a test by exceptions, to skip it or to draw other values."""
     steers = type(error).__module__.startswith("hypothesis")
-    return not steers and (isinstance(error, Exception | Killed) or type(error).__name__ == "Failed")
+    fails = isinstance(error, Exception | Killed) or type(error).__name__ == "Failed"
+    return fails and not steers
 
 
 class _Threads:
@@ -188,7 +189,7 @@ class Cluster:
         options = _native.options(
             metadata_servers=metadata_servers, chunk_servers=chunk_servers, zones=zones,
             policy=policy, timeout_ms=_milliseconds(timeout, "timeout"),
-            date=date and int(date.timestamp()), record=True)
+            date=None if date is None else int(date.timestamp()), record=True)
         with self._library.dogfs_sim_start(seed, options, ctypes.byref(self._pointer)) as call:
             call.wait()
 
@@ -362,7 +363,7 @@ class Cluster:
             raise error
 
     def draw(self, file: str | os.PathLike[str], verdict: str | None = None) -> None:
-        """Write the run so far: a page (.html), a picture (.svg) or a trace for Perfetto (.json)."""
+        """Write the run so far as a page (.html), a picture (.svg) or a Perfetto trace (.json)."""
         self._call("draw", os.fsencode(file), verdict and verdict.encode(errors="replace"))
 
     def report(self, error: BaseException) -> str:
