@@ -13,6 +13,7 @@
 #include "tools/dogfs/cli/text/quantity.h"
 #include "tools/dogfs/cli/warning.h"
 #include "tools/dogfs/cluster_commands/cluster_control.h"
+#include "tools/dogfs/cluster_commands/cluster_foreground.h"
 #include "tools/dogfs/cluster_commands/cluster_groups.h"
 #include "tools/dogfs/cluster_commands/cluster_master_key.h"
 #include "tools/dogfs/cluster_commands/cluster_view.h"
@@ -43,7 +44,9 @@ struct ClusterRequest {
   bool force = false;
   bool replace_lost = false;
   bool gateway = false;
+  bool gateway_everywhere = false;
   bool secure = false;
+  bool foreground = false;
 };
 
 void report_step(Output& output, std::string_view name, const std::string& done) {
@@ -129,6 +132,14 @@ void show_gateway(Output& output, const LocalGateway& gateway) {
                           gateway.key.secret));
 }
 
+// For a log that others may collect.
+void show_gateway_without_key(Output& output, const LocalGateway& gateway) {
+  const std::string url = "http://" + gateway.address.to_string();
+  output.object({{"gateway", url}, {"console", url + "/"}});
+  output.line(fmt::format("S3 and the web console are served on {}", url));
+  output.line("to see the key, run: dogfs cluster up");
+}
+
 Result<std::optional<uint16_t>> gateway_port_of(const ClusterRequest& request) {
   if (!request.gateway_port) return std::nullopt;
   if (*request.gateway_port > UINT16_MAX)
@@ -145,6 +156,7 @@ Result<void> up(Output& output, const ClusterRequest& request) {
   const bool founded = !holds_cluster(directory);
   TRY(cluster, founded ? create(request, directory) : open_same(request, directory));
   TRY_VOID(link_given_master_key(cluster.directory(), request.master_key));
+  TRY(key_is_given, request.foreground ? take_root_key_of_variables(cluster) : false);
   TRY_VOID(bring_up(cluster, report_to(output), request.replace_lost));
   remember_last_cluster(cluster.directory());
   TRY_VOID(founded ? partition_cluster(cluster, request.groups.value_or(1))
@@ -160,9 +172,13 @@ Result<void> up(Output& output, const ClusterRequest& request) {
     output.line(fmt::format("it is secure: your commands use {}; keep a copy of {} in a safe place",
                             admin_profile_file(cluster).string(), recovery_file(cluster).string()));
   }
-  if (!request.gateway && !gateway_port && !has_gateway(cluster)) return {};
-  TRY(gateway, start_gateway(cluster, gateway_port));
-  show_gateway(output, gateway);
+  const bool had_gateway = has_gateway(cluster);
+  if (!request.gateway && !request.gateway_everywhere && !gateway_port && !had_gateway) return {};
+  TRY(gateway, start_gateway(cluster, gateway_port, request.gateway_everywhere));
+  if (request.foreground && (had_gateway || key_is_given))
+    show_gateway_without_key(output, gateway);
+  else
+    show_gateway(output, gateway);
   return {};
 }
 
@@ -231,6 +247,23 @@ Result<void> down(Output& output, const ClusterRequest& request) {
   return {};
 }
 
+Result<void> up_and_stay(Output& output, ClusterRequest request) {
+  TRY(directory, find_cluster_directory(request.directory));
+  TRY(code, keep_cluster_running(directory, [&] {
+        if (const auto started = up(output, request); !started) output.error(started.error());
+        return output.exit_code();
+      }));
+  output.set_exit_code(code);
+  if (!holds_cluster(directory)) return {};
+  request.directory = directory.string();
+  request.force = true;
+  return down(output, request);
+}
+
+Result<void> up_as_asked(Output& output, const ClusterRequest& request) {
+  return request.foreground ? up_and_stay(output, request) : up(output, request);
+}
+
 using Perform = Result<void> (*)(Output&, const ClusterRequest&);
 
 struct Command {
@@ -242,6 +275,13 @@ void add_replace_lost(const Command& command) {
   command.app->add_flag("--replace-lost", command.request->replace_lost,
                         "Empty data directories of chunk servers replace those that the cluster "
                         "knows. The shards in the old directories count as lost");
+}
+
+void add_container_options(const Command& command) {
+  command.app->add_flag("--gateway-everywhere", command.request->gateway_everywhere,
+                        "Start a gateway that other machines can reach, now and from now on");
+  command.app->add_flag("--foreground", command.request->foreground,
+                        "Stay, start servers again when they end, and stop the cluster on SIGTERM");
 }
 
 void add_given_master_key(const Command& command) {
@@ -272,7 +312,8 @@ void add_cluster_commands(CLI::App& app, Output& output) {
   cluster.require_subcommand(1);
 
   const Command start_all =
-      add(cluster, output, "up", "Create and start a cluster, or start its stopped servers", up);
+      add(cluster, output, "up", "Create and start a cluster, or start its stopped servers",
+          up_as_asked);
   start_all.app->add_option("--meta", start_all.request->metadata,
                             "Metadata servers of a new cluster: 1, 3, 5 or more, else 3");
   start_all.app->add_option("--groups", start_all.request->groups,
@@ -303,6 +344,7 @@ void add_cluster_commands(CLI::App& app, Output& output) {
                             "(9000 if that is free)");
   start_all.app->add_flag("--secure", start_all.request->secure,
                           "A new cluster speaks TLS, and serves only those who prove who they are");
+  add_container_options(start_all);
   add_replace_lost(start_all);
   add_given_master_key(start_all);
 

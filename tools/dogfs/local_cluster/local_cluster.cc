@@ -8,6 +8,7 @@
 #include <thread>
 
 #include <nlohmann/json.hpp>
+#include <unistd.h>
 
 #include "core/base/check.h"
 #include "core/base/limits.h"
@@ -110,6 +111,15 @@ Result<std::string> check_node_name(const std::string& name, const std::vector<L
   return name;
 }
 
+// The root of a new file system is not quite empty.
+bool holds_other_files(const fs::path& directory) {
+  std::error_code error;
+  for (fs::directory_iterator entry(directory, error), end; !error && entry != end;
+       entry.increment(error))
+    if (entry->path().filename() != "lost+found") return true;
+  return static_cast<bool>(error);
+}
+
 // Makes it if it is missing.
 Result<void> prepare_directory(const fs::path& directory) {
   if (!is_utf8(directory.string()))  // JSON files have to name it
@@ -119,6 +129,11 @@ Result<void> prepare_directory(const fs::path& directory) {
   if (fs::exists(directory, error) && !fs::is_directory(directory, error))
     return fail(Code::kExists, "{} is not a directory", directory.string());
   fs::create_directories(directory, error);
+  if (error == std::errc::permission_denied)
+    return fail(Code::kDenied,
+                "cannot make {}: user {} may not write to the directory above it; change the owner "
+                "of that directory with chown, or run as its owner",
+                directory.string(), ::geteuid());
   if (error) return fail_errno(error.value(), fmt::format("cannot make {}", directory.string()));
   return {};
 }
@@ -139,7 +154,7 @@ Result<LocalCluster> LocalCluster::create(const fs::path& directory,
                 directory.string());
   std::error_code error;
   fs::remove(cluster.directory_ / "cluster.json.new", error);  // of one who was killed
-  if (!fs::is_empty(cluster.directory_, error))
+  if (holds_other_files(cluster.directory_))
     return fail(Code::kPrecondition, "{} holds other files and no cluster; give an empty directory",
                 directory.string());
   cluster.cluster_ = ClusterId(random_id());

@@ -21,6 +21,7 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr uint16_t kPort = 9000;  // where such gateways usually are
+constexpr std::string_view kEverywhere = "0.0.0.0";
 constexpr Duration kServesWithin = 20s;
 constexpr Duration kStopsWithin = 10s;
 constexpr auto kLookAgain = std::chrono::milliseconds(20);
@@ -70,6 +71,18 @@ Result<Address> address_in(const fs::path& home, std::optional<uint16_t> port,
   return keep_address(home, Address{"127.0.0.1", free.front()});
 }
 
+Result<void> open_to_network(const fs::path& home, Address& address) {
+  if (address.host == kEverywhere) return {};
+  if (ServerProcess(home).running())
+    return fail(Code::kPrecondition,
+                "the gateway runs on {}; for --gateway-everywhere, stop it first: dogfs cluster "
+                "kill gateway",
+                address.to_string());
+  address.host = kEverywhere;
+  TRY_VOID(keep_address(home, address));
+  return {};
+}
+
 Result<void> wait_until_serving(const ServerProcess& process, const Address& address) {
   for (Duration waited{}; waited < kServesWithin; waited += kLookAgain) {
     if (!process.running())
@@ -99,13 +112,15 @@ std::optional<GatewayState> gateway_state(const LocalCluster& cluster) {
   return state;
 }
 
-Result<LocalGateway> start_gateway(const LocalCluster& cluster, std::optional<uint16_t> port) {
+Result<LocalGateway> start_gateway(const LocalCluster& cluster, std::optional<uint16_t> port,
+                                   bool everywhere) {
   const fs::path home = home_of(cluster);
   std::error_code error;
   fs::create_directories(home, error);
   if (error) return fail_errno(error.value(), fmt::format("cannot make {}", home.string()));
   PortAllocator ports;  // kept until it listens, or two gateways could both find kPort free
   TRY(address, address_in(home, port, ports));
+  if (everywhere) TRY_VOID(open_to_network(home, address));
   TRY(root, local_root_key(cluster));
   ServerProcess process(home);
   if (!process.running()) {
@@ -119,6 +134,7 @@ Result<LocalGateway> start_gateway(const LocalCluster& cluster, std::optional<ui
                                 "--audit-log", (home / "audit.log").string()}));
   }
   TRY_VOID(wait_until_serving(process, address));
+  if (address.host == kEverywhere) address.host = "127.0.0.1";
   return LocalGateway{address, root.key};
 }
 

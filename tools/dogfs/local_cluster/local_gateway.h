@@ -35,7 +35,9 @@ std::optional<GatewayState> gateway_state(const LocalCluster& cluster);
 // Starts it if it does not run, and waits until it serves. The first time it gets an address and a
 // root key. A `port` replaces the kept one, but 0 only asks for a free port if none is kept.
 // kPrecondition: the gateway runs on another port. kExists: the port is taken.
-Result<LocalGateway> start_gateway(const LocalCluster& cluster, std::optional<uint16_t> port = {});
+// `everywhere`: from now on it listens on all IPv4 addresses of the machine.
+Result<LocalGateway> start_gateway(const LocalCluster& cluster, std::optional<uint16_t> port = {},
+                                   bool everywhere = false);
 // False: there was none to stop.
 Result<bool> stop_gateway(const LocalCluster& cluster);
 // A copy of a cluster's directory gets one of its own.

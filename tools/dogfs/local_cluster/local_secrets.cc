@@ -1,6 +1,7 @@
 #include "tools/dogfs/local_cluster/local_secrets.h"
 
 #include "tools/dogfs/cli/settings/text_file.h"
+#include "tools/dogfs/cli/warning.h"
 #include "tools/dogfs/local_cluster/local_gateway.h"
 
 namespace dogfs::tool {
@@ -55,6 +56,26 @@ Result<void> make_secrets(const LocalCluster& cluster) {
   return write_secret_file(admin_profile_file(cluster),
                            recovery.profile(cluster.metadata_addresses()).text(),
                            Existing::kReplace);
+}
+
+Result<bool> take_root_key_of_variables(const LocalCluster& cluster) {
+  TRY(given, profile_of_variables());
+  if (!given || !given->file.empty() || !cluster.created_secure()) return false;
+  const RootKey wanted{.key = {given->credentials.access_key, given->credentials.secret},
+                       .secure = true,
+                       .cluster = cluster.cluster()};
+  const auto file = cluster.directory() / "root-key.json";
+  if (!file_exists(file) && !file_exists(cluster.directory() / "founded")) {
+    if (const auto sound = trust::check_secret(wanted.key.secret); !sound)
+      return fail(sound.error().in("DOGFS_SECRET_KEY"));
+    TRY_VOID(wanted.write(file));
+  }
+  TRY(root, local_root_key(cluster));
+  if (root.key != wanted.key)
+    warn(
+        "DOGFS_ACCESS_KEY and DOGFS_SECRET_KEY count only at the first start, so the cluster "
+        "keeps its root key; to change that key, see: dogfs admin root-key replace --help");
+  return root.key == wanted.key;
 }
 
 Result<RootKey> local_root_key(const LocalCluster& cluster) {
