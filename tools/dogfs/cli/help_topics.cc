@@ -81,6 +81,7 @@ const std::vector<CommandGroup> kCommandGroups{
                     "    --data /srv/disk1/dogfs --data /srv/disk2/dogfs"},
     {"dogfs gateway", "dogfs gateway --cluster hosta:7000,hostb:7000 --listen 10.0.0.5:9000",
      "gateway.md"},
+    {"dogfs container", "dogfs container probe", "containers.md"},
     {"dogfs admin", "dogfs admin disks\n"
                     "dogfs admin drain chunk-2 --plan"}}},
   {"Test and measure", "simulator.md", {
@@ -101,6 +102,11 @@ const std::vector<CommandGroup> kCommandGroups{
                             "dogfs cluster start gateway"},
     {"dogfs cluster down", "dogfs cluster down"},
     {"dogfs cluster run", "dogfs cluster run scenarios/members-come-and-go.json", "simulator.md"}}},
+  {"", "containers.md", {
+    {"dogfs container admit", "dogfs container admit --root-key /keys/root --chunk /data"},
+    {"dogfs container probe", "dogfs container probe --listen 0.0.0.0:7000 --data /data/server"},
+    {"dogfs container roll", "dogfs container roll --root-key /keys/root --meta dogfs-meta \\\n"
+                             "    --chunk dogfs-chunk --gateway dogfs-gateway", "kubernetes.md"}}},
 
   {"Look at the cluster", "runbook.md", {
     {"dogfs admin status", "dogfs admin status"},
@@ -223,6 +229,7 @@ const std::vector<CommandGroup> kCommandGroups{
     {"dogfs bench data", "dogfs bench data --parts large --size 256MiB --rounds 1"},
     {"dogfs bench trees", "dogfs bench trees --files 1000 --large 256MiB"},
     {"dogfs bench security", "dogfs bench security --rounds 1"},
+    {"dogfs bench python", "dogfs bench python --python venv/bin/python"},
     {"dogfs bench gateway", "dogfs bench gateway --rounds 1"}}},
   {"Metadata", "measuring.md", {
     {"dogfs bench meta", "dogfs bench meta --operations create,stat --in-flight 1,64"},

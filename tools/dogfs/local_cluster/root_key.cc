@@ -6,6 +6,7 @@
 #include <openssl/rand.h>
 
 #include "core/base/check.h"
+#include "core/base/saved_text.h"
 #include "tools/dogfs/cli/settings/text_file.h"
 #include "tools/dogfs/cli/warning.h"
 #include "tools/dogfs/local_cluster/recovery_file.h"
@@ -49,6 +50,25 @@ void warn_if_others_read(const fs::path& file) {
     warn(fmt::format("all users may read {0}; close it: chmod 600 {0}", file.string()));
 }
 
+Result<RootKey> read_key_directory(const fs::path& directory) {
+  RootKey root;
+  for (const auto& [name, value] :
+       {std::pair("access-key", &root.key.id), std::pair("secret-key", &root.key.secret)}) {
+    const auto text = read_small_file(directory / name);
+    if (!text)
+      return fail(
+          text.error().code,
+          "{}; a root key is a file, or a directory with the files access-key and secret-key",
+          text.error().message);
+    TRY(saved, saved_secret(*text));
+    if (saved.empty())
+      return fail(Code::kInvalid, "{} is empty; put that half of the root key into it",
+                  (directory / name).string());
+    *value = std::move(saved);
+  }
+  return root;
+}
+
 }  // namespace
 
 Result<void> RootKey::check_made_for(ClusterId meant, const std::string& file) const {
@@ -77,6 +97,7 @@ RootKey::Pair new_root_key() {
 Result<RootKey> read_root_key(const fs::path& path) {
   std::error_code error;
   if (!fs::exists(path, error) && !error) return make_key(path);
+  if (fs::is_directory(path, error)) return read_key_directory(path);
   TRY(file, read_json_text(path));
   const json text = json::parse(file, nullptr, false);
   const auto member = [&](const char* name) {

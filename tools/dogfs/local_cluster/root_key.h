@@ -32,7 +32,8 @@ struct RootKey {
 };
 
 RootKey::Pair new_root_key();
-// From its own file or from a recovery file. Makes the key of an open cluster if the file is
+// From its own file, from a recovery file, or from a directory with the files access-key and
+// secret-key, as Kubernetes mounts a Secret. Makes the key of an open cluster if the file is
 // missing. kDenied, kIo; kInvalid, naming the file: it holds no key, or is damaged.
 Result<RootKey> read_root_key(const std::filesystem::path& file);
 

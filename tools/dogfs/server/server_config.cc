@@ -126,6 +126,8 @@ nodes::MetadataNodeOptions ServerConfig::metadata_options() const {
     options.raft.founded = [path = founded_file] {
       return replace_file(path, "This metadata server is a member, and never again a first one.\n");
     };
+  if (!spent_file.empty())
+    options.raft.founded = [path = spent_file] { return remove_durably(path); };
   options.raft.seeds = seeds;
   options.raft.lease_drift_percent = lease_drift_percent;
   options.name = name;

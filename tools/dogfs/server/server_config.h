@@ -38,6 +38,7 @@ struct ServerConfig {
   ClusterId founds;                  // what it founds when it belongs to none; 0: any
   std::optional<nodes::Bootstrap> bootstrap;
   std::string founded_file;  // written when the bootstrap has been used for good; may be empty
+  std::string spent_file;    // removed at that moment; may be empty
   nodes::Founding founding;
   nodes::TrustOptions trust;
   std::string recovery_file;                        // that trust.foundation was read from

@@ -16,6 +16,7 @@
 #include "tools/dogfs/cli/settings/setting_text.h"
 #include "tools/dogfs/cli/system_error.h"
 #include "tools/dogfs/cli/text/quantity.h"
+#include "tools/dogfs/server/admission_file.h"
 #include "tools/dogfs/server/server_config.h"
 #include "tools/dogfs/server/server_master_key.h"
 #include "tools/dogfs/server/server_names.h"
@@ -33,6 +34,8 @@ void add_common_flags(CLI::App& command, ServerFlags& flags) {
       .add_option("--join", flags.join, "Metadata servers of the cluster, host:port[,host:port]")
       ->delimiter(',');
   add_token_flags(command, flags.trust);
+  command.add_option("--admission-file", flags.admission_file,
+                     "Without a key, wait for this file of dogfs container admit");
   command.add_option("--name", flags.name, "Name of this server, else its kind and id");
   command.add_option("--zone", flags.zone, "Failure domain, such as a rack");
   command.add_option("--listen", flags.listen, "host:port to serve on");
@@ -166,6 +169,14 @@ Result<ServerConfig> config_of_flags(const ServerFlags& flags, bool metadata) {
   return config;
 }
 
+Result<ServerConfig> config_once_admitted(const ServerFlags& flags, bool metadata) {
+  if (flags.admission_file.empty()) return config_of_flags(flags, metadata);
+  TRY(admitted, await_admission(flags, metadata));
+  TRY(config, config_of_flags(admitted, metadata));
+  if (admitted.bootstrap) config.spent_file = flags.admission_file;
+  return config;
+}
+
 }  // namespace
 
 Result<ClusterId> parse_cluster_id(const std::string& text) {
@@ -228,7 +239,7 @@ void add_chunk_flags(CLI::App& command, ServerFlags& flags) {
 }
 
 Result<ServerConfig> config_of(const ServerFlags& flags, bool metadata) {
-  TRY(config, flags.config.empty() ? config_of_flags(flags, metadata)
+  TRY(config, flags.config.empty() ? config_once_admitted(flags, metadata)
                                    : read_server_config(flags.config, metadata));
   TRY_VOID(check_repair_settings(config));
   if (metadata) TRY_VOID(settle_master_key(config));

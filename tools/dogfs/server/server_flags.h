@@ -40,6 +40,7 @@ struct ServerFlags {
   std::string cluster_id;  // hexadecimal, with bootstrap; empty: drawn
   std::vector<std::string> join;
   TrustSettings trust;
+  std::string admission_file;
   uint32_t id = 0;
   std::string name;
   std::string listen;

@@ -70,6 +70,13 @@ Result<void> write_secret_file(const std::filesystem::path& path, std::string_vi
   return publish(write_and_close(fd, text), temporary, path, existing);
 }
 
+Result<void> remove_durably(const std::filesystem::path& path) {
+  int error = ::unlink(path.c_str()) == 0 || errno == ENOENT ? 0 : errno;
+  if (error == 0) error = sync_names_in(path.has_parent_path() ? path.parent_path() : ".");
+  if (error != 0) return fail_errno(error, fmt::format("cannot remove {}", path.string()));
+  return {};
+}
+
 Result<std::string> read_small_file(const std::filesystem::path& path) {
   constexpr size_t kBytesMax = 64 << 10;
   const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);

@@ -18,6 +18,9 @@ enum class Existing : uint8_t { kRefuse, kReplace };
 Result<void> write_secret_file(const std::filesystem::path& path, std::string_view text,
                                Existing existing);
 
+// A missing file is no error. kDenied, kIo.
+Result<void> remove_durably(const std::filesystem::path& path);
+
 // Up to 64 KiB. kNotFound, kDenied, kIo, kInvalid.
 Result<std::string> read_small_file(const std::filesystem::path& path);
 // The same for JSON as people save it (core/base/saved_text.h). It is not parsed.

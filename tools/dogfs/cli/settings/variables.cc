@@ -14,9 +14,9 @@ namespace dogfs::tool {
 namespace {
 
 // Commands whose options all have variables, with those below them.
-constexpr std::array<std::string_view, 7> kGroups{"dogfs gateway", "dogfs meta",  "dogfs chunk",
-                                                  "dogfs cluster", "dogfs admin", "dogfs sim",
-                                                  "dogfs bench"};
+constexpr std::array<std::string_view, 8> kGroups{"dogfs gateway", "dogfs meta",     "dogfs chunk",
+                                                  "dogfs cluster", "dogfs admin",    "dogfs sim",
+                                                  "dogfs bench",   "dogfs container"};
 
 // Of the other commands. Scripts rely on them; new options do not get one.
 constexpr std::array<std::string_view, 24> kOptions{
