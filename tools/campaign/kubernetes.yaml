@@ -1,6 +1,6 @@
-# A campaign as an indexed Job (Kubernetes 1.24 or later). Set the image, which has the Debian package
-# of DogFS, and make a claim `dogfs-campaign` with the access mode ReadWriteMany. When the Job is
-# complete, run `dogfs sim campaign merge /campaign` in a pod with that claim.
+# A campaign as an indexed Job (Kubernetes 1.24 or later), with the image of tools/containers. Make a
+# claim `dogfs-campaign` with the access mode ReadWriteMany. When the Job is complete, run
+# `dogfs sim campaign merge /campaign` in a pod with that claim.
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -13,19 +13,24 @@ spec:
   template:
     spec:
       restartPolicy: Never
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      securityContext:
+        runAsNonRoot: true
+        fsGroup: 10001
+        seccompProfile: {type: RuntimeDefault}
       containers:
         - name: part
           image: dogfs:0.1.1
           env:
             - {name: SEEDS, value: 1..10000}
             - {name: PARTS, value: "16"}
-          # Indexes count from 0, and parts from 1.
-          command:
-            - /bin/sh
-            - -c
-            - >-
-              exec dogfs sim campaign --dir /campaign --seeds "$SEEDS" --jobs 1
-              --part "`expr $JOB_COMPLETION_INDEX + 1`/$PARTS"
+          args: [sim, campaign, --dir, /campaign, --seeds, $(SEEDS), --jobs, "1",
+                 --part, $(JOB_COMPLETION_INDEX)/$(PARTS), --from-zero]
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
           resources:
             requests: {cpu: "1", memory: 2Gi}
           volumeMounts:

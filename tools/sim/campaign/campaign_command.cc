@@ -24,6 +24,7 @@ struct CampaignRequest {
   std::string directory = "campaign";
   std::string seeds;
   std::string part;
+  bool from_zero = false;
   std::string mutant;
   std::string shrink_time = "100s";
   std::optional<uint64_t> jobs;
@@ -35,10 +36,11 @@ struct CampaignPart {
   uint64_t number = 1;
   uint64_t of = 1;
 
-  static Result<CampaignPart> parse(std::string_view text) {
+  static Result<CampaignPart> parse(std::string_view text, bool from_zero) {
     CampaignPart part;
     if (text.empty()) return part;
     const auto first = std::from_chars(text.begin(), text.end(), part.number);
+    if (from_zero) ++part.number;
     if (first.ec == std::errc() && first.ptr != text.end() && *first.ptr == '/') {
       const auto second = std::from_chars(first.ptr + 1, text.end(), part.of);
       if (second.ec == std::errc() && second.ptr == text.end() && part.number >= 1 &&
@@ -46,7 +48,8 @@ struct CampaignPart {
         return part;
     }
     return fail(Code::kInvalid,
-                "--part is {:?}; write 2/8 for the second of eight parts, counted from 1", text);
+                "--part is {:?}; write {}/8 for the second of eight parts, counted from {}", text,
+                from_zero ? 1 : 2, from_zero ? 0 : 1);
   }
   bool has(uint64_t seed) const { return seed % of == number - 1; }
   std::string name() const { return fmt::format("{}-of-{}", number, of); }
@@ -159,7 +162,7 @@ Result<uint64_t> run_part(Output& output, const SeedRunsOptions& options,
 }
 
 Result<void> run_campaign(Output& output, const CampaignRequest& request) {
-  TRY(part, CampaignPart::parse(request.part));
+  TRY(part, CampaignPart::parse(request.part, request.from_zero));
   TRY(report, report_of(request, request.directory));
   Ledger ledger;
   if (auto read = ledger.read(request.directory); !read && !read.error().is(Code::kNotFound))
@@ -212,6 +215,7 @@ void add_campaign_command(CLI::App& app, Output& output) {
       .option("--dir", request->directory, "Keeps the results, campaign")
       .option("--seeds", request->seeds, "First and last seed; those it was begun with, or 1..1000")
       .option("--part", request->part, "Only this part, such as 2/8; merge gives the verdict")
+      .flag("--from-zero", request->from_zero, "Count --part from 0, as Kubernetes does")
       .option("--mutant", request->mutant, "Plant this bug (build with mutants)")
       .on_run([&output, request] {
         if (const auto done = run_campaign(output, *request); !done) output.error(done.error());
