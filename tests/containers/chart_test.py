@@ -1,0 +1,199 @@
+"""The Helm chart and the campaign's Job, on a real control plane that enforces the restricted pod
+security standard. A stand-in for the kubelets runs the pods.
+
+    python3 tests/containers/chart_test.py PROGRAM
+"""
+
+import base64
+import collections
+import concurrent.futures
+import json
+import os
+import shutil
+import signal
+import time
+import unittest
+
+import sandbox
+from container import files_with
+from control_plane import NODES, ControlPlane
+from kubelet import Kubelet
+from sandbox import CONTAINERS, PLACE, SOURCE, eventually
+
+CHART = CONTAINERS / "chart"
+BYTES = os.urandom(1 << 20)
+METAS = [f"dogfs-meta-{number}" for number in (1, 2, 3)]
+CHUNKS = [f"dogfs-chunk-{number}" for number in range(1, 7)]
+GATEWAYS = ["dogfs-gateway-1", "dogfs-gateway-2"]
+
+
+class Chart(unittest.TestCase):
+    """The numbered cases follow one release through its life."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.api = ControlPlane()
+        cls.kubelet = Kubelet(cls.api, sandbox.Image())
+        cls.pods = cls.kubelet.pods
+
+    def setUp(self):
+        self.stopped = []
+        self.kubelet.before_stop = lambda pod: self.stopped.append(pod.name)
+
+    def wait(self, what, look):
+        def step():
+            time.sleep(0.1)
+            self.kubelet.step()
+        try:
+            return eventually(what, look, step)
+        except AssertionError as error:
+            logs = "".join(f"\n{name}:\n{pod.output()[-1500:]}" for name, pod in self.pods.items())
+            raise AssertionError(f"{error}{logs}") from None
+
+    def release(self, *words):
+        """Gives the pod of the release's new Job."""
+        before = set(self.pods)
+        self.api.helm(*words)
+        (name,) = self.wait("the Job", lambda: [name for name in set(self.pods) - before
+                                                if "-roll-" in name])
+        return self.pods[name]
+
+    def finish(self, job):
+        self.wait("the end of the Job", lambda: job.phase in ("Succeeded", "Failed"))
+        self.assertEqual(job.phase, "Succeeded", job.output())
+        self.assertTrue(all(self.pods[name].ready for name in METAS + CHUNKS + GATEWAYS))
+
+    def dogfs(self, *words, **options):
+        return self.pods[GATEWAYS[0]].container.dogfs(*words, **options)
+
+    def secrets(self):
+        return [self.api.ask("GET", f"secrets/dogfs-{name}")["data"]
+                for name in ("keys", "recovery")]
+
+    def stopped_servers(self):
+        return [name for name in self.stopped if "-roll-" not in name]
+
+    def test_1_an_installation_forms_a_secure_cluster_that_is_spread_over_the_nodes(self):
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            helm = pool.submit(self.api.helm, "install", "dogfs", CHART,
+                               "--wait", "--wait-for-jobs")
+            self.wait("the end of the installation", helm.done)
+            helm.result()
+        self.assertEqual(sum(pod.ready for name, pod in self.pods.items() if "-roll-" not in name),
+                         len(METAS + CHUNKS + GATEWAYS))
+        for names in (METAS, CHUNKS):
+            nodes = collections.Counter(self.pods[name].spec["nodeName"] for name in names)
+            self.assertEqual(nodes, dict.fromkeys(NODES, len(names) // 3))
+        self.assertRegex(self.dogfs("admin", "security").decode(), r"require\n.*\n.* 9 of 9 ")
+        self.dogfs("put", "-", "/dog", input=BYTES)
+        gateway = self.pods[GATEWAYS[0]].container
+        zone = gateway.execute("dogfs", "admin", "ok-to-stop", "zone:node-b")
+        self.assertIn(b"all could be read", zone.stderr)
+        self.assertIn(b"AWS_SECRET", self.dogfs("admin", "user", "add", "alice"))
+        self.dogfs("admin", "key", "create", "payroll")
+        keys, recovery = self.secrets()
+        secret = base64.b64decode(keys["secret-key"])
+        self.assertIn(secret, base64.b64decode(recovery["recovery.json"]))
+        for name in METAS + CHUNKS:
+            pod = self.pods[name]
+            self.assertEqual(files_with(secret, *(mount[0] for mount in pod.mounts)), [])
+            self.assertNotIn(secret.decode(), " ".join(pod.container.enter) + pod.output())
+
+    def test_2_an_upgrade_waits_until_it_is_ok_to_stop_and_keeps_the_keys(self):
+        secrets = self.secrets()
+        # A server hangs, and Kubernetes has not noticed it.
+        hung = self.pods[CHUNKS[-1]]
+        hung.due, hung.probing = float("inf"), None
+        os.kill(hung.container.pid, signal.SIGSTOP)
+
+        def check_alone(pod):
+            self.stopped.append(pod.name)
+            if "-roll-" not in pod.name:
+                self.assertTrue(all(self.pods[name].ready for name in METAS + CHUNKS + GATEWAYS))
+        self.kubelet.before_stop = check_alone
+        job = self.release("upgrade", "dogfs", CHART, "--set", "image.pullPolicy=Never")
+        self.wait("the refusal", lambda: "it is not ok to stop dogfs-chunk-1" in job.output())
+        self.assertEqual(self.stopped_servers(), METAS)
+        os.kill(hung.container.pid, signal.SIGCONT)
+        self.finish(job)
+        self.assertEqual(self.stopped_servers(), METAS + CHUNKS + GATEWAYS)
+        self.assertEqual(self.dogfs("cat", "/dog"), BYTES)
+        self.assertEqual(self.secrets(), secrets)
+
+    def test_3_a_broken_upgrade_halts_at_its_first_pod_and_is_rolled_back(self):
+        job = self.release("upgrade", "dogfs", CHART, "--reuse-values",
+                           "--set", "chunk.env.DOGFS_LOG_LEVEL=loud")
+        self.wait("the halt", lambda: "dogfs-chunk-1 is not ready" in job.output())
+        self.assertEqual(self.stopped_servers(), ["dogfs-chunk-1"])
+        status, refusal = self.api.exchange(
+            "POST", "/api/v1/namespaces/default/pods/dogfs-chunk-2/eviction",
+            {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": "dogfs-chunk-2"}})
+        self.assertEqual(status, 429, refusal)
+        self.finish(self.release("rollback", "dogfs"))
+        self.assertEqual(self.stopped_servers(), ["dogfs-chunk-1"] * 2)
+
+    def test_4_it_comes_back_after_an_uninstall_although_the_first_volume_is_lost(self):
+        secrets = self.secrets()
+        self.api.helm("uninstall", "dogfs")
+        self.wait("the end of all pods", lambda: not self.pods)
+        shutil.rmtree(PLACE / "claims/data-dogfs-meta-1")
+        self.finish(self.release("install", "dogfs", CHART))
+        self.assertIn("joins with a token", self.pods["dogfs-meta-1"].output())
+        self.assertEqual(self.dogfs("cat", "/dog"), BYTES)
+        self.assertEqual(self.secrets(), secrets)
+
+    def test_5_a_rendered_chart_cannot_replace_the_keys(self):
+        rendered = self.api.helm("template", "dogfs", CHART, "--show-only=templates/secrets.yaml")
+        done = self.api.tool("kubectl", "apply", "--filename=-", text=rendered)
+        self.assertIn("field is immutable", done.stderr)
+        words = ["template", "other", CHART, "--set", "existingSecret=mine"]
+        self.assertEqual(self.api.helm(*words), self.api.helm(*words))
+
+    def test_other_values_are_accepted_and_wrong_values_are_explained(self):
+        self.api.helm("lint", "--strict", CHART)
+        rendered = self.api.helm("template", "a-" * 26 + "z", CHART, "--set", ",".join([
+            "existingSecret=mine", "gateway.tlsSecret=tls", "failureDomain=zone", "meta.replicas=5",
+            "antiAffinity=required", "chunk.storageClass=fast", "image.pullSecrets={pull}",
+            "chunk.env.DOGFS_REPAIR_MIB=100", "podSecurityContext.runAsUser=null",
+            "listenHost=[::]"]))
+        self.api.kubectl("apply", "--dry-run=server", "--filename=-", text=rendered)
+        with self.assertRaisesRegex(AssertionError, "violate PodSecurity"):
+            self.api.kubectl("apply", "--dry-run=server", "--filename=-",
+                             text=rendered.replace("runAsNonRoot: true", "runAsNonRoot: false"))
+        for value, complaint in (("chunk.replicas=5", "rs-4-2 needs 6 chunk servers"),
+                                 ("meta.replicas=1", "minimum"), ("chunk.replica=7", "replica"),
+                                 ("chunk.replicas=3,policy=rs-2-1", "needs 4 chunk servers"),
+                                 ("policy=raid5", "policy")):
+            done = self.api.tool("helm", "template", "x", CHART, "--set", value)
+            self.assertEqual(done.returncode, 1)
+            self.assertIn(complaint, done.stderr)
+
+    def test_the_parts_of_the_campaigns_job_cover_all_seeds(self):
+        job = json.loads(self.api.kubectl("create", "--dry-run=server", "--output=json",
+                                          "--filename", SOURCE / "tools/campaign/kubernetes.yaml"))
+        template = job["spec"]["template"]["spec"]
+        seeds, parts = template["containers"][0]["env"]
+        self.assertEqual(int(parts["value"]), job["spec"]["completions"])
+        seeds["value"], parts["value"] = "1..2", "2"
+        self.api.ask("POST", "persistentvolumeclaims", {
+            "metadata": {"name": "dogfs-campaign"},
+            "spec": {"accessModes": ["ReadWriteMany"],
+                     "resources": {"requests": {"storage": "1Gi"}}}})
+        self.api.ask("POST", "/apis/batch/v1/namespaces/default/jobs", {
+            "metadata": {"name": "campaign"},
+            "spec": {"completionMode": "Indexed", "completions": 2, "parallelism": 2,
+                     "template": {"spec": template | {"nodeName": "node-a"}}}})
+
+        def ended():
+            return [pod for name, pod in self.pods.items()
+                    if name.startswith("campaign") and pod.phase in ("Succeeded", "Failed")]
+        self.wait("both parts", lambda: len(ended()) >= 2)
+        for pod in ended():
+            self.assertEqual(pod.phase, "Succeeded", pod.output())
+        merged = sandbox.run(PLACE / "image/usr/bin/dogfs", "sim", "campaign", "merge",
+                             PLACE / "claims/dogfs-campaign")
+        self.assertIn("seeds 1..2: 2 passed, 0 failed\n", merged)
+
+
+if __name__ == "__main__":
+    sandbox.main("kubernetes")

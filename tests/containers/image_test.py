@@ -1,0 +1,147 @@
+"""The image without arguments: its own files and its own command, in a stand-in for a container.
+
+    python3 tests/containers/image_test.py PROGRAM
+"""
+
+import os
+import pathlib
+import re
+import signal
+import subprocess
+import time
+import unittest
+
+import sandbox
+from container import Container, children_of, open_to_group
+from hosts import Host
+from s3_signer import Signer
+from sandbox import CONTAINERS, PLACE, eventually, run
+
+BYTES = os.urandom(1 << 20)
+OWN_KEY = {"DOGFS_ACCESS_KEY": "my-own-key", "DOGFS_SECRET_KEY": "0123456789" * 4}
+
+
+class SingleContainer(unittest.TestCase):
+    def setUp(self):
+        self.image = sandbox.Image()
+        self.volume = self.image.new_volume(PLACE / self.id(), "/data")
+
+    def launch(self, **options):
+        settings = self.image.settings
+        container = Container(self.image, Host("dogfs"), settings["Entrypoint"] + settings["Cmd"],
+                              mounts=[(self.volume, "/data", False)], **options)
+        self.addCleanup(container.kill)
+        return container
+
+    def start(self, **options):
+        container = self.launch(**options)
+        eventually("the address", lambda: ":9000" in container.log or container.exit_code)
+        self.assertTrue(container.is_healthy(), container.log)
+        return container
+
+    def client(self, container, key):
+        return Signer(f"{container.host.address}:9000", *key)
+
+    def printed_key(self, container):
+        return eventually("the key", lambda: re.search(
+            r"AWS_ACCESS_KEY_ID=(\S+) AWS_SECRET_ACCESS_KEY=(\S+)\n", container.log)).groups()
+
+    def store(self, container, key):
+        self.assertEqual(self.client(container, key).ask("PUT", "/photos").status, 200)
+        self.assertEqual(self.client(container, key).ask("PUT", "/photos/dog", BYTES).status, 200)
+
+    def test_it_prints_its_key_once_and_keeps_its_data_through_stops_kills_and_copies(self):
+        first = self.start()
+        key = self.printed_key(first)
+        self.assertNotIn("warning", first.log)
+        self.assertEqual(os.stat(f"/proc/{first.pid}").st_uid, 10001)
+        self.assertRegex(first.dogfs("admin", "security").decode(), r"mode +require")
+        self.store(first, key)
+        self.assertEqual(first.stop(), 0)
+        self.assertEqual(first.log.count(" stopped\n"), 5)
+        self.assertEqual(first.log.count(key[1]), 1)
+
+        self.start().kill()  # leaves its pid files
+        original, self.volume = self.volume, PLACE / "restored"
+        run("cp", "-a", original, self.volume)
+        open_to_group(self.volume, 10001)
+        later = self.start()
+        self.assertEqual(self.client(later, key).ask("GET", "/photos/dog").body, BYTES)
+        self.assertEqual(later.dogfs("cat", "/photos/dog"), BYTES)
+        self.assertNotIn(key[1], later.log)
+        self.assertIn(key[1], later.dogfs("cluster", "up").decode())
+
+        second = self.launch()
+        self.assertEqual(second.wait(), 4)
+        self.assertIn("runs already, probably in another container", second.log)
+        self.assertEqual(later.stop(), 0)
+        self.assertEqual(later.log.count(" stopped\n"), 5)
+
+    def test_it_serves_under_any_published_name_and_port(self):
+        container = self.start(user="1234:1234", variables=OWN_KEY)
+        client = self.client(container, OWN_KEY.values())
+        self.store(container, OWN_KEY.values())
+        self.assertNotIn(OWN_KEY["DOGFS_SECRET_KEY"], container.log)
+        for published in ("localhost:9010", "dogfs:9000", "my_store.example.org"):
+            link = Signer(published, *OWN_KEY.values()).link("GET", "/photos/dog")
+            self.assertEqual(client.send("GET", link, headers={"host": published}).body, BYTES)
+            console = client.send("GET", "/", headers={"host": published, "accept": "text/html"})
+            self.assertIn(console.status, (200, 302, 303, 307))
+            self.assertNotIn("//", console.headers.get("location", ""))
+        self.assertEqual(client.send("GET", "/photos/dog").status, 403)
+
+        self.assertEqual(container.stop(), 0)
+        later = self.start(user="1234:1234", variables=OWN_KEY | {"DOGFS_SECRET_KEY": "x" * 40})
+        self.assertIn("count only at the first start", later.log)
+        self.assertEqual(self.client(later, OWN_KEY.values()).ask("GET", "/photos/dog").body, BYTES)
+
+    def test_it_starts_ended_servers_again_and_leaves_no_zombies(self):
+        container = self.start()
+        before = set(children_of(container.pid))
+        for pid in before:
+            os.kill(pid, signal.SIGKILL)
+        self.assertEqual(container.execute(*self.image.health_check).returncode, 1)
+        eventually("health", container.is_healthy)
+        self.assertFalse([pid for pid in before if pathlib.Path(f"/proc/{pid}").exists()])
+        with (self.volume / "cluster/chunk-1/server.log").open("a") as log:
+            log.write("now info chunk-1: quiet\nnow error chunk-1: loud\n")
+        eventually("the line in the container's log", lambda: "chunk-1: loud" in container.log)
+        self.assertNotIn("chunk-1: quiet", container.log)
+
+    def test_sigterm_ends_it_at_any_moment_of_its_first_start(self):
+        for delay in (0.05, 0.2, 0.5):
+            container = self.launch()
+            eventually("the start", lambda started=container: started.pid)
+            time.sleep(delay)
+            self.assertIn(container.stop(), (0, 128 + signal.SIGTERM), container.log)
+        self.start()
+
+    def test_a_volume_that_it_cannot_write_and_a_short_secret_are_explained(self):
+        self.volume.chmod(0o755)
+        refused = self.launch()
+        self.assertEqual(refused.wait(), 5)
+        self.assertRegex(refused.log, "/data/cluster: user 10001 may not write.*chown")
+        os.chown(self.volume, 10001, 10001)
+        refused = self.launch(variables=OWN_KEY | {"DOGFS_SECRET_KEY": "short"})
+        self.assertEqual(refused.wait(), 2)
+        self.assertRegex(refused.log, "DOGFS_SECRET_KEY.*32")
+        self.start(variables=OWN_KEY)
+
+    def test_the_root_of_a_new_file_system_takes_a_cluster(self):
+        (self.volume / "lost+found").mkdir(mode=0o700)
+        self.image.settings["Cmd"] = [word.replace("/data/cluster", "/data")
+                                      for word in self.image.settings["Cmd"]]
+        self.start()
+
+
+class Script(unittest.TestCase):
+    def test_a_missing_build_is_explained(self):
+        done = subprocess.run([CONTAINERS / "make_image", PLACE, "-o", PLACE / "none.tar"],
+                              text=True, capture_output=True, check=False)
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("tools/build release dogfs dogfs-sim", done.stderr)
+        self.assertFalse((PLACE / "none.tar").exists())
+
+
+if __name__ == "__main__":
+    sandbox.main()

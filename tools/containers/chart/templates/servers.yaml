@@ -1,0 +1,124 @@
+{{- /* Each shard needs a server, and files have to be writable while an upgrade stops a server. */}}
+{{- $parts := splitList "-" .Values.policy }}
+{{- $data := atoi (index $parts 1) }}
+{{- $needed := max $data (add (div $data 2) 2) }}
+{{- if eq (first $parts) "rs" }}
+{{- $parity := atoi (last $parts) }}
+{{- $needed = add $data (max $parity (add (div (add1 $parity) 2) 1)) }}
+{{- end }}
+{{- if lt (int .Values.chunk.replicas) (int $needed) }}
+{{- fail (printf "the policy %s needs %d chunk servers; raise chunk.replicas, or choose another policy" .Values.policy $needed) }}
+{{- end }}
+{{- $name := include "dogfs.name" . }}
+{{- range $kind := list "meta" "chunk" }}
+{{- $own := get $.Values $kind }}
+{{- $meta := eq $kind "meta" }}
+---
+{{ include "dogfs.statefulSet" (list $ $kind) }}
+  volumeClaimTemplates:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with $own.storageClass }}
+        storageClassName: {{ . | quote }}
+        {{- end }}
+        resources:
+          requests: {storage: {{ $own.storage | quote }}}
+  template:
+    metadata:
+      labels:
+        {{- include "dogfs.selector" (list $ $kind) | nindent 8 }}
+    spec:
+      {{- include "dogfs.pod" (list $ $kind) | nindent 6 }}
+      {{- include "dogfs.spread" (list $ $kind) | nindent 6 }}
+      {{- if $meta }}
+      serviceAccountName: {{ $name }}-admit
+      {{- end }}
+      automountServiceAccountToken: false
+      terminationGracePeriodSeconds: 60
+      # Only this container has the root key. It ends at once if the volume has a server's key.
+      initContainers:
+        - name: admit
+          {{- include "dogfs.container" $ | nindent 10 }}
+          args: [container, admit]
+          resources: {{ toJson $own.resources }}
+          env:
+            - {name: DOGFS_CLUSTER, value: {{ include "dogfs.metadataServers" $ | quote }}}
+            - {name: DOGFS_ROOT_KEY, value: /keys/root}
+            - {name: DOGFS_{{ upper $kind }}, value: /data}
+            {{- if $meta }}
+            - {name: DOGFS_RECOVERY_SECRET, value: {{ $name }}-recovery}
+            - name: DOGFS_ID
+              valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}
+            {{- end }}
+          volumeMounts:
+            - {name: data, mountPath: /data}
+            - {name: root-key, mountPath: /keys/root, readOnly: true}
+            {{- if $meta }}
+            - {name: account, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}
+            {{- end }}
+      containers:
+        - name: {{ $kind }}
+          {{- include "dogfs.container" $ | nindent 10 }}
+          args: [{{ $kind }}]
+          resources: {{ toJson $own.resources }}
+          ports:
+            - {name: dogfs, containerPort: 7000}
+          env:
+            - name: DOGFS_NAME
+              valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            - name: DOGFS_ZONE
+              {{- if eq $.Values.failureDomain "zone" }}
+              valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
+              {{- else }}
+              valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
+              {{- end }}
+            - {name: DOGFS_ADVERTISE, value: "$(DOGFS_NAME).{{ include "dogfs.domain" $ }}:7000"}
+            {{- $variables := dict "DOGFS_LISTEN" (printf "%s:7000" $.Values.listenHost) "DOGFS_JOIN" (include "dogfs.metadataServers" $) "DOGFS_DATA" "/data/server" "DOGFS_ADMISSION_FILE" "/data/admission" }}
+            {{- if $meta }}
+            - name: DOGFS_ID
+              valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}
+            {{- $_ := set $variables "DOGFS_POLICY" $.Values.policy }}
+            {{- $_ := set $variables "DOGFS_MASTER_KEY_FILE" "/keys/master/master.key" }}
+            {{- else }}
+            {{- $_ := set $variables "DOGFS_REPLACE_LOST" $own.replaceLost }}
+            {{- end }}
+            {{- include "dogfs.variables" (mergeOverwrite $variables $own.env) | trim | nindent 12 }}
+          volumeMounts:
+            - {name: data, mountPath: /data}
+            {{- if $meta }}
+            - {name: master-key, mountPath: /keys/master, readOnly: true}
+            {{- end }}
+          # A server listens once it has read its data, which may take long.
+          startupProbe:
+            tcpSocket: {port: dogfs}
+            periodSeconds: 2
+            failureThreshold: 3600
+          # Liveness must not depend on the cluster, or a lost quorum would restart every server.
+          livenessProbe:
+            tcpSocket: {port: dogfs}
+            periodSeconds: 10
+            failureThreshold: 6
+          readinessProbe:
+            exec: {command: [dogfs, container, probe]}
+            periodSeconds: 5
+            timeoutSeconds: 5
+      volumes:
+        {{- include "dogfs.rootKeyVolume" $ | nindent 8 }}
+        {{- if $meta }}
+        - name: master-key
+          secret:
+            secretName: {{ include "dogfs.keys" $ }}
+            defaultMode: 0440
+            items: [{key: master.key, path: master.key}]
+        - name: account
+          projected:
+            sources:
+              - serviceAccountToken: {path: token}
+              - configMap: {name: kube-root-ca.crt, items: [{key: ca.crt, path: ca.crt}]}
+              - downwardAPI: {items: [{path: namespace, fieldRef: {fieldPath: metadata.namespace}}]}
+        {{- end }}
+{{- end }}

@@ -1,0 +1,65 @@
+image:
+  repository: dogfs
+  tag: ""  # empty: the chart's appVersion
+  pullPolicy: IfNotPresent
+  pullSecrets: []  # names
+
+# A Secret with the keys access-key, secret-key (32 characters or more) and master.key (64
+# hexadecimal digits). Empty: Helm makes the keys once. Set it for `helm template` and Argo CD.
+existingSecret: ""
+
+# Storage policy of a new cluster: rs-K-M or rep-N.
+policy: rs-4-2
+
+# The shards of a block are spread over nodes, or over zones. `zone` needs the label
+# topology.kubernetes.io/zone on the pods.
+failureDomain: node
+
+# Pods of a kind avoid each other's nodes. `required` needs a node for each pod.
+antiAffinity: preferred
+
+clusterDomain: cluster.local
+listenHost: 0.0.0.0  # "[::]" for IPv6
+
+# On OpenShift, set the three numbers to null.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 10001
+  runAsGroup: 10001
+  fsGroup: 10001
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+
+# In `env`, each option --some-thing of the server is a variable DOGFS_SOME_THING.
+meta:
+  replicas: 3
+  storage: 10Gi
+  storageClass: ""  # empty: the default class
+  resources:
+    requests: {cpu: 100m, memory: 256Mi}
+  env: {}
+  nodeSelector: {}
+  tolerations: []
+
+chunk:
+  replicas: 6
+  storage: 100Gi
+  storageClass: ""
+  # An empty volume replaces a lost volume. With false, the server refuses to start on it.
+  replaceLost: true
+  resources:
+    requests: {cpu: 100m, memory: 256Mi}
+  env: {}
+  nodeSelector: {}
+  tolerations: []
+
+gateway:
+  replicas: 2
+  serviceType: ClusterIP
+  tlsSecret: ""  # a Secret of the type kubernetes.io/tls, for HTTPS
+  # The gateway stays within DOGFS_MEMORY, which is 256MiB unless `env` sets it.
+  resources:
+    requests: {cpu: 100m, memory: 256Mi}
+  env: {}
+  nodeSelector: {}
+  tolerations: []
