@@ -37,7 +37,8 @@ PAGES = [SOURCE / "README.md", *sorted((SOURCE / "tools/manual").glob("*.md"))]
 
 SHOWN = {"text", "cpp", "cmake", "json", "ini", "nginx"}  # blocks without commands
 # Programs that pages may name though the first tier of tests does not install them.
-NOT_INSTALLED = {"aws", "s3cmd", "s3fs", "restic", "promtool", "rsync", "ssh", "scp", "sudo"}
+NOT_INSTALLED = {"aws", "s3cmd", "s3fs", "restic", "promtool", "rsync", "ssh", "scp", "sudo",
+                 "docker", "podman", "helm", "kubectl"}
 HOSTS = ("hosta", "hostb", "hostc", "hostd")
 DIRECTORIES = ("/tmp/dogs", "/var/lib/dogfs")
 LOOKS = re.compile(
