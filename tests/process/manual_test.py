@@ -295,7 +295,7 @@ class Vocabulary:
         """One command line; what it pipes into others is theirs."""
         for part in re.split(r"\s(?:\||&&)\s", text):
             words = shlex.split(part, comments=True)
-            while words and re.match(r"[A-Z_]+=", words[0]):
+            while words and re.match(r"[A-Z_]+=|export$", words[0]):
                 words.pop(0)
             if not words:
                 continue
