@@ -35,7 +35,8 @@ SOURCE = pathlib.Path(__file__).resolve().parents[2]
 PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve()
 PAGES = [SOURCE / "README.md", *sorted((SOURCE / "tools/manual").glob("*.md"))]
 
-SHOWN = {"text", "cpp", "cmake", "json", "ini", "nginx"}  # blocks without commands
+# Blocks without commands.
+SHOWN = {"text", "c", "cpp", "python", "cmake", "json", "ini", "nginx"}
 # Programs that pages may name though the first tier of tests does not install them.
 NOT_INSTALLED = {"aws", "s3cmd", "s3fs", "restic", "promtool", "rsync", "ssh", "scp", "sudo",
                  "docker", "podman", "helm", "kubectl"}

@@ -211,6 +211,7 @@ const std::vector<CommandGroup> kCommandGroups{
     {"dogfs sim shrink", "dogfs sim shrink mine.json --seed 1 -o small.json"},
     {"dogfs sim explain", "dogfs sim explain small.json"},
     {"dogfs sim view", "dogfs sim view small.json -o run.html"},
+    {"dogfs sim serve", "dogfs sim serve --seeds 1..20 --run 'python app.py'", "testing.md"},
     {"dogfs sim replay", "dogfs sim replay --seed 3"},
     {"dogfs sim show", "dogfs sim show --seed 3"}}},
   {"Plan a large cluster", "benchmarks.md", {
