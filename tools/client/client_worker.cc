@@ -71,9 +71,14 @@ Task<Result<uint64_t>> BlockingClient::Worker::append(std::string path, Buffer r
   const auto open = appenders_.find(path);
   if (open != appenders_.end()) {
     const auto appender = open->second;
-    auto offset = co_await appender->append(record);
-    if (offset || !offset.error().is(Code::kNotFound)) co_return offset;
-    appenders_.erase(path);  // the path may name another file by now
+    // An open block takes records for a while after its file was replaced, moved or removed.
+    const auto named = co_await client_->attributes(path);
+    if (!named && named.error().is(Code::kUnavailable)) co_return fail(named.error());
+    if (named && named->id == appender->file().file) {
+      auto offset = co_await appender->append(record);
+      if (offset || !offset.error().is(Code::kNotFound)) co_return offset;
+    }
+    appenders_.erase(path);
   }
   CO_TRY(made, co_await client_->open_append(path, {}));
   const std::shared_ptr<nodes::Appender> appender = std::move(made);
