@@ -37,7 +37,7 @@ class LentMemory final : public nodes::ByteSink {
   explicit LentMemory(char* into) : into_(into) {}
 
   Task<Result<void>> write(Buffer bytes) override {
-    into_ = std::ranges::copy(bytes.text(), into_).out;
+    into_ += bytes.text().copy(into_, bytes.size());
     co_return Result<void>();
   }
 
@@ -252,6 +252,10 @@ Task<bool> has_made_way(Worker& worker, std::string from, std::string to) {
 }
 
 Outcome rename_path(Worker& worker, std::string from, std::string to, WriteOptions given) {
+  // Otherwise the directories above `to` would be made before the refusal.
+  if (given.parents && to.starts_with(from + '/'))
+    co_return fail(Code::kInvalid, "cannot move {} into itself, to {}", metadata::shown(from),
+                   metadata::shown(to));
   auto moved = co_await worker.client().rename(from, to, given.if_absent);
   if (may_lack_directory(moved, given) && co_await has_made_way(worker, from, to))
     moved = co_await worker.client().rename(from, to, given.if_absent);
