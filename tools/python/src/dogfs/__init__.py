@@ -6,11 +6,17 @@
         files.put("/notes/today", b"it rains", parents=True)
 """
 
+from typing import TYPE_CHECKING
+
 from dogfs.client import Client, Entry, Range
 from dogfs.errors import Killed, PreconditionFailed, Unavailable, UnknownOutcome
-from dogfs.files import RawReader, Reader, Writer
+from dogfs.files import Appender, RawReader, Reader, Writer
+
+if TYPE_CHECKING:
+    from dogfs.filesystem import DogFileSystem as DogFileSystem
 
 __all__ = [
+    "Appender",
     "Client",
     "Entry",
     "Killed",
@@ -22,3 +28,12 @@ __all__ = [
     "UnknownOutcome",
     "Writer",
 ]
+
+if not TYPE_CHECKING:
+
+    def __getattr__(name: str) -> object:
+        """Only DogFileSystem needs fsspec."""
+        if name != "DogFileSystem":
+            raise AttributeError(f"module 'dogfs' has no attribute {name!r}")
+        from dogfs.filesystem import DogFileSystem
+        return DogFileSystem

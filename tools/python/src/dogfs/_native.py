@@ -3,6 +3,7 @@
 import atexit
 import ctypes
 import functools
+import mmap
 import os
 import pathlib
 import weakref
@@ -17,6 +18,28 @@ Option: TypeAlias = str | int | bool | None
 
 _PENDING = -1
 _SIGNALS_EVERY_MS = 50  # Python runs its handlers, such as that of Ctrl-C, between two waits
+_MADV_POPULATE_WRITE = 23
+_MAPPED_BYTES_MIN, _MAPPED_BYTES_MAX = 256 << 10, 64 << 20
+_madvise = ctypes.CFUNCTYPE(c_int, c_void_p, c_size_t, c_int)(("madvise", ctypes.CDLL(None)))
+_new_bytes = ctypes.PYFUNCTYPE(ctypes.py_object, c_char_p, ctypes.c_ssize_t)(
+    ("PyBytes_FromStringAndSize", ctypes.pythonapi))
+
+
+def unfilled_bytes(size: int) -> bytes:
+    """For C to fill, before any other code sees them."""
+    content: bytes = _new_bytes(None, size)
+    return content
+
+
+def map_pages(content: bytes) -> None:
+    """Spare the client's one thread the page faults of new memory, which cost more than the copy.
+
+    This changes no byte, so a read may be under way. Kernels before 5.14 refuse it, without harm.
+    """
+    if len(content) >= _MAPPED_BYTES_MIN:
+        address = c_void_p.from_buffer(c_char_p(content)).value or 0
+        _madvise(address - address % mmap.PAGESIZE, min(len(content), _MAPPED_BYTES_MAX),
+                 _MADV_POPULATE_WRITE)
 
 
 class CEntry(ctypes.Structure):
@@ -68,7 +91,7 @@ class Call(c_void_p):
         return [self.library.dogfs_entry_at(self, index).contents for index in range(count)]
 
     def content(self) -> bytes:
-        content = bytes(self.number())  # filled before anybody else sees it
+        content = unfilled_bytes(self.number())
         self.library.dogfs_copy_bytes(self, content, len(content))
         return content
 
@@ -175,8 +198,10 @@ class Connection:
         _CONNECTIONS.add(self)
 
     def __del__(self) -> None:
+        # The collector may end the files of a cycle after their client. C takes a null pointer.
+        pointer, self._pointer = self._pointer, c_void_p()
         if not self.inherited:
-            self.library.dogfs_free_client(self._pointer)
+            self.library.dogfs_free_client(pointer)
 
     @property
     def inherited(self) -> bool:

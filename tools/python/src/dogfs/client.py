@@ -1,19 +1,24 @@
 """Client: the files of a DogFS cluster."""
 
 import collections
+import contextlib
 import dataclasses
 import datetime
+import functools
 import io
+import itertools
 import operator
 import os
 import warnings
-from collections.abc import Callable, Iterable, Iterator
-from typing import IO, Any, Literal, NamedTuple, Self, TypeAlias, TypedDict, Unpack, overload
+from collections.abc import Iterable, Iterator, Mapping
+from typing import (IO, Any, Literal, NamedTuple, Self, TypeAlias, TypedDict, TypeVar, Unpack,
+                    overload)
 
 from dogfs import _native
-from dogfs.files import RawReader, Reader, TextWriter, Writer
+from dogfs.files import Appender, RawReader, Reader, Writer
 
 Path: TypeAlias = str | os.PathLike[str]
+_Key = TypeVar("_Key", bound=Path)
 
 _OFFSET_MAX = 2**63 - 1
 _PAGE_ENTRIES = 1000
@@ -53,13 +58,17 @@ class WriteOptions(TypedDict, total=False):
     customer_key: bytes | None  # or with these 32 bytes, which every reader must then give
 
 
+_OPTIONS_OF_MODES = {"r": ["customer_key"], "w": list(WriteOptions.__annotations__),
+                     "x": list(WriteOptions.__annotations__), "a": ["parents"]}
+
+
 def _absolute(path: Path) -> str:
     text = os.fspath(path)
     if not isinstance(text, str):
         raise TypeError(f"a path of DogFS is a str, not {type(text).__name__}")
     if not text:
         raise ValueError("the path is empty; the root directory is /")
-    return text if text.startswith("/") else "/" + text
+    return "/" + text.strip("/")
 
 
 def _hex(key: bytes | None) -> str | None:
@@ -97,9 +106,10 @@ class Client:
         if not 0.01 <= timeout <= 86400:
             raise ValueError(f"the timeout is {timeout}; give 0.01 to 86400 seconds")
         # A fork or a copy may run in another working directory.
-        local = cluster is not None and os.path.isdir(cluster)
+        cluster = None if cluster is None else os.fspath(cluster)
+        profile = None if profile is None else os.fspath(profile)
         self._options: dict[str, _native.Option] | None = {
-            "cluster": cluster and (os.path.abspath if local else os.fspath)(cluster),
+            "cluster": os.path.abspath(cluster) if cluster and os.path.isdir(cluster) else cluster,
             "access_key": access_key,
             "secret_key": secret_key,
             "profile": profile and os.path.abspath(os.path.expanduser(profile)),
@@ -154,6 +164,10 @@ class Client:
         """Of a simulated cluster's client: "client-1", as a victim of faults. Otherwise empty."""
         return self._connection.name
 
+    @property
+    def closed(self) -> bool:
+        return self._closed
+
     def close(self) -> None:
         """End the client's threads, its calls and its open files."""
         self._closed = True
@@ -161,8 +175,25 @@ class Client:
 
     def put(self, path: Path, data: _native.Bytes, **options: Unpack[WriteOptions]) -> None:
         """Store a file, whole or not at all, in place of a file that is there."""
+        with self._begin_put(path, data, options) as call:
+            call.wait(_absolute(path))
+
+    def _begin_put(self, path: Path, data: _native.Bytes, options: WriteOptions) -> _native.Call:
         memory = _native.readable(data)
-        self._change("put", path, memory, len(memory), _native.options(**_for_c(options)))
+        return self._begin("put", _absolute(path), memory, len(memory),
+                           _native.options(**_for_c(options)))
+
+    def put_many(self, files: Mapping[_Key, _native.Bytes], *, at_once: int = 32,
+                 **options: Unpack[WriteOptions]) -> None:
+        """Store files, several at once. After an error, some of the other files may be stored."""
+        errors: list[OSError] = []
+        calls = ((path, self._begin_put(path, data, options))
+                 for path, data in itertools.takewhile(lambda _: not errors, files.items()))
+        for outcome in _side_by_side(calls, _checked(at_once)):
+            if isinstance(outcome, OSError):
+                errors.append(outcome)
+        if errors:
+            raise errors[0]
 
     def append(self, path: Path, record: _native.Bytes) -> int:
         """Add 1 byte to 1 MiB, whole and once, and return the offset. A missing file is made.
@@ -190,10 +221,11 @@ class Client:
     def get_many(self, wanted: Iterable[Path | Range], *, at_once: int = 32,
                  customer_key: bytes | None = None) -> Iterator[bytes | OSError]:
         """Files or ranges in their order, several at once. An OSError takes its file's place."""
-        if at_once < 1 or isinstance(wanted, str):
-            raise ValueError("get_many() takes a list of paths or ranges, and at least 1 at once")
+        if isinstance(wanted, str | Range):
+            raise TypeError("get_many() takes a list of paths or ranges; get() takes one path")
         ranges = (each if isinstance(each, Range) else Range(each) for each in wanted)
-        return _side_by_side(ranges, lambda each: self._begin_get(each, customer_key), at_once)
+        calls = ((each.path, self._begin_get(each, customer_key)) for each in ranges)
+        return _side_by_side(calls, _checked(at_once))
 
     @overload
     def open(self, path: Path, mode: Literal["rb"] = "rb", *, hold: bool = False,
@@ -204,31 +236,48 @@ class Client:
              **options: Unpack[WriteOptions]) -> Writer: ...
 
     @overload
-    def open(self, path: Path, mode: Literal["r", "rt", "w", "wt", "x", "xt"], *,
+    def open(self, path: Path, mode: Literal["ab"], *, parents: bool = False) -> Appender: ...
+
+    @overload
+    def open(self, path: Path, mode: Literal["r", "rt", "w", "wt", "x", "xt", "a", "at"], *,
              encoding: str = "utf-8", errors: str | None = None, newline: str | None = None,
              hold: bool = False, **options: Unpack[WriteOptions]) -> IO[str]: ...
 
     def open(self, path: Path, mode: str = "rb", *, encoding: str = "utf-8",
              errors: str | None = None, newline: str | None = None, hold: bool = False,
-             **options: Unpack[WriteOptions]) -> Reader | Writer | IO[str]:
+             **options: Unpack[WriteOptions]) -> Reader | Writer | Appender | IO[str]:
         """A file object. A Reader sees one version; a Writer's file appears when it is closed.
 
         With `hold`, the version stays readable while it is open, even if the file is replaced or
         removed. Without, it mostly does for ten minutes.
         """
-        if mode in ("r", "rt", "rb"):
-            if for_writes := options.keys() - {"customer_key"}:
-                raise TypeError(f"a file that is read takes no option {min(for_writes)!r}")
-            raw = self.open_raw(path, hold=hold, customer_key=options.get("customer_key"))
-            reader = Reader(raw)
-            return reader if mode == "rb" else io.TextIOWrapper(reader, encoding, errors, newline)
-        if mode not in ("w", "wt", "wb", "x", "xt", "xb"):
-            raise ValueError(f"the mode is {mode!r}; a file of DogFS is read (r), replaced (w) or "
-                             "created (x), and Client.append() adds to it")
-        if mode.startswith("x"):
+        kind, form = mode[:1], mode[1:]
+        if kind not in _OPTIONS_OF_MODES or form not in ("", "t", "b"):
+            raise ValueError(f"the mode is {mode!r}; a file of DogFS is read (r), replaced (w), "
+                             "created (x) or appended to (a)")
+        if wrong := options.keys() - _OPTIONS_OF_MODES[kind]:
+            raise TypeError(f"the mode {mode!r} takes no option {min(wrong)!r}; its options are: "
+                            + ", ".join(_OPTIONS_OF_MODES[kind]))
+        if kind == "x":
             options["if_absent"] = True
-        writer = Writer(self._connect(), _absolute(path), _for_c(options))
-        return writer if mode.endswith("b") else TextWriter(writer, encoding, errors, newline)
+        file: Any
+        if kind == "r":
+            file = Reader(self.open_raw(path, hold=hold, customer_key=options.get("customer_key")))
+        elif kind == "a":
+            file = self._open_appender(_absolute(path), options.get("parents", False))
+        else:
+            file = Writer(self._connect(), _absolute(path), _for_c(options))
+        return file if form == "b" else io.TextIOWrapper(file, encoding, errors, newline)
+
+    def _open_appender(self, path: str, parents: bool) -> Appender:
+        size = None
+        with contextlib.suppress(FileNotFoundError, PermissionError):  # a user may only write
+            entry = self.stat(path)
+            size = None if entry.is_dir else entry.size
+        if size is None:
+            with contextlib.suppress(FileExistsError):
+                self.put(path, b"", if_absent=True, parents=parents)
+        return Appender(functools.partial(self.append, path), path, size or 0)
 
     def open_raw(self, path: Path, *, hold: bool = False,
                  customer_key: bytes | None = None) -> RawReader:
@@ -300,23 +349,30 @@ class Client:
         self._change("remove", path, _native.options(recursive=recursive, if_version=if_version))
 
 
-def _side_by_side(ranges: Iterator[Range], begin: Callable[[Range], _native.Call],
+def _checked(at_once: int) -> int:
+    if at_once < 1:
+        raise ValueError(f"`at_once` is {at_once}; give 1 or more")
+    return at_once
+
+
+def _side_by_side(calls: Iterator[tuple[Path, _native.Call]],
                   at_once: int) -> Iterator[bytes | OSError]:
-    under_way: collections.deque[tuple[Range, _native.Call]] = collections.deque()
+    """The bytes or the error of each call, in order. Taking from `calls` begins a call."""
+    under_way: collections.deque[tuple[Path, _native.Call]] = collections.deque()
 
     def oldest() -> bytes | OSError:
-        wanted, call = under_way.popleft()
+        path, call = under_way.popleft()
         with call:
             try:
-                return call.wait(_absolute(wanted.path)).content()
+                return call.wait(_absolute(path)).content()
             except OSError as error:
                 return error
 
     try:
-        for wanted in ranges:
+        for begun in calls:
+            under_way.append(begun)
             if len(under_way) == at_once:
                 yield oldest()
-            under_way.append((wanted, begin(wanted)))
         while under_way:
             yield oldest()
     finally:

@@ -1,18 +1,23 @@
 """The file objects that Client.open() gives."""
 
+import collections
+import errno
 import io
 import operator
 import os
 import warnings
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from types import TracebackType
 from typing import Any
 
 from dogfs import _native
-from dogfs.errors import PreconditionFailed
+from dogfs._unwinding import Unwinding
+from dogfs.errors import PreconditionFailed, UnknownOutcome
 
 _READ_BUFFER_BYTES = 128 << 10
+_READS_AT_ONCE = 8
 _WRITE_BUFFER_BYTES = 1 << 20
+_RECORD_BYTES_MAX = 1 << 20
 
 
 class RawReader(io.RawIOBase):
@@ -23,13 +28,19 @@ class RawReader(io.RawIOBase):
 
     mode = "rb"
     _handle = 0
+    _holder: _native.Call | None = None
 
     def __init__(self, connect: Callable[[], _native.Connection], path: str,
                  options: dict[str, _native.Option]) -> None:
         self.name = path
         self._connect, self._options = connect, options
         self._position = 0
-        self._connection, self._handle, self._identity, self.size = self._open()
+        self._connection, self._handle, self._file_id, self.size = self._open()
+
+    @property
+    def identity(self) -> tuple[str, int]:
+        """Differs after the file was replaced, cut or appended to."""
+        return self._file_id, self.size
 
     def _open(self) -> tuple[_native.Connection, int, str, int]:
         connection = self._connect()
@@ -39,31 +50,60 @@ class RawReader(io.RawIOBase):
             return connection, call.number(), call.text(), call.entries()[0].size
 
     def _open_again(self) -> None:
-        connection, handle, identity, size = self._open()
-        if (identity, size) != (self._identity, self.size):
+        connection, handle, file_id, size = self._open()
+        if (file_id, size) != self.identity:
             connection.release(handle)
-            raise PreconditionFailed(f"{self.name} has changed since the parent process opened it; "
-                                     "open the file again")
+            raise PreconditionFailed(errno.ESTALE, "the file has changed since the parent process "
+                                     "opened it; open the file again", self.name)
         self._handle = handle
         self._connection = connection
+        if self._holder is not None:
+            self.hold_soon()
 
-    def _read(self, offset: int, into: object, size: int) -> int:
+    def hold_soon(self) -> None:
+        """As `hold` of open(), but no read waits for the hold, and its failure is no error."""
+        self._holder = self._connection.begin("open", _native.encoded(self.name),
+                                              _native.options(**self._options | {"hold": True}))
+
+    def _begin_read(self, offset: int, into: object, size: int) -> _native.Call:
         if self.closed:
             raise ValueError(f"{self.name} is closed")
         if self._connection.inherited:
             self._open_again()
-        if size == 0 or offset >= self.size:
-            return 0
-        with self._connection.begin("read", self._handle, offset, into, size) as call:
-            return call.wait(self.name).number()
+        return self._connection.begin("read", self._handle, min(offset, self.size), into, size)
+
+    def _room_for(self, offset: int, size: int) -> bytes:
+        if operator.index(offset) < 0 or operator.index(size) < 0:
+            raise ValueError(f"offset and size cannot be negative, and are {offset} and {size}")
+        return _native.unfilled_bytes(max(0, min(size, self.size - offset)))
 
     def read_at(self, offset: int, size: int) -> bytes:
         """Read without moving the position. Fewer bytes come only at the end of the file."""
-        offset, size = operator.index(offset), operator.index(size)
-        if offset < 0 or size < 0:
-            raise ValueError(f"offset and size cannot be negative, and are {offset} and {size}")
-        content = bytes(max(0, min(size, self.size - offset)))  # filled before anybody sees it
-        return content[:self._read(offset, content, len(content))]
+        return self.read_many([(offset, size)])[0]
+
+    def read_many(self, ranges: Iterable[tuple[int, int]]) -> list[bytes]:
+        """As read_at() for each pair of offset and size, several at once."""
+        under_way: collections.deque[tuple[bytes, _native.Call]] = collections.deque()
+        results = []
+
+        def finish_oldest() -> None:
+            content, call = under_way.popleft()
+            with call:
+                results.append(content[:call.wait(self.name).number()])
+
+        try:
+            for offset, size in ranges:
+                content = self._room_for(offset, size)
+                under_way.append((content, self._begin_read(offset, content, len(content))))
+                _native.map_pages(content)
+                if len(under_way) == _READS_AT_ONCE:
+                    finish_oldest()
+            while under_way:
+                finish_oldest()
+        finally:
+            for _, call in under_way:
+                call.free()
+        return results
 
     def read(self, size: int | None = -1, /) -> bytes:
         content = self.read_at(self._position, self.size if size is None or size < 0 else size)
@@ -75,7 +115,8 @@ class RawReader(io.RawIOBase):
 
     def readinto(self, into: Any, /) -> int:
         memory = _native.writable(into)
-        count = self._read(self._position, memory, len(memory))
+        with self._begin_read(self._position, memory, len(memory)) as call:
+            count = call.wait(self.name).number()
         self._position += count
         return count
 
@@ -97,6 +138,8 @@ class RawReader(io.RawIOBase):
     def close(self) -> None:
         if self._handle and not self.closed:
             self._connection.release(self._handle)
+        if self._holder is not None:
+            self._holder.free()  # which closes a file that nobody has waited for
         super().close()
 
 
@@ -112,8 +155,8 @@ class Reader(io.BufferedReader):
 class Writer(io.BufferedIOBase):
     """A file that appears, whole, at close().
 
-    Nothing is stored after discard(), after a failed write, if a `with` block ends by an exception,
-    or if the file is never closed. One thread at a time may write.
+    Nothing is stored after discard(), after a failed write, if the file is closed because an
+    exception ends a `with` block, or if it is never closed. One thread at a time may write.
     """
 
     mode = "wb"
@@ -126,6 +169,8 @@ class Writer(io.BufferedIOBase):
         self._buffer = bytearray()
         self._written = 0
         self._broken = False
+        self._forgotten = False
+        self._unwinding = Unwinding()
         with connection.begin("create", _native.encoded(path), _native.options(**options)) as call:
             self._handle = call.wait(path).number()
 
@@ -137,9 +182,16 @@ class Writer(io.BufferedIOBase):
             self.discard()
 
     def __del__(self) -> None:
-        forgotten = self._handle and not self.closed and not self._broken
+        self._forgotten = True
+        self.close()
+
+    def _dealloc_warn(self, _: object) -> None:
+        """The wrappers of the module io call this when they are collected, and then close()."""
+        self._forgotten = True
+
+    def _forget(self) -> None:
         self.discard()
-        if forgotten and not self._connection.inherited:
+        if self._handle and not self._broken and not self._connection.inherited:
             warnings.warn(f"{self.name} was not closed, so it is not stored; use a `with` block",
                           RuntimeWarning, stacklevel=2)
 
@@ -163,8 +215,10 @@ class Writer(io.BufferedIOBase):
             self._send(buffered)
 
     def write(self, data: Any, /) -> int:
-        self._check()
         memory = _native.readable(data)
+        if self._broken and self._unwinding.has_begun():
+            return len(memory)  # a wrapper's last bytes must not hide the first exception
+        self._check()
         self._broken = True  # until all of the bytes are taken
         if len(self._buffer) + len(memory) > _WRITE_BUFFER_BYTES:
             self._send_buffer()
@@ -186,6 +240,10 @@ class Writer(io.BufferedIOBase):
         """Store the file. Raises as Client.put() does."""
         if self.closed:
             return
+        if self._forgotten:
+            return self._forget()
+        if self._unwinding.has_begun():
+            return self.discard()
         try:
             self._check()
             self._send_buffer()
@@ -201,19 +259,62 @@ class Writer(io.BufferedIOBase):
         super().close()
 
 
-class TextWriter(io.TextIOWrapper):
-    """Text over a Writer, which alone would be stored whatever ends the wrapper."""
+class Appender(io.BufferedIOBase):
+    """A file that grows by records, at flush(), at close() and whenever 1 MiB is full.
 
-    def __init__(self, writer: Writer, encoding: str, errors: str | None,
-                 newline: str | None) -> None:
-        super().__init__(writer, encoding, errors, newline)
-        self.discard = writer.discard
+    The bytes of one write() of up to 1 MiB stay together, however many programs append. The next
+    flush() repeats a record that was refused, but never a record whose outcome is unknown. One
+    thread at a time may write.
+    """
 
-    def __exit__(self, kind: type[BaseException] | None, error: BaseException | None,
-                 trace: TracebackType | None) -> None:
-        if kind is not None:
-            self.discard()
-        self.close()
+    mode = "ab"
+
+    def __init__(self, append: Callable[[bytes], int], path: str, size: int) -> None:
+        self.name = path
+        self._append = append
+        self._buffer = bytearray()
+        self._end = size
+        self._pid = os.getpid()
 
     def __del__(self) -> None:
-        """Leave the file to the Writer, which discards it."""
+        try:
+            self.close()
+        except (OSError, ValueError) as error:
+            warnings.warn(f"{self.name} was not closed, and its last bytes may be lost: {error}",
+                          RuntimeWarning, stacklevel=2)
+
+    def _leave_buffer_to_parent(self) -> None:
+        if self._pid != os.getpid():
+            self._buffer, self._pid = bytearray(), os.getpid()
+
+    def write(self, data: Any, /) -> int:
+        if self.closed:
+            raise ValueError(f"{self.name} is closed")
+        self._leave_buffer_to_parent()
+        memory = memoryview(_native.readable(data))
+        for offset in range(0, len(memory), _RECORD_BYTES_MAX):
+            piece = memory[offset:offset + _RECORD_BYTES_MAX]
+            if len(self._buffer) + len(piece) > _RECORD_BYTES_MAX:
+                self.flush()
+            self._buffer += piece
+        return len(memory)
+
+    def flush(self) -> None:
+        super().flush()
+        self._leave_buffer_to_parent()
+        if not self._buffer:
+            return
+        record, self._buffer = bytes(self._buffer), bytearray()
+        try:
+            self._end = self._append(record) + len(record)
+        except OSError as error:
+            if not isinstance(error, UnknownOutcome):
+                self._buffer += record
+            raise
+
+    def tell(self) -> int:
+        """Other programs' records count from the next flush()."""
+        return self._end + len(self._buffer)
+
+    def writable(self) -> bool:
+        return True
