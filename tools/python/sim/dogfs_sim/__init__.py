@@ -1,0 +1,1 @@
+"""Holds the library of the simulator, which dogfs.sim loads from this directory."""
