@@ -15,6 +15,7 @@
 #include "tools/bench/metadata/failover_bench.h"
 #include "tools/bench/metadata/meta_bench.h"
 #include "tools/bench/metadata/namespace_bench.h"
+#include "tools/bench/python_bench.h"
 #include "tools/bench/repair_bench.h"
 #include "tools/bench/security/security_bench.h"
 #include "tools/bench/trees_bench.h"
@@ -238,6 +239,23 @@ void add_security_bench(CLI::App& bench, Output& output) {
   security.callback([&output, options] { measure(output, *options, run_security_bench); });
 }
 
+void add_python_bench(CLI::App& bench, Output& output) {
+  CLI::App& python = *bench.add_subcommand(
+      "python", "Read Parquet columns and small files through fsspec, beside s3fs");
+  auto options = std::make_shared<PythonBenchOptions>();
+  output.add_json_option(python);
+  python.add_option("--dir", options->directory, "A new directory for all of it; else a temporary");
+  python.add_option("--python", options->interpreter,
+                    "An interpreter with the packages dogfs, s3fs and pyarrow; else python3");
+  python.add_option("--rows", options->rows, "Of the Parquet file; else 1000000")
+      ->check(CLI::Range(1000, 100'000'000));
+  python.add_option("--files", options->files, "Small files of each size; else 1000")
+      ->check(CLI::Range(1, 1'000'000));
+  python.add_option("--rounds", options->rounds, "The median of so many counts; else 5")
+      ->check(CLI::Range(1, 99));
+  python.callback([&output, options] { measure(output, *options, run_python_bench); });
+}
+
 void add_namespace_bench(CLI::App& bench, Output& output) {
   CLI::App& names = *bench.add_subcommand(
       "namespace", "Apply commands to the metadata state machine alone, and count its memory");
@@ -262,6 +280,7 @@ void add_bench_commands(CLI::App& app, Output& output) {
   add_gateway_bench(app, output);
   add_growth_bench(app, output);
   add_namespace_bench(app, output);
+  add_python_bench(app, output);
   add_repair_bench(app, output);
   add_security_bench(app, output);
   add_trees_bench(app, output);
