@@ -39,7 +39,7 @@ PAGES = [SOURCE / "README.md", *sorted((SOURCE / "tools/manual").glob("*.md"))]
 SHOWN = {"text", "c", "cpp", "python", "cmake", "json", "ini", "nginx"}
 # Programs that pages may name though the first tier of tests does not install them.
 NOT_INSTALLED = {"aws", "s3cmd", "s3fs", "restic", "promtool", "rsync", "ssh", "scp", "sudo",
-                 "docker", "podman", "helm", "kubectl"}
+                 "docker", "podman", "helm", "kubectl", "pip"}
 HOSTS = ("hosta", "hostb", "hostc", "hostd")
 DIRECTORIES = ("/tmp/dogs", "/var/lib/dogfs")
 LOOKS = re.compile(
