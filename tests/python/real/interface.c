@@ -1,4 +1,4 @@
-// Uses the C interface as C99. Arguments: a cluster, a directory in it, and an address that refuses.
+// Uses the C interface as C99. Arguments: a cluster, a directory in it, and a dead address.
 #include <dogfs/c.h>
 #include <stdio.h>
 #include <stdlib.h>
