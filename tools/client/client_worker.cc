@@ -56,6 +56,7 @@ void BlockingClient::Worker::cancel(const std::shared_ptr<Call>& call) {
 Reply BlockingClient::Worker::call(Request request) {
   const auto begun = begin(std::move(request));
   await(*begun, std::nullopt);
+  if (!*begun->outcome) check_program_lives();
   return value_or_throw(*std::move(begun->outcome));
 }
 

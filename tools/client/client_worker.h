@@ -52,6 +52,8 @@ class BlockingClient::Worker {
   virtual void shut_down() = 0;
   // This process is a fork, and the loop runs only in its parent. Nothing here may be touched.
   virtual bool is_inherited() const { return false; }
+  // After a call has failed: throws Killed if a simulated fault has killed the program meanwhile.
+  virtual void check_program_lives() {}
 
   // From the loop:
 

@@ -36,6 +36,11 @@ void HostWorker::shut_down() {
   if (std::exchange(*serves_, false)) stage_->programs.remove(*host_);
 }
 
+void HostWorker::check_program_lives() {
+  const std::scoped_lock held(stage_->turns);
+  if (*serves_ && stage_->programs.is_dead(*host_)) stage_->before_call(*host_);
+}
+
 // A file is closed without the lock, by its destructor.
 void HostWorker::post(std::function<void()> action) {
   std::unique_lock held(stage_->turns, std::defer_lock);

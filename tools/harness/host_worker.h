@@ -23,6 +23,7 @@ class HostWorker final : public BlockingClient::Worker {
   // Simulated time costs little real time, so this waits until the call has ended.
   bool await(Call& call, Call::Patience patience) override;
   void shut_down() override;
+  void check_program_lives() override;
 
  private:
   void post(std::function<void()> action) override;

@@ -1,5 +1,6 @@
 #include "tools/harness/programs.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "sim/run/injector.h"
@@ -71,6 +72,11 @@ Loss Programs::begin_change(Host& host) {
 bool Programs::is_dead(const Host& host) const {
   const auto found = programs_.find(host.name());
   return found == programs_.end() || found->second.end_of_death;
+}
+
+bool Programs::any_dead() const {
+  return std::ranges::any_of(programs_,
+                             [](const auto& named) { return bool{named.second.end_of_death}; });
 }
 
 void Programs::restart() {

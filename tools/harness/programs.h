@@ -52,6 +52,7 @@ class Programs {
   // Counts a call that changes something.
   Loss begin_change(Host& host);
   bool is_dead(const Host& host) const;
+  bool any_dead() const;
   // Starts the killed programs again.
   void restart();
 

@@ -171,10 +171,6 @@ void SimulatedCluster::Stage::run_together(const std::vector<std::function<void(
 
 // A killed program may turn Killed into any other exception, or into none.
 bool SimulatedCluster::Stage::ran_to_end(const std::function<void()>& program) {
-  const auto take_death = [this] {
-    const std::scoped_lock held(turns);
-    return refused_calls_.erase(std::this_thread::get_id()) > 0;
-  };
   take_death();
   try {
     program();
@@ -183,6 +179,13 @@ bool SimulatedCluster::Stage::ran_to_end(const std::function<void()>& program) {
     throw;
   }
   return !take_death();
+}
+
+// A program that runs alone may have made its calls on other threads, or at an endpoint.
+bool SimulatedCluster::Stage::take_death() {
+  const std::scoped_lock held(turns);
+  return refused_calls_.erase(std::this_thread::get_id()) > 0 ||
+         (!turns.in_program() && programs.any_dead());
 }
 
 void SimulatedCluster::Stage::restart_programs() {

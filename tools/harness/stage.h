@@ -54,6 +54,8 @@ class SimulatedCluster::Stage {
   void heal();
   bool run(const std::function<void()>& program);
   void run_together(const std::vector<std::function<void()>>& together);
+  // Whether the program of this thread was killed since this was last asked.
+  bool take_death();
   void restart_programs();
   void before_request(const std::string& endpoint);
   std::vector<std::string> broken_promises();

@@ -1,10 +1,16 @@
 """dogfs.sim as a test of another project uses it."""
 
 import concurrent.futures
+import contextlib
 import datetime
+import functools
+import gc
+import io
 import multiprocessing
 import os
 import signal
+import socket
+import threading
 import time
 
 import botocore.exceptions
@@ -122,6 +128,83 @@ def test_only_the_victim_is_killed_among_programs_of_boto3(cluster):
     assert keys == ["a0", "a1", "b0", "b1", "b2"]
 
 
+def test_a_kill_is_reported_whatever_a_library_makes_of_it(cluster):
+    files, s3 = cluster.client(), cluster.s3()
+    s3.create_bucket(Bucket="data")
+
+    def wraps():
+        try:
+            files.put("/a", b"x")
+        except BaseException as error:
+            raise RuntimeError("the query has failed") from error
+
+    def swallows():
+        with contextlib.suppress(BaseException):
+            files.put("/a", b"x")
+
+    for program in (wraps, swallows, lambda: s3.upload_fileobj(io.BytesIO(b"x"), "data", "a")):
+        for run in (cluster.run, lambda alone: cluster.run_together(alone)[0]):
+            cluster.inject(ProgramFault("kill"))
+            assert isinstance(run(program), dogfs.Killed)
+    assert cluster.run(wraps) is None
+
+
+def test_a_killed_program_s_buffer_is_never_appended(cluster):
+    files = cluster.client()
+
+    def program():
+        log = files.open("/log", "ab")
+        log.write(b"unflushed")
+        cluster.inject(ProgramFault("kill"))
+        files.exists("/a")
+
+    assert isinstance(cluster.run(program), dogfs.Killed)
+    gc.collect()
+    assert files.get("/log") == b""
+
+
+def test_a_kill_ends_all_programs_of_its_client(cluster):
+    files = cluster.client()
+    cluster.inject(ProgramFault("kill", after_calls=1))
+    outcomes = cluster.run_together(*[lambda: files.put("/a", b"x")] * 2)
+    assert all(isinstance(outcome, dogfs.Killed) for outcome in outcomes)
+
+
+def test_no_refusal_hides_a_change(cluster):
+    files = cluster.client()
+    cluster.inject(ProgramFault("lost_reply", after_calls=1))
+    with pytest.raises(dogfs.UnknownOutcome):
+        files.put_many({"/missing/a": b"x", "/b": b"x"})
+    with files.open("/log", "ab") as log:
+        cluster.inject(Fault("kill", "metadata:all", after=0.1, lasts=60))
+        with pytest.raises(dogfs.UnknownOutcome):
+            log.write(bytes(30 << 20))
+
+
+def test_managed_transfers_take_turns():
+    def order(seed):
+        ended = []
+        with Cluster(seed) as cluster:
+            cluster.client().mkdir("/data")
+
+            def upload(name, s3):
+                for _ in range(3):
+                    s3.upload_fileobj(io.BytesIO(b"x"), "data", name)
+                    ended.append(name)
+
+            cluster.run_together(*(functools.partial(upload, name, cluster.s3()) for name in "ab"))
+        return "".join(ended)
+
+    assert len({order(seed) for seed in range(1, 5)}) > 1
+
+
+def test_a_cluster_lives_for_as_long_as_its_clients_and_endpoints():
+    files, endpoint = Cluster().client(), Cluster().endpoint()
+    gc.collect()
+    files.put("/a", b"x")
+    socket.create_connection(("127.0.0.1", int(endpoint.url.rpartition(":")[2]))).close()
+
+
 def test_a_paused_program_writes_after_its_lease_has_run_out(cluster):
     slow, quick = cluster.client(), cluster.client()
     cluster.inject(ProgramFault("pause", after_calls=1, lasts=30, victim=slow.name))
@@ -154,7 +237,7 @@ def test_clients_file_systems_and_endpoints_share_one_cluster(cluster, tmp_path)
     large = os.urandom(20 << 20)
     (tmp_path / "large").write_bytes(large)
     s3.create_bucket(Bucket="data")
-    s3.upload_file(str(tmp_path / "large"), "data", "large")  # in parts, on threads
+    s3.upload_file(str(tmp_path / "large"), "data", "large")  # in parts
     cluster.inject(Fault("kill", "chunk-1"), Fault("kill", "chunk-2"))
     assert fs.cat_file("/data/large") == large
     assert cluster.client().get("/data/large", -5) == large[-5:]
@@ -284,3 +367,10 @@ def test_ctrl_c_ends_programs_that_run_for_ever(cluster):
 
     with pytest.raises(KeyboardInterrupt):
         cluster.run_together(for_ever, lambda: cluster.sleep(86400))
+
+
+def test_ctrl_c_ends_the_wait_for_a_long_fault(cluster):
+    cluster.inject(Fault("slow_disk", "chunk-1", lasts=80_000))
+    threading.Timer(0.1, os.kill, (os.getpid(), signal.SIGINT)).start()
+    with pytest.raises(KeyboardInterrupt):
+        cluster.heal()

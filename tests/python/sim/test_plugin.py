@@ -66,3 +66,20 @@ def test_fixtures_share_a_cluster_and_a_failure_names_its_seed_and_page(tmp_path
     assert len(list((tmp_path / "dogfs-runs").iterdir())) == 1
     assert "= 2 passed" in run_pytest(tmp_path, source, "--dogfs-seeds", "5..6")
     assert "the lowest first" in run_pytest(tmp_path, source, "--dogfs-seeds", "6..5")
+
+
+def test_a_seed_reaches_tests_that_the_plugin_cannot_repeat(tmp_path, monkeypatch):
+    monkeypatch.setenv("AWS_PROFILE", "not-there")
+    source = """
+        import pytest
+
+        def test_late(request):
+            assert request.getfixturevalue("dogfs_cluster").seed == 7
+            assert request.getfixturevalue("dogfs_s3").list_buckets()["Buckets"] == []
+
+        @pytest.mark.parametrize("dogfs_seed", [3])
+        def test_own_seed(dogfs_cluster, dogfs_seed):
+            assert dogfs_cluster.seed == 3
+    """
+    assert "= 2 passed" in run_pytest(tmp_path, source, "--dogfs-seeds", "7")
+    assert "several seeds" in run_pytest(tmp_path, source, "--dogfs-seeds", "7..8")

@@ -193,14 +193,33 @@ def test_any_framing_gets_the_gateway_s_answer(serve, scenario, sent, replies):
 
 
 def test_a_command_runs_until_a_seed_fails(tmp_path, monkeypatch):
-    monkeypatch.setenv("AWS_ENDPOINT_URL_S3", "http://127.0.0.1:9")
+    unused = socket.create_server(("127.0.0.1", 0))
+    for variable in ("AWS_ENDPOINT_URL_S3", "http_proxy"):
+        monkeypatch.setenv(variable, f"http://127.0.0.1:{unused.getsockname()[1]}")
+    unused.close()
     count = shlex.quote(str(tmp_path / "count"))
-    command = f'test -z "$AWS_ENDPOINT_URL_S3" && echo >>{count} && test $(wc -l <{count}) -lt 3'
+    command = (f'curl -s "$AWS_ENDPOINT_URL_S3/-/sim/heal" -d "" >>{count} && '
+               f"test $(wc -l <{count}) -lt 3")
     done = run_serve("--seeds", "5..9", "--run", command, "-o", tmp_path / "run.html")
     assert done.returncode == 1 and "seed 6 ended" in done.stdout and "seed 7 FAILED" in done.stdout
     replay = shlex.split(done.stdout.partition("replay it: ")[2].splitlines()[0])
     assert replay == ["dogfs", "sim", "serve", "--seed", "7", "--run", command]
     assert "The command ended with exit code 1." in (tmp_path / "run.html").read_text()
+
+
+def test_each_signal_reaches_the_processes_of_the_command():
+    stubborn = ("import signal, time; signal.signal(2, lambda *_: print('heard', flush=True)); "
+                "print('ready', flush=True); time.sleep(120)")
+    command = f"trap : INT; {shlex.join([sys.executable, '-c', stubborn])}; true"
+    with subprocess.Popen([PROGRAM, "sim", "serve", "--run", command], text=True,
+                          stdout=subprocess.PIPE) as served:
+        assert served.stdout.readline() == "ready\n"
+        served.send_signal(signal.SIGINT)
+        assert served.stdout.readline() == "heard\n"
+        served.terminate()
+        rest = served.communicate(timeout=30)[0]  # the pipe ends with the last of the processes
+        assert "heard" not in rest.splitlines()
+    assert served.returncode == 128 + signal.SIGTERM
 
 
 @pytest.mark.parametrize(("options", "words"), [

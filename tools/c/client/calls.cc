@@ -107,8 +107,9 @@ int dogfs_wait(dogfs_call* call, int milliseconds) {
                     "the call was begun before fork(), and goes on only in the parent");
     Call::Patience patience;
     if (milliseconds >= 0) patience = std::chrono::milliseconds(milliseconds);
-    if (call->worker->await(*call->under_way, patience))
-      c::settle(*call, *std::move(call->under_way->outcome));
+    if (!call->worker->await(*call->under_way, patience)) return;
+    if (!*call->under_way->outcome) call->worker->check_program_lives();
+    c::settle(*call, *std::move(call->under_way->outcome));
   });
   return call->status;
 }

@@ -146,6 +146,11 @@ dogfs_call* dogfs_sim_sleep(dogfs_sim* sim, int64_t nanoseconds) {
 
 dogfs_call* dogfs_sim_heal(dogfs_sim* sim) { return on_stage(sim, &Stage::heal); }
 
+dogfs_call* dogfs_sim_take_death(dogfs_sim* sim) {
+  return ended_call(
+      [&] { return Reply{.number = required(sim, "sim")->stage->take_death() ? 1U : 0U}; });
+}
+
 dogfs_call* dogfs_sim_restart(dogfs_sim* sim) { return on_stage(sim, &Stage::restart_programs); }
 
 dogfs_call* dogfs_sim_run_together(dogfs_sim* sim, void (*program)(size_t index), size_t count) {

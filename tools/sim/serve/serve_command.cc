@@ -1,11 +1,11 @@
 #include "tools/sim/serve/serve_command.h"
 
 #include <chrono>
+#include <csignal>
 #include <cstdio>
 #include <ctime>
 #include <filesystem>
 #include <memory>
-#include <thread>
 
 #include <nlohmann/json.hpp>
 
@@ -142,9 +142,22 @@ void announce_endpoint(Output& output, const ServedRun& run,
   std::fflush(stdout);
 }
 
+// Waits a moment for one of the signals that HeldSignals holds. A terminal signals the command
+// itself.
+void hear_signal(const std::optional<UserProgram>& program, int& last_signal) {
+  sigset_t held;
+  sigemptyset(&held);
+  for (const int signal : {SIGINT, SIGTERM, SIGHUP}) sigaddset(&held, signal);
+  constexpr timespec kMoment{.tv_nsec = 20'000'000};
+  siginfo_t heard{};
+  if (::sigtimedwait(&held, &heard, &kMoment) <= 0) return;
+  last_signal = heard.si_signo;
+  if (program && heard.si_code != SI_KERNEL) program->send(last_signal);
+}
+
 // Until the command has ended, or without a command until a signal comes. Gives the exit code.
 Result<int> attend_endpoint(Output& output, const ServeRequest& request, const ServedRun& run,
-                            ServedCluster& served, HeldSignals& signals) {
+                            ServedCluster& served, int& signal) {
   std::optional<UserProgram> program;
   if (request.command) {
     std::fflush(stdout);
@@ -154,9 +167,8 @@ Result<int> attend_endpoint(Output& output, const ServeRequest& request, const S
   } else {
     announce_endpoint(output, run, served.endpoint().access());
   }
-  for (bool forwarded = false;; std::this_thread::sleep_for(20ms)) {
-    const int signal = signals.signal();
-    if (signal != 0 && program && !std::exchange(forwarded, true)) program->send(signal);
+  while (true) {
+    hear_signal(program, signal);
     std::optional<int> code = program ? program->exit_code() : std::nullopt;
     if (signal != 0 && !program) code = 0;
     for (const std::string& event : served.take_events())
@@ -167,9 +179,9 @@ Result<int> attend_endpoint(Output& output, const ServeRequest& request, const S
 
 // Whether the run passed.
 Result<bool> serve_one_seed(Output& output, const ServeRequest& request, const ServedRun& run,
-                            HeldSignals& signals) {
+                            int& signal) {
   ServedCluster served(run);
-  TRY(code, attend_endpoint(output, request, run, served, signals));
+  TRY(code, attend_endpoint(output, request, run, served, signal));
   const sim::EndpointTotals totals = served.endpoint().totals();
   const std::vector<std::string> broken = served.stage().broken_promises();
   const std::string hash = fmt::format("{:016x}", totals.hash);
@@ -206,14 +218,14 @@ Result<void> run_serve(Output& output, const ServeRequest& request) {
   TRY(run, run_of_serve(request));
   TRY(seeds, seeds_of_serve(request, run));
   net::raise_descriptor_limit();
-  HeldSignals signals;
+  const HeldSignals held;
+  int signal = 0;
   for (run.seed = seeds.first;; ++run.seed) {
     run.replay = replay_of_serve(request, run);
-    TRY(passed, serve_one_seed(output, request, run, signals));
+    TRY(passed, serve_one_seed(output, request, run, signal));
     if (!passed) output.set_exit_code(kFailed);
-    if (signals.signal() != 0 && request.command)
-      output.set_exit_code(kSignalled + signals.signal());
-    if (!passed || signals.signal() != 0 || run.seed == seeds.last) break;
+    if (signal != 0 && request.command) output.set_exit_code(kSignalled + signal);
+    if (!passed || signal != 0 || run.seed == seeds.last) break;
   }
   if (run.record) output.line(fmt::format("{} shows seed {}", request.picture, run.seed));
   return {};

@@ -24,10 +24,12 @@ std::vector<std::string> with_gateway_for_clients(const std::vector<std::string>
   return replaced;
 }
 
-// Requests fail sooner than on a real cluster, so that short faults show.
+// Requests fail sooner than on a real cluster, so that short faults show. Removed bytes leave the
+// disks sooner, because these are memory.
 sim::Scenario cluster_of_drawn_faults() {
   sim::Scenario scenario;
   scenario.cluster.operation_limit = EndlessFaults::kOperationLimit;
+  scenario.cluster.deletion_grace = scenario.cluster.compact_after = 10s;
   scenario.cluster.pack = nodes::ClientOptions().pack;
   return scenario;
 }

@@ -2,6 +2,11 @@
 
 #include <array>
 #include <csignal>
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <map>
+#include <sstream>
 #include <string_view>
 
 #include <spawn.h>
@@ -20,9 +25,40 @@ bool leads_elsewhere(std::string_view variable) {
        {"AWS_ENDPOINT", "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS=", "AWS_ACCESS_KEY", "AWS_SECRET",
         "AWS_SESSION_TOKEN=", "AWS_SECURITY_TOKEN=", "AWS_PROFILE=", "AWS_DEFAULT_PROFILE=",
         "AWS_REGION=", "AWS_DEFAULT_REGION=", "AWS_ROLE_", "AWS_WEB_IDENTITY_",
-        "AWS_ALLOW_HTTP=", "S3_BUCKET="})
+        "AWS_ALLOW_HTTP=", "S3_BUCKET=", "no_proxy=", "NO_PROXY="})
     if (variable.starts_with(prefix)) return true;
   return false;
+}
+
+std::string hosts_without_proxy() {
+  for (const char* name : {"no_proxy", "NO_PROXY"}) {
+    const char* const hosts = std::getenv(name);
+    if (hosts == nullptr || *hosts == '\0') continue;
+    return std::string_view(hosts) == "*" ? "*" : std::string(hosts) + ",127.0.0.1";
+  }
+  return "127.0.0.1";
+}
+
+// Parents before their children.
+std::vector<pid_t> family_of(pid_t head) {
+  std::multimap<pid_t, pid_t> children;
+  std::error_code error;
+  for (std::filesystem::directory_iterator entry("/proc", error), end; !error && entry != end;
+       entry.increment(error)) {
+    // "pid (name) state parent ...", where the name may hold any character.
+    std::string line;
+    std::getline(std::ifstream(entry->path() / "stat"), line, '\0');
+    pid_t child = 0;
+    pid_t parent = 0;
+    char state = 0;
+    if (std::istringstream(entry->path().filename().string()) >> child &&
+        std::istringstream(line.substr(line.rfind(')') + 1)) >> state >> parent)
+      children.emplace(parent, child);
+  }
+  std::vector<pid_t> family{head};
+  for (size_t i = 0; i < family.size(); ++i)
+    while (const auto child = children.extract(family[i])) family.push_back(child.mapped());
+  return family;
 }
 
 }  // namespace
@@ -30,6 +66,7 @@ bool leads_elsewhere(std::string_view variable) {
 std::vector<std::string> variables_for(const SimulatedCluster::Endpoint& endpoint,
                                        const std::string& bucket) {
   return {"AWS_ENDPOINT_URL=" + endpoint.url,
+          "AWS_ENDPOINT_URL_S3=" + endpoint.url,
           "AWS_ACCESS_KEY_ID=" + endpoint.access_key,
           "AWS_SECRET_ACCESS_KEY=" + endpoint.secret_key,
           "AWS_REGION=us-east-1",
@@ -40,6 +77,8 @@ std::vector<std::string> variables_for(const SimulatedCluster::Endpoint& endpoin
 
 Result<UserProgram> UserProgram::start(const std::string& command,
                                        std::vector<std::string> variables) {
+  for (const char* name : {"no_proxy=", "NO_PROXY="})
+    variables.push_back(name + hosts_without_proxy());
   std::vector<char*> environment;
   for (char** own = environ; *own != nullptr; ++own)
     if (!leads_elsewhere(*own)) environment.push_back(*own);
@@ -72,7 +111,8 @@ std::optional<int> UserProgram::exit_code() {
 }
 
 void UserProgram::send(int signal) const {
-  if (!exit_code_) ::kill(pid_, signal);
+  if (exit_code_) return;
+  for (const pid_t process : family_of(pid_)) ::kill(process, signal);
 }
 
 }  // namespace dogfs::tool

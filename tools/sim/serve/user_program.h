@@ -25,6 +25,7 @@ class UserProgram {
 
   // The exit code as a shell gives it, once the command has ended.
   std::optional<int> exit_code();
+  // To the shell and to every process below it.
   void send(int signal) const;
 
  private:

@@ -60,6 +60,8 @@ dogfs_call* dogfs_sim_inject_into_program(dogfs_sim* sim, int kind, const char* 
 dogfs_call* dogfs_sim_now(dogfs_sim* sim);
 dogfs_call* dogfs_sim_sleep(dogfs_sim* sim, int64_t nanoseconds);
 dogfs_call* dogfs_sim_heal(dogfs_sim* sim);
+// The number is 1 if the program of this thread was killed since this was last asked.
+dogfs_call* dogfs_sim_take_death(dogfs_sim* sim);
 // Starts the clients and endpoints of killed programs again.
 dogfs_call* dogfs_sim_restart(dogfs_sim* sim);
 // Calls program(0) to program(count - 1), each on a thread of its own, and one at a time.

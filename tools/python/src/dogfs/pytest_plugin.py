@@ -52,15 +52,25 @@ def _marked_options(node: Any) -> dict[str, Any]:
     return options
 
 
+def _seeds_of(node: Any) -> list[int]:
+    if (given := node.config.getoption("--dogfs-seeds")) is not None:
+        return list(_seed_range(given))
+    seeds = _marked_options(node).get("seeds", 1)
+    return list(range(1, seeds + 1) if isinstance(seeds, int) else seeds)
+
+
+def _has_own_seeds(node: Any) -> bool:
+    for marker in node.iter_markers("parametrize"):
+        names = marker.args[0] if marker.args else marker.kwargs["argnames"]
+        if "dogfs_seed" in (re.findall(r"\w+", names) if isinstance(names, str) else names):
+            return True
+    return False
+
+
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
-    if "dogfs_seed" not in metafunc.fixturenames:
-        return
-    seeds = _marked_options(metafunc.definition).get("seeds", 1)
-    if (given := metafunc.config.getoption("--dogfs-seeds")) is not None:
-        seeds = _seed_range(given)
-    elif isinstance(seeds, int):
-        seeds = range(1, seeds + 1)
-    metafunc.parametrize("dogfs_seed", list(seeds), ids="seed{}".format, indirect=True)
+    if "dogfs_seed" in metafunc.fixturenames and not _has_own_seeds(metafunc.definition):
+        metafunc.parametrize("dogfs_seed", _seeds_of(metafunc.definition), ids="seed{}".format,
+                             indirect=True)
 
 
 def _page_of(item: pytest.Item) -> pathlib.Path:
@@ -104,8 +114,11 @@ def pytest_runtest_makereport(
 @pytest.fixture
 def dogfs_seed(request: pytest.FixtureRequest) -> int:
     """The seed of dogfs_cluster."""
-    seed: int = getattr(request, "param", 1)
-    return seed
+    seeds = [request.param] if hasattr(request, "param") else _seeds_of(request.node)
+    if len(seeds) != 1:
+        pytest.fail("pytest cannot repeat this test for several seeds; name a dogfs fixture as an "
+                    "argument of a test function, or give one seed", pytrace=False)
+    return seeds[0]
 
 
 @pytest.fixture

@@ -9,6 +9,7 @@ A run depends only on its seed and on the calls of the test, so a failure comes 
 needs the wheel dogfs-sim. Times are seconds.
 """
 
+import atexit
 import ctypes
 import dataclasses
 import datetime
@@ -78,9 +79,9 @@ class Endpoint:
     @property
     def variables(self) -> dict[str, str]:
         """For the environment of a subprocess, or as the storage options of delta-rs."""
-        return {"AWS_ENDPOINT_URL": self.url, "AWS_ACCESS_KEY_ID": self.access_key,
-                "AWS_SECRET_ACCESS_KEY": self.secret_key, "AWS_REGION": "us-east-1",
-                "AWS_ALLOW_HTTP": "true"}
+        return {"AWS_ENDPOINT_URL": self.url, "AWS_ENDPOINT_URL_S3": self.url,
+                "AWS_ACCESS_KEY_ID": self.access_key, "AWS_SECRET_ACCESS_KEY": self.secret_key,
+                "AWS_REGION": "us-east-1", "AWS_ALLOW_HTTP": "true"}
 
 
 _Program = ctypes.CFUNCTYPE(None, c_size_t)
@@ -97,6 +98,7 @@ _FUNCTIONS: dict[str, tuple[Any, Sequence[Any]]] = {
     "sim_now": (_CALL, [_SIM]),
     "sim_sleep": (_CALL, [_SIM, c_int64]),
     "sim_heal": (_CALL, [_SIM]),
+    "sim_take_death": (_CALL, [_SIM]),
     "sim_restart": (_CALL, [_SIM]),
     "sim_run_together": (_CALL, [_SIM, _Program, c_size_t]),
     "sim_broken_promises": (_CALL, [_SIM]),
@@ -184,6 +186,7 @@ class Cluster:
         self._page = page
         self._threads = _Threads(threads)
         self._s3_clients: list[Any] = []
+        self._faults_end = 0.0
         self._library = _library()
         self._pointer = c_void_p()
         options = _native.options(
@@ -219,6 +222,7 @@ class Cluster:
     def close(self) -> None:
         """End the endpoints. The cluster and its clients take no more calls."""
         self._threads.closed = True
+        _SERVING.discard(self)
         if self._threads.pid == os.getpid():
             self._library.dogfs_sim_stop(self._pointer)
         while self._s3_clients:
@@ -228,7 +232,9 @@ class Cluster:
         """A new client, on a machine of its own."""
         self._threads.check()
         add = functools.partial(self._library.dogfs_sim_add_client, self._pointer)
-        return Client._simulated(_native.Connection(self._library, add, self._threads.check))
+        # The function keeps this cluster alive for as long as its client.
+        connection = _native.Connection(self._library, add, lambda: self._threads.check())
+        return Client._simulated(connection)
 
     def filesystem(self) -> "DogFileSystem":
         """An fsspec file system over a new client."""
@@ -237,20 +243,22 @@ class Cluster:
 
     def endpoint(self) -> Endpoint:
         """A new endpoint, for any S3 client, thread or process. Time passes with each request."""
-        return Endpoint(*self._call("add_endpoint").text().split("\n"))
+        endpoint = Endpoint(*self._call("add_endpoint").text().split("\n"))
+        _SERVING.add(self)
+        return endpoint
 
     def s3(self, endpoint: Endpoint | None = None, **config: Any) -> Any:
         """A boto3 client for a new endpoint, or for this one. `config` is for botocore's Config.
 
         Unlike a client that you make yourself, it takes turns in run_together(), raises Killed, and
-        does not sleep in real time before it retries.
+        does not sleep in real time before it retries. Its managed transfers use no threads.
         """
         from dogfs._boto3 import s3_client
         endpoint = endpoint or self.endpoint()
         name = _native.encoded(endpoint.name)
 
         def before_request() -> None:
-            if self._threads.is_known():  # boto3 moves large files on threads of its own
+            if self._threads.is_known():  # the endpoint itself counts the requests of the others
                 self._call("before_request", name)
 
         self._s3_clients.append(s3_client(endpoint, before_request, config))
@@ -265,6 +273,8 @@ class Cluster:
                 self._call("inject", _number_of(fault.kind, FaultKind),
                            _native.encoded(fault.victim), _milliseconds(fault.after, "after"),
                            _milliseconds(fault.lasts or 0, "lasts"))
+                self._faults_end = max(self._faults_end,
+                                       self.now() + fault.after + (fault.lasts or 0))
             elif not isinstance(fault, ProgramFault):
                 raise TypeError(f"inject() takes faults, not {type(fault).__name__}; "
                                 "spread a list with inject(*faults)")
@@ -294,17 +304,34 @@ class Cluster:
 
         Raises Unavailable if a fault without an end keeps the cluster from answering.
         """
+        self.sleep(max(0, self._faults_end - self.now()))  # here Ctrl-C is heard
         self._call("heal")
 
     def run(self, program: Callable[..., T], *arguments: object) -> T | Killed:
         """Run a program. If a fault kills it, return the Killed, and start its client again."""
         try:
-            return program(*arguments)
-        except Killed as killed:
-            return killed
+            return self._outcome_of(lambda: program(*arguments))
         finally:
             if not self._threads.closed:
                 self._call("restart")
+
+    def _outcome_of(self, program: Callable[[], T]) -> T | Killed:
+        """A library may turn Killed into another exception, or into none."""
+        def was_killed() -> bool:
+            return not self._threads.closed and self._call("take_death").number() == 1
+
+        was_killed()
+        try:
+            result = program()
+        except Killed as killed:
+            return killed
+        except Exception:
+            if not was_killed():
+                raise
+        else:
+            if not was_killed():
+                return result
+        return Killed("a fault has killed this program")
 
     def run_together(self, *programs: Callable[[], T]) -> list[T | Killed]:
         """Run programs side by side, and return their results as run() does.
@@ -324,9 +351,7 @@ class Cluster:
         def perform(index: int) -> None:
             self._threads.programs.add(threading.get_ident())
             try:
-                results[index] = programs[index]()
-            except Killed as killed:
-                results[index] = killed
+                results[index] = self._outcome_of(programs[index])
             except BaseException as error:
                 errors.append(error)
             finally:
@@ -379,3 +404,13 @@ class Cluster:
         except (OSError, ValueError, RuntimeError) as trouble:
             return f"{words} Its run cannot be drawn: {trouble}"
         return f"{words} Its run is drawn in {page}"
+
+
+# An endpoint serves until its cluster is closed, whoever refers to the cluster.
+_SERVING: set[Cluster] = set()
+
+
+@atexit.register
+def _close_endpoints() -> None:
+    while _SERVING:
+        _SERVING.pop().close()
