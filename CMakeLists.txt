@@ -234,6 +234,7 @@ dogfs_script_test(console_test         tests/gateway/console_test.py    ${progra
 dogfs_script_test(page_test            tests/view/page_test.py          ${program} LABEL outside NO_LAUNCHER)
 dogfs_script_test(sso_test             tests/gateway/sso/sso_test.py    ${program} LABEL outside NO_LAUNCHER)
 dogfs_script_test(package_test         tests/process/package_test.py    ${PROJECT_BINARY_DIR} LABEL outside NO_LAUNCHER)
+dogfs_script_test(wheels_test          tests/python/wheels_test.py      ${PROJECT_BINARY_DIR} LABEL outside NO_LAUNCHER)
 dogfs_script_test(image_test           tests/containers/image_test.py   ${program} LABEL outside NO_LAUNCHER)
 dogfs_script_test(compose_test         tests/containers/compose_test.py ${program} LABEL outside NO_LAUNCHER)
 dogfs_script_test(chart_test           tests/containers/chart_test.py   ${program} LABEL outside NO_LAUNCHER)
@@ -245,4 +246,4 @@ dogfs_script_test(linters_test         tests/lint/linters_test.py       LABEL li
 # The longest first, so that none is left to run alone.
 set_tests_properties(install_test package_test gateway_clients_test manual_test hosts_test
                      process_test.staging process_test.bench sim_test chunk_test formats_test gateway_s3_test
-                     console_test chart_test PROPERTIES COST 1000)
+                     console_test chart_test wheels_test PROPERTIES COST 1000)

@@ -1,5 +1,6 @@
 """The methods and errors of dogfs.Client, on an open and on a secure cluster."""
 
+import contextlib
 import array
 import datetime
 import errno
@@ -69,6 +70,7 @@ def test_a_streamed_file_appears_at_close(files, top):
 
 
 @pytest.mark.parametrize("mode", ["wb", "w"])
+@pytest.mark.filterwarnings("ignore:.* is not stored, because an exception")
 def test_a_failed_or_forgotten_file_leaves_the_old_one(files, top, mode):
     path, data = f"{top}/file", b"new" if mode == "wb" else "new"
     files.put(path, b"old")
@@ -99,6 +101,19 @@ def test_a_file_is_stored_in_a_handler_and_in_the_exit_of_a_failing_block(files,
         file.close()
     assert files.get(f"{top}/partial") == b"so far"
     assert gzip.decompress(files.get(f"{top}/report")) == b"failed"
+
+
+def test_an_exception_that_a_generator_handles_loses_no_file_silently(files, top):
+    @contextlib.contextmanager
+    def job(name, mode):
+        with files.open(f"{top}/{name}", mode), contextlib.suppress(KeyError):
+            yield
+
+    with job("bytes", "wb"):
+        raise KeyError
+    with pytest.warns(RuntimeWarning, match="text is not stored"), job("text", "w"):
+        raise KeyError
+    assert files.listdir(top) == ["bytes"]
 
 
 @pytest.mark.parametrize("hold", [False, True])

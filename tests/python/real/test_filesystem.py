@@ -157,6 +157,7 @@ def test_a_pickled_file_reads_its_version_or_raises(fs, top):
 @pytest.mark.parametrize("compression", [None, "gzip", "bz2", "zip"])
 @pytest.mark.parametrize("mode", ["wb", "wt"])
 @pytest.mark.parametrize("by_url", [False, True])
+@pytest.mark.filterwarnings("ignore:.* is not stored, because an exception")
 def test_a_file_appears_at_close_and_not_after_an_exception(fs, top, by_url, mode, compression):
     path, data = f"{top}/d/file", b"text" if mode == "wb" else "text"
 

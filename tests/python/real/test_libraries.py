@@ -49,6 +49,7 @@ def test_pandas_appends_also_to_a_file_that_it_has_just_replaced(url):
         assert_same_rows(pandas.read_csv(f"{url}/t.csv"))
 
 
+@pytest.mark.filterwarnings("ignore:.* is not stored, because an exception")
 def test_a_failed_write_of_pandas_or_pyarrow_leaves_the_old_file(fs, top, url):
     class Unprintable:
         def __str__(self):
@@ -136,3 +137,9 @@ def test_dask_writes_one_file_and_notices_a_replaced_file(url):
     assert token() == first
     FRAME[::-1].to_csv(f"{url}/t.csv", index=False)
     assert token() != first
+
+
+def test_ranges_may_come_as_arrays(fs, top):
+    fs.pipe(f"{top}/file", b"0123456789")
+    starts = pandas.Series([1, 5]).to_numpy()
+    assert fs.cat_ranges([f"{top}/file"] * 2, starts, starts + 2) == [b"12", b"56"]

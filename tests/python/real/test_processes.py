@@ -169,11 +169,13 @@ def test_a_pool_of_processes_takes_a_client(files, top, method):
         assert pool.map(files.get, [f"{top}/file"] * 4) == [CONTENT] * 4
 
 
-def test_a_process_ends_with_open_clients_files_and_calls(cluster, files, top, dead_address):
+@pytest.mark.parametrize("daemon", ["a thread waits", ""])
+def test_a_process_ends_with_open_clients_files_and_calls(cluster, files, top, dead_address,
+                                                          daemon):
     files.put(f"{top}/file", CONTENT)
     done = run_python("""
         import contextlib, os, sys, threading, dogfs
-        cluster, top, dead = sys.argv[1:]
+        cluster, top, dead, daemon = sys.argv[1:]
         files = dogfs.Client(cluster)
         reader, writer = files.open(f"{top}/file", hold=True), files.open(f"{top}/half", "wb")
         writer.write(reader.read() * 5)
@@ -186,10 +188,12 @@ def test_a_process_ends_with_open_clients_files_and_calls(cluster, files, top, d
         def wait_for_ever():
             with contextlib.suppress(ValueError):
                 dogfs.Client(dead, timeout=600).stat("/")
-        threading.Thread(target=wait_for_ever, daemon=True).start()
+        if daemon:
+            threading.Thread(target=wait_for_ever, daemon=True).start()
         files.stat(top)
         sys.exit(3)
-        """, cluster.directory, top, dead_address)
+        """, cluster.directory, top, dead_address, daemon)
     assert done.returncode == 3 and "Traceback" not in done.stderr, done.stderr
-    assert f"{top}/half was not closed" in done.stderr
+    # Python never collects the globals of a daemon thread that still runs.
+    assert daemon or f"{top}/half was not closed" in done.stderr
     assert files.listdir(top) == ["file"]

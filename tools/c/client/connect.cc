@@ -10,6 +10,7 @@
 #include "core/base/saved_text.h"
 #include "tools/c/client/handles.h"
 #include "tools/c/client/options.h"
+#include "tools/c/client/process_exit.h"
 #include "tools/client/thread_worker.h"
 #include "tools/client/user_directories.h"
 
@@ -123,7 +124,9 @@ dogfs_call* dogfs_connect(dogfs_options options, dogfs_client** client) {
     *c::required(client, "client") = nullptr;
     const c::Options given(options,
                            {"cluster", "access_key", "secret_key", "profile", "timeout_ms"});
-    *client = new dogfs_client{value_or_throw(start_worker(value_or_throw(c::setup_for(given))))};
+    const auto worker = value_or_throw(start_worker(value_or_throw(c::setup_for(given))));
+    c::shut_down_at_exit(worker);
+    *client = new dogfs_client{worker};
     return Reply();
   });
 }

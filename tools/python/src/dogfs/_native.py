@@ -1,17 +1,15 @@
 """The C interface (dogfs/c.h) through ctypes, which releases the interpreter lock in each call."""
 
-import atexit
 import ctypes
 import functools
 import mmap
 import os
 import pathlib
-import weakref
 from collections.abc import Callable, Mapping, Sequence
 from ctypes import POINTER, c_char_p, c_int, c_int64, c_size_t, c_uint64, c_void_p
 from typing import Any, Self, TypeAlias
 
-from dogfs.errors import error_for
+from dogfs.errors import Killed, error_for
 
 Bytes: TypeAlias = bytes | bytearray | memoryview
 Option: TypeAlias = str | int | bool | None
@@ -51,6 +49,7 @@ class Call(c_void_p):
     """A dogfs_call. ctypes makes it, so that no interruption can come before it has an owner."""
 
     library: ctypes.CDLL
+    connection: "Connection | None" = None
     lent: object = None  # memory that the call uses
 
     def __enter__(self) -> Self:
@@ -67,14 +66,17 @@ class Call(c_void_p):
         pointer, self.value = self.value, None
         if pointer:
             self.library.dogfs_free(pointer)
-        self.lent = None
+        self.connection = self.lent = None
 
     def wait(self, path: str | None = None) -> Self:
         """Return when the call is done, or raise its error."""
         while (status := self.library.dogfs_wait(self, _SIGNALS_EVERY_MS)) == _PENDING:
             pass
         if status != 0:
-            raise error_for(status, self.text(), path)
+            error = error_for(status, self.text(), path)
+            if isinstance(error, Killed) and self.connection is not None:
+                self.connection.deaths += 1
+            raise error
         return self
 
     def text(self) -> str:
@@ -193,9 +195,9 @@ class Connection:
         self._pointer = c_void_p()
         self._pid = os.getpid()
         self._before_call = before_call
+        self.deaths = 0  # rises whenever a call finds its simulated program killed
         with make(ctypes.byref(self._pointer)) as call:
             self.name = call.wait().text()  # of a simulated client
-        _CONNECTIONS.add(self)
 
     def __del__(self) -> None:
         # The collector may end the files of a cycle after their client. C takes a null pointer.
@@ -212,7 +214,7 @@ class Connection:
         if self._before_call is not None:
             self._before_call()
         call: Call = getattr(self.library, f"dogfs_{function}")(self._pointer, *arguments)
-        call.lent = (self, arguments)
+        call.connection, call.lent = self, arguments
         return call
 
     def release(self, handle: int) -> None:
@@ -222,13 +224,3 @@ class Connection:
     def close(self) -> None:
         if not self.inherited:
             self.library.dogfs_disconnect(self._pointer)
-
-
-_CONNECTIONS: weakref.WeakSet[Connection] = weakref.WeakSet()
-
-
-@atexit.register
-def _close_connections() -> None:
-    """No thread of a client may run while the process takes OpenSSL apart."""
-    for connection in list(_CONNECTIONS):
-        connection.close()

@@ -15,6 +15,7 @@ from typing import (IO, Any, Literal, NamedTuple, Self, TypeAlias, TypedDict, Ty
                     overload)
 
 from dogfs import _native
+from dogfs.errors import UnknownOutcome
 from dogfs.files import Appender, RawReader, Reader, Writer
 
 Path: TypeAlias = str | os.PathLike[str]
@@ -193,7 +194,7 @@ class Client:
             if isinstance(outcome, OSError):
                 errors.append(outcome)
         if errors:
-            raise errors[0]
+            raise next((each for each in errors if isinstance(each, UnknownOutcome)), errors[0])
 
     def append(self, path: Path, record: _native.Bytes) -> int:
         """Add 1 byte to 1 MiB, whole and once, and return the offset. A missing file is made.
@@ -277,7 +278,8 @@ class Client:
         if size is None:
             with contextlib.suppress(FileExistsError):
                 self.put(path, b"", if_absent=True, parents=parents)
-        return Appender(functools.partial(self.append, path), path, size or 0)
+        return Appender(functools.partial(self.append, path),
+                        lambda: (os.getpid(), self._connection.deaths), path, size or 0)
 
     def open_raw(self, path: Path, *, hold: bool = False,
                  customer_key: bytes | None = None) -> RawReader:

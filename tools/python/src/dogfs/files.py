@@ -8,7 +8,7 @@ import os
 import warnings
 from collections.abc import Callable, Iterable
 from types import TracebackType
-from typing import Any
+from typing import Any, Self
 
 from dogfs import _native
 from dogfs._unwinding import Unwinding
@@ -170,16 +170,24 @@ class Writer(io.BufferedIOBase):
         self._written = 0
         self._broken = False
         self._forgotten = False
+        self._block_decides = False
         self._unwinding = Unwinding()
         with connection.begin("create", _native.encoded(path), _native.options(**options)) as call:
             self._handle = call.wait(path).number()
 
+    def __enter__(self) -> Self:
+        # A wrapper may close its file by a `with` block of its own, which then says nothing.
+        self._block_decides = not self._forgotten and not self._unwinding.has_begun()
+        return super().__enter__()
+
     def __exit__(self, kind: type[BaseException] | None, error: BaseException | None,
                  trace: TracebackType | None) -> None:
-        if kind is None:
-            self.close()
-        else:
+        if kind is not None:
             self.discard()
+        elif self._block_decides:
+            self._commit()
+        else:
+            self.close()
 
     def __del__(self) -> None:
         self._forgotten = True
@@ -242,8 +250,16 @@ class Writer(io.BufferedIOBase):
             return
         if self._forgotten:
             return self._forget()
-        if self._unwinding.has_begun():
-            return self.discard()
+        if not self._unwinding.has_begun():
+            return self._commit()
+        self.discard()
+        # Another __exit__() may yet swallow the exception, and then only this tells of the file.
+        warnings.warn(f"{self.name} is not stored, because an exception is ending a `with` block",
+                      RuntimeWarning, stacklevel=2)
+
+    def _commit(self) -> None:
+        if self.closed:
+            return
         try:
             self._check()
             self._send_buffer()
@@ -269,12 +285,13 @@ class Appender(io.BufferedIOBase):
 
     mode = "ab"
 
-    def __init__(self, append: Callable[[bytes], int], path: str, size: int) -> None:
+    def __init__(self, append: Callable[[bytes], int], life: Callable[[], object], path: str,
+                 size: int) -> None:
         self.name = path
         self._append = append
         self._buffer = bytearray()
         self._end = size
-        self._pid = os.getpid()
+        self._life, self._life_of_buffer = life, life()
 
     def __del__(self) -> None:
         try:
@@ -283,25 +300,38 @@ class Appender(io.BufferedIOBase):
             warnings.warn(f"{self.name} was not closed, and its last bytes may be lost: {error}",
                           RuntimeWarning, stacklevel=2)
 
-    def _leave_buffer_to_parent(self) -> None:
-        if self._pid != os.getpid():
-            self._buffer, self._pid = bytearray(), os.getpid()
+    def _drop_foreign_buffer(self) -> None:
+        """The bytes belong to the parent of this fork, or to a program that a fault has killed."""
+        if self._life_of_buffer != self._life():
+            self._buffer, self._life_of_buffer = bytearray(), self._life()
 
     def write(self, data: Any, /) -> int:
         if self.closed:
             raise ValueError(f"{self.name} is closed")
-        self._leave_buffer_to_parent()
+        self._drop_foreign_buffer()
         memory = memoryview(_native.readable(data))
         for offset in range(0, len(memory), _RECORD_BYTES_MAX):
             piece = memory[offset:offset + _RECORD_BYTES_MAX]
             if len(self._buffer) + len(piece) > _RECORD_BYTES_MAX:
-                self.flush()
+                self._make_room(offset)
             self._buffer += piece
         return len(memory)
 
+    def _make_room(self, taken: int) -> None:
+        """`taken` bytes of a write are stored or in the buffer."""
+        try:
+            self.flush()
+        except OSError as error:
+            if taken <= _RECORD_BYTES_MAX and not isinstance(error, UnknownOutcome):
+                del self._buffer[len(self._buffer) - taken:]
+                raise
+            self._buffer.clear()
+            raise UnknownOutcome(errno.ETIMEDOUT, "a part of the bytes may have been appended: "
+                                 f"{error.strerror}", self.name) from error
+
     def flush(self) -> None:
         super().flush()
-        self._leave_buffer_to_parent()
+        self._drop_foreign_buffer()
         if not self._buffer:
             return
         record, self._buffer = bytes(self._buffer), bytearray()

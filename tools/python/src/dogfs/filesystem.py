@@ -12,7 +12,7 @@ import os
 import posixpath
 import re
 import weakref
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Any, TypeAlias, cast
 
 from fsspec import AbstractFileSystem
@@ -403,7 +403,7 @@ class DogFileSystem(AbstractFileSystem):  # type: ignore[misc]
         """Exactly these ranges are fetched, whatever `max_gap` allows."""
         if isinstance(paths, str):
             raise TypeError("cat_ranges() takes a list of paths; cat_file() takes one path")
-        starts, ends = (each if isinstance(each, list | tuple) else [each] * len(paths)
+        starts, ends = (each if isinstance(each, Iterable) else [each] * len(paths)
                         for each in (starts, ends))
         results = []
         for result in self._slices(list(zip(paths, starts, ends, strict=True)), kwargs):
