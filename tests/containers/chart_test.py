@@ -153,6 +153,7 @@ class Chart(unittest.TestCase):
         self.api.helm("lint", "--strict", CHART)
         rendered = self.api.helm("template", "a-" * 26 + "z", CHART, "--set", ",".join([
             "existingSecret=mine", "gateway.tlsSecret=tls", "failureDomain=zone", "meta.replicas=5",
+            "podsHaveZoneLabel=true",
             "antiAffinity=required", "chunk.storageClass=fast", "image.pullSecrets={pull}",
             "chunk.env.DOGFS_REPAIR_MIB=100", "podSecurityContext.runAsUser=null",
             "listenHost=[::]"]))

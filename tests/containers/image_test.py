@@ -42,6 +42,11 @@ class SingleContainer(unittest.TestCase):
     def client(self, container, key):
         return Signer(f"{container.host.address}:9000", *key)
 
+    def test_a_key_that_no_client_can_sign_with_is_refused(self):
+        container = self.launch(variables=OWN_KEY | {"DOGFS_ACCESS_KEY": "a/b"})
+        eventually("the end", lambda: container.exit_code)
+        self.assertIn("holds a slash", container.log)
+
     def printed_key(self, container):
         return eventually("the key", lambda: re.search(
             r"AWS_ACCESS_KEY_ID=(\S+) AWS_SECRET_ACCESS_KEY=(\S+)\n", container.log)).groups()

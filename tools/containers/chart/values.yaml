@@ -12,8 +12,10 @@ existingSecret: ""
 policy: rs-4-2
 
 # The shards of a block are spread over nodes, or over zones. `zone` needs the label
-# topology.kubernetes.io/zone on the pods.
+# topology.kubernetes.io/zone on the pods, which Kubernetes sets from 1.35 on.
 failureDomain: node
+# An older cluster sets that label, by its feature gate PodTopologyLabelsAdmission or by a webhook.
+podsHaveZoneLabel: false
 
 # Pods of a kind avoid each other's nodes. `required` needs a node for each pod.
 antiAffinity: preferred

@@ -68,6 +68,10 @@ Result<bool> take_root_key_of_variables(const LocalCluster& cluster) {
   if (!file_exists(file) && !file_exists(cluster.directory() / "founded")) {
     if (const auto sound = trust::check_secret(wanted.key.secret); !sound)
       return fail(sound.error().in("DOGFS_SECRET_KEY"));
+    if (wanted.key.id.find_first_of("/, \t") != std::string::npos)
+      return fail(Code::kInvalid,
+                  "DOGFS_ACCESS_KEY holds a slash, a comma or a blank, which no S3 client can sign "
+                  "with; use letters, digits, dots and dashes");
     TRY_VOID(wanted.write(file));
   }
   TRY(root, local_root_key(cluster));

@@ -9,6 +9,8 @@ metadata:
     {{- include "dogfs.selector" (list . "roll") | nindent 4 }}
 spec:
   backoffLimit: 20
+  # Under `helm template`, values that return name the same Job again.
+  ttlSecondsAfterFinished: 300
   # Two of these pods could each stop a server.
   podReplacementPolicy: Failed
   template:

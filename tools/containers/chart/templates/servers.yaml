@@ -9,6 +9,10 @@
 {{- if lt (int .Values.chunk.replicas) (int $needed) }}
 {{- fail (printf "the policy %s needs %d chunk servers; raise chunk.replicas, or choose another policy" .Values.policy $needed) }}
 {{- end }}
+{{- /* Without the label each pod would count as a machine of its own. */}}
+{{- if and (eq .Values.failureDomain "zone") (not .Values.podsHaveZoneLabel) (semverCompare "<1.35.0-0" .Capabilities.KubeVersion.Version) }}
+{{- fail "failureDomain=zone needs the label topology.kubernetes.io/zone on pods, which Kubernetes sets from 1.35 on; if your cluster sets it otherwise, add podsHaveZoneLabel=true" }}
+{{- end }}
 {{- $name := include "dogfs.name" . }}
 {{- range $kind := list "meta" "chunk" }}
 {{- $own := get $.Values $kind }}
