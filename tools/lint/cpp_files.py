@@ -11,7 +11,7 @@ from collections.abc import Iterable
 from commands import ROOT, output_of
 
 GENERATED = ROOT / "build/linters-generated"
-INCLUDED = (ROOT, ROOT / "tools/client", ROOT / "tools/harness")
+INCLUDED = (ROOT, ROOT / "tools/client", ROOT / "tools/harness", ROOT / "tools/c/client")
 COMPILER = ["-std=c++2b", "-DBOOST_ASIO_SEPARATE_COMPILATION", "-DBOOST_ASIO_NO_DEPRECATED",
             "-DFMT_SHARED", "-DSPDLOG_COMPILED_LIB", "-DSPDLOG_FMT_EXTERNAL", "-DSPDLOG_SHARED_LIB",
             "-DDOGFS_VERSION=\"\"", "-DDOGFS_PROGRAM=\"\"", "-DDOGFS_EXAMPLE=\"\"",

@@ -208,9 +208,9 @@ def test_a_command_runs_until_a_seed_fails(tmp_path, monkeypatch):
 
 
 def test_each_signal_reaches_the_processes_of_the_command():
-    stubborn = ("import signal, time; signal.signal(2, lambda *_: print('heard', flush=True)); "
+    survivor = ("import signal, time; signal.signal(2, lambda *_: print('heard', flush=True)); "
                 "print('ready', flush=True); time.sleep(120)")
-    command = f"trap : INT; {shlex.join([sys.executable, '-c', stubborn])}; true"
+    command = f"trap : INT; {shlex.join([sys.executable, '-c', survivor])}; true"
     with subprocess.Popen([PROGRAM, "sim", "serve", "--run", command], text=True,
                           stdout=subprocess.PIPE) as served:
         assert served.stdout.readline() == "ready\n"
