@@ -15,7 +15,7 @@ constexpr Duration kAskShardLimit = 3s;
 constexpr Duration kVerifyShardLimit = 5min;
 constexpr size_t kKnownShardsMax = 100'000;
 
-using State = ShardPlace::State;
+using PlaceState = ShardPlace::State;
 
 class ShardQuestions {
  public:
@@ -58,17 +58,17 @@ class ShardQuestions {
         (!reply && (reply.error().is(Code::kUnavailable) || reply.error().is(Code::kUnknown)));
     // A log that was just opened may not exist yet: it is there by the leader's word.
     if (block_.open_end() && !silent) {
-      place.state = State::kThere;
+      place.state = PlaceState::kThere;
       co_return;
     }
     if (!reply) {
-      place.state = silent ? State::kSilent : State::kLost;
+      place.state = silent ? PlaceState::kSilent : PlaceState::kLost;
       place.trouble = reply.error().message;
     } else if (!rpc::parse(reply->message, facts) || facts.checksum() != shard.checksum) {
-      place.state = State::kLost;
+      place.state = PlaceState::kLost;
       place.trouble = "it has another checksum than the metadata say";
     } else {
-      place.state = State::kThere;
+      place.state = PlaceState::kThere;
     }
   }
 

@@ -82,10 +82,10 @@ class ThreadWorker final : public BlockingClient::Worker {
 
 Result<std::shared_ptr<BlockingClient::Worker>> start_worker(ClientSetup setup) {
   TRY(trust, trust_of(setup.profile));
-  const std::shared_ptr<ThreadWorker> worker(new ThreadWorker(std::move(setup.options)),
-                                             [](const ThreadWorker* ended) {
-                                               if (!ended->is_inherited()) delete ended;
-                                             });
+  std::shared_ptr<ThreadWorker> worker(new ThreadWorker(std::move(setup.options)),
+                                       [](const ThreadWorker* ended) {
+                                         if (!ended->is_inherited()) delete ended;
+                                       });
   TRY_VOID(worker->start(std::move(trust), std::move(setup.moved)));
   return worker;
 }
