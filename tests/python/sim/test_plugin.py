@@ -13,7 +13,8 @@ EXAMPLE = ROOT / "tests/example/python/lock_example.py"
 PLUGIN = [] if importlib.util.find_spec("dogfs_sim") else ["-p", "dogfs.pytest_plugin"]
 FEWER_EXAMPLES = """
 from hypothesis import Phase, settings
-settings.register_profile("quick", max_examples=30, phases=[Phase.generate, Phase.shrink])
+settings.register_profile("quick", settings.get_profile("default"), max_examples=30,
+                          phases=[Phase.generate, Phase.shrink])
 settings.load_profile("quick")
 """
 
