@@ -168,6 +168,18 @@ inline constexpr size_t kDirectBlocksMax = 16;   // of a file removed without a 
 static_assert(kDirectBlocksMax <= kRemoveStepMax);
 static_assert(kImportBytesMax < kProposalBytesMax);
 
+// Mounts (core/namespace/rules/posix).
+inline constexpr uint64_t kFileBytesMax = uint64_t{1} << 48;  // of a file that is written in place
+inline constexpr size_t kRangesPerWrite = 256;
+inline constexpr size_t kPiecesPerRow = 64;     // more are split into spans
+inline constexpr size_t kPiecesPerCopy = 1024;  // that one entry shares
+inline constexpr size_t kLinksMax = 1000;       // names of one file
+inline constexpr size_t kLocksPerFileMax = 4096;
+inline constexpr size_t kClaimsPerEntry = 1000;
+inline constexpr size_t kLingeringPerEntry = 256;
+inline constexpr size_t kReceiptBytesMax = 128;  // for bytes in a pack
+inline constexpr Duration kClaimRenewalEvery = std::chrono::seconds(5);
+
 // Uploads to a chunk server, and the client's side of them.
 inline constexpr size_t kUploadWindowBytes = 4 * kMiB;      // of one shard, sent and not written
 inline constexpr size_t kUploadQueueBytesMax = 256 * kMiB;  // of all shards, at a chunk server

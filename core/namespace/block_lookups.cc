@@ -10,7 +10,11 @@
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/blocks/blocks.h"
+#include "core/namespace/rules/blocks/packs.h"
 #include "core/namespace/rules/encryption/encrypted_files.h"
+#include "core/namespace/rules/posix/hard_links.h"
+#include "core/namespace/rules/posix/spans.h"
+#include "core/namespace/rules/posix/stretches.h"
 #include "core/namespace/rules/tree/layouts.h"
 #include "core/namespace/rules/tree/permissions.h"
 #include "core/namespace/rules/tree/resolve.h"
@@ -66,11 +70,13 @@ LocatedBlock located(const Tables& tables, const Extent& extent) {
   return out;
 }
 
-// What the file has of the block.
+// What the file has of the block, in ranges that each fit a record.
 std::vector<PackedRange> ranges_in(const FileRow& row, BlockId block) {
   std::set<PackedRange> out;
   for (const Extent& extent : row.extents) {
-    if (extent.block == block) out.insert({.offset = extent.block_offset, .length = extent.length});
+    if (extent.block != block) continue;
+    for (uint64_t at = 0; at < extent.length; at += limits::kPackedBytesMax)
+      out.insert({extent.block_offset + at, std::min(extent.length - at, limits::kPackedBytesMax)});
   }
   return {out.begin(), out.end()};
 }
@@ -81,14 +87,50 @@ auto first_behind(const std::vector<Extent>& extents, uint64_t offset) {
       extents, offset, {}, [](const Extent& extent) { return extent.file_offset + extent.length; });
 }
 
+// As many pieces of the range as a frame holds, with the capabilities of their shards. Only the
+// first piece may be cut, when it has more blocks than that.
+void add_pieces(const Tables& tables, const FileRow& row, FileRange range, FileLocation& out) {
+  constexpr size_t kWeightMax = limits::kBlocksPerLocation / 2;
+  constexpr size_t kContentMax = 4 * limits::kInlineBytesMax;
+  out.in_pieces = true;
+  out.length = row.length();
+  size_t weight = 0;
+  size_t content = 0;
+  uint64_t end = range.offset;
+  visit_stretches(tables, out.file, row, range, [&](FileHandle, uint64_t offset, Stretch stretch) {
+    const bool is_cut = weight + stretch.weight() > kWeightMax;
+    if (content > kContentMax || (is_cut && weight > 0)) return false;
+    if (is_cut) {
+      const uint64_t skipped = range.offset - offset;
+      stretch = stretch.part(skipped, stretch.length() - skipped);
+      offset = range.offset;
+      while (stretch.weight() > kWeightMax) stretch = stretch.part(0, stretch.length() / 2);
+    }
+    weight += stretch.weight();
+    content += stretch.content.size();
+    end = offset + stretch.length();
+    for (const Extent& extent : stretch.extents) out.blocks.push_back(located(tables, extent));
+    out.pieces.push_back({offset, stretch.length(), std::move(stretch.content),
+                          static_cast<uint32_t>(stretch.extents.size()), stretch.piece.sealed});
+    return !is_cut;
+  });
+  out.more = end < std::min(range.end(), out.length);
+  if (!row.segments.empty()) out.segments = {{row.segments.front()}};
+}
+
+Result<> check_known_to_reader(const FileRow& row, bool knows_pieces) {
+  if (knows_pieces || (row.pieces.empty() && row.posix.type == FileType::kRegular)) return {};
+  return fail(Code::kUnsupported, "the file {}; read it with a newer client",
+              row.pieces.empty() ? fmt::format("is a {}", file_type_name(row.posix.type))
+                                 : "was written in place by a mount");
+}
+
 // A published file is given bytes behind its others, or is cut. While cuts were not counted, the
 // bytes before `end` are named by where they are.
 uint64_t name_of_contents(const Tables& tables, InodeId file, const FileRow& row, uint64_t end) {
+  if (tables.settings().settings.cluster_version >= kCutsVersion)
+    return contents_at(file, row.cuts);
   Digest digest;
-  if (tables.settings().settings.cluster_version >= kCutsVersion) {
-    digest.add(file.value).add(row.cuts);
-    return std::max<uint64_t>(1, digest.value());
-  }
   if (!row.content.empty()) digest.add(std::string_view(row.content));
   for (const Extent& extent : row.extents) {
     if (extent.file_offset >= end || extent.length == 0) break;
@@ -107,12 +149,13 @@ Result<FileLocation> StateMachine::locate(std::string_view path, Range range,
   if (target.entry->kind == EntryKind::kDirectory) {
     return fail(Code::kPrecondition, "{} is a directory, not a file", shown(path));
   }
+  follow_link(*tables_, target);
   return locate(target.entry->file(), range, asker);
 }
 
 Result<FileLocation> StateMachine::locate(FileHandle file, Range range, const Asker* asker) const {
-  const auto row = tables_->file(file);
-  if (!row || !row->readable()) {
+  auto row = tables_->file(file);
+  if (!row || !row->readable() || row->posix.link) {
     return fail(Code::kNotFound, "file {} was removed or replaced", file.file);
   }
   TRY_VOID(check_access(asker, row->attributes, EntryKind::kFile, Access::kRead, "the file"));
@@ -120,11 +163,26 @@ Result<FileLocation> StateMachine::locate(FileHandle file, Range range, const As
     return fail(Code::kDenied, "user {} is not allowed to read others' small files",
                 shown(asker->user));
   }
+  if (const auto kept = span_with_contents(file, *row, range.contents)) {
+    const uint64_t cuts = std::ranges::find(row->posix.held, *kept, &HeldBytes::span)->cuts;
+    row = tables_->file(*kept);
+    row->cuts = cuts;
+  }
+  TRY_VOID(check_known_to_reader(*row, range.knows_pieces));
+  if (!row->pieces.empty()) {
+    FileLocation out{.file = file,
+                     .cell_bytes = cell_bytes_of(*tables_, row->cell_bytes),
+                     .contents = contents_at(file.file, row->cuts)};
+    const uint64_t offset = std::min(range.offset, limits::kFileBytesMax);
+    add_pieces(*tables_, *row, {offset, std::min(range.length, limits::kFileBytesMax)}, out);
+    return out;
+  }
   FileLocation out{.file = file,
                    .length = row->stored_length(),
                    .cell_bytes = cell_bytes_of(*tables_, row->cell_bytes),
                    .blocks = {},
-                   .content = row->content};
+                   .content = row->content,
+                   .type = row->posix.type};
   if (!row->segments.empty()) {
     if (range.reading == Reading::kUnaware && !MUTANT("M256"))
       return fail(Code::kUnsupported, "the file is encrypted; read it with a newer client");
@@ -175,8 +233,8 @@ Result<BlockReferrers> StateMachine::referrers(BlockId id, InodeId after,
     const FileHandle file = *next;
     out.last = file.file;
     const auto row = tables_->file(file);
-    // One that is being taken apart gives up what it has by itself.
-    if (!row || row->state != FileState::kPublished) continue;
+
+    if (!row || !keeps_packed_bytes(*tables_, *row)) continue;
     out.files.push_back({.file = file, .ranges = ranges_in(*row, id)});
     seen += out.files.back().ranges.size() - 1;
   }

@@ -7,6 +7,7 @@
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/encryption/encrypted_files.h"
 #include "core/namespace/rules/objects/native.h"
+#include "core/namespace/rules/posix/inodes.h"
 #include "core/namespace/rules/tree/layouts.h"
 #include "core/namespace/rules/tree/permissions.h"
 #include "core/namespace/rules/tree/resolve.h"
@@ -39,7 +40,7 @@ void put_layout(const LayoutInForce& layout, Attributes& out) {
 
 // `inherited`: what new files get in the directory that holds the entry, which is at that level.
 Attributes attributes_of(const Tables& tables, const DentryRow& entry,
-                         const LayoutInForce& inherited, uint32_t level) {
+                         const LayoutInForce& inherited, uint32_t level, bool with_status = false) {
   Attributes out{.kind = entry.kind,
                  .id = entry.id,
                  .home = entry.home,
@@ -53,12 +54,21 @@ Attributes attributes_of(const Tables& tables, const DentryRow& entry,
     out.modified = row->modified;
     put_layout(layout_below(inherited, row->layout(), level), out);
     out.inode = row->attributes;
+    if (with_status) out.status = status_of(tables, entry.id);
     return out;
   }
   const auto row = tables.file(entry.file());
   CHECK(row.has_value(), "file {} has a name and no row", entry.id);
-  out.length = row->length();
-  out.blocks = static_cast<uint32_t>(row->extents.size());
+  const PosixRow& posix = row->posix;
+  out.id = row->identity(entry.file()).file;
+  out.home = row->identity(entry.file()).home;
+  out.length = row->shown_length();
+  out.blocks = row->block_count();
+  out.type = posix.type;
+  if (posix.type == FileType::kSymlink)
+    out.link_target = posix.link ? posix.link->target : row->content;
+  out.more_names = posix.link ? posix.link->more_names : static_cast<uint32_t>(posix.links.size());
+  if (with_status) out.status = status_of(entry.file(), *row);
   out.modified = row->modified;
   put_layout({.policy = row->policy,
               .block_bytes = block_bytes_of(tables, *row),
@@ -86,7 +96,8 @@ Result<Attributes> StateMachine::stat(std::string_view path, const Asker* asker)
 Result<Listing> StateMachine::list(const ListQuery& query, const Asker* asker) const {
   const std::string& path = query.path;
   TRY(target, resolve(*tables_, path, asker));
-  if (!target.entry) return fail(Code::kNotFound, "there is no directory {}", shown(path));
+  if (!target.entry || (query.directory && query.directory != target.entry->id))
+    return fail(Code::kNotFound, "there is no directory {}", shown(path));
   if (target.entry->kind != EntryKind::kDirectory) {
     return fail(Code::kPrecondition, "{} is a file, not a directory", shown(path));
   }
@@ -106,8 +117,10 @@ Result<Listing> StateMachine::list(const ListQuery& query, const Asker* asker) c
     if (out.more) break;
     last = entry->name;
     if (tables_->packs() && entry->dentry.id == tables_->packs()) continue;
-    out.entries.push_back({std::move(entry->name),
-                           attributes_of(*tables_, entry->dentry, layout, target.level() + 1)});
+    out.entries.push_back(
+        {std::move(entry->name), attributes_of(*tables_, entry->dentry, layout, target.level() + 1,
+                                               static_cast<bool>(query.directory))});
+    extra += out.entries.back().attributes.link_target.size();
     extra += keep_labels(out.entries.back().attributes.inode.labels, query.labels);
     auto& removed = out.entries.back().attributes.removed;
     if (!removed) continue;

@@ -44,12 +44,13 @@ QueryResponse StateMachine::answer(const Query& query, const Asker* asked_by) co
     QueryResponse operator()(const StatQuery& q) { return machine.stat(q.path, asker); }
     QueryResponse operator()(const ListQuery& q) { return machine.list(q, asker); }
     QueryResponse operator()(const LocateQuery& q) {
-      const Range range{.offset = q.offset, .length = q.length, .reading = q.reading};
+      const Range range{q.offset, q.length, q.reading, q.knows_pieces, q.contents};
       auto found = q.path.empty() ? machine.locate(q.file, range, asker)
                                   : machine.locate(q.path, range, asker);
       if (found && q.without_lost) drop_lost_shards(*machine.tables_, *found);
       return found;
     }
+    QueryResponse operator()(const InodeQuery& q) { return machine.inspect(q, asker); }
     QueryResponse operator()(const MapQuery& q) {
       return machine.cluster_map().changes_since(q.since);
     }

@@ -27,6 +27,10 @@
 #include "core/namespace/rules/objects/buckets.h"
 #include "core/namespace/rules/objects/multipart.h"
 #include "core/namespace/rules/objects/objects.h"
+#include "core/namespace/rules/posix/claims.h"
+#include "core/namespace/rules/posix/directory_times.h"
+#include "core/namespace/rules/posix/entries.h"
+#include "core/namespace/rules/posix/writes.h"
 #include "core/namespace/rules/tree/contents.h"
 #include "core/namespace/rules/tree/directories.h"
 #include "core/namespace/rules/tree/files.h"
@@ -100,8 +104,10 @@ Response execute_command(Tables& tables, const EntryContext& entry, const Comman
   const Clearance* clearance = command.client && command.clearance ? &*command.clearance : nullptr;
   if (clearance != nullptr && !preconditions_hold(tables, *clearance) && !MUTANT("M220"))
     return fail(outdated_preconditions());
+  NameRecorder names(tables);
   Response response = std::visit(
       [&](const auto& op) { return dogfs::metadata::apply(tables, entry, op); }, command.operation);
+  if (command.client) names.set_times(entry);
   // After an early step of a copy the path still has the file that is to be replaced.
   if (response && clearance != nullptr && !clearance->owned_path.empty() &&
       !std::holds_alternative<UploadStarted>(*response))

@@ -89,6 +89,8 @@ class StateMachine {
     uint64_t offset = 0;
     uint64_t length = UINT64_MAX;
     Reading reading = Reading::kUnaware;
+    bool knows_pieces = false;  // these two as in LocateQuery
+    uint64_t contents = 0;
   };
   // The blocks of a published file that meet the range, at most limits::kBlocksPerLocation.
   Result<FileLocation> locate(std::string_view path, Range range,
@@ -104,6 +106,9 @@ class StateMachine {
 
   // A block by its id; errors as of BlockQuery.
   Result<LocatedBlock> locate(BlockId block, const Asker* asker = nullptr) const;
+
+  // One inode, for a mount.
+  Result<InodeFound> inspect(const InodeQuery& query, const Asker* asker = nullptr) const;
 
   // Any of the reads above and below, as a client sends it.
   QueryResponse answer(const Query& query, const Asker* asker = nullptr) const;

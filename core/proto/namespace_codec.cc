@@ -91,6 +91,30 @@ Result<> check(const metadata::LocatedBlock& block) {
               block.block_length, block.length, block.block_offset);
 }
 
+// The pieces follow each other, and each has the stored bytes that its length needs.
+Result<> check_pieces(const metadata::FileLocation& location) {
+  auto block = location.blocks.begin();
+  uint64_t offset = location.pieces.empty() ? 0 : location.pieces.front().offset;
+  for (const metadata::LocatedPiece& piece : location.pieces) {
+    const auto& sealed = piece.sealed;
+    bool sound = piece.offset == offset && offset < location.length && piece.length > 0 &&
+                 piece.length <= location.length - offset &&
+                 location.length <= limits::kFileBytesMax &&
+                 std::cmp_less_equal(piece.blocks, location.blocks.end() - block) &&
+                 (piece.blocks == 0 || piece.content.empty());
+    if (sealed)
+      sound = sound && sealed->written <= limits::kFileBytesMax &&
+              piece.length <= sealed->written && sealed->start <= sealed->written - piece.length;
+    uint64_t stored = piece.content.size();
+    for (uint32_t i = 0; sound && i < piece.blocks; ++i) stored += block++->length;
+    const uint64_t plain = piece.is_hole() ? 0 : piece.length;
+    if (!sound || stored != (sealed ? sealed->stored_bytes(piece.length) : plain))
+      return fail(Code::kInvalid, "the piece at offset {} of a file cannot be", piece.offset);
+    offset += piece.length;
+  }
+  return {};
+}
+
 Result<> check(metadata::FileLocation& location) {
   const size_t head = location.content.size();
   if (head > location.length) {
@@ -104,7 +128,11 @@ Result<> check(metadata::FileLocation& location) {
     }
     if (block.cell_bytes == 0) block.cell_bytes = location.cell_bytes;
   }
-  return {};
+  return check_pieces(location);
+}
+
+Result<> check(metadata::InodeFound& found) {
+  return found.location ? check(*found.location) : Result<>();
 }
 
 Result<> check(const metadata::BlockReferrers& referrers) {

@@ -120,6 +120,7 @@ Task<Result<std::pair<LogIndex, metadata::FileLocation>>> locate_with_tail(
   const Instant deadline = parts.env.now() + limit;
   AppendSealer sealer(parts);
   if (query.reading == metadata::Reading::kUnaware) query.reading = metadata::Reading::kStored;
+  query.knows_pieces = true;
   for (;;) {
     CO_TRY(located, co_await session.query_for<metadata::FileLocation>(query));
     metadata::FileLocation& location = located.value;
@@ -143,6 +144,7 @@ Task<Result<void>> close_tail(AppendSealer::Parts parts, Session& session,
   file.offset = UINT64_MAX;
   file.length = 0;
   file.reading = metadata::Reading::kStored;
+  file.knows_pieces = true;
   const Instant deadline = parts.env.now() + limit;
   AppendSealer sealer(parts);
   for (;;) {

@@ -176,11 +176,31 @@ uint64_t Client::copied_bytes() const {
 
 std::unique_ptr<PendingPut> Client::begin_put(std::string path, ByteSource& source,
                                               StoreOptions options) {
+  return std::make_unique<PendingPut>(put_parts(), std::move(path), source, std::move(options));
+}
+
+PutParts Client::put_parts() {
   Parts& p = *parts_;
-  return std::make_unique<PendingPut>(
-      PutParts{p.env, p.rpc, *session_, *packer_, p.health, p.options, p.copied_bytes, p.keys,
-               p.reads.background},
-      std::move(path), source, std::move(options));
+  return {p.env,     p.rpc,          *session_, *packer_,          p.health,
+          p.options, p.copied_bytes, p.keys,    p.reads.background};
+}
+
+ReadPath& Client::read_path() { return parts_->reads; }
+
+Task<Result<Changed>> Client::make_symlink(metadata::CreateEntry link) {
+  link.type = metadata::FileType::kSymlink;
+  auto made = co_await session_->execute_for<metadata::InodeChanged>(link);
+  if (made && made->value.obstacle == metadata::Obstacle::kNotEnabled) {
+    auto enabled = co_await session_->execute(metadata::EnableMounts{});
+    if (!enabled)
+      co_return fail(Code::kUnavailable, "no link was made: {}", enabled.error().message);
+    made = co_await session_->execute_for<metadata::InodeChanged>(std::move(link));
+  }
+  if (!made) co_return fail(std::move(made).error());
+  if (made->value.obstacle == metadata::Obstacle::kNone) co_return Changed{made->position};
+  const bool is_full = made->value.obstacle == metadata::Obstacle::kQuota;
+  co_return fail(is_full ? Code::kNoSpace : Code::kPrecondition, "no link was made: {}",
+                 made->value.detail);
 }
 
 Task<Result<GetResult>> Client::get(std::string path, ByteSink& sink, GetOptions options) {
@@ -215,8 +235,7 @@ Task<Result<std::unique_ptr<OpenFile>>> Client::open(std::string path, OpenOptio
     CO_TRY_VOID(encryption::check_customer_key(places->encryption(), options.customer_key));
     if (!options.hold || places->length() == places->head().size())
       co_return std::make_unique<OpenFile>(reads, std::move(places), nullptr, options.customer_key);
-    auto hold = std::make_shared<FilePin>(reads.env, *session_,
-                                          metadata::HoldFile{places->file(), places->opening()});
+    auto hold = std::make_shared<FilePin>(reads.env, *session_, places->hold_request());
     auto held = co_await hold->take(reads.options.operation_limit);
     // A hold keeps only sealed blocks.
     if (held && places->ends_open())
@@ -404,7 +423,7 @@ Task<Result<UseResult>> Client::use(std::string path) {
 
 Task<Result<metadata::FileLocation>> Client::locate(metadata::FileHandle file, uint64_t offset) {
   const metadata::LocateQuery query{
-      .file = file, .offset = offset, .reading = metadata::Reading::kPlain};
+      .file = file, .offset = offset, .reading = metadata::Reading::kPlain, .knows_pieces = true};
   CO_TRY(found, co_await session_->query_for<metadata::FileLocation>(query));
   co_return std::move(found.value);
 }

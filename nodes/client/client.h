@@ -226,6 +226,8 @@ class PendingPut;
 class Session;
 struct AppendOptions;
 struct StoreOptions;
+struct PutParts;
+struct ReadPath;
 
 class Client {
  public:
@@ -300,6 +302,10 @@ class Client {
   Task<Result<Changed>> remove(metadata::Remove operation);
   Task<Result<Changed>> copy(metadata::Copy operation);
   Task<Result<ListResult>> list(metadata::ListQuery query);
+
+  // Makes a symbolic link; give `path` and `target`. Errors as of put(); kUnsupported below cluster
+  // version 15.
+  Task<Result<Changed>> make_symlink(metadata::CreateEntry link);
 
   // Changes owner, group, mode, times and labels of a file or directory, all or nothing. kNotFound;
   // kPrecondition: it has another version; kDenied; kUnknown.
@@ -399,6 +405,10 @@ class Client {
   // Bytes of files that were copied from one piece of memory to another on their way, so far.
   uint64_t copied_bytes() const;
   ReadCounts read_counts() const;
+
+  // For a mount (../mount), which stores and reads bytes by itself. The client outlives both.
+  PutParts put_parts();
+  ReadPath& read_path();
 
  private:
   Task<Result<metadata::Answer>> answer_with_tails(metadata::Query query);

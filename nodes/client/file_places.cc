@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/mutation.h"
+#include "core/namespace/api/path.h"
 #include "nodes/client/append_tail.h"
 
 namespace dogfs::nodes {
@@ -48,17 +49,25 @@ Task<Result<std::shared_ptr<FilePlaces>>> FilePlaces::open(ReadPath& path, Sessi
                                                            metadata::LocateQuery query) {
   const uint64_t end = query.offset + std::min(query.length, UINT64_MAX - query.offset);
   const Duration limit = path.options.operation_limit;
+  const std::string name = query.path;
   query.reading = metadata::Reading::kPlain;
   CO_TRY(first, co_await locate_with_tail(path.calls, session, std::move(query), limit));
   metadata::FileLocation& location = first.second;
-  if (location.more && !location.plain_length) {
+  // By its handle, as through S3, a symbolic link reads as its target.
+  if (location.type != metadata::FileType::kRegular && !name.empty())
+    co_return fail(Code::kPrecondition, "{} is a {}{}, not a file", metadata::shown(name),
+                   file_type_name(location.type),
+                   location.content.empty() ? "" : " to " + metadata::shown(location.content));
+  if (location.more && !location.plain_length && !location.in_pieces) {
     const metadata::LocateQuery behind{.path = {},
                                        .file = location.file,
                                        .offset = location.length,
                                        .length = 1,
-                                       .opening = location.opening};
+                                       .opening = location.opening,
+                                       .contents = location.contents};
     CO_TRY(rest, co_await locate_with_tail(path.calls, session, behind, limit));
-    if (const auto& blocks = rest.second.blocks; !blocks.empty())
+    if (const auto& blocks = rest.second.blocks;
+        !blocks.empty() && !rest.second.in_pieces && blocks.back().file_offset >= location.length)
       location.length = blocks.back().file_offset + blocks.back().length;
   }
   auto places = std::make_shared<FilePlaces>(path, session, std::move(location), end);
@@ -75,12 +84,14 @@ FilePlaces::FilePlaces(ReadPath& path, const Session& session, metadata::FileLoc
       contents_(location.contents),
       head_(Buffer::take(std::move(location.content))),
       incomplete_(location.more),
+      in_pieces_(location.in_pieces),
       length_(location.length),
       plain_length_(location.plain_length.value_or(length_)),
       end_(location.plain_length ? length_ : std::min(end, length_)),
       asked_(path.env.now()) {
+  pieces_.learn(location);
   learn(std::move(location.blocks), 0);
-  if (!location.plain_length) return;
+  if (!location.plain_length && location.segments.empty()) return;
   encryption_.emplace();
   if (!location.segments.empty()) encryption_->key = location.segments.front().segment.key;
   learn(std::move(location.segments));
@@ -101,8 +112,11 @@ Task<Result<metadata::FileLocation>> FilePlaces::ask(uint64_t offset) {
 Task<Result<metadata::FileLocation>> FilePlaces::ask(metadata::LocateQuery query) {
   asked_ = path_.env.now();
   query.opening = opening_;
+  query.contents = contents_;
   auto located = co_await locate_with_tail(path_.calls, session_, std::move(query),
                                            path_.options.operation_limit);
+  if (located && located->second.in_pieces != in_pieces_)
+    co_return fail(changed_meanwhile("changed"));
   if (located) co_return std::move(located->second);
   if (!located.error().is(Code::kNotFound)) co_return fail(std::move(located).error());
   gone_ = true;
@@ -118,6 +132,33 @@ Task<Result<FilePlaces::Extent>> FilePlaces::find(uint64_t offset) {
   learn(std::move(location.blocks), offset);
   if (auto extent = known(offset)) co_return extent;
   co_return fail(Code::kCorrupt, "the file has no block at offset {}", offset);
+}
+
+Task<Result<KnownPieces::Piece>> FilePlaces::find_piece(ec::ByteRange range) {
+  if (auto piece = pieces_.at(range.offset)) co_return piece;
+  co_return co_await ask_for_piece(range);
+}
+
+// The answer goes a little beyond a short range, for readahead.
+Task<Result<KnownPieces::Piece>> FilePlaces::ask_for_piece(ec::ByteRange range) {
+  const uint64_t length = std::max<uint64_t>(range.length, path_.options.read_ahead);
+  CO_TRY(location, co_await ask(metadata::LocateQuery{
+                       .file = file_, .offset = range.offset, .length = length}));
+  if (location.contents != contents_) co_return fail(changed_meanwhile("changed"));
+  pieces_.learn(location);
+  if (auto piece = pieces_.at(range.offset)) co_return piece;
+  co_return fail(Code::kCorrupt, "the file has no piece at offset {}", range.offset);
+}
+
+Task<Result<KnownPieces::Piece>> FilePlaces::relocate_piece(KnownPieces::Piece failed,
+                                                            ec::ByteRange range) {
+  const auto is_moved = [&](const KnownPieces::Piece& now) {
+    return now && !std::ranges::equal(now->stored, failed->stored, same_places);
+  };
+  if (auto newer = pieces_.at(range.offset); is_moved(newer)) co_return newer;
+  ++path_.counts.relocations;
+  CO_TRY(now, co_await ask_for_piece(range));
+  co_return is_moved(now) ? now : nullptr;
 }
 
 const metadata::LocatedSegment* FilePlaces::known_segment(uint64_t offset) const {
@@ -177,6 +218,7 @@ Task<Result<FilePlaces::Extent>> FilePlaces::relocate(Extent failed, uint64_t of
 }
 
 bool FilePlaces::ends_open() const {
+  if (in_pieces_) return false;
   const Extent last = known(length_ - 1);
   return !last || last->state != metadata::LocatedState::kSealed;
 }

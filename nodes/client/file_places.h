@@ -8,6 +8,7 @@
 #include <memory>
 #include <vector>
 
+#include "nodes/client/pieces/known_pieces.h"
 #include "nodes/client/read_path.h"
 #include "nodes/transport/session.h"
 
@@ -46,6 +47,18 @@ class FilePlaces {
   bool gone() const { return gone_; }
   const Session& session() const { return session_; }
 
+  // For a pin on this version.
+  metadata::HoldFile hold_request() const { return {file_, opening_, contents_}; }
+
+  // The file was written in place. It is then read by the next three functions, and not by extents.
+  bool in_pieces() const { return in_pieces_; }
+  KnownPieces::Piece known_piece(uint64_t offset) const { return pieces_.at(offset); }
+  // The piece with the first byte of the range, which the caller is about to read. Errors of
+  // find().
+  Task<Result<KnownPieces::Piece>> find_piece(ec::ByteRange range);
+  // After a read of that piece has failed: its new places, or null if they are the same.
+  Task<Result<KnownPieces::Piece>> relocate_piece(KnownPieces::Piece failed, ec::ByteRange range);
+
   // The extent that has the byte at `offset`; null if it is not known.
   Extent known(uint64_t offset) const;
   // The same, and asks if it must. kUnavailable: the file was changed, or no leader answers.
@@ -65,6 +78,7 @@ class FilePlaces {
  private:
   Task<Result<metadata::FileLocation>> ask(uint64_t offset);
   Task<Result<metadata::FileLocation>> ask(metadata::LocateQuery query);
+  Task<Result<KnownPieces::Piece>> ask_for_piece(ec::ByteRange range);
   const metadata::LocatedSegment* known_segment(uint64_t offset) const;
   void learn(std::vector<metadata::LocatedSegment> segments);
   void learn(std::vector<metadata::LocatedBlock> blocks, uint64_t near);
@@ -76,6 +90,7 @@ class FilePlaces {
   const uint64_t contents_;  // names the bytes of this version; 0: the leader does not say
   const Buffer head_;
   const bool incomplete_;
+  const bool in_pieces_;
   const uint64_t length_;
   const uint64_t plain_length_;
   const uint64_t end_;
@@ -83,6 +98,7 @@ class FilePlaces {
   std::map<uint64_t, Extent> extents_;  // by file offset; no two overlap
   std::optional<metadata::FileEncryption> encryption_;
   std::map<uint64_t, metadata::LocatedSegment> segments_;  // by plain offset
+  KnownPieces pieces_;
   Instant asked_;
   bool gone_ = false;
 };

@@ -79,6 +79,17 @@ class ShardQuestions {
   bool denied_ = false;
 };
 
+// Gives each block the offset of its piece, and returns the end of the pieces.
+uint64_t place_blocks_at_pieces(metadata::FileLocation& location) {
+  auto block = location.blocks.begin();
+  uint64_t end = 0;
+  for (const metadata::LocatedPiece& piece : location.pieces) {
+    for (uint32_t i = 0; i < piece.blocks; ++i) block++->file_offset = piece.offset;
+    end = piece.offset + piece.length;
+  }
+  return end;
+}
+
 // Nothing if a server refuses a capability that is not `fresh`. Else that server counts as silent.
 Task<std::optional<std::vector<ShardPlace>>> places_of(Env& env, rpc::Client& rpc,
                                                        metadata::LocatedBlock block,
@@ -112,19 +123,24 @@ Task<Result<FileShards>> find_shards(Env& env, rpc::Client& rpc, Session& sessio
                                               .file = file,
                                               .offset = offset,
                                               .without_lost = true,
-                                              .reading = metadata::Reading::kStored}));
-    const metadata::FileLocation& location = located.value;
+                                              .reading = metadata::Reading::kStored,
+                                              .knows_pieces = true}));
+    metadata::FileLocation& location = located.value;
     found.length = location.plain_length.value_or(location.length);
-    found.in_metadata = location.blocks.empty() && offset == 0;
-    more = location.more && !location.blocks.empty();
+    found.in_metadata = location.blocks.empty() && found.blocks.empty();
+    more = location.more && (!location.blocks.empty() || !location.pieces.empty());
+    const uint64_t end_of_pieces = place_blocks_at_pieces(location);
+    size_t left = location.blocks.size();
     for (const auto& block : location.blocks) {
       auto places = co_await places_of(env, rpc, block, known, &block == &location.blocks.front());
       // Capabilities expire while the blocks before are asked for: locate the rest again.
       more = more || !places;
       if (!places) break;
-      offset = block.file_offset + block.length;
+      offset = block.file_offset + (location.in_pieces ? 0 : block.length);
       found.blocks.push_back({block, *std::move(places)});
+      --left;
     }
+    if (location.in_pieces && left == 0) offset = end_of_pieces;
   }
   co_return found;
 }

@@ -23,6 +23,12 @@ template <class Request>
 RouteKey key_of_request(const Request& request) {
   if constexpr (std::is_same_v<Request, metadata::MovePacked>) {
     return {.slot = slot_of(request.from)};
+  } else if constexpr (std::is_same_v<Request, metadata::RenewClaims>) {
+    return {.slot = request.claims.empty() ? Slot() : slot_of(request.claims.front().file)};
+  } else if constexpr (requires { request.inode.file; }) {
+    if constexpr (requires { request.path; })
+      if (!request.path.empty()) return {.path = request.path};
+    return {.slot = slot_of(request.inode.file.file)};
   } else if constexpr (requires { request.target->first_slot; }) {
     return {.slot = Slot(static_cast<uint16_t>(request.target ? request.target->first_slot : 0))};
   } else if constexpr (requires { request.file.home; }) {
@@ -33,6 +39,8 @@ RouteKey key_of_request(const Request& request) {
                        std::is_same_v<Request, metadata::UseQuery>) {
     return {.path = request.path + "/"};
   } else if constexpr (requires { request.path.size(); }) {
+    if constexpr (requires { request.for_file; })
+      if (request.for_file) return {.slot = slot_of(request.for_file->file.file)};
     if constexpr (requires { request.object->name; })
       if (request.object) return key_of_object(request.object->name);
     return {.path = request.path};

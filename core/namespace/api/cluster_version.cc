@@ -102,6 +102,13 @@ bool needs_local_groups(const Kind& op) {
 }
 
 template <class Kind>
+bool needs_mounts(const Kind& op) {
+  if constexpr (std::is_same_v<Kind, StartUpload>) return op.for_file.has_value();
+  if constexpr (std::is_same_v<Kind, BeginImport>) return op.serves_mounts;
+  return false;
+}
+
+template <class Kind>
 bool needs_object_rows(const Kind& op) {
   if constexpr (requires { op.object; }) {
     if (op.object) return true;
@@ -115,6 +122,10 @@ bool needs_object_rows(const Kind& op) {
 }  // namespace
 
 uint32_t version_of(const Command& command) {
+  if (operation_version(command.operation) == kMountsVersion ||
+      (command.asker && command.asker->root) ||
+      std::visit([](const auto& op) { return needs_mounts(op); }, command.operation))
+    return kMountsVersion;
   if (std::visit([](const auto& op) { return is_rewrite(op); }, command.operation))
     return kKeyReplacementVersion;
   if (std::visit([](const auto& op) { return needs_local_groups(op); }, command.operation))

@@ -40,6 +40,7 @@ namespace dogfs::metadata {
 //  14  a key's uploads, trash and share of a quota lie in its group; reads of several groups lock
 //      nothing; directories inherit slots before a split; copies in steps; import into groups;
 //      slow chunk servers are marked
+//  15  mounts: files that are written in place, links, special files, claims and locks
 
 // From this one on an acknowledgement of deleted shards names their generation.
 inline constexpr uint32_t kGenerationsDeletedVersion = 3;
@@ -91,6 +92,9 @@ inline constexpr uint32_t kKeyReplacementVersion = 13;
 inline constexpr uint32_t kLocalGroupsVersion = 14;
 // From this one on the cluster map marks slow chunk servers, and placement avoids them.
 inline constexpr uint32_t kSlowServersVersion = 14;
+
+// From this one on the cluster can be mounted (rules/posix/README.md).
+inline constexpr uint32_t kMountsVersion = 15;
 
 // The newest that this build understands.
 uint32_t newest_cluster_version();

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -59,6 +60,25 @@ struct Keep {
   }
   bool operator==(const Keep&) const = default;
 };
+
+// Servers never follow a symbolic link, whose content is its target. The later types are empty.
+enum class FileType : uint8_t {
+  kRegular = 0,
+  kSymlink = 1,
+  kFifo = 2,
+  kSocket = 3,
+  kCharacterDevice = 4,
+  kBlockDevice = 5,
+};
+constexpr std::pair<FileType, FileType> choices(FileType) {
+  return {FileType::kRegular, FileType::kBlockDevice};
+}
+// "symbolic link", for messages.
+constexpr std::string_view file_type_name(FileType type) {
+  constexpr std::string_view kNames[] = {"file",   "symbolic link",    "named pipe",
+                                         "socket", "character device", "block device"};
+  return kNames[static_cast<size_t>(type)];
+}
 
 enum class LabelKind : uint8_t {
   kXattr = 1,
@@ -145,9 +165,13 @@ struct Removal {
 struct Asker {
   std::string user;
   std::vector<std::string> groups;
+  // A mount that is shared by the users of a machine, whose kernel checks modes and owners. The
+  // access policies of `user` still apply.
+  bool root = false;
   void describe(auto& fields) {
     fields(1, "user", user, limits::kUserNameBytesMax);
     fields(2, "groups", groups, limits::kGroupsPerAskerMax, limits::kUserNameBytesMax);
+    fields(3, "root", root);
   }
   bool operator==(const Asker&) const = default;
 };

@@ -95,6 +95,29 @@ struct LocatedBlock {
   bool operator==(const LocatedBlock&) const = default;
 };
 
+// A stretch of a file that was written in place (rules/posix/README.md). Its stored bytes are
+// `content`, or those of the next `blocks` blocks of the location. A hole has neither.
+struct LocatedPiece {
+  uint64_t offset = 0;  // both count plain bytes of the file
+  uint64_t length = 0;
+  std::string content = {};
+  uint32_t blocks = 0;
+  // Present: the stored bytes are the frames of an encrypted segment that hold this slice of it.
+  std::optional<SegmentSlice> sealed = {};
+  std::string data_key = {};  // as in LocatedSegment
+
+  bool is_hole() const { return content.empty() && blocks == 0; }
+  void describe(auto& fields) {
+    fields(1, "offset", offset);
+    fields(2, "length", length);
+    fields(3, "content", content, limits::kInlineBytesMax);
+    fields(4, "blocks", blocks);
+    fields(5, "sealed", sealed);
+    fields(6, "data_key", data_key, kDataKeyBytes);
+  }
+  bool operator==(const LocatedPiece&) const = default;
+};
+
 struct FileLocation {
   FileHandle file;
   uint64_t length = 0;  // of the whole file, without a block that is not sealed
@@ -113,6 +136,11 @@ struct FileLocation {
   std::optional<uint64_t> plain_length = {};
   std::vector<LocatedSegment> segments = {};  // for Reading::kPlain: the segments of this range
   Opening opening = {};                       // for a user's later requests by handle
+  // The file was written in place. Then `length` counts plain bytes, `pieces` cover the beginning
+  // of the range without a gap, and the file offsets of the blocks mean nothing.
+  bool in_pieces = false;
+  std::vector<LocatedPiece> pieces = {};
+  FileType type = FileType::kRegular;
   void describe(auto& fields) {
     fields(1, "file", file);
     fields(2, "length", length);
@@ -121,6 +149,9 @@ struct FileLocation {
     fields(5, "more", more);
     fields(6, "content", content, limits::kInlineBytesMax);
     fields.fixed(7, "contents", contents);
+    fields(8, "in_pieces", in_pieces);
+    fields(9, "pieces", pieces, limits::kBlocksPerLocation);
+    fields(10, "type", type);
     fields(30, "plain_length", plain_length);
     fields(31, "segments", segments, kSegmentsPerLocation);
     fields.if_set(20, "opening", opening);

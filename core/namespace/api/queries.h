@@ -17,6 +17,7 @@
 #include "core/namespace/api/commands.h"
 #include "core/namespace/api/locations.h"
 #include "core/namespace/api/objects/object_queries.h"
+#include "core/namespace/api/posix/inode_queries.h"
 #include "core/placement/cluster_map.h"
 #include "core/placement/policy.h"
 
@@ -71,6 +72,10 @@ struct Attributes {
   std::optional<FileEncryption> encryption = {};  // of a file
   // Of a directory in a partitioned cluster: the slots of its names. The Session takes this hint.
   std::optional<Elsewhere> names = {};
+  FileType type = FileType::kRegular;
+  std::string link_target = {};            // of a symbolic link
+  uint32_t more_names = 0;                 // of a file with hard links; all have its id
+  std::optional<InodeStatus> status = {};  // in the listing of a mount
   // All its bytes live in its inode, and not in blocks.
   FileVersion version() const { return {id, changes}; }
   bool is_inline() const { return kind == EntryKind::kFile && blocks == 0; }
@@ -96,6 +101,10 @@ struct Attributes {
     fields(30, "encryption_key", encryption_key, kKeyNameBytesMax);
     fields(31, "encryption_level", layout_from.encryption_key);
     fields(32, "encryption", encryption);
+    fields(40, "type", type);
+    fields(41, "link_target", link_target, limits::kPathBytesMax);
+    fields(42, "more_names", more_names);
+    fields(43, "status", status);
     fields(50, "names", names);
   }
   bool operator==(const Attributes&) const = default;
@@ -258,11 +267,14 @@ struct ListQuery {
   std::string after;                     // names up to this one were seen already
   uint32_t limit = 0;                    // capped at limits::kListPageMax
   std::vector<std::string> labels = {};  // by name: entries are given with these of theirs
+  // From a mount: the id of the directory, or else kNotFound. The entries then have their status.
+  InodeId directory = {};
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
     fields(2, "after", after, limits::kPathBytesMax);
     fields(3, "limit", limit);
     fields(4, "labels", labels, limits::kLabelsMax, limits::kLabelNameBytesMax);
+    fields(5, "directory", directory);
   }
   bool operator==(const ListQuery&) const = default;
 };
@@ -276,12 +288,18 @@ struct LocateQuery {
   bool without_lost = false;
   Reading reading = Reading::kUnaware;
   Opening opening = {};  // of `file`; users need it
+  // The reader knows FileLocation::pieces and FileLocation::type. Other readers get kUnsupported
+  // for files that need them.
+  bool knows_pieces = false;
+  uint64_t contents = 0;  // the bytes that the reader has begun with, which a pin may have kept
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
     fields(2, "file", file);
     fields(3, "offset", offset);
     fields(4, "length", length);
     fields(5, "without_lost", without_lost);
+    fields(6, "knows_pieces", knows_pieces);
+    fields.fixed(7, "contents", contents);
     fields(30, "reading", reading);
     fields.if_set(20, "opening", opening);
   }

@@ -130,12 +130,13 @@ bool ShareMerge::take_items(Share& share) {
     for (const auto& [name, attributes] : listing->entries) {
       const size_t origin = attributes.removed ? attributes.removed->path.size() : 0;
       // A page of names may hold twice the bytes of a page of keys.
-      items.push_back({name,
-                       {},
-                       Kind::kName,
-                       &share,
-                       items.size(),
-                       (bytes_of(attributes.inode.labels) + origin) / 2});
+      items.push_back(
+          {name,
+           {},
+           Kind::kName,
+           &share,
+           items.size(),
+           (bytes_of(attributes.inode.labels) + origin + attributes.link_target.size()) / 2});
     }
     add_items(items);
   }

@@ -6,6 +6,7 @@
 
 #include "core/namespace/api/path.h"
 #include "core/namespace/recovery/mended_blocks.h"
+#include "core/namespace/recovery/mended_inodes.h"
 #include "core/namespace/rules/objects/object_invariants.h"
 #include "core/namespace/store/hidden_names.h"
 
@@ -33,6 +34,7 @@ class NameMender {
       find_nameless_directories();
       find_nameless_files();
     } while (drop_unsound_object_rows());
+    mend_inodes(rows_);
     drop_unfinished_files();
     mend_outbox();
     return std::move(changes_);
@@ -97,9 +99,11 @@ class NameMender {
       auto& [file, row] = *at;
       const bool cut = cut_to_whole_blocks(rows_, file, row);
       if (cut) cut_.insert(file);
-      const bool useless = cut && (row.state != FileState::kPublished || !row.segments.empty());
+      const bool useless = cut && (row.state != FileState::kPublished || !row.segments.empty() ||
+                                   !row.pieces.empty());
       at = useless ? tree_.files.erase(at) : std::next(at);
     }
+    drop_broken_pieces(rows_, cut_);
   }
 
   // Of two names, one in the trash or in a removed tree gives way.
@@ -178,9 +182,13 @@ class NameMender {
     std::vector<FileHandle> lost;
     for (const auto& [file, row] : tree_.files)
       if (row.state == FileState::kPublished && !named_files_.contains(file)) lost.push_back(file);
+    std::set<FileHandle> has_links;
+    for (const auto& [file, row] : tree_.files)
+      if (row.posix.link) has_links.insert(row.posix.link->file);
     for (const FileHandle file : lost) {
       cut_.erase(file);
-      if (tree_.files.at(file).length() == 0)
+      const FileRow& row = tree_.files.at(file);
+      if (row.length() == 0 && !has_links.contains(file))
         tree_.files.erase(file);
       else
         keep_as_found({.kind = EntryKind::kFile, .id = file.file, .home = file.home});
@@ -235,7 +243,8 @@ class NameMender {
     std::set<FileHandle> held;
     for (const auto& [file, row] : tree_.files)
       if (row.holds) held.insert(*row.holds);
-    for (auto& [file, row] : tree_.files) row.awaits_readers &= held.contains(file);
+    for (auto& [file, row] : tree_.files)
+      row.awaits_readers &= row.posix.lingers || held.contains(file);
   }
 
   // What waits to be taken apart has one row there, in the group that owns it.

@@ -18,6 +18,7 @@ Result<SettingsRow> next_settings(const std::vector<const Tables*>& groups) {
   for (const Tables* group : groups) {
     const SettingsRow& other = group->settings();
     row.settings.incarnation = std::max(row.settings.incarnation, other.settings.incarnation);
+    row.serves_mounts = row.serves_mounts || other.serves_mounts;
     // Another group may have taken larger inline files, by a setting that the root group has lost.
     if (other.inline_bytes_accepted() > row.inline_bytes_accepted())
       row.former_inline_bytes = other.inline_bytes_accepted();

@@ -45,6 +45,7 @@ void gather_row(TornRows& out, const key::Parsed& key, std::string_view value, b
     case Tag::kBlock:
       if (owned) out.blocks[BlockId(key.id)] = *decode<BlockRow>(value);
       break;
+    case Tag::kTimes:
     case Tag::kKnown:
     case Tag::kVersionId:
     case Tag::kOutbox:

@@ -12,6 +12,7 @@
 #include "core/namespace/rules/cluster/import.h"
 #include "core/namespace/rules/encryption/encrypted_files.h"
 #include "core/namespace/rules/objects/object_invariants.h"
+#include "core/namespace/rules/posix/posix_invariants.h"
 #include "core/namespace/store/tables.h"
 
 namespace dogfs::metadata {
@@ -84,6 +85,7 @@ void read_row(Contents& out, const key::Parsed& parsed, std::string_view value) 
     case Tag::kDecision: break;
     case Tag::kSlot: out.slots[slot_of(id)] = *decode<SlotRow>(value); break;
     case Tag::kRingKey:
+    case Tag::kTimes:
     case Tag::kVersionId:
     case Tag::kTrust:
     case Tag::kSettings: break;
@@ -324,13 +326,14 @@ Result<> check_extents(const Contents& all, const FileHandle& file, const FileRo
       continue;
     }
     if (row.pack) return broken("pack {} keeps block {}", file.file, extent.block);
-    if (row.state != FileState::kPublished) continue;
+    if (row.state != FileState::kPublished && row.state != FileState::kSpan) continue;
     if (block->second.state != BlockState::kSealed || extent.length == 0 ||
         extent.block_offset + extent.length > block->second.length) {
       return broken("block {} of published file {} is not whole", extent.block, file.file);
     }
   }
-  if (row.segments.empty() && row.content.size() > inline_bytes) {
+  if (row.segments.empty() && row.pieces.empty() && row.posix.type == FileType::kRegular &&
+      row.content.size() > inline_bytes) {
     return broken("file {} has {} bytes inline", file.file, row.content.size());
   }
   return segments_fit(row) ? Result<>() : broken("the segments of file {} do not fit", file.file);
@@ -481,6 +484,7 @@ Result<bool> check_kind(const Contents& all, const Tables& tables, uint64_t kind
     case 1:
       TRY_VOID(check_files(all));
       TRY_VOID(check_object_rows(tables));
+      TRY_VOID(check_posix_rows(tables, all.files));
       return true;
     case 2: TRY_VOID(check_blocks(all, tables.settings())); return true;
     case 3: TRY_VOID(check_ids(all, tables)); return true;

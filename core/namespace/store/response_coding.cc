@@ -56,7 +56,11 @@ class Writer {
   void put(uint64_t x) { out_.u64(x); }
   void put(const placement::Policy& policy) { out_.u16(policy.code()); }
   void put(ContentMode) {}
-  void put(ObjectOutcome outcome) { out_.u8(static_cast<uint8_t>(outcome)); }
+  template <class Enum>
+    requires std::is_enum_v<Enum>
+  void put(Enum choice) {
+    out_.u8(static_cast<uint8_t>(choice));
+  }
   void put(const std::string& text) { out_.text(text); }
   void put(WallTime time) { out_.i64(time.nanoseconds); }
   template <class Tag, class Rep>
@@ -74,6 +78,12 @@ class Writer {
   }
   void put(const FileHandle& file) { describe(file); }
   void put(const PlacedBlock& block) { describe(block); }
+  void put(const InodeStatus& status) { describe(status); }
+  void put(const WriteLayout& layout) { describe(layout); }
+  void put(const std::vector<FileRange>& ranges) {
+    out_.u32(static_cast<uint32_t>(ranges.size()));
+    for (const FileRange& range : ranges) describe(range);
+  }
 
   Encoder& out_;
 };
@@ -133,9 +143,11 @@ class Reader {
     policy = known.value_or(placement::Policy());
   }
   void get(ContentMode&, size_t) {}
-  void get(ObjectOutcome& outcome, size_t) {
-    outcome = static_cast<ObjectOutcome>(in_.u8());
-    if (outcome > choices(outcome).second) bad_ = true;
+  template <class Enum>
+    requires std::is_enum_v<Enum>
+  void get(Enum& choice, size_t) {
+    choice = static_cast<Enum>(in_.u8());
+    if (choice > choices(choice).second) bad_ = true;
   }
   void get(std::string& text, size_t most) {
     text = in_.text();
@@ -164,6 +176,13 @@ class Reader {
   }
   void get(FileHandle& file, size_t) { file.describe(*this); }
   void get(PlacedBlock& block, size_t) { block.describe(*this); }
+  void get(InodeStatus& status, size_t) { status.describe(*this); }
+  void get(WriteLayout& layout, size_t) { layout.describe(*this); }
+  void get(std::vector<FileRange>& ranges, size_t most) {
+    const uint32_t count = in_.u32();
+    if (count > most) bad_ = true;
+    for (uint32_t i = 0; i < count && !bad_; ++i) ranges.emplace_back().describe(*this);
+  }
 
   Decoder in_;
   bool bad_ = false;

@@ -8,6 +8,7 @@
 #include "core/namespace/store/encryption_rows.h"
 #include "core/namespace/store/groups/group_rows.h"
 #include "core/namespace/store/hidden_names.h"
+#include "core/namespace/store/posix_coding.h"
 #include "core/namespace/store/row_coding.h"
 
 namespace dogfs::metadata {
@@ -66,6 +67,7 @@ uint64_t number_at(std::string_view tail, size_t offset) {
 bool valid_tail(Tag tag, std::string_view tail) {
   switch (tag) {
     case Tag::kDirectory:
+    case Tag::kTimes:
     case Tag::kBlock:
     case Tag::kSlot:
     case Tag::kGroup:
@@ -98,6 +100,8 @@ namespace key {
 std::string directory(InodeId directory) {
   return std::move(key_of(directory.value, Tag::kDirectory)).take();
 }
+std::string times(InodeId directory) { return key_of(directory.value, Tag::kTimes).take(); }
+
 std::string dentry(InodeId directory, std::string_view name) {
   return std::move(key_of(directory.value, Tag::kDentry).raw(name)).take();
 }
@@ -171,7 +175,29 @@ RequestId request_of(std::string_view tail) {
 }  // namespace key
 
 uint64_t FileRow::length() const {
-  return segments.empty() ? stored_length() : plain_length_of(segments);
+  if (pieces.empty()) return segments.empty() ? stored_length() : plain_length_of(segments);
+  uint64_t sum = 0;
+  for (const Piece& piece : pieces) sum += piece.length;
+  return sum;
+}
+
+uint64_t FileRow::data_bytes() const {
+  if (pieces.empty()) return posix.link ? posix.link->data_bytes : length();
+  uint64_t sum = 0;
+  for (const Piece& piece : pieces) sum += piece.data_bytes();
+  return sum;
+}
+
+uint32_t FileRow::block_count() const {
+  if (posix.link) return posix.link->blocks;
+  return static_cast<uint32_t>(std::max(extents.size(), pieces.size()));
+}
+
+std::vector<FileHandle> FileRow::spans() const {
+  std::vector<FileHandle> out;
+  for (const Piece& piece : pieces)
+    if (piece.kind == PieceKind::kSpan) out.push_back(piece.span);
+  return out;
 }
 
 uint64_t FileRow::stored_length() const {
@@ -322,16 +348,14 @@ std::string encode(const FileRow& file, bool compact_labels) {
   }
   if (!file.segments.empty()) put_segments(out, file.segments);
   if (labelled) put_attributes(out, file.attributes, compact_labels);
-  if (!file.content.empty()) {
-    put_text(out, file.content);
-    if (file.extents.empty()) return std::move(out).take();
-  }
-  put_number(out, file.extents.size());
+  if (!file.content.empty()) put_text(out, file.content);
+  if (file.content.empty() || !file.extents.empty()) put_number(out, file.extents.size());
   for (const Extent& extent : file.extents) {
     put_number(out, extent.length);
     put_id(out, extent.block);
     put_number(out, extent.block_offset);
   }
+  put_posix(out, file);
   return std::move(out).take();
 }
 
@@ -366,12 +390,7 @@ Result<FileRow> decode(std::string_view bytes) {
   RowReader in(bytes);
   FileRow row;
   const uint8_t head = in.plain().u8();
-  const auto state = static_cast<FileState>(head & kFileStateBits);
-  if (state < FileState::kUpload) {
-    in.refuse();
-  } else {
-    row.state = state;
-  }
+  row.state = static_cast<FileState>(head & kFileStateBits);
   const uint8_t more = (head & kFileMoreBit) != 0 ? in.plain().u8() : 0;
   if ((head & kFileMoreBit) != 0 && more == 0) in.refuse();
   row.policy = in.policy();
@@ -403,11 +422,17 @@ Result<FileRow> decode(std::string_view bytes) {
   if (content) row.content = in.text(1, limits::kInlineBytesMax);
   if (!content || both) read_extents(in, row);
   if (both && (!content || row.extents.empty())) in.refuse();
+  if (in.good() && !in.plain().at_end()) read_posix(in, row);
+  if ((row.state == FileState::kSpan) != (row.posix.sharers > 0)) in.refuse();
   return in.finish(std::move(row), "file");
 }
 
 FileState peek_file_state(std::string_view bytes) {
   return static_cast<FileState>(bytes[1] & kFileStateBits);
+}
+
+bool peek_directory_name(std::string_view bytes) {
+  return static_cast<Link>(bytes[1] & ~(kRemovedBit | kNoncurrentBit)) == Link::kDirectory;
 }
 
 bool peek_pin(std::string_view bytes) {
@@ -551,6 +576,7 @@ std::string encode(const SettingsRow& row_of_cluster) {
     out.u8(static_cast<uint8_t>(settings.strategy));
   if (row_of_cluster.rolled_back_from) out.id(row_of_cluster.rolled_back_from);
   if (row_of_cluster.former_inline_bytes > 0) out.u32(row_of_cluster.former_inline_bytes);
+  if (row_of_cluster.serves_mounts) out.u64(1);
   return std::move(out).take();
 }
 
@@ -576,18 +602,20 @@ Result<SettingsRow> decode(std::string_view bytes) {
   row.next_client = in.plain().u64();
   row.next_node = in.plain().u32();
   constexpr auto kOther = placement::StrategyKind::kFirstHealthy;
-  // The length of the rest tells which of the fields, of one, two and four bytes, are there.
+  // The length of the rest tells which of the fields, of 1, 2, 4 and 8 bytes, are there.
   if (in.plain().remaining() % 2 == 1) row.settings.strategy = in.choice(kOther, kOther);
   if (in.plain().remaining() % 4 == 2) {
     row.rolled_back_from = in.plain().id<Incarnation>();
     if (!row.rolled_back_from) in.refuse();
   }
-  if (in.plain().remaining() > 0) {
+  if (in.plain().remaining() % 8 == 4) {
     row.former_inline_bytes = in.plain().u32();
     if (row.former_inline_bytes <= row.settings.inline_bytes ||
         row.former_inline_bytes > limits::kInlineBytesMax)
       in.refuse();
   }
+  row.serves_mounts = in.plain().remaining() > 0;
+  if (row.serves_mounts && in.plain().u64() != 1) in.refuse();
   return in.finish(row, "settings");
 }
 

@@ -14,6 +14,7 @@
 #include "core/base/time.h"
 #include "core/namespace/api/commands.h"
 #include "core/namespace/api/queries.h"
+#include "core/namespace/store/posix_rows.h"
 #include "core/placement/policy.h"
 
 namespace dogfs::metadata {
@@ -32,6 +33,7 @@ enum class Tag : char {
   kKnown = 'H',
   kVersionId = 'I',
   kLock = 'L',
+  kTimes = 'M',
   kNode = 'N',
   kOutbox = 'O',
   kGroup = 'P',
@@ -52,6 +54,7 @@ enum class OutboxKind : uint8_t {
 namespace key {
 
 std::string directory(InodeId directory);
+std::string times(InodeId directory);
 std::string dentry(InodeId directory, std::string_view name);
 std::string file(FileHandle file);
 std::string block(BlockId block);
@@ -127,6 +130,7 @@ struct DentryRow {
 };
 
 enum class FileState : uint8_t {
+  kSpan = 0,       // holds pieces of other files, as long as any names it (posix_rows.h)
   kUpload = 1,     // unlinked, held by a lease
   kPublished = 2,  // linked by exactly one dentry
   kDropped = 3,    // unlinked for good, named by an outbox row unless it awaits readers
@@ -160,11 +164,22 @@ struct FileRow {
   bool awaits_readers = false;                     // it is dropped, and held
   // Of an encrypted file. Its content or extents hold their stored bytes, one behind the other.
   std::vector<Segment> segments = {};
+  // Of a file that was written in place. They say which bytes the content and the extents hold. An
+  // encrypted file then has one empty segment, which names a key.
+  std::vector<Piece> pieces = {};
+  PosixRow posix = {};
 
   bool readable() const { return state == FileState::kPublished || awaits_readers; }
   uint64_t stored_length() const;  // of an upload: as allocated; without a block that is not sealed
   uint64_t length() const;         // the same, but plain bytes of an encrypted file
-  bool is_inline() const { return extents.empty() && !content.empty(); }
+  bool is_inline() const { return extents.empty() && !content.empty() && pieces.empty(); }
+  // As a name of the file shows it. The row of a hard link has no bytes of its own.
+  uint64_t shown_length() const { return posix.link ? posix.link->length : length(); }
+  FileHandle identity(FileHandle own) const { return posix.link ? posix.link->file : own; }
+  uint64_t data_bytes() const;   // the length without the holes
+  uint32_t block_count() const;  // as Attributes::blocks; not 0 for a file in pieces
+  // The spans that its pieces name.
+  std::vector<FileHandle> spans() const;
   // Its last block takes appends, or its length is being found out: that extent has length 0.
   bool unsealed() const;
   bool operator==(const FileRow&) const = default;
@@ -233,7 +248,7 @@ struct BlockRow {
   PlacementVersion placement_version;
   uint64_t length = 0;           // open: as allocated; unsealed: 0; sealed: of its bytes
   bool shared = false;           // its referrers are the rows of kReferrer; else one file has it
-  bool pack = false;             // made for a pack, of whose bytes files have parts
+  bool pack = false;             // made for a pack, or split by a write: files have parts of it
   std::vector<ShardRow> shards;  // policy.width() of them
   uint32_t cell_bytes = 0;       // unit of striping; 0: the cluster's
   std::optional<AppendRow> append;
@@ -312,6 +327,7 @@ struct SettingsRow {
   uint32_t next_node = 0;
   Incarnation rolled_back_from{};    // as RecordRollback::seen; 0: no rollback is recorded
   uint32_t former_inline_bytes = 0;  // the largest inline size so far; 0: that is the present one
+  bool serves_mounts = false;        // since EnableMounts
   // The most that a file may have inline: clients and files outlive a change of the size.
   uint32_t inline_bytes_accepted() const {
     return former_inline_bytes > 0 ? former_inline_bytes : settings.inline_bytes;
@@ -325,6 +341,7 @@ std::string encode(const DentryRow& row, InodeId directory);
 // `compact_labels`: from kObjectRowsVersion on.
 std::string encode(const FileRow& row, bool compact_labels = false);
 std::string encode(const VersionIdRow& row);
+std::string encode(const TimesRow& row);
 std::string encode(const RingKey& row);
 std::string encode(const BlockRow& row);
 std::string encode(const ReferrerRow& row);
@@ -339,6 +356,8 @@ template <class Row>
 Result<Row> decode(std::string_view bytes);
 template <>
 Result<DirectoryRow> decode(std::string_view bytes);
+template <>
+Result<TimesRow> decode(std::string_view bytes);
 template <>
 Result<FileRow> decode(std::string_view bytes);
 template <>
@@ -364,6 +383,8 @@ Result<DentryRow> decode_dentry(std::string_view bytes, InodeId directory);
 // The state of a file row, without decoding the rest; its bytes must be a file row.
 FileState peek_file_state(std::string_view bytes);
 bool peek_pin(std::string_view bytes);
+// Likewise whether a dentry names a directory.
+bool peek_directory_name(std::string_view bytes);
 // Likewise whether it is a pack, and whether a directory row is that of packs.
 bool peek_pack(std::string_view bytes);
 bool peek_packs(std::string_view bytes);

@@ -197,6 +197,7 @@ void Tables::put(InodeId directory, std::string_view name, const DentryRow& row)
         [&](std::string_view old) { before = must_decode_dentry(old, directory); });
   if (before) count_entry(directory, name, *before, -1);
   count_entry(directory, name, row, 1);
+  note_name(directory, name, row, 1);
 }
 void Tables::put(FileHandle file, const FileRow& row) {
   write(key::file(file), encode(row, keeps_objects()));
@@ -207,6 +208,7 @@ void Tables::resize(InodeId directory, FileHandle file, const FileRow& row) {
   count_named(directory, entry, -1);
   put(file, row);
   count_named(directory, entry, 1);
+  update_links(file, row);
 }
 void Tables::put(BlockId block, const BlockRow& row) { write(key::block(block), encode(row)); }
 void Tables::put(BlockId block, InodeId file, const ReferrerRow& row) {
@@ -228,6 +230,7 @@ void Tables::put(Slot slot, OutboxKind kind, uint64_t id, const OutboxRow& row) 
 void Tables::put(const SettingsRow& row) { write(key::settings(), encode(row)); }
 
 void Tables::erase_directory(InodeId directory) {
+  if (serves_mounts() && times(directory)) erase(key::times(directory));
   erase(key::directory(directory));
   directories_.erase(directory);
 }
@@ -237,6 +240,7 @@ void Tables::erase_dentry(InodeId directory, std::string_view name) {
   guard_naming(directory, name, nullptr);
   count_entry(directory, name, *entry, -1);
   erase(key::dentry(directory, name));
+  note_name(directory, name, *entry, -1);
 }
 void Tables::erase_file(FileHandle file) { erase(key::file(file)); }
 void Tables::erase_block(BlockId block) { erase(key::block(block)); }

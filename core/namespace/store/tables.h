@@ -256,6 +256,24 @@ class Tables {
   };
   UseScan scan_uses() const;
 
+  // --- Mounts (rules/posix/README.md); in tables_posix.cc ---
+  bool serves_mounts() const { return settings_.serves_mounts; }
+  std::optional<TimesRow> times(InodeId directory) const;
+  void put(InodeId directory, const TimesRow& row);
+  // These two know only the names that this group holds, and no guard hears of them.
+  std::optional<std::string_view> name_of_directory(InodeId directory) const;
+  uint32_t subdirectories(InodeId directory) const;
+  const std::set<FileHandle>& lingering() const { return lingering_; }
+  // Brings the rows of the file's further names up to date. resize() does so by itself.
+  void update_links(FileHandle file, const FileRow& row);
+  // The names that one operation changes. A file that loses a name and gets another remembers its
+  // new place.
+  struct NameChanges {
+    std::set<InodeId> directories;
+    std::set<FileHandle> unlinked;
+  };
+  void record_names(NameChanges* changes) { name_changes_ = changes; }
+
   // --- Groups (partition/README.md); in groups/group_tables.cc ---
 
   bool partitioned() const { return !group_.slots.all(); }
@@ -378,6 +396,9 @@ class Tables {
   void account_group_row(const key::Parsed& parsed, std::string_view value, int sign);
   void note_change(const std::string& key, Tag tag);
   void note_sparse(BlockId block);
+  void account_directory_name(const key::Parsed& parsed, std::string_view value, int sign);
+  void account_lingering(const key::Parsed& parsed, std::string_view value, int sign);
+  void note_name(InodeId directory, std::string_view name, const DentryRow& entry, int sign);
 
   BTree rows_;
   Counters counters_;
@@ -398,6 +419,10 @@ class Tables {
   std::set<MultipartUpload> multipart_uploads_;
   std::set<InodeId> old_version_holders_;
   std::multiset<FileHandle> pins_;
+  std::set<FileHandle> lingering_;
+  std::map<InodeId, std::pair<InodeId, std::string>> directory_names_;  // with their parents
+  std::map<InodeId, uint32_t> subdirectories_;
+  NameChanges* name_changes_ = nullptr;
   InodeId packs_;
   std::map<InodeId, Quota> quotas_;
   std::set<InodeId> detached_;  // directories in removal

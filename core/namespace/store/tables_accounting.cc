@@ -55,9 +55,13 @@ void Tables::account(const key::Parsed& parsed, std::string_view value, Act act)
     case Tag::kLock:
     case Tag::kGroup:
     case Tag::kDecision: return account_group_row(parsed, value, sign);
-    case Tag::kFile: return account_upload(parsed, value, sign);
+    case Tag::kFile:
+      account_lingering(parsed, value, sign);
+      return account_upload(parsed, value, sign);
     case Tag::kDirectory: return account_directory(InodeId(parsed.id), value, sign);
-    case Tag::kDentry: return account_old_versions(parsed, value, sign);
+    case Tag::kDentry:
+      account_directory_name(parsed, value, sign);
+      return account_old_versions(parsed, value, sign);
     case Tag::kOutbox: return account_outbox(parsed, sign);
     case Tag::kBlock:
       account_append(BlockId(parsed.id), value, sign);

@@ -25,6 +25,7 @@ Result<> check_session_row(std::string_view tail, std::string_view bytes) {
 Result<> check_value(const key::Parsed& key, std::string_view bytes) {
   switch (key.tag) {
     case Tag::kDirectory: return check_row<DirectoryRow>(bytes);
+    case Tag::kTimes: return check_row<TimesRow>(bytes);
     case Tag::kDentry: return verdict(decode_dentry(bytes, InodeId(key.id)));
     case Tag::kReferrer: return check_row<ReferrerRow>(bytes);
     case Tag::kKnown: return check_row<KnownRow>(bytes);

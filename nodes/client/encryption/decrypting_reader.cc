@@ -6,6 +6,7 @@
 #include "core/env/compute.h"
 #include "nodes/client/encryption/piece_queue.h"
 #include "nodes/client/file_reader.h"
+#include "nodes/client/pieces/piece_reader.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -121,6 +122,12 @@ Task<Result<GetResult>> read_plain_bytes(ReadPath& path, std::shared_ptr<FilePla
                                          ByteSink& sink, GetOptions options, uint64_t& delivered,
                                          ReadSeries* series) {
   CO_TRY_VOID(encryption::check_customer_key(places->encryption(), options.customer_key));
+  if (places->in_pieces()) {
+    PieceReader reader(path, std::move(places), sink, options);
+    auto got = co_await reader.read();
+    delivered = reader.delivered();
+    co_return got;
+  }
   if (!places->encryption()) {
     FileReader reader(path, std::move(places), sink, options, series);
     auto got = co_await reader.read();

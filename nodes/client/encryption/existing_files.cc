@@ -102,6 +102,10 @@ class ExistingFiles {
         if (is_outdated(located.segment.key.ring_key, required)) co_return true;
         offset = located.offset + located.segment.length;
       }
+      for (const metadata::LocatedPiece& piece : location.pieces) {
+        if (piece.sealed && is_outdated(piece.sealed->key.ring_key, required)) co_return true;
+        offset = piece.offset + piece.length;
+      }
       if (offset <= asked) break;  // it was cut meanwhile
     }
     co_return false;

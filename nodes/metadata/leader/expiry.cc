@@ -32,6 +32,13 @@ Instant Expiry::now() const {
 void Expiry::heard(const metadata::Command& command) {
   if (command.client) clients_[command.client] = now();
   if (const auto file = upload_of(command.operation)) uploads_[*file] = now();
+  const auto* renewal = std::get_if<metadata::RenewClaims>(&command.operation);
+  if (renewal == nullptr) return;
+  const auto& known = group_.state().tables().uploads();
+  for (const metadata::FileHandle claim : renewal->claims)
+    if (const auto found = known.find(claim);
+        found != known.end() && found->second.client == command.client)
+      uploads_[claim] = now();
 }
 
 Task<> Expiry::run() {
@@ -39,6 +46,7 @@ Task<> Expiry::run() {
     co_await group_.leadership();
     clients_.clear();
     uploads_.clear();
+    lingering_.clear();
     co_await watch(group_.term());
   }
 }
@@ -48,6 +56,8 @@ Task<> Expiry::watch(Term term) {
     co_await expire_sessions(term);
     if (!group_.leads(term)) co_return;  // it may lead again, and knows only old signs of life
     co_await expire_leases(term);
+    if (!group_.leads(term)) co_return;
+    co_await end_lingering(term);
     co_await env_.sleep(kLookEvery);
   }
 }
@@ -83,11 +93,13 @@ Task<> Expiry::expire_leases(Term term) {
     after = page.back().file;
     for (const auto& upload : page) {
       const Instant heard = uploads_.try_emplace(upload.file, now()).first->second;
-      if (now() - heard < options_.lease_silence) {
+      const bool is_claim = upload.epoch == metadata::kClaimEpoch;
+      if (now() - heard < (is_claim ? options_.claim_silence : options_.lease_silence)) {
         seen.emplace(upload.file, heard);
         continue;
       }
-      env_.log().info("the writer of file {} is silent, its upload ends", upload.file.file);
+      env_.log().info("the {} of file {} is silent, its {} ends", is_claim ? "mount" : "writer",
+                      upload.file.file, is_claim ? "claim" : "upload");
       auto done = co_await group_.propose(metadata::ExpireLease{upload.file, upload.epoch});
       if (!done) env_.log().debug("expire lease: {}", done.error());
       if (!group_.leads(term)) co_return;
@@ -96,6 +108,25 @@ Task<> Expiry::expire_leases(Term term) {
   for (const auto& [file, heard] : uploads_)
     if (auto found = seen.find(file); found != seen.end()) found->second = heard;
   uploads_ = std::move(seen);
+}
+
+// A file lingers for as long as a claim lasts, counted from when this leader first saw it.
+Task<> Expiry::end_lingering(Term term) {
+  std::map<metadata::FileHandle, Instant> seen;
+  std::vector<metadata::FileHandle> due;
+  for (const metadata::FileHandle file : group_.state().tables().lingering()) {
+    const auto known = lingering_.find(file);
+    const Instant since = known == lingering_.end() ? now() : known->second;
+    seen.emplace_hint(seen.end(), file, since);
+    if (now() - since >= options_.claim_silence) due.push_back(file);
+  }
+  lingering_ = std::move(seen);
+  for (auto next = due.begin(); next != due.end() && group_.leads(term);) {
+    const auto end = next + std::min<ptrdiff_t>(due.end() - next, limits::kLingeringPerEntry);
+    auto done = co_await group_.propose(metadata::EndLingering{{next, end}});
+    if (!done) env_.log().debug("end of lingering files: {}", done.error());
+    next = end;
+  }
 }
 
 }  // namespace dogfs::nodes

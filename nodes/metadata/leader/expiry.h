@@ -1,8 +1,8 @@
 #pragma once
 // Expiry: the leader's judgement of which clients are gone. The state machine expires nothing by
 // itself; the leader measures silence on its monotonic clock, counted from the later of its
-// election and the last sign of life, and proposes the end of sessions and upload leases. The entry
-// checks the epoch. Owned by the metadata node.
+// election and the last sign of life, and proposes the end of sessions, leases and claims. The
+// entry checks the epoch. Owned by the metadata node.
 
 #include <map>
 
@@ -14,6 +14,8 @@ namespace dogfs::nodes {
 struct ExpiryOptions {
   Duration session_silence = std::chrono::minutes(10);
   Duration lease_silence = std::chrono::minutes(1);
+  // Of a mount. A removed file lingers as long, for mounts that have yet to claim it.
+  Duration claim_silence = std::chrono::seconds(30);
 };
 
 class Expiry {
@@ -32,6 +34,7 @@ class Expiry {
   Task<> watch(Term term);
   Task<> expire_sessions(Term term);
   Task<> expire_leases(Term term);
+  Task<> end_lingering(Term term);
 
   Env& env_;
   const ExpiryOptions options_;
@@ -39,6 +42,7 @@ class Expiry {
   // Last signs of life since the election; entries of what has ended are dropped in passing.
   std::map<ClientId, Instant> clients_;
   std::map<metadata::FileHandle, Instant> uploads_;
+  std::map<metadata::FileHandle, Instant> lingering_;
 };
 
 }  // namespace dogfs::nodes

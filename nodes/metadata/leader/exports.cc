@@ -20,7 +20,8 @@ metadata::BeginImport settings_of(const metadata::SettingsRow& row) {
           .trash_clock = row.trash_clock,
           .next_node = row.next_node,
           .strategy = row.settings.strategy,
-          .former_inline_bytes = row.former_inline_bytes};
+          .former_inline_bytes = row.former_inline_bytes,
+          .serves_mounts = row.serves_mounts};
 }
 
 }  // namespace

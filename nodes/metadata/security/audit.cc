@@ -19,6 +19,16 @@ struct AuditSubject {
 
   Found operator()(const metadata::StartUpload&) const { return std::nullopt; }
   Found operator()(const metadata::HoldFile&) const { return std::nullopt; }
+  Found operator()(const metadata::ClaimFile&) const { return std::nullopt; }
+  Found operator()(const metadata::RenewClaims&) const { return std::nullopt; }
+  Found operator()(const metadata::LockFile&) const { return std::nullopt; }
+  Found operator()(const metadata::MoveEntry& op) const { return {{op.from, "to " + op.to}}; }
+  Found operator()(const metadata::LinkEntry& op) const {
+    return {{op.path, "from " + op.linked.opening.path}};
+  }
+  Found operator()(const metadata::WriteInode& op) const {
+    return {{op.inode.opening.path, op.bytes ? "bytes" : "attributes"}};
+  }
   Found operator()(const metadata::CreateBucket& op) const { return {{'/' + op.name, ""}}; }
   static Found of_object(const metadata::ObjectName& name) {
     return {{'/' + name.bucket.name + (name.key.empty() ? "" : "/") + name.key, name.version}};
@@ -51,6 +61,7 @@ std::string audited_path(const auto& request) {
       [](const auto& asked) {
         std::string path;
         if constexpr (requires { asked.opening; }) path = asked.opening.path;
+        if constexpr (requires { asked.inode.opening; }) path = asked.inode.opening.path;
         if constexpr (requires { asked.path; })
           if (!asked.path.empty()) path = asked.path;
         return path;

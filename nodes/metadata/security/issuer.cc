@@ -4,6 +4,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/mutation.h"
+#include "core/namespace/rules/cluster/preconditions.h"
 #include "core/namespace/rules/tree/layouts.h"
 #include "core/namespace/store/tables.h"
 #include "core/trust/trust.h"
@@ -28,6 +29,14 @@ ec::ByteRange share_of(const ec::StripeLayout& layout, uint32_t shard, ec::ByteR
 
 }  // namespace
 
+std::string opening_ticket(const crypto::Mac* key, const crypto::Key& user,
+                           metadata::FileHandle file, std::string_view path) {
+  if (key == nullptr) return {};
+  const crypto::Key tag = key->of(fmt::format("opening {}{:016x}{:016x}{}", crypto::view(user),
+                                              file.home.value, file.file.value, path));
+  return std::string(crypto::view(tag).substr(0, metadata::Opening::kTicketBytes));
+}
+
 Issuer::Issuer(trust::Trust* trust, const metadata::Tables& tables, const trust::Principal& caller)
     : trust_(trust),
       tables_(tables),
@@ -43,7 +52,11 @@ std::string Issuer::signed_for(NodeId server, Capability capability) const {
 
 Result<void> Issuer::check(const metadata::Operation& operation) const {
   if (!client_) return {};
-  if (const auto* put = std::get_if<metadata::PutPacked>(&operation)) return check_receipt(*put);
+  if (const auto* put = std::get_if<metadata::PutPacked>(&operation))
+    return check_receipt({put->pack, put->block, put->block_offset, put->length, put->receipt});
+  if (const auto* write = std::get_if<metadata::WriteInode>(&operation);
+      write != nullptr && write->bytes && write->bytes->packed)
+    return check_receipt(*write->bytes->packed);
   // Mutant M292: the digests of users are believed.
   if (MUTANT("M292")) return {};
   const auto* commit = std::get_if<metadata::CommitBlocks>(&operation);
@@ -58,7 +71,7 @@ Result<void> Issuer::check(const metadata::Operation& operation) const {
   return {};
 }
 
-Result<void> Issuer::check_receipt(const metadata::PutPacked& put) const {
+Result<void> Issuer::check_receipt(const metadata::PackedPayload& put) const {
   // Mutant M245: a user's file is made of any bytes of a pack.
   if (MUTANT("M245")) return {};
   const auto signer = signer_of(put.receipt);
@@ -72,6 +85,7 @@ Result<void> Issuer::check_receipt(const metadata::PutPacked& put) const {
 
 bool Issuer::grants_for(const metadata::Operation& operation) const {
   return client_ && (std::holds_alternative<metadata::StartUpload>(operation) ||
+                     std::holds_alternative<metadata::CreateEntry>(operation) ||
                      std::holds_alternative<metadata::AllocateBlocks>(operation) ||
                      std::holds_alternative<metadata::PlaceLateShards>(operation) ||
                      std::holds_alternative<metadata::OpenAppend>(operation));
@@ -80,6 +94,8 @@ bool Issuer::grants_for(const metadata::Operation& operation) const {
 void Issuer::grant(const metadata::Operation& operation, metadata::Reply& reply) const {
   if (!client_) return;
   if (auto* opened = std::get_if<metadata::AppendOpened>(&reply)) grant_append(*opened);
+  if (const auto* create = std::get_if<metadata::CreateEntry>(&operation))
+    grant_ticket(create->path, reply);
   auto* started = std::get_if<metadata::UploadStarted>(&reply);
   if (started != nullptr && started->content_mode == metadata::ContentMode::kDedup)
     started->content_mode = metadata::ContentMode::kSha256;
@@ -95,6 +111,15 @@ void Issuer::grant(const metadata::Operation& operation, metadata::Reply& reply)
   for (metadata::PlacedBlock& block : allocated->blocks)
     if (std::ranges::count(upload->extents, block.block, &metadata::Extent::block) > 0)
       grant_upload(*file, block);
+}
+
+// A repeated request gets the first request's answer, even if it names another path.
+void Issuer::grant_ticket(std::string_view path, metadata::Reply& reply) const {
+  auto* made = std::get_if<metadata::InodeChanged>(&reply);
+  if (made == nullptr || made->obstacle != metadata::Obstacle::kNone) return;
+  const auto entry = metadata::entry_at(tables_, path);
+  if (entry && entry->kind == metadata::EntryKind::kFile && entry->file() == made->status.file)
+    made->ticket = opening_ticket(trust_->metadata_key(), *client_, entry->file(), path);
 }
 
 void Issuer::grant_upload(metadata::FileHandle file, metadata::PlacedBlock& block) const {
@@ -146,6 +171,8 @@ void Issuer::grant(metadata::Answer& answer) const {
   if (auto* location = std::get_if<metadata::FileLocation>(&answer)) grant_location(*location);
   auto* found = std::get_if<metadata::ObjectFound>(&answer);
   if (found != nullptr && found->location) grant_location(*found->location);
+  auto* inode = std::get_if<metadata::InodeFound>(&answer);
+  if (inode != nullptr && inode->location) grant_location(*inode->location);
 }
 
 void Issuer::grant_location(metadata::FileLocation& location) const {

@@ -20,6 +20,11 @@ class Trust;
 
 namespace dogfs::capability {
 
+// Proves that the path named the file when this user looked (metadata::Opening). Empty without a
+// key.
+std::string opening_ticket(const crypto::Mac* key, const crypto::Key& user,
+                           metadata::FileHandle file, std::string_view path);
+
 class Issuer {
  public:
   // `trust` is null in an open cluster.
@@ -39,7 +44,8 @@ class Issuer {
   Result<std::string> renew(std::string_view ticket) const;
 
  private:
-  Result<void> check_receipt(const metadata::PutPacked& put) const;
+  Result<void> check_receipt(const metadata::PackedPayload& put) const;
+  void grant_ticket(std::string_view path, metadata::Reply& reply) const;
   void grant_location(metadata::FileLocation& location) const;
   void grant_block(metadata::FileHandle file, metadata::LocatedBlock& block) const;
   void grant_part(const ec::StripeLayout& layout, metadata::LocatedBlock& block) const;

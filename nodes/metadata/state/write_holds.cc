@@ -25,6 +25,7 @@ std::vector<std::string> paths_in(const metadata::Operation& operation) {
     if constexpr (requires { add_path(op.to, paths); }) add_path(op.to, paths);
     if constexpr (requires { add_path(op.object, paths); }) add_path(op.object, paths);
     if constexpr (requires { op.name.bucket; }) add_path(op.name, paths);
+    if constexpr (requires { op.inode.opening; }) add_path(op.inode.opening.path, paths);
   };
   std::visit(add, operation);
   return paths;

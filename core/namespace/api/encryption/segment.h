@@ -68,6 +68,29 @@ struct Segment {
   bool operator==(const Segment&) const = default;
 };
 
+// The plain bytes of a segment from `start` on, as far as the piece of a file goes that has them.
+struct SegmentSlice {
+  KeyReference key;
+  uint64_t start = 0;
+  uint64_t written = 0;  // as in Segment
+
+  // Where the frames of the first `length` bytes lie in the stored segment. Only a slice that
+  // begins the segment has its header.
+  uint64_t stored_begin() const {
+    return start == 0 ? 0 : kSegmentHeaderBytes + start / kPlainFrameBytes * kStoredFrameBytes;
+  }
+  uint64_t stored_end(uint64_t length) const {
+    return stored_bytes_of(std::min(written, frame_count(start + length) * kPlainFrameBytes));
+  }
+  uint64_t stored_bytes(uint64_t length) const { return stored_end(length) - stored_begin(); }
+  void describe(auto& fields) {
+    fields(1, "key", key);
+    fields(2, "start", start);
+    fields(3, "written", written);
+  }
+  bool operator==(const SegmentSlice&) const = default;
+};
+
 struct LocatedSegment {
   Segment segment;
   uint64_t offset = 0;  // in the plain bytes of the file

@@ -17,7 +17,7 @@
 namespace dogfs::metadata {
 
 // The highest cluster version that this build knows (api/cluster_version.h).
-inline constexpr uint32_t kLatestClusterVersion = 14;
+inline constexpr uint32_t kLatestClusterVersion = 15;
 
 // The first entry of a new cluster. kExists: the cluster was already created with another id.
 struct CreateCluster {
@@ -234,6 +234,7 @@ struct BeginImport {
   placement::StrategyKind strategy = placement::StrategyKind::kWeightedSpread;
   uint32_t former_inline_bytes = 0;  // as in SettingsRow
   std::optional<ImportTarget> target = {};
+  bool serves_mounts = false;  // as in SettingsRow
   void describe(auto& fields) {
     fields(1, "cluster", cluster);
     fields(2, "incarnation", incarnation);
@@ -246,6 +247,7 @@ struct BeginImport {
     fields(9, "next_node", next_node);
     fields(10, "strategy", strategy);
     fields(11, "former_inline_bytes", former_inline_bytes);
+    fields(12, "serves_mounts", serves_mounts);
     fields(90, "target", target);
   }
   bool operator==(const BeginImport&) const = default;

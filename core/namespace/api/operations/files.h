@@ -19,6 +19,7 @@
 #include "core/namespace/api/inode.h"
 #include "core/namespace/api/operations/blocks.h"
 #include "core/namespace/api/operations/objects.h"
+#include "core/namespace/api/posix/inode_status.h"
 #include "core/placement/policy.h"
 
 namespace dogfs::metadata {
@@ -32,6 +33,8 @@ struct StartUpload {
   uint32_t cell_bytes = 0;                  // 0: the directory's
   std::optional<ObjectWrite> object = {};
   bool encrypted = false;  // required in an encrypted directory, or else kUnsupported
+  // Instead of all the above: the upload is a payload for WriteInode, and has that file's layout.
+  std::optional<InodeName> for_file = {};
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
     fields(2, "policy", policy);
@@ -40,6 +43,7 @@ struct StartUpload {
     fields(5, "cell_bytes", cell_bytes);
     fields(6, "object", object);
     fields(30, "encrypted", encrypted);
+    fields(40, "for_file", for_file);
   }
   bool operator==(const StartUpload&) const = default;
 };
@@ -267,7 +271,7 @@ struct PutPacked {
   std::optional<ObjectWrite> object = {};
   std::optional<KeyReference> key = {};  // present: `length` is of one encrypted segment
   std::string receipt{};                 // from the pack's primary; required of users
-  static constexpr size_t kReceiptBytesMax = 128;
+  static constexpr size_t kReceiptBytesMax = limits::kReceiptBytesMax;
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
     fields(2, "policy", policy);

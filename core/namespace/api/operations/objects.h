@@ -234,8 +234,13 @@ struct AbortMultipart {
 struct HoldFile {
   FileHandle file;
   Opening opening = {};  // users need it; it does not enter the log
+  // As in FileLocation. Once mounts are enabled, the pin keeps these bytes while the file is
+  // written in place, and kNotFound says that they are gone. 0: the present bytes.
+  uint64_t contents = 0;
+
   void describe(auto& fields) {
     fields(1, "file", file);
+    fields.fixed(2, "contents", contents);
     fields.if_set(20, "opening", opening);
   }
   bool operator==(const HoldFile&) const = default;

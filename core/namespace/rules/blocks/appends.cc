@@ -15,6 +15,7 @@
 #include "core/namespace/rules/objects/native.h"
 #include "core/namespace/rules/objects/object_names.h"
 #include "core/namespace/rules/objects/versions.h"
+#include "core/namespace/rules/posix/hard_links.h"
 #include "core/namespace/rules/tree/files.h"
 #include "core/namespace/rules/tree/layouts.h"
 #include "core/namespace/rules/tree/permissions.h"
@@ -133,6 +134,11 @@ Result<Target> find_target(const Tables& tables, const EntryContext& entry,
   CHECK(row.has_value(), "file {} has a name and no row", place.entry->id);
   TRY_VOID(
       check_access(entry.asker, row->attributes, EntryKind::kFile, Access::kWrite, operation.path));
+  TRY_VOID(check_ordinary_file(*row, operation.path, "appended to"));
+  if (!row->pieces.empty())
+    return fail(Code::kPrecondition,
+                "{} was written in place by a mount; append to it through a mount",
+                shown(operation.path));
   Target out{.place = place, .file = place.entry->file(), .row = *std::move(row)};
   // A writer goes on only in a version that appends have made.
   if (out.row.unsealed() || (operation.continues && out.row.appends > 0)) {
@@ -471,6 +477,8 @@ Response apply(Tables& tables, const EntryContext& entry, const OpenAppend& oper
   if (target.made) row.changes = 0;
   forget_content(tables, row);
   row.modified = entry.wall;
+  row.posix.changed.reset();
+  row.posix.writer = 0;
   BlockRow block = new_block(tables, row, servers);
   block.append->file = target.file;
   const BlockId id = tables.new_block(slot);

@@ -8,6 +8,7 @@
 #include "core/base/mutation.h"
 #include "core/namespace/rules/blocks/garbage.h"
 #include "core/namespace/rules/blocks/packs.h"
+#include "core/namespace/rules/posix/spans.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -71,10 +72,7 @@ Response BlockCopy::take_step(InodeId home, std::string_view name) {
 
 BlockCopy::Copied BlockCopy::finish(InodeId home, std::string_view name) {
   FileRow row = row_;
-  row.changes = 0;
-  row.cuts = 0;
-  row.appends = 0;
-  row.last_append = BlockId();
+  detach_copy(tables_, row);
   row.modified = entry_.wall;
   const FileHandle file = share(home, name, row);
   return {file, std::move(row)};

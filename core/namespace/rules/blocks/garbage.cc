@@ -11,6 +11,8 @@
 #include "core/namespace/rules/blocks/known_blocks.h"
 #include "core/namespace/rules/blocks/packs.h"
 #include "core/namespace/rules/objects/versions.h"
+#include "core/namespace/rules/posix/hard_links.h"
+#include "core/namespace/rules/posix/spans.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -34,6 +36,11 @@ void shrink_file(Tables& tables, const EntryContext& entry, Slot slot, FileHandl
   FileRow row = *tables.file(file);
   const auto waiting = tables.outbox(slot, OutboxKind::kDropFile, file.file.value);
   const Waste waste = waiting->waste == Waste::kUnsaid ? Waste::kRemoved : waiting->waste;
+  for (const FileHandle span : row.spans()) {
+    add_sharers(tables, entry, span, -1);
+    budget.spend(1);
+  }
+  row.pieces.clear();
   ReferredBlocks kept(row.extents);
   while (!row.extents.empty() && budget.left()) {
     const Extent last = row.extents.back();
@@ -226,9 +233,11 @@ OutboxRow outbox_row(const Tables& tables, const EntryContext& entry, Waste wast
   return row;
 }
 
-void end_hold(Tables& tables, const EntryContext& entry, FileHandle hold, FileHandle held) {
+void end_hold(Tables& tables, const EntryContext& entry, FileHandle hold, const FileRow& pin) {
+  const FileHandle held = *pin.holds;
   tables.erase_file(hold);
-  const auto row = tables.file(held);
+  auto row = tables.file(held);
+  if (row && release_pin(tables, entry, hold.file, pin, *row)) tables.put(held, *row);
   if (row && row->awaits_readers) drop_file(tables, entry, slot_of(held.home), held);
 }
 
@@ -272,9 +281,16 @@ void give_up_next(const Tables& tables, AppendRow& append) {
 void drop_file(Tables& tables, const EntryContext& entry, Slot slot, FileHandle file, Waste waste) {
   auto row = tables.file(file);
   CHECK(row.has_value(), "file {} has a name and no row", file.file);
-  if (row->holds) return end_hold(tables, entry, file, *row->holds);
+  if (row->holds) return end_hold(tables, entry, file, *row);
+  if (row->state == FileState::kPublished && tables.serves_mounts()) {
+    if (survives_by_link(tables, entry, file, *row)) return;
+    // Mutant M511: a file that a mount has just opened goes with its name.
+    row->posix.lingers = !row->pack && !MUTANT("M511");
+    row->posix.place.reset();
+    row->posix.changed = entry.wall;
+  }
   // Mutant M475: a pinned file is dropped like any other.
-  row->awaits_readers = tables.is_pinned(file) && !MUTANT("M475");
+  row->awaits_readers = row->posix.lingers || (tables.is_pinned(file) && !MUTANT("M475"));
   if (row->awaits_readers) {
     if (row->unsealed()) {  // its writers must not go on, and nobody can seal it any more
       release_extents(tables, entry, file.file, {row->extents.back()}, ReferredBlocks({}), waste);
@@ -287,16 +303,21 @@ void drop_file(Tables& tables, const EntryContext& entry, Slot slot, FileHandle 
   const bool local = slot == slot_of(file.file) && std::ranges::all_of(row->extents, [&](auto& e) {
                        return slot_of(e.block) == slot;
                      });
-  if (local && row->extents.size() <= limits::kDirectBlocksMax) {
+  if (local && row->extents.size() <= limits::kDirectBlocksMax && row->spans().empty()) {
     release_extents(tables, entry, file.file, row->extents, ReferredBlocks({}), waste);
     tables.erase_file(file);
     return;
   }
-  row->state = FileState::kDropped;
-  row->client = ClientId(0);
-  row->epoch = Epoch(0);
-  row->content.clear();
-  tables.put(file, *row);
+  leave_to_steps(tables, entry, slot, file, *std::move(row), waste);
+}
+
+void leave_to_steps(Tables& tables, const EntryContext& entry, Slot slot, FileHandle file,
+                    FileRow row, Waste waste) {
+  row.state = FileState::kDropped;
+  row.client = ClientId(0);
+  row.epoch = Epoch(0);
+  row.content.clear();
+  tables.put(file, row);
   tables.put(slot, OutboxKind::kDropFile, file.file.value,
              outbox_row(tables, entry, waste, file.home));
 }

@@ -24,6 +24,10 @@ namespace dogfs::metadata {
 void drop_file(Tables& tables, const EntryContext& entry, Slot slot, FileHandle file,
                Waste waste = Waste::kRemoved);
 
+// Writes the row as dropped, for RemoveStep to take apart.
+void leave_to_steps(Tables& tables, const EntryContext& entry, Slot slot, FileHandle file,
+                    FileRow row, Waste waste);
+
 // A directory that lost its name, with all below it.
 void drop_tree(Tables& tables, const EntryContext& entry, Slot slot, InodeId directory);
 

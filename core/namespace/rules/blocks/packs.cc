@@ -41,15 +41,19 @@ Result<BlockRow> claimable(const Tables& tables, const Claim& operation,
               operation.length, operation.block_offset);
 }
 
+template <class Claim>
+void note_claimed(Tables& tables, const Claim& operation, BlockRow block) {
+  if (!block.unsealed()) return;
+  uint64_t& claimed = block.append->claimed;
+  claimed = std::max(claimed, operation.block_offset + operation.length);
+  tables.put(operation.block, block);
+}
+
 // The file, whose row is `row`, refers to those bytes of the block from here on.
 template <class Claim>
 void claim(Tables& tables, const Claim& operation, BlockRow block, FileHandle file,
            const FileRow& row) {
-  if (block.unsealed()) {
-    uint64_t& claimed = block.append->claimed;
-    claimed = std::max(claimed, operation.block_offset + operation.length);
-    tables.put(operation.block, block);
-  }
+  note_claimed(tables, operation, std::move(block));
   share_block(tables, operation.block, operation.pack, file);
   note_packed(tables, file, row, operation.block);
 }
@@ -66,6 +70,26 @@ bool is_stretch(const Extent& extent, const MovePacked& operation) {
   if (MUTANT("M104")) return extent.block == operation.from;
   return extent.block == operation.from && extent.block_offset == operation.from_offset &&
          extent.length == operation.length;
+}
+
+// An extent that is longer than a record is moved in parts, each of which becomes an extent.
+void split_for_move(FileRow& row, const MovePacked& operation) {
+  std::vector<Extent> out;
+  for (const Extent& extent : row.extents) {
+    const uint64_t front = operation.from_offset - extent.block_offset;
+    if (extent.block != operation.from || extent.length <= limits::kPackedBytesMax ||
+        operation.from_offset < extent.block_offset || front >= extent.length ||
+        operation.length > extent.length - front) {
+      out.push_back(extent);
+      continue;
+    }
+    const uint64_t cuts[] = {0, front, front + operation.length, extent.length};
+    for (size_t i = 0; i + 1 < std::size(cuts); ++i)
+      if (cuts[i] < cuts[i + 1])
+        out.push_back({extent.file_offset + cuts[i], cuts[i + 1] - cuts[i], extent.block,
+                       extent.block_offset + cuts[i]});
+  }
+  if (out.size() <= limits::kFileBlocksMax) row.extents = std::move(out);
 }
 
 // Puts the new stretch in the place of the old one; gives those extents as they were.
@@ -112,6 +136,21 @@ Result<uint32_t> pack_replicas(const placement::Policy& policy) {
               "small files with policy {} cannot be packed: that needs {} replicas, and at most {} "
               "are allowed",
               policy.text(), replicas, kReplicasMax);
+}
+
+Result<> check_packed(const Tables& tables, const PackedPayload& bytes,
+                      const placement::Policy& policy) {
+  TRY_VOID(claimable(tables, bytes, policy));
+  return {};
+}
+
+void claim_packed(Tables& tables, const PackedPayload& bytes) {
+  note_claimed(tables, bytes, *tables.block(bytes.block));
+}
+
+bool keeps_packed_bytes(const Tables& tables, const FileRow& row) {
+  return row.state == FileState::kPublished || row.state == FileState::kSpan ||
+         (tables.serves_mounts() && row.posix.claims > 0);
 }
 
 void note_packed(Tables& tables, FileHandle file, const FileRow& row, BlockId id) {
@@ -174,10 +213,11 @@ Response apply(Tables& tables, const EntryContext& entry, const MovePacked& oper
                 operation.from);
   }
   auto row = tables.file(operation.file);
-  if (!row || row->state != FileState::kPublished) {
+  if (!row || !keeps_packed_bytes(tables, *row)) {
     return fail(Code::kNotFound, "file {} was removed or replaced", operation.file.file);
   }
   TRY(block, claimable(tables, operation, from->policy));
+  if (tables.serves_mounts()) split_for_move(*row, operation);
   const auto before = exchange(*row, operation);
   if (before.empty()) {
     return fail(Code::kPrecondition, "file {} does not have {} bytes at offset {} of block {}",

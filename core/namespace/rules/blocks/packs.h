@@ -33,6 +33,15 @@ Result<placement::Policy> policy_of_pack(std::string_view path);
 // to survive, a quorum of them does, too. kPrecondition for a policy that would need too many.
 Result<uint32_t> pack_replicas(const placement::Policy& policy);
 
+// For a write in place: whether a file of that policy can have these bytes (kUnavailable as for
+// PutPacked), and that no seal may cut them off any more.
+Result<> check_packed(const Tables& tables, const PackedPayload& bytes,
+                      const placement::Policy& policy);
+void claim_packed(Tables& tables, const PackedPayload& bytes);
+
+// Whether compaction moves the bytes of this row. A row that is being taken apart gives them up.
+bool keeps_packed_bytes(const Tables& tables, const FileRow& row);
+
 // Notes how much the file has of the block, if that is of a pack and the file refers to it; to be
 // said whenever a file's extents changed.
 void note_packed(Tables& tables, FileHandle file, const FileRow& row, BlockId block);

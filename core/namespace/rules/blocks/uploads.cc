@@ -11,6 +11,7 @@
 #include "core/namespace/rules/blocks/garbage.h"
 #include "core/namespace/rules/blocks/known_blocks.h"
 #include "core/namespace/rules/encryption/encrypted_files.h"
+#include "core/namespace/rules/posix/payload.h"
 #include "core/namespace/rules/tree/destination.h"
 #include "core/namespace/rules/tree/layouts.h"
 #include "core/namespace/rules/tree/permissions.h"
@@ -213,7 +214,20 @@ Result<FileRow> held_upload(const Tables& tables, const EntryContext& entry, Fil
   return row;
 }
 
+Result<std::vector<Extent>> committed_extents(const Tables& tables, FileRow upload) {
+  uint64_t length = 0;
+  for (const Extent& extent : upload.extents)
+    if (const auto block = tables.block(extent.block); block->state == BlockState::kSealed)
+      length += block->length;
+  TRY(count, check_content(tables, upload, length));
+  if (upload.extents.size() > limits::kRemoveStepMax)
+    return fail(Code::kTooLarge, "a write has at most {} blocks", limits::kRemoveStepMax);
+  upload.extents.resize(count);
+  return std::move(upload.extents);
+}
+
 Response apply(Tables& tables, const EntryContext& entry, const StartUpload& operation) {
+  if (operation.for_file) return start_payload(tables, entry, *operation.for_file);
   const auto condition =
       operation.overwrite ? PublishCondition::kOverwrite : PublishCondition::kIfAbsent;
   const std::optional<Keep> no_keep;

@@ -14,6 +14,10 @@ namespace dogfs::metadata {
 Result<FileRow> held_upload(const Tables& tables, const EntryContext& entry, FileHandle file,
                             Epoch epoch, bool or_hold = false);
 
+// The blocks of an upload that are committed, with their real lengths. kPrecondition: they have a
+// gap.
+Result<std::vector<Extent>> committed_extents(const Tables& tables, FileRow upload);
+
 Response apply(Tables& tables, const EntryContext& entry, const StartUpload& operation);
 Response apply(Tables& tables, const EntryContext& entry, const AllocateBlocks& operation);
 Response apply(Tables& tables, const EntryContext& entry, const PlaceLateShards& operation);

@@ -164,6 +164,7 @@ Result<> check_no_servers(const Tables& tables) {
 bool is_exported(const key::Parsed& key, std::string_view value) {
   switch (key.tag) {
     case Tag::kDirectory:
+    case Tag::kTimes:
     case Tag::kDentry:
     case Tag::kFile:
     case Tag::kBlock:
@@ -230,6 +231,7 @@ Response apply(Tables& tables, const EntryContext& entry, const BeginImport& ope
   settings.trash_seconds = std::min(operation.trash_seconds, limits::kTrashSecondsMax);
   if (MUTANT("M480")) settings.trash_seconds = 0;  // the trash is emptied after an import
   settings.strategy = operation.strategy;
+  row.serves_mounts = operation.serves_mounts;
   row.trash_clock = operation.trash_clock;
   row.importing = true;
   row.imported = 0;

@@ -23,7 +23,8 @@ Protection protection_of(const FileRow& row) {
 }
 
 bool has_plain_bytes(const FileRow& row) {
-  return row.segments.empty() && (row.length() > 0 || row.unsealed());
+  if (row.posix.type != FileType::kRegular) return false;  // a link's target counts as a name
+  return row.segments.empty() && (row.data_bytes() > 0 || row.unsealed());
 }
 
 // Whether both paths have their encryption from the same directory. The trash inherits the
@@ -168,7 +169,7 @@ uint64_t cut_segments(FileRow& row, uint64_t length) {
 }
 
 bool segments_fit(const FileRow& row) {
-  if (row.segments.empty() || !row.readable()) return true;
+  if (row.segments.empty() || !row.readable() || !row.pieces.empty()) return true;
   uint64_t stored = 0;
   for (const Segment& segment : row.segments) stored += segment.stored_bytes();
   return stored == row.stored_length() && !row.unsealed();

@@ -5,6 +5,7 @@
 #include "core/namespace/rules/blocks/garbage.h"
 #include "core/namespace/rules/objects/locks.h"
 #include "core/namespace/rules/objects/request_checks.h"
+#include "core/namespace/rules/posix/hard_links.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -46,6 +47,10 @@ Result<RewrittenFile> find_rewritten(const Tables& tables, const EntryContext& e
   const Version& old = found.old;
   if ((old.file_version() != wanted.version && !MUTANT("M384")) || old.row.unsealed())
     return changed_during_rewrite(wanted.path);
+  TRY_VOID(check_ordinary_file(old.row, wanted.path, "encrypted in place"));
+  if (old.row.posix.claims > 0)
+    return fail(Code::kPrecondition, "{} is open in a mount; encrypt it when it is closed",
+                shown(wanted.path));
   TRY_VOID(check_unlocked(tables, entry, old.dentry, wanted.path));
   if (!old.row.segments.empty() && old.row.segments.front().key.by_customer())
     return fail(Code::kDenied, "{} has a customer's key; copy it through S3 to change that key",

@@ -58,10 +58,18 @@ std::string Version::id() const {
 // Clients take 32 hex digits for an MD5, so a made-up ETag has a dash.
 std::string Version::etag() const {
   if (auto own = find_label(row.attributes.labels, LabelKind::kHeader, kEtagLabel)) return *own;
-  if (row.appends == 0) return fmt::format("{:x}-{}", dentry.id.value, row.changes + 1);
+  if (row.appends == 0) return fmt::format("{:x}-{}", file_version().file.value, row.changes + 1);
   // Sealing a block changes no byte, so `changes` must not count here.
   return etag_at_length(fmt::format("{:016x}{:08x}{:014}", dentry.id.value, row.cuts, 0),
                         row.length());
+}
+
+Version Version::followed(const Tables& tables) const {
+  if (!row.posix.link) return *this;
+  FileRow linked = *tables.file(row.posix.link->file);
+  const NamePlace place = *linked.posix.place;
+  return {kind, place.directory, place.name, *tables.dentry(place.directory, place.name),
+          std::move(linked)};
 }
 
 std::string id_of_sequence(uint64_t sequence) { return fmt::format("{:016x}", sequence); }

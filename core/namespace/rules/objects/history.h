@@ -34,7 +34,9 @@ struct Version {
   bool is_marker() const { return has_label(row.attributes.labels, kMarkerLabel); }
   std::string id() const;
   std::string etag() const;
-  FileVersion file_version() const { return {dentry.id, row.changes}; }
+  FileVersion file_version() const { return {row.identity(dentry.file()).file, row.changes}; }
+  // Of a further name of a file: the same version under the file's first name.
+  Version followed(const Tables& tables) const;
 };
 
 // The id of the version with this sequence, and back; 0 for ids of another form.

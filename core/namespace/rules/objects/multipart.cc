@@ -81,7 +81,8 @@ Result<std::optional<JoinedParts>> join_parts(const Tables& tables, const EntryC
     if (dentry->id != named.file && !MUTANT("M183")) return std::nullopt;
     TRY_VOID(check_unlocked(tables, entry, dentry, operation.to.name.key));
     FileRow part = *tables.file(dentry->file());
-    if (!part.content.empty() || part.unsealed())
+    if (!part.content.empty() || part.unsealed() || !part.pieces.empty() ||
+        part.posix.is_linked() || part.posix.claims > 0 || !part.posix.held.empty())
       return fail(Code::kInvalid, "part {} was changed outside S3; send it again", named.number);
     TRY_VOID(join_segments(out.row, part));
     for (Extent extent : part.extents) {

@@ -7,6 +7,7 @@
 #include "core/namespace/rules/objects/locks.h"
 #include "core/namespace/rules/objects/object_names.h"
 #include "core/namespace/rules/objects/versions.h"
+#include "core/namespace/rules/posix/hard_links.h"
 #include "core/namespace/rules/tree/files.h"
 #include "core/namespace/rules/tree/quota.h"
 #include "core/namespace/store/hidden_names.h"
@@ -156,7 +157,7 @@ bool is_directory_marker(const Tables& tables, const Tables::Entry& entry) {
   if (entry.name != kLastPiece || entry.dentry.kind != EntryKind::kFile || !tables.keeps_objects())
     return false;
   const auto row = tables.file(entry.dentry.file());
-  return row->content.empty() && row->extents.empty();
+  return row->content.empty() && row->extents.empty() && row->shown_length() == 0;
 }
 
 bool looks_empty(const Tables& tables, InodeId directory) {
@@ -234,6 +235,9 @@ Result<ChangedFile> ChangedFile::find(const Tables& tables, const EntryContext& 
     TRY_VOID(check_unlocked(tables, entry, target.entry, path));
     return out;
   }
+  if (tables.serves_mounts())
+    if (const auto row = tables.file(target.entry->file()); row->posix.is_linked())
+      TRY_VOID(check_ordinary_file(*row, path, "changed in a bucket that keeps versions"));
   TRY_VOID(check_new_version(tables, entry, *out.place_));
   out.stays_ = metadata::stays(*out.place_, *History(tables, *out.place_).current(), "");
   return out;

@@ -38,9 +38,9 @@ Result<> check_version_id(const Tables& tables, const key::Parsed& key, std::str
 
 Result<> check_awaited(const Tables& tables, const key::Parsed& key, std::string_view value) {
   const FileHandle file{InodeId(key.id), key::file_of(key.tail)};
-  const bool awaits =
-      peek_file_state(value) == FileState::kDropped && decode<FileRow>(value)->awaits_readers;
-  if (!awaits || tables.is_pinned(file)) return {};
+  if (peek_file_state(value) != FileState::kDropped) return {};
+  const FileRow row = *decode<FileRow>(value);
+  if (!row.awaits_readers || row.posix.lingers || tables.is_pinned(file)) return {};
   return fail(Code::kCorrupt, "file {} awaits readers, and nobody holds it", file.file);
 }
 

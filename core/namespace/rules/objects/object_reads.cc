@@ -17,9 +17,10 @@ ObjectVersion info_of(const Tables& tables, std::string key, Version version, bo
           .version = version.id().substr(0, limits::kVersionIdBytesMax),
           .latest = latest,
           .delete_marker = version.is_marker(),
-          .file = {directory ? InodeId() : version.dentry.home, version.dentry.id},
+          .file = version.row.identity(
+              {directory ? InodeId() : version.dentry.home, version.dentry.id}),
           .changes = version.row.changes,
-          .length = version.row.length(),
+          .length = version.row.shown_length(),
           .modified = version.row.modified,
           .noncurrent_since = latest ? std::nullopt : version.dentry.noncurrent_since,
           .etag = version.etag().substr(0, limits::kLabelsBytesMax),

@@ -13,6 +13,7 @@
 #include "core/namespace/rules/objects/locks.h"
 #include "core/namespace/rules/objects/request_checks.h"
 #include "core/namespace/rules/objects/versions.h"
+#include "core/namespace/rules/posix/hard_links.h"
 #include "core/namespace/rules/tree/destination.h"
 #include "core/namespace/rules/tree/quota.h"
 #include "core/namespace/rules/tree/trash.h"
@@ -127,10 +128,13 @@ Response apply(Tables& tables, const EntryContext& entry, const ChangeObject& op
   TRY(found, find_named(tables, entry, operation.name));
   if (const auto outcome = check_is_object(operation.name, found); outcome != ObjectOutcome::kDone)
     return refused(outcome);
+  found.version = found.version->followed(tables);
   FileRow& row = found.version->row;
   const auto locks = [](const LabelChange& one) { return is_lock_label({one.kind, one.name, {}}); };
   if (row.unsealed() && std::ranges::any_of(operation.labels, locks))
     return refused(ObjectOutcome::kAppending);
+  if (row.posix.is_linked() && std::ranges::any_of(operation.labels, locks))
+    TRY_VOID(check_ordinary_file(row, operation.name.key, "locked"));
   // Store the ETag, or else that of a natively stored file would change with its tags.
   if (!row.unsealed())
     set_label(row.attributes.labels, LabelKind::kHeader, kEtagLabel, found.version->etag());
@@ -163,7 +167,7 @@ Response apply(Tables& tables, const EntryContext& entry, const CopyObject& oper
   TRY(source, find_named(tables, entry, operation.from));
   if (const auto outcome = check_is_object(operation.from, source); outcome != ObjectOutcome::kDone)
     return refused(outcome);
-  const Version& version = *source.version;
+  const Version version = source.version->followed(tables);
   if (version.row.unsealed()) return refused(ObjectOutcome::kAppending);
   const std::optional<Keep> no_keep;
   const std::optional<ObjectWrite> write = operation.to;

@@ -83,12 +83,13 @@ ObjectOutcome check_conditions(const History& history, const ObjectConditions& c
                                const Version& version) {
   if (version.row.unsealed() && needs_length(conditions)) return ObjectOutcome::kAppending;
   const std::string etag = version.etag();
-  const bool hold = (conditions.match.empty() || names_etag(conditions.match, etag)) &&
-                    (!names_etag(conditions.none_match, etag) || MUTANT("M110")) &&
-                    conditions.length.value_or(version.row.length()) == version.row.length() &&
-                    conditions.modified.value_or(version.row.modified).seconds() ==
-                        version.row.modified.seconds() &&
-                    holds_for_lifecycle(history, conditions, version);
+  const bool hold =
+      (conditions.match.empty() || names_etag(conditions.match, etag)) &&
+      (!names_etag(conditions.none_match, etag) || MUTANT("M110")) &&
+      conditions.length.value_or(version.row.shown_length()) == version.row.shown_length() &&
+      conditions.modified.value_or(version.row.modified).seconds() ==
+          version.row.modified.seconds() &&
+      holds_for_lifecycle(history, conditions, version);
   return hold ? ObjectOutcome::kDone : ObjectOutcome::kConditionFailed;
 }
 

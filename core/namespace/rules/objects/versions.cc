@@ -8,6 +8,7 @@
 #include "core/namespace/rules/legacy/legacy.h"
 #include "core/namespace/rules/objects/locks.h"
 #include "core/namespace/rules/objects/object_names.h"
+#include "core/namespace/rules/posix/spans.h"
 #include "core/namespace/rules/tree/files.h"
 #include "core/namespace/rules/tree/layouts.h"
 #include "core/namespace/store/hidden_names.h"
@@ -77,6 +78,12 @@ void link_current(Tables& tables, const KeyPlace& place, FileHandle file) {
   note_own_object(tables, named->id, kOwnObject);
 }
 
+std::string unused_id(const Tables& tables, const EntryContext& entry, const History& history) {
+  uint64_t sequence = sequence_of_entry(tables, entry);
+  while (history.find(id_of_sequence(sequence))) ++sequence;
+  return id_of_sequence(sequence);
+}
+
 // Makes room for a new latest version, and gives its id. Empty: the bucket never kept versions.
 std::string retire_latest(Tables& tables, const EntryContext& entry, KeyPlace& place,
                           std::string id) {
@@ -109,9 +116,7 @@ std::string retire_latest(Tables& tables, const EntryContext& entry, KeyPlace& p
     if (const auto old = history.find(kNullVersion)) destroy(tables, entry, place, *old);
     return std::string(kNullVersion);
   }
-  for (uint64_t sequence = sequence_of_entry(tables, entry); id.empty(); ++sequence)
-    if (!history.find(id_of_sequence(sequence))) id = id_of_sequence(sequence);
-  return id;
+  return id.empty() ? unused_id(tables, entry, history) : id;
 }
 
 void set_version_id(Labels& labels, const std::string& id) {
@@ -159,6 +164,12 @@ ObjectChanged add_version(Tables& tables, const EntryContext& entry, KeyPlace& p
   return {.version = std::move(id), .modified = version.row.modified};
 }
 
+void renew_version_id(const Tables& tables, const EntryContext& entry, const KeyPlace& place,
+                      Labels& labels) {
+  if (has_label(labels, kVersionLabel))
+    set_version_id(labels, unused_id(tables, entry, History(tables, place)));
+}
+
 ObjectChanged add_delete_marker(Tables& tables, const EntryContext& entry, KeyPlace& place,
                                 std::string id, std::optional<WallTime> modified) {
   if (place.keeps_versions()) make_dormant_way(tables, entry, place);
@@ -190,10 +201,7 @@ NewVersion share_bytes(Tables& tables, const Version& source, InodeId home, std:
   NewVersion out{.file = tables.new_file(home, name), .row = source.row};
   FileRow& row = out.row;
   set_label(row.attributes.labels, LabelKind::kHeader, kEtagLabel, source.etag());
-  row.changes = 0;
-  row.cuts = 0;
-  row.appends = 0;
-  row.last_append = BlockId();
+  detach_copy(tables, row);
   for (const Extent& extent : row.extents)
     share_block(tables, extent.block, source.dentry.file(), out.file);
   for (const Extent& extent : row.extents) note_packed(tables, out.file, row, extent.block);

@@ -30,6 +30,10 @@ struct NewVersion {
 };
 ObjectChanged add_version(Tables& tables, const EntryContext& entry, KeyPlace& place,
                           NewVersion version);
+// For the current version, whose bytes are being replaced. The null version stays what it is.
+void renew_version_id(const Tables& tables, const EntryContext& entry, const KeyPlace& place,
+                      Labels& labels);
+
 // Adds a delete marker; where no versions are kept, drops the current version.
 ObjectChanged add_delete_marker(Tables& tables, const EntryContext& entry, KeyPlace& place,
                                 std::string id = {}, std::optional<WallTime> modified = {});

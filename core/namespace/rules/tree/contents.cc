@@ -15,6 +15,8 @@
 #include "core/namespace/rules/objects/locks.h"
 #include "core/namespace/rules/objects/native.h"
 #include "core/namespace/rules/objects/object_names.h"
+#include "core/namespace/rules/posix/hard_links.h"
+#include "core/namespace/rules/posix/piece_tree.h"
 #include "core/namespace/rules/tree/destination.h"
 #include "core/namespace/rules/tree/permissions.h"
 #include "core/namespace/rules/tree/quota.h"
@@ -32,13 +34,14 @@ struct Found {
 };
 
 Result<Found> find_file(const Tables& tables, const EntryContext& entry, std::string_view path,
-                        Access access) {
+                        Access access, bool follows = true) {
   TRY_VOID(check_not_in_packs(tables, path));
   TRY(place, resolve(tables, path, entry.asker));
   if (!place.entry) return fail(Code::kNotFound, "there is no file {}", shown(path));
   if (place.entry->kind == EntryKind::kDirectory) {
     return fail(Code::kPrecondition, "{} is a directory, not a file", shown(path));
   }
+  if (follows) follow_link(tables, place);
   auto row = tables.file(place.entry->file());
   CHECK(row.has_value(), "file {} has a name and no row", place.entry->id);
   TRY_VOID(check_access(entry.asker, row->attributes, EntryKind::kFile, access, path));
@@ -54,6 +57,8 @@ Result<Found> find_file(const Tables& tables, const EntryContext& entry, std::st
 void put_resized(Tables& tables, const EntryContext& entry, Found& found) {
   ++found.row.changes;
   found.row.modified = entry.wall;
+  found.row.posix.changed.reset();
+  found.row.posix.writer = 0;
   forget_content(tables, found.row);
   tables.resize(found.place.parent(), found.file, found.row);
 }
@@ -75,7 +80,31 @@ std::vector<Extent> cut(const std::vector<Extent>& extents, uint64_t length) {
   return out;
 }
 
+// Of a file in pieces, or a file whose pins keep its bytes.
+Response cut_in_place(Tables& tables, const EntryContext& entry, Found& found, uint64_t length) {
+  if (length == found.row.length()) return Done{};
+  if (found.change.stays())
+    TRY_VOID(check_quota(tables, found.place.parent(), {.more = {length, 1}, .less = {}}));
+  found.change.begin_version_as_copy(tables, entry, found.file, found.row);
+  PieceTree tree(tables, entry, found.file, found.row, false);
+  tree.resize(length);
+  tree.store({});
+  put_resized(tables, entry, found);
+  tree.settle(Waste::kRemoved);
+  return Done{};
+}
+
 // --- Concatenation ---
+
+Result<> check_joinable(const FileRow& row, std::string_view path) {
+  TRY_VOID(check_ordinary_file(row, path, "joined"));
+  if (row.pieces.empty()) return {};
+  return fail(
+      Code::kPrecondition,
+      "{} was written in place by a mount, and cannot be joined; get the files and put them "
+      "again as one",
+      shown(path));
+}
 
 Result<std::vector<Found>> find_sources(const Tables& tables, const EntryContext& entry,
                                         const Concatenate& operation, const Found& target) {
@@ -86,7 +115,8 @@ Result<std::vector<Found>> find_sources(const Tables& tables, const EntryContext
   std::vector<Found> out;
   std::set<FileHandle> seen{target.file};
   for (const std::string& path : operation.sources) {
-    TRY(source, find_file(tables, entry, path, Access::kRead));
+    TRY(source, find_file(tables, entry, path, Access::kRead, false));
+    TRY_VOID(check_joinable(source.row, path));
     TRY_VOID(check_directory(tables, entry.asker, source.place.parent(), Access::kWrite, path));
     if (!seen.insert(source.file).second) {
       return fail(Code::kInvalid, "{} cannot be joined with itself", shown(path));
@@ -218,6 +248,10 @@ Response apply(Tables& tables, const EntryContext& entry, const Truncate& operat
     return fail(Code::kInvalid, "{} has {} bytes and cannot be cut to {}: a file only gets shorter",
                 shown(operation.path), length, operation.length);
   }
+  if (found.row.posix.type != FileType::kRegular)
+    return fail(check_ordinary_file(found.row, operation.path, "cut").error());
+  if (!found.row.pieces.empty() || !found.row.posix.held.empty())
+    return cut_in_place(tables, entry, found, operation.length);
   FileRow shorter{.segments = found.row.segments};
   const uint64_t stored = cut_segments(shorter, operation.length);
   auto kept = cut(found.row.extents, stored);
@@ -249,6 +283,7 @@ Response apply(Tables& tables, const EntryContext& entry, const Truncate& operat
 Response apply(Tables& tables, const EntryContext& entry, const Concatenate& operation) {
   TRY(target, find_file(tables, entry, operation.path, Access::kWrite));
   TRY_VOID(check_sealed(target.row, operation.path));
+  TRY_VOID(check_joinable(target.row, operation.path));
   if (operation.at && *operation.at != target.row.length()) {
     return fail(Code::kPrecondition, "{} is {} bytes long, not {}", shown(operation.path),
                 target.row.length(), *operation.at);
@@ -260,7 +295,7 @@ Response apply(Tables& tables, const EntryContext& entry, const Concatenate& ope
   target.change.begin_version(tables, entry, row);
   for (Found& source : sources) {
     source.change.unlink(tables, entry);
-    if (tables.is_pinned(source.file)) {
+    if (tables.serves_mounts() || tables.is_pinned(source.file)) {
       for (const Extent& extent : source.row.extents)
         share_block(tables, extent.block, source.file, target.file);
       drop_file(tables, entry, slot_of(source.file.home), source.file);

@@ -14,6 +14,7 @@
 #include "core/namespace/rules/objects/locks.h"
 #include "core/namespace/rules/objects/native.h"
 #include "core/namespace/rules/objects/object_names.h"
+#include "core/namespace/rules/posix/hard_links.h"
 #include "core/namespace/rules/tree/files.h"
 #include "core/namespace/rules/tree/permissions.h"
 #include "core/namespace/rules/tree/quota.h"
@@ -255,6 +256,8 @@ Response apply(Tables& tables, const EntryContext& entry, const Rename& operatio
   TRY_VOID(check_not_in_packs(tables, operation.to));
   TRY_VOID(check_directory(tables, entry.asker, from.parent(), Access::kWrite, operation.from));
   TRY_VOID(check_directory(tables, entry.asker, to.parent(), Access::kWrite, operation.to));
+  TRY_VOID(check_sticky(tables, entry.asker, from.parent(), from.entry, operation.from));
+  TRY_VOID(check_sticky(tables, entry.asker, to.parent(), to.entry, operation.to));
   TRY_VOID(check_no_loop(operation, *from.entry, to));
   TRY_VOID(check_not_in_old_versions(tables, operation.from));
   TRY_VOID(check_not_in_old_versions(tables, operation.to));
@@ -267,6 +270,12 @@ Response apply(Tables& tables, const EntryContext& entry, const Rename& operatio
   if (operation.no_replace) TRY_VOID(check_not_hidden(tables, from, operation.from));
   if (operation.version) {
     TRY_VOID(check_version(tables, to.entry, *operation.version, operation.to));
+  }
+  if (tables.serves_mounts() && !tree) {
+    if (to.entry && is_same_file(tables, *from.entry, *to.entry)) return Done{};
+    if (const auto row = tables.file(from.entry->file());
+        row->posix.is_linked() && !may_share_file(tables, operation.from, from, operation.to, to))
+      TRY_VOID(check_ordinary_file(*row, operation.from, "moved there"));
   }
   if (to.entry) TRY_VOID(check_target(tables, operation, *from.entry, *to.entry));
   if (to.entry) TRY_VOID(check_no_bucket_replaced(tables, operation, to));
@@ -290,6 +299,7 @@ Response apply(Tables& tables, const EntryContext& entry, const Remove& operatio
   TRY_VOID(check_no_user_enabled(tables, operation.path, target));
   if (tables.packs()) TRY_VOID(check_not_in_packs(tables, operation.path));
   TRY_VOID(check_directory(tables, entry.asker, target.parent(), Access::kWrite, operation.path));
+  TRY_VOID(check_sticky(tables, entry.asker, target.parent(), target.entry, operation.path));
   if (operation.version) TRY_VOID(check_removed_version(tables, operation, target));
   TRY_VOID(check_not_in_old_versions(tables, operation.path));
   if (auto done = remove_versioned(tables, entry, operation, target)) return *done;

@@ -2,6 +2,7 @@
 
 #include "core/base/check.h"
 #include "core/base/mutation.h"
+#include "core/namespace/api/objects/lock_labels.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/blocks/garbage.h"
 #include "core/namespace/rules/blocks/packs.h"
@@ -9,6 +10,8 @@
 #include "core/namespace/rules/legacy/legacy.h"
 #include "core/namespace/rules/objects/locks.h"
 #include "core/namespace/rules/objects/object_names.h"
+#include "core/namespace/rules/posix/directory_times.h"
+#include "core/namespace/rules/posix/hard_links.h"
 #include "core/namespace/rules/tree/destination.h"
 #include "core/namespace/rules/tree/layouts.h"
 #include "core/namespace/rules/tree/permissions.h"
@@ -33,7 +36,7 @@ Result<> check_version(const Tables& tables, const std::optional<DentryRow>& ent
   }
   const auto row = tables.file(entry->file());
   CHECK(row.has_value(), "file {} has a name and no row", entry->id);
-  const FileVersion found{entry->id, row->changes};
+  const FileVersion found{row->identity(entry->file()).file, row->changes};
   if (found == wanted) return {};
   return fail(Code::kPrecondition, "{} was changed: it has version {}, not {}", shown(path),
               version_text(found), version_text(wanted));
@@ -139,6 +142,7 @@ Response apply(Tables& tables, const EntryContext& entry, const SetAttributes& o
   if (operation.version) {
     TRY_VOID(check_version(tables, target.entry, *operation.version, operation.path));
   }
+  follow_link(tables, target);
   const EntryKind kind = target.entry->kind;
   if (kind == EntryKind::kDirectory) {
     DirectoryRow row = *tables.directory(target.entry->id);
@@ -149,6 +153,7 @@ Response apply(Tables& tables, const EntryContext& entry, const SetAttributes& o
       return fail(Code::kDenied, "{} keeps versions, which can only be suspended",
                   shown(operation.path));
     }
+    note_directory_change(tables, entry, target.entry->id, operation.modified);
     row.attributes = std::move(changed);
     row.modified = operation.modified.value_or(row.modified);
     tables.put(target.entry->id, row);
@@ -157,8 +162,11 @@ Response apply(Tables& tables, const EntryContext& entry, const SetAttributes& o
   FileRow row = *tables.file(target.entry->file());
   TRY(asked, changed_attributes(entry.asker, kind, row.attributes, operation));
   TRY(changed, attributes_of_changed_file(tables, entry, row, std::move(asked), operation.path));
+  if (row.posix.is_linked() && counts_as_locked(changed.labels))
+    TRY_VOID(check_ordinary_file(row, operation.path, "locked"));
   row.attributes = std::move(changed);
   row.modified = operation.modified.value_or(row.modified);
+  if (tables.serves_mounts()) row.posix.changed = entry.wall;
   ++row.changes;
   tables.resize(target.parent(), target.entry->file(), row);
   return Done{};

@@ -14,6 +14,7 @@ namespace {
 constexpr uint16_t kModeMax = 07777;
 constexpr uint16_t kDirectoryMode = 0755;
 constexpr uint16_t kFileMode = 0644;
+constexpr uint16_t kStickyBit = 01000;
 
 bool is_member(const Asker& asker, std::string_view group) {
   return !group.empty() && std::ranges::find(asker.groups, group) != asker.groups.end();
@@ -24,6 +25,7 @@ bool is_owner(const Asker& asker, const InodeAttributes& attributes) {
 }
 
 bool may(const Asker& asker, const InodeAttributes& attributes, EntryKind kind, Access access) {
+  if (asker.root) return true;
   if (attributes.owner.empty() && attributes.group.empty() && !attributes.mode) return true;
   const uint16_t mode =
       attributes.mode.value_or(kind == EntryKind::kDirectory ? kDirectoryMode : kFileMode);
@@ -126,6 +128,18 @@ Result<> check_directory(const Tables& tables, const Asker* asker, InodeId direc
   return check_access(asker, row->attributes, EntryKind::kDirectory, access, path);
 }
 
+Result<> check_sticky(const Tables& tables, const Asker* asker, InodeId directory,
+                      const std::optional<DentryRow>& entry, std::string_view path) {
+  if (asker == nullptr || asker->root || !entry || !tables.serves_mounts()) return {};
+  const InodeAttributes above = tables.directory(directory)->attributes;
+  if ((above.mode.value_or(0) & kStickyBit) == 0 || is_owner(*asker, above)) return {};
+  if (is_owner(*asker, entry->kind == EntryKind::kFile ? tables.file(entry->file())->attributes
+                                                       : tables.directory(entry->id)->attributes))
+    return {};
+  return fail(Code::kDenied, "{} may not remove {}: it is another user's, in a sticky directory",
+              shown(asker->user), shown(path));
+}
+
 bool LabelBounds::admit(const std::vector<Label>& labels) const {
   const auto fits = [&](const Label& label) { return label.name.size() <= name_bytes; };
   return labels.size() <= count && bytes_of(labels) <= bytes && std::ranges::all_of(labels, fits);
@@ -154,7 +168,7 @@ Result<InodeAttributes> changed_attributes(const Asker* asker, EntryKind kind, I
     return fail(Code::kTooLarge, "{} labels cannot be changed at once; at most {} can",
                 operation.labels.size(), limits::kLabelsMax);
   }
-  if (asker != nullptr) {
+  if (asker != nullptr && !asker->root) {
     TRY_VOID(check_ownership(*asker, old, operation));
     const bool others = operation.modified || operation.accessed || !operation.labels.empty();
     if (others && !is_owner(*asker, old)) {

@@ -24,6 +24,12 @@ Result<> check_access(const Asker* asker, const InodeAttributes& attributes, Ent
 Result<> check_directory(const Tables& tables, const Asker* asker, InodeId directory, Access access,
                          std::string_view path);
 
+// Once mounts are enabled: kDenied if the entry is to leave a directory with the sticky bit, and
+// the asker owns neither.
+struct DentryRow;
+Result<> check_sticky(const Tables& tables, const Asker* asker, InodeId directory,
+                      const std::optional<DentryRow>& entry, std::string_view path);
+
 // kInvalid and kTooLarge for names, modes and labels over their limits or out of order.
 struct LabelBounds {
   size_t count = 0;

@@ -1,24 +1,32 @@
 #include "core/namespace/rules/tree/pins.h"
 
+#include "core/namespace/rules/posix/spans.h"
 #include "core/namespace/rules/tree/permissions.h"
 
 namespace dogfs::metadata {
 
 Response apply(Tables& tables, const EntryContext& entry, const HoldFile& operation) {
-  const auto pinned = tables.file(operation.file);
-  if (!pinned || !pinned->readable() || pinned->pack)
+  auto pinned = tables.file(operation.file);
+  if (!pinned || !pinned->readable() || pinned->pack || pinned->posix.link)
     return fail(Code::kNotFound, "file {} was removed or replaced", operation.file.file);
   TRY_VOID(
       check_access(entry.asker, pinned->attributes, EntryKind::kFile, Access::kRead, "the file"));
   const Slot slot = slot_of(operation.file.file);
   if (tables.uploads().size() >= limits::kUploadsMax || !tables.has_inodes(slot))
     return fail(Code::kUnavailable, "too many files are being written or held; try again later");
+  std::optional<uint64_t> cuts;
+  if (tables.serves_mounts()) {
+    cuts = hold_contents(operation.file, *pinned, operation.contents);
+    if (!cuts) return fail(Code::kNotFound, "file {} was changed", operation.file.file);
+    tables.put(operation.file, *pinned);
+  }
   const FileHandle pin{operation.file.home, tables.new_inode(slot)};
   const FileRow row{.state = FileState::kUpload,
                     .policy = pinned->policy,
                     .modified = entry.wall,
                     .client = entry.client,
                     .epoch = Epoch(1),
+                    .cuts = cuts ? *cuts + 1 : 0,
                     .holds = operation.file};
   tables.put(pin, row);
   return UploadStarted{.file = pin, .epoch = row.epoch, .policy = row.policy};

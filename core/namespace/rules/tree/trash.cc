@@ -177,6 +177,10 @@ std::string remover_mark(const Asker& asker) { return remover(&asker) + '-'; }
 
 Result<bool> goes_to_trash(const Tables& tables, const Resolved& target) {
   if (tables.settings().settings.trash_seconds == 0) return false;
+  // The file stays under its other names.
+  if (tables.serves_mounts() && target.entry->kind == EntryKind::kFile &&
+      tables.file(target.entry->file())->posix.is_linked())
+    return false;
   TRY_VOID(check_no_file(tables));
   const auto trash = find_trash(tables);
   if (!trash) return true;

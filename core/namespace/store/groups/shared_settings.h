@@ -11,6 +11,7 @@ inline SettingsRow with_shared_of(SettingsRow own, const SettingsRow& other) {
   own.settings = other.settings;
   own.settings.incarnation = incarnation;
   own.former_inline_bytes = other.former_inline_bytes;
+  own.serves_mounts = other.serves_mounts;
   return own;
 }
 

@@ -64,6 +64,9 @@ Result<void> KeyKeeper::admit(View view, const metadata::Command& command) {
   if (key != nullptr) return admit_key(view, *key, user_of(command.asker));
   if (const auto* put = std::get_if<metadata::PutInline>(&command.operation))
     return admit_plain(view, *put);
+  if (const auto* write = std::get_if<metadata::WriteInode>(&command.operation);
+      write != nullptr && write->bytes)
+    return admit_plain(view, {.path = write->inode.opening.path, .content = write->bytes->content});
   if (const auto* change = std::get_if<metadata::ChangeKeyRing>(&command.operation))
     return admit_ring(view, *change);
   if (std::holds_alternative<metadata::BeginImport>(command.operation)) return admit_import(view);
@@ -132,13 +135,18 @@ Result<void> KeyKeeper::admit_key(View view, const metadata::KeyReference& key,
 }
 
 Result<void> KeyKeeper::add_data_keys(View view, metadata::FileLocation& location) {
-  for (metadata::LocatedSegment& located : location.segments) {
-    const metadata::KeyReference& reference = located.segment.key;
-    if (reference.by_customer()) continue;
+  const auto add = [&](const metadata::KeyReference& reference, std::string& to) -> Result<void> {
+    if (reference.by_customer()) return {};
     TRY(ring_key, open(view, reference.ring_key));
     const crypto::Key key = encryption::data_key_of(ring_key, reference);
-    located.data_key = crypto::view(key);
-  }
+    to = crypto::view(key);
+    return {};
+  };
+  // The one segment of a file in pieces only names a key, and may hold none of the file's bytes.
+  for (metadata::LocatedSegment& located : location.segments)
+    if (!location.in_pieces) TRY_VOID(add(located.segment.key, located.data_key));
+  for (metadata::LocatedPiece& piece : location.pieces)
+    if (piece.sealed) TRY_VOID(add(piece.sealed->key, piece.data_key));
   return {};
 }
 
@@ -189,6 +197,8 @@ metadata::QueryResponse KeyKeeper::answer(View view, const metadata::Question& q
   } else if (auto* object = std::get_if<metadata::ObjectFound>(&*answer)) {
     // Its reader asks again, and hears what is missing.
     if (object->location && !add_data_keys(view, *object->location)) object->location.reset();
+  } else if (auto* inode = std::get_if<metadata::InodeFound>(&*answer)) {
+    if (inode->location) TRY_VOID(add_data_keys(view, *inode->location));
   } else if (auto* grant = std::get_if<metadata::KeyGrant>(&*answer)) {
     TRY(key, open(view, grant->ring_key));
     *grant =

@@ -5,6 +5,7 @@
 #include "core/namespace/api/path.h"
 #include "core/namespace/api/trash_origin.h"
 #include "core/namespace/rules/cluster/preconditions.h"
+#include "nodes/metadata/security/issuer.h"
 
 namespace dogfs::nodes::rights {
 namespace {
@@ -98,23 +99,23 @@ Result<Subject> Authoriser::directory(std::string_view path) {
 }
 
 metadata::Opening Authoriser::opening_of(metadata::FileHandle handle, std::string path) const {
-  metadata::Opening out{.path = std::move(path)};
-  if (parts_.ticket_key == nullptr) return out;
-  const crypto::Key tag =
-      parts_.ticket_key->of(fmt::format("opening {}{:016x}{:016x}{}", crypto::view(user().key.key),
-                                        handle.home.value, handle.file.value, out.path));
-  out.ticket = crypto::view(tag).substr(0, metadata::Opening::kTicketBytes);
-  return out;
+  std::string ticket = capability::opening_ticket(parts_.ticket_key, user().key.key, handle, path);
+  return {std::move(path), std::move(ticket)};
+}
+
+bool Authoriser::names_file(std::string_view path, metadata::FileHandle handle) const {
+  const auto entry = entry_at(tables(), path);
+  return entry && entry->kind == EntryKind::kFile &&
+         (entry->file() == handle || tables().file(entry->file())->identity({}) == handle);
 }
 
 Result<Subject> Authoriser::opened_file(metadata::FileHandle handle,
                                         const metadata::Opening& opening) {
-  if (opening.path.empty())
+  if (opening.path.empty() || !handle.file)
     return fail(Code::kDenied, "{} has not opened file {}; name the file by its path",
                 user().caller.name, handle.file);
   TRY(subject, file(opening.path));
-  const auto entry = entry_at(tables(), opening.path);
-  const bool there = entry && entry->kind == EntryKind::kFile && entry->file() == handle;
+  const bool there = names_file(opening.path, handle);
   const auto opened_before = [&] {
     return !opening.ticket.empty() &&
            crypto::same(opening.ticket, opening_of(handle, opening.path).ticket);

@@ -49,6 +49,7 @@ class Authoriser {
     const KnownUser& user;
     const crypto::Mac* ticket_key = nullptr;  // null: this server has no certificate yet
     int64_t now = 0;                          // seconds since 1970
+    bool as_root = false;                     // as Asker::root; the user has the right to it
   };
   // `clearance` gets the preconditions; null for a query.
   Authoriser(const Parts& parts, std::string_view host, metadata::Clearance* clearance)
@@ -57,6 +58,8 @@ class Authoriser {
   const metadata::StateMachine& state() const { return parts_.state; }
   const metadata::Tables& tables() const { return parts_.state.tables(); }
   const KnownUser& user() const { return parts_.user; }
+  bool as_root() const { return parts_.as_root; }
+  metadata::Asker asker() const { return {user().asker.user, user().asker.groups, as_root()}; }
   const AccessFacts& facts() const { return facts_; }
   int64_t now() const { return parts_.now; }
 
@@ -66,6 +69,7 @@ class Authoriser {
   Result<Subject> directory(std::string_view path);
   // The file that a request names by its handle. kNotFound, too, if the user has not opened it.
   Result<Subject> opened_file(metadata::FileHandle handle, const metadata::Opening& opening);
+  bool names_file(std::string_view path, metadata::FileHandle handle) const;
   metadata::Opening opening_of(metadata::FileHandle handle, std::string path) const;
 
   // The entry at a path. The lookup becomes a precondition.

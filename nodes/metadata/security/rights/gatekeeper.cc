@@ -113,22 +113,32 @@ Result<void> Gatekeeper::identify(Principal& principal) {
       "login");
 }
 
-Authoriser Gatekeeper::authoriser_of(const metadata::StateMachine& view, const rpc::Peer& peer,
-                                     metadata::Clearance* clearance) {
-  return Authoriser({.state = view,
-                     .buckets = buckets_,
-                     .user = *users_.find(*peer.principal.key),
-                     .ticket_key = env_.trust()->metadata_key(),
-                     .now = env_.wall_now().seconds()},
-                    peer.address.host, clearance);
+Result<Authoriser> Gatekeeper::authoriser_of(const metadata::StateMachine& view,
+                                             const rpc::Peer& peer, metadata::Clearance* clearance,
+                                             const metadata::Asker& asker) {
+  Authoriser authoriser({.state = view,
+                         .buckets = buckets_,
+                         .user = *users_.find(*peer.principal.key),
+                         .ticket_key = env_.trust()->metadata_key(),
+                         .now = env_.wall_now().seconds(),
+                         .as_root = asker.root},
+                        peer.address.host, clearance);
+  // Mutant M512: every user may act as root.
+  if (asker.root && !MUTANT("M512")) TRY_VOID(authoriser.require_own("admin:SharedMount", ""));
+  return authoriser;
 }
 
 Result<void> Gatekeeper::name_asker(const Principal& principal,
                                     std::optional<metadata::Asker>& asker) {
+  // A shared mount need not know whose key it has.
+  const bool as_root = asker && asker->root;
+  if (as_root && asker->user.empty()) asker.reset();
   if (kOperators.has(principal.role)) return {};
   if (asker && (principal.role != Role::kUser || asker->user != principal.name))
     return not_for(principal, "a request in the name of another user");
-  if (principal.role == Role::kUser) asker = users_.find(*principal.key)->asker;
+  if (principal.role != Role::kUser) return {};
+  asker = users_.find(*principal.key)->asker;
+  asker->root = as_root;
   return {};
 }
 
@@ -162,7 +172,8 @@ Result<void> Gatekeeper::check_session(const metadata::Command& command) const {
 // again, so it needs no authorisation.
 bool Gatekeeper::was_answered(const metadata::Command& command) const {
   const auto before = state_.tables().result(command.client, command.request);
-  return before && (!*before || std::holds_alternative<metadata::Done>(**before));
+  return before && (!*before || std::holds_alternative<metadata::Done>(**before) ||
+                    std::holds_alternative<metadata::InodeChanged>(**before));
 }
 
 Result<void> Gatekeeper::clear_session(const Principal& principal, metadata::Command& command) {
@@ -183,7 +194,7 @@ Result<void> Gatekeeper::clear(const metadata::StateMachine& view, const rpc::Pe
   const Principal& principal = peer.principal;
   TRY_VOID(clear_session(principal, command));
   if (principal.role != Role::kUser) return {};
-  Authoriser authoriser = authoriser_of(view, peer, &*command.clearance);
+  TRY(authoriser, authoriser_of(view, peer, &*command.clearance, *command.asker));
   auto cleared = clear_operation(authoriser, command.operation);
   // A repeated request may fail the rules: a completed rename has no source any more.
   return !cleared && was_answered(command) ? Result<void>() : cleared;
@@ -200,7 +211,7 @@ metadata::QueryResponse Gatekeeper::answer(const metadata::StateMachine& view,
   if (principal.role == Role::kChunk)
     return answer_chunk_server(state_.tables(), principal, question.query, answer);
   if (principal.role != Role::kUser) return answer();
-  Authoriser authoriser = authoriser_of(view, peer, nullptr);
+  TRY(authoriser, authoriser_of(view, peer, nullptr, *question.asker));
   return answer_user(authoriser, question.query, answer);
 }
 

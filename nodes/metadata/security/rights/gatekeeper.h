@@ -50,8 +50,8 @@ class Gatekeeper {
  private:
   Result<void> check_session(const metadata::Command& command) const;
   bool was_answered(const metadata::Command& command) const;
-  Authoriser authoriser_of(const metadata::StateMachine& view, const rpc::Peer& peer,
-                           metadata::Clearance* clearance);
+  Result<Authoriser> authoriser_of(const metadata::StateMachine& view, const rpc::Peer& peer,
+                                   metadata::Clearance* clearance, const metadata::Asker& asker);
   Result<void> name_asker(const trust::Principal& principal, std::optional<metadata::Asker>& asker);
 
   Env& env_;

@@ -36,6 +36,7 @@ Result<void> make_users_own(const Authoriser& authoriser, metadata::InodeAttribu
   const auto lock = std::ranges::find_if(attributes.labels, metadata::is_lock_label);
   if (lock != attributes.labels.end()) return closed_label(lock->name);
   if (!MUTANT("M229")) std::erase_if(attributes.labels, is_closed_label);
+  if (authoriser.as_root()) return {};
   attributes.owner.clear();
   if (std::ranges::count(authoriser.user().asker.groups, attributes.group) == 0)
     attributes.group.clear();
@@ -61,6 +62,20 @@ Result<void> clear_new_file(Authoriser& authoriser, const std::string& path,
 Result<void> require_rewrite(Authoriser& authoriser, Subject& file) {
   TRY_VOID(authoriser.require("s3:GetObject", file));
   return require_creation(authoriser, file, {{}});
+}
+
+// The lookup is a precondition, so that the file is still at the path that was judged.
+Result<void> require_write(Authoriser& authoriser, const metadata::InodeName& name) {
+  TRY(file, authoriser.opened_file(name.file, name.opening));
+  authoriser.look(name.opening.path);
+  // Mutant M513: a user who may only read writes in place.
+  if (MUTANT("M513")) return authoriser.require("s3:GetObject", file);
+  return require_rewrite(authoriser, file);
+}
+
+Result<void> require_read(Authoriser& authoriser, const metadata::InodeName& name) {
+  TRY(file, authoriser.opened_file(name.file, name.opening));
+  return authoriser.require("s3:GetObject", file);
 }
 
 Result<void> clear_new_bucket(Authoriser& authoriser, const std::string& home,
@@ -119,6 +134,7 @@ Result<void> clear(Authoriser& authoriser, metadata::MakeDirectory& operation) {
 }
 
 Result<void> clear(Authoriser& authoriser, metadata::StartUpload& operation) {
+  if (operation.for_file) return require_write(authoriser, *operation.for_file);
   TRY(target, authoriser.file(operation.path));
   return require_creation(authoriser, target, {{}, !operation.overwrite});
 }
@@ -132,13 +148,16 @@ Result<void> clear(Authoriser& authoriser, Put& operation) {
                         operation.key);
 }
 
-// These need no rule: the sender's session owns the upload, which was authorised when it began.
+// These need no rule: the sender's session owns the upload or the claim, which was authorised when
+// it began. The last two change no file.
 template <class Step>
   requires std::same_as<Step, metadata::AllocateBlocks> ||
            std::same_as<Step, metadata::PlaceLateShards> ||
            std::same_as<Step, metadata::CommitBlocks> ||
            std::same_as<Step, metadata::AbandonUpload> ||
-           std::same_as<Step, metadata::RenewLease> || std::same_as<Step, metadata::RegisterClient>
+           std::same_as<Step, metadata::RenewLease> || std::same_as<Step, metadata::RenewClaims> ||
+           std::same_as<Step, metadata::LockFile> || std::same_as<Step, metadata::EnableMounts> ||
+           std::same_as<Step, metadata::RegisterClient>
 Result<void> clear(Authoriser&, Step&) {
   return {};
 }
@@ -245,7 +264,7 @@ Result<void> clear(Authoriser& authoriser, metadata::SetAttributes& operation) {
     if (!others && !modes) return {};
   }
   if (bucket) return authoriser.require("s3:PutBucketAcl", subject);
-  if (modes && subject.attributes.owner != authoriser.user().asker.user)
+  if (modes && !authoriser.as_root() && subject.attributes.owner != authoriser.user().asker.user)
     TRY_VOID(authoriser.require("s3:PutObjectAcl", subject));
   return directory ? require_creation(authoriser, subject, {{}})
                    : require_rewrite(authoriser, subject);
@@ -258,6 +277,60 @@ Result<void> clear(Authoriser& authoriser, metadata::SetQuota&) {
 Result<void> clear(Authoriser& authoriser, metadata::HoldFile& operation) {
   TRY(file, authoriser.opened_file(operation.file, std::exchange(operation.opening, {})));
   return authoriser.require("s3:GetObject", file);
+}
+
+// --- The operations of mounts need the rights of the native operations that do their work ---
+
+template <class Native>
+Result<void> clear_as(Authoriser& authoriser, Native operation) {
+  return clear(authoriser, operation);
+}
+
+Result<void> clear(Authoriser& authoriser, metadata::CreateEntry& operation) {
+  if (!operation.is_directory)
+    return clear_new_file(authoriser, operation.path, operation.attributes, !operation.replaces);
+  TRY_VOID(make_users_own(authoriser, operation.attributes));
+  return clear_as(authoriser, metadata::MakeDirectory{.path = operation.path});
+}
+
+// The new name gives all rights of its key to the file, so the user needs them at both keys.
+Result<void> clear(Authoriser& authoriser, metadata::LinkEntry& operation) {
+  TRY_VOID(require_write(authoriser, operation.linked));
+  TRY(target, authoriser.file(operation.path));
+  return require_creation(authoriser, target, {{}, true});
+}
+
+Result<void> clear(Authoriser& authoriser, metadata::RemoveEntry& operation) {
+  return clear_as(authoriser, metadata::Remove{.path = operation.path});
+}
+
+Result<void> clear(Authoriser& authoriser, metadata::MoveEntry& operation) {
+  return clear_as(authoriser, metadata::Rename{operation.from, operation.to, operation.no_replace});
+}
+
+Result<void> clear(Authoriser& authoriser, metadata::ClaimFile& operation) {
+  return require_read(authoriser, operation.inode);
+}
+
+Result<void> clear(Authoriser& authoriser, metadata::WriteInode& operation) {
+  const metadata::InodeName& name = operation.inode;
+  const metadata::AttributeChange& change = operation.change;
+  if (name.is_directory() && operation.changed) {
+    TRY(directory, authoriser.directory(name.opening.path));
+    return authoriser.require_listing(directory);
+  }
+  if (name.is_directory()) return clear_as(authoriser, change.at(name.opening.path));
+  const auto& label = change.label;
+  if (label &&
+      (label->kind != LabelKind::kXattr || is_closed_label({label->kind, label->name, {}})))
+    return closed_label(label->name);
+  TRY_VOID(require_write(authoriser, name));
+  if (operation.bytes && operation.bytes->copied)
+    TRY_VOID(require_read(authoriser, operation.bytes->copied->source));
+  if (authoriser.as_root() || !(change.owner || change.group || change.mode)) return {};
+  TRY(file, authoriser.opened_file(name.file, name.opening));
+  if (file.attributes.owner == authoriser.user().asker.user) return {};
+  return authoriser.require("s3:PutObjectAcl", file);
 }
 
 // Whether the operation has fields that only a gateway may set, after it has authorised its caller.

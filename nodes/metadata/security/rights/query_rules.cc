@@ -7,6 +7,7 @@
 #include "core/namespace/api/objects/lock_labels.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/cluster/preconditions.h"
+#include "core/namespace/rules/tree/permissions.h"
 #include "core/namespace/rules/tree/trash.h"
 #include "nodes/metadata/security/rights/file_rules.h"
 #include "nodes/metadata/security/rights/user_rules.h"
@@ -135,9 +136,9 @@ QueryResponse answer_to(Authoriser& authoriser, metadata::ListQuery query, const
     TRY(directory, authoriser.directory(query.path));
     TRY_VOID(authoriser.require_listing(directory));
   }
-  for (;;) {
+  for (const metadata::Asker asker = authoriser.asker();;) {
     if (trash) query.after = skip_others_trash(authoriser, std::move(query.after));
-    TRY(page, authoriser.state().list(query, &authoriser.user().asker));
+    TRY(page, authoriser.state().list(query, &asker));
     if (!page.entries.empty()) query.after = page.entries.back().name;
     metadata::Listing shown{.entries = {}, .more = page.more};
     for (metadata::ListEntry& entry : page.entries) {
@@ -160,6 +161,44 @@ QueryResponse answer_to(Authoriser& authoriser, const metadata::LocateQuery& que
   auto& location = std::get<metadata::FileLocation>(*found);
   location.opening = authoriser.opening_of(location.file, std::move(file.path));
   return found;
+}
+
+// A file is judged by the path that named it. A directory that is asked for by its id is judged by
+// the path that it has now.
+QueryResponse answer_to(Authoriser& authoriser, const metadata::InodeQuery& query,
+                        const Answerer& answer) {
+  const bool by_handle = query.path.empty() && !query.inode.is_directory();
+  std::string path = query.path.empty() ? query.inode.opening.path : query.path;
+  if (!query.path.empty()) TRY_VOID(require_sight(authoriser, path));
+  std::optional<Subject> file;
+  if (by_handle) {
+    TRY(opened, authoriser.opened_file(query.inode.file, query.inode.opening));
+    if (!authoriser.may_see(opened)) TRY_VOID(authoriser.require("s3:GetObject", opened));
+    file = std::move(opened);
+  }
+  TRY(whole, answer());
+  auto& found = std::get<metadata::InodeFound>(whole);
+  if (found.obstacle != metadata::Obstacle::kNone) return whole;
+  metadata::Attributes shown{.inode = {.labels = std::move(found.labels)}};
+  if (found.status.is_directory()) {
+    path = found.opening.path;
+    if (query.path.empty()) TRY_VOID(require_sight(authoriser, path));
+  } else {
+    if (!file) {
+      TRY(named, authoriser.file(path));
+      file = std::move(named);
+    }
+    if (query.locate || (query.access & static_cast<uint32_t>(metadata::Access::kRead)) != 0)
+      TRY_VOID(authoriser.require("s3:GetObject", *file));
+    if ((query.access & static_cast<uint32_t>(metadata::Access::kWrite)) != 0)
+      TRY_VOID(require_creation(authoriser, *file, {{}}));
+    shown.kind = EntryKind::kFile;
+    found.opening = authoriser.opening_of(found.status.file, path);
+    if (found.location) found.location->opening = found.opening;
+  }
+  hide_labels(authoriser, path, shown);
+  found.labels = std::move(shown.inode.labels);
+  return whole;
 }
 
 // Every user may ask for the cluster map, the status and a key grant. A client needs them to write

@@ -1,0 +1,303 @@
+#pragma once
+
+// The operations of mounts (rules/posix/README.md). Plain values that come in a client's session,
+// except the leader's EndLingering. Each is one system call or one flush, and answers InodeChanged.
+//
+// An operation on a name has its path, and the id of the directory that should hold the name. If
+// the path leads through another directory, the answer is kStale. Id 0 accepts any directory.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/namespace/api/operations/directories.h"
+#include "core/namespace/api/posix/inode_status.h"
+
+namespace dogfs::metadata {
+
+// Marks the pin of a claim; other pins have epoch 1.
+inline constexpr Epoch kClaimEpoch{3};
+
+// From this entry on the cluster keeps what mounts need: the times of directories, the names of
+// moved files, and removed files for half a minute. A repetition writes nothing.
+struct EnableMounts {
+  void describe(auto&) {}
+  bool operator==(const EnableMounts&) const = default;
+};
+
+// Makes a directory, or a file of any type. kExists: the name is taken.
+struct CreateEntry {
+  std::string path;
+  InodeId directory;
+  bool is_directory = false;
+  FileType type = FileType::kRegular;
+  std::string target = {};  // of a symbolic link
+  uint64_t device = 0;
+  InodeAttributes attributes = {};
+  std::optional<WallTime> modified = {};  // of a file; absent: now
+  bool replaces = false;                  // a file that has the name
+  uint64_t writer = 0;                    // as in WriteInode
+
+  void describe(auto& fields) {
+    fields(1, "path", path, limits::kPathBytesMax);
+    fields(2, "directory", directory);
+    fields(3, "is_directory", is_directory);
+    fields(4, "type", type);
+    fields(5, "target", target, limits::kPathBytesMax);
+    fields(6, "device", device);
+    fields.if_set(7, "attributes", attributes);
+    fields(8, "modified", modified);
+    fields(9, "replaces", replaces);
+    fields(10, "writer", writer);
+  }
+  bool operator==(const CreateEntry&) const = default;
+};
+
+// Gives a file another name.
+struct LinkEntry {
+  std::string path;
+  InodeId directory;
+  InodeName linked;
+
+  void describe(auto& fields) {
+    fields(1, "path", path, limits::kPathBytesMax);
+    fields(2, "directory", directory);
+    fields(3, "linked", linked);
+  }
+  bool operator==(const LinkEntry&) const = default;
+};
+
+// unlink(2), or rmdir(2).
+struct RemoveEntry {
+  std::string path;
+  InodeId directory;
+  bool is_directory = false;
+  bool forever = false;  // bypass the trash
+
+  void describe(auto& fields) {
+    fields(1, "path", path, limits::kPathBytesMax);
+    fields(2, "directory", directory);
+    fields(3, "is_directory", is_directory);
+    fields(4, "forever", forever);
+  }
+  bool operator==(const RemoveEntry&) const = default;
+};
+
+// rename(2). The answer has the status of the inode that was moved.
+struct MoveEntry {
+  std::string from;
+  InodeId from_directory;
+  std::string to;
+  InodeId to_directory;
+  bool no_replace = false;
+
+  void describe(auto& fields) {
+    fields(1, "from", from, limits::kPathBytesMax);
+    fields(2, "from_directory", from_directory);
+    fields(3, "to", to, limits::kPathBytesMax);
+    fields(4, "to_directory", to_directory);
+    fields(5, "no_replace", no_replace);
+  }
+  bool operator==(const MoveEntry&) const = default;
+};
+
+struct FileRange {
+  uint64_t offset = 0;
+  uint64_t length = 0;
+
+  uint64_t end() const { return offset + length; }
+  void describe(auto& fields) {
+    fields(1, "offset", offset);
+    fields(2, "length", length);
+  }
+  bool operator==(const FileRange&) const = default;
+};
+
+// Bytes that were appended to a pack, as in PutPacked.
+struct PackedPayload {
+  FileHandle pack;
+  BlockId block;
+  uint64_t block_offset = 0;
+  uint64_t length = 0;
+  std::string receipt = {};
+
+  void describe(auto& fields) {
+    fields(1, "pack", pack);
+    fields(2, "block", block);
+    fields(3, "block_offset", block_offset);
+    fields(4, "length", length);
+    fields(5, "receipt", receipt, limits::kReceiptBytesMax);
+  }
+  bool operator==(const PackedPayload&) const = default;
+};
+
+// Bytes of another file, which are shared and not moved. The entry may take fewer than were asked
+// for; InodeChanged::copied says how many.
+struct CopiedPayload {
+  InodeName source;
+  uint64_t offset = 0;
+
+  void describe(auto& fields) {
+    fields(1, "source", source);
+    fields(2, "offset", offset);
+  }
+  bool operator==(const CopiedPayload&) const = default;
+};
+
+// A change of a file's bytes. Its members take effect in their order here.
+struct ContentChange {
+  std::optional<uint64_t> length = {};  // cuts the file, or extends it by a hole
+  uint64_t length_min = 0;              // extends the file by a hole
+  std::optional<FileRange> hole = {};   // as far as the file goes
+  // They take the bytes of the payload, one after the other. Ascending, and not empty.
+  std::vector<FileRange> ranges = {};
+  bool at_end = false;  // the offsets of the ranges count from the end of the file
+
+  // The payload is one of these four.
+  std::string content = {};
+  std::optional<PackedPayload> packed = {};
+  std::optional<FileHandle> upload = {};  // of StartUpload::for_file; its blocks are committed
+  std::optional<CopiedPayload> copied = {};
+
+  // Not 0: the ranges get the bytes that they have, in fewer pieces. The file must still have these
+  // InodeStatus::contents, and keeps its version and its times.
+  uint64_t merges = 0;
+
+  void describe(auto& fields) {
+    fields(1, "length", length);
+    fields(2, "length_min", length_min);
+    fields(3, "hole", hole);
+    fields(4, "ranges", ranges, limits::kRangesPerWrite);
+    fields(5, "at_end", at_end);
+    fields(6, "content", content, limits::kInlineBytesMax);
+    fields(7, "packed", packed);
+    fields(8, "upload", upload);
+    fields(9, "copied", copied);
+    fields(10, "merges", merges);
+  }
+  bool operator==(const ContentChange&) const = default;
+};
+
+// As in SetAttributes. Absent members stay unchanged.
+struct AttributeChange {
+  std::optional<std::string> owner = {};
+  std::optional<std::string> group = {};
+  std::optional<uint16_t> mode = {};
+  std::optional<WallTime> modified = {};
+  std::optional<WallTime> accessed = {};
+  std::optional<LabelChange> label = {};
+  std::optional<bool> label_exists = {};  // a condition: else kExists, or Obstacle::kNoLabel
+
+  void describe(auto& fields) {
+    fields(1, "owner", owner, limits::kUserNameBytesMax);
+    fields(2, "group", group, limits::kUserNameBytesMax);
+    fields(3, "mode", mode);
+    fields(4, "modified", modified);
+    fields(5, "accessed", accessed);
+    fields(6, "label", label);
+    fields(7, "label_exists", label_exists);
+  }
+  SetAttributes at(std::string path) const {
+    SetAttributes out{std::move(path), {}, owner, group, mode, modified, accessed, {}};
+    if (label) out.labels.push_back(*label);
+    return out;
+  }
+  bool operator==(const AttributeChange&) const = default;
+};
+
+// Changes the bytes and the attributes of an inode, all or nothing. A file keeps its id.
+struct WriteInode {
+  InodeName inode;
+  InodeId claim = {};  // kClaimLost unless this claim on the file still holds; 0: no condition
+  std::optional<ContentChange> bytes = {};
+  std::optional<KeyReference> key = {};  // present: the payload is one encrypted segment
+  AttributeChange change = {};
+  // When the change was made, by the sender's clock; absent: now. For a directory it says that a
+  // name in it changed then, which counts unless the directory has changed since.
+  std::optional<WallTime> changed = {};
+  // Where versions are kept, the first write of a writer makes a version, and its later writes
+  // replace that version. `closes` ends this, and begins the default retention.
+  uint64_t writer = 0;
+  bool closes = false;
+
+  void describe(auto& fields) {
+    fields(1, "inode", inode);
+    fields(2, "claim", claim);
+    fields(3, "bytes", bytes);
+    fields(4, "key", key);
+    fields.if_set(5, "change", change);
+    fields(6, "changed", changed);
+    fields(7, "writer", writer);
+    fields(8, "closes", closes);
+  }
+  bool operator==(const WriteInode&) const = default;
+};
+
+// A claim is a pin (HoldFile) on the current bytes of a file that a mount has open. The file
+// outlives its removal while it is claimed. AbandonUpload, with kClaimEpoch, ends a claim, and so
+// do 30 seconds without a renewal. Its locks end with it.
+struct ClaimFile {
+  InodeName inode;
+
+  void describe(auto& fields) { fields(1, "inode", inode); }
+  bool operator==(const ClaimFile&) const = default;
+};
+
+// For claims of one group. A refusal names the first claim that is lost or lies elsewhere; the
+// other claims are renewed all the same.
+struct RenewClaims {
+  std::vector<FileHandle> claims;
+
+  void describe(auto& fields) { fields(1, "claims", claims, limits::kClaimsPerEntry); }
+  bool operator==(const RenewClaims&) const = default;
+};
+
+// Takes, changes or releases a lock. It never waits.
+struct LockFile {
+  FileHandle file;
+  FileLock lock;
+
+  void describe(auto& fields) {
+    fields(1, "file", file);
+    fields(2, "lock", lock);
+  }
+  bool operator==(const LockFile&) const = default;
+};
+
+// The leader has seen these removed files for so long that any mount has claimed those it has open.
+struct EndLingering {
+  std::vector<FileHandle> files;
+
+  void describe(auto& fields) { fields(1, "files", files, limits::kLingeringPerEntry); }
+  bool operator==(const EndLingering&) const = default;
+};
+
+struct InodeChanged {
+  Obstacle obstacle = Obstacle::kNone;
+  std::string detail = {};  // of the obstacle, for a person; may be empty
+  InodeStatus status = {};
+  WriteLayout layout = {};  // for CreateEntry and WriteInode
+  WallTime time = {};       // of the entry
+  FileHandle claim = {};
+  uint64_t copied = 0;
+  std::vector<FileRange> crowded = {};  // have many small pieces, and should be merged
+  std::string ticket = {};              // as in Opening; the leader adds it for a new file
+  InodeId replaced = {};                // by MoveEntry
+
+  void describe(auto& fields) {
+    fields(1, "obstacle", obstacle);
+    fields(2, "detail", detail, limits::kErrorTextBytesMax);
+    fields(3, "status", status);
+    fields(4, "layout", layout);
+    fields(5, "time", time);
+    fields(6, "claim", claim);
+    fields(7, "copied", copied);
+    fields(8, "crowded", crowded, limits::kRangesPerWrite);
+    fields(9, "ticket", ticket, Opening::kTicketBytes);
+    fields(10, "replaced", replaced);
+  }
+  bool operator==(const InodeChanged&) const = default;
+};
+
+}  // namespace dogfs::metadata

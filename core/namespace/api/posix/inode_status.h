@@ -1,0 +1,148 @@
+#pragma once
+
+// The words that the operations and the queries of mounts share: how a mount names an inode, what
+// it learns of it, and why a request was not done. Plain values.
+
+#include <cstdint>
+#include <string>
+#include <utility>
+
+#include "core/namespace/api/clearance.h"
+#include "core/namespace/api/encryption/segment.h"
+#include "core/namespace/api/inode.h"
+
+namespace dogfs::metadata {
+
+// An inode, and the place where the sender saw it last. A change is refused with kStale if the
+// inode has moved to another path; an InodeQuery then tells the new place.
+struct InodeName {
+  FileHandle file;    // of a directory: its id, without a home
+  InodeId directory;  // holds the last name of the path
+  Opening opening = {};
+
+  bool is_directory() const { return !file.home; }
+  void describe(auto& fields) {
+    fields(1, "file", file);
+    fields(2, "directory", directory);
+    fields(3, "opening", opening);
+  }
+  bool operator==(const InodeName&) const = default;
+};
+
+// The refusals that a mount tells apart. With any value but kNone, nothing has changed.
+enum class Obstacle : uint8_t {
+  kNone = 0,
+  kStale = 1,    // the path leads to another inode, or the inode is gone
+  kMissing = 2,  // the directory has no such name
+  kNotDirectory = 3,
+  kIsDirectory = 4,
+  kNotEmpty = 5,
+  kCrossDevice = 6,  // the bytes would have to be copied
+  kNotPermitted = 7,
+  kTooManyLinks = 8,
+  kLocked = 9,  // another owner has a lock in the way
+  kTooManyLocks = 10,
+  kClaimLost = 11,
+  kNoLabel = 12,
+  kQuota = 13,
+  kFileTooLarge = 14,
+  kNeedsKey = 15,     // encrypt the bytes with the key of the layout, and send them again
+  kNeedsBlocks = 16,  // the bytes cannot stay inline, or in that pack: store them in another way
+  kAppending = 17,    // seal the file's open block, and send again
+  kChanged = 18,      // of a merge: the bytes were changed since they were read
+  kNotEnabled = 19,   // send EnableMounts first
+  kOtherGroup = 20,   // of RenewClaims: that claim lies in another group
+};
+constexpr std::pair<Obstacle, Obstacle> choices(Obstacle) {
+  return {Obstacle::kNone, Obstacle::kOtherGroup};
+}
+
+// All that stat(2) shows.
+struct InodeStatus {
+  static constexpr uint32_t kNoMode = 1 << 16;
+
+  FileHandle file;  // as in InodeName; for every name of a file with hard links, the same
+  FileType type = FileType::kRegular;
+  uint64_t device = 0;
+  std::string owner;
+  std::string group;
+  uint32_t mode = kNoMode;
+  uint32_t links = 0;  // 0: it was removed. 1 for a directory whose names are not counted
+  uint64_t length = 0;
+  uint64_t data_bytes = 0;  // the length without the holes
+  WallTime accessed;
+  WallTime modified;
+  WallTime changed;
+  uint64_t changes = 0;       // as in FileVersion
+  uint64_t contents = 0;      // as in FileLocation
+  bool appending = false;     // as in Attributes
+  bool awaits_close = false;  // a version that its writer has not finished (WriteInode::closes)
+  bool striped = false;       // a directory whose times the sender has to pass on (WriteInode)
+  bool partial = false;       // a directory whose times lie in another group: ask by its id
+
+  bool is_directory() const { return !file.home; }
+  void describe(auto& fields) {
+    fields(1, "file", file);
+    fields(2, "type", type);
+    fields(3, "device", device);
+    fields(4, "owner", owner, limits::kUserNameBytesMax);
+    fields(5, "group", group, limits::kUserNameBytesMax);
+    fields(6, "mode", mode);
+    fields(7, "links", links);
+    fields(8, "length", length);
+    fields(9, "data_bytes", data_bytes);
+    fields(10, "accessed", accessed);
+    fields(11, "modified", modified);
+    fields(12, "changed", changed);
+    fields(13, "changes", changes);
+    fields(14, "contents", contents);
+    fields(15, "appending", appending);
+    fields(16, "awaits_close", awaits_close);
+    fields(17, "striped", striped);
+    fields(18, "partial", partial);
+  }
+  bool operator==(const InodeStatus&) const = default;
+};
+
+// How new bytes of a file have to be stored.
+struct WriteLayout {
+  placement::Policy policy;
+  std::string key_name;    // "": they are not encrypted
+  bool has_quota = false;  // some directory above has a quota
+
+  void describe(auto& fields) {
+    fields(1, "policy", policy);
+    fields(2, "key_name", key_name, kKeyNameBytesMax);
+    fields(3, "has_quota", has_quota);
+  }
+  bool operator==(const WriteLayout&) const = default;
+};
+
+enum class LockType : uint8_t { kUnlocked = 0, kShared = 1, kExclusive = 2 };
+constexpr std::pair<LockType, LockType> choices(LockType) {
+  return {LockType::kUnlocked, LockType::kExclusive};
+}
+
+// A lock of flock(2), or a range of fcntl(2). The two kinds never conflict with each other.
+struct FileLock {
+  InodeId claim;       // of the mount that holds the lock
+  uint64_t owner = 0;  // within that mount
+  bool whole = false;  // of flock(2)
+  LockType type = LockType::kUnlocked;
+  uint64_t first = 0;
+  uint64_t last = UINT64_MAX;  // included
+  uint32_t process = 0;        // for display
+
+  void describe(auto& fields) {
+    fields(1, "claim", claim);
+    fields(2, "owner", owner);
+    fields(3, "whole", whole);
+    fields(4, "type", type);
+    fields(5, "first", first);
+    fields(6, "last", last);
+    fields(7, "process", process);
+  }
+  bool operator==(const FileLock&) const = default;
+};
+
+}  // namespace dogfs::metadata

@@ -1,0 +1,128 @@
+// The reads of StateMachine that mounts ask for.
+
+#include <algorithm>
+
+#include "core/namespace/api/path.h"
+#include "core/namespace/rules/blocks/packs.h"
+#include "core/namespace/rules/posix/claims.h"
+#include "core/namespace/rules/posix/inodes.h"
+#include "core/namespace/rules/tree/trash.h"
+#include "core/namespace/state_machine.h"
+
+namespace dogfs::metadata {
+namespace {
+
+// The inode that a query means.
+struct Inspected {
+  InodeFound answer = {};
+  InodeId directory = {};  // the inode itself, or the directory of its name
+  std::optional<FileRow> row = {};
+};
+
+// A group holds the names of all directories above its own. kStale: it was removed.
+Result<Inspected> inspect_directory(const Tables& tables, const Asker* asker,
+                                    const InodeName& name) {
+  const InodeId id = name.file.file;
+  tables.times(id);  // sends the query to the directory's own group
+  const std::vector<InodeId> above = directories_from(tables, id);
+  if (!tables.directory(id) || above.back() != kRootDirectory) return Inspected{{Obstacle::kStale}};
+  std::string path;
+  for (size_t i = above.size() - 1; i-- > 0;) {
+    const auto last = tables.name_of_directory(above[i]);
+    if (!last && !tables.local().rows().find(key::directory(above[i])))
+      return fail(Code::kUnavailable, "the metadata groups are being split; try again");
+    if (!last) return Inspected{{Obstacle::kStale}};
+    path.append("/").append(*last);
+  }
+  if (path.empty()) path = "/";
+  if (path != name.opening.path && !check_not_in_trash(tables, path))
+    return Inspected{{Obstacle::kStale}};
+  TRY_VOID(resolve(tables, path, asker));
+  return Inspected{{.status = status_of(tables, id, true), .opening = {std::move(path)}}, id};
+}
+
+Result<Inspected> inspect_file(const Tables& tables, const Asker* asker, const InodeName& name) {
+  using enum FoundFile::Standing;
+  TRY(found, find_open_file(tables, asker, name));
+  if (found.standing == kGone) return Inspected{{Obstacle::kStale}};
+  InodeFound answer{.status = status_of(name.file, found.row)};
+  if (found.standing == kRemoved && found.row.posix.links.empty()) answer.status.links = 0;
+  if (found.standing == kMoved) {
+    answer.moved_to = found.name.directory;
+    answer.moved_name = found.name.name;
+  }
+  return Inspected{std::move(answer), found.name.directory, std::move(found.row)};
+}
+
+Result<Inspected> inspect_name(const Tables& tables, const Asker* asker, const InodeQuery& query) {
+  TRY(found, find_name(tables, asker, query.path, query.directory));
+  const auto& entry = found.place.entry;
+  if (found.obstacle != Obstacle::kNone) return Inspected{{found.obstacle}};
+  if (!entry || in_packs(tables, query.path)) return Inspected{{Obstacle::kMissing}};
+  if (entry->kind == EntryKind::kDirectory)
+    return Inspected{{.status = status_of(tables, entry->id), .opening = {query.path}}, entry->id};
+  FileHandle file = entry->file();
+  FileRow row = *tables.file(file);
+  if (row.posix.link) {
+    file = row.posix.link->file;
+    row = *tables.file(file);
+  }
+  InodeStatus status = status_of(file, row);
+  status.links = std::max(status.links, 1U);  // a path into the trash has found it
+  return Inspected{{.status = std::move(status)}, found.place.parent(), std::move(row)};
+}
+
+void add_room(const Tables& tables, InodeId directory, InodeFound& answer) {
+  const auto tighten = [](std::optional<QuotaRoom>& room, std::optional<uint64_t> most,
+                          uint64_t used) {
+    if (!most) return;
+    const uint64_t left = *most - std::min(*most, used);
+    if (!room || left < room->left) room = {*most, left};
+  };
+  for (const InodeId above : directories_from(tables, directory)) {
+    const auto row = tables.directory(above);
+    if (!row || row->quota == Quota()) continue;
+    const Use use = tables.use(above);
+    tighten(answer.bytes, row->quota.bytes, use.bytes);
+    tighten(answer.entries, row->quota.entries, use.entries);
+  }
+}
+
+}  // namespace
+
+Result<InodeFound> StateMachine::inspect(const InodeQuery& query, const Asker* asker) const {
+  const Tables& tables = *tables_;
+  const InodeName& name = query.inode;
+  TRY(found, !query.path.empty()   ? inspect_name(tables, asker, query)
+             : name.is_directory() ? inspect_directory(tables, asker, name)
+                                   : inspect_file(tables, asker, name));
+  InodeFound& answer = found.answer;
+  if (answer.obstacle != Obstacle::kNone) return std::move(answer);
+  const std::string& path = query.path.empty() ? name.opening.path : query.path;
+  const FileRow* row = found.row ? &*found.row : nullptr;
+  if (query.access != 0 || query.labels) {
+    const EntryKind kind = row != nullptr ? EntryKind::kFile : EntryKind::kDirectory;
+    InodeAttributes attributes =
+        row != nullptr ? row->attributes : tables.directory(found.directory)->attributes;
+    for (const Access access : {Access::kEnter, Access::kWrite, Access::kRead})
+      if ((query.access & static_cast<uint32_t>(access)) != 0)
+        TRY_VOID(check_access(asker, attributes, kind, access, path));
+    if (query.labels) answer.labels = std::move(attributes.labels);
+  }
+  answer.layout = write_layout(tables, found.directory, row);
+  if (query.room) add_room(tables, found.directory, answer);
+  if (query.asker && asker != nullptr) answer.asker = *asker;
+  if (row == nullptr) return std::move(answer);
+  if (row->posix.type == FileType::kSymlink) answer.target = row->content;
+  if (query.lock) answer.conflict = conflicting_lock(row->posix.locks, *query.lock);
+  if (!query.locate || row->posix.type != FileType::kRegular) return std::move(answer);
+  TRY_VOID(check_open_access(asker, *row, Access::kRead, path));
+  TRY(location, locate(answer.status.file, {.offset = query.locate->offset,
+                                            .length = query.locate->length,
+                                            .reading = Reading::kPlain,
+                                            .knows_pieces = true}));
+  answer.location = std::move(location);
+  return std::move(answer);
+}
+
+}  // namespace dogfs::metadata

@@ -1,0 +1,49 @@
+#pragma once
+
+// BlockTransfer: which rows had which blocks before an entry, and which have them after it. It then
+// brings the referrers in line: a block that changes hands whole needs no row, a block that is
+// split is counted like a block of a pack, and a block that nobody has is garbage. Lives in one log
+// entry.
+
+#include <map>
+#include <span>
+
+#include "core/namespace/rules/entry_context.h"
+#include "core/namespace/store/tables.h"
+
+namespace dogfs::metadata {
+
+class BlockTransfer {
+ public:
+  void had(FileHandle holder, std::span<const Extent> extents) {
+    add(&Block::had, holder, extents);
+  }
+  void has(FileHandle holder, std::span<const Extent> extents) {
+    add(&Block::has, holder, extents);
+  }
+  // The holder keeps these blocks, which other rows may get, too.
+  void lends(FileHandle holder, std::span<const Extent> extents);
+
+  // After all rows are written.
+  void settle(Tables& tables, const EntryContext& entry, Waste waste) const;
+
+ private:
+  struct Share {
+    uint64_t bytes = 0;
+    uint32_t extents = 0;
+    bool operator==(const Share&) const = default;
+  };
+  using Shares = std::map<FileHandle, Share>;
+  struct Block {
+    Shares had;
+    Shares has;
+    std::optional<FileHandle> lender;
+  };
+
+  void add(Shares Block::* side, FileHandle holder, std::span<const Extent> extents);
+  static void add_referrers(Tables& tables, BlockId id, const Block& block, BlockRow row);
+
+  std::map<BlockId, Block> blocks_;
+};
+
+}  // namespace dogfs::metadata

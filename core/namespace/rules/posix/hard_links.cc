@@ -1,0 +1,75 @@
+#include "core/namespace/rules/posix/hard_links.h"
+
+#include "core/base/mutation.h"
+#include "core/namespace/api/objects/key_path.h"
+#include "core/namespace/api/path.h"
+#include "core/namespace/rules/objects/key_place.h"
+
+namespace dogfs::metadata {
+namespace {
+
+// Empty outside buckets.
+std::string_view bucket_of_path(std::string_view path) {
+  const size_t end = path.find('/', 1);
+  const std::string_view top = path.substr(1, end - 1);
+  return end != std::string_view::npos && may_be_bucket(top) ? top : std::string_view();
+}
+
+}  // namespace
+
+void follow_link(const Tables& tables, Resolved& place) {
+  if (!tables.serves_mounts() || !place.entry || place.entry->kind != EntryKind::kFile) return;
+  const auto link = tables.file(place.entry->file())->posix.link;
+  if (!link) return;
+  place.entry->id = link->file.file;
+  place.entry->home = link->file.home;
+  place.directories.back() = tables.file(link->file)->posix.place->directory;
+}
+
+bool survives_by_link(Tables& tables, const EntryContext& entry, FileHandle file, FileRow row) {
+  // Mutant M508: a file goes with its first name.
+  if (!row.posix.is_linked() || (!row.posix.link && MUTANT("M508"))) return false;
+  const bool was_first = !row.posix.link;
+  const FileHandle link = was_first ? row.posix.links.back() : file;
+  if (!was_first) {
+    file = row.posix.link->file;
+    row = *tables.file(file);
+  }
+  std::erase(row.posix.links, link);
+  row.posix.changed = entry.wall;
+  tables.put(file, row);
+  if (was_first) {
+    const NamePlace place = *tables.file(link)->posix.place;
+    DentryRow name = *tables.dentry(place.directory, place.name);
+    name.id = file.file;
+    name.home = file.home;
+    tables.put(place.directory, place.name, name);
+  }
+  tables.erase_file(link);
+  tables.update_links(file, row);
+  return true;
+}
+
+bool is_same_file(const Tables& tables, const DentryRow& one, const DentryRow& other) {
+  return one.kind == EntryKind::kFile && other.kind == EntryKind::kFile &&
+         tables.file(one.file())->identity(one.file()) ==
+             tables.file(other.file())->identity(other.file());
+}
+
+bool may_share_file(const Tables& tables, std::string_view one_path, const Resolved& one,
+                    std::string_view other_path, const Resolved& other) {
+  return bucket_of_path(one_path) == bucket_of_path(other_path) &&
+         one.layout.encryption_key == other.layout.encryption_key &&
+         !versioned_place(tables, one_path) && !versioned_place(tables, other_path);
+}
+
+Result<> check_ordinary_file(const FileRow& row, std::string_view path, std::string_view action) {
+  if (row.posix.type != FileType::kRegular)
+    return fail(Code::kPrecondition, "{} is a {}, and cannot be {}", shown(path),
+                file_type_name(row.posix.type), action);
+  if (!row.posix.is_linked()) return {};
+  return fail(Code::kPrecondition, "{} has hard links, and cannot be {}; use a copy of it",
+              shown(path), action);
+}
+
+}  // namespace dogfs::metadata

@@ -1,0 +1,31 @@
+#pragma once
+
+// Hard links. The first name of a file is an ordinary name, and pays the quota. Each further name
+// leads to a row of its own without bytes (HardLink), which repeats the file's attributes. So a
+// listing needs no row of another group, and operations on names need not know of links.
+
+#include "core/namespace/rules/entry_context.h"
+#include "core/namespace/rules/tree/resolve.h"
+
+namespace dogfs::metadata {
+
+// If the entry is a further name of a file, it becomes the first name, and the last directory that
+// of the first name. For operations on the file, and not on its name.
+void follow_link(const Tables& tables, Resolved& place);
+
+// For a file that has just lost its name. True: it has another name, and nothing is to be dropped.
+bool survives_by_link(Tables& tables, const EntryContext& entry, FileHandle file, FileRow row);
+
+// Whether both entries are names of one file.
+bool is_same_file(const Tables& tables, const DentryRow& one, const DentryRow& other);
+
+// The names of a file stay in one bucket, under one key of encryption, and where no versions are
+// kept. Whether a name of a file may be at both paths.
+bool may_share_file(const Tables& tables, std::string_view one_path, const Resolved& one,
+                    std::string_view other_path, const Resolved& other);
+
+// kPrecondition, naming what cannot be done, for a file that has several names or is no regular
+// file.
+Result<> check_ordinary_file(const FileRow& row, std::string_view path, std::string_view action);
+
+}  // namespace dogfs::metadata

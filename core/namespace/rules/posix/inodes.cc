@@ -1,0 +1,154 @@
+#include "core/namespace/rules/posix/inodes.h"
+
+#include "core/namespace/rules/encryption/encrypted_files.h"
+#include "core/namespace/rules/posix/hard_links.h"
+#include "core/namespace/rules/posix/spans.h"
+#include "core/namespace/store/trash_names.h"
+
+namespace dogfs::metadata {
+namespace {
+
+InodeStatus status_with(const InodeAttributes& attributes, WallTime modified) {
+  return {.owner = attributes.owner,
+          .group = attributes.group,
+          .mode = attributes.mode ? *attributes.mode : InodeStatus::kNoMode,
+          .accessed = attributes.accessed.value_or(modified),
+          .modified = modified,
+          .changed = modified};
+}
+
+bool is_in_removal(const Tables& tables, InodeId directory) {
+  const std::vector<InodeId> above = directories_from(tables, directory);
+  if (above.back() != kRootDirectory) return true;
+  const auto trash = above.size() > 1 ? tables.dentry(kRootDirectory, kTrashName) : std::nullopt;
+  return trash && trash->id == above[above.size() - 2];
+}
+
+}  // namespace
+
+Result<FoundName> find_name(const Tables& tables, const Asker* asker, std::string_view path,
+                            InodeId directory) {
+  auto place = resolve(tables, path, asker);
+  const bool leads_nowhere =
+      !place && (place.error().is(Code::kNotFound) || place.error().is(Code::kPrecondition));
+  if (directory && (leads_nowhere || (place && (place->root() || place->parent() != directory))))
+    return FoundName{Obstacle::kStale};
+  if (!place) return fail(std::move(place).error());
+  return FoundName{.place = *std::move(place)};
+}
+
+Result<FoundFile> find_open_file(const Tables& tables, const Asker* asker, const InodeName& name) {
+  using enum FoundFile::Standing;
+  auto row = tables.file(name.file);
+  if (!row || !row->readable() || row->pack || row->posix.link) return FoundFile();
+  FoundFile out{.standing = kNameless, .row = *std::move(row)};
+  if (out.row.state != FileState::kPublished) return out;
+  const std::string& path = name.opening.path;
+  const auto& known = out.row.posix.place;
+  out.name = known.value_or(NamePlace{name.directory, path.substr(path.rfind('/') + 1)});
+  const bool is_owner = asker != nullptr && asker->user == out.row.attributes.owner;
+  auto place = resolve(tables, path, is_owner ? nullptr : asker);
+  if (!place && place.error().is(Code::kDenied)) return fail(std::move(place).error());
+  const auto entry = place ? place->entry : std::nullopt;
+  if (entry && entry->kind == EntryKind::kFile &&
+      (entry->file() == name.file ||
+       (out.row.posix.is_linked() && tables.file(entry->file())->identity({}) == name.file))) {
+    out.standing = kNamed;
+    out.place = *std::move(place);
+    if (entry->file() != name.file) follow_link(tables, out.place);
+    out.name.directory = out.place.parent();
+    return out;
+  }
+  const auto named = tables.dentry(out.name.directory, out.name.name);
+  if (!named || named->kind != EntryKind::kFile || named->file() != name.file) return FoundFile();
+  out.standing = out.name.removed || is_in_removal(tables, out.name.directory) ? kRemoved : kMoved;
+  return out;
+}
+
+Result<> check_open_access(const Asker* asker, const FileRow& row, Access access,
+                           std::string_view path) {
+  if (asker != nullptr && asker->user == row.attributes.owner) return {};
+  return check_access(asker, row.attributes, EntryKind::kFile, access, path);
+}
+
+InodeStatus status_of(FileHandle file, const FileRow& row) {
+  const PosixRow& posix = row.posix;
+  InodeStatus out = status_with(row.attributes, row.modified);
+  out.file = row.identity(file);
+  out.type = posix.type;
+  out.device = posix.device;
+  out.links = 1 + (posix.link ? posix.link->more_names : static_cast<uint32_t>(posix.links.size()));
+  if (row.state != FileState::kPublished || (posix.place && posix.place->removed)) --out.links;
+  out.length = row.shown_length();
+  out.data_bytes = row.data_bytes();
+  out.changed = posix.changed.value_or(row.modified);
+  out.changes = row.changes;
+  out.contents = contents_at(file.file, row.cuts);
+  out.appending = row.unsealed();
+  out.awaits_close = posix.writer != 0;
+  return out;
+}
+
+InodeStatus status_of(const Tables& tables, InodeId directory, bool exact) {
+  const bool is_own = tables.group().slots.contains(slot_of(directory));
+  const auto times = is_own || exact ? tables.times(directory) : std::nullopt;
+  const DirectoryRow row = *tables.directory(directory);
+  InodeStatus out = status_with(row.attributes, row.modified);
+  out.file = {InodeId(), directory};
+  out.partial = !is_own && !exact;
+  if (times) {
+    out.modified = times->modified;
+    out.changed = times->changed;
+  }
+  const SharedDirectory* mark = tables.shared(directory);
+  out.striped = mark != nullptr && mark->naming == Naming::kStriped;
+  const bool counted = is_own && slots_of_names(directory, mark).size() == 1;
+  out.links = counted ? 2 + tables.subdirectories(directory) : 1;
+  return out;
+}
+
+// The bound ends the walk when a planted bug has made a loop.
+std::vector<InodeId> directories_from(const Tables& tables, InodeId directory) {
+  const Tables& own = tables.local();
+  const uint64_t most =
+      own.counters().directories + own.shared_directories() + limits::kPathDepthMax;
+  std::vector<InodeId> out;
+  for (; directory && out.size() <= most; directory = tables.parent(directory))
+    out.push_back(directory);
+  return out;
+}
+
+WriteLayout write_layout(const Tables& tables, InodeId directory, const FileRow* row) {
+  WriteLayout out{.policy = row != nullptr ? row->policy : tables.settings().settings.policy};
+  std::optional<std::string> key;
+  bool has_policy = row != nullptr;
+  for (const InodeId above : directories_from(tables, directory)) {
+    if (!tables.parent(above) && !tables.directory(above)) break;
+    const Layout& layout = tables.layout(above);
+    if (!key) key = layout.encryption_key;
+    if (layout.policy && !std::exchange(has_policy, true)) out.policy = *layout.policy;
+    out.has_quota = out.has_quota || tables.quotas().contains(above);
+  }
+  out.key_name = key.value_or("");
+  if (out.key_name.empty() && row != nullptr)
+    out.key_name = encryption_of(tables, *row).value_or(FileEncryption()).key_name;
+  return out;
+}
+
+InodeChanged obstructed(Obstacle obstacle, std::string detail) {
+  detail.resize(std::min<size_t>(detail.size(), limits::kErrorTextBytesMax));
+  return {.obstacle = obstacle, .detail = std::move(detail)};
+}
+
+Response answer_mount(const Tables& tables, const EntryContext& entry,
+                      const std::function<Result<InodeChanged>()>& operation) {
+  if (!tables.serves_mounts()) return obstructed(Obstacle::kNotEnabled);
+  auto done = operation();
+  if (!done && done.error().is(Code::kNoSpace))
+    return obstructed(Obstacle::kQuota, std::move(done).error().message);
+  if (!done) return fail(std::move(done).error());
+  done->time = entry.wall;
+  return *std::move(done);
+}
+
+}  // namespace dogfs::metadata

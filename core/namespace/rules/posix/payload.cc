@@ -1,0 +1,149 @@
+#include "core/namespace/rules/posix/payload.h"
+
+#include "core/namespace/rules/blocks/garbage.h"
+#include "core/namespace/rules/blocks/packs.h"
+#include "core/namespace/rules/blocks/uploads.h"
+#include "core/namespace/rules/encryption/encrypted_files.h"
+#include "core/namespace/rules/posix/inodes.h"
+#include "core/namespace/rules/tree/layouts.h"
+
+namespace dogfs::metadata {
+namespace {
+
+Result<uint64_t> bytes_in_ranges(const std::vector<FileRange>& ranges) {
+  uint64_t bytes = 0;
+  uint64_t end = 0;
+  for (const FileRange& range : ranges) {
+    if (range.length == 0 || range.offset < end || range.offset > limits::kFileBytesMax ||
+        range.length > limits::kFileBytesMax)
+      return fail(Code::kInvalid, "the ranges of a write are empty, too large or out of order");
+    end = range.end();
+    bytes += range.length;
+  }
+  return bytes;
+}
+
+}  // namespace
+
+Result<Payload> Payload::find(const Tables& tables, const EntryContext& entry,
+                              const WriteInode& operation, const FileRow& row,
+                              const WriteLayout& layout) {
+  const ContentChange& change = *operation.bytes;
+  TRY(bytes, bytes_in_ranges(change.ranges));
+  const int kinds = int{!change.content.empty()} + int{change.packed.has_value()} +
+                    int{change.upload.has_value()} + int{change.copied.has_value()};
+  if (kinds != int{bytes > 0} || (change.copied && change.ranges.size() > 1))
+    return fail(Code::kInvalid, "a write has one payload for its ranges, and a copy one range");
+  if (operation.key && operation.key->by_customer())
+    return fail(Code::kInvalid, "a write in place cannot use a customer's key");
+
+  Payload out(change);
+  const bool needs_key = !layout.key_name.empty();
+  if (bytes == 0) return out;
+  if (change.copied) {
+    TRY_VOID(out.find_copied(tables, entry, needs_key));
+  } else if (needs_key && !operation.key) {
+    out.obstacle_ = Obstacle::kNeedsKey;
+  } else {
+    TRY_VOID(out.find_stored(tables, entry, operation, row));
+    if (out.obstacle_ == Obstacle::kNone && length_of(out.stretches_) != bytes)
+      return fail(Code::kInvalid, "the ranges of a write have {} bytes, and its payload has {}",
+                  bytes, length_of(out.stretches_));
+  }
+  return out;
+}
+
+Result<> Payload::find_stored(const Tables& tables, const EntryContext& entry,
+                              const WriteInode& operation, const FileRow& row) {
+  FileRow stored{.content = change_.content};
+  if (const auto& packed = change_.packed) {
+    if (packed->length == 0 || packed->length > limits::kPackedBytesMax)
+      return fail(Code::kInvalid, "{} bytes cannot be packed", packed->length);
+    if (!check_packed(tables, *packed, row.policy)) obstacle_ = Obstacle::kNeedsBlocks;
+    stored.extents = {{0, packed->length, packed->block, packed->block_offset}};
+  } else if (change_.upload) {
+    TRY(upload, held_upload(tables, entry, *change_.upload, Epoch(1)));
+    uploaded_ = upload.extents;
+    TRY(committed, committed_extents(tables, upload));
+    stored.extents = std::move(committed);
+  } else {
+    // Only small files have bytes in the metadata.
+    const uint64_t end = (change_.at_end ? row.length() : 0) + ranges_.back().end();
+    if (std::max(end, change_.length.value_or(row.length())) >
+        tables.settings().inline_bytes_accepted())
+      obstacle_ = Obstacle::kNeedsBlocks;
+  }
+  TRY(bytes, bytes_of_put(tables, {}, operation.key, stored.stored_length(),
+                          operation.inode.opening.path));
+  stored.segments = std::move(bytes.segments);
+  stretches_ = stretches_of(stored);
+  return {};
+}
+
+Result<> Payload::find_copied(const Tables& tables, const EntryContext& entry, bool needs_key) {
+  const InodeName& name = change_.copied->source;
+  TRY(source, find_open_file(tables, entry.asker, name));
+  if (source.is_stale() || source.row.unsealed()) {
+    obstacle_ = source.is_stale() ? Obstacle::kStale : Obstacle::kAppending;
+    return {};
+  }
+  TRY_VOID(check_open_access(entry.asker, source.row, Access::kRead, name.opening.path));
+  const FileRange range{std::min(change_.copied->offset, source.row.length()), ranges_[0].length};
+  size_t weight = 0;
+  visit_stretches(tables, name.file, source.row, range, [&](auto holder, uint64_t at, auto whole) {
+    const uint64_t begin = std::max(at, range.offset);
+    Stretch part = whole.part(begin - at, std::min(at + whole.length(), range.end()) - begin);
+    while (part.weight() > limits::kPiecesPerCopy) part = part.part(0, part.length() / 2);
+    const bool is_cut = begin + part.length() < at + whole.length();
+    const bool unfit = part.piece.sealed ? part.piece.sealed->key.by_customer()
+                                         : needs_key && part.piece.has_bytes();
+    // Inline bytes would make the rows of a large file large.
+    if (unfit || !part.content.empty()) obstacle_ = Obstacle::kCrossDevice;
+    weight += part.weight();
+    stretches_.push_back(std::move(part));
+    holders_.push_back(holder);
+    return !is_cut && weight < limits::kPiecesPerCopy;
+  });
+  ranges_[0].length = length_of(stretches_);
+  if (stretches_.empty()) ranges_.clear();
+  return {};
+}
+
+void Payload::take(Tables& tables, BlockTransfer& blocks) const {
+  for (size_t i = 0; i < holders_.size(); ++i) blocks.lends(holders_[i], stretches_[i].extents);
+  if (const auto& packed = change_.packed) {
+    claim_packed(tables, *packed);
+    blocks.lends(packed->pack, stretches_.front().extents);
+  }
+  if (!change_.upload) return;
+  blocks.had(*change_.upload, uploaded_);
+  tables.erase_file(*change_.upload);
+}
+
+Response start_payload(Tables& tables, const EntryContext& entry, const InodeName& name) {
+  TRY(found, find_open_file(tables, entry.asker, name));
+  if (found.standing == FoundFile::Standing::kGone)
+    return fail(Code::kNotFound, "file {} was removed or replaced", name.file.file);
+  const FileRow& file = found.row;
+  TRY_VOID(check_open_access(entry.asker, file, Access::kWrite, name.opening.path));
+  const Slot slot = slot_of(name.file.file);
+  if (tables.uploads().size() >= limits::kUploadsMax || !tables.has_inodes(slot))
+    return fail(Code::kUnavailable, "too many files are being written or held; try again later");
+  TRY_VOID(placement::check_fits(tables.map(), file.policy));
+  const FileHandle upload{name.file.home, tables.new_inode(slot)};
+  const FileRow row{.state = FileState::kUpload,
+                    .policy = file.policy,
+                    .modified = entry.wall,
+                    .client = entry.client,
+                    .epoch = Epoch(1),
+                    .block_bytes = file.block_bytes,
+                    .cell_bytes = file.cell_bytes};
+  tables.put(upload, row);
+  return UploadStarted{.file = upload,
+                       .epoch = row.epoch,
+                       .policy = row.policy,
+                       .block_bytes = block_bytes_of(tables, row),
+                       .cell_bytes = cell_bytes_of(tables, row.cell_bytes)};
+}
+
+}  // namespace dogfs::metadata

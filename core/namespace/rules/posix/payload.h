@@ -1,0 +1,45 @@
+#pragma once
+
+// Payload: the new bytes of a WriteInode, wherever they are stored, as stretches. find() makes all
+// checks and writes nothing. Valid inside one log entry.
+
+#include "core/namespace/rules/posix/block_transfer.h"
+#include "core/namespace/rules/posix/stretches.h"
+
+namespace dogfs::metadata {
+
+class Payload {
+ public:
+  // `operation` has a ContentChange, and outlives the result. `row` and `layout` are those of the
+  // file that is written. kInvalid: the ranges do not fit the bytes. Errors of held_upload().
+  static Result<Payload> find(const Tables& tables, const EntryContext& entry,
+                              const WriteInode& operation, const FileRow& row,
+                              const WriteLayout& layout);
+
+  Obstacle obstacle() const { return obstacle_; }
+  // The operation's ranges; that of a copy is cut to the bytes that it gets.
+  const std::vector<FileRange>& ranges() const { return ranges_; }
+  const std::vector<Stretch>& stretches() const { return stretches_; }
+
+  // Claims the bytes of a pack, or ends the upload.
+  void take(Tables& tables, BlockTransfer& blocks) const;
+
+ private:
+  explicit Payload(const ContentChange& change) : change_(change), ranges_(change.ranges) {}
+
+  Result<> find_stored(const Tables& tables, const EntryContext& entry, const WriteInode& operation,
+                       const FileRow& row);
+  Result<> find_copied(const Tables& tables, const EntryContext& entry, bool needs_key);
+
+  const ContentChange& change_;
+  Obstacle obstacle_ = Obstacle::kNone;
+  std::vector<FileRange> ranges_;
+  std::vector<Stretch> stretches_;
+  std::vector<FileHandle> holders_;  // of the stretches of a copy
+  std::vector<Extent> uploaded_;
+};
+
+// For StartUpload::for_file.
+Response start_payload(Tables& tables, const EntryContext& entry, const InodeName& name);
+
+}  // namespace dogfs::metadata

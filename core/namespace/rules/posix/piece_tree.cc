@@ -1,0 +1,257 @@
+#include "core/namespace/rules/posix/piece_tree.h"
+
+#include <algorithm>
+
+#include "core/base/mutation.h"
+#include "core/namespace/rules/posix/spans.h"
+
+namespace dogfs::metadata {
+namespace {
+
+// A row that is split leaves room in its parts.
+constexpr size_t kPiecesAfterSplit = limits::kPiecesPerRow * 3 / 4;
+// So many pieces of less than this mean length are merged: at most 256 stay in 4 MiB.
+constexpr size_t kCrowdedPiecesMin = 24;
+constexpr uint64_t kCrowdedPieceBytes = 16 * limits::kKiB;
+
+Stretch hole_of(uint64_t length) { return {{.kind = PieceKind::kHole, .length = length}}; }
+
+// A small file stays in its inode, with zeros in place of holes.
+void fill_inline_holes(std::vector<Stretch>& stretches, uint64_t inline_bytes) {
+  const auto is_text = [](const Stretch& one) { return !one.content.empty() && !one.piece.sealed; };
+  const auto fits = [&](const Stretch& one) {
+    return is_text(one) || one.piece.kind == PieceKind::kHole;
+  };
+  if (length_of(stretches) > inline_bytes || !std::ranges::all_of(stretches, fits) ||
+      std::ranges::none_of(stretches, is_text))
+    return;
+  std::string content;
+  for (const Stretch& one : stretches)
+    is_text(one) ? content.append(one.content) : content.append(one.length(), '\0');
+  stretches = {{{.kind = PieceKind::kInline, .length = content.size()}, content}};
+}
+
+}  // namespace
+
+PieceTree::PieceTree(Tables& tables, const EntryContext& entry, FileHandle file, FileRow& row,
+                     bool keeps_bytes)
+    : tables_(tables),
+      entry_(entry),
+      file_(file),
+      row_(row),
+      keeps_bytes_(keeps_bytes),
+      length_(row.length()) {
+  root_ = read(file, row, true);
+  // Before any span is opened, because the pins will share them.
+  if (!keeps_bytes) keep_for_pins();
+}
+
+PieceTree::Node PieceTree::read(FileHandle handle, const FileRow& row, bool owned) {
+  Node node{handle, owned, {}};
+  for (Stretch& stretch : stretches_of(row)) node.items.push_back({std::move(stretch)});
+  if (!owned) {
+    blocks_.lends(handle, row.extents);
+    return node;
+  }
+  blocks_.had(handle, row.extents);
+  for (const FileHandle span : row.spans()) --sharers_[span];
+  return node;
+}
+
+PieceTree::Node& PieceTree::open(const Node& parent, Item& item) {
+  if (item.opened) return *item.opened;
+  const FileHandle span = item.stretch.piece.span;
+  const FileRow row = *tables_.file(span);
+  // Mutant M506: a write changes a span that a copy or a version has, too.
+  const bool owned = parent.owned && (row.posix.sharers == 1 || MUTANT("M506"));
+  if (owned) taken_apart_.insert(span);
+  item.opened = std::make_unique<Node>(read(span, row, owned));
+  return *item.opened;
+}
+
+void PieceTree::keep_for_pins() {
+  std::vector<HeldBytes>& held = row_.posix.held;
+  // Mutant M507: a download loses its bytes to a write.
+  if (held.empty() || held.back().cuts != row_.cuts || MUTANT("M507")) return;
+  const FileRow kept{.state = FileState::kSpan,
+                     .policy = row_.policy,
+                     .extents = row_.extents,
+                     .content = row_.content,
+                     .cell_bytes = row_.cell_bytes,
+                     .segments = row_.segments,
+                     .pieces = row_.pieces,
+                     .posix = {.sharers = 1}};
+  held.back().span = new_span();
+  tables_.put(held.back().span, kept);
+  note_row(held.back().span, kept);
+  root_.owned = false;
+}
+
+void PieceTree::resize(uint64_t length) {
+  if (length < length_) splice(root_, {length, length_ - length}, {});
+  if (length > length_) splice(root_, {length_, 0}, {hole_of(length - length_)});
+  length_ = length;
+}
+
+void PieceTree::replace(uint64_t offset, std::vector<Stretch> stretches) {
+  if (offset > length_) resize(offset);
+  const uint64_t end = offset + length_of(stretches);
+  splice(root_, {offset, std::min(end, length_) - offset}, std::move(stretches));
+  length_ = std::max(length_, end);
+}
+
+// The first span that the range touches gets the new stretches. Spans that lie wholly within the
+// range go without being opened.
+void PieceTree::splice(Node& node, FileRange range, std::vector<Stretch> stretches) {
+  if (node.is_leaf()) return splice_leaf(node, range, std::move(stretches));
+  auto at = node.items.begin();
+  for (; range.offset >= at->stretch.length() && at + 1 != node.items.end(); ++at)
+    range.offset -= at->stretch.length();
+  do {
+    uint64_t& length = at->stretch.piece.length;
+    const uint64_t cut = std::min(range.length, length - range.offset);
+    const uint64_t left = length - cut + length_of(stretches);
+    if (left == 0) {
+      at = node.items.erase(at);
+    } else {
+      splice(open(node, *at), {range.offset, cut}, std::exchange(stretches, {}));
+      length = left;
+      ++at;
+    }
+    range = {0, range.length - cut};
+  } while (range.length > 0);
+}
+
+void PieceTree::splice_leaf(Node& leaf, FileRange range, std::vector<Stretch> stretches) {
+  std::vector<Item>& items = leaf.items;
+  // Gives the index of the item that begins at the offset, after it has made such an item.
+  const auto split_at = [&items](uint64_t offset) {
+    auto at = items.begin();
+    for (; at != items.end() && offset >= at->stretch.length(); ++at)
+      offset -= at->stretch.length();
+    if (offset == 0) return at - items.begin();
+    Item rest{at->stretch.part(offset, at->stretch.length() - offset)};
+    at->stretch = at->stretch.part(0, offset);
+    at = items.insert(at + 1, std::move(rest));
+    return at - items.begin();
+  };
+  const ptrdiff_t first = split_at(range.offset);
+  const ptrdiff_t last = split_at(range.end());
+  std::vector<Item> added;
+  added.reserve(stretches.size());
+  for (Stretch& stretch : stretches) added.push_back({std::move(stretch)});
+  const auto place = items.erase(items.begin() + first, items.begin() + last);
+  items.insert(place, std::make_move_iterator(added.begin()), std::make_move_iterator(added.end()));
+}
+
+FileHandle PieceTree::new_span() { return {file_.home, tables_.new_inode(slot_of(file_.file))}; }
+
+void PieceTree::note_row(FileHandle handle, const FileRow& row) {
+  written_.insert(handle);
+  blocks_.has(handle, row.extents);
+  for (const FileHandle span : row.spans()) ++sharers_[span];
+}
+
+void PieceTree::note_if_crowded(std::span<const Stretch> stretches, uint64_t offset) {
+  const uint64_t length = length_of(stretches);
+  if (stretches.size() >= kCrowdedPiecesMin && length / stretches.size() < kCrowdedPieceBytes &&
+      stretches.front().piece.kind != PieceKind::kSpan && crowded_.size() < limits::kRangesPerWrite)
+    crowded_.push_back({offset, length});
+}
+
+// The stretches of a node, after the spans that were opened below it are written.
+std::vector<Stretch> PieceTree::flatten(Node& node, uint64_t offset) {
+  std::vector<Stretch> out;
+  for (Item& item : node.items) {
+    const uint64_t begin = std::exchange(offset, offset + item.stretch.length());
+    if (!item.opened) {
+      append_stretch(out, std::move(item.stretch));
+      continue;
+    }
+    const FileHandle reused = item.opened->owned ? item.opened->handle : FileHandle();
+    std::ranges::move(store_spans(flatten(*item.opened, begin), reused, begin),
+                      std::back_inserter(out));
+  }
+  return out;
+}
+
+// Writes the stretches into one span, or into several of about equal weight.
+std::vector<Stretch> PieceTree::store_spans(const std::vector<Stretch>& all, FileHandle reused,
+                                            uint64_t offset) {
+  const size_t weight = weight_of(all);
+  const size_t parts = weight <= limits::kPiecesPerRow ? 1 : weight / kPiecesAfterSplit + 1;
+  const size_t part_weight = (weight + parts - 1) / parts;
+  std::vector<Stretch> spans;
+  for (std::span<const Stretch> left = all; !left.empty();) {
+    size_t count = 0;
+    for (size_t taken = 0; count < left.size() && taken < part_weight; ++count)
+      taken += left[count].weight();
+    while (count > 1 && !fit_one_row(left.first(count))) --count;
+    FileRow row{.state = FileState::kSpan, .policy = row_.policy, .posix = {.sharers = 1}};
+    store_pieces(row, left.first(count));
+    note_if_crowded(left.first(count), offset);
+    Piece piece{.kind = PieceKind::kSpan,
+                .length = row.length(),
+                .span = reused.file ? std::exchange(reused, {}) : new_span(),
+                .span_data_bytes = row.data_bytes()};
+    for (const Piece& below : row.pieces) piece.span_plain_bytes += below.plain_bytes();
+    tables_.put(piece.span, row);
+    note_row(piece.span, row);
+    spans.push_back({piece});
+    offset += piece.length;
+    left = left.subspan(count);
+  }
+  return spans;
+}
+
+// A reader of a row without pieces knows its stored offsets. So the cuts rise also when only those
+// change, which they do with the form of the row, and when encrypted pieces are merged.
+std::vector<FileRange> PieceTree::store(const std::optional<KeyReference>& key) {
+  while (root_.items.size() == 1 && !root_.is_leaf()) {
+    Node only = std::move(open(root_, root_.items.front()));
+    root_ = std::move(only);
+  }
+  std::vector<Stretch> all = flatten(root_, 0);
+  fill_inline_holes(all, tables_.settings().inline_bytes_accepted());
+  const bool had_pieces = !row_.pieces.empty();
+  FileRow next;
+  const bool whole = !(had_pieces && keeps_bytes_) && store_whole(next, all);
+  if (whole || fit_one_row(all)) note_if_crowded(all, 0);
+  while (!whole && !fit_one_row(all)) all = store_spans(all, {}, 0);
+  if (!whole) store_pieces(next, all);
+
+  const bool had_bytes = row_.length() > 0;
+  const bool offsets_stay =
+      had_pieces || !had_bytes ||
+      (whole && next.segments.size() >= row_.segments.size() &&
+       next.segments.empty() == row_.segments.empty() && next.content.starts_with(row_.content) &&
+       std::ranges::equal(row_.segments, std::span(next.segments).first(row_.segments.size())));
+  if (keeps_bytes_ && !offsets_stay) keep_for_pins();
+  if (!keeps_bytes_ || !offsets_stay) ++row_.cuts;
+
+  const bool has_plain =
+      std::ranges::any_of(all, [](auto& one) { return one.piece.plain_bytes(); });
+  if (next.segments.empty() && !has_plain) {
+    const auto sealed = std::ranges::find_if(all, [](auto& one) { return !!one.piece.sealed; });
+    auto named = sealed != all.end() ? sealed->piece.sealed->key : key;
+    if (!row_.segments.empty()) named = row_.segments.front().key;
+    if (named) next.segments = {{.key = *std::move(named)}};
+  }
+  row_.content = std::move(next.content);
+  row_.extents = std::move(next.extents);
+  row_.segments = std::move(next.segments);
+  row_.pieces = std::move(next.pieces);
+  note_row(file_, row_);
+  return std::move(crowded_);
+}
+
+void PieceTree::settle(Waste waste) {
+  for (const FileHandle span : taken_apart_)
+    if (!written_.contains(span)) tables_.erase_file(span);
+  blocks_.settle(tables_, entry_, waste);
+  for (const auto& [span, change] : sharers_)
+    if (change != 0 && !written_.contains(span) && !taken_apart_.contains(span))
+      add_sharers(tables_, entry_, span, change);
+}
+
+}  // namespace dogfs::metadata

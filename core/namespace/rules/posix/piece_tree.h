@@ -1,0 +1,80 @@
+#pragma once
+
+// PieceTree: changes ranges of one file, inside one log entry (README.md). It opens only the spans
+// that a range touches, and copies those that are shared. Nothing here can fail, so the caller
+// makes all checks first. The calls come in this order: resize() and replace(), store(), the caller
+// writes the file's row, settle().
+
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "core/namespace/rules/posix/block_transfer.h"
+#include "core/namespace/rules/posix/stretches.h"
+
+namespace dogfs::metadata {
+
+class PieceTree {
+ public:
+  // `keeps_bytes`: the file will at most be extended, so its readers can go on. All references
+  // outlive the tree.
+  PieceTree(Tables& tables, const EntryContext& entry, FileHandle file, FileRow& row,
+            bool keeps_bytes);
+
+  uint64_t length() const { return length_; }
+  // The caller says here where the blocks of new stretches come from.
+  BlockTransfer& blocks() { return blocks_; }
+
+  // Cuts the file, or extends it by a hole.
+  void resize(uint64_t length);
+  // Overwrites as many bytes as the stretches have. An offset behind the end leaves a hole.
+  void replace(uint64_t offset, std::vector<Stretch> stretches);
+
+  // Writes the spans, and gives the row its bytes and its cuts. Returns the ranges that are worth
+  // merging. `key`: of new stretches.
+  std::vector<FileRange> store(const std::optional<KeyReference>& key);
+  void settle(Waste waste);
+
+ private:
+  struct Node;
+  struct Item {
+    Stretch stretch;
+    std::unique_ptr<Node> opened = nullptr;  // of a span
+  };
+  struct Node {
+    FileHandle handle;
+    bool owned = false;  // only this file has it, so its row can be written again
+    std::vector<Item> items;
+
+    bool is_leaf() const {
+      return items.empty() || items[0].stretch.piece.kind != PieceKind::kSpan;
+    }
+  };
+
+  Node read(FileHandle handle, const FileRow& row, bool owned);
+  Node& open(const Node& parent, Item& item);
+  void splice(Node& node, FileRange range, std::vector<Stretch> stretches);
+  static void splice_leaf(Node& leaf, FileRange range, std::vector<Stretch> stretches);
+  void keep_for_pins();
+  std::vector<Stretch> flatten(Node& node, uint64_t offset);
+  std::vector<Stretch> store_spans(const std::vector<Stretch>& all, FileHandle reused,
+                                   uint64_t offset);
+  FileHandle new_span();
+  void note_row(FileHandle handle, const FileRow& row);
+  void note_if_crowded(std::span<const Stretch> stretches, uint64_t offset);
+
+  Tables& tables_;
+  const EntryContext& entry_;
+  const FileHandle file_;
+  FileRow& row_;  // has its old bytes until store()
+  const bool keeps_bytes_;
+  uint64_t length_;
+  Node root_;
+  BlockTransfer blocks_;
+  std::map<FileHandle, int64_t> sharers_;  // changes, of spans that are not written here
+  std::set<FileHandle> taken_apart_;       // owned spans that were opened
+  std::set<FileHandle> written_;
+  std::vector<FileRange> crowded_;
+};
+
+}  // namespace dogfs::metadata

@@ -1,0 +1,54 @@
+#pragma once
+
+// Stretch: a piece of a file together with its stored bytes, free of any row. Every file can be
+// read as stretches, whether its row has pieces or not. Pure functions; only the row given is
+// changed.
+
+#include <functional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "core/namespace/store/tables.h"
+
+namespace dogfs::metadata {
+
+struct Stretch {
+  Piece piece;
+  std::string content = {};
+  std::vector<Extent> extents = {};  // their file offsets mean nothing
+
+  uint64_t length() const { return piece.length; }
+  // How much of a row it takes.
+  size_t weight() const { return std::max<size_t>(1, extents.size()); }
+  // Not of a span. The parts of an encrypted stretch each keep the whole frames that they touch.
+  Stretch part(uint64_t offset, uint64_t length) const;
+};
+
+uint64_t length_of(std::span<const Stretch> stretches);
+size_t weight_of(std::span<const Stretch> stretches);
+// Whether one row can hold them as pieces.
+bool fit_one_row(std::span<const Stretch> stretches);
+
+// Without an open block of appends. A plain stretch has at most one extent.
+std::vector<Stretch> stretches_of(const FileRow& row);
+// The part of a row's stretches that lies in a range.
+std::vector<Stretch> part_of(std::span<const Stretch> stretches, FileRange range);
+// Adds a stretch, or extends the last stretch if the new one continues it.
+void append_stretch(std::vector<Stretch>& stretches, Stretch next);
+
+// Both replace the row's pieces, content, extents and segments. store_whole() writes the form that
+// all clients know. False: that form cannot say it, and the row is unchanged.
+void store_pieces(FileRow& row, std::span<const Stretch> stretches);
+bool store_whole(FileRow& row, std::span<const Stretch> stretches);
+
+// The invariant: the pieces use the row's extents exactly, and lie within its content.
+bool pieces_fit(const FileRow& row);
+
+// Gives the stretches of a range in order, through all spans, each with the row that holds it. The
+// first and the last stretch are not cut to the range. The visitor returns false to stop.
+using StretchVisitor = std::function<bool(FileHandle holder, uint64_t offset, Stretch stretch)>;
+void visit_stretches(const Tables& tables, FileHandle file, const FileRow& row, FileRange range,
+                     const StretchVisitor& visit);
+
+}  // namespace dogfs::metadata

@@ -1,0 +1,295 @@
+#include "core/namespace/rules/posix/writes.h"
+
+#include "core/base/mutation.h"
+#include "core/namespace/api/objects/lock_labels.h"
+#include "core/namespace/api/path.h"
+#include "core/namespace/rules/blocks/garbage.h"
+#include "core/namespace/rules/legacy/legacy.h"
+#include "core/namespace/rules/objects/locks.h"
+#include "core/namespace/rules/objects/native.h"
+#include "core/namespace/rules/objects/object_names.h"
+#include "core/namespace/rules/objects/versions.h"
+#include "core/namespace/rules/posix/claims.h"
+#include "core/namespace/rules/posix/directory_times.h"
+#include "core/namespace/rules/posix/inodes.h"
+#include "core/namespace/rules/posix/payload.h"
+#include "core/namespace/rules/posix/piece_tree.h"
+#include "core/namespace/rules/posix/spans.h"
+#include "core/namespace/rules/tree/files.h"
+#include "core/namespace/rules/tree/quota.h"
+#include "core/namespace/rules/tree/trash.h"
+#include "core/namespace/store/hidden_names.h"
+
+namespace dogfs::metadata {
+namespace {
+
+// More than the spans of any one entry.
+constexpr uint64_t kIdsPerWriteMax = 1 << 16;
+
+// The attributes as the change leaves them, or the obstacle to it.
+struct ChangedAttributes {
+  Obstacle obstacle = Obstacle::kNone;
+  InodeAttributes attributes = {};
+};
+
+Result<ChangedAttributes> change_attributes(const EntryContext& entry, EntryKind kind,
+                                            const InodeAttributes& old, WallTime modified,
+                                            const WriteInode& operation) {
+  const AttributeChange& change = operation.change;
+  if (change.label && change.label_exists) {
+    const bool exists = find_label(old.labels, change.label->kind, change.label->name).has_value();
+    if (exists && !*change.label_exists)
+      return fail(Code::kExists, "the attribute {} exists already", shown(change.label->name));
+    if (!exists && *change.label_exists) return ChangedAttributes{Obstacle::kNoLabel};
+  }
+  SetAttributes asked = change.at(operation.inode.opening.path);
+  // Without a time of access, the time of modification stands for it.
+  if (change.modified && !operation.bytes && !old.accessed && !change.accessed)
+    asked.accessed = modified;
+  auto changed = changed_attributes(entry.asker, kind, old, asked);
+  if (changed) return ChangedAttributes{.attributes = *std::move(changed)};
+  if (changed.error().is(Code::kDenied) && (change.owner || change.group || change.mode))
+    return ChangedAttributes{Obstacle::kNotPermitted};
+  return fail(std::move(changed).error());
+}
+
+Result<InodeChanged> write_directory(Tables& tables, const EntryContext& entry,
+                                     const WriteInode& operation) {
+  const InodeId id = operation.inode.file.file;
+  const std::string& path = operation.inode.opening.path;
+  const auto row = tables.directory(id);
+  auto place = resolve(tables, path, entry.asker);
+  if (!place && place.error().is(Code::kDenied)) return fail(std::move(place).error());
+  if (!row || !place || !place->entry || place->entry->id != id)
+    return obstructed(Obstacle::kStale);
+  if (operation.bytes) return obstructed(Obstacle::kIsDirectory);
+  if (operation.changed) {
+    TRY_VOID(check_directory(tables, entry.asker, id, Access::kWrite, path));
+    pass_on_time(tables, id, *operation.changed);
+    return InodeChanged{.status = status_of(tables, id, true)};
+  }
+  TRY(changed,
+      change_attributes(entry, EntryKind::kDirectory, row->attributes, row->modified, operation));
+  if (changed.obstacle != Obstacle::kNone) return obstructed(changed.obstacle);
+  SetAttributes asked = operation.change.at(path);
+  if (changed.attributes.accessed != row->attributes.accessed)
+    asked.accessed = changed.attributes.accessed;
+  TRY_VOID(apply(tables, entry, asked));
+  return InodeChanged{.status = status_of(tables, id, true)};
+}
+
+class FileWrite {
+ public:
+  FileWrite(Tables& tables, const EntryContext& entry, const WriteInode& operation, FoundFile found)
+      : tables_(tables),
+        entry_(entry),
+        operation_(operation),
+        file_(operation.inode.file),
+        path_(operation.inode.opening.path),
+        found_(std::move(found)),
+        row_(found_.row),
+        merges_(operation.bytes && operation.bytes->merges != 0) {}
+
+  Result<InodeChanged> run() {
+    InodeChanged out{.layout = write_layout(tables_, found_.name.directory, &row_)};
+    TRY(obstacle, check(out.layout));
+    out.obstacle = obstacle;
+    if (obstacle != Obstacle::kNone) return out;
+    begin_version();
+    if (!merges_) set_attributes();
+    if (operation_.bytes) {
+      out.crowded = write_bytes();
+      out.copied = length_of(payload_->stretches());
+    } else {
+      store_row();
+    }
+    out.status = status_of(file_, row_);
+    return out;
+  }
+
+ private:
+  using enum FoundFile::Standing;
+
+  bool is_noncurrent() const {
+    return found_.standing == kRemoved && is_version_name(found_.name.name);
+  }
+  bool is_counted() const { return found_.standing != kNameless && !is_noncurrent(); }
+
+  Result<Obstacle> check(const WriteLayout& layout) {
+    // Mutant M501: a mount writes after it has lost its claim.
+    if (operation_.claim && !holds_claim(tables_, entry_, file_, operation_.claim) &&
+        !MUTANT("M501"))
+      return Obstacle::kClaimLost;
+    if (found_.is_stale()) return Obstacle::kStale;
+    if (found_.standing == kNamed) {
+      TRY_VOID(check_not_removed(tables_, path_));
+      TRY_VOID(check_not_in_old_versions(tables_, path_));
+      key_ = versioned_place(tables_, path_);
+    }
+    if (!tables_.has_inodes(slot_of(file_.file), kIdsPerWriteMax)) return Obstacle::kFileTooLarge;
+    if (row_.unsealed() && (operation_.bytes || is_noncurrent())) return Obstacle::kAppending;
+    is_own_version_ = key_ && operation_.writer != 0 && row_.posix.writer == operation_.writer &&
+                      !counts_as_locked(row_.attributes.labels);
+    TRY(changed,
+        change_attributes(entry_, EntryKind::kFile, row_.attributes, row_.modified, operation_));
+    if (changed.obstacle != Obstacle::kNone) return changed.obstacle;
+    TRY(attributes,
+        attributes_of_changed_file(tables_, entry_, row_, std::move(changed.attributes), path_));
+    attributes_ = std::move(attributes);
+    if (row_.posix.is_linked() && counts_as_locked(attributes_.labels))
+      return Obstacle::kNotPermitted;
+    return operation_.bytes ? check_bytes(layout) : Obstacle::kNone;
+  }
+
+  Result<Obstacle> check_bytes(const WriteLayout& layout) {
+    const ContentChange& change = *operation_.bytes;
+    if (row_.posix.type != FileType::kRegular)
+      return fail(Code::kInvalid, "{} is a {}, and has no bytes to change", shown(path_),
+                  file_type_name(row_.posix.type));
+    TRY_VOID(check_open_access(entry_.asker, row_, Access::kWrite, path_));
+    if (!row_.segments.empty() && row_.segments.front().key.by_customer())
+      return fail(Code::kDenied, "{} has a customer's key; change it through S3", shown(path_));
+    if (row_.posix.is_linked() && is_in_versioned_bucket()) return Obstacle::kNotPermitted;
+    TRY(payload, Payload::find(tables_, entry_, operation_, row_, layout));
+    if (payload.obstacle() != Obstacle::kNone) return payload.obstacle();
+    const std::vector<FileRange>& ranges = payload_.emplace(std::move(payload)).ranges();
+
+    const uint64_t base = std::max(change.length.value_or(row_.length()), change.length_min);
+    const uint64_t origin = change.at_end ? base : 0;
+    const uint64_t length = std::max(base, ranges.empty() ? 0 : origin + ranges.back().end());
+    if (std::max(base, length) > limits::kFileBytesMax) return Obstacle::kFileTooLarge;
+    keeps_bytes_ =
+        merges_ || (change.length.value_or(row_.length()) >= row_.length() && !change.hole &&
+                    (ranges.empty() || origin + ranges[0].offset >= row_.length()));
+    if (merges_ && !may_merge(length)) return Obstacle::kChanged;
+    if (found_.standing == kNamed && !is_own_version_) {
+      auto version = ChangedFile::find(tables_, entry_, path_, found_.place);
+      if (!version && version.error().is(Code::kDenied)) return Obstacle::kNotPermitted;
+      TRY_VOID(version);
+      version_ = *std::move(version);
+    }
+    const bool stays = version_ && version_->stays();
+    if (is_counted())
+      TRY_VOID(check_quota(
+          tables_, found_.name.directory,
+          {.more = {length, stays ? 1u : 0u}, .less = {.bytes = stays ? 0 : row_.length()}}));
+    return Obstacle::kNone;
+  }
+
+  // A merge makes no version, so it must not touch the bytes of a finished version.
+  bool may_merge(uint64_t length) const {
+    const ContentChange& change = *operation_.bytes;
+    // Mutant M509: a merge brings back bytes that another mount has overwritten.
+    const bool same = change.merges == contents_at(file_.file, row_.cuts) || MUTANT("M509");
+    return same && length == row_.length() && !change.length && !change.hole &&
+           (!key_ || is_own_version_) && !is_noncurrent();
+  }
+
+  bool is_in_versioned_bucket() const {
+    const std::vector<InodeId> above = directories_from(tables_, found_.name.directory);
+    return key_ || (above.size() > 1 &&
+                    tables_.bucket(above[above.size() - 2]).versioning != Versioning::kNever);
+  }
+
+  // A noncurrent version never changes. So a copy takes its place, and the file loses its name.
+  void leave_version_behind() {
+    const NamePlace& name = found_.name;
+    DentryRow dentry = *tables_.dentry(name.directory, name.name);
+    const NewVersion copy = share_bytes(tables_, {.dentry = dentry, .row = row_}, name.directory,
+                                        visible_name(name.name));
+    tables_.put(copy.file, copy.row);
+    dentry.id = copy.file.file;
+    dentry.home = copy.file.home;
+    tables_.put(name.directory, name.name, dentry);
+    drop_file(tables_, entry_, slot_of(name.directory), file_);
+    found_.standing = kNameless;
+  }
+
+  // The labels of S3 are the version's. The other attributes are as the change leaves them.
+  void begin_version() {
+    const bool is_new = key_ && version_;
+    if (!is_new && !is_noncurrent()) return;
+    is_new ? version_->begin_version(tables_, entry_, row_, false) : leave_version_behind();
+    row_ = *tables_.file(file_);
+    attributes_ = without_lock(tables_, std::move(attributes_));
+    const auto id = find_label(row_.attributes.labels, LabelKind::kXattr, kVersionLabel);
+    erase_label(attributes_.labels, LabelKind::kXattr, kVersionLabel);
+    if (id) set_label(attributes_.labels, LabelKind::kXattr, kVersionLabel, *id);
+    row_.posix.writer = is_new ? operation_.writer : 0;
+    began_version_ = is_new;
+  }
+
+  void set_attributes() {
+    const WallTime now = operation_.changed.value_or(entry_.wall);
+    const WallTime before = row_.posix.changed.value_or(row_.modified);
+    const bool only_closes = !operation_.bytes && operation_.change == AttributeChange();
+    row_.attributes = std::move(attributes_);
+    if (!only_closes) {
+      row_.modified = operation_.change.modified.value_or(operation_.bytes ? now : row_.modified);
+      // Programs take a file for unchanged while this time stays the same.
+      row_.posix.changed = now == before ? WallTime{now.nanoseconds + 1} : now;
+      if (row_.posix.changed == row_.modified) row_.posix.changed.reset();
+      ++row_.changes;
+    }
+    if (operation_.bytes) forget_content(tables_, row_);
+    if (operation_.bytes && is_own_version_)
+      renew_version_id(tables_, entry_, *key_, row_.attributes.labels);
+    if (!(is_own_version_ || began_version_) || (!operation_.closes && operation_.writer != 0))
+      return;
+    row_.posix.writer = 0;
+    add_default_retention(tables_, entry_, tables_.bucket(key_->bucket()), row_.attributes.labels);
+  }
+
+  std::vector<FileRange> write_bytes() {
+    const ContentChange& change = *operation_.bytes;
+    PieceTree tree(tables_, entry_, file_, row_, keeps_bytes_);
+    payload_->take(tables_, tree.blocks());
+    if (change.length) tree.resize(*change.length);
+    tree.resize(std::max(tree.length(), change.length_min));
+    if (const auto& hole = change.hole; hole && hole->length > 0 && hole->offset < tree.length())
+      tree.replace(hole->offset,
+                   {{{.length = std::min(hole->length, tree.length() - hole->offset)}}});
+    const uint64_t origin = change.at_end ? tree.length() : 0;
+    uint64_t taken = 0;
+    for (const FileRange& range : payload_->ranges()) {
+      tree.replace(origin + range.offset, part_of(payload_->stretches(), {taken, range.length}));
+      taken += range.length;
+    }
+    std::vector<FileRange> crowded = tree.store(operation_.key);
+    store_row();
+    tree.settle(merges_ ? Waste::kMoved : Waste::kRemoved);
+    return crowded;
+  }
+
+  void store_row() {
+    is_counted() ? tables_.resize(found_.name.directory, file_, row_) : tables_.put(file_, row_);
+  }
+
+  Tables& tables_;
+  const EntryContext& entry_;
+  const WriteInode& operation_;
+  const FileHandle file_;
+  const std::string& path_;
+  FoundFile found_;
+  FileRow& row_;
+  const bool merges_;
+  bool keeps_bytes_ = false;
+  std::optional<KeyPlace> key_;  // in a bucket that keeps versions
+  bool is_own_version_ = false;
+  bool began_version_ = false;
+  std::optional<ChangedFile> version_;
+  InodeAttributes attributes_;
+  std::optional<Payload> payload_;
+};
+
+}  // namespace
+
+Response apply(Tables& tables, const EntryContext& entry, const WriteInode& operation) {
+  return answer_mount(tables, entry, [&]() -> Result<InodeChanged> {
+    if (operation.inode.is_directory()) return write_directory(tables, entry, operation);
+    TRY(found, find_open_file(tables, entry.asker, operation.inode));
+    return FileWrite(tables, entry, operation, std::move(found)).run();
+  });
+}
+
+}  // namespace dogfs::metadata

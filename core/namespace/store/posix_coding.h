@@ -1,0 +1,15 @@
+#pragma once
+
+// The end of a file's row that holds its pieces and its PosixRow (drawn in README.md). Internal to
+// schema.cc.
+
+#include "core/namespace/store/row_coding.h"
+#include "core/namespace/store/schema.h"
+
+namespace dogfs::metadata {
+
+// Writes nothing for a file that has neither.
+void put_posix(Encoder& out, const FileRow& file);
+void read_posix(RowReader& in, FileRow& file);
+
+}  // namespace dogfs::metadata

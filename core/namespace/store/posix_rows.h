@@ -1,0 +1,96 @@
+#pragma once
+
+// What mounts add to the rows (rules/posix/README.md): the pieces of a file that was written in
+// place, the further members of a file's row, and the times of a directory. Plain values. Members
+// that have their defaults cost no byte.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/namespace/api/posix/inode_status.h"
+
+namespace dogfs::metadata {
+
+enum class PieceKind : uint8_t {
+  kHole = 0,
+  kExtents = 1,  // its stored bytes are the next bytes of the row's extents
+  kInline = 2,   // they lie in the row's content
+  kSpan = 3,     // another row has its pieces
+};
+
+// A stretch of a file. Its offset follows from the lengths of the pieces before it.
+struct Piece {
+  PieceKind kind = PieceKind::kHole;
+  uint64_t length = 0;  // plain bytes
+  uint64_t content_offset = 0;
+  std::optional<SegmentSlice> sealed = {};  // its stored bytes are encrypted
+  FileHandle span = {};
+  uint64_t span_data_bytes = 0;
+  uint64_t span_plain_bytes = 0;
+
+  bool has_bytes() const { return kind == PieceKind::kExtents || kind == PieceKind::kInline; }
+  uint64_t stored_bytes() const {
+    if (!has_bytes()) return 0;
+    return sealed ? sealed->stored_bytes(length) : length;
+  }
+  // Its bytes that lie in no hole, and of those the bytes that are not encrypted.
+  uint64_t data_bytes() const { return has_bytes() ? length : span_data_bytes; }
+  uint64_t plain_bytes() const { return has_bytes() && !sealed ? length : span_plain_bytes; }
+  bool operator==(const Piece&) const = default;
+};
+
+// Where the name of a file lies.
+struct NamePlace {
+  InodeId directory;
+  std::string name;
+  bool removed = false;  // it is an entry of the trash, or a noncurrent version
+  bool operator==(const NamePlace&) const = default;
+};
+
+// Makes a row a further name of another file. It repeats what listings show of that file.
+struct HardLink {
+  FileHandle file;
+  uint32_t more_names = 0;
+  uint32_t blocks = 0;
+  uint64_t length = 0;
+  uint64_t data_bytes = 0;
+  std::string target = {};  // of a symbolic link
+  bool operator==(const HardLink&) const = default;
+};
+
+// The pins on the bytes that a file had at some count of its cuts.
+struct HeldBytes {
+  uint64_t cuts = 0;
+  uint32_t pins = 0;
+  FileHandle span = {};  // has those bytes, once the file has others
+  bool operator==(const HeldBytes&) const = default;
+};
+
+struct PosixRow {
+  FileType type = FileType::kRegular;
+  uint64_t device = 0;
+  std::optional<WallTime> changed = {};  // absent: when it was modified
+  std::optional<NamePlace> place = {};   // of a file that was moved, or has several names
+  std::vector<FileHandle> links = {};    // the rows of its further names
+  std::optional<HardLink> link = {};
+  uint32_t claims = 0;
+  std::vector<FileLock> locks = {};
+  std::vector<HeldBytes> held = {};  // by cuts
+  uint64_t writer = 0;               // of a version that is not finished (WriteInode::writer)
+  bool lingers = false;              // it was removed a moment ago, and a mount may have it open
+  uint32_t sharers = 0;              // of a span: the pieces and HeldBytes that name it
+
+  bool is_linked() const { return link || !links.empty(); }
+  bool operator==(const PosixRow&) const = default;
+};
+
+// Lies apart from the directory's row, which other groups may hold copies of.
+struct TimesRow {
+  WallTime modified;
+  WallTime changed;
+  bool operator==(const TimesRow&) const = default;
+};
+
+}  // namespace dogfs::metadata
