@@ -1,0 +1,215 @@
+#include "nodes/mount/cluster_calls.h"
+
+#include "core/namespace/api/path.h"
+#include "nodes/client/append_tail.h"
+#include "nodes/mount/errors.h"
+#include "nodes/mount/open_state.h"
+#include "nodes/transport/session.h"
+
+namespace dogfs::mount {
+namespace {
+
+using metadata::Obstacle;
+
+// Others would have to move the inode again during each attempt.
+constexpr int kPathAttemptsMax = 16;
+
+bool is_too_long(const Inode& inode, std::string_view child = {}) {
+  return inode.path().size() + 1 + child.size() > limits::kPathBytesMax;
+}
+
+}  // namespace
+
+std::unexpected<int> ClusterCalls::failure(std::string_view path, const Error& error) const {
+  const int number = errno_of(error);
+  if (number == EIO || number == EPERM || number == ENOSPC)
+    parts_.env.log().warning("{}: {}", metadata::shown(path), error.message);
+  const bool is_of_path = error.is(Code::kTooLarge) && error.message.starts_with("the path ");
+  return refuse(is_of_path ? ENAMETOOLONG : number);
+}
+
+// A user's request is authorised by its path, before the state machine can call that stale.
+bool ClusterCalls::may_be_stale(const Error& error) const {
+  return error.is(Code::kNotFound) || error.is(Code::kPrecondition) ||
+         (error.is(Code::kDenied) && parts_.user);
+}
+
+Task<Result<metadata::InodeFound>> ClusterCalls::ask(metadata::InodeQuery query) {
+  ++parts_.counts.queries;
+  CO_TRY(found, co_await parts_.puts.session.query_for<metadata::InodeFound>(std::move(query)));
+  co_return std::move(found.value);
+}
+
+// The end of a file that is appended to natively is known only to a chunk server.
+Task<Outcome<>> ClusterCalls::take(InodePointer inode, metadata::InodeFound& found, Asked asked) {
+  if (!found.opening.ticket.empty()) inode->ticket = found.opening;
+  if (found.status.appending) {
+    const metadata::LocateQuery end{
+        .file = inode->file, .offset = UINT64_MAX, .length = 0, .opening = found.opening};
+    auto tail = co_await nodes::locate_with_tail(parts_.client.read_path().calls,
+                                                 parts_.puts.session, end, parts_.options.timeout);
+    if (!tail && !tail.error().is(Code::kDenied)) co_return failure(inode->path(), tail.error());
+    if (tail) found.status.data_bytes = found.status.length = tail->second.length;
+    found.location.reset();
+  }
+  parts_.inodes.accept(*inode, found.status, asked);
+  parts_.inodes.accept(*inode, found.layout, asked);
+  if (!found.target.empty()) inode->target = found.target;
+  if (inode->open && inode->foreign_changes != inode->invalidated_changes)
+    parts_.spawn(settle_caches(inode));
+  co_return Outcome<>();
+}
+
+Task<Outcome<metadata::InodeFound>> ClusterCalls::inspect(InodePointer inode,
+                                                          metadata::InodeQuery query) {
+  // A directory is found by its id alone, also where moves have buried it too deep.
+  query.inode = inode->full_name();
+  if (query.inode.opening.path.size() > limits::kPathBytesMax) query.inode.opening = {"/"};
+  const Asked asked = parts_.inodes.now();
+  auto found = co_await ask(query);
+  if (!found && may_be_stale(found.error()) && !inode->ticket.ticket.empty() &&
+      query.inode.opening != inode->ticket) {
+    query.inode.opening = inode->ticket;
+    found = co_await ask(query);
+  }
+  if (!found && found.error().is(Code::kNotFound)) co_return refuse(ESTALE);
+  if (!found) co_return failure(inode->path(), found.error());
+  if (found->obstacle != Obstacle::kNone) co_return refuse(errno_of(found->obstacle));
+  CO_TRY_VOID(co_await take(inode, *found, asked));
+  // The mount may have moved the inode itself meanwhile.
+  if (asked.own_changes < inode->own_change) co_return *std::move(found);
+  if (inode->is_directory() && found->opening.path != inode->path()) {
+    inode->own_path = found->opening.path;
+    inode->parent = nullptr;
+  }
+  if (found->moved_to) {
+    const InodePointer directory = parts_.inodes.get({InodeId(), found->moved_to});
+    if (!directory->parent && directory->own_path.empty()) directory->own_path = "/";
+    InodeTable::place(*inode, directory, found->moved_name);
+    std::ignore = co_await inspect(directory);  // else the next request is stale again
+  }
+  inode->removed = found->status.links == 0;
+  co_return *std::move(found);
+}
+
+Task<Outcome<bool>> ClusterCalls::find_again(InodePointer inode) {
+  const metadata::InodeName before = inode->full_name();
+  CO_TRY_VOID(co_await inspect(inode));
+  co_return inode->full_name() != before;
+}
+
+Task<Outcome<bool>> ClusterCalls::find_any_again(std::vector<InodePointer> named) {
+  bool any_moved = false;
+  for (const InodePointer& inode : named) {
+    const auto moved = co_await find_again(inode);
+    if (!moved && moved.error() != EACCES) co_return moved;
+    any_moved = any_moved || moved.value_or(false);
+  }
+  co_return any_moved;
+}
+
+Task<Outcome<InodePointer>> ClusterCalls::look_up(InodePointer directory, std::string name) {
+  for (int attempt = 0; attempt < kPathAttemptsMax; ++attempt) {
+    if (is_too_long(*directory, name)) co_return refuse(ENAMETOOLONG);
+    const Asked asked = parts_.inodes.now();
+    const std::string path = directory->path_of(name);
+    auto found = co_await ask({.path = path, .directory = directory->file.file});
+    if (found && found->obstacle == Obstacle::kNone) {
+      InodePointer inode = parts_.inodes.get(found->status.file);
+      if (parts_.inodes.number_of(*inode) != kRootNode) InodeTable::place(*inode, directory, name);
+      CO_TRY_VOID(co_await take(inode, *found, asked));
+      if (found->status.partial && !parts_.inodes.is_fresh(*inode))
+        std::ignore = co_await inspect(inode);  // without its group, it shows older times
+      co_return inode;
+    }
+    if (found && found->obstacle != Obstacle::kStale) co_return refuse(errno_of(found->obstacle));
+    if (!found && !may_be_stale(found.error())) co_return failure(path, found.error());
+    CO_TRY_VOID(co_await find_any_again({directory}));
+    if (!found && directory->path_of(name) == path) co_return failure(path, found.error());
+  }
+  co_return refuse(ESTALE);
+}
+
+Task<Outcome<metadata::Listing>> ClusterCalls::list(InodePointer directory, std::string after,
+                                                    uint32_t count) {
+  for (int attempt = 0; attempt < kPathAttemptsMax; ++attempt) {
+    if (is_too_long(*directory)) co_return refuse(ENAMETOOLONG);
+    const std::string path = directory->path();
+    ++parts_.counts.queries;
+    auto page = co_await parts_.client.list(
+        {.path = path, .after = after, .limit = count, .directory = directory->file.file});
+    if (page) co_return std::move(page->listing);
+    if (!may_be_stale(page.error())) co_return failure(path, page.error());
+    CO_TRY_VOID(co_await find_any_again({directory}));
+    if (directory->path() == path && page.error().is(Code::kDenied)) co_return refuse(EACCES);
+  }
+  co_return refuse(ESTALE);
+}
+
+Task<Outcome<>> ClusterCalls::seal_appends(std::vector<InodePointer> named,
+                                           metadata::Operation operation) {
+  std::vector<metadata::LocateQuery> files;
+  if (const auto* move = std::get_if<metadata::MoveEntry>(&operation))
+    files.push_back({.path = move->from});
+  for (const InodePointer& inode : named)
+    if (!inode->is_directory())
+      files.push_back({.file = inode->file, .opening = inode->full_name().opening});
+  for (const metadata::LocateQuery& file : files) {
+    const auto closed = co_await nodes::close_tail(
+        parts_.client.read_path().calls, parts_.puts.session, file, parts_.options.timeout);
+    if (!closed && !may_be_stale(closed.error())) co_return failure(file.path, closed.error());
+  }
+  co_return Outcome<>();
+}
+
+Task<Outcome<metadata::InodeChanged>> ClusterCalls::change(std::vector<InodePointer> named,
+                                                           Maker make) {
+  for (int attempt = 0; attempt < kPathAttemptsMax; ++attempt) {
+    if (std::ranges::any_of(named, [](auto& inode) { return is_too_long(*inode); }))
+      co_return refuse(ENAMETOOLONG);
+    const metadata::Operation operation = make();
+    ++parts_.counts.entries;
+    auto done = co_await parts_.puts.session.execute_for<metadata::InodeChanged>(operation);
+    const std::string path = named.empty() ? parts_.options.path : named.front()->path();
+    if (!done && !may_be_stale(done.error())) co_return failure(path, done.error());
+    const Obstacle obstacle = done ? done->value.obstacle : Obstacle::kStale;
+    if (obstacle == Obstacle::kStale) {
+      CO_TRY_VOID(co_await find_any_again(named));
+      if (!done && make() == operation) co_return failure(path, done.error());
+    } else if (obstacle == Obstacle::kNotEnabled) {
+      const auto enabled = co_await parts_.puts.session.execute(metadata::EnableMounts{});
+      if (!enabled) co_return failure(path, enabled.error());
+    } else if (obstacle == Obstacle::kAppending) {
+      CO_TRY_VOID(co_await seal_appends(named, operation));
+    } else if (obstacle == Obstacle::kNone || errno_of(obstacle) == EIO) {
+      co_return std::move(done->value);
+    } else {
+      if (!done->value.detail.empty())
+        parts_.env.log().info("{}: {}", metadata::shown(path), done->value.detail);
+      co_return refuse(errno_of(obstacle));
+    }
+  }
+  co_return refuse(EBUSY);
+}
+
+Task<Outcome<metadata::UploadStarted>> ClusterCalls::start_upload(InodePointer inode) {
+  for (int attempt = 0; attempt < kPathAttemptsMax; ++attempt) {
+    const metadata::InodeName name = inode->full_name();
+    const auto started = co_await parts_.puts.session.execute_for<metadata::UploadStarted>(
+        metadata::StartUpload{.for_file = name});
+    if (started) co_return started->value;
+    if (may_be_stale(started.error())) CO_TRY_VOID(co_await find_any_again({inode}));
+    if (inode->full_name() == name) co_return failure(inode->path(), started.error());
+  }
+  co_return refuse(ESTALE);
+}
+
+Task<> ClusterCalls::settle_caches(InodePointer inode) {
+  const uint64_t seen = inode->foreign_changes;
+  if (inode->invalidated_changes >= seen) co_return;
+  ++parts_.counts.invalidations;
+  co_await parts_.kernel.invalidate(parts_.inodes.number_of(*inode));
+  inode->invalidated_changes = std::max(inode->invalidated_changes, seen);
+}
+
+}  // namespace dogfs::mount

@@ -1,0 +1,71 @@
+#pragma once
+
+// ClusterCalls: a mount's queries and operations. A request names a path and the id that the path
+// should lead to. When another client has moved something, this class finds the new path by the id,
+// and sends the request again. Every answer goes into the InodeTable. Owned by the FileSystem; one
+// thread; any number of calls at a time.
+
+#include <functional>
+#include <vector>
+
+#include "nodes/client/client.h"
+#include "nodes/client/put/put_parts.h"
+#include "nodes/client/read_path.h"
+#include "nodes/mount/inode_table.h"
+
+namespace dogfs::mount {
+
+// What the parts of a mount share. The FileSystem owns all of it.
+struct MountParts {
+  Env& env;
+  nodes::Client& client;
+  const nodes::PutParts puts;
+  const MountOptions options;
+  KernelCaches& kernel;
+  InodeTable inodes;
+  MountCounts counts = {};
+  std::optional<metadata::Asker> user = {};  // whom the cluster checks, if anybody
+  Nursery* background = nullptr;             // while FileSystem::run() runs
+
+  // The cluster checks modes, and not the kernel.
+  bool is_users() const { return user && !user->root; }
+  void spawn(Task<> task) const {
+    if (background != nullptr) background->spawn(std::move(task));
+  }
+};
+
+class ClusterCalls {
+ public:
+  explicit ClusterCalls(MountParts& parts) : parts_(parts) {}
+
+  // Of an inode by its id. The caller says in `query` what else it wants to know.
+  Task<Outcome<metadata::InodeFound>> inspect(InodePointer inode, metadata::InodeQuery query = {});
+  Task<Outcome<InodePointer>> look_up(InodePointer directory, std::string name);
+  Task<Outcome<metadata::Listing>> list(InodePointer directory, std::string after, uint32_t count);
+
+  // `make` is called for each attempt, with the paths of that moment; `named` are the inodes whose
+  // paths it uses. Obstacles that the mount has to overcome are in the result; all others are
+  // errors.
+  using Maker = std::function<metadata::Operation()>;
+  Task<Outcome<metadata::InodeChanged>> change(std::vector<InodePointer> named, Maker make);
+  Task<Outcome<metadata::UploadStarted>> start_upload(InodePointer inode);
+
+  // Waits until the kernel has dropped what others have changed since it cached the inode.
+  Task<> settle_caches(InodePointer inode);
+
+  // Logs what an errno cannot say.
+  std::unexpected<int> failure(std::string_view path, const Error& error) const;
+
+ private:
+  Task<Result<metadata::InodeFound>> ask(metadata::InodeQuery query);
+  Task<Outcome<>> take(InodePointer inode, metadata::InodeFound& found, Asked asked);
+  // True: the inode has another path now. ESTALE: it is gone.
+  Task<Outcome<bool>> find_again(InodePointer inode);
+  Task<Outcome<bool>> find_any_again(std::vector<InodePointer> named);
+  bool may_be_stale(const Error& error) const;
+  Task<Outcome<>> seal_appends(std::vector<InodePointer> named, metadata::Operation operation);
+
+  MountParts& parts_;
+};
+
+}  // namespace dogfs::mount

@@ -1,0 +1,156 @@
+#include "nodes/mount/file_reads.h"
+
+#include "nodes/client/encryption/decrypting_reader.h"
+#include "nodes/client/file_places.h"
+#include "nodes/mount/errors.h"
+
+namespace dogfs::mount {
+namespace {
+
+constexpr uint64_t kLocatedBytes = 8 * limits::kMiB;
+// Of attempts that give no byte, because others change the file during each.
+constexpr int kReadAttemptsMax = 16;
+constexpr Duration kReadPause = 200ms;
+
+class BuffersSink final : public nodes::ByteSink {
+ public:
+  explicit BuffersSink(std::vector<Buffer>& buffers) : buffers_(buffers) {}
+
+  Task<Result<void>> write(Buffer bytes) override {
+    buffers_.push_back(std::move(bytes));
+    co_return Result<void>();
+  }
+
+ private:
+  std::vector<Buffer>& buffers_;
+};
+
+}  // namespace
+
+metadata::FileRange FileReads::range_to_locate(uint64_t offset) { return {offset, kLocatedBytes}; }
+
+FileReads::Places FileReads::places_of(metadata::FileLocation location) const {
+  return std::make_shared<nodes::FilePlaces>(parts_.client.read_path(), parts_.puts.session,
+                                             std::move(location), UINT64_MAX);
+}
+
+void FileReads::remember(Inode& inode, metadata::InodeFound found) {
+  if (inode.open && found.location && found.status.changes == inode.status->changes)
+    inode.open->places = places_of(*std::move(found.location));
+}
+
+Task<Outcome<FileReads::Places>> FileReads::locate(InodePointer inode, uint64_t offset,
+                                                   uint64_t* contents) {
+  CO_TRY(found, co_await calls_.inspect(inode, {.locate = range_to_locate(offset)}));
+  if (contents != nullptr) *contents = found.status.contents;
+  Places places;
+  if (found.location) {
+    places = places_of(*std::move(found.location));
+  } else {
+    // It is being appended to, and only a chunk server knows its end.
+    const metadata::LocateQuery query{
+        .file = inode->file, .offset = offset, .opening = found.opening};
+    auto opened =
+        co_await nodes::FilePlaces::open(parts_.client.read_path(), parts_.puts.session, query);
+    if (!opened) co_return calls_.failure(inode->path(), opened.error());
+    places = *std::move(opened);
+  }
+  if (inode->open && found.status.changes == inode->status->changes) inode->open->places = places;
+  co_return places;
+}
+
+// When the file has changed, the read goes on in the bytes that it has now.
+Task<Outcome<FileReads::Committed>> FileReads::read_committed(InodePointer inode,
+                                                              metadata::FileRange range) {
+  const Instant deadline = parts_.env.now() + parts_.options.timeout;
+  Committed out;
+  BuffersSink sink(out.bytes);
+  Places places = inode->open->places;
+  for (int attempts = 1;; ++attempts) {
+    if (!places) {
+      CO_TRY(located, co_await locate(inode, range.offset));
+      places = std::move(located);
+    }
+    uint64_t delivered = 0;
+    const auto got = co_await nodes::read_plain_bytes(
+        parts_.client.read_path(), places, sink, {.offset = range.offset, .length = range.length},
+        delivered);
+    range = {range.offset + delivered, range.length - delivered};
+    out.file_length = std::max(places->plain_length(), out.bytes.empty() ? 0 : range.offset);
+    if (got) co_return out;
+    if (delivered > 0) attempts = 0;
+    if (inode->open && inode->open->places == places) inode->open->places = nullptr;
+    places = nullptr;
+    const Error& error = got.error();
+    if (error.is(Code::kInvalid)) co_return refuse(EACCES);  // it needs a customer's key
+    const bool is_outage = error.is(Code::kUnavailable) && !nodes::is_changed_meanwhile(error);
+    const int most = error.is(Code::kUnavailable) ? kReadAttemptsMax : 2;
+    if (parts_.env.now() >= deadline || (!is_outage && attempts >= most)) {
+      std::ignore = calls_.failure(inode->path(), error);
+      co_return refuse(error.is(Code::kDenied) ? EACCES : EIO);
+    }
+    if (is_outage) co_await parts_.env.sleep(kReadPause);
+  }
+}
+
+// The dirty bytes are taken first. A commit that ends later finds them here, and one that has ended
+// before has dropped the places.
+Task<Outcome<std::vector<Buffer>>> FileReads::read(InodePointer inode, metadata::FileRange range) {
+  while (!budget_.has_room(range.length)) co_await budget_.wait();
+  struct Taken {
+    MemoryBudget& budget;
+    size_t bytes;
+    ~Taken() { budget.give_back(bytes); }
+  } const taken{budget_, range.length};
+  budget_.take(range.length);
+
+  DirtyRanges dirty;
+  uint64_t dirty_end = 0;
+  for (const BatchPointer& batch : inode->open->batches) {
+    if (batch->appends) continue;
+    batch->bytes.copy_to(dirty, range);
+    dirty_end = std::max(dirty_end, batch->bytes.end());
+  }
+  if (dirty.ranges() == std::vector{range}) co_return dirty.buffers();
+  CO_TRY(committed, co_await read_committed(inode, range));
+  if (dirty.empty() && dirty_end <= committed.file_length) co_return std::move(committed.bytes);
+
+  const uint64_t end = std::min(range.end(), std::max(committed.file_length, dirty_end));
+  auto memory = MutableBuffer::zeroed(end - std::min(end, range.offset));
+  auto next = memory.span().begin();
+  for (const Buffer& bytes : committed.bytes) next = std::ranges::copy(bytes.view(), next).out;
+  dirty.paint(memory.span(), range.offset);
+  co_return std::vector{std::move(memory).freeze()};
+}
+
+Task<Outcome<FileReads::Version>> FileReads::read_version(InodePointer inode,
+                                                          std::vector<metadata::FileRange> ranges) {
+  Version out;
+  CO_TRY(places, co_await locate(inode, ranges.front().offset, &out.contents));
+  BuffersSink sink(out.bytes);
+  for (const metadata::FileRange& range : ranges) {
+    uint64_t delivered = 0;
+    const auto got = co_await nodes::read_plain_bytes(
+        parts_.client.read_path(), places, sink, {.offset = range.offset, .length = range.length},
+        delivered);
+    if (!got || delivered != range.length) co_return refuse(EAGAIN);
+  }
+  co_return out;
+}
+
+Task<Outcome<uint64_t>> FileReads::seek(InodePointer inode, uint64_t offset, bool to_data) {
+  for (;;) {
+    CO_TRY(found, co_await calls_.inspect(inode, {.locate = {{offset, limits::kFileBytesMax}}}));
+    const metadata::InodeStatus& status = found.status;
+    if (offset >= status.length) co_return refuse(ENXIO);
+    if (status.data_bytes == status.length || !found.location || found.location->pieces.empty())
+      co_return to_data ? offset : status.length;
+    for (const metadata::LocatedPiece& piece : found.location->pieces) {
+      if (piece.is_hole() != to_data) co_return std::max(offset, piece.offset);
+      offset = piece.offset + piece.length;
+    }
+    if (offset == status.length && !to_data) co_return offset;
+  }
+}
+
+}  // namespace dogfs::mount

@@ -1,0 +1,129 @@
+#include "nodes/mount/file_system.h"
+
+#include "core/namespace/api/path.h"
+#include "nodes/transport/session.h"
+
+namespace dogfs::mount {
+namespace {
+
+constexpr uint32_t kUsualDirectoryMode = 0755;
+constexpr uint32_t kUsualFileMode = 0644;
+constexpr uint32_t kSymlinkMode = 0777;
+
+size_t quarter_of(const MountOptions& options) { return options.memory_bytes / 4; }
+
+}  // namespace
+
+void tune_client(const MountOptions& mount, nodes::ClientOptions& client) {
+  client.operation_limit = mount.timeout;
+  client.refused_limit = mount.timeout;
+  client.cache_bytes = quarter_of(mount);
+  client.read_ahead = std::min<size_t>(8 * limits::kMiB, quarter_of(mount) / 4);
+  client.stale = false;
+}
+
+FileSystem::FileSystem(Env& env, nodes::Client& client, KernelCaches& kernel, Accounts& accounts,
+                       MountOptions options)
+    : parts_{env, client, client.put_parts(), options, kernel, {env, options.cache_for}},
+      calls_(parts_),
+      owners_(parts_, accounts),
+      claims_(parts_, calls_, [this] { writes_.fail_all(EIO); }),
+      reads_(parts_, calls_, quarter_of(options)),
+      writes_(parts_, calls_, claims_, reads_, quarter_of(options)),
+      locks_(parts_, calls_, claims_, writes_) {}
+
+// A batch of a copy refers to the inode of its source, which may be its own.
+FileSystem::~FileSystem() {
+  for (const auto& [id, inode] : claims_.open_files()) inode->open = nullptr;
+}
+
+Task<Result<void>> FileSystem::attach() {
+  const std::string& path = parts_.options.path;
+  nodes::Session& session = parts_.puts.session;
+  CO_TRY(directory, co_await parts_.client.attributes(path));
+  if (directory.kind != metadata::EntryKind::kDirectory)
+    co_return fail(Code::kPrecondition, "{} is a file; mount a directory", metadata::shown(path));
+  auto enabled = co_await session.execute(metadata::EnableMounts{});
+  if (!enabled && enabled.error().is(Code::kUnsupported))
+    co_return fail(Code::kUnsupported,
+                   "mounts need cluster version 15; when all servers run a build that knows it: "
+                   "dogfs admin upgrade");
+  if (!enabled) co_return fail(std::move(enabled).error());
+
+  const InodePointer root = parts_.inodes.get({InodeId(), directory.id});
+  root->own_path = path;
+  const Asked asked = parts_.inodes.now();
+  CO_TRY(found, co_await session.query_for<metadata::InodeFound>(
+                    metadata::InodeQuery{.inode = root->full_name(), .asker = true}));
+  if (found.value.obstacle != metadata::Obstacle::kNone)
+    co_return fail(Code::kNotFound, "there is no directory {}", metadata::shown(path));
+  if (found.value.asker && !found.value.asker->user.empty()) parts_.user = found.value.asker;
+  parts_.inodes.set_root(root);
+  parts_.inodes.accept(*root, std::move(found.value.status), asked);
+  co_return Result<void>();
+}
+
+Task<> FileSystem::run() {
+  return nursery(parts_.env, [this](Nursery& background) { return run_in(background); });
+}
+
+Task<> FileSystem::run_in(Nursery& background) {
+  struct Leave {
+    Nursery*& background;
+    ~Leave() { background = nullptr; }
+  } const leave{parts_.background = &background};
+  co_await claims_.run();
+}
+
+Task<> FileSystem::drain_all(Nursery& children) {
+  for (const auto& [id, inode] : claims_.open_files()) children.spawn(writes_.drain(inode, true));
+  co_await children.join();
+}
+
+Task<bool> FileSystem::detach() {
+  const uint64_t failed_before = parts_.counts.failed_commits;
+  co_await nursery(parts_.env, [this](Nursery& children) { return drain_all(children); });
+  const bool is_whole = parts_.counts.failed_commits == failed_before;
+  if (is_whole) co_await claims_.release_all();
+  co_return is_whole;
+}
+
+MountCounts FileSystem::counts() const {
+  MountCounts out = parts_.counts;
+  out.dirty_bytes = writes_.dirty_bytes();
+  out.open_files = descriptions_.size();
+  out.inodes = parts_.inodes.size();
+  return out;
+}
+
+Stat FileSystem::stat_of(const Inode& inode) const {
+  const metadata::InodeStatus status = WriteBack::shown_status(inode);
+  uint32_t mode = status.mode;
+  if (mode == metadata::InodeStatus::kNoMode)
+    mode = inode.is_directory() ? kUsualDirectoryMode : kUsualFileMode;
+  return {.inode = inode.file.file.value,
+          .is_directory = inode.is_directory(),
+          .type = status.type,
+          .mode = status.type == metadata::FileType::kSymlink ? kSymlinkMode : mode,
+          .links = status.links,
+          .uid = owners_.id_of(Owners::Kind::kUser, status.owner),
+          .gid = owners_.id_of(Owners::Kind::kGroup, status.group),
+          .device = status.device,
+          .length = status.length,
+          .data_bytes = status.data_bytes,
+          .accessed = status.accessed,
+          .modified = status.modified,
+          .changed = status.changed,
+          .valid_for = std::max(inode.fresh_until, parts_.env.now()) - parts_.env.now()};
+}
+
+Entry FileSystem::entry_of(const Inode& inode) const {
+  return {parts_.inodes.number_of(inode), stat_of(inode), parts_.options.cache_for};
+}
+
+Entry FileSystem::hand_out(const InodePointer& inode) {
+  parts_.inodes.hold(inode);
+  return entry_of(*inode);
+}
+
+}  // namespace dogfs::mount

@@ -1,0 +1,157 @@
+#pragma once
+
+// FileSystem: a mount, behind the seam. It takes the requests of a kernel, shaped like those of
+// low-level FUSE, and answers with a result or an errno (README.md). Owned by the program, which
+// awaits attach() and then runs run() beside the requests. The client, the caches and the accounts
+// outlive it. One thread; any number of requests at a time.
+//
+// It relies on the kernel as FUSE does: a node is used only while it is held, a handle only until
+// it is released, and changes of one directory, or of the length of one file, come one at a time.
+// Requests must not be cancelled before run() is.
+
+#include <functional>
+#include <map>
+#include <vector>
+
+#include "nodes/mount/file_locks.h"
+#include "nodes/mount/owners.h"
+
+namespace dogfs::mount {
+
+// Gives the client the mount's timeout and its share of the mount's memory: a quarter each is for
+// the cache, for reads under way, for dirty bytes, and for their encoding.
+void tune_client(const MountOptions& mount, nodes::ClientOptions& client);
+
+class FileSystem {
+ public:
+  FileSystem(Env& env, nodes::Client& client, KernelCaches& kernel, Accounts& accounts,
+             MountOptions options);
+  ~FileSystem();
+  FileSystem(const FileSystem&) = delete;
+  FileSystem& operator=(const FileSystem&) = delete;
+
+  // Finds the directory. kNotFound; kPrecondition: it is a file; kDenied; kUnsupported: the
+  // cluster's version is below 15; kUnavailable.
+  Task<Result<void>> attach();
+  // After attach(): whether the kernel has to check modes, because the cluster does not.
+  bool needs_kernel_checks() const { return !parts_.is_users(); }
+  // Commits in the background, and renews claims. Ends only by cancellation.
+  Task<> run();
+  // Commits all changes and ends all claims. False: some changes were lost.
+  Task<bool> detach();
+  MountCounts counts() const;
+
+  // --- Names; in file_system_names.cc ---
+  Task<Outcome<Entry>> look_up(NodeNumber directory, std::string name);
+  void forget(NodeNumber node, uint64_t lookups) { parts_.inodes.forget(node, lookups); }
+  // mkdir, mknod and symlink.
+  Task<Outcome<Entry>> make(Caller caller, NodeNumber directory, std::string name, NewInode inode);
+  Task<Outcome<Entry>> link(NodeNumber node, NodeNumber directory, std::string name);
+  Task<Outcome<>> remove(NodeNumber directory, std::string name, bool is_directory);
+  Task<Outcome<>> rename(NodeNumber directory, std::string name, NodeNumber to_directory,
+                         std::string to_name, bool no_replace);
+  Task<Outcome<std::string>> read_link(NodeNumber node);
+
+  // --- Listings; in file_system_listings.cc ---
+  Task<Outcome<HandleNumber>> open_directory(NodeNumber node);
+  // Gives the entries from an offset on, "." and ".." first, until `add` returns false. With `plus`
+  // the kernel holds each node that it has accepted. Offset 0 begins anew.
+  using EntryTaker = std::function<bool(const DirectoryEntry&)>;
+  Task<Outcome<>> read_directory(HandleNumber handle, uint64_t offset, bool plus, EntryTaker add);
+  void release_directory(HandleNumber handle) { listings_.erase(handle); }
+
+  // --- Attributes; in file_system_attributes.cc ---
+  Task<Outcome<Stat>> stat(NodeNumber node);
+  // `handle`: of ftruncate(2), else 0.
+  Task<Outcome<Stat>> set_stat(NodeNumber node, StatChange change, HandleNumber handle);
+  // Only where the kernel does not check modes. `mask` as of access(2).
+  Task<Outcome<>> access(NodeNumber node, uint32_t mask);
+  Task<Outcome<Space>> space(NodeNumber node);
+  // Extended attributes, of the namespace "user." only.
+  Task<Outcome<std::string>> get_xattr(NodeNumber node, std::string name);
+  Task<Outcome<std::vector<std::string>>> list_xattrs(NodeNumber node);
+  // Without a value it is removed. `exists`: XATTR_REPLACE if true, XATTR_CREATE if false.
+  Task<Outcome<>> set_xattr(NodeNumber node, std::string name, std::optional<std::string> value,
+                            std::optional<bool> exists);
+
+  // --- Open files; in file_system_files.cc ---
+  // ESTALE, from both: the name leads elsewhere by now. The kernel looks it up, and tries once
+  // more.
+  Task<Outcome<Opened>> open(Caller caller, NodeNumber node, OpenMode mode);
+  Task<Outcome<Created>> create(Caller caller, NodeNumber directory, std::string name,
+                                uint32_t bits, OpenMode mode);
+  Task<Outcome<std::vector<Buffer>>> read(HandleNumber handle, uint64_t offset, size_t length);
+  // Without an offset the bytes go to the end that the file has when they are committed.
+  Task<Outcome<>> write(HandleNumber handle, std::optional<uint64_t> offset, Buffer bytes);
+  // Each close(2). It also releases the byte ranges that this owner has locked in the file.
+  Task<Outcome<>> flush(HandleNumber handle, uint64_t lock_owner);
+  Task<Outcome<>> sync(HandleNumber handle);
+  // After the last close(2) or munmap(2). `flock_owner`: whose flock(2) ends with it.
+  Task<> release(HandleNumber handle, std::optional<uint64_t> flock_owner);
+  // fallocate(2). No space is reserved. `zeroes`: the range becomes a hole.
+  Task<Outcome<>> allocate(HandleNumber handle, metadata::FileRange range, bool zeroes,
+                           bool keeps_length);
+  // lseek(2) with SEEK_DATA, or else SEEK_HOLE.
+  Task<Outcome<uint64_t>> seek(HandleNumber handle, uint64_t offset, bool to_data);
+  // Gives how many bytes it has shared. EXDEV: the kernel has to copy them.
+  Task<Outcome<uint64_t>> copy_range(HandleNumber from, uint64_t from_offset, HandleNumber to,
+                                     metadata::FileRange range);
+  // Both as in FileLocks. The claim of the lock does not count.
+  Task<Outcome<>> lock(HandleNumber handle, metadata::FileLock lock, Event* interrupt);
+  Task<Outcome<std::optional<metadata::FileLock>>> test_lock(HandleNumber handle,
+                                                             metadata::FileLock lock);
+
+ private:
+  struct Listing;
+  using Description = std::shared_ptr<FileDescription>;
+
+  Task<> run_in(Nursery& background);
+  Task<> drain_all(Nursery& children);
+  Stat stat_of(const Inode& inode) const;
+  Entry entry_of(const Inode& inode) const;
+  Entry hand_out(const InodePointer& inode);
+
+  Task<Outcome<InodePointer>> directory_to_change(NodeNumber node, std::string name);
+  Task<Outcome<metadata::InodeChanged>> change_names(std::vector<InodePointer> named,
+                                                     ClusterCalls::Maker make);
+  Task<Outcome<InodePointer>> create_entry(Caller caller, NodeNumber directory, std::string name,
+                                           NewInode inode, uint64_t writer);
+  void note_name_change(const InodePointer& directory, WallTime time, int subdirectories);
+  void note_unlinked(InodeId id, bool was_last);
+  Task<> pass_on_time(InodePointer directory);
+  Task<> drain_named(InodePointer directory, std::string name);
+
+  Task<Outcome<>> fetch_page(std::shared_ptr<Listing> listing, uint64_t index);
+  Entry listed_entry(const Listing& listing, const metadata::ListEntry& listed,
+                     InodePointer& inode);
+
+  metadata::AttributeChange attributes_of(const Inode& inode, const StatChange& change) const;
+  bool may_defer(const Inode& inode, const metadata::AttributeChange& change) const;
+  Task<Outcome<>> change_inode(InodePointer inode, WriteBack::Immediate change);
+  Task<Outcome<Space>> cluster_space(placement::Policy policy);
+
+  Outcome<Description> description(HandleNumber handle) const;
+  Outcome<Description> writable(HandleNumber handle) const;
+  bool is_retry(const Caller& caller);
+  std::unexpected<int> ask_for_retry(const Caller& caller);
+  Task<Outcome<Opened>> open_inode(Caller caller, InodePointer inode, OpenMode mode, bool retry);
+  Task<Outcome<Created>> open_existing(Caller caller, InodePointer directory, std::string name,
+                                       OpenMode mode);
+  Opened add_handle(const InodePointer& inode, OpenMode mode);
+
+  MountParts parts_;
+  ClusterCalls calls_;
+  Owners owners_;
+  Claims claims_;
+  FileReads reads_;
+  WriteBack writes_;
+  FileLocks locks_;
+  HandleNumber last_handle_ = 0;
+  std::map<HandleNumber, Description> descriptions_;
+  std::map<HandleNumber, std::shared_ptr<Listing>> listings_;
+  std::map<uint32_t, Instant> retrying_;  // threads that were told ESTALE, and when
+  std::optional<placement::MapChanges> servers_;
+  Instant servers_asked_;
+};
+
+}  // namespace dogfs::mount

@@ -1,0 +1,242 @@
+// FileSystem: the requests on open files.
+
+#include "core/base/mutation.h"
+#include "nodes/mount/errors.h"
+#include "nodes/mount/file_system.h"
+
+namespace dogfs::mount {
+namespace {
+
+constexpr size_t kRetryingThreadsMax = 4096;
+constexpr uint64_t kCopiedBytesMax = limits::kGiB;  // the kernel's answer has 32 bits
+
+uint32_t access_of(OpenMode mode) { return (mode.reads ? 4 : 0) | (mode.writes ? 2 : 0); }
+
+// A failure is reported by each call until fsync(2) has reported it.
+Outcome<> check_no_failure(const FileDescription& file) {
+  if (file.has_lost_locks()) return refuse(EIO);
+  if (file.failures != file.state().failures) return refuse(file.state().last_error);
+  return {};
+}
+
+}  // namespace
+
+Outcome<FileSystem::Description> FileSystem::description(HandleNumber handle) const {
+  const auto found = descriptions_.find(handle);
+  if (found == descriptions_.end()) return refuse(EBADF);
+  if (found->second->has_lost_locks()) return refuse(EIO);
+  return found->second;
+}
+
+Outcome<FileSystem::Description> FileSystem::writable(HandleNumber handle) const {
+  TRY(file, description(handle));
+  if (!file->mode.writes) return refuse(EBADF);
+  TRY_VOID(check_no_failure(*file));
+  return file;
+}
+
+// The kernel answers ESTALE by one more attempt, with fresh lookups. Those lie within the system
+// call, so that attempt may open whatever they have found.
+bool FileSystem::is_retry(const Caller& caller) {
+  const auto told = retrying_.extract(caller.thread);
+  return told && parts_.env.now() - told.mapped() < parts_.options.timeout;
+}
+
+std::unexpected<int> FileSystem::ask_for_retry(const Caller& caller) {
+  if (retrying_.size() >= kRetryingThreadsMax) retrying_.clear();
+  retrying_[caller.thread] = parts_.env.now();
+  return refuse(ESTALE);
+}
+
+Opened FileSystem::add_handle(const InodePointer& inode, OpenMode mode) {
+  OpenState& state = claims_.open(inode);
+  ++state.handles;
+  if (mode.writes) ++state.writing_handles;
+  descriptions_.emplace(++last_handle_, std::make_shared<FileDescription>(
+                                            inode, mode, state.failures, state.lost_locks));
+  // Through its pages the kernel would split appends, and send them to offsets that are outdated.
+  return {last_handle_, mode.appends};
+}
+
+Task<Outcome<Opened>> FileSystem::open_inode(Caller caller, InodePointer inode, OpenMode mode,
+                                             bool retry) {
+  if (mode.writes && parts_.options.read_only) co_return refuse(EROFS);
+  // The cluster has to know a new mode, and an answer during a commit might be taken for its own.
+  if (inode->open && (parts_.is_users() || inode->open->is_committing))
+    co_await writes_.drain(inode);
+  const uint32_t links = inode->status->links;
+  const bool was_removed = inode->removed;
+  metadata::InodeQuery query{.access = parts_.user ? access_of(mode) : 0};
+  if (mode.reads) query.locate = FileReads::range_to_locate(0);
+  auto found = co_await calls_.inspect(inode, query);
+  if (!found && found.error() == ESTALE) co_return retry ? refuse(ENOENT) : ask_for_retry(caller);
+  if (!found) co_return refuse(found.error());
+  const bool has_moved = found->moved_to || found->status.links < links || found->status.links == 0;
+  // Mutant M517: a file that another mount has replaced opens as the old file.
+  if (has_moved && !retry && !(was_removed && inode->open) && !MUTANT("M517"))
+    co_return ask_for_retry(caller);
+  const Opened opened = add_handle(inode, mode);
+  if (inode->open->is_committing) co_await writes_.drain(inode);
+  reads_.remember(*inode, *std::move(found));
+  co_await calls_.settle_caches(inode);
+  co_return opened;
+}
+
+Task<Outcome<Opened>> FileSystem::open(Caller caller, NodeNumber node, OpenMode mode) {
+  CO_TRY(inode, parts_.inodes.held(node));
+  if (inode->is_directory()) co_return refuse(EISDIR);
+  co_return co_await open_inode(caller, std::move(inode), mode, is_retry(caller));
+}
+
+// For a name that another client has taken after both of the kernel's lookups. The kernel takes the
+// file for new and checks no mode, so that is done here.
+Task<Outcome<Created>> FileSystem::open_existing(Caller caller, InodePointer directory,
+                                                 std::string name, OpenMode mode) {
+  CO_TRY(inode, co_await calls_.look_up(std::move(directory), std::move(name)));
+  const Stat stat = stat_of(*inode);
+  if (stat.is_directory) co_return refuse(EISDIR);
+  if (stat.type != metadata::FileType::kRegular) co_return refuse(EEXIST);
+  const uint32_t bits = stat.mode >> (stat.uid == caller.uid ? 6 : stat.gid == caller.gid ? 3 : 0);
+  if (needs_kernel_checks() && caller.uid != 0 && (access_of(mode) & ~bits) != 0)
+    co_return refuse(EACCES);
+  CO_TRY(opened, co_await open_inode(caller, inode, mode, true));
+  Outcome<> cut;
+  if (mode.truncates) cut = co_await change_inode(inode, {.reshape = {{.length = 0}}});
+  if (cut) co_return Created{hand_out(inode), opened};
+  co_await release(opened.handle, {});
+  co_return refuse(cut.error());
+}
+
+Task<Outcome<Created>> FileSystem::create(Caller caller, NodeNumber directory, std::string name,
+                                          uint32_t bits, OpenMode mode) {
+  const bool retry = is_retry(caller);
+  const uint64_t writer = mode.writes ? parts_.env.random().next() | 1 : 0;
+  for (int attempt = 1;; ++attempt) {
+    const auto made = co_await create_entry(caller, directory, name, {.mode = bits}, writer);
+    if (made) {
+      OpenState& state = claims_.open(*made);
+      if (writer != 0) state.writer = writer;
+      state.has_written = mode.writes;
+      const Opened opened = add_handle(*made, mode);
+      co_return Created{hand_out(*made), opened};
+    }
+    if (made.error() != EEXIST || mode.exclusive) co_return refuse(made.error());
+    if (!retry) co_return ask_for_retry(caller);
+    CO_TRY(parent, parts_.inodes.held(directory));
+    const auto existing = co_await open_existing(caller, std::move(parent), name, mode);
+    constexpr int kCreateAttemptsMax = 16;
+    if (existing || existing.error() != ENOENT || attempt == kCreateAttemptsMax) co_return existing;
+  }
+}
+
+Task<Outcome<std::vector<Buffer>>> FileSystem::read(HandleNumber handle, uint64_t offset,
+                                                    size_t length) {
+  CO_TRY(file, description(handle));
+  if (std::ranges::any_of(file->state().batches, &Batch::appends))
+    co_await writes_.drain(file->inode);
+  // Without its pages the kernel does not ask for the length first.
+  if (file->mode.appends && !parts_.inodes.is_fresh(*file->inode))
+    CO_TRY_VOID(co_await calls_.inspect(file->inode));
+  if (offset >= limits::kFileBytesMax || length == 0) co_return std::vector<Buffer>();
+  auto bytes = co_await reads_.read(file->inode, {offset, length});
+  if (!bytes) co_return refuse(bytes.error() == EACCES ? EACCES : EIO);
+  for (const Buffer& piece : *bytes) parts_.counts.read_bytes += piece.size();
+  co_return bytes;
+}
+
+Task<Outcome<>> FileSystem::write(HandleNumber handle, std::optional<uint64_t> offset,
+                                  Buffer bytes) {
+  CO_TRY(file, writable(handle));
+  if (bytes.empty()) co_return Outcome<>();
+  const size_t length = bytes.size();
+  CO_TRY_VOID(co_await writes_.write(file->inode, offset, std::move(bytes)));
+  parts_.counts.written_bytes += length;
+  co_return Outcome<>();
+}
+
+Task<Outcome<>> FileSystem::flush(HandleNumber handle, uint64_t lock_owner) {
+  const auto found = descriptions_.find(handle);
+  if (found == descriptions_.end()) co_return refuse(EBADF);
+  const Description file = found->second;
+  // Mutant M518: close(2) returns before the bytes are committed.
+  if (file->mode.writes && !MUTANT("M518")) co_await writes_.drain(file->inode, true);
+  // An unlock that fails has given up the claim, which releases the locks, too.
+  std::ignore = co_await locks_.set(file->inode, {.owner = lock_owner}, nullptr);
+  file->lock_owners.erase(lock_owner);
+  co_return file->mode.writes ? check_no_failure(*file) : Outcome<>();
+}
+
+Task<Outcome<>> FileSystem::sync(HandleNumber handle) {
+  CO_TRY(file, description(handle));
+  co_await writes_.drain(file->inode);
+  const Outcome<> outcome = check_no_failure(*file);
+  file->failures = file->state().failures;
+  co_return outcome;
+}
+
+// Pages of a mapping are written after close(2).
+Task<> FileSystem::release(HandleNumber handle, std::optional<uint64_t> flock_owner) {
+  const auto found = descriptions_.extract(handle);
+  if (!found) co_return;
+  const Description file = found.mapped();
+  if (file->mode.writes) {
+    --file->state().writing_handles;
+    co_await writes_.drain(file->inode, true);
+  }
+  if (flock_owner)
+    std::ignore = co_await locks_.set(file->inode, {.owner = *flock_owner, .whole = true}, nullptr);
+  // The kernel sends no unlock for the locks of an open file description (F_OFD_SETLK).
+  for (const uint64_t owner : file->lock_owners)
+    std::ignore = co_await locks_.set(file->inode, {.owner = owner}, nullptr);
+  --file->state().handles;
+  claims_.close_if_idle(file->inode);
+}
+
+Task<Outcome<>> FileSystem::allocate(HandleNumber handle, metadata::FileRange range, bool zeroes,
+                                     bool keeps_length) {
+  CO_TRY(file, writable(handle));
+  if (range.offset > limits::kFileBytesMax || range.length > limits::kFileBytesMax - range.offset)
+    co_return refuse(EFBIG);
+  metadata::ContentChange change{.length_min = keeps_length ? 0 : range.end()};
+  if (zeroes) change.hole = range;
+  if (!zeroes && keeps_length) co_return Outcome<>();
+  co_return co_await change_inode(file->inode, {.reshape = std::move(change)});
+}
+
+Task<Outcome<uint64_t>> FileSystem::seek(HandleNumber handle, uint64_t offset, bool to_data) {
+  CO_TRY(file, description(handle));
+  co_await writes_.drain(file->inode);
+  co_return co_await reads_.seek(file->inode, offset, to_data);
+}
+
+Task<Outcome<uint64_t>> FileSystem::copy_range(HandleNumber from, uint64_t from_offset,
+                                               HandleNumber to, metadata::FileRange range) {
+  CO_TRY(source, description(from));
+  CO_TRY(target, writable(to));
+  if (range.length == 0) co_return 0;
+  if (range.offset >= limits::kFileBytesMax) co_return refuse(EFBIG);
+  co_await writes_.drain(source->inode);
+  metadata::ContentChange change{
+      .ranges = {{range.offset, std::min(range.length, kCopiedBytesMax)}},
+      .copied = {{.offset = from_offset}}};
+  const auto copied = co_await writes_.commit_now(
+      target->inode, {.reshape = std::move(change), .source = source->inode});
+  // The rows of other groups do not fit one entry.
+  if (!copied && copied.error() == E2BIG) co_return refuse(EXDEV);
+  co_return copied;
+}
+
+Task<Outcome<>> FileSystem::lock(HandleNumber handle, metadata::FileLock lock, Event* interrupt) {
+  CO_TRY(file, description(handle));
+  if (!lock.whole && lock.type != metadata::LockType::kUnlocked)
+    file->lock_owners.insert(lock.owner);
+  co_return co_await locks_.set(file->inode, lock, interrupt);
+}
+
+Task<Outcome<std::optional<metadata::FileLock>>> FileSystem::test_lock(HandleNumber handle,
+                                                                       metadata::FileLock lock) {
+  CO_TRY(file, description(handle));
+  co_return co_await locks_.test(file->inode, lock);
+}
+
+}  // namespace dogfs::mount

@@ -1,0 +1,187 @@
+// FileSystem: the requests that look up, make, move and remove names.
+
+#include "core/namespace/api/path.h"
+#include "nodes/mount/errors.h"
+#include "nodes/mount/file_system.h"
+
+namespace dogfs::mount {
+namespace {
+
+constexpr uint32_t kModeBits = 07777;
+
+Outcome<> check_path_of(const Inode& directory, std::string_view name) {
+  TRY_VOID(check_entry_name(name));
+  if (!metadata::parse_path(directory.path_of(name))) return refuse(ENAMETOOLONG);
+  return {};
+}
+
+}  // namespace
+
+Task<Outcome<Entry>> FileSystem::look_up(NodeNumber directory, std::string name) {
+  CO_TRY(parent, parts_.inodes.held(directory));
+  if (const auto fit = check_path_of(*parent, name); !fit)
+    co_return refuse(fit.error() == EILSEQ ? ENOENT : fit.error());
+  const Instant asked = parts_.env.now();
+  CO_TRY(inode, co_await calls_.look_up(std::move(parent), std::move(name)));
+  // The mounted directory was moved below a directory that has left it.
+  if (parts_.inodes.number_of(*inode) == kRootNode) co_return refuse(ELOOP);
+  Entry entry = hand_out(inode);
+  entry.valid_for -= std::min(entry.valid_for, parts_.env.now() - asked);
+  co_return entry;
+}
+
+Task<Outcome<InodePointer>> FileSystem::directory_to_change(NodeNumber node, std::string name) {
+  if (parts_.options.read_only) co_return refuse(EROFS);
+  CO_TRY(directory, parts_.inodes.held(node));
+  CO_TRY_VOID(check_path_of(*directory, name));
+  CO_TRY_VOID(co_await claims_.confirm());
+  co_return directory;
+}
+
+// A change whose outcome is unknown may have been done.
+Task<Outcome<metadata::InodeChanged>> FileSystem::change_names(std::vector<InodePointer> named,
+                                                               ClusterCalls::Maker make) {
+  auto done = co_await calls_.change(named, std::move(make));
+  if (done && done->obstacle != metadata::Obstacle::kNone) done = refuse(EIO);
+  if (!done && done.error() == EIO)
+    for (const InodePointer& inode : named) parts_.inodes.outdate(*inode);
+  co_return done;
+}
+
+// The cached status follows the change, so that the next path through the directory needs no query.
+void FileSystem::note_name_change(const InodePointer& directory, WallTime time,
+                                  int subdirectories) {
+  parts_.inodes.note_own_change(*directory);
+  metadata::InodeStatus& status = *directory->status;
+  status.modified = status.changed = time;
+  if (status.links > 1) status.links = std::max(2U, status.links + subdirectories);
+  if (status.striped && !std::exchange(directory->unsent_time, time))
+    parts_.spawn(pass_on_time(directory));
+}
+
+Task<> FileSystem::pass_on_time(InodePointer directory) {
+  for (std::optional<WallTime> sent; directory->unsent_time != sent;) {
+    co_await parts_.env.sleep(parts_.options.commit_after / 2);
+    sent = directory->unsent_time;
+    if (!sent) co_return;
+    std::ignore = co_await calls_.change({directory}, [&]() -> metadata::Operation {
+      return metadata::WriteInode{.inode = directory->full_name(), .changed = sent};
+    });
+    parts_.inodes.outdate(*directory);
+    if (!directory->unsent_time) co_return;
+  }
+  directory->unsent_time.reset();
+}
+
+void FileSystem::note_unlinked(InodeId id, bool was_last) {
+  const InodePointer inode = parts_.inodes.find(id);
+  if (!inode) return;
+  parts_.inodes.outdate(*inode);
+  inode->removed = was_last;
+  if (was_last && inode->status) inode->status->links = 0;
+}
+
+Task<Outcome<InodePointer>> FileSystem::create_entry(Caller caller, NodeNumber directory,
+                                                     std::string name, NewInode inode,
+                                                     uint64_t writer) {
+  CO_TRY(parent, co_await directory_to_change(directory, name));
+  if (inode.target.size() > limits::kPathBytesMax) co_return refuse(ENAMETOOLONG);
+  metadata::CreateEntry operation{
+      .directory = parent->file.file,
+      .is_directory = inode.is_directory,
+      .type = inode.type,
+      .target = inode.target,
+      .device = inode.type >= metadata::FileType::kCharacterDevice ? inode.device : 0,
+      .attributes = {.owner = owners_.name_of(Owners::Kind::kUser, caller.uid),
+                     .group = owners_.name_of(Owners::Kind::kGroup, caller.gid),
+                     .mode = static_cast<uint16_t>(inode.mode & kModeBits)},
+      .writer = writer};
+  if (parts_.is_users()) operation.attributes.owner = operation.attributes.group = "";
+  const Asked asked = parts_.inodes.now();
+  CO_TRY(made, co_await change_names({parent}, [&]() -> metadata::Operation {
+           operation.path = parent->path_of(name);
+           return operation;
+         }));
+  InodePointer child = parts_.inodes.get(made.status.file);
+  InodeTable::place(*child, parent, std::move(name));
+  child->ticket = {std::move(operation.path), std::move(made.ticket)};
+  child->target = std::move(inode.target);
+  parts_.inodes.accept(*child, std::move(made.status), asked);
+  if (!inode.is_directory) parts_.inodes.accept(*child, std::move(made.layout), asked);
+  note_name_change(parent, made.time, inode.is_directory ? 1 : 0);
+  co_return child;
+}
+
+Task<Outcome<Entry>> FileSystem::make(Caller caller, NodeNumber directory, std::string name,
+                                      NewInode inode) {
+  CO_TRY(made, co_await create_entry(caller, directory, std::move(name), std::move(inode), 0));
+  co_return hand_out(made);
+}
+
+// Others must not find a file under its new name before it has the bytes that were written to it.
+Task<> FileSystem::drain_named(InodePointer directory, std::string name) {
+  for (const auto& [id, inode] : claims_.open_files())
+    if (inode->parent == directory && inode->name == name && !inode->removed)
+      co_return co_await writes_.drain(inode);
+}
+
+Task<Outcome<Entry>> FileSystem::link(NodeNumber node, NodeNumber directory, std::string name) {
+  CO_TRY(inode, parts_.inodes.held(node));
+  if (inode->is_directory()) co_return refuse(EPERM);
+  co_await writes_.drain(inode);
+  CO_TRY(parent, co_await directory_to_change(directory, name));
+  CO_TRY(made, co_await change_names({parent, inode}, [&]() -> metadata::Operation {
+           return metadata::LinkEntry{parent->path_of(name), parent->file.file, inode->full_name()};
+         }));
+  InodeTable::place(*inode, parent, std::move(name));
+  parts_.inodes.outdate(*inode);
+  parts_.inodes.accept(*inode, std::move(made.status), parts_.inodes.now());
+  note_name_change(parent, made.time, 0);
+  co_return hand_out(inode);
+}
+
+Task<Outcome<>> FileSystem::remove(NodeNumber directory, std::string name, bool is_directory) {
+  CO_TRY(parent, co_await directory_to_change(directory, name));
+  CO_TRY(removed, co_await change_names({parent}, [&]() -> metadata::Operation {
+           return metadata::RemoveEntry{parent->path_of(name), parent->file.file, is_directory,
+                                        !parts_.options.trash};
+         }));
+  note_unlinked(removed.status.file.file, is_directory || removed.status.links <= 1);
+  note_name_change(parent, removed.time, is_directory ? -1 : 0);
+  co_return Outcome<>();
+}
+
+Task<Outcome<>> FileSystem::rename(NodeNumber directory, std::string name, NodeNumber to_directory,
+                                   std::string to_name, bool no_replace) {
+  CO_TRY(from, co_await directory_to_change(directory, name));
+  co_await drain_named(from, name);
+  CO_TRY(to, co_await directory_to_change(to_directory, to_name));
+  const auto moved = co_await change_names({from, to}, [&]() -> metadata::Operation {
+    return metadata::MoveEntry{from->path_of(name), from->file.file, to->path_of(to_name),
+                               to->file.file, no_replace};
+  });
+  // The rules for users refuse a tree that is too large to authorise.
+  if (!moved && moved.error() == E2BIG) co_return refuse(EXDEV);
+  if (!moved) co_return refuse(moved.error());
+  const bool is_directory = moved->status.is_directory();
+  if (moved->replaced == moved->status.file.file) co_return Outcome<>();
+  if (const InodePointer replaced = parts_.inodes.find(moved->replaced))
+    note_unlinked(moved->replaced,
+                  is_directory || !replaced->status || replaced->status->links <= 1);
+  if (const InodePointer inode = parts_.inodes.find(moved->status.file.file)) {
+    InodeTable::place(*inode, to, std::move(to_name));
+    parts_.inodes.outdate(*inode);
+  }
+  note_name_change(to, moved->time, is_directory && !moved->replaced ? 1 : 0);
+  note_name_change(from, moved->time, is_directory ? -1 : 0);
+  co_return Outcome<>();
+}
+
+Task<Outcome<std::string>> FileSystem::read_link(NodeNumber node) {
+  CO_TRY(inode, parts_.inodes.held(node));
+  if (inode->status->type != metadata::FileType::kSymlink) co_return refuse(EINVAL);
+  if (inode->target.empty()) CO_TRY_VOID(co_await calls_.inspect(inode));
+  co_return inode->target;
+}
+
+}  // namespace dogfs::mount

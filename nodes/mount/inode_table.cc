@@ -1,0 +1,107 @@
+#include "nodes/mount/inode_table.h"
+
+#include "nodes/mount/errors.h"
+#include "nodes/mount/open_state.h"
+
+namespace dogfs::mount {
+
+std::string Inode::path() const { return parent ? parent->path_of(name) : own_path; }
+
+std::string Inode::path_of(std::string_view child) const {
+  std::string out = path();
+  return out.append(out == "/" ? "" : "/").append(child);
+}
+
+// Of a file that has lost its name, only the ticket shows which rights apply.
+metadata::InodeName Inode::full_name() const {
+  metadata::InodeName out{file, parent ? parent->file.file : InodeId(), {path()}};
+  if (!ticket.ticket.empty() && (removed || ticket.path == out.opening.path)) out.opening = ticket;
+  return out;
+}
+
+InodeTable::~InodeTable() = default;
+
+Outcome<InodePointer> InodeTable::held(NodeNumber node) const {
+  if (node == kRootNode) return root_;
+  const auto found = held_.find(node);
+  if (found == held_.end()) return refuse(ESTALE);
+  return found->second;
+}
+
+NodeNumber InodeTable::number_of(const Inode& inode) const {
+  return &inode == root_.get() ? kRootNode : inode.file.file.value;
+}
+
+InodePointer InodeTable::find(InodeId id) const {
+  const auto found = known_->find(id);
+  return found == known_->end() ? nullptr : found->second.lock();
+}
+
+InodePointer InodeTable::get(metadata::FileHandle file) {
+  if (InodePointer inode = find(file.file)) return inode;
+  InodePointer inode(new Inode{.file = file}, [known = known_](Inode* gone) {
+    known->erase(gone->file.file);
+    delete gone;
+  });
+  (*known_)[file.file] = inode;
+  return inode;
+}
+
+void InodeTable::hold(const InodePointer& inode) {
+  if (inode->lookups++ == 0) held_.emplace(number_of(*inode), inode);
+}
+
+void InodeTable::forget(NodeNumber node, uint64_t lookups) {
+  const auto found = held_.find(node);
+  if (found == held_.end()) return;
+  found->second->lookups -= std::min(lookups, found->second->lookups);
+  if (found->second->lookups == 0) held_.erase(found);
+}
+
+// After moves by others, the new parent may seem to lie below the inode.
+void InodeTable::place(Inode& inode, const InodePointer& parent, std::string name) {
+  for (const Inode* above = parent.get(); above != nullptr; above = above->parent.get()) {
+    if (above != &inode) continue;
+    if (parent.get() == &inode) return;
+    parent->own_path = parent->path();
+    parent->parent = nullptr;
+    break;
+  }
+  inode.parent = parent;
+  inode.name = std::move(name);
+  inode.own_path.clear();
+  inode.removed = false;
+}
+
+bool InodeTable::accept(Inode& inode, metadata::InodeStatus status, Asked asked) {
+  if (const auto& known = inode.status) {
+    const bool is_same = status.changes == known->changes;
+    if (status.changes < known->changes || status.partial ||
+        (is_same && (asked.own_changes < inode.own_change || status.length < known->length)))
+      return false;
+    const bool may_be_own =
+        inode.open && inode.open->is_committing && status.changes == known->changes + 1;
+    if ((!is_same && !may_be_own) || (is_same && status.length != known->length))
+      ++inode.foreign_changes;
+    if (inode.open && (!is_same || status.length != known->length)) inode.open->places = nullptr;
+  }
+  inode.fresh_until = status.partial ? Instant() : asked.when + cache_for_;
+  inode.status = std::move(status);
+  return true;
+}
+
+// A file without a name may have lost the directory whose key it needs.
+void InodeTable::accept(Inode& inode, metadata::WriteLayout layout, Asked asked) const {
+  if (inode.layout && asked.when < inode.layout_asked) return;
+  if (inode.layout && layout.key_name.empty() && inode.status && inode.status->links == 0)
+    layout.key_name = inode.layout->key_name;
+  inode.layout = std::move(layout);
+  inode.layout_asked = asked.when;
+}
+
+void InodeTable::outdate(Inode& inode) {
+  note_own_change(inode);
+  inode.fresh_until = {};
+}
+
+}  // namespace dogfs::mount

@@ -1,0 +1,96 @@
+#pragma once
+
+// InodeTable: what a mount knows of the inodes that its kernel holds: where each lies, its last
+// status, and whether the kernel's pages of it are outdated. Owned by the FileSystem; one thread.
+
+#include <map>
+#include <memory>
+#include <string>
+
+#include "core/env/env.h"
+#include "nodes/mount/requests.h"
+
+namespace dogfs::mount {
+
+struct OpenState;
+
+// When a request was sent, by the clock and in the order of this mount's own changes.
+struct Asked {
+  Instant when;
+  uint64_t own_changes = 0;
+};
+
+struct Inode {
+  metadata::FileHandle file;
+  // Where it was seen last. A directory that another client has moved has a path instead.
+  std::shared_ptr<Inode> parent = nullptr;
+  std::string name = {};
+  std::string own_path = {};
+  metadata::Opening ticket = {};  // of a user's file
+  bool removed = false;
+
+  std::optional<metadata::InodeStatus> status = {};
+  Instant fresh_until = {};
+  uint64_t own_change = 0;  // the number of the mount's last change of it
+  std::optional<metadata::WriteLayout> layout = {};
+  Instant layout_asked = {};
+  std::string target = {};                   // of a symbolic link
+  std::optional<WallTime> unsent_time = {};  // of a striped directory
+
+  // Changes by others that the mount has seen, and of those the kernel's caches have.
+  uint64_t foreign_changes = 0;
+  uint64_t invalidated_changes = 0;
+
+  uint64_t lookups = 0;
+  std::shared_ptr<OpenState> open = nullptr;  // while it is open, or has changes to commit
+
+  bool is_directory() const { return !file.home; }
+  std::string path() const;
+  std::string path_of(std::string_view child) const;
+  metadata::InodeName full_name() const;
+};
+using InodePointer = std::shared_ptr<Inode>;
+
+class InodeTable {
+ public:
+  InodeTable(Env& env, Duration cache_for) : env_(env), cache_for_(cache_for) {}
+  ~InodeTable();
+  InodeTable(const InodeTable&) = delete;
+  InodeTable& operator=(const InodeTable&) = delete;
+
+  void set_root(InodePointer root) { root_ = std::move(root); }
+  // ESTALE: the kernel does not hold that node.
+  Outcome<InodePointer> held(NodeNumber node) const;
+  NodeNumber number_of(const Inode& inode) const;
+  // Null if the mount knows nothing of it.
+  InodePointer find(InodeId id) const;
+  // Makes the inode if it is new. It lives while it is held, open, or a parent.
+  InodePointer get(metadata::FileHandle file);
+  size_t size() const { return known_->size(); }
+
+  void hold(const InodePointer& inode);
+  void forget(NodeNumber node, uint64_t lookups);
+  static void place(Inode& inode, const InodePointer& parent, std::string name);
+
+  Asked now() const { return {env_.now(), own_changes_}; }
+  // Takes a status, unless it is older than what the mount knows. True: it was taken.
+  bool accept(Inode& inode, metadata::InodeStatus status, Asked asked);
+  void accept(Inode& inode, metadata::WriteLayout layout, Asked asked) const;
+  // The mount has changed the inode. Answers to earlier questions count no more.
+  void note_own_change(Inode& inode) { inode.own_change = ++own_changes_; }
+  // The same, if the mount does not know the new status.
+  void outdate(Inode& inode);
+  bool is_fresh(const Inode& inode) const { return env_.now() < inode.fresh_until; }
+
+ private:
+  using Known = std::map<InodeId, std::weak_ptr<Inode>>;
+
+  Env& env_;
+  const Duration cache_for_;
+  const std::shared_ptr<Known> known_ = std::make_shared<Known>();  // inodes erase themselves
+  std::map<NodeNumber, InodePointer> held_;
+  InodePointer root_;
+  uint64_t own_changes_ = 0;
+};
+
+}  // namespace dogfs::mount

@@ -1,0 +1,87 @@
+#pragma once
+
+// What a mount keeps of a file while it is open: the changes that are not committed, where its
+// bytes lie, and its claim. Plain state, which WriteBack, FileReads and Claims work on. One thread.
+
+#include <deque>
+#include <memory>
+#include <set>
+
+#include "core/env/event.h"
+#include "nodes/mount/dirty_ranges.h"
+#include "nodes/mount/inode_table.h"
+
+namespace dogfs::nodes {
+class FilePlaces;
+}
+
+namespace dogfs::mount {
+
+// The changes of one log entry.
+struct Batch {
+  explicit Batch(Env& env) : begun(env.now()), settled(env), done(env) {}
+
+  DirtyRanges bytes;
+  bool appends = false;     // the offsets of the bytes count from the end of the file
+  uint64_t append_end = 0;  // where the file ends with them, unless others append, too
+  // A change of bytes without new bytes: a truncation, a hole or a copy.
+  std::optional<metadata::ContentChange> reshape;
+  InodePointer source;  // of a copy
+  metadata::AttributeChange attributes;
+  std::optional<WallTime> changed;
+  bool closes = false;
+  // Its caller waits for the outcome, so a failure loses nothing that was acknowledged.
+  bool is_awaited = false;
+
+  const Instant begun;
+  size_t memory_bytes = 0;
+  bool is_sealed = false;
+  int error = 0;
+  uint64_t copied = 0;
+  Event settled;  // it is committed, or has failed
+  Event done;     // and the merges that it has caused have ended
+};
+using BatchPointer = std::shared_ptr<Batch>;
+
+struct OpenState {
+  OpenState(Env& env, uint64_t token) : opened(env.now()), writer(token), claim_changed(env) {}
+
+  const Instant opened;
+  uint32_t handles = 0;
+  uint32_t writing_handles = 0;
+
+  uint64_t writer;                   // as in WriteInode
+  std::deque<BatchPointer> batches;  // not settled, in order; only the last may be unsealed
+  BatchPointer last_sealed;
+  bool is_committing = false;
+  bool has_written = false;  // since the last batch that closes
+  uint64_t failures = 0;     // of commits that lost acknowledged changes
+  int last_error = 0;
+  uint64_t length_allowed = 0;  // by the quotas, when they were asked last
+  Instant quota_asked = {};
+
+  std::shared_ptr<nodes::FilePlaces> places;  // null: to be asked for
+
+  InodeId claim;  // 0: none
+  Instant claim_confirmed = {};
+  bool is_claiming = false;
+  bool is_gone = false;
+  Event claim_changed;
+  std::set<std::pair<uint64_t, bool>> lock_owners;  // who may have locks, and whether of flock
+  uint64_t lost_locks = 0;                          // how often its locks were lost
+};
+
+// One open(2) of a file.
+struct FileDescription {
+  InodePointer inode;
+  OpenMode mode;
+  // As the OpenState had them when the file was opened, or when fsync last reported a failure.
+  uint64_t failures = 0;
+  uint64_t lost_locks = 0;
+  std::set<uint64_t> lock_owners = {};  // have locked ranges through it, and have not closed it
+
+  OpenState& state() const { return *inode->open; }
+  bool has_lost_locks() const { return lost_locks != state().lost_locks; }
+};
+
+}  // namespace dogfs::mount

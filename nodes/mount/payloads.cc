@@ -1,0 +1,118 @@
+#include "nodes/mount/payloads.h"
+
+#include "core/base/mutation.h"
+#include "nodes/client/encryption/encrypting_source.h"
+#include "nodes/client/encryption/put_keys.h"
+#include "nodes/client/put/file_writer.h"
+#include "nodes/mount/errors.h"
+#include "nodes/transport/packer.h"
+
+namespace dogfs::mount {
+namespace {
+
+constexpr Duration kStorePause = 500ms;
+
+class BuffersSource final : public nodes::ByteSource {
+ public:
+  explicit BuffersSource(std::vector<Buffer> buffers) : buffers_(std::move(buffers)) {}
+
+  Task<Result<Buffer>> read(size_t max) override {
+    if (next_ == buffers_.size()) co_return Buffer();
+    Buffer& rest = buffers_[next_];
+    Buffer piece = rest.slice(0, std::min(max, rest.size()));
+    rest = rest.suffix(piece.size());
+    if (rest.empty()) ++next_;
+    co_return piece;
+  }
+
+ private:
+  std::vector<Buffer> buffers_;
+  size_t next_ = 0;
+};
+
+}  // namespace
+
+Task<Outcome<uint32_t>> Payloads::inline_bytes() {
+  const auto bytes = co_await parts_.puts.session.inline_bytes();
+  if (!bytes) co_return calls_.failure(parts_.options.path, bytes.error());
+  co_return *bytes;
+}
+
+// Bytes reach a pack before the leader sees their write, so the layout must be recent.
+Task<Outcome<Payloads::Key>> Payloads::choose_key(InodePointer inode) {
+  if (!inode->layout || parts_.env.now() - inode->layout_asked >= nodes::kLayoutLifetime)
+    CO_TRY_VOID(co_await calls_.inspect(inode));
+  const std::string name = inode->layout->key_name;
+  if (name.empty()) co_return std::nullopt;
+  // Mutant M504: a mount uses one seed for several writes.
+  if (planted_key_ && MUTANT("M504")) co_return planted_key_;
+  auto key = co_await parts_.puts.keys.make(parts_.puts.session, {.key_name = name});
+  if (!key) co_return calls_.failure(inode->path(), key.error());
+  if (MUTANT("M504")) planted_key_ = *key;
+  co_return *std::move(key);
+}
+
+Task<Outcome<StoredPayload>> Payloads::store(InodePointer inode, std::vector<Buffer> bytes,
+                                             Way first, Instant deadline) {
+  for (;;) {
+    auto stored = co_await store_once(inode, bytes, first);
+    if (stored || stored.error() != EIO || parts_.env.now() + kStorePause >= deadline)
+      co_return stored;
+    co_await parts_.env.sleep(kStorePause);
+  }
+}
+
+Task<Outcome<StoredPayload>> Payloads::store_once(InodePointer inode, std::vector<Buffer> bytes,
+                                                  Way first) {
+  CO_TRY(key, co_await choose_key(inode));
+  uint64_t length = 0;
+  for (const Buffer& piece : bytes) length += piece.size();
+  const uint64_t stored_length = key ? metadata::stored_bytes_of(length) : length;
+  if (first == Way::kUpload || stored_length > limits::kPackedBytesMax)
+    co_return co_await upload(std::move(inode), std::move(bytes), length, std::move(key));
+
+  StoredPayload out;
+  Buffer stored = Buffer::join(bytes);
+  if (key) {
+    stored = co_await nodes::encrypt_whole(parts_.env, *key, std::move(stored));
+    out.key = key->reference;
+  }
+  if (first == Way::kInline && stored_length <= limits::kInlineBytesMax) {
+    out.change.content = stored.text();
+    co_return out;
+  }
+  const GroupId group = parts_.puts.session.calls().routes().group_of(slot_of(inode->file.file));
+  auto packed =
+      co_await parts_.puts.packer.store_in(inode->layout->policy, std::move(stored), group);
+  if (!packed) co_return co_await store_once(std::move(inode), std::move(bytes), Way::kUpload);
+  out.way = Way::kPack;
+  out.change.packed = {packed->pack, packed->block, packed->block_offset, stored_length,
+                       std::move(packed->receipt)};
+  co_return out;
+}
+
+Task<Outcome<StoredPayload>> Payloads::upload(InodePointer inode, std::vector<Buffer> bytes,
+                                              uint64_t length, Key key) {
+  CO_TRY(started, co_await calls_.start_upload(inode));
+  StoredPayload out{.way = Way::kUpload,
+                    .change = {.upload = started.file},
+                    .lease = std::make_unique<nodes::UploadLease>(parts_.puts, started)};
+  BuffersSource plain(std::move(bytes));
+  nodes::PutSource source(parts_.puts, plain);
+  const nodes::StoreOptions options{.size = key ? metadata::stored_bytes_of(length) : length};
+  if (key) {
+    out.key = key->reference;
+    source.encrypt(*std::move(key));
+  }
+  nodes::FileWriter writer(parts_.puts, source, options, *out.lease);
+  auto written = co_await writer.write();
+  if (!written) {
+    // The upload's lease has ended, or its session: another upload may succeed.
+    if (written.error().is(Code::kPrecondition)) written.error().code = Code::kUnavailable;
+    co_return calls_.failure(inode->path(), written.error());
+  }
+  out.lease->renew_in_background();
+  co_return out;
+}
+
+}  // namespace dogfs::mount

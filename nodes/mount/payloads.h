@@ -1,0 +1,49 @@
+#pragma once
+
+// Payloads: stores the bytes of one write where nobody sees them yet: in the entry, in a pack or as
+// an upload. Each payload of an encrypted file is a segment with a fresh seed. Owned by the
+// WriteBack; one thread; any number of calls at a time.
+
+#include <memory>
+#include <vector>
+
+#include "core/encryption/data_keys.h"
+#include "nodes/client/put/upload_lease.h"
+#include "nodes/mount/cluster_calls.h"
+
+namespace dogfs::mount {
+
+// In the order in which a write falls back on them.
+enum class Way : uint8_t { kInline, kPack, kUpload };
+
+struct StoredPayload {
+  Way way = Way::kInline;
+  metadata::ContentChange change = {};  // without ranges
+  std::optional<metadata::KeyReference> key = {};
+  std::unique_ptr<nodes::UploadLease> lease = nullptr;  // release it once the entry may have it
+};
+
+class Payloads {
+ public:
+  Payloads(MountParts& parts, ClusterCalls& calls) : parts_(parts), calls_(calls) {}
+
+  // In the first way from `first` on that suits the bytes. It tries until the deadline.
+  Task<Outcome<StoredPayload>> store(InodePointer inode, std::vector<Buffer> bytes, Way first,
+                                     Instant deadline);
+  // Files up to this length have their bytes in the metadata.
+  Task<Outcome<uint32_t>> inline_bytes();
+
+ private:
+  using Key = std::optional<encryption::DataKey>;
+
+  Task<Outcome<Key>> choose_key(InodePointer inode);
+  Task<Outcome<StoredPayload>> store_once(InodePointer inode, std::vector<Buffer> bytes, Way first);
+  Task<Outcome<StoredPayload>> upload(InodePointer inode, std::vector<Buffer> bytes,
+                                      uint64_t length, Key key);
+
+  MountParts& parts_;
+  ClusterCalls& calls_;
+  Key planted_key_;  // of mutant M504
+};
+
+}  // namespace dogfs::mount

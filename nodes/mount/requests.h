@@ -1,0 +1,160 @@
+#pragma once
+
+// The arguments and results of a mount's requests (file_system.h), and the two things that a mount
+// needs of its machine. Plain values, shaped like those of FUSE.
+
+#include <cerrno>
+#include <cstdint>
+#include <expected>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "core/base/limits.h"
+#include "core/base/time.h"
+#include "core/env/task.h"
+#include "core/namespace/api/posix/inode_status.h"
+
+namespace dogfs::mount {
+
+// A result, or an errno.
+template <class T = void>
+using Outcome = std::expected<T, int>;
+
+// The kernel's name of an inode: its id in the cluster, except for the mounted directory.
+using NodeNumber = uint64_t;
+inline constexpr NodeNumber kRootNode = 1;
+// Names an open file or directory; never 0.
+using HandleNumber = uint64_t;
+
+struct Caller {
+  uint32_t uid = 0;
+  uint32_t gid = 0;
+  uint32_t thread = 0;
+};
+
+struct Stat {
+  uint64_t inode = 0;  // its id in the cluster
+  bool is_directory = false;
+  metadata::FileType type = metadata::FileType::kRegular;
+  uint32_t mode = 0;  // 12 bits
+  uint32_t links = 0;
+  uint32_t uid = 0;
+  uint32_t gid = 0;
+  uint64_t device = 0;
+  uint64_t length = 0;
+  uint64_t data_bytes = 0;  // the length without the holes
+  WallTime accessed;
+  WallTime modified;
+  WallTime changed;
+  Duration valid_for{};  // the kernel may keep it so long
+};
+
+// A name. The kernel holds the node until it calls forget().
+struct Entry {
+  NodeNumber node = 0;
+  Stat stat;
+  Duration valid_for{};
+};
+
+struct DirectoryEntry {
+  std::string_view name;
+  Entry entry;  // with node 0 it has only the inode and the type, and the kernel keeps nothing
+  uint64_t next_offset = 0;
+};
+
+struct NewInode {
+  bool is_directory = false;
+  metadata::FileType type = metadata::FileType::kRegular;
+  uint32_t mode = 0;  // after the umask
+  uint64_t device = 0;
+  std::string target = {};  // of a symbolic link
+};
+
+struct OpenMode {
+  bool reads = false;
+  bool writes = false;
+  bool appends = false;
+  bool exclusive = false;  // these two only for create()
+  bool truncates = false;
+};
+
+struct Opened {
+  HandleNumber handle = 0;
+  bool direct = false;  // the kernel must not use its pages; if it does, it keeps those it has
+};
+
+struct Created {
+  Entry entry;
+  Opened opened;
+};
+
+struct StatChange {
+  std::optional<uint32_t> mode = {};
+  std::optional<uint32_t> uid = {};
+  std::optional<uint32_t> gid = {};
+  std::optional<uint64_t> length = {};
+  std::optional<WallTime> accessed = {};
+  std::optional<WallTime> modified = {};
+};
+
+struct Space {
+  uint64_t bytes = 0;
+  uint64_t free_bytes = 0;
+  uint64_t entries = 0;
+  uint64_t free_entries = 0;
+};
+
+// The caches of the kernel above the mount.
+class KernelCaches {
+ public:
+  virtual ~KernelCaches() = default;
+  // Ends when the kernel has dropped the attributes and the pages of the node. Meanwhile the mount
+  // must serve requests, since the kernel waits for reads of those pages.
+  virtual Task<> invalidate(NodeNumber node) = 0;
+};
+
+// The users and groups of the machine. Nothing: it has no such account.
+class Accounts {
+ public:
+  enum class Kind : uint8_t { kUser, kGroup };
+  virtual ~Accounts() = default;
+  virtual std::optional<std::string> name_of(Kind kind, uint32_t id) = 0;
+  virtual std::optional<uint32_t> id_of(Kind kind, const std::string& name) = 0;
+};
+
+struct MountOptions {
+  std::string path = "/";  // the directory of the cluster
+  // Who mounts. Inodes without an owner show these ids, and so do those of the mount's own user.
+  uint32_t uid = 0;
+  uint32_t gid = 0;
+  // All users of the machine use it, and its kernel checks modes. The client must name an asker
+  // with Asker::root.
+  bool shared = false;
+  bool read_only = false;
+  bool trash = true;                         // false: removals bypass the trash
+  size_t memory_bytes = 512 * limits::kMiB;  // see tune_client()
+  Duration cache_for = 1s;                   // names and attributes
+  Duration commit_after = 1s;                // written bytes wait so long for more
+  Duration renew_every = limits::kClaimRenewalEvery;
+  // The limit for one operation of the cluster. A request that takes several may take longer.
+  Duration timeout = 30s;
+};
+
+// Since the mount began, except the last three.
+struct MountCounts {
+  uint64_t queries = 0;
+  uint64_t entries = 0;  // log entries, without those of uploads
+  uint64_t commits = 0;
+  uint64_t failed_commits = 0;
+  uint64_t merges = 0;
+  uint64_t lost_claims = 0;
+  uint64_t invalidations = 0;
+  uint64_t read_bytes = 0;
+  uint64_t written_bytes = 0;
+  uint64_t dirty_bytes = 0;
+  uint64_t open_files = 0;
+  uint64_t inodes = 0;
+};
+
+}  // namespace dogfs::mount

@@ -1,0 +1,67 @@
+#pragma once
+
+// WriteBack: gathers the changes of each file into batches, and commits each batch by one log
+// entry, in order. The bytes of later batches are stored while earlier batches commit. When a batch
+// fails, those behind it fail, too, and the file's descriptors report that. Owned by the
+// FileSystem; one thread; any number of calls at a time.
+
+#include "nodes/mount/claims.h"
+#include "nodes/mount/file_reads.h"
+#include "nodes/mount/memory_budget.h"
+#include "nodes/mount/payloads.h"
+
+namespace dogfs::mount {
+
+class WriteBack {
+ public:
+  WriteBack(MountParts& parts, ClusterCalls& calls, Claims& claims, FileReads& reads,
+            size_t memory_bytes);
+
+  // Takes the bytes, when there is room for them. Without an offset they go to the end of the file.
+  // EDQUOT: they would exceed a quota.
+  Task<Outcome<>> write(InodePointer inode, std::optional<uint64_t> offset, Buffer bytes);
+  // Adds attributes to the next commit of an open file.
+  void defer(const InodePointer& inode, const metadata::AttributeChange& change);
+
+  // A change that is committed at once, behind all earlier changes. Gives the bytes of a copy.
+  struct Immediate {
+    std::optional<metadata::ContentChange> reshape = {};
+    InodePointer source = nullptr;  // of a copy, which gets the source's name when it is sent
+    metadata::AttributeChange attributes = {};
+  };
+  Task<Outcome<uint64_t>> commit_now(InodePointer inode, Immediate change);
+
+  // Ends when all earlier changes are committed or have failed; see OpenState::failures.
+  Task<> drain(InodePointer inode, bool closes = false);
+  // Fails the batches that are not on their way, of all files.
+  void fail_all(int error);
+
+  // The status with the changes that are not committed.
+  static metadata::InodeStatus shown_status(const Inode& inode);
+  size_t dirty_bytes() const { return budget_.used(); }
+
+ private:
+  Task<Outcome<>> check_quota(InodePointer inode, uint64_t length);
+  Batch& open_batch(const InodePointer& inode);
+  void seal(const InodePointer& inode);
+  Task<> seal_later(InodePointer inode, BatchPointer batch);
+  Task<> commit(InodePointer inode, BatchPointer batch, BatchPointer before);
+  Task<Outcome<metadata::InodeChanged>> store_and_send(InodePointer inode, BatchPointer batch,
+                                                       BatchPointer before);
+  Task<Outcome<metadata::InodeChanged>> send(InodePointer inode, BatchPointer batch,
+                                             metadata::WriteInode operation);
+  Task<Outcome<Way>> first_way(InodePointer inode, BatchPointer batch);
+  void settle(Inode& inode, Batch& batch, int error);
+  void fail_waiting(Inode& inode, int error);
+  Task<> merge(InodePointer inode, std::vector<metadata::FileRange> crowded);
+
+  MountParts& parts_;
+  ClusterCalls& calls_;
+  Claims& claims_;
+  FileReads& reads_;
+  Payloads payloads_;
+  MemoryBudget budget_;
+  const size_t batch_bytes_;
+};
+
+}  // namespace dogfs::mount

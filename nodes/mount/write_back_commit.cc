@@ -1,0 +1,206 @@
+// WriteBack: committing batches, and merging the small pieces that they leave.
+
+#include "core/base/mutation.h"
+#include "core/namespace/api/path.h"
+#include "nodes/mount/errors.h"
+#include "nodes/mount/write_back.h"
+
+namespace dogfs::mount {
+namespace {
+
+using metadata::Obstacle;
+
+// Each further attempt stores the bytes in a later way, or with a key.
+constexpr int kPayloadAttemptsMax = 6;
+constexpr uint64_t kMergedBytesMax = 16 * limits::kMiB;
+
+Way way_after(Way way) { return way == Way::kInline ? Way::kPack : Way::kUpload; }
+
+}  // namespace
+
+Task<> WriteBack::commit(InodePointer inode, BatchPointer batch, BatchPointer before) {
+  const std::shared_ptr<OpenState> state = inode->open;
+  auto done = co_await store_and_send(inode, batch, before);
+  if (before) co_await before->done.wait();
+  before = nullptr;
+  const bool loses_changes = !done && !batch->is_awaited && !batch->settled.is_set();
+  settle(*inode, *batch, done ? 0 : done.error());
+  if (loses_changes) fail_waiting(*inode, batch->error);
+  budget_.give_back(std::exchange(batch->memory_bytes, 0));
+  batch->bytes = {};
+  if (done && !done->crowded.empty()) co_await merge(inode, std::move(done->crowded));
+  batch->done.set();
+  if (state->last_sealed == batch) state->last_sealed = nullptr;
+  claims_.close_if_idle(inode);
+}
+
+void WriteBack::settle(Inode& inode, Batch& batch, int error) {
+  if (batch.settled.is_set()) return;
+  OpenState& state = *inode.open;
+  // Every error that write(2) and close(2) are not known to have is EIO.
+  const bool is_usual = error == EDQUOT || error == ENOSPC || error == EFBIG || error == EACCES ||
+                        error == EPERM || error == 0;
+  batch.error = is_usual || batch.is_awaited ? error : EIO;
+  batch.settled.set();
+  std::erase_if(state.batches, [&](const BatchPointer& one) { return one.get() == &batch; });
+  ++(error == 0 ? parts_.counts.commits : parts_.counts.failed_commits);
+  if (error == 0) return;
+  parts_.inodes.outdate(inode);
+  state.places = nullptr;
+  // The kernel has pages with the lost bytes, and a change whose outcome is unknown may be done.
+  if (!batch.is_awaited || error == EIO) ++inode.foreign_changes;
+  if (batch.is_awaited) return;
+  // Mutant M514: a commit fails, and no descriptor hears of it.
+  if (!MUTANT("M514")) ++state.failures;
+  state.last_error = batch.error;
+  parts_.env.log().warning("changes of {} are lost; its descriptors will report error {}",
+                           metadata::shown(inode.path()), batch.error);
+}
+
+// A sealed batch gives its memory back when its task ends.
+void WriteBack::fail_waiting(Inode& inode, int error) {
+  OpenState& state = *inode.open;
+  const std::vector<BatchPointer> batches(state.batches.begin() + (state.is_committing ? 1 : 0),
+                                          state.batches.end());
+  for (const BatchPointer& batch : batches) {
+    settle(inode, *batch, error);
+    if (!std::exchange(batch->is_sealed, true))
+      budget_.give_back(std::exchange(batch->memory_bytes, 0));
+  }
+  parts_.spawn(calls_.settle_caches(parts_.inodes.get(inode.file)));
+}
+
+void WriteBack::fail_all(int error) {
+  const auto files = claims_.open_files();
+  for (const auto& [id, inode] : files) {
+    if (!inode->open->batches.empty()) fail_waiting(*inode, error);
+    claims_.close_if_idle(inode);
+  }
+}
+
+Task<Outcome<Way>> WriteBack::first_way(InodePointer inode, BatchPointer batch) {
+  CO_TRY(inline_bytes, co_await payloads_.inline_bytes());
+  const bool is_small = shown_status(*inode).length <= inline_bytes &&
+                        (batch->appends ? batch->append_end : batch->bytes.end()) <= inline_bytes;
+  co_return is_small ? Way::kInline : Way::kPack;
+}
+
+Task<Outcome<metadata::InodeChanged>> WriteBack::store_and_send(InodePointer inode,
+                                                                BatchPointer batch,
+                                                                BatchPointer before) {
+  metadata::WriteInode operation{.bytes = batch->reshape,
+                                 .change = batch->attributes,
+                                 .changed = batch->changed,
+                                 .closes = batch->closes};
+  if (batch->bytes.empty()) {
+    if (before) co_await before->done.wait();
+    co_return co_await send(inode, batch, std::move(operation));
+  }
+  const Instant deadline = parts_.env.now() + parts_.options.timeout;
+  CO_TRY(way, co_await first_way(inode, batch));
+  // Mutant M503: the length of a file grows before its bytes are there.
+  if (!batch->appends && MUTANT("M503"))
+    std::ignore = co_await calls_.change({inode}, [&]() -> metadata::Operation {
+      return metadata::WriteInode{.inode = inode->full_name(),
+                                  .bytes = {{.length_min = batch->bytes.end()}}};
+    });
+  for (int attempt = 0; attempt < kPayloadAttemptsMax && !batch->settled.is_set(); ++attempt) {
+    CO_TRY(stored, co_await payloads_.store(inode, batch->bytes.buffers(), way, deadline));
+    if (before) co_await before->done.wait();
+    operation.key = stored.key;
+    operation.bytes = std::move(stored.change);
+    operation.bytes->ranges = batch->bytes.ranges();
+    operation.bytes->at_end = batch->appends;
+    // Mutant M515: an append goes where this mount saw the end of the file.
+    if (batch->appends && MUTANT("M515")) {
+      operation.bytes->at_end = false;
+      operation.bytes->ranges[0].offset = inode->status->length;
+    }
+    auto done = co_await send(inode, batch, operation);
+    const Obstacle obstacle = done ? done->obstacle : Obstacle::kNone;
+    if (stored.lease && (done ? obstacle == Obstacle::kNone : done.error() == EIO))
+      stored.lease->release();
+    // A receipt may be older than the key that signed it.
+    const bool leaves_pack = !done && done.error() == EACCES && stored.way == Way::kPack;
+    if (obstacle == Obstacle::kNeedsBlocks || leaves_pack)
+      way = way_after(stored.way);
+    else if (obstacle != Obstacle::kNeedsKey)
+      co_return done;
+  }
+  co_return refuse(EIO);
+}
+
+Task<Outcome<metadata::InodeChanged>> WriteBack::send(InodePointer inode, BatchPointer batch,
+                                                      metadata::WriteInode operation) {
+  const std::shared_ptr<OpenState> state = inode->open;
+  if (!batch->settled.is_set()) CO_TRY_VOID(co_await claims_.confirm());
+  if (batch->settled.is_set()) co_return refuse(batch->error);
+  operation.claim = state->claim;
+  operation.writer = state->writer;
+  std::vector<InodePointer> named{inode};
+  if (batch->source) named.push_back(batch->source);
+  const uint64_t changes_before = inode->status->changes;
+  const Asked asked = parts_.inodes.now();
+  state->is_committing = true;
+  auto done = co_await calls_.change(named, [&]() -> metadata::Operation {
+    operation.inode = inode->full_name();
+    if (batch->source) operation.bytes->copied->source = batch->source->full_name();
+    return operation;
+  });
+  state->is_committing = false;
+  if (done && done->obstacle == Obstacle::kClaimLost) {
+    claims_.lose(*inode, operation.claim);
+    co_return refuse(EIO);
+  }
+  if (done) parts_.inodes.accept(*inode, done->layout, asked);
+  const bool is_done = done && done->obstacle == Obstacle::kNone;
+  const bool is_counted = is_done && (operation.bytes || batch->changed);
+  // An answer that came meanwhile may have been taken for this change.
+  const uint64_t changes = is_done ? done->status.changes : inode->status->changes;
+  if (changes != changes_before + (is_counted ? 1 : 0)) {
+    ++inode->foreign_changes;
+    parts_.spawn(calls_.settle_caches(inode));
+  }
+  if (!is_done) co_return done;
+  if (done->status.changes >= inode->status->changes) {
+    inode->status = done->status;
+    inode->fresh_until = done->status.appending ? Instant() : asked.when + parts_.options.cache_for;
+  }
+  parts_.inodes.note_own_change(*inode);
+  if (operation.bytes || changes != changes_before + 1) state->places = nullptr;
+  batch->copied = done->copied;
+  settle(*inode, *batch, 0);
+  co_return done;
+}
+
+// A merge that fails has changed nothing, and the next write there brings it back.
+Task<> WriteBack::merge(InodePointer inode, std::vector<metadata::FileRange> crowded) {
+  const uint64_t most = std::min<uint64_t>(kMergedBytesMax, batch_bytes_);
+  std::ranges::sort(crowded, {}, &metadata::FileRange::offset);
+  for (auto next = crowded.begin(); next != crowded.end();) {
+    std::vector<metadata::FileRange> ranges;
+    for (uint64_t bytes = 0; next != crowded.end() && bytes < most; bytes += next++->length)
+      ranges.push_back(*next);
+    auto version = co_await reads_.read_version(inode, ranges);
+    const auto inline_bytes = co_await payloads_.inline_bytes();
+    if (!version || !inline_bytes) co_return;
+    const Way way = inode->status->length <= *inline_bytes ? Way::kInline : Way::kPack;
+    auto stored = co_await payloads_.store(inode, std::move(version->bytes), way, parts_.env.now());
+    if (!stored) co_return;
+    metadata::WriteInode operation{
+        .bytes = std::move(stored->change), .key = stored->key, .writer = inode->open->writer};
+    operation.bytes->ranges = std::move(ranges);
+    operation.bytes->merges = version->contents;
+    const auto done = co_await calls_.change({inode}, [&]() -> metadata::Operation {
+      operation.inode = inode->full_name();
+      return operation;
+    });
+    inode->open->places = nullptr;
+    if (done ? done->obstacle != Obstacle::kNone : done.error() != EIO) co_return;
+    if (stored->lease) stored->lease->release();
+    if (!done) co_return;
+    ++parts_.counts.merges;
+  }
+}
+
+}  // namespace dogfs::mount
