@@ -7,6 +7,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "core/namespace/api/file_type_keys.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/store/schema.h"
 #include "core/placement/cluster_map.h"
@@ -20,12 +21,14 @@ using namespace metadata;
 using nlohmann::json;
 
 constexpr int kExportFormat = 1;
-constexpr std::array<std::string_view, 4> kFileStates{"", "upload", "published", "dropped"};
+constexpr std::array<std::string_view, 4> kFileStates{"span", "upload", "published", "dropped"};
 constexpr std::array<std::string_view, 7> kBlockStates{"",        "open",      "sealed", "garbage",
                                                        "ordered", "appending", "sealing"};
 constexpr std::array<std::string_view, 4> kPending{"", "garbage", "tree", "file"};
 constexpr std::array<std::string_view, 4> kWastes{"", "moved", "removed", "unread"};
 constexpr std::array<std::string_view, 4> kLabelKinds{"", "xattrs", "headers", "tags"};
+constexpr std::array<std::string_view, 4> kPieceKinds{"hole", "extents", "inline", "span"};
+constexpr std::array<std::string_view, 3> kLockTypes{"", "shared", "exclusive"};
 
 // What a line says and no row can; turned into a Result where lines enter.
 struct Malformed {
@@ -112,8 +115,8 @@ std::string bytes_of(const json& value) {
 template <class Enum, size_t kCount>
 Enum name_of(const json& value, const std::array<std::string_view, kCount>& names) {
   const auto name = value.get<std::string>();
-  for (size_t i = 1; i < kCount; ++i)
-    if (names[i] == name) return static_cast<Enum>(i);
+  for (size_t i = 0; i < kCount; ++i)
+    if (!name.empty() && names[i] == name) return static_cast<Enum>(i);
   throw Malformed{"there is no \"" + name + "\""};
 }
 
@@ -164,6 +167,124 @@ InodeAttributes attributes_of(const Line& line) {
   return out;
 }
 
+// --- What mounts add to a file ---
+
+json handle_to_json(FileHandle file) { return json::array({hex(file.home), hex(file.file)}); }
+
+FileHandle handle_of(const json& value) {
+  return {InodeId(number_of(value.at(0).get<std::string>())),
+          InodeId(number_of(value.at(1).get<std::string>()))};
+}
+
+json piece_to_json(const Piece& piece) {
+  json out{{"kind", kPieceKinds[static_cast<size_t>(piece.kind)]}, {"length", piece.length}};
+  if (piece.kind == PieceKind::kInline) out["content_offset"] = piece.content_offset;
+  if (piece.kind == PieceKind::kSpan) {
+    out["span"] = handle_to_json(piece.span);
+    out["data_bytes"] = piece.span_data_bytes;
+    out["plain_bytes"] = piece.span_plain_bytes;
+  }
+  if (const auto& slice = piece.sealed)
+    out["slice"] = {slice->start, slice->written, slice->key.ring_key,
+                    bytes_to_json(slice->key.seed)};
+  return out;
+}
+
+Piece piece_of(const json& value) {
+  Piece out{.kind = name_of<PieceKind>(value.at("kind"), kPieceKinds),
+            .length = integer<uint64_t>(value.at("length"))};
+  if (out.kind == PieceKind::kInline)
+    out.content_offset = integer<uint64_t>(value.at("content_offset"));
+  if (out.kind == PieceKind::kSpan) {
+    out.span = handle_of(value.at("span"));
+    out.span_data_bytes = integer<uint64_t>(value.at("data_bytes"));
+    out.span_plain_bytes = integer<uint64_t>(value.at("plain_bytes"));
+  }
+  if (!value.contains("slice")) return out;
+  const json& slice = value.at("slice");
+  out.sealed = SegmentSlice{.key = {integer<uint32_t>(slice.at(2)), bytes_of(slice.at(3))},
+                            .start = integer<uint64_t>(slice.at(0)),
+                            .written = integer<uint64_t>(slice.at(1))};
+  return out;
+}
+
+json lock_to_json(const FileLock& lock) {
+  return {{"claim", hex(lock.claim)}, {"owner", hex(InodeId(lock.owner))},
+          {"whole", lock.whole},      {"type", kLockTypes[static_cast<size_t>(lock.type)]},
+          {"first", lock.first},      {"last", lock.last},
+          {"process", lock.process}};
+}
+
+FileLock lock_of(const json& value) {
+  return {.claim = id_at<InodeId>(value, "claim"),
+          .owner = id_at<InodeId>(value, "owner").value,
+          .whole = value.at("whole").get<bool>(),
+          .type = name_of<LockType>(value.at("type"), kLockTypes),
+          .first = integer<uint64_t>(value.at("first")),
+          .last = integer<uint64_t>(value.at("last")),
+          .process = integer<uint32_t>(value.at("process"))};
+}
+
+json hard_link_to_json(const HardLink& link) {
+  return {{"file", handle_to_json(link.file)},
+          {"more_names", link.more_names},
+          {"blocks", link.blocks},
+          {"length", link.length},
+          {"data_bytes", link.data_bytes},
+          {"target", bytes_to_json(link.target)}};
+}
+
+HardLink hard_link_of(const json& value) {
+  return {.file = handle_of(value.at("file")),
+          .more_names = integer<uint32_t>(value.at("more_names")),
+          .blocks = integer<uint32_t>(value.at("blocks")),
+          .length = integer<uint64_t>(value.at("length")),
+          .data_bytes = integer<uint64_t>(value.at("data_bytes")),
+          .target = bytes_of(value.at("target"))};
+}
+
+void add_posix(const PosixRow& from, json& line) {
+  if (from.type != FileType::kRegular) line["type"] = file_type_key(from.type);
+  if (from.device != 0) line["device"] = from.device;
+  if (from.changed) line["changed"] = from.changed->nanoseconds;
+  if (const auto& place = from.place)
+    line["place"] = {{"in", hex(place->directory)},
+                     {"name", bytes_to_json(place->name)},
+                     {"removed", place->removed}};
+  for (const FileHandle link : from.links) line["links"].push_back(handle_to_json(link));
+  if (from.link) line["link"] = hard_link_to_json(*from.link);
+  if (from.claims > 0) line["claims"] = from.claims;
+  for (const FileLock& lock : from.locks) line["locks"].push_back(lock_to_json(lock));
+  for (const HeldBytes& held : from.held)
+    line["held"].push_back(json::array({held.cuts, held.pins, handle_to_json(held.span)}));
+  if (from.writer != 0) line["writer"] = hex(InodeId(from.writer));
+  if (from.lingers) line["lingers"] = true;
+  if (from.sharers > 0) line["sharers"] = from.sharers;
+}
+
+PosixRow posix_of(const Line& line) {
+  PosixRow out;
+  if (line.contains("type")) out.type = name_of<FileType>(line.at("type"), kFileTypeKeys);
+  out.device = optional_at<uint64_t>(line, "device").value_or(0);
+  if (const auto changed = optional_at<int64_t>(line, "changed")) out.changed = WallTime{*changed};
+  if (line.contains("place")) {
+    const json& place = line.at("place");
+    out.place = {id_at<InodeId>(place, "in"), bytes_of(place.at("name")),
+                 place.at("removed").get<bool>()};
+  }
+  for (const json& link : line.value("links", json::array())) out.links.push_back(handle_of(link));
+  if (line.contains("link")) out.link = hard_link_of(line.at("link"));
+  out.claims = optional_at<uint32_t>(line, "claims").value_or(0);
+  for (const json& lock : line.value("locks", json::array())) out.locks.push_back(lock_of(lock));
+  for (const json& held : line.value("held", json::array()))
+    out.held.push_back(
+        {integer<uint64_t>(held.at(0)), integer<uint32_t>(held.at(1)), handle_of(held.at(2))});
+  if (line.contains("writer")) out.writer = id_at<InodeId>(line, "writer").value;
+  out.lingers = line.value("lingers", false);
+  out.sharers = optional_at<uint32_t>(line, "sharers").value_or(0);
+  return out;
+}
+
 // --- Rows to lines ---
 
 Result<json> directory_line(const key::Parsed& key, std::string_view value) {
@@ -182,6 +303,14 @@ Result<json> directory_line(const key::Parsed& key, std::string_view value) {
   if (row.quota.entries) line["quota_entries"] = *row.quota.entries;
   add_attributes(row.attributes, line);
   return line;
+}
+
+Result<json> times_line(const key::Parsed& key, std::string_view value) {
+  TRY(row, decode<TimesRow>(value));
+  return json{{"kind", "times"},
+              {"of", hex(InodeId(key.id))},
+              {"modified", row.modified.nanoseconds},
+              {"changed", row.changed.nanoseconds}};
 }
 
 Result<json> name_line(const key::Parsed& key, std::string_view value) {
@@ -239,7 +368,7 @@ Result<json> file_line(const key::Parsed& key, std::string_view value) {
   if (!row.content.empty()) line["content"] = bytes_to_json(row.content);
   if (row.block_bytes > 0) line["block_bytes"] = row.block_bytes;
   if (row.cell_bytes > 0) line["cell_bytes"] = row.cell_bytes;
-  if (row.holds) line["holds"] = {hex(row.holds->home), hex(row.holds->file)};
+  if (row.holds) line["holds"] = handle_to_json(*row.holds);
   if (row.awaits_readers) line["awaits_readers"] = true;
   if (encode(row) != value) line["compact_labels"] = true;
   if (row.pack) line["pack"] = true;
@@ -252,6 +381,9 @@ Result<json> file_line(const key::Parsed& key, std::string_view value) {
   for (const Extent& extent : row.extents)
     line["extents"].push_back({extent.length, hex(extent.block), extent.block_offset});
   add_attributes(row.attributes, line);
+  if (!row.pieces.empty() || row.posix != PosixRow()) line["kind"] = "posix_file";
+  for (const Piece& piece : row.pieces) line["pieces"].push_back(piece_to_json(piece));
+  add_posix(row.posix, line);
   return line;
 }
 
@@ -386,6 +518,12 @@ ImportedRow directory_row(const Line& line) {
   return {key::directory(id_at<InodeId>(line, "id")), encode(row)};
 }
 
+ImportedRow times_row(const Line& line) {
+  return {key::times(id_at<InodeId>(line, "of")),
+          encode(TimesRow{.modified = {integer<int64_t>(line.at("modified"))},
+                          .changed = {integer<int64_t>(line.at("changed"))}})};
+}
+
 ImportedRow name_row(const Line& line) {
   const auto in = id_at<InodeId>(line, "in");
   DentryRow row;
@@ -424,9 +562,7 @@ ImportedRow file_row(const Line& line) {
   row.cell_bytes = optional_at<uint32_t>(line, "cell_bytes").value_or(0);
   row.pack = line.value("pack", false);
   row.awaits_readers = line.value("awaits_readers", false);
-  if (line.contains("holds"))
-    row.holds = {InodeId(number_of(line.at("holds").at(0).get<std::string>())),
-                 InodeId(number_of(line.at("holds").at(1).get<std::string>()))};
+  if (line.contains("holds")) row.holds = handle_of(line.at("holds"));
   row.cuts = optional_at<uint64_t>(line, "cuts").value_or(0);
   if (line.contains("appends")) {
     row.appends = integer<uint32_t>(line.at("appends").at(0));
@@ -441,6 +577,9 @@ ImportedRow file_row(const Line& line) {
     row.segments.push_back({.key = {integer<uint32_t>(one.at(2)), bytes_of(one.at(3))},
                             .length = integer<uint64_t>(one.at(0)),
                             .written = integer<uint64_t>(one.at(1))});
+  for (const json& piece : line.value("pieces", json::array()))
+    row.pieces.push_back(piece_of(piece));
+  row.posix = posix_of(line);
   return {key::file({id_at<InodeId>(line, "home"), id_at<InodeId>(line, "id")}),
           encode(row, line.value("compact_labels", false))};
 }
@@ -570,9 +709,10 @@ ImportedRow key_row(const Line& line) {
 ImportedRow row_of(const Line& line) {
   const auto kind = line.at("kind").get<std::string>();
   if (kind == "directory") return directory_row(line);
+  if (kind == "times") return times_row(line);
   if (kind == "name") return name_row(line);
   if (kind == "version_id") return version_id_row(line);
-  if (kind == "file" || kind == "encrypted_file") return file_row(line);
+  if (kind == "file" || kind == "encrypted_file" || kind == "posix_file") return file_row(line);
   if (kind == "key") return key_row(line);
   if (kind == "block") return block_row(line);
   if (kind == "referrer") return referrer_row(line);
@@ -616,6 +756,7 @@ json export_header(const BeginImport& settings) {
               {"strategy", placement::strategy_name(settings.strategy)}};
   if (settings.former_inline_bytes > 0)
     header["former_inline_bytes"] = settings.former_inline_bytes;
+  if (settings.serves_mounts) header["serves_mounts"] = true;
   return header;
 }
 
@@ -637,7 +778,8 @@ Result<BeginImport> read_export_header(const json& object) {
         .trash_clock = integer<uint64_t>(line.at("trash_clock")),
         .next_node = integer<uint32_t>(line.at("next_node")),
         .strategy = *strategy,
-        .former_inline_bytes = integer<uint32_t>(line.value("former_inline_bytes", json(0U)))};
+        .former_inline_bytes = integer<uint32_t>(line.value("former_inline_bytes", json(0U))),
+        .serves_mounts = line.value("serves_mounts", false)};
   });
 }
 
@@ -647,6 +789,7 @@ Result<json> row_to_json(const ImportedRow& row) {
     return fail(Code::kCorrupt, "a key of {} bytes is unknown to this build", row.key.size());
   switch (key->tag) {
     case Tag::kDirectory: return directory_line(*key, row.value);
+    case Tag::kTimes: return times_line(*key, row.value);
     case Tag::kDentry: return name_line(*key, row.value);
     case Tag::kVersionId: return version_id_line(*key, row.value);
     case Tag::kRingKey: return key_line(row.value);

@@ -11,6 +11,8 @@
 //   {"kind": "file", "home": "..", "id": "..", "extents": [[1000, "block", 0]], ...}
 //   {"kind": "block", "id": "..", "shards": [[1024, 77], [1025, 78], ...], ...}
 //   {"end": true, "rows": 4}
+// Older builds refuse the kinds of mounts, "posix_file" and "times", instead of losing their
+// fields.
 
 #include <nlohmann/json_fwd.hpp>
 
