@@ -19,6 +19,8 @@
 #include "tools/dogfs/cli/settings/text_file.h"
 #include "tools/dogfs/cli/system_error.h"
 #include "tools/dogfs/master_key/key_files.h"
+#include "tools/dogfs/recovery/exported_files.h"
+#include "tools/dogfs/recovery/named_rescue.h"
 #include "tools/dogfs/recovery/rescue.h"
 #include "tools/dogfs/recovery/rescue_keys.h"
 
@@ -35,12 +37,16 @@ constexpr const char* kPiecesNote =
     "each piece, because only the metadata recorded how the pieces were joined. The names\n"
     "sort in the order in which the pieces were created. That is the right order for\n"
     "put --continue; parts of a multipart upload may have been sent in any order. Join\n"
-    "the pieces with cat, and check the result.";
+    "the pieces with cat, and check the result.\n"
+    "Shards do not say where a mount has written in place. In files/, a file that a mount\n"
+    "has changed has the bytes that were first stored; each later write is another file,\n"
+    "or lies in a pack. With --export, such files are put together in named/.";
 
 struct RescueRequest {
   std::vector<std::string> sources;
   std::string into;
   std::string key_ring;
+  std::string exported;
   MasterKeyPlace master_key;
 };
 
@@ -178,7 +184,22 @@ void tell_trouble(Output& output, BlockId block, const std::string& what) {
   output.line(fmt::format("block {:016x}: {}", block.value, what));
 }
 
-Result<void> rescue(Output& output, const RescueRequest& request) {
+// An export that knows all bytes of a block leaves nothing of it for the files without names.
+Result<RescuedBlock> rescue_one(BlockId id, const BlockFiles& found, const ExportedFiles& exported,
+                                NamedRescue& named, RescuedFiles& files) {
+  if (exported.needs(id)) {
+    TRY(rescued, named.add_block(id, found));
+    if (exported.was_sealed(id)) return rescued;
+  }
+  TRY(rescued, rescue_block(
+                   id, found, [&](const RescuedBlock& block) { return files.begin(block); },
+                   [&](uint64_t offset, ByteView bytes) { return files.write(offset, bytes); }));
+  TRY_VOID(files.end(rescued));
+  return rescued;
+}
+
+Result<void> rescue(Output& output, RescueRequest request) {
+  if (request.key_ring.empty() && !request.master_key.empty()) request.key_ring = request.exported;
   if (request.into.empty())
     return fail(Code::kInvalid, "say where the files are to go: --into DIRECTORY");
   TRY(keys, RescueKeys::open(request.key_ring, request.master_key));
@@ -186,15 +207,14 @@ Result<void> rescue(Output& output, const RescueRequest& request) {
     output.note("the master key opens no file without the key ring; give --key-ring, too");
   const PrivateFiles private_files;  // the files have lost their modes, and may have been encrypted
   TRY(blocks, find_blocks(request.sources));
+  TRY(exported, request.exported.empty() ? ExportedFiles() : ExportedFiles::read(request.exported));
+  NamedRescue named(exported, keys, request.into);
   RescuedFiles files(request.into);
   TRY_VOID(files.make());
   size_t lost = 0, damaged = 0;
   for (const auto& [id, found] : blocks) {
-    const auto rescued = rescue_block(
-        id, found, [&](const RescuedBlock& block) { return files.begin(block); },
-        [&](uint64_t offset, ByteView bytes) { return files.write(offset, bytes); });
+    const auto rescued = rescue_one(id, found, exported, named, files);
     if (rescued) {
-      TRY_VOID(files.end(*rescued));
       damaged += !rescued->missing.empty();
       if (!rescued->missing.empty())
         tell_trouble(output, id,
@@ -206,7 +226,10 @@ Result<void> rescue(Output& output, const RescueRequest& request) {
     ++lost;
     tell_trouble(output, id, "lost: " + rescued.error().message);
   }
+  TRY(of_export, named.finish(output));
   TRY(incomplete, files.finish(output, keys));
+  incomplete += of_export.incomplete;
+  const size_t count = files.count() + of_export.files;
   if (keys.still_encrypted() > 0)
     output.note(fmt::format(
         "{} still encrypted; give the newest --key-ring and its --master-key-file. Files with a "
@@ -217,7 +240,8 @@ Result<void> rescue(Output& output, const RescueRequest& request) {
     TRY_VOID(replace_file(fs::path(request.into) / "README.txt", std::string(kPiecesNote) + '\n'));
   TRY_VOID(files.sync());
   if (any) output.line(kPiecesNote);
-  output.object({{"files", files.count()},
+  output.object({{"files", count},
+                 {"files_named", of_export.files},
                  {"files_incomplete", incomplete},
                  {"files_still_encrypted", keys.still_encrypted()},
                  {"blocks", blocks.size()},
@@ -225,7 +249,7 @@ Result<void> rescue(Output& output, const RescueRequest& request) {
                  {"blocks_lost", lost},
                  {"note", any ? kPiecesNote : ""}});
   output.line(fmt::format("{} in {}, {} with gaps; {}, {} lost and {} damaged",
-                          counted(files.count(), "file or piece", "files or pieces"), request.into,
+                          counted(count, "file or piece", "files or pieces"), request.into,
                           incomplete, counted(blocks.size(), "block"), lost, damaged));
   if (incomplete + lost + damaged + keys.still_encrypted() > 0)
     output.set_exit_code(exit_code(Code::kCorrupt));
@@ -245,6 +269,8 @@ void add_rescue_command(CLI::App& admin, Output& output) {
       .arguments("DIRECTORY", request->sources,
                  "Data directories of chunk servers, or what holds them; they are only read")
       .option("--into", request->into, "A new directory for the files")
+      .option("--export", request->exported,
+              "A file of dogfs admin export: gives its files their names")
       .option("--key-ring", request->key_ring,
               "For encrypted files: the file of dogfs admin key export or admin export")
       .on_run([&output, request] {

@@ -133,20 +133,25 @@ Result<RescueKeys> RescueKeys::open(const std::string& ring_file, const MasterKe
   return keys;
 }
 
+std::optional<crypto::Key> RescueKeys::data_key(const metadata::KeyReference& key) const {
+  const auto ring_key = ring_.find(key.ring_key);
+  if (ring_key == ring_.end()) return std::nullopt;
+  return encryption::data_key_of(ring_key->second, key);
+}
+
 Result<std::optional<DecryptedFile>> RescueKeys::decrypt_at(const fs::path& from, uint64_t offset,
                                                             const fs::path& into, bool packed) {
   std::ifstream in(from, std::ios::binary);
   in.seekg(static_cast<std::streamoff>(offset));
   const auto header = encryption::parse_header(read_key_source(in, metadata::kSegmentHeaderBytes));
   if (!header || (header->length > 0) != packed) return std::nullopt;
-  const auto ring_key = ring_.find(header->key.ring_key);
   DecryptedFile file;
-  if (ring_key != ring_.end()) {
+  if (const auto key = data_key(header->key)) {
     const uint64_t stored = header->length == 0 ? UINT64_MAX
                                                 : metadata::stored_bytes_of(header->length) -
                                                       metadata::kSegmentHeaderBytes;
     std::ofstream out(into, std::ios::binary);
-    file = copy_frames(encryption::data_key_of(ring_key->second, header->key), in, stored, out);
+    file = copy_frames(*key, in, stored, out);
     out.close();
     if (!out) return fail(Code::kIo, "{} cannot be written; is the disk full?", into.string());
     file.path = into;

@@ -10,6 +10,7 @@
 
 #include "core/base/error.h"
 #include "core/crypto/key.h"
+#include "core/namespace/api/encryption/segment.h"
 #include "tools/dogfs/master_key/master_key_place.h"
 
 namespace dogfs::tool {
@@ -31,6 +32,8 @@ class RescueKeys {
   // Writes each encrypted small file of a pack into `directory`.
   Result<std::vector<DecryptedFile>> decrypt_packed(const std::filesystem::path& block,
                                                     const std::filesystem::path& directory);
+  // Nothing: the ring lacks that key, or it is a customer's.
+  std::optional<crypto::Key> data_key(const metadata::KeyReference& key) const;
   // Files that were met without their key.
   size_t still_encrypted() const { return still_encrypted_; }
 
