@@ -40,17 +40,22 @@ Task<> UnreadableFiles::run() {
 }
 
 Task<> UnreadableFiles::find(Term term, std::set<BlockId> blocks) {
-  std::set<InodeId> files;
-  const InodeId packs = group_.state().tables().packs();
-  if (!blocks.empty())
-    co_await scan(term, [&](const metadata::key::Parsed& key, std::string_view bytes) {
-      if (key.tag != Tag::kFile || InodeId(key.id) == packs || files.size() >= kFileRowsMax) return;
-      const auto row = metadata::decode<metadata::FileRow>(bytes);
-      const bool has = row && std::ranges::any_of(row->extents, [&](const auto& extent) {
-                         return blocks.contains(extent.block);
-                       });
-      if (has) files.insert(metadata::key::file_of(key.tail));
-    });
+  Harmed harmed;
+  const Harms has_block = [&blocks](const metadata::FileRow& row) {
+    return std::ranges::any_of(row.extents,
+                               [&](const auto& extent) { return blocks.contains(extent.block); });
+  };
+  if (!blocks.empty()) co_await find_harmed(term, has_block, harmed);
+  // One scan for each level of spans. The file's own group knows its last name, and the group of
+  // that name knows no span.
+  harmed.remembered.clear();
+  while (!harmed.spans.empty() && group_.leads(term)) {
+    const Harms has_span = [spans = std::exchange(harmed.spans, {})](const metadata::FileRow& row) {
+      return std::ranges::any_of(row.spans(), [&](auto span) { return spans.contains(span.file); });
+    };
+    co_await find_harmed(term, has_span, harmed);
+  }
+  const std::set<InodeId>& files = harmed.files;
   places_.clear();
   if (!files.empty()) co_await find_places(term, EntryKind::kFile, files);
   std::set<InodeId> above;
@@ -61,10 +66,32 @@ Task<> UnreadableFiles::find(Term term, std::set<BlockId> blocks) {
       above.insert(directory);
   if (!above.empty()) co_await find_places(term, EntryKind::kDirectory, above);
   paths_.clear();
-  for (const InodeId file : files)
-    if (places_.contains(file) && paths_.size() < kFilesMax) paths_.push_back(path_of(file));
+  for (const InodeId file : files) {
+    if (paths_.size() == kFilesMax) break;
+    if (places_.contains(file))
+      paths_.push_back(path_of(file));
+    else if (const auto last = harmed.remembered.find(file); last != harmed.remembered.end())
+      paths_.push_back(fmt::format(".../{}", metadata::visible_name(last->second.name)));
+  }
   std::ranges::sort(paths_);
   blocks_ = std::move(blocks);
+}
+
+Task<> UnreadableFiles::find_harmed(Term term, Harms harms, Harmed& found) {
+  const InodeId packs = group_.state().tables().packs();
+  co_await scan(term, [&](const metadata::key::Parsed& key, std::string_view bytes) {
+    if (key.tag != Tag::kFile || InodeId(key.id) == packs) return;
+    const bool is_span = metadata::peek_file_state(bytes) == metadata::FileState::kSpan;
+    std::set<InodeId>& rows = is_span ? found.spans : found.files;
+    if (rows.size() >= kFileRowsMax) return;
+    const auto row = metadata::decode<metadata::FileRow>(bytes);
+    if (!row || !harms(*row)) return;
+    const InodeId id = metadata::key::file_of(key.tail);
+    rows.insert(id);
+    for (const metadata::FileHandle link : row->posix.links) rows.insert(link.file);
+    if (const auto& place = row->posix.place)
+      found.remembered[id] = {place->directory, place->name};
+  });
 }
 
 // Visits all rows, and stops early if this server loses the leadership.

@@ -3,6 +3,7 @@
 // the blocks, and no index leads from a block to its files. So the leader scans all rows, in
 // slices, whenever the set of unreadable blocks changes. A file may use blocks of any group.
 // The group of its name holds its row or a copy, so each group looks for the blocks of all groups.
+// A block of a span harms the files above that span, as far as their rows are in the span's group.
 // Owned by the GroupReplica; one thread.
 
 #include <functional>
@@ -44,7 +45,16 @@ class UnreadableFiles {
   };
   using Visit = std::function<void(const metadata::key::Parsed&, std::string_view row)>;
 
+  using Harms = std::function<bool(const metadata::FileRow&)>;
+  // Rows that need a lost block. A file that remembers the place of its name has it here.
+  struct Harmed {
+    std::set<InodeId> files;
+    std::set<InodeId> spans;
+    std::map<InodeId, Place> remembered;
+  };
+
   Task<> find(Term term, std::set<BlockId> blocks);
+  Task<> find_harmed(Term term, Harms harms, Harmed& found);
   Task<> scan(Term term, Visit visit);
   Task<> find_places(Term term, metadata::EntryKind kind, std::set<InodeId> wanted);
   std::string path_of(InodeId file) const;

@@ -290,7 +290,11 @@ class Fsck {
     if (!found && !found.error().is(Code::kNotFound)) failed_ = fail(found.error().in(file.path));
     if (!found) co_return;
     ++files_;
-    for (const BlockShards& block : found->blocks) judge(file, block);
+    std::set<BlockId> split;  // a file that was written in place has many pieces of such a block
+    for (const BlockShards& block : found->blocks) {
+      const metadata::LocatedBlock& part = block.block;
+      if (part.length >= part.block_length || split.insert(part.block).second) judge(file, block);
+    }
   }
 
   void judge(const NoncurrentVersion& file, const BlockShards& block) {
