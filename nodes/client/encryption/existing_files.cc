@@ -19,6 +19,8 @@ constexpr int kEncryptionPassesMax = 4;
 constexpr size_t kRewritesAtOnce = 16;
 // Larger files are rewritten one at a time, which bounds the memory.
 constexpr uint64_t kParallelRewriteBytesMax = 2 * limits::kMiB;
+// A rewrite stores the zeros of holes, up to this amount in a file.
+constexpr uint64_t kFilledHoleBytesMax = 64 * limits::kMiB;
 
 bool is_at_or_below(const std::string& path, const std::string& directory) {
   return directory == "/" || path == directory || path.starts_with(directory + '/');
@@ -76,6 +78,7 @@ class ExistingFiles {
         counters.pack_bytes - std::min(counters.pack_bytes, counters.packed_bytes);
     report_.remaining = {};
     report_.customer_keys = 0;
+    report_.special_files = 0;
     again_ = false;
     ++passes_;
     co_return check_can_rewrite(status.settings.cluster_version);
@@ -148,6 +151,7 @@ class ExistingFiles {
 
   Task<Result<void>> take_file(StoredFile file) {
     if (file.encryption && file.encryption->key.by_customer()) ++report_.customer_keys;
+    if (file.special) ++report_.special_files;
     CO_TRY(outdated, co_await has_outdated_key(file, required_key(file)));
     if (!outdated && !file.has_plain_bytes()) co_return Result<void>();
     if (key_for(file).empty()) {
@@ -166,6 +170,8 @@ class ExistingFiles {
       CO_TRY_VOID(co_await client_.close_appends(file.handle));
       co_return fail(Code::kUnavailable, "it is being appended to");
     }
+    CO_TRY(skipped, co_await skip_file_of_mount(file));
+    if (skipped) co_return Result<void>();
     CO_TRY(pack, co_await pack_of(file));
     PutOptions put;
     if (options_.begins) put.progress = options_.begins(file.path);
@@ -180,6 +186,39 @@ class ExistingFiles {
     }
     again_ = true;
     co_return Result<void>();
+  }
+
+  // True: a rewrite would harm the file, and the report says so. The leader refuses a file that a
+  // mount has open.
+  Task<Result<bool>> skip_file_of_mount(StoredFile file) {
+    if (file.linked) {
+      add_remaining(report_.remaining.hard_links, file.length, name_in_report(file));
+      co_return true;
+    }
+    if (file.object && !file.encryption && file.length <= limits::kPathBytesMax) {
+      CO_TRY(location, co_await client_.locate(file.handle, 0));
+      if (location.type == metadata::FileType::kRegular) co_return false;
+      ++report_.special_files;
+      co_return true;
+    }
+    if (file.length <= kFilledHoleBytesMax) co_return false;
+    CO_TRY(holes, co_await hole_bytes(file));
+    if (holes <= kFilledHoleBytesMax) co_return false;
+    if (holes < file.length)
+      add_remaining(report_.remaining.sparse, file.length - holes, name_in_report(file));
+    co_return true;
+  }
+
+  Task<Result<uint64_t>> hole_bytes(StoredFile file) {
+    uint64_t holes = 0;
+    for (uint64_t offset = 0; offset < file.length;) {
+      CO_TRY(location, co_await client_.locate(file.handle, offset));
+      if (location.pieces.empty()) break;
+      for (const metadata::LocatedPiece& piece : location.pieces)
+        if (piece.is_hole()) holes += piece.length;
+      offset = location.pieces.back().offset + location.pieces.back().length;
+    }
+    co_return holes;
   }
 
   // A location does not say that its block is a pack. So a small file that was appended to or

@@ -41,9 +41,12 @@ struct EncryptionReport {
     RemainingFiles unencrypted_directories;
     RemainingFiles trash;
     RemainingFiles upload_parts;
+    RemainingFiles hard_links;  // a rewrite would part their names
+    RemainingFiles sparse;      // a rewrite would store their holes
   } remaining;
   Code failure = Code::kUnavailable;  // of the first file that failed
   uint64_t customer_keys = 0;         // files whose key the cluster does not have
+  uint64_t special_files = 0;         // symbolic links, pipes, sockets and devices
   // Of the whole cluster. Such a put may have begun with an older key.
   uint64_t running_puts = 0;
   // Files that this call rewrote, and whose old bytes share a block with others until compaction.

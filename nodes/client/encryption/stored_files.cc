@@ -26,7 +26,9 @@ StoredFile stored_file_at(std::string path, const metadata::Attributes& file,
                  .appending = file.appending,
                  .locked = counts_as_locked(file.inode.labels),
                  .encryption = file.encryption,
-                 .directory_key = directory.encryption_key};
+                 .directory_key = directory.encryption_key,
+                 .special = file.type != metadata::FileType::kRegular,
+                 .linked = file.more_names > 0};
   if (file.policy != directory.policy) out.layout.policy = file.policy;
   // A put that names these sizes is not packed.
   if (file.length > limits::kPackedBytesMax) {

@@ -23,8 +23,11 @@ struct StoredFile {
   std::optional<metadata::FileEncryption> encryption;
   std::string directory_key;  // of new files in its directory; empty: no encryption
   metadata::Layout layout;    // as far as it is known to differ from that of its directory
+  // A link or a special file: it has no bytes to encrypt. Not known of a noncurrent version.
+  bool special = false;
+  bool linked = false;  // it has several names
 
-  bool has_plain_bytes() const { return !encryption && (length > 0 || appending); }
+  bool has_plain_bytes() const { return !encryption && !special && (length > 0 || appending); }
 };
 
 // The directory of `path`, or the nearest directory above it that exists.

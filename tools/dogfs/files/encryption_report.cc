@@ -20,7 +20,7 @@ struct RemainingKind {
   const char* place;
   const char* advice;
 };
-constexpr std::array<RemainingKind, 5> kRemainingKinds{{
+constexpr std::array<RemainingKind, 7> kRemainingKinds{{
     {&EncryptionReport::Remaining::failed, "failed", "failed", "run the command again"},
     {&EncryptionReport::Remaining::locked, "locked", "locked versions",
      "run the command again when the locks have ended"},
@@ -30,6 +30,10 @@ constexpr std::array<RemainingKind, 5> kRemainingKinds{{
      "remove them for good with: dogfs rm -r /.trash/NAME"},
     {&EncryptionReport::Remaining::upload_parts, "upload_parts", "multipart uploads",
      "abort the uploads, or send the parts again"},
+    {&EncryptionReport::Remaining::hard_links, "hard_links", "files with hard links",
+     "remove all names but one, run the command again, and link them again"},
+    {&EncryptionReport::Remaining::sparse, "sparse", "sparse files",
+     "replace each by a copy made in a mount with: cp --reflink=never --sparse=always"},
 }};
 
 nlohmann::json files_json(const nodes::RemainingFiles& left) {
@@ -43,6 +47,7 @@ nlohmann::json encryption_json(const std::string& path, const EncryptionReport& 
                      {"noncurrent_versions", report.versions},
                      {"bytes", report.bytes},
                      {"customer_keys", report.customer_keys},
+                     {"special_files", report.special_files},
                      {"running_puts", report.running_puts},
                      {"unused_pack_bytes", report.unused_pack_bytes}};
   for (const RemainingKind& kind : kRemainingKinds)
@@ -111,9 +116,14 @@ Task<Result<void>> encrypt_and_report(Context context, std::string path, std::st
   if (report->customer_keys > 0)
     output.line(
         fmt::format("skipped {} with a customer's key", counted(report->customer_keys, "file")));
+  if (report->special_files > 0)
+    output.line(fmt::format("skipped {}; the target of a link stays plain, as names do",
+                            counted(report->special_files, "symbolic link or special file",
+                                    "symbolic links or special files")));
   print_remaining_copies(output, *report);
   const uint64_t failed = report->remaining.failed.files;
-  const uint64_t left = failed + report->remaining.locked.files;
+  const uint64_t left = failed + report->remaining.locked.files +
+                        report->remaining.hard_links.files + report->remaining.sparse.files;
   if (left == 0) co_return Result<void>();
   co_return fail(failed > 0 ? report->failure : Code::kPrecondition,
                  "{} could not be encrypted; the report names the causes", counted(left, "file"));
