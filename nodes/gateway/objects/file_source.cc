@@ -5,21 +5,28 @@
 #include "nodes/client/memory_stream.h"
 
 namespace dogfs::nodes {
+namespace {
+
+std::unexpected<Error> source_changed() {
+  return fail(Code::kUnavailable, "the source was changed meanwhile; send the request again");
+}
+
+}  // namespace
 
 Task<Result<Buffer>> FileSource::read(size_t max) {
   constexpr uint64_t kReadAtOnce = 8 * limits::kMiB;
   const auto length = std::min<uint64_t>({max, kReadAtOnce, left_});
   if (length == 0) co_return Buffer();
+  if (!opened_) {
+    auto opened = co_await client_.open("/", {.file = file_, .customer_key = customer_key_});
+    if (!opened)
+      co_return opened.error().is(Code::kNotFound) ? source_changed() : fail(opened.error());
+    opened_ = *std::move(opened);
+  }
   MemorySink sink;
-  GetOptions options;
-  options.offset = offset_;
-  options.length = length;
-  options.file = file_;
-  options.customer_key = customer_key_;
-  const auto read = co_await client_.get("/", sink, std::move(options));
+  const auto read = co_await opened_->read(offset_, length, sink);
   if (!read && !read.error().is(Code::kNotFound)) co_return fail(read.error());
-  if (!read || read->bytes != length)
-    co_return fail(Code::kUnavailable, "the source was changed meanwhile; send the request again");
+  if (!read || read->bytes != length) co_return source_changed();
   offset_ += length;
   left_ -= length;
   co_return Buffer::take(std::move(sink.bytes));

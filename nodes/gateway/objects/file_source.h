@@ -1,8 +1,12 @@
 #pragma once
 // FileSource: a range of a file, as a source of bytes. Owned by the copy that reads it. An error
-// of the cluster is the error of the read.
+// of the cluster is the error of the read. All bytes are of one version, even if a mount writes to
+// the file meanwhile.
+
+#include <memory>
 
 #include "nodes/client/client.h"
+#include "nodes/client/open_file.h"
 
 namespace dogfs::nodes {
 
@@ -15,7 +19,7 @@ class FileSource final : public ByteSource {
         customer_key_(std::move(customer_key)),
         offset_(offset),
         left_(length) {}
-  // kUnavailable: the file was replaced or cut meanwhile.
+  // kUnavailable: the file was replaced or changed meanwhile.
   Task<Result<Buffer>> read(size_t max) override;
 
  private:
@@ -24,6 +28,7 @@ class FileSource final : public ByteSource {
   const std::string customer_key_;
   uint64_t offset_;
   uint64_t left_;
+  std::unique_ptr<OpenFile> opened_;  // by the first read
 };
 
 }  // namespace dogfs::nodes

@@ -143,6 +143,10 @@ class ObjectStore {
   // Bytes of a version that find() gave, to their end, whatever replaces it meanwhile. kNotFound:
   // it was gone before the first byte, so find() again. Other errors as of Client::get().
   Task<Result<GetResult>> read(metadata::FileHandle file, PacedSink& sink, GetOptions range);
+  // The same for the object that find() gave for a request with `wanted`. kNotFound also says that
+  // a mount has changed its bytes since.
+  Task<Result<GetResult>> read_found(ObjectRequest& request, metadata::ObjectVersion object,
+                                     PacedSink& sink, GetOptions range);
   // An empty page for a limit of 0.
   Task<s3::Result<metadata::KeyListing>> list(ObjectRequest& request, metadata::KeyRange range,
                                               bool versions, bool with_tags = false);

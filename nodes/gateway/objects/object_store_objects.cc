@@ -1,6 +1,8 @@
 // ObjectStore: objects and their versions.
 #include <algorithm>
+#include <utility>
 
+#include "core/namespace/api/objects/labels.h"
 #include "nodes/gateway/objects/attempts.h"
 
 namespace dogfs::nodes {
@@ -62,6 +64,24 @@ Task<Result<GetResult>> ObjectStore::read(metadata::FileHandle file, PacedSink& 
   if (length == UINT64_MAX || got.bytes == length) co_return got;
   co_return fail(got.bytes == 0 ? Code::kNotFound : Code::kUnavailable,
                  "the object was truncated while it was read; read it again");
+}
+
+// A lookup brings no location of a file in pieces, and such a file keeps its id when it is written.
+// So a second lookup has to show that the located bytes still belong to the answer's ETag.
+Task<Result<GetResult>> ObjectStore::read_found(ObjectRequest& request,
+                                                metadata::ObjectVersion object, PacedSink& sink,
+                                                GetOptions range) {
+  range.location = std::exchange(request.location, {});
+  if (!range.location && request.wanted && !object.appending &&
+      !metadata::has_label(object.labels, metadata::kPartsLabel)) {
+    CO_TRY(location, co_await client_.locate(object.file, range.offset));
+    CO_TRY(now, co_await client_.ask_objects<metadata::ObjectFound>(
+                    metadata::ObjectQuery{object_name_of(request)}));
+    if (!now.object || now.object->file != object.file || now.object->changes != object.changes)
+      co_return fail(Code::kNotFound, "the object was changed before it was read");
+    range.location = std::move(location);
+  }
+  co_return co_await read(object.file, sink, std::move(range));
 }
 
 Task<s3::Result<metadata::KeyListing>> ObjectStore::list(ObjectRequest& request,

@@ -250,11 +250,11 @@ Task<Done> get_object(S3Call& call) {
     if (selection.bytes.length == 0)
       co_return co_await call.answer(selection.response.status, selection.response.headers);
     GetOptions options = get_options(call.exchange.request(), selection.bytes);
-    options.location = std::move(call.request.location);
     options.customer_key = call.request.encryption.customer_key;
     Download sink(call.env, call.exchange,
                   {selection.response, selection.bytes.length, memory_of_labels(object)});
-    const auto read = co_await call.objects.read(object.file, sink, std::move(options));
+    const auto read =
+        co_await call.objects.read_found(call.request, object, sink, std::move(options));
     if (read) co_return Done();
     if (call.exchange.answered()) {
       call.exchange.request().note->error = code_name(read.error().code);
