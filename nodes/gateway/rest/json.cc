@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "core/http/date.h"
+#include "core/namespace/api/file_type_keys.h"
 
 namespace dogfs::nodes::rest {
 
@@ -23,6 +24,10 @@ nlohmann::json entry_json(std::string_view name, const metadata::Attributes& att
   out["encryption"] = key.empty() ? "none" : "aes-256-gcm";
   if (of_file && of_file->key.by_customer()) out["encryption"] = "customer-key";
   if (!key.empty()) out["encryption_key"] = key;
+  if (attributes.type != metadata::FileType::kRegular)
+    out["file_type"] = metadata::file_type_key(attributes.type);
+  if (!attributes.link_target.empty()) out["target"] = attributes.link_target;
+  if (attributes.more_names > 0) out["links"] = attributes.more_names + 1;
   if (!attributes.removed) return out;
   out["was"] = attributes.removed->path;
   out["removed"] = time_text(attributes.removed->at);

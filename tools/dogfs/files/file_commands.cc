@@ -5,9 +5,12 @@
 #include <string>
 
 #include <nlohmann/json.hpp>
+#include <sys/sysmacros.h>
 
 #include "core/namespace/api/path.h"
 #include "nodes/client/encryption/plain_moves.h"
+#include "nodes/client/put/put_parts.h"
+#include "nodes/transport/session.h"
 #include "tools/client/file_version.h"
 #include "tools/dogfs/cli/policy_option.h"
 #include "tools/dogfs/cli/progress.h"
@@ -86,15 +89,32 @@ std::string field_text(const json& value) {
   return value.dump(-1, ' ', false, json::error_handler_t::replace);
 }
 
+// Attributes tell neither holes nor the number of a device. Servers that are too old for the
+// question have neither.
+Task<> add_holes_and_device(nodes::Client& client, std::string path,
+                            metadata::Attributes attributes, json& row) {
+  const bool is_device = attributes.type >= metadata::FileType::kCharacterDevice;
+  if (!is_device && attributes.blocks == 0) co_return;
+  nodes::Session& session = client.put_parts().session;
+  const auto found =
+      co_await session.query_for<metadata::InodeFound>(metadata::InodeQuery{.path = path});
+  if (!found || found->value.status.file.file != attributes.id) co_return;
+  const metadata::InodeStatus& status = found->value.status;
+  if (is_device) row["device"] = fmt::format("{}:{}", major(status.device), minor(status.device));
+  if (status.data_bytes < status.length) row["hole_bytes"] = status.length - status.data_bytes;
+}
+
 Task<Result<void>> show_path(Context context, bool& first, std::string path) {
   CO_TRY(found, co_await context.client.stat(path));
-  const json row = stat_row(path, found.attributes);
+  json row = stat_row(path, found.attributes);
+  co_await add_holes_and_device(context.client, path, found.attributes, row);
   Output& output = context.output;
   output.object(row);
   if (!std::exchange(first, false)) output.line("");
   Table table = layout_table(row);
-  for (const auto* key : {"type", "bytes", "blocks", "inline", "appending", "modified", "version",
-                          "owner", "group", "mode", "accessed", "xattrs", "headers", "tags"})
+  for (const auto* key : {"type", "file_type", "target", "device", "links", "bytes", "hole_bytes",
+                          "blocks", "inline", "appending", "modified", "version", "owner", "group",
+                          "mode", "accessed", "xattrs", "headers", "tags"})
     if (row.contains(key)) table.add({key, printable(field_text(row[key]))});
   table.print(output);
   co_return Result<void>();
@@ -189,7 +209,8 @@ Task<Result<nodes::Changed>> copy_over(nodes::Client& client, std::string from, 
   metadata::Copy copy{.from = from, .to = to, .version = {}};
   auto found = co_await client.attributes(to);
   if (!found && !found.error().is(Code::kNotFound)) co_return fail(std::move(found).error());
-  if (found && found->kind == metadata::EntryKind::kFile)
+  if (found && found->kind == metadata::EntryKind::kFile &&
+      found->type == metadata::FileType::kRegular)
     copy.attributes = kept_attributes(std::move(found->inode));
   auto copied = co_await client.copy(std::move(copy));
   if (copied || !copied.error().is(Code::kUnsupported)) co_return copied;

@@ -45,8 +45,9 @@ void show_entry(Output& output, const ListRequest& request, const std::string& p
   row.emplace_back("path", path);
   show_row(output, row);
   const bool directory = is_directory_entry(attributes);
-  const std::string shown = printable(entry.name) + (directory ? "/" : "");
-  if (!request.detailed) return output.line(shown);
+  if (!request.detailed) return output.line(printable(entry.name) + (directory ? "/" : ""));
+  std::string shown = marked_name(entry.name, attributes);
+  if (attributes.more_names > 0) shown += fmt::format("  ({} links)", attributes.more_names + 1);
   const auto& inode = attributes.inode;
   const auto known = [](const std::string& text) { return text.empty() ? "-" : printable(text); };
   const std::string bytes = directory       ? "-"
@@ -147,7 +148,7 @@ void draw(Output& output, Drawing& drawing, const Visited& visited) {
   for (size_t level = 0; level + 1 < visited.depth; ++level)
     line += drawing.over[level] ? "    " : "\u2502   ";
   line += visited.last ? "\u2514\u2500\u2500 " : "\u251c\u2500\u2500 ";
-  output.line(line + printable(visited.entry.name) + (visited.directory() ? "/" : ""));
+  output.line(line + marked_name(visited.entry.name, visited.entry.attributes));
   Row row = entry_row(visited.entry.attributes);
   row.emplace_back("name", visited.entry.name);
   row.emplace_back("path", visited.path);
@@ -185,9 +186,12 @@ struct FindRequest {
   std::optional<uint64_t> depth;
 };
 
+// The letter that `ls -l` shows first.
+using TypeLetter = char;
+
 struct Filter {
   std::optional<std::string> name;
-  std::optional<metadata::EntryKind> kind;
+  std::optional<TypeLetter> type;
   std::optional<Bound> bytes;
   std::optional<Bound> age;  // in seconds
   uint64_t depth = UINT64_MAX;
@@ -195,18 +199,21 @@ struct Filter {
 
   bool takes(const std::string& called, const metadata::Attributes& attributes) const {
     if (name && !matches_pattern(*name, called)) return false;
-    if (kind && *kind != attributes.kind) return false;
+    if (type && *type != mode_text(attributes).front()) return false;
     if (bytes && (is_directory_entry(attributes) || !bytes->holds(attributes.length))) return false;
     const int64_t passed = (now - attributes.modified.nanoseconds) / 1'000'000'000;
     return !age || age->holds(static_cast<uint64_t>(std::max<int64_t>(passed, 0)));
   }
 };
 
-Result<std::optional<metadata::EntryKind>> parse_type(const std::optional<std::string>& text) {
+Result<std::optional<TypeLetter>> parse_type(const std::optional<std::string>& text) {
   if (!text) return std::nullopt;
-  if (*text == "f" || *text == "file") return metadata::EntryKind::kFile;
-  if (*text == "d" || *text == "directory") return metadata::EntryKind::kDirectory;
-  return fail(Code::kInvalid, "--type {} is unknown; write f for files or d for directories",
+  if (*text == "f" || *text == "file") return '-';
+  if (*text == "directory") return 'd';
+  if (text->size() == 1 && std::string_view("dlpscb").contains(*text)) return text->front();
+  return fail(Code::kInvalid,
+              "--type {} is unknown; write f for files or d for directories, l for symbolic links, "
+              "p for pipes, s for sockets, c or b for devices",
               *text);
 }
 
@@ -220,11 +227,11 @@ Result<std::optional<Bound>> parse_bound(const std::optional<std::string>& text,
 }
 
 Result<Filter> parse_find_filter(const FindRequest& request, WallTime now) {
-  TRY(kind, parse_type(request.type));
+  TRY(type, parse_type(request.type));
   TRY(bytes, parse_bound(request.size, parse_bytes));
   TRY(age, parse_bound(request.age, [](std::string_view text) { return parse_age(text, 'd'); }));
   return Filter{.name = request.name,
-                .kind = kind,
+                .type = type,
                 .bytes = bytes,
                 .age = age,
                 .depth = request.depth.value_or(UINT64_MAX),
@@ -283,7 +290,8 @@ void add_list_commands(CLI::App& app, Output& output) {
                                   "Find files and directories by name, type, size and age", find);
   found.command.arguments("PATH", found.request->paths, kListedPaths, "/")
       .option("--name", found.request->name, "A pattern for the name: '*.jpg'")
-      .option("--type", found.request->type, "f: only files; d: only directories")
+      .option("--type", found.request->type,
+              "f: files; d: directories; l: symbolic links; also p, s, c, b")
       .option("--size", found.request->size, "+10MiB: larger files; -1KiB: smaller; 0: just that")
       .option("--age,--mtime", found.request->age,
               "+30d: changed longer ago; -12h: since then; a number alone counts days")

@@ -17,6 +17,11 @@ import { count, date, number, sentence, size } from './words.js';
 
 const isFolder = (entry) => entry.type === 'directory';
 
+const fileTypes = { symlink: 'Symbolic link', fifo: 'Named pipe', socket: 'Socket', character_device: 'Character device', block_device: 'Block device' };
+
+const linkFacts = ({ file_type: type, target, links }) => [type && fact('Kind', fileTypes[type] ?? type), target && fact('Target', named(target)),
+  links && fact('Hard links', count(links, 'name'))];
+
 const objectFacts = ({ owner, content_type: type, etag, tags }) => [owner && fact('Owner', named(owner)), type && fact('Type', type),
   etag && fact('ETag', h('code', {}, etag)),
   tags && fact('Tags', Object.keys(tags).length ? h('ul', {}, Object.entries(tags).map(([key, value]) => h('li', {}, named(key), ' = ', named(value)))) : 'none')].filter(Boolean);
@@ -112,7 +117,7 @@ export class Details {
       return rights;
     }, () => files.rights);
     if (entry.deleted) return [h('p', {}, isFolder(entry) ? 'All files in this folder are deleted.' : ['Deleted on ', date(entry.modified), '.']), versions];
-    const facts = h('dl', {}, !isFolder(entry) && fact('Size', h('span', { title: count(entry.bytes, 'byte') }, size(entry.bytes))),
+    const facts = h('dl', {}, linkFacts(entry), !isFolder(entry) && !entry.file_type && fact('Size', h('span', { title: count(entry.bytes, 'byte') }, size(entry.bytes))),
       fact('Changed', date(entry.modified)), !isFolder(entry) && fact('At rest', encryptionWords(entry)));
     const settings = h('div', { class: 'settings' });
     Promise.all([get('/stat', { path }, signal), allowed]).then(([found, rights]) => {
@@ -124,6 +129,7 @@ export class Details {
       facts.prepend(fact('Holds', `${count(found.below.entries, 'entry', 'entries')}, ${size(found.below.bytes)}`));
       fill(settings, settings.firstChild, quotaSection(found, rights, changed), files.path === '/' && bucketSections(found, rights, changed));
     }, (error) => fill(settings, quiet(sentence(error.message))));
+    if (entry.file_type) return [facts, settings, versions];
     return isFolder(entry) ? [facts, settings] : [contentOf(path, entry, signal), facts, settings, versions, this.shards(path)];
   }
 

@@ -96,8 +96,9 @@ export class Table {
     const chosen = this.chosen.has(keyOf(entry));
     const row = h('div', { class: 'entry', role: 'row', id: `row-${index}`, 'aria-rowindex': index + 2, 'aria-selected': String(chosen) },
       h('span', { role: 'gridcell', class: 'pick' }, h('input', { type: 'checkbox', tabindex: '-1', checked: chosen, 'aria-label': 'Select' })),
-      h('span', { role: 'gridcell', class: 'name', title: entry.name }, icon(isFolder(entry) ? 'folder' : kindOf(entry.name)), named(entry.name), isEncrypted(entry) && lock(entry)),
-      h('span', { role: 'gridcell', class: 'size' }, entry.deleted ? 'deleted' : !isFolder(entry) && size(entry.bytes)),
+      h('span', { role: 'gridcell', class: 'name', title: entry.name }, icon(isFolder(entry) ? 'folder' : kindOf(entry.name)), named(entry.name),
+        entry.target && h('span', { class: 'quiet' }, '→ ', named(entry.target)), isEncrypted(entry) && lock(entry)),
+      h('span', { role: 'gridcell', class: 'size' }, entry.deleted ? 'deleted' : !isFolder(entry) && !entry.file_type && size(entry.bytes)),
       h('span', { role: 'gridcell', class: 'time' }, timeOf(entry) && date(timeOf(entry))));
     row.style.transform = `translateY(${index * rowHeight}px)`;
     row.classList.toggle('at', index === this.at);

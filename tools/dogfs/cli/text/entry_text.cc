@@ -5,6 +5,7 @@
 #include <fmt/chrono.h>
 #include <unistd.h>
 
+#include "core/namespace/api/file_type_keys.h"
 #include "core/namespace/api/path.h"
 #include "tools/dogfs/cli/text/terminal_text.h"
 
@@ -16,7 +17,9 @@ std::string utc(WallTime time) {
 }
 
 std::string mode_text(const metadata::Attributes& attributes) {
-  std::string text(attributes.kind == metadata::EntryKind::kDirectory ? "d" : "-");
+  constexpr std::string_view kTypeLetters = "-lpscb";  // by FileType
+  const bool directory = attributes.kind == metadata::EntryKind::kDirectory;
+  std::string text(1, directory ? 'd' : kTypeLetters[static_cast<size_t>(attributes.type)]);
   if (!attributes.inode.mode) return text;
   const uint16_t mode = *attributes.inode.mode;
   constexpr std::string_view kLetters = "rwxrwxrwx";
@@ -47,6 +50,12 @@ std::string printable(std::string name) {
   return terminal_text(name, LineBreaks::kEscaped);
 }
 
+std::string marked_name(const std::string& name, const metadata::Attributes& attributes) {
+  if (attributes.kind == metadata::EntryKind::kDirectory) return printable(name) + "/";
+  if (attributes.type != metadata::FileType::kSymlink) return printable(name);
+  return printable(name) + " -> " + terminal_text(attributes.link_target, LineBreaks::kEscaped);
+}
+
 Row entry_row(const metadata::Attributes& attributes) {
   const bool directory = attributes.kind == metadata::EntryKind::kDirectory;
   Row row{{"type", directory ? "directory" : "file"}, {"bytes", attributes.length},
@@ -57,6 +66,10 @@ Row entry_row(const metadata::Attributes& attributes) {
   if (!inode.owner.empty()) row.emplace_back("owner", inode.owner);
   if (!inode.group.empty()) row.emplace_back("group", inode.group);
   if (inode.mode) row.emplace_back("mode", octal_mode(*inode.mode));
+  if (attributes.type != metadata::FileType::kRegular)
+    row.emplace_back("file_type", std::string(metadata::file_type_key(attributes.type)));
+  if (!attributes.link_target.empty()) row.emplace_back("target", attributes.link_target);
+  if (attributes.more_names > 0) row.emplace_back("links", uint64_t{attributes.more_names} + 1);
   return row;
 }
 

@@ -20,11 +20,13 @@ std::string octal_mode(uint16_t mode);
 // A name as one line, if stdout is a terminal. Output escapes all controls but line breaks itself;
 // this is for lists, where a line break would forge an entry, and for text that bypasses Output.
 std::string printable(std::string name);
+// Printable: "photos/", "latest -> v2" for a symbolic link, or else the name alone.
+std::string marked_name(const std::string& name, const metadata::Attributes& attributes);
 // Without that, it cannot stand in JSON.
 bool is_utf8(std::string_view text);
 
 // {"type", "bytes", "blocks", "inline", "policy", "modified"}, and "appending", "owner", "group",
-// "mode" where there is such a thing.
+// "mode", "file_type", "target", "links" where there is such a thing.
 Row entry_row(const metadata::Attributes& attributes);
 
 }  // namespace dogfs::tool
