@@ -171,7 +171,8 @@ class Sync {
   Task<Result<Tree>> look_at_source() {
     CO_TRY_VOID(co_await check_directory(sides_.upload, true));
     if (sides_.upload) {
-      CO_TRY(walked, co_await walk_local_tree(context_.env, sides_.local, selection_));
+      CO_TRY(walked,
+             co_await walk_local_tree(context_.env, sides_.local, selection_, transfers_.links()));
       top_ = walked.top;
       source_has_files_ = !std::ranges::all_of(walked.tree, &TreeEntry::directory);
       for (const SpecialEntry& entry : walked.special) spared_.insert(entry.path);
@@ -181,7 +182,12 @@ class Sync {
     CO_TRY(top, co_await top_attributes(context_.client, sides_.path));
     top_ = top;
     source_has_files_ = !std::ranges::all_of(tree, &TreeEntry::directory);
-    co_return selection_.to_copy(std::move(tree));
+    Tree fetched = fetchable_entries(transfers_, tree, selection_);
+    for (const TreeEntry& entry : tree)
+      if (entry.type != metadata::FileType::kRegular &&
+          !std::ranges::binary_search(fetched, entry.path, in_tree_order, &TreeEntry::path))
+        spared_.insert(entry.path);
+    co_return fetched;
   }
 
   // A target that does not exist yet is empty.
@@ -201,7 +207,8 @@ class Sync {
   // Nothing is written through a link: it is in the way of a directory, as a file is. An excluded
   // pipe or device keeps its directory from being removed.
   Task<Result<Tree>> walk_local_target() {
-    CO_TRY(walked, co_await walk_local_tree(context_.env, sides_.local, selection_));
+    CO_TRY(walked,
+           co_await walk_local_tree(context_.env, sides_.local, selection_, transfers_.links()));
     for (const SpecialEntry& entry : walked.special) {
       if (entry.links_to_directory) links_.insert(entry.path);
       if (entry.links_to_directory || !selection_.filter().takes(entry.path, false))
@@ -398,7 +405,8 @@ class Sync {
   Result<void> check_copy(const TreeEntry& entry, bool replaces) const {
     const std::string local = below_local(sides_.local, entry.path);
     if (sides_.upload) {
-      if (!entry.directory) TRY_VOID(LocalSource::open(context_.env, local));
+      if (!entry.directory && entry.target.empty())
+        TRY_VOID(LocalSource::open(context_.env, local));
       return {};
     }
     std::error_code error;
@@ -456,7 +464,8 @@ Task<Result<void>> sync(Context context, SyncRequest request) {
   const std::vector<std::string> typed{request.from, request.to};
   CO_TRY(filter, parse_filter(request.tree, typed));
   CO_TRY(rate, parse_rate(request.tree.rate));
-  const TransferOptions options{.verbose = request.tree.verbose, .bytes_per_second = rate};
+  const TransferOptions options{
+      .verbose = request.tree.verbose, .bytes_per_second = rate, .links = request.tree.links};
   Sync job(context, std::move(request), std::move(sides), std::move(filter), options);
   co_return co_await job.run();
 }
@@ -478,6 +487,7 @@ void add_sync_command(CLI::App& app, Output& output) {
   command.add_flag("-n,--dry-run", request->dry_run, "Only list the changes");
   add_tree_options(command, request->tree);
   add_bwlimit_option(command, request->tree);
+  add_links_option(command, request->tree);
   command.callback([&output, request] {
     run_command(output, request->cluster, [&](Env& env, nodes::Client& client) {
       return sync({env, client, output}, *request);

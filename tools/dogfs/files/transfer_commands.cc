@@ -21,6 +21,7 @@
 #include "tools/dogfs/transfer/continued_put.h"
 #include "tools/dogfs/transfer/file_transfer.h"
 #include "tools/dogfs/transfer/local_file.h"
+#include "tools/dogfs/transfer/local_links.h"
 #include "tools/dogfs/transfer/local_paths.h"
 #include "tools/dogfs/transfer/remote_files.h"
 #include "tools/dogfs/transfer/remote_path.h"
@@ -42,7 +43,9 @@ Result<TransferRules> parse_rules(const TreeOptions& options,
                                   const std::vector<std::string>& typed) {
   TRY(filter, SourceFilter::parse(options, typed));
   TRY(rate, parse_rate(options.rate));
-  return TransferRules{std::move(filter), {.verbose = options.verbose, .bytes_per_second = rate}};
+  return TransferRules{
+      std::move(filter),
+      {.verbose = options.verbose, .bytes_per_second = rate, .links = options.links}};
 }
 
 // --- put ---
@@ -64,6 +67,9 @@ struct Put {
   static bool prints_bytes() { return false; }
   const std::string& path() const { return others.back(); }
   Before before() const { return as_new ? Before::kReplaced : Before::kKept; }
+  bool keeps_link(const std::string& source) const {
+    return tree.links == Symlinks::kKept && is_local_link(source);
+  }
 };
 
 Result<std::optional<metadata::FileVersion>> parse_version(
@@ -203,20 +209,35 @@ Error needs_recursion(const std::string& local) {
           fmt::format("{} is a directory; to store its contents: dogfs put -r", local)};
 }
 
+Result<FileCopy> copy_of_link(const std::string& local, const Place& place) {
+  TRY(link, read_local_link(local));
+  TRY(path, place.of(local));
+  return FileCopy{
+      .local = local, .path = path, .attributes = link.attributes, .target = link.target};
+}
+
 Task<Result<void>> put_many(Context context, Put request, TransferRules rules,
                             std::vector<std::string> locals, nodes::PutOptions options) {
   if (request.continues || request.if_version)
     co_return fail(Code::kInvalid,
                    "--continue and --if-version are for single files; to store the missing files "
                    "of a directory: dogfs sync");
-  CO_TRY(place, co_await find_directory(context.client, request.path(), locals.size() > 1));
+  const bool one_link = locals.size() == 1 && request.keeps_link(locals[0]);
+  auto finding = one_link ? find_place(context.client, request.path())
+                          : find_directory(context.client, request.path(), locals.size() > 1);
+  CO_TRY(place, co_await std::move(finding));
   rules.transfers.sources = locals.size();
   Transfers transfers(context, rules.transfers);
   std::vector<FileCopy> files;
   for (const std::string& local : locals) {
-    const bool directory = is_local_directory(local);
+    const bool directory = !request.keeps_link(local) && is_local_directory(local);
     if (directory ? !rules.filter.below(local).enters("") : !rules.filter.takes_file(local))
       continue;
+    if (request.keeps_link(local)) {
+      auto link = copy_of_link(local, place);
+      link ? files.push_back(*std::move(link)) : transfers.failed(link.error());
+      continue;
+    }
     const auto bytes = local_file_bytes(local);
     const auto path = place.of(local);
     if (!bytes || !path) {
@@ -242,9 +263,10 @@ Task<Result<void>> put(Context context, Put request) {
   typed.insert(typed.end(), request.others.begin(), request.others.end() - 1);
   CO_TRY(rules, parse_rules(request.tree, typed));
   CO_TRY(locals, expand_local_paths(typed));
-  const bool tree = is_local_directory(locals[0]);
+  const bool link = request.keeps_link(locals[0]);
+  const bool tree = !link && is_local_directory(locals[0]);
   if (locals.size() == 1 && tree && !request.recursive) co_return fail(needs_recursion(locals[0]));
-  if (locals.size() > 1 || tree)
+  if (locals.size() > 1 || tree || link)
     co_return co_await put_many(context, request, std::move(rules), std::move(locals),
                                 std::move(options));
   co_return co_await put_one(context, request, std::move(rules), locals[0], std::move(options));
@@ -341,12 +363,14 @@ Task<Result<void>> get_many(Context context, Get request, TransferRules rules,
     if (!found) {
       transfers.failed(found.error());
     } else if (found->attributes.kind == metadata::EntryKind::kFile) {
-      if (!rules.filter.takes_file(path)) continue;
+      if (!rules.filter.takes_file(path) || !transfers.fetches(path, found->attributes.type))
+        continue;
       files.push_back({.local = to,
                        .path = path,
                        .bytes = found->attributes.length,
                        .attributes = {.mode = found->attributes.inode.mode,
-                                      .modified = found->attributes.modified}});
+                                      .modified = found->attributes.modified},
+                       .target = found->attributes.link_target});
     } else if (!rules.filter.below(path).enters("")) {
       continue;
     } else if (!request.recursive) {
@@ -370,7 +394,8 @@ Task<Result<void>> get(Context context, Get request) {
   if (paths.size() > 1) co_return co_await get_many(context, request, rules, std::move(paths));
   CO_TRY(found, co_await context.client.stat(paths[0]));
   const bool tree = found.attributes.kind == metadata::EntryKind::kDirectory && request.recursive;
-  if (tree) co_return co_await get_many(context, request, rules, std::move(paths));
+  const bool link = !found.attributes.link_target.empty() && request.tree.links == Symlinks::kKept;
+  if (tree || link) co_return co_await get_many(context, request, rules, std::move(paths));
   co_return co_await get_one(context, request, rules, paths[0], found.attributes);
 }
 
@@ -405,6 +430,7 @@ void add_put(CLI::App& app, Output& output) {
   command->add_flag("-r,-R,--recursive", request->recursive, "Directories with their contents");
   add_tree_options(*command, request->tree);
   add_bwlimit_option(*command, request->tree);
+  add_links_option(*command, request->tree);
   add_layout_options(*command, request->layout, "How its bytes become shards");
   CLI::Option* const no_overwrite =
       command->add_flag("--no-overwrite", request->no_overwrite, "Refuse to replace a file");
@@ -448,6 +474,7 @@ void add_get(CLI::App& app, Output& output) {
   command->add_flag("-r,-R,--recursive", request->recursive, "Directories with their contents");
   add_tree_options(*command, request->tree);
   add_bwlimit_option(*command, request->tree);
+  add_links_option(*command, request->tree);
   CLI::Option* offset = nullptr;
   CLI::Option* length = nullptr;
   add_range(*command, *request, offset, length);

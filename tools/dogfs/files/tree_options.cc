@@ -51,6 +51,12 @@ void add_bwlimit_option(CLI::App& command, TreeOptions& options) {
       ->type_name("RATE");
 }
 
+void add_links_option(CLI::App& command, TreeOptions& options) {
+  command.add_flag_callback(
+      "-l,--links", [&options] { options.links = Symlinks::kKept; },
+      "Copy symbolic links as links");
+}
+
 Result<PathFilter> parse_filter(const TreeOptions& options, const std::vector<std::string>& typed) {
   for (std::string top : typed) {
     if (top.starts_with("dogfs:")) top.erase(0, top.find(':') + 1);

@@ -1,5 +1,5 @@
 #pragma once
-// The options that put, get, cp, sync and rm share: --exclude, --include, -v and --bwlimit.
+// The options that put, get, cp, sync and rm share: --exclude, --include, -v, --bwlimit, --links.
 // They are kept as text until the command runs, so that a bad pattern or rate is an ordinary error.
 // Plain values, owned by the request of one command.
 
@@ -9,6 +9,7 @@
 
 #include "core/base/error.h"
 #include "tools/dogfs/transfer/path_filter.h"
+#include "tools/dogfs/transfer/tree.h"
 
 namespace CLI {
 class App;
@@ -21,10 +22,12 @@ struct TreeOptions {
   std::vector<FilterRule> rules;
   bool verbose = false;
   std::string rate = "off";
+  Symlinks links = Symlinks::kNotKept;
 };
 
 void add_tree_options(CLI::App& command, TreeOptions& options);
 void add_bwlimit_option(CLI::App& command, TreeOptions& options);
+void add_links_option(CLI::App& command, TreeOptions& options);
 
 // kInvalid also for a pattern that begins with one of the `typed` paths: its author means a whole
 // path, and it would match nothing.

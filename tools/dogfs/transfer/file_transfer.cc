@@ -63,7 +63,8 @@ Task<Result<nodes::PutOptions>> dress(nodes::Client& client, LocalSource& source
   auto found = co_await client.attributes(path);
   if (!found && found.error().is(Code::kNotFound)) co_return options;
   if (!found) co_return fail(std::move(found).error());
-  if (found->kind != metadata::EntryKind::kFile) co_return options;  // to be refused
+  if (found->kind != metadata::EntryKind::kFile) co_return options;    // to be refused
+  if (found->type != metadata::FileType::kRegular) co_return options;  // a link's mode is 0777
   options.attributes = kept_attributes(std::move(found->inode));
   co_return options;
 }

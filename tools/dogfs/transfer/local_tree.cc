@@ -11,6 +11,7 @@
 #include "core/env/env.h"
 #include "tools/dogfs/cli/system_error.h"
 #include "tools/dogfs/transfer/local_file.h"
+#include "tools/dogfs/transfer/local_links.h"
 #include "tools/dogfs/transfer/part_name.h"
 
 namespace dogfs::tool {
@@ -25,8 +26,8 @@ CarriedAttributes attributes_of(const struct stat& status) {
 
 class Walk {
  public:
-  Walk(fs::path top, Selection selection)
-      : top_(std::move(top)), selection_(std::move(selection)) {}
+  Walk(fs::path top, Selection selection, Symlinks links)
+      : top_(std::move(top)), selection_(std::move(selection)), links_(links) {}
 
   Result<WalkedTree> run() {
     struct stat status{};
@@ -59,6 +60,7 @@ class Walk {
     struct stat own{};
     struct stat meant{};
     const bool there = ::lstat(full.c_str(), &own) == 0;
+    if (there && S_ISLNK(own.st_mode) && links_ == Symlinks::kKept) return add_link(path, full);
     if (there && S_ISLNK(own.st_mode) && ::access(full.c_str(), F_OK) != 0 && errno == ENOENT)
       return skip(path, "is a link that leads nowhere");
     if (!there || ::stat(full.c_str(), &meant) != 0) {
@@ -76,6 +78,17 @@ class Walk {
     return directory && selection_.enters(path) ? std::optional(path) : std::nullopt;
   }
 
+  std::nullopt_t add_link(const std::string& path, const std::string& full) {
+    auto link = read_local_link(full);
+    if (link) {
+      link->path = path;
+      found_.tree.push_back(*std::move(link));
+    } else {
+      found_.unreadable.push_back(std::move(link).error());
+    }
+    return std::nullopt;
+  }
+
   std::nullopt_t skip(const std::string& path, std::string_view why,
                       bool links_to_directory = false) {
     const std::string text = fmt::format("{} {}: left out", (top_ / path).string(), why);
@@ -85,6 +98,7 @@ class Walk {
 
   const fs::path top_;
   const Selection selection_;
+  const Symlinks links_;
   WalkedTree found_;
 };
 
@@ -111,10 +125,12 @@ Result<void> remove_now(const std::string& path) {
 
 }  // namespace
 
-Task<Result<WalkedTree>> walk_local_tree(Env& env, std::string directory, Selection selection) {
-  return offload(env, 0, [directory = std::move(directory), selection = std::move(selection)] {
-    return Walk(directory, selection).run();
-  });
+Task<Result<WalkedTree>> walk_local_tree(Env& env, std::string directory, Selection selection,
+                                         Symlinks links) {
+  return offload(env, 0,
+                 [directory = std::move(directory), selection = std::move(selection), links] {
+                   return Walk(directory, selection, links).run();
+                 });
 }
 
 Result<bool> make_local_directory(const std::string& path, std::optional<uint16_t> mode) {

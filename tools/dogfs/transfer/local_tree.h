@@ -30,9 +30,11 @@ struct WalkedTree {
   std::vector<SpecialEntry> special;
 };
 
-// Links to files are followed. A directory that the selection does not enter is in the tree,
-// without its contents. kNotFound, kDenied: the directory itself.
-Task<Result<WalkedTree>> walk_local_tree(Env& env, std::string directory, Selection selection);
+// Links are entries if they are kept; else links to files are followed. A directory that the
+// selection does not enter is in the tree, without its contents. kNotFound, kDenied: the directory
+// itself.
+Task<Result<WalkedTree>> walk_local_tree(Env& env, std::string directory, Selection selection,
+                                         Symlinks links);
 
 // Also those above, whose names are on the disk then. False: it was there. Others get no more
 // than `mode` allows; its owner may do all, until finish_local_directories().

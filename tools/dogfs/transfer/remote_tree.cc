@@ -88,7 +88,9 @@ class RemoteWalk {
     tree_.push_back({.path = std::move(path),
                      .directory = directory,
                      .bytes = attributes.length,
-                     .attributes = carried});
+                     .attributes = carried,
+                     .type = attributes.type,
+                     .target = attributes.link_target});
   }
 
   nodes::Client& client_;

@@ -68,6 +68,12 @@ class Planner {
 
   void meet(const TreeEntry& entry, const TreeEntry& there) {
     if (entry.directory != there.directory) return replace(entry, there);
+    if (entry.type != there.type || entry.target != there.target)
+      return plan_.files.push_back(entry);
+    if (entry.type == metadata::FileType::kSymlink) {
+      ++plan_.same;
+      return;
+    }
     if (has_other_mode(entry, there)) plan_.modes.push_back(entry);
     if (entry.directory) return;
     if (rules_.compare_bytes && entry.bytes == there.bytes)

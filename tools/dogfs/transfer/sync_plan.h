@@ -2,7 +2,8 @@
 // plan_sync: what makes one tree like another. Pure: two trees in, lists of what is to be done out.
 // Files are the same when size and modification time are; `compare_bytes` leaves that to whoever
 // can read them. What is only in the second tree stays, unless `remove` says otherwise.
-// Entries of the second tree that are marked as kept stay in any case.
+// Entries of the second tree that are marked as kept stay in any case. Symbolic links are the same
+// when their targets are.
 
 #include <cstddef>
 

@@ -40,6 +40,19 @@ constexpr size_t kSyncThreads = 16;
 
 using Sinks = std::vector<std::unique_ptr<LocalSink>>;
 
+// Syncs each directory once.
+class SyncedDirectories {
+ public:
+  Result<void> sync_above(const std::filesystem::path& file) {
+    const auto [known, added] = outcomes_.try_emplace(file.parent_path());
+    if (added) known->second = sync_directory(known->first);
+    return known->second;
+  }
+
+ private:
+  std::map<std::filesystem::path, Result<void>> outcomes_;
+};
+
 std::vector<Result<void>> land_all(const Sinks& sinks) {
   std::vector<Result<void>> results(sinks.size());
   std::atomic<size_t> next = 0;
@@ -51,13 +64,23 @@ std::vector<Result<void>> land_all(const Sinks& sinks) {
     for (size_t i = 1; i < std::min(kSyncThreads, sinks.size()); ++i) threads.emplace_back(work);
     work();
   }
-  std::map<std::filesystem::path, Result<void>> directories;
-  for (size_t i = 0; i < sinks.size(); ++i) {
-    const auto directory = std::filesystem::path(sinks[i]->path()).parent_path();
-    const auto [known, added] = directories.try_emplace(directory);
-    if (added) known->second = sync_directory(directory);
-    if (results[i]) results[i] = known->second;
+  SyncedDirectories directories;
+  for (size_t i = 0; i < sinks.size(); ++i)
+    if (results[i]) results[i] = directories.sync_above(sinks[i]->path());
+  return results;
+}
+
+std::vector<Result<void>> make_all_links(const std::vector<FileCopy>& links) {
+  std::vector<Result<void>> results;
+  results.reserve(links.size());
+  for (const FileCopy& link : links) {
+    auto made = is_local_link(link.local) ? Result<void>() : check_not_special(link.local);
+    if (made) made = make_local_link(link.local, link.target, link.attributes);
+    results.push_back(std::move(made));
   }
+  SyncedDirectories directories;
+  for (size_t i = 0; i < links.size(); ++i)
+    if (results[i]) results[i] = directories.sync_above(links[i].local);
   return results;
 }
 
@@ -107,6 +130,14 @@ void Transfers::left_out(const Error& reason) {
   failed(reason);
 }
 
+bool Transfers::fetches(const std::string& path, metadata::FileType type) {
+  const bool is_link = type == metadata::FileType::kSymlink;
+  if (type == metadata::FileType::kRegular || (is_link && links() == Symlinks::kKept)) return true;
+  left_out({Code::kUnsupported, fmt::format("{} is a {}: left out{}", path, file_type_name(type),
+                                            is_link ? "; --links copies links" : "")});
+  return false;
+}
+
 bool Transfers::may_go(const std::string& to, const std::string& from) {
   if (options_.sources <= 1) return true;
   const auto may = places_.check(to, from);
@@ -153,7 +184,9 @@ Task<> Transfers::put_one(FileCopy file, Before before, nodes::PutOptions option
   if (gives_up()) co_return;
   const uint64_t memory = std::min(file.bytes, kPutBytesMax);
   co_await memory_.take(memory);
-  const auto bytes = co_await put_bytes(file, before, std::move(options));
+  auto work =
+      file.target.empty() ? put_bytes(file, before, options) : put_link(file, options.overwrite);
+  const auto bytes = co_await std::move(work);
   memory_.give_back(memory);
   if (!bytes) co_return failed(bytes.error());
   done(*bytes);
@@ -174,14 +207,45 @@ Task<Result<uint64_t>> Transfers::put_bytes(FileCopy file, Before before,
   co_return stored->bytes;
 }
 
+Task<Result<uint64_t>> Transfers::put_link(FileCopy link, bool overwrite) {
+  metadata::CreateEntry entry{.path = link.path,
+                              .target = link.target,
+                              .attributes = {.mode = 0777},
+                              .modified = link.attributes.modified,
+                              .replaces = overwrite};
+  const auto made = co_await context_.client.make_symlink(std::move(entry));
+  if (!made) co_return fail(made.error().in(link.path));
+  co_return 0;
+}
+
 // --- From the cluster ---
 
 Task<> Transfers::get(std::vector<FileCopy> files) {
   std::erase_if(files, [&](const FileCopy& file) { return !may_go(file.local, file.path); });
   begin(files);
-  co_await perform_all(context_.env, kFilesAtOnce, files.size(),
+  const auto is_file = [](const FileCopy& file) { return file.target.empty(); };
+  const auto links = std::ranges::partition(files, is_file);
+  co_await perform_all(context_.env, kFilesAtOnce, files.size() - links.size(),
                        [&](size_t i) { return get_one(files[i]); });
   co_await land();
+  if (!links.empty()) co_await get_links(std::vector(links.begin(), links.end()));
+}
+
+Task<> Transfers::get_links(std::vector<FileCopy> links) {
+  const auto results = co_await offload(context_.env, 0, [links] { return make_all_links(links); });
+  for (size_t i = 0; i < links.size(); ++i) {
+    const FileCopy& link = links[i];
+    fetched_links_.add(link.local);
+    if (!results[i]) {
+      failed(results[i].error());
+      continue;
+    }
+    done(0);
+    progress_->file_done();
+    if (options_.verbose) context_.output.line("fetched " + printable(link.path));
+    context_.output.object(
+        {{"got", link.path}, {"local", link.local}, {"bytes", 0}, {"target", link.target}});
+  }
 }
 
 Task<> Transfers::get_one(FileCopy file) {
@@ -203,6 +267,7 @@ Task<> Transfers::get_one(FileCopy file) {
 }
 
 Task<Result<std::unique_ptr<LocalSink>>> Transfers::get_bytes(FileCopy file) {
+  if (!file.in_tree) CO_TRY_VOID(fetched_links_.check_not_among(file.local));
   std::error_code error;
   if (!file.in_tree || !std::filesystem::is_symlink(file.local, error))
     CO_TRY_VOID(check_not_special(file.local));

@@ -16,6 +16,7 @@
 #include "tools/dogfs/cli/perform_all.h"
 #include "tools/dogfs/cli/progress.h"
 #include "tools/dogfs/transfer/file_transfer.h"
+#include "tools/dogfs/transfer/local_links.h"
 #include "tools/dogfs/transfer/throttle.h"
 #include "tools/dogfs/transfer/tree.h"
 #include "tools/dogfs/transfer/writable_directories.h"
@@ -30,6 +31,7 @@ struct FileCopy {
   uint64_t bytes = 0;            // as it was seen last
   CarriedAttributes attributes;  // of the file in the cluster, for a get
   bool in_tree = false;          // nobody named `local` itself: a link there is not written through
+  std::string target = {};  // not empty: a symbolic link is copied, with the time of `attributes`
 };
 
 struct TransferTotals {
@@ -44,6 +46,7 @@ struct TransferOptions {
   size_t sources = 1;  // how many things the command copies; the files of one never meet each other
   bool verbose = false;
   uint64_t bytes_per_second = 0;  // 0: no limit
+  Symlinks links = Symlinks::kNotKept;
 };
 
 // Where the files of one command went, and what came there. Of two that would go to one place only
@@ -64,12 +67,16 @@ class Transfers {
   ~Transfers();
 
   Task<> put(std::vector<FileCopy> files, Before before, nodes::PutOptions options);
-  // Each is on the disk, with its name, when this returns.
+  // Each is on the disk, with its name, when this returns. Links are made after all files.
   Task<> get(std::vector<FileCopy> files);
 
   const Context& context() const { return context_; }
   WritableDirectories& writable() { return writable_; }
   Throttle& throttle() { return throttle_; }
+  Symlinks links() const { return options_.links; }
+  const FetchedLinks& fetched_links() const { return fetched_links_; }
+  // Whether a file of this type at a path of the cluster can be fetched. If not, it is left out.
+  bool fetches(const std::string& path, metadata::FileType type);
   // Something else that went wrong with a file or directory.
   void failed(const Error& error);
   // The same for an entry of a kind that is never copied, such as a link to a directory.
@@ -81,6 +88,8 @@ class Transfers {
  private:
   Task<> put_one(FileCopy file, Before before, nodes::PutOptions options);
   Task<Result<uint64_t>> put_bytes(FileCopy file, Before before, nodes::PutOptions options);
+  Task<Result<uint64_t>> put_link(FileCopy link, bool overwrite);
+  Task<> get_links(std::vector<FileCopy> links);
   Task<> get_one(FileCopy file);
   Task<Result<std::unique_ptr<LocalSink>>> get_bytes(FileCopy file);
   Task<> land();
@@ -99,6 +108,7 @@ class Transfers {
   const TransferOptions options_;
   Throttle throttle_;
   TakenPlaces places_;  // of several sources
+  FetchedLinks fetched_links_;
   Budget memory_;
   std::unique_ptr<Progress> progress_;
   WritableDirectories writable_;  // outlives arrived_, whose temporary files are removed there

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "core/base/time.h"
+#include "core/namespace/api/inode.h"
 
 namespace dogfs::tool {
 
@@ -20,12 +21,18 @@ struct CarriedAttributes {
   bool operator==(const CarriedAttributes&) const = default;
 };
 
+// Whether a copy keeps symbolic links as links. If not, it follows local links to files, and leaves
+// the other links out.
+enum class Symlinks { kNotKept, kKept };
+
 struct TreeEntry {
   std::string path;  // below the directory, as in "a/b"
   bool directory = false;
   uint64_t bytes = 0;  // of a file
   CarriedAttributes attributes;
   bool kept = false;  // it must not be removed, or it holds such an entry
+  metadata::FileType type = metadata::FileType::kRegular;
+  std::string target = {};  // of a symbolic link
   bool operator==(const TreeEntry&) const = default;
 };
 

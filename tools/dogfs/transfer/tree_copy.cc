@@ -100,9 +100,10 @@ std::vector<FileCopy> copies_of(const Tree& tree, const std::string& local,
     if (!entry.directory)
       files.push_back({.local = below_local(local, entry.path),
                        .path = path_below(path, entry.path),
-                       .bytes = entry.bytes,
+                       .bytes = entry.target.empty() ? entry.bytes : 0,
                        .attributes = entry.attributes,
-                       .in_tree = true});
+                       .in_tree = true,
+                       .target = entry.target});
   return files;
 }
 
@@ -157,10 +158,19 @@ Tree storable_entries(Transfers& transfers, const std::string& local, const Walk
   return storable;
 }
 
+Tree fetchable_entries(Transfers& transfers, Tree tree, const Selection& selection) {
+  tree = selection.to_copy(std::move(tree));
+  std::erase_if(tree, [&](const TreeEntry& entry) {
+    return !transfers.fetches(selection.cluster_path(entry.path), entry.type);
+  });
+  return tree;
+}
+
 Task<Result<void>> put_tree(Transfers& transfers, std::string local, std::string path,
                             PathFilter filter, Before before, nodes::PutOptions options) {
   const Selection selection(std::move(filter), path);
-  CO_TRY(walked, co_await walk_local_tree(transfers.context().env, local, selection));
+  CO_TRY(walked,
+         co_await walk_local_tree(transfers.context().env, local, selection, transfers.links()));
   const Tree tree = storable_entries(transfers, local, walked, selection);
   CO_TRY(is_new,
          co_await make_remote_directories(transfers, path, walked.top, directories_of(tree)));
@@ -185,12 +195,13 @@ Task<Result<Tree>> make_local_directories(Transfers& transfers, std::string loca
 
 Task<Result<void>> get_tree(Transfers& transfers, std::string path, std::string local,
                             PathFilter filter) {
+  CO_TRY_VOID(transfers.fetched_links().check_not_among(local));
   const Context& context = transfers.context();
   const Selection selection(std::move(filter), path);
   CO_TRY(tree,
          co_await walk_remote_tree(context.env, context.client, path, Hidden::kSkipped, selection));
   CO_TRY(top, co_await top_attributes(context.client, path));
-  tree = without_linked(transfers, selection.to_copy(std::move(tree)), local);
+  tree = without_linked(transfers, fetchable_entries(transfers, std::move(tree), selection), local);
   transfers.writable().unlock(local, top, tree);
   CO_TRY(made, co_await make_local_directories(transfers, local, top, directories_of(tree)));
   co_await transfers.get(copies_of(tree, local, path));

@@ -28,6 +28,9 @@ Task<Result<void>> get_tree(Transfers& transfers, std::string path, std::string 
 Tree storable_entries(Transfers& transfers, const std::string& local, const WalkedTree& walked,
                       const Selection& selection);
 
+// The selected entries of a tree of the cluster that can be fetched. The others are reported.
+Tree fetchable_entries(Transfers& transfers, Tree tree, const Selection& selection);
+
 // The parts of these, for whoever has the trees. `top` is what the directory at `path` gets if it
 // is made; `directories` has the upper ones first. True: the directory at `path` was made just now,
 // so that nothing was below it.
