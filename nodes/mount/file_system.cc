@@ -96,6 +96,20 @@ MountCounts FileSystem::counts() const {
   return out;
 }
 
+// The table must not know the node before it has proved to be a directory.
+Task<> FileSystem::recall_directory(NodeNumber node) {
+  if (parts_.inodes.held(node)) co_return;
+  const auto guess =
+      std::make_shared<Inode>(Inode{.file = {InodeId(), InodeId(node)}, .own_path = "/"});
+  const Asked asked = parts_.inodes.now();
+  auto found = co_await calls_.inspect(guess);
+  if (!found || !found->status.is_directory() || parts_.inodes.held(node)) co_return;
+  const InodePointer directory = parts_.inodes.get(guess->file);
+  if (!directory->parent) directory->own_path = guess->own_path;
+  parts_.inodes.accept(*directory, std::move(found->status), asked);
+  parts_.inodes.hold(directory);
+}
+
 Stat FileSystem::stat_of(const Inode& inode) const {
   const metadata::InodeStatus status = WriteBack::shown_status(inode);
   uint32_t mode = status.mode;

@@ -40,6 +40,8 @@ class FileSystem {
   // Commits all changes and ends all claims. False: some changes were lost.
   Task<bool> detach();
   MountCounts counts() const;
+  // For a mount that takes over from another: holds the node again, if it is a directory.
+  Task<> recall_directory(NodeNumber node);
 
   // --- Names; in file_system_names.cc ---
   Task<Outcome<Entry>> look_up(NodeNumber directory, std::string name);

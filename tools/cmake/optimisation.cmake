@@ -5,12 +5,12 @@
 # Serves requests, but spends its time in other libraries and in the kernel, so inlining gains little.
 set(DOGFS_LESS_INLINED
     chunk wal net transport node_client node_chunk metadata_raft metadata_state metadata_requests
-    namespace_rules namespace_partition namespace)
+    namespace_rules namespace_partition namespace mount)
 # Runs often, but takes little of any profile: the leader's loops, rights, the simulator's actors.
 set(DOGFS_LIGHT
     trust repair access oidc metadata_leader metadata_security metadata_partition node_metadata
     gateway_sso gateway_rest gateway_import gateway_console client cli cli_headers transfer
-    sim_run sim_shrink sim_rehearsal view sim c c_sim)
+    tool_mount sim_run sim_shrink sim_rehearsal view sim c c_sim)
 # Runs when a server starts or joins; or reads a command line, calls other libraries and prints.
 set(DOGFS_UNOPTIMISED
     health node_server metadata_membership master_key local_cluster session cluster_commands keys

@@ -28,6 +28,7 @@
 #include "tools/gateway/root_key/root_key_commands.h"
 #include "tools/gateway/root_key/root_key_session.h"
 #include "tools/gateway/user_commands.h"
+#include "tools/mount/mount_commands.h"
 
 namespace dogfs::tool {
 namespace {
@@ -64,6 +65,7 @@ void add_gateway_commands(CLI::App& app, CLI::App& admin, Output& output) {
 
 void add_commands(CLI::App& app, Output& output) {
   add_file_commands(app, output);
+  add_mount_commands(app, output);
   add_status_command(app, output, kGatewayNotes);
   add_logs_command(app, output);
   add_check_commands(app, output);

@@ -37,6 +37,10 @@ const std::vector<CommandGroup> kCommandGroups{
     {"dogfs head", "dogfs head -n 5 /logs/app.log"},
     {"dogfs tail", "dogfs tail -f /logs/app.log"},
     {"dogfs import", "dogfs import s3 https://s3.example.org/photos", "s3.md"}}},
+  {"Use files with any program", "mount.md", {
+    {"dogfs mount", "dogfs mount /mnt/dogs\n"
+                    "dogfs mount --shared --path /home --metrics 127.0.0.1:9400 /home"},
+    {"dogfs unmount", "dogfs unmount /mnt/dogs"}}},
   {"Look at files", "files.md", {
     {"dogfs ls", "dogfs ls -lh /photos"},
     {"dogfs tree", "dogfs tree -L 2 /photos"},

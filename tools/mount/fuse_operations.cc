@@ -1,0 +1,466 @@
+// FuseShell: libfuse's callbacks. Their arguments are valid only until they return, so each copies
+// what its task needs.
+#include <algorithm>
+#include <cerrno>
+#include <climits>
+#include <cstdio>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <sys/file.h>
+#include <sys/uio.h>
+#include <sys/xattr.h>
+
+#include "tools/mount/fuse_shell.h"
+#include "tools/mount/fuse_values.h"
+
+namespace dogfs::tool {
+namespace {
+
+using mount::Outcome;
+
+constexpr unsigned kBackgroundRequestsMax = 128;
+// About what the mount needs for each inode that the kernel holds, four times over.
+constexpr size_t kBudgetBytesPerInode = 4096;
+
+FuseShell& shell_of(fuse_req_t request) {
+  return *static_cast<FuseShell*>(::fuse_req_userdata(request));
+}
+
+void reply_entry(fuse_req_t request, const Outcome<mount::Entry>& entry) {
+  const fuse_entry_param values = fuse_entry(*entry);
+  ::fuse_reply_entry(request, &values);
+}
+
+void reply_stat(fuse_req_t request, const Outcome<mount::Stat>& stat) {
+  const struct stat values = fuse_stat(*stat);
+  ::fuse_reply_attr(request, &values, fuse_seconds(stat->valid_for));
+}
+
+// With a size of 0 the caller asks how long the value is.
+void reply_sized(fuse_req_t request, const std::string& value, size_t size) {
+  if (size == 0)
+    ::fuse_reply_xattr(request, value.size());
+  else if (value.size() > size)
+    ::fuse_reply_err(request, ERANGE);
+  else
+    ::fuse_reply_buf(request, value.data(), value.size());
+}
+
+fuse_file_info file_info_of(FuseShell& shell, mount::NodeNumber node, mount::Opened opened) {
+  fuse_file_info file{};
+  file.fh = shell.kernel_handle(opened);
+  file.direct_io = opened.direct;
+  file.keep_cache = shell.may_keep_pages(node);
+  return file;
+}
+
+// The kernel truncates at open and clears the set-id bits by requests of its own. Its cache of
+// writes stays off, since it would hide the lengths that other mounts set.
+void on_init(void* /*shell*/, fuse_conn_info* connection) {
+  connection->want = connection->capable &
+                     (FUSE_CAP_ASYNC_READ | FUSE_CAP_ASYNC_DIO | FUSE_CAP_POSIX_LOCKS |
+                      FUSE_CAP_FLOCK_LOCKS | FUSE_CAP_AUTO_INVAL_DATA | FUSE_CAP_READDIRPLUS |
+                      FUSE_CAP_PARALLEL_DIROPS | FUSE_CAP_CACHE_SYMLINKS);
+  connection->max_write = kFuseTransferBytesMax;
+  connection->max_background = kBackgroundRequestsMax;
+  connection->congestion_threshold = kBackgroundRequestsMax * 3 / 4;
+}
+
+// --- Names ---
+
+void on_lookup(fuse_req_t request, fuse_ino_t parent, const char* name) {
+  FuseShell& shell = shell_of(request);
+  shell.answer({request, "lookup", parent}, shell.files.look_up(parent, name), reply_entry);
+}
+
+void on_forget_multi(fuse_req_t request, size_t count, fuse_forget_data* nodes) {
+  FuseShell& shell = shell_of(request);
+  for (const fuse_forget_data& node : std::span(nodes, count)) {
+    shell.files.forget(node.ino, node.nlookup);
+    shell.opened_nodes.erase(node.ino);
+  }
+  ::fuse_reply_none(request);
+}
+
+void on_forget(fuse_req_t request, fuse_ino_t node, uint64_t lookups) {
+  fuse_forget_data one{node, lookups};
+  on_forget_multi(request, 1, &one);
+}
+
+void make_inode(FuseShell::Request asked, const char* name, mount::NewInode inode) {
+  FuseShell& shell = shell_of(asked.request);
+  shell.answer(asked,
+               shell.files.make(caller_of(asked.request), asked.directory, name, std::move(inode)),
+               reply_entry);
+}
+
+void on_mknod(fuse_req_t request, fuse_ino_t parent, const char* name, mode_t mode, dev_t device) {
+  if (auto inode = new_inode_of(mode, device))
+    make_inode({request, "mknod", parent}, name, *std::move(inode));
+  else
+    ::fuse_reply_err(request, EINVAL);
+}
+
+void on_mkdir(fuse_req_t request, fuse_ino_t parent, const char* name, mode_t mode) {
+  make_inode({request, "mkdir", parent}, name, {.is_directory = true, .mode = mode});
+}
+
+void on_symlink(fuse_req_t request, const char* target, fuse_ino_t parent, const char* name) {
+  make_inode({request, "symlink", parent}, name,
+             {.type = metadata::FileType::kSymlink, .mode = 0777, .target = target});
+}
+
+void on_link(fuse_req_t request, fuse_ino_t node, fuse_ino_t parent, const char* name) {
+  FuseShell& shell = shell_of(request);
+  shell.answer({request, "link", parent}, shell.files.link(node, parent, name), reply_entry);
+}
+
+void on_unlink(fuse_req_t request, fuse_ino_t parent, const char* name) {
+  FuseShell& shell = shell_of(request);
+  shell.answer({request, "unlink", parent}, shell.files.remove(parent, name, false));
+}
+
+void on_rmdir(fuse_req_t request, fuse_ino_t parent, const char* name) {
+  FuseShell& shell = shell_of(request);
+  shell.answer({request, "rmdir", parent}, shell.files.remove(parent, name, true));
+}
+
+void on_rename(fuse_req_t request, fuse_ino_t parent, const char* name, fuse_ino_t to_parent,
+               const char* to_name, unsigned flags) {
+  FuseShell& shell = shell_of(request);
+  if (flags != 0 && flags != RENAME_NOREPLACE)
+    ::fuse_reply_err(request, EINVAL);
+  else
+    shell.answer({request, "rename", parent, to_parent},
+                 shell.files.rename(parent, name, to_parent, to_name, flags != 0));
+}
+
+void on_readlink(fuse_req_t request, fuse_ino_t node) {
+  FuseShell& shell = shell_of(request);
+  shell.answer({request, "readlink"}, shell.files.read_link(node),
+               [](fuse_req_t asked, const Outcome<std::string>& target) {
+                 ::fuse_reply_readlink(asked, target->c_str());
+               });
+}
+
+// --- Listings ---
+
+void on_opendir(fuse_req_t request, fuse_ino_t node, fuse_file_info* /*file*/) {
+  FuseShell& shell = shell_of(request);
+  shell.answer({request, "opendir", node}, shell.files.open_directory(node),
+               [&shell](fuse_req_t asked, const Outcome<mount::HandleNumber>& handle) {
+                 fuse_file_info file{};
+                 file.fh = shell.kernel_handle({*handle});
+                 ::fuse_reply_open(asked, &file);
+               });
+}
+
+// The kernel holds each inode that it is given, so beyond the budget it gets only names.
+void on_readdirplus(fuse_req_t request, fuse_ino_t /*node*/, size_t size, off_t offset,
+                    fuse_file_info* file) {
+  FuseShell& shell = shell_of(request);
+  const auto page = std::make_shared<std::string>();
+  const auto add = [request, size, page](const mount::DirectoryEntry& entry) {
+    const std::string name(entry.name);
+    const fuse_entry_param values = fuse_entry(entry.entry);
+    const size_t used = page->size();
+    const size_t more = ::fuse_add_direntry_plus(request, nullptr, 0, name.c_str(), &values, 0);
+    if (used + more > size) return false;
+    page->resize(used + more);
+    ::fuse_add_direntry_plus(request, page->data() + used, more, name.c_str(), &values,
+                             static_cast<off_t>(entry.next_offset));
+    return true;
+  };
+  const bool plus = shell.files.counts().inodes < shell.options.memory_bytes / kBudgetBytesPerInode;
+  shell.answer({request, "readdir"},
+               shell.files.read_directory(shell.own_handle(*file), offset, plus, add),
+               [page](fuse_req_t asked, const Outcome<>&) {
+                 ::fuse_reply_buf(asked, page->data(), page->size());
+               });
+}
+
+void on_releasedir(fuse_req_t request, fuse_ino_t /*node*/, fuse_file_info* file) {
+  FuseShell& shell = shell_of(request);
+  shell.files.release_directory(shell.own_handle(*file));
+  ::fuse_reply_err(request, 0);
+}
+
+// --- Attributes ---
+
+void on_getattr(fuse_req_t request, fuse_ino_t node, fuse_file_info* file) {
+  FuseShell& shell = shell_of(request);
+  if (file != nullptr && shell.own_handle(*file) == 0)
+    ::fuse_reply_err(request, EIO);
+  else
+    shell.answer({request, "getattr", node}, shell.files.stat(node), reply_stat);
+}
+
+// O_TRUNC also truncates through a descriptor that only reads.
+Task<Outcome<mount::Stat>> change_stat(FuseShell& shell, mount::NodeNumber node,
+                                       mount::StatChange change, mount::HandleNumber handle) {
+  auto changed = co_await shell.files.set_stat(node, change, handle);
+  if (!changed && changed.error() == EBADF)
+    changed = co_await shell.files.set_stat(node, change, 0);
+  co_return changed;
+}
+
+void on_setattr(fuse_req_t request, fuse_ino_t node, struct stat* values, int to_set,
+                fuse_file_info* file) {
+  FuseShell& shell = shell_of(request);
+  const mount::HandleNumber handle = file == nullptr ? 0 : shell.own_handle(*file);
+  const mount::StatChange change = stat_change_of(*values, to_set, shell.env.wall_now());
+  if (file != nullptr && handle == 0)
+    ::fuse_reply_err(request, EIO);
+  else
+    shell.answer({request, "setattr", node}, change_stat(shell, node, change, handle), reply_stat);
+}
+
+void on_access(fuse_req_t request, fuse_ino_t node, int mask) {
+  FuseShell& shell = shell_of(request);
+  shell.answer({request, "access", node}, shell.files.access(node, mask));
+}
+
+void on_statfs(fuse_req_t request, fuse_ino_t node) {
+  FuseShell& shell = shell_of(request);
+  shell.answer({request, "statfs", node}, shell.files.space(node == 0 ? mount::kRootNode : node),
+               [](fuse_req_t asked, const Outcome<mount::Space>& space) {
+                 const struct statvfs values = fuse_space(*space);
+                 ::fuse_reply_statfs(asked, &values);
+               });
+}
+
+// The kernel asks for security.capability before each write, which is not worth a task.
+void on_getxattr(fuse_req_t request, fuse_ino_t node, const char* name, size_t size) {
+  FuseShell& shell = shell_of(request);
+  if (std::string_view(name).starts_with("security."))
+    ::fuse_reply_err(request, ENODATA);
+  else
+    shell.answer({request, "getxattr", node}, shell.files.get_xattr(node, name),
+                 [size](fuse_req_t asked, const Outcome<std::string>& value) {
+                   reply_sized(asked, *value, size);
+                 });
+}
+
+void on_listxattr(fuse_req_t request, fuse_ino_t node, size_t size) {
+  FuseShell& shell = shell_of(request);
+  shell.answer({request, "listxattr", node}, shell.files.list_xattrs(node),
+               [size](fuse_req_t asked, const Outcome<std::vector<std::string>>& names) {
+                 std::string all;
+                 for (const std::string& name : *names) all.append(name).push_back('\0');
+                 reply_sized(asked, all, size);
+               });
+}
+
+void on_setxattr(fuse_req_t request, fuse_ino_t node, const char* name, const char* value,
+                 size_t size, int flags) {
+  FuseShell& shell = shell_of(request);
+  std::optional<bool> exists;
+  if (flags != 0) exists = (flags & XATTR_REPLACE) != 0;
+  shell.answer({request, "setxattr", node},
+               shell.files.set_xattr(node, name, std::string(value, size), exists));
+}
+
+void on_removexattr(fuse_req_t request, fuse_ino_t node, const char* name) {
+  FuseShell& shell = shell_of(request);
+  shell.answer({request, "removexattr", node}, shell.files.set_xattr(node, name, {}, {}));
+}
+
+// --- Open files ---
+
+void on_open(fuse_req_t request, fuse_ino_t node, fuse_file_info* file) {
+  FuseShell& shell = shell_of(request);
+  shell.answer({request, "open"},
+               shell.files.open(caller_of(request), node, open_mode_of(file->flags)),
+               [&shell, node](fuse_req_t asked, const Outcome<mount::Opened>& opened) {
+                 const fuse_file_info values = file_info_of(shell, node, *opened);
+                 ::fuse_reply_open(asked, &values);
+               });
+}
+
+void on_create(fuse_req_t request, fuse_ino_t parent, const char* name, mode_t mode,
+               fuse_file_info* file) {
+  FuseShell& shell = shell_of(request);
+  shell.answer(
+      {request, "create", parent},
+      shell.files.create(caller_of(request), parent, name, mode, open_mode_of(file->flags)),
+      [&shell](fuse_req_t asked, const Outcome<mount::Created>& made) {
+        const fuse_entry_param entry = fuse_entry(made->entry);
+        const fuse_file_info values = file_info_of(shell, entry.ino, made->opened);
+        ::fuse_reply_create(asked, &entry, &values);
+      });
+}
+
+// The answer has one more part, its header.
+void reply_bytes(fuse_req_t request, Outcome<std::vector<Buffer>>& bytes) {
+  if (bytes->size() >= IOV_MAX) *bytes = {Buffer::join(*bytes)};
+  std::vector<iovec> parts;
+  parts.reserve(bytes->size());
+  for (const Buffer& part : *bytes)
+    parts.push_back({const_cast<uint8_t*>(part.data()), part.size()});
+  ::fuse_reply_iov(request, parts.data(), static_cast<int>(parts.size()));
+}
+
+void on_read(fuse_req_t request, fuse_ino_t /*node*/, size_t size, off_t offset,
+             fuse_file_info* file) {
+  FuseShell& shell = shell_of(request);
+  shell.answer({request, "read"}, shell.files.read(shell.own_handle(*file), offset, size),
+               reply_bytes);
+}
+
+// The flags are those that the descriptor has now, after any fcntl(2).
+void on_write(fuse_req_t request, fuse_ino_t /*node*/, const char* bytes, size_t size, off_t offset,
+              fuse_file_info* file) {
+  FuseShell& shell = shell_of(request);
+  std::optional<uint64_t> at = offset;
+  if (FuseShell::is_direct(*file) && (file->flags & O_APPEND) != 0 && !file->writepage) at.reset();
+  Buffer kept = shell.keep_bytes(as_bytes(std::string_view(bytes, size)));
+  shell.answer({request, "write"}, shell.files.write(shell.own_handle(*file), at, std::move(kept)),
+               [size](fuse_req_t asked, const Outcome<>&) { ::fuse_reply_write(asked, size); });
+}
+
+void on_flush(fuse_req_t request, fuse_ino_t /*node*/, fuse_file_info* file) {
+  FuseShell& shell = shell_of(request);
+  shell.answer({request, "flush"}, shell.files.flush(shell.own_handle(*file), file->lock_owner));
+}
+
+void on_fsync(fuse_req_t request, fuse_ino_t /*node*/, int /*only_data*/, fuse_file_info* file) {
+  FuseShell& shell = shell_of(request);
+  shell.answer({request, "fsync"}, shell.files.sync(shell.own_handle(*file)));
+}
+
+Task<Outcome<>> without_errors(Task<> work) {
+  co_await std::move(work);
+  co_return Outcome<>();
+}
+
+void on_release(fuse_req_t request, fuse_ino_t /*node*/, fuse_file_info* file) {
+  FuseShell& shell = shell_of(request);
+  std::optional<uint64_t> flock_owner;
+  if (file->flock_release) flock_owner = file->lock_owner;
+  shell.answer({request, "release"},
+               without_errors(shell.files.release(shell.own_handle(*file), flock_owner)));
+}
+
+void on_fallocate(fuse_req_t request, fuse_ino_t /*node*/, int mode, off_t offset, off_t length,
+                  fuse_file_info* file) {
+  FuseShell& shell = shell_of(request);
+  constexpr int kZeroes = FALLOC_FL_PUNCH_HOLE | FALLOC_FL_ZERO_RANGE;
+  const metadata::FileRange range{static_cast<uint64_t>(offset), static_cast<uint64_t>(length)};
+  if ((mode & ~(kZeroes | FALLOC_FL_KEEP_SIZE)) != 0)
+    ::fuse_reply_err(request, EOPNOTSUPP);
+  else
+    shell.answer({request, "fallocate"},
+                 shell.files.allocate(shell.own_handle(*file), range, (mode & kZeroes) != 0,
+                                      (mode & FALLOC_FL_KEEP_SIZE) != 0));
+}
+
+void on_lseek(fuse_req_t request, fuse_ino_t /*node*/, off_t offset, int whence,
+              fuse_file_info* file) {
+  FuseShell& shell = shell_of(request);
+  shell.answer({request, "lseek"},
+               shell.files.seek(shell.own_handle(*file), offset, whence == SEEK_DATA),
+               [](fuse_req_t asked, const Outcome<uint64_t>& found) {
+                 ::fuse_reply_lseek(asked, static_cast<off_t>(*found));
+               });
+}
+
+void on_copy_file_range(fuse_req_t request, fuse_ino_t /*from_node*/, off_t from_offset,
+                        fuse_file_info* from, fuse_ino_t /*to_node*/, off_t to_offset,
+                        fuse_file_info* to, size_t length, int /*flags*/) {
+  FuseShell& shell = shell_of(request);
+  shell.answer(
+      {request, "copy_file_range"},
+      shell.files.copy_range(shell.own_handle(*from), from_offset, shell.own_handle(*to),
+                             {static_cast<uint64_t>(to_offset), length}),
+      [](fuse_req_t asked, const Outcome<uint64_t>& bytes) { ::fuse_reply_write(asked, *bytes); });
+}
+
+// --- Locks ---
+
+// A signal to the program that waits for the lock interrupts the wait.
+Task<Outcome<>> wait_for_lock(fuse_req_t request, mount::HandleNumber handle,
+                              metadata::FileLock lock) {
+  FuseShell& shell = shell_of(request);
+  Event interrupt(shell.env);
+  ::fuse_req_interrupt_func(
+      request, [](fuse_req_t, void* event) { static_cast<Event*>(event)->set(); }, &interrupt);
+  const auto locked = co_await shell.files.lock(handle, lock, &interrupt);
+  ::fuse_req_interrupt_func(request, nullptr, nullptr);
+  co_return locked;
+}
+
+void set_lock(fuse_req_t request, const fuse_file_info& file, metadata::FileLock lock, bool waits) {
+  FuseShell& shell = shell_of(request);
+  const mount::HandleNumber handle = shell.own_handle(file);
+  shell.answer({request, "lock"}, waits ? wait_for_lock(request, handle, lock)
+                                        : shell.files.lock(handle, lock, nullptr));
+}
+
+void on_setlk(fuse_req_t request, fuse_ino_t /*node*/, fuse_file_info* file, struct flock* lock,
+              int waits) {
+  set_lock(request, *file, range_lock_of(*lock, file->lock_owner), waits != 0);
+}
+
+void on_flock(fuse_req_t request, fuse_ino_t /*node*/, fuse_file_info* file, int operation) {
+  set_lock(request, *file, whole_lock_of(operation, file->lock_owner), (operation & LOCK_NB) == 0);
+}
+
+void on_getlk(fuse_req_t request, fuse_ino_t /*node*/, fuse_file_info* file, struct flock* lock) {
+  FuseShell& shell = shell_of(request);
+  shell.answer(
+      {request, "test_lock"},
+      shell.files.test_lock(shell.own_handle(*file), range_lock_of(*lock, file->lock_owner)),
+      [](fuse_req_t asked, const Outcome<std::optional<metadata::FileLock>>& found) {
+        const struct flock values = fuse_lock(*found);
+        ::fuse_reply_lock(asked, &values);
+      });
+}
+
+}  // namespace
+
+// Each change of names is durable when it is answered, so there is no fsyncdir.
+fuse_lowlevel_ops FuseShell::operations() {
+  return {.init = on_init,
+          .lookup = on_lookup,
+          .forget = on_forget,
+          .getattr = on_getattr,
+          .setattr = on_setattr,
+          .readlink = on_readlink,
+          .mknod = on_mknod,
+          .mkdir = on_mkdir,
+          .unlink = on_unlink,
+          .rmdir = on_rmdir,
+          .symlink = on_symlink,
+          .rename = on_rename,
+          .link = on_link,
+          .open = on_open,
+          .read = on_read,
+          .write = on_write,
+          .flush = on_flush,
+          .release = on_release,
+          .fsync = on_fsync,
+          .opendir = on_opendir,
+          .releasedir = on_releasedir,
+          .statfs = on_statfs,
+          .setxattr = on_setxattr,
+          .getxattr = on_getxattr,
+          .listxattr = on_listxattr,
+          .removexattr = on_removexattr,
+          .access = on_access,
+          .create = on_create,
+          .getlk = on_getlk,
+          .setlk = on_setlk,
+          .forget_multi = on_forget_multi,
+          .flock = on_flock,
+          .fallocate = on_fallocate,
+          .readdirplus = on_readdirplus,
+          .copy_file_range = on_copy_file_range,
+          .lseek = on_lseek};
+}
+
+}  // namespace dogfs::tool

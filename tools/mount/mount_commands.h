@@ -1,0 +1,15 @@
+// The commands `dogfs mount` and `dogfs unmount` (tools/manual/mount.md).
+// They read the command line; supervisor.h and unmounting.h do the work.
+#pragma once
+
+namespace CLI {
+class App;
+}
+
+namespace dogfs::tool {
+
+class Output;
+
+void add_mount_commands(CLI::App& app, Output& output);
+
+}  // namespace dogfs::tool

@@ -1,0 +1,16 @@
+// The metrics of a mount, for Prometheus (tools/manual/mount.md).
+// They name no file and no user, so they are served without a login.
+#pragma once
+
+#include <memory>
+
+#include "core/env/network.h"
+#include "core/env/task.h"
+#include "tools/mount/fuse_shell.h"
+
+namespace dogfs::tool {
+
+// Answers GET /metrics. Ends only by cancellation; the shell outlives it.
+Task<> serve_mount_metrics(FuseShell& shell, std::unique_ptr<Listener> listener);
+
+}  // namespace dogfs::tool

@@ -1,0 +1,35 @@
+// MountPlan: what is mounted where, and how, after the command line has been checked.
+// A plain value, which the supervisor and its workers inherit.
+#pragma once
+
+#include <filesystem>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/env/log.h"
+#include "core/env/network.h"
+#include "core/trust/trust.h"
+#include "nodes/client/client.h"
+#include "nodes/mount/requests.h"
+
+namespace dogfs::tool {
+
+struct MountPlan {
+  std::filesystem::path directory;  // absolute, without symbolic links
+  std::string source;               // as df(1) and mount(8) show it
+  std::vector<std::string> flags;   // of mount(8), such as "noexec"
+  mount::MountOptions options;
+  bool kernel_checks_modes = true;
+
+  nodes::ClientOptions client;
+  std::map<Address, Address> moved;
+  std::shared_ptr<trust::Trust> trust;
+
+  std::optional<Address> metrics;
+  LogLevel log_level = LogLevel::kInfo;
+};
+
+}  // namespace dogfs::tool

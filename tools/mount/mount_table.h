@@ -1,0 +1,41 @@
+// The kernel's table of mounts: finding a mount of DogFS in it, and taking that mount out. These
+// functions work while the mount hangs or is dead.
+#pragma once
+
+#include <filesystem>
+#include <optional>
+#include <string>
+
+#include <sys/types.h>
+
+#include "core/base/error.h"
+
+namespace dogfs::tool {
+
+struct MountEntry {
+  std::filesystem::path directory;
+  std::string device;  // as in "0:45"
+  uid_t owner = 0;
+};
+
+// The absolute path without symbolic links. kNotFound, kDenied.
+Result<std::filesystem::path> resolve_mount_point(const std::string& given);
+
+// The uppermost mount at that directory, if it is one of DogFS.
+std::optional<MountEntry> find_mount(const std::filesystem::path& directory);
+
+// Whether its processes have ended, or its connection was aborted. Unlike the other functions, this
+// asks a mount that lives, and waits for its answer.
+bool is_dead_mount(const MountEntry& mount);
+
+// `lazily`: also while it is in use; its users keep it until they let go.
+// kPrecondition: it is in use. kDenied.
+Result<void> remove_mount(const MountEntry& mount, bool lazily);
+
+// Fails all requests of the mount, now and later, as far as this user may.
+void abort_mount(const MountEntry& mount);
+
+// Lets the kernel read ahead by a whole request, and not by 128 KiB. Only root may.
+void widen_read_ahead(const MountEntry& mount);
+
+}  // namespace dogfs::tool

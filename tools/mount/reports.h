@@ -1,0 +1,42 @@
+// Reports: one process of a mount tells another how something has ended. The worker tells the
+// supervisor that it serves, the supervisor tells `dogfs mount`, and at the end `dogfs unmount`.
+// A report is one datagram on a local socket.
+#pragma once
+
+#include <optional>
+#include <string_view>
+
+#include <sys/types.h>
+
+#include "core/base/error.h"
+#include "core/base/time.h"
+#include "tools/mount/descriptor.h"
+
+namespace dogfs::tool {
+
+struct ReportChannel {
+  static Result<ReportChannel> make();
+
+  Descriptor sender;
+  Descriptor receiver;
+};
+
+// Never waits. A report that nobody receives is dropped.
+void send_report(const Descriptor& socket, const Result<void>& outcome);
+// kClosed: the sender has ended without a report. kDeadline: none came within the limit.
+Result<void> receive_report(const Descriptor& socket, std::optional<Duration> limit = {});
+
+// A supervisor's socket is named after the device of its mount, as in "0:45". It has none if
+// another process has taken that name.
+Descriptor listen_for_unmounts(std::string_view device);
+// Sends the report to all who have connected.
+void report_to_unmounts(const Descriptor& listener, const Result<void>& outcome);
+
+struct SupervisorContact {
+  Descriptor socket;
+  pid_t process = 0;  // 0: it runs in another namespace of process ids
+};
+// Nothing: no supervisor of that user listens.
+std::optional<SupervisorContact> contact_supervisor(std::string_view device, uid_t owner);
+
+}  // namespace dogfs::tool

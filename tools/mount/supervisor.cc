@@ -1,0 +1,197 @@
+#include "tools/mount/supervisor.h"
+
+#include <cerrno>
+#include <chrono>
+#include <csignal>
+#include <cstring>
+#include <fstream>
+#include <memory>
+#include <optional>
+#include <string>
+#include <tuple>
+#include <utility>
+
+#include <poll.h>
+#include <sys/mman.h>
+#include <sys/signalfd.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "net/line_log.h"
+#include "tools/dogfs/cli/exit_code.h"
+#include "tools/dogfs/cli/system_error.h"
+#include "tools/mount/fuse_device.h"
+#include "tools/mount/mount_table.h"
+#include "tools/mount/reports.h"
+#include "tools/mount/worker.h"
+
+namespace dogfs::tool {
+namespace {
+
+using SupervisorClock = std::chrono::steady_clock;
+
+constexpr Duration kRestartsApart = 1s;
+constexpr int kLookEveryMs = 1000;
+
+// A killed worker cannot end while one of its threads waits in the kernel for a request that the
+// worker itself has taken.
+bool has_only_threads_left(pid_t worker) {
+  std::string status;
+  std::getline(std::ifstream("/proc/" + std::to_string(worker) + "/stat"), status);
+  return status.find(") Z ") != std::string::npos;
+}
+
+class MountSupervisor {
+ public:
+  MountSupervisor(const MountPlan& plan, Handshake& handshake, Descriptor signals)
+      : plan_(plan), handshake_(handshake), signals_(std::move(signals)) {}
+
+  Result<void> run(const std::function<void()>& on_ready) {
+    Result<void> outcome = mount_and_start();
+    if (outcome) {
+      log_.info("mounted {} at {}", plan_.source, plan_.directory.string());
+      on_ready();
+      outcome = keep_served();
+    }
+    take_out();
+    if (worker_ != 0) ::kill(worker_, SIGKILL);
+    device_.close();
+    if (generation_ > 0 && entry_) log_.info("unmounted {}", plan_.directory.string());
+    report_to_unmounts(listener_, outcome);
+    return outcome;
+  }
+
+ private:
+  Result<void> mount_and_start() {
+    TRY(device, mount_fuse_device(plan_));
+    device_ = std::move(device);
+    handshake_ = {};
+    entry_ = find_mount(plan_.directory);
+    listener_.close();
+    if (entry_) listener_ = listen_for_unmounts(entry_->device);
+    TRY_VOID(start_worker());
+    if (entry_) widen_read_ahead(*entry_);
+    return {};
+  }
+
+  Result<void> start_worker() {
+    TRY(channel, ReportChannel::make());
+    TRY(own_device, clone_fuse_device(device_));
+    started_ = SupervisorClock::now();
+    const pid_t child = ::fork();
+    if (child < 0) return fail_errno(errno, "cannot start the mount's worker");
+    if (child == 0) {
+      for (Descriptor* other : {&device_, &listener_, &signals_, &channel.receiver}) other->close();
+      run_worker(plan_, {std::move(own_device), handshake_, generation_},
+                 std::move(channel.sender));
+    }
+    worker_ = child;
+    ++generation_;
+    own_device.close();
+    channel.sender.close();
+    return receive_report(channel.receiver, kStopLimit);
+  }
+
+  Result<void> keep_served() {
+    for (;;) {
+      const std::optional<int> status = await_worker();
+      if (status && WIFEXITED(*status) && WEXITSTATUS(*status) == kOk) return {};
+      const bool has_stopped = status && WIFEXITED(*status) && WEXITSTATUS(*status) == kUnknown;
+      if (stop_by_ || has_stopped || (status && is_unmounted()))
+        return fail(Code::kUnknown,
+                    "{} is unmounted, but its last changes may not have reached the cluster; its "
+                    "log names the files",
+                    plan_.directory.string());
+      log_.error("the worker has ended by {}; its open files are lost, and another takes over",
+                 status && WIFEXITED(*status) ? "an error" : "a signal");
+      if (SupervisorClock::now() - started_ < kRestartsApart) ::poll(nullptr, 0, kLookEveryMs);
+      if (!status) take_out();
+      const auto started = status ? start_worker() : mount_and_start();
+      if (!started && !started.error().is(Code::kClosed)) return started;
+    }
+  }
+
+  // Its status. Nothing: it could not end, and the connection was aborted to free it.
+  std::optional<int> await_worker() {
+    for (bool was_stuck = false;;) {
+      int status = 0;
+      if (::waitpid(worker_, &status, WNOHANG) == worker_) {
+        worker_ = 0;
+        return status;
+      }
+      if (stop_by_ && SupervisorClock::now() > *stop_by_) ::kill(worker_, SIGKILL);
+      const bool is_stuck = has_only_threads_left(worker_);
+      if (is_stuck && was_stuck) {
+        if (entry_) abort_mount(*entry_);
+        worker_ = 0;
+        return {};
+      }
+      was_stuck = !take_signal() && is_stuck;
+    }
+  }
+
+  // False: none came for a second.
+  bool take_signal() {
+    pollfd readable{.fd = signals_.get(), .events = POLLIN, .revents = 0};
+    signalfd_siginfo signal{};
+    if (::poll(&readable, 1, kLookEveryMs) <= 0 ||
+        ::read(signals_.get(), &signal, sizeof signal) <= 0)
+      return false;
+    if (signal.ssi_signo == SIGCHLD) return true;
+    // A second signal does not wait for the cluster.
+    stop_by_ = SupervisorClock::now() + (stop_by_ ? 0s : kStopLimit);
+    take_out();
+    ::kill(worker_, SIGTERM);
+    ::kill(worker_, SIGCONT);
+    return true;
+  }
+
+  bool is_unmounted() const {
+    pollfd device{.fd = device_.get(), .events = 0, .revents = 0};
+    return ::poll(&device, 1, 0) > 0;
+  }
+
+  // After an unmount, a later mount may have the same directory and the same device number.
+  void take_out() {
+    const auto now = find_mount(plan_.directory);
+    if (!now || !entry_ || now->device != entry_->device) return;
+    if (is_unmounted() && !is_dead_mount(*now)) return;
+    if (const auto removed = remove_mount(*now, true); !removed)
+      log_.warning("{}", removed.error().message);
+  }
+
+  const MountPlan& plan_;
+  Handshake& handshake_;
+  Descriptor signals_;
+  net::LineLog log_{"mount", {.level = plan_.log_level}};
+  Descriptor device_;
+  Descriptor listener_;
+  std::optional<MountEntry> entry_;
+  pid_t worker_ = 0;
+  uint16_t generation_ = 0;
+  SupervisorClock::time_point started_;
+  std::optional<SupervisorClock::time_point> stop_by_;
+};
+
+}  // namespace
+
+Result<void> supervise_mount(const MountPlan& plan, const std::function<void()>& on_ready) {
+  std::ignore = std::signal(SIGPIPE, SIG_IGN);
+  std::ignore = std::signal(SIGCHLD, SIG_DFL);
+  sigset_t awaited;
+  ::sigemptyset(&awaited);
+  for (const int signal : {SIGINT, SIGTERM, SIGCHLD}) ::sigaddset(&awaited, signal);
+  // A terminal that is closed ends a mount that runs in it.
+  if (::isatty(STDERR_FILENO) == 1) ::sigaddset(&awaited, SIGHUP);
+  if (::isatty(STDERR_FILENO) != 1) std::ignore = std::signal(SIGHUP, SIG_IGN);
+  ::sigprocmask(SIG_BLOCK, &awaited, nullptr);
+  Descriptor signals(::signalfd(-1, &awaited, SFD_CLOEXEC));
+  void* shared =
+      ::mmap(nullptr, sizeof(Handshake), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+  if (!signals || shared == MAP_FAILED) return fail_errno(errno, "cannot supervise the mount");
+  auto outcome = MountSupervisor(plan, *new (shared) Handshake(), std::move(signals)).run(on_ready);
+  ::munmap(shared, sizeof(Handshake));
+  return outcome;
+}
+
+}  // namespace dogfs::tool

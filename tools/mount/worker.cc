@@ -1,0 +1,157 @@
+#include "tools/mount/worker.h"
+
+#include <csignal>
+#include <memory>
+#include <tuple>
+#include <utility>
+
+#include <boost/asio/signal_set.hpp>
+#include <sys/prctl.h>
+#include <unistd.h>
+
+#include "core/env/event.h"
+#include "core/env/nursery.h"
+#include "net/descriptors.h"
+#include "net/loop.h"
+#include "net/process.h"
+#include "nodes/mount/file_system.h"
+#include "tools/client/client_program.h"
+#include "tools/dogfs/cli/exit_code.h"
+#include "tools/mount/fuse_channel.h"
+#include "tools/mount/fuse_shell.h"
+#include "tools/mount/machine_accounts.h"
+#include "tools/mount/mount_metrics.h"
+#include "tools/mount/reports.h"
+
+namespace dogfs::tool {
+namespace {
+
+class NoKernel final : public mount::KernelCaches {
+ public:
+  Task<> invalidate(mount::NodeNumber /*node*/) override { co_return; }
+};
+
+Task<Result<void>> attach_once(Env& env, nodes::Client& client, MountPlan& plan) {
+  NoKernel kernel;
+  MachineAccounts accounts(env);
+  mount::FileSystem files(env, client, kernel, accounts, plan.options);
+  CO_TRY_VOID(co_await files.attach());
+  plan.kernel_checks_modes = plan.options.shared || files.needs_kernel_checks();
+  co_return Result<void>();
+}
+
+nodes::ClientOptions tuned_client_of(const MountPlan& plan) {
+  nodes::ClientOptions options = plan.client;
+  mount::tune_client(plan.options, options);
+  return options;
+}
+
+// It never is destroyed: the process ends while its tasks wait.
+class MountWorker {
+ public:
+  MountWorker(const MountPlan& plan, net::Loop& loop, net::Process& process, WorkerStart start)
+      : plan_(plan),
+        env_(process.env()),
+        handshake_(start.handshake),
+        signals_(loop.io(), SIGTERM),
+        channel_(loop, process, std::move(start.device)),
+        client_(env_, tuned_client_of(plan)),
+        files_(env_, client_, channel_, accounts_, plan.options),
+        shell_{env_, files_, plan.options, start.generation} {
+    signals_.async_wait([this](error_code, int) { stop_.set(); });
+  }
+
+  Task<> run(Descriptor& ready) {
+    return nursery(env_, [this, &ready](Nursery& children) { return run_in(children, ready); });
+  }
+
+ private:
+  Task<> run_in(Nursery& children, Descriptor& ready) {
+    shell_.requests = &children;
+    children.spawn(client_.run());
+    children.spawn(files_.run());
+    const Result<void> started = co_await start(children);
+    send_report(ready, started);
+    ready.close();
+    if (!started) ::_exit(kFailed);
+    children.spawn(attach());
+    children.spawn(serve());
+    co_await stop_.wait();
+    // No write is taken from now on, so the last commits hold all that were acknowledged.
+    shell_.is_stopping = true;
+    ::_exit(co_await files_.detach() ? kOk : kUnknown);
+  }
+
+  Task<Result<void>> start(Nursery& children) {
+    CO_TRY_VOID(co_await channel_.open(shell_, handshake_));
+    if (!plan_.metrics) co_return Result<void>();
+    auto listener = env_.network().listen(*plan_.metrics);
+    if (listener) children.spawn(serve_mount_metrics(shell_, *std::move(listener)));
+    if (!listener && shell_.generation > 0) env_.log().warning("--metrics: {}", listener.error());
+    if (!listener && shell_.generation == 0)
+      co_return fail(listener.error().code, "--metrics: {}", listener.error().message);
+    co_return Result<void>();
+  }
+
+  // Requests wait for it, each within the mount's timeout.
+  Task<> attach() {
+    for (;;) {
+      const auto attached = co_await files_.attach();
+      if (attached) co_return shell_.attached.set();
+      env_.log().warning("cannot serve {} yet: {}", plan_.directory.string(), attached.error());
+      co_await env_.sleep(1s);
+    }
+  }
+
+  Task<> serve() {
+    co_await channel_.serve();
+    stop_.set();
+  }
+
+  const MountPlan& plan_;
+  Env& env_;
+  Handshake& handshake_;
+  asio::signal_set signals_;
+  Event stop_{env_};
+  FuseChannel channel_;
+  MachineAccounts accounts_{env_};
+  nodes::Client client_;
+  mount::FileSystem files_;
+  FuseShell shell_;
+};
+
+}  // namespace
+
+Result<void> probe_cluster(MountPlan& plan) {
+  int signal = 0;
+  const auto body = [&plan](Env& env, nodes::Client& client) {
+    return attach_once(env, client, plan);
+  };
+  TRY_VOID(run_with_trust(plan.trust, plan.client, body, &signal, plan.moved));
+  if (signal != 0) std::raise(signal);
+  return {};
+}
+
+void run_worker(const MountPlan& plan, WorkerStart start, Descriptor ready) {
+  ::prctl(PR_SET_NAME, "dogfs-worker");
+  net::raise_descriptor_limit();
+  net::Loop loop({.disk_threads = 1});
+  auto process = net::Process::make(
+      loop, {.name = "mount", .log = {.level = plan.log_level}, .moved = plan.moved});
+  if (!process) {
+    send_report(ready, fail(process.error()));
+    ::_exit(kFailed);
+  }
+  (*process)->env().set_trust(plan.trust);
+  MountWorker worker(plan, loop, **process, std::move(start));
+  // The terminal's signals stay blocked: the supervisor gets them, too, and unmounts first.
+  sigset_t stop;
+  ::sigemptyset(&stop);
+  ::sigaddset(&stop, SIGTERM);
+  ::pthread_sigmask(SIG_UNBLOCK, &stop, nullptr);
+  (*process)->start(worker.run(ready));
+  loop.run();
+  ::_exit(kFailed);
+}
+
+}  // namespace dogfs::tool

@@ -1,0 +1,29 @@
+// The worker: the process that serves a mount. It runs the client, the FileSystem and libfuse on
+// one event loop, until the file system is unmounted or SIGTERM comes. Then it commits what it
+// holds.
+#pragma once
+
+#include <cstdint>
+
+#include "core/base/error.h"
+#include "tools/mount/descriptor.h"
+#include "tools/mount/fuse_device.h"
+#include "tools/mount/mount_plan.h"
+
+namespace dogfs::tool {
+
+// Asks the cluster whether the plan can be mounted, and who has to check modes. It blocks, and
+// leaves no thread behind. Errors as of FileSystem::attach().
+Result<void> probe_cluster(MountPlan& plan);
+
+struct WorkerStart {
+  Descriptor device;
+  Handshake& handshake;
+  uint16_t generation;  // how many workers came before
+};
+
+// Reports through `ready` when it serves, or why it cannot. Then it ends the process: with 0, or
+// with the exit code for an unknown outcome if changes were lost.
+[[noreturn]] void run_worker(const MountPlan& plan, WorkerStart start, Descriptor ready);
+
+}  // namespace dogfs::tool
