@@ -140,13 +140,11 @@ class ObjectStore {
   // The named version, or the latest; either may be a delete marker. kNoSuchKey, kNoSuchVersion.
   // A second call with the same request reads the version again.
   Task<s3::Result<metadata::ObjectVersion>> find(ObjectRequest& request, bool with_parts = false);
-  // Bytes of a version that find() gave, to their end, whatever replaces it meanwhile. kNotFound:
-  // it was gone before the first byte, so find() again. Other errors as of Client::get().
-  Task<Result<GetResult>> read(metadata::FileHandle file, PacedSink& sink, GetOptions range);
-  // The same for the object that find() gave for a request with `wanted`. kNotFound also says that
-  // a mount has changed its bytes since.
-  Task<Result<GetResult>> read_found(ObjectRequest& request, metadata::ObjectVersion object,
-                                     PacedSink& sink, GetOptions range);
+  // Bytes of the version that find() gave for the request, to their end, whatever replaces it
+  // meanwhile. kNotFound: it was gone or changed before the first byte, so find() again. Other
+  // errors as of Client::get().
+  Task<Result<GetResult>> read(ObjectRequest& request, metadata::ObjectVersion object,
+                               PacedSink& sink, GetOptions range);
   // An empty page for a limit of 0.
   Task<s3::Result<metadata::KeyListing>> list(ObjectRequest& request, metadata::KeyRange range,
                                               bool versions, bool with_tags = false);

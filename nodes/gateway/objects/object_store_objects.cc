@@ -55,22 +55,10 @@ Task<s3::Result<metadata::ObjectVersion>> ObjectStore::find(ObjectRequest& reque
                                            : metadata::ObjectOutcome::kNoSuchVersion));
 }
 
-Task<Result<GetResult>> ObjectStore::read(metadata::FileHandle file, PacedSink& sink,
-                                          GetOptions range) {
-  range.file = file;
-  range.hold = true;
-  const uint64_t length = range.length;
-  CO_TRY(got, co_await client_.get("/", sink, std::move(range)));
-  if (length == UINT64_MAX || got.bytes == length) co_return got;
-  co_return fail(got.bytes == 0 ? Code::kNotFound : Code::kUnavailable,
-                 "the object was truncated while it was read; read it again");
-}
-
 // A lookup brings no location of a file in pieces, and such a file keeps its id when it is written.
 // So a second lookup has to show that the located bytes still belong to the answer's ETag.
-Task<Result<GetResult>> ObjectStore::read_found(ObjectRequest& request,
-                                                metadata::ObjectVersion object, PacedSink& sink,
-                                                GetOptions range) {
+Task<Result<GetResult>> ObjectStore::read(ObjectRequest& request, metadata::ObjectVersion object,
+                                          PacedSink& sink, GetOptions range) {
   range.location = std::exchange(request.location, {});
   if (!range.location && request.wanted && !object.appending &&
       !metadata::has_label(object.labels, metadata::kPartsLabel)) {
@@ -81,7 +69,13 @@ Task<Result<GetResult>> ObjectStore::read_found(ObjectRequest& request,
       co_return fail(Code::kNotFound, "the object was changed before it was read");
     range.location = std::move(location);
   }
-  co_return co_await read(object.file, sink, std::move(range));
+  range.file = object.file;
+  range.hold = true;
+  const uint64_t length = range.length;
+  CO_TRY(got, co_await client_.get("/", sink, std::move(range)));
+  if (length == UINT64_MAX || got.bytes == length) co_return got;
+  co_return fail(got.bytes == 0 ? Code::kNotFound : Code::kUnavailable,
+                 "the object was truncated while it was read; read it again");
 }
 
 Task<s3::Result<metadata::KeyListing>> ObjectStore::list(ObjectRequest& request,

@@ -253,8 +253,7 @@ Task<Done> get_object(S3Call& call) {
     options.customer_key = call.request.encryption.customer_key;
     Download sink(call.env, call.exchange,
                   {selection.response, selection.bytes.length, memory_of_labels(object)});
-    const auto read =
-        co_await call.objects.read_found(call.request, object, sink, std::move(options));
+    const auto read = co_await call.objects.read(call.request, object, sink, std::move(options));
     if (read) co_return Done();
     if (call.exchange.answered()) {
       call.exchange.request().note->error = code_name(read.error().code);

@@ -145,7 +145,7 @@ Task<Result<void>> send_file(RestCall& call, ReadableFile readable) {
   }
   Download answer(call.env, call.exchange, {std::move(response), bytes.length});
   GetOptions options = get_options(call.exchange.request(), bytes);
-  CO_TRY_VOID(co_await call.objects.read_found(readable.request, file, answer, std::move(options)));
+  CO_TRY_VOID(co_await call.objects.read(readable.request, file, answer, std::move(options)));
   co_return Result<void>();
 }
 
