@@ -399,5 +399,61 @@ TEST_CASE("sync writes through no link to a directory") {
   CHECK(fs::is_symlink(to / "other"));  // no copy of it is anywhere
 }
 
+TEST_CASE("--links keeps symbolic links both ways") {
+  const Trees trees;
+  const fs::path from = trees.here / "from";
+  const fs::path back = trees.here / "back";
+  const std::map<std::string, std::string> links{
+      {"to-file", "a/1"}, {"to-directory", "a"}, {"a/nowhere", "/no\nwhere \xff"}};
+  fs::create_directories(from / "a");
+  write_file(from / "a/1", "x");
+  for (const auto& [name, target] : links) fs::create_symlink(target, from / name);
+  trees.must({"put", "-r", "--links", from, "/from"});
+  CHECK_EQ(trees.stat("/from/to-file").at("file_type"), "symlink");
+  CHECK_EQ(trees.stat("/from/to-file").at("target"), "a/1");
+  trees.must({"get", "-r", "--links", "/from", back});
+  for (const auto& [name, target] : links) CHECK_EQ(fs::read_symlink(back / name), target);
+  CHECK(trees.must({"sync", "-l", back, "dogfs:/from"}).out.contains("4 were the same"));
+
+  // A link changes its target, becomes a directory, and takes the place of a directory.
+  fs::remove(from / "to-file");
+  fs::create_symlink("a/2", from / "to-file");
+  fs::remove(from / "to-directory");
+  fs::rename(from / "a", from / "to-directory");
+  fs::create_symlink("to-directory", from / "a");
+  trees.must({"sync", "--links", "--delete", from, "dogfs:/from"});
+  trees.must({"sync", "--links", "--delete", "dogfs:/from", back});
+  CHECK_EQ(fs::read_symlink(back / "to-file"), "a/2");
+  CHECK_EQ(fs::read_symlink(back / "a"), "to-directory");
+  CHECK_EQ(read_file(back / "a/1"), "x");
+
+  // Without the option the cluster's links are left out, and their local paths are spared.
+  write_file(back / "to-file", "y");
+  const Outcome left = trees.cluster.dogfs({"sync", "--delete", "dogfs:/from", back});
+  CHECK_EQ(left.exit_code, 1);
+  CHECK(left.err.contains("/from/to-file is a symbolic link: left out; --links"));
+  CHECK_EQ(read_file(back / "to-file"), "y");
+  CHECK_EQ(trees.cluster.dogfs({"get", "/from/to-file", trees.here / "one"}).exit_code, 4);
+  trees.must({"put", back / "to-directory/1", "/from/to-file"});
+  CHECK_NE(trees.stat("/from/to-file").at("mode"), "0777");
+}
+
+TEST_CASE("a get writes through no link that it has made") {
+  const Trees trees;
+  const fs::path elsewhere = trees.here / "elsewhere";
+  const fs::path to = trees.here / "to";
+  fs::create_directory(elsewhere);
+  fs::create_directory(to);
+  fs::create_symlink(elsewhere, trees.here / "a");
+  trees.must({"mkdir", "-p", "/first", "/second/a"});
+  trees.must({"put", "--links", trees.here / "a", "/first"});
+  CHECK_EQ(trees.cluster.put("/second/a/1", "x").exit_code, 0);
+  for (const char* second : {"/second/a", "/second/."}) {
+    CHECK_EQ(trees.cluster.dogfs({"get", "-r", "--links", "/first/.", second, to}).exit_code, 4);
+    CHECK_EQ(fs::read_symlink(to / "a"), elsewhere);
+    CHECK(fs::is_empty(elsewhere));
+  }
+}
+
 }  // namespace
 }  // namespace dogfs::test

@@ -28,6 +28,22 @@ std::vector<std::string> paths(const Tree& tree) {
 }
 using Paths = std::vector<std::string>;
 
+TEST_CASE("symbolic links are compared by their targets, and never with files") {
+  const auto link = [](std::string path, std::string target, int64_t modified) {
+    TreeEntry entry = file(std::move(path), target.size(), modified);
+    entry.type = metadata::FileType::kSymlink;
+    entry.target = std::move(target);
+    return entry;
+  };
+  const Tree from{file("a", 1), link("b", "x", 0), link("c", "x", 0), link("d", "x", 0)};
+  const Tree to{link("a", "x", 0), file("b", 1), link("c", "y", 0), link("d", "x", 9 * kOneSecond)};
+  for (const bool compare_bytes : {false, true}) {
+    const SyncPlan plan = plan_sync(from, to, {.compare_bytes = compare_bytes});
+    CHECK_EQ(paths(plan.files), Paths{"a", "b", "c"});
+    CHECK_EQ(plan.same, 1);
+  }
+}
+
 TEST_CASE("only what differs by size or time is copied, and the rest stays") {
   const Tree from{directory("a"), file("a/same", 5, 7), file("a/size", 5, 7), file("a/time", 5, 7),
                   file("new", 1), directory("nova"),    file("nova/x", 1)};
