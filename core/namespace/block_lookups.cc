@@ -104,7 +104,7 @@ void add_pieces(const Tables& tables, const FileRow& row, FileRange range, FileL
       const uint64_t skipped = range.offset - offset;
       stretch = stretch.part(skipped, stretch.length() - skipped);
       offset = range.offset;
-      while (stretch.weight() > kWeightMax) stretch = stretch.part(0, stretch.length() / 2);
+      stretch.shorten_to_weight(kWeightMax);
     }
     weight += stretch.weight();
     content += stretch.content.size();

@@ -65,8 +65,10 @@ void JointView::read(const std::string& key) {
 void JointView::load(const key::Parsed& parsed, const std::string& key, std::string_view value) {
   tables_->load(key, value);
   if (parsed.tag == Tag::kFile) {
-    const std::vector<Extent> extents = decode<FileRow>(value)->extents;
-    for (const Extent& extent : extents) blocks_of_files_.push_back(extent.block);
+    const FileRow row = *decode<FileRow>(value);
+    for (const Extent& extent : row.extents) blocks_of_files_.push_back(extent.block);
+    if (!row.posix.links.empty()) kin_.push_back(row.posix.links);
+    if (auto spans = row.spans(); !spans.empty()) kin_.push_back(std::move(spans));
   }
   // Operations know the directory of packs by its row.
   if (parsed.tag == Tag::kDentry && InodeId(parsed.id) == kRootDirectory &&
@@ -74,7 +76,8 @@ void JointView::load(const key::Parsed& parsed, const std::string& key, std::str
     read(key::directory(decode_dentry(value, kRootDirectory)->id));
 }
 
-// Reads ahead: with a name come its versions, and with a block the neighbouring blocks of its file.
+// Reads ahead: with a name come its versions, with a block the neighbouring blocks of its file, and
+// with a hard link or a span the others of its file.
 std::vector<Want> JointView::wants_for(const key::Parsed& key, Slot owner) const {
   const SlotRange slots = SlotRange::of(owner);
   std::vector<Want> out{{slots, Want::Kind::kRows, KeyInterval::of(key::of(key))}};
@@ -87,6 +90,14 @@ std::vector<Want> JointView::wants_for(const key::Parsed& key, Slot owner) const
           key::all_of(key.id, Tag::kDentry, std::string(kVersionSign) + name + '\0'),
           key::all_of(key.id, Tag::kVersionId, name + '\0')})
       out.push_back({slots, Want::Kind::kRows, keys});
+  } else if (key.tag == Tag::kFile) {
+    for (const std::vector<FileHandle>& kin : kin_) {
+      if (std::ranges::find(kin, file_in(key)) == kin.end()) continue;
+      for (const FileHandle file : kin)
+        if (const std::string row = key::file(file); !known_.contains(row))
+          out.push_back(
+              {SlotRange::of(slot_of(file.file)), Want::Kind::kRows, KeyInterval::of(row)});
+    }
   } else if (key.tag == Tag::kSlot) {
     out.push_back({slots, Want::Kind::kWrite, out.front().keys});  // counters are read to be raised
     if (sources_.own().shares_work()) out.push_back(want_intent(slots, {}));

@@ -57,7 +57,8 @@ class JointView final : private RowGuard {
   std::set<FileHandle> with_facts_;
   std::set<uint64_t> fresh_inodes_;
   std::set<uint64_t> fresh_blocks_;
-  std::vector<BlockId> blocks_of_files_;  // of the files that were loaded
+  std::vector<BlockId> blocks_of_files_;      // of the files that were loaded
+  std::vector<std::vector<FileHandle>> kin_;  // the hard links, or the spans, of each such file
   bool has_backlog_ = false;
 };
 

@@ -74,6 +74,7 @@ void Tables::update_links(FileHandle linked, const FileRow& row) {
     CHECK(name.has_value(), "link {} of file {} has no row", link.file, linked.file);
     name->modified = row.modified;
     name->changes = row.changes;
+    name->cuts = row.cuts;
     name->attributes = row.attributes;
     name->segments.clear();
     if (!row.segments.empty()) name->segments.push_back({.key = row.segments.front().key});

@@ -17,7 +17,8 @@
 namespace dogfs::metadata {
 namespace {
 
-// Work left in this step. A file with few blocks may overdraw it by kDirectBlocksMax.
+// Work left in this step. A file with few blocks may overdraw it by kDirectBlocksMax, and a file
+// with hard links by their number.
 class Budget {
  public:
   explicit Budget(uint32_t limit) : limit_(limit) {}
@@ -67,6 +68,9 @@ void drop_child(Tables& tables, const EntryContext& entry, InodeId directory,
   const auto file = tables.file(child.dentry.file());
   drop_file(tables, entry, slot_of(directory), child.dentry.file());
   budget.spend(static_cast<uint32_t>(std::min(file->extents.size(), limits::kDirectBlocksMax)));
+  // The rows of the file's other names were written again.
+  const PosixRow& posix = file->posix;
+  budget.spend(posix.link ? posix.link->more_names : static_cast<uint32_t>(posix.links.size()));
 }
 
 // Takes a dropped directory apart, children before parents. A directory below gets an outbox row

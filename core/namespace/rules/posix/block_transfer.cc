@@ -16,7 +16,9 @@ void count_like_pack(Tables& tables, BlockId id) {
   std::vector<FileHandle> files;
   for (auto file = tables.first_referrer(id, {}); file;
        file = tables.first_referrer(id, InodeId(file->file.value + 1))) {
-    if (files.size() == kCountedReferrersMax) return;
+    // The extents of an upload have their planned lengths, which its publication changes.
+    if (files.size() == kCountedReferrersMax || tables.file(*file)->state == FileState::kUpload)
+      return;
     files.push_back(*file);
   }
   BlockRow row = *tables.block(id);

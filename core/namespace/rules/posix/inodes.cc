@@ -83,7 +83,7 @@ InodeStatus status_of(FileHandle file, const FileRow& row) {
   out.data_bytes = row.data_bytes();
   out.changed = posix.changed.value_or(row.modified);
   out.changes = row.changes;
-  out.contents = contents_at(file.file, row.cuts);
+  out.contents = contents_at(out.file.file, row.cuts);
   out.appending = row.unsealed();
   out.awaits_close = posix.writer != 0;
   return out;

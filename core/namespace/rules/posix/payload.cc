@@ -36,6 +36,8 @@ Result<Payload> Payload::find(const Tables& tables, const EntryContext& entry,
     return fail(Code::kInvalid, "a write has one payload for its ranges, and a copy one range");
   if (operation.key && operation.key->by_customer())
     return fail(Code::kInvalid, "a write in place cannot use a customer's key");
+  // A write without bytes may still leave its key in the row.
+  TRY_VOID(bytes_of_put(tables, {}, operation.key, 0, operation.inode.opening.path));
 
   Payload out(change);
   const bool needs_key = !layout.key_name.empty();
@@ -93,7 +95,7 @@ Result<> Payload::find_copied(const Tables& tables, const EntryContext& entry, b
   visit_stretches(tables, name.file, source.row, range, [&](auto holder, uint64_t at, auto whole) {
     const uint64_t begin = std::max(at, range.offset);
     Stretch part = whole.part(begin - at, std::min(at + whole.length(), range.end()) - begin);
-    while (part.weight() > limits::kPiecesPerCopy) part = part.part(0, part.length() / 2);
+    part.shorten_to_weight(limits::kPiecesPerCopy);
     const bool is_cut = begin + part.length() < at + whole.length();
     const bool unfit = part.piece.sealed ? part.piece.sealed->key.by_customer()
                                          : needs_key && part.piece.has_bytes();

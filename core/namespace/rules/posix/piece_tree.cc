@@ -221,10 +221,12 @@ std::vector<FileRange> PieceTree::store(const std::optional<KeyReference>& key) 
   if (!whole) store_pieces(next, all);
 
   const bool had_bytes = row_.length() > 0;
+  const bool head_stays =
+      row_.extents.empty() ? next.content.starts_with(row_.content) : next.content == row_.content;
   const bool offsets_stay =
       had_pieces || !had_bytes ||
       (whole && next.segments.size() >= row_.segments.size() &&
-       next.segments.empty() == row_.segments.empty() && next.content.starts_with(row_.content) &&
+       next.segments.empty() == row_.segments.empty() && head_stays &&
        std::ranges::equal(row_.segments, std::span(next.segments).first(row_.segments.size())));
   if (keeps_bytes_ && !offsets_stay) keep_for_pins();
   if (!keeps_bytes_ || !offsets_stay) ++row_.cuts;

@@ -118,6 +118,10 @@ Stretch Stretch::part(uint64_t offset, uint64_t length) const {
   return out;
 }
 
+void Stretch::shorten_to_weight(size_t most) {
+  while (weight() > most && length() > 1) *this = part(0, length() / 2);
+}
+
 uint64_t length_of(std::span<const Stretch> stretches) {
   uint64_t sum = 0;
   for (const Stretch& stretch : stretches) sum += stretch.length();

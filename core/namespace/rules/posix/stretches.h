@@ -23,6 +23,8 @@ struct Stretch {
   size_t weight() const { return std::max<size_t>(1, extents.size()); }
   // Not of a span. The parts of an encrypted stretch each keep the whole frames that they touch.
   Stretch part(uint64_t offset, uint64_t length) const;
+  // Cuts its end off until it is light enough, or has one byte: a frame cannot be cut.
+  void shorten_to_weight(size_t most);
 };
 
 uint64_t length_of(std::span<const Stretch> stretches);

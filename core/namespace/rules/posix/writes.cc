@@ -127,6 +127,7 @@ class FileWrite {
       key_ = versioned_place(tables_, path_);
     }
     if (!tables_.has_inodes(slot_of(file_.file), kIdsPerWriteMax)) return Obstacle::kFileTooLarge;
+    if (is_noncurrent() && row_.posix.is_linked()) return Obstacle::kNotPermitted;
     if (row_.unsealed() && (operation_.bytes || is_noncurrent())) return Obstacle::kAppending;
     is_own_version_ = key_ && operation_.writer != 0 && row_.posix.writer == operation_.writer &&
                       !counts_as_locked(row_.attributes.labels);
@@ -227,7 +228,8 @@ class FileWrite {
     if (!only_closes) {
       row_.modified = operation_.change.modified.value_or(operation_.bytes ? now : row_.modified);
       // Programs take a file for unchanged while this time stays the same.
-      row_.posix.changed = now == before ? WallTime{now.nanoseconds + 1} : now;
+      const bool repeats = now == before && now.nanoseconds < INT64_MAX;
+      row_.posix.changed = WallTime{now.nanoseconds + (repeats ? 1 : 0)};
       if (row_.posix.changed == row_.modified) row_.posix.changed.reset();
       ++row_.changes;
     }

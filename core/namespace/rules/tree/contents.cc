@@ -118,6 +118,7 @@ Result<std::vector<Found>> find_sources(const Tables& tables, const EntryContext
     TRY(source, find_file(tables, entry, path, Access::kRead, false));
     TRY_VOID(check_joinable(source.row, path));
     TRY_VOID(check_directory(tables, entry.asker, source.place.parent(), Access::kWrite, path));
+    TRY_VOID(check_sticky(tables, entry.asker, source.place.parent(), source.place.entry, path));
     if (!seen.insert(source.file).second) {
       return fail(Code::kInvalid, "{} cannot be joined with itself", shown(path));
     }

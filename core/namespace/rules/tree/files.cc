@@ -55,6 +55,7 @@ Result<Resolved> file_place(const Tables& tables, const EntryContext& entry,
   if (target.entry && wanted.condition == PublishCondition::kIfAbsent) {
     return fail(Code::kExists, "{} exists already", shown(wanted.path));
   }
+  TRY_VOID(check_sticky(tables, entry.asker, target.parent(), target.entry, wanted.path));
   if (wanted.condition == PublishCondition::kIfVersion) {
     TRY_VOID(check_version(tables, target.entry, wanted.version, wanted.path));
   }
