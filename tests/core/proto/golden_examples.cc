@@ -379,6 +379,7 @@ Examples<Operation> operation_examples() {
   std::ranges::move(object_operation_examples(), std::back_inserter(out));
   std::ranges::move(encryption_operation_examples(), std::back_inserter(out));
   std::ranges::move(group_operation_examples(), std::back_inserter(out));
+  std::ranges::move(mount_operation_examples(), std::back_inserter(out));
   return out;
 }
 
@@ -430,6 +431,7 @@ Examples<Reply> reply_examples() {
       StraysOrdered{.shards = {{.block = next, .index = 4, .generation = next, .until = next}}});
   std::ranges::move(object_reply_examples(), std::back_inserter(out));
   std::ranges::move(group_reply_examples(), std::back_inserter(out));
+  std::ranges::move(mount_reply_examples(), std::back_inserter(out));
   return out;
 }
 
@@ -452,6 +454,7 @@ Examples<Query> query_examples() {
                                               .labels = {next.text("a"), next.text("b")}});
   std::ranges::move(object_query_examples(), std::back_inserter(out));
   std::ranges::move(encryption_query_examples(), std::back_inserter(out));
+  std::ranges::move(mount_query_examples(), std::back_inserter(out));
   return out;
 }
 
@@ -483,6 +486,7 @@ Examples<Answer> answer_examples() {
   std::ranges::move(object_answer_examples(), std::back_inserter(out));
   std::ranges::move(encryption_answer_examples(), std::back_inserter(out));
   std::ranges::move(group_answer_examples(), std::back_inserter(out));
+  std::ranges::move(mount_answer_examples(), std::back_inserter(out));
   return out;
 }
 

@@ -31,6 +31,11 @@ Examples<metadata::Answer> encryption_answer_examples();
 Examples<metadata::Operation> group_operation_examples();
 Examples<metadata::Reply> group_reply_examples();
 Examples<metadata::Answer> group_answer_examples();
+// Behind those (mount_examples.cc).
+Examples<metadata::Operation> mount_operation_examples();
+Examples<metadata::Reply> mount_reply_examples();
+Examples<metadata::Query> mount_query_examples();
+Examples<metadata::Answer> mount_answer_examples();
 
 metadata::Asker asker_example();
 placement::Node node_example();

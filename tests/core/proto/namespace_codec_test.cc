@@ -69,8 +69,12 @@ TEST_CASE("every query and its answer survive their encoding") {
       const std::string bytes = encode_query(original);
       CHECK((decode_query(bytes) == original));
       check_damaged(bytes, random, decode_query);
-      const metadata::QueryResponse found =
-          answer(kind % std::variant_size_v<metadata::Answer>, random);
+    }
+  }
+  for (size_t kind = 0; kind < std::variant_size_v<Answer>; ++kind) {
+    Random random(kind + 1);
+    for (int i = 0; i < 100; ++i) {
+      const metadata::QueryResponse found = answer(kind, random);
       const std::string answer_bytes = encode_answer(found);
       const auto back = decode_answer(answer_bytes);
       REQUIRE_MESSAGE(back.has_value(), (back ? "" : back.error().message));

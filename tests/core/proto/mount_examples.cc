@@ -1,0 +1,142 @@
+// The examples of golden_examples.h that speak of mounts.
+#include "tests/core/proto/golden_examples.h"
+
+namespace dogfs::proto {
+
+using namespace metadata;  // all that follows is of it
+
+namespace {
+
+InodeName inode_name(Distinct& next) {
+  return {next, next, {next.text("/path"), next.text("ticket")}};
+}
+
+FileLock file_lock(Distinct& next) {
+  return {next, next, true, LockType::kExclusive, next, next, next};
+}
+
+InodeStatus inode_status(Distinct& next) {
+  return {.file = next,
+          .type = FileType::kBlockDevice,
+          .device = next,
+          .owner = next.text("owner"),
+          .group = next.text("group"),
+          .mode = next,
+          .links = next,
+          .length = next,
+          .data_bytes = next,
+          .accessed = next,
+          .modified = next,
+          .changed = next,
+          .changes = next,
+          .contents = next,
+          .appending = true,
+          .awaits_close = true,
+          .striped = true,
+          .partial = true};
+}
+
+WriteLayout write_layout(Distinct& next) {
+  return {*placement::Policy::parse("rs-6-3"), next.text("key"), true};
+}
+
+WriteInode inode_write(Distinct& next) {
+  return {
+      .inode = inode_name(next),
+      .claim = next,
+      .bytes = ContentChange{.length = uint64_t(next),
+                             .length_min = next,
+                             .hole = FileRange{next, next},
+                             .ranges = {{next, next}, {}},
+                             .at_end = true,
+                             .content = next.text("content"),
+                             .packed = PackedPayload{next, next, next, next, next.text("receipt")},
+                             .upload = FileHandle{next, next},
+                             .copied = CopiedPayload{inode_name(next), next},
+                             .merges = next},
+      .key = KeyReference{next, next.text("seed")},
+      .change = {next.text("owner"), next.text("group"), 0640, WallTime{-3}, WallTime{4},
+                 LabelChange{LabelKind::kXattr, next.text("name"), next.text("value")}, false},
+      .changed = WallTime{-5},
+      .writer = next,
+      .closes = true};
+}
+
+// A hole, inline bytes, and a slice of an encrypted segment in a block.
+FileLocation location_in_pieces(Distinct& next) {
+  const SegmentSlice slice{{next, next.text("seed")}, 5, 20};
+  const LocatedBlock block{
+      .length = slice.stored_bytes(7), .block = next, .block_length = 100, .cell_bytes = 4096};
+  return {.length = 1000,
+          .blocks = {block},
+          .in_pieces = true,
+          .pieces = {{10, 30}, {40, 3, "abc"}, {43, 7, "", 1, slice, next.text("key")}}};
+}
+
+}  // namespace
+
+Examples<Operation> mount_operation_examples() {
+  Distinct next;
+  return {{"enable_mounts", EnableMounts{}},
+          {"create_entry",
+           CreateEntry{next.text("/path"), next, true, FileType::kSymlink, next.text("target"),
+                       next, InodeAttributes{.mode = 0640}, WallTime{-3}, true, next}},
+          {"link_entry", LinkEntry{next.text("/path"), next, inode_name(next)}},
+          {"remove_entry", RemoveEntry{next.text("/path"), next, true, true}},
+          {"move_entry", MoveEntry{next.text("/from"), next, next.text("/to"), next, true}},
+          {"write_inode", inode_write(next)},
+          {"claim_file", ClaimFile{inode_name(next)}},
+          {"renew_claims", RenewClaims{{FileHandle{next, next}, {}}}},
+          {"lock_file", LockFile{next, file_lock(next)}},
+          {"end_lingering", EndLingering{{FileHandle{next, next}, {}}}},
+          {"start_upload.for_file", StartUpload{.for_file = inode_name(next)}},
+          {"hold_file.contents", HoldFile{.contents = next}},
+          {"begin_import.mounts", BeginImport{.serves_mounts = true}}};
+}
+
+Examples<Reply> mount_reply_examples() {
+  Distinct next;
+  return {{"inode_changed", InodeChanged{.obstacle = Obstacle::kOtherGroup,
+                                         .detail = next.text("detail"),
+                                         .status = inode_status(next),
+                                         .layout = write_layout(next),
+                                         .time = next,
+                                         .claim = next,
+                                         .copied = next,
+                                         .crowded = {{next, next}, {}},
+                                         .ticket = next.text("ticket"),
+                                         .replaced = next}}};
+}
+
+Examples<Query> mount_query_examples() {
+  Distinct next;
+  return {{"inode", InodeQuery{next.text("/path"), next, inode_name(next), next, true,
+                               FileRange{next, next}, file_lock(next), true, true}},
+          {"list.mounted", ListQuery{.directory = next}},
+          {"locate.pieces", LocateQuery{.knows_pieces = true, .contents = next}}};
+}
+
+Examples<Answer> mount_answer_examples() {
+  Distinct next;
+  return {{"inode", InodeFound{.obstacle = Obstacle::kStale,
+                               .status = inode_status(next),
+                               .layout = write_layout(next),
+                               .opening = {next.text("/path"), next.text("ticket")},
+                               .moved_to = next,
+                               .moved_name = next.text("name"),
+                               .target = next.text("target"),
+                               .labels = {{LabelKind::kXattr, next.text("name"), "value"}},
+                               .location = location_in_pieces(next),
+                               .conflict = file_lock(next),
+                               .bytes = QuotaRoom{next, next},
+                               .entries = QuotaRoom{next, next},
+                               .asker = Asker{next.text("user"), {}, true}}},
+          {"location.pieces", location_in_pieces(next)},
+          {"location.type", FileLocation{.type = FileType::kFifo}},
+          {"attributes.link", Attributes{.type = FileType::kSymlink,
+                                         .link_target = next.text("target"),
+                                         .more_names = next,
+                                         .status = inode_status(next)}}};
+}
+
+}  // namespace dogfs::proto
