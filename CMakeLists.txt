@@ -179,7 +179,7 @@ dogfs_test(conformance_test tests/conformance      TOGETHER LINK rpc sim_world n
 dogfs_test(sim_test         tests/sim              TOGETHER LINK sim_run sim_shrink)
 dogfs_test(planning_test    tests/planning         TOGETHER LINK sim_rehearsal sim_durability)
 dogfs_test(harness_test     tests/harness          LINK sim)
-dogfs_test(nodes_test       tests/nodes            TOGETHER LINK node_metadata node_chunk sim_run net)
+dogfs_test(nodes_test       tests/nodes            TOGETHER LINK node_metadata node_chunk mount sim_run net)
 dogfs_test(map_test         tests/replicated_map   TOGETHER LINK metadata_membership sim_world sim_check net)
 dogfs_test(kill_test        tests/kill             TOGETHER LINK node_metadata node_chunk node_client sim_world)
 dogfs_test(tools_test       tests/tools            TOGETHER LINK files local_cluster)

@@ -169,10 +169,27 @@ Names with_objects() {
   return fs.slots.seen();
 }
 
+Names with_mounts() {
+  ClusterFixture fs;
+  require(fs.ask(EnableMounts{}));
+  for (const char* path : {"/a", "/b"}) require(fs.ask(CreateEntry{path, {}, true}));
+  require(fs.ask(CreateEntry{.path = "/a/f"}));
+  const InodeName file{fs.machine.inspect({.path = "/a/f"})->status.file, {}, {"/a/f"}};
+  require(fs.ask(LinkEntry{.path = "/b/f", .linked = file}));
+  require(fs.ask(WriteInode{.inode = file, .change = {.mode = 0600}}));
+  require(fs.ask(SetAttributes{.path = "/a/f", .mode = 0644}));
+  require(fs.ask(MoveEntry{.from = "/a/f", .to = "/b/g"}));
+  require(fs.ask(CreateEntry{.path = "/b/h"}));
+  for (const char* path : {"/b/f", "/b/g", "/b/h"}) require(fs.ask(RemoveEntry{.path = path}));
+  const std::set<FileHandle>& lingering = fs.machine.tables().lingering();
+  require(fs.lead(EndLingering{{lingering.begin(), lingering.end()}}));
+  return fs.slots.seen();
+}
+
 TEST_CASE("operations write to several slots for a reason") {
   Names seen;
   for (const auto& names : {with_names_and_contents(), with_lists(), with_known_blocks(),
-                            with_packs(), with_import(), with_objects()}) {
+                            with_packs(), with_import(), with_objects(), with_mounts()}) {
     seen.insert(names.begin(), names.end());
   }
   for (const auto& [name, reason] : slot_reasons()) {

@@ -70,6 +70,7 @@ Command GroupsFixture::request_to(GroupId group, Operation operation) {
           .acknowledged_below = request_,
           .wall = wall,
           .operation = std::move(operation),
+          .asker = asker,
           .route = Route{.group = group, .seen = groups.at(group).applied()}};
 }
 

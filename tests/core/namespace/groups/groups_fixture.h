@@ -49,6 +49,7 @@ class GroupsFixture {
   std::map<GroupId, StateMachine> groups;
   ClientId client;
   WallTime wall{1};
+  std::optional<Asker> asker;  // of commands
   GroupId first_asked;
   bool delays_outcomes = false;  // the participants of a command stay locked
   GroupId last_asked;

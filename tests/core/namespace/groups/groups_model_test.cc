@@ -3,6 +3,7 @@
 
 #include "tests/core/namespace/cluster_fixture.h"
 #include "tests/core/namespace/groups/random_user.h"
+#include "tests/core/namespace/posix/posix_fixture.h"
 
 #include "tests/doctest.h"
 
@@ -29,7 +30,8 @@ StateMachine import_of_all_groups(GroupsFixture& fs) {
                                 .block_bytes = row.settings.block_bytes,
                                 .cell_bytes = row.settings.cell_bytes,
                                 .inline_bytes = row.settings.inline_bytes,
-                                .next_node = row.next_node}));
+                                .next_node = row.next_node,
+                                .serves_mounts = row.serves_mounts}));
   uint64_t rows = 0;
   for (auto& [group, machine] : fs.groups) {
     const Snapshot snapshot = machine.freeze();
@@ -51,7 +53,7 @@ StateMachine import_of_all_groups(GroupsFixture& fs) {
 }
 
 // Returns how many transactions wrote to several groups.
-uint64_t compare_with_one_group(uint64_t seed) {
+uint64_t compare_with_one_group(uint64_t seed, bool mounts) {
   Random random(seed);
   // A third of the seeds split at the first version of groups, and are upgraded half way.
   const uint32_t version = seed % 3 == 0 ? kGroupsVersion : kLatestClusterVersion;
@@ -72,6 +74,8 @@ uint64_t compare_with_one_group(uint64_t seed) {
     if (action == kGroupActions / 2 && version < kLatestClusterVersion)
       for (GroupsFixture* fs : {&whole, &parts})
         REQUIRE(fs->lead(kRootGroup, SetClusterVersion{kLatestClusterVersion}));
+    if (mounts && action == (version < kLatestClusterVersion ? kGroupActions / 2 : 10))
+      for (GroupsFixture* fs : {&whole, &parts}) REQUIRE(fs->ask(EnableMounts{}));
     parts.first_asked = any_group(parts, random);
     const uint64_t choice = random.next();
     const std::string said = expected.act(choice);
@@ -90,9 +94,16 @@ TEST_CASE("groups answer as one group does, and so does the import of their expo
   uint64_t joint_writes = 0;
   for (uint64_t seed = 1; seed <= kGroupSeeds; ++seed) {
     CAPTURE(seed);
-    joint_writes += compare_with_one_group(seed);
+    joint_writes += compare_with_one_group(seed, false);
   }
   CHECK_GT(joint_writes, 5 * kGroupSeeds);
+}
+
+TEST_CASE("groups answer mounts as one group does, and so does the import of their export") {
+  for (uint64_t seed = 1; seed <= seeds_to_run(6); ++seed) {
+    CAPTURE(seed);
+    compare_with_one_group(seed, true);
+  }
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include "core/namespace/api/objects/labels.h"
 
 #include "tests/core/namespace/cluster_fixture.h"
+#include "tests/core/namespace/posix/posix_fixture.h"
 
 #include "tests/doctest.h"
 
@@ -81,7 +82,9 @@ std::string RandomUser::act(uint64_t seed) {
   random_ = Random(seed);
   subject_.clear();
   fs_.wall.nanoseconds += 1'000'000'000;
-  const std::string said = (this->*kActions[random_.below(kActions.size())])();
+  const bool mounts = fs_.groups.at(kRootGroup).tables().serves_mounts() && random_.chance(2, 5);
+  const std::string said =
+      mounts ? use_mount() : (this->*kActions[random_.below(kActions.size())])();
   return said + subject_;
 }
 
@@ -113,7 +116,7 @@ std::string RandomUser::content() { return std::to_string(random_.next() >> rand
 
 std::string RandomUser::say(const Operation& operation) {
   const Response response = fs_.ask(operation);
-  std::string said = fmt::format("{}: {}", operation_name(operation), outcome(response));
+  std::string said = fmt::format("{}: {}", operation_name(operation), verdict_of(response));
   if (const auto changed = answered_with<ObjectChanged>(response))
     said += fmt::format(" outcome {} marker {}", static_cast<int>(changed->outcome),
                         changed->delete_marker);
@@ -205,7 +208,8 @@ std::string RandomUser::hold() {
     return "hold: " + (held ? "ok" : refusal_in(held));
   }
   const auto [lease, file] = take_any(holds_, random_);
-  const auto found = answered_with<FileLocation>(fs_.read(LocateQuery{.file = file}));
+  const auto found =
+      answered_with<FileLocation>(fs_.read(LocateQuery{.file = file, .knows_pieces = true}));
   return fmt::format("held: {}; {}", found ? std::to_string(found->length) : refusal_in(found),
                      say(AbandonUpload{lease.file, lease.epoch}));
 }
@@ -291,6 +295,9 @@ std::string RandomUser::clean_up() {
   for (int steps = 0;; ++steps) {
     REQUIRE(steps < kCleaningStepsMax);
     const auto is_busy = [](const auto& group) { return group.second.removal_pending(); };
+    for (const auto& [group, machine] : fs_.groups)
+      if (const auto& files = machine.tables().lingering(); !files.empty())
+        REQUIRE(fs_.lead(group, EndLingering{{files.begin(), files.end()}}));
     if (std::ranges::none_of(fs_.groups, is_busy)) break;
     for (const auto& [group, machine] : fs_.groups) {
       if (!machine.removal_pending()) continue;
@@ -322,10 +329,11 @@ std::string RandomUser::describe(const std::string& path) {
   if (!found) return "stat: " + refusal_in(found);
   const std::string said = fmt::format("{} mode {:o}", path, found->inode.mode.value_or(0));
   if (found->kind == EntryKind::kFile) {
-    const auto place = answered_with<FileLocation>(fs_.read(LocateQuery{.path = path}));
+    const auto place =
+        answered_with<FileLocation>(fs_.read(LocateQuery{.path = path, .knows_pieces = true}));
     if (!place) return said + " locate: " + refusal_in(place);
-    return fmt::format("{} length {} blocks {} '{}'", said, found->length, place->blocks.size(),
-                       place->content);
+    return fmt::format("{} length {} links {} blocks {} '{}'", said, found->length,
+                       found->more_names, place->blocks.size(), place->content);
   }
   const auto sum = answered_with<DirectoryUse>(fs_.read(UseQuery{path}));
   if (!sum) return said + " use: " + refusal_in(sum);
@@ -360,8 +368,8 @@ std::string RandomUser::list_objects(ObjectsQuery query) {
     if (page->outcome != ObjectOutcome::kDone) return "objects: refused\n";
     for (const ObjectVersion& object : page->objects)
       said += fmt::format("{} length {} etag {} latest {} marker {}\n", object.key, object.length,
-                          object.delete_marker ? "an id" : object.etag, object.latest,
-                          object.delete_marker);
+                          object.delete_marker || object.etag.contains('-') ? "an id" : object.etag,
+                          object.latest, object.delete_marker);
     for (const std::string& prefix : page->prefixes) said += prefix + "\n";
     if (!page->more) return said;
     query.range.after = page->last;

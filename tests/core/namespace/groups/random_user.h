@@ -3,6 +3,7 @@
 // no ids, so two users with the same seeds must say the same, however their clusters are split.
 // Owned by one test case.
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -53,6 +54,13 @@ class RandomUser {
   std::string clean_up();
   std::string look();
 
+  // In random_mount.cc.
+  std::string use_mount();
+  std::string mounted_path();
+  std::optional<InodeName> open(const std::string& path);
+  std::string claim(const InodeName& file);
+  std::string write_in_place(const InodeName& file);
+
   std::string describe(const std::string& path);
   std::string list(const std::string& path, bool recursive);
   std::string list_objects(ObjectsQuery query);
@@ -64,6 +72,7 @@ class RandomUser {
   std::vector<Upload> uploads_;
   std::vector<std::pair<UploadStarted, FileHandle>> holds_;
   std::vector<Multipart> multiparts_;
+  std::vector<FileHandle> claims_;
 };
 
 }  // namespace dogfs::metadata

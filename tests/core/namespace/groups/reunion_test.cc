@@ -8,6 +8,7 @@
 #include "core/namespace/rules/invariants.h"
 
 #include "tests/core/namespace/groups/random_user.h"
+#include "tests/core/namespace/posix/posix_fixture.h"
 
 #include "tests/doctest.h"
 
@@ -45,20 +46,23 @@ std::vector<std::string> reunite_in_place(GroupsFixture& fs) {
   return reunion->changes;
 }
 
-// The files with a name, and their lengths.
-std::map<FileHandle, uint64_t> published_files(const StateMachine& machine) {
-  std::map<FileHandle, uint64_t> files;
+// The files with a name, each with its length and its cuts, which a write in place raises.
+using PublishedFiles = std::map<FileHandle, std::pair<uint64_t, uint64_t>>;
+
+PublishedFiles published_files(const StateMachine& machine) {
+  PublishedFiles files;
   for (Cursor at = machine.tables().rows().seek(""); at.valid(); at.next()) {
     const key::Parsed key = *key::parse(at.key());
     if (key.tag != Tag::kFile || peek_file_state(at.value()) != FileState::kPublished) continue;
-    files[{InodeId(key.id), key::file_of(key.tail)}] = decode<FileRow>(at.value())->length();
+    const FileRow row = *decode<FileRow>(at.value());
+    files[{InodeId(key.id), key::file_of(key.tail)}] = {row.length(), row.cuts};
   }
   return files;
 }
 
 struct ReunionHistory {
   std::vector<TornMoment> moments;
-  std::vector<std::map<FileHandle, uint64_t>> files;
+  std::vector<PublishedFiles> files;
 };
 
 // Each group goes back by up to `lag` actions. Returns how many changes were needed.
@@ -75,13 +79,13 @@ size_t tear_and_reunite(const GroupsFixture& present, const ReunionHistory& hist
 
   // A file that was there all the time is still there.
   const auto kept = published_files(torn.joined());
-  for (const auto& [file, length] : history.files[last]) {
+  for (const auto& [file, bytes] : history.files[last]) {
     const bool settled = std::ranges::all_of(
         std::span(history.files).subspan(last - lag),
-        [&](const auto& files) { return files.contains(file) && files.at(file) == length; });
-    if (!settled || length == 0) continue;
+        [&](const auto& files) { return files.contains(file) && files.at(file) == bytes; });
+    if (!settled || bytes.first == 0) continue;
     REQUIRE(kept.contains(file));
-    REQUIRE_EQ(kept.at(file), length);
+    REQUIRE((kept.at(file) == bytes));
   }
   // A recovery that was cut off is run again.
   REQUIRE(reunite_in_place(torn).empty());
@@ -94,10 +98,11 @@ size_t tear_and_reunite(const GroupsFixture& present, const ReunionHistory& hist
 
 TEST_CASE("groups of different moments become one sound namespace, which keeps all settled files") {
   size_t changes = 0;
-  for (uint64_t seed = 1; seed <= kReunionSeeds; ++seed) {
+  for (uint64_t seed = 1; seed <= kReunionSeeds + seeds_to_run(6); ++seed) {
     CAPTURE(seed);
     Random random(seed);
     GroupsFixture fs;
+    if (seed > kReunionSeeds) REQUIRE(fs.ask(EnableMounts{}));
     RandomUser user(fs);
     ReunionHistory history;
     for (int action = 1; action <= kReunionActions; ++action) {
@@ -118,6 +123,8 @@ TEST_CASE("groups of different moments become one sound namespace, which keeps a
 TEST_CASE("groups of one moment come out of a reunion as they were") {
   GroupsFixture fs;
   fs.split(fs.split(kRootGroup));
+  SUBCASE("without mounts") {}
+  SUBCASE("with mounts") { REQUIRE(fs.ask(EnableMounts{})); }
   RandomUser user(fs);
   for (uint64_t action = 1; action <= kReunionActions; ++action) user.act(action);
   const std::string before = user.survey();

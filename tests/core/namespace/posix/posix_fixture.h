@@ -1,0 +1,80 @@
+#pragma once
+// PosixFixture: a cluster that serves mounts, with the work of a mount, of chunk servers and of the
+// leaders done by short calls. It keeps the bytes of all blocks, so files can be read. Encryption
+// is played: frames stay readable, and their tags name their key and their place. Owned by one test
+// case, which fails when a step is refused that must succeed.
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/base/random.h"
+
+#include "tests/core/namespace/groups/groups_fixture.h"
+
+namespace dogfs::metadata {
+
+// `usual`, or more if DOGFS_TEST_SEEDS says so.
+uint64_t seeds_to_run(uint64_t usual);
+
+// "ok", the name of an error's code, or "obstacle N".
+std::string verdict_of(const Response& response);
+std::string verdict_of(Obstacle obstacle);
+
+class PosixFixture : public GroupsFixture {
+ public:
+  enum class Via : uint8_t { kInline, kPack, kUpload };
+
+  // Has the bucket /top, and a key named "default".
+  PosixFixture();
+
+  // These fail the test for an error; change() also for an obstacle.
+  Reply must(const Operation& operation);
+  InodeChanged change(const Operation& operation);
+  InodeFound inspect(const InodeQuery& query);
+  InodeStatus status(const std::string& path) { return inspect({.path = path}).status; }
+  InodeName name(const std::string& path);
+  InodeName create(const std::string& path, uint64_t writer = 0);
+  void encrypt(const std::string& directory);
+  void keep_versions();
+
+  // Stores the bytes, encrypted if the file needs that, and gives the write that takes them.
+  WriteInode writing(const InodeName& file, ContentChange ranges, const std::string& bytes,
+                     Via via);
+  InodeChanged write(const InodeName& file, uint64_t offset, const std::string& bytes);
+  // A native put, in blocks of that size.
+  void put(const std::string& path, const std::string& bytes, uint64_t block_bytes);
+  // `contents` as in LocateQuery.
+  std::string bytes_of_file(FileHandle file, uint64_t contents = 0);
+
+  // Closes the pack, and moves all bytes out of sparse blocks. Returns the number of moves.
+  uint64_t compact();
+  void take_removals_apart();
+  // Ends the lingering of all files, too.
+  void clean_up();
+  void split_any(Random& random);
+  // Each group is replaced by a copy from its snapshot.
+  void restart();
+  void check_all() const;
+
+  // All rows but those of sessions.
+  std::map<std::string, std::string> rows() const;
+  uint64_t count_rows(Tag tag) const;
+
+  uint64_t block_bytes = 40'000;  // of the payloads of writes
+
+ private:
+  KeyReference new_key();
+  void fill(const UploadStarted& upload, const std::string& stored, uint64_t bytes_per_block);
+  PackedPayload pack(const std::string& stored);
+  void close_pack();
+  Reply lead_at(BlockId block, const Operation& operation);
+  std::string stored_in(const LocatedBlock& block) const;
+
+  std::map<BlockId, std::string> blocks_;
+  std::optional<AppendOpened> pack_;
+  uint64_t keys_ = 0;
+};
+
+}  // namespace dogfs::metadata
