@@ -46,33 +46,33 @@ std::optional<int> output_descriptor(const std::string& path) {
 }  // namespace
 
 // An open file, closed by the last of those who use it.
-class Descriptor {
+class LocalDescriptor {
  public:
-  Descriptor(int fd, bool owned) : fd_(fd), owned_(owned) {
+  LocalDescriptor(int fd, bool owned) : fd_(fd), owned_(owned) {
     struct stat status{};
     regular_ = ::fstat(fd, &status) == 0 && S_ISREG(status.st_mode);
     size_ = regular_ ? static_cast<uint64_t>(status.st_size) : 0;
     modified_ = to_wall_time(status.st_mtim);
   }
-  ~Descriptor() {
+  ~LocalDescriptor() {
     if (owned_) ::close(fd_);
   }
   // For writing. A pipe is opened anew where that can be, so that not blocking is its own: how the
   // descriptor itself blocks is shared with other programs.
-  static std::shared_ptr<const Descriptor> for_stream(int fd, bool owned) {
-    auto given = std::make_shared<const Descriptor>(fd, owned);
+  static std::shared_ptr<const LocalDescriptor> for_stream(int fd, bool owned) {
+    auto given = std::make_shared<const LocalDescriptor>(fd, owned);
     struct stat status{};
     if (::fstat(fd, &status) != 0 || !S_ISFIFO(status.st_mode))
       return given;  // others have offsets
     const auto path = fmt::format("/proc/self/fd/{}", fd);
     const int anew = ::open(path.c_str(), O_WRONLY | O_NONBLOCK | O_CLOEXEC);
     if (anew < 0) return given;
-    auto file = std::make_shared<Descriptor>(anew, true);
+    auto file = std::make_shared<LocalDescriptor>(anew, true);
     file->never_blocks_ = true;
     return file;
   }
-  Descriptor(const Descriptor&) = delete;
-  Descriptor& operator=(const Descriptor&) = delete;
+  LocalDescriptor(const LocalDescriptor&) = delete;
+  LocalDescriptor& operator=(const LocalDescriptor&) = delete;
 
   int fd() const { return fd_; }
   bool regular() const { return regular_; }
@@ -135,7 +135,7 @@ class PartRecord {
 
  private:
   static constexpr ssize_t kDigits = 20;
-  Descriptor file_;
+  LocalDescriptor file_;
 };
 
 namespace {
@@ -160,7 +160,7 @@ bool ready(int fd, short events) {
 }
 
 // Fills the buffer as far as there are bytes.
-Piece read_piece(const Descriptor& file, size_t max) {
+Piece read_piece(const LocalDescriptor& file, size_t max) {
   MutableBuffer buffer(max);
   Piece piece;
   size_t filled = 0;
@@ -183,7 +183,7 @@ struct Written {
 };
 
 // Writes all, or less when the other end of a pipe is slow.
-Written write_piece(const Descriptor& file, const Buffer& bytes) {
+Written write_piece(const LocalDescriptor& file, const Buffer& bytes) {
   Written written;
   while (written.size < bytes.size() && (file.regular() || ready(file.fd(), POLLOUT))) {
     size_t size = bytes.size() - written.size;
@@ -246,14 +246,14 @@ Result<std::unique_ptr<LocalSource>> LocalSource::open(Env& env, const std::stri
   const bool standard = path == "-";
   const int fd = standard ? STDIN_FILENO : ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (fd < 0) return fail_errno(errno, path);
-  auto file = std::make_shared<const Descriptor>(fd, !standard);
+  auto file = std::make_shared<const LocalDescriptor>(fd, !standard);
   struct stat status{};
   if (::fstat(fd, &status) != 0) return fail_errno(errno, path);
   if (S_ISDIR(status.st_mode))
     return fail(Code::kInvalid, "{} is a directory; name one file", path);
   auto source = std::unique_ptr<LocalSource>(
       new LocalSource(env, standard ? "standard input" : path, std::move(file)));
-  const Descriptor& opened = *source->file_;
+  const LocalDescriptor& opened = *source->file_;
   if (opened.regular() && !standard) {
     source->size_ = opened.size();
     source->attributes_ = opened.attributes();
@@ -307,7 +307,7 @@ Result<std::unique_ptr<LocalSink>> LocalSink::open(Env& env, const std::string& 
   if (const auto fd = output_descriptor(path)) {
     auto sink =
         std::unique_ptr<LocalSink>(new LocalSink(env, path == "-" ? "standard output" : path));
-    sink->file_ = Descriptor::for_stream(*fd, false);
+    sink->file_ = LocalDescriptor::for_stream(*fd, false);
     return sink;
   }
   TRY(target, find_target(path, name));
@@ -315,7 +315,7 @@ Result<std::unique_ptr<LocalSink>> LocalSink::open(Env& env, const std::string& 
   if (fs::exists(target, error) && !fs::is_regular_file(target, error)) {
     const int fd = ::open(target.c_str(), O_WRONLY | O_CLOEXEC);
     if (fd < 0) return fail_errno(errno, target.string());
-    sink->file_ = Descriptor::for_stream(fd, true);
+    sink->file_ = LocalDescriptor::for_stream(fd, true);
     return sink;
   }
   TRY_VOID(sink->open_temporary());
@@ -374,7 +374,7 @@ Result<void> LocalSink::open_partial(const std::string& version) {
   kept_ = true;
   const int fd = ::open(temporary_.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
   if (fd < 0) return fail_errno(errno, path_.string());
-  file_ = std::make_shared<const Descriptor>(fd, true);
+  file_ = std::make_shared<const LocalDescriptor>(fd, true);
   if (::flock(fd, LOCK_EX | LOCK_NB) != 0)
     return fail(Code::kUnavailable, "another command is fetching {}", path_.string());
   const int record = ::open(record_path().c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
@@ -397,7 +397,7 @@ Result<void> LocalSink::open_temporary() {
   pattern.append(kTemporaryLetters, 'X');
   const int fd = ::mkostemp(pattern.data(), O_CLOEXEC);
   if (fd < 0) return fail_errno(errno, path_.string());
-  file_ = std::make_shared<const Descriptor>(fd, true);
+  file_ = std::make_shared<const LocalDescriptor>(fd, true);
   temporary_ = pattern;
   return take_mode();
 }

@@ -21,7 +21,7 @@ class Env;
 
 namespace dogfs::tool {
 
-class Descriptor;
+class LocalDescriptor;
 class PartRecord;
 class Throttle;
 
@@ -52,13 +52,13 @@ class LocalSource final : public nodes::ByteSource {
   bool is_unchanged() const;
 
  private:
-  LocalSource(Env& env, std::string path, std::shared_ptr<const Descriptor> file)
+  LocalSource(Env& env, std::string path, std::shared_ptr<const LocalDescriptor> file)
       : env_(env), path_(std::move(path)), file_(std::move(file)) {}
   Result<void> check_end() const;
 
   Env& env_;
   std::string path_;
-  std::shared_ptr<const Descriptor> file_;
+  std::shared_ptr<const LocalDescriptor> file_;
   std::optional<uint64_t> size_;
   CarriedAttributes attributes_;
   std::string state_;
@@ -137,7 +137,7 @@ class LocalSink final : public nodes::ByteSink {
   CarriedAttributes attributes_;
   bool replaces_ = false;  // a file that is there
   bool synced_ = false;
-  std::shared_ptr<const Descriptor> file_;
+  std::shared_ptr<const LocalDescriptor> file_;
   std::shared_ptr<const PartRecord> record_;  // of one that can be continued
   uint64_t written_ = 0;                      // of that: all of it, what was there included
   uint64_t written_down_ = 0;
