@@ -49,13 +49,13 @@ def regular_files(top: pathlib.Path) -> dict[str, bytes]:
 
 
 class OtherTools(MountCase):
-    OPTIONS = (*SMALL, "--gateway", "--encrypt")
+    OPTIONS = (*SMALL, "--gateway")
     TOP = "/bucket"
 
     @classmethod
     def prepare(cls) -> None:
         cls.cluster.dogfs("mkdir", cls.TOP, "/plain")
-        cls.cluster.dogfs("admin", "policy", "/plain", "--no-encrypt")
+        cls.cluster.dogfs("admin", "policy", cls.TOP, "--encrypt")
 
     def rest(self, target: str) -> bytes:
         gateway, key = self.cluster.s3(), self.cluster.root()
@@ -172,9 +172,10 @@ class Disasters(unittest.TestCase):
         self.cluster = MountedCluster()
         self.addCleanup(self.cluster.close)
         self.cluster.up(*options)
+        self.cluster.dogfs("mkdir", "/top")
+        self.cluster.dogfs("admin", "policy", "/top", "--encrypt")
         self.mount = self.cluster.mount("--shared")
         self.top = self.mount.directory / "top"
-        self.top.mkdir()
 
     def exported(self, name: str) -> list[str]:
         """The lines of names, files and directories."""
@@ -185,7 +186,7 @@ class Disasters(unittest.TestCase):
         return sorted(line for line in lines if json.loads(line).get("kind") in kinds)
 
     def test_an_import_into_groups_loses_nothing(self) -> None:
-        self.begin(*SMALL, "--encrypt")
+        self.begin(*SMALL)
         files = make_every_kind(self.top)
         with (self.top / "linked").open("rb+") as locked:
             fcntl.lockf(locked, fcntl.LOCK_EX, 10, 5)
@@ -205,7 +206,7 @@ class Disasters(unittest.TestCase):
         self.assertEqual(regular_files(self.cluster.mount("--shared").directory / "top"), files)
 
     def test_a_rescue_with_an_export_assembles_the_files(self) -> None:
-        self.begin(*SMALL, "--encrypt")
+        self.begin(*SMALL)
         files = make_every_kind(self.top)
         changed = bytearray(random.Random(1).randbytes(3 * MIB))
         self.cluster.dogfs("put", "-", "/top/changed", given=bytes(changed))
