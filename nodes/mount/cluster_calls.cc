@@ -1,5 +1,6 @@
 #include "nodes/mount/cluster_calls.h"
 
+#include "core/namespace/api/encryption/plain_refusals.h"
 #include "core/namespace/api/path.h"
 #include "nodes/client/append_tail.h"
 #include "nodes/mount/errors.h"
@@ -171,6 +172,15 @@ Task<Outcome<metadata::InodeChanged>> ClusterCalls::change(std::vector<InodePoin
     ++parts_.counts.entries;
     auto done = co_await parts_.puts.session.execute_for<metadata::InodeChanged>(operation);
     const std::string path = named.empty() ? parts_.options.path : named.front()->path();
+    if (!done && !named.empty() && metadata::is_plain_put_refusal(done.error())) {
+      // The leader keeps plain inline bytes out of its log. It judges by the path, which a removed
+      // file no longer has.
+      CO_TRY(found, co_await inspect(named.front()));
+      const bool needs_key = !found.layout.key_name.empty();
+      co_return metadata::InodeChanged{
+          .obstacle = needs_key ? Obstacle::kNeedsKey : Obstacle::kNeedsBlocks,
+          .layout = found.layout};
+    }
     if (!done && !may_be_stale(done.error())) co_return failure(path, done.error());
     const Obstacle obstacle = done ? done->value.obstacle : Obstacle::kStale;
     if (obstacle == Obstacle::kStale) {
