@@ -28,8 +28,10 @@ function(dogfs_debian_files destination)
   install(FILES ${ARGN} DESTINATION ${destination} COMPONENT debian EXCLUDE_FROM_ALL)
 endfunction()
 dogfs_debian_files(lib/systemd/system ${package}/dogfs-meta.service ${package}/dogfs-chunk.service
-                   ${package}/dogfs-gateway.service)
-dogfs_debian_files(/etc/dogfs ${package}/meta.conf ${package}/chunk.conf ${package}/gateway.conf)
+                   ${package}/dogfs-gateway.service ${package}/dogfs-mount@.service)
+dogfs_debian_files(/etc/dogfs ${package}/meta.conf ${package}/chunk.conf ${package}/gateway.conf
+                   ${package}/mount.conf)
+install(PROGRAMS ${package}/mount.fuse.dogfs DESTINATION sbin COMPONENT debian EXCLUDE_FROM_ALL)
 dogfs_debian_files(share/bash-completion/completions ${package}/completion.bash RENAME dogfs)
 dogfs_debian_files(share/zsh/vendor-completions ${package}/completion.zsh RENAME _dogfs)
 dogfs_debian_files(share/man/man1 ${manual})
@@ -59,6 +61,7 @@ set(CPACK_DEBIAN_DOGFS_PACKAGE_SECTION admin)
 set(CPACK_DEBIAN_DOGFS_DESCRIPTION "distributed file and object store")
 set(CPACK_DEBIAN_DOGFS_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_DOGFS_PACKAGE_DEPENDS "init-system-helpers, passwd")
+set(CPACK_DEBIAN_DOGFS_PACKAGE_SUGGESTS fuse3)  # for mounts of users other than root
 set(CPACK_DEBIAN_DOGFS_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 set(CPACK_DEBIAN_DOGFS_PACKAGE_CONTROL_EXTRA
     ${package}/postinst ${package}/prerm ${package}/postrm ${package}/conffiles)
