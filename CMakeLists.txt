@@ -226,6 +226,8 @@ dogfs_script_test(rest_test            tests/gateway/rest_test.py       ${progra
 dogfs_script_test(gateway_s3_test      tests/gateway/s3_test.py         ${program})
 dogfs_script_test(gateway_rclone_test  tests/gateway/rclone_test.py     ${program})
 dogfs_script_test(mount_test           tests/mount/mount_test.py        ${program})
+dogfs_script_test(mount_claims_test    tests/mount/outages_test.py      ${program} -k Claims)
+dogfs_script_test(mount_outages_test   tests/mount/outages_test.py      ${program} -k Outages -k Kills)
 dogfs_script_test(system_changes_test  tests/cmake/system_changes_test.py)
 dogfs_script_test(testing_test         tests/testing/testing_test.py)
 dogfs_script_test(gateway_clients_test tests/gateway/clients_test.py    ${program} LABEL outside NO_LAUNCHER)

@@ -1,0 +1,133 @@
+"""Real mounts while servers and mounts are killed or frozen. Most of the time is spent waiting for
+claims to end, so each class has a cluster, and ctest runs them side by side.
+
+    python3 tests/mount/outages_test.py PROGRAM [-k CLASS]
+
+TRANSACTIONS sets how many SQLite makes; the default is 200.
+"""
+
+import errno
+import fcntl
+import itertools
+import os
+import pathlib
+import random
+import signal
+import time
+import unittest
+
+from mounted import MountCase, eventually, is_mounted
+from workloads import add_to_ledger, ledger_of, make_ledger, together
+
+MIB = 1 << 20
+
+
+def is_locked(file) -> bool:
+    try:
+        fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+    except BlockingIOError:
+        return True
+    return False
+
+
+class Claims(MountCase):
+    def test_11_12_locks_of_frozen_and_dead_mounts_end(self):
+        """An open file outlives its removal meanwhile, for longer than files linger."""
+        content = random.Random(1).randbytes(3 * MIB)
+        for name in ("frozen", "dead", "removed"):
+            (self.a / name).write_bytes(content)
+        frozen, dead = self.own_mount(), self.own_mount()
+        held = [os.open(frozen.directory / "frozen", os.O_RDWR),
+                os.open(dead.directory / "dead", os.O_RDWR)]
+        for file in held:
+            fcntl.flock(file, fcntl.LOCK_EX)
+        removed = self.enterContext(open(self.b / "removed", "r+b", buffering=0))
+        os.unlink(self.a / "removed")
+        frozen.signal(signal.SIGSTOP)
+        dead.close()
+
+        for name in ("frozen", "dead"):
+            with open(self.a / name, "r+b") as file:
+                self.assertTrue(name == "dead" or is_locked(file))
+                eventually(lambda: not is_locked(file), f"the end of the {name} mount's lock")
+                file.write(b"the new owner")
+        frozen.signal(signal.SIGCONT)
+        with self.assertRaises(OSError) as caught:
+            os.pwrite(held[0], b"the old owner", 0)
+            os.fsync(held[0])
+        self.assertEqual(caught.exception.errno, errno.EIO)
+        for file in held:
+            self.assertRaises(OSError, os.close, file)
+        for place in (self.b, frozen.directory):
+            self.assertEqual((place / "frozen").read_bytes(), b"the new owner" + content[13:])
+        time.sleep(3)
+        removed.write(b"still")
+        os.fsync(removed.fileno())
+        self.assertEqual(removed.read(), content[5:])
+        self.assertEqual(os.fstat(removed.fileno()).st_nlink, 0)
+
+
+class Outages(MountCase):
+    def test_08_23_errors_come_in_time_and_work_resumes(self):
+        mount = self.own_mount("--timeout", "2s")
+        other = self.own_mount("--timeout", "2s")
+        place = mount.directory
+        (place / "kept").write_bytes(b"kept" * MIB)
+
+        for server in ("chunk-1", "chunk-2", "chunk-3"):
+            self.cluster.dogfs("cluster", "kill", server)
+        file = os.open(place / "lost", os.O_WRONLY | os.O_CREAT)
+        os.write(file, bytes(MIB))
+        self.assertRaises(OSError, os.close, file)
+        self.assertEqual((place / "lost").stat().st_size, 0)
+
+        dirty = os.open(other.directory / "dirty", os.O_WRONLY | os.O_CREAT)
+        os.write(dirty, bytes(MIB))
+        self.cluster.dogfs("cluster", "kill", "meta-1")
+        self.assert_errno(errno.EIO, os.stat, place / "unknown")
+        self.assert_fails(self.cluster.run("unmount", other.directory), 4, "is in use")
+        self.cluster.run("unmount", "--force", other.directory)
+        self.assertFalse(is_mounted(other.directory))
+        self.assertRaises(OSError, os.close, dirty)
+
+        self.cluster.dogfs("cluster", "up", "--dir", self.cluster.directory)
+        self.cluster.dogfs("status", "--wait", "healthy")
+        (place / "lost").write_bytes(b"again" * MIB)
+        self.assertEqual((self.b / "lost").read_bytes(), b"again" * MIB)
+        self.assertEqual((self.b / "kept").read_bytes(), b"kept" * MIB)
+
+        self.cluster.dogfs("cluster", "down", "--dir", self.cluster.directory)
+        self.cluster.dogfs("unmount", place)
+        self.assertFalse(is_mounted(place))
+
+
+class Kills(MountCase):
+    OPTIONS = ("--meta", 3, "--chunk", 4, "--policy", "rs-2-1")
+
+    def leader(self) -> str:
+        rows = self.cluster.rows("cluster", "status")
+        return next((row["name"] for row in rows if row.get("role") == "leader"), "meta-1")
+
+    def test_sqlite_from_two_mounts_while_servers_are_killed(self):
+        transactions = int(os.environ.get("TRANSACTIONS", "200"))
+        kills = itertools.count()
+
+        def kill_one():
+            number = next(kills)
+            victim = self.leader() if number % 2 == 0 else f"chunk-{1 + number // 2 % 4}"
+            time.sleep(0.7)
+            self.cluster.dogfs("cluster", "kill", victim)
+            time.sleep(0.7)
+            self.cluster.dogfs("cluster", "start", victim)
+
+        def work(place: pathlib.Path, writer: int):
+            add_to_ledger(place, writer, transactions // 2)
+
+        make_ledger(self.a)
+        together(work, self.a, self.b, meanwhile=kill_one)
+        print(f"{next(kills)} servers were killed")
+        self.assertEqual(ledger_of(self.b), ("ok", transactions, transactions, 2))
+
+
+if __name__ == "__main__":
+    unittest.main()

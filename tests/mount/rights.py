@@ -1,0 +1,72 @@
+"""A user's mount may do what that user may, and a shared mount needs a right of its own."""
+
+import errno
+import json
+import os
+
+from mounted import SMALL, MountCase
+from workloads import shell
+
+
+class Rights(MountCase):
+    OPTIONS = (*SMALL, "--secure")
+
+    def user_with(self, name, *statements):
+        """Each statement: actions, and resources."""
+        policy = {"Version": "2012-10-17", "Statement": [
+            {"Effect": "Allow", "Action": actions} | ({"Resource": resources} if resources else {})
+            for actions, resources in statements]}
+        (self.cluster.place / "policy.json").write_text(json.dumps(policy))
+        self.cluster.dogfs("admin", "user-policy", "add", name, "policy.json")
+        return self.cluster.add_user(name, name)
+
+    def bucket(self, below=""):
+        return [f"arn:aws:s3:::{self.path[1:]}", f"arn:aws:s3:::{self.path[1:]}/{below}*"]
+
+    def setUp(self):
+        self._testMethodName, name = self._testMethodName.replace("_", "-"), self._testMethodName
+        super().setUp()
+        self._testMethodName = name
+        self.a.chmod(0o777)
+
+    def test_policies(self):
+        shell("mkdir -m 777 inbox && echo old >f && chmod 666 f", self.a)
+        key = self.user_with("ada", (["s3:GetObject", "s3:ListBucket"], self.bucket()),
+                             (["s3:*"], self.bucket("inbox/")[1:]))
+        place = self.own_mount(key=key).directory
+        self.assertEqual(shell("cat f; echo new >inbox/f; echo more >>inbox/f; cat inbox/f", place),
+                         "old\nnew\nmore\n")
+        self.assertEqual(self.cluster.rows("stat", self.path + "/inbox/f")[0]["owner"], "ada")
+        for call, *words in ((open, place / "f", "a"), (open, place / "g", "w"),
+                             (os.unlink, place / "f"), (os.truncate, place / "f", 0),
+                             (os.rename, place / "f", place / "inbox/g"),
+                             (os.link, place / "f", place / "inbox/g")):
+            self.assert_errno(errno.EACCES, call, *words)
+        self.assertEqual((self.b / "f").read_text(), "old\n")
+
+    def test_modes(self):
+        shell("echo secret >closed && chmod 600 closed && echo open >open && mkdir -m 1777 sticky &&"
+              "touch sticky/f", self.a)
+        place = self.own_mount(key=self.user_with("bob", (["s3:*"], self.bucket()))).directory
+        self.assertEqual((place / "open").read_text(), "open\n")
+        for call, *words in ((open, place / "closed"), (open, place / "open", "w"),
+                             (os.chmod, place / "closed", 0o666), (os.unlink, place / "sticky/f")):
+            self.assertRaises(PermissionError, call, *words)
+        self.assertFalse(os.access(place / "open", os.W_OK))
+        # As git writes its objects.
+        with open(os.open(place / "own", os.O_WRONLY | os.O_CREAT, 0o444), "wb") as file:
+            file.write(bytes(3 << 20))
+        self.assertEqual((self.b / "own").read_bytes(), bytes(3 << 20))
+        self.assertRaises(PermissionError, os.chown, place / "own", 1, 1)
+
+    def test_sharing(self):
+        mount = self.cluster.mount_point()
+        key = self.user_with("cleo", (["s3:*"], self.bucket()))
+        self.assert_denied(self.cluster.run("mount", "--shared", "--path", self.path,
+                                            mount.directory, key=key), "admin:SharedMount")
+        key = self.user_with("host", (["s3:*"], self.bucket()), (["admin:SharedMount"], None))
+        place = self.own_mount("--shared", key=key).directory
+        shell("echo mine >f && chmod 600 f", place, user="daemon", group="daemon", extra_groups=[])
+        shell("! cat f", place, user="nobody", group="nogroup", extra_groups=[])
+        self.assertEqual(shell("stat -c %U f && chown nobody f && stat -c %U f", place),
+                         "daemon\nnobody\n")
