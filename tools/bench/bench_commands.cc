@@ -15,6 +15,7 @@
 #include "tools/bench/metadata/failover_bench.h"
 #include "tools/bench/metadata/meta_bench.h"
 #include "tools/bench/metadata/namespace_bench.h"
+#include "tools/bench/mount_bench.h"
 #include "tools/bench/python_bench.h"
 #include "tools/bench/repair_bench.h"
 #include "tools/bench/security/security_bench.h"
@@ -183,6 +184,33 @@ void add_trees_bench(CLI::App& bench, Output& output) {
   trees.callback([&output, options] { measure(output, *options, run_trees_bench); });
 }
 
+void add_mount_bench(CLI::App& bench, Output& output) {
+  CLI::App& mount = *bench.add_subcommand(
+      "mount", "Run programs on a mount, beside another file system and the native client");
+  auto options = std::make_shared<MountBenchOptions>();
+  output.add_json_option(mount);
+  const auto add_size = [&mount](const char* name, uint64_t& bytes, const char* what) {
+    mount.add_option(name, bytes, what)
+        ->transform(CLI::AsSizeValue(false))
+        ->check(CLI::Range(uint64_t{limits::kMiB}, uint64_t{1024} * limits::kGiB));
+  };
+  mount.add_option("--dir", options->directory, "A new directory for all of it; else a temporary");
+  mount.add_option("--parts", options->parts, "Of tree, sequential, random; else all")
+      ->delimiter(',')
+      ->check(CLI::IsMember({"tree", "sequential", "random"}));
+  mount.add_option("--beside", options->peer, "A directory of another mount; else the local disk")
+      ->check(CLI::ExistingDirectory);
+  mount.add_option("--repository", options->repository, "Of git, for the trees; else this one");
+  add_size("--size", options->sequential_bytes, "Of the file that is written in order; else 1GiB");
+  add_size("--small", options->small_bytes, "Of the small file for random writes; else 100MiB");
+  add_size("--large", options->large_bytes, "Of the large file for them; else 10GiB");
+  mount.add_option("--seconds", options->seconds, "Of random writes into each, a round; else 10")
+      ->check(CLI::Range(1, 3600));
+  mount.add_option("--rounds", options->rounds, "Of all measurements; else 3")
+      ->check(CLI::Range(1, 100));
+  mount.callback([&output, options] { measure(output, *options, run_mount_bench); });
+}
+
 void add_repair_bench(CLI::App& bench, Output& output) {
   CLI::App& repair = *bench.add_subcommand(
       "repair", "Lose chunk servers and take the time until all shards are there again");
@@ -280,6 +308,7 @@ void add_bench_commands(CLI::App& app, Output& output) {
   add_gateway_bench(app, output);
   add_growth_bench(app, output);
   add_namespace_bench(app, output);
+  add_mount_bench(app, output);
   add_python_bench(app, output);
   add_repair_bench(app, output);
   add_security_bench(app, output);

@@ -233,6 +233,7 @@ const std::vector<CommandGroup> kCommandGroups{
   {"Files and objects", "measuring.md", {
     {"dogfs bench data", "dogfs bench data --parts large --size 256MiB --rounds 1"},
     {"dogfs bench trees", "dogfs bench trees --files 1000 --large 256MiB"},
+    {"dogfs bench mount", "dogfs bench mount --parts tree --beside /mnt/other"},
     {"dogfs bench security", "dogfs bench security --rounds 1"},
     {"dogfs bench python", "dogfs bench python --python venv/bin/python"},
     {"dogfs bench gateway", "dogfs bench gateway --rounds 1"}}},

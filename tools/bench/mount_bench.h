@@ -1,0 +1,33 @@
+// `dogfs bench mount`: ordinary programs on a mount of a local cluster (3 metadata and 6 chunk
+// servers, rs-4-2). Trees stand beside another directory, large files beside the native client, and
+// small writes into a large file beside those into a small file. It needs /dev/fuse.
+#pragma once
+
+#include <cstdint>
+#include <filesystem>
+#include <string>
+#include <vector>
+
+#include "core/base/error.h"
+#include "core/base/limits.h"
+
+namespace dogfs::tool {
+
+class Output;
+
+struct MountBenchOptions {
+  std::filesystem::path directory;         // empty: a temporary one
+  std::filesystem::path peer;              // a directory of another file system; empty: a local one
+  std::filesystem::path repository = ".";  // of git; its HEAD is the tree
+  std::vector<std::string> parts = {"tree", "sequential", "random"};
+  uint64_t sequential_bytes = limits::kGiB;
+  uint64_t small_bytes = 100 * limits::kMiB;
+  uint64_t large_bytes = 10 * limits::kGiB;
+  uint32_t seconds = 10;  // of random writes, for each file in each round
+  uint32_t rounds = 3;
+};
+
+// Reports a line for every measurement. Leaves nothing behind, as run_data_bench.
+Result<void> run_mount_bench(Output& output, const MountBenchOptions& options, int& signal);
+
+}  // namespace dogfs::tool
