@@ -172,15 +172,17 @@ Names with_objects() {
 Names with_mounts() {
   ClusterFixture fs;
   require(fs.ask(EnableMounts{}));
-  for (const char* path : {"/a", "/b"}) require(fs.ask(CreateEntry{path, {}, true}));
-  require(fs.ask(CreateEntry{.path = "/a/f"}));
-  const InodeName file{fs.machine.inspect({.path = "/a/f"})->status.file, {}, {"/a/f"}};
-  require(fs.ask(LinkEntry{.path = "/b/f", .linked = file}));
+  for (const char* path : {"/top", "/top/a", "/top/b"})
+    require(fs.ask(CreateEntry{path, {}, true}));
+  require(fs.ask(CreateEntry{.path = "/top/a/f"}));
+  const InodeName file{fs.machine.inspect({.path = "/top/a/f"})->status.file, {}, {"/top/a/f"}};
+  require(fs.ask(LinkEntry{.path = "/top/b/f", .linked = file}));
   require(fs.ask(WriteInode{.inode = file, .change = {.mode = 0600}}));
-  require(fs.ask(SetAttributes{.path = "/a/f", .mode = 0644}));
-  require(fs.ask(MoveEntry{.from = "/a/f", .to = "/b/g"}));
-  require(fs.ask(CreateEntry{.path = "/b/h"}));
-  for (const char* path : {"/b/f", "/b/g", "/b/h"}) require(fs.ask(RemoveEntry{.path = path}));
+  require(fs.ask(SetAttributes{.path = "/top/a/f", .mode = 0644}));
+  require(fs.ask(MoveEntry{.from = "/top/a/f", .to = "/top/b/g"}));
+  require(fs.ask(CreateEntry{.path = "/top/b/h"}));
+  for (const char* path : {"/top/b/f", "/top/b/g", "/top/b/h"})
+    require(fs.ask(RemoveEntry{.path = path}));
   const std::set<FileHandle>& lingering = fs.machine.tables().lingering();
   require(fs.lead(EndLingering{{lingering.begin(), lingering.end()}}));
   return fs.slots.seen();

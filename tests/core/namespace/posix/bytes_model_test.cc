@@ -138,7 +138,8 @@ class ByteModel {
   void write(const std::string& path) {
     std::string file = files_[path];
     const ContentChange change = any_change(file.size());
-    file.resize(std::max(change.length.value_or(file.size()), change.length_min));
+    file.resize(change.length.value_or(file.size()));
+    file.resize(std::max(file.size(), change.length_min));
     if (const auto& hole = change.hole; hole && hole->offset < file.size())
       overwrite(file, hole->offset,
                 std::string(std::min(hole->length, file.size() - hole->offset), '\0'));

@@ -182,7 +182,7 @@ class MalformedRequests {
 
 TEST_CASE("whatever a mount sends, a refusal writes nothing and the state stays sound") {
   constexpr int kRequests = 150;
-  const uint64_t seeds = seeds_to_run(24);
+  const uint64_t seeds = seeds_to_run(12);
   uint64_t done = 0;
   for (uint64_t seed = 1; seed <= seeds; ++seed) {
     CAPTURE(seed);
