@@ -6,6 +6,7 @@
 Both are Rust programs, which tools/test does not install. OPERATIONS sets how many fsx makes.
 """
 
+import errno
 import os
 import pathlib
 import re
@@ -25,7 +26,9 @@ naptime = 0.02
 [dummy_auth]
 entries = [["nobody", "nogroup"], ["daemon", "daemon"]]
 """
-FSX = """flen = 4194304
+# The C library knows no LINK_MAX for FUSE, so pjdfstest skips this. A case below tests the limit.
+SKIPPED_ON_FUSE = {"link::link_count_max"}
+FSX = """flen = 1048576
 [opsize]
 max = 131072
 [weights]
@@ -56,7 +59,15 @@ class Conformance(EncryptedCase):
         local.mkdir()
         expected = self.passed_in(local)
         self.assertGreater(len(expected), 300)
-        self.assertEqual(expected - self.passed_in(self.a), set())
+        mounted = self.own_mount("--shared").directory
+        self.assertEqual(expected - self.passed_in(mounted), SKIPPED_ON_FUSE)
+
+    def test_a_file_has_at_most_1000_names(self):
+        (self.a / "0").touch()
+        for number in range(1, 1000):
+            os.link(self.a / "0", self.a / str(number))
+        self.assertEqual((self.b / "999").stat().st_nlink, 1000)
+        self.assert_errno(errno.EMLINK, os.link, self.a / "0", self.a / "1000")
 
     def test_fsx(self):
         (self.cluster.place / "fsx.toml").write_text(FSX)

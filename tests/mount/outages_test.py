@@ -43,8 +43,8 @@ class Claims(MountCase):
             fcntl.flock(file, fcntl.LOCK_EX)
         removed = self.enterContext(open(self.b / "removed", "r+b", buffering=0))
         os.unlink(self.a / "removed")
-        frozen.signal(signal.SIGSTOP)
         dead.close()
+        frozen.signal(signal.SIGSTOP)  # a new process would now hang, as it closes its descriptors
 
         for name in ("frozen", "dead"):
             with open(self.a / name, "r+b") as file:
