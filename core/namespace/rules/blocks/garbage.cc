@@ -124,6 +124,8 @@ void sweep(Tables& tables, const EntryContext& entry, InodeId directory, Budget&
     const bool shared = tables.is_shared_directory(child->dentry);
     if (shared && !may_use_other_groups(tables, budget)) return;
     budget.spend(1);
+    // The child is as it was before this transaction, which may have moved a file to its hard link.
+    child->dentry = *tables.dentry(directory, child->name);
     drop_child(tables, entry, directory, *child, budget);
     const InodeId id = child->dentry.id;
     if (child->dentry.kind == EntryKind::kDirectory && !shared)

@@ -99,6 +99,20 @@ TEST_CASE("a transaction reads all hard links of a file in one round") {
   CHECK_LE(fs.lock_rounds - before, 3);
 }
 
+TEST_CASE("groups take apart a striped directory that has all names of its files") {
+  PosixFixture fs;
+  fs.split(kRootGroup);
+  for (int i = 0; i < 16; ++i) {
+    const InodeName file = fs.create(fmt::format("/top/{}a", i));
+    for (const char name : {'b', 'c'})
+      fs.change(LinkEntry{.path = fmt::format("/top/{}{}", i, name), .linked = file});
+  }
+  fs.must(Remove{.path = "/top", .recursive = true});
+  fs.clean_up();
+  CHECK_EQ(fs.count_rows(Tag::kFile), 0);
+  fs.check_all();
+}
+
 TEST_CASE("a directory is modified when a name in it changes, by whatever client") {
   for (const bool splits : {false, true}) {
     PosixFixture fs;
