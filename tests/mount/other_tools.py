@@ -2,6 +2,7 @@
 export and rescue. mount_test.py runs these cases.
 """
 
+import contextlib
 import fcntl
 import hashlib
 import json
@@ -112,8 +113,7 @@ class OtherTools(MountCase):
             self.assertEqual((self.cluster.place / "continued").read_bytes(), content)
             self.assertEqual(self.cluster.rows("sum", path)[0]["sha256"],
                              hashlib.sha256(content).hexdigest())
-            self.assertNotEqual(self.cluster.run("append", path, given=b"more\n").returncode, 0)
-        self.assert_fails(self.cluster.run("append", path, given=b"more\n"), IN_THE_WAY,
+        self.assert_fails(self.cluster.run("append", "-", path, given=b"more\n"), IN_THE_WAY,
                           "append to it through a mount")
         self.cluster.dogfs("rm", "/plain/file", "/plain/copy")
 
@@ -147,6 +147,7 @@ class OtherTools(MountCase):
         with (top / "open").open("wb", buffering=0) as held:
             held.write(b"claimed")
             os.fsync(held.fileno())
+            fcntl.flock(held, fcntl.LOCK_EX)  # claims the file at once
             done = self.cluster.run("admin", "policy", "/plain/existing", "--encrypt", "--existing",
                                     "--json")
             held.write(b" still")
@@ -164,6 +165,16 @@ class OtherTools(MountCase):
             self.assertEqual((seen / name).read_bytes(), content, name)
         self.assertEqual((seen / "second").stat().st_nlink, 2)
         self.assertEqual(os.readlink(seen / "link"), TARGET)
+
+    def test_encrypting_a_file_that_was_just_opened_loses_no_write_silently(self) -> None:
+        self.cluster.dogfs("mkdir", "/plain/unclaimed")
+        self.cluster.dogfs("put", "-", "/plain/unclaimed/file", given=b"old")
+        with contextlib.suppress(PermissionError):
+            with (self.first.directory / "plain/unclaimed/file").open("ab", buffering=0) as file:
+                self.cluster.run("admin", "policy", "/plain/unclaimed", "--encrypt", "--existing")
+                file.write(b" new")
+            self.assertEqual(self.cluster.dogfs("cat", "/plain/unclaimed/file"), b"old new")
+        self.assertTrue(self.cluster.dogfs("cat", "/plain/unclaimed/file").startswith(b"old"))
 
 
 @unittest.skipIf(why_no_mounts(), why_no_mounts())
@@ -185,7 +196,7 @@ class Disasters(unittest.TestCase):
         kinds = ("directory", "times", "name", "posix_file")
         return sorted(line for line in lines if json.loads(line).get("kind") in kinds)
 
-    def test_an_import_into_groups_loses_nothing(self) -> None:
+    def test_an_import_into_groups_and_a_recovery_lose_nothing(self) -> None:
         self.begin(*SMALL)
         files = make_every_kind(self.top)
         with (self.top / "linked").open("rb+") as locked:
@@ -202,6 +213,8 @@ class Disasters(unittest.TestCase):
         self.cluster.dogfs("admin", "groups", "split", "--into", 2)
         self.cluster.dogfs("admin", "import", "names.jsonl")
         self.assertEqual(self.exported("again.jsonl"), before)
+        self.cluster.dogfs("cluster", "kill", "meta-1")
+        self.cluster.dogfs("admin", "recover", self.cluster.directory / "meta-1/data", "--unsafe")
         self.cluster.up()
         self.assertEqual(regular_files(self.cluster.mount("--shared").directory / "top"), files)
 

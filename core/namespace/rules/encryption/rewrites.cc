@@ -6,6 +6,7 @@
 #include "core/namespace/rules/objects/locks.h"
 #include "core/namespace/rules/objects/request_checks.h"
 #include "core/namespace/rules/posix/hard_links.h"
+#include "core/namespace/rules/posix/inodes.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -71,6 +72,12 @@ void link_rewritten(Tables& tables, const EntryContext& entry, const Version& ol
   tables.put(file, row);
   tables.put(old.directory, old.name, dentry);
   drop_file(tables, entry, slot_of(old.directory), old.dentry.file());
+  // A mount claims an open file only after some seconds. Its writes must not vanish in the old row.
+  if (!tables.serves_mounts() || old.dentry.noncurrent_since) return;
+  auto dropped = tables.file(old.dentry.file());
+  if (!dropped) return;
+  dropped->posix.writer = kRewrittenMark;
+  tables.put(old.dentry.file(), *dropped);
 }
 
 }  // namespace dogfs::metadata

@@ -85,7 +85,7 @@ InodeStatus status_of(FileHandle file, const FileRow& row) {
   out.changes = row.changes;
   out.contents = contents_at(out.file.file, row.cuts);
   out.appending = row.unsealed();
-  out.awaits_close = posix.writer != 0;
+  out.awaits_close = posix.writer != 0 && !was_rewritten(row);
   return out;
 }
 

@@ -11,6 +11,13 @@
 
 namespace dogfs::metadata {
 
+// As PosixRow::writer of a dropped file: an encrypted copy has taken its name. The writers of
+// mounts are odd.
+inline constexpr uint64_t kRewrittenMark = 2;
+inline bool was_rewritten(const FileRow& row) {
+  return row.state == FileState::kDropped && row.posix.writer == kRewrittenMark;
+}
+
 // The last name of a path. kStale: the path does not lead through that directory. Other errors are
 // those of resolve().
 struct FoundName {

@@ -121,6 +121,10 @@ class FileWrite {
         !MUTANT("M501"))
       return Obstacle::kClaimLost;
     if (found_.is_stale()) return Obstacle::kStale;
+    if (was_rewritten(row_))
+      return fail(Code::kPrecondition,
+                  "{} was replaced by its encrypted copy while it was open; open it again",
+                  shown(path_));
     if (found_.standing == kNamed) {
       TRY_VOID(check_not_removed(tables_, path_));
       TRY_VOID(check_not_in_old_versions(tables_, path_));
