@@ -53,6 +53,16 @@ class Files(ConsoleCase):
             expect(self.names).to_have_text(["inside"])
         self.assertIsNotNone(self.content("/clicks/folder/inside"))
 
+    def test_a_symbolic_link_shows_its_target_as_text(self) -> None:
+        self.store("/links/file")
+        link = self.gateway.directory.with_name("latest")
+        link.symlink_to("<b>v2</b>")
+        self.gateway.run("put", "--links", str(link), "/links")
+        self.visit("files/links?select=latest")
+        expect(self.row("latest")).to_contain_text("→ <b>v2</b>")
+        expect(self.panel).to_contain_text("Symbolic link")
+        expect(self.panel).to_contain_text("<b>v2</b>")
+
     def test_the_table_sorts_finds_and_refreshes(self) -> None:
         page = self.page
         self.store("/table/DSC_10.jpg", "/table/DSC_2.jpg", "/table/zoo/a")

@@ -16,6 +16,7 @@
 #include "tools/dogfs/cli/progress.h"
 #include "tools/dogfs/cli/text/entry_text.h"
 #include "tools/dogfs/cli/text/table.h"
+#include "tools/dogfs/cli/text/terminal_text.h"
 #include "tools/dogfs/files/append_command.h"
 #include "tools/dogfs/files/inode_commands.h"
 #include "tools/dogfs/files/list_commands.h"
@@ -111,6 +112,8 @@ Task<Result<void>> show_path(Context context, bool& first, std::string path) {
   Output& output = context.output;
   output.object(row);
   if (!std::exchange(first, false)) output.line("");
+  if (row.contains("target"))
+    row["target"] = terminal_text(found.attributes.link_target, LineBreaks::kEscaped);
   Table table = layout_table(row);
   for (const auto* key : {"type", "file_type", "target", "device", "links", "bytes", "hole_bytes",
                           "blocks", "inline", "appending", "modified", "version", "owner", "group",

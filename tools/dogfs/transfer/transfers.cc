@@ -12,6 +12,7 @@
 #include "core/base/words.h"
 #include "core/env/compute.h"
 #include "core/env/env.h"
+#include "core/namespace/api/cluster_version.h"
 #include "nodes/transport/lost_group.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/text/entry_text.h"
@@ -214,6 +215,9 @@ Task<Result<uint64_t>> Transfers::put_link(FileCopy link, bool overwrite) {
                               .modified = link.attributes.modified,
                               .replaces = overwrite};
   const auto made = co_await context_.client.make_symlink(std::move(entry));
+  if (!made && made.error().is(Code::kUnsupported))
+    co_return fail(Code::kUnsupported, "{}: symbolic links need cluster version {}; {}", link.path,
+                   metadata::kMountsVersion, made.error().message);
   if (!made) co_return fail(made.error().in(link.path));
   co_return 0;
 }
