@@ -303,6 +303,36 @@ TEST_CASE("the blocks of a silent writer are ordered away after their grace, unt
   play(removed_bytes);
 }
 
+Task<> removed_open_files(Leader& leader) {
+  const auto client = std::get<ClientRegistered>(*co_await leader.must(RegisterClient{})).client;
+  co_await leader.must(EnableMounts{}, client);
+  std::vector<FileHandle> files;
+  for (const char* path : {"/claimed", "/closed"}) {
+    const Response made = co_await leader.must(CreateEntry{.path = path}, client);
+    files.push_back(std::get<InodeChanged>(*made).status.file);
+    co_await leader.must(RemoveEntry{.path = path}, client);
+  }
+  const Response claimed = co_await leader.must(ClaimFile{{.file = files[0]}}, client);
+  const RenewClaims renewal{{std::get<InodeChanged>(*claimed).claim}};
+  const auto is_kept = [&](FileHandle file) {
+    return leader.group->state().locate(file, {}).has_value();
+  };
+  for (int second = 0; second < 50; second += 10) {
+    CHECK(is_kept(files[0]));
+    if (second != 30) CHECK_EQ(is_kept(files[1]), second < 30);
+    co_await leader.must(renewal, client);
+    co_await leader.env.sleep(10s);
+  }
+  co_await leader.env.sleep(15s);
+  CHECK(is_kept(files[0]));
+  co_await leader.env.sleep(10s);
+  CHECK_FALSE(is_kept(files[0]));
+}
+
+TEST_CASE("a removed file lingers for 30 seconds, and a claim lasts as long after its renewal") {
+  play(removed_open_files);
+}
+
 // Three servers with a replica each, and a client.
 Task<ClientId> with_servers(Leader& leader, uint32_t count) {
   for (uint32_t node = 11; node < 11 + count; ++node) co_await leader.add_chunk_server(node);
