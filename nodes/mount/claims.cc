@@ -30,6 +30,7 @@ void Claims::close_if_idle(const InodePointer& inode) {
       state->is_claiming)
     return;
   if (state->claim) parts_.spawn(release(claim_of(*inode)));
+  lost_owners_ -= state->lost_owners.size();
   inode->open = nullptr;
   open_.erase(InodeId(inode->file.file));
 }
@@ -81,16 +82,24 @@ void Claims::lose(Inode& inode, InodeId claim) {
   parts_.spawn(release(claim_of(inode)));
   state.claim = {};
   ++parts_.counts.lost_claims;
+  if (state.lock_owners.empty()) return;
   parts_.env.log().warning(
-      "the claim on {} has ended, because the cluster did not hear this mount{}",
-      metadata::shown(inode.path()),
-      state.lock_owners.empty() ? "" : "; its locks are lost, open it again");
-  if (!state.lock_owners.empty()) ++state.lost_locks;
-  state.lock_owners.clear();
+      "the locks on {} are lost, because the cluster did not hear this mount; the mount refuses "
+      "changes until their programs have unlocked or closed that file",
+      metadata::shown(inode.path()));
+  ++state.lost_locks;
+  for (const auto& owner : std::exchange(state.lock_owners, {}))
+    if (state.lost_owners.insert(owner).second) ++lost_owners_;
   on_loss_();
 }
 
+void Claims::give_up(Inode& inode, const metadata::FileLock& request) {
+  if (inode.open && releases_all(request))
+    lost_owners_ -= inode.open->lost_owners.erase({request.owner, request.whole});
+}
+
 Task<Outcome<>> Claims::confirm() {
+  if (is_fenced() && !MUTANT("M501")) co_return refuse(EIO);
   const Instant overdue = parts_.env.now() - kRenewalsOverdue * parts_.options.renew_every;
   if (!oldest_confirmation_ || *oldest_confirmation_ > overdue || MUTANT("M501"))
     co_return Outcome<>();
@@ -106,12 +115,12 @@ Task<Outcome<>> Claims::confirm() {
     if (const Instant confirmed = inode->open->claim_confirmed; inode->open->claim)
       oldest_confirmation_ = std::min(oldest_confirmation_.value_or(confirmed), confirmed);
   }
-  const uint64_t lost_before = parts_.counts.lost_claims;
+
   co_await renew(held);
   // Locks that cannot be confirmed are given up, so that a lost group holds up one change only.
   for (const auto& [claim, inode] : held)
     if (is_overdue(inode)) lose(*inode, claim.file);
-  if (parts_.counts.lost_claims != lost_before) co_return refuse(EIO);
+  if (is_fenced()) co_return refuse(EIO);
   co_return Outcome<>();
 }
 

@@ -13,6 +13,11 @@
 
 namespace dogfs::mount {
 
+// Whether it unlocks all that its owner has. fcntl(2) ends a range without a length at INT64_MAX.
+inline bool releases_all(const metadata::FileLock& lock) {
+  return lock.type == metadata::LockType::kUnlocked && lock.first == 0 && lock.last >= INT64_MAX;
+}
+
 class Claims {
  public:
   // `on_loss` must fail all changes that are not committed.
@@ -28,8 +33,13 @@ class Claims {
   Task<Outcome<>> claim(InodePointer inode);
   // The cluster has ended the claim, or may have. Its locks are lost.
   void lose(Inode& inode, InodeId claim);
-  // Call it before a change. After a long pause it asks whether the claims still hold. EIO: one has
-  // ended, so others may have had its locks meanwhile.
+  // A lock may guard any file, as a database's lock guards its journal. So the mount changes
+  // nothing while a program believes that it has a lock which is lost.
+  bool is_fenced() const { return lost_owners_ > 0; }
+  // If the request releases all of its owner's locks, the owner believes in them no more.
+  void give_up(Inode& inode, const metadata::FileLock& request);
+  // Call it before a change. After a long pause it asks whether the claims still hold. EIO: the
+  // mount is fenced.
   Task<Outcome<>> confirm();
 
   Task<> run();
@@ -49,6 +59,7 @@ class Claims {
   const std::function<void()> on_loss_;
   std::map<InodeId, InodePointer> open_;
   std::set<GroupId> renewing_;
+  size_t lost_owners_ = 0;  // of all open files
   // Every claim was confirmed at this time or later; absent: there is no claim.
   std::optional<Instant> oldest_confirmation_;
 };

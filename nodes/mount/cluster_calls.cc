@@ -56,8 +56,7 @@ Task<Outcome<>> ClusterCalls::take(InodePointer inode, metadata::InodeFound& fou
   parts_.inodes.accept(*inode, found.status, asked);
   parts_.inodes.accept(*inode, found.layout, asked);
   if (!found.target.empty()) inode->target = found.target;
-  if (inode->open && inode->foreign_changes != inode->invalidated_changes)
-    parts_.spawn(settle_caches(inode));
+  settle_caches_soon(inode);
   co_return Outcome<>();
 }
 
@@ -68,8 +67,9 @@ Task<Outcome<metadata::InodeFound>> ClusterCalls::inspect(InodePointer inode,
   if (query.inode.opening.path.size() > limits::kPathBytesMax) query.inode.opening = {"/"};
   const Asked asked = parts_.inodes.now();
   auto found = co_await ask(query);
-  if (!found && may_be_stale(found.error()) && !inode->ticket.ticket.empty() &&
-      query.inode.opening != inode->ticket) {
+  const bool tries_ticket = !found && may_be_stale(found.error()) &&
+                            !inode->ticket.ticket.empty() && query.inode.opening != inode->ticket;
+  if (tries_ticket) {
     query.inode.opening = inode->ticket;
     found = co_await ask(query);
   }
@@ -86,8 +86,12 @@ Task<Outcome<metadata::InodeFound>> ClusterCalls::inspect(InodePointer inode,
   if (found->moved_to) {
     const InodePointer directory = parts_.inodes.get({InodeId(), found->moved_to});
     if (!directory->parent && directory->own_path.empty()) directory->own_path = "/";
-    InodeTable::place(*inode, directory, found->moved_name);
+    parts_.inodes.find_at(*inode, directory, found->moved_name);
     std::ignore = co_await inspect(directory);  // else the next request is stale again
+  } else if (tries_ticket && found->status.links > 0) {
+    // It has lost the name that it was seen by, and still has that of its ticket.
+    inode->own_path = query.inode.opening.path;
+    inode->parent = nullptr;
   }
   inode->removed = found->status.links == 0;
   co_return *std::move(found);
@@ -117,7 +121,8 @@ Task<Outcome<InodePointer>> ClusterCalls::look_up(InodePointer directory, std::s
     auto found = co_await ask({.path = path, .directory = directory->file.file});
     if (found && found->obstacle == Obstacle::kNone) {
       InodePointer inode = parts_.inodes.get(found->status.file);
-      if (parts_.inodes.number_of(*inode) != kRootNode) InodeTable::place(*inode, directory, name);
+      if (parts_.inodes.number_of(*inode) != kRootNode)
+        parts_.inodes.find_at(*inode, directory, name);
       CO_TRY_VOID(co_await take(inode, *found, asked));
       if (found->status.partial && !parts_.inodes.is_fresh(*inode))
         std::ignore = co_await inspect(inode);  // without its group, it shows older times
@@ -212,6 +217,12 @@ Task<Outcome<metadata::UploadStarted>> ClusterCalls::start_upload(InodePointer i
     if (inode->full_name() == name) co_return failure(inode->path(), started.error());
   }
   co_return refuse(ESTALE);
+}
+
+void ClusterCalls::settle_caches_soon(const InodePointer& inode) {
+  if ((inode->open || parts_.options.takes_over) &&
+      inode->foreign_changes != inode->invalidated_changes)
+    parts_.spawn(settle_caches(inode));
 }
 
 Task<> ClusterCalls::settle_caches(InodePointer inode) {

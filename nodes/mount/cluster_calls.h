@@ -52,6 +52,8 @@ class ClusterCalls {
 
   // Waits until the kernel has dropped what others have changed since it cached the inode.
   Task<> settle_caches(InodePointer inode);
+  // The same in the background, if a program may have the file open.
+  void settle_caches_soon(const InodePointer& inode);
 
   // Logs what an errno cannot say.
   std::unexpected<int> failure(std::string_view path, const Error& error) const;

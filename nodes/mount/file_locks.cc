@@ -11,8 +11,6 @@ using metadata::LockType;
 
 constexpr Duration kFirstPoll = 2ms;
 constexpr Duration kPollEveryMax = 100ms;
-// The end of a range that fcntl(2) gives no length.
-constexpr uint64_t kLastOffset = INT64_MAX;
 
 }  // namespace
 
@@ -23,6 +21,7 @@ Task<Outcome<>> FileLocks::send(InodePointer inode, FileLock lock) {
       {}, [&]() -> metadata::Operation { return metadata::LockFile{inode->file, lock}; });
   if (done ? done->obstacle == metadata::Obstacle::kClaimLost : done.error() == EIO) {
     claims_.lose(*inode, lock.claim);
+    claims_.give_up(*inode, lock);
     co_return refuse(EIO);
   }
   if (!done) co_return refuse(done.error());
@@ -34,14 +33,16 @@ Task<Outcome<>> FileLocks::send(InodePointer inode, FileLock lock) {
 Task<Outcome<>> FileLocks::unlock(InodePointer inode, FileLock lock) {
   const std::shared_ptr<OpenState> state = inode->open;
   const std::pair owner(lock.owner, lock.whole);
+  claims_.give_up(*inode, lock);
   if (!state->lock_owners.contains(owner)) co_return Outcome<>();
   // Mutant M516: a lock is released before the bytes that it has guarded are committed.
   if (!MUTANT("M516")) co_await writes_.drain(inode);
+  claims_.give_up(*inode, lock);
   lock.claim = state->claim;
   if (!lock.claim) co_return refuse(EIO);
-  const bool releases_all = lock.first == 0 && lock.last >= kLastOffset;
+
   // Now, since the owner may lock again before the answer has come.
-  const bool is_last = releases_all && state->lock_owners.erase(owner) > 0;
+  const bool is_last = releases_all(lock) && state->lock_owners.erase(owner) > 0;
   auto done = co_await send(inode, lock);
   if (!done && is_last && state->claim == lock.claim) state->lock_owners.insert(owner);
   co_return done;
@@ -50,6 +51,7 @@ Task<Outcome<>> FileLocks::unlock(InodePointer inode, FileLock lock) {
 Task<Outcome<>> FileLocks::try_lock(InodePointer inode, FileLock lock) {
   const std::shared_ptr<OpenState> state = inode->open;
   const uint64_t lost_locks = state->lost_locks;
+  while (state->unlocking_releases > 0) co_await state->claim_changed.wait();
   co_await writes_.drain(inode);
   // A claim without locks may have ended unnoticed, and another will do.
   for (bool is_new = false;;) {
@@ -89,6 +91,7 @@ Task<Outcome<>> FileLocks::set(InodePointer inode, FileLock lock, Event* interru
 }
 
 Task<Outcome<std::optional<FileLock>>> FileLocks::test(InodePointer inode, FileLock lock) {
+  while (inode->open->unlocking_releases > 0) co_await inode->open->claim_changed.wait();
   lock.claim = inode->open->claim;
   CO_TRY(found, co_await calls_.inspect(inode, {.lock = lock}));
   if (found.conflict && found.conflict->claim != lock.claim) found.conflict->process = 0;

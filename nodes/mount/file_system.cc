@@ -24,7 +24,7 @@ void tune_client(const MountOptions& mount, nodes::ClientOptions& client) {
 
 FileSystem::FileSystem(Env& env, nodes::Client& client, KernelCaches& kernel, Accounts& accounts,
                        MountOptions options)
-    : parts_{env, client, client.put_parts(), options, kernel, {env, options.cache_for}},
+    : parts_{env, client, client.put_parts(), options, kernel, {env, options}},
       calls_(parts_),
       owners_(parts_, accounts),
       claims_(parts_, calls_, [this] { writes_.fail_all(EIO); }),
@@ -40,9 +40,13 @@ FileSystem::~FileSystem() {
 Task<Result<void>> FileSystem::attach() {
   const std::string& path = parts_.options.path;
   nodes::Session& session = parts_.puts.session;
-  CO_TRY(directory, co_await parts_.client.attributes(path));
-  if (directory.kind != metadata::EntryKind::kDirectory)
-    co_return fail(Code::kPrecondition, "{} is a file; mount a directory", metadata::shown(path));
+  InodeId id = parts_.options.directory;
+  if (!id) {
+    CO_TRY(directory, co_await parts_.client.attributes(path));
+    if (directory.kind != metadata::EntryKind::kDirectory)
+      co_return fail(Code::kPrecondition, "{} is a file; mount a directory", metadata::shown(path));
+    id = directory.id;
+  }
   auto enabled = co_await session.execute(metadata::EnableMounts{});
   if (!enabled && enabled.error().is(Code::kUnsupported))
     co_return fail(Code::kUnsupported,
@@ -50,7 +54,7 @@ Task<Result<void>> FileSystem::attach() {
                    "dogfs admin upgrade");
   if (!enabled) co_return fail(std::move(enabled).error());
 
-  const InodePointer root = parts_.inodes.get({InodeId(), directory.id});
+  const InodePointer root = parts_.inodes.get({InodeId(), id});
   root->own_path = path;
   const Asked asked = parts_.inodes.now();
   CO_TRY(found, co_await session.query_for<metadata::InodeFound>(
@@ -58,6 +62,7 @@ Task<Result<void>> FileSystem::attach() {
   if (found.value.obstacle != metadata::Obstacle::kNone)
     co_return fail(Code::kNotFound, "there is no directory {}", metadata::shown(path));
   if (found.value.asker && !found.value.asker->user.empty()) parts_.user = found.value.asker;
+  root->own_path = found.value.opening.path;
   parts_.inodes.set_root(root);
   parts_.inodes.accept(*root, std::move(found.value.status), asked);
   co_return Result<void>();

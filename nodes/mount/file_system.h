@@ -139,7 +139,9 @@ class FileSystem {
   Task<Outcome<Opened>> open_inode(Caller caller, InodePointer inode, OpenMode mode, bool retry);
   Task<Outcome<Created>> open_existing(Caller caller, InodePointer directory, std::string name,
                                        OpenMode mode);
-  Opened add_handle(const InodePointer& inode, OpenMode mode);
+  Opened add_handle(const Caller& caller, const InodePointer& inode, OpenMode mode);
+  void clear_set_id_bits(const FileDescription& file);
+  Task<> release_locks(Description file, std::optional<uint64_t> flock_owner);
 
   MountParts parts_;
   ClusterCalls calls_;

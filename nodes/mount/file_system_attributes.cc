@@ -51,9 +51,11 @@ metadata::AttributeChange FileSystem::attributes_of(const Inode& inode,
   return out;
 }
 
-// Only a change that the cluster will not refuse can wait for the bytes of the file.
+// Only a change that the cluster will not refuse can wait for the bytes of the file. A mode that
+// takes rights away must hold at once, and after a crash.
 bool FileSystem::may_defer(const Inode& inode, const metadata::AttributeChange& change) const {
-  if (!inode.open || inode.open->writing_handles == 0) return false;
+  if (!inode.open || inode.open->writing_handles == 0 || claims_.is_fenced()) return false;
+  if (change.mode && (stat_of(inode).mode & ~uint32_t{*change.mode}) != 0) return false;
   return !parts_.is_users() ||
          (inode.status->owner == parts_.user->user && !change.owner && !change.group);
 }

@@ -1,6 +1,7 @@
 // FileSystem: the requests on open files.
 
 #include "core/base/mutation.h"
+#include "core/namespace/api/posix/set_id_bits.h"
 #include "nodes/mount/errors.h"
 #include "nodes/mount/file_system.h"
 
@@ -48,12 +49,13 @@ std::unexpected<int> FileSystem::ask_for_retry(const Caller& caller) {
   return refuse(ESTALE);
 }
 
-Opened FileSystem::add_handle(const InodePointer& inode, OpenMode mode) {
+Opened FileSystem::add_handle(const Caller& caller, const InodePointer& inode, OpenMode mode) {
   OpenState& state = claims_.open(inode);
   ++state.handles;
   if (mode.writes) ++state.writing_handles;
-  descriptions_.emplace(++last_handle_, std::make_shared<FileDescription>(
-                                            inode, mode, state.failures, state.lost_locks));
+  descriptions_.emplace(
+      ++last_handle_,
+      std::make_shared<FileDescription>(inode, mode, caller.uid, state.failures, state.lost_locks));
   // Through its pages the kernel would split appends, and send them to offsets that are outdated.
   return {last_handle_, mode.appends};
 }
@@ -61,6 +63,7 @@ Opened FileSystem::add_handle(const InodePointer& inode, OpenMode mode) {
 Task<Outcome<Opened>> FileSystem::open_inode(Caller caller, InodePointer inode, OpenMode mode,
                                              bool retry) {
   if (mode.writes && parts_.options.read_only) co_return refuse(EROFS);
+  const Instant begun = parts_.env.now();
   // The cluster has to know a new mode, and an answer during a commit might be taken for its own.
   if (inode->open && (parts_.is_users() || inode->open->is_committing))
     co_await writes_.drain(inode);
@@ -71,11 +74,13 @@ Task<Outcome<Opened>> FileSystem::open_inode(Caller caller, InodePointer inode, 
   auto found = co_await calls_.inspect(inode, query);
   if (!found && found.error() == ESTALE) co_return retry ? refuse(ENOENT) : ask_for_retry(caller);
   if (!found) co_return refuse(found.error());
-  const bool has_moved = found->moved_to || found->status.links < links || found->status.links == 0;
+  // The kernel does not say by which name it opens, and has checked the mode that it had cached.
+  const bool is_doubtful = found->moved_to || found->status.links < links ||
+                           found->status.links == 0 || begun < inode->doubtful_until;
   // Mutant M517: a file that another mount has replaced opens as the old file.
-  if (has_moved && !retry && !(was_removed && inode->open) && !MUTANT("M517"))
+  if (is_doubtful && !retry && !(was_removed && inode->open) && !MUTANT("M517"))
     co_return ask_for_retry(caller);
-  const Opened opened = add_handle(inode, mode);
+  const Opened opened = add_handle(caller, inode, mode);
   if (inode->open->is_committing) co_await writes_.drain(inode);
   reads_.remember(*inode, *std::move(found));
   co_await calls_.settle_caches(inode);
@@ -117,7 +122,7 @@ Task<Outcome<Created>> FileSystem::create(Caller caller, NodeNumber directory, s
       OpenState& state = claims_.open(*made);
       if (writer != 0) state.writer = writer;
       state.has_written = mode.writes;
-      const Opened opened = add_handle(*made, mode);
+      const Opened opened = add_handle(caller, *made, mode);
       co_return Created{hand_out(*made), opened};
     }
     if (made.error() != EEXIST || mode.exclusive) co_return refuse(made.error());
@@ -144,10 +149,20 @@ Task<Outcome<std::vector<Buffer>>> FileSystem::read(HandleNumber handle, uint64_
   co_return bytes;
 }
 
+// The kernel does it only for writes through its pages, and the cluster only for a user's mount.
+void FileSystem::clear_set_id_bits(const FileDescription& file) {
+  if (file.uid == 0 || parts_.is_users()) return;
+  const uint32_t mode = stat_of(*file.inode).mode;
+  if (const uint16_t cleared = metadata::without_set_id_bits(mode); cleared != mode)
+    writes_.defer(file.inode, {.mode = cleared});
+}
+
 Task<Outcome<>> FileSystem::write(HandleNumber handle, std::optional<uint64_t> offset,
                                   Buffer bytes) {
   CO_TRY(file, writable(handle));
   if (bytes.empty()) co_return Outcome<>();
+  if (claims_.is_fenced()) co_return refuse(EIO);
+  if (file->mode.appends) clear_set_id_bits(*file);
   const size_t length = bytes.size();
   CO_TRY_VOID(co_await writes_.write(file->inode, offset, std::move(bytes)));
   parts_.counts.written_bytes += length;
@@ -179,17 +194,26 @@ Task<> FileSystem::release(HandleNumber handle, std::optional<uint64_t> flock_ow
   const auto found = descriptions_.extract(handle);
   if (!found) co_return;
   const Description file = found.mapped();
+  const std::shared_ptr<OpenState> state = file->inode->open;
+  const uint32_t unlocking = flock_owner || !file->lock_owners.empty() ? 1 : 0;
+  state->unlocking_releases += unlocking;
   if (file->mode.writes) {
-    --file->state().writing_handles;
+    --state->writing_handles;
     co_await writes_.drain(file->inode, true);
   }
+  co_await release_locks(file, flock_owner);
+  state->unlocking_releases -= unlocking;
+  state->claim_changed.notify();
+  --state->handles;
+  claims_.close_if_idle(file->inode);
+}
+
+Task<> FileSystem::release_locks(Description file, std::optional<uint64_t> flock_owner) {
   if (flock_owner)
     std::ignore = co_await locks_.set(file->inode, {.owner = *flock_owner, .whole = true}, nullptr);
   // The kernel sends no unlock for the locks of an open file description (F_OFD_SETLK).
   for (const uint64_t owner : file->lock_owners)
     std::ignore = co_await locks_.set(file->inode, {.owner = owner}, nullptr);
-  --file->state().handles;
-  claims_.close_if_idle(file->inode);
 }
 
 Task<Outcome<>> FileSystem::allocate(HandleNumber handle, metadata::FileRange range, bool zeroes,
@@ -227,7 +251,13 @@ Task<Outcome<uint64_t>> FileSystem::copy_range(HandleNumber from, uint64_t from_
 }
 
 Task<Outcome<>> FileSystem::lock(HandleNumber handle, metadata::FileLock lock, Event* interrupt) {
-  CO_TRY(file, description(handle));
+  const auto found = descriptions_.find(handle);
+  if (found == descriptions_.end()) co_return refuse(EBADF);
+  const Description file = found->second;
+  if (file->has_lost_locks()) {
+    claims_.give_up(*file->inode, lock);
+    co_return refuse(EIO);
+  }
   if (!lock.whole && lock.type != metadata::LockType::kUnlocked)
     file->lock_owners.insert(lock.owner);
   co_return co_await locks_.set(file->inode, lock, interrupt);

@@ -1,6 +1,7 @@
 // FileSystem: listings. A listing continues by name, so removals skip nothing, and it holds one
 // page however large the directory is.
 
+#include "core/namespace/api/reserved_names.h"
 #include "nodes/mount/errors.h"
 #include "nodes/mount/file_system.h"
 
@@ -41,7 +42,12 @@ Task<Outcome<>> FileSystem::fetch_page(std::shared_ptr<Listing> listing, uint64_
                                       first == 0 ? kFirstPageEntries : limits::kListPageMax));
     listing->starts.erase(listing->starts.upper_bound(first), listing->starts.end());
     page.more = page.more && !page.entries.empty();
-    if (page.more) listing->starts[first + page.entries.size()] = page.entries.back().name;
+    std::string last = page.more ? page.entries.back().name : "";
+    std::erase_if(page.entries, [&](const metadata::ListEntry& entry) {
+      return (entry.name.starts_with('.') || entry.name.starts_with('%')) &&
+             metadata::is_bookkeeping(listing->directory->path_of(entry.name));
+    });
+    if (page.more) listing->starts[first + page.entries.size()] = std::move(last);
     listing->first = first;
     listing->page = std::move(page);
     listing->asked = asked;
@@ -60,7 +66,7 @@ Entry FileSystem::listed_entry(const Listing& listing, const metadata::ListEntry
   InodePointer found = parts_.inodes.get(attributes.status->file);
   if (parts_.inodes.number_of(*found) == kRootNode) return {};
   inode = std::move(found);
-  InodeTable::place(*inode, listing.directory, listed.name);
+  parts_.inodes.find_at(*inode, listing.directory, listed.name);
   parts_.inodes.accept(*inode, *attributes.status, listing.asked);
   if (!attributes.link_target.empty()) inode->target = attributes.link_target;
   Entry entry = entry_of(*inode);
@@ -93,7 +99,9 @@ Task<Outcome<>> FileSystem::read_directory(HandleNumber handle, uint64_t offset,
     entry.stat.is_directory = attributes.kind == metadata::EntryKind::kDirectory;
     entry.stat.type = attributes.type;
     if (!add({entries[at].name, entry, ++offset})) break;
-    if (inode) parts_.inodes.hold(inode);
+    if (!inode) continue;
+    parts_.inodes.hold(inode);
+    calls_.settle_caches_soon(inode);
   }
   co_return Outcome<>();
 }

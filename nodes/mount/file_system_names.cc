@@ -1,6 +1,7 @@
 // FileSystem: the requests that look up, make, move and remove names.
 
 #include "core/namespace/api/path.h"
+#include "core/namespace/api/reserved_names.h"
 #include "nodes/mount/errors.h"
 #include "nodes/mount/file_system.h"
 
@@ -11,7 +12,10 @@ constexpr uint32_t kModeBits = 07777;
 
 Outcome<> check_path_of(const Inode& directory, std::string_view name) {
   TRY_VOID(check_entry_name(name));
-  if (!metadata::parse_path(directory.path_of(name))) return refuse(ENAMETOOLONG);
+  const std::string path = directory.path_of(name);
+  if (!metadata::parse_path(path)) return refuse(ENAMETOOLONG);
+  // The trash has lost the modes that guarded its files, and rm -r must not reach the users.
+  if (metadata::is_bookkeeping(path)) return refuse(EPERM);
   return {};
 }
 
@@ -20,7 +24,7 @@ Outcome<> check_path_of(const Inode& directory, std::string_view name) {
 Task<Outcome<Entry>> FileSystem::look_up(NodeNumber directory, std::string name) {
   CO_TRY(parent, parts_.inodes.held(directory));
   if (const auto fit = check_path_of(*parent, name); !fit)
-    co_return refuse(fit.error() == EILSEQ ? ENOENT : fit.error());
+    co_return refuse(fit.error() == ENAMETOOLONG ? ENAMETOOLONG : ENOENT);
   const Instant asked = parts_.env.now();
   CO_TRY(inode, co_await calls_.look_up(std::move(parent), std::move(name)));
   // The mounted directory was moved below a directory that has left it.

@@ -43,6 +43,8 @@ InodePointer InodeTable::get(metadata::FileHandle file) {
     known->erase(gone->file.file);
     delete gone;
   });
+  // The kernel's pages may hold bytes that the earlier mount has lost.
+  if (takes_over_ && !inode->is_directory()) inode->foreign_changes = 1;
   (*known_)[file.file] = inode;
   return inode;
 }
@@ -73,6 +75,17 @@ void InodeTable::place(Inode& inode, const InodePointer& parent, std::string nam
   inode.removed = false;
 }
 
+void InodeTable::find_at(Inode& inode, const InodePointer& parent, std::string name) {
+  if (inode.status && (inode.parent != parent || inode.name != name))
+    inode.doubtful_until = env_.now() + cache_for_;
+  place(inode, parent, std::move(name));
+}
+
+void InodeTable::note_foreign_change(Inode& inode) {
+  ++inode.foreign_changes;
+  inode.doubtful_until = env_.now() + cache_for_;
+}
+
 bool InodeTable::accept(Inode& inode, metadata::InodeStatus status, Asked asked) {
   if (const auto& known = inode.status) {
     const bool is_same = status.changes == known->changes;
@@ -82,7 +95,7 @@ bool InodeTable::accept(Inode& inode, metadata::InodeStatus status, Asked asked)
     const bool may_be_own =
         inode.open && inode.open->is_committing && status.changes == known->changes + 1;
     if ((!is_same && !may_be_own) || (is_same && status.length != known->length))
-      ++inode.foreign_changes;
+      note_foreign_change(inode);
     if (inode.open && (!is_same || status.length != known->length)) inode.open->places = nullptr;
   }
   inode.fresh_until = status.partial ? Instant() : asked.when + cache_for_;
@@ -90,10 +103,11 @@ bool InodeTable::accept(Inode& inode, metadata::InodeStatus status, Asked asked)
   return true;
 }
 
-// A file without a name may have lost the directory whose key it needs.
+// An open file may have lost the directory whose key it needs, by a removal that is not known yet.
 void InodeTable::accept(Inode& inode, metadata::WriteLayout layout, Asked asked) const {
   if (inode.layout && asked.when < inode.layout_asked) return;
-  if (inode.layout && layout.key_name.empty() && inode.status && inode.status->links == 0)
+  if (inode.layout && layout.key_name.empty() &&
+      (inode.open || (inode.status && inode.status->links == 0)))
     layout.key_name = inode.layout->key_name;
   inode.layout = std::move(layout);
   inode.layout_asked = asked.when;

@@ -40,6 +40,9 @@ struct Inode {
   // Changes by others that the mount has seen, and of those the kernel's caches have.
   uint64_t foreign_changes = 0;
   uint64_t invalidated_changes = 0;
+  // Until then the kernel may open it by a name, with a mode or with a length that others have
+  // changed.
+  Instant doubtful_until = {};
 
   uint64_t lookups = 0;
   std::shared_ptr<OpenState> open = nullptr;  // while it is open, or has changes to commit
@@ -53,7 +56,8 @@ using InodePointer = std::shared_ptr<Inode>;
 
 class InodeTable {
  public:
-  InodeTable(Env& env, Duration cache_for) : env_(env), cache_for_(cache_for) {}
+  InodeTable(Env& env, const MountOptions& options)
+      : env_(env), cache_for_(options.cache_for), takes_over_(options.takes_over) {}
   ~InodeTable();
   InodeTable(const InodeTable&) = delete;
   InodeTable& operator=(const InodeTable&) = delete;
@@ -71,6 +75,9 @@ class InodeTable {
   void hold(const InodePointer& inode);
   void forget(NodeNumber node, uint64_t lookups);
   static void place(Inode& inode, const InodePointer& parent, std::string name);
+  // The same for a name that the cluster has told of, which another client may have given.
+  void find_at(Inode& inode, const InodePointer& parent, std::string name);
+  void note_foreign_change(Inode& inode);
 
   Asked now() const { return {env_.now(), own_changes_}; }
   // Takes a status, unless it is older than what the mount knows. True: it was taken.
@@ -87,6 +94,7 @@ class InodeTable {
 
   Env& env_;
   const Duration cache_for_;
+  const bool takes_over_;
   const std::shared_ptr<Known> known_ = std::make_shared<Known>();  // inodes erase themselves
   std::map<NodeNumber, InodePointer> held_;
   InodePointer root_;

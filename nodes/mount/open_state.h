@@ -69,12 +69,15 @@ struct OpenState {
   Event claim_changed;
   std::set<std::pair<uint64_t, bool>> lock_owners;  // who may have locks, and whether of flock
   uint64_t lost_locks = 0;                          // how often its locks were lost
+  std::set<std::pair<uint64_t, bool>> lost_owners;  // of those, until they have let go
+  uint32_t unlocking_releases = 0;  // close(2) has returned, and its locks are still there
 };
 
 // One open(2) of a file.
 struct FileDescription {
   InodePointer inode;
   OpenMode mode;
+  uint32_t uid = 0;  // who has opened it
   // As the OpenState had them when the file was opened, or when fsync last reported a failure.
   uint64_t failures = 0;
   uint64_t lost_locks = 0;

@@ -124,7 +124,9 @@ class Accounts {
 };
 
 struct MountOptions {
-  std::string path = "/";  // the directory of the cluster
+  std::string path = "/";   // the directory of the cluster
+  InodeId directory = {};   // if set, that directory is mounted, wherever it lies by now
+  bool takes_over = false;  // from a mount that has crashed below the same kernel
   // Who mounts. Inodes without an owner show these ids, and so do those of the mount's own user.
   uint32_t uid = 0;
   uint32_t gid = 0;

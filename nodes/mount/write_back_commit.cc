@@ -135,7 +135,8 @@ Task<Outcome<metadata::InodeChanged>> WriteBack::send(InodePointer inode, BatchP
   const std::shared_ptr<OpenState> state = inode->open;
   if (!batch->settled.is_set()) CO_TRY_VOID(co_await claims_.confirm());
   if (batch->settled.is_set()) co_return refuse(batch->error);
-  operation.claim = state->claim;
+  // A claim without locks guards nothing that its end could harm.
+  operation.claim = state->lock_owners.empty() ? InodeId() : state->claim;
   operation.writer = state->writer;
   std::vector<InodePointer> named{inode};
   if (batch->source) named.push_back(batch->source);
@@ -158,7 +159,7 @@ Task<Outcome<metadata::InodeChanged>> WriteBack::send(InodePointer inode, BatchP
   // An answer that came meanwhile may have been taken for this change.
   const uint64_t changes = is_done ? done->status.changes : inode->status->changes;
   if (changes != changes_before + (is_counted ? 1 : 0)) {
-    ++inode->foreign_changes;
+    parts_.inodes.note_foreign_change(*inode);
     parts_.spawn(calls_.settle_caches(inode));
   }
   if (!is_done) co_return done;

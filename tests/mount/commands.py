@@ -75,6 +75,41 @@ class Commands(MountCase):
         self.cluster.dogfs("unmount", "--force", mount.directory)
         eventually(lambda: mount.process("dogfs") == 0, "the supervisor's end")
 
+    def test_unmounting_a_bind_mount_spares_the_original(self):
+        mount, bound = self.own_mount(), self.cluster.mount_point()
+        for options in ((), ("--force",)):
+            shell(f"mount --bind {mount.directory} {bound.directory}", self.cluster.place)
+            self.cluster.dogfs("unmount", *options, bound.directory)
+        self.assertEqual(os.listdir(mount.directory), [])
+        self.assertTrue(is_mounted(mount.directory))
+
+    def test_unmount_warns_if_nobody_confirms_the_last_changes(self):
+        mount = self.own_mount()
+        mount.signal(signal.SIGKILL, "dogfs")
+        eventually(lambda: mount.process("dogfs") == 0, "the supervisor's end")
+        self.assertIn(b"not confirmed", self.cluster.run("unmount", mount.directory).stderr)
+
+    def test_the_next_worker_serves_the_same_directory(self):
+        (self.a / "f").touch()
+        mount = self.own_mount()
+        self.a.rename(self.a.with_name("moved"))
+        self.a.mkdir()
+        worker = mount.process()
+        mount.signal(signal.SIGTERM)
+        eventually(lambda: mount.process() not in (0, worker), "another worker")
+        self.assertEqual(os.listdir(mount.directory), ["f"])
+
+    def test_a_crash_keeps_synchronous_appends_and_narrowed_modes(self):
+        mount = self.own_mount()
+        files = [os.open(mount.directory / name, os.O_WRONLY | os.O_CREAT | flags, 0o644)
+                 for name, flags in (("log", os.O_APPEND | os.O_DSYNC), ("private", 0))]
+        os.write(files[0], b"kept")
+        os.fchmod(files[1], 0o600)
+        mount.signal(signal.SIGKILL)
+        for file in files:
+            self.assertRaises(OSError, os.close, file)
+        self.assertEqual(shell("cat log; stat -c %a private", self.b), "kept600\n")
+
     def test_a_user_mounts_through_fusermount(self):
         """Where only root may open /dev/fuse, the user gets a copy of it in a namespace."""
         home = self.cluster.place / "home"

@@ -8,6 +8,7 @@ cases. Those that mostly wait are in outages_test.py.
 
 import unittest
 
+from changes_elsewhere import ChangesElsewhere  # noqa: F401
 from commands import Commands  # noqa: F401
 from other_tools import Disasters, OtherTools  # noqa: F401
 from programs import Programs  # noqa: F401

@@ -34,9 +34,12 @@ class Claims(MountCase):
     def test_11_12_locks_of_frozen_and_dead_mounts_end(self):
         """An open file outlives its removal meanwhile, for longer than files linger."""
         content = random.Random(1).randbytes(3 * MIB)
-        for name in ("frozen", "dead", "removed"):
+        for name in ("frozen", "dead", "removed", "journal"):
             (self.a / name).write_bytes(content)
-        frozen, dead = self.own_mount(), self.own_mount()
+        frozen, dead, unlocked = self.own_mount(), self.own_mount(), self.own_mount()
+        log = os.open(unlocked.directory / "log", os.O_WRONLY | os.O_CREAT | os.O_APPEND)
+        entries = unlocked.metric("entries_total")
+        eventually(lambda: unlocked.metric("entries_total") > entries, "a claim on the log")
         held = [os.open(frozen.directory / "frozen", os.O_RDWR),
                 os.open(dead.directory / "dead", os.O_RDWR)]
         for file in held:
@@ -44,6 +47,8 @@ class Claims(MountCase):
         removed = self.enterContext(open(self.b / "removed", "r+b", buffering=0))
         os.unlink(self.a / "removed")
         dead.close()
+        os.write(log, b"no lock, no loss")
+        unlocked.signal(signal.SIGSTOP)
         frozen.signal(signal.SIGSTOP)  # a new process would now hang, as it closes its descriptors
 
         for name in ("frozen", "dead"):
@@ -51,16 +56,23 @@ class Claims(MountCase):
                 self.assertTrue(name == "dead" or is_locked(file))
                 eventually(lambda: not is_locked(file), f"the end of the {name} mount's lock")
                 file.write(b"the new owner")
+        time.sleep(3)
         frozen.signal(signal.SIGCONT)
+        unlocked.signal(signal.SIGCONT)
+        os.close(log)
+        self.assertEqual((self.a / "log").read_bytes(), b"no lock, no loss")
         with self.assertRaises(OSError) as caught:
             os.pwrite(held[0], b"the old owner", 0)
             os.fsync(held[0])
         self.assertEqual(caught.exception.errno, errno.EIO)
+        # As SQLite would at its rollback, although the journal is now the new owner's.
+        self.assert_errno(errno.EIO, os.unlink, frozen.directory / "journal")
         for file in held:
             self.assertRaises(OSError, os.close, file)
+        eventually(lambda: frozen.metric("open_files") == 0, "the release of the file")
+        os.unlink(frozen.directory / "journal")
         for place in (self.b, frozen.directory):
             self.assertEqual((place / "frozen").read_bytes(), b"the new owner" + content[13:])
-        time.sleep(3)
         removed.write(b"still")
         os.fsync(removed.fileno())
         self.assertEqual(removed.read(), content[5:])

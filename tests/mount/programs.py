@@ -120,3 +120,14 @@ class Programs(EncryptedCase):
                 self.assertTrue((self.b / "f").read_bytes() == paths[1].read_bytes(), step)
         os.fsync(files[0])
         self.assertTrue(self.cluster.dogfs("cat", self.path + "/f") == paths[1].read_bytes())
+
+    def test_a_file_that_is_removed_elsewhere_keeps_its_key(self):
+        self.cluster.dogfs("trash", "1d")
+        for content in (b"PLAIN-SECRET", b"PLAIN-SECRET" * 5000):
+            (self.a / "f").touch()
+            with open(self.a / "f", "r+b", buffering=0) as file:
+                os.unlink(self.b / "f")
+                file.truncate(0)
+                file.write(content)
+                os.fsync(file.fileno())
+        self.assertEqual(shell("! grep -rlF PLAIN-SECRET .", self.cluster.directory), "")

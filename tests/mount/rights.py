@@ -70,3 +70,29 @@ class Rights(MountCase):
         shell("! cat f", place, user="nobody", group="nogroup", extra_groups=[])
         self.assertEqual(shell("stat -c %U f && chown nobody f && stat -c %U f", place),
                          "daemon\nnobody\n")
+
+    def test_reserved_names(self):
+        """The trash keeps no directory's mode, and emptying a mount must spare the users."""
+        self.cluster.dogfs("trash", "1d")
+        self.cluster.add_user("dora")
+        shell("echo diary >f && rm f", self.a)
+        self.assertLessEqual({".trash", ".users"}, set(self.cluster.dogfs("ls", "-a", "/").decode()
+                                                       .replace("/", "").split()))
+        top = self.second.directory
+        self.assertEqual([name for name in os.listdir(top) if name.startswith(".")], [])
+        self.assert_errno(errno.ENOENT, os.stat, top / ".trash")
+        self.assert_errno(errno.EPERM, os.mkdir, top / ".users")
+        self.assert_errno(errno.EPERM, os.rename, self.b, top / ".users-disabled")
+
+    def test_set_id_bits(self):
+        shell("for name in plain shared own; do echo x >$name; chmod 6777 $name; done", self.a)
+        shell("echo y 1<>plain; echo y >>shared", self.a, user="nobody")
+        key = self.user_with("emil", (["s3:*"], self.bucket()))
+        shell("echo y >>own", self.own_mount(key=key).directory)
+        self.assertEqual(shell("stat -c %a plain shared own", self.b), "777\n" * 3)
+
+    def test_removed_link(self):
+        key = self.user_with("finn", (["s3:*"], self.bucket()))
+        shell("exec 3>f; ln f link; rm link; echo x >&3; exec 3>&-; chmod 640 f; ln f link",
+              self.own_mount(key=key).directory)
+        self.assertEqual(shell("stat -c '%a %h' f; cat link", self.b), "640 2\nx\n")

@@ -51,11 +51,11 @@ void reply_sized(fuse_req_t request, const std::string& value, size_t size) {
     ::fuse_reply_buf(request, value.data(), value.size());
 }
 
-fuse_file_info file_info_of(FuseShell& shell, mount::NodeNumber node, mount::Opened opened) {
+fuse_file_info file_info_of(const FuseShell& shell, mount::Opened opened) {
   fuse_file_info file{};
   file.fh = shell.kernel_handle(opened);
   file.direct_io = opened.direct;
-  file.keep_cache = shell.may_keep_pages(node);
+  file.keep_cache = true;
   return file;
 }
 
@@ -80,10 +80,8 @@ void on_lookup(fuse_req_t request, fuse_ino_t parent, const char* name) {
 
 void on_forget_multi(fuse_req_t request, size_t count, fuse_forget_data* nodes) {
   FuseShell& shell = shell_of(request);
-  for (const fuse_forget_data& node : std::span(nodes, count)) {
+  for (const fuse_forget_data& node : std::span(nodes, count))
     shell.files.forget(node.ino, node.nlookup);
-    shell.opened_nodes.erase(node.ino);
-  }
   ::fuse_reply_none(request);
 }
 
@@ -276,8 +274,8 @@ void on_open(fuse_req_t request, fuse_ino_t node, fuse_file_info* file) {
   FuseShell& shell = shell_of(request);
   shell.answer({request, "open"},
                shell.files.open(caller_of(request), node, open_mode_of(file->flags)),
-               [&shell, node](fuse_req_t asked, const Outcome<mount::Opened>& opened) {
-                 const fuse_file_info values = file_info_of(shell, node, *opened);
+               [&shell](fuse_req_t asked, const Outcome<mount::Opened>& opened) {
+                 const fuse_file_info values = file_info_of(shell, *opened);
                  ::fuse_reply_open(asked, &values);
                });
 }
@@ -290,7 +288,7 @@ void on_create(fuse_req_t request, fuse_ino_t parent, const char* name, mode_t m
       shell.files.create(caller_of(request), parent, name, mode, open_mode_of(file->flags)),
       [&shell](fuse_req_t asked, const Outcome<mount::Created>& made) {
         const fuse_entry_param entry = fuse_entry(made->entry);
-        const fuse_file_info values = file_info_of(shell, entry.ino, made->opened);
+        const fuse_file_info values = file_info_of(shell, made->opened);
         ::fuse_reply_create(asked, &entry, &values);
       });
 }
@@ -312,6 +310,13 @@ void on_read(fuse_req_t request, fuse_ino_t /*node*/, size_t size, off_t offset,
                reply_bytes);
 }
 
+Task<Outcome<>> write_and_sync(FuseShell& shell, mount::HandleNumber handle,
+                               Task<Outcome<>> write) {
+  const auto written = co_await std::move(write);
+  if (!written) co_return written;
+  co_return co_await shell.files.sync(handle);
+}
+
 // The flags are those that the descriptor has now, after any fcntl(2).
 void on_write(fuse_req_t request, fuse_ino_t /*node*/, const char* bytes, size_t size, off_t offset,
               fuse_file_info* file) {
@@ -319,7 +324,12 @@ void on_write(fuse_req_t request, fuse_ino_t /*node*/, const char* bytes, size_t
   std::optional<uint64_t> at = offset;
   if (FuseShell::is_direct(*file) && (file->flags & O_APPEND) != 0 && !file->writepage) at.reset();
   Buffer kept = shell.keep_bytes(as_bytes(std::string_view(bytes, size)));
-  shell.answer({request, "write"}, shell.files.write(shell.own_handle(*file), at, std::move(kept)),
+  const mount::HandleNumber handle = shell.own_handle(*file);
+  auto write = shell.files.write(handle, at, std::move(kept));
+  // Only a write through the kernel's pages is followed by a request to sync.
+  const bool syncs = FuseShell::is_direct(*file) && (file->flags & O_DSYNC) != 0;
+  shell.answer({request, "write"},
+               syncs ? write_and_sync(shell, handle, std::move(write)) : std::move(write),
                [size](fuse_req_t asked, const Outcome<>&) { ::fuse_reply_write(asked, size); });
 }
 

@@ -26,10 +26,6 @@ mount::HandleNumber FuseShell::own_handle(const fuse_file_info& file) const {
 
 bool FuseShell::is_direct(const fuse_file_info& file) { return (file.fh & kDirectBit) != 0; }
 
-bool FuseShell::may_keep_pages(mount::NodeNumber node) {
-  return generation == 0 || !opened_nodes.insert(node).second;
-}
-
 // A program's working directory outlives the worker that has looked it up.
 Task<bool> FuseShell::prepare(Request request) {
   if (!attached.is_set() && !co_await attached.wait_for(options.timeout)) co_return false;

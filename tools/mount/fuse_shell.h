@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <set>
 #include <string_view>
 #include <utility>
 
@@ -44,8 +43,6 @@ struct FuseShell {
   uint64_t kernel_handle(mount::Opened opened) const;
   mount::HandleNumber own_handle(const fuse_file_info& file) const;
   static bool is_direct(const fuse_file_info& file);
-  // False for pages that may hold bytes which an earlier worker has lost.
-  bool may_keep_pages(mount::NodeNumber node);
 
   Env& env;
   mount::FileSystem& files;
@@ -56,7 +53,6 @@ struct FuseShell {
   Nursery* requests = nullptr;
   // The bytes of the write that is being dispatched, which outlive it.
   std::function<Buffer(ByteView)> keep_bytes = nullptr;
-  std::set<mount::NodeNumber> opened_nodes = {};  // only after an earlier worker
   std::map<std::string_view, RequestCounts> counts = {};
 
  private:

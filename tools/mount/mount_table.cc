@@ -107,6 +107,16 @@ std::optional<MountEntry> find_mount(const std::filesystem::path& directory) {
   return found;
 }
 
+bool is_mounted_somewhere(const MountEntry& mount) {
+  std::ifstream table("/proc/self/mountinfo");
+  for (std::string line; std::getline(table, line);) {
+    std::string device;
+    std::istringstream(line) >> device >> device >> device;
+    if (device == mount.device) return true;
+  }
+  return false;
+}
+
 // The worker answers this attribute without the cluster.
 bool is_dead_mount(const MountEntry& mount) {
   return ::getxattr(mount.directory.c_str(), "security.dogfs", nullptr, 0) < 0 &&

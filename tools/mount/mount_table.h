@@ -23,6 +23,8 @@ Result<std::filesystem::path> resolve_mount_point(const std::string& given);
 
 // The uppermost mount at that directory, if it is one of DogFS.
 std::optional<MountEntry> find_mount(const std::filesystem::path& directory);
+// Whether any directory shows that file system, as a bind mount does.
+bool is_mounted_somewhere(const MountEntry& mount);
 
 // Whether its processes have ended, or its connection was aborted. Unlike the other functions, this
 // asks a mount that lives, and waits for its answer.

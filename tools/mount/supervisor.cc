@@ -95,15 +95,17 @@ class MountSupervisor {
   Result<void> keep_served() {
     for (;;) {
       const std::optional<int> status = await_worker();
-      if (status && WIFEXITED(*status) && WEXITSTATUS(*status) == kOk) return {};
-      const bool has_stopped = status && WIFEXITED(*status) && WEXITSTATUS(*status) == kUnknown;
-      if (stop_by_ || has_stopped || (status && is_unmounted()))
+      const bool is_over = stop_by_ || (status && is_unmounted());
+      if (is_over && status && WIFEXITED(*status) && WEXITSTATUS(*status) == kOk) return {};
+      if (is_over)
         return fail(Code::kUnknown,
                     "{} is unmounted, but its last changes may not have reached the cluster; its "
                     "log names the files",
                     plan_.directory.string());
-      log_.error("the worker has ended by {}; its open files are lost, and another takes over",
-                 status && WIFEXITED(*status) ? "an error" : "a signal");
+      log_.error("the worker has ended{}; its open files are lost, and another takes over",
+                 status && WIFSIGNALED(*status)
+                     ? std::string(" by SIG") + ::sigabbrev_np(WTERMSIG(*status))
+                     : "");
       if (SupervisorClock::now() - started_ < kRestartsApart) ::poll(nullptr, 0, kLookEveryMs);
       if (!status) take_out();
       const auto started = status ? start_worker() : mount_and_start();

@@ -3,6 +3,7 @@
 #include <csignal>
 #include <string>
 
+#include "tools/dogfs/cli/warning.h"
 #include "tools/mount/mount_table.h"
 #include "tools/mount/reports.h"
 #include "tools/mount/supervisor.h"
@@ -21,9 +22,15 @@ Result<void> unmount(const std::filesystem::path& directory, bool force) {
     return fail(Code::kPrecondition,
                 "{} is in use; close its files and leave its directories, or give --force", name);
   if (!removed) return removed;
-  if (!supervisor) return {};
+  if (is_mounted_somewhere(*mount)) return {};
+  if (!supervisor) {
+    warn(name +
+         " is unmounted, but its last changes are not confirmed: its supervisor has ended, "
+         "or runs in another network namespace; see its log");
+    return {};
+  }
 
-  // The worker goes on while a bind mount or a container has the file system.
+  // The worker goes on while a container has the file system.
   const bool is_stopped =
       force && supervisor->process != 0 && ::kill(supervisor->process, SIGTERM) == 0;
   if (is_stopped) ::kill(supervisor->process, SIGCONT);

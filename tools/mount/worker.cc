@@ -37,12 +37,20 @@ Task<Result<void>> attach_once(Env& env, nodes::Client& client, MountPlan& plan)
   mount::FileSystem files(env, client, kernel, accounts, plan.options);
   CO_TRY_VOID(co_await files.attach());
   plan.kernel_checks_modes = plan.options.shared || files.needs_kernel_checks();
+  if (const auto top = co_await files.stat(mount::kRootNode))
+    plan.options.directory = InodeId(top->inode);
   co_return Result<void>();
 }
 
 nodes::ClientOptions tuned_client_of(const MountPlan& plan) {
   nodes::ClientOptions options = plan.client;
   mount::tune_client(plan.options, options);
+  return options;
+}
+
+mount::MountOptions options_of(const MountPlan& plan, uint16_t generation) {
+  mount::MountOptions options = plan.options;
+  options.takes_over = generation > 0;
   return options;
 }
 
@@ -56,7 +64,7 @@ class MountWorker {
         signals_(loop.io(), SIGTERM),
         channel_(loop, process, std::move(start.device)),
         client_(env_, tuned_client_of(plan)),
-        files_(env_, client_, channel_, accounts_, plan.options),
+        files_(env_, client_, channel_, accounts_, options_of(plan, start.generation)),
         shell_{env_, files_, plan.options, start.generation} {
     signals_.async_wait([this](error_code, int) { stop_.set(); });
   }

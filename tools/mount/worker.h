@@ -12,8 +12,8 @@
 
 namespace dogfs::tool {
 
-// Asks the cluster whether the plan can be mounted, and who has to check modes. It blocks, and
-// leaves no thread behind. Errors as of FileSystem::attach().
+// Asks the cluster whether the plan can be mounted, which directory it means, and who has to
+// check modes. It blocks, and leaves no thread behind. Errors as of FileSystem::attach().
 Result<void> probe_cluster(MountPlan& plan);
 
 struct WorkerStart {

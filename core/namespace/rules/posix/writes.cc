@@ -3,6 +3,7 @@
 #include "core/base/mutation.h"
 #include "core/namespace/api/objects/lock_labels.h"
 #include "core/namespace/api/path.h"
+#include "core/namespace/api/posix/set_id_bits.h"
 #include "core/namespace/rules/blocks/garbage.h"
 #include "core/namespace/rules/legacy/legacy.h"
 #include "core/namespace/rules/objects/locks.h"
@@ -238,6 +239,9 @@ class FileWrite {
       ++row_.changes;
     }
     if (operation_.bytes) forget_content(tables_, row_);
+    if (operation_.bytes && !operation_.change.mode && row_.attributes.mode &&
+        entry_.asker != nullptr && !entry_.asker->root)
+      row_.attributes.mode = without_set_id_bits(*row_.attributes.mode);
     if (operation_.bytes && is_own_version_)
       renew_version_id(tables_, entry_, *key_, row_.attributes.labels);
     if (!(is_own_version_ || began_version_) || (!operation_.closes && operation_.writer != 0))

@@ -1,0 +1,15 @@
+// The set-user-id and set-group-id bits of a mode, which a write by anybody but root clears.
+// Pure.
+#pragma once
+
+#include <cstdint>
+
+namespace dogfs::metadata {
+
+// Without the group's right to execute, set-group-id has another meaning, and stays.
+constexpr uint16_t without_set_id_bits(uint32_t mode) {
+  const bool group_executes = (mode & 0010) != 0;
+  return static_cast<uint16_t>(mode & (group_executes ? 01777 : 03777));
+}
+
+}  // namespace dogfs::metadata

@@ -1,0 +1,30 @@
+// Names that the cluster and its gateways give to files, and no user. Both functions judge the last
+// name of a path, so that a walk or a mount may start inside such a directory. Pure.
+#pragma once
+
+#include <string_view>
+
+#include "core/namespace/api/objects/key_path.h"
+#include "core/namespace/api/pack_path.h"
+#include "core/namespace/api/users_directory.h"
+
+namespace dogfs::metadata {
+
+// Bookkeeping, or "%s3-own" or "%s3-key...": S3 objects whose keys are no paths. Those hold users'
+// bytes and are copied with their tree. No pattern matches a reserved name, and no walk removes it.
+inline bool is_reserved(std::string_view path) {
+  return path == "/.trash" || path == kUsersDirectory || path == kDisabledUsersFile ||
+         path == kPacksDirectory || path.substr(path.rfind('/') + 1).starts_with(kReservedName);
+}
+
+// /.trash, /.users, /.users-disabled, /.packs, and at any depth the names that begin with "%s3-",
+// such as noncurrent versions and multipart uploads, but for the names of objects. No walk enters
+// or copies these, and no mount shows them.
+inline bool is_bookkeeping(std::string_view path) {
+  const std::string_view name = path.substr(path.rfind('/') + 1);
+  const bool object =
+      name == kOwnObject || name.starts_with(kLastPiece) || name.starts_with(kMorePiece);
+  return is_reserved(path) && !object;
+}
+
+}  // namespace dogfs::metadata
