@@ -428,6 +428,7 @@ TEST_CASE("--links keeps symbolic links both ways") {
   CHECK_EQ(read_file(back / "a/1"), "x");
 
   // Without the option the cluster's links are left out, and their local paths are spared.
+  fs::remove(back / "to-file");
   write_file(back / "to-file", "y");
   const Outcome left = trees.cluster.dogfs({"sync", "--delete", "dogfs:/from", back});
   CHECK_EQ(left.exit_code, 1);

@@ -76,7 +76,7 @@ class Existing(ExistingCase):
         report = self.encrypt("/in", "--encrypt", exit_code=4)
         self.assertEqual({kind: left["files"] for kind, left in report["remaining"].items()},
                          {"failed": 0, "locked": 2, "unencrypted_directories": 1, "trash": 1,
-                          "upload_parts": 1})
+                          "upload_parts": 1, "hard_links": 0, "sparse": 0})
         self.assertEqual(report["customer_keys"], 1)
         self.assert_holds(held, "kept", {})
         self.ask("PUT", "-vault")
