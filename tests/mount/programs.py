@@ -63,7 +63,7 @@ class Programs(EncryptedCase):
 
     def test_cmake(self):
         (self.a / "CMakeLists.txt").write_text(
-            "cmake_minimum_required(VERSION 3.25)\nproject(hello C)\nadd_executable(hello main.c)\n")
+            "cmake_minimum_required(VERSION 3.25)\nproject(hello C)\nadd_executable(hello main.c)")
         for code in (3, 4):
             (self.a / "main.c").write_text(f"int main(void) {{ return {code}; }}\n")
             shell("CC=clang-19 cmake -G Ninja -B build && cmake --build build", self.a)
@@ -123,10 +123,10 @@ class Programs(EncryptedCase):
 
     def test_a_file_that_is_removed_elsewhere_keeps_its_key(self):
         self.cluster.dogfs("trash", "1d")
-        for content in (b"PLAIN-SECRET", b"PLAIN-SECRET" * 5000):
-            (self.a / "f").touch()
-            with open(self.a / "f", "r+b", buffering=0) as file:
-                os.unlink(self.b / "f")
+        for name, content in (("small", b"PLAIN-SECRET"), ("large", b"PLAIN-SECRET" * 5000)):
+            (self.a / name).touch()
+            with open(self.a / name, "r+b", buffering=0) as file:
+                os.unlink(self.b / name)
                 file.truncate(0)
                 file.write(content)
                 os.fsync(file.fileno())

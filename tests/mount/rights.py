@@ -45,8 +45,8 @@ class Rights(MountCase):
         self.assertEqual((self.b / "f").read_text(), "old\n")
 
     def test_modes(self):
-        shell("echo secret >closed && chmod 600 closed && echo open >open && mkdir -m 1777 sticky &&"
-              "touch sticky/f", self.a)
+        shell("echo secret >closed && chmod 600 closed && echo open >open && "
+              "mkdir -m 1777 sticky && touch sticky/f", self.a)
         place = self.own_mount(key=self.user_with("bob", (["s3:*"], self.bucket()))).directory
         self.assertEqual((place / "open").read_text(), "open\n")
         for call, *words in ((open, place / "closed"), (open, place / "open", "w"),
