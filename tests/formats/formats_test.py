@@ -6,6 +6,8 @@ build: what was stored is there, and they go on, before `dogfs admin upgrade` an
 Each runs as a copy of its directory, for the servers of a copy are given free addresses.
 """
 
+import hashlib
+import os
 import pathlib
 import shutil
 import sys
@@ -16,16 +18,20 @@ import unittest
 import cluster_text
 import objects
 import version_load
-from cluster import GROWING, GROWING_LINES, GROWING_SINCE, Cluster, lines
+from cluster import GROWING, GROWING_LINES, GROWING_SINCE, UNDER_CUSTOMER_KEY, Cluster, lines
 
 PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve()
 TEXTS = {path.stem: cluster_text.load(path)
          for path in sorted(pathlib.Path(__file__).resolve().parent.glob("*.txt"))}
 VERSIONS = {text.about["version"] for text in TEXTS.values()}
 RELEASED_VERSION = 12  # the newest cluster version of the latest release
+# Of each release, the cluster with the most kinds of files.
+MOUNTED = [TEXTS[name] for name in ("de32b9c_version_5", "89f93b8_version_9",
+                                    "2c24ecc_version_12_groups")]
 
 # These change by themselves when append blocks are sealed and converted.
 PASSING = {"appending", "blocks"}
+CAN_MOUNT = os.geteuid() == 0 and os.access("/dev/fuse", os.R_OK | os.W_OK)
 
 
 class Formats(unittest.TestCase):
@@ -83,6 +89,28 @@ class Formats(unittest.TestCase):
         self.assertEqual(alice.dogfs("cat", "/alices/own"), b"of a user")
         self.assertRaisesRegex(AssertionError, "exit code 5", alice.dogfs, "cat", "/vault/small")
 
+    def check_mounted(self, cluster: Cluster, text: cluster_text.Text) -> None:
+        """A mount reads every file, and changes each in place without harm to its copies."""
+        top = cluster.directory.parent / "mount"
+        top.mkdir()
+        cluster.dogfs("mount", top)
+        self.addCleanup(cluster.dogfs, "unmount", "--force", top)
+        files = [row for row in text.stored if "sha256" in row["stat"] and
+                 not row["stored"].startswith("/.") and "%s3-" not in row["stored"]]
+        self.assertTrue(files)
+        for row in files:
+            path = top / row["stored"][1:]
+            content = path.read_bytes()
+            self.assertEqual(hashlib.sha256(content).hexdigest(), row["stat"]["sha256"], path)
+            middle = len(content) // 2
+            with open(path, "r+b") as file:
+                file.seek(middle)
+                file.write(b"new")
+            self.assertTrue(cluster.dogfs("cat", row["stored"]) ==
+                            content[:middle] + b"new" + content[middle + 3:], path)
+        if any(row["stored"] == UNDER_CUSTOMER_KEY for row in text.stored):
+            self.assertRaises(PermissionError, (top / UNDER_CUSTOMER_KEY[1:]).read_bytes)
+
     def upgrade(self, cluster: Cluster) -> None:
         """Servers say which build they run within a second or two of their start."""
         for _ in range(100):
@@ -111,6 +139,8 @@ class Formats(unittest.TestCase):
                 self.check_login(cluster)
             if text.about["version"] >= GROWING_SINCE:
                 self.check_growing(cluster)
+        if CAN_MOUNT and text in MOUNTED:
+            self.check_mounted(cluster, text)
 
 
 class Migrations(Formats):
