@@ -19,6 +19,16 @@ bool is_too_long(const Inode& inode, std::string_view child = {}) {
   return inode.path().size() + 1 + child.size() > limits::kPathBytesMax;
 }
 
+// The rules for users look at the target of a directory's move before the state machine does, by
+// paths that may be stale, and refuse it as they refuse a native rename. 0: no such refusal.
+int errno_of_target(const metadata::Operation& operation, const Error& error) {
+  const auto* move = std::get_if<metadata::MoveEntry>(&operation);
+  if (move == nullptr) return 0;
+  if (error.is(Code::kExists)) return move->no_replace ? EEXIST : ENOTDIR;
+  if (error.is(Code::kPrecondition)) return ENOTEMPTY;
+  return error.is(Code::kInvalid) ? EINVAL : 0;
+}
+
 }  // namespace
 
 std::unexpected<int> ClusterCalls::failure(std::string_view path, const Error& error) const {
@@ -186,11 +196,14 @@ Task<Outcome<metadata::InodeChanged>> ClusterCalls::change(std::vector<InodePoin
           .obstacle = needs_key ? Obstacle::kNeedsKey : Obstacle::kNeedsBlocks,
           .layout = found.layout};
     }
-    if (!done && !may_be_stale(done.error())) co_return failure(path, done.error());
+    const int of_target = done || !parts_.user ? 0 : errno_of_target(operation, done.error());
+    if (!done && of_target == 0 && !may_be_stale(done.error()))
+      co_return failure(path, done.error());
     const Obstacle obstacle = done ? done->value.obstacle : Obstacle::kStale;
     if (obstacle == Obstacle::kStale) {
       CO_TRY_VOID(co_await find_any_again(named));
-      if (!done && make() == operation) co_return failure(path, done.error());
+      if (!done && make() == operation)
+        co_return of_target != 0 ? refuse(of_target) : failure(path, done.error());
     } else if (obstacle == Obstacle::kNotEnabled) {
       const auto enabled = co_await parts_.puts.session.execute(metadata::EnableMounts{});
       if (!enabled) co_return failure(path, enabled.error());
