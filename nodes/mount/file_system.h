@@ -44,7 +44,7 @@ class FileSystem {
   Task<> recall_directory(NodeNumber node);
 
   // --- Names; in file_system_names.cc ---
-  Task<Outcome<Entry>> look_up(NodeNumber directory, std::string name);
+  Task<Outcome<Entry>> look_up(NodeNumber directory, std::string name, Caller caller = {});
   void forget(NodeNumber node, uint64_t lookups) { parts_.inodes.forget(node, lookups); }
   // mkdir, mknod and symlink.
   Task<Outcome<Entry>> make(Caller caller, NodeNumber directory, std::string name, NewInode inode);
@@ -134,7 +134,7 @@ class FileSystem {
 
   Outcome<Description> description(HandleNumber handle) const;
   Outcome<Description> writable(HandleNumber handle) const;
-  bool is_retry(const Caller& caller);
+  bool is_retry(const Caller& caller, bool creates);
   std::unexpected<int> ask_for_retry(const Caller& caller);
   Task<Outcome<Opened>> open_inode(Caller caller, InodePointer inode, OpenMode mode, bool retry);
   Task<Outcome<Created>> open_existing(Caller caller, InodePointer directory, std::string name,
@@ -153,7 +153,11 @@ class FileSystem {
   HandleNumber last_handle_ = 0;
   std::map<HandleNumber, Description> descriptions_;
   std::map<HandleNumber, std::shared_ptr<Listing>> listings_;
-  std::map<uint32_t, Instant> retrying_;  // threads that were told ESTALE, and when
+  struct Retry {
+    Instant told;
+    bool found_nothing = false;  // so its system call has ended, unless it creates the file
+  };
+  std::map<uint32_t, Retry> retrying_;  // threads that were told ESTALE
   std::optional<placement::MapChanges> servers_;
   Instant servers_asked_;
 };

@@ -38,14 +38,15 @@ Outcome<FileSystem::Description> FileSystem::writable(HandleNumber handle) const
 
 // The kernel answers ESTALE by one more attempt, with fresh lookups. Those lie within the system
 // call, so that attempt may open whatever they have found.
-bool FileSystem::is_retry(const Caller& caller) {
-  const auto told = retrying_.extract(caller.thread);
-  return told && parts_.env.now() - told.mapped() < parts_.options.timeout;
+bool FileSystem::is_retry(const Caller& caller, bool creates) {
+  const auto retry = retrying_.extract(caller.thread);
+  return retry && (creates || !retry.mapped().found_nothing) &&
+         parts_.env.now() - retry.mapped().told < parts_.options.timeout;
 }
 
 std::unexpected<int> FileSystem::ask_for_retry(const Caller& caller) {
   if (retrying_.size() >= kRetryingThreadsMax) retrying_.clear();
-  retrying_[caller.thread] = parts_.env.now();
+  retrying_[caller.thread] = {parts_.env.now()};
   return refuse(ESTALE);
 }
 
@@ -68,7 +69,6 @@ Task<Outcome<Opened>> FileSystem::open_inode(Caller caller, InodePointer inode, 
   if (inode->open && (parts_.is_users() || inode->open->is_committing))
     co_await writes_.drain(inode);
   const uint32_t links = inode->status->links;
-  const bool was_removed = inode->removed;
   metadata::InodeQuery query{.access = parts_.user ? access_of(mode) : 0};
   if (mode.reads) query.locate = FileReads::range_to_locate(0);
   auto found = co_await calls_.inspect(inode, query);
@@ -78,8 +78,7 @@ Task<Outcome<Opened>> FileSystem::open_inode(Caller caller, InodePointer inode, 
   const bool is_doubtful = found->moved_to || found->status.links < links ||
                            found->status.links == 0 || begun < inode->doubtful_until;
   // Mutant M517: a file that another mount has replaced opens as the old file.
-  if (is_doubtful && !retry && !(was_removed && inode->open) && !MUTANT("M517"))
-    co_return ask_for_retry(caller);
+  if (is_doubtful && !retry && !MUTANT("M517")) co_return ask_for_retry(caller);
   const Opened opened = add_handle(caller, inode, mode);
   if (inode->open->is_committing) co_await writes_.drain(inode);
   reads_.remember(*inode, *std::move(found));
@@ -90,7 +89,7 @@ Task<Outcome<Opened>> FileSystem::open_inode(Caller caller, InodePointer inode, 
 Task<Outcome<Opened>> FileSystem::open(Caller caller, NodeNumber node, OpenMode mode) {
   CO_TRY(inode, parts_.inodes.held(node));
   if (inode->is_directory()) co_return refuse(EISDIR);
-  co_return co_await open_inode(caller, std::move(inode), mode, is_retry(caller));
+  co_return co_await open_inode(caller, std::move(inode), mode, is_retry(caller, false));
 }
 
 // For a name that another client has taken after both of the kernel's lookups. The kernel takes the
@@ -114,7 +113,7 @@ Task<Outcome<Created>> FileSystem::open_existing(Caller caller, InodePointer dir
 
 Task<Outcome<Created>> FileSystem::create(Caller caller, NodeNumber directory, std::string name,
                                           uint32_t bits, OpenMode mode) {
-  const bool retry = is_retry(caller);
+  const bool retry = is_retry(caller, true);
   const uint64_t writer = mode.writes ? parts_.env.random().next() | 1 : 0;
   for (int attempt = 1;; ++attempt) {
     const auto made = co_await create_entry(caller, directory, name, {.mode = bits}, writer);

@@ -21,12 +21,15 @@ Outcome<> check_path_of(const Inode& directory, std::string_view name) {
 
 }  // namespace
 
-Task<Outcome<Entry>> FileSystem::look_up(NodeNumber directory, std::string name) {
+Task<Outcome<Entry>> FileSystem::look_up(NodeNumber directory, std::string name, Caller caller) {
   CO_TRY(parent, parts_.inodes.held(directory));
   if (const auto fit = check_path_of(*parent, name); !fit)
     co_return refuse(fit.error() == ENAMETOOLONG ? ENAMETOOLONG : ENOENT);
   const Instant asked = parts_.env.now();
-  CO_TRY(inode, co_await calls_.look_up(std::move(parent), std::move(name)));
+  const auto found = co_await calls_.look_up(std::move(parent), std::move(name));
+  if (const auto retry = retrying_.find(caller.thread); !found && retry != retrying_.end())
+    retry->second.found_nothing = true;
+  CO_TRY(inode, found);
   // The mounted directory was moved below a directory that has left it.
   if (parts_.inodes.number_of(*inode) == kRootNode) co_return refuse(ELOOP);
   Entry entry = hand_out(inode);

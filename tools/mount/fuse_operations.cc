@@ -75,7 +75,8 @@ void on_init(void* /*shell*/, fuse_conn_info* connection) {
 
 void on_lookup(fuse_req_t request, fuse_ino_t parent, const char* name) {
   FuseShell& shell = shell_of(request);
-  shell.answer({request, "lookup", parent}, shell.files.look_up(parent, name), reply_entry);
+  shell.answer({request, "lookup", parent}, shell.files.look_up(parent, name, caller_of(request)),
+               reply_entry);
 }
 
 void on_forget_multi(fuse_req_t request, size_t count, fuse_forget_data* nodes) {
