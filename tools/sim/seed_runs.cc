@@ -67,10 +67,10 @@ Result<Totals> run_seeds(const SeedRunsOptions& options, const RunEnded& ended) 
   const auto began = std::chrono::steady_clock::now();
   Totals totals;
   TRY_VOID(run_guarded(
-      {.workers = options.workers, .count = options.seeds.size()},
-      [&](uint64_t number) { return run_seed(options, options.seeds.first + number); },
+      {.workers = options.workers, .count = options.count()},
+      [&](uint64_t number) { return run_seed(options, options.seed_at(number)); },
       [&](uint64_t number, RunLine line) {
-        line.result.seed = options.seeds.first + number;
+        line.result.seed = options.seed_at(number);
         totals.add(line.result);
         return ended(line);
       }));

@@ -26,10 +26,14 @@ struct SeedRange {
 
 struct SeedRunsOptions {
   SeedRange seeds;
+  uint64_t step = 1;  // from one seed of the range that is run to the next
   uint32_t workers = 1;
   std::optional<sim::Scenario> scenario;  // absent: drawn from each seed
   std::string mutant;                     // to plant, in the mutation build
   bool service_table = false;             // as in sim::RunOptions
+
+  uint64_t count() const { return (seeds.size() - 1) / step + 1; }
+  uint64_t seed_at(uint64_t number) const { return seeds.first + number * step; }
 };
 
 struct Totals {

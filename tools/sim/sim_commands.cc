@@ -28,6 +28,7 @@ namespace {
 struct SimOptions {
   std::string scenario;  // a file; empty: drawn
   std::string seeds;
+  uint64_t step = 1;
   std::optional<uint64_t> seed;
   uint32_t jobs = 0;  // 0: one per processor
   std::string level = "info";
@@ -62,6 +63,7 @@ Result<void> run_command(Output& output, const SimOptions& options) {
   TRY(scenario, load_scenario(options.scenario));
   TRY(range, seeds_of(options, scenario));
   runs.seeds = range;
+  runs.step = options.step;
   runs.scenario = std::move(scenario);
   runs.workers = workers_for(options.jobs);
   runs.mutant = options.mutant;
@@ -71,12 +73,12 @@ Result<void> run_command(Output& output, const SimOptions& options) {
   TRY(totals, run_seeds(runs, [&](const RunLine& line) {
         failed += line.result.ok() ? 0 : 1;
         report.add(line);
-        show_progress(output, ++done, failed, range.size());
+        show_progress(output, ++done, failed, runs.count());
         return true;
       }));
-  // Floors are for drawn runs: a scenario stages what it stages.
+  // Floors are for all kinds of drawn runs together: a scenario stages what it stages.
   Bounds bounds;
-  if (!runs.scenario) {
+  if (!runs.scenario && runs.step == 1) {
     bounds.below = sim::below_floors(totals.figures, totals.seeds);
     bounds.above = sim::above_ceilings(totals.figures, totals.seeds);
   }
@@ -142,6 +144,7 @@ Result<MutantOutcome> hunt(const SimOptions& options, const SeedRange& range,
   TRY(scenario, load_scenario(options.scenario));
   runs.scenario = std::move(scenario);
   runs.seeds = range;
+  runs.step = options.step;
   runs.workers = workers_for(options.jobs);
   runs.mutant = std::string(mutant.id);
   MutantOutcome outcome;
@@ -197,6 +200,7 @@ Result<bool> clean_passes(Output& output, const SimOptions& options, const SeedR
   TRY(scenario, load_scenario(options.scenario));
   runs.scenario = std::move(scenario);
   runs.seeds = range;
+  runs.step = options.step;
   runs.workers = workers_for(options.jobs);
   RunReport report(output, options.scenario, "");
   TRY(totals, run_seeds(runs, [&](const RunLine& line) {
@@ -247,6 +251,13 @@ Result<void> mutants_command(Output& output, const SimOptions& options) {
   return {};
 }
 
+void add_step_option(CLI::App& command, SimOptions& options) {
+  command
+      .add_option("--step", options.step,
+                  "Only every N-th seed; the runs with mounts are --seeds 3..N --step 4")
+      ->check(CLI::PositiveNumber);
+}
+
 std::set<std::string> mutant_ids() {
   std::set<std::string> ids = {std::string(sim::canary().id)};
   for (const sim::Mutant& mutant : sim::mutants()) ids.emplace(mutant.id);
@@ -276,6 +287,7 @@ void add_sim_commands(CLI::App& app, Output& output) {
   run->add_option("scenario", options->scenario, "A scenario file; without one, runs are drawn");
   run->add_option("--seeds", options->seeds,
                   "First and last seed; without it the file's own seed, or 1..100");
+  add_step_option(*run, *options);
   run->add_option("--mutant", options->mutant, "Plant this bug (mutation build)");
   run->add_option("--jobs", options->jobs, "Worker processes; 0: one per processor");
   run->add_flag("--figures", options->figures, "Also print all counters, summed over the seeds");
@@ -298,6 +310,7 @@ void add_sim_commands(CLI::App& app, Output& output) {
                       "A scenario file that should find them; without one, runs are drawn");
   mutants->add_option("--seeds", options->seeds,
                       "Seeds to try each bug with: 1..500; of a file its own seed, or 1..100");
+  add_step_option(*mutants, *options);
   mutants->add_option("--jobs", options->jobs, "Worker processes; 0: one per processor");
   mutants->add_option("--only", options->only, "Only these bugs, such as M1,M5, and the canary")
       ->delimiter(',')
