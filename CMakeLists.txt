@@ -99,7 +99,7 @@ dogfs_library(node_metadata       nodes/metadata            LINK metadata_reques
 dogfs_library(sim_world   sim/world        LINK env)
 dogfs_library(sim_check   sim/check        LINK base raft namespace chunk ec)
 dogfs_library(sim_record  sim/record       LINK sim_check)
-dogfs_library(sim_run     sim/run          LINK sim_world sim_record node_metadata node_chunk node_client gateway pugixml::pugixml nlohmann_json::nlohmann_json)
+dogfs_library(sim_run     sim/run          LINK sim_world sim_record node_metadata node_chunk node_client gateway mount pugixml::pugixml nlohmann_json::nlohmann_json)
 dogfs_text(sim_run scenarios/schema.json sim/run/scenario_schema.inc)
 dogfs_text(sim_run sim/run/costs/ceilings.txt sim/run/costs/ceilings.inc)
 dogfs_library(sim_shrink  sim/shrink       LINK sim_run)

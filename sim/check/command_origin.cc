@@ -107,6 +107,8 @@ bool is_of_objects(const Operation& operation) {
 // Gateways ask for it: what they do is judged by what their own clients were told.
 bool of_objects(const metadata::Operation& command) {
   if (std::holds_alternative<metadata::HoldFile>(command)) return true;
+  if (const auto* start = std::get_if<StartUpload>(&command); start != nullptr && start->for_file)
+    return true;
   return std::visit([](const auto& operation) { return is_of_objects(operation); }, command);
 }
 

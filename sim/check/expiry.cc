@@ -17,12 +17,17 @@ constexpr Duration kEndedWithin = 15s;
 std::optional<metadata::FileHandle> upload_of(const CommittedCommand& committed) {
   return std::visit(
       [](const auto& operation) -> std::optional<metadata::FileHandle> {
-        if constexpr (requires { operation.file.home; })
+        // A lock names the locked file, and renews nothing.
+        if constexpr (requires { operation.file.home; } && !requires { operation.lock; })
           return operation.file;
         else
           return std::nullopt;
       },
       committed.command.operation);
+}
+
+Duration silence_of(Epoch lease, const ExpiryRules& rules) {
+  return lease == metadata::kClaimEpoch ? rules.claim_silence : rules.lease_silence;
 }
 
 Duration scaled(Duration silence, int64_t ppm) {
@@ -83,6 +88,12 @@ void ExpiryJudge::note_signs(const CommittedCommand& committed, const Appended& 
   // The leader's own attempt to end a lease, which may meet a lock, says nothing of the writer.
   if (std::holds_alternative<metadata::ExpireLease>(command.operation)) return;
   if (const auto file = upload_of(committed)) note(uploads_[*file]);
+  const auto* changed = answer_as<metadata::InodeChanged>(committed);
+  if (changed != nullptr && std::holds_alternative<metadata::ClaimFile>(command.operation) &&
+      !uploads_.contains(changed->claim))
+    note(uploads_[changed->claim]);
+  if (const auto* renewal = std::get_if<metadata::RenewClaims>(&command.operation))
+    for (const metadata::FileHandle claim : renewal->claims) note(uploads_[claim]);
   // A start that is repeated begins nothing and names no upload.
   const auto* start = answer_as<metadata::UploadStarted>(committed);
   if (start != nullptr && !uploads_.contains(start->file)) note(uploads_[start->file]);
@@ -107,7 +118,8 @@ void ExpiryJudge::check_end(const CommittedCommand& committed, const Appended& a
       since = std::max(since, sign->second.when);
   };
   session != nullptr ? hear(clients_, session->client) : hear(uploads_, lease->file);
-  const Duration silence = session != nullptr ? rules.session_silence : rules.lease_silence;
+  const Duration silence =
+      session != nullptr ? rules.session_silence : silence_of(lease->epoch, rules);
   const Duration least = scaled(silence, -static_cast<int64_t>(rules.drift_ppm_max)) - kSlack;
   if (appended.when - since >= least) return;
   violations.add({.oracle = Oracle::kExpiry, .when = appended.when},
@@ -129,10 +141,10 @@ void ExpiryJudge::judge_overdue(const metadata::StateMachine& state, const Expir
   };
   for (const auto& upload : state.uploads({}, limits::kListPageMax))
     if (const Duration silent = silent_for(uploads_, upload.file);
-        silent > most(rules.lease_silence))
-      violations.add({.oracle = Oracle::kExpiry, .when = now - silent + most(rules.lease_silence)},
-                     "upload {} has been silent for {} ms, and goes on", upload.file.file,
-                     to_ms(silent));
+        silent > most(silence_of(upload.epoch, rules)))
+      violations.add(
+          {.oracle = Oracle::kExpiry, .when = now - silent + most(silence_of(upload.epoch, rules))},
+          "upload {} has been silent for {} ms, and goes on", upload.file.file, to_ms(silent));
   for (const auto& session : state.sessions({}, limits::kListPageMax))
     if (const Duration silent = silent_for(clients_, session.client);
         silent > most(rules.session_silence))

@@ -1,5 +1,5 @@
 #pragma once
-// ExpiryJudge: a session or an upload lease ends only after its time of silence, and then it does.
+// ExpiryJudge: a session, a lease or a claim ends only after its time of silence, and then it does.
 // The leader counts silence on its own monotonic clock, from the later of its election and the last
 // sign of life it heard; clocks may drift, but no jump of the wall clock counts. So an `expire` of
 // the log is judged by when its leader appended it, and when a leader of the same term appended the
@@ -29,6 +29,7 @@ struct ExpiryRules {
   Duration session_silence{};
   Duration lease_silence{};
   uint32_t drift_ppm_max = 0;
+  Duration claim_silence{};
 };
 
 class ExpiryJudge {

@@ -319,6 +319,10 @@ void Checker::execute(size_t number) {
   const CommittedCommand& committed = commands_[number];
   const auto& command = committed.command;
   follow_cluster(committed);
+  // A claim ends as an upload does.
+  if (const auto* claimed = answer_as<metadata::InodeChanged>(committed);
+      claimed != nullptr && std::holds_alternative<metadata::ClaimFile>(command.operation))
+    uploads_.emplace(claimed->claim, Upload{.client = command.client, .directory = {}});
   if (is_early_copy_step(committed)) {
     uploads_.emplace(answer_as<metadata::UploadStarted>(committed)->file,
                      Upload{.client = command.client, .directory = {}});

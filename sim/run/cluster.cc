@@ -111,6 +111,7 @@ void Cluster::add_metadata(uint32_t number, const Tuning& tuning) {
   if (shape_.uneven_disks) options.repair.apart_percent = 1;
   options.expiry.session_silence = shape_.session_silence;
   options.expiry.lease_silence = shape_.lease_silence;
+  options.expiry.claim_silence = shape_.claim_silence;
   options.groups.hibernate_after = std::chrono::seconds(1);
   options.groups.gather_pulses_from = 6;  // so that randomised runs have both ways
   options.groups.stripe_names = shape_.groups.stripe_names.value_or(options.groups.stripe_names);
@@ -229,6 +230,13 @@ Host& Cluster::equip_as_gateway(Host& host) {
 Host& Cluster::add_user() {
   Host& host = add_client();
   if (shape_.users) keyring_.assign(host, Keyring::credentials_of(Keyring::kWorker));
+  return host;
+}
+
+Host& Cluster::add_mount() {
+  Host& host = add_host(fmt::format("mount-{}", mounts_.size() + 1));
+  clients_.push_back(&host);
+  mounts_.push_back(&host);
   return host;
 }
 

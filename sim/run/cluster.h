@@ -62,6 +62,8 @@ class Cluster final : public Machines {
   Host& add_outside_gateway();
   // The same for a client that needs no more than a user's rights.
   Host& add_user();
+  // The same for a mount, which is "mount-1". All other clients are added before.
+  Host& add_mount();
 
   // Machines
   Instant now() const override { return world_.now(); }
@@ -88,6 +90,7 @@ class Cluster final : public Machines {
   const std::vector<Host*>& chunk() const { return chunk_; }
   const std::vector<Host*>& clients() const { return clients_; }
   const std::vector<Host*>& gateways() const { return gateways_; }
+  const std::vector<Host*>& mounts() const { return mounts_; }
   // Null while nobody was ever seen leading.
   Host* leader() const;
   // The metadata are split, or are being split.
@@ -141,7 +144,7 @@ class Cluster final : public Machines {
   Builds builds_{shape_};
   RaftWatch& watch_;
   Keyring keyring_;
-  std::vector<Host*> metadata_, chunk_, clients_, gateways_;
+  std::vector<Host*> metadata_, chunk_, clients_, gateways_, mounts_;
   std::set<std::string> restarting_;
   std::set<std::string> blank_;  // given up
   std::set<std::string> excused_;

@@ -176,6 +176,7 @@ void Injector::inject_into(const Fault& fault, Host& host, std::optional<FaultSt
   if (fault.direction != Direction::kBoth) add(injected_, name + "_one_way", 1);
   const bool small = fault.kind == FaultKind::kDiskFull && fault.amount > 0;
   if (small) add(injected_, "small_disk", 1);
+  if (has(cluster_.mounts(), host)) add(injected_, name + "_of_mount", 1);
   if (fault.every) add(injected_, "repeating_faults", 1);
   if (is_node_set(fault.victim)) add(injected_, "victims_in_sets", 1);
   if (step) add(injected_, fmt::format("faults_after_{}", step_name(*step)), 1);
@@ -291,6 +292,7 @@ std::vector<Host*> Injector::hosts_called(const std::string& name) {
   if (name == "metadata:all") return cluster_.metadata();
   if (name == "chunk:all") return cluster_.chunk();
   if (name == "client:all") return cluster_.clients();
+  if (name == "mount:all") return cluster_.mounts();
   if (name == "all") {
     std::vector<Host*> all = cluster_.metadata();
     all.insert(all.end(), cluster_.chunk().begin(), cluster_.chunk().end());
@@ -330,6 +332,7 @@ Host* Injector::role(const std::string& name) {
     return any(draining);
   }
   if (name == "gateway:any") return any(cluster_.gateways());
+  if (name == "mount:any") return any(cluster_.mounts());
   if (name == "client:any") return any(cluster_.clients());
   if (name != "metadata:follower") return nullptr;
   std::vector<Host*> followers = cluster_.metadata();

@@ -3,6 +3,7 @@
 #include "sim/run/encryption/encryption_mutants.h"
 #include "sim/run/encryption/master_key_mutants.h"
 #include "sim/run/groups/group_mutants.h"
+#include "sim/run/mounts/mount_mutants.h"
 
 namespace dogfs::sim {
 
@@ -300,6 +301,7 @@ std::vector<Mutant> gateway_mutants() {
   for (const Mutant& mutant : group_layout_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : import_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : safekeeping_mutants()) all.push_back(mutant);
+  for (const Mutant& mutant : mount_mutants()) all.push_back(mutant);
   return all;
 }
 

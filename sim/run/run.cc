@@ -28,6 +28,7 @@
 #include "sim/run/groups/shape_load.h"
 #include "sim/run/injector.h"
 #include "sim/run/load.h"
+#include "sim/run/mounts/mount_load.h"
 #include "sim/run/objects/object_load.h"
 #include "sim/run/operations/drill.h"
 #include "sim/run/operations/export_watch.h"
@@ -78,6 +79,9 @@ class Run {
         reads_(cluster_, scenario_, violations_),
         trust_(world_, cluster_, scenario_.guarding,
                [this]() -> const metadata::StateMachine& { return census_.state(); }),
+        mounts_(
+            cluster_, scenario_,
+            [this]() -> const metadata::StateMachine& { return census_.state(); }, violations_),
         injector_(world_, cluster_, watch_, scenario_),
         exports_(
             cluster_, [this] { return census_.earliest_trash_clock(); }, violations_),
@@ -155,6 +159,7 @@ class Run {
     load_.stop();
     appends_.stop();
     objects_.stop();
+    mounts_.stop();
     shapes_.stop();
     trust_.stop();
   }
@@ -217,8 +222,9 @@ class Run {
     appends_.start();
     objects_.start();
     reads_.start();
+    mounts_.start();
     if (!await(kFormsWithin, "the clients ran on the newest cluster version",
-               [&] { return objects_.is_set_up() && reads_.is_set_up(); }))
+               [&] { return objects_.is_set_up() && reads_.is_set_up() && mounts_.is_set_up(); }))
       return;
     injector_.start();
     if (scenario_.within_budget && scenario_.cluster.buggify)
@@ -313,6 +319,10 @@ class Run {
     reads_.verify();
     if (!await(kVerifiedWithin, "every open file was read", [&] { return reads_.verified(); }))
       return;
+    mounts_.verify();
+    if (!await(kVerifiedWithin, "the mounts ended, and their files were read",
+               [&] { return mounts_.verified(); }))
+      return;
     appends_.verify();
     if (!await(kVerifiedWithin, "every file was appended to and read",
                [&] { return appends_.verified(); }))
@@ -382,6 +392,7 @@ class Run {
     judge_expiry(shadow);
     exports_.judge(world_.random("imports"));
     reads_.judge();
+    mounts_.judge(shadow.commands());
     reads_.judge_pins(shadow, Instant(scenario_.faults_until));
     slow_.judge(shadow, violations_);
     check_repair_placements(shadow.commands(), violations_);
@@ -453,7 +464,8 @@ class Run {
         .session_silence = scenario_.cluster.session_silence,
         .lease_silence = scenario_.cluster.lease_silence,
         .drift_ppm_max = static_cast<uint32_t>(
-            std::max(scenario_.cluster.drift_ppm_max, scenario_.cluster.metadata_drift_ppm))};
+            std::max(scenario_.cluster.drift_ppm_max, scenario_.cluster.metadata_drift_ppm)),
+        .claim_silence = scenario_.cluster.claim_silence};
     for (const GroupId id : log.groups()) {
       RaftWatch::Group& group = watch_.group(id);
       group.expiry.judge(group.safety.ledger(), log.shadow(id).commands(), rules, violations_);
@@ -584,6 +596,7 @@ class Run {
     tally["blocks_below_width"] = record.blocks_below_width;
     objects_.count(tally);
     reads_.count(tally);
+    mounts_.count(tally);
     trust_.count(tally);
     tally["appends"] = appends_.history().done();
     tally["append_reads"] = appends_.history().reads.size();
@@ -604,6 +617,7 @@ class Run {
   ObjectLoad objects_;
   ReadLoad reads_;
   TrustLoad trust_;
+  MountLoad mounts_;
   Injector injector_;
   ExportWatch exports_;
   PartitionLoad partition_;

@@ -90,7 +90,8 @@ struct ClusterShape {
   uint64_t reserve_bytes = 256 << 10;  // of metadata servers' disks
   Duration session_silence = 600s;
   Duration lease_silence = 60s;
-  uint32_t removal_step = 512;  // entries of a removed tree that one log entry takes apart
+  Duration claim_silence = 30s;  // mounts renew their claims six times as often
+  uint32_t removal_step = 512;   // entries of a removed tree that one log entry takes apart
   Duration deletion_grace = 600s;
   Duration rebuild_after = 3s;     // that a dead chunk server is waited for
   Duration operation_limit = 10s;  // of clients
@@ -187,6 +188,17 @@ struct Objects {
   Duration until = 50s;
   std::string site = {};
   bool operator==(const Objects&) const = default;
+};
+
+// Mounts, and a client that visits their files natively and by S3 (mounts/mount_load.h).
+struct Mounts {
+  uint32_t clients = 0;  // that mount
+  uint32_t at_once = 2;  // processes of each mount
+  Duration think = 300ms;
+  Duration until = 55s;
+  Duration timeout = 10s;  // of a mount, for one operation of the cluster
+  bool trash = false;      // the cluster has one
+  bool operator==(const Mounts&) const = default;
 };
 
 // What happens in a secure run (trust/trust_load.h). A pause of 0 means never.
@@ -328,6 +340,7 @@ struct Scenario {
   Appending appending;
   Reading reading;
   Objects objects;
+  Mounts mounts;
   Guarding guarding;
   std::vector<Fault> faults;
   std::vector<Fault> lasting;  // come when the others end, and stay: the rest must do without

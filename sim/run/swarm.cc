@@ -11,6 +11,7 @@
 #include "sim/run/faults/drawn_faults.h"
 #include "sim/run/groups/drawn_aims.h"
 #include "sim/run/groups/drawn_groups.h"
+#include "sim/run/mounts/drawn_mounts.h"
 #include "sim/run/overload/drawn_storm.h"
 #include "sim/run/service/drawn_service.h"
 #include "sim/run/slow/drawn_slowness.h"
@@ -600,6 +601,7 @@ void draw_operations(Random random, Scenario& scenario) {
 
 Scenario draw_scenario(uint64_t seed) {
   if (is_storm_seed(seed)) return draw_storm_scenario(seed);
+  if (is_mount_seed(seed)) return draw_mount_scenario(seed);
   return is_service_seed(seed) ? draw_service_scenario(seed) : draw_swarm_scenario(seed);
 }
 

@@ -16,7 +16,7 @@ void offer(Candidates& candidates, const Scenario& scenario, Change change) {
   change(candidates.emplace_back(scenario));
 }
 
-// For a Workload, Appending, Reading or Objects, which `load_in` finds in a scenario.
+// For a Workload, Appending, Reading, Objects or Mounts, which `load_in` finds in a scenario.
 template <class LoadIn>
 void offer_lighter(Candidates& candidates, const Scenario& scenario, LoadIn load_in) {
   const auto change = [&](auto how) {
@@ -63,9 +63,10 @@ void round_times(Scenario& scenario, Duration grain) {
     if (limit.fault_at) limit.fault_at = nearest(*limit.fault_at, grain);
   ClusterShape& shape = scenario.cluster;
   for (Duration* time : {&scenario.operator_every, &scenario.drain_every, &scenario.status_every,
-                         &scenario.inline_every, &scenario.reading.think, &shape.session_silence,
-                         &shape.lease_silence, &shape.deletion_grace, &shape.operation_limit,
-                         &shape.connection_timeout, &shape.compact_after, &shape.newcomers_at})
+                         &scenario.inline_every, &scenario.reading.think, &scenario.mounts.think,
+                         &scenario.mounts.timeout, &shape.session_silence, &shape.lease_silence,
+                         &shape.deletion_grace, &shape.operation_limit, &shape.connection_timeout,
+                         &shape.compact_after, &shape.newcomers_at})
     *time = nearest(*time, grain);
   shape.latency_max = nearest(shape.latency_max, grain / 100);
 }
@@ -132,6 +133,7 @@ Candidates lighten_load(const Scenario& scenario, const Violation& wanted) {
   offer_lighter(candidates, scenario, [](Scenario& each) -> auto& { return each.appending; });
   offer_lighter(candidates, scenario, [](Scenario& each) -> auto& { return each.reading; });
   offer_lighter(candidates, scenario, [](Scenario& each) -> auto& { return each.objects; });
+  offer_lighter(candidates, scenario, [](Scenario& each) -> auto& { return each.mounts; });
   return candidates;
 }
 

@@ -2,8 +2,8 @@
 # the first release, and keep their private names. In a new file, the lint refuses a name that collides.
 
 # Large folders within a target that are a batch of their own.
-set(DOGFS_OWN_BATCH sim/run/objects sim/run/trust tests/core/namespace/groups
-  tests/core/namespace/posix tests/nodes/gateway)
+set(DOGFS_OWN_BATCH sim/run/costs sim/run/mounts sim/run/objects sim/run/trust
+  tests/core/namespace/groups tests/core/namespace/posix tests/nodes/gateway)
 
 # These share a batch of their own. Another file of the target has a private name that they have,
 # too, or their headers need the product's CHECK, which doctest displaces (tests/doctest.h).

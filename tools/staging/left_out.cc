@@ -26,6 +26,13 @@ bool has_fault(const sim::Scenario& scenario, std::initializer_list<FaultKind> k
 // The kernel keeps about a thousand neighbour entries for all namespaces together.
 constexpr size_t kClientHostsMax = 32;
 
+constexpr const char* kNoMounts = "their kernel is a model in the simulator";
+
+bool names_mounts(const std::string& victim) {
+  return std::ranges::any_of(sim::names_in(victim),
+                             [](const std::string& name) { return name.starts_with("mount"); });
+}
+
 bool names_clients(const sim::Scenario& scenario, const std::string& victim) {
   return std::ranges::any_of(sim::members_of_set(scenario, victim), is_of_clients);
 }
@@ -77,6 +84,7 @@ bool troubles_disks(const sim::Scenario& scenario) {
 
 const char* cannot_be_staged(const sim::Fault& fault, const sim::Scenario& scenario,
                              bool older_program) {
+  if (names_mounts(fault.victim) || names_mounts(fault.peer)) return kNoMounts;
   const auto only_clients = [&scenario](const std::string& victim) {
     return !victim.empty() &&
            std::ranges::all_of(sim::members_of_set(scenario, victim), is_of_clients);
@@ -111,6 +119,7 @@ std::map<std::string, std::string> left_out(const sim::Scenario& scenario, bool 
   if (scenario.status_every > 0s || scenario.drill != sim::Drill::kNone)
     reasons["the status and drills"] = "they are compared with simulated disks";
   if (scenario.cluster.older_build && !older_program) reasons["the older build"] = kNoOlderProgram;
+  if (scenario.mounts.clients > 0) reasons["the mounts"] = kNoMounts;
   if (scenario.reading.encrypted)
     reasons["the encrypted directory"] = "its oracle searches simulated disks";
   if (scenario.cluster.security != sim::Security::kOff)

@@ -1,6 +1,7 @@
 #pragma once
-// The part of the tree that belongs to the clients of objects, and to those of open files. Their
-// oracles are bucket_oracle.h and ../reads/open_reads.h; the oracles of files leave it out.
+// The part of the tree that belongs to the clients of objects, to those of open files and to
+// mounts. Their oracles are bucket_oracle.h, ../reads/open_reads.h and ../posix; the oracles of
+// files leave it out.
 
 #include <string_view>
 
@@ -10,6 +11,7 @@ namespace dogfs::sim::model {
 inline constexpr std::string_view kBucketStem = "objects-";
 // The buckets that ../groups/bucket_timeline.h judges.
 inline constexpr std::string_view kShapedStem = "shaped-";
+inline constexpr std::string_view kMountedStem = "mounted-";
 inline constexpr std::string_view kOpenedDirectory = "/opened";
 inline constexpr std::string_view kEncryptedDirectory = "/opened-encrypted";
 
@@ -17,7 +19,7 @@ inline bool is_object_path(std::string_view path) {
   if (!path.starts_with('/')) return false;
   if (path.starts_with(kOpenedDirectory)) return true;
   path.remove_prefix(1);
-  if (path.starts_with(kShapedStem)) return true;
+  if (path.starts_with(kShapedStem) || path.starts_with(kMountedStem)) return true;
   return path.starts_with(kBucketStem) || path.starts_with(".users") || path.starts_with(".trash");
 }
 

@@ -9,6 +9,13 @@
 namespace dogfs::sim {
 namespace {
 
+void add_blocks(const metadata::Tables& tables, const metadata::FileRow& row,
+                std::set<BlockId>& blocks) {
+  for (const metadata::Extent& extent : row.extents) blocks.insert(extent.block);
+  for (const metadata::FileHandle span : row.spans())
+    if (const auto below = tables.file(span)) add_blocks(tables, *below, blocks);
+}
+
 // The last block of a file that is appended to has bytes though its extent has no length yet.
 std::set<BlockId> blocks_of_files(const metadata::Tables& tables) {
   std::set<BlockId> blocks;
@@ -17,7 +24,7 @@ std::set<BlockId> blocks_of_files(const metadata::Tables& tables) {
     if (!key || key->tag != metadata::Tag::kFile) continue;
     const auto file = metadata::decode<metadata::FileRow>(at.value());
     if (!file || file->state != metadata::FileState::kPublished || file->pack) continue;
-    for (const metadata::Extent& extent : file->extents) blocks.insert(extent.block);
+    add_blocks(tables, *file, blocks);
   }
   return blocks;
 }

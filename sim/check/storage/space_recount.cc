@@ -1,5 +1,6 @@
 #include "sim/check/storage/space_recount.h"
 
+#include <set>
 #include <vector>
 
 #include "core/namespace/store/tables.h"
@@ -38,6 +39,8 @@ Rows read_rows(const metadata::BTreeView& view) {
 
 uint64_t length_of(const FileRow& file) {
   uint64_t bytes = 0;
+  for (const auto& piece : file.pieces) bytes += piece.length;
+  if (!file.pieces.empty()) return bytes;
   for (const auto& segment : file.segments) bytes += segment.length;
   if (!file.segments.empty()) return bytes;
   bytes = file.content.size();
@@ -93,8 +96,12 @@ SpaceRecount recount_space(const metadata::Tables& tables) {
   SpaceRecount recount;
   recount.file_bytes = bytes_below_root(rows);
   std::map<BlockId, uint64_t> in_use;  // bytes that files have
+  std::set<BlockId> in_pieces;
   for (const auto& [name, file] : rows.files)
-    for (const auto& extent : file.extents) in_use[extent.block] += extent.length;
+    for (const auto& extent : file.extents) {
+      in_use[extent.block] += extent.length;
+      if (!file.pieces.empty()) in_pieces.insert(extent.block);
+    }
   for (const auto& [id, block] : rows.blocks) {
     const uint64_t bytes = bytes_on_servers(block.shards, block.length, block.policy.data_shards());
     recount.garbage_bytes += former_bytes(block);
@@ -106,10 +113,12 @@ SpaceRecount recount_space(const metadata::Tables& tables) {
     recount.placed_bytes += bytes;
     const bool sealed = block.state == metadata::BlockState::kSealed;
     if (sealed) recount.block_bytes += block.length;
+    // Bytes that a write in place has replaced must come back, too.
+    if (sealed && !block.append && (block.pack || in_pieces.contains(id)))
+      recount.packs[id] = {block.length, used->second};
     if (!block.pack) continue;
     recount.pack_bytes += block.length;
     recount.packed_bytes += used->second;
-    if (sealed && !block.append) recount.packs[id] = {block.length, used->second};
   }
   return recount;
 }

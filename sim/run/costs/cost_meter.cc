@@ -34,6 +34,11 @@ void CostMeter::attach(Cluster& cluster, RaftWatch& watch) {
 }
 
 void CostMeter::sent(const Transmission& transmission) {
+  if (chunk_hosts_.contains(transmission.to_host) !=
+          chunk_hosts_.contains(transmission.from_host) &&
+      !metadata_hosts_.contains(transmission.to_host) &&
+      !metadata_hosts_.contains(transmission.from_host))
+    counts_.chunk_bytes += transmission.bytes.size();
   if (!metadata_hosts_.contains(transmission.to_host)) return;
   if (chunk_hosts_.contains(transmission.from_host)) return;
   uint64_t& calls =

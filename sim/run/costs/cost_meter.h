@@ -24,6 +24,7 @@ struct WorkCounts {
   uint64_t entries = 0;
   uint64_t transactions = 0;
   uint64_t rows = 0;
+  uint64_t chunk_bytes = 0;  // between the client and chunk servers; no column of the table
 };
 
 class CostMeter {

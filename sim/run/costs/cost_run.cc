@@ -9,6 +9,8 @@
 #include "nodes/metadata/metadata_node.h"
 #include "sim/run/costs/cost_meter.h"
 #include "sim/run/costs/everyday_work.h"
+#include "sim/run/costs/mount_work.h"
+#include "sim/run/mounts/kernel.h"
 #include "sim/run/operations/drill_stage.h"
 
 namespace dogfs::sim {
@@ -19,6 +21,8 @@ constexpr Duration kUntilClusterForms = 5s;
 constexpr Duration kUntilGroupsSettle = 300s;
 // Leaders are spread, and the groups that have split drop their rows.
 constexpr Duration kCalmAfterSplit = 15s;
+// The packs of the operations before are sealed and converted.
+constexpr Duration kUntilPacksRest = 45s;
 constexpr uint32_t kRestsUntilGoneMax = 100;
 
 ClusterShape cost_cluster(const CostShape& costs) {
@@ -74,7 +78,25 @@ class CostRun {
                               ready.error());
       co_return;
     }
-    for (const EverydayOperation& operation : everyday_operations()) {
+    co_await measure_all(bench, everyday_operations);
+    co_await measure_mount(bench);
+  }
+
+  // Last, since the first mount changes what the cluster keeps.
+  Task<> measure_mount(Workbench bench) {
+    posix::Kernel kernel(bench.env, bench.client, {.path = kCostMountPath, .trash = false});
+    const Workbench mounted{bench.env, bench.client, bench.scale, &kernel, &meter_.counts()};
+    auto served = co_await fill_for_mount(bench);
+    co_await bench.env.sleep(kUntilPacksRest);
+    if (served)
+      served = co_await kernel.serve([&] { return measure_all(mounted, mount_operations); });
+    if (served) co_return;
+    for (const EverydayOperation& operation : mount_operations())
+      counted_.emplace(operation.name, fail(served.error()));
+  }
+
+  Task<> measure_all(Workbench bench, decltype(&mount_operations) operations) {
+    for (const EverydayOperation& operation : operations()) {
       auto costs = co_await measure(bench, operation);
       counted_.emplace(operation.name, std::move(costs));
     }

@@ -12,11 +12,18 @@
 #include "nodes/client/client.h"
 
 namespace dogfs::sim {
+namespace posix {
+class Kernel;
+}
+struct WorkCounts;
 
 struct Workbench {
   Env& env;
   nodes::Client& client;
   uint32_t scale;  // the multiple of the small data
+  // For the operations of mount_work.h.
+  posix::Kernel* kernel = nullptr;
+  const WorkCounts* counts = nullptr;
 };
 
 struct EverydayOperation {

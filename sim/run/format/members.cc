@@ -38,6 +38,7 @@ void cluster_members(Fields field, ClusterShape& shape) {
   field("connection_timeout", shape.connection_timeout);
   field("session_silence", shape.session_silence);
   field("lease_silence", shape.lease_silence);
+  field("claim_silence", shape.claim_silence);
   field("operation_limit", shape.operation_limit);
   field("removal_step", shape.removal_step);
   field("deletion_grace", shape.deletion_grace);
@@ -141,6 +142,16 @@ void objects_members(Fields field, Objects& load) {
   field("steady", load.steady);
   field("think", load.think);
   field("until", load.until);
+}
+
+void mounts_members(Fields field, Mounts& load) {
+  field("clients", load.clients);
+  field("at_once", load.at_once);
+  field("think", load.think);
+  field("until", load.until);
+  field("timeout", load.timeout);
+  field("trash", load.trash);
+  load.think = std::max<Duration>(load.think, 1ms);
 }
 
 void security_members(Fields field, Scenario& scenario) {
@@ -364,6 +375,7 @@ void write_clients(const Scenario& scenario, ordered_json& file) {
     file["reading"] = written(reading_members, scenario.reading, {});
   if (scenario.objects.clients > 0)
     file["objects"] = written(objects_members, scenario.objects, {});
+  if (scenario.mounts.clients > 0) file["mounts"] = written(mounts_members, scenario.mounts, {});
 }
 
 }  // namespace
@@ -385,6 +397,7 @@ Scenario scenario_from(const ordered_json& file) {
   read_member(file, "appending", appending_members, scenario.appending);
   read_member(file, "reading", reading_members, scenario.reading);
   read_member(file, "objects", objects_members, scenario.objects);
+  read_member(file, "mounts", mounts_members, scenario.mounts);
   read_member(file, "expect", expectation_members, scenario.expect);
   for (const ordered_json& load : list(file, "workload")) {
     workload_members(Fields::reading(load), scenario.workload.emplace_back());

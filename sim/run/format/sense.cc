@@ -27,6 +27,7 @@ class Sense {
         return found;
     if (auto found = appending()) return found;
     if (auto found = security()) return found;
+    if (auto found = mounts()) return found;
     if (scenario_.objects.clients > 0 && scenario_.objects.until > scenario_.until)
       return Mismatch{"$.objects.until", "a time not after until", "a later one"};
     for (size_t i = 0; i < scenario_.faults.size(); ++i)
@@ -123,6 +124,22 @@ class Sense {
       return Mismatch{"$.appending.record", "a size up to 1MiB", fmt::format("{}B", load.size_max)};
     if (load.clients > 0 && load.until > scenario_.until)
       return Mismatch{"$.appending.until", "a time not after until", "a later one"};
+    return std::nullopt;
+  }
+  std::optional<Mismatch> mounts() const {
+    const ClusterShape& shape = scenario_.cluster;
+    const Mounts& load = scenario_.mounts;
+    if (shape.claim_silence < 1s) return Mismatch{"$.cluster.claim_silence", "1s or more", "less"};
+    if (load.clients == 0) return std::nullopt;
+    if (shape.version || shape.older_build || shape.groups.upgrade_at)
+      return Mismatch{"$.mounts", "a cluster of the newest version", "an older version",
+                      "remove cluster.version, cluster.older_build and groups.upgrade_at"};
+    if (load.until > scenario_.until)
+      return Mismatch{"$.mounts.until", "a time not after until", "a later one"};
+    if (load.timeout < 1s) return Mismatch{"$.mounts.timeout", "1s or more", "less"};
+    if (load.trash && (scenario_.objects.clients > 0 || shape.groups.names > 0))
+      return Mismatch{"$.mounts.trash", "false beside objects or groups.names", "true",
+                      "those clients decide on the trash themselves"};
     return std::nullopt;
   }
   std::optional<Mismatch> service(const ServiceLimit& limit, const std::string& path) const {

@@ -16,10 +16,10 @@ namespace dogfs::sim {
 namespace {
 
 constexpr std::string_view kRoles[] = {
-    "metadata:leader", "metadata:follower", "metadata:any",    "metadata:all", "chunk:any",
-    "chunk:all",       "client:any",        "client:all",      "all",          "chunk:draining",
-    "group:leader",    "group:majority",    "chunk:damaged",   "gateway:any",  "gateway:all",
-    "step:leader",     "step:follower",     "step:coordinator"};
+    "metadata:leader", "metadata:follower", "metadata:any",     "metadata:all", "chunk:any",
+    "chunk:all",       "client:any",        "client:all",       "all",          "chunk:draining",
+    "group:leader",    "group:majority",    "chunk:damaged",    "gateway:any",  "gateway:all",
+    "step:leader",     "step:follower",     "step:coordinator", "mount:any",    "mount:all"};
 
 // Names that are a kind and a number from 1 to `count`.
 struct NumberedKind {
@@ -35,6 +35,7 @@ std::vector<NumberedKind> numbered_kinds(const Scenario& scenario) {
           {"chunk", shape.chunk, "cluster.chunk"},
           {"client", clients, "workload"},
           {"gateway", scenario.objects.clients > 0 ? scenario.objects.gateways : 0, "objects"},
+          {"mount", scenario.mounts.clients, "mounts"},
           {"zone", std::min(shape.zones, shape.chunk), "cluster.zones"},
           {"group", shape.groups.count, "groups.count"}};
 }

@@ -1,0 +1,117 @@
+#include "sim/check/posix/file_model.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+namespace dogfs::sim::posix {
+
+ChangeTimes& FileModel::write(ChangeTimes times, uint64_t offset, Buffer bytes) {
+  const uint64_t end = offset + bytes.size();
+  return changes_.emplace_back(times, offset, end, std::move(bytes)).times;
+}
+
+ChangeTimes& FileModel::punch_hole(ChangeTimes times, uint64_t offset, uint64_t length) {
+  return changes_.emplace_back(times, offset, offset + length).times;
+}
+
+ChangeTimes& FileModel::truncate(ChangeTimes times, uint64_t length) {
+  return changes_.emplace_back(times, length, UINT64_MAX).times;
+}
+
+// The same changes cover the whole stretch. A kernel may still have its pages from different times.
+void FileModel::explain_stretch(const Read& read, uint64_t begin, uint64_t end,
+                                const std::vector<const Change*>& visible, Finding& finding) {
+  const std::string_view got =
+      std::string_view(read.bytes).substr(begin - read.offset, end - begin);
+  const auto gives = [&](const Change* change, size_t at, size_t count) {
+    if (change == nullptr || change->bytes.empty())
+      return got.substr(at, count).find_first_not_of('\0') == std::string_view::npos;
+    return change->bytes.text().substr(begin + at - change->begin, count) == got.substr(at, count);
+  };
+  const auto explains = [&](size_t at, size_t count) {
+    const auto first = std::ranges::find_if(
+        visible, [&](const Change* change) { return gives(change, at, count); });
+    if (first != visible.end() && *first != nullptr)
+      finding.latest_seen = std::max(finding.latest_seen, (*first)->times.began);
+    return first != visible.end();
+  };
+  if (explains(0, got.size())) return;
+  for (size_t at = 0; at < got.size(); ++at) {
+    if (explains(at, 1)) continue;
+    const Change* last = visible.back();
+    finding.fault = fmt::format(
+        "byte {} is {}, and the model has {}", begin + at, static_cast<uint8_t>(got[at]),
+        last == nullptr
+            ? "a hole"
+            : fmt::format("{} from {} on, by {}", last->bytes.empty() ? "zeros" : "bytes",
+                          last->begin, describe(last->times)));
+    return;
+  }
+}
+
+FileModel::Finding FileModel::explain(const Read& read, const ReadTimes& times) const {
+  const uint64_t end = read.offset + read.bytes.size();
+  std::vector<const Change*> touching;
+  std::set<uint64_t> edges{end};
+  for (const Change& change : changes_) {
+    if (change.begin >= end || change.end <= read.offset || !times.may_see(change.times)) continue;
+    touching.push_back(&change);
+    if (change.begin > read.offset) edges.insert(change.begin);
+    if (change.end < end) edges.insert(change.end);
+  }
+  Finding finding;
+  uint64_t begin = read.offset;
+  std::vector<const Change*> covering;
+  for (auto edge = edges.begin(); begin < end && finding.fault.empty(); begin = *edge++) {
+    covering.clear();
+    for (const Change* change : touching)
+      if (change->begin <= begin && begin < change->end) covering.push_back(change);
+    explain_stretch(read, begin, *edge, visible_changes(covering, times), finding);
+  }
+  return finding;
+}
+
+std::optional<std::string> FileModel::length_fault(const ReadTimes& read, uint64_t length) const {
+  std::vector<const Change*> cuts;
+  for (const Change& change : changes_)
+    if (change.truncates() && read.may_see(change.times)) cuts.push_back(&change);
+  bool is_explained = length == 0;
+  for (const Change& change : changes_) {
+    if (change.reach() < length || !read.may_see(change.times)) continue;
+    const auto surely_cuts = [&](const Change* cut) {
+      return read.must_see(cut->times) && change.times.precedes(cut->times);
+    };
+    const auto may_cut = [&](const Change* cut) {
+      return cut->begin <= length && !cut->times.precedes(change.times);
+    };
+    if (change.reach() == length)
+      is_explained = is_explained || std::ranges::none_of(cuts, surely_cuts);
+    else if (read.must_see(change.times) && std::ranges::none_of(cuts, may_cut))
+      return fmt::format("it reaches {} by {}", change.reach(), describe(change.times));
+  }
+  if (is_explained) return std::nullopt;
+  return "no change has left it so";
+}
+
+void FileModel::judge(std::string_view name, Violations& violations) const {
+  for (const auto& [times, length] : lengths_)
+    if (const auto fault = length_fault(times, length))
+      violations.add({.oracle = Oracle::kPosixModel, .when = times.ended},
+                     "{} has {} bytes for {}, but {}", name, length, describe(times), *fault);
+  for (const Read& read : reads_) {
+    Finding finding = explain(read, read.times);
+    // A version that has some change also has all changes that were confirmed before that began.
+    const bool may_mix =
+        read.one_version && finding.fault.empty() && finding.latest_seen > read.times.fresh_from;
+    if (may_mix)
+      finding = explain(read, {.fresh_from = finding.latest_seen, .ended = read.times.ended});
+    if (finding.fault.empty()) continue;
+    violations.add({.oracle = Oracle::kPosixModel, .when = read.times.ended},
+                   "{} bytes of {} from {} on, read by {}, {}: {}", read.bytes.size(), name,
+                   read.offset, describe(read.times),
+                   may_mix ? "mix two versions" : "are not allowed", finding.fault);
+  }
+}
+
+}  // namespace dogfs::sim::posix

@@ -1,0 +1,64 @@
+#pragma once
+// FileModel: the history of a file that is written in place, and the oracle of its reads. Each byte
+// that was read must come from a change that close-to-open allows, and so must the length. Bytes
+// beyond the end count as zeros, so a hole and a truncation are writes of zeros. Pure.
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/buffer.h"
+#include "sim/check/posix/close_to_open.h"
+#include "sim/check/violation.h"
+
+namespace dogfs::sim::posix {
+
+class FileModel {
+ public:
+  struct Read {
+    ReadTimes times;
+    uint64_t offset = 0;
+    std::string bytes;         // with zeros from the end of the file on
+    bool one_version = false;  // a download: the file had all these bytes at one moment
+  };
+
+  // The caller completes the times. They last as long as the model.
+  ChangeTimes& write(ChangeTimes times, uint64_t offset, Buffer bytes);
+  ChangeTimes& punch_hole(ChangeTimes times, uint64_t offset, uint64_t length);
+  ChangeTimes& truncate(ChangeTimes times, uint64_t length);
+  void read(Read read) { reads_.push_back(std::move(read)); }
+  void read_length(ReadTimes times, uint64_t length) { lengths_.emplace_back(times, length); }
+
+  // kPosixModel for each read that the changes do not explain.
+  void judge(std::string_view name, Violations& violations) const;
+
+ private:
+  struct Change {
+    ChangeTimes times;
+    uint64_t begin = 0;
+    uint64_t end = 0;
+    Buffer bytes = {};  // none: zeros
+
+    bool truncates() const { return end == UINT64_MAX; }
+    // The least length of the file after it.
+    uint64_t reach() const { return truncates() ? begin : bytes.empty() ? 0 : end; }
+  };
+  struct Finding {
+    std::string fault = {};    // empty: every byte is explained
+    Instant latest_seen = {};  // some change that it has seen began so late
+  };
+
+  Finding explain(const Read& read, const ReadTimes& times) const;
+  static void explain_stretch(const Read& read, uint64_t begin, uint64_t end,
+                              const std::vector<const Change*>& visible, Finding& finding);
+  std::optional<std::string> length_fault(const ReadTimes& read, uint64_t length) const;
+
+  std::deque<Change> changes_;
+  std::vector<Read> reads_;
+  std::vector<std::pair<ReadTimes, uint64_t>> lengths_;
+};
+
+}  // namespace dogfs::sim::posix

@@ -1,0 +1,42 @@
+#pragma once
+// LockModel: the history of a value that programs read and replace under a lock, and the oracle of
+// that lock. Each new value is unique, so the values that count must form one chain. A fork is a
+// lost update: two holders at once, a stale read, or a write after its lock was lost. Pure.
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <string_view>
+
+#include "sim/check/posix/close_to_open.h"
+#include "sim/check/violation.h"
+
+namespace dogfs::sim::posix {
+
+// From the grant of a lock to its release.
+struct Section {
+  MountId mount = 0;
+  bool exclusive = true;
+  Instant granted;
+  Instant held_until = {};           // an unlock that began then has succeeded
+  std::optional<uint64_t> saw = {};  // 0 before the first write
+  uint64_t wrote = 0;                // 0: nothing
+  bool confirmed = false;            // by fsync
+
+  bool was_held() const { return held_until > granted; }
+};
+
+class LockModel {
+ public:
+  // The caller completes the section. It lasts as long as the model.
+  Section& enter(Section section) { return sections_.emplace_back(section); }
+  // kPosixModel for locks that overlap, for lost updates and for stale reads.
+  void judge(std::string_view name, Violations& violations) const;
+
+ private:
+  void judge_exclusion(std::string_view name, Violations& violations) const;
+
+  std::deque<Section> sections_;  // in the order of their grants
+};
+
+}  // namespace dogfs::sim::posix

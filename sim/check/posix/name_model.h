@@ -1,0 +1,65 @@
+#pragma once
+// NameModel: the calls on the names below one directory, and the search for an order in which a
+// POSIX tree gives all their answers (../linearization_search.h). Calls name directories by their
+// inodes, as the *at calls do. An answer from a cache may be as old as the cache's timeout, so its
+// call begins that much earlier. Pure.
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "sim/check/linearization_search.h"
+#include "sim/check/posix/close_to_open.h"
+#include "sim/check/violation.h"
+
+namespace dogfs::sim::posix {
+
+enum class NameVerb : uint8_t { kLookUp, kList, kMake, kLink, kUnlink, kRemoveDirectory, kRename };
+
+struct NamedInode {
+  uint64_t number = 0;
+  char kind = 0;  // as ls(1) shows it: '-', 'd' or 'l'
+  bool operator==(const NamedInode&) const = default;
+};
+
+struct NameCall {
+  static constexpr uint64_t kTop = 0;  // the number of the model's own directory
+  static constexpr int kUnanswered = -1;
+
+  NameVerb verb = NameVerb::kLookUp;
+  MountId mount = 0;
+  uint64_t directory = kTop;
+  std::string name = {};
+  uint64_t to_directory = kTop;  // of kLink and kRename
+  std::string to_name = {};
+  bool no_replace = false;
+  NamedInode inode = {};  // that was found, made or linked
+  std::map<std::string, NamedInode> listed = {};
+  Instant began = {};
+  Instant ended = kNever;
+  int error = kUnanswered;  // or 0, or an errno
+
+  bool changes() const { return verb > NameVerb::kList; }
+  // It may take effect at any time, or never.
+  bool is_open() const;
+};
+
+std::string describe(const NameCall& call);
+
+class NameModel {
+ public:
+  // The caller completes the call. It lasts as long as the model.
+  NameCall& begin(NameCall call) { return calls_.emplace_back(std::move(call)); }
+  // More calls would make the search long.
+  bool is_used_up() const;
+
+  // kPosixModel if no order explains the answers.
+  Verdict judge(std::string_view name, Violations& violations) const;
+
+ private:
+  std::deque<NameCall> calls_;
+};
+
+}  // namespace dogfs::sim::posix

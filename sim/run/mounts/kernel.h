@@ -1,0 +1,143 @@
+#pragma once
+// Kernel: a model of Linux's FUSE client above the product's mount::FileSystem (README.md). It
+// takes system calls, in the form of the *at calls, and keeps names, attributes and pages for as
+// long as Linux may. Node code: it lives in a process of the simulator, and dies with it.
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "core/env/event.h"
+#include "core/env/nursery.h"
+#include "nodes/mount/file_system.h"
+
+namespace dogfs::sim::posix {
+
+template <class T = void>
+using SystemCall = Task<mount::Outcome<T>>;
+
+struct KernelInode {
+  KernelInode(Env& env, mount::NodeNumber node) : number(node), changed(env) {}
+
+  const mount::NodeNumber number;
+  uint64_t lookups = 0;
+  mount::Stat stat;
+  Instant valid_until;
+  uint64_t stat_version = 0;  // a reply to a request from before this version is ignored
+  std::map<uint64_t, std::string> pages;
+  uint64_t page_version = 0;  // likewise, a reply to a read is not kept
+  std::set<uint64_t> reads;   // of pages, under way
+  uint64_t name_version = 0;  // likewise, a reply to a lookup in this directory
+  bool is_locked = false;     // by a write, or a change of its names
+  Event changed;
+};
+using Node = std::shared_ptr<KernelInode>;
+
+// An open file description.
+struct Descriptor {
+  Node node;
+  mount::Opened opened;
+  uint32_t process = 0;
+};
+
+struct OpenRequest {
+  uint32_t process = 0;
+  mount::OpenMode mode;
+  bool creates = false;
+  uint32_t bits = 0666;  // the mode of a new file
+};
+
+class Kernel final : private mount::KernelCaches, private mount::Accounts {
+ public:
+  // Somebody else runs the client, which outlives the kernel.
+  Kernel(Env& env, nodes::Client& client, mount::MountOptions options);
+
+  // Mounts, awaits `work`, and unmounts. The errors are those of FileSystem::attach().
+  Task<Result<void>> serve(std::function<Task<>()> work);
+  mount::FileSystem& file_system() { return files_; }
+  const Node& root() const { return root_; }
+  // As under memory pressure: drops all names, and forgets the inodes that are not in use.
+  void shrink();
+  uint64_t cached_reads() const { return cached_reads_; }
+
+  // --- Names ---
+  bool has_cached(const Node& directory, const std::string& name) const;
+  SystemCall<Node> look_up(Node directory, std::string name, uint32_t process = 0);
+  SystemCall<Node> make(Node directory, std::string name, mount::NewInode inode);
+  SystemCall<> link(Node node, Node directory, std::string name);
+  SystemCall<> remove(Node directory, std::string name, bool is_directory);
+  SystemCall<> rename(Node from, std::string name, Node to, std::string to_name, bool no_replace);
+  // Without "." and "..". Only the inode and the type are sure to be set.
+  SystemCall<std::map<std::string, mount::Stat>> list(Node directory);
+
+  // --- Attributes ---
+  SystemCall<mount::Stat> stat(Node node);
+  SystemCall<> set_stat(Node node, mount::StatChange change, mount::HandleNumber handle = 0);
+
+  // --- Open files; in kernel_files.cc ---
+  SystemCall<Descriptor> open(Node directory, std::string name, OpenRequest request);
+  SystemCall<std::string> read(Descriptor file, uint64_t offset, uint64_t length);
+  // The offset does not count with O_APPEND.
+  SystemCall<> write(Descriptor file, uint64_t offset, Buffer bytes);
+  SystemCall<> punch_hole(Descriptor file, metadata::FileRange range);
+  SystemCall<uint64_t> copy_range(Descriptor from, uint64_t from_offset, Descriptor to,
+                                  metadata::FileRange range);
+  SystemCall<> sync(Descriptor file) { return files_.sync(file.opened.handle); }
+  // Sets the lock's owner. A signal ends the wait after `patience`: EINTR.
+  SystemCall<> lock(Descriptor file, metadata::FileLock lock, Duration patience);
+  // close(2) of a duplicate of the descriptor.
+  SystemCall<> flush(Descriptor file) { return files_.flush(file.opened.handle, file.process); }
+  // The last close(2). As in Linux, nobody waits for the release.
+  SystemCall<> close(Descriptor file);
+
+ private:
+  struct Dentry {
+    Node directory;
+    Node node;
+    Instant valid_until;
+  };
+  // The lock of an inode, until the end of a scope.
+  struct Unlock {
+    void operator()(KernelInode* inode) const;
+    Node held;
+  };
+  using Locked = std::unique_ptr<KernelInode, Unlock>;
+
+  Task<> invalidate(mount::NodeNumber node) override;
+  std::optional<std::string> name_of(Kind, uint32_t) override { return std::nullopt; }
+  std::optional<uint32_t> id_of(Kind, const std::string&) override { return std::nullopt; }
+
+  Task<> run_mounted(Nursery& releases, std::function<Task<>()> work);
+  static Task<Locked> lock_inode(Node node);
+  mount::Caller caller(uint32_t process) const { return {uid_, uid_, process}; }
+  // False: the inode was changed since `asked`, which was version_ then.
+  bool take_stat(KernelInode& inode, const mount::Stat& stat, uint64_t asked);
+  void outdate_stat(KernelInode& inode);
+  static void drop_pages(KernelInode& inode);
+  Node hold(const mount::Entry& entry, uint64_t asked);
+  void keep_name(const Node& directory, std::string name, const Node& node, Duration valid_for);
+  void drop_name(const Node& directory, const std::string& name);
+  SystemCall<Descriptor> open_once(Node directory, std::string name, OpenRequest request);
+  SystemCall<std::string> fetch_pages(Descriptor file, uint64_t first, uint64_t count);
+  static void write_to_pages(KernelInode& inode, uint64_t offset, std::string_view bytes);
+  static Task<> interrupt_after(Env& env, Duration patience, Event* signal);
+  Task<> await_lock(Descriptor file, metadata::FileLock lock, Event* signal,
+                    mount::Outcome<>* outcome);
+
+  Env& env_;
+  const uint32_t uid_;
+  mount::FileSystem files_;
+  const Node root_;
+  std::map<mount::NodeNumber, Node> inodes_;
+  std::map<std::pair<mount::NodeNumber, std::string>, Dentry> dentries_;
+  Nursery* releases_ = nullptr;  // while it is mounted
+  uint64_t version_ = 0;
+  uint64_t cached_reads_ = 0;
+};
+
+}  // namespace dogfs::sim::posix
