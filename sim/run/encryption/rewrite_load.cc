@@ -117,7 +117,9 @@ class RewriteRound {
     CO_TRY(file, co_await client_.attributes(path(name)));
     CO_TRY(location, co_await client_.locate({file.home, file.id}, 0));
     judge_keys(name, location, "its put");
-    location.plain_length.reset();  // so the client gives the stored bytes
+    // Without these two the client gives the stored bytes.
+    location.plain_length.reset();
+    location.segments.clear();
     nodes::MemorySink stored;
     CO_TRY_VOID(co_await client_.get(path(name), stored, {.location = std::move(location)}));
     streams_.add(path(name), plain.text(), stored.bytes, record_.violations);
