@@ -1,6 +1,6 @@
 #pragma once
-
 // Mends the rows of mounts (rules/posix/README.md) after a forced recovery.
+// Pure functions on the gathered rows, for mended_names.cc.
 
 #include <set>
 

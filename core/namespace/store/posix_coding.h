@@ -1,5 +1,4 @@
 #pragma once
-
 // The end of a file's row that holds its pieces and its PosixRow (drawn in README.md). Internal to
 // schema.cc.
 

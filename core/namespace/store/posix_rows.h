@@ -1,5 +1,4 @@
 #pragma once
-
 // What mounts add to the rows (rules/posix/README.md): the pieces of a file that was written in
 // place, the further members of a file's row, and the times of a directory. Plain values. Members
 // that have their defaults cost no byte.

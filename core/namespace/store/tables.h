@@ -263,6 +263,13 @@ class Tables {
   // These two know only the names that this group holds, and no guard hears of them.
   std::optional<std::string_view> name_of_directory(InodeId directory) const;
   uint32_t subdirectories(InodeId directory) const;
+  // Whether the rows of this inode, and the times of this directory, belong to this group.
+  bool owns(InodeId inode) const { return group_.slots.contains(slot_of(inode)); }
+  // Where the names of a directory lie: all in its own slot, or hashed over stripes.
+  bool has_names_at_home(InodeId directory) const;
+  bool is_striped(InodeId directory) const;
+  // No walk upwards is longer, unless a planted bug has made a loop.
+  uint64_t levels_max() const;
   const std::set<FileHandle>& lingering() const { return lingering_; }
   // Brings the rows of the file's further names up to date. resize() does so by itself.
   void update_links(FileHandle file, const FileRow& row);

@@ -29,6 +29,20 @@ uint32_t Tables::subdirectories(InodeId directory) const {
   return found == local().subdirectories_.end() ? 0 : found->second;
 }
 
+bool Tables::has_names_at_home(InodeId directory) const {
+  const SharedDirectory* mark = shared(directory);
+  return mark == nullptr || mark->naming == Naming::kAtHome;
+}
+
+bool Tables::is_striped(InodeId directory) const {
+  const SharedDirectory* mark = shared(directory);
+  return mark != nullptr && mark->naming == Naming::kStriped;
+}
+
+uint64_t Tables::levels_max() const {
+  return local().counters().directories + local().shared_directories() + limits::kPathDepthMax;
+}
+
 // A transaction may write the new name of a directory before it erases the old name.
 void Tables::account_directory_name(const key::Parsed& parsed, std::string_view value, int sign) {
   if (!peek_directory_name(value) || is_hidden_name(parsed.tail)) return;

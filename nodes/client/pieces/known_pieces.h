@@ -1,5 +1,4 @@
 #pragma once
-
 // KnownPieces: the pieces of one version of a file that was written in place, as far as answers
 // have named them. A part of FilePlaces. Pure, and of a bounded size.
 

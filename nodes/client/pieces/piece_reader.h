@@ -1,5 +1,4 @@
 #pragma once
-
 // PieceReader: one read of a range of a file that was written in place. Each piece is a hole, bytes
 // of the answer, or bytes of blocks, and has its own key if it is encrypted. Like a FileReader it
 // fetches ahead of the sink, and gives the bytes in order. Made for one read; one thread.

@@ -1,5 +1,4 @@
 #pragma once
-
 // The operations of mounts (rules/posix/README.md). Plain values that come in a client's session,
 // except the leader's EndLingering. Each is one system call or one flush, and answers InodeChanged.
 //

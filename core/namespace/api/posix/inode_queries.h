@@ -1,6 +1,6 @@
 #pragma once
-
 // What a mount asks about one inode, and the answer. Plain values, true at one applied index.
+// It is asked by path, or by id once the mount knows the inode (rules/posix/README.md).
 
 #include <cstdint>
 #include <optional>

@@ -1,5 +1,4 @@
 #pragma once
-
 // The words that the operations and the queries of mounts share: how a mount names an inode, what
 // it learns of it, and why a request was not done. Plain values.
 

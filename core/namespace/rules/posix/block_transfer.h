@@ -1,5 +1,4 @@
 #pragma once
-
 // BlockTransfer: which rows had which blocks before an entry, and which have them after it. It then
 // brings the referrers in line: a block that changes hands whole needs no row, a block that is
 // split is counted like a block of a pack, and a block that nobody has is garbage. Lives in one log

@@ -47,13 +47,12 @@ Result<InodeChanged> claim_file(Tables& tables, const EntryContext& entry, const
 InodeChanged renew_claims(const Tables& tables, const EntryContext& entry,
                           const std::vector<FileHandle>& claims) {
   for (const FileHandle claim : claims) {
-    if (claim != claims.front() && !tables.group().slots.contains(slot_of(claim.file)))
+    if (claim != claims.front() && !tables.owns(claim.file))
       return {.obstacle = Obstacle::kOtherGroup, .claim = claim};
     const auto row = tables.file(claim);
     if (!row || row->epoch != kClaimEpoch || row->client != entry.client)
       return {.obstacle = Obstacle::kClaimLost, .claim = claim};
-    if (!tables.group().slots.contains(slot_of(claim.file)))
-      return {.obstacle = Obstacle::kOtherGroup, .claim = claim};
+    if (!tables.owns(claim.file)) return {.obstacle = Obstacle::kOtherGroup, .claim = claim};
   }
   return {};
 }
@@ -132,7 +131,7 @@ Response apply(Tables& tables, const EntryContext& entry, const LockFile& operat
 Response apply(Tables& tables, const EntryContext& entry, const EndLingering& operation) {
   for (const FileHandle file : operation.files) {
     // The group may have been split since its leader proposed this.
-    auto row = tables.group().slots.contains(slot_of(file.file)) ? tables.file(file) : std::nullopt;
+    auto row = tables.owns(file.file) ? tables.file(file) : std::nullopt;
     if (!row || !row->posix.lingers) continue;
     row->posix.lingers = false;
     tables.put(file, *row);

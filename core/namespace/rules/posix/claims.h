@@ -1,5 +1,4 @@
 #pragma once
-
 // Claims, the locks that are held under them, and the removed files that linger until mounts have
 // had time to claim them (README.md).
 

@@ -13,9 +13,8 @@ TimesRow times_of_directory(const Tables& tables, InodeId directory) {
 
 void NameRecorder::set_times(const EntryContext& entry) {
   for (const InodeId directory : changes_.directories) {
-    const SharedDirectory* mark = tables_.shared(directory);
     const bool exists = directory == kRootDirectory || tables_.parent(directory);
-    if (exists && (mark == nullptr || mark->naming == Naming::kAtHome))
+    if (exists && tables_.has_names_at_home(directory))
       tables_.put(directory, TimesRow{entry.wall, entry.wall});
   }
 }

@@ -1,5 +1,4 @@
 #pragma once
-
 // The times of directories, once mounts are enabled. They lie in a row of the directory's slot that
 // no other group holds a copy of, so that a new name needs no transaction. The names of a striped
 // directory lie in other slots, and mounts pass their times on (WriteInode::changed).

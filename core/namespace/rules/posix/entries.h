@@ -1,5 +1,4 @@
 #pragma once
-
 // The operations of mounts on names. Each finds the refusals that POSIX tells apart, and leaves the
 // change to the native operation, so that rights, quotas, the trash and versions apply as ever.
 

@@ -1,5 +1,4 @@
 #pragma once
-
 // Hard links. The first name of a file is an ordinary name, and pays the quota. Each further name
 // leads to a row of its own without bytes (HardLink), which repeats the file's attributes. So a
 // listing needs no row of another group, and operations on names need not know of links.

@@ -90,7 +90,7 @@ InodeStatus status_of(FileHandle file, const FileRow& row) {
 }
 
 InodeStatus status_of(const Tables& tables, InodeId directory, bool exact) {
-  const bool is_own = tables.group().slots.contains(slot_of(directory));
+  const bool is_own = tables.owns(directory);
   const auto times = is_own || exact ? tables.times(directory) : std::nullopt;
   const DirectoryRow row = *tables.directory(directory);
   InodeStatus out = status_with(row.attributes, row.modified);
@@ -100,18 +100,14 @@ InodeStatus status_of(const Tables& tables, InodeId directory, bool exact) {
     out.modified = times->modified;
     out.changed = times->changed;
   }
-  const SharedDirectory* mark = tables.shared(directory);
-  out.striped = mark != nullptr && mark->naming == Naming::kStriped;
-  const bool counted = is_own && slots_of_names(directory, mark).size() == 1;
+  out.striped = tables.is_striped(directory);
+  const bool counted = is_own && tables.has_names_at_home(directory);
   out.links = counted ? 2 + tables.subdirectories(directory) : 1;
   return out;
 }
 
-// The bound ends the walk when a planted bug has made a loop.
 std::vector<InodeId> directories_from(const Tables& tables, InodeId directory) {
-  const Tables& own = tables.local();
-  const uint64_t most =
-      own.counters().directories + own.shared_directories() + limits::kPathDepthMax;
+  const uint64_t most = tables.levels_max();
   std::vector<InodeId> out;
   for (; directory && out.size() <= most; directory = tables.parent(directory))
     out.push_back(directory);

@@ -1,5 +1,4 @@
 #pragma once
-
 // Finds the inodes and names that the requests of mounts mean, and tells their status. All of it is
 // valid inside one log entry or read.
 

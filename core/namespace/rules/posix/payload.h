@@ -1,5 +1,4 @@
 #pragma once
-
 // Payload: the new bytes of a WriteInode, wherever they are stored, as stretches. find() makes all
 // checks and writes nothing. Valid inside one log entry.
 

@@ -1,5 +1,4 @@
 #pragma once
-
 // PieceTree: changes ranges of one file, inside one log entry (README.md). It opens only the spans
 // that a range touches, and copies those that are shared. Nothing here can fail, so the caller
 // makes all checks first. The calls come in this order: resize() and replace(), store(), the caller

@@ -1,6 +1,6 @@
 #pragma once
-
 // The conditions on the rows of mounts that hold at every log index: a part of check_invariants().
+// Pure; the files are decoded once, by the caller.
 
 #include <map>
 

@@ -1,5 +1,4 @@
 #pragma once
-
 // Spans are the rows that hold the pieces of a long file. Copies, versions and pins share them, and
 // each span counts its sharers. These functions keep that count, and the bytes that pins hold.
 

@@ -161,7 +161,7 @@ std::vector<Stretch> stretches_of(const FileRow& row) {
   return out;
 }
 
-std::vector<Stretch> part_of(std::span<const Stretch> stretches, FileRange range) {
+std::vector<Stretch> stretches_in(std::span<const Stretch> stretches, FileRange range) {
   std::vector<Stretch> out;
   uint64_t offset = 0;
   for (const Stretch& stretch : stretches) {

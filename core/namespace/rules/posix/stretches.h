@@ -1,5 +1,4 @@
 #pragma once
-
 // Stretch: a piece of a file together with its stored bytes, free of any row. Every file can be
 // read as stretches, whether its row has pieces or not. Pure functions; only the row given is
 // changed.
@@ -35,7 +34,7 @@ bool fit_one_row(std::span<const Stretch> stretches);
 // Without an open block of appends. A plain stretch has at most one extent.
 std::vector<Stretch> stretches_of(const FileRow& row);
 // The part of a row's stretches that lies in a range.
-std::vector<Stretch> part_of(std::span<const Stretch> stretches, FileRange range);
+std::vector<Stretch> stretches_in(std::span<const Stretch> stretches, FileRange range);
 // Adds a stretch, or extends the last stretch if the new one continues it.
 void append_stretch(std::vector<Stretch>& stretches, Stretch next);
 

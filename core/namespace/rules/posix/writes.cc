@@ -262,7 +262,8 @@ class FileWrite {
     const uint64_t origin = change.at_end ? tree.length() : 0;
     uint64_t taken = 0;
     for (const FileRange& range : payload_->ranges()) {
-      tree.replace(origin + range.offset, part_of(payload_->stretches(), {taken, range.length}));
+      tree.replace(origin + range.offset,
+                   stretches_in(payload_->stretches(), {taken, range.length}));
       taken += range.length;
     }
     std::vector<FileRange> crowded = tree.store(operation_.key);
