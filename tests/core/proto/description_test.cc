@@ -8,6 +8,7 @@
 #include "core/proto/namespace_codec.h"
 #include "core/proto/namespace_fields.h"
 #include "core/proto/namespace_queries.pb.h"
+#include "core/proto/namespace_replies.pb.h"
 
 #include "tests/core/proto/namespace_samples.h"
 #include "tests/core/proto/schema_fields.h"

@@ -46,8 +46,9 @@ std::vector<SchemaField> schema_fields(std::string_view name) {
       out.push_back(*std::move(field));
     }
   }
-  if (name == "namespace")  // one schema in two files
-    std::ranges::move(schema_fields("namespace_queries"), std::back_inserter(out));
+  if (name == "namespace")  // one schema in three files
+    for (const char* part : {"namespace_replies", "namespace_queries"})
+      std::ranges::move(schema_fields(part), std::back_inserter(out));
   return out;
 }
 
