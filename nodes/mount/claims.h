@@ -1,5 +1,4 @@
 #pragma once
-
 // Claims: keeps a claim on each file that has locks, or has been open for a while, and renews them
 // by one entry for each group (core/namespace/rules/posix/README.md). A file that is opened and
 // closed at once costs no entry. Owned by the FileSystem, which runs run(); one thread.

@@ -1,5 +1,4 @@
 #pragma once
-
 // ClusterCalls: a mount's queries and operations. A request names a path and the id that the path
 // should lead to. When another client has moved something, this class finds the new path by the id,
 // and sends the request again. Every answer goes into the InodeTable. Owned by the FileSystem; one

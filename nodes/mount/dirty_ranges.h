@@ -1,5 +1,4 @@
 #pragma once
-
 // DirtyRanges: the bytes that were written to a file and are not committed. A later write replaces
 // the bytes that it overlaps. Pure; it shares the buffers that it is given.
 

@@ -1,6 +1,6 @@
 #pragma once
-
-// The errno of each refusal and error of the cluster. Pure.
+// The errno of each refusal and error of the cluster, as the manual pages of the system calls
+// name them. Pure.
 
 #include "core/base/error.h"
 #include "nodes/mount/requests.h"

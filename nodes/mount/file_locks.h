@@ -1,5 +1,4 @@
 #pragma once
-
 // FileLocks: flock(2) and the byte ranges of fcntl(2), across mounts. The cluster keeps the locks,
 // under the file's claim. Each change of a lock first commits what was written, and a lock is
 // granted only after the kernel has dropped what others have changed. Owned by the FileSystem; one

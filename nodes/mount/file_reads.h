@@ -1,5 +1,4 @@
 #pragma once
-
 // FileReads: the current bytes of open files: those that are committed, and over them those that
 // this mount has not committed yet. Owned by the FileSystem; one thread; any number of calls at a
 // time.

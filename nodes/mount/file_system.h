@@ -1,5 +1,4 @@
 #pragma once
-
 // FileSystem: a mount, behind the seam. It takes the requests of a kernel, shaped like those of
 // low-level FUSE, and answers with a result or an errno (README.md). Owned by the program, which
 // awaits attach() and then runs run() beside the requests. The client, the caches and the accounts

@@ -1,5 +1,4 @@
 #pragma once
-
 // InodeTable: what a mount knows of the inodes that its kernel holds: where each lies, its last
 // status, and whether the kernel's pages of it are outdated. Owned by the FileSystem; one thread.
 

@@ -1,5 +1,4 @@
 #pragma once
-
 // MemoryBudget: bytes that requests take and give back. A request that finds no room waits. One
 // request always passes, however large it is. One thread.
 

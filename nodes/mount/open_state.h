@@ -1,5 +1,4 @@
 #pragma once
-
 // What a mount keeps of a file while it is open: the changes that are not committed, where its
 // bytes lie, and its claim. Plain state, which WriteBack, FileReads and Claims work on. One thread.
 

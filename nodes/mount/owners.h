@@ -1,5 +1,4 @@
 #pragma once
-
 // Owners: turns the ids of a machine into the names that the cluster stores, and back. So machines
 // whose users have different ids share files. An id without an account is stored as "#1000", which
 // no user can be called. Owned by the FileSystem; one thread.

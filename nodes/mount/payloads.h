@@ -1,5 +1,4 @@
 #pragma once
-
 // Payloads: stores the bytes of one write where nobody sees them yet: in the entry, in a pack or as
 // an upload. Each payload of an encrypted file is a segment with a fresh seed. Owned by the
 // WriteBack; one thread; any number of calls at a time.

@@ -1,5 +1,4 @@
 #pragma once
-
 // The arguments and results of a mount's requests (file_system.h), and the two things that a mount
 // needs of its machine. Plain values, shaped like those of FUSE.
 

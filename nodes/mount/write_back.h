@@ -1,5 +1,4 @@
 #pragma once
-
 // WriteBack: gathers the changes of each file into batches, and commits each batch by one log
 // entry, in order. The bytes of later batches are stored while earlier batches commit. When a batch
 // fails, those behind it fail, too, and the file's descriptors report that. Owned by the

@@ -1,6 +1,6 @@
+#pragma once
 // Runs a mount in the background, as a process of its own that outlives the command and its
 // terminal. Call it while the program has one thread.
-#pragma once
 
 #include <filesystem>
 

@@ -1,6 +1,6 @@
+#pragma once
 // Descriptor: owns a file descriptor, and closes it.
 // It can be moved and not copied; -1 is none.
-#pragma once
 
 #include <utility>
 

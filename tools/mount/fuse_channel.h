@@ -1,7 +1,7 @@
+#pragma once
 // FuseChannel: a worker's connection to the kernel. It reads requests on the event loop and gives
 // them to libfuse, and invalidates the kernel's caches from other threads, since that waits for
 // reads which the loop has to answer. It lives as long as the worker's process.
-#pragma once
 
 #include <cstdint>
 #include <memory>

@@ -1,7 +1,7 @@
+#pragma once
 // The kernel's device of a mount: mounting gives it, and each worker gets a clone. When a clone is
 // closed, the kernel fails the requests that were read from it. The mount lives on until the last
 // descriptor is closed.
-#pragma once
 
 #include <array>
 #include <cstddef>

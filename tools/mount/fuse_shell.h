@@ -1,6 +1,6 @@
+#pragma once
 // FuseShell: hands each request of libfuse to the FileSystem as a task, and sends the answer. It
 // decides nothing about files. Owned by the worker, which calls libfuse on the thread of the tasks.
-#pragma once
 
 #include <cstdint>
 #include <functional>

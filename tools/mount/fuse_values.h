@@ -1,6 +1,6 @@
+#pragma once
 // Turns the values of libfuse and the kernel into those of nodes/mount, and back.
 // Pure.
-#pragma once
 
 #include <optional>
 

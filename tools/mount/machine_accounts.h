@@ -1,6 +1,6 @@
+#pragma once
 // MachineAccounts: the users and groups of this machine, as its name service gives them. Answers
 // are kept for a minute, since each lookup may read a file or ask a server. One thread.
-#pragma once
 
 #include <cstdint>
 #include <map>

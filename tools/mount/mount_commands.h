@@ -1,6 +1,6 @@
+#pragma once
 // The commands `dogfs mount` and `dogfs unmount` (tools/manual/mount.md).
 // They read the command line; supervisor.h and unmounting.h do the work.
-#pragma once
 
 namespace CLI {
 class App;

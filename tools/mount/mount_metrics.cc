@@ -40,7 +40,7 @@ std::string mount_metrics_text(const FuseShell& shell) {
   return metrics.text();
 }
 
-Task<> answer_scrape(const FuseShell& shell, nodes::HttpExchange& exchange) {
+Task<> answer_scrape(FuseShell& shell, nodes::HttpExchange& exchange) {
   const nodes::HttpRequest& request = exchange.request();
   const bool is_scrape = request.method == "GET" && request.path == "/metrics";
   nodes::HttpResponse response{.status = is_scrape ? 200 : 404};

@@ -1,6 +1,6 @@
+#pragma once
 // The metrics of a mount, for Prometheus (tools/manual/mount.md).
 // They name no file and no user, so they are served without a login.
-#pragma once
 
 #include <memory>
 

@@ -1,6 +1,6 @@
+#pragma once
 // MountPlan: what is mounted where, and how, after the command line has been checked.
 // A plain value, which the supervisor and its workers inherit.
-#pragma once
 
 #include <filesystem>
 #include <map>

@@ -1,6 +1,6 @@
+#pragma once
 // The kernel's table of mounts: finding a mount of DogFS in it, and taking that mount out. These
 // functions work while the mount hangs or is dead.
-#pragma once
 
 #include <filesystem>
 #include <optional>

@@ -1,7 +1,7 @@
+#pragma once
 // Reports: one process of a mount tells another how something has ended. The worker tells the
 // supervisor that it serves, the supervisor tells `dogfs mount`, and at the end `dogfs unmount`.
 // A report is one datagram on a local socket.
-#pragma once
 
 #include <optional>
 #include <string_view>

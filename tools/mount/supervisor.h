@@ -1,7 +1,7 @@
+#pragma once
 // The supervisor: the process that mounts, keeps the kernel's device, and runs a worker that serves
 // it. When a worker is killed, the next one takes over, so the mount point stays alive (README.md).
 // It has one thread, and never talks to the cluster.
-#pragma once
 
 #include <functional>
 

@@ -1,6 +1,6 @@
+#pragma once
 // unmount(): takes a mount out, and waits until its last changes are committed. It never waits
 // without a limit, whatever the cluster and the mount's processes do.
-#pragma once
 
 #include <filesystem>
 

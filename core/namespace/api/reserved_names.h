@@ -1,6 +1,6 @@
+#pragma once
 // Names that the cluster and its gateways give to files, and no user. Both functions judge the last
 // name of a path, so that a walk or a mount may start inside such a directory. Pure.
-#pragma once
 
 #include <string_view>
 

@@ -1,6 +1,6 @@
+#pragma once
 // The set-user-id and set-group-id bits of a mode, which a write by anybody but root clears.
 // Pure.
-#pragma once
 
 #include <cstdint>
 
