@@ -192,7 +192,7 @@ Task<Outcome<>> FileSystem::sync(HandleNumber handle) {
 Task<> FileSystem::release(HandleNumber handle, std::optional<uint64_t> flock_owner) {
   const auto found = descriptions_.extract(handle);
   if (!found) co_return;
-  const Description file = found.mapped();
+  const Description& file = found.mapped();
   const std::shared_ptr<OpenState> state = file->inode->open;
   const uint32_t unlocking = flock_owner || !file->lock_owners.empty() ? 1 : 0;
   state->unlocking_releases += unlocking;

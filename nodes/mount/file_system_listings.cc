@@ -18,7 +18,7 @@ struct FileSystem::Listing {
   InodePointer directory;
   std::map<uint64_t, std::string> starts = {{0, ""}};  // of each page: its index, the name before
   uint64_t first = 0;                                  // the index of the page's first entry
-  std::optional<metadata::Listing> page = {};
+  std::optional<metadata::Listing> page;
   Asked asked = {};
 
   bool has(uint64_t index) const {
@@ -30,7 +30,8 @@ Task<Outcome<HandleNumber>> FileSystem::open_directory(NodeNumber node) {
   CO_TRY(directory, parts_.inodes.held(node));
   if (!directory->is_directory()) co_return refuse(ENOTDIR);
   if (parts_.is_users()) CO_TRY_VOID(co_await calls_.inspect(directory, {.access = 4}));
-  listings_.emplace(++last_handle_, std::make_shared<Listing>(std::move(directory)));
+  listings_.emplace(++last_handle_,
+                    std::make_shared<Listing>(Listing{.directory = std::move(directory)}));
   co_return last_handle_;
 }
 

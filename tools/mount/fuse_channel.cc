@@ -66,9 +66,8 @@ Task<size_t> FuseChannel::receive() {
 }
 
 void FuseChannel::dispatch(void* request, size_t size) {
-  fuse_buf buffer{};
-  buffer.size = size;
-  buffer.mem = request;
+  const fuse_buf buffer{
+      .size = size, .flags = FUSE_BUF_FD_RETRY, .mem = request};  // that flag concerns only files
   ::fuse_session_process_buf(session_, &buffer);
 }
 

@@ -94,9 +94,11 @@ class MountWorker {
     CO_TRY_VOID(co_await channel_.open(shell_, handshake_));
     if (!plan_.metrics) co_return Result<void>();
     auto listener = env_.network().listen(*plan_.metrics);
-    if (listener) children.spawn(serve_mount_metrics(shell_, *std::move(listener)));
-    if (!listener && shell_.generation > 0) env_.log().warning("--metrics: {}", listener.error());
-    if (!listener && shell_.generation == 0)
+    if (listener)
+      children.spawn(serve_mount_metrics(shell_, *std::move(listener)));
+    else if (shell_.generation > 0)
+      env_.log().warning("--metrics: {}", listener.error());
+    else
       co_return fail(listener.error().code, "--metrics: {}", listener.error().message);
     co_return Result<void>();
   }
