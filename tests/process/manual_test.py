@@ -289,7 +289,8 @@ class Vocabulary:
         if not named:
             raise AssertionError("it names no service of DogFS")
         for name in named:
-            if not (SOURCE / f"tools/package/{name}.service").is_file():
+            unit = "".join(name.partition("@")[:2])  # of an instance, its template
+            if not (SOURCE / f"tools/package/{unit}.service").is_file():
                 raise AssertionError(f"there is no service {name}")
 
     def check(self, text: str) -> None:
