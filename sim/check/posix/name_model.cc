@@ -69,6 +69,11 @@ class NameTree {
     return *find({call.directory, call.name}) == call.inode;
   }
 
+  // False: the name led to that inode already, and then a rename does nothing.
+  bool replace_name(const Place& place, NamedInode inode) {
+    return std::exchange(names_[place], inode) != inode;
+  }
+
   void change(const NameCall& call) {
     const Place from(call.directory, call.name);
     const Place to(call.to_directory, call.to_name);
@@ -76,10 +81,7 @@ class NameTree {
       names_[from] = call.inode;
     } else if (call.verb == NameVerb::kLink) {
       names_[to] = call.inode;
-    } else if (call.verb != NameVerb::kRename) {
-      names_.erase(from);
-    } else if (const NamedInode moved = names_.at(from);
-               std::exchange(names_[to], moved) != moved) {
+    } else if (call.verb != NameVerb::kRename || replace_name(to, names_.at(from))) {
       names_.erase(from);
     }
   }

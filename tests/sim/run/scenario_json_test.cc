@@ -455,12 +455,20 @@ TEST_CASE("every member that the schema describes is read") {
   REQUIRE(left.size() > 100);
   strike_out(whole, schema, schema, left);
   strike_out(mixed_with_moments(), schema, schema, left);
+  // Mounts need the newest cluster version, which kWhole does not have.
+  const json mounted = json::parse(R"({
+    "name": "mounts", "workload": [], "faults": [], "until": "70s",
+    "cluster": {"metadata": 3, "chunk": 3, "policy": "rs-2-1", "claim_silence": "7s"},
+    "mounts": {"clients": 3, "at_once": 5, "think": "70ms", "until": "17s", "timeout": "7s",
+               "trash": true}})");
+  strike_out(mounted, schema, schema, left);
   // A cluster of an old version cannot be secure from the start; randomised runs have one.
   left.erase(&schema.at("definitions").at("cluster").at("properties").at("version"));
   for (const auto& [place, name] : left) FAIL_CHECK(name << " is missing in kWhole: " << *place);
 
   check_each_member_counts(whole);
   check_each_member_counts(mixed_with_moments());
+  check_each_member_counts(mounted);
 }
 
 TEST_CASE("a short run heals at its end unless the file says otherwise") {
