@@ -91,7 +91,7 @@ auto first_behind(const std::vector<Extent>& extents, uint64_t offset) {
 // first piece may be cut, when it has more blocks than that.
 void add_pieces(const Tables& tables, const FileRow& row, FileRange range, FileLocation& out) {
   constexpr size_t kWeightMax = limits::kBlocksPerLocation / 2;
-  constexpr size_t kContentMax = 4 * limits::kInlineBytesMax;
+  constexpr size_t kContentMax = size_t{4} * limits::kInlineBytesMax;
   out.in_pieces = true;
   out.length = row.length();
   size_t weight = 0;

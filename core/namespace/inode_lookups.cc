@@ -15,8 +15,10 @@ namespace {
 // The inode that a query means.
 struct Inspected {
   InodeFound answer = {};
+  // NOLINTBEGIN(readability-redundant-member-init): a refusal leaves these members out
   InodeId directory = {};  // the inode itself, or the directory of its name
   std::optional<FileRow> row = {};
+  // NOLINTEND(readability-redundant-member-init)
 };
 
 // A group holds the names of all directories above its own. kStale: it was removed.

@@ -63,6 +63,7 @@ class NameModel {
   struct Node {
     bool is_directory = false;
     FileHandle id;
+    // NOLINTNEXTLINE(readability-redundant-member-init): directories leave the member out
     std::string bytes = {};
     uint32_t mode = InodeStatus::kNoMode;
   };
