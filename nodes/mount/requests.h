@@ -149,6 +149,7 @@ struct MountCounts {
   uint64_t commits = 0;
   uint64_t failed_commits = 0;
   uint64_t merges = 0;
+  uint64_t merged_bytes = 0;
   uint64_t lost_claims = 0;
   uint64_t invalidations = 0;
   uint64_t read_bytes = 0;

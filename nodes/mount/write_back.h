@@ -7,6 +7,7 @@
 #include "nodes/mount/claims.h"
 #include "nodes/mount/file_reads.h"
 #include "nodes/mount/memory_budget.h"
+#include "nodes/mount/merge_budget.h"
 #include "nodes/mount/payloads.h"
 
 namespace dogfs::mount {
@@ -60,6 +61,7 @@ class WriteBack {
   FileReads& reads_;
   Payloads payloads_;
   MemoryBudget budget_;
+  MergeBudget merge_budget_;
   const size_t batch_bytes_;
 };
 

@@ -12,7 +12,6 @@ using metadata::Obstacle;
 
 // Each further attempt stores the bytes in a later way, or with a key.
 constexpr int kPayloadAttemptsMax = 6;
-constexpr uint64_t kMergedBytesMax = 16 * limits::kMiB;
 
 Way way_after(Way way) { return way == Way::kInline ? Way::kPack : Way::kUpload; }
 
@@ -27,8 +26,10 @@ Task<> WriteBack::commit(InodePointer inode, BatchPointer batch, BatchPointer be
   settle(*inode, *batch, done ? 0 : done.error());
   if (loses_changes) fail_waiting(*inode, batch->error);
   budget_.give_back(std::exchange(batch->memory_bytes, 0));
+  merge_budget_.earn(std::max<size_t>(batch->bytes.range_count(), 1));
   batch->bytes = {};
-  if (done && !done->crowded.empty()) co_await merge(inode, std::move(done->crowded));
+  if (done && !done->crowded.empty())
+    co_await merge(inode, merge_budget_.spend(std::move(done->crowded)));
   batch->done.set();
   if (state->last_sealed == batch) state->last_sealed = nullptr;
   claims_.close_if_idle(inode);
@@ -176,11 +177,10 @@ Task<Outcome<metadata::InodeChanged>> WriteBack::send(InodePointer inode, BatchP
 
 // A merge that fails has changed nothing, and the next write there brings it back.
 Task<> WriteBack::merge(InodePointer inode, std::vector<metadata::FileRange> crowded) {
-  const uint64_t most = std::min<uint64_t>(kMergedBytesMax, batch_bytes_);
-  std::ranges::sort(crowded, {}, &metadata::FileRange::offset);
   for (auto next = crowded.begin(); next != crowded.end();) {
     std::vector<metadata::FileRange> ranges;
-    for (uint64_t bytes = 0; next != crowded.end() && bytes < most; bytes += next++->length)
+    uint64_t bytes = 0;
+    for (; next != crowded.end() && bytes < batch_bytes_; bytes += next++->length)
       ranges.push_back(*next);
     auto version = co_await reads_.read_version(inode, ranges);
     const auto inline_bytes = co_await payloads_.inline_bytes();
@@ -201,6 +201,7 @@ Task<> WriteBack::merge(InodePointer inode, std::vector<metadata::FileRange> cro
     if (stored->lease) stored->lease->release();
     if (!done) co_return;
     ++parts_.counts.merges;
+    parts_.counts.merged_bytes += bytes;
   }
 }
 

@@ -23,7 +23,9 @@ std::string mount_metrics_text(const FuseShell& shell) {
   metrics.add("dogfs_mount_commits_total", "Batches of changes that were committed.", now.commits);
   metrics.add("dogfs_mount_failed_commits_total", "Batches that lost written bytes.",
               now.failed_commits);
-  metrics.add("dogfs_mount_merges_total", "Ranges of small pieces that were merged.", now.merges);
+  metrics.add("dogfs_mount_merges_total", "Log entries that merged small pieces.", now.merges);
+  metrics.add("dogfs_mount_merged_bytes_total", "Bytes that were written again to merge them.",
+              now.merged_bytes);
   metrics.add("dogfs_mount_lost_claims_total", "Claims on open files that the cluster ended.",
               now.lost_claims);
   metrics.add("dogfs_mount_invalidations_total", "Files whose cached pages were dropped.",
