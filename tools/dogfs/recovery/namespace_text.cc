@@ -1,23 +1,24 @@
 #include "tools/dogfs/recovery/namespace_text.h"
 
 #include <array>
-#include <charconv>
 #include <string>
 #include <utility>
 
 #include <nlohmann/json.hpp>
 
-#include "core/namespace/api/file_type_keys.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/store/schema.h"
 #include "core/placement/cluster_map.h"
 #include "tools/dogfs/cli/policy_option.h"
 #include "tools/dogfs/cli/text/entry_text.h"
+#include "tools/dogfs/recovery/posix_text.h"
+#include "tools/dogfs/recovery/row_text.h"
 
 namespace dogfs::tool {
 namespace {
 
 using namespace metadata;
+using namespace row_text;
 using nlohmann::json;
 
 constexpr int kExportFormat = 1;
@@ -27,98 +28,8 @@ constexpr std::array<std::string_view, 7> kBlockStates{"",        "open",      "
 constexpr std::array<std::string_view, 4> kPending{"", "garbage", "tree", "file"};
 constexpr std::array<std::string_view, 4> kWastes{"", "moved", "removed", "unread"};
 constexpr std::array<std::string_view, 4> kLabelKinds{"", "xattrs", "headers", "tags"};
-constexpr std::array<std::string_view, 4> kPieceKinds{"hole", "extents", "inline", "span"};
-constexpr std::array<std::string_view, 3> kLockTypes{"", "shared", "exclusive"};
-
-// What a line says and no row can; turned into a Result where lines enter.
-struct Malformed {
-  std::string what;
-  std::string field = "";  // else the one that was read last
-};
-
-// A line of the text as its fields are read, one after the other.
-class Line {
- public:
-  explicit Line(const json& object) : object_(object) {}
-
-  const json& at(const char* field) const {
-    read_ = field;
-    const auto found = object_.find(field);
-    if (found == object_.end()) throw Malformed{"is missing"};
-    return *found;
-  }
-  bool contains(const char* field) const {
-    read_ = field;
-    return object_.contains(field);
-  }
-  template <class T>
-  T value(const char* field, const T& otherwise) const {
-    return contains(field) ? at(field).get<T>() : otherwise;
-  }
-  // The field that was read last.
-  const std::string& read() const { return read_; }
-
- private:
-  const json& object_;
-  mutable std::string read_;
-};
 
 // --- Values ---
-
-template <class Id>
-std::string hex(Id id) {
-  return fmt::format("{:016x}", id.value);
-}
-
-uint64_t number_of(const std::string& text) {
-  uint64_t value = 0;
-  const char* const end = text.data() + text.size();
-  const auto read = std::from_chars(text.data(), end, value, 16);
-  if (read.ec != std::errc() || read.ptr != end)
-    throw Malformed{'"' + text + "\" is no id of hexadecimal digits"};
-  return value;
-}
-
-// get<T>() alone would cut what does not fit.
-template <class T>
-T integer(const json& value) {
-  if (value.is_number_unsigned() && std::in_range<T>(value.get<uint64_t>())) return value.get<T>();
-  if (value.is_number_integer() && !value.is_number_unsigned() &&
-      std::in_range<T>(value.get<int64_t>()))
-    return value.get<T>();
-  throw Malformed{value.dump(-1, ' ', false, json::error_handler_t::replace) +
-                  " is no integer that it can have"};
-}
-
-template <class Id, class Object>
-Id id_at(const Object& line, const char* key) {
-  return Id(number_of(line.at(key).template get<std::string>()));
-}
-
-json bytes_to_json(const std::string& bytes) {
-  if (is_utf8(bytes)) return bytes;
-  std::string digits;
-  for (const char c : bytes) digits += fmt::format("{:02x}", static_cast<uint8_t>(c));
-  return {{"hex", digits}};
-}
-
-std::string bytes_of(const json& value) {
-  if (value.is_string()) return value.get<std::string>();
-  const auto digits = value.at("hex").get<std::string>();
-  if (digits.size() % 2 != 0) throw Malformed{"\"hex\" has an odd number of digits"};
-  std::string out;
-  for (size_t i = 0; i < digits.size(); i += 2)
-    out += static_cast<char>(number_of(digits.substr(i, 2)));
-  return out;
-}
-
-template <class Enum, size_t kCount>
-Enum name_of(const json& value, const std::array<std::string_view, kCount>& names) {
-  const auto name = value.get<std::string>();
-  for (size_t i = 0; i < kCount; ++i)
-    if (!name.empty() && names[i] == name) return static_cast<Enum>(i);
-  throw Malformed{"there is no \"" + name + "\""};
-}
 
 placement::Policy policy_of(const json& value) {
   const auto policy = placement::Policy::parse(value.get<std::string>());
@@ -130,12 +41,6 @@ Sha256Digest digest_of(const json& value) {
   const auto digest = Sha256Digest::from_text(value.get<std::string>());
   if (!digest) throw Malformed{value.get<std::string>() + " is no SHA-256"};
   return *digest;
-}
-
-template <class T, class Object>
-std::optional<T> optional_at(const Object& line, const char* key) {
-  if (!line.contains(key)) return std::nullopt;
-  return integer<T>(line.at(key));
 }
 
 // --- What inodes carry ---
@@ -164,124 +69,6 @@ InodeAttributes attributes_of(const Line& line) {
       out.labels.push_back(
           {static_cast<LabelKind>(kind), bytes_of(pair.at(0)), bytes_of(pair.at(1))});
   }
-  return out;
-}
-
-// --- What mounts add to a file ---
-
-json handle_to_json(FileHandle file) { return json::array({hex(file.home), hex(file.file)}); }
-
-FileHandle handle_of(const json& value) {
-  return {InodeId(number_of(value.at(0).get<std::string>())),
-          InodeId(number_of(value.at(1).get<std::string>()))};
-}
-
-json piece_to_json(const Piece& piece) {
-  json out{{"kind", kPieceKinds[static_cast<size_t>(piece.kind)]}, {"length", piece.length}};
-  if (piece.kind == PieceKind::kInline) out["content_offset"] = piece.content_offset;
-  if (piece.kind == PieceKind::kSpan) {
-    out["span"] = handle_to_json(piece.span);
-    out["data_bytes"] = piece.span_data_bytes;
-    out["plain_bytes"] = piece.span_plain_bytes;
-  }
-  if (const auto& slice = piece.sealed)
-    out["slice"] = {slice->start, slice->written, slice->key.ring_key,
-                    bytes_to_json(slice->key.seed)};
-  return out;
-}
-
-Piece piece_of(const json& value) {
-  Piece out{.kind = name_of<PieceKind>(value.at("kind"), kPieceKinds),
-            .length = integer<uint64_t>(value.at("length"))};
-  if (out.kind == PieceKind::kInline)
-    out.content_offset = integer<uint64_t>(value.at("content_offset"));
-  if (out.kind == PieceKind::kSpan) {
-    out.span = handle_of(value.at("span"));
-    out.span_data_bytes = integer<uint64_t>(value.at("data_bytes"));
-    out.span_plain_bytes = integer<uint64_t>(value.at("plain_bytes"));
-  }
-  if (!value.contains("slice")) return out;
-  const json& slice = value.at("slice");
-  out.sealed = SegmentSlice{.key = {integer<uint32_t>(slice.at(2)), bytes_of(slice.at(3))},
-                            .start = integer<uint64_t>(slice.at(0)),
-                            .written = integer<uint64_t>(slice.at(1))};
-  return out;
-}
-
-json lock_to_json(const FileLock& lock) {
-  return {{"claim", hex(lock.claim)}, {"owner", hex(InodeId(lock.owner))},
-          {"whole", lock.whole},      {"type", kLockTypes[static_cast<size_t>(lock.type)]},
-          {"first", lock.first},      {"last", lock.last},
-          {"process", lock.process}};
-}
-
-FileLock lock_of(const json& value) {
-  return {.claim = id_at<InodeId>(value, "claim"),
-          .owner = id_at<InodeId>(value, "owner").value,
-          .whole = value.at("whole").get<bool>(),
-          .type = name_of<LockType>(value.at("type"), kLockTypes),
-          .first = integer<uint64_t>(value.at("first")),
-          .last = integer<uint64_t>(value.at("last")),
-          .process = integer<uint32_t>(value.at("process"))};
-}
-
-json hard_link_to_json(const HardLink& link) {
-  return {{"file", handle_to_json(link.file)},
-          {"more_names", link.more_names},
-          {"blocks", link.blocks},
-          {"length", link.length},
-          {"data_bytes", link.data_bytes},
-          {"target", bytes_to_json(link.target)}};
-}
-
-HardLink hard_link_of(const json& value) {
-  return {.file = handle_of(value.at("file")),
-          .more_names = integer<uint32_t>(value.at("more_names")),
-          .blocks = integer<uint32_t>(value.at("blocks")),
-          .length = integer<uint64_t>(value.at("length")),
-          .data_bytes = integer<uint64_t>(value.at("data_bytes")),
-          .target = bytes_of(value.at("target"))};
-}
-
-void add_posix(const PosixRow& from, json& line) {
-  if (from.type != FileType::kRegular) line["type"] = file_type_key(from.type);
-  if (from.device != 0) line["device"] = from.device;
-  if (from.changed) line["changed"] = from.changed->nanoseconds;
-  if (const auto& place = from.place)
-    line["place"] = {{"in", hex(place->directory)},
-                     {"name", bytes_to_json(place->name)},
-                     {"removed", place->removed}};
-  for (const FileHandle link : from.links) line["links"].push_back(handle_to_json(link));
-  if (from.link) line["link"] = hard_link_to_json(*from.link);
-  if (from.claims > 0) line["claims"] = from.claims;
-  for (const FileLock& lock : from.locks) line["locks"].push_back(lock_to_json(lock));
-  for (const HeldBytes& held : from.held)
-    line["held"].push_back(json::array({held.cuts, held.pins, handle_to_json(held.span)}));
-  if (from.writer != 0) line["writer"] = hex(InodeId(from.writer));
-  if (from.lingers) line["lingers"] = true;
-  if (from.sharers > 0) line["sharers"] = from.sharers;
-}
-
-PosixRow posix_of(const Line& line) {
-  PosixRow out;
-  if (line.contains("type")) out.type = name_of<FileType>(line.at("type"), kFileTypeKeys);
-  out.device = optional_at<uint64_t>(line, "device").value_or(0);
-  if (const auto changed = optional_at<int64_t>(line, "changed")) out.changed = WallTime{*changed};
-  if (line.contains("place")) {
-    const json& place = line.at("place");
-    out.place = {id_at<InodeId>(place, "in"), bytes_of(place.at("name")),
-                 place.at("removed").get<bool>()};
-  }
-  for (const json& link : line.value("links", json::array())) out.links.push_back(handle_of(link));
-  if (line.contains("link")) out.link = hard_link_of(line.at("link"));
-  out.claims = optional_at<uint32_t>(line, "claims").value_or(0);
-  for (const json& lock : line.value("locks", json::array())) out.locks.push_back(lock_of(lock));
-  for (const json& held : line.value("held", json::array()))
-    out.held.push_back(
-        {integer<uint64_t>(held.at(0)), integer<uint32_t>(held.at(1)), handle_of(held.at(2))});
-  if (line.contains("writer")) out.writer = id_at<InodeId>(line, "writer").value;
-  out.lingers = line.value("lingers", false);
-  out.sharers = optional_at<uint32_t>(line, "sharers").value_or(0);
   return out;
 }
 
