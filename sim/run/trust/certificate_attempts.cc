@@ -1,8 +1,10 @@
 // Callers with no key, with a false certificate, or with a true certificate of the wrong role.
 
 #include <algorithm>
+#include <tuple>
 
 #include "core/crypto/signing.h"
+#include "core/proto/root_key.pb.h"
 #include "sim/run/trust/forbidden.h"
 #include "sim/run/trust/intruder.h"
 
@@ -174,19 +176,28 @@ Task<> gateway_beyond_its_role(Intruder& intruder) {
                  draw_forbidden(intruder.random(), Role::kGateway));
 }
 
+// A user is a stranger to a server that is behind, and strangers may ask whether their key is a
+// root key. So this call is served only if a leader tells the keys.
+Task<Result<void>> ask_for_root_keys(Intruder& intruder, rpc::Client& rpc) {
+  CO_TRY(body, co_await intruder.ask_leader(rpc, rpc::Method::kChangeRootKey, Buffer()));
+  proto::RootKeyReply reply;
+  CO_TRY_VOID(rpc::parse(body, reply));
+  if (reply.refused()) co_return fail(Code::kDenied, "the key is no root key");
+  co_return Result<void>();
+}
+
 // The user has the cluster's fingerprint, so that chunk servers can be called directly.
 Task<> user_beyond_its_role(Intruder& intruder) {
   if (!co_await intruder.user("mallory", "")) co_return;
   trust::ClientCredentials mallory = Keyring::credentials_of("mallory");
   mallory.authorities = intruder.scene().security.state().fingerprints();
   const ForbiddenCall call = draw_forbidden(intruder.random(), Role::kUser);
-  // Strangers may make this call, and a new user is a stranger to a follower that is behind.
-  Host* const server = call.method == rpc::Method::kChangeRootKey
-                           ? intruder.scene().cluster.leader()
-                           : &intruder.any_server(call.server);
-  if (server == nullptr) co_return;
-  co_await intruder.probe({.kind = "user_beyond_its_role"},
-                          intruder.rpc_as(Keyring::trust_of(mallory)), *server, call.method);
+  rpc::Client& rpc = intruder.rpc_as(Keyring::trust_of(mallory));
+  Trial trial{.kind = "user_beyond_its_role", .act = std::string(rpc::method_name(call.method))};
+  if (call.method == rpc::Method::kChangeRootKey)
+    std::ignore = co_await intruder.judge(std::move(trial), ask_for_root_keys(intruder, rpc));
+  else
+    co_await intruder.probe(std::move(trial), rpc, intruder.any_server(call.server), call.method);
 }
 
 }  // namespace
