@@ -41,6 +41,14 @@ void Expiry::heard(const metadata::Command& command) {
       uploads_[claim] = now();
 }
 
+template <class Id>
+MetadataGroup::Premise Expiry::still_silent(Term term, const std::map<Id, Instant>& signs, Id id) {
+  return [this, term, &signs, id, heard = signs.at(id)] {
+    const auto sign = signs.find(id);
+    return group_.leads(term) && sign != signs.end() && sign->second == heard;
+  };
+}
+
 Task<> Expiry::run() {
   for (;;) {
     co_await group_.leadership();
@@ -75,7 +83,8 @@ Task<> Expiry::expire_sessions(Term term) {
         seen.emplace(session.client, heard);
         continue;
       }
-      auto done = co_await group_.propose(metadata::ExpireSession{session.client, session.epoch});
+      auto done = co_await group_.propose(metadata::ExpireSession{session.client, session.epoch},
+                                          still_silent(term, clients_, session.client));
       if (!done) env_.log().debug("expire session {}: {}", session.client, done.error());
       if (!group_.leads(term)) co_return;  // another leader may have heard those that follow
     }
@@ -100,7 +109,8 @@ Task<> Expiry::expire_leases(Term term) {
       }
       env_.log().info("the {} of file {} is silent, its {} ends", is_claim ? "mount" : "writer",
                       upload.file.file, is_claim ? "claim" : "upload");
-      auto done = co_await group_.propose(metadata::ExpireLease{upload.file, upload.epoch});
+      auto done = co_await group_.propose(metadata::ExpireLease{upload.file, upload.epoch},
+                                          still_silent(term, uploads_, upload.file));
       if (!done) env_.log().debug("expire lease: {}", done.error());
       if (!group_.leads(term)) co_return;
     }
@@ -123,7 +133,8 @@ Task<> Expiry::end_lingering(Term term) {
   lingering_ = std::move(seen);
   for (auto next = due.begin(); next != due.end() && group_.leads(term);) {
     const auto end = next + std::min<ptrdiff_t>(due.end() - next, limits::kLingeringPerEntry);
-    auto done = co_await group_.propose(metadata::EndLingering{{next, end}});
+    auto done = co_await group_.propose(metadata::EndLingering{{next, end}},
+                                        [this, term] { return group_.leads(term); });
     if (!done) env_.log().debug("end of lingering files: {}", done.error());
     next = end;
   }

@@ -31,6 +31,9 @@ class Expiry {
  private:
   // Silence is measured with it.
   Instant now() const;
+  // Holds while this server leads in that term, and hears no further sign of life.
+  template <class Id>
+  MetadataGroup::Premise still_silent(Term term, const std::map<Id, Instant>& signs, Id id);
   Task<> watch(Term term);
   Task<> expire_sessions(Term term);
   Task<> expire_leases(Term term);

@@ -71,9 +71,10 @@ class Coordinator::Running {
 
 Coordinator::Coordinator(Env& env, MetadataGroup& group, GroupDirectory& directory)
     : env_(env), group_(group), directory_(directory) {
-  group_.set_finisher([this](metadata::Command command, Committed tried) {
-    return finish_for_leader(std::move(command), std::move(tried));
-  });
+  group_.set_finisher(
+      [this](metadata::Command command, Committed tried, MetadataGroup::Premise premise) {
+        return finish_for_leader(std::move(command), std::move(tried), std::move(premise));
+      });
 }
 
 Coordinator::~Coordinator() { group_.set_finisher({}); }
@@ -345,17 +346,18 @@ struct Coordinator::Finishing {
 };
 
 // The caller may be cancelled at its deadline, and the transaction must go on.
-Task<Result<Committed>> Coordinator::finish_for_leader(metadata::Command command, Committed tried) {
+Task<Result<Committed>> Coordinator::finish_for_leader(metadata::Command command, Committed tried,
+                                                       MetadataGroup::Premise premise) {
   if (children_ == nullptr) co_return fail(directory_.locked_out(group_.state().tables()));
   const auto finishing = std::make_shared<Finishing>(env_);
-  children_->spawn(finish(std::move(command), tried.index, finishing));
+  children_->spawn(finish(std::move(command), tried.index, std::move(premise), finishing));
   co_await finishing->done.wait();
   co_return std::move(finishing->outcome);
 }
 
 // A step whose rows do not fit a log entry is taken in smaller steps.
 Task<> Coordinator::finish(metadata::Command command, LogIndex tried_at,
-                           std::shared_ptr<Finishing> finishing) {
+                           MetadataGroup::Premise premise, std::shared_ptr<Finishing> finishing) {
   const SetAtEnd tell(finishing->done);
   Result<Committed>& done = finishing->outcome;
   uint32_t* limit = nullptr;
@@ -363,7 +365,11 @@ Task<> Coordinator::finish(metadata::Command command, LogIndex tried_at,
   if (auto* step = std::get_if<metadata::MoveVersions>(&command.operation)) limit = &step->limit;
   for (uint32_t most = kStepEntriesMax;; most /= 8) {
     if (limit != nullptr) *limit = std::min(*limit, most);
-    const auto as_it_is = [&command](const metadata::StateMachine& view) {
+    const auto as_it_is = [&](const metadata::StateMachine& view) -> Result<metadata::Command> {
+      // Mutant M519: a transaction of the leader goes on after its reason has gone.
+      if (premise && !premise() && !MUTANT("M519"))
+        return fail(Code::kPrecondition, "{} is not due any more",
+                    metadata::operation_name(command.operation));
       metadata::read_ahead(view.tables(), command.operation);
       return command;
     };

@@ -78,8 +78,10 @@ class Coordinator {
   Task<> unlock(GroupId group, metadata::TransactionId transaction);
   Task<bool> pause(Instant begun, int tries);
   struct Finishing;
-  Task<Result<Committed>> finish_for_leader(metadata::Command command, Committed tried);
-  Task<> finish(metadata::Command command, LogIndex tried_at, std::shared_ptr<Finishing> finishing);
+  Task<Result<Committed>> finish_for_leader(metadata::Command command, Committed tried,
+                                            MetadataGroup::Premise premise);
+  Task<> finish(metadata::Command command, LogIndex tried_at, MetadataGroup::Premise premise,
+                std::shared_ptr<Finishing> finishing);
 
   Env& env_;
   MetadataGroup& group_;

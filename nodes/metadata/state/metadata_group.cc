@@ -63,13 +63,15 @@ void MetadataGroup::execute(std::string_view command, RaftHost::ProposalThen the
   host_.propose(Buffer::take(proto::stamped_command(command, env_.wall_now())), std::move(then));
 }
 
-Task<Result<metadata::Reply>> MetadataGroup::propose(metadata::Operation operation) {
+Task<Result<metadata::Reply>> MetadataGroup::propose(metadata::Operation operation,
+                                                     Premise premise) {
   metadata::Command command;
   command.operation = std::move(operation);
   const bool is_step = std::holds_alternative<metadata::StepGroup>(command.operation);
   CO_TRY(committed, co_await execute(command));
   if (!is_step && unfinished_in(committed)) {
-    CO_TRY(finished, co_await finisher_(std::move(command), std::move(committed)));
+    CO_TRY(finished,
+           co_await finisher_(std::move(command), std::move(committed), std::move(premise)));
     committed = std::move(finished);
   }
   CO_TRY(response, proto::decode_response(committed.reply.text()));

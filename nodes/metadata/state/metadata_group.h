@@ -38,8 +38,11 @@ class MetadataGroup {
   Task<Result<Committed>> execute(metadata::Command command);
   // The same for the bytes of a command that was checked, without a coroutine: as the host's.
   void execute(std::string_view command, RaftHost::ProposalThen then);
+  // What the leader knew when it chose an operation, and its entry cannot check. A transaction
+  // takes time, so it asks again just before its deciding entry, and gives kPrecondition on false.
+  using Premise = std::function<bool()>;
   // An operation of the leader itself. The operation's own refusal is an error here, too.
-  Task<Result<metadata::Reply>> propose(metadata::Operation operation);
+  Task<Result<metadata::Reply>> propose(metadata::Operation operation, Premise premise = {});
 
   bool leading() const { return host_.leading(); }
   Term term() const { return host_.core().term(); }
@@ -54,7 +57,7 @@ class MetadataGroup {
   // --- Transactions (nodes/metadata/partition/README.md) ---
 
   // Goes on with an operation of the leader whose entry was answered Unfinished.
-  using Finisher = std::function<Task<Result<Committed>>(metadata::Command, Committed)>;
+  using Finisher = std::function<Task<Result<Committed>>(metadata::Command, Committed, Premise)>;
   void set_finisher(Finisher finisher) { finisher_ = std::move(finisher); }
   // Notified when locks, decisions or slots may have changed.
   Event& stepped() { return stepped_; }

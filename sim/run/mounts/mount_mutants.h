@@ -45,6 +45,11 @@ inline std::vector<Mutant> mount_mutants() {
       {"M516", "a lock is released before its bytes are committed", model, "mount_locks"},
       {"M517", "a replaced file opens as the old file", model, "mount_replacements"},
       {"M518", "close returns before the bytes are committed", model, "mount_changes"},
+      {"M519",
+       "a claim ends although it was renewed meanwhile",
+       {Oracle::kExpiry},
+       "mount_claims_lost",
+       true},
   };
 }
 
