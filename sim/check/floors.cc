@@ -279,6 +279,7 @@ constexpr Floor kFloors[] = {
     {"kill_of_mount", 150},
     {"pause_of_mount", 150},
     {"partition_of_mount", 150},
+    {"faults_in_locked_writes", 50},
     {"mount_programs", 20'000},
     {"mount_changes", 25'000},
     {"mount_reads", 5'000},

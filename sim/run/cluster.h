@@ -91,6 +91,8 @@ class Cluster final : public Machines {
   const std::vector<Host*>& clients() const { return clients_; }
   const std::vector<Host*>& gateways() const { return gateways_; }
   const std::vector<Host*>& mounts() const { return mounts_; }
+  // The name of a mount for each program that has just written under a lock, and holds that lock.
+  std::multiset<std::string>& writing_mounts() { return writing_mounts_; }
   // Null while nobody was ever seen leading.
   Host* leader() const;
   // The metadata are split, or are being split.
@@ -146,6 +148,7 @@ class Cluster final : public Machines {
   Keyring keyring_;
   std::vector<Host*> metadata_, chunk_, clients_, gateways_, mounts_;
   std::set<std::string> restarting_;
+  std::multiset<std::string> writing_mounts_;
   std::set<std::string> blank_;  // given up
   std::set<std::string> excused_;
   std::function<void()> changed_ = [] {};

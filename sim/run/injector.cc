@@ -42,7 +42,8 @@ constexpr Duration kSpaceIsNoticed = 5s;
 constexpr Duration kTrapPatience = 8s;
 
 constexpr std::string_view kDrainingServer = "chunk:draining";
-constexpr Duration kLookForDrain = 50ms;
+constexpr std::string_view kWritingMount = "mount:writing";
+constexpr Duration kLookForRole = 50ms;
 
 bool has(const std::vector<Host*>& hosts, const Host& host) {
   return std::ranges::count(hosts, &host) > 0;
@@ -92,16 +93,16 @@ void Injector::start() {
 void Injector::arm_or_inject(const Fault& fault) {
   if (!fault.after.empty())
     aimed_.arm(fault);
-  else if (fault.victim == kDrainingServer)
-    await_disk_drain(fault);
+  else if (fault.victim == kDrainingServer || fault.victim == kWritingMount)
+    await_role(fault);
   else
     inject(fault);
 }
 
-void Injector::await_disk_drain(const Fault& fault) {
+void Injector::await_role(const Fault& fault) {
   if (healed_) return;
   if (role(fault.victim) != nullptr) return inject(fault);
-  world_.after(kLookForDrain, [this, &fault] { await_disk_drain(fault); });
+  world_.after(kLookForRole, [this, &fault] { await_role(fault); });
 }
 
 // On those of its disks that are being emptied.
@@ -182,6 +183,7 @@ void Injector::inject_into(const Fault& fault, Host& host, std::optional<FaultSt
   if (step) add(injected_, fmt::format("faults_after_{}", step_name(*step)), 1);
   if (step && is_of_transaction(*step)) add(injected_, "faults_in_transactions", 1);
   if (fault.victim == kDrainingServer) add(injected_, name + "_in_disk_drain", 1);
+  if (fault.victim == kWritingMount) add(injected_, "faults_in_locked_writes", 1);
   active_.emplace(number, Active{&host, fault.kind, impairs(fault.kind) && !small, std::move(end)});
   if (has(cluster_.metadata(), host)) note_disturbance();
   const bool trap = fault.amount > 0 && goes_down(fault.kind);
@@ -333,6 +335,12 @@ Host* Injector::role(const std::string& name) {
   }
   if (name == "gateway:any") return any(cluster_.gateways());
   if (name == "mount:any") return any(cluster_.mounts());
+  if (name == kWritingMount) {
+    std::vector<Host*> writing;
+    for (const std::string& mount : cluster_.writing_mounts())
+      writing.push_back(cluster_.find(mount));
+    return any(writing);
+  }
   if (name == "client:any") return any(cluster_.clients());
   if (name != "metadata:follower") return nullptr;
   std::vector<Host*> followers = cluster_.metadata();

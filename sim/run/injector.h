@@ -74,7 +74,7 @@ class Injector {
   void arm_or_inject(const Fault& fault);
   void release(const Fault& fault, FaultStep step, std::string victim);
   void reconfigured(GroupId group);
-  void await_disk_drain(const Fault& fault);
+  void await_role(const Fault& fault);
   void inject(const Fault& fault) { inject(fault, fault.victim, std::nullopt); }
   // `step`: that which released the fault.
   void inject(const Fault& fault, const std::string& victim, std::optional<FaultStep> step);

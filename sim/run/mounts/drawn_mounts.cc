@@ -27,8 +27,8 @@ void make_room_for_mounts(Scenario& scenario) {
   scenario.expect.operations_min /= 3;
 }
 
-// Pauses and cuts last from less than a renewal to twice the silence of a claim. Many end just
-// after another mount could take the locks.
+// Pauses and cuts last from less than a renewal to twice the silence of a claim. Some strike a
+// write under a lock, and last until another mount can have used that lock.
 void draw_mount_faults(Random random, Scenario& scenario) {
   const auto longest = static_cast<uint64_t>(2 * to_ms(scenario.cluster.claim_silence));
   for (const FaultKind kind : {FaultKind::kKill, FaultKind::kPause, FaultKind::kPartition}) {
@@ -38,8 +38,10 @@ void draw_mount_faults(Random random, Scenario& scenario) {
           .kind = kind,
           .victim = "mount:any",
           .duration = draw_milliseconds(random, 300, kind == FaultKind::kKill ? 2000 : longest)});
-      if (kind != FaultKind::kKill && random.chance(1, 3))
-        fault.duration = draw_milliseconds(random, longest * 5 / 8, longest * 7 / 8);
+      if (kind != FaultKind::kKill && random.chance(1, 2)) {
+        fault.victim = "mount:writing";
+        fault.duration = draw_milliseconds(random, longest * 3 / 4, longest);
+      }
       if (kind != FaultKind::kPartition || random.chance(1, 2)) continue;
       if (random.chance(1, 2))
         fault.peer = random.chance(1, 2) ? "metadata:all" : "chunk:all";

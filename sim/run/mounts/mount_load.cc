@@ -256,7 +256,9 @@ Task<> MountLoad::run_processes(Env& env, posix::Kernel& kernel, uint32_t number
       .mount = ++lives_,
       .is_users = is_users_mount(number),
       .has_policy = has_policies(),
-      .claimed_within = may_claim ? scenario_.cluster.claim_silence / 4 : Duration()};
+      .claimed_within = may_claim ? scenario_.cluster.claim_silence / 4 : Duration(),
+      .writing_mounts = &cluster_.writing_mounts(),
+      .host = cluster_.mounts()[number - 1]->name()};
   env.log().info("this is mount {} of the histories", traits.mount);
   co_await nursery(env, [&](Nursery& processes) {
     for (traits.process = 1; traits.process <= load_.at_once + 2; ++traits.process)

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -21,6 +22,9 @@ struct ProcessTraits {
   bool has_policy = false;  // the cluster is secure, and applies the user's access policy
   // A file that the cluster has answered for at shorter intervals is claimed. 0: that is not sure.
   Duration claimed_within{};
+  // Has the name of the host while the process rests after a write under a lock. May be null.
+  std::multiset<std::string>* writing_mounts = nullptr;
+  std::string host = {};
 };
 
 class Programs {

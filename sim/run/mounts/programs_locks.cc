@@ -16,6 +16,23 @@ constexpr Duration kLocksEndWithin = 40s;
 
 size_t counters_of(const Ledger& ledger) { return ledger.uses_flock ? 1 : ledger.counters.size(); }
 
+// Shows the faults that aim at "mount:writing" their victim. It ends with a killed process, too.
+class WritingMark {
+ public:
+  explicit WritingMark(const ProcessTraits& traits) : mounts_(traits.writing_mounts) {
+    if (mounts_ != nullptr) mark_ = mounts_->insert(traits.host);
+  }
+  ~WritingMark() {
+    if (mounts_ != nullptr) mounts_->erase(mark_);
+  }
+  WritingMark(const WritingMark&) = delete;
+  WritingMark& operator=(const WritingMark&) = delete;
+
+ private:
+  std::multiset<std::string>* const mounts_;
+  std::multiset<std::string>::iterator mark_;
+};
+
 }  // namespace
 
 SystemCall<> Programs::update_ledger() {
@@ -60,6 +77,7 @@ SystemCall<> Programs::use_counter(Ledger* ledger, Descriptor file, size_t count
     section.wrote = record_.next_number();
     std::memcpy(bytes.data(), &section.wrote, kCounterBytes);
     CO_TRY_VOID(co_await kernel_.write(file, offset, Buffer::take(std::move(bytes))));
+    const WritingMark mark(traits_);
     co_await rest_under_lock();
   }
   if (writes && random_.chance(1, 2)) {

@@ -19,7 +19,8 @@ constexpr std::string_view kRoles[] = {
     "metadata:leader", "metadata:follower", "metadata:any",     "metadata:all", "chunk:any",
     "chunk:all",       "client:any",        "client:all",       "all",          "chunk:draining",
     "group:leader",    "group:majority",    "chunk:damaged",    "gateway:any",  "gateway:all",
-    "step:leader",     "step:follower",     "step:coordinator", "mount:any",    "mount:all"};
+    "step:leader",     "step:follower",     "step:coordinator", "mount:any",    "mount:all",
+    "mount:writing"};
 
 // Names that are a kind and a number from 1 to `count`.
 struct NumberedKind {
@@ -107,7 +108,8 @@ std::optional<Mismatch> find_unknown_victim(const Scenario& scenario, const std:
     if (auto found = find_unknown_name(scenario, name, known,
                                        {path, "a node or a role of this cluster", ""}))
       return found;
-    if (names.size() > 1 && (is_role_of_step(name) || name == "chunk:draining"))
+    if (names.size() > 1 &&
+        (is_role_of_step(name) || name == "chunk:draining" || name == "mount:writing"))
       return Mismatch{path, "a list without roles that wait for their moment",
                       fmt::format("{:?}", name), "give this role a fault of its own"};
   }
