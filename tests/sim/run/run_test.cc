@@ -3,6 +3,8 @@
 #include "sim/record/recording.h"
 #include "sim/run/swarm.h"
 
+#include "tests/sanitizer.h"
+
 #include "tests/doctest.h"
 
 namespace dogfs::sim {
@@ -82,7 +84,8 @@ TEST_CASE("a recording changes nothing, and a divergence nothing before its mome
   CHECK_FALSE(story_of(other, kNever).contains("killed"));
 }
 
-TEST_CASE("a drawn run passes, with its faults") {
+// tools/determinism has drawn runs under the sanitizer.
+TEST_CASE("a drawn run passes, with its faults" * doctest::skip(kSanitized)) {
   const RunResult result = run_scenario(draw_scenario(1), 1, {});
   CHECK_MESSAGE(result.ok(), complaints(result));
   CHECK(result.operations >= 300);
