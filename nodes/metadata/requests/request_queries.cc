@@ -11,6 +11,7 @@
 #include "nodes/metadata/security/audit.h"
 #include "nodes/metadata/security/issuer.h"
 #include "nodes/metadata/security/keys/key_keeper.h"
+#include "nodes/metadata/security/rights/pending_rights.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -159,7 +160,8 @@ Task<Result<rpc::Reply>> RequestService::answer_jointly(rpc::Peer peer, metadata
   if (!read) co_return redirect_or(std::move(read).error());
   const metadata::QueryResponse& response = *read;
   if (!response && response.error().is(Code::kUnavailable) &&
-      parts_.keys.watch().expects_successor(parts_.group))
+      (response.error().message == rights::rights_are_pending().message ||
+       parts_.keys.watch().expects_successor(parts_.group)))
     co_return fail(response.error());
   co_return reply({}, proto::encode_answer(response), false);
 }

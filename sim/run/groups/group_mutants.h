@@ -132,6 +132,11 @@ inline std::vector<Mutant> group_change_mutants() {
        "the removal of a metadata server costs a group its majority",
        {Oracle::kStatus},
        "group_splits"},
+      {"M520",
+       "a group judges a user by rows whose change it waits for",
+       {Oracle::kRights, Oracle::kLockout},
+       "admitted.user_at_work",
+       true},
   };
 }
 

@@ -6,6 +6,7 @@
 #include "core/namespace/rules/cluster/sessions.h"
 #include "core/trust/trust.h"
 #include "nodes/access/user_texts.h"
+#include "nodes/metadata/security/rights/pending_rights.h"
 #include "nodes/metadata/security/rights/roles.h"
 
 namespace dogfs::nodes::rights {
@@ -86,6 +87,9 @@ Result<void> Gatekeeper::identify(Principal& principal) {
   if (trust == nullptr || trust->state().authorities.empty() || principal.pinned || server)
     return {};
   const KnownUser* user = principal.key ? users_.find(*principal.key) : nullptr;
+  // Mutant M520: a group judges a user by rows whose change it waits for.
+  if (principal.key && has_pending_rights(state_.tables(), user) && !MUTANT("M520"))
+    return fail(rights_are_pending());
   // The directory of the root group has looked at that list already.
   if (user != nullptr &&
       (&root_ == &state_ || !is_listed_as_disabled(root_.tables(), user->caller))) {

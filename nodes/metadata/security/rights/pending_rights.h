@@ -1,0 +1,18 @@
+#pragma once
+// Changes of users that a group has not got yet. Each group has a copy of /.users, and a change may
+// be confirmed while a group still waits for the outcome of its transaction. Until then that group
+// must neither serve nor deny the users whose rows are locked.
+
+#include "core/base/error.h"
+#include "core/namespace/store/tables.h"
+#include "nodes/metadata/state/user_directory.h"
+
+namespace dogfs::nodes::rights {
+
+// `user` is null for a key that the group does not know; any change might make that key valid.
+bool has_pending_rights(const metadata::Tables& tables, const KnownUser* user);
+
+// kUnavailable.
+Error rights_are_pending();
+
+}  // namespace dogfs::nodes::rights
