@@ -1,5 +1,7 @@
 #include "tools/dogfs/recovery/posix_text.h"
 
+#include <nlohmann/json.hpp>
+
 #include "core/namespace/api/file_type_keys.h"
 
 namespace dogfs::tool::row_text {

@@ -3,17 +3,15 @@
 // A reader throws Malformed, or an exception of nlohmann::json.
 
 #include <array>
-#include <charconv>
 #include <cstdint>
+#include <limits>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
-#include <utility>
 
 #include <fmt/format.h>
-#include <nlohmann/json.hpp>
-
-#include "tools/dogfs/cli/text/entry_text.h"
+#include <nlohmann/json_fwd.hpp>
 
 namespace dogfs::tool::row_text {
 
@@ -30,19 +28,12 @@ class Line {
  public:
   explicit Line(const json& object) : object_(object) {}
 
-  const json& at(const char* field) const {
-    read_ = field;
-    const auto found = object_.find(field);
-    if (found == object_.end()) throw Malformed{"is missing"};
-    return *found;
-  }
-  bool contains(const char* field) const {
-    read_ = field;
-    return object_.contains(field);
-  }
-  template <class T>
+  const json& at(const char* field) const;
+  bool contains(const char* field) const;
+  // `Json` puts the call off until the type is complete.
+  template <class T, class Json = json>
   T value(const char* field, const T& otherwise) const {
-    return contains(field) ? at(field).get<T>() : otherwise;
+    return contains(field) ? static_cast<const Json&>(at(field)).template get<T>() : otherwise;
   }
   // The field that was read last.
   const std::string& read() const { return read_; }
@@ -57,60 +48,37 @@ std::string hex(Id id) {
   return fmt::format("{:016x}", id.value);
 }
 
-inline uint64_t number_of(const std::string& text) {
-  uint64_t value = 0;
-  const char* const end = text.data() + text.size();
-  const auto read = std::from_chars(text.data(), end, value, 16);
-  if (read.ec != std::errc() || read.ptr != end)
-    throw Malformed{'"' + text + "\" is no id of hexadecimal digits"};
-  return value;
-}
-
-// get<T>() alone would cut what does not fit.
-template <class T>
-T integer(const json& value) {
-  if (value.is_number_unsigned() && std::in_range<T>(value.get<uint64_t>())) return value.get<T>();
-  if (value.is_number_integer() && !value.is_number_unsigned() &&
-      std::in_range<T>(value.get<int64_t>()))
-    return value.get<T>();
-  throw Malformed{value.dump(-1, ' ', false, json::error_handler_t::replace) +
-                  " is no integer that it can have"};
-}
+uint64_t number_of(const std::string& text);
 
 template <class Id, class Object>
 Id id_at(const Object& line, const char* key) {
   return Id(number_of(line.at(key).template get<std::string>()));
 }
 
-inline json bytes_to_json(const std::string& bytes) {
-  if (is_utf8(bytes)) return bytes;
-  std::string digits;
-  for (const char c : bytes) digits += fmt::format("{:02x}", static_cast<uint8_t>(c));
-  return {{"hex", digits}};
-}
+// A negative number comes in two's complement.
+uint64_t integer_within(const json& value, int64_t least, uint64_t most);
 
-inline std::string bytes_of(const json& value) {
-  if (value.is_string()) return value.get<std::string>();
-  const auto digits = value.at("hex").get<std::string>();
-  if (digits.size() % 2 != 0) throw Malformed{"\"hex\" has an odd number of digits"};
-  std::string out;
-  for (size_t i = 0; i < digits.size(); i += 2)
-    out += static_cast<char>(number_of(digits.substr(i, 2)));
-  return out;
-}
-
-template <class Enum, size_t kCount>
-Enum name_of(const json& value, const std::array<std::string_view, kCount>& names) {
-  const auto name = value.get<std::string>();
-  for (size_t i = 0; i < kCount; ++i)
-    if (!name.empty() && names[i] == name) return static_cast<Enum>(i);
-  throw Malformed{"there is no \"" + name + "\""};
+// get<T>() alone would cut what does not fit.
+template <class T>
+T integer(const json& value) {
+  using Limits = std::numeric_limits<T>;
+  return static_cast<T>(integer_within(value, Limits::min(), Limits::max()));
 }
 
 template <class T, class Object>
 std::optional<T> optional_at(const Object& line, const char* key) {
   if (!line.contains(key)) return std::nullopt;
   return integer<T>(line.at(key));
+}
+
+json bytes_to_json(const std::string& bytes);
+std::string bytes_of(const json& value);
+
+size_t index_of_name(const json& value, std::span<const std::string_view> names);
+
+template <class Enum, size_t kCount>
+Enum name_of(const json& value, const std::array<std::string_view, kCount>& names) {
+  return static_cast<Enum>(index_of_name(value, names));
 }
 
 }  // namespace dogfs::tool::row_text
