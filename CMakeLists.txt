@@ -139,6 +139,7 @@ dogfs_program(dogfs-sim   tools/sim        LINK staging sim sim_run sim_shrink s
 dogfs_program(dogfs-bench tools/bench      LINK cluster_commands node_metadata node_chunk gateway)
 include(tools/cmake/optimisation.cmake)
 include(tools/package/package.cmake)
+cmake_language(DEFER CALL include tools/cmake/tuning.cmake)  # when all targets are known
 
 if(NOT DOGFS_TESTS)
   return()

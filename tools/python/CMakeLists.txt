@@ -26,7 +26,9 @@ project(dogfs_wheel LANGUAGES NONE)
 install(FILES ${checkout}/LICENSE DESTINATION ${SKBUILD_METADATA_DIR}/licenses COMPONENT wheel)
 
 if(DOGFS_FINISHED_BUILD)
-  add_custom_target(wheel_library strip -o ${library} ${DOGFS_FINISHED_BUILD}/${library} VERBATIM)
+  find_program(STRIP_PROGRAM NAMES llvm-strip-19 strip REQUIRED)  # GNU strip ruins a tuned library
+  add_custom_target(wheel_library ${STRIP_PROGRAM} -o ${library} ${DOGFS_FINISHED_BUILD}/${library}
+                    VERBATIM)
   install(PROGRAMS ${PROJECT_BINARY_DIR}/${library} DESTINATION ${package} COMPONENT wheel)
   return()
 endif()
