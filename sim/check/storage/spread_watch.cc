@@ -61,8 +61,13 @@ void SpreadWatch::follow(const CommittedCommand& committed, const metadata::Tabl
   const auto* begin = std::get_if<metadata::BeginConversion>(&operation);
   if (const auto* reply = answer_as<metadata::ConversionBegun>(committed); reply && begin)
     take(reply->next, {.bytes = reply->next.length, .avoid = begin->avoid}, tables.map());
-  if (const auto* late = std::get_if<metadata::PlaceLateShards>(&operation); late && late->needed)
-    unreachable_[late->block] = late->avoid;
+  if (const auto* late = std::get_if<metadata::PlaceLateShards>(&operation); late && late->needed) {
+    // The spares are chosen now, and judged at the commit, when more servers may be live.
+    std::vector<NodeId>& unreachable = unreachable_[late->block];
+    unreachable.insert(unreachable.end(), late->avoid.begin(), late->avoid.end());
+    for (const auto& [id, node] : tables.map().nodes())
+      if (node.state != placement::NodeState::kLive) unreachable.push_back(id);
+  }
   if (const auto* commit = std::get_if<metadata::CommitBlocks>(&operation))
     for (const metadata::CommittedBlock& block : commit->blocks) take_commit(block, tables);
 }
@@ -93,6 +98,8 @@ void SpreadWatch::take_commit(const metadata::CommittedBlock& block,
     moved = moved || std::ranges::count(before, shard.node) == 0;
   }
   placing.avoid = before;  // those of them that have no shard were late
+  for (const metadata::ShardRow& shard : row->shards)
+    if (!shard.durable) placing.avoid.push_back(shard.node);  // also a spare may be late
   if (const auto named = unreachable_.find(block.block); named != unreachable_.end())
     placing.avoid.insert(placing.avoid.end(), named->second.begin(), named->second.end());
   if (moved) judge(placing, tables.map());

@@ -2,7 +2,8 @@
 // SpreadWatch: judges where the log places new blocks, append logs and their conversions, by the
 // cluster map of that moment. No server gets two shards. No zone gets more than it must, and within
 // a zone no machine does, given the live servers with ample room that the writer did not ask to
-// avoid. A block that is committed on other servers than it was placed on is spread no worse.
+// avoid. A block that is committed on other servers than it was placed on is spread no worse,
+// unless it needed spares and no better server was live and in time.
 // Pure; owned by whoever follows the log.
 
 #include <cstdint>
