@@ -3,14 +3,13 @@
 #include <cstring>
 #include <utility>
 
+#include "core/base/thread_work.h"
+
 namespace dogfs {
 
 Buffer Buffer::copy(ByteView bytes) {
-  if (bytes.empty()) return {};
-  auto owner = std::make_shared_for_overwrite<uint8_t[]>(bytes.size());
-  std::memcpy(owner.get(), bytes.data(), bytes.size());
-  const uint8_t* data = owner.get();
-  return Buffer(std::move(owner), data, bytes.size());
+  thread_work.copied_bytes += bytes.size();
+  return written(bytes.size(), [&](uint8_t* to) { std::memcpy(to, bytes.data(), bytes.size()); });
 }
 
 Buffer Buffer::take(std::string text) {
@@ -24,6 +23,7 @@ Buffer Buffer::join(std::span<const Buffer> pieces) {
   if (pieces.size() == 1) return pieces.front();
   size_t size = 0;
   for (const Buffer& piece : pieces) size += piece.size();
+  thread_work.copied_bytes += size;
   MutableBuffer joined(size);
   size_t at = 0;
   for (const Buffer& piece : pieces) {

@@ -24,6 +24,15 @@ class Buffer {
   static Buffer copy(std::string_view text) { return copy(as_bytes(text)); }
   // Takes over a string's storage without copying.
   static Buffer take(std::string text);
+  // `size` bytes in one allocation, which write(uint8_t*) fills.
+  template <class Write>
+  static Buffer written(size_t size, Write write) {
+    if (size == 0) return {};
+    auto owner = std::make_shared_for_overwrite<uint8_t[]>(size);
+    uint8_t* const data = owner.get();
+    write(data);
+    return {std::move(owner), data, size};
+  }
   // One behind the other; a single one is shared, more are copied.
   static Buffer join(std::span<const Buffer> pieces);
 

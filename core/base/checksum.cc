@@ -5,10 +5,13 @@
 
 #include <isa-l/crc.h>
 
+#include "core/base/thread_work.h"
+
 namespace dogfs {
 
 uint32_t crc32c(ByteView bytes, uint32_t before) {
   constexpr size_t kPieceMax = size_t{1} << 30;
+  thread_work.checksummed_bytes += bytes.size();
   uint32_t state = ~before;
   while (!bytes.empty()) {
     const ByteView piece = bytes.first(std::min(bytes.size(), kPieceMax));

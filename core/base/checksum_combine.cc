@@ -31,7 +31,7 @@ constexpr std::array<uint32_t, 64> kZeros = [] {
 // The part of a checksum that what stands in front leaves in it after so many
 // more bytes.
 uint32_t shifted(uint32_t crc, uint64_t bytes) {
-  for (size_t i = 0; bytes != 0; ++i, bytes >>= 1)
+  for (size_t i = 0; bytes != 0 && crc != 0; ++i, bytes >>= 1)
     if (bytes & 1) crc = product(kZeros[i], crc);
   return crc;
 }
@@ -44,6 +44,14 @@ uint32_t crc32c_combine(uint32_t a, uint32_t b, uint64_t b_bytes) {
 
 uint32_t crc32c_behind(uint32_t a, uint32_t joined, uint64_t b_bytes) {
   return shifted(a, b_bytes) ^ joined;
+}
+
+ChecksumWithPart crc32c_with_part(ByteView bytes, ByteView part, uint32_t before) {
+  const auto offset = static_cast<size_t>(part.data() - bytes.data());
+  const uint32_t in_front = crc32c(bytes.first(offset), before);
+  const uint32_t through = crc32c(part, in_front);
+  return {.whole = crc32c(bytes.subspan(offset + part.size()), through),
+          .part = crc32c_behind(in_front, through, part.size())};
 }
 
 std::vector<uint32_t> crc32c_pieces(ByteView bytes) {

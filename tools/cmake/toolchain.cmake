@@ -87,9 +87,15 @@ if(DOGFS_PROGRAMS AND NOT DOGFS_SANITIZE)
   # Nothing but malloc itself refers to it.
   target_link_options(allocator INTERFACE LINKER:--no-as-needed)
   target_link_libraries(allocator INTERFACE mimalloc)
+else()
+  target_compile_definitions(allocator INTERFACE DOGFS_SANITIZER_ALLOCATES)
 endif()
 
 # Asio's implementation is compiled once, in core/env/asio.cc, not in every file that includes it.
 add_library(asio INTERFACE)
 target_link_libraries(asio INTERFACE Boost::headers Threads::Threads)
 target_compile_definitions(asio INTERFACE BOOST_ASIO_SEPARATE_COMPILATION BOOST_ASIO_NO_DEPRECATED)
+# Asio would keep two frames of coroutines for reuse, and a request needs dozens. They come from the
+# aligned operator new instead, where tools/free_lists pools and counts them.
+target_compile_definitions(asio INTERFACE BOOST_ASIO_DISABLE_AWAITABLE_FRAME_RECYCLING)
+add_compile_options($<$<COMPILE_LANG_AND_ID:CXX,Clang>:-fcoro-aligned-allocation>)

@@ -49,6 +49,9 @@ TEST_CASE("checksums of two parts give that of the whole, and of the whole and o
     const auto tail = crc32c(bytes.subspan(cut));
     CHECK_EQ(crc32c_combine(head, tail, bytes.size() - cut), whole);
     CHECK_EQ(crc32c_behind(head, whole, bytes.size() - cut), tail);
+    const auto part = bytes.subspan(cut / 3, cut - cut / 3);
+    CHECK_EQ(crc32c_with_part(bytes, part, 7).whole, crc32c(bytes, 7));
+    CHECK_EQ(crc32c_with_part(bytes, part, 7).part, crc32c(part));
   }
   // Long enough for every power of two that a length may have, and past the order of x.
   const std::string zeros(4'000'000, '\0');

@@ -1,16 +1,12 @@
 #include "tools/dogfs/cli/allocator.h"
 
-#if defined(__has_feature)
-#if __has_feature(address_sanitizer) || __has_feature(thread_sanitizer)
-#define DOGFS_SANITIZER_ALLOCATES
-#endif
-#endif
-
 #ifdef DOGFS_SANITIZER_ALLOCATES
 #include <malloc.h>
 #else
 #include <mimalloc.h>
 #endif
+
+#include "tools/free_lists/free_lists.h"
 
 namespace dogfs::tool {
 
@@ -41,12 +37,16 @@ constexpr long kKeptMs = 250;
 void set_up_allocator() { ::mi_option_set(mi_option_decommit_delay, kKeptMs); }
 
 uint64_t allocated_bytes() {
+  empty_free_lists();
   uint64_t sum = 0;
   ::mi_heap_visit_blocks(::mi_heap_get_default(), false, add_area, &sum);
   return sum;
 }
 
-void give_back_freed_memory() { ::mi_collect(true); }
+void give_back_freed_memory() {
+  empty_free_lists();
+  ::mi_collect(true);
+}
 
 #endif
 

@@ -1,0 +1,21 @@
+#pragma once
+// ThreadWork: what the calling thread has done so far, counted where the work happens. The
+// simulator holds these counts against ceilings (sim/run/costs). No decision of a node depends on
+// them.
+
+#include <cstdint>
+
+namespace dogfs {
+
+struct ThreadWork {
+  // These two stay 0 in a program that does not link tools/free_lists.
+  uint64_t frames = 0;       // of coroutines
+  uint64_t allocations = 0;  // by operator new, without the frames
+  // Of the contents of files and the bodies of messages, by the product's own code.
+  uint64_t copied_bytes = 0;
+  uint64_t checksummed_bytes = 0;  // by CRC32C
+};
+
+inline constinit thread_local ThreadWork thread_work;
+
+}  // namespace dogfs
