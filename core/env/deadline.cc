@@ -2,10 +2,9 @@
 
 namespace dogfs {
 
-Deadline::Deadline(Env& env, Stream& stream, Duration limit)
-    : env_(env), expired_(std::make_shared<bool>(false)) {
-  timer_ = env.operations().park([&stream, expired = expired_](error_code, size_t) {
-    *expired = true;
+Deadline::Deadline(Env& env, Stream& stream, Duration limit) : env_(env) {
+  timer_ = env.operations().park([this, &stream](error_code, size_t) {
+    expired_ = true;
     stream.close();
   });
   env.clock().complete_at(env.now() + limit, timer_);

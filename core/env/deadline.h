@@ -6,6 +6,8 @@
 #include <optional>
 
 #include "core/base/error.h"
+#include "core/env/alarm.h"
+#include "core/env/cancel_scope.h"
 #include "core/env/event.h"
 #include "core/env/network.h"
 #include "core/env/nursery.h"
@@ -21,50 +23,34 @@ class Deadline {
   Deadline(const Deadline&) = delete;
   Deadline& operator=(const Deadline&) = delete;
 
-  bool expired() const { return *expired_; }
+  bool expired() const { return expired_; }
 
  private:
   Env& env_;
   OperationRef timer_;
-  std::shared_ptr<bool> expired_;
+  bool expired_ = false;
 };
 
 namespace within_detail {
 
 template <class T>
-struct State {
-  explicit State(Env& env) : done(env) {}
-  std::optional<Result<T>> result;
-  Event done;
-  bool in_time = false;
-};
-
-template <class T>
-Task<> run(std::shared_ptr<State<T>> state, Task<Result<T>> task) {
-  const SetAtEnd ended(state->done);
-  state->result.emplace(co_await std::move(task));
-}
-
-template <class T>
-Task<> race(Nursery& children, std::shared_ptr<State<T>> state, Task<Result<T>> task,
-            Duration limit) {
-  children.spawn(run(state, std::move(task)));
-  state->in_time = co_await state->done.wait_for(limit);
+Task<> keep_result(Task<T> task, std::optional<T>& result) {
+  result.emplace(co_await std::move(task));
 }
 
 }  // namespace within_detail
 
 // The task's result, or kDeadline when it did not end in time; it was then cancelled and has ended.
 // A result that was there when the time ended is never dropped. A task that throws
-// operation_aborted of itself, as reading from a closed stream does, passes that on at once.
+// operation_aborted of itself, as reading from a closed stream does, passes that on at once. It
+// costs one timer, and spawns nothing.
 template <class T>
 Task<Result<T>> within(Env& env, Duration limit, Task<Result<T>> task) {
-  auto state = std::make_shared<within_detail::State<T>>(env);
-  co_await nursery(env, [&](Nursery& children) {
-    return within_detail::race(children, state, std::move(task), limit);
-  });
-  if (state->result) co_return std::move(*state->result);
-  if (state->in_time) throw boost::system::system_error(asio::error::operation_aborted);
+  CancelScope scope(env);
+  const Alarm late(env, env.now() + limit, [&scope] { scope.cancel(); });
+  std::optional<Result<T>> result;
+  co_await scope.run(within_detail::keep_result(std::move(task), result));
+  if (result) co_return std::move(*result);
   co_return fail(Code::kDeadline, "not done within {} ms", to_ms(limit));
 }
 

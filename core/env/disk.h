@@ -13,6 +13,7 @@
 // the disk. Nothing has happened then, but that a part of a write may have; a sync never gives it.
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -47,6 +48,11 @@ class File {
   virtual ~File() = default;  // closes; syncs nothing
   // Up to `length` bytes from `offset`; fewer only where the file ends.
   virtual Task<Result<Buffer>> read(uint64_t offset, size_t length) = 0;
+  // The same without waiting, when the machine has the bytes in its memory. It may always give
+  // nothing; then read() waits, or tells the error.
+  virtual std::optional<Buffer> read_at_once(uint64_t /*offset*/, size_t /*length*/) {
+    return std::nullopt;
+  }
   // All of `bytes`, or an error after which any part of them may have been written. A gap is zeros.
   virtual Task<Result<void>> write(uint64_t offset, Buffer bytes) = 0;
   // Makes the bytes and length of all completed writes durable (fdatasync).

@@ -11,15 +11,23 @@ void Event::set() {
 }
 
 void Event::notify() {
-  for (const OperationRef op : std::exchange(waiting_, {}))
-    env_.operations().complete(op, {}, kReleased);
+  if (first_ == OperationRef()) return;
+  Operations& operations = env_.operations();
+  operations.complete(std::exchange(first_, {}), {}, kReleased);
+  for (const OperationRef op : further_) operations.complete(op, {}, kReleased);
+  further_.clear();
 }
 
 void Event::add(OperationRef op) {
+  const Operations& operations = env_.operations();
+  if (further_.empty() && !operations.pending(first_)) {
+    first_ = op;
+    return;
+  }
   // Waiters that timed out leave stale references; they go before the list would grow.
-  if (waiting_.size() == waiting_.capacity())
-    std::erase_if(waiting_, [&](OperationRef old) { return !env_.operations().pending(old); });
-  waiting_.push_back(op);
+  if (further_.size() == further_.capacity())
+    std::erase_if(further_, [&](OperationRef old) { return !operations.pending(old); });
+  further_.push_back(op);
 }
 
 Task<> Event::wait() {

@@ -32,7 +32,8 @@ class Event {
   void add(OperationRef op);
 
   Env& env_;
-  std::vector<OperationRef> waiting_;
+  OperationRef first_;  // most events have one waiter, which needs no list
+  std::vector<OperationRef> further_;
   bool set_ = false;
 };
 

@@ -58,6 +58,9 @@ class Socket {
   virtual void read(asio::mutable_buffer into, OperationRef op) = 0;
   // Gathers; completes with how many bytes were taken, at least one.
   virtual void write(std::span<const asio::const_buffer> from, OperationRef op) = 0;
+  // Takes the bytes that it can without waiting, and says how many. It may always take none; then
+  // write() waits, or tells the error. No write may be under way.
+  virtual size_t write_at_once(std::span<const asio::const_buffer> /*from*/) { return 0; }
   // Ends the connection in order: the peer reads what was sent, then eof.
   virtual void close() = 0;
   virtual Address peer() const = 0;
@@ -117,6 +120,10 @@ class Stream {
         [socket = socket_.get(), from, count](OperationRef op) {
           socket->write(std::span(from).first(count), op);
         });
+  }
+
+  size_t write_at_once(std::span<const asio::const_buffer> from) {
+    return socket_->write_at_once(from);
   }
 
   size_t room(size_t unsent_max) { return socket_->room(unsent_max); }

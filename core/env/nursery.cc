@@ -2,7 +2,6 @@
 
 #include <boost/asio/bind_cancellation_slot.hpp>
 #include <boost/asio/co_spawn.hpp>
-#include <boost/asio/post.hpp>
 #include <boost/asio/this_coro.hpp>
 
 #include "core/base/check.h"
@@ -10,10 +9,11 @@
 namespace dogfs {
 namespace {
 
-// The outermost frame of every spawned task. It posts first, so that no child runs inside spawn().
-Task<> run_task(Operations& operations, Task<> body) {
-  const Operations::LiveTask counted(operations);
-  co_await asio::post(asio::use_awaitable);
+// The outermost frame of every spawned task. It waits first, so that no child runs inside spawn().
+Task<> run_task(Operations& operations, TaskCancellation& cancellation, Task<> body) {
+  const Operations::LiveTask counted(operations, cancellation);
+  cancellation.slot_of_waits = (co_await asio::this_coro::cancellation_state).slot();
+  co_await suspend(operations, [&operations](OperationRef op) { operations.complete(op, {}); });
   co_await std::move(body);
 }
 
@@ -33,7 +33,7 @@ void check_ended_well(std::exception_ptr thrown) {
 // Shared with every child's completion handler: a signal must outlive the coroutine it cancels.
 struct Nursery::State {
   struct Child {
-    asio::cancellation_signal signal;
+    TaskCancellation cancellation;
     TaskId task = 0;
   };
   explicit State(Env& e) : env(e), changed(e) {}
@@ -72,15 +72,16 @@ void Nursery::spawn(Task<> child) {
     state->changed.notify();
   };
   operations.as_task(place->task, [&] {
-    asio::co_spawn(operations.executor(), run_task(operations, std::move(child)),
-                   asio::bind_cancellation_slot(place->signal.slot(), std::move(ended)));
+    asio::co_spawn(
+        operations.executor(), run_task(operations, place->cancellation, std::move(child)),
+        asio::bind_cancellation_slot(place->cancellation.signal.slot(), std::move(ended)));
   });
 }
 
 void Nursery::stop() {
   state_->stopping = true;
   // A cancelled child ends later, from the event loop, so the list does not change here.
-  for (auto& child : state_->children) child.signal.emit(asio::cancellation_type::terminal);
+  for (auto& child : state_->children) child.cancellation.add_cause();
 }
 
 Task<> Nursery::join() {
@@ -117,12 +118,14 @@ Task<> nursery(Env& env, std::move_only_function<Task<>(Nursery&)> body) {
 
 void start_root(Env& env, Task<> root, std::move_only_function<void()> done) {
   Operations& operations = env.operations();
+  const auto cancellation = std::make_shared<TaskCancellation>();
+  auto ended = [cancellation, done = std::move(done)](std::exception_ptr thrown) mutable {
+    check_ended_well(thrown);
+    if (done) done();
+  };
   operations.as_task(operations.new_task(), [&] {
-    asio::co_spawn(operations.executor(), run_task(operations, std::move(root)),
-                   [done = std::move(done)](std::exception_ptr thrown) mutable {
-                     check_ended_well(thrown);
-                     if (done) done();
-                   });
+    asio::co_spawn(operations.executor(), run_task(operations, *cancellation, std::move(root)),
+                   asio::bind_cancellation_slot(cancellation->signal.slot(), std::move(ended)));
   });
 }
 

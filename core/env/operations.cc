@@ -81,6 +81,11 @@ void Operations::discard(OperationRef op) {
   if (exists(op)) take(op);
 }
 
+TaskCancellation* Operations::current_cancellation() const {
+  const auto found = live_tasks_.find(current_task_);
+  return found == live_tasks_.end() ? nullptr : found->second;
+}
+
 void Operations::destroy_task(TaskId task) {
   CHECK(!alive_);
   for (auto& operation : operations_) {

@@ -13,13 +13,16 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <vector>
 
 #include <boost/asio/any_io_executor.hpp>
+#include <boost/asio/as_tuple.hpp>
 #include <boost/asio/associated_cancellation_slot.hpp>
 #include <boost/asio/associated_executor.hpp>
 #include <boost/asio/async_result.hpp>
 #include <boost/asio/cancellation_signal.hpp>
+#include <boost/asio/deferred.hpp>
 #include <boost/asio/dispatch.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
@@ -37,6 +40,18 @@ struct OperationRef {
 // A spawned task. Operations are tagged with the task that waits for them, so that a dying nursery
 // can destroy its children before what they refer to.
 using TaskId = uint32_t;
+
+// How a spawned task is cancelled: by its nursery, for good, or by a CancelScope within it.
+struct TaskCancellation {
+  void add_cause() {
+    ++causes;
+    signal.emit(asio::cancellation_type::terminal);
+  }
+
+  asio::cancellation_signal signal;
+  asio::cancellation_slot slot_of_waits;  // tells the task's own frames from those of others
+  int causes = 0;
+};
 
 class Operations {
  public:
@@ -81,20 +96,24 @@ class Operations {
   // Destroys all frames of a task of a dead node.
   void destroy_task(TaskId task);
   // Frames of spawned tasks that exist (each holds what it awaits). Zero after a kill.
-  int live_tasks() const { return live_tasks_; }
+  int live_tasks() const { return static_cast<int>(live_tasks_.size()); }
+  // Null unless the current task is alive.
+  TaskCancellation* current_cancellation() const;
 
-  // Counts one spawned task's outermost frame.
+  // Stands for the current task, in its outermost frame.
   class LiveTask {
    public:
-    explicit LiveTask(Operations& operations) : operations_(operations) {
-      ++operations_.live_tasks_;
+    LiveTask(Operations& operations, TaskCancellation& cancellation)
+        : operations_(operations), task_(operations.current_task_) {
+      operations_.live_tasks_.emplace(task_, &cancellation);
     }
-    ~LiveTask() { --operations_.live_tasks_; }
+    ~LiveTask() { operations_.live_tasks_.erase(task_); }
     LiveTask(const LiveTask&) = delete;
     LiveTask& operator=(const LiveTask&) = delete;
 
    private:
     Operations& operations_;
+    const TaskId task_;
   };
 
  protected:
@@ -122,7 +141,7 @@ class Operations {
   std::vector<uint32_t> free_;
   TaskId last_task_ = 0;
   TaskId current_task_ = 0;
-  int live_tasks_ = 0;
+  std::map<TaskId, TaskCancellation*> live_tasks_;
   bool alive_ = true;
 };
 
@@ -160,11 +179,29 @@ auto initiate(Operations& operations, Token&& token, Start start) {
       token, std::move(start));
 }
 
+// An asynchronous operation in Asio's sense, which a coroutine awaits without a further frame.
+template <class Start>
+struct Suspension {
+  template <asio::completion_token_for<void(error_code, size_t)> Token>
+  auto operator()(Token&& token) && {
+    return initiate<void(error_code, size_t)>(operations, std::forward<Token>(token),
+                                              std::move(start));
+  }
+  explicit(false) operator Task<size_t>() && { return std::move(*this)(asio::use_awaitable); }
+
+  Operations& operations;
+  Start start;
+};
+
 // Waits for an operation of the layers below: co_await suspend(operations, [&](OperationRef op)
 // {...}) gives the count it completed with, and throws what it failed with.
 template <class Start>
-Task<size_t> suspend(Operations& operations, Start start) {
-  return initiate<void(error_code, size_t)>(operations, asio::use_awaitable, std::move(start));
+[[nodiscard]] Suspension<Start> suspend(Operations& operations, Start start) {
+  return {operations, std::move(start)};
 }
+
+// The token for a call on a Stream that is awaited at once. The error comes as a value, and the
+// wait takes no frame.
+inline constexpr auto kErrorAsValue = asio::as_tuple(asio::deferred);
 
 }  // namespace dogfs

@@ -41,6 +41,12 @@ void Connection::write(Side side, std::span<const asio::const_buffer> from, Oper
   serve_writer(side);
 }
 
+// Now and then it takes nothing, so that the writer is also seen to wait while there is room.
+size_t Connection::write_at_once(Side side, std::span<const asio::const_buffer> from) {
+  if (end(side).closed || end(side).failure || fabric_.random_.chance(1, 8)) return 0;
+  return send_some(side, from);
+}
+
 // As in Linux, a few free bytes do not count.
 size_t Connection::room(Side side) const {
   if (end(side).closed || end(side).failure) return kWindowBytes;
@@ -91,22 +97,24 @@ void Connection::serve_writer(Side side) {
   if (!process.pending(mine.writer)) return;
   if (mine.closed) return process.complete(mine.writer, asio::error::operation_aborted);
   if (mine.failure) return process.complete(mine.writer, mine.failure);
-  size_t total = 0;
-  for (const auto& buffer : mine.write_from) total += buffer.size();
-  if (total == 0) return process.complete(mine.writer, {}, 0);
+  if (asio::buffer_size(mine.write_from) == 0) return process.complete(mine.writer, {}, 0);
+  if (const size_t count = send_some(side, mine.write_from); count > 0)
+    process.complete(mine.writer, {}, count);
+}
+
+size_t Connection::send_some(Side side, std::span<const asio::const_buffer> from) {
   End& peer = end(other(side));
-  const size_t room = kWindowBytes - std::min(kWindowBytes, peer.window_used);
-  if (room == 0) return;
+  const size_t count =
+      std::min(asio::buffer_size(from), kWindowBytes - std::min(kWindowBytes, peer.window_used));
+  if (count == 0) return 0;
   std::string bytes;
-  bytes.reserve(std::min(total, room));
-  for (const auto& buffer : mine.write_from) {
-    const size_t take = std::min(buffer.size(), room - bytes.size());
-    bytes.append(static_cast<const char*>(buffer.data()), take);
-  }
-  const size_t count = bytes.size();
+  bytes.reserve(count);
+  for (const auto& buffer : from)
+    bytes.append(static_cast<const char*>(buffer.data()),
+                 std::min(buffer.size(), count - bytes.size()));
   peer.window_used += count;
   send(other(side), Kind::kBytes, std::move(bytes));
-  process.complete(mine.writer, {}, count);
+  return count;
 }
 
 void Connection::send(Side to, Kind kind, std::string bytes) {

@@ -32,6 +32,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   // The application's calls (see Socket).
   void read(Side side, asio::mutable_buffer into, OperationRef op);
   void write(Side side, std::span<const asio::const_buffer> from, OperationRef op);
+  size_t write_at_once(Side side, std::span<const asio::const_buffer> from);
   size_t room(Side side) const;
   void wait_for_room(Side side, OperationRef op);
   void close(Side side);
@@ -107,6 +108,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void accept_piece(Side to, Piece piece);
   void serve_reader(Side side);
   void serve_writer(Side side);
+  // Sends what the window takes, and says how many bytes.
+  size_t send_some(Side side, std::span<const asio::const_buffer> from);
   void fail(Side side, error_code failure);
   void start_timeout(Side to);
 
@@ -127,6 +130,9 @@ class ConnectionSocket final : public Socket {
   }
   void write(std::span<const asio::const_buffer> from, OperationRef op) override {
     connection_->write(side_, from, op);
+  }
+  size_t write_at_once(std::span<const asio::const_buffer> from) override {
+    return connection_->write_at_once(side_, from);
   }
   // Written bytes are sent at once, so none count as unsent.
   size_t room(size_t) override { return connection_->room(side_); }

@@ -30,7 +30,8 @@ Result<Buffer> DiskContent::read(uint64_t offset, size_t length, DiskFaultCounts
     counts.take_effect(DiskFault::kLatentError);
     return fail(Code::kIo, "sector {} cannot be read", *i);
   }
-  MutableBuffer out = MutableBuffer::zeroed(length);
+  MutableBuffer out =
+      end <= durable_.size() ? MutableBuffer(length) : MutableBuffer::zeroed(length);
   const Overlap durable(0, durable_.size(), offset, end);
   if (!durable.empty())
     std::memcpy(out.data() + (durable.begin - offset), durable_.data() + durable.begin,

@@ -40,6 +40,15 @@ bool DiskModel::take_read_error(std::string_view path) {
   return true;
 }
 
+bool DiskModel::draw_cache_hit(std::string_view path) {
+  const auto errors = read_errors_.find(path);
+  const bool troubled = slow_factor_ > 1 || trap_ || rates_.read_error > 0 || rates_.shortage > 0 ||
+                        is_dead(path) || (errors != read_errors_.end() && errors->second > 0);
+  if (troubled || timing_random_.chance(cache_misses_, 100)) return false;
+  ++cache_hits_;
+  return true;
+}
+
 bool DiskModel::spring_trap() {
   if (++operations_ != trap_at_ || !trap_) return true;
   return std::exchange(trap_, nullptr)();

@@ -73,6 +73,9 @@ class DiskModel {
   uint64_t writes_misdirected() const { return writes_misdirected_; }
   // Each operation takes so many times as long.
   void set_slow_factor(uint32_t factor);
+  // Of a hundred reads, so many do not find their bytes in the machine's memory.
+  void set_cache_misses(uint32_t percent) { cache_misses_ = percent; }
+  uint64_t cache_hits() const { return cache_hits_; }
   // A directory at the root stands for a disk of its own. From now on all operations on files below
   // it fail, or never end, until revive(): the host got another disk.
   void kill_below(std::string directory) { dead_[std::move(directory)] = Death::kErrs; }
@@ -109,6 +112,8 @@ class DiskModel {
   bool spring_trap();
   Fate draw_fate(DiskOperation operation);
   bool take_read_error(std::string_view path);
+  // Whether a read finds its bytes in memory. Never while a fault could meet it on the disk.
+  bool draw_cache_hit(std::string_view path);
   Random& random() { return fault_random_; }
   // The disk under way, which must hear when a stall ends.
   void set_listener(std::function<void()> changed) { changed_ = std::move(changed); }
@@ -122,6 +127,8 @@ class DiskModel {
   uint64_t syncs_to_fail_ = 0, syncs_failed_ = 0;
   uint64_t writes_to_misdirect_ = 0, writes_misdirected_ = 0;
   uint32_t slow_factor_ = 1;
+  uint32_t cache_misses_ = 25;
+  uint64_t cache_hits_ = 0;
   std::map<std::string, Death, std::less<>> dead_;
   std::map<std::string, uint32_t, std::less<>> read_errors_;  // still to come, by path
   Instant stalled_until_{};

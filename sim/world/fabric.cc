@@ -131,7 +131,13 @@ std::unique_ptr<Network> Fabric::attach(Process& process) {
 }
 
 Fabric::Link& Fabric::link(const Process& from, const Process& to) {
-  return links_[{from.host_id(), to.host_id()}];
+  const uint32_t source = from.host_id();
+  const uint32_t target = to.host_id();
+  if (source >= used_links_.size()) used_links_.resize(source + 1);
+  std::vector<Link*>& row = used_links_[source];
+  if (target >= row.size()) row.resize(target + 1);
+  if (row[target] == nullptr) row[target] = &links_[{source, target}];
+  return *row[target];
 }
 
 Instant Fabric::arrival(const Process& from, const Process& to, size_t bytes) {

@@ -119,6 +119,7 @@ class Fabric {
   NetworkFaultCounts counts_;
   std::function<void(const Transmission&)> sent_;
   std::map<std::pair<uint32_t, uint32_t>, Link> links_;
+  std::vector<std::vector<Link*>> used_links_;  // by the ids of both hosts; null: not looked up yet
   std::set<uint16_t> tls_ports_;
   std::map<Address, class ProcessListener*> listeners_;
   std::vector<std::weak_ptr<Connection>> connections_;

@@ -26,7 +26,7 @@ Process& Host::boot_with(const Main& main) {
   const bool was_off = !std::exchange(powered_, true);
   const auto incarnation = static_cast<uint32_t>(processes_.size());
   // Owner ids: unique over hosts and incarnations, the world itself is 0.
-  processes_.push_back(std::make_unique<Process>(*this, id_ << 16 | incarnation));
+  processes_.push_back(std::make_unique<Process>(*this, id_ << Process::kHostShift | incarnation));
   world_.trace().act(name_, "boots, incarnation {}", incarnation);
   if (was_off) world_.fabric().powered_on(*this);
   Process& process = *processes_.back();

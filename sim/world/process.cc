@@ -34,6 +34,7 @@ class Process::LocalClock final : public Clock {
   static constexpr int64_t kMillion = 1'000'000;
 
   static Duration scale(Duration time, int64_t numerator, int64_t denominator) {
+    if (numerator == denominator) return time;
     const auto wide = static_cast<__int128>(time.count()) * numerator / denominator;
     return Duration(static_cast<int64_t>(wide));
   }
@@ -89,8 +90,7 @@ class Process::ArmedBuggify final : public Buggify {
   bool fires(std::string_view point) override {
     if (host_.holds_up(point)) return true;
     if (!host_.options().buggify) return false;
-    Random armed = host_.random("buggify-armed").fork(point);
-    return armed.chance(1, 4) && random_.chance(1, 20);
+    return random_.chance(1, 20) && host_.random("buggify-armed").fork(point).chance(1, 4);
   }
 
  private:

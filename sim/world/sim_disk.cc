@@ -90,6 +90,7 @@ class SimDisk::Queue : public std::enable_shared_from_this<Queue> {
   // A stall may have ended.
   void wake() { pump_at(scheduler_.now()); }
   Operations& operations() { return operations_; }
+  bool answers() const { return !dead_ && model.stalled_until() <= scheduler_.now(); }
 
   DiskImage& image;
   DiskModel& model;
@@ -246,6 +247,7 @@ class SimFile final : public File {
         mode_(mode) {}
 
   Task<Result<Buffer>> read(uint64_t offset, size_t length) override;
+  std::optional<Buffer> read_at_once(uint64_t offset, size_t length) override;
   Task<Result<void>> write(uint64_t offset, Buffer bytes) override;
   Task<Result<void>> sync() override;
   Task<Result<void>> truncate(uint64_t size) override;
@@ -280,6 +282,16 @@ Task<Result<Buffer>> SimFile::read(uint64_t offset, size_t length) {
         if (!read) return fail(read.error().in(path));
         return read;
       });
+}
+
+// The machine's memory may hold bytes that rotted on the disk before they were read.
+std::optional<Buffer> SimFile::read_at_once(uint64_t offset, size_t length) {
+  if (mode_ == OpenMode::kReadDevice || !queue_->answers() || content_->has_dropped_pages() ||
+      !queue_->model.draw_cache_hit(path_))
+    return std::nullopt;
+  if (content_->spoiled()) queue_->image.note_trouble(path_);
+  auto read = queue_->image.read(content_, offset, length);
+  return read ? std::optional(*std::move(read)) : std::nullopt;
 }
 
 // A failed or interrupted write leaves some of its bytes; says how many.

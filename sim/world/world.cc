@@ -106,6 +106,7 @@ bool World::step_until(Instant until) {
     running_ = event.owner;
     operations.fire(event.op);
     running_ = nullptr;
+    if (event_ran_) event_ran_(event.owner->owner_id() >> Owner::kHostShift);
     return true;
   }
 }

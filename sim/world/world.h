@@ -74,6 +74,8 @@ class World final : public Scheduler {
   void life_changed(const Host& host) const {
     if (life_changed_) life_changed_(host);
   }
+  // Called behind each event with the id of the host on which it ran; 0 for the world's own.
+  void on_event(std::function<void(uint32_t host)> ran) { event_ran_ = std::move(ran); }
   // From now on the schedule, the network, disks and processes draw other random numbers: those of
   // this variant, which is not 0.
   void diverge(uint64_t variant);
@@ -98,7 +100,9 @@ class World final : public Scheduler {
   struct Owner {
     virtual ~Owner() = default;
     virtual Operations& operations() = 0;
+    // The host's id stands in the bits from kHostShift on.
     virtual uint32_t owner_id() const = 0;
+    static constexpr uint32_t kHostShift = 16;
     // True: keep the event back (a paused process); the owner schedules it again.
     virtual bool holds_back(OperationRef op) = 0;
   };
@@ -136,6 +140,7 @@ class World final : public Scheduler {
   Owner* running_ = nullptr;
   std::function<void(Host&, Env&)> prepare_;
   std::function<void(const Host&)> life_changed_;
+  std::function<void(uint32_t host)> event_ran_;
   std::multimap<Instant, std::function<void()>> looks_;
   std::unique_ptr<OwnEvents> own_events_;
   std::unique_ptr<Fabric> fabric_;

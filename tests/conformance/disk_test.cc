@@ -302,5 +302,21 @@ IN_BOTH_WORLDS("a file may be destroyed while its operations are under way") {
   CHECK_EQ(node.live_tasks(), 0);
 }
 
+Task<> read_without_waiting(Disk& disk) {
+  co_await make_file(disk, "file", "some text");
+  auto file = co_await disk.open("file", OpenMode::kRead);
+  REQUIRE(file);
+  // Any of them may give nothing: some file systems cannot tell what is in memory.
+  for (int i = 0; i < 20; ++i) {
+    CHECK_EQ((*file)->read_at_once(5, 4).value_or(Buffer::copy("text")).text(), "text");
+    CHECK_EQ((*file)->read_at_once(7, 100).value_or(Buffer::copy("xt")).text(), "xt");
+  }
+}
+
+IN_BOTH_WORLDS("a read that does not wait gives the bytes of a read that does, or nothing") {
+  Node& node = world.add_node();
+  world.run(node, read_without_waiting(node.env().disk()));
+}
+
 }  // namespace
 }  // namespace dogfs::conformance

@@ -378,5 +378,47 @@ IN_BOTH_WORLDS("a connection that nobody accepted is reset when its listener sto
   CHECK(read_bytes(world, client, *stream, 1).error == asio::error::connection_reset);
 }
 
+IN_BOTH_WORLDS("bytes that are written at once arrive in order, until the room is used up") {
+  Connected pair(world);
+  std::string piece(64 * kKiB, '\0');
+  size_t taken = 0;
+  for (int refusals = 0; refusals < 20;) {
+    for (size_t i = 0; i < piece.size(); ++i) piece[i] = byte_at(3, taken + i);
+    const size_t count = pair.client_stream.write_at_once(
+        std::array{asio::const_buffer(piece.data(), piece.size())});
+    taken += count;
+    refusals = count == 0 ? refusals + 1 : 0;
+    REQUIRE(taken < 64 * kMiB);
+  }
+  CHECK(taken > 0);
+  world.run(pair.server, receive_all(pair.server_stream, 3, taken));
+  pair.client_stream.close();
+  CHECK_EQ(pair.client_stream.write_at_once(std::array{asio::const_buffer(piece.data(), 1)}), 0);
+}
+
+IN_BOTH_WORLDS("the end of a stream is seen when it has come together with the last bytes") {
+  Connected pair(world);
+  CHECK_FALSE(write_bytes(world, pair.client, pair.client_stream, "a"));
+  CHECK_EQ(read_bytes(world, pair.server, pair.server_stream, 1).bytes, "a");
+  CHECK_FALSE(write_bytes(world, pair.client, pair.client_stream, "last"));
+  pair.client_stream.close();
+  world.run_for(20ms);
+  const Got got = read_bytes(world, pair.server, pair.server_stream, 100);
+  CHECK_EQ(got.bytes, "last");
+  CHECK(got.error == asio::error::eof);
+}
+
+IN_BOTH_WORLDS("a reset is seen when it has come together with the last bytes") {
+  Connected pair(world);
+  CHECK_FALSE(write_bytes(world, pair.client, pair.client_stream, "a"));
+  CHECK_EQ(read_bytes(world, pair.server, pair.server_stream, 1).bytes, "a");
+  CHECK_FALSE(write_bytes(world, pair.server, pair.server_stream, "never read"));
+  world.run_for(20ms);
+  CHECK_FALSE(write_bytes(world, pair.client, pair.client_stream, "last"));
+  pair.client_stream.close();
+  world.run_for(20ms);
+  CHECK(read_bytes(world, pair.server, pair.server_stream, 100).error);
+}
+
 }  // namespace
 }  // namespace dogfs::conformance

@@ -1,4 +1,7 @@
 // How tasks wait together: nursery, within and Deadline (rules 4 to 7).
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/detached.hpp>
+
 #include "core/env/compute.h"
 #include "core/env/deadline.h"
 
@@ -313,6 +316,42 @@ IN_BOTH_WORLDS("who is cancelled while it waits within a limit does not go on") 
               return cancel_asker(node.env(), children, order);
             }));
   CHECK_EQ(order, "");
+}
+
+Task<Result<int>> ask_within_and_go_on(Env& env, Duration inner_limit, std::string& order) {
+  const auto inner = co_await within(env, inner_limit, answer_after(env, 1h, 1));
+  order += inner ? "answer " : "late ";
+  co_await env.sleep(1ms);
+  order += "slept";
+  co_return 7;
+}
+
+Task<> nest_limits(Env& env, Duration outer, Duration inner, std::string& order) {
+  const auto result = co_await within(env, outer, ask_within_and_go_on(env, inner, order));
+  co_await env.sleep(1ms);
+  order += result ? ", done" : ", too late";
+}
+
+IN_BOTH_WORLDS("a limit within a limit cancels only its own task") {
+  Node& node = world.add_node();
+  const auto nested = [&](Duration outer, Duration inner) {
+    std::string order;
+    world.run(node, nest_limits(node.env(), outer, inner, order));
+    return order;
+  };
+  CHECK_EQ(nested(1h, 1ms), "late slept, done");
+  CHECK_EQ(nested(1ms, 1h), ", too late");
+  CHECK(nested(Duration(0), Duration(0)).ends_with(", too late"));
+  CHECK_EQ(node.live_tasks(), 0);
+}
+
+IN_BOTH_WORLDS("a limit also holds in a coroutine that a program has spawned with Asio") {
+  Node& node = world.add_node();
+  std::string order;
+  asio::co_spawn(node.env().operations().executor(), nest_limits(node.env(), 1h, 1ms, order),
+                 asio::detached);
+  world.run_until([&] { return order.contains(','); });
+  CHECK_EQ(order, "late slept, done");
 }
 
 // Deadline
