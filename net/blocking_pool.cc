@@ -70,15 +70,17 @@ BlockingPool::~BlockingPool() {
 }
 
 void BlockingPool::run(std::shared_ptr<Job> job, size_t, OperationRef op) {
-  const std::lock_guard lock(state_->mutex);
+  std::unique_lock lock(state_->mutex);
   state_->waiting.push_back({std::move(job), op});
-  state_->changed.notify_one();
-  if (state_->waiting.size() <= state_->idle || state_->threads == state_->threads_max) return;
-  try {
-    State::start_thread(state_);
-  } catch (const std::system_error&) {
-    --state_->threads;  // the machine is short of them: those that are there do it
+  if (state_->waiting.size() > state_->idle && state_->threads < state_->threads_max) {
+    try {
+      State::start_thread(state_);
+    } catch (const std::system_error&) {
+      --state_->threads;  // the machine is short of them: those that are there do it
+    }
   }
+  lock.unlock();  // else the thread would wake only to wait for the lock
+  state_->changed.notify_one();
 }
 
 }  // namespace dogfs::net

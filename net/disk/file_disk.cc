@@ -20,14 +20,15 @@ class PoolFile final : public File {
   PoolFile& operator=(const PoolFile&) = delete;
 
   Task<Result<Buffer>> read(uint64_t offset, size_t length) override {
-    if (length <= kReadAtOnceMax) {
-      if (auto bytes = file_->read_cached(offset, length)) {
-        co_await calls_.pass();
-        co_return *std::move(bytes);
-      }
+    if (auto bytes = read_at_once(offset, length)) {
+      co_await calls_.pass();
+      co_return *std::move(bytes);
     }
     co_return co_await calls_.make(
         [file = file_, offset, length] { return file->read(offset, length); });
+  }
+  std::optional<Buffer> read_at_once(uint64_t offset, size_t length) override {
+    return length <= kReadAtOnceMax ? file_->read_cached(offset, length) : std::nullopt;
   }
   Task<Result<void>> write(uint64_t offset, Buffer bytes) override {
     return calls_.make(

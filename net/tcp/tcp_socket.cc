@@ -1,23 +1,49 @@
 #include "net/tcp/tcp_socket.h"
 
 #include <algorithm>
+#include <cerrno>
+#include <cstring>
 
 #include <linux/sock_diag.h>
 #include <linux/sockios.h>
 #include <netinet/tcp.h>
 #include <poll.h>
 #include <sys/ioctl.h>
+#include <sys/socket.h>
 
 #include "core/base/check.h"
+#include "net/tcp/watched_socket.h"
 
 namespace dogfs::net {
 namespace {
 
-// Behind a longer read more bytes have often arrived meanwhile.
-constexpr size_t kSmallReadBytes = size_t{32} * 1024;
-
 bool must_wait(const error_code& error) {
   return error == asio::error::would_block || error == asio::error::try_again;
+}
+
+struct Received {
+  error_code error;
+  size_t count = 0;
+  bool emptied = false;  // the kernel has no further byte, and has not seen the end either
+};
+
+// With TCP_INQ the kernel says how many bytes are left, and at least 1 once the peer has ended.
+Received receive(int socket, asio::mutable_buffer into, int flags) {
+  iovec piece{into.data(), into.size()};
+  alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(int))> control{};
+  msghdr message{.msg_iov = &piece,
+                 .msg_iovlen = 1,
+                 .msg_control = control.data(),
+                 .msg_controllen = control.size()};
+  ssize_t count = ::recvmsg(socket, &message, flags);
+  while (count < 0 && errno == EINTR) count = ::recvmsg(socket, &message, flags);
+  if (count < 0) return {.error = {errno, asio::error::get_system_category()}};
+  if (count == 0) return {.error = asio::error::eof};
+  int left = 1;
+  if (const cmsghdr* told = CMSG_FIRSTHDR(&message);
+      told != nullptr && told->cmsg_level == IPPROTO_TCP && told->cmsg_type == TCP_CM_INQ)
+    std::memcpy(&left, CMSG_DATA(told), sizeof left);
+  return {.count = static_cast<size_t>(count), .emptied = left == 0};
 }
 
 // Also after a failure, which the next write tells.
@@ -47,11 +73,13 @@ struct TcpSocket::State : std::enable_shared_from_this<State> {
 
   void serve_reader();
   void serve_writer();
-  void wait_readable();
-  void wait_writable();
+  size_t send(std::span<const asio::const_buffer> bytes, error_code& error);
+  void watch(asio::socket_base::wait_type kind, void (*ready)(State&));
+  void await_bytes();
+  void await_room();
 
   Operations& operations;
-  asio::ip::tcp::socket socket;
+  WatchedSocket socket;
   Address peer;
   bool local = false;
   bool closed = false;
@@ -59,59 +87,62 @@ struct TcpSocket::State : std::enable_shared_from_this<State> {
   OperationRef reader;
   asio::mutable_buffer into;
   bool peeks = false;
-  bool waits_readable = false;
-  bool emptied = false;  // the last read took all that the kernel had
+  bool watches_bytes = false;
+  bool empty = false;     // a read would be in vain, until the reactor says otherwise
+  bool troubled = false;  // an error may wait behind the last byte
 
   OperationRef writer;
   std::array<asio::const_buffer, Stream::kGatherMax> from;
   size_t from_count = 0;  // 0: the writer only waits for room
   size_t unsent_max = 0;
-  bool waits_writable = false;
+  bool watches_room = false;
 };
 
 void TcpSocket::State::serve_reader() {
-  if (!operations.pending(reader)) return;  // the memory may be gone
-  error_code error = asio::error::interrupted;
+  if (!operations.pending(reader) || empty) return;  // the memory may be gone
+  const Received got = receive(socket.native_handle(), into, peeks ? MSG_PEEK : 0);
+  if (must_wait(got.error)) return await_bytes();
+  if (peeks) return operations.complete(reader, {}, got.count);
+  if (got.emptied && !troubled) await_bytes();
+  operations.complete(reader, got.error, got.count);
+}
+
+size_t TcpSocket::State::send(std::span<const asio::const_buffer> bytes, error_code& error) {
   size_t count = 0;
-  const int flags = peeks ? asio::socket_base::message_peek : 0;
-  while (error == asio::error::interrupted) count = socket.receive(std::array{into}, flags, error);
-  if (must_wait(error)) return wait_readable();
-  if (peeks) return operations.complete(reader, {}, count);
-  emptied = count < into.size() && count < kSmallReadBytes;
-  operations.complete(reader, error, count);
+  for (error = asio::error::interrupted; error == asio::error::interrupted;)
+    count = socket.write_some(bytes, error);
+  return count;
 }
 
 void TcpSocket::State::serve_writer() {
   if (!operations.pending(writer)) return;
   if (from_count == 0)
-    return is_writable(socket.native_handle()) ? operations.complete(writer, {}) : wait_writable();
-  error_code error = asio::error::interrupted;
-  size_t count = 0;
-  while (error == asio::error::interrupted)
-    count = socket.write_some(std::span(from).first(from_count), error);
-  if (must_wait(error)) return wait_writable();
+    return is_writable(socket.native_handle()) ? operations.complete(writer, {}) : await_room();
+  error_code error;
+  const size_t count = send(std::span(from).first(from_count), error);
+  if (must_wait(error)) return await_room();
   operations.complete(writer, error, count);
 }
 
-// A wait outlives an operation that was cancelled, and then serves the next one.
-void TcpSocket::State::wait_readable() {
-  if (std::exchange(waits_readable, true)) return;
-  socket.async_wait(asio::socket_base::wait_read, [weak = weak_from_this()](error_code) {
-    const auto self = weak.lock();
-    if (!self || self->closed) return;
-    self->waits_readable = false;
-    self->serve_reader();
+void TcpSocket::State::watch(asio::socket_base::wait_type kind, void (*ready)(State&)) {
+  socket.watch(kind, [weak = weak_from_this(), ready] {
+    if (const auto self = weak.lock(); self && !self->closed) ready(*self);
   });
 }
 
-void TcpSocket::State::wait_writable() {
-  if (std::exchange(waits_writable, true)) return;
-  socket.async_wait(asio::socket_base::wait_write, [weak = weak_from_this()](error_code) {
-    const auto self = weak.lock();
-    if (!self || self->closed) return;
-    self->waits_writable = false;
-    self->serve_writer();
+void TcpSocket::State::await_bytes() {
+  empty = true;
+  if (std::exchange(watches_bytes, true)) return;
+  watch(asio::socket_base::wait_error, [](State& self) { self.troubled = true; });
+  watch(asio::socket_base::wait_read, [](State& self) {
+    self.empty = false;
+    self.serve_reader();
   });
+}
+
+void TcpSocket::State::await_room() {
+  if (!std::exchange(watches_room, true))
+    watch(asio::socket_base::wait_write, [](State& self) { self.serve_writer(); });
 }
 
 TcpSocket::TcpSocket(Operations& operations, asio::ip::tcp::socket socket)
@@ -120,6 +151,8 @@ TcpSocket::TcpSocket(Operations& operations, asio::ip::tcp::socket socket)
   error_code error;
   state_->socket.non_blocking(true, error);
   state_->socket.set_option(asio::ip::tcp::no_delay(true), error);
+  const int on = 1;
+  ::setsockopt(state_->socket.native_handle(), IPPROTO_TCP, TCP_INQ, &on, sizeof on);
   state_->peer = address_of(state_->socket.remote_endpoint(error));
   state_->local =
       !error && address_of(state_->socket.local_endpoint(error)).host == state_->peer.host;
@@ -135,8 +168,6 @@ void TcpSocket::read(asio::mutable_buffer into, OperationRef op) {
   state.reader = op;
   state.into = into;
   state.peeks = false;
-  // Another read now would nearly always be a system call in vain.
-  if (std::exchange(state.emptied, false)) return state.wait_readable();
   state.serve_reader();
 }
 
@@ -159,6 +190,13 @@ void TcpSocket::write(std::span<const asio::const_buffer> from, OperationRef op)
   state.from_count = from.size();
   std::copy(from.begin(), from.end(), state.from.begin());
   state.serve_writer();
+}
+
+// After an error the next write fails, too.
+size_t TcpSocket::write_at_once(std::span<const asio::const_buffer> from) {
+  CHECK(!state_->operations.pending(state_->writer), "two writes at a time");
+  error_code error;
+  return state_->closed ? 0 : state_->send(from, error);
 }
 
 size_t TcpSocket::room(size_t unsent_max) {

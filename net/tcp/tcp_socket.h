@@ -21,6 +21,7 @@ class TcpSocket final : public Socket {
 
   void read(asio::mutable_buffer into, OperationRef op) override;
   void write(std::span<const asio::const_buffer> from, OperationRef op) override;
+  size_t write_at_once(std::span<const asio::const_buffer> from) override;
   size_t room(size_t unsent_max) override;
   void wait_for_room(OperationRef op) override;
   void close() override;

@@ -84,7 +84,8 @@ struct TlsSocket::State : std::enable_shared_from_this<State> {
   OperationRef shaker;
   OperationRef reader;
   asio::mutable_buffer into;
-  OperationRef room_waiter;  // until the stream has taken the wire
+  OperationRef room_waiter;        // until the stream has taken the wire
+  OperationRef room_waiter_below;  // from then on
   OperationRef writer;
   std::vector<asio::const_buffer> from;
   size_t taken = 0;  // of those; the writer hears of it when the stream has it
@@ -137,8 +138,10 @@ void TlsSocket::State::advance() {
   if (established || read_error) operations.complete(shaker, {});
   if (read_error) operations.complete(reader, read_error);
   if (write_error) operations.complete(room_waiter, write_error);
-  if (wire.empty() && operations.pending(room_waiter))
-    stream.wait_for_room(std::exchange(room_waiter, {}));
+  if (wire.empty() && operations.pending(room_waiter)) {
+    room_waiter_below = std::exchange(room_waiter, {});
+    stream.wait_for_room(room_waiter_below);
+  }
   if (write_error)
     operations.complete(writer, write_error);
   else if (taken > 0 && wire.empty())
@@ -199,7 +202,7 @@ void TlsSocket::State::send() {
   if (!wire.empty() || output.empty()) return;
   std::swap(wire, output);
   wire_begin = 0;
-  sent({}, 0);
+  sent({}, stream.write_at_once(std::array<asio::const_buffer, 1>{asio::buffer(wire)}));
 }
 
 // Goes on with the rest of the wire.
@@ -311,6 +314,8 @@ void TlsSocket::wait_for_room(OperationRef op) {
 // The peer is told if the stream takes that at once.
 void TlsSocket::close() {
   State& state = *state_;
+  // The stream takes no write while somebody waits for its room.
+  state.operations.complete(state.room_waiter_below, asio::error::operation_aborted);
   if (state.established && !state.write_error) SSL_shutdown(state.ssl.get());
   state.end(asio::error::operation_aborted);
   state.advance();

@@ -102,6 +102,31 @@ IN_BOTH_WORLDS("bytes cross TLS whole and in order, and the end follows them") {
   CHECK_EQ(got.error, error_code(asio::error::eof));
 }
 
+// Fills the stream as a gateway does whose client has paused.
+Task<> write_into_room(Stream& stream, size_t& written, error_code& ended) {
+  while (!ended) {
+    if (const size_t room = stream.room(1); room > 0) {
+      ended = co_await write_bytes(stream, std::string(room, 'w'));
+      written += room;
+    } else {
+      std::tie(ended) = co_await stream.async_wait_for_room(kErrorAsValue);
+    }
+  }
+}
+
+IN_BOTH_WORLDS("a stream with TLS can be closed while its writer waits for room") {
+  Secured pair(world);
+  pair.shake_hands(world, tls_identity(1, false), tls_identity(2, true));
+  size_t written = 0;
+  error_code ended;
+  start_root(pair.server.env(), write_into_room(pair.server_stream, written, ended), {});
+  for (size_t before = SIZE_MAX; std::exchange(before, written) != written;) world.run_for(50ms);
+  REQUIRE_FALSE(ended);
+  pair.server_stream.close();
+  world.run_until([&] { return ended.failed(); });
+  CHECK(ended == asio::error::operation_aborted);
+}
+
 IN_BOTH_WORLDS(
     "a plain stream passes accept_tls with all its bytes, and no identity is asked for") {
   Secured pair(world);
