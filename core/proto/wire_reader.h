@@ -123,15 +123,13 @@ class WireReader {
   // Of several alternatives the last counts.
   template <class... Kinds>
   void one_of(std::string_view, std::variant<Kinds...>& variant) {
-    constexpr std::array kNumbers{kFieldOf<Kinds>.number...};
+    static constexpr std::array kNumbers{kFieldOf<Kinds>.number...};
+    static constexpr std::array kReaders{
+        &WireReader::alternative<Kinds, std::variant<Kinds...>>...};
     const Chosen chosen = choose(kNumbers);
     if (chosen.number == 0) return refuse_later();
-    const auto read_if_chosen = [&]<class Kind>(std::type_identity<Kind>) {
-      if (chosen.replaced) check_structure<Kind>(chosen.from);
-      if (kFieldOf<Kind>.number != chosen.number) return;
-      message(chosen.number, variant.template emplace<Kind>(), chosen.from, entries_.size());
-    };
-    (read_if_chosen(std::type_identity<Kinds>()), ...);
+    for (size_t i = 0; i < kNumbers.size(); ++i)
+      if (chosen.replaced || kNumbers[i] == chosen.number) (this->*kReaders[i])(chosen, variant);
   }
 
   // For descriptions that check more than their members one by one.
@@ -171,6 +169,12 @@ class WireReader {
   template <class T>
   void message(int number, T& value) {
     message(number, value, first_, entries_.size());
+  }
+  template <class Kind, class Variant>
+  void alternative(const Chosen& chosen, Variant& variant) {
+    if (chosen.replaced) check_structure<Kind>(chosen.from);
+    if (kFieldOf<Kind>.number != chosen.number) return;
+    message(chosen.number, variant.template emplace<Kind>(), chosen.from, entries_.size());
   }
   // What an alternative said that another one replaced has to be well-formed all the same.
   template <class T>

@@ -28,6 +28,7 @@ class WireWriter {
   template <class T>
   static std::string bytes_of(const T& message) {
     WireWriter writer;
+    writer.out_.reserve(kSpareBytes);
     writer.describe(message);
     return std::move(writer.out_);
   }
@@ -50,8 +51,7 @@ class WireWriter {
                   size_t = 0) {
     if constexpr (WireNumeric<T>) {
       if (list.empty()) return;
-      tag(number, WireType::kBytes);
-      const size_t start = out_.size();
+      const size_t start = open(number);
       for (const T& value : list) put(WireNumber<T>::kType, WireNumber<T>::raw(value));
       close(start);
     } else {
@@ -69,8 +69,7 @@ class WireWriter {
     } else if constexpr (std::is_same_v<T, Sha256Digest>) {
       text(number, value.view());
     } else {
-      tag(number, WireType::kBytes);
-      const size_t start = out_.size();
+      const size_t start = open(number);
       describe(value);
       close(start);
     }
@@ -104,6 +103,9 @@ class WireWriter {
   void constant(int number, std::string_view name, uint32_t value) { always(number, name, value); }
 
  private:
+  // Room for the fields of a usual message, and for those that follow a long text.
+  static constexpr size_t kSpareBytes = 128;
+
   // A description hands out its members to be read into, too. They are const here again.
   template <class T>
   void describe(const T& message) {
@@ -115,7 +117,8 @@ class WireWriter {
   void text(int number, std::string_view bytes);
   void put(WireType type, uint64_t raw);
   void varint(uint64_t x);
-  // Puts the length of what was written since in front of it.
+  // A field whose length is not known yet. open() leaves one byte for it, which is mostly enough.
+  size_t open(int number);
   void close(size_t start);
 
   std::string out_;

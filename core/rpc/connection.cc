@@ -2,9 +2,6 @@
 
 #include <algorithm>
 
-#include <boost/asio/as_tuple.hpp>
-#include <boost/asio/write.hpp>
-
 #include "core/env/deadline.h"
 #include "core/env/nursery.h"
 #include "core/rpc/batch.h"
@@ -16,12 +13,6 @@ namespace {
 // Endings that we decide and the peer can still be told of.
 bool worth_telling(const Ending& ending) {
   return !ending.by_peer && ending.reason < Reason::kSilent;
-}
-
-// As much at a time as the stream takes. Asio's own condition asks for 64 KiB each time, and a turn
-// of the loop and a system call for each of those cost more than sending them does.
-size_t until_all_is_written(const boost::system::error_code& error, size_t) {
-  return error ? 0 : SIZE_MAX;
 }
 
 Ending peers_goodbye(const Frame& frame) {
@@ -50,11 +41,23 @@ Task<std::optional<Ending>> Connection::write_now(Outgoing frame) {
   frame.header.message_bytes = static_cast<uint32_t>(frame.message.size());
   Batch batch;
   batch.add(frame, env_.now());
-  const auto [error, count] =
-      co_await asio::async_write(stream_, batch.buffers(), asio::as_tuple(asio::use_awaitable));
-  stats_.bytes_sent += count;
-  if (error) co_return Ending{Reason::kLost, error.message()};
-  ++stats_.frames_sent;
+  co_return co_await send_rest(batch);
+}
+
+void Connection::note_sent(Batch& batch, size_t bytes) {
+  batch.sent(bytes);
+  stats_.bytes_sent += bytes;
+  if (!batch.is_sent()) return;
+  stats_.frames_sent += batch.frames();
+  stats_.copied_bytes += batch.copied_bytes();
+}
+
+Task<std::optional<Ending>> Connection::send_rest(Batch& batch) {
+  while (!batch.is_sent()) {
+    const auto [error, count] = co_await stream_.async_write_some(batch.unsent(), kErrorAsValue);
+    if (error) co_return Ending{Reason::kLost, error.message()};
+    note_sent(batch, count);
+  }
   co_return std::nullopt;
 }
 
@@ -158,11 +161,15 @@ Task<> Connection::part(Outbox& outbox) {
 Task<> Connection::read(Outbox& outbox, Receiver& receiver) {
   while (!ending_) {
     auto frame = reader_.next_read();
-    if (!frame) frame = co_await reader_.next();
-    if (!*frame) {
+    if (!frame) {
+      const auto [error, count] = co_await stream_.async_read_some(reader_.room(), kErrorAsValue);
+      if (auto ending = reader_.came(error, count)) end(*std::move(ending));
+    } else if (!*frame) {
       end(std::move(*frame).error());
     } else if (auto ending = dispatch(*std::move(*frame), outbox, receiver)) {
       end(std::move(*ending));
+    } else if (reader_.has_read_ahead() && env_.buggify("other tasks run between two frames")) {
+      co_await env_.sleep(Duration());
     }
   }
   co_await reader_.drain();
@@ -195,24 +202,20 @@ std::optional<Ending> Connection::dispatch(Frame frame, Outbox& outbox, Receiver
 }
 
 Task<> Connection::write(Outbox& outbox, Receiver& receiver) {
-  while (!outbox.said_goodbye()) {
+  for (Batch batch; !outbox.said_goodbye(); batch.clear()) {
     while (!outbox.sendable()) co_await outbox.wait();
-    Batch batch;
     while (!batch.full()) {
       const auto frame = outbox.take();
       if (!frame) break;
       batch.add(*frame, env_.now());
     }
+    note_sent(batch, stream_.write_at_once(batch.unsent()));
     receiver.wrote();
-    const auto [error, count] = co_await asio::async_write(
-        stream_, batch.buffers(), until_all_is_written, asio::as_tuple(asio::use_awaitable));
-    stats_.bytes_sent += count;
-    if (error) {
-      end(Ending{Reason::kLost, error.message()});
+    if (batch.is_sent()) continue;
+    if (auto ending = co_await send_rest(batch)) {
+      end(*std::move(ending));
       break;
     }
-    stats_.frames_sent += batch.frames();
-    stats_.copied_bytes += batch.copied_bytes();
   }
   writer_done_.set();
 }

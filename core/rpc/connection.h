@@ -23,6 +23,8 @@ class Nursery;
 
 namespace dogfs::rpc {
 
+class Batch;
+
 class Connection {
  public:
   class Receiver {
@@ -62,6 +64,8 @@ class Connection {
   Task<std::expected<Peer, Ending>> read_hello(FrameType expected, Identity self);
   Task<std::expected<Peer, Ending>> answer_hello(Identity self);
   Task<std::optional<Ending>> write_now(Outgoing frame);
+  void note_sent(Batch& batch, size_t bytes);
+  Task<std::optional<Ending>> send_rest(Batch& batch);
   Task<> work(Nursery& children, Outbox& outbox, Receiver& receiver);
   Task<> read(Outbox& outbox, Receiver& receiver);
   Task<> write(Outbox& outbox, Receiver& receiver);

@@ -2,11 +2,11 @@
 
 #include <algorithm>
 #include <cstring>
-
-#include <boost/asio/as_tuple.hpp>
+#include <utility>
 
 #include "core/base/checksum_combine.h"
 #include "core/base/mutation.h"
+#include "core/base/thread_work.h"
 #include "core/env/env.h"
 
 namespace dogfs::rpc {
@@ -23,61 +23,34 @@ constexpr size_t kNamedBulkBytes = 16 * limits::kKiB;
 FrameReader::FrameReader(Env& env, Stream& stream, Stats& stats)
     : env_(env), stream_(stream), stats_(stats), heard_(env.now()), ahead_(kReadAheadBytes) {}
 
-Task<std::expected<size_t, Ending>> FrameReader::read_some(asio::mutable_buffer into) {
-  const auto [error, count] =
-      co_await stream_.async_read_some(into, asio::as_tuple(asio::use_awaitable));
-  if (error) {
-    if (within_frame_ || begin_ != end_)
-      co_return std::unexpected(
-          Ending{Reason::kTruncated, fmt::format("ended within a frame: {}", error.message())});
-    co_return std::unexpected(Ending{Reason::kLost, error.message()});
-  }
+// A short rest is read with whatever follows it; a long one goes where it belongs.
+FrameReader::Part* FrameReader::long_rest() {
+  if (!unfinished_) return nullptr;
+  Part& part = unfinished_->next_part();
+  return part.missing() >= (after_long_frame_ ? kShortReadAheadBytes : kReadAheadBytes) ? &part
+                                                                                        : nullptr;
+}
+
+asio::mutable_buffer FrameReader::room() {
+  if (Part* part = long_rest()) return {part->bytes.data() + part->filled, part->missing()};
+  // Less than a header is left. The memory that was used last is in the processor's cache.
+  std::memmove(ahead_.data(), ahead_.data() + begin_, end_ - begin_);
+  end_ -= std::exchange(begin_, 0);
+  // Long frames come in runs, and whatever is read ahead of one has to be copied.
+  const size_t needed = unfinished_ ? unfinished_->next_part().missing() : kHeaderBytes;
+  return {ahead_.data() + end_,
+          after_long_frame_ ? needed + kShortReadAheadBytes : kReadAheadBytes - end_};
+}
+
+std::optional<Ending> FrameReader::came(error_code error, size_t count) {
+  if (error && (unfinished_ || has_read_ahead()))
+    return Ending{Reason::kTruncated, fmt::format("ended within a frame: {}", error.message())};
+  if (error) return Ending{Reason::kLost, error.message()};
   heard_ = env_.now();
   stats_.bytes_received += count;
-  co_return count;
-}
-
-// Until `bytes` lie ahead; at most kReadAheadBytes.
-Task<std::expected<void, Ending>> FrameReader::fill(size_t bytes) {
-  if (begin_ == end_) begin_ = end_ = 0;  // memory that was used last is in the processor's cache
-  if (ahead_.size() - begin_ < bytes) {
-    std::memmove(ahead_.data(), ahead_.data() + begin_, end_ - begin_);
-    end_ -= begin_;
-    begin_ = 0;
-  }
-  while (end_ - begin_ < bytes) {
-    // Long frames come in runs, and whatever is read ahead of one has to be copied.
-    const size_t most = after_long_frame_ ? bytes + kShortReadAheadBytes : kReadAheadBytes;
-    const auto got = co_await read_some(
-        asio::mutable_buffer(ahead_.data() + end_, std::min(most, ahead_.size() - end_)));
-    if (!got) co_return std::unexpected(got.error());
-    end_ += *got;
-  }
-  co_return std::expected<void, Ending>();
-}
-
-Task<std::expected<Buffer, Ending>> FrameReader::read_body(size_t bytes) {
-  if (bytes == 0) co_return Buffer();
-  MutableBuffer body(bytes);
-  size_t done = std::min(bytes, end_ - begin_);
-  std::memcpy(body.data(), ahead_.data() + begin_, done);
-  begin_ += done;
-  stats_.copied_bytes += done;
-  while (done < bytes) {
-    // A short rest is read with whatever follows it; a long one goes where it belongs.
-    if (bytes - done < (after_long_frame_ ? kShortReadAheadBytes : ahead_.size())) {
-      const auto filled = co_await fill(bytes - done);
-      if (!filled) co_return std::unexpected(filled.error());
-      std::memcpy(body.data() + done, ahead_.data() + begin_, bytes - done);
-      begin_ += bytes - done;
-      stats_.copied_bytes += bytes - done;
-      break;
-    }
-    const auto got = co_await read_some(asio::mutable_buffer(body.data() + done, bytes - done));
-    if (!got) co_return std::unexpected(got.error());
-    done += *got;
-  }
-  co_return std::move(body).freeze();
+  Part* const part = long_rest();
+  (part != nullptr ? part->filled : end_) += count;
+  return std::nullopt;
 }
 
 std::optional<Ending> FrameReader::take(const FrameHeader& header) {
@@ -115,18 +88,11 @@ std::expected<Frame, Ending> FrameReader::checked(const FrameHeader& header, Buf
 }
 
 Task<std::expected<Frame, Ending>> FrameReader::next() {
-  within_frame_ = false;
-  if (const auto filled = co_await fill(kHeaderBytes); !filled)
-    co_return std::unexpected(filled.error());
-  const auto header = decode_header(ByteView(ahead_).subspan(begin_, kHeaderBytes));
-  if (!header) co_return std::unexpected(header.error());
-  if (auto refused = take(*header)) co_return std::unexpected(std::move(*refused));
-  within_frame_ = true;
-  auto message = co_await read_body(header->message_bytes);
-  if (!message) co_return std::unexpected(message.error());
-  auto bulk = co_await read_body(header->bulk_bytes);
-  if (!bulk) co_return std::unexpected(bulk.error());
-  co_return checked(*header, std::move(*message), std::move(*bulk));
+  for (;;) {
+    if (auto frame = next_read()) co_return *std::move(frame);
+    const auto [error, count] = co_await stream_.async_read_some(room(), kErrorAsValue);
+    if (auto ending = came(error, count)) co_return std::unexpected(*std::move(ending));
+  }
 }
 
 Buffer FrameReader::take_read(size_t bytes) {
@@ -138,20 +104,38 @@ Buffer FrameReader::take_read(size_t bytes) {
 }
 
 std::optional<std::expected<Frame, Ending>> FrameReader::next_read() {
+  if (unfinished_) return finish();
   if (end_ - begin_ < kHeaderBytes) return std::nullopt;
   const auto header = decode_header(ByteView(ahead_).subspan(begin_, kHeaderBytes));
   if (!header) return std::unexpected(header.error());
-  const size_t bytes = kHeaderBytes + size_t{header->message_bytes} + header->bulk_bytes;
-  if (end_ - begin_ < bytes) return std::nullopt;
   if (auto refused = take(*header)) return std::unexpected(std::move(*refused));
+  if (end_ - begin_ < size_t{header->message_bytes} + header->bulk_bytes) {
+    unfinished_.emplace(*header);
+    return finish();
+  }
   Buffer message = take_read(header->message_bytes);
   return checked(*header, std::move(message), take_read(header->bulk_bytes));
 }
 
+// Gives the unfinished frame what was read ahead.
+std::optional<std::expected<Frame, Ending>> FrameReader::finish() {
+  for (Part* part : {&unfinished_->message, &unfinished_->bulk}) {
+    const size_t count = std::min(part->missing(), end_ - begin_);
+    std::copy_n(ahead_.data() + begin_, count, part->bytes.data() + part->filled);
+    begin_ += count;
+    part->filled += count;
+    stats_.copied_bytes += count;
+    thread_work.copied_bytes += count;
+    if (part->missing() > 0) return std::nullopt;
+  }
+  Unfinished whole = *std::exchange(unfinished_, std::nullopt);
+  return checked(whole.header, whole.message.take(), whole.bulk.take());
+}
+
 Task<> FrameReader::drain() {
   for (;;) {
-    const auto [error, count] = co_await stream_.async_read_some(
-        asio::mutable_buffer(ahead_.data(), ahead_.size()), asio::as_tuple(asio::use_awaitable));
+    const auto [error, count] =
+        co_await stream_.async_read_some(asio::buffer(ahead_), kErrorAsValue);
     if (error) co_return;
   }
 }

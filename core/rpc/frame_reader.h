@@ -24,8 +24,12 @@ class FrameReader {
 
   // The next frame, or why there is none: then the connection is over.
   Task<std::expected<Frame, Ending>> next();
-  // The same for a frame that is there already, whole; nothing when next() has to wait.
+  // The steps of next(), for a loop that reads the stream itself. While next_read() gives nothing,
+  // it reads into room() and passes the outcome to came(), which says when the connection is over.
   std::optional<std::expected<Frame, Ending>> next_read();
+  asio::mutable_buffer room();
+  std::optional<Ending> came(error_code error, size_t count);
+  bool has_read_ahead() const { return begin_ < end_; }
   // What the peer may still send. A frame that costs more is refused unread; none before a grant.
   uint64_t credit() const { return credit_; }
   void grant(uint64_t bytes) { credit_ += bytes; }
@@ -35,9 +39,26 @@ class FrameReader {
   Instant heard() const { return heard_; }
 
  private:
-  Task<std::expected<size_t, Ending>> read_some(asio::mutable_buffer into);
-  Task<std::expected<void, Ending>> fill(size_t bytes);
-  Task<std::expected<Buffer, Ending>> read_body(size_t bytes);
+  // The message or the bulk of a frame that has not come whole yet.
+  struct Part {
+    explicit Part(size_t size) : bytes(size > 0 ? MutableBuffer(size) : MutableBuffer()) {}
+    size_t missing() const { return bytes.size() - filled; }
+    Buffer take() { return filled > 0 ? std::move(bytes).freeze() : Buffer(); }
+    MutableBuffer bytes;
+    size_t filled = 0;
+  };
+  struct Unfinished {
+    explicit Unfinished(const FrameHeader& believed)
+        : header(believed), message(believed.message_bytes), bulk(believed.bulk_bytes) {}
+    Part& next_part() { return message.missing() > 0 ? message : bulk; }
+    FrameHeader header;
+    Part message;
+    Part bulk;
+  };
+
+  std::optional<std::expected<Frame, Ending>> finish();
+  // The part into which the next bytes are read directly; null: they are read ahead.
+  Part* long_rest();
   // A header that was believed and stands at begin_ is paid for and used up.
   std::optional<Ending> take(const FrameHeader& header);
   Buffer take_read(size_t bytes);
@@ -50,7 +71,7 @@ class FrameReader {
   std::vector<uint8_t> ahead_;  // read, from begin_ to end_ not yet used
   size_t begin_ = 0;
   size_t end_ = 0;
-  bool within_frame_ = false;
+  std::optional<Unfinished> unfinished_;
   bool after_long_frame_ = false;
   uint64_t credit_ = 0;
 };

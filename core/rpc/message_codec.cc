@@ -1,13 +1,10 @@
 #include "core/rpc/message_codec.h"
 
-#include <string>
-
 namespace dogfs::rpc {
 
 Buffer serialize(const google::protobuf::MessageLite& message) {
-  std::string bytes;
-  message.SerializeToString(&bytes);
-  return Buffer::take(std::move(bytes));
+  return Buffer::written(message.ByteSizeLong(),
+                         [&](uint8_t* to) { message.SerializeWithCachedSizesToArray(to); });
 }
 
 Result<void> parse(const Buffer& bytes, google::protobuf::MessageLite& message) {

@@ -57,6 +57,11 @@ void Server::handle_directly(Method method, DirectHandler handler) {
         method_name(method));
 }
 
+void Server::add_shortcut(Method method, Shortcut shortcut) {
+  CHECK(handlers_.contains(method), "{} has no handler", method_name(method));
+  CHECK(shortcuts_.emplace(method, std::move(shortcut)).second, "{} twice", method_name(method));
+}
+
 void Server::handle_one_way(Method method, OneWayHandler handler) {
   CHECK(one_way_handlers_.emplace(method, std::move(handler)).second, "{} twice",
         method_name(method));
@@ -145,6 +150,8 @@ void Server::describe(Metrics& metrics) const {
   metrics.add("dogfs_rpc_busy_total", "Requests refused for a full queue.", stats_.calls_busy);
   metrics.add("dogfs_rpc_requests_queued", "Requests that wait for the processor.", queue_.size());
   metrics.add("dogfs_rpc_overload_total", "Requests refused for overload.", queue_.refused());
+  metrics.add("dogfs_rpc_shortcuts_total", "Requests answered at once, from memory.",
+              shortcuts_taken_);
   metrics.add("dogfs_rpc_denied_total", "Requests refused for the caller's role.", denied_);
   metrics.add("dogfs_rpc_evicted_total", "Connections closed before they proved anything.",
               evicted_);

@@ -7,12 +7,10 @@
 // What it holds of the request counts against the connection's window until it ends: a slow handler
 // slows its caller. A handler must not wait for another call of the same connection.
 //
-// A direct handler is a plain function for what is asked often: it does not wait, and answers now
-// or later through the Responder that it is given. Nothing cancels it: when its caller gave up, its
-// answer is dropped. Until it answers, or its deadline passes, the request counts as a running one.
+// Direct handlers, shortcuts and the handlers of one-way messages are plain functions, which do not
+// wait (README.md, "Kinds of handlers").
 //
 // Under overload the requests of clients wait, or are refused (request_queue.h).
-// One-way messages of a connection are handled one after the other, in order.
 // A handler sees only callers whose role the rule of its method names (method.h).
 
 #include <functional>
@@ -34,7 +32,8 @@ class Nursery;
 namespace dogfs::rpc {
 
 using Handler = std::function<Task<Result<Reply>>(Call)>;
-using OneWayHandler = std::function<Task<>(Call)>;
+using Shortcut = std::function<std::optional<Reply>(const Call&)>;
+using OneWayHandler = std::function<void(Call)>;
 
 class Session;
 
@@ -72,6 +71,7 @@ class Server {
   // Before serve(). A method that has no handler is answered with kUnsupported.
   void handle(Method method, Handler handler);
   void handle_directly(Method method, DirectHandler handler);
+  void add_shortcut(Method method, Shortcut shortcut);
   void handle_one_way(Method method, OneWayHandler handler);
   // f(Request, Call) -> Task<Result<Answer<Response>>>, protobufs both. Bytes that are no Request
   // are answered with kInvalid. f is copied for each call: capture only pointers.
@@ -89,6 +89,7 @@ class Server {
   const Stats& stats() const { return stats_; }
   size_t connections() const { return connections_; }
   size_t calls() const { return calls_; }
+  uint64_t shortcuts_taken() const { return shortcuts_taken_; }
   bool is_overloaded() const { return queue_.is_overloaded(); }
   void describe(Metrics& metrics) const;
 
@@ -122,9 +123,11 @@ class Server {
   uint64_t arrivals_ = 0;
   uint64_t evicted_ = 0;
   uint64_t denied_ = 0;
+  uint64_t shortcuts_taken_ = 0;
   std::function<bool(NodeId)> is_relay_;
   std::map<Method, Handler> handlers_;
   std::map<Method, DirectHandler> direct_handlers_;
+  std::map<Method, Shortcut> shortcuts_;
   std::map<Method, OneWayHandler> one_way_handlers_;
 };
 

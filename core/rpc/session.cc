@@ -18,9 +18,7 @@ Session::Session(Server& server, Stream stream, uint64_t arrival)
       outbox_(server.env_),
       caller_(server.env_, connection_.proof(), connection_.greeting(), peer_),
       arrival_(arrival),
-      overdue_earlier_(server.env_),
-      self_(std::make_shared<Session*>(this)),
-      one_way_came_(server.env_) {}
+      self_(std::make_shared<Session*>(this)) {}
 
 Session::~Session() {
   *self_ = nullptr;
@@ -48,8 +46,6 @@ Task<> Session::run() {
 
 Task<> Session::serve(Nursery& children) {
   children_ = &children;
-  children.spawn(run_one_ways());
-  children.spawn(end_overdue());
   const Ending ending = co_await connection_.run(outbox_, *this);
   children_ = nullptr;
   // That a client went home is no news.
@@ -210,16 +206,33 @@ void Session::begin(uint64_t id, Call call, uint64_t cost) {
   const auto direct = server_.direct_handlers_.find(call.method);
   if (direct != server_.direct_handlers_.end())
     return begin_directly(direct->second, id, std::move(call), cost);
+  if (take_shortcut(id, call, cost)) return;
+  watch(call.deadline);
   const Handler& handler = server_.handlers_.at(call.method);
   calls_.emplace(id, std::make_unique<Running>(env_, handler, std::move(call), cost));
   waiting_.push_back(id);
   start_waiting();
 }
 
+// Not ahead of calls that wait, and only while there is room for the response.
+bool Session::take_shortcut(uint64_t id, const Call& call, uint64_t cost) {
+  const auto shortcut = server_.shortcuts_.find(call.method);
+  if (shortcut == server_.shortcuts_.end() || !waiting_.empty() || !has_room()) return false;
+  const Instant begun = env_.now();
+  auto reply = begun < call.deadline ? shortcut->second(call) : std::nullopt;
+  if (!reply) return false;
+  ++server_.shortcuts_taken_;
+  server_.answered_[call.method].add(env_.now() - begun, false);
+  --server_.calls_;
+  respond(id, *std::move(reply));
+  connection_.consumed(cost);
+  return true;
+}
+
 // Its answer may come before this returns.
 void Session::begin_directly(const DirectHandler& handler, uint64_t id, Call call, uint64_t cost) {
   direct_.emplace(id, Direct{cost, call.deadline, call.method, env_.now()});
-  if (call.deadline < next_look_) overdue_earlier_.notify();
+  watch(call.deadline);
   if (has_room() && waiting_direct_.empty())
     handler(std::move(call), Responder(self_, id));
   else
@@ -237,24 +250,32 @@ void Session::answer_directly(uint64_t id, Result<Reply> result) {
   connection_.consumed(cost);
 }
 
-// One task watches the deadlines of all direct calls: most never come up, so nothing is kept in
-// their order.
-Task<> Session::end_overdue() {
-  for (;;) {
-    next_look_ = kNever;
-    std::vector<uint64_t> overdue;
-    for (const auto& [id, direct] : direct_) {
-      if (direct.deadline <= env_.now())
-        overdue.push_back(id);
-      else
-        next_look_ = std::min(next_look_, direct.deadline);
-    }
-    for (const uint64_t id : overdue)
-      answer_directly(
-          id, fail(Code::kUnknown,
-                   "the request ran out of time on the server; it may have been carried out"));
-    co_await overdue_earlier_.wait_until(next_look_);
-  }
+// One alarm serves the deadlines of all calls: most never come up, so nothing is kept in their
+// order.
+void Session::watch(Instant deadline) {
+  if (deadline >= next_look_) return;
+  next_look_ = deadline;
+  look_.emplace(env_, deadline, [this] { end_overdue(); });
+}
+
+void Session::end_overdue() {
+  const Instant now = env_.now();
+  Instant earliest = kNever;
+  const auto is_overdue = [&](Instant deadline) {
+    if (deadline > now) earliest = std::min(earliest, deadline);
+    return deadline <= now;
+  };
+  for (const auto& [id, running] : calls_)
+    if (is_overdue(running->deadline)) running->scope.cancel();
+  std::vector<uint64_t> overdue;
+  for (const auto& [id, direct] : direct_)
+    if (is_overdue(direct.deadline)) overdue.push_back(id);
+  next_look_ = kNever;
+  watch(earliest);
+  for (const uint64_t id : overdue)
+    answer_directly(
+        id, fail(Code::kUnknown,
+                 "the request ran out of time on the server; it may have been carried out"));
 }
 
 std::optional<Ending> Session::one_way(Frame frame) {
@@ -265,8 +286,9 @@ std::optional<Ending> Session::one_way(Frame frame) {
     connection_.consumed(cost);
     return std::nullopt;
   }
-  one_ways_.push_back({handler->second, make_call(std::move(frame)), cost});
-  one_way_came_.notify();
+  env_.compute().acts_on(frame.message.size());
+  handler->second(make_call(std::move(frame)));
+  connection_.consumed(cost);
   return std::nullopt;
 }
 
@@ -282,7 +304,7 @@ std::optional<Ending> Session::cancel(uint64_t id) {
   const auto place = calls_.find(id);
   if (place == calls_.end()) return std::nullopt;  // it ended while the cancel was under way
   place->second->cancelled = true;
-  place->second->over.set();
+  place->second->scope.cancel();
   const auto waiting = std::ranges::find(waiting_, id);
   if (waiting == waiting_.end()) return std::nullopt;  // run_call sees it
   waiting_.erase(waiting);
@@ -310,7 +332,7 @@ void Session::start_waiting() {
 Task<> Session::run_call(uint64_t id) {
   Running& running = *calls_.at(id);
   if (env_.now() < running.deadline) {
-    co_await nursery(env_, [&](Nursery& children) { return race(children, running); });
+    co_await running.scope.run(run_handler(running));
   } else {
     running.result = fail(Code::kUnavailable,
                           "the request waited in the server until its time was over; try again");
@@ -320,14 +342,13 @@ Task<> Session::run_call(uint64_t id) {
   start_waiting();
 }
 
-Task<> Session::race(Nursery& children, Running& running) {
-  children.spawn(run_handler(running));
-  co_await running.over.wait_until(running.deadline);
-}
-
+// A handler that is cancelled, or reads from a closed stream, leaves no result.
 Task<> Session::run_handler(Running& running) {
-  running.result = co_await running.handler(std::move(running.call));
-  running.over.set();
+  try {
+    running.result = co_await running.handler(std::move(running.call));
+  } catch (const boost::system::system_error& error) {
+    if (error.code() != asio::error::operation_aborted) throw;
+  }
 }
 
 void Session::finish(uint64_t id) {
@@ -367,17 +388,6 @@ void Session::respond(uint64_t id, Result<Reply> result) {
         std::string_view(result.error().message).substr(0, limits::kErrorTextBytesMax));
   }
   outbox_.push(std::move(response));
-}
-
-Task<> Session::run_one_ways() {
-  for (;;) {
-    while (one_ways_.empty()) co_await one_way_came_.wait();
-    OneWay next = std::move(one_ways_.front());
-    one_ways_.pop_front();
-    env_.compute().acts_on(next.call.message.size());
-    co_await next.handler(std::move(next.call));
-    connection_.consumed(next.cost);
-  }
 }
 
 }  // namespace dogfs::rpc

@@ -1,12 +1,14 @@
 #pragma once
-// Session: a server's side of one connection: its handshake, the calls it has begun, the one-way
-// messages it has yet to handle. Lives in the frame of the task that serves the connection.
+// Session: a server's side of one connection: its handshake, and the calls that it has begun. Lives
+// in the frame of the task that serves the connection.
 
 #include <deque>
 #include <map>
 #include <memory>
 #include <optional>
 
+#include "core/env/alarm.h"
+#include "core/env/cancel_scope.h"
 #include "core/rpc/caller_check.h"
 #include "core/rpc/connection.h"
 #include "core/rpc/server.h"
@@ -36,14 +38,14 @@ class Session final : private Connection::Receiver {
           deadline(c.deadline),
           call(std::move(c)),
           cost(bytes),
-          over(env) {}
+          scope(env) {}
     const Handler& handler;
     const Method method;
     const Instant begun;
     const Instant deadline;
     Call call;            // until the handler takes it
     const uint64_t cost;  // held of the window
-    Event over;           // it has a result, or was cancelled
+    CancelScope scope;    // of the handler
     std::optional<Result<Reply>> result;
     bool cancelled = false;
   };
@@ -65,11 +67,6 @@ class Session final : private Connection::Receiver {
     Call call;
     uint64_t cost;
   };
-  struct OneWay {
-    const OneWayHandler& handler;
-    Call call;
-    uint64_t cost;
-  };
 
   std::optional<Ending> receive(Frame frame) override;
   void wrote() override { start_waiting(); }
@@ -79,6 +76,7 @@ class Session final : private Connection::Receiver {
   void note_proof(bool was_served);
   std::optional<Ending> request(Frame frame);
   void begin(uint64_t id, Call call, uint64_t cost);
+  bool take_shortcut(uint64_t id, const Call& call, uint64_t cost);
   void begin_directly(const DirectHandler& handler, uint64_t id, Call call, uint64_t cost);
   bool drop_queued(uint64_t id);
   size_t calls() const { return calls_.size() + direct_.size() + queued_.size(); }
@@ -91,10 +89,9 @@ class Session final : private Connection::Receiver {
   Task<> serve(Nursery& children);
   void start_waiting();
   Task<> run_call(uint64_t id);
-  Task<> race(Nursery& children, Running& running);
   Task<> run_handler(Running& running);
-  Task<> end_overdue();
-  Task<> run_one_ways();
+  void watch(Instant deadline);
+  void end_overdue();
   void finish(uint64_t id);
   void respond(uint64_t id, Result<Reply> result);
 
@@ -113,11 +110,9 @@ class Session final : private Connection::Receiver {
   std::map<uint64_t, Peer> relayed_;  // the true callers, by call
   std::map<uint64_t, Direct> direct_;
   std::deque<WaitingDirect> waiting_direct_;  // of direct_, not yet begun
-  Instant next_look_ = kNever;                // at the deadlines of direct_
-  Event overdue_earlier_;
+  Instant next_look_ = kNever;                // at the deadlines of calls_ and direct_
+  std::optional<Alarm> look_;
   const std::shared_ptr<Session*> self_;  // null behind it once this is gone
-  std::deque<OneWay> one_ways_;
-  Event one_way_came_;
 };
 
 }  // namespace dogfs::rpc

@@ -44,7 +44,6 @@ class Entrance {
   Task<Result<rpc::Reply>> take_greeting(rpc::Call call);
   Task<Result<rpc::Reply>> found(rpc::Call call);
   Task<Result<void>> take_foundation(trust::Principal caller, std::string bytes);
-  Task<> take_messages(rpc::Call call);
   void note_seeker(const rpc::Peer& peer, bool is_metadata);
   void enter(Result<Entry> outcome);
 
@@ -82,7 +81,7 @@ Entrance::Entrance(Env& env, EntranceOptions options, ServerTrust& trust)
   handle(Method::kJoinGroup, &Entrance::take_greeting);
   handle(Method::kChangeGroup, &Entrance::found);
   server_.handle_one_way(Method::kRaftMessages,
-                         [this](rpc::Call call) { return take_messages(std::move(call)); });
+                         [this](const rpc::Call& call) { note_seeker(call.peer, true); });
 }
 
 void Entrance::handle(rpc::Method method,
@@ -192,11 +191,6 @@ Task<Result<rpc::Reply>> Entrance::refuse(rpc::Call) {
 Task<Result<rpc::Reply>> Entrance::refuse_seeker(rpc::Call call) {
   note_seeker(call.peer, false);
   co_return co_await refuse(std::move(call));
-}
-
-Task<> Entrance::take_messages(rpc::Call call) {
-  note_seeker(call.peer, true);
-  co_return;
 }
 
 Task<Result<rpc::Reply>> Entrance::tell_status(rpc::Call) {

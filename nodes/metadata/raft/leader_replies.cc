@@ -1,14 +1,29 @@
 #include "nodes/metadata/raft/leader_replies.h"
 
+#include <algorithm>
+
+#include <google/protobuf/io/coded_stream.h>
+
+#include "core/base/thread_work.h"
 #include "core/proto/metadata.pb.h"
 
 namespace dogfs::nodes {
 
+// The body is written behind the other fields, straight into the bytes that are sent.
 rpc::Reply leader_reply(LogIndex index, std::string_view body) {
-  proto::MetadataReply reply;
-  reply.set_index(index.value);
-  reply.set_body(body.data(), body.size());
-  return {rpc::serialize(reply), {}};
+  using Out = google::protobuf::io::CodedOutputStream;
+  constexpr uint32_t kWithLength = 2;  // protobuf's wire type
+  constexpr uint32_t kBodyTag = proto::MetadataReply::kBodyFieldNumber << 3 | kWithLength;
+  proto::MetadataReply head;
+  head.set_index(index.value);
+  const size_t size = head.ByteSizeLong() + Out::VarintSize32(kBodyTag) +
+                      Out::VarintSize64(body.size()) + body.size();
+  thread_work.copied_bytes += body.size();
+  const auto write = [&](uint8_t* to) {
+    to = Out::WriteTagToArray(kBodyTag, head.SerializeWithCachedSizesToArray(to));
+    std::ranges::copy(as_bytes(body), Out::WriteVarint64ToArray(body.size(), to));
+  };
+  return {Buffer::written(size, write), {}};
 }
 
 rpc::Reply redirection(const raft::Core& core, const RaftPeers& peers) {

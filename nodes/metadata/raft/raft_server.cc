@@ -178,17 +178,17 @@ Task<Result<RaftServer::Found>> RaftServer::read_back_log(Env& env, RaftServerOp
 
 void RaftServer::register_with(rpc::Server& server) {
   server.handle_one_way(rpc::Method::kRaftMessages,
-                        [this](rpc::Call call) { return receive_messages(std::move(call)); });
+                        [this](const rpc::Call& call) { receive_messages(call); });
   server.handle(rpc::Method::kRaftSnapshotPiece,
                 [this](rpc::Call call) { return receive_snapshot_piece(std::move(call)); });
 }
 
-Task<> RaftServer::receive_messages(rpc::Call call) {
+void RaftServer::receive_messages(const rpc::Call& call) {
   auto messages = proto::decode_raft_frame(call.message);
   if (!messages) {
     env_.log().warning("raft messages from {}: {}", call.peer.address.to_string(),
                        messages.error());
-    co_return;
+    return;
   }
   const auto is_forged = [&](const raft::Message& message) {
     return !is_in_own_name(call.peer.principal, message.envelope);
@@ -196,7 +196,7 @@ Task<> RaftServer::receive_messages(rpc::Call call) {
   if (std::ranges::any_of(*messages, is_forged)) {
     env_.log().warning("{} sent Raft messages in the name of another member",
                        call.peer.principal.to_string());
-    co_return;
+    return;
   }
   // Streams keep their order, but an old connection can deliver after the one that replaced it.
   if (!late_.empty() && env_.random().chance(1, 2))

@@ -110,7 +110,7 @@ class RaftServer {
   static Task<Result<Found>> read_back_log(Env& env, RaftServerOptions options,
                                            std::optional<StoreId> store);
   Task<Result<void>> make_whole();
-  Task<> receive_messages(rpc::Call call);
+  void receive_messages(const rpc::Call& call);
   Task<Result<rpc::Reply>> receive_snapshot_piece(rpc::Call call);
   Task<> drive(Nursery& children);
   Task<> take_part();

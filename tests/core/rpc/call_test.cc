@@ -341,8 +341,7 @@ struct Heard {
   std::vector<NodeId> from;
 };
 
-Task<> hear(Env& env, Heard& heard, Call call) {
-  co_await env.sleep(Duration(env.random().below(100'000)));
+void hear(Heard& heard, const Call& call) {
   heard.numbers.push_back(std::stoull(std::string(call.message.text())));
   heard.from.push_back(call.peer.identity.node);
 }
@@ -360,8 +359,8 @@ TEST_CASE("one-way messages arrive in order, also those sent before there was a 
   Heard heard;
   Nodes nodes(3);
   nodes.client_identity.node = NodeId(5);
-  nodes.serve([&](Env& env, Server& server) {
-    server.handle_one_way(kTell, [&](Call call) { return hear(env, heard, std::move(call)); });
+  nodes.serve([&](Env&, Server& server) {
+    server.handle_one_way(kTell, [&](const Call& call) { hear(heard, call); });
   });
   nodes.run_client([&](Env& env, Client& client) { return tell(env, client, nodes.address, 300); });
   nodes.world.run_for(1s);

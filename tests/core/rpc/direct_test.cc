@@ -58,6 +58,23 @@ bool echoed(const Outcome& outcome, size_t number) {
 
 }  // namespace
 
+TEST_CASE("a shortcut answers where it can, and leaves the other calls to the handler") {
+  std::vector<Outcome> outcomes(300);
+  Nodes nodes(1);
+  nodes.serve([](Env& env, Server& server) {
+    echo_setup(1ms)(env, server);
+    server.add_shortcut(kEcho, [](const Call& call) -> std::optional<Reply> {
+      if (!call.message.text().ends_with('7')) return Reply{call.message, {}};
+      return std::nullopt;
+    });
+  });
+  nodes.run_client(ask_many(nodes, 1s, outcomes));
+  CHECK(nodes.finish(5s));
+  for (size_t i = 0; i < outcomes.size(); ++i) CHECK(echoed(outcomes[i], i));
+  CHECK_EQ(nodes.server->shortcuts_taken(), 270);
+  CHECK_EQ(nodes.server->calls(), 0);
+}
+
 TEST_CASE("a direct handler may answer before it returns") {
   std::vector<Outcome> outcomes(300);
   Nodes nodes(1);

@@ -149,11 +149,6 @@ TEST_CASE("calls between two tries to connect are refused with the reason of the
 
 namespace {
 
-Task<> count(int& heard, Call) {
-  ++heard;
-  co_return;
-}
-
 Task<> tell_early_and_late(Env& env, Client& client, Address to) {
   for (int i = 0; i < 10; ++i) client.send(to, kTell, Buffer::copy("early"));
   co_await env.sleep(5s);
@@ -170,9 +165,8 @@ TEST_CASE("one-way messages that could not be delivered are not delivered much l
       [&](Env& env, Client& client) { return tell_early_and_late(env, client, nodes.address); });
   nodes.world.run_for(4s);
   CHECK(nodes.client->stats().one_ways_dropped == 10);
-  nodes.serve([&](Env&, Server& server) {
-    server.handle_one_way(kTell, [&](Call call) { return count(heard, std::move(call)); });
-  });
+  nodes.serve(
+      [&](Env&, Server& server) { server.handle_one_way(kTell, [&](const Call&) { ++heard; }); });
   CHECK(nodes.finish(10s));
   CHECK(heard == 1);
 }
@@ -238,12 +232,10 @@ Task<> busy_calls(Nursery& children, Env& env, Client& client, Address to, One& 
   co_await children.join();
 }
 
-Task<> hear_slowly(Env& env, Call) { co_await env.sleep(300us); }
-
 Nodes::Setup busy_setup(int& begun) {
   return [&begun](Env& env, Server& server) {
     hang_setup(begun)(env, server);
-    server.handle_one_way(kTell, [&env](Call call) { return hear_slowly(env, std::move(call)); });
+    server.handle_one_way(kTell, [](const Call&) {});
   };
 }
 
@@ -307,18 +299,17 @@ Task<Result<Reply>> execute(Env& env, Ledger& ledger, Call call) {
   return echo(env, 30ms, std::move(call));
 }
 
-Task<> note_order(Env& env, Ledger& ledger, Call call) {
+void note_order(Ledger& ledger, const Call& call) {
   const uint64_t number = std::stoull(std::string(call.message.text()));
   uint64_t& last = ledger.last_told[call.peer.address];
   if (number <= last) ++ledger.disordered;
   last = number;
-  co_await env.sleep(Duration(env.random().below(1'000'000)));
 }
 
 Task<> swarm_server(Env& env, Address address, Ledger& ledger) {
   Server server(env, {.cluster = ClusterId(1), .node = NodeId(1), .store = {}, .credentials = {}});
   server.handle(kEcho, [&](Call call) { return execute(env, ledger, std::move(call)); });
-  server.handle_one_way(kTell, [&](Call call) { return note_order(env, ledger, std::move(call)); });
+  server.handle_one_way(kTell, [&](const Call& call) { note_order(ledger, call); });
   auto listener = env.network().listen(address);
   co_await server.serve(std::move(*listener));
 }

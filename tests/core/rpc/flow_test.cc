@@ -170,11 +170,6 @@ TEST_CASE("cancelled calls give all their credit back, on both sides") {
 
 namespace {
 
-Task<> tell_slow(Env& env, int& heard, Call) {
-  co_await env.sleep(10ms);
-  ++heard;
-}
-
 Task<> tell_much(Env& env, Client& client, Address to) {
   for (int i = 0; i < 30; ++i) client.send(to, kTell, {}, pattern(limits::kMiB, 1));
   co_await env.sleep(10s);
@@ -182,17 +177,16 @@ Task<> tell_much(Env& env, Client& client, Address to) {
 
 }  // namespace
 
-TEST_CASE("one-way messages wait for credit, too") {
+TEST_CASE("one-way messages get their credit back, so more than a window of them arrives") {
   int heard = 0;
   Nodes nodes(5);
-  nodes.serve([&](Env& env, Server& server) {
-    server.handle_one_way(kTell, [&](Call call) { return tell_slow(env, heard, std::move(call)); });
-  });
+  nodes.serve(
+      [&](Env&, Server& server) { server.handle_one_way(kTell, [&](const Call&) { ++heard; }); });
   nodes.run_client([&](Env& env, Client& client) { return tell_much(env, client, nodes.address); });
   nodes.world.run_for(5s);
+  REQUIRE(30 * limits::kMiB > nodes.options.window);
   CHECK(heard == 30);
   CHECK(nodes.server->stats().held_bytes_max <= nodes.options.window);
-  CHECK(nodes.server->stats().held_bytes_max > nodes.options.window / 2);
 }
 
 namespace {
