@@ -97,6 +97,11 @@ Task<Result<std::shared_ptr<AppendLog>>> AppendDisks::find(ShardName name) {
   co_return co_await logs->find(name);
 }
 
+std::shared_ptr<AppendLog> AppendDisks::find_at_once(const ShardName& name) {
+  AppendLogs* logs = holder(name);
+  return logs == nullptr ? nullptr : logs->find_at_once(name);
+}
+
 Task<Result<std::shared_ptr<AppendLog>>> AppendDisks::find_or_create(AppendOrigin origin,
                                                                      uint64_t bytes) {
   AppendLogs* logs = holder(origin.identity.name);

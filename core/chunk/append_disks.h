@@ -28,6 +28,7 @@ class AppendDisks {
   Task<> run();
   // kIo: it may be on a disk that works, but did not yet say which logs it has.
   Task<Result<std::shared_ptr<AppendLog>>> find(ShardName name);
+  std::shared_ptr<AppendLog> find_at_once(const ShardName& name);
   // On a disk that Disks::choose gives for a log of `bytes`.
   Task<Result<std::shared_ptr<AppendLog>>> find_or_create(AppendOrigin origin, uint64_t bytes);
   Task<Result<void>> remove(ShardName name);

@@ -3,6 +3,7 @@
 #include <cstring>
 
 #include "core/base/check.h"
+#include "core/base/checksum_combine.h"
 #include "core/base/coding.h"
 #include "core/base/limits.h"
 
@@ -125,6 +126,13 @@ Result<AppendEntry> decode_entry(const AppendBlock& block, ByteView bytes) {
   TRY(records, decode_records(*header, as_text(head)));
   entry.records = std::move(records);
   return entry;
+}
+
+std::optional<uint32_t> verified_part(const AppendBlock& block, uint32_t checksum, ByteView bytes,
+                                      ByteView part) {
+  const auto found = crc32c_with_part(bytes.subspan(kChecksumBytes), part, checksum_of(block, {}));
+  if (found.whole != checksum || Decoder(bytes).u32() != checksum) return std::nullopt;
+  return found.part;
 }
 
 Result<std::vector<Buffer>> split_entries(const Buffer& bytes) {

@@ -73,6 +73,11 @@ std::optional<AppendEntryHeader> peek_entry(ByteView bytes);
 // without a byte.
 Result<AppendEntry> decode_entry(const AppendBlock& block, ByteView bytes);
 
+// The CRC32C of a part of an entry, from the pass that verifies all of it. Nothing: these bytes are
+// not the entry that has this checksum.
+std::optional<uint32_t> verified_part(const AppendBlock& block, uint32_t checksum, ByteView bytes,
+                                      ByteView part);
+
 // Of entries that travel one behind the other (Buffer::join). They share the bytes and are
 // unverified; kInvalid when the sizes in their headers do not fit.
 Result<std::vector<Buffer>> split_entries(const Buffer& bytes);

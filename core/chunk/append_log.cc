@@ -6,6 +6,7 @@
 #include "core/base/check.h"
 #include "core/base/limits.h"
 #include "core/base/mutation.h"
+#include "core/base/thread_work.h"
 #include "core/env/shortage.h"
 
 namespace dogfs::chunk {
@@ -322,6 +323,7 @@ Task<Result<Buffer>> AppendLog::read(uint64_t offset, size_t length) {
   if (offset > durable_length_ || length > durable_length_ - offset)
     co_return fail(Code::kInvalid, "{} bytes at {} of {}, which has {}", length, offset,
                    describe(origin_.identity.name), durable_length_);
+  thread_work.copied_bytes += length;
   MutableBuffer out(length);
   for (size_t filled = 0; filled < length;) {
     const size_t first = *index_at(offset + filled);
@@ -337,6 +339,23 @@ Task<Result<Buffer>> AppendLog::read(uint64_t offset, size_t length) {
     }
   }
   co_return std::move(out).freeze();
+}
+
+std::optional<CheckedBytes> AppendLog::read_at_once(ec::ByteRange range) {
+  if (range.empty() || range.offset >= durable_length_ || range.length > limits::kShardReadBytesMax)
+    return std::nullopt;
+  const AppendPlace& place = places_[*index_at(range.offset)];
+  const AppendEntryHeader& header = place.header;
+  if (range.end() > header.end()) return std::nullopt;
+  const auto entry = file_->read_at_once(place.position, header.entry_bytes());
+  if (!entry || entry->size() != header.entry_bytes()) return std::nullopt;
+  const size_t data_at = kAppendEntryHeaderBytes + header.head_bytes;
+  Buffer part = entry->slice(data_at + (range.offset - header.offset), range.length);
+  const auto crc = verified_part(origin_.block(), header.checksum, entry->view(), part.view());
+  // Mutant M523: an entry that is in memory is taken to be sound.
+  if (!crc && !MUTANT("M523")) return std::nullopt;
+  // A reply that waits must not keep much more memory than it counts for.
+  return CheckedBytes{2 * part.size() < entry->size() ? Buffer::copy(part.view()) : part, crc};
 }
 
 Task<Result<std::vector<Buffer>>> AppendLog::entries_from(uint64_t offset) {

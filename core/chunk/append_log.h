@@ -68,6 +68,9 @@ class AppendLog {
   // Exactly `length` bytes of the block, verified. kInvalid beyond the end; kTooLarge over
   // kShardReadBytesMax; kCorrupt, kIo.
   Task<Result<Buffer>> read(uint64_t offset, size_t length);
+  // The same without waiting, for bytes of one entry, as those of a packed file are. Nothing: they
+  // are of several or not in memory, or read() gives an error.
+  std::optional<CheckedBytes> read_at_once(ec::ByteRange range);
   // Entries from the one that begins at `offset` of the block, one at least and at most
   // kAppendBatchBytesMax bytes of them; nothing at the end. kInvalid: none begins there; kCorrupt,
   // kIo.

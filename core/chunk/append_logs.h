@@ -37,6 +37,10 @@ class AppendLogs {
   // The log, opened if it was not. kNotFound; kCorrupt, kUnsupported, kIo: it has lost what it
   // promised, as far as anybody can tell; kUnavailable: too many are in use, or run() does not run.
   Task<Result<std::shared_ptr<AppendLog>>> find(ShardName name);
+  // The same without waiting; null unless the log is open.
+  std::shared_ptr<AppendLog> find_at_once(const ShardName& name) {
+    return busy_.contains(name) ? nullptr : find_open(name);
+  }
   // Makes it, if it is not there; one that is may have another origin. Errors as find and
   // AppendLog::create.
   Task<Result<std::shared_ptr<AppendLog>>> find_or_create(AppendOrigin origin);

@@ -83,6 +83,9 @@ class DiskGuard::GuardedFile final : public File {
   Task<Result<Buffer>> read(uint64_t offset, size_t length) override {
     return guard_.guarded(Kind::kMayFail, file_->read(offset, length));
   }
+  std::optional<Buffer> read_at_once(uint64_t offset, size_t length) override {
+    return guard_.given_up_ ? std::nullopt : file_->read_at_once(offset, length);
+  }
   Task<Result<void>> write(uint64_t offset, Buffer bytes) override {
     return guard_.guarded(Kind::kMayFail, file_->write(offset, std::move(bytes)));
   }

@@ -556,6 +556,14 @@ Task<Result<CheckedBytes>> Disks::read_checked(ShardName name, uint64_t offset, 
   });
 }
 
+// On the disk that a read would ask first.
+std::shared_ptr<OpenShard> Disks::find_open(const ShardName& name) {
+  for (const auto& directory : directories_)
+    if (!directory->failed() && directory->store->contains(name))
+      return directory->store->find_open(name);
+  return nullptr;
+}
+
 Task<Result<ShardFacts>> Disks::stat(ShardName name) {
   return first_success<ShardFacts>(name,
                                    {Code::kNotFound, fmt::format("{} is not here", describe(name))},

@@ -88,6 +88,7 @@ class Disks {
                             std::optional<uint32_t> checksum = {});
   Task<Result<CheckedBytes>> read_checked(ShardName name, uint64_t offset, size_t length,
                                           std::optional<uint32_t> checksum);
+  std::shared_ptr<OpenShard> find_open(const ShardName& name);
   Task<Result<ShardFacts>> stat(ShardName name);
   Task<Result<ShardOrigin>> origin(ShardName name);
   Task<Result<ShardFacts>> verify(ShardName name, bool may_doubt = false);

@@ -66,46 +66,72 @@ Task<Result<Footer>> OpenShard::read_footer(Disk& disk, std::string path, ShardI
 
 Task<Result<CheckedBytes>> OpenShard::read(std::shared_ptr<OpenShard> self, uint64_t offset,
                                            size_t length) {
-  const ShardFacts& facts = self->facts_;
-  if (length > limits::kShardReadBytesMax)
-    co_return fail(Code::kTooLarge, "a read of {} bytes; at most {}", length,
-                   limits::kShardReadBytesMax);
-  if (offset > facts.shard_length || length > facts.shard_length - offset)
-    co_return fail(Code::kInvalid, "{} bytes at {} of {}, which has {}", length, offset,
-                   describe(facts.name), facts.shard_length);
-  if (length == 0) co_return CheckedBytes();
-  const ChecksumUnits units = facts.units();
-  const uint64_t begin = units.range(units.at(offset)).offset;
-  const uint64_t end = units.range(units.at(offset + length - 1)).end();
-  CO_TRY(bytes, co_await read_exactly(*self->file_, begin, end - begin));
-  CO_TRY(crc, self->verify(begin, bytes.view()));
-  if (bytes.size() == length) co_return CheckedBytes{std::move(bytes), crc};
-  // Planted bug M193: a read behind a border of units within a cell begins at that border.
-  if (begin % facts.shape.cell_bytes != 0 && MUTANT("M193"))
-    co_return CheckedBytes{bytes.slice(0, length)};
-  co_return CheckedBytes{bytes.slice(offset - begin, length)};
+  CO_TRY(around, self->units_around({offset, length}));
+  if (around.empty()) co_return CheckedBytes();
+  CO_TRY(bytes, co_await read_exactly(*self->file_, around.offset, around.length));
+  co_return self->cut_out({offset, length}, around.offset, bytes);
 }
 
-// Whole units from the beginning of one on; gives the checksum of them all. Where they are small it
-// costs less to let the next one compute it.
-Result<std::optional<uint32_t>> OpenShard::verify(uint64_t offset, ByteView bytes) const {
+std::optional<CheckedBytes> OpenShard::read_at_once(ec::ByteRange range) {
+  const auto around = units_around(range);
+  if (!around || around->empty()) return std::nullopt;
+  const auto bytes = file_->read_at_once(around->offset, around->length);
+  if (!bytes || bytes->size() != around->length) return std::nullopt;
+  // Mutant M522: bytes that are in memory are taken to be sound.
+  if (MUTANT("M522"))
+    return CheckedBytes{bytes->slice(range.offset - around->offset, range.length)};
+  auto checked = cut_out(range, around->offset, *bytes);
+  return checked ? std::optional(*std::move(checked)) : std::nullopt;
+}
+
+Result<ec::ByteRange> OpenShard::units_around(ec::ByteRange range) const {
+  const auto [offset, length] = range;
+  if (length > limits::kShardReadBytesMax)
+    return fail(Code::kTooLarge, "a read of {} bytes; at most {}", length,
+                limits::kShardReadBytesMax);
+  if (offset > facts_.shard_length || length > facts_.shard_length - offset)
+    return fail(Code::kInvalid, "{} bytes at {} of {}, which has {}", length, offset,
+                describe(facts_.name), facts_.shard_length);
+  if (length == 0) return range;
+  const ChecksumUnits units = facts_.units();
+  const uint64_t begin = units.range(units.at(offset)).offset;
+  return ec::ByteRange{begin, units.range(units.at(offset + length - 1)).end() - begin};
+}
+
+// Verifies the units, which lie at `begin` of the shard.
+Result<CheckedBytes> OpenShard::cut_out(ec::ByteRange range, uint64_t begin,
+                                        const Buffer& units) const {
+  TRY(crc, verify(range, begin, units.view()));
+  // Planted bug M193: a read behind a border of units within a cell begins at that border.
+  if (units.size() != range.length && begin % facts_.shape.cell_bytes != 0 && MUTANT("M193"))
+    return CheckedBytes{units.slice(0, range.length)};
+  return CheckedBytes{units.slice(range.offset - begin, range.length), crc};
+}
+
+// Whole units from the beginning of one on; gives the checksum of the range within them, from the
+// same pass. Where they are small it costs less to let the next one compute it.
+Result<std::optional<uint32_t>> OpenShard::verify(ec::ByteRange range, uint64_t offset,
+                                                  ByteView bytes) const {
   const ShardIdentity identity{cluster_, facts_.name};
   const ChecksumUnits units = facts_.units();
   const bool large = units.size() >= kLargeUnitBytes;
-  uint32_t all = 0;
+  uint32_t of_range = 0;
   for (uint64_t unit = units.at(offset); !bytes.empty(); ++unit) {
     const auto [begin, length] = units.range(unit);
     const ByteView content = bytes.first(length);
-    const uint32_t crc = large ? crc32c(content) : 0;
-    const uint32_t found = large ? cell_checksum(identity, begin, crc, length)
+    const uint64_t from = std::max(begin, range.offset);
+    const ByteView part =
+        content.subspan(from - begin, std::min(begin + length, range.end()) - from);
+    const ChecksumWithPart crc = large ? crc32c_with_part(content, part) : ChecksumWithPart();
+    const uint32_t found = large ? cell_checksum(identity, begin, crc.whole, length)
                                  : cell_checksum(identity, begin, content);
     if (found != checksums_[unit] && !MUTANT("M20"))
       return fail(Code::kCorrupt, "{} is damaged in cell {}, within {} bytes at {}",
                   describe(facts_.name), begin / facts_.shape.cell_bytes, length, begin);
-    if (large) all = crc32c_combine(all, crc, length);
+    of_range = crc32c_combine(of_range, crc.part, part.size());
     bytes = bytes.subspan(length);
   }
-  return large ? std::optional(all) : std::nullopt;
+  return large ? std::optional(of_range) : std::nullopt;
 }
 
 std::shared_ptr<OpenShard> OpenShards::find(const ShardName& name) {

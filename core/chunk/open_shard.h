@@ -26,11 +26,13 @@ class OpenShard {
 
   const ShardFacts& facts() const { return facts_; }
 
-  // Exactly `length` bytes, with their checksum when they are whole units. kInvalid when the shard
+  // Exactly `length` bytes, with their checksum unless the units are small. kInvalid when the shard
   // has not so many, kTooLarge above kShardReadBytesMax, kCorrupt naming the first wrong place.
   // Keep `self` while it runs: it is the parameter so that the frame owns it.
   static Task<Result<CheckedBytes>> read(std::shared_ptr<OpenShard> self, uint64_t offset,
                                          size_t length);
+  // The same without waiting. Nothing: the bytes are not in memory, or read() gives an error.
+  std::optional<CheckedBytes> read_at_once(ec::ByteRange range);
 
  private:
   OpenShard(std::unique_ptr<File> file, ClusterId cluster, ShardFacts facts,
@@ -39,7 +41,11 @@ class OpenShard {
         cluster_(cluster),
         facts_(std::move(facts)),
         checksums_(std::move(checksums)) {}
-  Result<std::optional<uint32_t>> verify(uint64_t offset, ByteView bytes) const;
+  // The whole units that have the bytes of a range. Errors as read().
+  Result<ec::ByteRange> units_around(ec::ByteRange range) const;
+  Result<CheckedBytes> cut_out(ec::ByteRange range, uint64_t begin, const Buffer& units) const;
+  Result<std::optional<uint32_t>> verify(ec::ByteRange range, uint64_t offset,
+                                         ByteView bytes) const;
 
   std::unique_ptr<File> file_;
   ClusterId cluster_;

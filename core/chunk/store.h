@@ -66,9 +66,13 @@ class Store {
   // another.
   Task<Result<Buffer>> read(ShardName name, uint64_t offset, size_t length,
                             std::optional<uint32_t> checksum = {});
-  // The same, with the checksum of the bytes when they are whole cells.
+  // The same, with the checksum of the bytes unless the cells are small.
   Task<Result<CheckedBytes>> read_checked(ShardName name, uint64_t offset, size_t length,
                                           std::optional<uint32_t> checksum);
+  // Null unless the shard is here, and its file is open from an earlier read.
+  std::shared_ptr<OpenShard> find_open(const ShardName& name) {
+    return contains(name) ? open_shards_.find(name) : nullptr;
+  }
   // The footer, read when not yet known. kNotFound, kCorrupt, kUnsupported, kIo.
   Task<Result<ShardFacts>> stat(ShardName name);
   // How it came here, as its file says; errors as stat().

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "core/base/mutation.h"
@@ -41,6 +42,25 @@ void trace_shard(Env& env, uint64_t request, std::string_view step, const chunk:
   if (request == 0) return;
   env.trace(request, fmt::format("step={} block={:016x} shard={} bytes={}", step, name.block.value,
                                  name.shard, bytes));
+}
+
+// Gives the capability that was shown, if the caller needs one.
+Result<std::optional<capability::Capability>> check_read(const capability::Guard& guard,
+                                                         const proto::ShardReadRequest& request) {
+  if (request.length() > limits::kShardReadBytesMax)
+    return fail(Code::kTooLarge, "a read of {} bytes; the most is {}", request.length(),
+                limits::kShardReadBytesMax);
+  return guard.check(request.capability(), {.operation = capability::Operation::kRead,
+                                            .shard = name_of(request.name()),
+                                            .range = {request.offset(), request.length()}});
+}
+
+bool may_share_frame(const proto::ShardReadRequest& request) {
+  const auto is_short = [](const proto::ShardReadRequest& read) {
+    return read.length() <= limits::kSharedReadBytesMax;
+  };
+  return std::cmp_less(request.more_size(), limits::kReadsPerFrameMax) && is_short(request) &&
+         std::ranges::all_of(request.more(), is_short);
 }
 
 }  // namespace
@@ -97,6 +117,7 @@ void ShardService::register_with(rpc::Server& server) {
         const Guard guard = guard_of(call);
         return reporting_damage(timed(std::move(call.peer), read(guard, std::move(request))));
       });
+  server.add_shortcut(Method::kShardRead, [this](const Call& call) { return read_at_once(call); });
   server.handle<proto::ShardStatRequest>(
       Method::kShardStat, [this](proto::ShardStatRequest request, Call call) {
         return reporting_damage(stat(guard_of(call), std::move(request)));
@@ -170,15 +191,60 @@ ShardService::Answered<proto::ShardReadReply> ShardService::read(Guard guard,
   co_return answer;
 }
 
+// The direct path: all bytes are in open files, in memory and sound. Anything else, errors among
+// it, is left to read().
+std::optional<rpc::Reply> ShardService::read_at_once(const rpc::Call& call) {
+  const Instant begun = env_.now();
+  proto::ShardReadRequest request;
+  if (!rpc::parse(call.message, request)) return std::nullopt;
+  if (request.more_size() > 0 && !may_share_frame(request)) return std::nullopt;
+  const Guard guard = guard_of(call);
+  auto first = read_one_at_once(guard, request);
+  if (!first) return std::nullopt;
+  rpc::Reply reply{.bulk = std::move(first->bytes), .bulk_crc = first->crc};
+  if (request.more_size() > 0) {
+    proto::ShardReadReply told;
+    std::vector<Buffer> served{std::move(reply.bulk)};
+    for (const auto& further : request.more()) {
+      auto read = read_one_at_once(guard, further);
+      if (!read) return std::nullopt;
+      told.add_more_served(true);
+      served.push_back(std::move(read->bytes));
+    }
+    reply = {rpc::serialize(told), Buffer::join(served)};
+  }
+  trace_shard(env_, request.trace(), "read", name_of(request.name()), request.length());
+  for (const auto& further : request.more())
+    trace_shard(env_, further.trace(), "read", name_of(further.name()), further.length());
+  clients_.called(call.peer);
+  clients_.served(call.peer, begun);
+  return reply;
+}
+
+std::optional<chunk::CheckedBytes> ShardService::read_one_at_once(
+    const Guard& guard, const proto::ShardReadRequest& request) {
+  const auto shown = check_read(guard, request);
+  if (!shown) return std::nullopt;
+  const chunk::ShardName name = name_of(request.name());
+  const ec::ByteRange range{request.offset(), request.length()};
+  if (logs_.contains(name)) {
+    const auto log = logs_.find_at_once(name);
+    return log ? log->read_at_once(range) : std::nullopt;
+  }
+  const auto shard = disks_.find_open(name);
+  if (!shard) return std::nullopt;
+  const uint32_t checksum = shard->facts().checksum;
+  const bool hidden = request.checksum_hidden() || is_for_part(*shown);
+  const bool is_meant =
+      !request.has_checksum() ||
+      (hidden ? guard.hides(request.checksum(), name, checksum) : request.checksum() == checksum);
+  return is_meant ? shard->read_at_once(range) : std::nullopt;
+}
+
 Task<Result<chunk::CheckedBytes>> ShardService::read_one(Guard guard,
                                                          proto::ShardReadRequest& request) {
-  if (request.length() > limits::kShardReadBytesMax)
-    co_return fail(Code::kTooLarge, "a read of {} bytes; the most is {}", request.length(),
-                   limits::kShardReadBytesMax);
+  CO_TRY(shown, check_read(guard, request));
   const chunk::ShardName name = name_of(request.name());
-  CO_TRY(shown, guard.check(request.capability(), {.operation = capability::Operation::kRead,
-                                                   .shard = name,
-                                                   .range = {request.offset(), request.length()}}));
   trace_shard(env_, request.trace(), "read", name, request.length());
   if (logs_.contains(name)) {  // the bytes of a block that is not converted yet
     CO_TRY(log, co_await logs_.find(name));
@@ -205,12 +271,8 @@ Task<> ShardService::read_into(Guard guard, proto::ShardReadRequest& request,
 // Side by side, since each may have to wait for a disk.
 ShardService::Answered<proto::ShardReadReply> ShardService::read_several(
     Guard guard, proto::ShardReadRequest& request) {
-  const auto is_short = [](const proto::ShardReadRequest& read) {
-    return read.length() <= limits::kSharedReadBytesMax;
-  };
   const auto count = static_cast<size_t>(request.more_size()) + 1;
-  if (count > limits::kReadsPerFrameMax || !is_short(request) ||
-      !std::ranges::all_of(request.more(), is_short))
+  if (!may_share_frame(request))
     co_return fail(Code::kTooLarge, "a frame takes at most {} reads of {} bytes each",
                    limits::kReadsPerFrameMax, limits::kSharedReadBytesMax);
   std::vector<Result<chunk::CheckedBytes>> reads(count);

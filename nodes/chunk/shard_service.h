@@ -71,6 +71,9 @@ class ShardService {
   Answered<proto::ShardFinishReply> finish(Guard guard, proto::ShardFinishRequest request);
   Answered<proto::ShardAbortReply> abort(Guard guard, proto::ShardAbortRequest request);
   Answered<proto::ShardReadReply> read(Guard guard, proto::ShardReadRequest request);
+  std::optional<rpc::Reply> read_at_once(const rpc::Call& call);
+  std::optional<chunk::CheckedBytes> read_one_at_once(const Guard& guard,
+                                                      const proto::ShardReadRequest& request);
   Task<Result<chunk::CheckedBytes>> read_one(Guard guard, proto::ShardReadRequest& request);
   Answered<proto::ShardReadReply> read_several(Guard guard, proto::ShardReadRequest& request);
   Task<> read_into(Guard guard, proto::ShardReadRequest& request,

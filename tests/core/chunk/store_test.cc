@@ -100,18 +100,16 @@ Task<> read_with_checksums(Env& env) {
   constexpr uint32_t kCell = 16 * limits::kKiB;
   const std::string block = block_text(2 * kCell + 100, 1);
   CHECK(co_await put(*store, shard_name(1), {1, 2, kCell}, block));
-  for (const auto [offset, length, known] :
-       {std::tuple(0u, kCell, true), std::tuple(0u, 2 * kCell, true),
-        std::tuple(kCell, kCell + 100, true), std::tuple(0u, kCell - 1, false),
-        std::tuple(1u, kCell, false), std::tuple(2 * kCell, 99u, false)}) {
+  for (const auto [offset, length] :
+       {std::pair(0u, kCell), std::pair(0u, 2 * kCell), std::pair(kCell, kCell + 100),
+        std::pair(0u, kCell - 1), std::pair(1u, kCell), std::pair(2 * kCell, 99u)}) {
     const auto read = (co_await store->read_checked(shard_name(1), offset, length, {})).value();
     CHECK_EQ(read.bytes.text(), block.substr(offset, length));
-    CHECK_EQ(read.crc.has_value(), known);
-    if (read.crc) CHECK_EQ(*read.crc, crc32c(read.bytes.view()));
+    CHECK((read.crc == crc32c(read.bytes.view())));
   }
 }
 
-TEST_CASE("whole cells are read with the checksum of their bytes") {
+TEST_CASE("any range is read with the checksum of its bytes") {
   StoreWorld world;
   world.run(read_with_checksums);
 }
