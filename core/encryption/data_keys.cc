@@ -53,6 +53,17 @@ crypto::Key data_key_of(const crypto::Key& ring_key, const metadata::KeyReferenc
   return key_for_seed(crypto::view(secret), seed);
 }
 
+crypto::Key GrantSecrets::data_key_of(const crypto::Key& ring_key,
+                                      const metadata::KeyReference& reference) {
+  constexpr size_t kKeptMax = 1024;
+  const std::string_view id = std::string_view(reference.seed).substr(0, kSeedIdBytes);
+  if (secrets_.size() >= kKeptMax) secrets_.clear();
+  const auto [secret, is_new] =
+      secrets_.try_emplace(std::string(crypto::view(ring_key)).append(id));
+  if (is_new) secret->second = grant_secret(ring_key, id);
+  return key_for_seed(crypto::view(secret->second), reference.seed);
+}
+
 metadata::KeyReference customer_reference(std::string_view customer_key, std::string_view salt) {
   const crypto::Key proof = crypto::derive(customer_key, "dogfs customer key", salt);
   return {.seed = std::string(crypto::view(proof).substr(0, kSeedIdBytes)).append(salt)};

@@ -2,6 +2,7 @@
 // How the data key of a segment follows from a key of the ring or from a customer's key (drawn in
 // README.md). Pure functions; the caller brings the random bytes.
 
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -29,6 +30,15 @@ bool was_granted(const crypto::Key& ring_key, const metadata::KeyReference& refe
 DataKey new_data_key(const metadata::KeyGrant& grant, std::string_view salt);
 // For the holder of the ring: the same key again.
 crypto::Key data_key_of(const crypto::Key& ring_key, const metadata::KeyReference& reference);
+
+// data_key_of() in half the time: the files of one writer share a grant, whose secret is kept.
+class GrantSecrets {
+ public:
+  crypto::Key data_key_of(const crypto::Key& ring_key, const metadata::KeyReference& reference);
+
+ private:
+  std::map<std::string, crypto::Key> secrets_;  // by the key of the ring and the id of the grant
+};
 
 metadata::KeyReference customer_reference(std::string_view customer_key, std::string_view salt);
 // kInvalid: the key is missing, or has another length than 32 bytes; kDenied: it is another key.

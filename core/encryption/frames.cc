@@ -5,6 +5,7 @@
 #include "core/base/check.h"
 #include "core/base/coding.h"
 #include "core/base/mutation.h"
+#include "core/base/thread_work.h"
 #include "core/crypto/aead.h"
 
 namespace dogfs::encryption {
@@ -32,6 +33,7 @@ class PieceReader {
     left_ -= size;
     const std::string_view whole = from_piece(size);
     if (whole.size() == size) return whole;
+    thread_work.copied_bytes += size;
     joined_ = whole;
     while (joined_.size() < size) joined_ += from_piece(size - joined_.size());
     return joined_;

@@ -3,7 +3,6 @@
 #include "core/base/mutation.h"
 #include "core/encryption/data_keys.h"
 #include "core/encryption/frames.h"
-#include "core/env/compute.h"
 #include "nodes/client/encryption/piece_queue.h"
 #include "nodes/client/file_reader.h"
 #include "nodes/client/pieces/piece_reader.h"
@@ -13,9 +12,6 @@ namespace {
 
 using metadata::kPlainFrameBytes;
 using metadata::LocatedSegment;
-
-// Cells come in bursts, and each alone would cost a change of threads.
-constexpr uint64_t kDecryptedAtOnce = limits::kMiB;
 
 // Where the frame lies that has this plain byte of the file.
 uint64_t frame_start(const LocatedSegment& located, uint64_t offset) {
@@ -28,7 +24,8 @@ uint64_t frame_end(const LocatedSegment& located, uint64_t end) {
   return located.stored_offset + located.segment.stored_through(end - located.offset);
 }
 
-// Takes the stored bytes from the first frame of the range on.
+// Takes the stored bytes from the first frame of the range on. It decrypts each cell as it comes,
+// on the event loop: the bytes are in that core's cache, and a change of threads costs more.
 class DecryptingSink final : public ByteSink {
  public:
   DecryptingSink(Env& env, FilePlaces& places, ByteSink& sink, const GetOptions& options)
@@ -45,16 +42,26 @@ class DecryptingSink final : public ByteSink {
     if (begin_ == end_) co_return ec::ByteRange();
     CO_TRY(first, co_await places_.segment(begin_));
     CO_TRY(last, co_await places_.segment(end_ - 1));
-    queued_from_ = frame_start(first, begin_);
-    co_return ec::ByteRange{queued_from_, frame_end(last, end_) - queued_from_};
+    const ec::ByteRange stored = stored_range(first, last, {begin_, end_ - begin_});
+    queued_from_ = stored.offset;
+    co_return stored;
   }
 
   Task<Result<void>> write(Buffer bytes) override {
     queue_.push(std::move(bytes));
-    for (bool more = true; more && next_ < end_;) {
-      CO_TRY(located, co_await places_.segment(next_));
-      CO_TRY(delivered, co_await deliver(std::move(located)));
-      more = delivered;
+    while (next_ < end_) {
+      if (!segment_ || next_ - segment_->offset >= segment_->segment.length) {
+        CO_TRY(located, co_await places_.segment(next_));
+        CO_TRY(key, key_of(located));
+        segment_ = std::move(located);
+        key_ = key;
+      }
+      CO_TRY(plain, decrypt(*segment_));
+      if (plain.empty()) break;
+      const size_t length = plain.size();
+      CO_TRY_VOID(co_await sink_.write(std::move(plain)));
+      next_ += length;
+      if (options_.progress) options_.progress(delivered());
     }
     co_return Result<void>();
   }
@@ -68,34 +75,22 @@ class DecryptingSink final : public ByteSink {
     return queue_.take(bytes);
   }
 
-  // All whole frames of the segment that have come. False: they are too few yet.
-  Task<Result<bool>> deliver(LocatedSegment located) {
+  // The next plain bytes, from all whole frames of the segment that have come; perhaps none.
+  Result<Buffer> decrypt(const LocatedSegment& located) {
     const uint64_t start = frame_start(located, next_);
     take(std::min<uint64_t>(queue_.size(), start - queued_from_));  // a header
     const uint64_t end = std::min(end_, located.offset + located.segment.length);
     uint64_t size = frame_end(located, end) - start;
-    if (queue_.size() < std::min(size, kDecryptedAtOnce)) co_return false;
     if (queue_.size() < size) size = queue_.size() - queue_.size() % metadata::kStoredFrameBytes;
+    if (size == 0) return Buffer();
     const encryption::FrameRun run{
         .first = (next_ - located.offset) / kPlainFrameBytes,
         .ends = start + size ==
                 located.stored_offset + metadata::stored_bytes_of(located.segment.written)};
-    CO_TRY(key, key_of(located));
-    auto open = [key, run, pieces = take(size)] {
-      return encryption::open_frames(key, run, pieces);
-    };
-    Result<Buffer> plain;
-    if (size < kOffloadedCipherBytesMin)
-      plain = open();
-    else
-      plain = co_await offload(env_, size, std::move(open));
-    if (!plain) co_return fail(plain.error().in("the file is damaged"));
+    const auto plain = encryption::open_frames(key_, run, take(size));
+    if (!plain) return fail(plain.error().in("the file is damaged"));
     const uint64_t skipped = MUTANT("M257") ? 0 : (next_ - located.offset) % kPlainFrameBytes;
-    const uint64_t length = std::min<uint64_t>(plain->size() - skipped, end - next_);
-    CO_TRY_VOID(co_await sink_.write(plain->slice(skipped, length)));
-    next_ += length;
-    if (options_.progress) options_.progress(delivered());
-    co_return true;
+    return plain->slice(skipped, std::min<uint64_t>(plain->size() - skipped, end - next_));
   }
 
   Result<crypto::Key> key_of(const LocatedSegment& located) const {
@@ -112,11 +107,19 @@ class DecryptingSink final : public ByteSink {
   const uint64_t begin_;  // these three are plain offsets
   const uint64_t end_;
   uint64_t next_;
+  std::optional<LocatedSegment> segment_;  // that has the byte next_, or had the byte before
+  crypto::Key key_{};                      // of that segment
   PieceQueue queue_;
   uint64_t queued_from_ = 0;  // a stored offset
 };
 
 }  // namespace
+
+ec::ByteRange stored_range(const LocatedSegment& first, const LocatedSegment& last,
+                           ec::ByteRange plain) {
+  const uint64_t begin = frame_start(first, plain.offset);
+  return {begin, frame_end(last, plain.end()) - begin};
+}
 
 Task<Result<GetResult>> read_plain_bytes(ReadPath& path, std::shared_ptr<FilePlaces> places,
                                          ByteSink& sink, GetOptions options, uint64_t& delivered,

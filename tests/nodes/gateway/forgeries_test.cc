@@ -55,8 +55,13 @@ TEST_CASE("forgery: a grant counts only with its own ring key, user, nonce and p
   CHECK_FALSE(encryption::was_granted(ring_key, key.reference, "bob"));
   for (const std::string& id : with_each_byte_changed(grant.id))
     CHECK_FALSE(encryption::was_granted(ring_key, {1, id + salt}, "ann"));
-  for (const std::string& seed : with_each_byte_changed(key.reference.seed))
+  encryption::GrantSecrets kept;
+  CHECK((kept.data_key_of(ring_key, key.reference) == key.key));
+  CHECK((kept.data_key_of({3}, key.reference) != key.key));
+  for (const std::string& seed : with_each_byte_changed(key.reference.seed)) {
     CHECK((encryption::data_key_of(ring_key, {1, seed}) != key.key));
+    CHECK((kept.data_key_of(ring_key, {1, seed}) == encryption::data_key_of(ring_key, {1, seed})));
+  }
 }
 
 }  // namespace

@@ -138,7 +138,7 @@ Result<void> KeyKeeper::add_data_keys(View view, metadata::FileLocation& locatio
   const auto add = [&](const metadata::KeyReference& reference, std::string& to) -> Result<void> {
     if (reference.by_customer()) return {};
     TRY(ring_key, open(view, reference.ring_key));
-    const crypto::Key key = encryption::data_key_of(ring_key, reference);
+    const crypto::Key key = grants_.data_key_of(ring_key, reference);
     to = crypto::view(key);
     return {};
   };

@@ -6,6 +6,7 @@
 #include <map>
 #include <string>
 
+#include "core/encryption/data_keys.h"
 #include "nodes/metadata/security/keys/key_watch.h"
 #include "nodes/metadata/state/metadata_group.h"
 
@@ -47,6 +48,7 @@ class KeyKeeper {
   HeldKeys& held_;
   KeyWatch& watch_;
   std::map<std::string, crypto::Key> opened_;  // keys of the ring, by their rows
+  encryption::GrantSecrets grants_;
 };
 
 }  // namespace dogfs::nodes
