@@ -15,6 +15,9 @@ constexpr uint64_t kStretchOverheadBytes = 512;
 // Bytes that were fetched ahead wait so long for their reader before others may take their room.
 // So too many streams lose their readahead, and do not fetch everything twice.
 constexpr Duration kAheadKeptFor = 1s;
+// A guess that takes longer is in trouble, and its failure would come on top of the read's own
+// limit.
+constexpr Duration kGuessAwaitedFor = 1s;
 
 bool same_block(const CellCache::Key& a, const CellCache::Key& b) {
   return a.block == b.block && a.generation == b.generation;
@@ -31,7 +34,9 @@ class CellCache::Fetching {
   Fetching& operator=(const Fetching&) = delete;
   Fetching& operator=(Fetching&&) = delete;
   ~Fetching() {
-    if (stretch_) stretch_->done.set();
+    if (!stretch_) return;
+    stretch_->reader.reset();
+    stretch_->done.set();
   }
 
   void end(BlockBytes bytes) {
@@ -48,7 +53,9 @@ Task<Result<BlockBytes>> CellCache::read(Wanted wanted) {
   while (!wanted.range.empty()) {
     const auto stretch = find(wanted.key);
     if (!stretch) break;
-    if (!stretch->done.is_set()) co_await stretch->done.wait();
+    if (!stretch->done.is_set() &&
+        !co_await stretch->done.wait_until(awaited_until(*stretch, wanted)))
+      break;
     take(*stretch, wanted, out);
   }
   if (wanted.range.empty()) co_return out;
@@ -66,6 +73,12 @@ Task<Result<BlockBytes>> CellCache::read(Wanted wanted) {
   co_return rest;
 }
 
+// A fetch from other servers than the reader knows now may be waiting for servers that are gone.
+Instant CellCache::awaited_until(const Stretch& stretch, const Wanted& wanted) {
+  if (stretch.reader->block().shards != wanted.reader->block().shards) return {};
+  return stretch.guessed ? *stretch.fetched_ahead + kGuessAwaitedFor : kNever;
+}
+
 // Moves the beginning of `wanted` to `out`. A stream does not come back for what it has read.
 void CellCache::take(Stretch& stretch, Wanted& wanted, BlockBytes& out) {
   if (stretch.bytes.pieces.empty()) return erase(stretch);
@@ -81,7 +94,10 @@ void CellCache::take(Stretch& stretch, Wanted& wanted, BlockBytes& out) {
     left -= taken;
   }
   out.rebuilt_bytes += stretch.bytes.rebuilt_bytes * length / stretch.length;
-  (stretch.fetched_ahead ? counts_.ahead_bytes : counts_.repeated_bytes) += length;
+  if (stretch.guessed)
+    guesses_.used_bytes += length;
+  else
+    (stretch.fetched_ahead ? counts_.ahead_bytes : counts_.repeated_bytes) += length;
   wanted.key.offset += length;
   wanted.range = {wanted.range.offset + length, wanted.range.length - length};
 }
@@ -90,7 +106,19 @@ std::optional<Task<>> CellCache::fetch_ahead(Wanted wanted) {
   auto stretch = insert(wanted.key, wanted.range.length);
   if (!stretch) return std::nullopt;
   stretch->fetched_ahead = env_.now();
+  stretch->reader = wanted.reader;
   return fetch(Fetching(std::move(stretch)), std::move(wanted));
+}
+
+std::optional<Task<>> CellCache::guess(Wanted wanted) {
+  const Key key = wanted.key;
+  const uint64_t length = wanted.range.length;
+  if (find(key) || is_repeated(key, length)) return std::nullopt;
+  auto task = fetch_ahead(std::move(wanted));
+  if (!task) return std::nullopt;
+  find(key)->guessed = true;
+  guesses_.fetched_bytes += length;
+  return task;
 }
 
 // After an error the read that wants the bytes tries for itself.

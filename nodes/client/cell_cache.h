@@ -1,8 +1,8 @@
 #pragma once
-// CellCache: bytes of blocks that were read ahead, or are asked for again and again. They are kept
-// by block, generation and offset, under which bytes never change, so nothing here is ever stale.
-// Holds at most the bytes that it is given, those under way included. Owned by the Client; one
-// thread.
+// CellCache: bytes of blocks that were read ahead or guessed, or are asked for again and again.
+// They are kept by block, generation and offset, under which bytes never change, so nothing here is
+// ever stale. Holds at most the bytes that it is given, those under way included. Owned by the
+// Client; one thread.
 
 #include <array>
 #include <compare>
@@ -42,6 +42,15 @@ class CellCache {
   Task<Result<BlockBytes>> read(Wanted wanted);
   // The task that fetches these bytes for a later read; absent if there is no room for them.
   std::optional<Task<>> fetch_ahead(Wanted wanted);
+  // The same for a read that is likely to come at once. Also absent if the bytes are here, or if
+  // that read would keep them as repeated.
+  std::optional<Task<>> guess(Wanted wanted);
+
+  struct Guesses {
+    uint64_t fetched_bytes = 0;
+    uint64_t used_bytes = 0;
+  };
+  const Guesses& guesses() const { return guesses_; }
 
  private:
   struct Stretch {
@@ -50,12 +59,15 @@ class CellCache {
     const uint64_t length;
     BlockBytes bytes;  // without pieces once it is done: the fetch failed
     std::optional<Instant> fetched_ahead;
+    bool guessed = false;
+    std::shared_ptr<BlockReader> reader;  // while it is fetched
     Event done;
   };
   using Order = std::list<std::shared_ptr<Stretch>>;
   class Fetching;
 
   std::shared_ptr<Stretch> find(const Key& key);
+  static Instant awaited_until(const Stretch& stretch, const Wanted& wanted);
   void take(Stretch& stretch, Wanted& wanted, BlockBytes& out);
   bool is_repeated(const Key& key, uint64_t length);
   std::shared_ptr<Stretch> insert(const Key& key, uint64_t length);
@@ -66,6 +78,7 @@ class CellCache {
   const uint64_t bytes_max_;
   const bool repeats_;
   ReadCounts& counts_;
+  Guesses guesses_;
   Order order_;                               // the last used at the end
   std::map<Key, Order::iterator> stretches_;  // no two overlap
   std::array<uint32_t, 4096> seen_{};         // hashes of ranges that were read once

@@ -92,8 +92,11 @@ Task<Result<std::shared_ptr<FilePlaces>>> places_of_get(ReadPath& reads, Session
   if (options.location)
     co_return std::make_shared<FilePlaces>(reads, session, *std::move(options.location),
                                            UINT64_MAX);
+  const PlacesName name = options.file ? places_name(*options.file) : places_name(path);
+  reads.guess(name, {options.offset, options.length}, options.trace);
   co_return co_await FilePlaces::open(
-      reads, session, where_is(std::move(path), options.file, {options.offset, options.length}));
+      reads, session, where_is(std::move(path), options.file, {options.offset, options.length}),
+      name);
 }
 
 }  // namespace

@@ -46,13 +46,23 @@ bool is_changed_meanwhile(const Error& error) { return error.message.ends_with(k
 // What is appended to the file belongs to it as far as it goes now. Of a file of many blocks the
 // first answer says nothing of the last one.
 Task<Result<std::shared_ptr<FilePlaces>>> FilePlaces::open(ReadPath& path, Session& session,
-                                                           metadata::LocateQuery query) {
+                                                           metadata::LocateQuery query,
+                                                           std::optional<PlacesName> guessed_as) {
+  const metadata::WantedBytes wanted{query.offset, query.length};
   const uint64_t end = query.offset + std::min(query.length, UINT64_MAX - query.offset);
   const Duration limit = path.options.operation_limit;
   const std::string name = query.path;
   query.reading = metadata::Reading::kPlain;
-  CO_TRY(first, co_await locate_with_tail(path.calls, session, std::move(query), limit));
-  metadata::FileLocation& location = first.second;
+  auto first = co_await locate_with_tail(path.calls, session, std::move(query), limit);
+  if (!first && guessed_as) path.last_places.forget(*guessed_as);
+  if (!first) co_return fail(std::move(first).error());
+  metadata::FileLocation& location = first->second;
+  // Mutant M521: the guessed bytes are delivered, whichever blocks the leader has named.
+  if (guessed_as && !location.blocks.empty() && MUTANT("M521"))
+    for (const auto& guessed : path.last_places.find(*guessed_as, wanted, path.env.now()))
+      if (guessed.extent->file_offset == location.blocks.front().file_offset)
+        location.blocks.front() = *guessed.extent;
+  if (guessed_as) path.last_places.remember(*guessed_as, location, path.env.now());
   // By its handle, as through S3, a symbolic link reads as its target.
   if (location.type != metadata::FileType::kRegular && !name.empty())
     co_return fail(Code::kPrecondition, "{} is a {}{}, not a file", metadata::shown(name),
@@ -71,7 +81,7 @@ Task<Result<std::shared_ptr<FilePlaces>>> FilePlaces::open(ReadPath& path, Sessi
       location.length = blocks.back().file_offset + blocks.back().length;
   }
   auto places = std::make_shared<FilePlaces>(path, session, std::move(location), end);
-  places->position_ = first.first;
+  places->position_ = first->first;
   co_return places;
 }
 

@@ -24,9 +24,11 @@ class FilePlaces {
   };
   using Extent = std::shared_ptr<const Located>;
 
-  // The file as it is now, for reads within the range of the query. Errors of a LocateQuery.
+  // The file as it is now, for reads within the range of the query. Errors of a LocateQuery. The
+  // answer becomes the last places of the name `guessed_as`.
   static Task<Result<std::shared_ptr<FilePlaces>>> open(ReadPath& path, Session& session,
-                                                        metadata::LocateQuery query);
+                                                        metadata::LocateQuery query,
+                                                        std::optional<PlacesName> guessed_as = {});
   // From an answer that has the length of an open block; reads end before `end`.
   FilePlaces(ReadPath& path, const Session& session, metadata::FileLocation location, uint64_t end);
 

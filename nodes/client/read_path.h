@@ -1,6 +1,7 @@
 #pragma once
 // ReadPath: what all reads of one Client share: its frames to chunk servers, the readers of blocks,
-// the cache and the streams of readahead. Owned by the Client; one thread.
+// the cache, the streams of readahead and the last places of names. Owned by the Client; one
+// thread.
 
 #include <utility>
 
@@ -8,6 +9,7 @@
 #include "nodes/client/block_readers.h"
 #include "nodes/client/cell_cache.h"
 #include "nodes/client/client.h"
+#include "nodes/client/guess/last_places.h"
 #include "nodes/client/readahead.h"
 #include "nodes/transport/append_sealer.h"
 #include "nodes/transport/shard_reads.h"
@@ -29,6 +31,10 @@ struct ReadPath {
     if (background != nullptr) background->spawn(std::move(task));
   }
 
+  // Call it before the leader is asked for a name. It fetches the bytes that the name had last into
+  // the cache, where the read finds them if the leader names the same blocks.
+  void guess(PlacesName name, metadata::WantedBytes wanted, uint64_t trace);
+
   const AppendSealer::Parts calls;
   Env& env;
   const ClientOptions& options;
@@ -37,6 +43,7 @@ struct ReadPath {
   BlockReaders readers;
   CellCache cache;
   Readahead readahead;
+  LastPlaces last_places;
   Nursery* background = nullptr;
 };
 

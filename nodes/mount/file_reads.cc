@@ -30,8 +30,10 @@ class BuffersSink final : public nodes::ByteSink {
 metadata::FileRange FileReads::range_to_locate(uint64_t offset) { return {offset, kLocatedBytes}; }
 
 FileReads::Places FileReads::places_of(metadata::FileLocation location) const {
-  return std::make_shared<nodes::FilePlaces>(parts_.client.read_path(), parts_.puts.session,
-                                             std::move(location), UINT64_MAX);
+  nodes::ReadPath& reads = parts_.client.read_path();
+  reads.last_places.remember(nodes::places_name(location.file), location, parts_.env.now());
+  return std::make_shared<nodes::FilePlaces>(reads, parts_.puts.session, std::move(location),
+                                             UINT64_MAX);
 }
 
 void FileReads::remember(Inode& inode, metadata::InodeFound found) {
@@ -68,6 +70,9 @@ Task<Outcome<FileReads::Committed>> FileReads::read_committed(InodePointer inode
   Places places = inode->open->places;
   for (int attempts = 1;; ++attempts) {
     if (!places) {
+      if (attempts == 1)
+        parts_.client.read_path().guess(nodes::places_name(inode->file),
+                                        {range.offset, range.length}, 0);
       CO_TRY(located, co_await locate(inode, range.offset));
       places = std::move(located);
     }

@@ -13,6 +13,8 @@ constexpr Floor kFloors[] = {
     {"operations.unknown", 1'000},
     {"elections", 2'000},
     {"requests_relayed", 30'000},
+    {"gets_guessed", 5'000},
+    {"reads_from_memory", 100'000},
     {"search_operations", 400'000},
     {"availability_judged_s", 6'000},
     {"service_judged_s", 400},

@@ -450,6 +450,19 @@ std::vector<Mutant> read_mutants() {
        "the cache knows bytes by their file, and is stale after a cut",
        {Oracle::kWrongBytes},
        "open_files_cut"},
+      {"M521",
+       "a guessed read is delivered, whichever blocks the leader names",
+       {Oracle::kLinearizability, Oracle::kLinearizationSearch, Oracle::kWrongBytes,
+        Oracle::kDurability},
+       "gets_guessed"},
+      {"M522",
+       "the direct path of a shard skips its checksums",
+       {Oracle::kWrongBytes, Oracle::kDurability, Oracle::kS3Model, Oracle::kRedundancy},
+       "disk.bit_rot.effect"},
+      {"M523",
+       "the direct path of a packed file skips its checksum",
+       {Oracle::kWrongBytes, Oracle::kDurability, Oracle::kS3Model},
+       "disk.bit_rot.effect"},
   };
 }
 

@@ -575,6 +575,9 @@ class Run {
     tally["missing_mount.effect"] = cluster_.without_disk();
     tally["log_entries"] = watch_.order().size();
     tally["gets_rebuilt"] = record.gets_rebuilt;
+    tally["gets_guessed"] = record.gets_guessed;
+    for (Host* host : cluster_.chunk())
+      tally["reads_from_memory"] += host->disk_model().cache_hits();
     tally["bytes_rebuilt"] = record.rebuilt_bytes;
     tally["final_files_checked"] = final_files_checked_;
     tally["search_operations"] = searched_.operations;

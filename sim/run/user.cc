@@ -5,6 +5,7 @@
 
 #include "core/env/env.h"
 #include "nodes/client/memory_stream.h"
+#include "nodes/client/read_path.h"
 #include "sim/check/s3/object_paths.h"
 
 namespace dogfs::sim {
@@ -103,7 +104,10 @@ Task<Result<LogIndex>> User::put(size_t number, Buffer bytes) {
 
 Task<Result<LogIndex>> User::get(size_t number) {
   nodes::MemorySink sink;
+  const nodes::CellCache::Guesses& guesses = client_.read_path().cache.guesses();
+  const uint64_t used_before = guesses.used_bytes;
   CO_TRY(result, co_await client_.get(at(number).path, sink, {}));
+  record_.gets_guessed += guesses.used_bytes > used_before ? 1 : 0;
   at(number).read = content_of(sink.bytes);
   record_.rebuilt_bytes += result.rebuilt_bytes;
   record_.gets_rebuilt += result.rebuilt_bytes > 0 ? 1 : 0;

@@ -28,6 +28,7 @@ struct Record {
   uint64_t arrivals_refused = 0;                  // for the bound on operations under way
   uint64_t rebuilt_bytes = 0;                     // that gets decoded from other shards
   uint64_t gets_rebuilt = 0;                      // gets of which some bytes were
+  uint64_t gets_guessed = 0;                      // during which guessed bytes were confirmed
   uint64_t blocks_below_width = 0;                // committed with less than full width
   std::function<void(const Operation&)> on_done;  // called when a client was told so, if given
 };

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <array>
 
-#include <boost/asio/as_tuple.hpp>
-#include <boost/asio/write.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
 #include <boost/beast/http/error.hpp>
 #include <boost/beast/http/read.hpp>
@@ -19,7 +17,6 @@ namespace {
 
 namespace beast_http = boost::beast::http;
 
-constexpr auto kAsTuple = asio::as_tuple(asio::use_awaitable);
 constexpr size_t kReadBytes = 2 * limits::kMiB;        // of a body; a put encodes as much at once
 constexpr size_t kChunkReadBytes = 64 * limits::kKiB;  // as much as Beast gives
 constexpr uint64_t kModestRate = 64 * limits::kKiB;    // bytes a second
@@ -191,7 +188,7 @@ Task<bool> HttpConnection::await_request() {
     skipped += blank;
     if (buffer.size() > 0) co_return true;
     const auto [error, bytes] =
-        co_await stream_.async_read_some(buffer.prepare(kHeadReadBytes), kAsTuple);
+        co_await stream_.async_read_some(buffer.prepare(kHeadReadBytes), kErrorAsValue);
     if (error) break;
     buffer.commit(bytes);
   }
@@ -206,7 +203,7 @@ Task<bool> HttpConnection::read_head() {
     lag_ = {};
     const ClientWait limit(*this, bounds_.header);
     error = std::get<0>(
-        co_await beast_http::async_read_header(stream_, input_->buffer, parser, kAsTuple));
+        co_await beast_http::async_read_header(stream_, input_->buffer, parser, kErrorAsValue));
   }
   if (!error) co_return true;
   begin_request({.method = parser.head.method, .length = 0});
@@ -347,17 +344,21 @@ Task<Result<void>> HttpConnection::write(Buffer bytes) {
 
 Task<Result<size_t>> HttpConnection::await_room(size_t unsent_max,
                                                 std::optional<Duration> patience) {
-  for (;;) {
+  for (const Instant until = patience ? env_.now() + *patience : kNever;;) {
     if (const size_t room = stream_.room(unsent_max); room > 0) co_return room;
+    if (env_.now() >= until) co_return 0;
     const ClientWait limit(*this, kAnswerPause);
     awaits_room_ = true;
-    const auto waited =
-        co_await (patience ? within(env_, *patience, wait_for_room()) : wait_for_room());
+    const auto [error] = co_await initiate<void(error_code)>(env_.operations(), kErrorAsValue,
+                                                             [this, until](OperationRef op) {
+                                                               stream_.wait_for_room(op);
+                                                               env_.clock().complete_at(until, op);
+                                                             });
     awaits_room_ = false;
-    if (waited) continue;
+    if (!error) continue;
     if (patience) co_return 0;  // a failure shows at the next call
     broken_ = true;
-    co_return fail(limit.expired() ? closed("the client stopped reading") : waited.error());
+    co_return fail(closed(limit.expired() ? "the client stopped reading" : "the client went away"));
   }
 }
 
@@ -367,28 +368,27 @@ size_t HttpConnection::slow_clients() const {
   }));
 }
 
-Task<Result<void>> HttpConnection::wait_for_room() {
-  const auto [error] = co_await stream_.async_wait_for_room(kAsTuple);
-  if (error) co_return fail(closed("the client went away"));
-  co_return Result<void>();
-}
-
 Task<Result<void>> HttpConnection::send(std::string head, Buffer body) {
   std::array buffers = {asio::const_buffer(head.data(), head.size()),
                         asio::const_buffer(body.data(), body.size())};
-  while (asio::buffer_size(buffers) > 0) {
-    const ClientWait limit(*this, kAnswerPause);
-    const auto [error, bytes] = co_await stream_.async_write_some(buffers, kAsTuple);
-    broken_ = broken_ || error.failed();
-    if (error)
-      co_return fail(
-          closed(limit.expired() ? "the client stopped reading" : "the client went away"));
+  const auto note_sent = [&](size_t bytes) {
     moved(bytes);
     unflushed_ += bytes;
     const size_t of_head = std::min(bytes, buffers[0].size());
     buffers[0] += of_head;
     buffers[1] += bytes - of_head;
     server_.totals_.sent_bytes += bytes - of_head;
+  };
+  // Only the last piece of an answer: between the others, further connections get their turn.
+  if (body.size() >= answer_left_) note_sent(stream_.write_at_once(buffers));
+  while (asio::buffer_size(buffers) > 0) {
+    const ClientWait limit(*this, kAnswerPause);
+    const auto [error, bytes] = co_await stream_.async_write_some(buffers, kErrorAsValue);
+    broken_ = broken_ || error.failed();
+    if (error)
+      co_return fail(
+          closed(limit.expired() ? "the client stopped reading" : "the client went away"));
+    note_sent(bytes);
   }
   co_return Result<void>();
 }
@@ -423,7 +423,7 @@ Task<Result<Buffer>> HttpConnection::read_known(size_t max) {
   while (filled < into.size()) {
     const ClientWait limit(*this, bounds_.pause);
     const auto [error, bytes] = co_await stream_.async_read_some(
-        asio::mutable_buffer(into.data() + filled, into.size() - filled), kAsTuple);
+        asio::mutable_buffer(into.data() + filled, into.size() - filled), kErrorAsValue);
     if (error)
       co_return fail(closed(limit.expired() ? "the client stopped sending"
                                             : "the client went away before the end of the body"));
@@ -446,7 +446,7 @@ Task<Result<Buffer>> HttpConnection::read_chunked(size_t max) {
     const size_t room = parser.room.size();
     const ClientWait limit(*this, bounds_.pause);
     const auto [error, bytes] =
-        co_await beast_http::async_read_some(stream_, input_->buffer, parser, kAsTuple);
+        co_await beast_http::async_read_some(stream_, input_->buffer, parser, kErrorAsValue);
     if (error && error != beast_http::error::need_buffer)
       co_return fail(closed(limit.expired() ? "the client stopped sending"
                                             : "the chunked body is truncated or malformed"));

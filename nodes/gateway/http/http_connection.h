@@ -56,7 +56,6 @@ class HttpConnection final : public HttpExchange {
   void moved(uint64_t bytes);
   Task<bool> drop_body();
   Task<> flush();
-  Task<Result<void>> wait_for_room();
   Task<Result<void>> send(std::string head, Buffer body);
   void begin_request(HttpRequest request);
   std::string head_of(const HttpResponse& response, std::optional<uint64_t> length) const;

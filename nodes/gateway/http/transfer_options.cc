@@ -34,6 +34,10 @@ metadata::WantedBytes wanted_bytes(const http::Headers& headers) {
           .at_end = in_shorter->offset != range->offset};
 }
 
+bool revalidates(const http::Headers& headers) {
+  return !headers.get("if-none-match").empty() || !headers.get("if-modified-since").empty();
+}
+
 GetOptions get_options(const HttpRequest& request, http::ByteRange bytes) {
   return {.offset = bytes.offset, .length = bytes.length, .trace = request.number};
 }

@@ -26,6 +26,8 @@ struct ObjectRequest {
   std::function<Task<s3::Result<>>(ObjectRequest&)> admit = {};
   // For a download: the range to be read. The query that finds the object also locates the range.
   std::optional<metadata::WantedBytes> wanted = {};
+  uint64_t trace = 0;        // of a download, as in GetOptions
+  bool revalidates = false;  // a download whose client has a copy, so its bytes are not guessed
   // The encryption that the request asks for, or the customer's key that it offers.
   s3::Encryption encryption = {};
   // For a part: its multipart upload, if the caller has read it already. That saves a query.

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/namespace/api/objects/labels.h"
+#include "nodes/client/read_path.h"
 #include "nodes/gateway/objects/attempts.h"
 
 namespace dogfs::nodes {
@@ -42,11 +43,17 @@ Task<s3::Result<metadata::ObjectVersion>> ObjectStore::find(ObjectRequest& reque
   CO_TRY_VOID(co_await admit(request));
   CO_TRY_VOID(check_key(request.key));
   if (!request.seen || with_parts) {
+    ReadPath& reads = client_.read_path();
+    const PlacesName name = places_name(request.bucket_name, request.key, request.version);
+    if (request.wanted && !with_parts && !request.revalidates)
+      reads.guess(name, *request.wanted, request.trace);
     CO_TRY(found, co_await ask<metadata::ObjectFound>(request, [&] {
              return metadata::ObjectQuery{object_name_of(request), with_parts, request.wanted};
            }));
     request.seen = std::move(found.object);
     request.location = std::move(found.location);
+    if (request.location) reads.last_places.remember(name, *request.location, reads.env.now());
+    if (request.wanted && !request.location) reads.last_places.forget(name);
   }
   request.admitted = false;  // the next call looks again
   if (*request.seen) co_return **request.seen;

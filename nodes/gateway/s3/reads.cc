@@ -243,6 +243,8 @@ Task<Done> get_object(S3Call& call) {
   constexpr int kAttemptsMax = 8;
   const http::Headers common = *call.exchange.request().of_answer;
   call.request.wanted = wanted_bytes(call.headers);
+  call.request.revalidates = revalidates(call.headers);
+  call.request.trace = call.exchange.request().number;
   for (int i = 0; i < kAttemptsMax; ++i) {
     *call.exchange.request().of_answer = common;
     CO_TRY(reading, co_await begin_reading(call));

@@ -196,6 +196,8 @@ Task<Result<ReadableFile>> find_readable(RestCall& call, std::string path, std::
   ObjectRequest request = request_for(call, std::move(key), "s3:GetObject");
   request.version = std::move(version);
   request.wanted = wanted;
+  request.revalidates = revalidates(call.headers());
+  request.trace = call.exchange.request().number;
   CO_TRY(file, co_await find_object(call, request, path));
   co_return ReadableFile{std::move(file), std::move(request)};
 }

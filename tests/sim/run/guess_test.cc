@@ -1,0 +1,112 @@
+// Guessed reads on a whole simulated cluster: what they save, and that a wrong guess never shows.
+#include <chrono>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include <fmt/ranges.h>
+
+#include "core/base/limits.h"
+#include "nodes/client/memory_stream.h"
+#include "nodes/client/read_path.h"
+#include "sim/check/content.h"
+#include "sim/run/operations/drill_stage.h"
+#include "sim/world/fabric.h"
+#include "sim/world/host.h"
+
+#include "tests/doctest.h"
+
+namespace dogfs::sim {
+namespace {
+
+constexpr uint64_t kGuessedFileBytes = 256 * limits::kKiB;
+constexpr uint64_t kGuessedRangeBytes = 1000;
+
+// Every link takes a millisecond, and all shards are in memory.
+void on_even_links(std::optional<uint64_t> lease_drift_percent,
+                   const std::function<Task<>(Desk, Cluster&)>& work) {
+  ClusterShape shape;
+  shape.lease_drift_percent = lease_drift_percent;
+  const RunOptions options;
+  DrillStage stage(1, shape, true, options);
+  NetworkOptions network;
+  network.latency_min = network.latency_max = 1ms;
+  stage.world().fabric().set_options(network);
+  for (Host* host : stage.cluster().chunk()) host->disk_model().set_cache_misses(0);
+  stage.cluster().start();
+  stage.world().run_for(5s);
+  REQUIRE(stage.perform("reads", [&](Desk desk) { return work(desk, stage.cluster()); }));
+}
+
+Task<std::string> put_guessed(Desk desk, std::string path, uint64_t seed) {
+  std::string bytes(make_bytes(kGuessedFileBytes, seed).text());
+  nodes::MemorySource source(bytes);
+  CHECK(co_await desk.client.put(std::move(path), source, {}));
+  co_return bytes;
+}
+
+Task<std::string> range_or_code(Desk desk, std::string path, uint64_t offset) {
+  nodes::MemorySink sink;
+  const auto got = co_await desk.client.get(std::move(path), sink,
+                                            {.offset = offset, .length = kGuessedRangeBytes});
+  co_return got ? sink.bytes : sink.bytes + std::string(code_name(got.error().code));
+}
+
+// Of the first read of a name, and of the next.
+Task<> time_two_ranges(Desk desk, std::vector<int64_t>& milliseconds) {
+  const std::string bytes = co_await put_guessed(desk, "/f", 1);
+  co_await range_or_code(desk, "/f", 0);  // opens the shard's file
+  CHECK(co_await desk.client.rename("/f", "/g"));
+  for (const uint64_t offset : {2000, 4000}) {
+    const Instant begun = desk.env.now();
+    CHECK((co_await range_or_code(desk, "/g", offset) == bytes.substr(offset, kGuessedRangeBytes)));
+    milliseconds.push_back(
+        std::chrono::round<std::chrono::milliseconds>(desk.env.now() - begun).count());
+  }
+}
+
+TEST_CASE("a guess saves a range one round trip of three, and with a lease one of two") {
+  std::vector<int64_t> milliseconds;
+  const auto work = [&](Desk desk, Cluster&) { return time_two_ranges(desk, milliseconds); };
+  on_even_links(std::nullopt, work);
+  on_even_links(10, work);
+  CHECK_EQ(fmt::format("{}", fmt::join(milliseconds, " ")), "6 4 4 2");
+}
+
+Task<> read_behind_changes(Desk desk, Cluster& /*cluster*/) {
+  const auto& guesses = desk.client.read_path().cache.guesses();
+  co_await put_guessed(desk, "/f", 1);
+  co_await range_or_code(desk, "/f", 0);
+  const std::string second = co_await put_guessed(desk, "/f", 2);
+  CHECK((co_await range_or_code(desk, "/f", 2000) == second.substr(2000, kGuessedRangeBytes)));
+  CHECK_EQ(guesses.fetched_bytes, kGuessedRangeBytes);
+
+  // A name that has just changed is not guessed, until it is seen to stay.
+  co_await range_or_code(desk, "/f", 4000);
+  CHECK_EQ(guesses.fetched_bytes, kGuessedRangeBytes);
+  CHECK(co_await desk.client.rename("/f", "/gone"));
+  CHECK_EQ(co_await range_or_code(desk, "/f", 6000), code_name(Code::kNotFound));
+  CHECK_EQ(guesses.fetched_bytes, 2 * kGuessedRangeBytes);
+  CHECK_EQ(guesses.used_bytes, 0);
+}
+
+TEST_CASE("the bytes of a wrong guess are fetched, and never delivered") {
+  on_even_links(std::nullopt, read_behind_changes);
+}
+
+Task<> read_in_outage(Desk desk, Cluster& cluster) {
+  co_await put_guessed(desk, "/f", 1);
+  co_await range_or_code(desk, "/f", 0);
+  for (Host* host : cluster.chunk()) host->disk_model().stall_until(kNever);
+  const Instant begun = desk.env.now();
+  CHECK_EQ(co_await range_or_code(desk, "/f", 2000), code_name(Code::kUnavailable));
+  CHECK_EQ(desk.client.read_path().cache.guesses().fetched_bytes, kGuessedRangeBytes);
+  CHECK_LE(to_ms(desk.env.now() - begun), to_ms(nodes::ClientOptions().read_limit + 1500ms));
+}
+
+TEST_CASE("a guess that fails does not double the time in which a get fails") {
+  on_even_links(std::nullopt, read_in_outage);
+}
+
+}  // namespace
+}  // namespace dogfs::sim
