@@ -1,5 +1,6 @@
 #include "tools/sim/costs_command.h"
 
+#include <algorithm>
 #include <array>
 #include <map>
 #include <memory>
@@ -12,6 +13,7 @@
 
 #include "core/namespace/api/cluster_version.h"
 #include "sim/run/costs/cost_run.h"
+#include "sim/run/costs/request_run.h"
 #include "tools/dogfs/cli/command.h"
 #include "tools/dogfs/cli/output.h"
 
@@ -21,13 +23,14 @@ namespace {
 struct CostsRequest {
   std::optional<uint64_t> groups, version;
   bool table = false;
+  bool requests = false;
 };
 
 using CostsByScale = std::array<sim::CountedCosts, sim::kDataScales.size()>;
 
-nlohmann::json costs_json(const sim::Costs& costs) {
+nlohmann::json costs_json(const sim::Costs& costs, const sim::CostNames& names = sim::kCostNames) {
   nlohmann::json named;
-  for (size_t i = 0; i < costs.size(); ++i) named[std::string(sim::kCostNames[i])] = costs[i];
+  for (size_t i = 0; i < costs.size(); ++i) named[std::string(names[i])] = costs[i];
   return named;
 }
 
@@ -67,7 +70,46 @@ bool report_costs(Output& output, const sim::CostRow& ceilings, const CostsBySca
   return all_within;
 }
 
+Result<void> check_request_work(Output& output, bool table) {
+  TRY(counted, sim::count_request_work());
+  const std::vector<sim::RequestRow> ceilings = sim::request_ceilings();
+  if (!table)
+    output.line(
+        "For each request, or each MiB of a large one. Copied and checksummed bytes are in KiB.");
+  if (!table)
+    output.line(fmt::format("{:<22}{:<9} {:>14}", "count/ceiling", "part",
+                            fmt::join(sim::kWorkNames, "  ")));
+  size_t above = 0;
+  for (const sim::RequestRow& row : counted) {
+    const auto found = std::ranges::find_if(ceilings, [&](const sim::RequestRow& other) {
+      return other.request == row.request && other.part == row.part;
+    });
+    const sim::Costs most = found == ceilings.end() ? sim::Costs{} : found->work;
+    const bool within = sim::excesses(row.work, most).empty();
+    above += within ? 0 : 1;
+    output.object({{"type", "request_work"},
+                   {"request", row.request},
+                   {"part", row.part},
+                   {"ok", within},
+                   {"counts", costs_json(row.work, sim::kWorkNames)},
+                   {"ceilings", costs_json(most, sim::kWorkNames)}});
+    output.line(table ? sim::request_line(row)
+                      : fmt::format("{:<22}{:<9}{}", row.request, row.part,
+                                    beside_ceilings(row.work, most)));
+  }
+  if (above == 0) return {};
+  output.note(fmt::format("{} of {} rows exceed a ceiling of sim/run/costs/request_ceilings.txt",
+                          above, counted.size()));
+  output.set_exit_code(kFailed);
+  return {};
+}
+
 Result<void> check_costs(Output& output, const CostsRequest& request) {
+  if (request.requests && (request.groups || request.version))
+    return fail(Code::kInvalid,
+                "--requests counts on one group of the newest version; leave --groups and "
+                "--cluster-version out");
+  if (request.requests) return check_request_work(output, request.table);
   const uint32_t newest = metadata::newest_cluster_version();
   const uint64_t version = request.version.value_or(newest);
   if (version < metadata::kGroupsVersion || version > newest)
@@ -113,6 +155,9 @@ void add_costs_command(CLI::App& app, Output& output) {
   output.add_json_option(command.app());
   command.number("--groups", request->groups, "Only for 1, 4 or 16 metadata groups")
       .number("--cluster-version", request->version, "The cluster version, the newest")
+      .flag("--requests", request->requests,
+            "Count the events, coroutine frames, allocations, and copied and checksummed KiB of "
+            "single requests instead")
       .flag("--table", request->table, "Print the counts alone, in the form of the ceilings' file")
       .on_run([&output, request] {
         if (const auto done = check_costs(output, *request); !done) output.error(done.error());

@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "core/base/check.h"
 
@@ -14,6 +14,9 @@ namespace {
 
 constexpr std::string_view kCeilingsText =
 #include "sim/run/costs/ceilings.inc"
+    ;
+constexpr std::string_view kRequestCeilingsText =
+#include "sim/run/costs/request_ceilings.inc"
     ;
 constexpr std::array<int, kCostNames.size()> kCostWidths = {6, 9, 8, 13, 8};
 
@@ -79,11 +82,30 @@ CostTable cost_ceilings() {
   return *std::move(table);
 }
 
-std::vector<std::string> excesses(const Costs& counts, const Costs& ceilings) {
+std::string request_line(const RequestRow& row) {
+  return fmt::format("{:<22}{:<9}{:>12}", row.request, row.part, fmt::join(row.work, " "));
+}
+
+std::vector<RequestRow> request_ceilings() {
+  std::vector<RequestRow> table;
+  for (std::string_view text = kRequestCeilingsText; !text.empty();) {
+    std::string_view line = take_until(text, '\n');
+    if (line.empty() || line.starts_with('#')) continue;
+    RequestRow& row = table.emplace_back();
+    row.request = take_cell(line);
+    row.part = take_cell(line);
+    for (double& count : row.work)
+      CHECK(take_number_cell(line, count), "request_ceilings.txt: {} lacks a count", row.request);
+  }
+  return table;
+}
+
+std::vector<std::string> excesses(const Costs& counts, const Costs& ceilings,
+                                  const CostNames& names) {
   std::vector<std::string> found;
   for (size_t i = 0; i < counts.size(); ++i)
     if (counts[i] > ceilings[i])
-      found.push_back(fmt::format("{} {} > {}", kCostNames[i], counts[i], ceilings[i]));
+      found.push_back(fmt::format("{} {} > {}", names[i], counts[i], ceilings[i]));
   return found;
 }
 

@@ -34,7 +34,22 @@ std::string cost_line(const CostRow& row);
 // The table of ceilings.txt.
 CostTable cost_ceilings();
 
+// The second table, request_ceilings.txt: the work of one request in one part of the cluster.
+using CostNames = std::array<std::string_view, kCostNames.size()>;
+inline constexpr CostNames kWorkNames = {"events", "frames", "allocations", "copied",
+                                         "checksummed"};
+inline constexpr std::array<std::string_view, 3> kWorkingParts = {"client", "metadata", "chunk"};
+
+struct RequestRow {
+  std::string request;
+  std::string part;  // one of kWorkingParts
+  Costs work = {};   // in the order of kWorkNames
+};
+std::string request_line(const RequestRow& row);
+std::vector<RequestRow> request_ceilings();
+
 // "entries 6 > 0" for each count above its ceiling.
-std::vector<std::string> excesses(const Costs& counts, const Costs& ceilings);
+std::vector<std::string> excesses(const Costs& counts, const Costs& ceilings,
+                                  const CostNames& names = kCostNames);
 
 }  // namespace dogfs::sim

@@ -8,6 +8,7 @@
 #include "sim/run/costs/cost_run.h"
 #include "sim/run/costs/everyday_work.h"
 #include "sim/run/costs/mount_work.h"
+#include "sim/run/costs/request_run.h"
 
 #include "tests/sanitizer.h"
 
@@ -65,6 +66,22 @@ TEST_CASE("no everyday operation costs more than its ceiling" * doctest::skip(kS
         FAIL_CHECK(fmt::format("{} on {} groups, with {} times the small data: {}", operation,
                                groups, kDataScales[column], breach));
     }
+}
+
+TEST_CASE("no request does more work than its ceiling" * doctest::skip(kSanitized)) {
+  const auto counted = count_request_work();
+  REQUIRE_MESSAGE(counted.has_value(), counted.error().message);
+  const std::vector<RequestRow> ceilings = request_ceilings();
+  REQUIRE_EQ(counted->size(), ceilings.size());
+  for (size_t i = 0; i < ceilings.size(); ++i) {
+    const RequestRow& row = (*counted)[i];
+    REQUIRE_EQ(row.request + ' ' + row.part, ceilings[i].request + ' ' + ceilings[i].part);
+    for (const std::string& excess : excesses(row.work, ceilings[i].work, kWorkNames))
+      FAIL_CHECK(fmt::format("{} in the part {}: {}", row.request, row.part, excess));
+    // A meter that is blind to one kind of work would pass every ceiling.
+    if (row.request == "get-4k" && row.part == "client")
+      for (const double count : row.work) CHECK_GT(count, 0);
+  }
 }
 
 TEST_CASE("the costs of cluster version 12 exceed the ceilings, and repeat exactly" *

@@ -1,0 +1,48 @@
+#pragma once
+// SingleRequests: the requests whose work has ceilings, and their files. Each read checks how many
+// bytes came. Node code; lives in the frame of its caller, and the client outlives it.
+
+#include <cstdint>
+#include <memory>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "core/base/error.h"
+#include "core/base/random.h"
+#include "core/env/task.h"
+#include "nodes/client/client.h"
+#include "nodes/client/open_file.h"
+
+namespace dogfs::sim {
+
+class SingleRequests {
+ public:
+  enum class Act : uint8_t { kStat, kGet, kRange, kOpenRange, kPut };
+  struct Kind {
+    std::string_view name;
+    Act act;
+    std::string_view path;  // of a put: the beginning of new names
+    uint64_t bytes = 0;
+    uint32_t times = 100;
+    uint32_t mebibytes = 1;  // a large transfer is counted for each MiB
+  };
+  static std::span<const Kind> kinds();
+
+  explicit SingleRequests(nodes::Client& client) : client_(client) {}
+
+  Task<Result<void>> prepare();
+  // One request after the other, as often as the kind says.
+  Task<Result<void>> repeat(Kind kind);
+
+ private:
+  Task<Result<void>> put(std::string path, uint64_t bytes);
+
+  nodes::Client& client_;
+  std::unique_ptr<nodes::OpenFile> open_;
+  Buffer zeros_;
+  Random random_{1};
+  uint64_t puts_ = 0;
+};
+
+}  // namespace dogfs::sim
