@@ -10,11 +10,17 @@
 
 #ifdef DOGFS_MUTANTS
 
+#include <functional>
+#include <set>
+#include <string>
+
 namespace dogfs::mutation {
 
 void plant(std::string_view name);   // "" removes it; resets the count
 bool active(std::string_view name);  // counts a visit when true
 uint64_t visits();
+// Since plant(""): the bugs that were asked for. Any other bug would have changed nothing.
+std::set<std::string, std::less<>> reached();
 
 }  // namespace dogfs::mutation
 

@@ -102,6 +102,7 @@ RunLine run_capsule(const sim::Capsule& capsule, const std::string& mutant,
   RunLine line{.result = sim::run_scenario(capsule.scenario, capsule.seed, options)};
 #ifdef DOGFS_MUTANTS
   line.mutant_visits = mutation::visits();
+  line.mutants_reached = mutation::reached();
 #endif
   return line;
 }

@@ -55,6 +55,7 @@ RunLine read(const json& from) {
     result.tally[name] = count.get<uint64_t>();
   if (from.contains("service")) result.service = service_from(from.at("service"));
   line.mutant_visits = from.value("mutant_visits", uint64_t{0});
+  line.mutants_reached = from.value("mutants_reached", line.mutants_reached);
   return line;
 }
 
@@ -76,6 +77,7 @@ std::string format_run(const RunLine& line) {
               {"figures", result.tally}};
   if (result.service.runs > 0) out["service"] = service_json(result.service);
   if (line.mutant_visits > 0) out["mutant_visits"] = line.mutant_visits;
+  if (!line.mutants_reached.empty()) out["mutants_reached"] = line.mutants_reached;
   return out.dump(-1, ' ', false, json::error_handler_t::replace);
 }
 

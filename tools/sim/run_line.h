@@ -2,6 +2,8 @@
 // RunLine: the result of one run as one line of JSON, for --json and on its way from a worker
 // process. README.md of sim/run lists the members.
 
+#include <functional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -13,6 +15,8 @@ namespace dogfs::tool {
 struct RunLine {
   sim::RunResult result;
   uint64_t mutant_visits = 0;  // only in the mutation build
+  std::set<std::string, std::less<>> mutants_reached =
+      {};  // likewise, by a run without a planted bug
 };
 
 std::string format_run(const RunLine& line);

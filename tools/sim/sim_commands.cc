@@ -17,6 +17,7 @@
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/text/table.h"
 #include "tools/sim/guarded_runs.h"
+#include "tools/sim/mutant_hunt.h"
 #include "tools/sim/run_report.h"
 #include "tools/sim/seed_runs.h"
 #include "tools/staging/scenario_file.h"
@@ -125,93 +126,46 @@ Result<void> replay_command_run(Output& output, const SimOptions& options) {
   return {};
 }
 
-struct MutantOutcome {
-  uint64_t seeds = 0;
-  uint64_t killed_by_seed = 0;  // 0: it lives
-  std::string oracle;           // of those meant for it, one that fired
-  std::set<std::string> fired;  // all that did, on the seed that killed it
-  uint64_t visits = 0;
-  uint64_t fault = 0;  // how often what it needs came
-};
-
-bool is_meant(const sim::Mutant& mutant, const sim::Violation& violation) {
-  return std::ranges::count(mutant.oracles, violation.oracle) > 0;
-}
-
-Result<MutantOutcome> hunt(const SimOptions& options, const SeedRange& range,
-                           const sim::Mutant& mutant) {
-  SeedRunsOptions runs;
-  TRY(scenario, load_scenario(options.scenario));
-  runs.scenario = std::move(scenario);
-  runs.seeds = range;
-  runs.step = options.step;
-  runs.workers = workers_for(options.jobs);
-  runs.mutant = std::string(mutant.id);
-  MutantOutcome outcome;
-  TRY(totals, run_seeds(runs, [&](const RunLine& line) {
-        outcome.visits += line.mutant_visits;
-        const auto& violations = line.result.violations;
-        const auto meant = std::ranges::find_if(
-            violations, [&](const auto& violation) { return is_meant(mutant, violation); });
-        if (meant == violations.end()) return true;
-        outcome.killed_by_seed = line.result.seed;
-        outcome.oracle = sim::oracle_name(meant->oracle);
-        for (const auto& violation : violations)
-          outcome.fired.emplace(sim::oracle_name(violation.oracle));
-        return false;
-      }));
-  outcome.seeds = totals.seeds;
-  const auto fault = totals.figures.find(mutant.needs);
-  outcome.fault = fault == totals.figures.end() ? 0 : fault->second;
-  return outcome;
-}
-
-void report_mutant(Output& output, Table& table, const sim::Mutant& mutant,
-                   const MutantOutcome& outcome) {
+// A hunt takes long, so each mutant's end is told at once.
+void tell_end(Output& output, const HuntedMutant& hunted) {
+  const sim::Mutant& mutant = *hunted.mutant;
+  const bool killed = hunted.killed_by_seed > 0;
   output.object({{"type", "mutant"},
                  {"id", mutant.id},
                  {"what", mutant.what},
-                 {"killed", outcome.killed_by_seed > 0},
-                 {"seeds", outcome.seeds},
-                 {"killed_by_seed", outcome.killed_by_seed},
-                 {"oracle", outcome.oracle},
-                 {"oracles_fired", outcome.fired},
-                 {"fault_fired", mutant.needs.empty() || outcome.fault > 0},
-                 {"visits", outcome.visits},
+                 {"killed", killed},
+                 {"seeds", hunted.seeds},
+                 {"runs", hunted.runs},
+                 {"killed_by_seed", hunted.killed_by_seed},
+                 {"oracle", hunted.oracle},
+                 {"oracles_fired", hunted.fired},
+                 {"fault_fired", mutant.needs.empty() || hunted.fault > 0},
+                 {"visits", hunted.visits},
                  {"needs", mutant.needs},
-                 {"needs_count", outcome.fault}});
-  const bool killed = outcome.killed_by_seed > 0;
-  // A hunt takes long, so each tells its end at once.
-  output.line(killed
-                  ? fmt::format("{}: killed by seed {}", mutant.id, outcome.killed_by_seed)
-                  : fmt::format("{}: LIVES after {}", mutant.id, counted(outcome.seeds, "seed")));
-  std::string came =
-      mutant.needs.empty() ? "" : fmt::format("{} x {}", mutant.needs, outcome.fault);
-  if (outcome.oracle == sim::oracle_name(sim::Oracle::kCrash))
-    came += " (the run that crashed left no counts)";
-  table.add({std::string(mutant.id), std::to_string(outcome.seeds),
-             killed ? outcome.oracle : "LIVES", std::to_string(outcome.visits), came,
-             std::string(mutant.what)});
+                 {"needs_count", hunted.fault}});
+  output.line(killed ? fmt::format("{}: killed by seed {}", mutant.id, hunted.killed_by_seed)
+                     : fmt::format("{}: LIVES after {}", mutant.id, counted(hunted.seeds, "seed")));
 }
 
-// The unmutated build must pass the seeds that a mutant was killed with.
-Result<bool> clean_passes(Output& output, const SimOptions& options, const SeedRange& range) {
-  SeedRunsOptions runs;
-  TRY(scenario, load_scenario(options.scenario));
-  runs.scenario = std::move(scenario);
-  runs.seeds = range;
-  runs.step = options.step;
-  runs.workers = workers_for(options.jobs);
-  RunReport report(output, options.scenario, "");
-  TRY(totals, run_seeds(runs, [&](const RunLine& line) {
-        report.note(line.result);
-        return true;
-      }));
-  output.object({{"type", "unmutated"}, {"seeds", totals.seeds}, {"failed", totals.failed}});
-  output.line(fmt::format("without a planted bug: {}, {} failed", counted(totals.seeds, "seed"),
-                          totals.failed));
-  report.print_failures();
-  return totals.failed == 0;
+void print_mutants(Output& output, const std::vector<HuntedMutant>& mutants) {
+  Table table({{"BUG"},
+               {"SEEDS", Table::Align::kRight},
+               {"KILLED BY"},
+               {"VISITS", Table::Align::kRight},
+               {"ITS FAULT CAME"},
+               {"WHAT"}});
+  for (const HuntedMutant& hunted : mutants) {
+    const sim::Mutant& mutant = *hunted.mutant;
+    std::string came =
+        mutant.needs.empty() ? "" : fmt::format("{} x {}", mutant.needs, hunted.fault);
+    if (hunted.oracle == sim::oracle_name(sim::Oracle::kCrash))
+      came += " (the run that crashed left no counts)";
+    table.add({std::string(mutant.id), std::to_string(hunted.seeds),
+               hunted.killed_by_seed > 0 ? hunted.oracle : "LIVES", std::to_string(hunted.visits),
+               came, std::string(mutant.what)});
+  }
+  output.line("");
+  table.print(output);
 }
 
 Result<void> mutants_command(Output& output, const SimOptions& options) {
@@ -223,31 +177,37 @@ Result<void> mutants_command(Output& output, const SimOptions& options) {
   // A hunt ends with the first seed that kills, and a rare bug needs hundreds of drawn runs.
   constexpr SeedRange kHunted{1, 500};
   TRY(given, seeds_of(options, scenario));
-  const SeedRange range = !scenario && options.seeds.empty() ? kHunted : given;
-  std::vector<std::string> only = options.only;
-  if (scenario && only.empty()) only = scenario->catches;
-  bool good = true;
-  uint64_t last_killer = range.first;
-  std::vector<const sim::Mutant*> planted = {&sim::canary()};
+  const SeedRunsOptions seeds{.seeds = !scenario && options.seeds.empty() ? kHunted : given,
+                              .step = options.step,
+                              .workers = workers_for(options.jobs),
+                              .scenario = scenario};
+  const std::vector<std::string>& only =
+      scenario && options.only.empty() ? scenario->catches : options.only;
+  std::vector<HuntedMutant> hunted = {{.mutant = &sim::canary()}};
   for (const sim::Mutant& mutant : sim::mutants())
     if ((only.empty() && !scenario && !mutant.staged) || std::ranges::count(only, mutant.id) > 0)
-      planted.push_back(&mutant);
-  Table table({{"BUG"},
-               {"SEEDS", Table::Align::kRight},
-               {"KILLED BY"},
-               {"VISITS", Table::Align::kRight},
-               {"ITS FAULT CAME"},
-               {"WHAT"}});
-  for (const sim::Mutant* mutant : planted) {
-    TRY(outcome, hunt(options, range, *mutant));
-    report_mutant(output, table, *mutant, outcome);
-    good &= outcome.killed_by_seed > 0;
-    last_killer = std::max(last_killer, outcome.killed_by_seed);
+      hunted.push_back({.mutant = &mutant});
+
+  RunReport report(output, options.scenario, "");
+  Totals clean;
+  TRY_VOID(hunt_mutants(seeds, hunted,
+                        {.ran_clean =
+                             [&](const sim::RunResult& result) {
+                               clean.add(result);
+                               report.note(result);
+                             },
+                         .killed = [&](const HuntedMutant& dead) { tell_end(output, dead); }}));
+  for (const HuntedMutant& one : hunted) {
+    if (one.killed_by_seed > 0) continue;
+    tell_end(output, one);
+    output.set_exit_code(kFailed);
   }
-  output.line("");
-  table.print(output);
-  TRY(clean, clean_passes(output, options, {range.first, last_killer}));
-  if (!good || !clean) output.set_exit_code(kFailed);
+  print_mutants(output, hunted);
+  output.object({{"type", "unmutated"}, {"seeds", clean.seeds}, {"failed", clean.failed}});
+  output.line(fmt::format("without a planted bug: {}, {} failed", counted(clean.seeds, "seed"),
+                          clean.failed));
+  report.print_failures();
+  if (clean.failed > 0) output.set_exit_code(kFailed);
   return {};
 }
 
