@@ -597,6 +597,20 @@ void draw_operations(Random random, Scenario& scenario) {
   if (drill == 11) scenario.drill = Drill::kLayout;
 }
 
+// A calm cluster shows few faults, so most runs end soon behind the last. The others, and those in
+// which something stays broken, keep the time that the oracles of availability need.
+void draw_short_calm(Random random, Scenario& scenario) {
+  if (!scenario.lasting.empty() || random.chance(1, 4)) return;
+  scenario.until = kFaultsUntil + 3s;
+  // As many operations are demanded for each second of the load.
+  scenario.expect.operations_min = scenario.expect.operations_min *
+                                   static_cast<uint64_t>(scenario.until / 1s) /
+                                   static_cast<uint64_t>(scenario.workload.front().until / 1s);
+  for (Workload& load : scenario.workload) load.until = scenario.until;
+  if (scenario.appending.clients > 0) scenario.appending.until = scenario.until;
+  if (scenario.reading.clients > 0) scenario.reading.until = scenario.until;
+}
+
 }  // namespace
 
 Scenario draw_scenario(uint64_t seed) {
@@ -653,6 +667,7 @@ Scenario draw_swarm_scenario(uint64_t seed) {
   draw_clock_steps(random.fork("clock steps"), scenario);
   draw_rolling_upgrade(random.fork("rolling upgrade"), scenario);
   draw_copy_steps(random.fork("copy steps"), scenario);
+  draw_short_calm(random.fork("short calm"), scenario);
   std::ranges::sort(scenario.faults, {}, [](const Fault& fault) {
     return std::tuple(fault.at, fault.kind, fault.victim);
   });

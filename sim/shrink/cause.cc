@@ -36,14 +36,30 @@ std::string place_of_crash(std::string_view text) {
   return fmt::format("a CHECK failed at {}", text.substr(begin, end - begin));
 }
 
+// "no order of ... explains 10..20 ms: root s3 put key=..." is about the operation "s3 put".
+std::string unexplained_operation(std::string_view text) {
+  constexpr std::string_view kBeforeAsker = " ms: ";
+  const size_t times = text.find(kBeforeAsker);
+  if (!text.starts_with("no order of") || times == std::string_view::npos) return plain_words(text);
+  auto words =
+      text.substr(times + kBeforeAsker.size()) | std::views::split(' ') | std::views::drop(1);
+  std::string cause = "no order explains";
+  for (const auto word : words | std::views::take(2)) (cause += ' ') += std::string_view(word);
+  return cause;
+}
+
+std::string words_of_cause(const Violation& violation) {
+  if (violation.oracle == Oracle::kCrash) return place_of_crash(violation.text);
+  if (violation.oracle == Oracle::kS3Model) return unexplained_operation(violation.text);
+  return plain_words(violation.text);
+}
+
 }  // namespace
 
 std::string cause_of(const Violation& violation) {
   if (!violation.expectation.empty())
     return fmt::format("{}: expect.{}", oracle_name(violation.oracle), violation.expectation);
-  return fmt::format("{}: {}", oracle_name(violation.oracle),
-                     violation.oracle == Oracle::kCrash ? place_of_crash(violation.text)
-                                                        : plain_words(violation.text));
+  return fmt::format("{}: {}", oracle_name(violation.oracle), words_of_cause(violation));
 }
 
 std::optional<Violation> find_same_promise(const Violation& wanted,

@@ -9,7 +9,9 @@
 namespace dogfs::tool {
 namespace {
 
-constexpr uint64_t kTwiceEvery = 10;
+// A prime, so that all kinds of drawn runs take their turn. The first is among the seeds of CI.
+constexpr uint64_t kTwiceEvery = 47;
+constexpr uint64_t kFirstTwice = 10;
 constexpr uint64_t kSeedsMax = 10'000'000;
 
 bool parse_number(std::string_view text, uint64_t& into) {
@@ -24,7 +26,7 @@ RunLine run_seed(const SeedRunsOptions& options, uint64_t seed) {
   sim::RunOptions run_options;
   run_options.service_table = options.service_table;
   RunLine line = run_capsule(capsule, options.mutant, run_options);
-  if (seed % kTwiceEvery == 0 && options.mutant.empty()) {
+  if (seed % kTwiceEvery == kFirstTwice && options.mutant.empty()) {
     const sim::RunResult again = run_capsule(capsule, "").result;
     if (again.trace_hash != line.result.trace_hash)
       line.result.violations.push_back(

@@ -1,5 +1,5 @@
 #pragma once
-// SeedRuns: a range of seeds over worker processes, summed up. Every tenth seed is run twice, and
+// SeedRuns: a range of seeds over worker processes, summed up. One seed in 47 is run twice, and
 // its two trace hashes must be equal.
 
 #include <chrono>

@@ -62,8 +62,8 @@ class KeyProbes {
         {"a put was taken with a forged field in its grant", &KeyProbes::forge_grant},
         {"a user rewrote a file", &KeyProbes::rewrite_as_user},
     }};
-    const Probe probe = kProbes[env_.random().below(kProbes.size())];
-    ++record_.tally["encryption_probes"];
+    // In turn, so that one run has them all.
+    const Probe probe = kProbes[record_.tally["encryption_probes"]++ % kProbes.size()];
     if (co_await (this->*probe.second)())
       record_.violations.add(Oracle::kSecrecy, "in an encrypted directory, {}", probe.first);
   }

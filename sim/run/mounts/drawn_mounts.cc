@@ -66,6 +66,7 @@ Scenario draw_mount_scenario(uint64_t seed) {
   shape.claim_silence = 6s;
   scenario.mounts = {.clients = static_cast<uint32_t>(random.between(2, 3)),
                      .think = draw_milliseconds(random, 300, 700),
+                     .until = scenario.workload.front().until,
                      .timeout = draw_milliseconds(random, 3000, 12'000),
                      .trash = shape.groups.names == 0 && random.chance(1, 3)};
   // Then overwritten bytes are compacted and deleted within the run.

@@ -30,15 +30,17 @@ TEST_CASE("every drawn scenario can be run, and over many all kinds of faults co
   std::set<size_t> counts;
   std::set<FaultKind> lasting;
   int runs_with_lasting = 0;
+  int long_calms = 0;
   for (uint64_t seed = 1; seed <= 300; ++seed) {
     const Scenario scenario = draw_swarm_scenario(seed);
     const auto policy = placement::Policy::parse(scenario.cluster.policy);
     REQUIRE(policy);
     CHECK(policy->width() <= scenario.cluster.chunk);
     CHECK(scenario.workload.front().mix.total() > 0);
-    CHECK(scenario.until >= 60s);
+    CHECK(scenario.until >= (scenario.lasting.empty() ? 46s : 60s));
+    long_calms += scenario.lasting.empty() && scenario.until >= 60s ? 1 : 0;
     CHECK(scenario.faults_until >= 43s);
-    CHECK(scenario.expect.operations_min >= 300);
+    CHECK(scenario.expect.operations_min >= (scenario.until >= 60s ? 300 : 250));
     for (const Fault& fault : scenario.faults) {
       CHECK(fault.at < scenario.faults_until);
       kinds.insert(fault.kind);
@@ -48,6 +50,7 @@ TEST_CASE("every drawn scenario can be run, and over many all kinds of faults co
     for (const Fault& fault : scenario.lasting) lasting.insert(fault.kind);
   }
   CHECK(runs_with_lasting > 70);
+  CHECK(long_calms > 30);
   CHECK_EQ(lasting.size(), 6);
   CHECK(kinds.size() >= 13);
   CHECK(counts.size() > 20);

@@ -88,6 +88,17 @@ TEST_CASE("a smaller scenario that needs other luck gets another seed") {
   CHECK_EQ(small.seed, 2);
 }
 
+TEST_CASE("failures of the S3 model are grouped by the operation that no order explains") {
+  const auto cause = [](const std::string& request) {
+    return cause_of({Oracle::kS3Model, "no order of the 12 requests to b1 explains 5..9 ms: " +
+                                           request + " -> ok; the model has: nothing"});
+  };
+  CHECK_EQ(cause("root s3 get key=a"), "s3_model: no order explains s3 get");
+  CHECK_EQ(cause("root s3 get key=a"), cause("user s3 get key=b bytes=7"));
+  CHECK_NE(cause("root s3 get key=a"), cause("root s3 list prefix=a"));
+  CHECK_NE(cause("root s3 get key=a"), cause("root rest get key=a"));
+}
+
 TEST_CASE("failures have one cause when they differ only in names and numbers") {
   const auto cause = [](Oracle oracle, const char* text) { return cause_of({oracle, text}); };
   CHECK_EQ(cause(Oracle::kDurability, "block 7 of /a/b lacks 3 shards"),
