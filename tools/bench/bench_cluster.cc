@@ -36,9 +36,13 @@ uint32_t connections_for(uint32_t in_flight) {
   return std::max(in_flight < 8 ? 1U : 2U, (in_flight + 255) / 256);
 }
 
-Result<std::unique_ptr<BenchCluster>> BenchCluster::start(const std::filesystem::path& directory,
-                                                          int& signal) {
-  TRY(cluster, LocalCluster::create(directory, {.metadata = 3, .chunk = 1, .policy = "rep-1"}));
+Result<std::unique_ptr<BenchCluster>> BenchCluster::start(
+    const std::filesystem::path& directory, int& signal,
+    std::optional<uint64_t> lease_drift_percent) {
+  TRY(cluster, LocalCluster::create(directory, {.metadata = 3,
+                                                .chunk = 1,
+                                                .policy = "rep-1",
+                                                .lease_drift_percent = lease_drift_percent}));
   auto bench = std::unique_ptr<BenchCluster>(new BenchCluster(std::move(cluster)));
   TRY_VOID(bring_up(bench->cluster_, [](const LocalNode&, const std::string&) {}));
   TRY_VOID(

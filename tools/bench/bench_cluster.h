@@ -4,6 +4,7 @@
 
 #include <filesystem>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "core/base/error.h"
@@ -19,8 +20,9 @@ class BenchCluster {
  public:
   // Starts three metadata servers and a chunk server below `directory`. `signal`: that of an
   // interruption, which is then an error, too.
-  static Result<std::unique_ptr<BenchCluster>> start(const std::filesystem::path& directory,
-                                                     int& signal);
+  static Result<std::unique_ptr<BenchCluster>> start(
+      const std::filesystem::path& directory, int& signal,
+      std::optional<uint64_t> lease_drift_percent = {});
 
   const LocalCluster& cluster() const { return cluster_; }
   LocalCluster& cluster() { return cluster_; }

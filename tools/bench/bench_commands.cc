@@ -34,6 +34,13 @@ void measure(Output& output, const Options& options,
   if (signal != 0) output.set_exit_code(kSignalled + signal);
 }
 
+CLI::Option* add_lease_option(CLI::App& command, std::optional<uint64_t>& drift_percent) {
+  return command
+      .add_option("--lease-drift-percent", drift_percent,
+                  "Give the metadata leader a lease, as dogfs meta does; else it has none")
+      ->check(CLI::Range(0, 1000));
+}
+
 void add_data_bench(CLI::App& bench, Output& output) {
   CLI::App& data = *bench.add_subcommand(
       "data", "Put and get bytes through a local cluster, beside the null system");
@@ -55,6 +62,9 @@ void add_data_bench(CLI::App& bench, Output& output) {
       ->check(CLI::Range(1, 100));
   data.add_option("--seconds", options->seconds, "Of each measurement of small ones; else 3")
       ->check(CLI::Range(0.05, 600.0));
+  data.add_flag("--secure", options->secure,
+                "The cluster speaks TLS, as after cluster up --secure");
+  add_lease_option(data, options->lease_drift_percent);
   data.callback([&output, options] { measure(output, *options, run_data_bench); });
 }
 
@@ -100,7 +110,8 @@ void add_meta_bench(CLI::App& bench, Output& output) {
       ->delimiter(',')
       ->check(CLI::IsMember({"renew", "create", "stat", "list", "rename"}));
   auto grouped = std::make_shared<GroupsBenchOptions>();
-  const CLI::Option* groups = add_groups_options(meta, *grouped);
+  CLI::Option* groups = add_groups_options(meta, *grouped);
+  add_lease_option(meta, options->lease_drift_percent)->excludes(groups);
   meta.callback([&output, options, grouped, groups, in_flight] {
     if (groups->count() == 0) return measure(output, *options, run_meta_bench);
     grouped->directory = options->directory;
@@ -245,6 +256,9 @@ void add_gateway_bench(CLI::App& bench, Output& output) {
       ->check(CLI::IsMember(std::vector<std::string>(kGatewayParts.begin(), kGatewayParts.end())));
   gateway.add_option("--keys", options->keys, "Keys of the bucket that grows; else 100000")
       ->check(CLI::Range(10'000, 10'000'000));
+  gateway.add_flag("--secure", options->secure,
+                   "The cluster speaks TLS, as after cluster up --secure");
+  add_lease_option(gateway, options->lease_drift_percent);
   gateway.callback([&output, options] { measure(output, *options, run_gateway_bench); });
 }
 
@@ -264,6 +278,7 @@ void add_security_bench(CLI::App& bench, Output& output) {
       ->check(CLI::Range(0.05, 600.0));
   security.add_option("--commands", options->commands, "Short commands in each round; else 20")
       ->check(CLI::Range(1, 10'000));
+  add_lease_option(security, options->lease_drift_percent);
   security.callback([&output, options] { measure(output, *options, run_security_bench); });
 }
 

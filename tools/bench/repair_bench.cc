@@ -4,6 +4,7 @@
 #include <csignal>
 #include <functional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <nlohmann/json.hpp>
@@ -40,9 +41,10 @@ struct Progress {
   bool repairing = false;
   bool ended = false;
   uint64_t repaired_before = 0;
+  uint64_t repaired = 0;
   Instant lost;
   Instant begun;
-  Instant done;
+  Instant done;  // the last repair was seen committed
   double seconds() const { return std::chrono::duration<double>(done - begun).count(); }
   double waited() const { return std::chrono::duration<double>(begun - lost).count(); }
 };
@@ -162,14 +164,16 @@ class RepairBench {
       if (!missing) continue;
       if (!progress.noticed) {
         progress.noticed = *missing > 0;
-        progress.repaired_before = repaired;
+        progress.repaired_before = progress.repaired = repaired;
         progress.begun = env.now();
       } else if (repaired == progress.repaired_before && server.status->blocks_under_repair == 0 &&
                  !progress.repairing) {
         progress.begun = env.now();  // nothing is done before the servers count as dead
-      } else if (progress.repairing = true; *missing == 0) {
-        progress.done = env.now();
-        progress.ended = true;
+      } else {
+        // The count of missing blocks follows only with the leader's next survey.
+        progress.repairing = true;
+        if (std::exchange(progress.repaired, repaired) != repaired) progress.done = env.now();
+        progress.ended = *missing == 0;
       }
     }
     co_return progress.ended;
@@ -214,7 +218,7 @@ class RepairBench {
 
   static Task<Result<void>> wait_for_end(Env& env, nodes::Client& client, Progress& progress) {
     progress.lost = env.now();
-    while (!co_await look(env, client, progress)) co_await env.sleep(100ms);
+    while (!co_await look(env, client, progress)) co_await env.sleep(20ms);
     co_return Result<void>();
   }
 

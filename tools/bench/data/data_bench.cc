@@ -34,7 +34,9 @@ Result<void> run_data_bench(Output& output, const DataBenchOptions& options, int
   ::signal(SIGPIPE, SIG_IGN);  // a sink, or whoever reads the output, that ended is an error
   TRY(place, Workplace::make(options.directory));
   TRY(null_system, NullSystem::start(place.path(), kShards));
-  TRY(cluster, LocalCluster::create(place.path() / "cluster", {}));
+  TRY(cluster, LocalCluster::create(
+                   place.path() / "cluster",
+                   {.secure = options.secure, .lease_drift_percent = options.lease_drift_percent}));
   const Up up(cluster);
   TRY_VOID(bring_up(cluster, [](const LocalNode&, const std::string&) {}));
   DataScene scene(output, options, cluster, null_system, signals, signal);

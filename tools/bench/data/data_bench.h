@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -16,13 +17,15 @@ namespace dogfs::tool {
 class Output;
 
 struct DataBenchOptions {
-  std::filesystem::path directory;      // empty: a temporary one
-  std::vector<std::string> parts;       // empty: all
-  uint64_t bytes = limits::kGiB;        // of large files, all clients together
-  std::vector<uint32_t> clients{1, 4};  // of the large files
-  uint32_t rounds = 3;                  // of large transfers, systems alternating
-  uint32_t gets = 1;                    // of large files, of each round
-  double seconds = 3;                   // of each measurement of small operations
+  std::filesystem::path directory;              // empty: a temporary one
+  std::vector<std::string> parts;               // empty: all
+  uint64_t bytes = limits::kGiB;                // of large files, all clients together
+  std::vector<uint32_t> clients{1, 4};          // of the large files
+  uint32_t rounds = 3;                          // of large transfers, systems alternating
+  uint32_t gets = 1;                            // of large files, of each round
+  double seconds = 3;                           // of each measurement of small operations
+  bool secure = false;                          // the cluster speaks TLS
+  std::optional<uint64_t> lease_drift_percent;  // absent: the leader has no lease
 };
 
 // Reports a line for every measurement and summaries. Leaves nothing behind, also when SIGINT,

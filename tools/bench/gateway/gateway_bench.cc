@@ -305,7 +305,9 @@ Result<void> measure_gateway(Output& output, const GatewayBenchOptions& options,
 Result<void> run_gateway_bench(Output& output, const GatewayBenchOptions& options, int& signal) {
   const HeldSignals signals;  // outlives all that has to be cleaned up
   TRY(place, Workplace::make(options.directory));
-  TRY(cluster, LocalCluster::create(place.path() / "cluster", {}));
+  TRY(cluster, LocalCluster::create(
+                   place.path() / "cluster",
+                   {.secure = options.secure, .lease_drift_percent = options.lease_drift_percent}));
   const Up up(cluster);
   TRY_VOID(bring_up(cluster, [](const LocalNode&, const std::string&) {}));
   auto measured = measure_gateway(output, options, cluster, signal);

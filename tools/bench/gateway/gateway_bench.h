@@ -4,7 +4,9 @@
 // writes to one object, the cost of digests, and the memory of the gateway under a crowd.
 
 #include <array>
+#include <cstdint>
 #include <filesystem>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -19,11 +21,13 @@ inline constexpr std::array<std::string_view, 7> kGatewayParts = {
     "large", "small", "range", "keys", "growth", "conditional", "crowd"};
 
 struct GatewayBenchOptions {
-  std::filesystem::path directory;  // empty: a temporary one
-  std::string peer;                 // "KEY:SECRET@HOST:PORT"; empty: none
-  uint32_t rounds = 3;              // the median counts
-  std::vector<std::string> parts;   // empty: all
-  uint64_t keys = 100'000;          // of the bucket that grows
+  std::filesystem::path directory;              // empty: a temporary one
+  std::string peer;                             // "KEY:SECRET@HOST:PORT"; empty: none
+  uint32_t rounds = 3;                          // the median counts
+  std::vector<std::string> parts;               // empty: all
+  uint64_t keys = 100'000;                      // of the bucket that grows
+  bool secure = false;                          // the cluster speaks TLS
+  std::optional<uint64_t> lease_drift_percent;  // absent: the leader has no lease
 };
 
 // Leaves nothing behind here, as run_data_bench; the peer keeps a bucket.

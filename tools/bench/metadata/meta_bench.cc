@@ -215,7 +215,8 @@ Result<void> MetaBench::run() {
     TRY(etcd, EtcdCluster::start(place_->path()));
     etcd_.emplace(std::move(etcd));
   }
-  TRY(dogfs, BenchCluster::start(place_->path() / "cluster", signal_));
+  TRY(dogfs,
+      BenchCluster::start(place_->path() / "cluster", signal_, options_.lease_drift_percent));
   dogfs_ = std::move(dogfs);
   for (uint32_t number = 1; number <= options_.rounds; ++number) TRY_VOID(round(number));
   summarize();

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -22,6 +23,7 @@ struct MetaBenchOptions {
   uint32_t rounds = 1;
   std::vector<uint32_t> in_flight{1, 8, 64, 256, 1024};
   std::vector<std::string> operations{"renew", "create", "stat", "list", "rename"};
+  std::optional<uint64_t> lease_drift_percent;  // absent: the leader has no lease
 };
 
 // Reports a line for every measurement, and with `against` a summary of ratios. Leaves nothing

@@ -3,11 +3,13 @@
 #include <csignal>
 
 #include <nlohmann/json.hpp>
+#include <unistd.h>
 
 #include "core/base/words.h"
 #include "nodes/client/client.h"
 #include "tools/bench/data/data_scene.h"
 #include "tools/bench/data/pattern.h"
+#include "tools/bench/server_figures.h"
 #include "tools/bench/timed_command.h"
 #include "tools/bench/timed_work.h"
 #include "tools/bench/workplace.h"
@@ -38,6 +40,14 @@ struct SecurityRow {
   std::string unit;
   std::map<std::string, std::vector<double>> figures;
 };
+
+// Of this process and all servers of the cluster, so far.
+double cpu_us_with(const LocalCluster& cluster) {
+  std::vector<pid_t> processes{::getpid()};
+  for (const LocalNode& node : cluster.nodes())
+    if (const auto pid = cluster.process(node).running()) processes.push_back(*pid);
+  return cpu_us_of(processes);
+}
 
 class SecurityBench {
  public:
@@ -138,10 +148,14 @@ Result<void> SecurityBench::measure_files(const Protection& way, uint64_t bytes,
     return fmt::format("/{}/{}-{}-{}-{}", way.name, round, bytes, worker, file);
   };
   const auto measure = [&](const char* verb, const Operation& operation) -> Result<void> {
+    const double cpu_before = cpu_us_with(*way.cluster);
     TRY(timed, run_clients(*way.cluster, effort, operation, signal_));
+    const double cpu_us = cpu_us_with(*way.cluster) - cpu_before;
     if (signal_ != 0) return fail(Code::kUnavailable, "interrupted");
-    note(way, fmt::format("{} {}", verb, size_in_words(bytes)), large ? "MiB/s" : "1/s",
-         (large ? timed.mib() : static_cast<double>(timed.operations())) / timed.seconds);
+    const std::string work = fmt::format("{} {}", verb, size_in_words(bytes));
+    const double done = large ? timed.mib() : static_cast<double>(timed.operations());
+    note(way, work, large ? "MiB/s" : "1/s", done / timed.seconds);
+    note(way, work + ", CPU", large ? "us/MiB" : "us", cpu_us / done);
     return {};
   };
   TRY_VOID(measure("put", [&](nodes::Client& client, uint32_t worker, uint64_t turn) {
@@ -205,8 +219,11 @@ Result<void> run_security_bench(Output& output, const SecurityBenchOptions& opti
   for (const char* variable : {"DOGFS_ACCESS_KEY", "DOGFS_SECRET_KEY"}) ::unsetenv(variable);
   TRY(program, server_program());
   TRY(place, Workplace::make(options.directory));
-  TRY(open, LocalCluster::create(place.path() / "open", {}));
-  TRY(secure, LocalCluster::create(place.path() / "secure", {.secure = true}));
+  TRY(open, LocalCluster::create(place.path() / "open",
+                                 {.lease_drift_percent = options.lease_drift_percent}));
+  TRY(secure,
+      LocalCluster::create(place.path() / "secure",
+                           {.secure = true, .lease_drift_percent = options.lease_drift_percent}));
   const Up open_up(open);
   const Up secure_up(secure);
   for (LocalCluster* cluster : {&open, &secure})

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <optional>
 
 #include "core/base/error.h"
 #include "core/base/limits.h"
@@ -16,8 +17,9 @@ struct SecurityBenchOptions {
   std::filesystem::path directory;      // empty: a temporary one
   uint64_t bytes = 256 * limits::kMiB;  // of a large file
   uint32_t rounds = 3;
-  double seconds = 2;      // of each measurement of small files
-  uint32_t commands = 20;  // short ones, in each round
+  double seconds = 2;                           // of each measurement of small files
+  uint32_t commands = 20;                       // short ones, in each round
+  std::optional<uint64_t> lease_drift_percent;  // absent: the leader has no lease
 };
 
 Result<void> run_security_bench(Output& output, const SecurityBenchOptions& options, int& signal);

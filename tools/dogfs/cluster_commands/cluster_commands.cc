@@ -36,6 +36,7 @@ struct ClusterRequest {
   std::optional<uint32_t> disks;
   std::optional<uint32_t> zones;
   std::optional<uint64_t> block;
+  std::optional<uint64_t> lease_drift_percent;
   std::optional<uint32_t> inline_bytes;
   std::optional<uint32_t> gateway_port;
   std::optional<std::string> policy;
@@ -93,6 +94,14 @@ Result<LocalCluster> open_same(const ClusterRequest& request,
                                const std::filesystem::path& directory) {
   TRY(cluster, open_and_warn(directory));
   TRY_VOID(check_same(request, cluster));
+  if (request.lease_drift_percent && request.lease_drift_percent != cluster.lease_drift_percent())
+    return fail(Code::kPrecondition,
+                "{} holds a cluster with {}, and `up` does not change it; leave "
+                "--lease-drift-percent out, or give another directory",
+                cluster.directory().string(),
+                cluster.lease_drift_percent() ? fmt::format("a leader lease for a drift of {} %",
+                                                            *cluster.lease_drift_percent())
+                                              : "no leader lease");
   if (request.secure && !cluster.created_secure() && !file_exists(admin_profile_file(cluster)))
     return fail(Code::kPrecondition,
                 "{} holds an open cluster, and `up` does not change it; leave --secure out, then "
@@ -110,6 +119,7 @@ Result<LocalCluster> create(const ClusterRequest& request, const std::filesystem
   shape.block_bytes = request.block.value_or(shape.block_bytes);
   shape.secure = request.secure;
   shape.inline_bytes = request.inline_bytes;
+  shape.lease_drift_percent = request.lease_drift_percent;
   if (!request.rebuild_after.empty()) {
     TRY(seconds, parse_age(request.rebuild_after, 's'));
     shape.rebuild_after_seconds = seconds;
@@ -335,6 +345,11 @@ void add_cluster_commands(CLI::App& app, Output& output) {
   start_all.app->add_option("--rebuild-after", start_all.request->rebuild_after,
                             "In a new cluster: how long a dead chunk server may stay away before "
                             "its shards are rebuilt, as in 30s or 10m (10m)");
+  start_all.app
+      ->add_option("--lease-drift-percent", start_all.request->lease_drift_percent,
+                   "In a new cluster: give the leader a lease, as dogfs meta does. Reads save a "
+                   "round trip; not for a machine that is suspended")
+      ->check(CLI::Range(0, 1000));
   start_all.app->add_flag(
       "--gateway", start_all.request->gateway,
       "Start a gateway, too, which serves S3 and the console; from then on it starts "

@@ -164,6 +164,7 @@ Result<LocalCluster> LocalCluster::create(const fs::path& directory,
   cluster.secure_ = shape.secure;
   cluster.inline_bytes_ = shape.inline_bytes;
   cluster.rebuild_after_seconds_ = shape.rebuild_after_seconds;
+  cluster.lease_drift_percent_ = shape.lease_drift_percent;
   cluster.block_bytes_ = shape.block_bytes == 0 ? limits::kBlockBytesDefault : shape.block_bytes;
   TRY(addresses, addresses_of(shape));
   for (uint32_t i = 0; i < shape.metadata; ++i)
@@ -194,6 +195,7 @@ Result<void> LocalCluster::save() const {
   if (secure_) shape["secure"] = true;
   if (inline_bytes_) shape["inline_bytes"] = *inline_bytes_;
   if (rebuild_after_seconds_) shape["rebuild_after_seconds"] = *rebuild_after_seconds_;
+  if (lease_drift_percent_) shape["lease_drift_percent"] = *lease_drift_percent_;
   if (home_) shape["home"] = to_json(*home_);
   if (!moved_.empty()) shape["moved"] = moved_json(moved_);
   return write_file(directory_ / "cluster.json", shape);
@@ -258,6 +260,7 @@ void LocalCluster::read_keys(const Settings& settings) {
   if (const auto bytes = settings.optional_number("inline_bytes", {0, limits::kInlineBytesMax}))
     inline_bytes_ = static_cast<uint32_t>(*bytes);
   rebuild_after_seconds_ = settings.optional_number("rebuild_after_seconds");
+  lease_drift_percent_ = settings.optional_number("lease_drift_percent", {0, 1000});
   secure_ = settings.has("secure") && settings.flag("secure");
   if (settings.has("home")) home_ = home_from(settings.object("home"));
   if (settings.has("moved")) moved_ = settings.address_map("moved");
@@ -401,6 +404,7 @@ Result<void> LocalCluster::write_server_config(const LocalNode& node, bool repla
     config["block_bytes"] = block_bytes_;
     if (inline_bytes_) config["inline_bytes"] = *inline_bytes_;
     if (rebuild_after_seconds_) config["rebuild_after_seconds"] = *rebuild_after_seconds_;
+    if (lease_drift_percent_) config["lease_drift_percent"] = *lease_drift_percent_;
     std::error_code error;
     if (!fs::exists(founded_file(node), error)) {
       config["bootstrap"] = {{"store", fmt::format("{:016x}", node.first_store.value)},

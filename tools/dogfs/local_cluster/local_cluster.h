@@ -49,6 +49,7 @@ struct LocalClusterShape {
   bool secure = false;
   // Where the servers are, metadata servers first; empty: on loopback, each on a free port.
   std::vector<Address> addresses;
+  std::optional<uint64_t> lease_drift_percent;  // absent: the leader has no lease
 };
 
 class LocalCluster {
@@ -70,6 +71,7 @@ class LocalCluster {
   uint64_t block_bytes() const { return block_bytes_; }
   uint32_t zones() const { return zones_; }
   uint32_t disks() const { return disks_; }
+  std::optional<uint64_t> lease_drift_percent() const { return lease_drift_percent_; }
   // From its first start (local_secrets.h). Another cluster may have been made secure later.
   bool created_secure() const { return secure_; }
   // A first metadata server of such a cluster, until it has been a member.
@@ -120,6 +122,7 @@ class LocalCluster {
   bool secure_ = false;
   std::optional<uint32_t> inline_bytes_;
   std::optional<uint64_t> rebuild_after_seconds_;
+  std::optional<uint64_t> lease_drift_percent_;
   std::vector<LocalNode> nodes_;
   std::optional<Home> home_;  // where cluster.json was written; older ones do not say
   std::map<Address, Address> moved_;
