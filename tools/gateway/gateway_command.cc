@@ -11,6 +11,7 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
+#include "net/memory/memory_limit.h"
 #include "net/runtime.h"
 #include "nodes/gateway/gateway.h"
 #include "nodes/gateway/objects/users_records.h"
@@ -55,14 +56,21 @@ constexpr uint32_t kThreadsMax = 32;
 // Whoever has a session token can try guesses of the root secret on it, without asking a gateway.
 constexpr size_t kSealingSecretMin = 32;
 
-// The other half of the cores computes checksums and erasure codes.
+// One core is left for checksums and erasure codes.
 Result<uint32_t> threads_for(uint32_t asked, uint64_t memory) {
   const auto provided =
       static_cast<uint32_t>(std::clamp<uint64_t>(memory / kThreadMemory, 1, kThreadsMax));
-  if (asked == 0) return std::clamp(usable_cores() / 2, 1U, provided);
+  if (asked == 0) return std::clamp(usable_cores() - 1, 1U, provided);
   if (asked <= provided) return asked;
   return fail(Code::kInvalid, "--threads {} needs --memory {}MiB or more, or no --memory", asked,
               asked * kThreadMemory / limits::kMiB);
+}
+
+// Without --memory: that of the threads that were asked for, or else of as many threads as a
+// quarter of the machine's or the container's memory allows.
+uint64_t default_memory(uint32_t threads) {
+  if (threads == 0) threads = *threads_for(0, net::memory_limit("/") / 4);
+  return threads * kThreadMemory;
 }
 
 Result<HttpsPlan> https_plan(const GatewayRequest& request, const Address& listen) {
@@ -95,8 +103,7 @@ Result<GatewayPlan> gateway_plan(const GatewayRequest& request) {
   constexpr uint64_t kOwnMemory = 48 * limits::kMiB;  // of the program and its connections
   constexpr uint64_t kCacheMin = 16 * limits::kMiB;
   TRY(listen, Address::parse(request.listen));
-  TRY(all_memory, request.memory ? parse_bytes(*request.memory)
-                                 : std::max(request.threads, 1U) * kThreadMemory);
+  TRY(all_memory, request.memory ? parse_bytes(*request.memory) : default_memory(request.threads));
   TRY(threads, threads_for(request.threads, all_memory));
   const uint64_t memory = all_memory / threads;
   TRY(day, parse_age(request.lifecycle_day, 's'));
@@ -123,6 +130,7 @@ Result<GatewayPlan> gateway_plan(const GatewayRequest& request) {
                                  .proxies = *std::move(proxies),
                                  .sso = std::move(sso)},
                      .threads = threads,
+                     .memory = all_memory,
                      .https = std::move(https),
                      .provider_authorities = request.sso.authorities};
 }
@@ -255,11 +263,12 @@ void add_gateway_command(CLI::App& app, Output& output) {
   add_https_options(command, *request);
   command.add_option(
       "--memory", request->memory,
-      "Memory to stay within; more lets more transfers run at once. Else 256MiB for each thread");
+      "Memory to stay within; more lets more transfers run at once. Else 256MiB for each thread, "
+      "and without --threads at most a quarter of the machine's memory");
   command
-      .add_option("--threads", request->threads,
-                  "Threads that serve requests; else one for each 256MiB of --memory, up to half "
-                  "of the cores")
+      .add_option(
+          "--threads", request->threads,
+          "Threads that serve requests; else one for each 256MiB of memory, on all cores but one")
       ->check(CLI::Range(1U, kThreadsMax));
   command
       .add_option(

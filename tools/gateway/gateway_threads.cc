@@ -10,6 +10,7 @@
 
 #include <sched.h>
 
+#include "core/base/words.h"
 #include "core/env/nursery.h"
 #include "net/loop_thread.h"
 #include "tools/gateway/sso_flags.h"
@@ -43,8 +44,14 @@ class GatewayThreads {
     size_t& connections = plan_.gateway.bounds.connections;
     connections = std::min(connections, runtime.env().network().connections_max() / plan_.threads);
     nodes::GatewayOptions first = plan_.gateway;
-    first.listening = [&](const Address& address) { start_others(runtime.process(), address); };
     Env& env = runtime.env();
+    first.listening = [&](const Address& address) {
+      env.log().info(
+          "serves with {} and {} of memory, on a machine with {}; see --threads and --memory",
+          counted(plan_.threads, "thread"), size_in_words(plan_.memory),
+          counted(usable_cores(), "core"));
+      start_others(runtime.process(), address);
+    };
     const int signal = runtime.run(nursery(env, [&](Nursery& children) {
       children.spawn(serve(env, std::move(first)));
       return until_failure(env);

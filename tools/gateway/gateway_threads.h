@@ -15,6 +15,7 @@ namespace dogfs::tool {
 struct GatewayPlan {
   nodes::GatewayOptions gateway;  // of each thread
   uint32_t threads = 1;
+  uint64_t memory = 0;  // of all threads together
   HttpsPlan https;
   trust::ClientCredentials credentials = {};  // each thread makes its own Trust of them
   std::string provider_authorities = {};      // a file in PEM; empty: those of the system

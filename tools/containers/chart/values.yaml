@@ -59,7 +59,7 @@ gateway:
   replicas: 2
   serviceType: ClusterIP
   tlsSecret: ""  # a Secret of the type kubernetes.io/tls, for HTTPS
-  # The gateway stays within DOGFS_MEMORY, which is 256MiB unless `env` sets it.
+  # The gateway stays within DOGFS_MEMORY, which is 256MiB unless `env` sets it or DOGFS_THREADS.
   resources:
     requests: {cpu: 100m, memory: 256Mi}
   env: {}

@@ -2,9 +2,11 @@
 
 #include <chrono>
 #include <csignal>
+#include <cstdlib>
 #include <fstream>
 #include <thread>
 #include <tuple>
+#include <vector>
 
 #include "tools/dogfs/cli/companion.h"
 #include "tools/dogfs/cli/settings/setting_text.h"
@@ -128,10 +130,19 @@ Result<LocalGateway> start_gateway(const LocalCluster& cluster, std::optional<ui
       return fail(vacated.error().code, "{}, or give `cluster up` another --gateway-port",
                   vacated.error().message);
     TRY(program, server_program());
-    TRY_VOID(
-        process.start(program, {"gateway", "--cluster", cluster.directory().string(), "--listen",
-                                address.to_string(), "--root-key", root_key_file(cluster).string(),
-                                "--audit-log", (home / "audit.log").string()}));
+    std::vector<std::string> arguments{"gateway",
+                                       "--cluster",
+                                       cluster.directory().string(),
+                                       "--listen",
+                                       address.to_string(),
+                                       "--root-key",
+                                       root_key_file(cluster).string(),
+                                       "--audit-log",
+                                       (home / "audit.log").string()};
+    // It shares the machine with all servers of the cluster.
+    if (std::getenv("DOGFS_THREADS") == nullptr && std::getenv("DOGFS_MEMORY") == nullptr)
+      arguments.emplace_back("--threads=1");
+    TRY_VOID(process.start(program, arguments));
   }
   TRY_VOID(wait_until_serving(process, address));
   if (address.host == kEverywhere) address.host = "127.0.0.1";

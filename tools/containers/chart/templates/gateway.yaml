@@ -24,6 +24,9 @@
             - name: DOGFS_SECRET_KEY
               valueFrom: {secretKeyRef: {name: {{ include "dogfs.keys" . }}, key: secret-key}}
             {{- $variables := dict "DOGFS_CLUSTER" (include "dogfs.metadataServers" .) "DOGFS_LISTEN" (printf "%s:9000" .Values.listenHost) "DOGFS_ROOT_KEY" "/keys/root" }}
+            {{- if not (hasKey $own.env "DOGFS_THREADS") }}
+            {{- $_ := set $variables "DOGFS_MEMORY" "256MiB" }}
+            {{- end }}
             {{- if $own.tlsSecret }}
             {{- $_ := set $variables "DOGFS_TLS_CERT" "/keys/tls/tls.crt" }}
             {{- $_ := set $variables "DOGFS_TLS_KEY" "/keys/tls/tls.key" }}
