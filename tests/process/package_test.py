@@ -25,6 +25,7 @@ RELEASE = "bookworm"
 META = "127.0.0.1:7000"
 MANUAL = pathlib.Path(__file__).resolve().parents[2] / "tools/manual"
 UNITS = ["dogfs-meta.service", "dogfs-chunk.service", "dogfs-gateway.service"]
+INSTANCES = ["dogfs-chunk@7001.service", "dogfs-chunk@7002.service"]
 ACCOUNT_FILES = ["/etc/group", "/etc/gshadow", "/etc/passwd", "/etc/shadow"]
 
 
@@ -107,15 +108,22 @@ class Machine:
 
     def start_unit(self, name, **settings):
         """What systemd does of a unit. Settings stand in for an edited configuration."""
-        unit = dict(re.findall(r"(?m)^(\w+)=(.*)$",
-                               self.file(f"/lib/systemd/system/{name}.service").read_text()))
+        template, at, instance = name.partition("@")
+        text = self.file(f"/lib/systemd/system/{template}{at}.service").read_text()
+        for specifier, value in (("%i", instance), ("%H", "hosta.example"), ("%l", "hosta")):
+            text = text.replace(specifier, value)
+        lines = re.findall(r"(?m)^(\w+)=(.*)$", text)
+        unit = dict(lines)
         user = unit["User"]
         for kind, top in (("StateDirectory", "/var/lib"), ("LogsDirectory", "/var/log")):
             if kind in unit:
                 self.run("install", "--directory", f"--owner={user}", f"--group={unit['Group']}",
                          f"--mode={unit[kind + 'Mode']}", f"{top}/{unit[kind]}")
         changes = "".join(f"{name}='{value}'; " for name, value in settings.items())
-        script = f"set -a; . {unit['EnvironmentFile']}; {changes} exec {unit['ExecStart']}"
+        variables = "".join(f"{value}; " if key == "Environment" else f". {value}; "
+                            for key, value in lines
+                            if key.startswith("Environment") and not value.startswith("-"))
+        script = f"set -a; {variables} {changes} exec {unit['ExecStart']}"
         with open(self.root.parent / f"{name}.log", "ab") as log:
             return subprocess.Popen(
                 self.command("setpriv", f"--reuid={user}", f"--regid={user}", "--clear-groups",
@@ -219,6 +227,22 @@ class Package(unittest.TestCase):
         # The user stays, since it may own data on other disks.
         self.assertEqual(sorted(self.traces().split()), ACCOUNT_FILES)
 
+    def test_one_unit_starts_a_chunk_server_for_each_port(self):
+        self.install(self.package)
+        self.addCleanup(self.machine.run, "dpkg", "--purge", "dogfs")
+        self.addCleanup(shutil.rmtree, self.machine.file("/var/lib/dogfs"))
+        servers = [self.machine.start_unit("dogfs-meta", DOGFS_ID=1, DOGFS_LISTEN=META,
+                                           DOGFS_JOIN=META)]
+        self.addCleanup(self.stop, servers)
+        self.eventually("admin", "init", META, "--policy", "rep-2")
+        servers += [self.machine.start_unit(f"dogfs-chunk@{port}", HOST="127.0.0.1",
+                                            DOGFS_JOIN=META, DOGFS_TOKEN_FILE="")
+                    for port in (7001, 7002)]
+        self.eventually("put", "/usr/bin/dpkg", "/file")
+        disks = self.eventually("admin", "disks")
+        for port in (7001, 7002):
+            self.assertRegex(disks, rf"hosta-{port} +/var/lib/dogfs/chunk-{port} ")
+
     def write_script(self, path, text):
         script = self.machine.file(path)
         script.write_text(f"#!/bin/sh\n{text}\n")
@@ -234,7 +258,9 @@ class Package(unittest.TestCase):
 
     def test_scripts_treat_services_as_debian_does(self):
         """A script that records its arguments stands in for systemctl."""
-        self.write_script("/usr/bin/systemctl", 'echo "$@" >>/tmp/systemctl-calls')
+        self.write_script("/usr/bin/systemctl", f"""
+            [ "$1" != list-units ] || exec printf '%s loaded active running\\n' {' '.join(INSTANCES)}
+            echo "$@" >>/tmp/systemctl-calls""")
         booted = self.machine.file("/run/systemd/system")
         booted.mkdir(parents=True)
         self.addCleanup(booted.rmdir)
@@ -246,9 +272,11 @@ class Package(unittest.TestCase):
         link.symlink_to("/lib/systemd/system/dogfs-chunk.service")  # as systemctl enable does
 
         self.install(self.package)
-        self.assertEqual(self.service_calls(), [f"try-restart {unit}" for unit in UNITS])
+        self.assertEqual(self.service_calls(),
+                         [f"try-restart {unit}" for unit in UNITS + INSTANCES])
         self.machine.run("dpkg", "--remove", "dogfs")
-        self.assertEqual(self.service_calls(), [f"stop {unit}" for unit in reversed(UNITS)])
+        self.assertEqual(self.service_calls(),
+                         [f"stop {unit}" for unit in ["dogfs-chunk@*.service", *reversed(UNITS)]])
         self.assertTrue(link.is_symlink())
 
         self.write_script("/usr/sbin/policy-rc.d", "exit 101")

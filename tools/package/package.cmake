@@ -28,9 +28,10 @@ function(dogfs_debian_files destination)
   install(FILES ${ARGN} DESTINATION ${destination} COMPONENT debian EXCLUDE_FROM_ALL)
 endfunction()
 dogfs_debian_files(lib/systemd/system ${package}/dogfs-meta.service ${package}/dogfs-chunk.service
-                   ${package}/dogfs-gateway.service ${package}/dogfs-mount@.service)
+                   ${package}/dogfs-chunk@.service ${package}/dogfs-gateway.service
+                   ${package}/dogfs-mount@.service)
 dogfs_debian_files(/etc/dogfs ${package}/meta.conf ${package}/chunk.conf ${package}/gateway.conf
-                   ${package}/mount.conf)
+                   ${package}/chunks.conf ${package}/mount.conf)
 install(PROGRAMS ${package}/mount.fuse.dogfs DESTINATION sbin COMPONENT debian EXCLUDE_FROM_ALL)
 dogfs_debian_files(share/bash-completion/completions ${package}/completion.bash RENAME dogfs)
 dogfs_debian_files(share/zsh/vendor-completions ${package}/completion.zsh RENAME _dogfs)
