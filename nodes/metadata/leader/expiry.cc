@@ -49,6 +49,11 @@ MetadataGroup::Premise Expiry::still_silent(Term term, const std::map<Id, Instan
   };
 }
 
+// Mutant M524: a leader ends a lease whose signs of life go to another group since a split.
+bool Expiry::judges(metadata::FileHandle upload) const {
+  return group_.state().tables().owns(upload.file) || MUTANT("M524");
+}
+
 Task<> Expiry::run() {
   for (;;) {
     co_await group_.leadership();
@@ -101,6 +106,7 @@ Task<> Expiry::expire_leases(Term term) {
     if (page.empty()) break;
     after = page.back().file;
     for (const auto& upload : page) {
+      if (!judges(upload.file)) continue;
       const Instant heard = uploads_.try_emplace(upload.file, now()).first->second;
       const bool is_claim = upload.epoch == metadata::kClaimEpoch;
       if (now() - heard < (is_claim ? options_.claim_silence : options_.lease_silence)) {
@@ -109,8 +115,11 @@ Task<> Expiry::expire_leases(Term term) {
       }
       env_.log().info("the {} of file {} is silent, its {} ends", is_claim ? "mount" : "writer",
                       upload.file.file, is_claim ? "claim" : "upload");
-      auto done = co_await group_.propose(metadata::ExpireLease{upload.file, upload.epoch},
-                                          still_silent(term, uploads_, upload.file));
+      const auto is_due = [this, file = upload.file,
+                           silent = still_silent(term, uploads_, upload.file)] {
+        return silent() && judges(file);
+      };
+      auto done = co_await group_.propose(metadata::ExpireLease{upload.file, upload.epoch}, is_due);
       if (!done) env_.log().debug("expire lease: {}", done.error());
       if (!group_.leads(term)) co_return;
     }

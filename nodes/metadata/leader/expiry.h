@@ -34,6 +34,8 @@ class Expiry {
   // Holds while this server leads in that term, and hears no further sign of life.
   template <class Id>
   MetadataGroup::Premise still_silent(Term term, const std::map<Id, Instant>& signs, Id id);
+  // False once a split has given the upload to another group, whose leader hears its writer.
+  bool judges(metadata::FileHandle upload) const;
   Task<> watch(Term term);
   Task<> expire_sessions(Term term);
   Task<> expire_leases(Term term);

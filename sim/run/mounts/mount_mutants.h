@@ -50,6 +50,11 @@ inline std::vector<Mutant> mount_mutants() {
        {Oracle::kExpiry},
        "mount_claims_lost",
        true},
+      {"M524",
+       "a leader ends a claim that a split has given to another group",
+       {Oracle::kExpiry},
+       "group_splits",
+       true},
   };
 }
 
