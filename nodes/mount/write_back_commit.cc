@@ -160,6 +160,7 @@ Task<Outcome<metadata::InodeChanged>> WriteBack::send(InodePointer inode, BatchP
   // An answer that came meanwhile may have been taken for this change.
   const uint64_t changes = is_done ? done->status.changes : inode->status->changes;
   if (changes != changes_before + (is_counted ? 1 : 0)) {
+    state->places = nullptr;
     parts_.inodes.note_foreign_change(*inode);
     parts_.spawn(calls_.settle_caches(inode));
   }
@@ -169,7 +170,7 @@ Task<Outcome<metadata::InodeChanged>> WriteBack::send(InodePointer inode, BatchP
     inode->fresh_until = done->status.appending ? Instant() : asked.when + parts_.options.cache_for;
   }
   parts_.inodes.note_own_change(*inode);
-  if (operation.bytes || changes != changes_before + 1) state->places = nullptr;
+  if (operation.bytes) state->places = nullptr;
   batch->copied = done->copied;
   settle(*inode, *batch, 0);
   co_return done;
