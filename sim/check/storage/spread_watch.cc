@@ -67,6 +67,7 @@ void SpreadWatch::follow(const CommittedCommand& committed, const metadata::Tabl
     unreachable.insert(unreachable.end(), late->avoid.begin(), late->avoid.end());
     for (const auto& [id, node] : tables.map().nodes())
       if (node.state != placement::NodeState::kLive) unreachable.push_back(id);
+    newest_at_choice_.try_emplace(late->block, tables.map().nodes().rbegin()->first);
   }
   if (const auto* commit = std::get_if<metadata::CommitBlocks>(&operation))
     for (const metadata::CommittedBlock& block : commit->blocks) take_commit(block, tables);
@@ -102,6 +103,9 @@ void SpreadWatch::take_commit(const metadata::CommittedBlock& block,
     if (!shard.durable) placing.avoid.push_back(shard.node);  // also a spare may be late
   if (const auto named = unreachable_.find(block.block); named != unreachable_.end())
     placing.avoid.insert(placing.avoid.end(), named->second.begin(), named->second.end());
+  if (const auto newest = newest_at_choice_.find(block.block); newest != newest_at_choice_.end())
+    for (const auto& [id, node] : tables.map().nodes())
+      if (id > newest->second) placing.avoid.push_back(id);
   if (moved) judge(placing, tables.map());
 }
 

@@ -50,7 +50,9 @@ class SpreadWatch {
   Violations& violations_;
   std::map<std::pair<BlockId, Generation>, Placed> placed_;
   std::map<BlockId, std::vector<NodeId>> unreachable_;  // for a client that needed spares
-  uint64_t with_choice_ = 0;                            // placements that could have crowded a zone
+  std::map<BlockId, NodeId>
+      newest_at_choice_;      // of the servers; later ones could not be its spares
+  uint64_t with_choice_ = 0;  // placements that could have crowded a zone
 };
 
 }  // namespace dogfs::sim
