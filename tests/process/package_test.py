@@ -259,7 +259,7 @@ class Package(unittest.TestCase):
     def test_scripts_treat_services_as_debian_does(self):
         """A script that records its arguments stands in for systemctl."""
         self.write_script("/usr/bin/systemctl", f"""
-            [ "$1" != list-units ] || exec printf '%s loaded active running\\n' {' '.join(INSTANCES)}
+            [ "$1" != list-units ] || exec printf '%s loaded active\\n' {' '.join(INSTANCES)}
             echo "$@" >>/tmp/systemctl-calls""")
         booted = self.machine.file("/run/systemd/system")
         booted.mkdir(parents=True)

@@ -11,7 +11,7 @@
 namespace dogfs::sim::posix {
 namespace {
 
-SystemCall<> write_durably(Kernel& kernel, Descriptor file, std::string text) {
+SystemCall<> write_and_fsync(Kernel& kernel, Descriptor file, std::string text) {
   CO_TRY_VOID(co_await kernel.write(file, 0, Buffer::take(std::move(text))));
   co_return co_await kernel.sync(file);
 }
@@ -27,11 +27,11 @@ SystemCall<std::string> read_under_lock(Kernel& kernel, Descriptor file) {
 SystemCall<std::string> close_behind_foreign_write(Kernel& one, Kernel& other) {
   const OpenRequest request{.process = 1, .mode = {.reads = true, .writes = true}, .creates = true};
   CO_TRY(file, co_await one.open(one.root(), "file", request));
-  CO_TRY_VOID(co_await write_durably(one, file, "one"));
+  CO_TRY_VOID(co_await write_and_fsync(one, file, "one"));
   CO_TRY(same, co_await other.open(other.root(), "file", request));
-  CO_TRY_VOID(co_await write_durably(other, same, "old"));
+  CO_TRY_VOID(co_await write_and_fsync(other, same, "old"));
   CO_TRY_VOID(co_await read_under_lock(one, file));
-  CO_TRY_VOID(co_await write_durably(other, same, "new"));
+  CO_TRY_VOID(co_await write_and_fsync(other, same, "new"));
   CO_TRY_VOID(co_await one.flush(file));
   co_return co_await read_under_lock(one, file);
 }
