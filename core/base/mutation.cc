@@ -10,7 +10,7 @@ namespace {
 thread_local std::string planted;
 thread_local uint64_t visit_count = 0;
 // By the address of the literal, which is cheaper to compare than its text.
-thread_local std::map<const char*, std::string_view> reached_names;
+thread_local std::map<const char*, uint64_t> reached_names;
 }  // namespace
 
 void plant(std::string_view name) {
@@ -20,7 +20,7 @@ void plant(std::string_view name) {
 }
 
 bool active(std::string_view name) {
-  if (planted.empty()) reached_names.try_emplace(name.data(), name);
+  if (planted.empty()) ++reached_names[name.data()];
   if (planted != name) return false;
   ++visit_count;
   return true;
@@ -28,9 +28,9 @@ bool active(std::string_view name) {
 
 uint64_t visits() { return visit_count; }
 
-std::set<std::string, std::less<>> reached() {
-  std::set<std::string, std::less<>> names;
-  for (const auto& [address, name] : reached_names) names.emplace(name);
+std::map<std::string, uint64_t, std::less<>> reached() {
+  std::map<std::string, uint64_t, std::less<>> names;
+  for (const auto& [name, count] : reached_names) names[name] += count;
   return names;
 }
 

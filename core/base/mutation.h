@@ -11,7 +11,7 @@
 #ifdef DOGFS_MUTANTS
 
 #include <functional>
-#include <set>
+#include <map>
 #include <string>
 
 namespace dogfs::mutation {
@@ -19,8 +19,8 @@ namespace dogfs::mutation {
 void plant(std::string_view name);   // "" removes it; resets the count
 bool active(std::string_view name);  // counts a visit when true
 uint64_t visits();
-// Since plant(""): the bugs that were asked for. Any other bug would have changed nothing.
-std::set<std::string, std::less<>> reached();
+// Since plant(""): how often each bug was asked for. Any other bug would have changed nothing.
+std::map<std::string, uint64_t, std::less<>> reached();
 
 }  // namespace dogfs::mutation
 

@@ -84,7 +84,7 @@ std::vector<Mutant> later_mutants() {
        {Oracle::kLogMatching, Oracle::kCommittedLedger},
        "snapshots_restored"},
       {"M34", "a client asks a leader of long ago for ever", {Oracle::kLiveness}, "partition"},
-      {"M461", "no request goes through a relay", {Oracle::kService}, "partition"},
+      {"M461", "no request goes through a relay", {Oracle::kService}, "requests_relayed"},
       {"M36",
        "an append is acknowledged when its primary alone has it",
        {Oracle::kDurability, Oracle::kLinearizability},

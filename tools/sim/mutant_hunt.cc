@@ -1,99 +1,132 @@
 #include "tools/sim/mutant_hunt.h"
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <utility>
 
+#include "sim/run/hunt/seed_choice.h"
 #include "tools/sim/guarded_runs.h"
 
 namespace dogfs::tool {
 namespace {
 
-bool is_alive(const HuntedMutant& hunted) { return hunted.killed_by_seed == 0; }
+// More seeds to choose from save little.
+constexpr uint64_t kSeedsOfRoundMax = 48;
 
-void note_seed(HuntedMutant& hunted, uint64_t seed, const RunLine& line) {
-  ++hunted.seeds;
-  hunted.visits += line.mutant_visits;
-  const auto fault = line.result.tally.find(hunted.mutant->needs);
-  if (fault != line.result.tally.end()) hunted.fault += fault->second;
-  const auto& violations = line.result.violations;
-  const auto meant = std::ranges::find_if(violations, [&](const sim::Violation& violation) {
-    return std::ranges::count(hunted.mutant->oracles, violation.oracle) > 0;
-  });
-  if (meant == violations.end()) return;
-  hunted.killed_by_seed = seed;
-  hunted.oracle = sim::oracle_name(meant->oracle);
-  for (const auto& violation : violations) hunted.fired.emplace(sim::oracle_name(violation.oracle));
-}
-
-// A living mutant, and a seed for it.
-struct Trial {
-  HuntedMutant* hunted;
-  const RunLine* clean;
-  std::optional<RunLine> planted;  // stays absent if the seed does not reach the mutant
-
-  bool needs_run() const { return clean->mutants_reached.contains(hunted->mutant->id); }
-};
-
-// The trials are in the order of their seeds.
-Result<void> run_trials(const SeedRunsOptions& options, std::vector<Trial> trials,
-                        const HuntNews& news) {
-  std::vector<Trial*> runs;
-  for (Trial& trial : trials)
-    if (trial.needs_run()) runs.push_back(&trial);
-  const auto make = [&](uint64_t number) {
-    const uint64_t seed = runs[number]->clean->result.seed;
-    return run_capsule({scenario_of(options, seed), seed},
-                       std::string(runs[number]->hunted->mutant->id));
-  };
-  const auto keep = [&](uint64_t number, RunLine line) {
-    runs[number]->planted = std::move(line);
-    return true;
-  };
-  if (!runs.empty())
-    TRY_VOID(run_guarded({.workers = options.workers, .count = runs.size()}, make, keep));
-  for (const auto& [hunted, clean, planted] : trials) {
-    if (!is_alive(*hunted)) continue;
-    hunted->runs += planted ? 1 : 0;
-    note_seed(*hunted, clean->result.seed, planted ? *planted : *clean);
-    if (!is_alive(*hunted)) news.killed(*hunted);
-  }
-  return {};
-}
-
-// Seeds go side by side only as far as the workers need it: a later seed may be in vain.
-Result<void> hunt_with_seeds(const SeedRunsOptions& options, const std::vector<RunLine>& clean,
-                             std::vector<HuntedMutant>& mutants, const HuntNews& news) {
-  std::vector<Trial> trials;
-  for (const RunLine& line : clean) {
-    news.ran_clean(line.result);
-    if (!line.result.ok()) continue;  // its failure would prove nothing
+class Hunt {
+ public:
+  Hunt(const SeedRunsOptions& seeds, std::vector<HuntedMutant>& mutants, const HuntNews& news)
+      : seeds_(seeds), news_(news) {
     for (HuntedMutant& hunted : mutants)
-      if (is_alive(hunted)) trials.push_back({.hunted = &hunted, .clean = &line});
-    if (std::ranges::count_if(trials, &Trial::needs_run) >= options.workers)
-      TRY_VOID(run_trials(options, std::exchange(trials, {}), news));
+      living_.push_back({.hunted = &hunted, .choice = sim::SeedChoice(*hunted.mutant)});
   }
-  return run_trials(options, std::move(trials), news);
-}
+
+  Result<void> run() {
+    while (!living_.empty()) {
+      TRY_VOID(run_clean());
+      const std::vector<Trial> trials = choose_trials();
+      if (trials.empty() && !has_more_seeds()) break;
+      TRY_VOID(run_trials(trials));
+      std::erase_if(living_, [](const Quarry& one) { return one.hunted->killed_by_seed > 0; });
+    }
+    for (const Quarry& quarry : living_) quarry.hunted->seeds = seeds_.count();
+    return {};
+  }
+
+ private:
+  struct Quarry {
+    HuntedMutant* hunted;
+    sim::SeedChoice choice;
+  };
+  struct Trial {
+    HuntedMutant* hunted;
+    uint64_t seed;
+  };
+
+  bool has_more_seeds() const { return done_ < seeds_.count(); }
+
+  // The more mutants live, the more a wide choice of seeds saves.
+  Result<void> run_clean() {
+    const uint64_t wanted = std::max<uint64_t>(
+        seeds_.workers, std::min<uint64_t>(living_.size() / 2, kSeedsOfRoundMax));
+    TRY(lines, run_all(std::min(wanted, seeds_.count() - done_), [&](uint64_t number) {
+          return run_seed(seeds_, seeds_.seed_at(done_ + number));
+        }));
+    for (RunLine& line : lines) {
+      line.result.seed = seeds_.seed_at(done_++);
+      news_.ran_clean(line.result);
+      if (!line.result.ok()) continue;  // its failure would prove nothing
+      for (Quarry& quarry : living_)
+        quarry.choice.add(line.result,
+                          line.mutants_reached[std::string(quarry.hunted->mutant->id)]);
+      clean_tallies_[line.result.seed] = std::move(line.result.tally);
+    }
+    return {};
+  }
+
+  // A mutant gets several seeds only as far as the workers need it: all but one may be in vain.
+  std::vector<Trial> choose_trials() {
+    std::vector<Trial> trials;
+    for (size_t asked = 0; asked < seeds_.workers; asked += living_.size())
+      for (Quarry& quarry : living_)
+        if (const auto seed = quarry.choice.take(has_more_seeds()))
+          trials.push_back({.hunted = quarry.hunted, .seed = *seed});
+    return trials;
+  }
+
+  Result<void> run_trials(const std::vector<Trial>& trials) {
+    TRY(lines, run_all(trials.size(), [&](uint64_t number) {
+          const auto& [hunted, seed] = trials[number];
+          return run_capsule({scenario_of(seeds_, seed), seed}, std::string(hunted->mutant->id));
+        }));
+    for (size_t i = 0; i < trials.size(); ++i)
+      if (trials[i].hunted->killed_by_seed == 0) note(*trials[i].hunted, trials[i].seed, lines[i]);
+    return {};
+  }
+
+  Result<std::vector<RunLine>> run_all(uint64_t count, const MakeRun& make) const {
+    std::vector<RunLine> lines(count);
+    TRY_VOID(run_guarded({.workers = seeds_.workers, .count = count}, make,
+                         [&](uint64_t number, RunLine line) {
+                           lines[number] = std::move(line);
+                           return true;
+                         }));
+    return lines;
+  }
+
+  void note(HuntedMutant& hunted, uint64_t seed, const RunLine& line) {
+    const sim::Mutant& mutant = *hunted.mutant;
+    ++hunted.runs;
+    hunted.visits += line.mutant_visits;
+    // A bug may prevent what it needs from being counted, and a crash leaves no counts.
+    if (!mutant.needs.empty())
+      hunted.fault += std::max(sim::faults_for(mutant, line.result.tally),
+                               sim::faults_for(mutant, clean_tallies_.at(seed)));
+    const auto& violations = line.result.violations;
+    const auto meant = std::ranges::find_if(violations, [&](const sim::Violation& violation) {
+      return std::ranges::count(mutant.oracles, violation.oracle) > 0;
+    });
+    if (meant == violations.end()) return;
+    hunted.killed_by_seed = seed;
+    hunted.seeds = (seed - seeds_.seeds.first) / seeds_.step + 1;
+    hunted.oracle = sim::oracle_name(meant->oracle);
+    for (const auto& one : violations) hunted.fired.emplace(sim::oracle_name(one.oracle));
+    news_.killed(hunted);
+  }
+
+  const SeedRunsOptions& seeds_;
+  const HuntNews& news_;
+  std::vector<Quarry> living_;
+  std::map<uint64_t, sim::Tally> clean_tallies_;  // by seed
+  uint64_t done_ = 0;                             // seeds that have run without a planted bug
+};
 
 }  // namespace
 
 Result<void> hunt_mutants(const SeedRunsOptions& seeds, std::vector<HuntedMutant>& mutants,
                           const HuntNews& news) {
-  for (uint64_t done = 0; done < seeds.count() && std::ranges::any_of(mutants, is_alive);) {
-    std::vector<RunLine> clean(std::min<uint64_t>(seeds.workers, seeds.count() - done));
-    TRY_VOID(run_guarded(
-        {.workers = seeds.workers, .count = clean.size()},
-        [&](uint64_t number) { return run_seed(seeds, seeds.seed_at(done + number)); },
-        [&](uint64_t number, RunLine line) {
-          line.result.seed = seeds.seed_at(done + number);
-          clean[number] = std::move(line);
-          return true;
-        }));
-    done += clean.size();
-    TRY_VOID(hunt_with_seeds(seeds, clean, mutants, news));
-  }
-  return {};
+  return Hunt(seeds, mutants, news).run();
 }
 
 }  // namespace dogfs::tool

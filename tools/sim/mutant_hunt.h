@@ -1,7 +1,7 @@
 #pragma once
 // The hunt of `dogfs sim mutants`. Each seed runs first without a planted bug, and tells which
-// bugs' places it has reached. Then it runs with each of these bugs that still lives. Any other bug
-// would give the very same run.
+// bugs' places it has reached. Any other bug would give the very same run. In each round some more
+// seeds run so, and then each living bug is planted in the seed that suits it best (seed_choice.h).
 
 #include <cstdint>
 #include <functional>
@@ -16,8 +16,8 @@ namespace dogfs::tool {
 
 struct HuntedMutant {
   const sim::Mutant* mutant = nullptr;
-  uint64_t seeds = 0;                // up to its death
-  uint64_t runs = 0;                 // of these seeds, those that reached it
+  uint64_t seeds = 0;                // up to the seed that killed it
+  uint64_t runs = 0;                 // in which it was planted
   uint64_t killed_by_seed = 0;       // 0: it lives
   std::string oracle = {};           // of those meant for it, one that fired
   std::set<std::string> fired = {};  // all that did, on the seed that killed it

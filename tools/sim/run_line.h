@@ -3,7 +3,7 @@
 // process. README.md of sim/run lists the members.
 
 #include <functional>
-#include <set>
+#include <map>
 #include <string>
 #include <string_view>
 
@@ -15,8 +15,8 @@ namespace dogfs::tool {
 struct RunLine {
   sim::RunResult result;
   uint64_t mutant_visits = 0;  // only in the mutation build
-  std::set<std::string, std::less<>> mutants_reached =
-      {};  // likewise, by a run without a planted bug
+  // Likewise: how often a run without a planted bug has reached the line of each.
+  std::map<std::string, uint64_t, std::less<>> mutants_reached = {};
 };
 
 std::string format_run(const RunLine& line);

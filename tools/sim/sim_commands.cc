@@ -150,17 +150,16 @@ void tell_end(Output& output, const HuntedMutant& hunted) {
 void print_mutants(Output& output, const std::vector<HuntedMutant>& mutants) {
   Table table({{"BUG"},
                {"SEEDS", Table::Align::kRight},
+               {"RUNS", Table::Align::kRight},
                {"KILLED BY"},
                {"VISITS", Table::Align::kRight},
                {"ITS FAULT CAME"},
                {"WHAT"}});
   for (const HuntedMutant& hunted : mutants) {
     const sim::Mutant& mutant = *hunted.mutant;
-    std::string came =
+    const std::string came =
         mutant.needs.empty() ? "" : fmt::format("{} x {}", mutant.needs, hunted.fault);
-    if (hunted.oracle == sim::oracle_name(sim::Oracle::kCrash))
-      came += " (the run that crashed left no counts)";
-    table.add({std::string(mutant.id), std::to_string(hunted.seeds),
+    table.add({std::string(mutant.id), std::to_string(hunted.seeds), std::to_string(hunted.runs),
                hunted.killed_by_seed > 0 ? hunted.oracle : "LIVES", std::to_string(hunted.visits),
                came, std::string(mutant.what)});
   }
