@@ -462,6 +462,18 @@ void draw_compaction(Random random, ClusterShape& shape) {
   shape.compaction_bytes_per_second = random.between(128, 1024) << 10;
 }
 
+// Files are soon overwritten, so a few flipped bits would fall on entries of a pack that nobody
+// reads. Some of those who pack get many, while their packs are still short.
+void draw_rotten_packs(Random random, Scenario& scenario) {
+  if (!scenario.cluster.pack || !random.chance(1, 4)) return;
+  for (int i = 0; i < 3; ++i)
+    scenario.faults.push_back({.at = draw_duration(random, kFaultsFrom, 15s),
+                               .kind = FaultKind::kBitRot,
+                               .victim = "chunk:damaged",
+                               .peer = {},
+                               .amount = random.between(30, 120)});
+}
+
 // In half of the runs some directories know their blocks by their content, and many puts bring
 // what another brought.
 void draw_content(Random random, Scenario& scenario) {
@@ -638,6 +650,7 @@ Scenario draw_swarm_scenario(uint64_t seed) {
   scenario.cluster.pack = random.fork("pack").chance(1, 2);
   if (random.fork("append idle").chance(1, 2)) scenario.cluster.append_idle = 2s;
   draw_compaction(random.fork("compaction"), scenario.cluster);
+  draw_rotten_packs(random.fork("rotten packs"), scenario);
   draw_content(random.fork("content"), scenario);
   draw_sequence(random.fork("sequence"), scenario);
   draw_crashes(random.fork("crashes"), scenario);
