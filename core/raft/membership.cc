@@ -40,7 +40,9 @@ Members leaving_at_once(const Configuration& now, const Membership& wanted) {
   const Members before = membership_of(now).voters;
   const Members added = without(without(wanted.voters, before), now.voters);
   if (!added.empty()) return {};
-  if (wanted.successor && !has(now.voters, wanted.successor)) return {};
+  // A successor that was itself to be replaced passes its wait on.
+  const bool stands_in = has(now.voters, wanted.successor) && has(before, wanted.successor);
+  if (wanted.successor && !stands_in) return {};
   size_t taken_back = without(without(before, wanted.voters), now.voters).size();
   Members leaving;
   for (const Member& member : without(now.voters, wanted.voters)) {

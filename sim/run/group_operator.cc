@@ -75,6 +75,8 @@ Task<> GroupOperator::make(Change change) {
   nodes::GroupAdmin::Change asked{.add = {}, .remove = change.remove};
   if (change.add != nullptr) asked.add = change.add->address;
   if (removes_ && !change.remove.empty()) removes_(change.remove);
+  env_.log().info("asks to add \"{}\" and to remove \"{}\"",
+                  change.add != nullptr ? change.add->name : "", change.remove);
   acts_();
   const auto begun = co_await admin_.change(std::move(asked));
   acts_();

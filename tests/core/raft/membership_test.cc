@@ -168,6 +168,25 @@ TEST_CASE("who is replaced by a newcomer that joins already leaves when that is 
   CHECK(promoted->learners.empty());
 }
 
+TEST_CASE("replacements in any order leave a group all its votes while newcomers are awaited") {
+  for (uint64_t seed = 1; seed <= 200; ++seed) {
+    Random random(seed);
+    Configuration now{members({1, 2, 3})};
+    for (int changes = 0; changes < 6; ++changes) {
+      const Membership group = membership_of(now);
+      const MemberChange change{.add = member(static_cast<uint32_t>(random.between(1, 6))),
+                                .remove = group.voters[random.below(group.voters.size())]};
+      if (std::ranges::count(group.voters, change.add) > 0) continue;
+      now = begin_change(now, changed(group, change).value());
+      if (now.joint()) now = leave(now);
+      if (const auto ready = draw_ready(random, newcomers_of(now)); !ready.empty())
+        now = leave(join(now, ready));
+      CAPTURE(seed);
+      REQUIRE(now.voters.size() == 3);
+    }
+  }
+}
+
 TEST_CASE("a group is not changed into one that cannot be") {
   const Membership now{members({1, 2})};
   CHECK_EQ(changed(now, {.add = member(1)}).error().code, Code::kExists);
