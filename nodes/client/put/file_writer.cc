@@ -200,7 +200,7 @@ Task<Result<void>> FileWriter::settle_oldest(Nursery& children) {
   if (blocks_.front().sum) settled->digest = blocks_.front().sum->digest();
   metadata::CommitBlocks commit{.file = upload_.file, .epoch = upload_.epoch, .blocks = {}};
   commit.blocks.push_back(std::move(*settled));
-  CO_TRY_VOID(co_await parts_.session.execute(std::move(commit)));
+  CO_TRY_VOID(co_await commit_block(std::move(commit)));
   Block& block = blocks_.front();
   block.writer->stop();
   if (block.kept) kept_bytes_ -= block.length;

@@ -64,6 +64,7 @@ class FileWriter {
   Task<Result<bool>> gather_block(Nursery& children);
   Task<Result<void>> settle_all(Nursery& children);
   Task<Result<void>> use_known();
+  Task<Result<void>> commit_block(metadata::CommitBlocks commit);
   Task<Result<void>> send_gathered(Nursery& children);
   std::shared_ptr<Sha256> new_sum() const;
 

@@ -73,8 +73,10 @@ Task<Result<void>> FileWriter::use_known() {
   for (const Block& block : gathered_)
     ask.blocks.push_back({.length = block.length, .digest = block.sum->digest()});
   const size_t asked = ask.blocks.size();
-  CO_TRY(answer, co_await parts_.session.execute_for<metadata::BlocksUsed>(std::move(ask)));
-  const uint32_t used = answer.value.blocks;
+  const auto answer = co_await parts_.session.execute_for<metadata::BlocksUsed>(std::move(ask));
+  // The client may have become a user since the put began. A user sends every block.
+  if (!answer && !answer.error().is(Code::kDenied)) co_return fail(answer.error());
+  const uint32_t used = answer ? answer->value.blocks : 0;
   if (used > asked)
     co_return fail(Code::kCorrupt, "the metadata server gave {} blocks, {} were asked for", used,
                    asked);
@@ -87,6 +89,19 @@ Task<Result<void>> FileWriter::use_known() {
     if (options_.progress) options_.progress(committed_bytes_);
   }
   asked_at_once_ = used == 0 ? 1 : std::min(2 * asked_at_once_, limits::kBlocksPerAllocation);
+  co_return Result<void>();
+}
+
+// A client that has become a user since the block was placed cannot vouch for its digest.
+Task<Result<void>> FileWriter::commit_block(metadata::CommitBlocks commit) {
+  metadata::CommittedBlock& block = commit.blocks.front();
+  if (block.digest && !block.unproven) {
+    const auto vouched = co_await parts_.session.execute(commit);
+    if (vouched) co_return Result<void>();
+    if (!vouched.error().is(Code::kDenied)) co_return fail(vouched.error());
+    block.unproven = true;
+  }
+  CO_TRY_VOID(co_await parts_.session.execute(std::move(commit)));
   co_return Result<void>();
 }
 

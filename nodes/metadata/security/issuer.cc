@@ -40,7 +40,8 @@ std::string opening_ticket(const crypto::Mac* key, const crypto::Key& user,
 Issuer::Issuer(trust::Trust* trust, const metadata::Tables& tables, const trust::Principal& caller)
     : trust_(trust),
       tables_(tables),
-      client_(trust == nullptr ? std::nullopt : holder_of(caller)) {}
+      client_(trust == nullptr ? std::nullopt : holder_of(caller)),
+      unchecked_(caller.role == trust::Role::kUnchecked) {}
 
 // Empty while the server has no certificate: it demands no capability then.
 std::string Issuer::signed_for(NodeId server, Capability capability) const {
@@ -51,7 +52,7 @@ std::string Issuer::signed_for(NodeId server, Capability capability) const {
 }
 
 Result<void> Issuer::check(const metadata::Operation& operation) const {
-  if (!client_) return {};
+  if (!client_ || unchecked_) return {};
   if (const auto* put = std::get_if<metadata::PutPacked>(&operation))
     return check_receipt({put->pack, put->block, put->block_offset, put->length, put->receipt});
   if (const auto* write = std::get_if<metadata::WriteInode>(&operation);

@@ -56,6 +56,9 @@ class Issuer {
   trust::Trust* trust_;
   const metadata::Tables& tables_;
   std::optional<crypto::Key> client_;  // absent: the caller needs no capabilities
+  // The caller would be served without a key, too. Its key may be a root key that this server has
+  // not heard of yet.
+  bool unchecked_;
 };
 
 }  // namespace dogfs::capability
