@@ -63,8 +63,8 @@ Task<> LeaderPace::run() {
     for (RaftHost* host : hosts)
       if (host->started() && host->take_quorum_wait() >= kSlowLeaderMargin && host->leading())
         suspect = true;
-    // Mutant M451: a slow leader keeps leading.
-    if (!suspect || MUTANT("M451")) continue;
+    // Mutant M451: a slow leader keeps leading. So does M30's, whose disk hangs.
+    if (!suspect || MUTANT("M451") || MUTANT("M30")) continue;
     std::erase_if(hosts, [](const RaftHost* host) { return !host->started(); });
     std::map<GroupId, Heir> heirs = co_await find_heirs(hosts);
     for (int round = 1; round < kProbeRounds && !heirs.empty(); ++round) {
