@@ -8,7 +8,9 @@
 #include "core/base/limits.h"
 #include "core/base/random.h"
 #include "core/namespace/api/cluster_version.h"
+#include "sim/run/faults/drawn_corners.h"
 #include "sim/run/faults/drawn_faults.h"
+#include "sim/run/faults/sequence.h"
 #include "sim/run/groups/drawn_aims.h"
 #include "sim/run/groups/drawn_groups.h"
 #include "sim/run/mounts/drawn_mounts.h"
@@ -23,11 +25,6 @@ namespace {
 
 constexpr Duration kFaultsFrom = 3s;  // the cluster has formed and holds some files
 constexpr Duration kFaultsUntil = 43s;
-
-Duration draw_duration(Random& random, Duration low, Duration high) {
-  return Duration(static_cast<int64_t>(
-      random.between(static_cast<uint64_t>(low.count()), static_cast<uint64_t>(high.count()))));
-}
 
 ClusterShape draw_cluster(Random random) {
   ClusterShape shape;
@@ -228,97 +225,9 @@ void draw_trouble(const Trouble& trouble, Random random, std::vector<Fault>& fau
   }
 }
 
-// Sequences that chance alone would hardly bring together. They go beyond the budget in how many
-// servers are away, not in what is lost: no availability is demanded while faults last.
-class Sequence {
- public:
-  Sequence(Random random, std::vector<Fault>& faults) : random_(random), faults_(faults) {
-    for (size_t i = 3; i > 1; --i) std::swap(servers_[i - 1], servers_[random_.below(i)]);
-    at_ = draw_duration(random_, kFaultsFrom + 1s, kFaultsUntil - 15s);
-  }
-
-  // A follower whose disk hangs is asked for its vote. Then the power fails everywhere, and whom it
-  // voted for comes back last.
-  void vote_on_a_hung_disk() {
-    const Duration failure = draw_duration(random_, 800ms, 2500ms);
-    add(FaultKind::kDiskStall, "metadata:follower", 0ms, failure + 50ms);
-    add(FaultKind::kKill, "metadata:leader", 50ms, draw_duration(random_, 500ms, 3s));
-    add(FaultKind::kPowerLoss, "metadata:leader", failure, draw_duration(random_, 2s, 4s));
-    add(FaultKind::kPowerLoss, "metadata:all", failure + 10ms, 100ms);
-  }
-  // One server lags; one that did not loses its disk; the third, which holds the rest, is away
-  // when the first two meet.
-  void return_with_a_blank_disk() {
-    const Duration lag = draw_duration(random_, 500ms, 3s);
-    add(FaultKind::kPartition, servers_[0], 0ms, lag);
-    add(FaultKind::kPowerLoss, servers_[2], lag - 100ms, draw_duration(random_, 2s, 6s));
-    add(FaultKind::kLostDisk, servers_[1], lag - 100ms, 100ms);
-  }
-  // One server misses its disk when it starts, joins again without it, and finds it again later.
-  void disk_mounted_late() {
-    add(FaultKind::kMissingMount, servers_[0], 0ms, draw_duration(random_, 500ms, 12s));
-    add(FaultKind::kPartition, servers_[1], draw_duration(random_, 0ms, 12s),
-        draw_duration(random_, 500ms, 4s));
-  }
-  // The log of one server rots where nobody looks, until it restarts.
-  void damage_in_the_log() {
-    add(FaultKind::kBitRot, servers_[0], 0ms, 0ms).amount = random_.between(1, 4);
-    add(FaultKind::kPowerLoss, servers_[0], draw_duration(random_, 100ms, 3s), 300ms);
-    add(FaultKind::kKill, "metadata:leader", draw_duration(random_, 3s, 6s), 2s);
-  }
-  // A leader whose disk hangs reaches one follower, not the other.
-  void leader_holds_on_to_one() {
-    const Duration lasts = draw_duration(random_, 10s, 15s);
-    add(FaultKind::kDiskStall, "metadata:leader", 0ms, lasts);
-    add(FaultKind::kPartition, "metadata:leader", 0ms, lasts).peer = "metadata:follower";
-  }
-  // Leaders come and go.
-  void leaders_come_and_go() {
-    Duration when{};
-    for (uint64_t i = random_.between(3, 6); i > 0; --i) {
-      const auto kind = random_.chance(1, 2) ? FaultKind::kKill : FaultKind::kPartition;
-      add(kind, "metadata:leader", when, draw_duration(random_, 300ms, 1500ms));
-      when += draw_duration(random_, 400ms, 1500ms);
-    }
-  }
-  // Votes and pre-votes are on their way for a good part of an election's timeout.
-  void elections_over_slow_links() {
-    add(FaultKind::kClog, "metadata:all", 0ms, 14s).amount = random_.between(100, 350);
-    for (Duration when = 500ms; when < 12s; when += draw_duration(random_, 1500ms, 3s))
-      add(FaultKind::kKill, "metadata:leader", when, 200ms);
-  }
-  // Figure 8 of the Raft paper. A leader is cut off from its peers, not from its clients; so is the
-  // next, as soon as it is elected. The first returns, leads again, and loses power before what it
-  // writes in its new term is durable; then the second returns.
-  void entries_of_an_earlier_term() {
-    add(FaultKind::kPartition, "metadata:leader", 0ms, 1300ms).peer = "metadata:all";
-    Fault& second = add(FaultKind::kPartition, "metadata:leader", 100ms, 3s);
-    second.peer = "metadata:all";
-    second.after[FaultStep::kElection] = draw_duration(random_, 0us, 200us);
-    add(FaultKind::kDiskStall, "metadata:leader", 1300ms, 300ms).after[FaultStep::kElection] = 0us;
-    add(FaultKind::kPowerLoss, "metadata:leader", 1300ms, 100ms).after[FaultStep::kElection] = 60ms;
-    add(FaultKind::kPowerLoss, "metadata:follower", 1300ms, 4s).after[FaultStep::kElection] = 61ms;
-  }
-
- private:
-  Fault& add(FaultKind kind, std::string victim, Duration after, Duration lasts) {
-    return faults_.emplace_back(Fault{.at = at_ + after,
-                                      .kind = kind,
-                                      .victim = std::move(victim),
-                                      .peer = {},
-                                      .duration = lasts,
-                                      .exempt = true});
-  }
-
-  Random random_;
-  std::vector<Fault>& faults_;
-  Duration at_;
-  std::string servers_[3] = {"meta-1", "meta-2", "meta-3"};
-};
-
 void draw_sequence(Random random, Scenario& scenario) {
   if (scenario.cluster.metadata < 3) return;
-  Sequence sequence(random.fork("steps"), scenario.faults);
+  Sequence sequence(random.fork("steps"), kFaultsFrom + 1s, kFaultsUntil - 15s, scenario.faults);
   switch (random.below(10)) {
     case 0: return sequence.vote_on_a_hung_disk();
     case 1: return sequence.return_with_a_blank_disk();
@@ -460,18 +369,6 @@ void draw_compaction(Random random, ClusterShape& shape) {
   shape.deletion_grace = draw_duration(random, 1s, 4s);
   shape.compact_after = draw_duration(random, 500ms, 2s);
   shape.compaction_bytes_per_second = random.between(128, 1024) << 10;
-}
-
-// Files are soon overwritten, so a few flipped bits would fall on entries of a pack that nobody
-// reads. Some of those who pack get many, while their packs are still short.
-void draw_rotten_packs(Random random, Scenario& scenario) {
-  if (!scenario.cluster.pack || !random.chance(1, 4)) return;
-  for (int i = 0; i < 3; ++i)
-    scenario.faults.push_back({.at = draw_duration(random, kFaultsFrom, 15s),
-                               .kind = FaultKind::kBitRot,
-                               .victim = "chunk:damaged",
-                               .peer = {},
-                               .amount = random.between(30, 120)});
 }
 
 // In half of the runs some directories know their blocks by their content, and many puts bring
@@ -627,6 +524,7 @@ void draw_short_calm(Random random, Scenario& scenario) {
 
 Scenario draw_scenario(uint64_t seed) {
   if (is_storm_seed(seed)) return draw_storm_scenario(seed);
+  if (is_corner_seed(seed)) return draw_corner_scenario(seed);
   if (is_mount_seed(seed)) return draw_mount_scenario(seed);
   return is_service_seed(seed) ? draw_service_scenario(seed) : draw_swarm_scenario(seed);
 }
@@ -650,7 +548,6 @@ Scenario draw_swarm_scenario(uint64_t seed) {
   scenario.cluster.pack = random.fork("pack").chance(1, 2);
   if (random.fork("append idle").chance(1, 2)) scenario.cluster.append_idle = 2s;
   draw_compaction(random.fork("compaction"), scenario.cluster);
-  draw_rotten_packs(random.fork("rotten packs"), scenario);
   draw_content(random.fork("content"), scenario);
   draw_sequence(random.fork("sequence"), scenario);
   draw_crashes(random.fork("crashes"), scenario);

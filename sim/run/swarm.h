@@ -13,7 +13,8 @@
 namespace dogfs::sim {
 
 // A run for the oracle of service (service/drawn_service.h), a run with mounts
-// (mounts/drawn_mounts.h), or else draw_swarm_scenario().
+// (mounts/drawn_mounts.h), a run for corners (faults/drawn_corners.h), or else
+// draw_swarm_scenario().
 Scenario draw_scenario(uint64_t seed);
 Scenario draw_swarm_scenario(uint64_t seed);
 

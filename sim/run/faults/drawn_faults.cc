@@ -64,6 +64,11 @@ void draw_link_fault(Random& random, const LinkDraw& draw, Scenario& scenario) {
 
 }  // namespace
 
+Duration draw_duration(Random& random, Duration low, Duration high) {
+  return Duration(static_cast<int64_t>(
+      random.between(static_cast<uint64_t>(low.count()), static_cast<uint64_t>(high.count()))));
+}
+
 void draw_link_faults(Random random, Scenario& scenario) {
   for (const LinkDraw& draw : kLinkDraws)
     for (uint64_t i = random.chance(1, 4) ? random.between(1, 3) : 0; i > 0; --i)

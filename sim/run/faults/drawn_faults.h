@@ -7,6 +7,8 @@
 
 namespace dogfs::sim {
 
+Duration draw_duration(Random& random, Duration low, Duration high);
+
 // Links that lose packets, are narrow, change bytes, or are slow towards some peers.
 void draw_link_faults(Random random, Scenario& scenario);
 // Single syncs that fail, and single writes that go astray.

@@ -81,6 +81,16 @@ TEST_CASE("one drawn run in twenty is a short storm, by a surge or by a fault") 
   CHECK_EQ(faults, 5);
 }
 
+TEST_CASE("one drawn run in twenty has corners: of Raft, or of groups and appends") {
+  for (uint64_t seed = 20; seed <= 200; seed += 20) {
+    const Scenario scenario = draw_scenario(seed);
+    CHECK_EQ(scenario.cluster.groups.count > 1, seed % 40 == 20);
+    CHECK_EQ(scenario.appending.clients > 0, seed % 40 == 20);
+    for (const Fault& fault : scenario.faults)
+      CHECK(fault.at + fault.duration.value_or(0s) <= scenario.faults_until);
+  }
+}
+
 TEST_CASE("a third of the drawn runs are secure, and a cluster of an old version is moved there") {
   std::map<Security, int> runs;
   for (uint64_t seed = 1; seed <= 300; ++seed) {
