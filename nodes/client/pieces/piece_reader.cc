@@ -13,6 +13,7 @@ namespace {
 constexpr uint64_t kPartBytes = 2 * limits::kMiB;
 constexpr size_t kPartsAheadMax = 64;
 constexpr int kPieceAttemptsMax = 4;
+constexpr int kPieceDenialsMax = 8;
 
 ec::ByteRange first_part(const KnownPiece& piece, uint64_t offset, uint64_t end) {
   return {offset, std::min({end - offset, piece.end() - offset, kPartBytes})};
@@ -116,6 +117,7 @@ Task<> PieceReader::fetch(std::shared_ptr<Part> part, KnownPieces::Piece piece) 
 // compaction or a merge may have moved the bytes.
 Task<Result<void>> PieceReader::fetch_all(Part& part, KnownPieces::Piece piece) {
   int failures = 0;
+  int denials = 0;
   for (uint64_t offset = part.range.offset; offset < part.range.end();) {
     const ec::ByteRange rest{offset, part.range.end() - offset};
     if (offset >= piece->end()) {
@@ -129,10 +131,18 @@ Task<Result<void>> PieceReader::fetch_all(Part& part, KnownPieces::Piece piece) 
       offset += range.length;
       continue;
     }
-    if (++failures == kPieceAttemptsMax) co_return fail(std::move(bytes).error());
+    const bool denied = bytes.error().is(Code::kDenied);
+    if (denied ? ++denials > kPieceDenialsMax : ++failures == kPieceAttemptsMax)
+      co_return fail(std::move(bytes).error());
     CO_TRY(moved, co_await places_->relocate_piece(piece, rest));
-    if (!moved) co_return fail(std::move(bytes).error());
-    piece = std::move(moved);
+    if (moved) {
+      piece = std::move(moved);
+      continue;
+    }
+    if (!denied) co_return fail(std::move(bytes).error());
+    // The leader has no other capabilities, so it is the server that is at fault.
+    CO_TRY(reads, wanted(*piece, stored_part(*piece, range)));
+    for (const CellCache::Wanted& one : reads) one.reader->accept_refusals();
   }
   co_return Result<void>();
 }

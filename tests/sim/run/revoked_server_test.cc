@@ -1,0 +1,93 @@
+// A user reads while one chunk server is revoked without knowing it, and the others are late.
+#include <string>
+
+#include "core/env/nursery.h"
+#include "nodes/client/memory_stream.h"
+#include "nodes/client/security_admin.h"
+#include "sim/run/append_load.h"
+#include "sim/run/mounts/kernel.h"
+#include "sim/run/operations/drill_stage.h"
+#include "sim/world/fabric.h"
+#include "sim/world/host.h"
+#include "sim/world/process.h"
+
+#include "tests/doctest.h"
+
+namespace dogfs::sim::posix {
+namespace {
+
+constexpr size_t kInPlaceBytes = 8 << 10;
+
+SystemCall<> write_around_a_hole(Kernel& kernel) {
+  const OpenRequest request{.process = 1, .mode = {.reads = true, .writes = true}, .creates = true};
+  CO_TRY(file, co_await kernel.open(kernel.root(), "file", request));
+  for (const size_t offset : {size_t{0}, 2 * kInPlaceBytes}) {
+    CO_TRY_VOID(co_await kernel.write(file, offset, Buffer::take(std::string(kInPlaceBytes, 'x'))));
+    CO_TRY_VOID(co_await kernel.sync(file));
+  }
+  co_return co_await kernel.flush(file);
+}
+
+Task<> expect_written(Kernel& kernel) { CHECK(co_await write_around_a_hole(kernel)); }
+
+Task<> store_file_in_pieces(Desk desk) {
+  const std::string directory(AppendLoad::kDirectory);
+  CHECK(co_await desk.client.make_directory(directory, false, {}));
+  Kernel kernel(desk.env, desk.client, {.path = directory, .trash = false});
+  CHECK(co_await kernel.serve([&] { return expect_written(kernel); }));
+}
+
+Task<> expect_revoked(nodes::SecurityAdmin& admin) {
+  CHECK(co_await admin.revoke("chunk-1", {.force = true}));
+}
+
+Task<> revoke_first_server(Desk desk, const Cluster& cluster) {
+  nodes::SecurityAdmin admin(desk.env, {.servers = cluster.metadata_addresses()},
+                             cluster.client_options().cluster, 5s);
+  co_await nursery(desk.env, [&](Nursery& children) {
+    children.spawn(admin.run());
+    return expect_revoked(admin);
+  });
+}
+
+Task<> get_file_in_pieces(Desk desk, std::string& outcome) {
+  nodes::MemorySink sink;
+  const auto got =
+      co_await desk.client.get(std::string(AppendLoad::kDirectory) + "/file", sink, {});
+  outcome = got ? sink.bytes : got.error().message;
+}
+
+TEST_CASE("a revoked chunk server does not deny a user a file that was written in place") {
+  const RunOptions options;
+  DrillStage stage(1,
+                   {.chunk = 3,
+                    .policy = "rep-3",
+                    .inline_bytes = 0,
+                    .security = Security::kRequired,
+                    .users = true},
+                   true, options);
+  Cluster& cluster = stage.cluster();
+  cluster.start();
+  stage.world().run_for(5s);
+  REQUIRE(stage.perform("writes", store_file_in_pieces));
+  for (const Host* server : cluster.metadata())
+    stage.world().fabric().block(*server, *cluster.chunk().front());
+  REQUIRE(stage.perform("revokes", [&](Desk desk) { return revoke_first_server(desk, cluster); }));
+
+  std::string outcome;
+  Host& user = cluster.add_user();
+  user.set_main([&](Env& env) {
+    return work_at_desk(env, cluster.client_options(),
+                        [&](Desk desk) { return get_file_in_pieces(desk, outcome); });
+  });
+  for (const size_t late : {1, 2}) cluster.chunk()[late]->process()->pause();
+  user.boot();
+  stage.world().run_for(2s);
+  for (const size_t late : {1, 2}) cluster.chunk()[late]->process()->resume();
+  stage.world().run_for(5s);
+  const std::string part(kInPlaceBytes, 'x');
+  CHECK_MESSAGE((outcome == part + std::string(kInPlaceBytes, 0) + part), outcome.substr(0, 200));
+}
+
+}  // namespace
+}  // namespace dogfs::sim::posix
