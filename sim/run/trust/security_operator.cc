@@ -5,6 +5,7 @@
 
 #include "core/crypto/signing.h"
 #include "core/env/nursery.h"
+#include "core/trust/certificate.h"
 #include "sim/run/trust/persona.h"
 #include "sim/world/world.h"
 
@@ -17,6 +18,17 @@ constexpr Duration kSecurityCallLimit = 4s;
 // Longer than all jumps of a wall clock together.
 constexpr Duration kJoinTokenLifetime = std::chrono::hours(24);
 constexpr size_t kAuthoritiesMax = 3;
+
+bool is_of_retired_authority(const SecurityOperator::Loot& loot, const trust::State& state) {
+  const auto is_in_chain = [&](const trust::Authority& authority) {
+    return std::ranges::any_of(loot.credentials.chain, [&](const std::string& certificate) {
+      return trust::certified_key(certificate) == authority.key;
+    });
+  };
+  const auto newest =
+      std::find_if(state.authorities.rbegin(), state.authorities.rend(), is_in_chain);
+  return newest != state.authorities.rend() && newest->retired;
+}
 
 Task<> beside(Env& env, nodes::SecurityAdmin& admin, Task<> work) {
   co_await nursery(env, [&](Nursery& children) {
@@ -94,8 +106,9 @@ void SecurityOperator::take_loot() {
     const bool pinned = row != state().servers.end();
     loot.pinned |= pinned;
     loot.confirmed = pinned && row->second.standing == trust::Standing::kConfirmed;
-    // The keys of a retired authority leave the state.
-    if (loot.ended_since > 0 || (pinned ? row->second.valid() : !loot.pinned)) continue;
+    // The keys of a retired authority leave the state, perhaps before any report has shown them.
+    const bool left = !pinned && (loot.pinned || is_of_retired_authority(loot, state()));
+    if (loot.ended_since > 0 || (pinned ? row->second.valid() : !left)) continue;
     loot.ended_since = state().version;
     ++counts_["keys_ended"];
   }
