@@ -89,7 +89,8 @@ Workload draw_workload(Random random) {
   if (random.chance(1, 8)) load.size_max = 3 << 19;
   load.paths = static_cast<uint32_t>(random.between(4, 40));
   if (random.chance(1, 2)) {
-    load.mix.mkdir += 2;  // or there is hardly a place for anything
+    load.mix.mkdir += 2;                              // or there is hardly a place for anything
+    load.mix.remove = std::max(load.mix.remove, 1U);  // or the few names are taken for good
     load.depth = static_cast<uint32_t>(random.between(2, 4));
     load.names = static_cast<uint32_t>(random.between(2, 3));
   }

@@ -91,6 +91,17 @@ TEST_CASE("one drawn run in twenty has corners: of Raft, or of groups and append
   }
 }
 
+TEST_CASE("a drawn load with few names removes some, or nearly all its operations are refused") {
+  int loads = 0;
+  for (uint64_t seed = 1; seed <= 100; ++seed) {
+    const Workload load = draw_swarm_scenario(seed).workload.front();
+    if (load.depth == 0) continue;
+    ++loads;
+    CHECK(load.mix.remove > 0);
+  }
+  CHECK(loads > 25);
+}
+
 TEST_CASE("a third of the drawn runs are secure, and a cluster of an old version is moved there") {
   std::map<Security, int> runs;
   for (uint64_t seed = 1; seed <= 300; ++seed) {
