@@ -140,6 +140,8 @@ bool ServerTrust::is_to_join() const {
 Task<Result<void>> ServerTrust::join(MetadataCalls& metadata, Self self) {
   for (Complaint complaint(env_); is_to_join(); co_await env_.sleep(kTrustRetryAfter)) {
     auto joined = co_await enrol(metadata, self);
+    if (!joined && is_certified() && is_to_join())
+      env_.log().warning("this server could not use its token: {}", joined.error().message);
     if (joined || is_certified()) break;  // run() tries again
     if (!may_pass(joined.error())) co_return joined;
     complaint.say("this server has no certificate yet: {}", joined.error().message);

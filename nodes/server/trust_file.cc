@@ -12,6 +12,7 @@ namespace {
 constexpr std::string_view kTrustMagic = "DogFS trust 1\n";
 constexpr size_t kTrustFileBytesMax = 16 << 20;
 constexpr int kTrustReadAttempts = 3;
+constexpr uint64_t kTrustRoomFactor = 3;  // the file grows with the cluster's keys
 
 struct SavedTrust {
   uint64_t saves = 0;
@@ -65,14 +66,30 @@ Task<Result<SavedTrust>> read_saved(Disk& disk, std::string path) {
   co_return decode_saved(bytes->text());
 }
 
+// Takes as much of the room as the disk has left.
+Task<Result<void>> hold_room(Disk& disk, std::string path, uint64_t file_bytes) {
+  CO_TRY(file, co_await disk.open(std::move(path), OpenMode::kAlways));
+  const uint64_t wanted = kTrustRoomFactor * file_bytes;
+  if (co_await file->extend(0, wanted)) co_return Result<void>();
+  CO_TRY(held, co_await file->size());
+  for (const uint64_t step = file_bytes / 4; held < wanted; held += step)
+    CO_TRY_VOID(co_await file->extend(held, held + step));
+  co_return Result<void>();
+}
+
+// Between two saves the unfinished file holds zeros, so that the next save finds room on a full
+// disk.
 Task<Result<void>> replace_saved(Disk& disk, std::string directory, std::string path,
                                  Buffer bytes) {
   const std::string unfinished = path + ".new";
+  const uint64_t file_bytes = bytes.size();
   CO_TRY(file, co_await disk.open(unfinished, OpenMode::kAlways));
   CO_TRY_VOID(co_await file->truncate(0));
   CO_TRY_VOID(co_await file->write_durably(0, std::move(bytes)));
   CO_TRY_VOID(co_await disk.rename(unfinished, std::move(path)));
-  co_return co_await disk.sync_directory(std::move(directory));
+  CO_TRY_VOID(co_await disk.sync_directory(std::move(directory)));
+  (void)co_await hold_room(disk, unfinished, file_bytes);
+  co_return Result<void>();
 }
 
 }  // namespace
