@@ -66,10 +66,13 @@ struct AppendSealer::Round {
   }
   // Nobody is left who could know of more.
   bool all_said() const {
-    return lengths.size() + cut.size() + without.size() == begun.block.shards.size();
+    return std::ranges::all_of(begun.block.shards, [&](const metadata::PlacedShard& shard) {
+      return lengths.contains(shard.index) || cut.contains(shard.index) ||
+             without.contains(shard.index) || gone.contains(shard.node);
+    });
   }
   // Replicas that have spoken, or may yet. A log is given up only once its loss is recorded.
-  size_t left(const std::set<NodeId>& gone) const {
+  size_t left() const {
     return std::ranges::count_if(begun.block.shards, [&](const metadata::PlacedShard& shard) {
       if (lengths.contains(shard.index) || cut.contains(shard.index)) return true;
       const bool recorded = std::ranges::count(begun.lost, shard.index) > 0;
@@ -126,6 +129,7 @@ struct AppendSealer::Round {
   // end, opening them has cut it off.
   std::map<uint32_t, uint64_t> cut;
   std::set<uint32_t> without;  // whose servers have lost the log
+  std::set<NodeId> gone;       // servers that have left the cluster, if too few replicas answered
   size_t answers = 0;          // errors included
   uint64_t length = 0;         // that was chosen
   Event changed;
@@ -207,9 +211,11 @@ Task<Result<void>> AppendSealer::try_once(metadata::FileHandle file, BlockId blo
                    "the metadata server sent an answer that does not fit the request");
   auto round = std::make_shared<Round>(parts_.env, std::move(*begun));
   co_await nursery(parts_.env, [&](Nursery& children) { return ask_all(children, round); });
+  if (round->lengths.size() + round->damaged.size() < round->quorum())
+    round->gone = co_await gone_servers(parts_, file, block);
   round->choose();
   if (round->lengths.size() < round->quorum()) {
-    const size_t left = round->left(co_await gone_servers(parts_, file, block));
+    const size_t left = round->left();
     if (left >= round->quorum()) co_return fail(round->too_few());
     co_return fail(Code::kCorrupt,
                    "append block {} is lost: {} of its {} copies left, and {} are needed to find "
@@ -294,7 +300,12 @@ Task<> AppendSealer::catch_up(std::shared_ptr<Round> round, metadata::PlacedShar
   request.set_length(round->length);
   auto answer = co_await parts_.rpc.call<proto::AppendCatchUpReply>(
       *address, rpc::Method::kAppendCatchUp, std::move(request), kCatchUpLimit);
-  if (answer) round->lengths[replica.index] = answer->message.length();
+  if (answer)
+    round->lengths[replica.index] = answer->message.length();
+  else
+    parts_.env.log().info("append block {}, sealing: replica {} at {} did not catch up with {}: {}",
+                          round->begun.block.block, replica.index, server_name(replica),
+                          server_name(source), answer.error());
 }
 
 }  // namespace dogfs::nodes
