@@ -68,6 +68,8 @@ struct ObjectCopy {
   std::optional<s3::Algorithm> checksum = {};
   // Called before so many bytes are read: reserves the memory, and gives NewObject::transfer.
   std::function<Task<Result<PutOptions>>(uint64_t length)> transfer = {};
+  // A source version that is a delete marker counts as missing. S3 calls it an invalid request.
+  bool marker_is_missing = false;
 };
 
 struct ObjectDeletion {

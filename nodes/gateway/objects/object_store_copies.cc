@@ -15,7 +15,8 @@ s3::Result<> check_source(const ObjectRequest& from, const metadata::ObjectVersi
                           const ObjectCopy& how) {
   if (!source.delete_marker)
     return how.keeps_key ? s3::Result<>() : check_customer_key(source.encryption, from.encryption);
-  if (from.version.empty()) return std::unexpected(refusal_of(metadata::ObjectOutcome::kNoSuchKey));
+  if (from.version.empty() || how.marker_is_missing)
+    return std::unexpected(refusal_of(metadata::ObjectOutcome::kNoSuchKey));
   return s3::refuse(s3::ErrorCode::kInvalidRequest,
                     "The source is a delete marker; copy another version");
 }

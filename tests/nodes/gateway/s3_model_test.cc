@@ -6,6 +6,8 @@
 
 #include <rapidcheck.h>
 
+#include "core/env/nursery.h"
+
 #include "tests/nodes/gateway/model_stage.h"
 
 #include "tests/doctest.h"
@@ -97,7 +99,52 @@ Task<> cut_completions(Env& env, sim::ObjectClient& objects, ModelStage& stage, 
   }
 }
 
+sim::Step step_of(sim::model::Request request, Duration delay = {}) {
+  return {.requests = {std::move(request)}, .delay = delay};
+}
+
+Task<> perform(sim::ObjectClient& objects, ModelStage& stage, sim::Step step) {
+  CHECK(co_await objects.perform(stage.bucket, std::move(step)));
+}
+
+// A deletion turns the null version into a marker at each moment of its restore.
+Task<> delete_during_restores(Env& env, sim::ObjectClient& objects, ModelStage& stage) {
+  using sim::model::Interface;
+  co_await perform(objects, stage, step_of({.verb = Verb::kCreateBucket}));
+  for (const auto versioning :
+       {sim::model::Versioning::kEnabled, sim::model::Versioning::kSuspended})
+    co_await perform(objects, stage,
+                     step_of({.verb = Verb::kSetVersioning, .versioning = versioning}));
+  for (Duration delay{}; delay < 2ms; delay += 50us) {
+    co_await perform(objects, stage,
+                     step_of({.verb = Verb::kPut,
+                              .key = "a",
+                              .content = sim::content_of(""),
+                              .etag = "d41d8cd98f00b204e9800998ecf8427e"}));
+    co_await nursery(env, [&](Nursery& children) {
+      children.spawn(perform(objects, stage,
+                             step_of({.verb = Verb::kCopy,
+                                      .via = Interface::kRest,
+                                      .key = "a",
+                                      .source = "a",
+                                      .source_id = "null"})));
+      children.spawn(
+          perform(objects, stage,
+                  step_of({.verb = Verb::kDelete, .via = Interface::kNative, .key = "a"}, delay)));
+      return children.join();
+    });
+  }
+}
+
 }  // namespace
+
+TEST_CASE("a version that is deleted during its restore is missing, not invalid") {
+  ModelStage stage(1, false);
+  REQUIRE(stage.run([&](Env& env, sim::ObjectClient& objects) {
+    return delete_during_restores(env, objects, stage);
+  }));
+  CHECK(stage.disagreement() == "");
+}
 
 TEST_CASE("without faults every answer of S3, REST and native commands is the model's") {
   const auto property = [] {

@@ -66,6 +66,7 @@ Task<Result<JudgedCopy>> judge_copy(RestCall& call, BucketKey from, BucketKey to
   CO_TRY(source, result_at(co_await call.objects.find(out.from), out.from));
   if (source.delete_marker) co_return fail(error_at({s3::ErrorCode::kNoSuchKey, ""}, out.from));
   out.how.move = options.move;
+  out.how.marker_is_missing = true;  // a null version may become a marker before the copy
   out.how.transfer = [&call](uint64_t length) { return copy_options(call.exchange, length); };
   if (!options.replace) out.how.conditions.none_match = {"*"};
   out.how.labels = [judged = source](metadata::ObjectVersion tried) {
