@@ -30,10 +30,11 @@ struct Compactor::Work {
   Work(const Parts& parts, BlockId of)
       : block(of),
         session(parts.env, parts.metadata, kQuestionLimit, std::nullopt),
-        packer({parts.env, parts.rpc, parts.metadata}, session) {}
+        packer({parts.env, parts.rpc, parts.metadata, health}, session) {}
 
   const BlockId block;
   Session session;
+  ServerHealth health;
   Packer packer;
   std::shared_ptr<BlockReader> reader;
   std::map<metadata::PackedRange, PackedBytes> moved;  // where the bytes lie now

@@ -134,8 +134,8 @@ Client::Client(Env& env, ClientOptions options)
     : parts_(std::make_shared<Parts>(env, std::move(options))),
       session_(std::make_unique<Session>(parts_->env, parts_->calls,
                                          parts_->options.operation_limit, parts_->options.asker)),
-      packer_(std::make_shared<Packer>(Packer::Parts{parts_->env, parts_->rpc, parts_->calls},
-                                       *session_)) {}
+      packer_(std::make_shared<Packer>(
+          Packer::Parts{parts_->env, parts_->rpc, parts_->calls, parts_->health}, *session_)) {}
 
 Client::Client(const Client& other, RequestSent sent)
     : parts_(other.parts_),
@@ -268,7 +268,8 @@ Task<Result<std::unique_ptr<Appender>>> Client::open_append(std::string path,
                                                  .calls = p.calls,
                                                  .session = *session_,
                                                  .open_limit = p.options.operation_limit,
-                                                 .record_limit = p.options.append_limit},
+                                                 .record_limit = p.options.append_limit,
+                                                 .health = p.health},
                                  path, std::move(options));
   CO_TRY_VOID(co_await appender->open());
   if (p.appended_paths.size() >= kAppendedPathsMax)

@@ -7,6 +7,7 @@
 #include "core/proto/append.pb.h"
 #include "core/rpc/client.h"
 #include "nodes/transport/append_replica.h"
+#include "nodes/transport/server_health.h"
 #include "nodes/transport/server_name.h"
 #include "nodes/transport/session.h"
 
@@ -197,7 +198,12 @@ Task<Result<metadata::AppendOpened>> Appender::open_block() {
                             .continues = known()};
   if (silent_) open.avoid.push_back(silent_);
   // Servers that are known to be full or silent must stay last in a small cluster.
-  if (open.avoid.empty() && parts_.env.now() < suspected_until_) open.avoid = suspects_;
+  if (open.avoid.empty()) {
+    open.avoid = parts_.health.stalling_servers(parts_.env.now());
+    if (parts_.env.now() < suspected_until_)
+      open.avoid.insert(open.avoid.end(), suspects_.begin(), suspects_.end());
+    open.avoid.resize(std::min<size_t>(open.avoid.size(), limits::kShardsMax));
+  }
   CO_TRY(opened, co_await parts_.session.execute_for<metadata::AppendOpened>(std::move(open)));
   if (known() && opened.value.file != file_)
     co_return fail(Code::kNotFound,
@@ -334,12 +340,23 @@ void Appender::stored(Attempt& attempt, const metadata::AppendOpened& here,
 
 Duration Appender::limit() const { return options_.limit.value_or(parts_.record_limit); }
 
+bool Appender::is_out_of_reach(const metadata::PlacedShard& primary) const {
+  if (std::ranges::count(parts_.health.stalling_servers(parts_.env.now()), primary.node) == 0)
+    return false;
+  const auto address = Address::parse(primary.address);
+  return address && !parts_.rpc.is_connected(*address);
+}
+
 Task<> Appender::try_once(Attempt& attempt) {
   if (attempt.is_late(parts_.env.now())) co_return;
   auto found = co_await place(attempt.deadline);
   if (!found) co_return attempt.fail_with(std::move(found).error());
   if (attempt.is_late(parts_.env.now())) co_return;
   const Place& here = *found;
+  // A small file has other places to go, so it does not wait for the same server again.
+  if (const auto& primary = here->block.shards.front(); options_.anew && is_out_of_reach(primary))
+    co_return attempt.fail_with(
+        {Code::kUnavailable, fmt::format("{} did not answer a moment ago", server_name(primary))});
   if (options_.anew && attempt.first_tried != 0 && attempt.first_tried != here->ordinal)
     begin_anew(attempt, *here);
   // A block that surely has not got it does not count: only of the last few is known what they
@@ -349,10 +366,11 @@ Task<> Appender::try_once(Attempt& attempt) {
     attempt.block = here->block.block;
     attempt.since = parts_.env.now();
   }
+  const Instant sent = parts_.env.now();
   auto reply = co_await send(attempt, here);
   if (!reply && reply.error().is(Code::kDenied))
     co_return after_denial(attempt, here, reply.error());
-  if (!reply) co_return co_await after_failure(attempt, here, std::move(reply).error());
+  if (!reply) co_return co_await after_failure(attempt, here, sent, std::move(reply).error());
   first_failure_.reset();
   denials_ = 0;
   silent_ = NodeId();
@@ -365,10 +383,7 @@ Task<> Appender::try_once(Attempt& attempt) {
         note_pace(here, parts_.env.now() - attempt.since);
       break;
     case AppendRecordReply::kBusy: co_await parts_.env.sleep(kAppendRetryPause); break;
-    case AppendRecordReply::kClosed:
-      if (parts_.env.now() - attempt.since >= kHeldUp) suspect(here->block.shards);
-      close(here);
-      break;
+    case AppendRecordReply::kClosed: after_closing(attempt, here, reply->message); break;
     default:
       attempt.done =
           fail(Code::kUnknown,
@@ -409,7 +424,25 @@ void Appender::after_denial(Attempt& attempt, const Place& here, const Error& er
   close(here);
 }
 
-Task<> Appender::after_failure(Attempt& attempt, Place here, Error error) {
+// Suspects include sound servers, and avoiding those can push the next block onto another slow
+// server. So the primary is believed, unless it blames all its peers: its own links may be at
+// fault.
+void Appender::after_closing(const Attempt& attempt, const Place& here,
+                             const proto::AppendRecordReply& reply) {
+  const Instant now = parts_.env.now();
+  const auto& replicas = here->block.shards;
+  const auto blamed = static_cast<size_t>(reply.laggards_size());
+  if (blamed > 0 && blamed + 1 < replicas.size()) {
+    for (const uint32_t server : reply.laggards())
+      parts_.health.stalled_appends(NodeId(server), now);
+    suspects_.clear();
+  } else if (now - attempt.since >= kHeldUp) {
+    suspect(replicas);
+  }
+  close(here);
+}
+
+Task<> Appender::after_failure(Attempt& attempt, Place here, Instant sent, Error error) {
   if (error.is(Code::kUnknown)) attempt.doubtful = true;
   if (is_final(error)) {
     attempt.fail_with(std::move(error));
@@ -417,13 +450,15 @@ Task<> Appender::after_failure(Attempt& attempt, Place here, Error error) {
   }
   attempt.trouble = error.in(server_name(here->block.shards.front())).message;
   const Instant now = parts_.env.now();
-  if (place_ == here && !first_failure_) first_failure_ = now;
+  if (place_ == here && !first_failure_) first_failure_ = sent;
   const bool patient = first_failure_ && now - *first_failure_ < kPrimaryPatience;
   if (patient && !error.is(Code::kPrecondition)) {
     co_await parts_.env.sleep(kAppendRetryPause);
     co_return;
   }
   silent_ = here->block.shards.front().node;
+  if (error.is(Code::kUnavailable) && now - sent >= kPrimaryPatience)
+    parts_.health.stalled_appends(silent_, now);
   close(here);
 }
 

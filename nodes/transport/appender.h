@@ -28,6 +28,7 @@ class AppendRecordReply;
 
 namespace dogfs::nodes {
 
+class ServerHealth;
 class Session;
 
 struct AppendOptions {
@@ -57,6 +58,7 @@ class Appender {
     Session& session;
     Duration open_limit;    // to find the file or make it
     Duration record_limit;  // for one record; AppendOptions::limit goes before both
+    ServerHealth& health;
   };
   Appender(const Parts& parts, std::string path, AppendOptions options);
   Appender(const Appender&) = delete;
@@ -111,7 +113,10 @@ class Appender {
               const proto::AppendRecordReply& reply);
   Task<> try_once(Attempt& attempt);
   Task<Result<rpc::Answer<proto::AppendRecordReply>>> send(Attempt& attempt, Place here);
-  Task<> after_failure(Attempt& attempt, Place here, Error error);
+  Task<> after_failure(Attempt& attempt, Place here, Instant sent, Error error);
+  void after_closing(const Attempt& attempt, const Place& here,
+                     const proto::AppendRecordReply& reply);
+  bool is_out_of_reach(const metadata::PlacedShard& primary) const;
   void after_denial(Attempt& attempt, const Place& here, const Error& error);
 
   const Parts parts_;

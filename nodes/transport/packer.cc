@@ -78,7 +78,8 @@ Task<Result<std::shared_ptr<Appender>>> Packer::find(std::string pack) {
                                                        .calls = parts_.calls,
                                                        .session = session_,
                                                        .open_limit = kStoreLimit,
-                                                       .record_limit = kStoreLimit},
+                                                       .record_limit = kStoreLimit,
+                                                       .health = parts_.health},
                                        std::move(pack), AppendOptions{.anew = true});
   auto appender = known;
   if (appender->file().file) co_return appender;

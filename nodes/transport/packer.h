@@ -18,6 +18,7 @@
 #include "core/namespace/api/commands.h"
 #include "core/placement/policy.h"
 #include "nodes/transport/directory_layouts.h"
+#include "nodes/transport/server_health.h"
 #include "nodes/transport/session.h"
 
 namespace dogfs::rpc {
@@ -42,6 +43,7 @@ class Packer {
     Env& env;
     rpc::Client& rpc;
     MetadataCalls& calls;
+    ServerHealth& health;
   };
   Packer(const Parts& parts, const Session& session);
   ~Packer();

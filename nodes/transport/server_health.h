@@ -1,7 +1,8 @@
 #pragma once
 // ServerHealth: what this client saw of the chunk servers lately: which failed or were slow a
 // moment ago, and how long reads take. Reads ask others first, writes give up sooner on those that
-// failed; nothing is ever refused because of it. A plain object of one Client.
+// failed, and new append blocks avoid those that stalled appends; nothing is ever refused because
+// of it. A plain object of one Client.
 
 #include <algorithm>
 #include <array>
@@ -25,6 +26,8 @@ class ServerHealth {
   void lagged(NodeId server, Instant now) { laggards_[server] = now; }
   // A read took longer than hedge_after(): for reads only it is as if it had failed.
   void was_slow(NodeId server, Instant now) { slow_[server] = now; }
+  // It did not answer as the primary of an append block, or its replica held such a block up.
+  void stalled_appends(NodeId server, Instant now) { stalls_[server] = now; }
 
   bool doubtful(NodeId server, Instant now) const { return recent(failures_, server, now); }
   bool laggard(NodeId server, Instant now) const { return recent(laggards_, server, now); }
@@ -32,6 +35,13 @@ class ServerHealth {
     std::vector<NodeId> servers;
     for (const auto& [server, when] : failures_)
       if (now - when < kMemory) servers.push_back(server);
+    return servers;
+  }
+  // Remembered for longer, since finding out again takes seconds.
+  std::vector<NodeId> stalling_servers(Instant now) const {
+    std::vector<NodeId> servers;
+    for (const auto& [server, when] : stalls_)
+      if (now - when < kStallMemory) servers.push_back(server);
     return servers;
   }
   bool doubtful_for_reads(NodeId server, Instant now) const {
@@ -47,6 +57,7 @@ class ServerHealth {
 
  private:
   static constexpr Duration kMemory = 5s;
+  static constexpr Duration kStallMemory = 30s;
   static constexpr Duration kHedgeFloor = 50ms;
   static constexpr size_t kRemembered = 128;
   static constexpr size_t kEnough = 16;
@@ -60,6 +71,7 @@ class ServerHealth {
   std::map<NodeId, Instant> failures_;  // the last one of each
   std::map<NodeId, Instant> slow_;
   std::map<NodeId, Instant> laggards_;
+  std::map<NodeId, Instant> stalls_;
   std::array<Duration, kRemembered> latencies_{};  // a ring
   size_t seen_ = 0;
   Duration exceeded_by_few_{};  // by one in twenty of latencies_, from time to time

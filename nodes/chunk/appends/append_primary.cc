@@ -19,6 +19,7 @@ namespace {
 
 constexpr Duration kActivationLimit = 4s;
 constexpr Duration kRequestsLimit = 4s;
+constexpr Duration kNextHolderAfter = 200ms;
 constexpr Duration kStoreLimit = 2s;
 constexpr Duration kStorePause = 50ms;
 constexpr Duration kReplicaLag = 3s;                // without progress a replica is in doubt
@@ -38,6 +39,50 @@ void answer_writer(rpc::Responder& respond, AppendRecordReply::Outcome outcome, 
   if (!receipt.empty()) reply.set_receipt(receipt);
   respond(rpc::Reply{rpc::serialize(reply), {}});
 }
+
+void answer_closed(rpc::Responder& respond, const std::vector<NodeId>& laggards) {
+  AppendRecordReply reply;
+  reply.set_outcome(AppendRecordReply::kClosed);
+  for (const NodeId server : laggards) reply.add_laggards(server.value);
+  respond(rpc::Reply{rpc::serialize(reply), {}});
+}
+
+// Asks the holders of a block for its requests. A slow holder must not use up a writer's patience,
+// so the next holder is asked beside it.
+struct RequestsInquiry {
+  RequestsInquiry(Env& env, rpc::Client& r, metadata::AppendLog l)
+      : client(r), log(std::move(l)), answered(env) {}
+
+  Task<> ask_in_turn(Nursery& children) {
+    for (const auto& holder : log.holders) {
+      ++under_way;
+      children.spawn(ask(holder));
+      (void)co_await answered.wait_for(kNextHolderAfter);
+      if (found) co_return;
+    }
+    while (!found && under_way > 0) co_await answered.wait();
+  }
+
+  Task<> ask(metadata::PlacedShard holder) {
+    proto::AppendRequestsRequest request;
+    *request.mutable_replica() =
+        append_replica(log.block, log.generation, holder.index, holder.node);
+    request.set_length(log.length);
+    if (const auto address = Address::parse(holder.address))
+      if (auto reply = co_await client.call<proto::AppendRequestsReply>(
+              *address, rpc::Method::kAppendRequests, std::move(request), kRequestsLimit))
+        if (auto requests = chunk::AppendRequests::decode(reply->bulk.text()))
+          found = *std::move(requests);
+    --under_way;
+    answered.notify();
+  }
+
+  rpc::Client& client;
+  const metadata::AppendLog log;
+  Event answered;
+  size_t under_way = 0;
+  std::optional<chunk::AppendRequests> found;
+};
 
 }  // namespace
 
@@ -101,9 +146,9 @@ Task<> AppendPrimary::live(Nursery& children) {
 Task<Result<void>> AppendPrimary::activate() {
   CO_TRY(active, co_await ask_for_activation(false));
   active_ = std::move(active);
+  requests_ = co_await requests_before(active_.previous);
   for (const auto& shard : active_.block.shards)
     replicas_.push_back(std::make_shared<Replica>(Replica{shard, 0, parts_.env.now()}));
-  requests_ = co_await requests_before(active_.previous);
   requests_.hand_over_to(active_.ordinal);
   if (requests_.size() > limits::kAppendRequestsMax / 2)
     requests_ = chunk::AppendRequests(active_.ordinal);
@@ -157,26 +202,15 @@ Task<chunk::AppendRequests> AppendPrimary::requests_before(
     std::optional<metadata::AppendLog> previous) {
   chunk::AppendRequests none(active_.first || MUTANT("M42") ? 0 : active_.ordinal);
   if (!previous || MUTANT("M42")) co_return none;
-  for (const auto& holder : previous->holders) {
-    const auto address = Address::parse(holder.address);
-    if (!address) continue;
-    proto::AppendRequestsRequest request;
-    *request.mutable_replica() =
-        append_replica(previous->block, previous->generation, holder.index, holder.node);
-    request.set_length(previous->length);
-    auto reply = co_await parts_.rpc.call<proto::AppendRequestsReply>(
-        *address, rpc::Method::kAppendRequests, std::move(request), kRequestsLimit);
-    if (!reply) continue;
-    auto requests = chunk::AppendRequests::decode(reply->bulk.text());
-    if (requests) co_return std::move(*requests);
-  }
-  co_return none;
+  RequestsInquiry inquiry(parts_.env, parts_.rpc, *std::move(previous));
+  co_await nursery(parts_.env, [&](Nursery& children) { return inquiry.ask_in_turn(children); });
+  co_return std::move(inquiry.found).value_or(std::move(none));
 }
 
 // --- Records ---
 
 void AppendPrimary::append(Record record, rpc::Responder respond) {
-  if (closed_ || draining_) return answer_writer(respond, AppendRecordReply::kClosed);
+  if (closed_ || draining_) return answer_closed(respond, laggards_);
   last_record_ = parts_.env.now();
   const auto same = [&](const Waiter& waiter) {
     return waiter.record.head.writer == record.head.writer &&
@@ -272,7 +306,7 @@ void AppendPrimary::answer_known(std::vector<Waiter> waiters) {
 
 void AppendPrimary::refuse_waiting() {
   for (Waiter& waiter : waiting_)
-    for (auto& respond : waiter.responders) answer_writer(respond, AppendRecordReply::kClosed);
+    for (auto& respond : waiter.responders) answer_closed(respond, laggards_);
   waiting_.clear();
   waiting_bytes_ = 0;
 }
@@ -312,6 +346,7 @@ Task<> AppendPrimary::feed(std::shared_ptr<Replica> replica) {
     const bool transient =
         stored.error().is(Code::kUnavailable) || stored.error().is(Code::kUnknown);
     const Duration since = parts_.env.now() - replica->last_progress;
+    if (transient && since >= kReplicaLag) note_laggards();
     if (!transient || since >= kReplicaLag)
       close(fmt::format("replica {} at {}: {}", replica->shard.index, server_name(replica->shard),
                         stored.error()));
@@ -388,16 +423,26 @@ Task<Result<uint64_t>> AppendPrimary::committed_length(std::shared_ptr<AppendPri
   co_return self->committed_length_;
 }
 
+// Returns the first of them, if any.
+const AppendPrimary::Replica* AppendPrimary::note_laggards() {
+  if (closed_) return nullptr;
+  const Replica* first = nullptr;
+  for (const auto& replica : replicas_) {
+    const bool behind = replica->stored < first_entry_ + entries_.size();
+    if (!behind || parts_.env.now() - replica->last_progress < kReplicaLag) continue;
+    laggards_.push_back(replica->shard.node);
+    if (first == nullptr) first = replica.get();
+  }
+  return first;
+}
+
 Task<> AppendPrimary::watch() {
   while (!closed_) {
     co_await parts_.env.sleep(kReplicaLag / 4);
     const Instant now = parts_.env.now();
-    for (const auto& replica : replicas_) {
-      const bool behind = replica->stored < first_entry_ + entries_.size();
-      if (behind && now - replica->last_progress >= kReplicaLag)
-        close(fmt::format("replica {} at {} lags", replica->shard.index,
-                          server_name(replica->shard)));
-    }
+    if (const Replica* laggard = note_laggards())
+      close(
+          fmt::format("replica {} at {} lags", laggard->shard.index, server_name(laggard->shard)));
     if (now - last_record_ >= parts_.idle) close("nobody appends");
   }
 }

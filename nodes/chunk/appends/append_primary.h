@@ -105,6 +105,7 @@ class AppendPrimary {
   void advance();
   bool is_full(size_t record_bytes) const;
   void close(const std::string& why);
+  const Replica* note_laggards();
   Task<> watch();
 
   const Parts parts_;
@@ -114,6 +115,7 @@ class AppendPrimary {
   bool activated_ = false;
   bool draining_ = false;  // no more entries; closed when all are committed
   bool closed_ = false;
+  std::vector<NodeId> laggards_;  // for which it was closed
   chunk::AppendRequests requests_;
   std::vector<std::shared_ptr<Replica>> replicas_;
   std::deque<Waiter> waiting_;  // records that are in no entry yet

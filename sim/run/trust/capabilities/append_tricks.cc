@@ -113,7 +113,8 @@ Task<> forge_receipt_fields(Stage& stage, metadata::PutPacked honest) {
 
 Task<Result<void>> claim_packed_bytes(Stage& stage) {
   Actor& eve = stage.eve;
-  nodes::Packer packer({eve.env, eve.rpc, eve.calls}, eve.session);
+  nodes::ServerHealth health;
+  nodes::Packer packer({eve.env, eve.rpc, eve.calls, health}, eve.session);
   const std::string path = stage.path("claimed");
   CO_TRY(packed, co_await packer.store(eve.session, path, std::nullopt,
                                        Buffer::take(std::string(kTrickRecordBytes, 'e'))));
