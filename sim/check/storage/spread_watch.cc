@@ -80,7 +80,7 @@ void SpreadWatch::take(const metadata::PlacedBlock& block, Placing placing,
   if (!fresh) return;
   placing.block = block.block;
   for (const metadata::PlacedShard& shard : block.shards) placing.servers.push_back(shard.node);
-  known->second = {placing.servers, judge(placing, map)};
+  known->second = {placing.servers, judge(placing, map), block.length};
 }
 
 void SpreadWatch::take_commit(const metadata::CommittedBlock& block,
@@ -90,8 +90,9 @@ void SpreadWatch::take_commit(const metadata::CommittedBlock& block,
   // A repeated commit may come after a repair.
   if (placed == placed_.end() || placed->second.servers.empty() || !row) return;
   const std::vector<NodeId> before = std::exchange(placed->second.servers, {});
-  Placing placing{
-      .block = block.block, .bytes = block.length, .in_zone_before = placed->second.in_zone};
+  Placing placing{.block = block.block,
+                  .bytes = std::max<uint64_t>(block.length, placed->second.bytes),
+                  .in_zone_before = placed->second.in_zone};
   bool moved = false;
   for (const metadata::ShardRow& shard : row->shards) {
     if (!shard.durable) continue;

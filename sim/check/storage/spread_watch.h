@@ -42,6 +42,7 @@ class SpreadWatch {
   struct Placed {
     std::vector<NodeId> servers;
     uint32_t in_zone = 0;
+    uint64_t bytes = 0;  // as allocated; spares need room for them, however short the block ends
   };
 
   void take(const metadata::PlacedBlock& block, Placing placing, const placement::ClusterMap& map);
