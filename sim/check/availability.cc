@@ -1,6 +1,7 @@
 #include "sim/check/availability.h"
 
 #include <algorithm>
+#include <map>
 
 namespace dogfs::sim {
 namespace {
@@ -57,12 +58,14 @@ class Calm {
 Duration check_stability(const std::vector<Disturbance>& disturbances,
                          const std::vector<Instant>& elections, const StabilityRules& rules,
                          Violations& violations) {
+  std::map<Instant, uint32_t> late;  // elections, by the disturbance before them
   for (const Instant election : elections) {
     if (election < rules.from || election > rules.until) continue;
     Disturbance last{.when = rules.from};
     for (const Disturbance& disturbance : disturbances)
       if (disturbance.when <= election) last = disturbance;
-    if (last.well && !last.flaky && election - last.when > rules.settled_within)
+    if (last.well && !last.flaky && election - last.when > rules.settled_within &&
+        ++late[last.when] > last.crawling)
       violations.add({.oracle = Oracle::kLiveness, .when = election},
                      "a leader was replaced at {} ms, {} ms after anything had happened to the "
                      "metadata servers",

@@ -17,6 +17,9 @@
 namespace dogfs::sim {
 namespace {
 
+// A few such syncs in a row make a leader take its disk for hung (core/raft/README.md).
+constexpr Duration kCrawlingSync = 200ms;
+
 bool spoils_bytes(FaultKind kind) {
   return kind == FaultKind::kBitRot || kind == FaultKind::kSectorErrors ||
          kind == FaultKind::kLostDisk || kind == FaultKind::kDeadDisk ||
@@ -131,10 +134,8 @@ void Injector::reconfigured(GroupId group) {
 }
 
 void Injector::note_by_hand() {
-  disturbances_.push_back({.when = world_.now(),
-                           .well = majority_is_well(),
-                           .by_hand = true,
-                           .flaky = metadata_links_are_flaky()});
+  note_disturbance();
+  disturbances_.back().by_hand = true;
 }
 
 void Injector::inject(const Fault& fault, const std::string& victim,
@@ -184,7 +185,11 @@ void Injector::inject_into(const Fault& fault, Host& host, std::optional<FaultSt
   if (step && is_of_transaction(*step)) add(injected_, "faults_in_transactions", 1);
   if (fault.victim == kDrainingServer) add(injected_, name + "_in_disk_drain", 1);
   if (fault.victim == kWritingMount) add(injected_, "faults_in_locked_writes", 1);
-  active_.emplace(number, Active{&host, fault.kind, impairs(fault.kind) && !small, std::move(end)});
+  const bool crawls =
+      fault.kind == FaultKind::kDiskSlow &&
+      static_cast<int64_t>(fault.amount) * host.disk_model().timing().sync >= kCrawlingSync;
+  active_.emplace(number,
+                  Active{&host, fault.kind, impairs(fault.kind) && !small, std::move(end), crawls});
   if (has(cluster_.metadata(), host)) note_disturbance();
   const bool trap = fault.amount > 0 && goes_down(fault.kind);
   const auto duration = trap ? std::optional(kTrapPatience) : fault.duration;
@@ -218,8 +223,13 @@ void Injector::finish(uint64_t number) {
 }
 
 void Injector::note_disturbance() {
-  disturbances_.push_back(
-      {.when = world_.now(), .well = majority_is_well(), .flaky = metadata_links_are_flaky()});
+  const auto crawling = std::ranges::count_if(active_, [this](const auto& entry) {
+    return entry.second.crawls && has(cluster_.metadata(), *entry.second.host);
+  });
+  disturbances_.push_back({.when = world_.now(),
+                           .well = majority_is_well(),
+                           .flaky = metadata_links_are_flaky(),
+                           .crawling = static_cast<uint32_t>(crawling)});
 }
 
 bool Injector::metadata_links_are_flaky() const {

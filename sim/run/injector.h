@@ -69,6 +69,7 @@ class Injector {
     FaultKind kind;
     bool impairs;  // counts against the budget
     End end;
+    bool crawls = false;  // a disk whose syncs take a good part of an election timeout
   };
 
   void arm_or_inject(const Fault& fault);
