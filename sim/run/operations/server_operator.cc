@@ -68,7 +68,10 @@ Task<> ServerOperator::ask() {
 
 Task<> ServerOperator::let_all_serve() {
   while (!emptied_.empty()) {
-    if (co_await admin_.change_servers({emptied_}, Action::kServe)) emptied_.clear();
+    const auto serves = co_await admin_.change_servers({emptied_}, Action::kServe);
+    if (!serves) env_.log().info("{} does not serve again: {}", emptied_, serves.error());
+    // An unanswered drain may have named a server that never joined.
+    if (serves || serves.error().is(Code::kNotFound)) emptied_.clear();
     co_await env_.sleep(kAskAgain);
   }
 }

@@ -126,7 +126,8 @@ Task<> SecurityOperator::hand_out_tokens(Env& env, nodes::SecurityAdmin& admin) 
         for (const auto& [key, loot] : loot_)
           if (loot.server == name) given_up_keys_.erase(key);
       const auto needs_token = [&] {
-        return server.waits || lost_its_key(server) || lost_its_token(server);
+        return server.waits || lost_its_key(server) || lost_its_first_key(server) ||
+               lost_its_token(server);
       };
       if (!needs_token()) continue;
       auto token = co_await admin.create_token(server.role, kJoinTokenLifetime);
@@ -149,6 +150,16 @@ bool SecurityOperator::lost_its_key(const Keyring::Server& server) const {
   const crypto::Key& key = held->identity()->proof.key;
   const auto loot = loot_.find(key);
   return loot != loot_.end() && loot->second.ended_since > 0 && !given_up_keys_.contains(key);
+}
+
+// A member gets one key without a token. It may have got that key while its disk was not mounted.
+bool SecurityOperator::lost_its_first_key(const Keyring::Server& server) const {
+  Host& host = *server.host;
+  if (!server.exposed || server.unmounted || server.token || !host.up()) return false;
+  return host.process()->env().trust() != nullptr && certified_trust(host) == nullptr &&
+         std::ranges::any_of(loot_, [&](const auto& loot) {
+           return loot.second.server == host.name() && loot.second.pinned;
+         });
 }
 
 // Retiring an authority ends the tokens that name it, and the keys that it has only just certified.

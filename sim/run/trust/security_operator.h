@@ -53,6 +53,7 @@ class SecurityOperator {
   void take_loot();
   Task<> hand_out_tokens(Env& env, nodes::SecurityAdmin& admin);
   bool lost_its_key(const Keyring::Server& server) const;
+  bool lost_its_first_key(const Keyring::Server& server) const;
   bool lost_its_token(const Keyring::Server& server) const;
   void restart(Host& host);
   Task<> make_changes(Env& env, nodes::SecurityAdmin& admin);

@@ -76,6 +76,19 @@ Task<> revoked_token(Intruder& intruder) {
 }
 
 // A token expires by the clock of the leader, so it is late when all clocks have passed its end.
+bool is_late(Intruder& intruder, WallTime end) {
+  return std::ranges::all_of(intruder.scene().cluster.metadata(), [end](Host* host) {
+    return !host->up() || host->process()->env().wall_now() > end;
+  });
+}
+
+Task<Result<proto::EnrolReply>> enrol_late(Intruder& intruder, crypto::Key token, WallTime end) {
+  auto reply = co_await enrol(intruder, Decoy(intruder), token, trust::Role::kChunk);
+  if (reply && !is_late(intruder, end))
+    co_return fail(Code::kUnavailable, "a clock was set back meanwhile");
+  co_return reply;
+}
+
 Task<> late_token(Intruder& intruder) {
   const auto token = co_await intruder.security().create_token(trust::Role::kChunk, 1s);
   const auto report = co_await intruder.security().report();
@@ -83,10 +96,10 @@ Task<> late_token(Intruder& intruder) {
   const auto row = report->state.tokens.find(trust::token_digest(token->secret));
   if (row == report->state.tokens.end()) co_return;
   co_await intruder.env().sleep(1100ms);
-  const bool late = std::ranges::all_of(intruder.scene().cluster.metadata(), [&row](Host* host) {
-    return host->up() && host->process()->env().wall_now() > row->second.expires;
-  });
-  if (late) co_await misuse_token(intruder, "late_token", token->secret, trust::Role::kChunk);
+  const WallTime end = row->second.expires;
+  if (std::ranges::all_of(intruder.scene().cluster.metadata(), &Host::up) && is_late(intruder, end))
+    (void)co_await intruder.judge({.kind = "late_token", .act = "enrolment"},
+                                  enrol_late(intruder, token->secret, end));
 }
 
 // A request of a new server. Its right ends when the authority of its token is retired.
