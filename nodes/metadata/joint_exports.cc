@@ -31,12 +31,23 @@ Task<Result<FrozenGroups>> JointExports::freeze_by_locks() {
   co_return frozen;
 }
 
+// Locks tell a group's stamp clock. That is its trash clock only until groups share their work, so
+// an export that meets this upgrade freezes again.
+Task<Result<FrozenGroups>> JointExports::freeze() {
+  const auto shares_work = [this] { return root_.group.state().tables().shares_work(); };
+  if (!shares_work()) {
+    auto frozen = co_await freeze_by_locks();
+    // Mutant M525: it keeps the stamp clocks.
+    if (!frozen || !shares_work() || MUTANT("M525")) co_return frozen;
+  }
+  co_return co_await root_.reader.freeze();
+}
+
 Task<Result<uint64_t>> JointExports::begin() {
   std::erase_if(exports_, [this](const auto& other) {
     return env_.now() - other.second.kept > 2 * Exports::kIdleMax;
   });
-  const bool without_locks = root_.group.state().tables().shares_work();
-  CO_TRY(frozen, co_await (without_locks ? root_.reader.freeze() : freeze_by_locks()));
+  CO_TRY(frozen, co_await freeze());
   const uint64_t id = frozen.export_id;
   CO_TRY(settings, root_.exports.settings_of_export(id));
   // Mutant M443: by the root group's clock, the stamps of another group expire early.

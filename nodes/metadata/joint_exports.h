@@ -33,6 +33,7 @@ class JointExports {
   };
 
   Task<Result<FrozenGroups>> freeze_by_locks();
+  Task<Result<FrozenGroups>> freeze();
   Task<Result<uint64_t>> begin();
   Task<Result<void>> keep(uint64_t id, size_t first);
   Task<Result<proto::ExportPart>> part_of(GroupId group, proto::ExportQuestion question);

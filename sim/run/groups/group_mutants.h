@@ -181,6 +181,11 @@ inline std::vector<Mutant> import_mutants() {
        "an export has the root group's trash clock",
        {Oracle::kInvariants},
        "exports_judged"},
+      {"M525",
+       "an export that meets an upgrade takes stamp clocks for trash clocks",
+       {Oracle::kInvariants},
+       "exports_judged",
+       true},
   };
 }
 
