@@ -67,8 +67,10 @@ struct AppendSealer::Round {
   // Nobody is left who could know of more.
   bool all_said() const {
     return std::ranges::all_of(begun.block.shards, [&](const metadata::PlacedShard& shard) {
+      const bool given_up =
+          gone.contains(shard.node) && std::ranges::count(begun.lost, shard.index) > 0;
       return lengths.contains(shard.index) || cut.contains(shard.index) ||
-             without.contains(shard.index) || gone.contains(shard.node);
+             without.contains(shard.index) || given_up;
     });
   }
   // Replicas that have spoken, or may yet. A log is given up only once its loss is recorded.

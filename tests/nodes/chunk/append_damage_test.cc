@@ -205,25 +205,31 @@ TEST_CASE(
   }
 }
 
-TEST_CASE("what a damaged replica says after a restart counts once the third server is gone") {
-  LogWorld world(36);
-  world.cluster.metadata.hands_out_appends = false;
-  const auto server = [&](uint32_t index) -> sim::Host& {
-    return world.cluster.chunk(world.replicas.at(world.replica_of(index)).first);
-  };
-  server(0).power_off();
-  world.rot(world.replica_of(1), chunk::kAppendHeaderBytes + kRecords * kRecordBytes);
-  CHECK(world.run_until(&LogWorld::found, 6s));
-  server(1).power_off();
-  server(1).boot();
-  const NodeId lost = world.cluster.metadata.machine.cluster_map().find(server(0).name())->id;
-  for (const auto state : {placement::NodeState::kDead, placement::NodeState::kGone})
-    REQUIRE(world.cluster.metadata.apply(
-        metadata::SetNodeState{.node = lost, .state = state, .seen = {}}));
-  world.cluster.metadata.hands_out_appends = true;
-  world.cluster.world.run_for(30s);
-  CHECK((world.holders == std::vector<uint32_t>{1, 2}));
-  world.check_file();
+TEST_CASE("beside a damaged replica, a server that is gone is awaited only if its log was sound") {
+  for (const bool sound : {false, true}) {
+    CAPTURE(sound);
+    LogWorld world(36);
+    MetadataModel& model = world.cluster.metadata;
+    model.hands_out_appends = false;
+    const auto server = [&](uint32_t index) -> sim::Host& {
+      return world.cluster.chunk(world.replicas.at(world.replica_of(index)).first);
+    };
+    constexpr uint64_t kEnd = chunk::kAppendHeaderBytes + kRecords * kRecordBytes;
+    if (!sound) world.rot(world.replica_of(2), kEnd);
+    world.rot(world.replica_of(1), kEnd);
+    world.cluster.world.run_for(6s);
+    REQUIRE_EQ(model.lost, sound ? 1 : 2);
+    server(2).power_off();
+    server(1).power_off();
+    server(1).boot();
+    const NodeId gone = model.machine.cluster_map().find(server(2).name())->id;
+    for (const auto state : {placement::NodeState::kDead, placement::NodeState::kGone})
+      REQUIRE(model.apply(metadata::SetNodeState{.node = gone, .state = state, .seen = {}}));
+    model.hands_out_appends = true;
+    world.cluster.world.run_for(30s);
+    CHECK_EQ(world.holders.empty(), sound);
+    if (!sound) world.check_file();
+  }
 }
 
 TEST_CASE("a damaged replica of a sealed block is known, and others are converted from") {
