@@ -70,10 +70,13 @@ Task<Result<SavedTrust>> read_saved(Disk& disk, std::string path) {
 Task<Result<void>> hold_room(Disk& disk, std::string path, uint64_t file_bytes) {
   CO_TRY(file, co_await disk.open(std::move(path), OpenMode::kAlways));
   const uint64_t wanted = kTrustRoomFactor * file_bytes;
-  if (co_await file->extend(0, wanted)) co_return Result<void>();
-  CO_TRY(held, co_await file->size());
-  for (const uint64_t step = file_bytes / 4; held < wanted; held += step)
-    CO_TRY_VOID(co_await file->extend(held, held + step));
+  for (uint64_t held = 0, step = wanted; held < wanted && step > 0;) {
+    const auto grown = co_await file->extend(held, std::min(held + step, wanted));
+    if (!grown && !grown.error().is(Code::kNoSpace)) co_return grown;
+    if (!grown) step /= 2;
+    CO_TRY(size, co_await file->size());
+    held = size;
+  }
   co_return Result<void>();
 }
 

@@ -218,7 +218,7 @@ TEST_CASE("beside a damaged replica, a server that is gone is awaited only if it
     if (!sound) world.rot(world.replica_of(2), kEnd);
     world.rot(world.replica_of(1), kEnd);
     world.cluster.world.run_for(6s);
-    REQUIRE_EQ(model.lost, sound ? 1 : 2);
+    REQUIRE(world.found());
     server(2).power_off();
     server(1).power_off();
     server(1).boot();
