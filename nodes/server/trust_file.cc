@@ -80,15 +80,16 @@ Task<Result<void>> hold_room(Disk& disk, std::string path, uint64_t file_bytes) 
   co_return Result<void>();
 }
 
-// Between two saves the unfinished file holds zeros, so that the next save finds room on a full
-// disk.
+// Between two saves the unfinished file holds zeros, and a save writes over them. So a full disk
+// has room for it.
 Task<Result<void>> replace_saved(Disk& disk, std::string directory, std::string path,
                                  Buffer bytes) {
   const std::string unfinished = path + ".new";
   const uint64_t file_bytes = bytes.size();
   CO_TRY(file, co_await disk.open(unfinished, OpenMode::kAlways));
-  CO_TRY_VOID(co_await file->truncate(0));
-  CO_TRY_VOID(co_await file->write_durably(0, std::move(bytes)));
+  CO_TRY_VOID(co_await file->write(0, std::move(bytes)));
+  CO_TRY_VOID(co_await file->truncate(file_bytes));
+  CO_TRY_VOID(co_await file->sync());
   CO_TRY_VOID(co_await disk.rename(unfinished, std::move(path)));
   CO_TRY_VOID(co_await disk.sync_directory(std::move(directory)));
   (void)co_await hold_room(disk, unfinished, file_bytes);
