@@ -425,7 +425,7 @@ void Appender::after_denial(Attempt& attempt, const Place& here, const Error& er
 }
 
 // Suspects include sound servers, and avoiding those can push the next block onto another slow
-// server. So the primary is believed, unless it blames all its peers: its own links may be at
+// server. So the primary is believed, unless it blames all replicas but one: its links may be at
 // fault.
 void Appender::after_closing(const Attempt& attempt, const Place& here,
                              const proto::AppendRecordReply& reply) {
@@ -450,15 +450,16 @@ Task<> Appender::after_failure(Attempt& attempt, Place here, Instant sent, Error
   }
   attempt.trouble = error.in(server_name(here->block.shards.front())).message;
   const Instant now = parts_.env.now();
-  if (place_ == here && !first_failure_) first_failure_ = sent;
+  // A primary that closes its block fails the records under way, and says why at the next try.
+  const bool unreached = error.is(Code::kUnavailable);
+  if (place_ == here && !first_failure_) first_failure_ = unreached ? sent : now;
   const bool patient = first_failure_ && now - *first_failure_ < kPrimaryPatience;
   if (patient && !error.is(Code::kPrecondition)) {
     co_await parts_.env.sleep(kAppendRetryPause);
     co_return;
   }
   silent_ = here->block.shards.front().node;
-  if (error.is(Code::kUnavailable) && now - sent >= kPrimaryPatience)
-    parts_.health.stalled_appends(silent_, now);
+  if (unreached && now - sent >= kPrimaryPatience) parts_.health.stalled_appends(silent_, now);
   close(here);
 }
 
