@@ -65,7 +65,7 @@ Duration check_stability(const std::vector<Disturbance>& disturbances,
     for (const Disturbance& disturbance : disturbances)
       if (disturbance.when <= election) last = disturbance;
     if (last.well && !last.flaky && election - last.when > rules.settled_within &&
-        ++late[last.when] > last.crawling)
+        ++late[last.when] > (last.leader_crawls ? 1u : 0u))
       violations.add({.oracle = Oracle::kLiveness, .when = election},
                      "a leader was replaced at {} ms, {} ms after anything had happened to the "
                      "metadata servers",

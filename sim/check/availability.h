@@ -21,9 +21,8 @@ struct Disturbance {
   bool by_hand = false;
   // From now on a metadata server's links fail at random: leadership may move at any time.
   bool flaky = false;
-  // From now on so many metadata servers have a disk so slow that a write may seem to hang. Each of
-  // them may step down once.
-  uint32_t crawling = 0;
+  // The leader's disk is so slow that a write may seem to hang: one later election is allowed.
+  bool leader_crawls = false;
 };
 
 // A leader that a majority hears stays: kLiveness for each election between two disturbances that

@@ -223,13 +223,13 @@ void Injector::finish(uint64_t number) {
 }
 
 void Injector::note_disturbance() {
-  const auto crawling = std::ranges::count_if(active_, [this](const auto& entry) {
-    return entry.second.crawls && has(cluster_.metadata(), *entry.second.host);
+  const bool crawls = std::ranges::any_of(active_, [this](const auto& entry) {
+    return entry.second.crawls && entry.second.host == cluster_.leader();
   });
   disturbances_.push_back({.when = world_.now(),
                            .well = majority_is_well(),
                            .flaky = metadata_links_are_flaky(),
-                           .crawling = static_cast<uint32_t>(crawling)});
+                           .leader_crawls = crawls});
 }
 
 bool Injector::metadata_links_are_flaky() const {

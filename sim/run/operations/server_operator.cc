@@ -34,6 +34,7 @@ Task<> ServerOperator::begin_drain() {
   ++(begun ? counts_.drains : counts_.refused);
   // Whether an unknown one took place is asked no more: it is treated as if it had.
   if (begun || begun.error().is(Code::kUnknown)) emptied_ = server;
+  unanswered_ = !begun;
 }
 
 // It is cancelled half way sometimes, and when it has come to its end.
@@ -71,7 +72,7 @@ Task<> ServerOperator::let_all_serve() {
     const auto serves = co_await admin_.change_servers({emptied_}, Action::kServe);
     if (!serves) env_.log().info("{} does not serve again: {}", emptied_, serves.error());
     // An unanswered drain may have named a server that never joined.
-    if (serves || serves.error().is(Code::kNotFound)) emptied_.clear();
+    if (serves || (unanswered_ && serves.error().is(Code::kNotFound))) emptied_.clear();
     co_await env_.sleep(kAskAgain);
   }
 }

@@ -54,7 +54,8 @@ class ServerOperator {
   nodes::GroupAdmin& admin_;
   const std::vector<std::string> servers_;
   ServerCounts& counts_;
-  std::string emptied_;  // by name; empty: none
+  std::string emptied_;      // by name; empty: none
+  bool unanswered_ = false;  // its drain
 };
 
 // Nothing is missing, and nothing is to be moved.

@@ -92,6 +92,7 @@ Task<nodes::TrustOptions> Keyring::options_for(Env& env, Host& host, bool founds
   if ((blank && lost) || was_unmounted || server.unmounted)
     history_.confirmations.forget(host.name(), world_.now());
   server.exposed |= server.unmounted;
+  server.remounted |= was_unmounted;
   if (founds && security_ == Security::kRequired)
     options.foundation = foundation_;
   else if (blank && issues_tokens_ && !is_member)

@@ -57,6 +57,7 @@ class Keyring {
     std::optional<trust::JoinToken> token{};
     bool waits = false;      // for a token
     bool unmounted = false;  // at its last start
+    bool remounted = false;  // some earlier start was without its disk
     // Something was done to it that can end its key, so it may be refused and given a new token.
     bool exposed = false;
   };

@@ -155,7 +155,7 @@ bool SecurityOperator::lost_its_key(const Keyring::Server& server) const {
 // A member gets one key without a token. It may have got that key while its disk was not mounted.
 bool SecurityOperator::lost_its_first_key(const Keyring::Server& server) const {
   Host& host = *server.host;
-  if (!server.exposed || server.unmounted || server.token || !host.up()) return false;
+  if (!server.remounted || server.unmounted || server.token || !host.up()) return false;
   return host.process()->env().trust() != nullptr && certified_trust(host) == nullptr &&
          std::ranges::any_of(loot_, [&](const auto& loot) {
            return loot.second.server == host.name() && loot.second.pinned;

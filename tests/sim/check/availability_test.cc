@@ -89,9 +89,10 @@ TEST_CASE("a leader is replaced after something happened to the servers, not out
   CHECK_EQ(replaced({{.when = Instant(20s), .by_hand = true}}, {Instant(21s)}), 0);
 }
 
-TEST_CASE("a server whose disk crawls may step down, but leadership does not move about") {
-  CHECK_EQ(replaced({{.when = Instant(20s), .crawling = 1}}, {Instant(29s)}), 0);
-  CHECK_EQ(replaced({{.when = Instant(20s), .crawling = 1}}, {Instant(29s), Instant(35s)}), 1);
+TEST_CASE("a leader whose disk crawls may step down, but leadership does not move about") {
+  CHECK_EQ(replaced({{.when = Instant(20s), .leader_crawls = true}}, {Instant(29s)}), 0);
+  CHECK_EQ(replaced({{.when = Instant(20s), .leader_crawls = true}}, {Instant(29s), Instant(35s)}),
+           1);
 }
 
 }  // namespace
