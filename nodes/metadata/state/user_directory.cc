@@ -71,16 +71,21 @@ void UserDirectory::forget() {
   users_.clear();
 }
 
+// Inside a guarded read, a locked row ends this with an exception. So work counts only when done.
 void UserDirectory::update_index() {
-  for (const std::string& access_key : std::exchange(changed_keys_, {})) index_key(access_key);
+  for (; !changed_keys_.empty(); changed_keys_.erase(changed_keys_.begin()))
+    index_key(*changed_keys_.begin());
   const metadata::Tables& tables = machine_.tables();
   // The rows of an unfinished import have not been checked.
   if (indexed_ || tables.settings().importing) return;
-  indexed_ = true;
+  forget();
+  // Mutant M526: an index that was cut off counts as whole.
+  indexed_ = MUTANT("M526");
   const auto home = entry_at(tables, fmt::format("{}/{}", kUsersHome, kKeyKind));
-  if (!home || home->kind != metadata::EntryKind::kDirectory) return;
-  for (auto at = tables.next_entry(home->id, ""); at; at = tables.next_entry(home->id, at->name))
-    index_key(at->name);
+  if (home && home->kind == metadata::EntryKind::kDirectory)
+    for (auto at = tables.next_entry(home->id, ""); at; at = tables.next_entry(home->id, at->name))
+      index_key(at->name);
+  indexed_ = true;
 }
 
 void UserDirectory::index_key(const std::string& access_key) {
