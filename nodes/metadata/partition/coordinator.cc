@@ -41,6 +41,15 @@ proto::GroupRequest step_request(const metadata::GroupStep& step) {
   return request;
 }
 
+// A group that knows of no quota reads no directory's quota, and so would grow past the lock on a
+// new quota. The locks of the directory's sum stop that. Later versions take them for the credits.
+void hold_growth(const metadata::StateMachine& view, const metadata::Operation& operation) {
+  const auto* set = std::get_if<metadata::SetQuota>(&operation);
+  // Mutant M527: a new quota locks only its row.
+  if (set == nullptr || set->quota == metadata::Quota() || MUTANT("M527")) return;
+  (void)view.answer(metadata::UseQuery{.path = set->path}, nullptr);
+}
+
 }  // namespace
 
 // One try of a transaction. At its end the participants that get no outcome are unlocked.
@@ -253,7 +262,11 @@ Task<Result<Committed>> Coordinator::execute(Authorise authorise, LogIndex tried
     Result<metadata::Command>& command = decision.command;
     decision.read_sets.clear();
     auto hindrance = metadata::read_jointly(group_.state().tables(), transaction.read_sets,
-                                            [&](const auto& view) { command = authorise(view); });
+                                            [&](const metadata::StateMachine& view) {
+                                              command = authorise(view);
+                                              if (command && !group_.state().tables().shares_work())
+                                                hold_growth(view, command->operation);
+                                            });
     if (hindrance || !command) return hindrance;
     // An earlier copy of the request may have been decided meanwhile. Its entry gives the answer.
     if (group_.state().tables().result(command->client, command->request)) return hindrance;

@@ -137,6 +137,16 @@ inline std::vector<Mutant> group_change_mutants() {
        {Oracle::kRights, Oracle::kLockout},
        "admitted.user_at_work",
        true},
+      {"M526",
+       "an index of keys that a locked row has cut off counts as whole",
+       {Oracle::kPosixModel, Oracle::kLockout},
+       "root_keys_replaced",
+       true},
+      {"M527",
+       "before the upgrade, a group grows past the lock on a new quota",
+       {Oracle::kLinearizability},
+       "group_splits",
+       true},
   };
 }
 
