@@ -47,7 +47,7 @@ void hold_growth(const metadata::StateMachine& view, const metadata::Operation& 
   const auto* set = std::get_if<metadata::SetQuota>(&operation);
   // Mutant M527: a new quota locks only its row.
   if (set == nullptr || set->quota == metadata::Quota() || MUTANT("M527")) return;
-  (void)view.answer(metadata::UseQuery{.path = set->path}, nullptr);
+  std::ignore = view.answer(metadata::UseQuery{.path = set->path}, nullptr);
 }
 
 }  // namespace
