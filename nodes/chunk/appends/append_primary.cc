@@ -423,7 +423,7 @@ Task<Result<uint64_t>> AppendPrimary::committed_length(std::shared_ptr<AppendPri
   co_return self->committed_length_;
 }
 
-// Returns the first of them, if any.
+// Notes the replicas that lack an entry and have made no progress for too long. Returns the first.
 const AppendPrimary::Replica* AppendPrimary::note_laggards() {
   if (closed_) return nullptr;
   const Replica* first = nullptr;
