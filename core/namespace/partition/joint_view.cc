@@ -78,7 +78,7 @@ void JointView::load(const key::Parsed& parsed, const std::string& key, std::str
 
 // Reads ahead: with a name come its versions, with a block the neighbouring blocks of its file, and
 // with a hard link or a span the others of its file.
-std::vector<Want> JointView::wants_for(const key::Parsed& key, Slot owner) const {
+std::vector<Want> JointView::wants_for(const key::Parsed& key, Slot owner) {
   const SlotRange slots = SlotRange::of(owner);
   std::vector<Want> out{{slots, Want::Kind::kRows, KeyInterval::of(key::of(key))}};
   if (is_name_key(key)) {
@@ -109,6 +109,8 @@ std::vector<Want> JointView::wants_for(const key::Parsed& key, Slot owner) const
               KeyInterval::of(key::referrer(block, key::file_of(key.tail)))};
     };
     out.push_back(want(BlockId(key.id)));
+    // Only read_ahead() goes on after a missing block, and it comes to the neighbours by itself.
+    if (std::exchange(has_missed_block_, true)) return out;
     // Files lose their blocks from the end, and are read from the front.
     const auto at = std::ranges::find(blocks_of_files_, BlockId(key.id)) - blocks_of_files_.begin();
     const size_t first = static_cast<size_t>(at) - std::min<size_t>(at, kBacklogAhead);

@@ -46,7 +46,7 @@ class JointView final : private RowGuard {
   void give_out(uint64_t id, Tag kind) override;
 
   void load(const key::Parsed& parsed, const std::string& key, std::string_view value);
-  std::vector<Want> wants_for(const key::Parsed& key, Slot owner) const;
+  std::vector<Want> wants_for(const key::Parsed& key, Slot owner);
 
   const Sources& sources_;
   Tables* const tables_;
@@ -60,6 +60,7 @@ class JointView final : private RowGuard {
   std::vector<BlockId> blocks_of_files_;      // of the files that were loaded
   std::vector<std::vector<FileHandle>> kin_;  // the hard links, or the spans, of each such file
   bool has_backlog_ = false;
+  bool has_missed_block_ = false;
 };
 
 }  // namespace dogfs::metadata

@@ -53,7 +53,7 @@ void read_ahead(const Tables& view, const Operation& operation) {
       }
     });
   }
-  // A missing block brings the wants for its neighbours along.
+  // Packed files share their blocks, and the first missing block brings its neighbours along.
   const auto key = [](const Want& want) {
     return std::tie(want.keys, want.kind, want.slots.first);
   };

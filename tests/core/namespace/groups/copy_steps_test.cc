@@ -103,7 +103,7 @@ TEST_CASE("an early step of a user's copy leaves the owner of the replaced file"
 
 void put_many_blocks(GroupsFixture& fs, const std::string& path, uint64_t blocks) {
   const auto started = std::get<UploadStarted>(fs.ask(StartUpload{.path = path}).value());
-  const std::vector<uint64_t> lengths(limits::kBlocksPerAllocation, 1);
+  const std::vector<uint64_t> lengths(std::min<uint64_t>(blocks, limits::kBlocksPerAllocation), 1);
   for (uint64_t offset = 0; offset < blocks; offset += lengths.size()) {
     const Reply placed =
         fs.ask(AllocateBlocks{started.file, started.epoch, offset, lengths}).value();
@@ -148,6 +148,31 @@ TEST_CASE("an object of more blocks than an entry shares moves to another group 
   CHECK_EQ(std::get<Attributes>(fs.read(StatQuery{"/b/" + to.key}).value()).length, kBlocks);
   CHECK_FALSE(fs.read(StatQuery{"/b/" + from.key}));
   fs.check();
+}
+
+// Of a join of so many files in another group. Five share a block, as packed files do.
+size_t most_wants_of_a_round(size_t files) {
+  GroupsFixture fs;
+  const GroupId other = fs.split(kRootGroup);
+  REQUIRE(fs.ask(MakeDirectory{.path = "/b"}));
+  const InodeId directory = fs.groups.at(kRootGroup).tables().dentry(kRootDirectory, "b")->id;
+  Concatenate join{.path = "/b/" + key_in_group(fs, kRootGroup)};
+  put_many_blocks(fs, join.path, 1);
+  const std::string original = "/b/" + key_in_group(fs, other);
+  for (int i = 0; join.sources.size() < files; ++i) {
+    const std::string name = fmt::format("p{}", i);
+    if (fs.owner_of(stripe_slot({}, directory, name)) != other) continue;
+    if (join.sources.size() % 5 == 0) put_many_blocks(fs, original, 1);
+    REQUIRE(fs.ask(Copy{.from = original, .to = join.sources.emplace_back("/b/" + name)}));
+  }
+  fs.most_wants = 0;
+  REQUIRE(fs.ask(join));
+  fs.check();
+  return fs.most_wants;
+}
+
+TEST_CASE("the rows that a join asks of other groups grow no faster than its files") {
+  CHECK_LE(most_wants_of_a_round(200), 11 * most_wants_of_a_round(20));
 }
 
 }  // namespace

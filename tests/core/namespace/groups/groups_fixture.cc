@@ -5,6 +5,7 @@
 #include "core/namespace/execution.h"
 #include "core/namespace/partition/alone.h"
 #include "core/namespace/partition/join.h"
+#include "core/namespace/partition/read_ahead.h"
 #include "core/namespace/partition/share_merge.h"
 #include "core/namespace/store/groups/packing.h"
 
@@ -169,8 +170,13 @@ Response GroupsFixture::run(GroupId group, Command command) {
   const auto* unfinished = answer_of_kind<Unfinished>(response);
   if (unfinished == nullptr || unfinished->locked) return response;
   Transaction transaction = begin(group);
-  lock_until_unhindered(transaction,
-                        [&] { return rehearse(groups.at(group), command, transaction); });
+  lock_until_unhindered(transaction, [&] {
+    const auto ahead = [&](const StateMachine& view) {
+      read_ahead(view.tables(), command.operation);
+    };
+    const auto missing = read_jointly(groups.at(group).tables(), transaction.read_sets, ahead);
+    return missing ? missing : rehearse(groups.at(group), command, transaction);
+  });
   command.transaction = pack(transaction);
   response = apply(group, command);
   REQUIRE_MESSAGE(answer_of_kind<Unfinished>(response) == nullptr,
@@ -189,6 +195,7 @@ void GroupsFixture::lock_until_unhindered(Transaction& transaction, const Attemp
     REQUIRE_FALSE(hindrance->locked);
     REQUIRE_FALSE(hindrance->wants.empty());
     ++lock_rounds;
+    most_wants = std::max(most_wants, hindrance->wants.size());
     Reach reach = kShortReach;
     reach.chains = round > 2;
     lock(transaction, hindrance->wants, reach);

@@ -58,7 +58,8 @@ class GroupsFixture {
   std::vector<Outcome> last_outcomes;
   uint64_t joint_writes = 0;
   uint64_t lock_rounds = 0;
-  uint64_t shares = 0;  // that groups have given of listings and sums
+  size_t most_wants = 0;  // of one round
+  uint64_t shares = 0;    // that groups have given of listings and sums
 
  private:
   using Attempt = std::function<std::optional<Hindrance>()>;
