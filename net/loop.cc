@@ -1,11 +1,10 @@
 #include "net/loop.h"
 
-#include <algorithm>
-#include <thread>
-
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/thread_pool.hpp>
+
+#include "net/limits/cores.h"
 
 namespace dogfs::net {
 
@@ -19,8 +18,7 @@ struct Loop::WorkGuard {
 Loop::Loop(const Options& options)
     : disk_threads_(options.disk_threads),
       compute_pool_(std::make_unique<asio::thread_pool>(
-          options.compute_threads > 0 ? options.compute_threads
-                                      : std::max(1U, std::thread::hardware_concurrency()))),
+          options.compute_threads > 0 ? options.compute_threads : usable_cores())),
       io_(std::make_unique<asio::io_context>(1)),
       guard_(std::make_unique<WorkGuard>(asio::make_work_guard(*io_))) {}
 

@@ -13,7 +13,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/metrics.h"
-#include "net/memory/memory_limit.h"
+#include "net/limits/memory_limit.h"
 
 namespace dogfs::net {
 namespace {

@@ -1,8 +1,7 @@
 #include "tools/client/client_program.h"
 
-#include <thread>
-
 #include "core/env/nursery.h"
+#include "net/limits/cores.h"
 #include "net/runtime.h"
 #include "nodes/client/client.h"
 #include "tools/client/profile.h"
@@ -41,7 +40,7 @@ Result<void> run_with_trust(std::shared_ptr<trust::Trust> trust,
   runtime_options.process.moved = std::move(moved);
   runtime_options.loop.disk_threads = 1;
   // Local files are read and written on the compute pool, beside encoding on every core.
-  runtime_options.loop.compute_threads = std::thread::hardware_concurrency() + 1;
+  runtime_options.loop.compute_threads = net::usable_cores() + 1;
   TRY(runtime, net::Runtime::make(std::move(runtime_options)));
   runtime->env().set_trust(std::move(trust));
   Result<void> result;

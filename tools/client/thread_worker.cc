@@ -8,6 +8,7 @@
 #include <boost/asio/post.hpp>
 
 #include "core/base/saved_text.h"
+#include "net/limits/cores.h"
 #include "net/loop.h"
 #include "net/process.h"
 #include "tools/client/forks.h"
@@ -17,9 +18,7 @@ namespace {
 
 // One more than can compute, for a program's stream that blocks. A program may have a client in
 // each of many processes, so a large machine does not get a thread for each core.
-size_t compute_threads_of_client() {
-  return std::clamp(std::thread::hardware_concurrency(), 1U, 16U) + 1;
-}
+size_t compute_threads_of_client() { return std::min(net::usable_cores(), 16U) + 1; }
 
 class ThreadWorker final : public BlockingClient::Worker {
  public:

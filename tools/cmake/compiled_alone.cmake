@@ -62,7 +62,7 @@ set(DOGFS_ALONE
   core/namespace/api/newest_cluster_version.cc
   nodes/metadata/leader/expiry.cc
   tests/conformance/file_system_test.cc
-  tests/conformance/memory_limit_test.cc
+  tests/conformance/limits_test.cc
   tests/conformance/net_test.cc
   tests/conformance/real_world.cc
   tests/core/chunk/append_logs_test.cc

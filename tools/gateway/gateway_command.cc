@@ -11,7 +11,8 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
-#include "net/memory/memory_limit.h"
+#include "net/limits/cores.h"
+#include "net/limits/memory_limit.h"
 #include "net/runtime.h"
 #include "nodes/gateway/gateway.h"
 #include "nodes/gateway/objects/users_records.h"
@@ -60,7 +61,7 @@ constexpr size_t kSealingSecretMin = 32;
 Result<uint32_t> threads_for(uint32_t asked, uint64_t memory) {
   const auto provided =
       static_cast<uint32_t>(std::clamp<uint64_t>(memory / kThreadMemory, 1, kThreadsMax));
-  if (asked == 0) return std::clamp(usable_cores() - 1, 1U, provided);
+  if (asked == 0) return std::clamp(net::usable_cores() - 1, 1U, provided);
   if (asked <= provided) return asked;
   return fail(Code::kInvalid, "--threads {} needs --memory {}MiB or more, or no --memory", asked,
               asked * kThreadMemory / limits::kMiB);

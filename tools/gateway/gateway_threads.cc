@@ -8,10 +8,9 @@
 #include <utility>
 #include <vector>
 
-#include <sched.h>
-
 #include "core/base/words.h"
 #include "core/env/nursery.h"
+#include "net/limits/cores.h"
 #include "net/loop_thread.h"
 #include "tools/gateway/sso_flags.h"
 
@@ -34,7 +33,7 @@ class GatewayThreads {
   GatewayThreads(net::Runtime::Options& runtime, GatewayPlan plan) : plan_(std::move(plan)) {
     plan_.gateway.records = std::make_shared<LockedRecords>();
     runtime.loop.disk_threads = 1;
-    runtime.loop.compute_threads = usable_cores() / plan_.threads + 1;
+    runtime.loop.compute_threads = net::usable_cores() / plan_.threads + 1;
     if (plan_.threads > 1) runtime.process.port_sharing = net::PortSharing::kFirst;
     loop_ = runtime.loop;
     moved_ = runtime.process.moved;
@@ -49,7 +48,7 @@ class GatewayThreads {
       env.log().info(
           "serves with {} and {} of memory, on a machine with {}; see --threads and --memory",
           counted(plan_.threads, "thread"), size_in_words(plan_.memory),
-          counted(usable_cores(), "core"));
+          counted(net::usable_cores(), "core"));
       start_others(runtime.process(), address);
     };
     const int signal = runtime.run(nursery(env, [&](Nursery& children) {
@@ -126,13 +125,6 @@ class GatewayThreads {
 };
 
 }  // namespace
-
-uint32_t usable_cores() {
-  cpu_set_t allowed{};
-  if (sched_getaffinity(0, sizeof allowed, &allowed) == 0)
-    return static_cast<uint32_t>(CPU_COUNT(&allowed));
-  return std::max(1U, std::thread::hardware_concurrency());
-}
 
 Result<int> run_gateway(net::Runtime::Options runtime, GatewayPlan plan) {
   GatewayThreads threads(runtime, std::move(plan));

@@ -21,9 +21,6 @@ struct GatewayPlan {
   std::string provider_authorities = {};      // a file in PEM; empty: those of the system
 };
 
-// Those that this program may use, which a container or taskset may restrict.
-uint32_t usable_cores();
-
 // Until a signal ends it; gives that signal. An error of any thread ends all.
 Result<int> run_gateway(net::Runtime::Options runtime, GatewayPlan plan);
 

@@ -2,8 +2,7 @@
 
 #include <algorithm>
 
-#include <sched.h>
-
+#include "net/limits/cores.h"
 #include "sim/run/mutants.h"
 #include "sim/run/swarm.h"
 #include "tools/dogfs/cli/command.h"
@@ -50,13 +49,10 @@ Result<void> check_mutant(const std::string& mutant) {
   return {};
 }
 
-// A batch system may allow a job only some of the machine's processors.
 uint32_t workers_for(std::optional<uint64_t> jobs) {
   constexpr uint64_t kWorkersMax = 1024;
   if (jobs.value_or(0) > 0) return static_cast<uint32_t>(std::min(*jobs, kWorkersMax));
-  cpu_set_t allowed;
-  if (::sched_getaffinity(0, sizeof allowed, &allowed) != 0) return 1;
-  return static_cast<uint32_t>(std::max(1, CPU_COUNT(&allowed)));
+  return net::usable_cores();
 }
 
 }  // namespace dogfs::tool

@@ -1,8 +1,9 @@
-// The memory limit of a process, read from files as the kernel writes them.
-#include "net/memory/memory_limit.h"
-
+// The memory limit and the CPU quota of a process, read from files as the kernel writes them.
 #include <fstream>
 #include <string>
+
+#include "net/limits/cores.h"
+#include "net/limits/memory_limit.h"
 
 #include "tests/temporary_directory.h"
 
@@ -26,6 +27,7 @@ class KernelFiles {
     std::ofstream(file) << text;
   }
   uint64_t limit() const { return memory_limit(root_.path()); }
+  uint64_t cores() const { return quota_in_cores(root_.path()).value_or(0); }
 
  private:
   TemporaryDirectory root_;
@@ -61,6 +63,34 @@ TEST_CASE("malformed files and the cgroups of others set no memory limit") {
   CHECK_EQ(files.limit(), KernelFiles::kMachineBytes);
   files.write("proc/meminfo", "MemTotal: much\n");
   CHECK_EQ(files.limit(), 0u);
+}
+
+TEST_CASE("the CPU quota is the least of a cgroup and its parents, rounded up to whole cores") {
+  const KernelFiles files("0::/kubepods/pod\n");
+  files.write("sys/fs/cgroup/kubepods/other/cpu.max", "100000 100000\n");
+  files.write("sys/fs/cgroup/kubepods/pod/cpu.max", "max 100000\n");
+  CHECK_EQ(files.cores(), 0u);
+  files.write("sys/fs/cgroup/kubepods/pod/cpu.max", "400000 100000\n");
+  CHECK_EQ(files.cores(), 4u);
+  files.write("sys/fs/cgroup/kubepods/cpu.max", "125000 50000\n");
+  CHECK_EQ(files.cores(), 3u);
+  files.write("sys/fs/cgroup/kubepods/pod/cpu.max", "1000 100000\n");
+  CHECK_EQ(files.cores(), 1u);
+}
+
+TEST_CASE("a CPU quota of cgroup version 1 is found, and malformed files set none") {
+  const KernelFiles files("6:cpuset:/other\n5:cpu,cpuacct:/docker/abc\n");
+  files.write("sys/fs/cgroup/cpu/other/cpu.cfs_period_us", "100000\n");
+  files.write("sys/fs/cgroup/cpu/other/cpu.cfs_quota_us", "100000\n");
+  files.write("sys/fs/cgroup/cpu/cpu.cfs_period_us", "100000\n");
+  for (const char* none : {"-1\n", "much\n", ""}) {
+    files.write("sys/fs/cgroup/cpu/cpu.cfs_quota_us", none);
+    CHECK_EQ(files.cores(), 0u);
+  }
+  files.write("sys/fs/cgroup/cpu/cpu.cfs_quota_us", "200000\n");
+  CHECK_EQ(files.cores(), 2u);
+  files.write("sys/fs/cgroup/cpu/cpu.cfs_period_us", "0\n");
+  CHECK_EQ(files.cores(), 0u);
 }
 
 }  // namespace
