@@ -109,6 +109,11 @@ bool needs_mounts(const Kind& op) {
 }
 
 template <class Kind>
+bool needs_admission([[maybe_unused]] const Kind& op) {
+  return false;
+}
+
+template <class Kind>
 bool needs_object_rows(const Kind& op) {
   if constexpr (requires { op.object; }) {
     if (op.object) return true;
@@ -122,6 +127,9 @@ bool needs_object_rows(const Kind& op) {
 }  // namespace
 
 uint32_t version_of(const Command& command) {
+  if (operation_version(command.operation) == kAdmissionVersion ||
+      std::visit([](const auto& op) { return needs_admission(op); }, command.operation))
+    return kAdmissionVersion;
   if (operation_version(command.operation) == kMountsVersion ||
       (command.asker && command.asker->root) ||
       std::visit([](const auto& op) { return needs_mounts(op); }, command.operation))

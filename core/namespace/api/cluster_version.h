@@ -41,6 +41,7 @@ namespace dogfs::metadata {
 //      nothing; directories inherit slots before a split; copies in steps; import into groups;
 //      slow chunk servers are marked
 //  15  mounts: files that are written in place, links, special files, claims and locks
+//  16  one set of rules admits bytes and names into a directory
 
 // From this one on an acknowledgement of deleted shards names their generation.
 inline constexpr uint32_t kGenerationsDeletedVersion = 3;
@@ -95,6 +96,9 @@ inline constexpr uint32_t kSlowServersVersion = 14;
 
 // From this one on the cluster can be mounted (rules/posix/README.md).
 inline constexpr uint32_t kMountsVersion = 15;
+
+// From this one on every writer is admitted by the same rules.
+inline constexpr uint32_t kAdmissionVersion = 16;
 
 // The newest that this build understands.
 uint32_t newest_cluster_version();
