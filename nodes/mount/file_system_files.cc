@@ -207,14 +207,6 @@ Task<> FileSystem::release(HandleNumber handle, std::optional<uint64_t> flock_ow
   claims_.close_if_idle(file->inode);
 }
 
-Task<> FileSystem::release_locks(Description file, std::optional<uint64_t> flock_owner) {
-  if (flock_owner)
-    std::ignore = co_await locks_.set(file->inode, {.owner = *flock_owner, .whole = true}, nullptr);
-  // The kernel sends no unlock for the locks of an open file description (F_OFD_SETLK).
-  for (const uint64_t owner : file->lock_owners)
-    std::ignore = co_await locks_.set(file->inode, {.owner = owner}, nullptr);
-}
-
 Task<Outcome<>> FileSystem::allocate(HandleNumber handle, metadata::FileRange range, bool zeroes,
                                      bool keeps_length) {
   CO_TRY(file, writable(handle));
@@ -247,25 +239,6 @@ Task<Outcome<uint64_t>> FileSystem::copy_range(HandleNumber from, uint64_t from_
   // The rows of other groups do not fit one entry.
   if (!copied && copied.error() == E2BIG) co_return refuse(EXDEV);
   co_return copied;
-}
-
-Task<Outcome<>> FileSystem::lock(HandleNumber handle, metadata::FileLock lock, Event* interrupt) {
-  const auto found = descriptions_.find(handle);
-  if (found == descriptions_.end()) co_return refuse(EBADF);
-  const Description file = found->second;
-  if (file->has_lost_locks()) {
-    claims_.give_up(*file->inode, lock);
-    co_return refuse(EIO);
-  }
-  if (!lock.whole && lock.type != metadata::LockType::kUnlocked)
-    file->lock_owners.insert(lock.owner);
-  co_return co_await locks_.set(file->inode, lock, interrupt);
-}
-
-Task<Outcome<std::optional<metadata::FileLock>>> FileSystem::test_lock(HandleNumber handle,
-                                                                       metadata::FileLock lock) {
-  CO_TRY(file, description(handle));
-  co_return co_await locks_.test(file->inode, lock);
 }
 
 }  // namespace dogfs::mount

@@ -11,10 +11,10 @@
 #include <utility>
 #include <vector>
 
-#include <sys/file.h>
 #include <sys/uio.h>
 #include <sys/xattr.h>
 
+#include "tools/mount/fuse_locks.h"
 #include "tools/mount/fuse_shell.h"
 #include "tools/mount/fuse_values.h"
 
@@ -26,10 +26,6 @@ using mount::Outcome;
 constexpr unsigned kBackgroundRequestsMax = 128;
 // About what the mount needs for each inode that the kernel holds, four times over.
 constexpr size_t kBudgetBytesPerInode = 4096;
-
-FuseShell& shell_of(fuse_req_t request) {
-  return *static_cast<FuseShell*>(::fuse_req_userdata(request));
-}
 
 void reply_entry(fuse_req_t request, const Outcome<mount::Entry>& entry) {
   const fuse_entry_param values = fuse_entry(*entry);
@@ -389,47 +385,6 @@ void on_copy_file_range(fuse_req_t request, fuse_ino_t /*from_node*/, off_t from
       shell.files.copy_range(shell.own_handle(*from), from_offset, shell.own_handle(*to),
                              {static_cast<uint64_t>(to_offset), length}),
       [](fuse_req_t asked, const Outcome<uint64_t>& bytes) { ::fuse_reply_write(asked, *bytes); });
-}
-
-// --- Locks ---
-
-// A signal to the program that waits for the lock interrupts the wait.
-Task<Outcome<>> wait_for_lock(fuse_req_t request, mount::HandleNumber handle,
-                              metadata::FileLock lock) {
-  FuseShell& shell = shell_of(request);
-  Event interrupt(shell.env);
-  ::fuse_req_interrupt_func(
-      request, [](fuse_req_t, void* event) { static_cast<Event*>(event)->set(); }, &interrupt);
-  const auto locked = co_await shell.files.lock(handle, lock, &interrupt);
-  ::fuse_req_interrupt_func(request, nullptr, nullptr);
-  co_return locked;
-}
-
-void set_lock(fuse_req_t request, const fuse_file_info& file, metadata::FileLock lock, bool waits) {
-  FuseShell& shell = shell_of(request);
-  const mount::HandleNumber handle = shell.own_handle(file);
-  shell.answer({request, "lock"}, waits ? wait_for_lock(request, handle, lock)
-                                        : shell.files.lock(handle, lock, nullptr));
-}
-
-void on_setlk(fuse_req_t request, fuse_ino_t /*node*/, fuse_file_info* file, struct flock* lock,
-              int waits) {
-  set_lock(request, *file, range_lock_of(*lock, file->lock_owner), waits != 0);
-}
-
-void on_flock(fuse_req_t request, fuse_ino_t /*node*/, fuse_file_info* file, int operation) {
-  set_lock(request, *file, whole_lock_of(operation, file->lock_owner), (operation & LOCK_NB) == 0);
-}
-
-void on_getlk(fuse_req_t request, fuse_ino_t /*node*/, fuse_file_info* file, struct flock* lock) {
-  FuseShell& shell = shell_of(request);
-  shell.answer(
-      {request, "test_lock"},
-      shell.files.test_lock(shell.own_handle(*file), range_lock_of(*lock, file->lock_owner)),
-      [](fuse_req_t asked, const Outcome<std::optional<metadata::FileLock>>& found) {
-        const struct flock values = fuse_lock(*found);
-        ::fuse_reply_lock(asked, &values);
-      });
 }
 
 }  // namespace

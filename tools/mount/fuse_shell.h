@@ -70,4 +70,8 @@ struct FuseShell {
   }
 };
 
+inline FuseShell& shell_of(fuse_req_t request) {
+  return *static_cast<FuseShell*>(::fuse_req_userdata(request));
+}
+
 }  // namespace dogfs::tool
