@@ -26,7 +26,14 @@ std::string_view code_name(Code code) {
 }
 
 Error Error::in(std::string_view context) const {
-  return Error{code, fmt::format("{}: {}", context, message)};
+  return Error{code, fmt::format("{}: {}", context, message), reason, group};
+}
+
+Error Error::as(Code other) const { return Error{other, message, reason, group}; }
+
+std::unexpected<Error> format_failure(Code code, const Error& cause, fmt::string_view text,
+                                      fmt::format_args args) {
+  return std::unexpected(Error{code, fmt::vformat(text, args), cause.reason, cause.group});
 }
 
 std::unexpected<Error> format_failure(Code code, fmt::string_view text, fmt::format_args args) {

@@ -33,6 +33,15 @@ int errno_of(metadata::Obstacle obstacle) {
 }
 
 int errno_of(const Error& error) {
+  if (error.is(Code::kUnknown)) return EIO;
+  switch (error.reason) {
+    case Reason::kNotDirectory: return ENOTDIR;
+    case Reason::kIsDirectory: return EISDIR;
+    case Reason::kNotEmpty: return ENOTEMPTY;
+    case Reason::kPathTooLong: return ENAMETOOLONG;
+    case Reason::kQuota: return EDQUOT;
+    default: break;
+  }
   switch (error.code) {
     case Code::kInvalid: return EINVAL;
     case Code::kNotFound: return ENOENT;

@@ -1,0 +1,36 @@
+#pragma once
+// Reason: the cause of an error, where a caller must tell apart errors of the same Code. Programs
+// decide by code and reason, never by the message (README.md).
+//
+// The numbers are sent and stored, so they never change. A reader keeps a number that it does not
+// know, and then acts on the code alone.
+
+#include <cstdint>
+
+namespace dogfs {
+
+enum class Reason : uint8_t {
+  kNone = 0,
+
+  // Servers and metadata groups.
+  kOverloaded = 1,         // the server shed the request
+  kGroupLost = 2,          // a server cannot reach the metadata group Error::group
+  kNoGroupLeader = 3,      // the caller found no leader of the metadata group Error::group
+  kOutdatedClearance = 4,  // rights changed between their check and the log entry
+  kRightsPending = 5,      // a change of rights has not reached every group yet
+
+  // Paths.
+  kNotDirectory = 10,
+  kIsDirectory = 11,
+  kNotEmpty = 12,
+  kPathTooLong = 13,
+
+  // Admission into a directory.
+  kQuota = 20,
+  kNeedsEncryption = 21,  // plain bytes were sent to an encrypted directory
+
+  // Reads and leases.
+  kChangedMeanwhile = 40,  // another client changed the file during the request
+};
+
+}  // namespace dogfs
