@@ -3,6 +3,6 @@
 // No source includes it; tools/cmake/precompiled.cmake says which targets use it.
 
 #include "nodes/client/precompiled.h"
-#include "sim/run/cluster.h"
+#include "sim/run/cluster/cluster.h"
 
 #include "tests/precompiled.h"

@@ -1,6 +1,6 @@
 #pragma once
 // ThreadWork: what the calling thread has done so far, counted where the work happens. The
-// simulator holds these counts against ceilings (sim/run/costs). No decision of a node depends on
+// simulator holds these counts against ceilings (sim/run/runner/costs). No decision of a node depends on
 // them.
 
 #include <cstdint>

@@ -8,9 +8,9 @@
 #include "nodes/metadata/metadata_node.h"
 #include "sim/check/content.h"
 #include "sim/rehearsal/scale.h"
-#include "sim/run/image_disk.h"
-#include "sim/run/injector.h"
-#include "sim/run/operations/drill_stage.h"
+#include "sim/run/cluster/image_disk.h"
+#include "sim/run/faults/injector.h"
+#include "sim/run/runner/drills/drill_stage.h"
 
 namespace dogfs::sim {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "core/placement/policy.h"
 #include "core/placement/strategy_kind.h"
-#include "sim/run/run.h"
+#include "sim/run/runner/run.h"
 
 namespace dogfs::sim {
 

@@ -6,7 +6,7 @@
 #include <fmt/ranges.h>
 
 #include "sim/check/availability.h"
-#include "sim/run/run.h"
+#include "sim/run/runner/run.h"
 
 namespace dogfs::sim {
 namespace {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "core/base/time.h"
-#include "sim/run/run.h"
+#include "sim/run/runner/run.h"
 
 namespace dogfs::sim {
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "sim/check/violation.h"
-#include "sim/run/scenario.h"
+#include "sim/run/scenario/scenario.h"
 
 namespace dogfs::sim {
 

@@ -3,7 +3,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "sim/run/format/members.h"
+#include "sim/run/scenario/format/members.h"
 #include "sim/shrink/reductions.h"
 
 namespace dogfs::sim {

@@ -4,8 +4,8 @@
 #include <set>
 
 #include "core/base/digest.h"
-#include "sim/run/format/scenario_json.h"
-#include "sim/run/format/sense.h"
+#include "sim/run/scenario/format/scenario_json.h"
+#include "sim/run/scenario/format/sense.h"
 #include "sim/shrink/reductions.h"
 
 namespace dogfs::sim {

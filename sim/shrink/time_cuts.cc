@@ -1,7 +1,7 @@
 // The reductions that cut time out of a scenario.
 #include <algorithm>
 
-#include "sim/run/run.h"
+#include "sim/run/runner/run.h"
 #include "sim/shrink/reductions.h"
 
 namespace dogfs::sim {

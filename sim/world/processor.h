@@ -20,7 +20,7 @@ struct ProcessorCosts {
   Duration request{};       // beyond its bytes: authorising, executing and answering it
 };
 
-// Assumed. sim/run/groups/README.md compares them with the CPU time of real servers.
+// Assumed. sim/run/workloads/groups/README.md compares them with the CPU time of real servers.
 inline constexpr ProcessorCosts kMetadataProcessor{.event = 500ns,
                                                    .piece = 10us,
                                                    .byte_sent = 10ns,

@@ -8,8 +8,8 @@
 
 #include <fmt/core.h>
 
-#include "sim/run/run.h"
-#include "sim/run/swarm.h"
+#include "sim/run/runner/run.h"
+#include "sim/run/runner/swarm/swarm.h"
 
 int main(int argc, char** argv) {
   using namespace dogfs::sim;

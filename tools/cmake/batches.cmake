@@ -40,7 +40,8 @@ dogfs_batch(tool_mount      LIGHT)
 
 # Simulator and benchmarks.
 dogfs_batch(sim_check       LIGHT   WITH sim_record sim_durability)
-dogfs_batch(sim_run         LIGHT   WITH sim_shrink sim_rehearsal)
+dogfs_batch(sim_run         LIGHT   WITH sim_scenario sim_cluster sim_faults sim_workloads sim_shrink
+                                         sim_rehearsal)
 dogfs_batch(sim             LIGHT   WITH view)
 dogfs_batch(c_sim           LIGHT)
 dogfs_batch(dogfs-sim       NONE)

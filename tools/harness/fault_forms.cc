@@ -4,7 +4,7 @@
 #include <ostream>
 #include <string>
 
-#include "sim/run/victims/node_sets.h"
+#include "sim/run/scenario/node_sets.h"
 
 namespace dogfs {
 namespace {

@@ -3,7 +3,7 @@
 // The public header names no internal type, so it has a list of kinds of its own.
 
 #include "core/base/error.h"
-#include "sim/run/scenario.h"
+#include "sim/run/scenario/scenario.h"
 #include "tools/harness/dogfs/sim.h"
 
 namespace dogfs::sim {

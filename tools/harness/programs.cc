@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "sim/run/injector.h"
+#include "sim/run/faults/injector.h"
 #include "sim/world/host.h"
 
 namespace dogfs::sim {

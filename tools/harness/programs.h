@@ -11,7 +11,7 @@
 #include <string_view>
 
 #include "core/base/error.h"
-#include "sim/run/scenario.h"
+#include "sim/run/scenario/scenario.h"
 #include "sim/world/host.h"
 #include "tools/harness/dogfs/sim.h"
 

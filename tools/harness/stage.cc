@@ -7,8 +7,8 @@
 #include <tuple>
 
 #include "nodes/gateway/gateway.h"
-#include "sim/run/format/sense.h"
-#include "sim/run/victims/node_sets.h"
+#include "sim/run/scenario/format/sense.h"
+#include "sim/run/scenario/node_sets.h"
 #include "sim/world/fabric.h"
 #include "tools/client/client_worker.h"
 #include "tools/harness/endpoint/endpoint.h"

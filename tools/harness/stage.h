@@ -16,9 +16,9 @@
 #include <thread>
 #include <vector>
 
-#include "sim/run/cluster.h"
-#include "sim/run/injector.h"
-#include "sim/run/witness/recorder.h"
+#include "sim/run/cluster/cluster.h"
+#include "sim/run/faults/injector.h"
+#include "sim/run/runner/witness/recorder.h"
 #include "sim/world/world.h"
 #include "tools/harness/dogfs/sim.h"
 #include "tools/harness/endpoint/program_clock.h"

@@ -1,6 +1,6 @@
 #pragma once
 // `dogfs sim costs`: the counts of each everyday operation beside their ceilings
-// (sim/run/costs/README.md).
+// (sim/run/runner/costs/README.md).
 
 namespace CLI {
 class App;

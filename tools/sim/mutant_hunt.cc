@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include "sim/run/hunt/seed_choice.h"
+#include "sim/run/runner/seed_choice.h"
 #include "tools/sim/guarded_runs.h"
 
 namespace dogfs::tool {

@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "core/base/error.h"
-#include "sim/run/run.h"
+#include "sim/run/runner/run.h"
 
 namespace dogfs::tool {
 

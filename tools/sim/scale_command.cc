@@ -7,7 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "core/base/limits.h"
-#include "sim/run/groups/scale_run.h"
+#include "sim/run/runner/scale/scale_run.h"
 #include "tools/dogfs/cli/command.h"
 #include "tools/dogfs/cli/output.h"
 

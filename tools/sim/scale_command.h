@@ -1,6 +1,6 @@
 #pragma once
 // `dogfs sim scale`: the creates of many metadata servers beside those of three
-// (sim/run/groups/scale_run.h).
+// (sim/run/runner/scale/scale_run.h).
 
 namespace CLI {
 class App;

@@ -3,7 +3,7 @@
 #include <charconv>
 
 #include "core/base/mutation.h"
-#include "sim/run/swarm.h"
+#include "sim/run/runner/swarm/swarm.h"
 #include "tools/sim/guarded_runs.h"
 
 namespace dogfs::tool {

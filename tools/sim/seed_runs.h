@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "sim/check/floors.h"
-#include "sim/run/scenario.h"
+#include "sim/run/scenario/scenario.h"
 #include "tools/sim/run_line.h"
 
 namespace dogfs::tool {

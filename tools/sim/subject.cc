@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "net/limits/cores.h"
-#include "sim/run/mutants.h"
-#include "sim/run/swarm.h"
+#include "sim/run/runner/mutants.h"
+#include "sim/run/runner/swarm/swarm.h"
 #include "tools/dogfs/cli/command.h"
 #include "tools/dogfs/cli/text/shell_word.h"
 #include "tools/sim/seed_runs.h"

@@ -9,7 +9,7 @@
 #include "core/base/limits.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/slots.h"
-#include "sim/run/groups/traffic_run.h"
+#include "sim/run/runner/scale/traffic_run.h"
 #include "tools/dogfs/cli/command.h"
 #include "tools/dogfs/cli/output.h"
 

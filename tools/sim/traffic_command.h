@@ -1,6 +1,6 @@
 #pragma once
 // `dogfs sim traffic`: the messages of each metadata server in a cluster with many chunk servers
-// (sim/run/groups/traffic_run.h).
+// (sim/run/runner/scale/traffic_run.h).
 
 namespace CLI {
 class App;

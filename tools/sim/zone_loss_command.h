@@ -1,6 +1,6 @@
 #pragma once
 // `dogfs sim zone-loss`: a hundred servers lose a zone, and what that costs the others
-// (sim/run/zone_loss.h).
+// (sim/run/runner/scale/zone_loss.h).
 
 namespace CLI {
 class App;

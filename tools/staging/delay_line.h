@@ -18,7 +18,7 @@
 #include "core/base/random.h"
 #include "core/base/time.h"
 #include "sim/check/floors.h"
-#include "sim/run/scenario.h"
+#include "sim/run/scenario/scenario.h"
 
 namespace dogfs::tool {
 

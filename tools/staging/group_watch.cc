@@ -4,7 +4,7 @@
 
 #include "core/env/nursery.h"
 #include "core/proto/metadata.pb.h"
-#include "sim/run/groups/partition_operator.h"
+#include "sim/run/workloads/groups/partition_operator.h"
 
 namespace dogfs::tool {
 namespace {

@@ -10,7 +10,7 @@
 #include "core/env/env.h"
 #include "core/env/event.h"
 #include "nodes/client/group_admin.h"
-#include "sim/run/groups/group_victims.h"
+#include "sim/run/faults/group_victims.h"
 
 namespace dogfs::tool {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <initializer_list>
 
-#include "sim/run/victims/node_sets.h"
+#include "sim/run/scenario/node_sets.h"
 
 namespace dogfs::tool {
 namespace {

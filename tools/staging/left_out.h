@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/run/scenario.h"
+#include "sim/run/scenario/scenario.h"
 
 namespace dogfs::tool {
 

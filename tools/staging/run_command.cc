@@ -15,7 +15,7 @@
 #include <nlohmann/json.hpp>
 
 #include "core/base/words.h"
-#include "sim/run/run.h"
+#include "sim/run/runner/run.h"
 #include "tools/dogfs/cli/init_signals.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/settings/text_file.h"

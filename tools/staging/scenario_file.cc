@@ -4,8 +4,8 @@
 #include <fstream>
 #include <system_error>
 
-#include "sim/run/format/json_reader.h"
-#include "sim/run/format/scenario_json.h"
+#include "sim/run/scenario/format/json_reader.h"
+#include "sim/run/scenario/format/scenario_json.h"
 
 namespace dogfs::tool {
 

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "core/base/error.h"
-#include "sim/run/scenario.h"
+#include "sim/run/scenario/scenario.h"
 
 namespace dogfs::tool {
 

@@ -1,7 +1,7 @@
 #include "tools/staging/staged_clients.h"
 
-#include "sim/run/append_load.h"
-#include "sim/run/lane.h"
+#include "sim/run/workloads/appends/append_load.h"
+#include "sim/run/workloads/files/lane.h"
 #include "tools/staging/client_machine.h"
 
 namespace dogfs::tool {

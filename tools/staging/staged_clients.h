@@ -1,6 +1,6 @@
 #pragma once
 // StagedClients: what the clients of a scenario ask of real servers, all in this process, and the
-// history of it: what sim/run/load.h is in the simulated world.
+// history of it: what sim/run/workloads/files/load.h is in the simulated world.
 
 #include <cstdint>
 #include <vector>
@@ -12,9 +12,9 @@
 #include "nodes/client/client.h"
 #include "sim/check/durability.h"
 #include "sim/check/final_tree.h"
-#include "sim/run/checker.h"
-#include "sim/run/scenario.h"
-#include "sim/run/user.h"
+#include "sim/run/scenario/scenario.h"
+#include "sim/run/workloads/files/checker.h"
+#include "sim/run/workloads/files/user.h"
 #include "sim/world/run_clock.h"
 #include "tools/staging/staged_network.h"
 

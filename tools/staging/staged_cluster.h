@@ -14,7 +14,7 @@
 
 #include "core/base/error.h"
 #include "core/base/random.h"
-#include "sim/run/scenario.h"
+#include "sim/run/scenario/scenario.h"
 #include "tools/dogfs/local_cluster/local_cluster.h"
 #include "tools/staging/disk_gate.h"
 #include "tools/staging/staged_disks.h"

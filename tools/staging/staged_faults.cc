@@ -6,8 +6,8 @@
 #include "core/env/compute.h"
 #include "core/env/nursery.h"
 #include "nodes/client/group_admin.h"
-#include "sim/run/faults/builds.h"
-#include "sim/run/victims/node_sets.h"
+#include "sim/run/cluster/builds.h"
+#include "sim/run/scenario/node_sets.h"
 #include "tools/staging/left_out.h"
 
 namespace dogfs::tool {

@@ -1,6 +1,6 @@
 #pragma once
 // StagedFaults: makes the faults of a scenario happen to real servers when their time has come, and
-// ends them: what sim/run/injector.h is to simulated ones. Roles are looked up at that moment.
+// ends them: what sim/run/faults/injector.h is to simulated ones. Roles are looked up at that moment.
 
 #include <functional>
 #include <list>
@@ -12,8 +12,8 @@
 #include "core/base/random.h"
 #include "core/env/env.h"
 #include "sim/record/recording.h"
-#include "sim/run/scenario.h"
-#include "sim/run/service/fault_log.h"
+#include "sim/run/faults/fault_log.h"
+#include "sim/run/scenario/scenario.h"
 #include "sim/world/run_clock.h"
 #include "tools/staging/duty_cycle.h"
 #include "tools/staging/group_watch.h"

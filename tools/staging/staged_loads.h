@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "sim/check/service/sample.h"
-#include "sim/run/append_load.h"
-#include "sim/run/objects/object_load.h"
-#include "sim/run/reads/read_load.h"
+#include "sim/run/workloads/appends/append_load.h"
+#include "sim/run/workloads/objects/object_load.h"
+#include "sim/run/workloads/reads/read_load.h"
 #include "tools/staging/staged_machines.h"
 
 namespace dogfs::tool {

@@ -1,5 +1,5 @@
 #pragma once
-// StagedMachines: the machines of sim/run/clients/machines.h beside real servers. Each is a task of
+// StagedMachines: the machines of sim/run/cluster/machines.h beside real servers. Each is a task of
 // this process, on a ClientMachine. Gateways listen in the staged network.
 
 #include <map>
@@ -7,7 +7,7 @@
 #include <string>
 
 #include "core/env/nursery.h"
-#include "sim/run/clients/machines.h"
+#include "sim/run/cluster/machines.h"
 #include "tools/staging/staged_network.h"
 
 namespace dogfs::tool {

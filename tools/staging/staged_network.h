@@ -19,7 +19,7 @@
 #include "core/base/error.h"
 #include "core/base/random.h"
 #include "sim/check/floors.h"
-#include "sim/run/scenario.h"
+#include "sim/run/scenario/scenario.h"
 #include "tools/staging/delay_line.h"
 
 namespace dogfs::tool {

@@ -1,5 +1,5 @@
 #pragma once
-// StagedOperators: the persons of a scenario who run the servers (sim/run/group_operator.h,
+// StagedOperators: the persons of a scenario who run the servers (sim/run/workloads/operators/group_operator.h,
 // server_operator.h), with real ones: they move leadership and members, split the metadata, and
 // have chunk servers emptied, while clients work.
 
@@ -9,10 +9,10 @@
 #include "core/env/env.h"
 #include "core/env/task.h"
 #include "sim/check/floors.h"
-#include "sim/run/group_operator.h"
-#include "sim/run/groups/partition_operator.h"
-#include "sim/run/operations/server_operator.h"
-#include "sim/run/scenario.h"
+#include "sim/run/scenario/scenario.h"
+#include "sim/run/workloads/groups/partition_operator.h"
+#include "sim/run/workloads/operators/group_operator.h"
+#include "sim/run/workloads/operators/server_operator.h"
 #include "tools/dogfs/local_cluster/local_cluster.h"
 
 namespace dogfs::tool {

@@ -13,7 +13,7 @@
 #include "sim/check/loss_date.h"
 #include "sim/check/service/service_oracles.h"
 #include "sim/check/storage/repair_order.h"
-#include "sim/run/victims/node_sets.h"
+#include "sim/run/scenario/node_sets.h"
 #include "tools/client/client_program.h"
 #include "tools/dogfs/cluster_commands/cluster_view.h"
 #include "tools/staging/group_watch.h"

@@ -13,7 +13,7 @@
 #include "sim/check/service/service_table.h"
 #include "sim/check/violation.h"
 #include "sim/record/recording.h"
-#include "sim/run/scenario.h"
+#include "sim/run/scenario/scenario.h"
 #include "tools/staging/staged_cluster.h"
 
 namespace dogfs::tool {

@@ -3,7 +3,7 @@
 // stream of its own.
 
 #include "core/base/random.h"
-#include "sim/run/scenario.h"
+#include "sim/run/scenario/scenario.h"
 
 namespace dogfs::sim {
 

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "sim/run/scenario.h"
+#include "sim/run/scenario/scenario.h"
 #include "sim/world/link_trouble.h"
 
 namespace dogfs::sim {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "core/base/random.h"
-#include "sim/run/scenario.h"
+#include "sim/run/scenario/scenario.h"
 
 namespace dogfs::sim {
 

@@ -5,9 +5,9 @@
 #include <fmt/format.h>
 
 #include "nodes/client/group_admin.h"
-#include "sim/run/cluster.h"
-#include "sim/run/operations/status_watch.h"
-#include "sim/run/raft_watch.h"
+#include "sim/run/cluster/cluster.h"
+#include "sim/run/cluster/desk.h"
+#include "sim/run/cluster/raft_watch.h"
 #include "sim/world/host.h"
 #include "sim/world/world.h"
 

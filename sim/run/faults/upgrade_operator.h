@@ -10,7 +10,7 @@
 
 #include "core/env/task.h"
 #include "sim/check/floors.h"
-#include "sim/run/scenario.h"
+#include "sim/run/scenario/scenario.h"
 
 namespace dogfs::sim {
 

@@ -1,4 +1,4 @@
-// Open files, readahead and the cache: what they spare. sim/run/reads judges their bytes under
+// Open files, readahead and the cache: what they spare. sim/run/workloads/reads judges their bytes under
 // faults.
 #include "nodes/client/open_file.h"
 

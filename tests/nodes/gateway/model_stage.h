@@ -8,8 +8,8 @@
 #include "core/namespace/api/cluster_version.h"
 #include "nodes/gateway/gateway.h"
 #include "sim/check/s3/bucket_oracle.h"
-#include "sim/run/objects/drawn_settings.h"
-#include "sim/run/objects/object_client.h"
+#include "sim/run/workloads/objects/drawn_settings.h"
+#include "sim/run/workloads/objects/object_client.h"
 
 #include "tests/nodes/local_cluster.h"
 

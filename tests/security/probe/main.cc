@@ -11,8 +11,8 @@
 
 #include "core/env/nursery.h"
 #include "core/trust/trust.h"
-#include "sim/run/trust/capabilities/stage.h"
-#include "sim/run/trust/persona.h"
+#include "sim/run/workloads/trust/capabilities/stage.h"
+#include "sim/run/workloads/trust/persona.h"
 #include "tools/client/client_program.h"
 
 namespace dogfs::sim {

@@ -1,6 +1,6 @@
 #include "sim/check/storage/replacement.h"
 
-#include "sim/run/image_disk.h"
+#include "sim/run/cluster/image_disk.h"
 
 #include "tests/doctest.h"
 

@@ -7,7 +7,7 @@
 #include "core/chunk/store_identity.h"
 #include "core/ec/codec.h"
 #include "core/namespace/store/tables.h"
-#include "sim/run/image_disk.h"
+#include "sim/run/cluster/image_disk.h"
 
 #include "tests/doctest.h"
 

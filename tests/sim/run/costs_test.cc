@@ -5,10 +5,10 @@
 #include <vector>
 
 #include "core/namespace/api/cluster_version.h"
-#include "sim/run/costs/cost_run.h"
-#include "sim/run/costs/everyday_work.h"
-#include "sim/run/costs/mount_work.h"
-#include "sim/run/costs/request_run.h"
+#include "sim/run/runner/costs/cost_run.h"
+#include "sim/run/runner/costs/everyday_work.h"
+#include "sim/run/runner/costs/mount_work.h"
+#include "sim/run/runner/costs/request_run.h"
 
 #include "tests/sanitizer.h"
 

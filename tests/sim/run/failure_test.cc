@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/run/run.h"
+#include "sim/run/runner/run.h"
 
 #include "tests/doctest.h"
 

@@ -10,7 +10,7 @@
 #include "nodes/client/memory_stream.h"
 #include "nodes/client/read_path.h"
 #include "sim/check/content.h"
-#include "sim/run/operations/drill_stage.h"
+#include "sim/run/runner/drills/drill_stage.h"
 #include "sim/world/fabric.h"
 #include "sim/world/host.h"
 

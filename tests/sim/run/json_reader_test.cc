@@ -1,4 +1,4 @@
-#include "sim/run/format/json_reader.h"
+#include "sim/run/scenario/format/json_reader.h"
 
 #include <string>
 #include <string_view>

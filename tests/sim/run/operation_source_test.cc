@@ -1,4 +1,4 @@
-#include "sim/run/operation_source.h"
+#include "sim/run/workloads/files/operation_source.h"
 
 #include <algorithm>
 #include <vector>

@@ -1,7 +1,7 @@
-#include "sim/run/run.h"
+#include "sim/run/runner/run.h"
 
 #include "sim/record/recording.h"
-#include "sim/run/swarm.h"
+#include "sim/run/runner/swarm/swarm.h"
 
 #include "tests/sanitizer.h"
 

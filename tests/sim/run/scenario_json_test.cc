@@ -1,4 +1,4 @@
-#include "sim/run/format/scenario_json.h"
+#include "sim/run/scenario/format/scenario_json.h"
 
 #include <algorithm>
 #include <filesystem>
@@ -8,9 +8,9 @@
 
 #include <nlohmann/json.hpp>
 
-#include "sim/run/format/json_schema.h"
-#include "sim/run/mutants.h"
-#include "sim/run/swarm.h"
+#include "sim/run/runner/mutants.h"
+#include "sim/run/runner/swarm/swarm.h"
+#include "sim/run/scenario/format/json_schema.h"
 
 #include "tests/doctest.h"
 

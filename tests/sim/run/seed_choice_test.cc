@@ -1,4 +1,4 @@
-#include "sim/run/hunt/seed_choice.h"
+#include "sim/run/runner/seed_choice.h"
 
 #include <cstdint>
 #include <optional>

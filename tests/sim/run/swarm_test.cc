@@ -1,4 +1,4 @@
-#include "sim/run/swarm.h"
+#include "sim/run/runner/swarm/swarm.h"
 
 #include <algorithm>
 #include <iterator>
@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "core/placement/policy.h"
-#include "sim/run/operation_source.h"
+#include "sim/run/workloads/files/operation_source.h"
 
 #include "tests/doctest.h"
 

@@ -1,4 +1,4 @@
-#include "sim/run/groups/traffic_run.h"
+#include "sim/run/runner/scale/traffic_run.h"
 
 #include "tests/sanitizer.h"
 

@@ -2,9 +2,9 @@
 #include <string>
 #include <utility>
 
-#include "sim/run/mounts/kernel.h"
-#include "sim/run/objects/object_calls.h"
-#include "sim/run/operations/drill_stage.h"
+#include "sim/run/runner/drills/drill_stage.h"
+#include "sim/run/workloads/mounts/kernel.h"
+#include "sim/run/workloads/objects/object_calls.h"
 
 #include "tests/doctest.h"
 

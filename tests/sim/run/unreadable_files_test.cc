@@ -5,7 +5,7 @@
 
 #include "nodes/client/admin/group_steps.h"
 #include "nodes/client/memory_stream.h"
-#include "sim/run/operations/drill_stage.h"
+#include "sim/run/runner/drills/drill_stage.h"
 
 #include "tests/doctest.h"
 

@@ -1,10 +1,10 @@
-#include "sim/run/user.h"
+#include "sim/run/workloads/files/user.h"
 
 #include <algorithm>
 
 #include "core/env/nursery.h"
-#include "sim/run/cluster.h"
-#include "sim/run/raft_watch.h"
+#include "sim/run/cluster/cluster.h"
+#include "sim/run/cluster/raft_watch.h"
 #include "sim/world/host.h"
 #include "sim/world/world.h"
 

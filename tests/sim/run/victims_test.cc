@@ -4,13 +4,13 @@
 #include <utility>
 #include <vector>
 
-#include "sim/run/cluster.h"
-#include "sim/run/format/scenario_json.h"
-#include "sim/run/injector.h"
-#include "sim/run/raft_watch.h"
-#include "sim/run/run.h"
-#include "sim/run/swarm.h"
-#include "sim/run/victims/node_sets.h"
+#include "sim/run/cluster/cluster.h"
+#include "sim/run/cluster/raft_watch.h"
+#include "sim/run/faults/injector.h"
+#include "sim/run/runner/run.h"
+#include "sim/run/runner/swarm/swarm.h"
+#include "sim/run/scenario/format/scenario_json.h"
+#include "sim/run/scenario/node_sets.h"
 #include "sim/shrink/reductions.h"
 #include "sim/world/fabric.h"
 #include "sim/world/world.h"

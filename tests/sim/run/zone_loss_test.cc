@@ -1,4 +1,4 @@
-#include "sim/run/zone_loss.h"
+#include "sim/run/runner/scale/zone_loss.h"
 
 #include "tests/sanitizer.h"
 

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "sim/run/format/scenario_json.h"
-#include "sim/run/swarm.h"
+#include "sim/run/runner/swarm/swarm.h"
+#include "sim/run/scenario/format/scenario_json.h"
 #include "sim/shrink/cause.h"
 #include "sim/shrink/inevitability.h"
 

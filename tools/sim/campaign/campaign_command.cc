@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "core/base/words.h"
-#include "sim/run/format/scenario_json.h"
+#include "sim/run/scenario/format/scenario_json.h"
 #include "tools/dogfs/cli/command.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/text/quantity.h"

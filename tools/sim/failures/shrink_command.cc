@@ -4,8 +4,8 @@
 #include <nlohmann/json.hpp>
 
 #include "core/base/words.h"
-#include "sim/run/format/fields.h"
-#include "sim/run/format/scenario_json.h"
+#include "sim/run/scenario/format/fields.h"
+#include "sim/run/scenario/format/scenario_json.h"
 #include "tools/dogfs/cli/command.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/text/table.h"

@@ -5,8 +5,8 @@
 #include <unistd.h>
 
 #include "core/base/words.h"
-#include "sim/run/format/scenario_json.h"
-#include "sim/run/mutants.h"
+#include "sim/run/runner/mutants.h"
+#include "sim/run/scenario/format/scenario_json.h"
 #include "sim/shrink/cause.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/settings/text_file.h"

@@ -5,7 +5,7 @@
 #include <span>
 #include <utility>
 
-#include "sim/run/injector.h"
+#include "sim/run/faults/injector.h"
 #include "sim/world/world.h"
 #include "tools/harness/endpoint/endpoint.h"
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/base/random.h"
-#include "sim/run/scenario.h"
+#include "sim/run/scenario/scenario.h"
 
 namespace dogfs::sim {
 struct FinishedRequest;

@@ -5,7 +5,7 @@
 #include <set>
 #include <utility>
 
-#include "sim/run/victims/node_sets.h"
+#include "sim/run/scenario/node_sets.h"
 #include "sim/world/fabric.h"
 
 namespace dogfs::tool {

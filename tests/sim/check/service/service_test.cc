@@ -8,7 +8,7 @@
 #include "sim/check/service/service_oracles.h"
 #include "sim/check/service/service_record.h"
 #include "sim/check/service/service_table.h"
-#include "sim/run/service/fault_log.h"
+#include "sim/run/faults/fault_log.h"
 
 #include "tests/doctest.h"
 

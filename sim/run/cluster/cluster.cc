@@ -1,0 +1,383 @@
+#include "sim/run/cluster/cluster.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/check.h"
+#include "core/namespace/api/cluster_version.h"
+#include "core/placement/policy.h"
+#include "nodes/chunk/chunk_node.h"
+#include "nodes/metadata/metadata_node.h"
+#include "sim/run/cluster/server_sites.h"
+#include "sim/world/disk_image.h"
+#include "sim/world/fabric.h"
+#include "sim/world/host.h"
+#include "sim/world/world.h"
+
+namespace dogfs::sim {
+namespace {
+
+constexpr ClusterId kCluster{0xD06F5};
+constexpr uint16_t kMetadataPort = 7001;
+constexpr uint16_t kChunkPort = 7002;
+constexpr uint16_t kGatewayPort = 9000;
+constexpr Duration kSuperviseEvery = 250ms;
+constexpr Duration kRestartAfter = 1s;
+// A chunk server gives a disk up that has not answered for so long (core/chunk/disks.h).
+constexpr Duration kHungAfter = 25s;
+constexpr int64_t kPpmInOne = 1'000'000;
+constexpr uint64_t kUnevenDisksFrom = uint64_t{256} << 20;
+
+std::string metadata_name(uint32_t number) { return fmt::format("meta-{}", number); }
+
+Task<> metadata_main(Env& env, Keyring& keyring, Host& host, nodes::MetadataNodeOptions options) {
+  options.trust = co_await keyring.options_for(env, host, options.raft.bootstrap.has_value());
+  nodes::MetadataNode node(env, std::move(options));
+  const auto ended = co_await node.run();
+  if (!ended) env.log().warning("the metadata server ends: {}", ended.error());
+}
+
+Task<Result<std::string>> given_text(std::string text) { co_return text; }
+
+Task<> chunk_main(Env& env, Keyring& keyring, Host& host, nodes::ChunkNodeOptions options) {
+  options.trust = co_await keyring.options_for(env, host, false);
+  nodes::ChunkNode node(env, std::move(options));
+  const auto ended = co_await node.run();
+  if (!ended) env.log().warning("the chunk server ends: {}", ended.error());
+}
+
+nodes::Founding founding_of(const ClusterShape& shape) {
+  const auto policy = placement::Policy::parse(shape.policy);
+  CHECK(policy, "{}", shape.policy);
+  const auto version = shape.older_build ? shape.older_build : shape.version;
+  return {.policy = *policy,
+          .block_bytes = shape.block_bytes,
+          .cell_bytes = shape.cell_bytes,
+          .inline_bytes = shape.inline_bytes,
+          .cluster_version = shape.groups.upgrade_at ? metadata::kGroupsVersion : version};
+}
+
+// How often the host's disk did to it what may end a server. What power loss takes is none of it.
+uint64_t disk_trouble(Host& host) {
+  const auto& counts = host.disk_image().counts();
+  uint64_t sum = 0;
+  for (const DiskFault fault :
+       {DiskFault::kReadError, DiskFault::kWriteError, DiskFault::kSyncError,
+        DiskFault::kMetadataError, DiskFault::kNoSpace, DiskFault::kDroppedPages,
+        DiskFault::kLatentError, DiskFault::kBitRot, DiskFault::kMisdirectedWrite,
+        DiskFault::kDeadDisk})
+    sum += counts[fault].took_effect;
+  return sum;
+}
+
+}  // namespace
+
+Cluster::Cluster(World& world, const ClusterShape& shape, RaftWatch& watch, const Tuning& tuning)
+    : world_(world), shape_(shape), watch_(watch), keyring_(world, shape) {
+  world.fabric().count_as_tls(kGatewayPort);
+  for (uint32_t i = 1; i <= shape.metadata; ++i) add_metadata(i, tuning);
+  for (uint32_t i = 1; i <= shape.chunk; ++i) add_chunk(i, tuning);
+}
+
+Host& Cluster::add_host(const std::string& name, HostOptions options) {
+  options.buggify = shape_.buggify;
+  if (shape_.drift_ppm_max > 0 && options.drift_ppm == 0) {
+    Random random = world_.random("drift", world_.hosts().size());
+    const auto most = static_cast<uint64_t>(shape_.drift_ppm_max);
+    options.drift_ppm = static_cast<int>(random.below(2 * most + 1)) - shape_.drift_ppm_max;
+  }
+  return world_.add_host(name, options);
+}
+
+// Only the first boot founds the group: a server that lost its disk must not vote with what it
+// forgot.
+void Cluster::add_metadata(uint32_t number, const Tuning& tuning) {
+  nodes::MetadataNodeOptions options;
+  options.listen = {metadata_name(number), kMetadataPort};
+  options.relayed = [this] { ++requests_relayed_; };
+  options.founding = founding_of(shape_);
+  options.master_key.read = [this, number](Env&) {
+    return given_text(master_key_files_.read(*metadata_[number - 1]));
+  };
+  options.deletion.grace = shape_.deletion_grace;
+  options.deletion.step_entries = shape_.removal_step;
+  options.compaction = {.sparse_for = shape_.compact_after,
+                        .again_after = 3 * shape_.compact_after,
+                        .look_every = std::min<Duration>(5s, shape_.compact_after / 4)};
+  options.repair.rebuild_after = shape_.rebuild_after;
+  options.repair.survey_every = 5s;
+  options.report_every = 20s;
+  options.refused_for_overload = &refused_for_overload_;
+  if (shape_.uneven_disks) options.repair.apart_percent = 1;
+  options.expiry.session_silence = shape_.session_silence;
+  options.expiry.lease_silence = shape_.lease_silence;
+  options.expiry.claim_silence = shape_.claim_silence;
+  options.groups.hibernate_after = std::chrono::seconds(1);
+  options.groups.gather_pulses_from = 6;  // so that randomised runs have both ways
+  options.groups.stripe_names = shape_.groups.stripe_names.value_or(options.groups.stripe_names);
+  options.groups.split_rows = shape_.groups.split_rows.value_or(options.groups.split_rows);
+  options.groups.replace_after = shape_.groups.replace_after.value_or(options.groups.replace_after);
+  options.zone = site_of_server(shape_, number).zone;
+  options.raft.node = NodeId(number);
+  options.raft.cluster = kCluster;
+  options.raft.tick = shape_.tick;
+  options.raft.lease_drift_percent = shape_.lease_drift_percent;
+  if (shape_.snapshot_after_bytes > 0)
+    options.raft.snapshot_after_bytes = shape_.snapshot_after_bytes;
+  options.raft.reserve_bytes = shape_.reserve_bytes;
+  options.raft.tail_entries = shape_.log_tail.value_or(options.raft.tail_entries);
+  nodes::Bootstrap bootstrap;
+  for (uint32_t i = 1; i <= shape_.metadata; ++i) {
+    options.raft.peers.push_back({NodeId(i), metadata_name(i), {metadata_name(i), kMetadataPort}});
+    options.groups.machines[NodeId(i)] = site_of_server(shape_, i).machine;
+    bootstrap.voters.push_back({NodeId(i), StoreId(100 + i)});
+  }
+  bootstrap.store = StoreId(100 + number);
+  options.raft.bootstrap = std::move(bootstrap);
+  if (tuning.metadata) tuning.metadata(options);
+
+  HostOptions machine;
+  machine.processor = kMetadataProcessor;
+  machine.processor_slowdown = shape_.processor_slowdown;
+  const bool slow = number == world_.random("slow clock").between(1, shape_.metadata);
+  machine.drift_ppm = slow ? -shape_.metadata_drift_ppm : shape_.metadata_drift_ppm;
+  Host& host = add_host(metadata_name(number), machine);
+  const Duration true_tick = shape_.tick * kPpmInOne / (kPpmInOne + host.options().drift_ppm);
+  options.raft.observer = watch_.observer(host.name(), true_tick);
+  keyring_.add_server(host, trust::Role::kMetadata, {""});
+  host.set_main([this, options, &host](Env& env) mutable {
+    options.newest_version = builds_.newest_version(host.name());
+    auto task = metadata_main(env, keyring_, host, options);
+    options.raft.bootstrap.reset();
+    return task;
+  });
+  metadata_.push_back(&host);
+}
+
+void Cluster::add_chunk(uint32_t number, const Tuning& tuning) {
+  nodes::ChunkNodeOptions options;
+  options.name = fmt::format("chunk-{}", number);
+  if (shape_.zones > 0) options.zone = fmt::format("zone-{}", shape_.zone_of_chunk_server(number));
+  options.cluster = kCluster;
+  options.listen = {options.name, kChunkPort};
+  options.advertise = options.listen;
+  options.metadata = metadata_addresses();
+  options.scrub = {.bytes_per_second = shape_.scrub_bytes_per_second,
+                   .delay = 3s,
+                   .every = kScrubEvery,
+                   .logs_every = 4s};
+  options.append_idle = shape_.append_idle;
+  options.refused_for_overload = &refused_for_overload_;
+  options.compaction.bytes_per_second = shape_.compaction_bytes_per_second;
+  options.directories.clear();
+  for (const auto& directory : data_directories())
+    options.directories.push_back({.path = directory});
+  HostOptions machine;
+  machine.processor_slowdown = shape_.processor_slowdown;
+  if (shape_.uneven_disks) machine.disk_bytes = kUnevenDisksFrom << number % 3;
+  if (tuning.chunk) tuning.chunk(number, options, machine);
+  Host& host = add_host(options.name, machine);
+  keyring_.add_server(host, trust::Role::kChunk, data_directories());
+  // An operator says so when a disk was lost, not when it is merely not there.
+  host.set_main([this, options, &host](Env& env) mutable {
+    const bool lost = host.disk_image().counts()[DiskFault::kLostDisk].took_effect > 0;
+    options.replace_lost = lost && host.mounted();
+    options.newest_version = builds_.newest_version(host.name());
+    return chunk_main(env, keyring_, host, options);
+  });
+  chunk_.push_back(&host);
+}
+
+std::vector<std::string> Cluster::data_directories() const {
+  if (shape_.disks <= 1) return {""};
+  std::vector<std::string> directories;
+  for (uint32_t i = 1; i <= shape_.disks; ++i) directories.push_back(fmt::format("disk-{}", i));
+  return directories;
+}
+
+std::vector<Address> Cluster::metadata_addresses() const {
+  std::vector<Address> addresses;
+  for (uint32_t i = 1; i <= shape_.metadata; ++i)
+    addresses.push_back({metadata_name(i), kMetadataPort});
+  return addresses;
+}
+
+Address Cluster::address_of(const Host& server) const {
+  return {server.name(), std::ranges::count(chunk_, &server) > 0 ? kChunkPort : kMetadataPort};
+}
+
+Host& Cluster::add_client() {
+  Host& host = add_host(fmt::format("client-{}", clients_.size() + 1));
+  clients_.push_back(&host);
+  return host;
+}
+
+Host& Cluster::add_gateway() { return equip_as_gateway(add_client()); }
+
+Host& Cluster::add_outside_gateway() {
+  return equip_as_gateway(add_host(fmt::format("gateway-{}", gateways_.size() + 1)));
+}
+
+Host& Cluster::equip_as_gateway(Host& host) {
+  gateways_.push_back(&host);
+  trust::ClientCredentials credentials = Keyring::root();
+  credentials.use = trust::KeyUse::kGateway;
+  credentials.follows = true;
+  keyring_.assign(host, std::move(credentials));
+  return host;
+}
+
+Host& Cluster::add_user() {
+  Host& host = add_client();
+  if (shape_.users) keyring_.assign(host, Keyring::credentials_of(Keyring::kWorker));
+  return host;
+}
+
+Host& Cluster::add_mount() {
+  Host& host = add_host(fmt::format("mount-{}", mounts_.size() + 1));
+  clients_.push_back(&host);
+  mounts_.push_back(&host);
+  return host;
+}
+
+std::string Cluster::add(Part part, Main main) {
+  Host& host = part == Part::kGateway ? add_gateway()
+               : part == Part::kUser  ? add_user()
+                                      : add_client();
+  host.set_main(std::move(main));
+  return host.name();
+}
+
+void Cluster::add_checker(const std::string& name, Main main) {
+  world_.add_host(name, {}).set_main(std::move(main));
+}
+
+void Cluster::boot(const std::string& name) {
+  if (Host& host = world_.host(name); !host.up()) host.boot();
+}
+
+void Cluster::boot_soon(const std::string& name) {
+  world_.after(0s, [this, name] { boot(name); });
+}
+
+Address Cluster::gateway_address(const std::string& name) const { return {name, kGatewayPort}; }
+
+nodes::ClientOptions Cluster::client_options() const {
+  nodes::ClientOptions options;
+  options.metadata = metadata_addresses();
+  options.cluster = kCluster;
+  options.operation_limit = shape_.operation_limit;
+  options.pack = shape_.pack;
+  options.copy_step_blocks = shape_.copy_step_blocks;
+  return options;
+}
+
+void Cluster::start() {
+  const size_t first = chunk_.size() - std::min<size_t>(shape_.newcomers, chunk_.size());
+  for (Host* host : metadata_) host->boot();
+  for (size_t i = 0; i < first; ++i) chunk_[i]->boot();
+  world_.after(shape_.newcomers_at, [this, first] {
+    for (size_t i = first; i < chunk_.size(); ++i)
+      if (!chunk_[i]->up()) chunk_[i]->boot();
+  });
+  supervise();
+}
+
+void Cluster::restart(Host& host) {
+  if (!host.up()) return;
+  host.crash();
+  host.boot();
+  changed_();
+}
+
+void Cluster::note_stall(Host& host) {
+  if (host.disk_model().stalled_until() <= world_.now()) {
+    stalled_since_.erase(host.name());
+    return;
+  }
+  const Instant since = stalled_since_.try_emplace(host.name(), world_.now()).first->second;
+  if (world_.now() - since + 2 * kSuperviseEvery >= kHungAfter) hung_.insert(host.name());
+}
+
+void Cluster::supervise() {
+  for (Host* host : chunk_) note_stall(*host);
+  for (const auto* hosts : {&metadata_, &chunk_})
+    for (Host* host : *hosts) restart_if_ended(*host);
+  world_.after(kSuperviseEvery, [this] { supervise(); });
+}
+
+void Cluster::restart_if_ended(Host& host) {
+  Process* process = host.process();
+  if (process == nullptr || !process->ended() || !restarting_.insert(host.name()).second) return;
+  // What it had promised may be lost with what it held: it stays away until somebody replaces it.
+  const bool stays_away = blank_.contains(host.name()) && std::ranges::count(metadata_, &host) > 0;
+  if (stays_away) return;
+  ++ends_;
+  without_disk_ += host.mounted() ? 0 : 1;
+  const uint64_t trouble = disk_trouble(host);
+  const bool hung = hung_.erase(host.name()) > 0;
+  const bool troubled = hung || trouble != trouble_seen_[host.name()];
+  const bool revoked =
+      keyring_.servers().at(host.name()).exposed && std::ranges::count(chunk_, &host) > 0;
+  if (!blank_.contains(host.name()) && host.mounted() && !troubled && !revoked &&
+      !builds_.is_left_behind(host.name()))
+    unexplained_ends_.push_back(host.name());
+  trouble_seen_[host.name()] = trouble;
+  changed_();
+  world_.after(kRestartAfter, [this, &host, process] {
+    restarting_.erase(host.name());
+    if (host.process() != process) return;
+    const bool new_disk = blank_.contains(host.name()) && std::ranges::count(chunk_, &host) > 0;
+    new_disk ? host.lose_disk() : host.crash();
+    host.boot();
+    changed_();
+  });
+}
+
+Host* Cluster::leader() const { return watch_.leader() ? find(*watch_.leader()) : nullptr; }
+
+Host* Cluster::host_of(const raft::Member& member) const {
+  const size_t number = member.node.value;
+  return number >= 1 && number <= metadata_.size() ? metadata_[number - 1] : nullptr;
+}
+
+Host* Cluster::find(const std::string& name) const {
+  for (const auto* hosts : {&metadata_, &chunk_, &clients_, &gateways_})
+    for (Host* host : *hosts)
+      if (host->name() == name) return host;
+  return nullptr;
+}
+
+void Cluster::excuse(const Host& host) { excused_.insert(host.name()); }
+
+bool Cluster::is_given_up(const Host& host) const { return blank_.contains(host.name()); }
+
+bool Cluster::is_excused(const Host& host) const { return excused_.contains(host.name()); }
+
+void Cluster::give_up(const Host& host) { blank_.insert(host.name()); }
+
+bool Cluster::is_level(const RaftWatch::Group& group) const {
+  if (group.configuration.empty()) return false;
+  return std::ranges::all_of(group.configuration.members(), [&](const raft::Member& member) {
+    const Host* host = host_of(member);
+    if (host == nullptr || is_given_up(*host) || is_excused(*host)) return true;
+    const auto applied = group.applied.find(member);
+    return applied != group.applied.end() && applied->second >= group.committed();
+  });
+}
+
+bool Cluster::caught_up() const {
+  for (const auto* hosts : {&metadata_, &chunk_})
+    for (Host* host : *hosts)
+      if (!blank_.contains(host->name()) && !excused_.contains(host->name()) &&
+          (!host->up() || host->process()->ended()))
+        return false;
+  for (const auto& [id, group] : watch_.groups())
+    if (id != kRootGroup && !is_level(group)) return false;
+  return std::ranges::all_of(metadata_, [this](Host* host) {
+    return blank_.contains(host->name()) || excused_.contains(host->name()) ||
+           watch_.applied(host->name()) >= watch_.committed();
+  });
+}
+
+}  // namespace dogfs::sim

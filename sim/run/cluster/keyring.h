@@ -1,0 +1,86 @@
+#pragma once
+// Keyring: the credentials of a cluster, as its owner keeps them: the root key, the foundation, and
+// a join token for each server that needs one. Every process that is no server gets its access key
+// from here when it boots. Owned by the Cluster; in an open cluster it does nothing.
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/env/task.h"
+#include "core/trust/trust.h"
+#include "nodes/server/trust_options.h"
+#include "sim/check/trust/trials.h"
+#include "sim/run/scenario/scenario.h"
+
+namespace dogfs {
+class Env;
+}
+
+namespace dogfs::sim {
+
+class Host;
+class World;
+
+class Keyring {
+ public:
+  static constexpr const char* kWorker = "dana";  // the user of ordinary clients
+
+  Keyring(World& world, const ClusterShape& shape);
+  Keyring(const Keyring&) = delete;
+  Keyring& operator=(const Keyring&) = delete;
+
+  static trust::ClientCredentials root();
+  static trust::ClientCredentials credentials_of(const std::string& user);
+  static std::shared_ptr<trust::Trust> trust_of(const trust::ClientCredentials& credentials);
+
+  bool secure() const { return security_ != Security::kOff; }
+  // The first. Only of a secure run.
+  const trust::Foundation& foundation() const { return *foundation_; }
+  TrustHistory& history() { return history_; }
+  const TrustHistory& history() const { return history_; }
+
+  // Hosts that are not named here get the root key.
+  void add_server(Host& host, trust::Role role, std::vector<std::string> directories);
+  void assign(const Host& host, trust::ClientCredentials credentials);
+
+  // What a server starts with. With a blank disk it waits here until it is handed a token.
+  Task<nodes::TrustOptions> options_for(Env& env, Host& host, bool founds);
+
+  struct Server {
+    Host* host = nullptr;
+    trust::Role role = trust::Role::kChunk;
+    std::vector<std::string> directories;
+    std::optional<trust::JoinToken> token{};
+    bool waits = false;      // for a token
+    bool unmounted = false;  // at its last start
+    bool remounted = false;  // some earlier start was without its disk
+    // Something was done to it that can end its key, so it may be refused and given a new token.
+    bool exposed = false;
+  };
+  std::map<std::string, Server>& servers() { return servers_; }
+  const std::map<std::string, Server>& servers() const { return servers_; }
+  void expose(const std::string& server);
+  // The cluster has its authority now, so new servers need tokens.
+  void begin_tokens() { issues_tokens_ = true; }
+
+ private:
+  void equip(const Host& host, Env& env) const;
+
+  World& world_;
+  const Security security_;
+  const Duration capability_period_;
+  std::optional<trust::Foundation> foundation_;
+  bool issues_tokens_;
+  std::map<std::string, Server> servers_;
+  std::map<std::string, trust::ClientCredentials> assigned_;
+  TrustHistory history_;
+};
+
+// What the server on this host holds in memory; null while it is down or has no certificate.
+trust::Trust* certified_trust(Host& host);
+
+}  // namespace dogfs::sim

@@ -1,0 +1,99 @@
+#include "sim/run/faults/fault_log.h"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <string>
+#include <tuple>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "sim/run/scenario/format/fields.h"
+
+namespace dogfs::sim {
+namespace {
+
+constexpr size_t kFlapsMin = 3;
+
+// The times of the fault's repetitions if they come at even intervals; otherwise its own time.
+std::vector<Duration> flaps_of(const Fault& fault, const Scenario& scenario) {
+  if (fault.every) return times_of(fault, scenario.faults_until);
+  std::vector<Duration> times;
+  for (Fault other : scenario.faults)
+    if (const Duration at = std::exchange(other.at, fault.at); other == fault) times.push_back(at);
+  std::ranges::sort(times);
+  bool even = times.size() >= kFlapsMin;
+  for (size_t i = 2; even && i < times.size(); ++i)
+    even = times[i] - times[i - 1] == times[1] - times[0];
+  return even ? times : std::vector{fault.at};
+}
+
+std::string victim_and_fault(const Fault& fault) {
+  return fault.victim.empty() ? fault_in_words(fault)
+                              : fmt::format("{}: {}", fault.victim, fault_in_words(fault));
+}
+
+std::string and_more(size_t faults) {
+  return faults > 1 ? fmt::format(", and {} more", faults - 1) : "";
+}
+
+}  // namespace
+
+size_t FaultLog::begin(const Fault& fault, Instant now) {
+  strikes_.push_back({.fault = fault, .time = {.from = now}});
+  return strikes_.size() - 1;
+}
+
+TimeWindow FaultLog::window_of(const Strike& strike) const {
+  if (strike.time.until > strike.time.from) return strike.time;
+  const Instant healed(scenario_.faults_until);
+  TimeWindow window{strike.time.from, strike.time.from < healed ? healed : kNever};
+  for (const Strike& other : strikes_)
+    if (other.time.from > window.from && other.fault.at != strike.fault.at)
+      window.until = std::min(window.until, other.time.from);
+  return window;
+}
+
+void FaultLog::add(const Fault& fault, FaultWindow& window, ServiceRecord& record) const {
+  bool came = false;
+  bool effect = false;
+  for (const Strike& strike : strikes_) {
+    if (strike.fault != fault) continue;
+    came = true;
+    effect = effect || strike.effect;
+    const TimeWindow time = window_of(strike);
+    const TimeWindow before = window.time.value_or(time);
+    window.time = {std::min(before.from, time.from), std::max(before.until, time.until)};
+  }
+  if (!effect)
+    record.misses.push_back(
+        fmt::format("the fault \"{}\" had no {}", describe(fault), came ? "effect" : "victim"));
+}
+
+void FaultLog::describe_in(ServiceRecord& record) const {
+  using Key = std::tuple<std::vector<Duration>, std::optional<Duration>, decltype(Fault::after)>;
+  std::map<Key, std::vector<const Fault*>> planned;
+  for (const Fault& fault : scenario_.faults)
+    planned[{flaps_of(fault, scenario_), fault.duration, fault.after}].push_back(&fault);
+  for (const auto& [key, faults] : planned) {
+    const auto& [times, duration, steps] = key;
+    FaultWindow window{.name = "at " + duration_text(times.front()), .planned = times, .time = {}};
+    if (duration) window.name += " for " + duration_text(*duration);
+    if (times.size() > 1) window.name += fmt::format(", {} times", times.size());
+    const size_t entries_of_each = faults.front()->every ? 1 : times.size();
+    window.name +=
+        ", " + victim_and_fault(*faults.front()) + and_more(faults.size() / entries_of_each);
+    for (const Fault* fault : faults) add(*fault, window, record);
+    record.faults.push_back(std::move(window));
+  }
+  if (scenario_.lasting.empty()) return;
+  FaultWindow window{.name = "lasting, " + victim_and_fault(scenario_.lasting.front()) +
+                             and_more(scenario_.lasting.size()),
+                     .planned = {scenario_.faults_until},
+                     .time = {}};
+  for (const Fault& fault : scenario_.lasting) add(fault, window, record);
+  record.faults.push_back(std::move(window));
+}
+
+}  // namespace dogfs::sim

@@ -1,0 +1,81 @@
+#include "sim/run/faults/fault_watch.h"
+
+#include <initializer_list>
+#include <utility>
+
+#include "sim/run/faults/injector.h"
+#include "sim/world/disk_image.h"
+#include "sim/world/fabric.h"
+#include "sim/world/host.h"
+#include "sim/world/world.h"
+
+namespace dogfs::sim {
+
+FaultWatch::FaultWatch(World& world, Injector& injector, const Scenario& scenario,
+                       std::function<void()> first)
+    : world_(world), first_(std::move(first)), log_(scenario) {
+  injector.on_fault([this](const Fault& fault, const Host* victim, bool lasts) {
+    return begin(fault, victim, lasts);
+  });
+}
+
+// The effect of a fault of one moment, such as a read of a rotten sector, may come at any time.
+std::function<void()> FaultWatch::begin(const Fault& fault, const Host* victim, bool lasts) {
+  if (log_.empty()) first_();
+  const size_t strike = log_.begin(fault, world_.now());
+  open_.emplace(strike, Open{fault, victim, effects(fault, victim)});
+  if (!lasts) log_.end(strike, world_.now());
+  return [this, strike] {
+    log_.end(strike, world_.now());
+    close(strike);
+  };
+}
+
+void FaultWatch::close(size_t strike) {
+  const auto closed = open_.extract(strike);
+  if (closed.empty()) return;
+  const Open& open = closed.mapped();
+  if (open.effects && open.effects == effects(open.fault, open.victim)) log_.had_no_effect(strike);
+}
+
+const FaultLog& FaultWatch::finish() {
+  while (!open_.empty()) close(open_.begin()->first);
+  return log_;
+}
+
+// The network's counts are not kept by link, so one partition may hide that another had no effect.
+std::optional<uint64_t> FaultWatch::effects(const Fault& fault, const Host* victim) const {
+  const NetworkFaultCounts& network = world_.fabric().counts();
+  const auto on_disk = [&](std::initializer_list<DiskFault> kinds) {
+    const DiskFaultCounts& counts = world_.host(victim->name()).disk_image().counts();
+    uint64_t sum = 0;
+    for (const DiskFault kind : kinds) sum += counts[kind].took_effect;
+    return sum;
+  };
+  switch (fault.kind) {
+    case FaultKind::kKill:
+    case FaultKind::kPowerLoss:
+      // It waits for an operation on the disk.
+      return fault.amount > 0 ? std::optional<uint64_t>(victim->up() ? 0 : 1) : std::nullopt;
+    case FaultKind::kPartition: return network.pieces_held_back + network.connects_blocked;
+    case FaultKind::kClog: return network.pieces_slowed;
+    case FaultKind::kPacketLoss: return network.packets_lost;
+    case FaultKind::kBandwidth: return network.pieces_queued;
+    case FaultKind::kCorruption: return network.packets_changed;
+    case FaultKind::kFailedSync: return world_.host(victim->name()).disk_model().syncs_failed();
+    case FaultKind::kMisdirectedWrite:
+      return world_.host(victim->name()).disk_model().writes_misdirected();
+    case FaultKind::kReset: return network.resets;
+    case FaultKind::kDiskErrors:
+      return on_disk({DiskFault::kReadError, DiskFault::kWriteError, DiskFault::kSyncError,
+                      DiskFault::kMetadataError, DiskFault::kMisdirectedWrite});
+    case FaultKind::kDiskSlow: return on_disk({DiskFault::kSlow});
+    case FaultKind::kDiskStall: return on_disk({DiskFault::kStall});
+    case FaultKind::kBitRot: return on_disk({DiskFault::kBitRot});
+    case FaultKind::kSectorErrors: return on_disk({DiskFault::kLatentError});
+    case FaultKind::kDeadDisk: return on_disk({DiskFault::kDeadDisk});
+    default: return std::nullopt;
+  }
+}
+
+}  // namespace dogfs::sim

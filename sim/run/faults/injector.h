@@ -1,0 +1,139 @@
+#pragma once
+// Injector: makes the faults of a scenario happen in a world, when their time has come, and ends
+// them. Looks roles up at that moment. Within the budget it leaves out what would exceed it, and
+// counts that; README.md says what the budget is. Owned by the run.
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/base/random.h"
+#include "core/raft/types.h"
+#include "sim/check/availability.h"
+#include "sim/check/floors.h"
+#include "sim/run/faults/aimed_faults.h"
+#include "sim/run/faults/link_faults.h"
+#include "sim/run/faults/upgrade_operator.h"
+#include "sim/run/scenario/scenario.h"
+
+namespace dogfs::sim {
+
+class Cluster;
+class Host;
+class RaftWatch;
+class World;
+
+class Injector {
+ public:
+  Injector(World& world, Cluster& cluster, RaftWatch& watch, const Scenario& scenario);
+
+  // Schedules every fault.
+  void start();
+  // Makes one more fault happen now. It outlives this.
+  void inject_now(const Fault& fault) { arm_or_inject(fault); }
+  // Faults that have not begun do not come any more; those of Scenario::lasting neither.
+  void withhold() { withheld_ = true; }
+  void reseed(Random random) { random_ = random; }
+  // Told of each fault that takes hold, with its victim if it has one. The result is called at the
+  // end of a fault that `lasts`.
+  using Begun = std::function<std::function<void()>(const Fault&, const Host* victim, bool lasts)>;
+  // Those who were given before are still told.
+  void on_fault(Begun begun);
+  // Tells them of a fault that somebody else makes happen. Call the result at the fault's end.
+  std::function<void()> tell_of(const Fault& fault, const Host& victim) const {
+    return begun_ ? begun_(fault, &victim, true) : [] {};
+  }
+  // Ends every fault under way; none comes any more but those of Scenario::lasting, which come now
+  // and stay. All other machines have power and run.
+  void heal();
+  // An operator asks for something, or was answered.
+  void note_by_hand();
+  // Each time that the metadata servers were less or more well than before.
+  const std::vector<Disturbance>& disturbances() const { return disturbances_; }
+  // Whether a metadata server's disk was full then, or had been a moment before.
+  bool metadata_disk_was_full(Instant from, Instant until) const;
+  // The one chunk server whose durable bytes may suffer within the budget.
+  Host& damaged() const { return *damaged_; }
+  const UpgradeOperator& upgrades() const { return upgrades_; }
+  // Adds how often each kind was injected, and how often it took effect.
+  void count(Tally& tally) const;
+
+ private:
+  using End = std::function<void()>;
+  struct Active {
+    Host* host;
+    FaultKind kind;
+    bool impairs;  // counts against the budget
+    End end;
+    bool crawls = false;  // a disk whose syncs take a good part of an election timeout
+  };
+
+  void arm_or_inject(const Fault& fault);
+  void release(const Fault& fault, FaultStep step, std::string victim);
+  void reconfigured(GroupId group);
+  void await_role(const Fault& fault);
+  void inject(const Fault& fault) { inject(fault, fault.victim, std::nullopt); }
+  // `step`: that which released the fault.
+  void inject(const Fault& fault, const std::string& victim, std::optional<FaultStep> step);
+  void note_disturbance();
+  bool is_well(Host& host) const;
+  bool majority_is_well() const;
+  bool metadata_links_are_flaky() const;
+  // `far_side`: of a partition whose victim is a set of nodes; otherwise null.
+  void inject_into(const Fault& fault, Host& host, std::optional<FaultStep> step,
+                   const std::vector<Host*>* far_side);
+  std::vector<Host*> victims(const std::string& victim);
+  std::vector<Host*> hosts_called(const std::string& name);
+  std::vector<Host*> peers_of(const Fault& fault);
+  std::vector<Host*> victims_in_groups(const std::string& name);
+  size_t fewest_voters(bool also_outgoing) const;
+  Host* role(const std::string& name);
+  bool within_budget(const Fault& fault, Host& host) const;
+  bool may_lose_disk(const Host& host) const;
+  // What the fault does. The end undoes it; empty when nothing happened.
+  End begin(const Fault& fault, Host& host, uint64_t number, const std::vector<Host*>* far_side);
+  End begin_down(const Fault& fault, Host& host, uint64_t number);
+  End begin_pause(Host& host);
+  End begin_slow_processor(const Fault& fault, Host& host);
+  End begin_without_disk(Host& host);
+  End begin_trap(const Fault& fault, Host& host, uint64_t number);
+  End begin_partition(const Fault& fault, Host& host, const std::vector<Host*>* far_side);
+  End begin_jump(const Fault& fault, Host& host);
+  End begin_misdirection(const Fault& fault, Host& host);
+  End begin_disk(const Fault& fault, Host& host);
+  End begin_disk_errors(const Fault& fault, Host& host);
+  uint64_t shards_to_move(Host& host) const;
+  bool under_way(FaultKind kind, const Host& host) const;
+  bool kill_disk(Host& host);
+  void tell_of_instant(const Fault& fault, const Host* victim) const;
+  void spoil(const Fault& fault, Host& host);
+  void block(Host& from, Host& to);
+  void unblock(Host& from, Host& to);
+  void finish(uint64_t number);
+
+  World& world_;
+  Cluster& cluster_;
+  const RaftWatch& watch_;
+  const Scenario& scenario_;
+  Random random_;
+  Host* damaged_;  // the one chunk server whose durable bytes may suffer
+  AimedFaults aimed_;
+  LinkFaults links_{world_};
+  UpgradeOperator upgrades_{cluster_, watch_, scenario_};
+  Host* blank_ = nullptr;  // the one metadata server whose disk may be lost or spoiled, once it is
+  std::map<uint64_t, Active> active_;
+  std::map<std::pair<Host*, Host*>, int> blocks_;
+  uint64_t next_number_ = 0;
+  bool healed_ = false;
+  bool withheld_ = false;
+  Begun begun_;
+  std::vector<Disturbance> disturbances_;
+  std::vector<std::pair<Instant, Instant>> full_;  // when metadata servers' disks were
+  Tally injected_;
+};
+
+}  // namespace dogfs::sim

@@ -1,0 +1,51 @@
+#pragma once
+// CostMeter: counts the work of the metadata servers of a cluster without TLS, from the bytes on
+// the network and the entries that are committed. It changes nothing in the run. Owned by the run,
+// and outlives the cluster.
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string_view>
+#include <tuple>
+
+#include "core/namespace/store/groups/group_rows.h"
+#include "core/raft/messages.h"
+#include "sim/run/cluster/cluster.h"
+#include "sim/run/cluster/raft_watch.h"
+#include "sim/world/fabric.h"
+
+namespace dogfs::sim {
+
+// Since the cluster began. README.md defines them.
+struct WorkCounts {
+  uint64_t trips = 0;
+  uint64_t messages = 0;
+  uint64_t entries = 0;
+  uint64_t transactions = 0;
+  uint64_t rows = 0;
+  uint64_t chunk_bytes = 0;  // between the client and chunk servers; no column of the table
+};
+
+class CostMeter {
+ public:
+  // For MetadataNodeOptions::rows_read.
+  uint64_t* rows_read() { return &counts_.rows; }
+  // Takes the hooks of the fabric and of `watch`.
+  void attach(Cluster& cluster, RaftWatch& watch);
+  const WorkCounts& counts() const { return counts_; }
+
+ private:
+  void sent(const Transmission& transmission);
+  void count_raft(const Transmission& transmission, std::string_view frame);
+  void committed(const raft::Entry& entry);
+
+  WorkCounts counts_;
+  std::set<uint32_t> metadata_hosts_;
+  std::set<uint32_t> chunk_hosts_;
+  std::set<metadata::TransactionId> transactions_;
+  // The last check of leadership, by sender, receiver and group.
+  std::map<std::tuple<uint32_t, uint32_t, GroupId>, raft::ReadRound> read_rounds_;
+};
+
+}  // namespace dogfs::sim

@@ -1,0 +1,192 @@
+#include "sim/run/runner/costs/cost_run.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cmath>
+#include <utility>
+
+#include "nodes/client/admin/group_steps.h"
+#include "nodes/metadata/metadata_node.h"
+#include "sim/run/runner/costs/cost_meter.h"
+#include "sim/run/runner/costs/everyday_work.h"
+#include "sim/run/runner/costs/mount_work.h"
+#include "sim/run/runner/drills/drill_stage.h"
+#include "sim/run/workloads/mounts/kernel.h"
+
+namespace dogfs::sim {
+namespace {
+
+constexpr uint64_t kCostSeed = 1;
+constexpr Duration kUntilClusterForms = 5s;
+constexpr Duration kUntilGroupsSettle = 300s;
+// Leaders are spread, and the groups that have split drop their rows.
+constexpr Duration kCalmAfterSplit = 15s;
+// The packs of the operations before are sealed and converted.
+constexpr Duration kUntilPacksRest = 45s;
+constexpr uint32_t kRestsUntilGoneMax = 100;
+
+ClusterShape cost_cluster(const CostShape& costs) {
+  ClusterShape shape;
+  shape.chunk = 3;
+  shape.policy = "rs-2-1";
+  shape.pack = true;
+  shape.version = costs.version;
+  return shape;
+}
+
+// No periodic survey of all blocks falls into the run.
+Cluster::Tuning cost_tuning(CostMeter& meter) {
+  return {.metadata = [&meter](nodes::MetadataNodeOptions& options) {
+    options.repair.survey_every = options.report_every = std::chrono::hours(1);
+    options.rows_read = meter.rows_read();
+  }};
+}
+
+Costs work_between(const WorkCounts& from, const WorkCounts& to) {
+  return {static_cast<double>(to.trips - from.trips),
+          static_cast<double>(to.messages - from.messages),
+          static_cast<double>(to.entries - from.entries),
+          static_cast<double>(to.transactions - from.transactions),
+          static_cast<double>(to.rows - from.rows)};
+}
+
+class CostRun {
+ public:
+  explicit CostRun(const CostShape& shape)
+      : shape_(shape), stage_(kCostSeed, cost_cluster(shape), true, options_, cost_tuning(meter_)) {
+    meter_.attach(stage_.cluster(), stage_.watch());
+  }
+
+  Result<CountedCosts> run() {
+    stage_.cluster().start();
+    stage_.world().run_for(kUntilClusterForms);
+    if (stage_.perform("counts costs", [this](Desk desk) { return work(desk); }))
+      return std::move(counted_);
+    return fail(Code::kCorrupt, "{}", stage_.violations().kept().front().text);
+  }
+
+ private:
+  struct Mark {
+    Instant when;
+    WorkCounts counts;
+  };
+
+  Task<> work(Desk desk) {
+    const Workbench bench{desk.env, desk.client, shape_.scale};
+    if (const auto ready = co_await set_up(desk, bench); !ready) {
+      stage_.violations().add(Oracle::kLiveness, "the cluster was not filled and split: {}",
+                              ready.error());
+      co_return;
+    }
+    co_await measure_all(bench, everyday_operations);
+    co_await measure_mount(bench);
+  }
+
+  // Last, since the first mount changes what the cluster keeps.
+  Task<> measure_mount(Workbench bench) {
+    posix::Kernel kernel(bench.env, bench.client, {.path = kCostMountPath, .trash = false});
+    const Workbench mounted{bench.env, bench.client, bench.scale, &kernel, &meter_.counts()};
+    auto served = co_await fill_for_mount(bench);
+    co_await bench.env.sleep(kUntilPacksRest);
+    if (served)
+      served = co_await kernel.serve([&] { return measure_all(mounted, mount_operations); });
+    if (served) co_return;
+    for (const EverydayOperation& operation : mount_operations())
+      counted_.emplace(operation.name, fail(served.error()));
+  }
+
+  Task<> measure_all(Workbench bench, decltype(&mount_operations) operations) {
+    for (const EverydayOperation& operation : operations()) {
+      auto costs = co_await measure(bench, operation);
+      counted_.emplace(operation.name, std::move(costs));
+    }
+  }
+
+  Task<Result<void>> set_up(Desk desk, Workbench bench) {
+    CO_TRY_VOID(co_await fill_before_split(bench));
+    if (shape_.groups > 1) {
+      nodes::GroupsChange change;
+      change.action = nodes::GroupsChange::Action::kSplit;
+      change.into = shape_.groups;
+      CO_TRY_VOID(co_await nodes::split_groups(desk.env, desk.admin, change, [](const auto&) {}));
+      CO_TRY_VOID(co_await nodes::wait_for_groups(desk.env, desk.admin, kUntilGroupsSettle,
+                                                  nodes::groups_are_settled));
+      co_await desk.env.sleep(kCalmAfterSplit);
+    }
+    co_return co_await fill_after_split(bench);
+  }
+
+  Task<Result<Costs>> measure(Workbench bench, EverydayOperation operation) {
+    Repetition numbers{.times = operation.times, .at_once = operation.at_once};
+    if (operation.prepare != nullptr)
+      CO_TRY_VOID(co_await repeat(bench, operation.prepare, {.times = 2 * operation.times}));
+    uint64_t files_left = 0;
+    if (operation.removes_files > 0) {
+      CO_TRY(status, co_await bench.client.cluster_status());
+      files_left = status.counters.files - uint64_t{operation.removes_files} * shape_.scale;
+    } else {
+      CO_TRY_VOID(co_await repeat(bench, operation.run, numbers));
+      numbers.first = operation.times;
+    }
+    co_await take_idle_second(bench.env);
+
+    Costs total{};
+    const Mark begun = mark(bench.env);
+    CO_TRY_VOID(co_await repeat(bench, operation.run, numbers));
+    co_await add_until_rest(bench.env, begun, total);
+    if (operation.removes_files > 0) CO_TRY_VOID(co_await add_until_gone(bench, files_left, total));
+    for (double& cost : total) cost = std::ceil(10 * std::max(cost, 0.0) / operation.times) / 10;
+    co_return total;
+  }
+
+  Mark mark(Env& env) const { return {env.now(), meter_.counts()}; }
+
+  // Waits for a second without log entries, and takes its work as that of an idle cluster.
+  Task<> take_idle_second(Env& env) {
+    co_await env.sleep(kLastMessagesArrive);
+    for (WorkCounts before = meter_.counts();; before = meter_.counts()) {
+      co_await env.sleep(1s);
+      idle_ = work_between(before, meter_.counts());
+      if (before.entries == meter_.counts().entries) co_return;
+    }
+  }
+
+  // Whole seconds are counted, so that they hold the same share of periodic work as an idle second.
+  Task<> add_until_rest(Env& env, Mark begun, Costs& total) {
+    co_await env.sleep(1s - (env.now() - begun.when) % 1s);
+    for (uint64_t seen = begun.counts.entries; seen != meter_.counts().entries;) {
+      seen = meter_.counts().entries;
+      co_await env.sleep(1s);
+    }
+    const auto seconds = std::chrono::round<std::chrono::seconds>(env.now() - begun.when);
+    const Costs spent = work_between(begun.counts, meter_.counts());
+    for (size_t i = 0; i < total.size(); ++i)
+      total[i] += spent[i] - idle_[i] * static_cast<double>(seconds.count());
+  }
+
+  // The questions for the status are not counted.
+  Task<Result<void>> add_until_gone(Workbench bench, uint64_t files_left, Costs& total) {
+    for (uint32_t rests = 0; rests < kRestsUntilGoneMax; ++rests) {
+      CO_TRY(status, co_await bench.client.cluster_status());
+      if (status.counters.files <= files_left) co_return Result<void>();
+      co_await add_until_rest(bench.env, mark(bench.env), total);
+    }
+    co_return fail(Code::kDeadline, "the removed files are not gone after {} idle seconds",
+                   kRestsUntilGoneMax);
+  }
+
+  static constexpr Duration kLastMessagesArrive = 100ms;
+
+  const CostShape shape_;
+  CostMeter meter_;
+  const RunOptions options_{};  // outlives the stage
+  DrillStage stage_;
+  Costs idle_{};  // of a second
+  CountedCosts counted_;
+};
+
+}  // namespace
+
+Result<CountedCosts> count_costs(const CostShape& shape) { return CostRun(shape).run(); }
+
+}  // namespace dogfs::sim

@@ -1,0 +1,123 @@
+#include "sim/run/runner/costs/request_run.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cmath>
+#include <map>
+#include <utility>
+
+#include "core/base/limits.h"
+#include "core/base/thread_work.h"
+#include "nodes/chunk/chunk_node.h"
+#include "nodes/metadata/metadata_node.h"
+#include "sim/run/runner/costs/single_requests.h"
+#include "sim/run/runner/drills/drill_stage.h"
+#include "sim/world/host.h"
+
+namespace dogfs::sim {
+namespace {
+
+constexpr uint64_t kRequestSeed = 1;
+constexpr Duration kUntilServersRegister = 5s;
+constexpr Duration kIdleFor = 2s;
+constexpr Duration kUntilMessagesArrive = 20ms;
+
+// In the order of kWorkingParts.
+enum WorkingPart : uint8_t { kClientPart, kMetadataPart, kChunkPart };
+using WorkByPart = std::array<Costs, kWorkingParts.size()>;
+
+// With the product's own sizes.
+ClusterShape request_cluster() {
+  ClusterShape shape;
+  shape.block_bytes = limits::kBlockBytesDefault;
+  shape.cell_bytes = limits::kCellBytesDefault;
+  shape.pack = true;
+  shape.append_idle = std::chrono::hours(1);
+  return shape;
+}
+
+Cluster::Tuning without_surveys() {
+  return {.metadata = [](nodes::MetadataNodeOptions& options) {
+    options.repair.survey_every = options.report_every = std::chrono::hours(1);
+  }};
+}
+
+class RequestRun {
+ public:
+  RequestRun() : stage_(kRequestSeed, request_cluster(), true, options_, without_surveys()) {
+    for (const Host* host : stage_.cluster().metadata()) parts_[host->id()] = kMetadataPart;
+    for (Host* host : stage_.cluster().chunk()) {
+      parts_[host->id()] = kChunkPart;
+      host->disk_model().set_cache_misses(0);
+    }
+    parts_[stage_.world().host("operator").id()] = kClientPart;
+    stage_.world().on_event([this](uint32_t host) { note_event(host); });
+  }
+
+  Result<std::vector<RequestRow>> run() {
+    stage_.cluster().start();
+    stage_.world().run_for(kUntilServersRegister);
+    if (stage_.perform("counts the work of requests", [this](Desk desk) { return work(desk); }))
+      return std::move(rows_);
+    return fail(Code::kCorrupt, "{}", stage_.violations().kept().front().text);
+  }
+
+ private:
+  void note_event(uint32_t host) {
+    const ThreadWork before = std::exchange(seen_, thread_work);
+    const auto part = parts_.find(host);
+    if (part == parts_.end()) return;
+    const Costs done = {
+        1, static_cast<double>(seen_.frames - before.frames),
+        static_cast<double>(seen_.allocations - before.allocations),
+        static_cast<double>(seen_.copied_bytes - before.copied_bytes) / limits::kKiB,
+        static_cast<double>(seen_.checksummed_bytes - before.checksummed_bytes) / limits::kKiB};
+    for (size_t i = 0; i < done.size(); ++i) work_[part->second][i] += done[i];
+  }
+
+  Task<> work(Desk desk) {
+    if (const auto counted = co_await count_all(desk); !counted)
+      stage_.violations().add(Oracle::kLiveness, "a request failed: {}", counted.error());
+  }
+
+  Task<Result<void>> count_all(Desk desk) {
+    SingleRequests requests(desk.client);
+    CO_TRY_VOID(co_await requests.prepare());
+    for (const SingleRequests::Kind& kind : SingleRequests::kinds()) {
+      CO_TRY_VOID(co_await requests.repeat(kind));  // connections and shard files are opened
+      co_await desk.env.sleep(kIdleFor);
+      work_ = {};
+      co_await desk.env.sleep(kIdleFor);
+      const WorkByPart idle = std::exchange(work_, {});
+      const Instant begun = desk.env.now();
+      CO_TRY_VOID(co_await requests.repeat(kind));
+      co_await desk.env.sleep(kUntilMessagesArrive);
+      add_rows(kind, idle, std::chrono::duration<double>(desk.env.now() - begun) / kIdleFor);
+    }
+    co_return Result<void>();
+  }
+
+  void add_rows(const SingleRequests::Kind& kind, const WorkByPart& idle, double idle_share) {
+    for (size_t part = 0; part < kWorkingParts.size(); ++part) {
+      RequestRow row{.request = std::string(kind.name), .part = std::string(kWorkingParts[part])};
+      for (size_t i = 0; i < row.work.size(); ++i) {
+        const double all = std::max(work_[part][i] - idle_share * idle[part][i], 0.0);
+        row.work[i] = std::round(10 * all / (kind.times * kind.mebibytes)) / 10;
+      }
+      rows_.push_back(std::move(row));
+    }
+  }
+
+  const RunOptions options_{};             // outlives the stage
+  std::map<uint32_t, WorkingPart> parts_;  // by host
+  ThreadWork seen_ = thread_work;
+  WorkByPart work_{};
+  std::vector<RequestRow> rows_;
+  DrillStage stage_;
+};
+
+}  // namespace
+
+Result<std::vector<RequestRow>> count_request_work() { return RequestRun().run(); }
+
+}  // namespace dogfs::sim

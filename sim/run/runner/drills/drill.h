@@ -1,0 +1,28 @@
+#pragma once
+// Drills: an operator follows the manual on a small cluster of its own, and believes what the
+// cluster says. No other fault comes, so every answer can be held to its word. The shape of the
+// cluster and the steps are drawn from the seed. README.md says what each drill demands.
+
+#include <cstdint>
+
+#include "sim/run/runner/run.h"
+
+namespace dogfs::sim {
+
+// Replaces disks behind a green status, stops what ok-to-stop allows, and drains by the plan.
+RunResult run_maintenance_drill(uint64_t seed, bool secure, const RunOptions& options);
+// Splits a cluster whose metadata servers share machines, crowds a group, and loses a server.
+RunResult run_layout_drill(uint64_t seed, const RunOptions& options);
+// Restores all metadata servers from copies, and then takes one of the two ways out.
+RunResult run_rollback_drill(uint64_t seed, bool secure, const RunOptions& options);
+// Loses the majority of a partitioned cluster, and recovers it by force from two survivors.
+RunResult run_recovery_drill(uint64_t seed, bool secure, const RunOptions& options);
+// A chunk server returns with shards that no row names, in a cluster of one group or several.
+RunResult run_orphan_drill(uint64_t seed, bool secure, const RunOptions& options);
+// Takes the quorum of one of four groups, and demands that the others do not notice.
+RunResult run_lost_group_drill(uint64_t seed, bool secure, const RunOptions& options);
+
+// Adds a drill to the run before it: the run passes if both do.
+void add_drill(RunResult& run, RunResult drill);
+
+}  // namespace dogfs::sim

@@ -1,0 +1,79 @@
+#pragma once
+// DrillStage: the world of a drill (drill.h), and the steps that drills share. Each step is one
+// process of an operator, and the world runs until it has ended. A step that fails adds a violation
+// and returns false.
+
+#include <map>
+#include <string>
+
+#include "sim/check/raft/shadow_replica.h"
+#include "sim/run/cluster/cluster.h"
+#include "sim/run/cluster/raft_watch.h"
+#include "sim/run/runner/run.h"
+#include "sim/run/runner/witness/witness.h"
+#include "sim/run/workloads/status/status_watch.h"
+#include "sim/run/workloads/trust/trust_load.h"
+#include "sim/world/world.h"
+
+namespace dogfs::sim {
+
+// The settings that drills have in common; the policy needs `chunk` servers.
+ClusterShape draw_drill_shape(Random& random, bool secure);
+
+class DrillStage {
+ public:
+  // Without `judges_raft` the oracles of Raft are not heard: a rollback breaks their promises.
+  DrillStage(uint64_t seed, const ClusterShape& shape, bool judges_raft, const RunOptions& options,
+             const Cluster::Tuning& tuning = {});
+  ~DrillStage();
+  DrillStage(const DrillStage&) = delete;
+  DrillStage& operator=(const DrillStage&) = delete;
+
+  World& world() { return world_; }
+  Cluster& cluster() { return cluster_; }
+  RaftWatch& watch() { return watch_; }
+  StatusWatch& status() { return status_; }
+  Violations& violations() { return violations_; }
+  Tally& tally() { return tally_; }
+  // The metadata as far as they were committed, before any rollback.
+  const metadata::StateMachine& state();
+  const std::vector<CommittedCommand>& commands() {
+    shadow_.follow();
+    return shadow_.commands();
+  }
+  // What was acknowledged, by path.
+  std::map<std::string, std::string>& files() { return files_; }
+
+  bool perform(std::string_view what, DeskWork work);
+  // As `dogfs status --wait healthy`.
+  bool await_whole();
+  // Files with blocks of their own; with `logs` also a small one and a record, which lie in append
+  // logs. The status has no objection, so each has to succeed.
+  bool store(uint32_t large_files, bool logs);
+  bool read_everything();
+
+  RunResult result();
+
+ private:
+  Task<> poll_until_whole(Desk desk);
+  Task<> store_files(Desk desk, uint32_t large_files, bool logs);
+  Task<> put_file(Desk desk, size_t size);
+  Task<> append_record(Desk desk);
+  Task<> read_files(Desk desk);
+
+  Violations violations_;
+  Violations unheard_;
+  World world_;
+  RaftWatch watch_;
+  Cluster cluster_;
+  ShadowReplica shadow_;
+  StatusWatch status_;
+  Host& operator_;
+  TrustLoad trust_;
+  Witness witness_;
+  std::map<std::string, std::string> files_;
+  uint32_t puts_ = 0;
+  Tally tally_;
+};
+
+}  // namespace dogfs::sim

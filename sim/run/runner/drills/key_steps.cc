@@ -1,0 +1,106 @@
+#include "sim/run/runner/drills/key_steps.h"
+
+#include <algorithm>
+#include <functional>
+
+#include "core/env/nursery.h"
+#include "nodes/client/security_admin.h"
+#include "sim/world/disk_image.h"
+
+namespace dogfs::sim {
+namespace {
+
+constexpr Duration kKeysSettleWithin = 40s;
+
+// Whether the state of trust of some metadata server comes to satisfy `holds`.
+bool trust_comes_to(DrillStage& stage, const std::function<bool(const trust::Trust&)>& holds) {
+  const Instant deadline = stage.world().now() + kKeysSettleWithin;
+  for (; stage.world().now() < deadline; stage.world().run_for(100ms))
+    for (Host* host : stage.cluster().metadata())
+      if (const trust::Trust* held = certified_trust(*host); held != nullptr && holds(*held))
+        return true;
+  return false;
+}
+
+Task<> ask_to_revoke(Nursery& children, nodes::SecurityAdmin& admin, std::string server,
+                     bool& refused) {
+  children.spawn(admin.run());
+  const auto revoked = co_await admin.revoke(std::move(server));
+  refused = !revoked && revoked.error().is(Code::kPrecondition);
+}
+
+Task<> revoke_without_force(Env& env, Cluster& cluster, std::string server, bool& refused) {
+  nodes::SecurityAdmin admin(env, {.servers = cluster.metadata_addresses()},
+                             cluster.client_options().cluster);
+  co_await nursery(
+      env, [&](Nursery& children) { return ask_to_revoke(children, admin, server, refused); });
+}
+
+bool readmit_revoked(DrillStage& stage, Host& server) {
+  stage.cluster().keyring().expose(server.name());
+  const auto is_back = [&](const trust::Trust& held) {
+    const trust::ServerKey* const pin = held.server_key(key_in_use(server).value_or(crypto::Key{}));
+    // A server that is cut off has not heard of the revocation.
+    const bool is_newest = std::ranges::none_of(stage.cluster().metadata(), [&](Host* host) {
+      const trust::Trust* const other = certified_trust(*host);
+      return other != nullptr && other->state().version > held.state().version;
+    });
+    return is_newest && pin != nullptr && pin->standing == trust::Standing::kConfirmed;
+  };
+  if (trust_comes_to(stage, is_back)) return true;
+  stage.violations().add(Oracle::kLockout, "{} was revoked, and does not return with a token",
+                         server.name());
+  return false;
+}
+
+}  // namespace
+
+std::optional<crypto::Key> key_in_use(Host& server) {
+  trust::Trust* const held = certified_trust(server);
+  return held != nullptr ? std::optional(held->identity()->proof.key) : std::nullopt;
+}
+
+bool await_end_of_key(DrillStage& stage, const std::optional<crypto::Key>& key) {
+  if (!key) return true;
+  ++stage.tally()["drill_keys_discarded"];
+  const auto has_ended = [&](const trust::Trust& held) {
+    const trust::ServerKey* const pin = held.server_key(*key);
+    return pin != nullptr && !pin->valid();
+  };
+  if (trust_comes_to(stage, has_ended)) return true;
+  stage.violations().add(Oracle::kRights, "the key on a disk that was given up stays valid");
+  return false;
+}
+
+bool start_with_keyless_disk(DrillStage& stage, Host& server) {
+  const auto directories = stage.cluster().data_directories();
+  if (!key_in_use(server) || directories.size() < 2) return true;
+  const std::string path = directories.back() + "/trust";
+  server.power_off();
+  if (server.disk_image().remove(path)) ++stage.tally()["drill_keyless_disks"];
+  server.boot();
+  if (!stage.await_whole()) return false;
+  if (server.disk_image().durable_bytes(path) != nullptr) return true;
+  stage.violations().add(Oracle::kLockout,
+                         "{} serves, and would have no key without its first disk", server.name());
+  return false;
+}
+
+bool revoke_by_plan(DrillStage& stage, const std::vector<Host*>& servers, Random& random) {
+  if (!stage.cluster().keyring().secure()) return true;
+  Host& revoked = *servers.at(random.below(servers.size()));
+  Host& dead = *servers.at(random.below(servers.size()));
+  if (&dead != &revoked) dead.power_off();
+  bool refused = false;
+  if (!stage.perform("revokes " + revoked.name(), [&](Desk desk) {
+        return revoke_without_force(desk.env, stage.cluster(), revoked.name(), refused);
+      }))
+    return false;
+  ++stage.tally()[refused ? "drill_revocations_refused" : "drill_revocations"];
+  stage.world().run_for(5s);
+  if (!refused && !stage.read_everything()) return false;
+  if (&dead != &revoked) dead.boot();
+  return (refused || readmit_revoked(stage, revoked)) && stage.await_whole();
+}
+
+}  // namespace dogfs::sim

@@ -1,0 +1,25 @@
+#pragma once
+// Steps of a drill that concern the keys of servers. In an open cluster they do nothing. A step
+// that fails adds a violation and returns false.
+
+#include <optional>
+#include <vector>
+
+#include "sim/run/runner/drills/drill_stage.h"
+
+namespace dogfs::sim {
+
+// Of a server that runs in a secure cluster.
+std::optional<crypto::Key> key_in_use(Host& server);
+
+// The key lies on a disk that has left the cluster, so it must soon be worthless.
+bool await_end_of_key(DrillStage& stage, const std::optional<crypto::Key>& key);
+
+// Restarts a chunk server with a disk that lacks the key, as a disk does that was just added.
+bool start_with_keyless_disk(DrillStage& stage, Host& server);
+
+// Revokes the key of one of these servers without force, often just after another has died. If the
+// leader agrees, every file must be readable. Then both servers return.
+bool revoke_by_plan(DrillStage& stage, const std::vector<Host*>& servers, Random& random);
+
+}  // namespace dogfs::sim

@@ -1,0 +1,350 @@
+// The drill in which one of four groups loses its quorum (../operations/drill.h).
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/base/limits.h"
+#include "core/env/nursery.h"
+#include "core/namespace/api/slots.h"
+#include "nodes/client/admin/group_steps.h"
+#include "nodes/gateway/auth/access.h"
+#include "nodes/transport/lost_group.h"
+#include "sim/run/cluster/users.h"
+#include "sim/run/runner/drills/drill.h"
+#include "sim/run/runner/drills/drill_stage.h"
+#include "sim/run/runner/drills/sound_callers.h"
+
+namespace dogfs::sim {
+namespace {
+
+constexpr uint32_t kDrillGroups = 4;
+constexpr uint32_t kDrillServers = 5;  // the root group keeps three of them
+constexpr uint32_t kFoldersMax = 200;
+constexpr Duration kCallerLimit = 4s;
+constexpr Duration kLateBy = 500ms;  // a step that begins late still gets a chance
+constexpr Duration kHealthyFor = 1500ms;
+constexpr Duration kMeasuredFor = 4500ms;
+// For elections, and until the client has forgotten its failures: callers then wait in earnest.
+constexpr Duration kUntilSettled = 12s;
+constexpr Duration kKeyCacheEnds = 1100ms;
+constexpr Duration kGuestAsksEvery = 1s;
+constexpr const char* kGuest = "guest";
+constexpr const char* kGuestPolicy =
+    R"({"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"s3:*","Resource":"*"}]})";
+
+ClusterShape draw_lost_group_shape(Random& random, bool secure) {
+  ClusterShape shape = draw_drill_shape(random, secure);
+  shape.policy = "rep-2";
+  shape.chunk = 3;
+  shape.metadata = kDrillServers;
+  shape.inline_bytes = kFolderInlineBytes;
+  shape.operation_limit = kCallerLimit;
+  return shape;
+}
+
+struct IgnoredRows final : nodes::RowSink {
+  Task<Result<void>> take(metadata::BeginImport, std::vector<metadata::ImportedRow>) override {
+    co_return Result<void>();
+  }
+};
+
+template <class T>
+Task<Result<void>> outcome_only(Task<Result<T>> work) {
+  CO_TRY_VOID(co_await std::move(work));
+  co_return Result<void>();
+}
+
+class LostGroupDrill {
+ public:
+  LostGroupDrill(uint64_t seed, bool secure, const RunOptions& options)
+      : random_(Random(seed).fork("lost group drill")),
+        stage_(seed, draw_lost_group_shape(random_, secure), false, options),
+        servers_(stage_.cluster().metadata()) {
+    for (size_t i = servers_.size(); i > 1; --i)
+      std::swap(servers_[i - 1], servers_[random_.below(i)]);
+    if (secure) add_guest_host();
+  }
+
+  RunResult run() {
+    stage_.cluster().start();
+    stage_.world().run_for(5s);
+    if (stage_.await_whole() &&
+        stage_.perform("loses a group", [this](Desk desk) { return operate(desk); }))
+      ++stage_.tally()["drill_groups_alone"];
+    return stage_.result();
+  }
+
+ private:
+  // The parts of a gateway, over the operator's client.
+  struct Front {
+    explicit Front(Desk at)
+        : desk(at),
+          objects(desk.env, desk.client),
+          access(desk.env, desk.client, objects,
+                 {{.id = Keyring::root().access_key, .secret = Keyring::root().secret}}, {}) {}
+    const Desk desk;
+    nodes::ObjectStore objects;
+    nodes::Access access;
+  };
+
+  Task<> operate(Desk desk) {
+    Front front(desk);
+    if (const auto done = co_await take_steps(front); !done)
+      stage_.violations().add(Oracle::kLiveness, "metadata group {} was to fail alone: {}", lost_,
+                              done.error());
+  }
+
+  Task<Result<void>> take_steps(Front& front) {
+    const Desk desk = front.desk;
+    CO_TRY(view, co_await spread_groups(desk));
+    CO_TRY_VOID(co_await make_folders(front, std::move(view)));
+    CO_TRY_VOID(co_await admit_guest(front));
+    SoundCallers callers(desk, front.objects, sound_folders_);
+    CO_TRY_VOID(co_await callers.warm_up());
+    CO_TRY(healthy_rate, co_await callers.measure(kHealthyFor));
+
+    co_await nursery(desk.env, [&](Nursery& children) { return lose_quorum(children, desk); });
+    CO_TRY_VOID(co_await callers.warm_up());
+    Result<uint64_t> rate = 0;
+    co_await nursery(desk.env, [&](Nursery& children) {
+      return measure_beside_waiters(children, front, callers, rate);
+    });
+    if (!rate) co_return fail(rate.error().in("a request that does not need it failed"));
+    if (*rate * 10 < healthy_rate * 9)
+      co_return fail(Code::kDeadline, "the other groups do {} operations a second, and did {}",
+                     *rate, healthy_rate);
+
+    CO_TRY_VOID(co_await end_guest(front));
+    co_return co_await bring_back(front);
+  }
+
+  // --- The cluster ---
+
+  // The lost group lies on the last three servers, and all others but the root on the first three.
+  Task<Result<nodes::GroupsView>> spread_groups(Desk desk) {
+    nodes::GroupsChange change;
+    change.action = nodes::GroupsChange::Action::kSplit;
+    change.into = kDrillGroups;
+    CO_TRY_VOID(co_await nodes::split_groups(desk.env, desk.admin, change, [](const auto&) {}));
+    CO_TRY(view, co_await nodes::change_groups_patiently(desk.env, desk.admin, {}));
+    lost_ = view.groups.at(random_.between(1, kDrillGroups - 1)).id;
+    for (size_t i = 1; i < view.groups.size(); ++i) {
+      change = {};
+      change.action = nodes::GroupsChange::Action::kMove;
+      change.group = view.groups[i].id;
+      const size_t first = change.group == lost_ ? 2 : 0;
+      for (size_t at = first; at < first + 3; ++at) change.servers.push_back(servers_[at]->name());
+      CO_TRY_VOID(co_await nodes::change_groups_patiently(desk.env, desk.admin, change));
+      CO_TRY_VOID(co_await nodes::wait_for_groups(desk.env, desk.admin, 60s, [&](const auto& now) {
+        return now.groups[i].rests_on(change.servers);
+      }));
+    }
+    co_return std::move(view);
+  }
+
+  // One folder in each group. The id of a directory begins with its slot.
+  Task<Result<void>> make_folders(Front& front, nodes::GroupsView view) {
+    nodes::Client& client = front.desk.client;
+    if (const auto made = co_await front.objects.create_bucket(kFolderBucket, {}); !made)
+      co_return fail(nodes::from_s3(made.error()));
+    std::map<GroupId, std::string> folders;
+    for (const nodes::GroupSummary& group : view.groups) folders.try_emplace(group.id);
+    const auto lacks_folder = [](const auto& group) { return group.second.empty(); };
+    for (uint32_t i = 0; std::ranges::any_of(folders, lacks_folder); ++i) {
+      if (i == kFoldersMax) co_return fail(Code::kPrecondition, "a group gets no folder");
+      const std::string name = fmt::format("folder-{}", i);
+      CO_TRY_VOID(co_await client.make_directory(folder_path(name), true, std::nullopt));
+      CO_TRY(made, co_await client.attributes(folder_path(name)));
+      metadata::owner_in(folders, slot_of(made.id))->second = name;
+    }
+    for (const auto& [group, name] : folders)
+      CO_TRY_VOID(co_await run_errand(front.desk, front.objects, Errand::kInlinePut, name, "kept"));
+    lost_folder_ = folders.extract(lost_).mapped();
+    for (const auto& [group, name] : folders) sound_folders_.push_back(name);
+    std::swap(sound_folders_.front(), sound_folders_[random_.below(sound_folders_.size())]);
+    co_return Result<void>();
+  }
+
+  // The quorum mostly ends amid reads of all groups. A listing or sum of the bucket goes to a group
+  // that the id of the bucket chooses, and a listing by a prefix to the group of that prefix.
+  Task<> lose_quorum(Nursery& children, Desk desk) {
+    const Instant end = desk.env.now() + std::chrono::milliseconds(random_.between(20, 200));
+    stage_.world().after(end - desk.env.now(), [this, crashes = random_.chance(1, 2)] {
+      ++stage_.tally()["drill_quorums_lost"];
+      for (Host* server : {servers_[3], servers_[4]})
+        crashes ? server->crash() : server->power_off();
+    });
+    for (uint32_t kind = 0; kind < 4; ++kind)
+      if (random_.chance(2, 3)) children.spawn(keep_reading(desk, kind, end));
+    co_await desk.env.sleep_until(end + kUntilSettled);
+  }
+
+  Task<> keep_reading(Desk desk, uint32_t kind, Instant end) {
+    const std::string bucket = fmt::format("/{}", kFolderBucket);
+    nodes::ObjectStore objects(desk.env, desk.client);
+    for (; desk.env.now() < end; co_await desk.env.sleep(1ms)) {
+      IgnoredRows rows;
+      nodes::ObjectRequest request{kFolderBucket};
+      metadata::KeyRange range;
+      range.prefix = lost_folder_;
+      range.limit = 100;
+      if (kind == 0) (void)co_await desk.client.list(bucket, "", 100);
+      if (kind == 1) (void)co_await desk.client.use(bucket);
+      if (kind == 2) (void)co_await desk.client.export_namespace(rows);
+      if (kind == 3) (void)co_await objects.list(request, range, false);
+    }
+  }
+
+  Task<Result<void>> bring_back(Front& front) {
+    const Desk desk = front.desk;
+    stage_.world().after(0s, [this] {
+      for (Host* server : {servers_[3], servers_[4]})
+        if (!server->up()) server->boot();
+    });
+    co_await desk.env.sleep(1s);
+    CO_TRY_VOID(
+        co_await nodes::wait_for_groups(desk.env, desk.admin, 60s, nodes::groups_are_settled));
+    co_await desk.env.sleep(kCallerLimit);
+    lost_group_refuses_from_ = desk.env.now();
+    co_await desk.env.sleep(2 * kGuestAsksEvery);
+    co_await expect_guest(front, false);
+    CO_TRY_VOID(co_await run_errand(desk, front.objects, Errand::kPackedPut, lost_folder_, "back"));
+    guest_refused_from_.reset();
+    CO_TRY_VOID(co_await create_user(desk.env, desk.client, kGuest, ""));
+    CO_TRY_VOID(co_await set_disabled(front, false));
+    co_await expect_guest(front, true);
+    co_return Result<void>();
+  }
+
+  // --- Callers that need the lost group ---
+
+  Task<> measure_beside_waiters(Nursery& children, Front& front, SoundCallers& callers,
+                                Result<uint64_t>& rate) {
+    const Desk desk = front.desk;
+    const auto start = [&](std::string what, Task<Result<void>> work) {
+      children.spawn(judge_waiter(desk, std::move(what), std::move(work)));
+    };
+    const auto start_errand = [&](std::string what, Errand errand) {
+      start(std::move(what), run_errand(desk, front.objects, errand, lost_folder_, "never"));
+    };
+    // A crowd fills the room of the session in that group.
+    const size_t puts = random_.chance(1, 2) ? limits::kClientRequestsMax + 2 : 1;
+    for (size_t i = 0; i < puts; ++i) start_errand("a put", Errand::kInlinePut);
+    start_errand("a put of an object", Errand::kObjectPut);
+    start_errand("a packed put", Errand::kPackedPut);
+    start_errand("a listing of a folder", Errand::kListing);
+    const std::string bucket = fmt::format("/{}", kFolderBucket);
+    start("a listing of the bucket", outcome_only(desk.client.list(bucket, "", 1000)));
+    start("a sum of the bucket", outcome_only(desk.client.use(bucket)));
+    metadata::Rename rename;
+    rename.from = folder_path(sound_folders_.front()) + "/kept";
+    rename.to = folder_path(lost_folder_) + "/moved";
+    start("a rename", outcome_only(desk.client.rename(std::move(rename))));
+    rate = co_await callers.measure(kMeasuredFor);
+    co_await children.join();
+  }
+
+  Task<> judge_waiter(Desk desk, std::string what, Task<Result<void>> work) {
+    const Instant begun = desk.env.now();
+    const auto done = co_await std::move(work);
+    const Duration waited = desk.env.now() - begun;
+    ++stage_.tally()["drill_waiters_judged"];
+    if (!done && waited <= kCallerLimit + kLateBy &&
+        nodes::names_group(done.error().message, lost_))
+      co_return;
+    stage_.violations().add(Oracle::kLiveness,
+                            "{} needs metadata group {}, and must fail within {} ms and name it; "
+                            "after {} ms: {}",
+                            what, lost_, to_ms(kCallerLimit), to_ms(waited),
+                            done ? "it succeeded" : done.error().message);
+  }
+
+  // --- The user who is disabled meanwhile ---
+
+  void add_guest_host() {
+    guest_host_ = &stage_.cluster().add_client();
+    stage_.cluster().keyring().assign(*guest_host_, Keyring::credentials_of(kGuest));
+    guest_host_->set_main([this](Env& env) {
+      return work_at_desk(env, stage_.cluster().client_options(),
+                          [this](Desk desk) { return ask_as_guest(desk); });
+    });
+  }
+
+  Task<> ask_as_guest(Desk desk) {
+    co_await nursery(desk.env, [&](Nursery& children) {
+      children.spawn(keep_asking_as_guest(desk, lost_folder_));
+      for (const std::string& folder : sound_folders_)
+        children.spawn(keep_asking_as_guest(desk, folder));
+      return children.join();
+    });
+  }
+
+  Task<> keep_asking_as_guest(Desk desk, std::string folder) {
+    for (;; co_await desk.env.sleep(kGuestAsksEvery)) {
+      const Instant begun = desk.env.now();
+      if (!co_await desk.client.attributes(folder_path(folder) + "/kept")) continue;
+      ++stage_.tally()["drill_guests_served"];
+      const auto from = folder == lost_folder_ ? lost_group_refuses_from_ : guest_refused_from_;
+      if (guest_refused_from_ && from && begun >= *from)
+        stage_.violations().add(Oracle::kRights, "a disabled user has looked into {}",
+                                folder_path(folder));
+    }
+  }
+
+  Task<Result<void>> admit_guest(Front& front) {
+    CO_TRY_VOID(co_await create_user(front.desk.env, front.desk.client, kGuest, kGuestPolicy));
+    if (guest_host_ != nullptr) stage_.world().after(1s, [this] { guest_host_->boot(); });
+    co_await expect_guest(front, true);
+    co_return Result<void>();
+  }
+
+  static Task<Result<void>> set_disabled(Front& front, bool disabled) {
+    return outcome_only(front.access.users().change_user(
+        kGuest, [disabled](nodes::User& user) { user.disabled = disabled; }));
+  }
+
+  Task<Result<void>> end_guest(Front& front) {
+    auto ending = random_.chance(1, 2)
+                      ? set_disabled(front, true)
+                      : front.access.users().remove_key(Keyring::credentials_of(kGuest).access_key);
+    if (const auto ended = co_await std::move(ending); !ended)
+      co_return fail(ended.error().in("a user or key cannot be disabled"));
+    guest_refused_from_ = front.desk.env.now();
+    co_await expect_guest(front, false);
+    co_await front.desk.env.sleep(kGuestAsksEvery);
+    co_return Result<void>();
+  }
+
+  Task<> expect_guest(Front& front, bool served) {
+    co_await front.desk.env.sleep(kKeyCacheEnds);
+    const auto found =
+        co_await front.access.find_key(Keyring::credentials_of(kGuest).access_key, "");
+    if (found && !served)
+      stage_.violations().add(Oracle::kRights, "a gateway takes the key of a disabled user");
+    if (!found && served)
+      stage_.violations().add(Oracle::kLockout, "a gateway refuses the key of an active user: {}",
+                              found.error().message);
+  }
+
+  Random random_;
+  DrillStage stage_;
+  std::vector<Host*> servers_;  // the last two are lost
+  GroupId lost_;
+  std::string lost_folder_;
+  std::vector<std::string> sound_folders_;
+  Host* guest_host_ = nullptr;  // in a secure cluster
+  std::optional<Instant> guest_refused_from_;
+  // Its servers hear of the guest's end from the root group, a moment after they have started.
+  std::optional<Instant> lost_group_refuses_from_;
+};
+
+}  // namespace
+
+RunResult run_lost_group_drill(uint64_t seed, bool secure, const RunOptions& options) {
+  return LostGroupDrill(seed, secure, options).run();
+}
+
+}  // namespace dogfs::sim

@@ -1,0 +1,194 @@
+// The drill of orphans (drill.h).
+#include <algorithm>
+#include <chrono>
+#include <deque>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/env/hold_up.h"
+#include "nodes/client/admin/group_steps.h"
+#include "nodes/client/memory_stream.h"
+#include "sim/check/content.h"
+#include "sim/check/storage/orphans.h"
+#include "sim/check/storage/shard_place.h"
+#include "sim/run/cluster/census_taker.h"
+#include "sim/run/cluster/image_disk.h"
+#include "sim/run/runner/drills/drill.h"
+#include "sim/run/runner/drills/drill_stage.h"
+
+namespace dogfs::sim {
+namespace {
+
+constexpr uint32_t kOrphanDrillFiles = 10;
+constexpr Duration kUntilGivenUp = 25s;  // dead, rebuilt elsewhere, and declared gone
+constexpr uint64_t kLastFaultWithinMs = 15'000;
+// A new leader forgets its suspects. The next report and their grace take a minute, and leaders may
+// be spread again after a fault.
+constexpr Duration kOrphansDeletedWithin = 180s;
+constexpr Duration kLookAtOrphansEvery = 2s;
+
+ClusterShape draw_orphan_shape(Random& random, bool secure) {
+  ClusterShape shape = draw_drill_shape(random, secure);
+  ++shape.chunk;
+  shape.rebuild_after = 1s;
+  return shape;
+}
+
+class OrphanDrill {
+ public:
+  OrphanDrill(uint64_t seed, bool secure, const RunOptions& options)
+      : random_(Random(seed).fork("orphan drill")),
+        stage_(seed, draw_orphan_shape(random_, secure), false, options),
+        census_(stage_.cluster(), stage_.watch(), stage_.violations()) {
+    for (Host* host : stage_.cluster().chunk())
+      disks_.push_back(&images_.emplace_back(host->name(), host->disk_image()));
+  }
+
+  RunResult run() {
+    stage_.cluster().start();
+    stage_.world().run_for(5s);
+    if (stage_.await_whole() && step("stores files", &OrphanDrill::store) && make_orphans() &&
+        await_deletion())
+      stage_.read_everything();
+    return stage_.result();
+  }
+
+ private:
+  bool step(std::string_view what, Task<Result<void>> (OrphanDrill::*work)(Desk)) {
+    return stage_.perform(
+        what, [=, this](Desk desk) { return demand((this->*work)(desk), std::string(what)); });
+  }
+  Task<> demand(Task<Result<void>> work, std::string what) {
+    if (const auto done = co_await std::move(work); !done)
+      stage_.violations().add(Oracle::kLiveness, "the operator {}: {}", what, done.error());
+  }
+
+  Task<Result<void>> store(Desk desk) {
+    if (random_.chance(2, 3)) {
+      nodes::GroupsChange change;
+      change.action = nodes::GroupsChange::Action::kSplit;
+      change.into = static_cast<uint32_t>(random_.between(2, 3));
+      CO_TRY_VOID(co_await nodes::split_groups(desk.env, desk.admin, change, [](const auto&) {}));
+      partitioned_ = true;
+    }
+    CO_TRY_VOID(co_await desk.client.make_directory("/top", false, std::nullopt));
+    for (uint32_t i = 0; i < kOrphanDrillFiles; ++i) {
+      const std::string path = fmt::format("/top/file-{}", i);
+      std::string bytes(make_bytes(random_.between(100, 9'000), random_.next()).text());
+      nodes::MemorySource source(bytes);
+      nodes::PutOptions options;
+      options.pack = false;
+      options.size = bytes.size();
+      CO_TRY_VOID(co_await desk.client.put(path, source, std::move(options)));
+      stage_.files()[path] = std::move(bytes);
+    }
+    co_return Result<void>();
+  }
+
+  Task<Result<void>> remove_half(Desk desk) {
+    for (uint32_t i = 0; i < kOrphanDrillFiles; i += 2) {
+      const std::string path = fmt::format("/top/file-{}", i);
+      CO_TRY_VOID(co_await desk.client.remove(path, false, true));
+      stage_.files().erase(path);
+    }
+    co_return Result<void>();
+  }
+
+  // The fullest chunk server comes back after its shards were rebuilt elsewhere, or their blocks
+  // forgotten. Then a server of either kind may restart, and forget what it knew of them.
+  bool make_orphans() {
+    const auto fullest = std::ranges::max_element(
+        disks_, {}, [](const DurableDisk* disk) { return disk->files().size(); });
+    Host& absent = *stage_.cluster().find((*fullest)->name());
+    absent.power_off();
+    if (!step("removes files", &OrphanDrill::remove_half)) return false;
+    stage_.world().run_for(kUntilGivenUp);
+    for (const Orphan& orphan : find_orphans(census_.state(), disks_)) {
+      ++stage_.tally()[orphan.has_row ? "drill_orphans_moved" : "drill_orphans_without_row"];
+      stage_.tally()["drill_orphans_in_groups"] += partitioned_ ? 1 : 0;
+    }
+    absent.boot();
+    if (random_.chance(1, 2)) return outdate_orders(absent);
+    stage_.world().run_for(std::chrono::milliseconds(random_.below(kLastFaultWithinMs)));
+    const std::vector<Host*>& metadata = stage_.cluster().metadata();
+    stage_.cluster().restart(random_.chance(1, 3) ? absent
+                                                  : *metadata[random_.below(metadata.size())]);
+    return true;
+  }
+
+  // The server's orders to delete its orphans are held up, until repair has put some of these very
+  // shards there again.
+  bool outdate_orders(Host& late) {
+    World& world = stage_.world();
+    late.hold_up(kOrderHeldUp, kNever);
+    const Instant deadline = world.now() + kOrphansDeletedWithin;
+    while (late.hold_ups_met(kOrderHeldUp) == 0 && world.now() < deadline &&
+           !moved_from(late).empty())
+      world.run_for(kLookAtOrphansEvery);
+    world.run_for(kLookAtOrphansEvery);  // the orders of the other groups
+    const std::vector<chunk::ShardName> moved = moved_from(late);
+    Host* holder = moved.empty() ? nullptr : holder_of(moved.front());
+    if (holder != nullptr) {
+      holder->power_off();
+      world.run_for(kUntilGivenUp);
+      const std::vector<chunk::ShardName> left = moved_from(late);
+      for (const chunk::ShardName& name : moved)
+        stage_.tally()["drill_orders_outdated"] += std::ranges::count(left, name) == 0 ? 1 : 0;
+      holder->boot();
+    }
+    late.hold_up(kOrderHeldUp, world.now());
+    world.run_for(kLookAtOrphansEvery);
+    return has_every_shard();
+  }
+
+  // The orphans on this server whose blocks live.
+  std::vector<chunk::ShardName> moved_from(const Host& server) {
+    ShardCensus::Disks its = disks_;
+    std::erase_if(its, [&](const DurableDisk* disk) { return disk->name() != server.name(); });
+    std::vector<chunk::ShardName> names;
+    for (const Orphan& orphan : find_orphans(census_.state(), its))
+      if (orphan.has_row) names.push_back(orphan.name);
+    return names;
+  }
+
+  Host* holder_of(const chunk::ShardName& name) {
+    const std::vector<HeldShard> held = census_.held_shards();
+    const auto found = std::ranges::find(held, name, &HeldShard::name);
+    return found == held.end() ? nullptr : stage_.cluster().find(found->disk->name());
+  }
+
+  bool has_every_shard() {
+    for (const HeldShard& shard : census_.held_shards())
+      if (!shard.disk->find(std::string(kShardsFolder) + chunk::file_name(shard.name)))
+        stage_.violations().add(Oracle::kDurability, "{} is in use on {}, and was deleted there",
+                                chunk::describe(shard.name), shard.disk->name());
+    return stage_.violations().empty();
+  }
+
+  bool await_deletion() {
+    const Instant deadline = stage_.world().now() + kOrphansDeletedWithin;
+    std::vector<Orphan> left;
+    do {
+      stage_.world().run_for(kLookAtOrphansEvery);
+      left = find_orphans(census_.state(), disks_);
+    } while (!left.empty() && stage_.world().now() < deadline);
+    check_orphans_deleted(left, kOrphansDeletedWithin, stage_.violations());
+    return stage_.violations().empty();
+  }
+
+  Random random_;
+  DrillStage stage_;
+  CensusTaker census_;  // joins the states of the groups
+  std::deque<ImageDisk> images_;
+  std::vector<const DurableDisk*> disks_;
+  bool partitioned_ = false;
+};
+
+}  // namespace
+
+RunResult run_orphan_drill(uint64_t seed, bool secure, const RunOptions& options) {
+  return OrphanDrill(seed, secure, options).run();
+}
+
+}  // namespace dogfs::sim

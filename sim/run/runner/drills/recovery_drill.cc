@@ -1,0 +1,262 @@
+// The drill of a forced recovery in a partitioned cluster (../operations/drill.h).
+#include <algorithm>
+#include <set>
+#include <span>
+#include <utility>
+
+#include "core/env/deadline.h"
+#include "core/namespace/recovery/mended_names.h"
+#include "nodes/client/admin/group_steps.h"
+#include "nodes/client/memory_stream.h"
+#include "nodes/metadata/membership/group_recovery.h"
+#include "sim/check/content.h"
+#include "sim/run/runner/drills/drill.h"
+#include "sim/run/runner/drills/drill_stage.h"
+#include "sim/run/runner/drills/key_steps.h"
+
+namespace dogfs::sim {
+namespace {
+
+constexpr uint32_t kRecoveryServers = 4;  // so any two of them hold all groups of three
+constexpr uint32_t kSettledFiles = 12;
+constexpr Duration kUntilGarbageIsGone = 15s;
+constexpr uint64_t kRecoveryEventsMax = 3000;
+
+ClusterShape draw_recovery_shape(Random& random, bool secure) {
+  ClusterShape shape = draw_drill_shape(random, secure);
+  shape.metadata = kRecoveryServers;
+  if (random.chance(1, 2)) {
+    shape.snapshot_after_bytes = 2048;
+    shape.log_tail = 2;
+  }
+  return shape;
+}
+
+class RecoveryDrill {
+ public:
+  RecoveryDrill(uint64_t seed, bool secure, const RunOptions& options)
+      : random_(Random(seed).fork("recovery drill")),
+        stage_(seed, draw_recovery_shape(random_, secure), false, options),
+        servers_(stage_.cluster().metadata()) {
+    for (size_t i = servers_.size(); i > 1; --i)
+      std::swap(servers_[i - 1], servers_[random_.below(i)]);
+  }
+
+  RunResult run() {
+    stage_.cluster().start();
+    stage_.world().run_for(5s);
+    if (stage_.await_whole() && step("splits the metadata", &RecoveryDrill::spread_groups) &&
+        step("stores files", &RecoveryDrill::store_settled) && lose_majority() && recover() &&
+        stage_.await_whole() && step("looks for every file", &RecoveryDrill::check_found) &&
+        step("removes the originals of copies", &RecoveryDrill::check_copies) &&
+        stage_.store(1, true) && stage_.read_everything())
+      ++stage_.tally()["drill_recoveries"];
+    return stage_.result();
+  }
+
+ private:
+  using Tree = std::map<std::string, std::string>;  // bytes by path
+  struct Settled {
+    std::string bytes;
+    std::set<std::string> paths;  // that it had, or was to get
+    bool is_copied = false;
+  };
+
+  // The survivor that stops early, and the one that runs to the end.
+  Host& early() { return *servers_[0]; }
+  Host& late() { return *servers_[1]; }
+
+  bool step(std::string_view what, Task<Result<void>> (RecoveryDrill::*work)(Desk)) {
+    return stage_.perform(
+        what, [=, this](Desk desk) { return demand((this->*work)(desk), std::string(what)); });
+  }
+  Task<> demand(Task<Result<void>> work, std::string what) {
+    if (const auto done = co_await std::move(work); !done)
+      stage_.violations().add(Oracle::kDurability, "the operator {}: {}", what, done.error());
+  }
+
+  // Every other group leaves the late survivor, and so will lose its last entries.
+  Task<Result<void>> spread_groups(Desk desk) {
+    nodes::GroupsChange change;
+    change.action = nodes::GroupsChange::Action::kSplit;
+    change.into = static_cast<uint32_t>(random_.between(2, 4));
+    CO_TRY_VOID(co_await nodes::split_groups(desk.env, desk.admin, change, [](const auto&) {}));
+    CO_TRY(view, co_await nodes::change_groups_patiently(desk.env, desk.admin, {}));
+    change = {};
+    change.action = nodes::GroupsChange::Action::kMove;
+    for (const Host* server : servers_)
+      if (server != &late()) change.servers.push_back(server->name());
+    for (size_t i = 1; i < view.groups.size(); i += 2) {
+      change.group = view.groups[i].id;
+      CO_TRY_VOID(co_await nodes::change_groups_patiently(desk.env, desk.admin, change));
+      CO_TRY_VOID(co_await nodes::wait_for_groups(desk.env, desk.admin, 60s, [&](const auto& now) {
+        return now.groups[i].rests_on(change.servers);
+      }));
+    }
+    co_return Result<void>();
+  }
+
+  Task<Result<void>> store_settled(Desk desk) {
+    CO_TRY_VOID(co_await desk.client.make_directory("/top", false, std::nullopt));
+    for (uint32_t i = 0; i < kSettledFiles; ++i) {
+      const std::string path = fmt::format("/top/file-{}", i);
+      std::string bytes(make_bytes(random_.between(100, 9'000), random_.next()).text());
+      nodes::MemorySource source(bytes);
+      nodes::PutOptions options;
+      options.pack = random_.chance(1, 3);
+      options.size = bytes.size();
+      CO_TRY_VOID(co_await desk.client.put(path, source, std::move(options)));
+      settled_.push_back({.bytes = std::move(bytes), .paths = {path}});
+    }
+    co_await desk.env.sleep(2s);  // every member has all of it
+    co_return Result<void>();
+  }
+
+  // Each file is renamed, copied, moved into a new directory, or left alone.
+  Task<Result<void>> change_names(Desk desk) {
+    for (uint32_t i = 0; i < kSettledFiles; ++i) {
+      const uint64_t kind = random_.below(4);
+      if (kind == 0) continue;
+      const std::string from = fmt::format("/top/file-{}", i);
+      std::string to = fmt::format("/top/other-{}", i);
+      if (kind == 1) {
+        (void)co_await desk.client.make_directory(to, false, std::nullopt);
+        to += "/file";
+      }
+      settled_[i].paths.insert(to);
+      settled_[i].is_copied = kind == 2;
+      (void)co_await (kind == 2 ? desk.client.copy(from, to, false) : desk.client.rename(from, to));
+    }
+    co_return Result<void>();
+  }
+
+  bool lose_majority() {
+    lost_key_ = key_in_use(*servers_.back());
+    early().power_off();
+    // Sometimes the end comes in the middle of a transaction.
+    if (random_.chance(1, 2))
+      stage_.world().after(std::chrono::milliseconds(random_.below(1500)),
+                           [this] { lose_the_others(); });
+    if (!step("renames and copies files", &RecoveryDrill::change_names_while_served)) return false;
+    stage_.world().run_for(2s);
+    lose_the_others();
+    return true;
+  }
+  Task<Result<void>> change_names_while_served(Desk desk) {
+    (void)co_await within(desk.env, 5s, change_names(desk));
+    co_return Result<void>();
+  }
+  void lose_the_others() {
+    if (std::exchange(lost_, true)) return;
+    ++stage_.tally()["drill_majorities_lost"];
+    late().power_off();
+    for (Host* server : std::span(servers_).subspan(2)) {
+      server->lose_disk();
+      stage_.cluster().excuse(*server);
+    }
+  }
+
+  // The power fails after `events_` events of the world.
+  Result<void> work_on(Host& host, const nodes::DirectoryWork& work) {
+    std::optional<Result<void>> result;
+    host.boot_with([&](Env& env) { return keep_result(work(env), result); });
+    for (; !result && events_ > 0; --events_) stage_.world().step();
+    host.power_off();
+    return result.value_or(fail(Code::kClosed, "the power has failed"));
+  }
+  static Task<> keep_result(Task<Result<void>> work, std::optional<Result<void>>& result) {
+    result = co_await std::move(work);
+  }
+
+  bool recover() {
+    std::vector<nodes::SurvivingDirectory> directories;
+    for (Host* host : {&early(), &late()})
+      directories.push_back(
+          {host->name(), [this, host](const auto& work) { return work_on(*host, work); }});
+    events_ = random_.below(kRecoveryEventsMax);
+    auto lines = nodes::recover_cluster(directories, false);
+    if (!lines) ++stage_.tally()["drill_recoveries_cut"];
+    events_ = UINT64_MAX;
+    if (!lines) lines = nodes::recover_cluster(directories, false);
+    if (!lines) {
+      stage_.violations().add(Oracle::kLiveness, "the recovery fails: {}", lines.error());
+      return false;
+    }
+    for (const std::string& line : *lines) stage_.world().trace().act("operator", "{}", line);
+    for (Host* server : {&early(), &late()}) server->boot();
+    if (!await_end_of_key(stage_, lost_key_)) return false;
+    for (Host* server : std::span(servers_).subspan(2)) server->boot();
+    return true;
+  }
+
+  // Every file that is listed must be readable.
+  Task<Result<void>> read_tree(Desk desk, std::string directory, Tree& tree) {
+    CO_TRY(listed, co_await desk.client.list(directory.empty() ? "/" : directory, "", 1000));
+    for (const metadata::ListEntry& entry : listed.listing.entries) {
+      const std::string path = fmt::format("{}/{}", directory, entry.name);
+      if (entry.attributes.kind == metadata::EntryKind::kDirectory) {
+        CO_TRY_VOID(co_await read_tree(desk, path, tree));
+        continue;
+      }
+      nodes::MemorySink sink;
+      if (const auto read = co_await desk.client.get(path, sink, {}); !read)
+        co_return fail(read.error().in(path));
+      tree[path] = std::move(sink.bytes);
+    }
+    co_return Result<void>();
+  }
+
+  // A rename may be undone, or half done, but no file is lost or doubled by it.
+  Task<Result<void>> check_found(Desk desk) {
+    CO_TRY_VOID(co_await read_tree(desk, "", found_));
+    const std::string lost_and_found = fmt::format("/{}", metadata::kLostAndFound);
+    size_t known = 0;
+    for (const Settled& file : settled_) {
+      size_t names = 0;
+      for (const auto& [path, bytes] : found_) {
+        if (bytes != file.bytes) continue;
+        const bool adrift = file.paths.size() > 1 && path.starts_with(lost_and_found);
+        if (!file.paths.contains(path) && !adrift)
+          co_return fail(Code::kCorrupt, "{} has the bytes of {}", path, *file.paths.begin());
+        stage_.tally()["drill_files_found"] += adrift ? 1 : 0;
+        ++names;
+      }
+      if (names == 0 || names > (file.is_copied ? 2u : 1u))
+        co_return fail(Code::kCorrupt, "{} has {} names", *file.paths.begin(), names);
+      known += names;
+    }
+    if (known != found_.size()) co_return fail(Code::kCorrupt, "a file has bytes of no put");
+    co_return Result<void>();
+  }
+
+  // A group that has forgotten the reference of a copy would delete its block now.
+  Task<Result<void>> check_copies(Desk desk) {
+    for (const Settled& file : settled_) {
+      if (!file.is_copied) continue;
+      CO_TRY_VOID(co_await desk.client.remove(*file.paths.begin(), false, true));
+      found_.erase(*file.paths.begin());
+    }
+    co_await desk.env.sleep(kUntilGarbageIsGone);
+    Tree tree;
+    CO_TRY_VOID(co_await read_tree(desk, "", tree));
+    if (tree != found_) co_return fail(Code::kCorrupt, "other files have changed, too");
+    co_return Result<void>();
+  }
+
+  Random random_;
+  DrillStage stage_;
+  std::vector<Host*> servers_;  // the survivors first
+  std::vector<Settled> settled_;
+  Tree found_;
+  std::optional<crypto::Key> lost_key_;
+  bool lost_ = false;
+  uint64_t events_ = 0;
+};
+
+}  // namespace
+
+RunResult run_recovery_drill(uint64_t seed, bool secure, const RunOptions& options) {
+  return RecoveryDrill(seed, secure, options).run();
+}
+
+}  // namespace dogfs::sim

@@ -1,0 +1,164 @@
+#include <utility>
+#include <vector>
+
+#include "nodes/client/memory_stream.h"
+#include "sim/check/storage/shard_place.h"
+#include "sim/run/runner/drills/disk_copy.h"
+#include "sim/run/runner/drills/drill.h"
+#include "sim/run/runner/drills/drill_stage.h"
+#include "sim/world/disk_image.h"
+
+namespace dogfs::sim {
+namespace {
+
+// Longer than a shard report and the grace of orphans together.
+constexpr Duration kOldMetadataServeFor = 60s;
+
+ClusterShape draw_rollback_shape(Random& random, bool secure) {
+  ClusterShape shape = draw_drill_shape(random, secure);
+  shape.chunk += static_cast<uint32_t>(random.below(4));
+  if (random.chance(1, 2)) {
+    shape.snapshot_after_bytes = 1024;
+    shape.log_tail = 2;
+  }
+  return shape;
+}
+
+class RollbackDrill {
+ public:
+  RollbackDrill(uint64_t seed, bool secure, const RunOptions& options)
+      : random_(Random(seed).fork("rollback drill")),
+        stage_(seed, draw_rollback_shape(random_, secure), false, options) {}
+
+  RunResult run() {
+    const bool accepts = random_.chance(1, 3);
+    if (roll_back(!accepts) && serve_from_copies()) accepts ? accept() : return_to_present();
+    return stage_.result();
+  }
+
+ private:
+  std::vector<DiskCopy> copy_metadata() {
+    std::vector<DiskCopy> copies;
+    for (Host* host : stage_.cluster().metadata()) copies.emplace_back(host->disk_image());
+    return copies;
+  }
+
+  void start_metadata_from(const std::vector<DiskCopy>& copies) {
+    const auto& hosts = stage_.cluster().metadata();
+    for (size_t i = 0; i < hosts.size(); ++i) copies.at(i).restore_to(*hosts[i]);
+    for (Host* host : hosts) host->boot();
+  }
+
+  bool roll_back(bool logs) {
+    stage_.cluster().start();
+    stage_.world().run_for(5s);
+    if (!stage_.await_whole() || !stage_.store(2, logs)) return false;
+    old_files_ = stage_.files();
+    const std::vector<DiskCopy> copies = copy_metadata();
+    if (!stage_.store(static_cast<uint32_t>(random_.between(1, 3)), logs)) return false;
+    // Without a pause no heartbeat tells the chunk servers how far the log has come.
+    if (random_.chance(1, 2))
+      stage_.world().run_for(std::chrono::milliseconds(random_.below(5000)));
+    note_shard_files();
+    for (Host* host : stage_.cluster().metadata()) host->power_off();
+    present_ = copy_metadata();
+    const bool power_fails = random_.chance(1, 2);
+    for (Host* host : stage_.cluster().chunk())
+      if (power_fails) host->power_off();
+    start_metadata_from(copies);
+    stage_.world().run_for(std::chrono::milliseconds(random_.below(2) * random_.below(5000)));
+    for (Host* host : stage_.cluster().chunk())
+      if (power_fails) host->boot();
+    ++stage_.tally()["drill_rollbacks"];
+    return true;
+  }
+
+  void note_shard_files() {
+    for (const auto& [block, holding] : stage_.status().holdings())
+      for (uint32_t i = 0; i < holding.holders.size(); ++i)
+        if (holding.holders[i] && !holding.log) {
+          Host* host =
+              stage_.cluster().find(stage_.state().cluster_map().find(holding.holders[i])->name);
+          const std::string path =
+              std::string(kShardsFolder) + chunk::file_name({block, i, holding.generation});
+          shard_files_[{host->name(), path}] = host->disk_image().find_durable(path)->durable();
+        }
+  }
+
+  bool shard_files_are_kept() {
+    for (const auto& [place, bytes] : shard_files_) {
+      const DiskContent* file =
+          stage_.cluster().find(place.first)->disk_image().find_durable(place.second);
+      if (file == nullptr || file->durable() != bytes)
+        stage_.violations().add(Oracle::kRollback, "{} of {} was {} under metadata from old copies",
+                                place.second, place.first,
+                                file == nullptr ? "deleted" : "overwritten");
+    }
+    return stage_.violations().empty();
+  }
+
+  bool serve_from_copies() {
+    if (!stage_.perform("stores files, unaware of the rollback",
+                        [](Desk desk) { return store_unaware(desk); }))
+      return false;
+    stage_.world().run_for(kOldMetadataServeFor);
+    return shard_files_are_kept() && stage_.perform("looks at the status", [this](Desk desk) {
+      return expect_finding(desk);
+    });
+  }
+
+  // Whether they are refused is of no concern: what they do to the disks is.
+  static Task<> store_unaware(Desk desk) {
+    for (int i = 0; i < 4; ++i) {
+      nodes::MemorySource source(std::string(100'000, 'x'));
+      nodes::PutOptions options;
+      options.pack = false;
+      (void)co_await desk.client.put("/unaware", source, std::move(options));
+      co_await desk.env.sleep(1s);
+    }
+  }
+
+  Task<> expect_finding(Desk desk) {
+    co_await stage_.status().says_whole(desk);
+    if (!stage_.status().last_said().contains("METADATA_ROLLED_BACK"))
+      stage_.violations().add(
+          Oracle::kRollback, "the metadata are old copies, and the status says: {}",
+          stage_.status().last_said().empty() ? "healthy" : stage_.status().last_said());
+  }
+
+  void return_to_present() {
+    start_metadata_from(present_);
+    if (stage_.await_whole() && stage_.read_everything() && stage_.store(1, true))
+      stage_.read_everything();
+  }
+
+  void accept() {
+    stage_.files() = old_files_;
+    if (!stage_.perform("accepts the rollback", [this](Desk desk) { return accept_at(desk); }))
+      return;
+    if (!stage_.store(3, true) || !stage_.read_everything()) return;
+    stage_.world().run_for(kOldMetadataServeFor);
+    shard_files_are_kept();
+  }
+
+  Task<> accept_at(Desk desk) {
+    const auto accepted = co_await desk.admin.accept_rollback();
+    if (!accepted)
+      stage_.violations().add(Oracle::kRollback, "the rollback cannot be accepted: {}",
+                              accepted.error());
+  }
+
+  Random random_;
+  DrillStage stage_;
+  std::map<std::string, std::string> old_files_;
+  std::vector<DiskCopy> present_;
+  std::map<std::pair<std::string, std::string>, std::string> shard_files_;  // by host and path
+};
+
+}  // namespace
+
+RunResult run_rollback_drill(uint64_t seed, bool secure, const RunOptions& options) {
+  return RollbackDrill(seed, secure, options).run();
+}
+
+}  // namespace dogfs::sim

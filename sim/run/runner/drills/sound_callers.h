@@ -1,0 +1,50 @@
+#pragma once
+// SoundCallers: callers of one client and its object store, who need only groups that keep their
+// quorum. Each asks at a steady pace and makes up for delays, so their rate falls only if they are
+// held up. Lives in the operator's process of a drill.
+
+#include <string>
+#include <vector>
+
+#include "nodes/gateway/objects/object_store.h"
+#include "sim/run/workloads/status/status_watch.h"
+
+namespace dogfs {
+class Nursery;
+}
+
+namespace dogfs::sim {
+
+inline constexpr const char* kFolderBucket = "top";
+inline constexpr uint32_t kFolderInlineBytes = 512;
+
+enum class Errand : uint8_t { kInlinePut, kObjectPut, kPackedPut, kListing };
+
+// "/top/FOLDER".
+std::string folder_path(const std::string& folder);
+// Works on the file `name` in that folder, or on the folder itself.
+Task<Result<void>> run_errand(Desk desk, nodes::ObjectStore& objects, Errand errand,
+                              std::string folder, std::string name);
+
+class SoundCallers {
+ public:
+  // Two thirds of the callers use the first folder.
+  SoundCallers(Desk desk, nodes::ObjectStore& objects, std::vector<std::string> folders)
+      : desk_(desk), objects_(objects), folders_(std::move(folders)) {}
+
+  // Finds the leaders and opens the packs.
+  Task<Result<void>> warm_up();
+  // The operations that ended in each second, on average. Fails with the first that failed.
+  Task<Result<uint64_t>> measure(Duration length);
+
+ private:
+  Task<> call(uint32_t caller, Instant end);
+
+  const Desk desk_;
+  nodes::ObjectStore& objects_;
+  const std::vector<std::string> folders_;
+  uint64_t done_ = 0;
+  Result<void> failure_;
+};
+
+}  // namespace dogfs::sim

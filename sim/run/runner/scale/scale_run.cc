@@ -1,0 +1,165 @@
+#include "sim/run/runner/scale/scale_run.h"
+
+#include <algorithm>
+#include <map>
+
+#include "core/env/nursery.h"
+#include "nodes/client/admin/group_steps.h"
+#include "nodes/client/memory_stream.h"
+#include "sim/run/runner/drills/drill_stage.h"
+#include "sim/world/processor.h"
+
+namespace dogfs::sim {
+namespace {
+
+constexpr uint32_t kRootKeepsNamesUpTo = 5;  // servers
+constexpr Duration kUntilLeadersAreSpread = 30s;
+constexpr Duration kScaleWarmUp = 30ms;
+constexpr Duration kScaleLookEvery = 10ms;
+
+ClusterShape cluster_of(const ScaleShape& scale) {
+  ClusterShape shape;
+  shape.metadata = scale.servers;
+  shape.chunk = 1;
+  shape.policy = "rep-1";
+  return shape;
+}
+
+// No server leads more than one group with names.
+bool leaders_are_spread(const nodes::GroupsView& view) {
+  std::map<NodeId, uint32_t> led;
+  for (const nodes::GroupSummary& group : view.groups)
+    if (group.last_slot > 0 && ++led[group.leader] > 1) return false;
+  return nodes::groups_are_settled(view);
+}
+
+class ScaleRun {
+ public:
+  explicit ScaleRun(const ScaleShape& shape)
+      : shape_(shape), stage_(shape.seed, cluster_of(shape), true, options_) {}
+
+  Result<ScaleFigures> run() {
+    stage_.cluster().start();
+    stage_.world().run_for(5s);
+    if (step("splits the metadata", &ScaleRun::spread_groups)) measure();
+    if (stage_.violations().empty()) step("counts the files", &ScaleRun::count_files);
+    if (stage_.violations().empty()) return figures_;
+    return fail(Code::kCorrupt, "{}", stage_.violations().kept().front().text);
+  }
+
+ private:
+  enum class Phase : uint8_t { kPreparing, kCreating, kOver };
+
+  bool step(std::string_view what, Task<Result<void>> (ScaleRun::*work)(Desk)) {
+    return stage_.perform(what, [=, this](Desk desk) { return demand((this->*work)(desk)); });
+  }
+  Task<> demand(Task<Result<void>> work) {
+    if (const auto done = co_await std::move(work); !done)
+      stage_.violations().add(Oracle::kLiveness, "{}", done.error());
+  }
+
+  Task<Result<void>> spread_groups(Desk desk) {
+    nodes::GroupsChange change;
+    change.action = nodes::GroupsChange::Action::kSplit;
+    change.into = figures_.groups = shape_.servers + (shape_.servers > kRootKeepsNamesUpTo ? 1 : 0);
+    CO_TRY_VOID(co_await nodes::split_groups(desk.env, desk.admin, change, [](const auto&) {}));
+    CO_TRY_VOID(
+        co_await nodes::wait_for_groups(desk.env, desk.admin, 300s, nodes::groups_are_settled));
+    // An uneven spread is part of the result.
+    (void)co_await nodes::wait_for_groups(desk.env, desk.admin, kUntilLeadersAreSpread,
+                                          leaders_are_spread);
+    CO_TRY_VOID(co_await desk.client.make_directory("/top", false, std::nullopt));
+    co_return Result<void>();
+  }
+
+  Task<> work_as_program(Desk desk, uint32_t number) {
+    const std::string directory = fmt::format("/top/program-{}", number);
+    if (const auto made = co_await desk.client.make_directory(directory, false, {}); !made)
+      stage_.violations().add(Oracle::kLiveness, "{}: {}", directory, made.error());
+    co_await create(desk, directory + "/first");
+    ++ready_;
+    while (phase_ == Phase::kPreparing) co_await desk.env.sleep(kScaleLookEvery);
+    co_await nursery(desk.env, [&](Nursery& workers) {
+      for (uint32_t i = 0; i < shape_.in_flight; ++i) workers.spawn(keep_creating(desk, directory));
+      return workers.join();
+    });
+    --ready_;
+  }
+
+  Task<> keep_creating(Desk desk, std::string directory) {
+    while (phase_ == Phase::kCreating && stage_.violations().empty())
+      co_await create(desk, fmt::format("{}/file-{:019}", directory, begun_++));
+  }
+
+  Task<> create(Desk desk, std::string path) {
+    nodes::MemorySource source{std::string()};
+    nodes::PutOptions options;
+    options.size = 0;
+    if (const auto put = co_await desk.client.put(path, source, std::move(options)))
+      ++created_;
+    else
+      stage_.violations().add(Oracle::kLiveness, "{}: {}", path, put.error());
+  }
+
+  void await_programs(uint32_t ready) {
+    while (ready_ != ready && stage_.violations().empty()) stage_.world().run_for(kScaleLookEvery);
+  }
+
+  std::vector<Duration> spent() {
+    std::vector<Duration> times;
+    for (Host* server : stage_.cluster().metadata())
+      times.push_back(server->process()->processor()->spent());
+    return times;
+  }
+
+  void measure() {
+    const uint32_t programs = shape_.programs_per_server * shape_.servers;
+    for (uint32_t number = 0; number < programs; ++number) {
+      Host& host = stage_.cluster().add_client();
+      host.set_main([this, number](Env& env) {
+        return work_at_desk(env, stage_.cluster().client_options(),
+                            [this, number](Desk desk) { return work_as_program(desk, number); });
+      });
+      host.boot();
+    }
+    await_programs(programs);
+    for (Host* server : stage_.cluster().metadata())
+      server->process()->model_processor(kMetadataProcessor);
+    phase_ = Phase::kCreating;
+    stage_.world().run_for(kScaleWarmUp);
+    const uint64_t created = created_;
+    const std::vector<Duration> before = spent();
+    stage_.world().run_for(shape_.measured);
+    figures_.creates = created_ - created;
+    const std::vector<Duration> after = spent();
+    for (size_t i = 0; i < after.size(); ++i) {
+      const double share = std::chrono::duration<double>(after[i] - before[i]) / shape_.measured;
+      figures_.busiest_share = std::max(figures_.busiest_share, share);
+      figures_.mean_share += share / shape_.servers;
+    }
+    phase_ = Phase::kOver;
+    await_programs(0);
+  }
+
+  Task<Result<void>> count_files(Desk desk) {
+    CO_TRY(status, co_await desk.client.cluster_status());
+    if (status.counters.files == created_) co_return Result<void>();
+    co_return fail(Code::kCorrupt, "{} files were created, and the cluster counts {}", created_,
+                   status.counters.files);
+  }
+
+  const ScaleShape shape_;
+  const RunOptions options_{};  // outlives the stage
+  DrillStage stage_;
+  Phase phase_ = Phase::kPreparing;
+  uint32_t ready_ = 0;  // programs that have their directory, and have not ended
+  uint64_t begun_ = 0;
+  uint64_t created_ = 0;
+  ScaleFigures figures_;
+};
+
+}  // namespace
+
+Result<ScaleFigures> run_at_scale(const ScaleShape& shape) { return ScaleRun(shape).run(); }
+
+}  // namespace dogfs::sim

@@ -1,0 +1,140 @@
+#include "sim/run/runner/service/drawn_service.h"
+
+#include <algorithm>
+#include <chrono>
+#include <iterator>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include <fmt/format.h>
+
+#include "core/base/random.h"
+#include "core/placement/policy.h"
+
+namespace dogfs::sim {
+namespace {
+
+constexpr Duration kCalmUntil = 10s;
+constexpr Duration kServiceSettlesWithin = 12s;
+constexpr Duration kServiceJudgedFor = 10s;
+constexpr uint64_t kServedPercentMin = 50;
+constexpr uint32_t kSpareServers = 3;  // two may limp
+
+struct PartialFault {
+  uint32_t weight;
+  FaultKind kind;
+  std::string_view victim;  // empty: a chunk server
+  std::string_view peer;
+  uint64_t amount_min = 0, amount_max = 0;
+};
+
+// Each leaves a sound majority, and everybody a way to one of its servers.
+constexpr PartialFault kOfMetadataServers[] = {
+    {4, FaultKind::kClog, "metadata:leader", "", 100, 250},
+    {1, FaultKind::kClog, "metadata:follower", "", 100, 400},
+    {2, FaultKind::kDiskSlow, "metadata:leader", "", 200, 1000},
+    {1, FaultKind::kDiskSlow, "metadata:follower", "", 200, 1000},
+    {3, FaultKind::kPartition, "metadata:leader", "chunk:all"},
+    {3, FaultKind::kPartition, "metadata:leader", "client:all"},
+    {1, FaultKind::kPartition, "metadata:leader", "client-1"},
+    {1, FaultKind::kPartition, "metadata:leader", "metadata:follower"},
+    {1, FaultKind::kPartition, "metadata:follower", "chunk:all"},
+    {1, FaultKind::kPartition, "metadata:follower", "client:all"},
+};
+
+constexpr PartialFault kOfChunkServers[] = {
+    {4, FaultKind::kDiskSlow, "", "", 500, 1500}, {4, FaultKind::kClog, "", "", 150, 400},
+    {1, FaultKind::kDiskStall, "", ""},           {1, FaultKind::kPartition, "", "client:all"},
+    {1, FaultKind::kPartition, "", "client-1"},   {1, FaultKind::kPartition, "", "metadata:leader"},
+};
+
+Fault draw_partial_fault(Random& random, std::span<const PartialFault> choices, Duration at) {
+  uint64_t total = 0;
+  for (const PartialFault& choice : choices) total += choice.weight;
+  auto drawn = choices.begin();
+  for (uint64_t left = random.below(total); left >= drawn->weight; ++drawn) left -= drawn->weight;
+  Fault fault{.at = at,
+              .kind = drawn->kind,
+              .victim = std::string(drawn->victim),
+              .peer = std::string(drawn->peer),
+              .amount = random.between(drawn->amount_min, drawn->amount_max)};
+  if (fault.kind == FaultKind::kPartition && random.chance(1, 2))
+    fault.direction = random.chance(1, 2) ? Direction::kIn : Direction::kOut;
+  return fault;
+}
+
+// At most one is of a metadata server, and two are of different chunk servers.
+void draw_partial_faults(Random random, Scenario& scenario) {
+  const uint64_t count = random.chance(1, 3) ? 2 : 1;
+  const uint64_t of_metadata = random.chance(2, 3) ? random.below(count) : count;
+  const uint64_t first_server = random.below(scenario.cluster.chunk);
+  Duration at = kCalmUntil;
+  for (uint64_t i = 0; i < count; ++i) {
+    at += std::chrono::milliseconds(random.below(2000));
+    Fault fault = i == of_metadata ? draw_partial_fault(random, kOfMetadataServers, at)
+                                   : draw_partial_fault(random, kOfChunkServers, at);
+    if (fault.victim.empty())
+      fault.victim = fmt::format("chunk-{}", (first_server + i) % scenario.cluster.chunk + 1);
+    scenario.faults.push_back(fault);
+  }
+}
+
+ClusterShape draw_roomy_cluster(Random random) {
+  constexpr std::string_view kPolicies[] = {"rs-4-2", "rs-4-2", "rs-2-2", "rep-3"};
+  ClusterShape shape;
+  if (random.chance(1, 5)) shape.metadata = 5;
+  shape.policy = kPolicies[random.below(std::size(kPolicies))];
+  shape.chunk = placement::Policy::parse(shape.policy)->width() + kSpareServers;
+  if (random.chance(1, 4)) shape.disks = 2;
+  if (random.chance(1, 3)) shape.lease_drift_percent = 10;
+  if (random.chance(1, 3)) shape.security = Security::kRequired;
+  if (random.chance(1, 3)) {
+    shape.groups.count = static_cast<uint32_t>(random.between(2, 3));
+    shape.groups.early = true;
+  }
+  shape.pack = random.chance(1, 8);
+  return shape;
+}
+
+// A client has 150 operations or more in each window, so chance moves its share by a tenth at most.
+// It thinks so briefly that 100 ms more for each operation take more than half of its rate.
+void draw_steady_clients(Random random, Scenario& scenario) {
+  Workload& load = scenario.workload.emplace_back();
+  load.until = scenario.until;
+  load.clients = 2;
+  load.mix = {.put = 4,
+              .get = static_cast<uint32_t>(random.below(4)),
+              .stat = static_cast<uint32_t>(random.below(2))};
+  load.size_min = 8 << 10;
+  load.size_max = 32 << 10;
+  load.paths = 100;
+  load.think = 50ms;
+  if (random.chance(1, 4))
+    scenario.objects = {.clients = 2, .steady = true, .think = 40ms, .until = scenario.until};
+  else if (random.chance(1, 4))
+    scenario.appending = {.clients = 1, .think = 40ms, .until = scenario.until};
+}
+
+}  // namespace
+
+Scenario draw_service_scenario(uint64_t seed) {
+  const Random random = Random(seed).fork("service");
+  Scenario scenario;
+  scenario.name = fmt::format("seed {}", seed);
+  scenario.within_budget = true;
+  scenario.cluster = draw_roomy_cluster(random.fork("cluster"));
+  draw_partial_faults(random.fork("faults"), scenario);
+  ServiceLimit& limit = scenario.expect.service.emplace_back();
+  limit.fault_at = scenario.faults.back().at;
+  limit.settle = kServiceSettlesWithin;
+  limit.each_client = true;
+  limit.rate_percent_min = kServedPercentMin;
+  scenario.faults_until = *limit.fault_at + kServiceSettlesWithin + kServiceJudgedFor;
+  for (Fault& fault : scenario.faults) fault.duration = scenario.faults_until - fault.at;
+  scenario.until = scenario.faults_until + 2s;
+  draw_steady_clients(random.fork("clients"), scenario);
+  return scenario;
+}
+
+}  // namespace dogfs::sim

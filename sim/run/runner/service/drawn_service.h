@@ -1,0 +1,16 @@
+#pragma once
+// The randomised runs for the oracle of service: a calm time, then one or two lasting partial
+// faults and no crashes. README.md says what is drawn, and why the oracle may be demanded of it.
+
+#include <cstdint>
+
+#include "sim/run/scenario/scenario.h"
+
+namespace dogfs::sim {
+
+// One seed in eight. They are even, so that some are among those that run twice.
+constexpr bool is_service_seed(uint64_t seed) { return seed % 8 == 6; }
+
+Scenario draw_service_scenario(uint64_t seed);
+
+}  // namespace dogfs::sim

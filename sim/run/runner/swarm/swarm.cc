@@ -1,0 +1,588 @@
+#include "sim/run/runner/swarm/swarm.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "core/base/limits.h"
+#include "core/base/random.h"
+#include "core/namespace/api/cluster_version.h"
+#include "sim/run/faults/drawn_faults.h"
+#include "sim/run/faults/drawn_victims.h"
+#include "sim/run/faults/sequence.h"
+#include "sim/run/runner/overload/drawn_storm.h"
+#include "sim/run/runner/service/drawn_service.h"
+#include "sim/run/runner/swarm/drawn_corners.h"
+#include "sim/run/workloads/groups/drawn_aims.h"
+#include "sim/run/workloads/groups/drawn_groups.h"
+#include "sim/run/workloads/mounts/drawn_mounts.h"
+#include "sim/run/workloads/slow/drawn_slowness.h"
+#include "sim/run/workloads/trust/drawn_security.h"
+
+namespace dogfs::sim {
+namespace {
+
+constexpr Duration kFaultsFrom = 3s;  // the cluster has formed and holds some files
+constexpr Duration kFaultsUntil = 43s;
+
+ClusterShape draw_cluster(Random random) {
+  ClusterShape shape;
+  if (random.chance(1, 4)) shape.metadata = random.chance(1, 3) ? 1 : 5;
+  const auto layout = random.below(8);
+  if (layout == 0) {
+    shape.policy = "rep-3";
+    shape.chunk = 4;
+  } else if (layout == 1) {
+    shape.policy = "rs-2-2";
+    shape.chunk = 5;
+  } else if (layout == 2) {
+    shape.chunk = 8;
+  }
+  shape.cell_bytes = uint32_t{4096} << random.below(4);
+  // Inline files need no chunk server, so in most runs few or none are.
+  constexpr uint32_t kInlineBytes[] = {0, 0, 64, 512, 4096};
+  shape.inline_bytes = kInlineBytes[random.below(std::size(kInlineBytes))];
+  if (random.chance(1, 2)) {
+    shape.snapshot_after_bytes = uint64_t{1024} << random.below(7);
+    shape.log_tail = random.below(16);  // whoever is away for long is sent a snapshot
+  }
+  if (random.chance(1, 4)) shape.session_silence = draw_duration(random, 4s, 20s);
+  if (random.chance(1, 2)) shape.lease_silence = draw_duration(random, 3s, 15s);
+  if (random.chance(1, 2)) shape.removal_step = uint32_t{1} << random.below(4);
+  if (random.chance(1, 3)) shape.deletion_grace = draw_duration(random, 5s, 20s);
+  if (random.chance(1, 3)) shape.operation_limit = draw_duration(random, 500ms, 3s);
+  if (random.chance(1, 2)) shape.connection_timeout = draw_duration(random, 1s, 8s);
+  if (random.chance(1, 5)) shape.latency_max = draw_duration(random, 2ms, 20ms);
+  if (random.chance(1, 3)) shape.drift_ppm_max = static_cast<int32_t>(random.between(50, 5000));
+  shape.buggify = random.chance(1, 2);
+  // One clock may be fast and the other slow.
+  constexpr uint64_t kPpmPerPercent = 10'000;
+  const uint64_t apart = 2 * static_cast<uint64_t>(shape.drift_ppm_max) / kPpmPerPercent + 2;
+  if (random.chance(1, 3)) shape.lease_drift_percent = apart + random.below(20);
+  return shape;
+}
+
+Mix draw_mix(Random& random) {
+  Mix mix{.put = static_cast<uint32_t>(random.between(2, 6)),
+          .get = static_cast<uint32_t>(random.between(2, 8))};
+  const auto maybe = [&random] {
+    return random.chance(2, 3) ? static_cast<uint32_t>(random.between(1, 4)) : 0;
+  };
+  mix.stat = maybe();
+  mix.list = maybe();
+  mix.mkdir = maybe();
+  mix.rename = maybe();
+  mix.remove = maybe();
+  mix.copy = maybe();
+  return mix;
+}
+
+Workload draw_workload(Random random) {
+  Workload load;
+  load.from = 0s;
+  load.until = 55s;
+  load.clients = static_cast<uint32_t>(random.between(2, 6));
+  load.mix = draw_mix(random);
+  // Mostly small files; one seed in eight has some that take several blocks.
+  load.size_max = uint64_t{1} << random.between(8, 17);
+  if (random.chance(1, 8)) load.size_max = 3 << 19;
+  load.paths = static_cast<uint32_t>(random.between(4, 40));
+  if (random.chance(1, 2)) {
+    load.mix.mkdir += 2;                              // or there is hardly a place for anything
+    load.mix.remove = std::max(load.mix.remove, 1U);  // or the few names are taken for good
+    load.depth = static_cast<uint32_t>(random.between(2, 4));
+    load.names = static_cast<uint32_t>(random.between(2, 3));
+  }
+  if (random.chance(1, 2)) load.at_once = static_cast<uint32_t>(random.between(2, 4));
+  const uint64_t askers = load.clients * load.at_once;
+  load.think = std::chrono::milliseconds(30 * askers + random.below(100) * load.at_once);
+  return load;
+}
+
+// Acts that only some runs have. They have a stream of their own: the other runs are drawn as if
+// there were none.
+void draw_rarer_acts(Random random, Mix& mix) {
+  const auto maybe = [&random] {
+    return random.chance(1, 2) ? static_cast<uint32_t>(random.between(1, 3)) : 0;
+  };
+  mix.truncate = maybe();
+  mix.concatenate = maybe();
+  if (random.chance(1, 4)) {
+    mix.quota = static_cast<uint32_t>(random.between(1, 2));
+    mix.use = 1;
+  }
+  if (random.chance(1, 3)) mix.attributes = mix.replace = 1;
+}
+
+// In half of the runs; with a stream of its own, as the rarer acts.
+Appending draw_appending(Random random) {
+  Appending load;
+  if (!random.chance(1, 2)) return load;
+  load.clients = static_cast<uint32_t>(random.between(1, 3));
+  load.at_once = static_cast<uint32_t>(random.between(1, 3));
+  load.files = static_cast<uint32_t>(random.between(1, 3));
+  load.size_max = uint64_t{1} << random.between(6, 16);
+  load.think = std::chrono::milliseconds(50 * load.clients * load.at_once + random.below(100));
+  return load;
+}
+
+// In a third of the runs; likewise.
+Objects draw_objects(Random random) {
+  Objects load;
+  if (!random.chance(1, 3)) return load;
+  load.clients = static_cast<uint32_t>(random.between(2, 5));
+  load.gateways = static_cast<uint32_t>(random.between(1, 3));
+  load.keys = static_cast<uint32_t>(random.between(2, 7));
+  load.size_max = uint64_t{1} << random.between(8, 18);
+  load.parts = random.chance(1, 6);
+  load.think = std::chrono::milliseconds(25 * load.clients + random.below(50));
+  load.until = kFaultsUntil + 2s;
+  return load;
+}
+
+// One kind of trouble, as often as it comes in a run that has it.
+struct Trouble {
+  FaultKind kind;
+  std::string_view victim;
+  uint64_t times_max;
+  Duration duration_min, duration_max;
+  uint64_t amount_min = 0, amount_max = 0;
+  uint32_t chance_of_12 = 5;  // that a seed has it at all
+};
+
+constexpr uint64_t kHourMs = 3'600'000;
+
+// Times and sizes: a fault lasts from less than an election timeout to several.
+const Trouble kTroubles[] = {
+    {FaultKind::kKill, "metadata:leader", 4, 100ms, 6s},
+    {FaultKind::kKill, "metadata:any", 4, 100ms, 6s},
+    {FaultKind::kKill, "chunk:any", 5, 100ms, 8s},
+    {FaultKind::kPowerLoss, "metadata:leader", 3, 500ms, 6s},
+    {FaultKind::kPowerLoss, "metadata:any", 3, 500ms, 8s},
+    {FaultKind::kPowerLoss, "chunk:any", 4, 500ms, 8s},
+    {FaultKind::kPowerLoss, "all", 2, 100ms, 2s},
+    {FaultKind::kPowerLoss, "metadata:all", 2, 100ms, 2s},
+    {FaultKind::kPowerLoss, "metadata:any", 4, 50ms, 2s, 1, 12},
+    {FaultKind::kPowerLoss, "chunk:any", 6, 50ms, 3s, 1, 40},
+    {FaultKind::kKill, "chunk:any", 4, 50ms, 3s, 1, 40},
+    {FaultKind::kPause, "metadata:leader", 3, 200ms, 5s},
+    {FaultKind::kPause, "metadata:any", 3, 200ms, 5s},
+    {FaultKind::kPause, "chunk:any", 3, 200ms, 5s},
+    {FaultKind::kPause, "client:any", 2, 1s, 8s, 0, 0, 3},
+    {FaultKind::kPartition, "metadata:leader", 3, 500ms, 8s},
+    {FaultKind::kPartition, "metadata:any", 3, 500ms, 8s},
+    {FaultKind::kPartition, "metadata:leader", 1, 12s, 20s, 0, 0, 2},
+    {FaultKind::kPartition, "chunk:any", 3, 500ms, 8s},
+    {FaultKind::kPartition, "client:any", 2, 500ms, 8s, 0, 0, 3},
+    {FaultKind::kKill, "client:any", 6, 100ms, 3s},
+    {FaultKind::kClog, "metadata:any", 3, 500ms, 6s, 20, 800},
+    {FaultKind::kClog, "chunk:any", 3, 500ms, 6s, 20, 800},
+    {FaultKind::kReset, "", 12, 0s, 0s, 1, 6},
+    {FaultKind::kDiskErrors, "metadata:any", 2, 1s, 6s, 2'000, 200'000, 4},
+    {FaultKind::kDiskErrors, "chunk:any", 3, 1s, 6s, 2'000, 200'000, 4},
+    {FaultKind::kDiskSlow, "metadata:any", 2, 1s, 8s, 5, 60},
+    {FaultKind::kDiskSlow, "chunk:any", 3, 1s, 8s, 5, 60},
+    {FaultKind::kDiskStall, "metadata:any", 2, 500ms, 6s},
+    {FaultKind::kDiskStall, "metadata:leader", 1, 12s, 20s, 0, 0, 2},
+    {FaultKind::kDiskStall, "chunk:any", 2, 500ms, 6s},
+    {FaultKind::kDiskFull, "metadata:any", 2, 500ms, 6s, 0, 0, 3},
+    {FaultKind::kDiskFull, "chunk:any", 2, 500ms, 6s, 0, 0, 3},
+    {FaultKind::kDiskErrors, "chunk:damaged", 2, 500ms, 4s, 20'000, 200'000, 3},
+    {FaultKind::kBitRot, "chunk:damaged", 4, 0s, 0s, 1, 8},
+    {FaultKind::kSectorErrors, "chunk:damaged", 4, 0s, 0s, 1, 8},
+    {FaultKind::kLostDisk, "chunk:damaged", 1, 500ms, 5s, 0, 0, 2},
+    {FaultKind::kWallClock, "metadata:any", 3, 0s, 0s, 1, kHourMs},
+    {FaultKind::kWallClock, "metadata:leader", 2, 0s, 0s, 1, kHourMs, 3},
+    {FaultKind::kDeadDisk, "chunk:damaged", 1, 0s, 0s, 0, 0, 6},
+    {FaultKind::kMissingMount, "chunk:any", 3, 500ms, 8s, 0, 0, 4},
+};
+
+Direction draw_direction(Random& random) {
+  const auto draw = random.below(4);
+  if (draw < 2) return Direction::kBoth;
+  return draw == 2 ? Direction::kIn : Direction::kOut;
+}
+
+void draw_trouble(const Trouble& trouble, Random random, std::vector<Fault>& faults) {
+  if (!random.chance(trouble.chance_of_12, 12)) return;
+  const uint64_t times = random.between(1, trouble.times_max);
+  for (uint64_t i = 0; i < times; ++i) {
+    Fault fault{.at = draw_duration(random, kFaultsFrom, kFaultsUntil - 1s),
+                .kind = trouble.kind,
+                .victim = std::string(trouble.victim),
+                .peer = {}};
+    if (trouble.duration_max > 0s)
+      fault.duration = draw_duration(random, trouble.duration_min, trouble.duration_max);
+    if (trouble.amount_max > 0)
+      fault.amount = random.between(trouble.amount_min, trouble.amount_max);
+    if (trouble.kind == FaultKind::kPartition) {
+      fault.direction = draw_direction(random);
+      // From one other only, now and then: then the two disagree with everybody else.
+      if (random.chance(1, 3)) fault.peer = random.chance(1, 2) ? "metadata:any" : "chunk:any";
+    }
+    if (random.chance(1, 6)) fault.after[FaultStep::kElection] = draw_duration(random, 0us, 5ms);
+    faults.push_back(std::move(fault));
+  }
+}
+
+void draw_sequence(Random random, Scenario& scenario) {
+  if (scenario.cluster.metadata < 3) return;
+  Sequence sequence(random.fork("steps"), kFaultsFrom + 1s, kFaultsUntil - 15s, scenario.faults);
+  switch (random.below(10)) {
+    case 0: return sequence.vote_on_a_hung_disk();
+    case 1: return sequence.return_with_a_blank_disk();
+    case 2: return sequence.leaders_come_and_go();
+    case 3: return sequence.entries_of_an_earlier_term();
+    case 4: return sequence.damage_in_the_log();
+    case 5: return sequence.leader_holds_on_to_one();
+    case 6: return sequence.disk_mounted_late();
+    case 7: return sequence.elections_over_slow_links();
+  }
+}
+
+// In half of the runs somebody moves leadership, and members where one can be spared: half of the
+// groups of three get a fourth server for that. Now and then a leader falls in the middle of it.
+void draw_operator(Random random, Scenario& scenario) {
+  if (scenario.cluster.metadata < 3 || !random.chance(1, 2)) return;
+  scenario.operator_every = draw_duration(random, 300ms, 4s);
+  if (scenario.cluster.metadata == 3 && random.chance(1, 2)) scenario.cluster.metadata = 4;
+  if (scenario.cluster.metadata == 3) return;
+  constexpr FaultKind kFalls[] = {FaultKind::kKill, FaultKind::kPowerLoss, FaultKind::kPause,
+                                  FaultKind::kPartition};
+  for (uint64_t i = random.below(8); i > 0; --i) {
+    const FaultKind kind = kFalls[random.below(std::size(kFalls))];
+    scenario.faults.push_back(
+        {.at = draw_duration(random, kFaultsFrom, kFaultsUntil - 3s),
+         .kind = kind,
+         .victim = "metadata:leader",
+         .peer = {},
+         .duration = draw_duration(random, 300ms, 3s),
+         .after = {{FaultStep::kReconfiguration, draw_duration(random, 0us, 4ms)}}});
+  }
+}
+
+// In a quarter of the runs that append: chunk servers crash at an operation on their disk and are
+// soon back, so that a primary may come back while its writers still wait for it.
+void draw_crashes(Random random, Scenario& scenario) {
+  if (scenario.appending.clients == 0 || !random.chance(1, 4)) return;
+  for (int i = 0; i < 40; ++i)
+    scenario.faults.push_back(
+        {.at = draw_duration(random, kFaultsFrom, kFaultsUntil - 1s),
+         .kind = random.chance(1, 2) ? FaultKind::kKill : FaultKind::kPowerLoss,
+         .victim = "chunk:any",
+         .peer = {},
+         .amount = random.between(1, 8),
+         .duration = draw_duration(random, 40ms, 200ms)});
+}
+
+// What stays broken in a third of the runs, and the rest must do without: one metadata server of
+// three or more, and the chunk server whose disk may suffer.
+void draw_lasting(Random random, Scenario& scenario) {
+  if (!random.chance(1, 3)) return;
+  const auto add = [&](FaultKind kind, std::string victim) {
+    Fault& fault =
+        scenario.lasting.emplace_back(Fault{.kind = kind, .victim = std::move(victim), .peer = {}});
+    if (kind == FaultKind::kPartition) fault.direction = draw_direction(random);
+  };
+  constexpr FaultKind kChunk[] = {FaultKind::kPowerLoss, FaultKind::kKill, FaultKind::kPause,
+                                  FaultKind::kPartition, FaultKind::kDiskStall};
+  constexpr FaultKind kMetadata[] = {FaultKind::kPowerLoss, FaultKind::kKill,
+                                     FaultKind::kPause,     FaultKind::kPartition,
+                                     FaultKind::kPartition, FaultKind::kDiskStall};
+  add(kChunk[random.below(std::size(kChunk))], "chunk:damaged");
+  if (scenario.cluster.metadata < 3) return;
+  add(kMetadata[random.below(std::size(kMetadata))],
+      random.chance(1, 2) ? "metadata:leader" : "metadata:follower");
+}
+
+// In a third of the runs chunk servers are emptied, for which there have to be more of them than a
+// block has shards; in some of these a few come later, or they are in zones, or have disks of
+// different sizes.
+void draw_drains(Random random, Scenario& scenario) {
+  if (!random.chance(1, 3)) return;
+  scenario.drain_every = draw_duration(random, 500ms, 4s);
+  scenario.cluster.chunk += 2;
+  if (random.chance(1, 2)) {
+    scenario.cluster.newcomers = static_cast<uint32_t>(random.between(1, 2));
+    scenario.cluster.newcomers_at = draw_duration(random, 3s, 30s);
+  }
+  if (random.chance(1, 3)) scenario.cluster.zones = static_cast<uint32_t>(random.between(2, 4));
+  scenario.cluster.uneven_disks = random.chance(1, 3);
+}
+
+// Half of the clusters with zones lose one, for so long that its servers count as dead.
+void draw_zone_outage(Random random, Scenario& scenario) {
+  const ClusterShape& shape = scenario.cluster;
+  if (shape.zones == 0 || !random.chance(1, 2)) return;
+  const Duration at = draw_duration(random, kFaultsFrom, kFaultsUntil - 22s);
+  scenario.faults.push_back({.at = at,
+                             .kind = FaultKind::kPowerLoss,
+                             .victim = fmt::format("zone-{}", random.between(1, shape.zones)),
+                             .peer = {},
+                             .duration = 22s,
+                             .exempt = true});
+}
+
+// Some runs have a client whose files are exactly one or two blocks. Their shards take several
+// calls each, and chunk servers restart in between.
+void draw_large_puts(Random random, Scenario& scenario) {
+  if (!random.chance(1, 16)) return;
+  scenario.cluster.block_bytes = 2 << 20;
+  Workload load = scenario.workload.front();
+  load.clients = load.at_once = 1;
+  load.mix = {.put = 1};
+  load.size_min = load.size_max = scenario.cluster.block_bytes * random.between(1, 2);
+  load.contents = 0;
+  load.think = 1s;
+  scenario.workload.push_back(load);
+  for (int i = 0; i < 60; ++i)
+    scenario.faults.push_back({.at = draw_duration(random, kFaultsFrom, kFaultsUntil - 1s),
+                               .kind = FaultKind::kKill,
+                               .victim = "chunk:any",
+                               .peer = {},
+                               .amount = random.between(1, 40),
+                               .duration = draw_duration(random, 5ms, 50ms)});
+}
+
+// Where leaders have leases, a client that only reads stays with a leader that is cut off from its
+// peers, while the writers move on.
+void draw_readers(Random random, Scenario& scenario) {
+  const ClusterShape& shape = scenario.cluster;
+  if (!shape.lease_drift_percent || shape.metadata < 3 || !random.chance(1, 2)) return;
+  Workload load = scenario.workload.front();
+  load.clients = load.at_once = 1;
+  load.mix = {.stat = 1, .list = 1};
+  load.think = 50ms;
+  scenario.workload.push_back(load);
+  for (int i = 0; i < 3; ++i)
+    scenario.faults.push_back({.at = draw_duration(random, kFaultsFrom, kFaultsUntil - 5s),
+                               .kind = FaultKind::kPartition,
+                               .victim = "metadata:leader",
+                               .peer = "metadata:all",
+                               .duration = draw_duration(random, 2s, 5s)});
+}
+
+// Half of those who pack go so fast from a sealed block to its end that some are compacted.
+void draw_compaction(Random random, ClusterShape& shape) {
+  if (!shape.pack || random.chance(1, 2)) return;
+  shape.append_idle = 2s;
+  shape.deletion_grace = draw_duration(random, 1s, 4s);
+  shape.compact_after = draw_duration(random, 500ms, 2s);
+  shape.compaction_bytes_per_second = random.between(128, 1024) << 10;
+}
+
+// In half of the runs some directories know their blocks by their content, and many puts bring
+// what another brought.
+void draw_content(Random random, Scenario& scenario) {
+  if (!random.chance(1, 2)) return;
+  scenario.cluster.known_content = true;
+  scenario.workload.front().contents = static_cast<uint32_t>(random.between(1, 6));
+}
+
+// In most runs with leases the clocks of the metadata servers are as far apart as the lease allows,
+// or nearly: (1 + drift) / (1 - drift) = 1 + percent / 100.
+void draw_lease_drift(Random random, ClusterShape& shape) {
+  if (!shape.lease_drift_percent || !random.chance(3, 4)) return;
+  if (random.chance(1, 2)) shape.lease_drift_percent = random.between(20, 50);
+  const uint64_t percent = *shape.lease_drift_percent;
+  const uint64_t most = 1'000'000 * percent / (200 + percent);
+  shape.metadata_drift_ppm =
+      static_cast<int32_t>(random.chance(2, 3) ? most : random.between(most / 2, most));
+}
+
+// Some runs have the product's cells, and a client whose files are long enough for a cell to have
+// several checksum units.
+void draw_default_cells(Random random, Scenario& scenario) {
+  if (!random.chance(1, 8)) return;
+  scenario.cluster.cell_bytes = limits::kCellBytesDefault;
+  Workload load = scenario.workload.front();
+  load.clients = load.at_once = 1;
+  load.mix = {.put = 1, .get = 2};
+  load.size_min = 256 << 10;
+  load.size_max = 5 << 18;
+  load.think = 900ms;
+  scenario.workload.push_back(load);
+}
+
+// In some runs the disks of all chunk servers, or of some, are so small that the load fills them;
+// they get room when the faults end. A chunk server that stays broken may stay full instead.
+void draw_small_disks(Random random, Scenario& scenario) {
+  if (!scenario.lasting.empty() && random.chance(1, 6)) {
+    scenario.lasting.front().kind = FaultKind::kDiskFull;
+    scenario.lasting.front().direction = Direction::kBoth;
+  }
+  if (!random.chance(1, 8)) return;
+  const bool all = random.chance(1, 2);
+  for (uint32_t i = 1; i <= scenario.cluster.chunk; ++i)
+    if (all || random.chance(1, 3))
+      scenario.faults.push_back({.at = kFaultsFrom,
+                                 .kind = FaultKind::kDiskFull,
+                                 .victim = fmt::format("chunk-{}", i),
+                                 .peer = {},
+                                 .amount = uint64_t{32} << random.between(10, 17),
+                                 .exempt = true});
+}
+
+// Not with full disks: after a step of a copy, a history cannot tell their refusal from a quota's.
+void draw_copy_steps(Random random, Scenario& scenario) {
+  const auto fills = [](const auto& fault) { return fault.kind == FaultKind::kDiskFull; };
+  if (scenario.cluster.version || scenario.cluster.older_build ||
+      scenario.cluster.groups.upgrade_at || std::ranges::any_of(scenario.faults, fills) ||
+      std::ranges::any_of(scenario.lasting, fills) || !random.chance(1, 2))
+    return;
+  scenario.cluster.copy_step_blocks = random.chance(3, 4) ? 1 : 2;
+}
+
+// Half of the runs with drains have servers of two disks. While a disk is emptied, it gives errors
+// or its server goes down. The moves begin within a second.
+void draw_troubled_moves(Random random, Scenario& scenario) {
+  if (scenario.drain_every == 0s) return;
+  if (random.chance(1, 4)) scenario.cluster.disks = 2;
+  if (scenario.cluster.disks < 2) return;
+  // The operator empties a disk in one turn of eight.
+  if (random.chance(2, 3)) scenario.drain_every = draw_duration(random, 200ms, 600ms);
+  constexpr FaultKind kKinds[] = {FaultKind::kDiskErrors, FaultKind::kPowerLoss, FaultKind::kKill};
+  for (uint64_t i = random.between(2, 4); i > 0; --i) {
+    const FaultKind kind = kKinds[(i - 1) % std::size(kKinds)];
+    const bool errors = kind == FaultKind::kDiskErrors;
+    scenario.faults.push_back(
+        {.at = draw_duration(random, kFaultsFrom, kFaultsUntil / 2),
+         .kind = kind,
+         .victim = "chunk:draining",
+         .peer = {},
+         .amount = errors ? random.between(10'000, 200'000) : random.between(1, 300),
+         .duration = errors ? draw_duration(random, 1500ms, 3s) : draw_duration(random, 50ms, 1s)});
+  }
+}
+
+// Gateways die. Some clusters are upgraded, and then the leader dies while it moves the versions of
+// objects: faults wait for the upgrade, so this one comes at once.
+void draw_object_faults(Random random, Scenario& scenario) {
+  if (scenario.objects.clients == 0) return;
+  for (uint64_t i = random.below(12); i > 0; --i)
+    scenario.faults.push_back({.at = draw_duration(random, kFaultsFrom, kFaultsUntil - 1s),
+                               .kind = FaultKind::kKill,
+                               .victim = "gateway:any",
+                               .peer = {},
+                               .duration = draw_duration(random, 50ms, 1s)});
+  if (!random.chance(1, 5)) return;
+  scenario.cluster.version = metadata::kObjectRowsVersion - 1;
+  scenario.faults.push_back({.at = kFaultsFrom,
+                             .kind = FaultKind::kKill,
+                             .victim = "metadata:leader",
+                             .peer = {},
+                             .duration = draw_duration(random, 100ms, 2s)});
+}
+
+// In a third of the runs. Some clusters begin at a version that writes shard files of format 1.
+void draw_reading(Random random, Scenario& scenario) {
+  if (!random.chance(1, 3)) return;
+  scenario.reading.clients = random.chance(1, 4) ? 2 : 1;
+  scenario.reading.think = draw_duration(random, 300ms, 1s);
+  if (scenario.objects.clients == 0 && random.chance(1, 3))
+    scenario.cluster.version = metadata::kPlacementsVersion - 1;
+  scenario.reading.encrypted = !scenario.cluster.version && random.chance(2, 3);
+}
+
+void draw_inline_changes(Random random, Scenario& scenario) {
+  if (random.chance(1, 6)) scenario.inline_every = draw_duration(random, 1s, 5s);
+}
+
+// A key is left behind only if its record is on its way just while a replacement of the root key
+// lists the keys. It takes a crowd of makers to meet that moment.
+void draw_access_keys(Random random, Scenario& scenario) {
+  if (scenario.objects.clients > 0) scenario.objects.expiring_key = random.chance(3, 4);
+  if (scenario.guarding.change_every > 0s && random.chance(1, 3)) scenario.guarding.key_makers = 12;
+}
+
+// In half of the runs somebody asks for the status all the time. A drill follows 15 in 24.
+void draw_operations(Random random, Scenario& scenario) {
+  if (random.chance(1, 2)) scenario.status_every = draw_duration(random, 300ms, 2s);
+  const uint64_t drill = random.below(12);
+  if (drill < 4) scenario.drill = drill == 0 ? Drill::kRollback : Drill::kMaintenance;
+  if (drill == 4) scenario.drill = Drill::kRecovery;
+  if (drill == 5) scenario.drill = Drill::kOrphans;
+  if (drill == 6 && random.chance(1, 2)) scenario.drill = Drill::kLostGroup;
+  if (drill == 11) scenario.drill = Drill::kLayout;
+}
+
+// A calm cluster shows few faults, so most runs end soon behind the last. The others, and those in
+// which something stays broken, keep the time that the oracles of availability need.
+void draw_short_calm(Random random, Scenario& scenario) {
+  if (!scenario.lasting.empty() || random.chance(1, 4)) return;
+  scenario.until = kFaultsUntil + 3s;
+  // As many operations are demanded for each second of the load.
+  scenario.expect.operations_min = scenario.expect.operations_min *
+                                   static_cast<uint64_t>(scenario.until / 1s) /
+                                   static_cast<uint64_t>(scenario.workload.front().until / 1s);
+  for (Workload& load : scenario.workload) load.until = scenario.until;
+  if (scenario.appending.clients > 0) scenario.appending.until = scenario.until;
+  if (scenario.reading.clients > 0) scenario.reading.until = scenario.until;
+}
+
+}  // namespace
+
+Scenario draw_scenario(uint64_t seed) {
+  if (is_storm_seed(seed)) return draw_storm_scenario(seed);
+  if (is_corner_seed(seed)) return draw_corner_scenario(seed);
+  if (is_mount_seed(seed)) return draw_mount_scenario(seed);
+  return is_service_seed(seed) ? draw_service_scenario(seed) : draw_swarm_scenario(seed);
+}
+
+Scenario draw_swarm_scenario(uint64_t seed) {
+  const Random random(seed ^ 0x5ca1ab1e);
+  Scenario scenario;
+  scenario.name = fmt::format("seed {}", seed);
+  scenario.within_budget = true;
+  scenario.faults_until = kFaultsUntil;
+  scenario.until = 60s;
+  scenario.expect.operations_min = 300;
+  scenario.cluster = draw_cluster(random.fork("cluster"));
+  if (random.fork("disks").chance(1, 3)) scenario.cluster.disks = 2;
+  if (random.fork("scrub").chance(1, 2)) scenario.cluster.scrub_bytes_per_second = 1 << 20;
+  draw_operator(random.fork("operator"), scenario);
+  scenario.workload.push_back(draw_workload(random.fork("workload")));
+  draw_rarer_acts(random.fork("rarer acts"), scenario.workload.front().mix);
+  scenario.appending = draw_appending(random.fork("appending"));
+  scenario.objects = draw_objects(random.fork("objects"));
+  scenario.cluster.pack = random.fork("pack").chance(1, 2);
+  if (random.fork("append idle").chance(1, 2)) scenario.cluster.append_idle = 2s;
+  draw_compaction(random.fork("compaction"), scenario.cluster);
+  draw_content(random.fork("content"), scenario);
+  draw_sequence(random.fork("sequence"), scenario);
+  draw_crashes(random.fork("crashes"), scenario);
+  draw_lasting(random.fork("lasting"), scenario);
+  draw_drains(random.fork("drains"), scenario);
+  draw_zone_outage(random.fork("zone outage"), scenario);
+  draw_large_puts(random.fork("large puts"), scenario);
+  draw_readers(random.fork("readers"), scenario);
+  draw_operations(random.fork("operations"), scenario);
+  draw_inline_changes(random.fork("inline changes"), scenario);
+  draw_lease_drift(random.fork("lease drift"), scenario.cluster);
+  draw_default_cells(random.fork("default cells"), scenario);
+  draw_small_disks(random.fork("small disks"), scenario);
+  draw_troubled_moves(random.fork("troubled moves"), scenario);
+  draw_slowness(random.fork("slowness"), scenario);
+  draw_object_faults(random.fork("object faults"), scenario);
+  draw_reading(random.fork("reading"), scenario);
+  draw_security(random.fork("security"), scenario);
+  draw_access_keys(random.fork("access keys"), scenario);
+  draw_groups(random.fork("groups"), scenario);
+  draw_aims(random.fork("aims"), scenario);
+  draw_victim_sets(random.fork("victim sets"), kFaultsFrom, scenario);
+  for (size_t i = 0; i < std::size(kTroubles); ++i)
+    draw_trouble(kTroubles[i], random.fork("trouble", i), scenario.faults);
+  draw_link_faults(random.fork("link faults"), scenario);
+  draw_single_disk_faults(random.fork("single disk faults"), scenario);
+  draw_clock_steps(random.fork("clock steps"), scenario);
+  draw_rolling_upgrade(random.fork("rolling upgrade"), scenario);
+  draw_copy_steps(random.fork("copy steps"), scenario);
+  draw_short_calm(random.fork("short calm"), scenario);
+  std::ranges::sort(scenario.faults, {}, [](const Fault& fault) {
+    return std::tuple(fault.at, fault.kind, fault.victim);
+  });
+  return scenario;
+}
+
+}  // namespace dogfs::sim

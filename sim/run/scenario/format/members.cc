@@ -1,0 +1,439 @@
+#include "sim/run/scenario/format/members.h"
+
+#include <algorithm>
+#include <initializer_list>
+
+#include <nlohmann/json.hpp>
+
+#include "sim/check/appends.h"
+#include "sim/run/scenario/format/fields.h"
+
+namespace dogfs::sim {
+namespace {
+
+using nlohmann::ordered_json;
+
+void cluster_members(Fields field, ClusterShape& shape) {
+  field("metadata", shape.metadata);
+  field("chunk", shape.chunk);
+  field("policy", shape.policy);
+  field("newcomers", shape.newcomers);
+  field("newcomers_at", shape.newcomers_at);
+  field("disks", shape.disks);
+  field("uneven_disks", shape.uneven_disks);
+  field("zones", shape.zones);
+  field("site_latency", shape.site_latency);
+  field.size("block", shape.block_bytes);
+  field.size("cell", shape.cell_bytes);
+  field.size("inline", shape.inline_bytes);
+  field.size("scrub", shape.scrub_bytes_per_second);
+  field("version", shape.version);
+  field("older_build", shape.older_build);
+  field("older_servers", shape.older_servers);
+  field.size("snapshot_after", shape.snapshot_after_bytes);
+  field("log_tail", shape.log_tail);
+  field("tick", shape.tick);
+  field("latency_max", shape.latency_max);
+  field("processor_slowdown", shape.processor_slowdown);
+  field("connection_timeout", shape.connection_timeout);
+  field("session_silence", shape.session_silence);
+  field("lease_silence", shape.lease_silence);
+  field("claim_silence", shape.claim_silence);
+  field("operation_limit", shape.operation_limit);
+  field("removal_step", shape.removal_step);
+  field("deletion_grace", shape.deletion_grace);
+  field("rebuild_after", shape.rebuild_after);
+  field("drift_ppm", shape.drift_ppm_max);
+  field("metadata_drift_ppm", shape.metadata_drift_ppm);
+  field("lease_drift_percent", shape.lease_drift_percent);
+  field("pack", shape.pack);
+  field("copy_step_blocks", shape.copy_step_blocks);
+  field("known_content", shape.known_content);
+  field("append_idle", shape.append_idle);
+  field.size("compaction", shape.compaction_bytes_per_second);
+  field("compact_after", shape.compact_after);
+  field("buggify", shape.buggify);
+}
+
+void site_members(Fields field, NetworkSite& site) {
+  field("name", site.name);
+  field("nodes", site.nodes);
+}
+
+void group_members(Fields field, Partitioning& groups) {
+  field("count", groups.count);
+  field("early", groups.early);
+  field("moves", groups.moves);
+  field("auto", groups.automatic);
+  field("every", groups.every);
+  field("stripe_names", groups.stripe_names);
+  field("split_rows", groups.split_rows);
+  field("upgrade_at", groups.upgrade_at);
+  field("names", groups.names);
+  field("quota", groups.quota);
+  field("trash", groups.trash);
+  field("replace_after", groups.replace_after);
+  field("machines", groups.machines);
+  field("zones", groups.zones);
+  groups.every = std::max<Duration>(groups.every, 1ms);
+}
+
+void mix_members(Fields field, Mix& mix) {
+  field("put", mix.put);
+  field("get", mix.get);
+  field("stat", mix.stat);
+  field("list", mix.list);
+  field("mkdir", mix.mkdir);
+  field("rename", mix.rename);
+  field("remove", mix.remove);
+  field("copy", mix.copy);
+  field("truncate", mix.truncate);
+  field("concatenate", mix.concatenate);
+  field("quota", mix.quota);
+  field("use", mix.use);
+  field("attributes", mix.attributes);
+  field("replace", mix.replace);
+}
+
+void workload_members(Fields field, Workload& load) {
+  field("clients", load.clients);
+  field("site", load.site);
+  field("at_once", load.at_once);
+  field("from", load.from);
+  field("until", load.until);
+  field("think", load.think);
+  field.sizes("size", load.size_min, load.size_max);
+  field("paths", load.paths);
+  field("depth", load.depth);
+  field("names", load.names);
+  field("contents", load.contents);
+  field("rate", load.rate);
+  field("under_way_max", load.under_way_max);
+}
+
+void appending_members(Fields field, Appending& load) {
+  field("clients", load.clients);
+  field("site", load.site);
+  field("at_once", load.at_once);
+  field("files", load.files);
+  field.size("record", load.size_max);
+  field("think", load.think);
+  field("until", load.until);
+  load.size_max = std::max<uint64_t>(load.size_max, kRecordBytesMin);
+}
+
+void reading_members(Fields field, Reading& load) {
+  field("clients", load.clients);
+  field("site", load.site);
+  field("think", load.think);
+  field("until", load.until);
+  field("encrypted", load.encrypted);
+  load.think = std::max<Duration>(load.think, 1ms);
+}
+
+void objects_members(Fields field, Objects& load) {
+  field("clients", load.clients);
+  field("site", load.site);
+  field("gateways", load.gateways);
+  field("keys", load.keys);
+  field.size("size", load.size_max);
+  field("parts", load.parts);
+  field("expiring_key", load.expiring_key);
+  field("steady", load.steady);
+  field("think", load.think);
+  field("until", load.until);
+}
+
+void mounts_members(Fields field, Mounts& load) {
+  field("clients", load.clients);
+  field("at_once", load.at_once);
+  field("think", load.think);
+  field("until", load.until);
+  field("timeout", load.timeout);
+  field("trash", load.trash);
+  load.think = std::max<Duration>(load.think, 1ms);
+}
+
+void security_members(Fields field, Scenario& scenario) {
+  constexpr std::string_view kModes[] = {"off", "required", "moved"};
+  field.choice("mode", scenario.cluster.security, kModes);
+  field("capability_period", scenario.cluster.capability_period);
+  field("users", scenario.cluster.users);
+  field("move_at", scenario.guarding.move_at);
+  field("change_every", scenario.guarding.change_every);
+  field("intrude_every", scenario.guarding.intrude_every);
+  field("key_makers", scenario.guarding.key_makers);
+}
+
+void expectation_members(Fields field, Expectation& expect) {
+  field("linearizable", expect.linearizable);
+  field("durable", expect.durable);
+  field("riskiest_first", expect.riskiest_first);
+  field("operations_min", expect.operations_min);
+  field("write_gap_max", expect.write_gap_max);
+  field("elections_max", expect.elections_max);
+  field("heals_within", expect.heals_within);
+}
+
+void service_members(Fields field, ServiceLimit& limit) {
+  constexpr std::string_view kWindows[] = {"run", "calm", "faults", "recovery"};
+  field.choice("during", limit.during, kWindows);
+  field("fault_at", limit.fault_at);
+  field("from", limit.from);
+  field("until", limit.until);
+  field("settle", limit.settle);
+  field("operation", limit.operation);
+  field("each_client", limit.each_client);
+  field("rate_min", limit.rate_min);
+  field("rate_percent_min", limit.rate_percent_min);
+  field("median_max", limit.median_max);
+  field("median_percent_max", limit.median_percent_max);
+  field("p99_max", limit.p99_max);
+  field("p99_percent_max", limit.p99_percent_max);
+  field("pause_max", limit.pause_max);
+  field("pause_beyond_election_max", limit.pause_beyond_election_max);
+  field("refused_max", limit.refused_max);
+  field("unknown_max", limit.unknown_max);
+}
+
+void title_members(Fields field, Scenario& scenario) {
+  field("name", scenario.name);
+  field("description", scenario.description);
+  field("source", scenario.source);
+  field("catches", scenario.catches);
+  field("seed", scenario.seed);
+}
+
+void course_members(Fields field, Scenario& scenario) {
+  constexpr std::string_view kDrills[] = {"",        "maintenance", "rollback", "recovery",
+                                          "orphans", "lost_group",  "layout"};
+  field("budget", scenario.within_budget);
+  field("operator_every", scenario.operator_every);
+  field("drain_every", scenario.drain_every);
+  field("status_every", scenario.status_every);
+  field("inline_every", scenario.inline_every);
+  field.choice("drill", scenario.drill, kDrills);
+  field("faults_until", scenario.faults_until);
+  field("until", scenario.until);
+}
+
+// A fault is a member named `key`. That of a disk also says which `disk_fault`.
+struct FaultForm {
+  FaultKind kind;
+  const char* key;
+  const char* disk_fault = "";
+  const char* amount = nullptr;  // of a disk fault
+  uint64_t usual_amount = 0;
+};
+
+constexpr FaultForm kFaultForms[] = {
+    {FaultKind::kKill, "kill"},
+    {FaultKind::kPowerLoss, "power_loss"},
+    {FaultKind::kPause, "pause"},
+    {FaultKind::kSlowProcessor, "slow_processor"},
+    {FaultKind::kPartition, "partition"},
+    {FaultKind::kClog, "clog"},
+    {FaultKind::kPacketLoss, "packet_loss"},
+    {FaultKind::kBandwidth, "bandwidth"},
+    {FaultKind::kCorruption, "corruption"},
+    {FaultKind::kUpgrade, "upgrade"},
+    {FaultKind::kRollBack, "roll_back"},
+    {FaultKind::kAdminUpgrade, "admin"},
+    {FaultKind::kReset, "reset"},
+    {FaultKind::kWallClock, "clock"},
+    {FaultKind::kDiskErrors, "disk", "errors", "per_million", 100'000},
+    {FaultKind::kDiskSlow, "disk", "slow", "factor", 20},
+    {FaultKind::kFailedSync, "disk", "failed-sync", "count", 1},
+    {FaultKind::kMisdirectedWrite, "disk", "misdirected-write", "count", 1},
+    {FaultKind::kDiskStall, "disk", "stall"},
+    {FaultKind::kBitRot, "disk", "bit-rot", "sectors", 1},
+    {FaultKind::kSectorErrors, "disk", "sector-errors", "sectors", 1},
+    {FaultKind::kLostDisk, "disk", "lost"},
+    {FaultKind::kDeadDisk, "disk", "dead"},
+    {FaultKind::kDiskFull, "disk", "full"},
+    {FaultKind::kMissingMount, "disk", "unmounted"},
+};
+
+const FaultForm& form_of(FaultKind kind) {
+  return *std::ranges::find(kFaultForms, kind, &FaultForm::kind);
+}
+
+bool has_details(FaultKind kind) {
+  return kind != FaultKind::kKill && kind != FaultKind::kPowerLoss && kind != FaultKind::kPause &&
+         kind != FaultKind::kReset && kind != FaultKind::kAdminUpgrade && !changes_build(kind);
+}
+
+// Those of the object that the key of a fault names.
+void detail_members(Fields field, Fault& fault) {
+  constexpr std::string_view kDirections[] = {"both", "in", "out"};
+  if (fault.kind == FaultKind::kPartition) {
+    field.nodes("isolate", fault.victim);
+    field.nodes("from", fault.peer);
+    return field.choice("direction", fault.direction, kDirections);
+  }
+  field.nodes("node", fault.victim);
+  if (fault.kind == FaultKind::kSlowProcessor) return field("factor", fault.amount);
+  if (degrades_links(fault.kind)) {
+    field.nodes("peer", fault.peer);
+    field.choice("direction", fault.direction, kDirections);
+    if (fault.kind == FaultKind::kClog) return field.milliseconds("latency", fault.amount);
+    if (fault.kind == FaultKind::kBandwidth) return field.size("per_second", fault.amount);
+    return field.share("share", fault.amount);
+  }
+  if (fault.kind == FaultKind::kWallClock)
+    return field.milliseconds("jump", fault.amount, fault.backwards);
+  const FaultForm& form = form_of(fault.kind);
+  std::string word(form.disk_fault);
+  field("fault", word);
+  if (fault.kind == FaultKind::kDiskFull) field.size("room", fault.amount);
+  if (form.amount != nullptr) field(form.amount, fault.amount);
+}
+
+void step_members(Fields field, std::map<FaultStep, Duration>& after) {
+  for (size_t i = 0; i < std::size(kFaultStepNames); ++i) {
+    const auto step = static_cast<FaultStep>(i);
+    std::optional<Duration> delay;
+    if (after.contains(step)) delay = after.at(step);
+    field(("after_" + std::string(step_name(step))).c_str(), delay);
+    if (delay) after[step] = *delay;
+  }
+}
+
+void fault_members(Fields field, Fault& fault) {
+  if (fault.kind == FaultKind::kReset)
+    field("reset", fault.amount);
+  else if (std::string command = "upgrade"; fault.kind == FaultKind::kAdminUpgrade)
+    field("admin", command);
+  else if (!has_details(fault.kind))
+    field.nodes(form_of(fault.kind).key, fault.victim);
+  if (fault.kind == FaultKind::kKill || fault.kind == FaultKind::kPowerLoss)
+    field("disk_operation", fault.amount);
+  field("for", fault.duration);
+  field("every", fault.every);
+  field("times", fault.times);
+  field("until", fault.until);
+  step_members(field, fault.after);
+  field("exempt", fault.exempt);
+}
+
+template <class T>
+using Members = void (*)(Fields, T&);
+
+template <class T>
+void read_member(const ordered_json& from, const char* name, Members<T> members, T& into) {
+  if (from.contains(name)) members(Fields::reading(from.at(name)), into);
+}
+
+// The members that differ from those of `usual`, and the `required`. Empty if nothing is left.
+template <class T>
+ordered_json written(Members<T> members, T value, std::initializer_list<std::string_view> required,
+                     T usual = {}) {
+  ordered_json all = ordered_json::object();
+  ordered_json defaults = all;
+  ordered_json kept = all;
+  members(Fields::writing(all), value);
+  members(Fields::writing(defaults), usual);
+  for (const auto& [name, member] : all.items())
+    if (std::ranges::count(required, name) > 0 || defaults[name] != member) kept[name] = member;
+  return kept;
+}
+
+Fault fault_from(const ordered_json& from) {
+  const FaultForm& form = *std::ranges::find_if(kFaultForms, [&](const FaultForm& each) {
+    return from.contains(each.key) &&
+           (*each.disk_fault == '\0' ||
+            from.at(each.key).at("fault").get<std::string>() == each.disk_fault);
+  });
+  Fault fault{.kind = form.kind, .victim = {}, .peer = {}, .amount = form.usual_amount};
+  Fields::reading(from)("at", fault.at);
+  fault_members(Fields::reading(from), fault);
+  if (has_details(form.kind)) read_member(from, form.key, detail_members, fault);
+  return fault;
+}
+
+ordered_json fault_json(const Fault& fault, bool lasting) {
+  const FaultForm& form = form_of(fault.kind);
+  const Fault usual{.kind = fault.kind, .victim = {}, .peer = {}, .amount = form.usual_amount};
+  ordered_json out = ordered_json::object();
+  if (!lasting) out["at"] = duration_text(fault.at);
+  if (has_details(fault.kind))
+    out[form.key] =
+        written(detail_members, fault, {"fault", "latency", "jump", "share", "per_second"}, usual);
+  out.update(written(fault_members, fault, {"admin"}, usual));
+  return out;
+}
+
+void write_clients(const Scenario& scenario, ordered_json& file) {
+  file["workload"] = ordered_json::array();
+  for (const Workload& load : scenario.workload) {
+    ordered_json& out = file["workload"].emplace_back(written(workload_members, load, {"clients"}));
+    out["mix"] = written(mix_members, load.mix, {});
+  }
+  if (scenario.appending.clients > 0)
+    file["appending"] = written(appending_members, scenario.appending, {});
+  if (scenario.reading.clients > 0)
+    file["reading"] = written(reading_members, scenario.reading, {});
+  if (scenario.objects.clients > 0)
+    file["objects"] = written(objects_members, scenario.objects, {});
+  if (scenario.mounts.clients > 0) file["mounts"] = written(mounts_members, scenario.mounts, {});
+}
+
+}  // namespace
+
+Scenario scenario_from(const ordered_json& file) {
+  const auto list = [](const ordered_json& from, const char* name) {
+    return from.value(name, ordered_json::array());
+  };
+  Scenario scenario;
+  title_members(Fields::reading(file), scenario);
+  course_members(Fields::reading(file), scenario);
+  if (!file.contains("faults_until"))
+    scenario.faults_until = std::min(scenario.faults_until, scenario.until);
+  read_member(file, "cluster", cluster_members, scenario.cluster);
+  for (const ordered_json& site : list(file.at("cluster"), "sites"))
+    site_members(Fields::reading(site), scenario.cluster.sites.emplace_back());
+  read_member(file, "groups", group_members, scenario.cluster.groups);
+  read_member(file, "security", security_members, scenario);
+  read_member(file, "appending", appending_members, scenario.appending);
+  read_member(file, "reading", reading_members, scenario.reading);
+  read_member(file, "objects", objects_members, scenario.objects);
+  read_member(file, "mounts", mounts_members, scenario.mounts);
+  read_member(file, "expect", expectation_members, scenario.expect);
+  for (const ordered_json& load : list(file, "workload")) {
+    workload_members(Fields::reading(load), scenario.workload.emplace_back());
+    read_member(load, "mix", mix_members, scenario.workload.back().mix);
+  }
+  for (const auto& fault : list(file, "faults")) scenario.faults.push_back(fault_from(fault));
+  for (const auto& fault : list(file, "lasting")) scenario.lasting.push_back(fault_from(fault));
+  for (const auto& limit : list(file.value("expect", ordered_json::object()), "service"))
+    service_members(Fields::reading(limit), scenario.expect.service.emplace_back());
+  for (const auto& least : list(file.value("expect", ordered_json::object()), "situation"))
+    scenario.expect.situation[least.at("figure").get<std::string>()] =
+        least.at("min").get<uint64_t>();
+  return scenario;
+}
+
+ordered_json json_of(const Scenario& scenario) {
+  ordered_json file = written(title_members, scenario, {"name"});
+  file["cluster"] = written(cluster_members, scenario.cluster, {"metadata", "chunk", "policy"});
+  for (const NetworkSite& site : scenario.cluster.sites)
+    file["cluster"]["sites"].push_back(written(site_members, site, {}));
+  if (scenario.cluster.groups.count > 1)
+    file["groups"] = written(group_members, scenario.cluster.groups, {});
+  if (!written(security_members, scenario, {}).empty())
+    file["security"] = written(security_members, scenario, {"mode"});
+  write_clients(scenario, file);
+  file["faults"] = ordered_json::array();
+  for (const Fault& fault : scenario.faults) file["faults"].push_back(fault_json(fault, false));
+  for (const Fault& fault : scenario.lasting) file["lasting"].push_back(fault_json(fault, true));
+  file.update(written(course_members, scenario, {"faults_until", "until"}));
+  ordered_json expect = written(expectation_members, scenario.expect, {});
+  for (const ServiceLimit& limit : scenario.expect.service)
+    expect["service"].push_back(written(service_members, limit, {}));
+  for (const auto& [figure, least] : scenario.expect.situation)
+    expect["situation"].push_back({{"figure", figure}, {"min", least}});
+  if (!expect.empty()) file["expect"] = std::move(expect);
+  return file;
+}
+
+}  // namespace dogfs::sim

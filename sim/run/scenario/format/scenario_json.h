@@ -1,0 +1,24 @@
+#pragma once
+// Scenarios as JSON: the files of scenarios/ and the capsules that failing runs leave. What is read
+// is checked against the schema (scenarios/schema.json, which the build puts into the program) and
+// then for sense: nodes that exist, a policy that the cluster can hold.
+
+#include <string>
+#include <string_view>
+
+#include "core/base/error.h"
+#include "sim/run/scenario/scenario.h"
+
+namespace dogfs::sim {
+
+// The syntax is that of json_reader.h. `name` stands in front of errors:
+// "x.json: line 9, column 40: $.faults[2].for: expected ..., found ...".
+Result<Scenario> parse_scenario(std::string_view json, std::string_view name);
+
+// A file that parse_scenario() reads as an equal scenario. Members with their default are left out.
+std::string format_scenario(const Scenario& scenario);
+
+// The text of scenarios/schema.json.
+std::string_view scenario_schema();
+
+}  // namespace dogfs::sim

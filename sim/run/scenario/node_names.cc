@@ -1,0 +1,145 @@
+#include "sim/run/scenario/node_names.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <iterator>
+#include <map>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "sim/run/scenario/node_sets.h"
+
+namespace dogfs::sim {
+namespace {
+
+constexpr std::string_view kRoles[] = {
+    "metadata:leader", "metadata:follower", "metadata:any",     "metadata:all", "chunk:any",
+    "chunk:all",       "client:any",        "client:all",       "all",          "chunk:draining",
+    "group:leader",    "group:majority",    "chunk:damaged",    "gateway:any",  "gateway:all",
+    "step:leader",     "step:follower",     "step:coordinator", "mount:any",    "mount:all",
+    "mount:writing"};
+
+// Names that are a kind and a number from 1 to `count`.
+struct NumberedKind {
+  std::string_view kind;
+  uint32_t count = 0;
+  std::string_view source;  // the member that gives the count
+};
+
+std::vector<NumberedKind> numbered_kinds(const Scenario& scenario) {
+  const ClusterShape& shape = scenario.cluster;
+  const auto clients = static_cast<uint32_t>(client_hosts(scenario).size());
+  return {{"meta", shape.metadata, "cluster.metadata"},
+          {"chunk", shape.chunk, "cluster.chunk"},
+          {"client", clients, "workload"},
+          {"gateway", scenario.objects.clients > 0 ? scenario.objects.gateways : 0, "objects"},
+          {"mount", scenario.mounts.clients, "mounts"},
+          {"zone", std::min(shape.zones, shape.chunk), "cluster.zones"},
+          {"group", shape.groups.count, "groups.count"}};
+}
+
+std::vector<std::string> numbered_names(const Scenario& scenario) {
+  std::vector<std::string> names;
+  for (const NumberedKind& each : numbered_kinds(scenario))
+    for (uint32_t i = 1; i <= each.count; ++i) names.push_back(fmt::format("{}-{}", each.kind, i));
+  return names;
+}
+
+std::string hint_for_name(const Scenario& scenario, const std::string& name,
+                          const std::vector<std::string>& known) {
+  const size_t digits = name.find_last_not_of("0123456789") + 1;
+  const std::string number = name.substr(digits);
+  // A number that is too high is no typing mistake.
+  for (const NumberedKind& each : numbered_kinds(scenario)) {
+    if (number.empty() || name != fmt::format("{}-{}", each.kind, number)) continue;
+    if (each.count == 0) return fmt::format("there is no {}: see {}", each.kind, each.source);
+    return fmt::format("there are {0}-1 to {0}-{1}: see {2}", each.kind, each.count, each.source);
+  }
+  std::vector<std::string> alike;
+  for (const std::string& each : known) {
+    const bool shortened = each.ends_with(":" + name);  // "leader", or a site's bare name
+    const bool numbered = number.empty() || each.ends_with("-" + number) || each.contains(':');
+    const bool spelt_out = !number.empty() && each.ends_with("-" + number) &&
+                           name.starts_with(each.substr(0, each.find('-')));  // "metadata-2"
+    if (shortened || spelt_out) return did_you_mean(each, {each});
+    if (numbered) alike.push_back(each);
+  }
+  return did_you_mean(name, alike);
+}
+
+std::optional<Mismatch> find_unknown_name(const Scenario& scenario, const std::string& name,
+                                          const std::vector<std::string>& known, Mismatch refusal) {
+  if (std::ranges::count(known, name) > 0) return std::nullopt;
+  refusal.found = fmt::format("{:?}", name);
+  refusal.hint = hint_for_name(scenario, name, known);
+  return refusal;
+}
+
+std::optional<Mismatch> find_unknown_site(const Scenario& scenario) {
+  std::vector<std::string> sites;
+  sites.reserve(scenario.cluster.sites.size());
+  for (const NetworkSite& site : scenario.cluster.sites) sites.push_back(site.name);
+  std::vector<std::pair<std::string, std::string>> named = {
+      {"$.appending.site", scenario.appending.site},
+      {"$.reading.site", scenario.reading.site},
+      {"$.objects.site", scenario.objects.site}};
+  for (size_t i = 0; i < scenario.workload.size(); ++i)
+    named.emplace_back(fmt::format("$.workload[{}].site", i), scenario.workload[i].site);
+  for (const auto& [path, site] : named)
+    if (!site.empty() && std::ranges::count(sites, site) == 0)
+      return Mismatch{path, "the name of a site in cluster.sites", fmt::format("{:?}", site),
+                      did_you_mean(site, sites)};
+  return std::nullopt;
+}
+
+}  // namespace
+
+std::optional<Mismatch> find_unknown_victim(const Scenario& scenario, const std::string& victim,
+                                            const std::string& path) {
+  std::vector<std::string> known = numbered_names(scenario);
+  for (const NetworkSite& site : scenario.cluster.sites)
+    known.push_back(std::string(kSitePrefix) + site.name);
+  known.insert(known.end(), std::begin(kRoles), std::end(kRoles));
+  const std::vector<std::string> names = names_in(victim);
+  for (const std::string& name : names) {
+    if (auto found = find_unknown_name(scenario, name, known,
+                                       {path, "a node or a role of this cluster", ""}))
+      return found;
+    if (names.size() > 1 &&
+        (is_role_of_step(name) || name == "chunk:draining" || name == "mount:writing"))
+      return Mismatch{path, "a list without roles that wait for their moment",
+                      fmt::format("{:?}", name), "give this role a fault of its own"};
+  }
+  return std::nullopt;
+}
+
+std::optional<Mismatch> find_mistake_in_sites(const Scenario& scenario) {
+  const std::vector<NetworkSite>& sites = scenario.cluster.sites;
+  if (scenario.cluster.site_latency > 0s && sites.size() < 2)
+    return Mismatch{"$.cluster.site_latency", "two or more sites in cluster.sites", "fewer"};
+  if (auto found = find_unknown_site(scenario)) return found;
+  std::vector<std::string> known = numbered_names(scenario);
+  std::erase_if(known, [](const std::string& name) { return name.starts_with("group"); });
+  std::map<std::string, std::string> site_of_host;
+  for (size_t i = 0; i < sites.size(); ++i) {
+    const NetworkSite& site = sites[i];
+    const std::string path = fmt::format("$.cluster.sites[{}]", i);
+    if (&*std::ranges::find(sites, site.name, &NetworkSite::name) != &site)
+      return Mismatch{path + ".name", "a name that no other site has",
+                      fmt::format("{:?}", site.name)};
+    for (const std::string& node : site.nodes)
+      if (auto found = find_unknown_name(scenario, node, known,
+                                         {path + ".nodes", "a node or a zone of this cluster", ""}))
+        return found;
+    for (const std::string& host : members_of_set(scenario, std::string(kSitePrefix) + site.name))
+      if (const auto [first, fresh] = site_of_host.emplace(host, site.name); !fresh)
+        return Mismatch{path, "nodes that are in no other site",
+                        fmt::format("{}, which is also in {:?}", host, first->second)};
+  }
+  return std::nullopt;
+}
+
+}  // namespace dogfs::sim

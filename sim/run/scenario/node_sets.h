@@ -1,0 +1,37 @@
+#pragma once
+// Sets of nodes that a scenario names at once: lists, zones and sites. Their nodes follow from the
+// scenario alone, so the simulator and the staging of real servers agree on them. Roles stay as
+// they are: only the moment of a fault tells who has a role. Pure.
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "sim/run/scenario/scenario.h"
+
+namespace dogfs::sim {
+
+inline constexpr std::string_view kSitePrefix = "site:";
+
+// A Fault holds a list as its names with commas between them: "meta-1,zone-2".
+std::string list_of(const std::vector<std::string>& names);
+std::vector<std::string> names_in(std::string_view list);
+
+// A list, a zone or a site. As the victim of a partition it is one side: its nodes stay connected.
+bool is_node_set(std::string_view victim);
+
+// The hosts and roles that the victim stands for, each once, in the order in which they are named.
+// A gateway is called by its host, such as "client-5".
+std::vector<std::string> members_of_set(const Scenario& scenario, std::string_view victim);
+
+// The hosts of all clients and gateways.
+std::vector<std::string> client_hosts(const Scenario& scenario);
+
+// Two hosts in different sites.
+struct DistantPair {
+  std::string from, to;
+};
+// Each pair in both directions.
+std::vector<DistantPair> distant_pairs(const Scenario& scenario);
+
+}  // namespace dogfs::sim

@@ -1,0 +1,53 @@
+#pragma once
+// KeyLoad: the operator of a run's encrypted directory (README.md), on a host of its own.
+// Owned by the ReadLoad, outlives the processes.
+
+#include <string>
+#include <vector>
+
+#include "sim/run/scenario/scenario.h"
+#include "sim/run/workloads/reads/reader.h"
+
+namespace dogfs::sim {
+
+class Cluster;
+class Host;
+class World;
+struct Desk;
+
+class KeyLoad {
+ public:
+  KeyLoad(Cluster& cluster, Duration until, ReadRecord& record);
+
+  void start();
+  // The directory is encrypted.
+  bool is_set_up() const { return set_up_; }
+  void verify() { verifying_ = true; }
+  bool verified() const { return verified_; }
+  // Searches all disks for plain bytes and for keys.
+  void judge() { search_disks(keys_); }
+
+ private:
+  Task<> main(Env& env);
+  Task<> operate(Desk desk);
+  Task<Result<void>> set_up(nodes::Client& client);
+  Task<Result<void>> rotate_master_key(Desk desk);
+  Task<Result<void>> rotate_with_mishap(Desk desk, std::string former_text);
+  Task<Result<void>> read_first_file(nodes::Client& client);
+  void search_disks(const std::vector<std::string>& keys);
+  void keep_searching();
+
+  World& world_;
+  Cluster& cluster_;
+  const Duration until_;
+  ReadRecord& record_;
+  Host* host_ = nullptr;
+  std::string new_master_key_;     // while a rotation is under way
+  std::vector<std::string> keys_;  // master keys and keys of the ring, plain
+  bool set_up_ = false;
+  bool searching_ = false;
+  bool verifying_ = false;
+  bool verified_ = false;
+};
+
+}  // namespace dogfs::sim

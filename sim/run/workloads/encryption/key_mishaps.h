@@ -1,0 +1,13 @@
+#pragma once
+// An operator loses key files or mixes them up, asks the cluster, and acts on the answers. Each
+// answer is compared with the files and with the keys that the processes have read.
+
+#include "sim/run/workloads/reads/reader.h"
+#include "sim/run/workloads/status/status_watch.h"
+
+namespace dogfs::sim {
+
+// The caller restores the files. An error: the cluster did not answer.
+Task<Result<void>> suffer_key_mishap(Desk desk, Cluster& cluster, ReadRecord& record);
+
+}  // namespace dogfs::sim

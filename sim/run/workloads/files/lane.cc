@@ -1,0 +1,28 @@
+#include "sim/run/workloads/files/lane.h"
+
+#include <utility>
+
+#include "core/env/env.h"
+#include "sim/run/workloads/files/arrivals.h"
+#include "sim/run/workloads/files/operation_source.h"
+#include "sim/run/workloads/files/user.h"
+
+namespace dogfs::sim {
+
+Task<> ask_in_turn(User& user, Workload load, uint32_t client, Random random,
+                   std::function<bool()> over) {
+  if (load.rate > 0) co_return co_await ask_at_rate(user, load, client, random, std::move(over));
+  OperationSource source(load, client, random);
+  const Duration early = Instant(load.from) - user.now();
+  if (early > Duration()) co_await user.env().sleep(early);
+  while (!over()) {
+    auto drawn = source.next();
+    if (drawn.over_version)
+      co_await user.replace(std::move(drawn.operation), std::move(drawn.bytes));
+    else
+      co_await user.perform(std::move(drawn.operation), std::move(drawn.bytes));
+    co_await user.env().sleep(source.draw_pause());
+  }
+}
+
+}  // namespace dogfs::sim

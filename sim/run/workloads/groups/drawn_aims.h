@@ -1,0 +1,14 @@
+#pragma once
+// Draws the faults that aim at the steps of a partitioned run (../aimed_faults.h).
+// Pure; it has a random stream of its own, so the other draws of a seed stay as they are.
+
+#include "core/base/random.h"
+#include "sim/run/scenario/scenario.h"
+
+namespace dogfs::sim {
+
+// Adds faults, and gives the first workload enough renames and copies, since those are the
+// transactions. A scenario with one group stays as it is.
+void draw_aims(Random random, Scenario& scenario);
+
+}  // namespace dogfs::sim

@@ -1,0 +1,113 @@
+#include "sim/run/workloads/groups/partition_operator.h"
+
+#include <utility>
+
+#include "core/proto/metadata.pb.h"
+#include "core/rpc/client.h"
+
+namespace dogfs::sim {
+namespace {
+
+constexpr Duration kGroupsCallLimit = 10s;
+constexpr Duration kGroupsRetryPause = 100ms;
+// The limits of a run are so small that the cluster would hardly stop splitting by itself.
+constexpr uint32_t kAutomaticGroupsMax = 3;
+
+proto::ChangeGroupsRequest groups_request(proto::ChangeGroupsRequest::Action action) {
+  proto::ChangeGroupsRequest request;
+  request.set_action(action);
+  return request;
+}
+
+}  // namespace
+
+Task<Result<proto::ChangeGroupsReply>> ask_about_groups(nodes::MetadataCalls& calls,
+                                                        proto::ChangeGroupsRequest request) {
+  CO_TRY(answer,
+         co_await calls.ask(rpc::Method::kChangeGroups, rpc::serialize(request), kGroupsCallLimit));
+  proto::ChangeGroupsReply reply;
+  CO_TRY_VOID(rpc::parse(answer.body, reply));
+  co_return reply;
+}
+
+PartitionOperator::PartitionOperator(Env& env, rpc::Client& rpc, std::vector<Address> metadata,
+                                     Partitioning plan, std::function<void()> splits)
+    : env_(env),
+      calls_(env, rpc, {.servers = std::move(metadata)}),
+      plan_(plan),
+      splits_(std::move(splits)) {}
+
+Task<> PartitionOperator::prepare() {
+  while (plan_.early && !all_split_) {
+    co_await split_once();
+    co_await env_.sleep(kGroupsRetryPause);
+  }
+}
+
+Task<> PartitionOperator::work(const bool* done) {
+  const auto most = static_cast<uint64_t>(2 * plan_.every.count());
+  while (!*done) {
+    co_await env_.sleep(Duration(static_cast<int64_t>(env_.random().below(most + 1))));
+    if (!*done) co_await act();
+  }
+  if (!plan_.automatic) co_return;
+  while (!co_await set_automatic(false)) co_await env_.sleep(kGroupsRetryPause);
+}
+
+Task<> PartitionOperator::act() {
+  if (!all_split_) co_await split_once();
+  auto shown = co_await ask_about_groups(calls_, groups_request(proto::ChangeGroupsRequest::SHOW));
+  if (!shown) co_return;
+  const auto groups = static_cast<uint32_t>(shown->groups_size());
+  const bool automatic = plan_.automatic && groups < plan_.count + kAutomaticGroupsMax;
+  if (automatic != shown->automatic()) co_await set_automatic(automatic);
+  if (plan_.moves && groups > 1) co_await move_one(*std::move(shown));
+}
+
+Task<> PartitionOperator::split_once() {
+  auto dry_run = groups_request(proto::ChangeGroupsRequest::SPLIT);
+  dry_run.set_dry_run(true);
+  dry_run.set_into(plan_.count);
+  const auto planned = co_await ask_about_groups(calls_, std::move(dry_run));
+  if (!planned) {
+    env_.log().debug("no split is planned: {}", planned.error());
+    co_return;
+  }
+  all_split_ = planned->at() == 0;
+  if (all_split_) co_return;
+  auto split = groups_request(proto::ChangeGroupsRequest::SPLIT);
+  split.set_at(planned->at());
+  splits_();
+  const auto made = co_await ask_about_groups(calls_, std::move(split));
+  splits_();
+  if (!made) env_.log().info("the split at {} failed: {}", planned->at(), made.error());
+}
+
+// To any voters of the root group, which is the first row.
+Task<> PartitionOperator::move_one(proto::ChangeGroupsReply shown) {
+  std::vector<uint32_t> servers;
+  for (const auto& member : shown.groups(0).members()) servers.push_back(member.node());
+  if (servers.size() <= kVoters) co_return;
+  Random& random = env_.random();
+  auto move = groups_request(proto::ChangeGroupsRequest::MOVE);
+  const uint64_t row = random.between(1, static_cast<uint64_t>(shown.groups_size()) - 1);
+  move.set_group(shown.groups(static_cast<int>(row)).group());
+  for (size_t i = 0; i < kVoters; ++i) {
+    std::swap(servers[i], servers[i + random.below(servers.size() - i)]);
+    move.add_servers(std::to_string(servers[i]));
+  }
+  const auto begun = co_await ask_about_groups(calls_, std::move(move));
+  if (begun)
+    ++moves_;
+  else
+    env_.log().debug("the group stays where it is: {}", begun.error());
+}
+
+Task<bool> PartitionOperator::set_automatic(bool on) {
+  const auto action =
+      on ? proto::ChangeGroupsRequest::AUTO_ON : proto::ChangeGroupsRequest::AUTO_OFF;
+  const auto set = co_await ask_about_groups(calls_, groups_request(action));
+  co_return set.has_value();
+}
+
+}  // namespace dogfs::sim

@@ -1,0 +1,56 @@
+#pragma once
+// PartitionOperator: the person who splits the metadata into groups, moves groups between servers,
+// and lets the cluster split by itself for a while. It sends the requests of `dogfs admin groups`.
+//
+// Node code, for both worlds: owned by the root task of a client that no fault touches.
+
+#include <cstdint>
+#include <functional>
+#include <vector>
+
+#include "core/env/env.h"
+#include "core/env/task.h"
+#include "nodes/transport/metadata_calls.h"
+#include "sim/run/scenario/scenario.h"
+
+namespace dogfs::proto {
+class ChangeGroupsRequest;
+class ChangeGroupsReply;
+}  // namespace dogfs::proto
+
+namespace dogfs::sim {
+
+// Asks the root group's leader. Errors as of MetadataCalls::ask.
+Task<Result<proto::ChangeGroupsReply>> ask_about_groups(nodes::MetadataCalls& calls,
+                                                        proto::ChangeGroupsRequest request);
+
+class PartitionOperator {
+ public:
+  static constexpr size_t kVoters = 3;  // of a group that it has moved
+
+  // `rpc` outlives it and is run by its owner. `splits` is called before each split and when that
+  // was answered: a split may move the leadership of the group.
+  PartitionOperator(Env& env, rpc::Client& rpc, std::vector<Address> metadata, Partitioning plan,
+                    std::function<void()> splits);
+
+  // Before the load. With an early plan it returns when all groups are there.
+  Task<> prepare();
+  // One act at a time, until `*done`. When it returns, the cluster does not split by itself.
+  Task<> work(const bool* done);
+  uint64_t moves() const { return moves_; }  // that were begun
+
+ private:
+  Task<> split_once();
+  Task<> move_one(proto::ChangeGroupsReply shown);
+  Task<bool> set_automatic(bool on);
+  Task<> act();
+
+  Env& env_;
+  nodes::MetadataCalls calls_;
+  const Partitioning plan_;
+  const std::function<void()> splits_;
+  bool all_split_ = false;
+  uint64_t moves_ = 0;
+};
+
+}  // namespace dogfs::sim

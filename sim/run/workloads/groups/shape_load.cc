@@ -1,0 +1,204 @@
+#include "sim/run/workloads/groups/shape_load.h"
+
+#include <algorithm>
+#include <iterator>
+
+#include "core/base/limits.h"
+#include "sim/check/s3/object_paths.h"
+#include "sim/world/host.h"
+#include "sim/world/world.h"
+
+namespace dogfs::sim {
+namespace {
+
+constexpr NameShape kNameShapes[] = {NameShape::kFlat, NameShape::kWide, NameShape::kDeep};
+constexpr ListingKind kListingKinds[] = {ListingKind::kKeys, ListingKind::kDelimited,
+                                         ListingKind::kVersions, ListingKind::kDelimitedVersions,
+                                         ListingKind::kNative};
+constexpr uint32_t kShapeFillers = 48;
+constexpr Duration kShapePause = 200ms;
+constexpr Duration kWalkEvery = 3s;
+constexpr uint64_t kShapeTrashSeconds = 86'400;
+// A race: writers change a window of keys, and readers ask for that window again and again.
+constexpr uint32_t kRaceWriters = 2;
+constexpr uint32_t kRaceReaders = 2;
+constexpr uint32_t kRaceReadsMax = 8;
+constexpr size_t kRaceWindow = 12;
+constexpr uint32_t kTriesWhenHealed = 10;
+
+ListingKind draw_listing_kind(Random& random) {
+  return kListingKinds[random.below(std::size(kListingKinds))];
+}
+
+// Nothing, a folder above the key, or the start of a name on its path.
+std::string draw_prefix_of(Random& random, const std::string& key, ListingKind kind) {
+  if (key.empty() || random.chance(2, 3)) return {};
+  std::string prefix = key.substr(0, random.below(key.size()));
+  if (kind == ListingKind::kNative || random.chance(1, 2)) prefix.resize(prefix.rfind('/') + 1);
+  return prefix;
+}
+
+}  // namespace
+
+void ShapeLoad::set_up() {
+  if (plan_.names == 0) return;
+  Host& host = cluster_.world().add_host("lister", {});
+  host.set_main([this](Env& env) {
+    nodes::ClientOptions options = cluster_.client_options();
+    options.operation_limit = nodes::ClientOptions().operation_limit;
+    return work_at_desk(env, options, [this](Desk desk) { return work(desk); });
+  });
+  host.boot();
+}
+
+Task<> ShapeLoad::work(Desk desk) {
+  Env& env = desk.env;
+  while (plan_.trash && !co_await desk.client.set_trash(kShapeTrashSeconds))
+    co_await env.sleep(kShapePause);
+  co_await add_buckets(desk, false);
+  set_up_ = true;
+  while (plan_.count > 1 && !cluster_.partitioned() && !stopping_) co_await env.sleep(kShapePause);
+  co_await add_buckets(desk, true);
+  for (ShapedBucket& bucket : buckets_) {
+    // At cluster version 12 each put under the quota locks all groups, and starves other
+    // transactions.
+    const bool quota_first = !is_old_();
+    if (quota_first) co_await bucket.set_quota(&stopping_);
+    // One by one at the end, so that a group runs out of credit while the others have some left.
+    const uint32_t keys = bucket.plan().keys;
+    co_await fill(env, bucket, bucket.plan().quota ? 3 * keys / 4 : keys);
+    co_await bucket.fill(keys, &stopping_);
+    if (!quota_first) co_await bucket.set_quota(&stopping_);
+    if (auto lasting = bucket.lasting_keys(); !lasting.empty())
+      targets_.push_back({&bucket, std::move(lasting)});
+  }
+  if (!targets_.empty())
+    co_await nursery(env, [&](Nursery& children) {
+      children.spawn(keep_walking(env));
+      children.spawn(keep_racing(env));
+      return children.join();
+    });
+  while (!verifying_) co_await env.sleep(kShapePause);
+  for (const Target& target : targets_) co_await list_everything(env, *target.bucket);
+  verified_ = true;
+}
+
+// The buckets of the time before the split get two thirds of their keys at once.
+Task<> ShapeLoad::add_buckets(Desk desk, bool split) {
+  const auto keys = static_cast<uint32_t>(plan_.names / (2 * std::size(kNameShapes)));
+  for (const NameShape shape : kNameShapes) {
+    const bool quota = plan_.quota && split && shape == NameShape::kFlat;
+    ShapedBucket& bucket = buckets_.emplace_back(
+        ShapedBucket::Surroundings{desk.env, desk.client, violations_, tally_},
+        ShapedBucket::Plan{.name = fmt::format("{}{}", model::kShapedStem, buckets_.size()),
+                           .shape = shape,
+                           .keys = keys,
+                           .versioned = !quota && desk.env.random().chance(1, 4),
+                           .quota = quota});
+    co_await bucket.create(&stopping_);
+    if (!split) co_await fill(desk.env, bucket, 2 * keys / 3);
+  }
+}
+
+Task<> ShapeLoad::fill(Env& env, ShapedBucket& bucket, uint32_t keys) {
+  co_await nursery(env, [&](Nursery& fillers) {
+    for (uint32_t i = 0; i < kShapeFillers; ++i) fillers.spawn(bucket.fill(keys, &stopping_));
+    return fillers.join();
+  });
+}
+
+// A race begins on time even if the race before still waits for a group that is away.
+Task<> ShapeLoad::keep_racing(Env& env) {
+  co_await nursery(env, [&](Nursery& races) { return start_races(env, races); });
+}
+
+Task<> ShapeLoad::start_races(Env& env, Nursery& races) {
+  constexpr size_t kRacesAtOnceMax = 3;
+  for (; !stopping_; co_await env.sleep(std::chrono::milliseconds(env.random().below(1200))))
+    if (races.size() < kRacesAtOnceMax)
+      races.spawn(race(env, &targets_[env.random().below(targets_.size())]));
+  co_await races.join();
+}
+
+Task<> ShapeLoad::race(Env& env, const Target* target) {
+  const size_t start = env.random().below(target->keys.size());
+  const size_t window = std::min(kRaceWindow, target->keys.size() - start);
+  const auto draw_key = [&] { return target->keys[start + env.random().below(window)]; };
+  uint32_t writers = kRaceWriters;
+  co_await nursery(env, [&](Nursery& children) {
+    for (uint32_t i = 0; i < kRaceWriters; ++i) {
+      std::string first = draw_key();
+      children.spawn(write_in_race(*target->bucket, {std::move(first), draw_key()}, writers));
+    }
+    const std::string after = start > 0 ? target->keys[start - 1] : "";
+    for (uint32_t i = 0; i < kRaceReaders; ++i)
+      children.spawn(read_in_race(env, *target->bucket, after, &writers));
+    return children.join();
+  });
+}
+
+Task<> ShapeLoad::write_in_race(ShapedBucket& bucket, std::pair<std::string, std::string> keys,
+                                uint32_t& writers) {
+  co_await bucket.churn(std::move(keys.first), std::move(keys.second));
+  --writers;
+}
+
+Task<> ShapeLoad::read_in_race(Env& env, ShapedBucket& bucket, std::string after,
+                               const uint32_t* writers) {
+  Random& random = env.random();
+  const auto latency = static_cast<uint64_t>(cluster_.shape().latency_max.count());
+  for (uint32_t reads = 0; reads < kRaceReadsMax && *writers > 0; ++reads) {
+    co_await env.sleep(Duration(static_cast<int64_t>(random.below(4 * latency))));
+    const ListingKind kind = draw_listing_kind(random);
+    const auto limit = static_cast<uint32_t>(random.between(2, 2 * kRaceWindow));
+    auto listing = ShapedBucket::listing(kind, draw_prefix_of(random, after, kind), after, limit);
+    if (!co_await (random.chance(1, 8) ? bucket.sum() : bucket.next_page(listing))) co_return;
+  }
+}
+
+// At cluster version 12 a large page locks whole groups for seconds, or is refused.
+Task<> ShapeLoad::keep_walking(Env& env) {
+  constexpr uint32_t kLimits[] = {17, 60, 250, limits::kListPageMax};
+  Random& random = env.random();
+  for (; !stopping_; co_await env.sleep(kWalkEvery)) {
+    if (is_old_()) continue;
+    const Target& target = targets_[random.below(targets_.size())];
+    const ListingKind kind = draw_listing_kind(random);
+    const std::string& key = target.keys[random.below(target.keys.size())];
+    const uint32_t limit = kLimits[random.below(std::size(kLimits))];
+    co_await walk(env, *target.bucket,
+                  ShapedBucket::listing(kind, draw_prefix_of(random, key, kind), "", limit));
+  }
+}
+
+Task<> ShapeLoad::walk(Env& env, ShapedBucket& bucket, ShapedBucket::Listing listing) {
+  const std::string what = "a page of " + bucket.plan().name;
+  while (listing.more)
+    if (!co_await insist(env, what, [&] { return bucket.next_page(listing); })) co_return;
+  ++tally_["shaped_listings"];
+}
+
+Task<> ShapeLoad::list_everything(Env& env, ShapedBucket& bucket) {
+  for (const ListingKind kind : kListingKinds)
+    if (!is_old_())
+      co_await walk(env, bucket, ShapedBucket::listing(kind, "", "", limits::kListPageMax));
+  co_await insist(env, "the sum of " + bucket.plan().name, [&] { return bucket.sum(); });
+}
+
+// A read may fail while faults last, but not again and again in the healed cluster.
+Task<bool> ShapeLoad::insist(Env& env, std::string what, std::function<Task<Result<void>>()> ask) {
+  for (uint32_t failures = 0;; co_await env.sleep(kShapePause)) {
+    const auto answered = co_await ask();
+    if (answered) co_return true;
+    if (!verifying_ || ++failures < kTriesWhenHealed) continue;
+    violations_.add(Oracle::kLiveness, "{} fails in the healed cluster: {}", what,
+                    answered.error());
+    co_return false;
+  }
+}
+
+void ShapeLoad::count(Tally& tally) const {
+  for (const auto& [name, count] : tally_) tally[name] += count;
+}
+
+}  // namespace dogfs::sim

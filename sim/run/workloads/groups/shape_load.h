@@ -1,0 +1,77 @@
+#pragma once
+// ShapeLoad: thousands of names in flat, wide and deep buckets, which are listed and summed while
+// writers change them (README.md). Its client has a host that no fault touches. A run without
+// `Partitioning::names` has no such host.
+// Owned by the run, outlives the process. The run and the task talk through plain flags.
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/env/nursery.h"
+#include "core/env/task.h"
+#include "sim/check/floors.h"
+#include "sim/run/cluster/cluster.h"
+#include "sim/run/scenario/scenario.h"
+#include "sim/run/workloads/groups/shaped_bucket.h"
+#include "sim/run/workloads/status/status_watch.h"
+
+namespace dogfs::sim {
+
+class ShapeLoad {
+ public:
+  // `is_old` says whether the cluster still awaits its upgrade.
+  ShapeLoad(Cluster& cluster, Violations& violations, std::function<bool()> is_old)
+      : cluster_(cluster),
+        violations_(violations),
+        plan_(cluster.shape().groups),
+        is_old_(std::move(is_old)) {}
+
+  // Boots the client, which fills the buckets of the time before the split.
+  void set_up();
+  bool is_set_up() const { return plan_.names == 0 || set_up_; }
+  void stop() { stopping_ = true; }
+  // Every bucket is listed in every way, and summed.
+  void verify() { verifying_ = true; }
+  bool verified() const { return plan_.names == 0 || verified_; }
+  void count(Tally& tally) const;
+
+ private:
+  // A bucket that is filled.
+  struct Target {
+    ShapedBucket* bucket;
+    std::vector<std::string> keys;
+  };
+
+  Task<> work(Desk desk);
+  Task<> add_buckets(Desk desk, bool split);
+  Task<> fill(Env& env, ShapedBucket& bucket, uint32_t keys);
+  Task<> keep_racing(Env& env);
+  Task<> start_races(Env& env, Nursery& races);
+  Task<> race(Env& env, const Target* target);
+  // `writers`: those of the race that have not ended.
+  static Task<> write_in_race(ShapedBucket& bucket, std::pair<std::string, std::string> keys,
+                              uint32_t& writers);
+  Task<> read_in_race(Env& env, ShapedBucket& bucket, std::string after, const uint32_t* writers);
+  Task<> keep_walking(Env& env);
+  Task<> walk(Env& env, ShapedBucket& bucket, ShapedBucket::Listing listing);
+  Task<> list_everything(Env& env, ShapedBucket& bucket);
+  Task<bool> insist(Env& env, std::string what, std::function<Task<Result<void>>()> ask);
+
+  Cluster& cluster_;
+  Violations& violations_;
+  const Partitioning plan_;
+  const std::function<bool()> is_old_;
+  std::deque<ShapedBucket> buckets_;
+  std::deque<Target> targets_;
+  Tally tally_;
+  bool set_up_ = false;
+  bool stopping_ = false;
+  bool verifying_ = false;
+  bool verified_ = false;
+};
+
+}  // namespace dogfs::sim

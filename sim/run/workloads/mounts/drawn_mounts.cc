@@ -1,0 +1,82 @@
+#include "sim/run/workloads/mounts/drawn_mounts.h"
+
+#include <algorithm>
+#include <chrono>
+#include <tuple>
+
+#include "core/base/random.h"
+#include "sim/run/runner/swarm/swarm.h"
+
+namespace dogfs::sim {
+namespace {
+
+Duration draw_milliseconds(Random& random, uint64_t least, uint64_t most) {
+  return std::chrono::milliseconds(random.between(least, most));
+}
+
+// Mounts need the newest cluster version, and take the time of the loads that leave.
+void make_room_for_mounts(Scenario& scenario) {
+  ClusterShape& shape = scenario.cluster;
+  shape.version.reset();
+  shape.groups.upgrade_at.reset();
+  scenario.objects = {};
+  scenario.reading = {};
+  scenario.appending = {};
+  if (shape.security == Security::kOff) scenario.guarding.change_every = {};
+  for (Workload& load : scenario.workload) load.think *= 2;
+  scenario.expect.operations_min /= 3;
+}
+
+// Pauses and cuts last from less than a renewal to twice the silence of a claim. Some strike a
+// write under a lock, and last until another mount can have used that lock.
+void draw_mount_faults(Random random, Scenario& scenario) {
+  const auto longest = static_cast<uint64_t>(2 * to_ms(scenario.cluster.claim_silence));
+  for (const FaultKind kind : {FaultKind::kKill, FaultKind::kPause, FaultKind::kPartition}) {
+    for (uint64_t left = random.chance(3, 4) ? random.between(1, 4) : 0; left > 0; --left) {
+      Fault& fault = scenario.faults.emplace_back(Fault{
+          .at = draw_milliseconds(random, 4000, 40'000),
+          .kind = kind,
+          .victim = "mount:any",
+          .duration = draw_milliseconds(random, 300, kind == FaultKind::kKill ? 2000 : longest)});
+      if (kind != FaultKind::kKill && random.chance(1, 2)) {
+        fault.victim = "mount:writing";
+        fault.duration = draw_milliseconds(random, longest * 3 / 4, longest);
+      }
+      if (kind != FaultKind::kPartition || random.chance(1, 2)) continue;
+      if (random.chance(1, 2))
+        fault.peer = random.chance(1, 2) ? "metadata:all" : "chunk:all";
+      else
+        fault.direction = random.chance(1, 2) ? Direction::kIn : Direction::kOut;
+    }
+  }
+  std::ranges::sort(scenario.faults, {}, [](const Fault& fault) {
+    return std::tuple(fault.at, fault.kind, fault.victim);
+  });
+}
+
+}  // namespace
+
+Scenario draw_mount_scenario(uint64_t seed) {
+  Scenario scenario = draw_swarm_scenario(seed);
+  // These runs are rare, and cannot have mounts or spare their load.
+  if (scenario.cluster.older_build || scenario.reading.encrypted) return scenario;
+  make_room_for_mounts(scenario);
+  Random random = Random(seed).fork("mounts");
+  ClusterShape& shape = scenario.cluster;
+  shape.claim_silence = 6s;
+  scenario.mounts = {.clients = static_cast<uint32_t>(random.between(2, 3)),
+                     .think = draw_milliseconds(random, 300, 700),
+                     .until = scenario.workload.front().until,
+                     .timeout = draw_milliseconds(random, 3000, 12'000),
+                     .trash = shape.groups.names == 0 && random.chance(1, 3)};
+  // Then overwritten bytes are compacted and deleted within the run.
+  if (random.chance(1, 2)) {
+    shape.append_idle = 2s;
+    shape.deletion_grace = draw_milliseconds(random, 2000, 5000);
+    shape.compact_after = draw_milliseconds(random, 1000, 3000);
+  }
+  draw_mount_faults(random.fork("faults"), scenario);
+  return scenario;
+}
+
+}  // namespace dogfs::sim

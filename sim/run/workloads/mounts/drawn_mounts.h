@@ -1,0 +1,16 @@
+#pragma once
+// The randomised runs that have mounts: every fourth, from seed 3 on. Their choices have a random
+// stream of their own, so the other seeds keep their runs. Pure.
+
+#include <cstdint>
+
+#include "sim/run/scenario/scenario.h"
+
+namespace dogfs::sim {
+
+constexpr bool is_mount_seed(uint64_t seed) { return seed % 4 == 3; }
+
+// The run of the swarm, with mounts in place of some other loads. A few kinds of runs stay without.
+Scenario draw_mount_scenario(uint64_t seed);
+
+}  // namespace dogfs::sim

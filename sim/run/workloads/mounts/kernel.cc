@@ -1,0 +1,213 @@
+// Kernel: mounting, names and attributes.
+
+#include "sim/run/workloads/mounts/kernel.h"
+
+#include <tuple>
+
+#include "core/base/check.h"
+
+namespace dogfs::sim::posix {
+namespace {
+
+// So that a listing takes several requests.
+constexpr size_t kEntriesPerRequest = 4;
+
+}  // namespace
+
+Kernel::Kernel(Env& env, nodes::Client& client, mount::MountOptions options)
+    : env_(env),
+      uid_(options.uid),
+      files_(env, client, *this, *this, std::move(options)),
+      root_(std::make_shared<KernelInode>(env, mount::kRootNode)),
+      inodes_{{mount::kRootNode, root_}} {}
+
+Task<Result<void>> Kernel::serve(std::function<Task<>()> work) {
+  CO_TRY_VOID(co_await files_.attach());
+  co_await nursery(env_, [&](Nursery& mounted) {
+    mounted.spawn(files_.run());
+    return nursery(env_, [&](Nursery& releases) { return run_mounted(releases, work); });
+  });
+  co_return Result<void>();
+}
+
+Task<> Kernel::run_mounted(Nursery& releases, std::function<Task<>()> work) {
+  releases_ = &releases;
+  co_await env_.sleep(1ms);  // FileSystem::run() begins
+  co_await work();
+  co_await releases.join();
+  std::ignore = co_await files_.detach();
+}
+
+void Kernel::shrink() {
+  dentries_.clear();
+  std::erase_if(inodes_, [this](const auto& entry) {
+    const Node& node = entry.second;
+    if (node.use_count() == 1) files_.forget(node->number, node->lookups);
+    return node.use_count() == 1;
+  });
+}
+
+void Kernel::Unlock::operator()(KernelInode* inode) const {
+  inode->is_locked = false;
+  ++inode->name_version;
+  inode->changed.notify();
+}
+
+Task<Kernel::Locked> Kernel::lock_inode(Node node) {
+  while (node->is_locked) co_await node->changed.wait();
+  node->is_locked = true;
+  co_return Locked(node.get(), Unlock{node});
+}
+
+// Linux locks each page, and so waits for the reads that are under way.
+Task<> Kernel::invalidate(mount::NodeNumber node) {
+  const auto found = inodes_.find(node);
+  if (found == inodes_.end()) co_return;
+  const Node inode = found->second;
+  outdate_stat(*inode);
+  drop_pages(*inode);
+  const uint64_t now = version_;
+  while (!inode->reads.empty() && *inode->reads.begin() < now) co_await inode->changed.wait();
+}
+
+void Kernel::outdate_stat(KernelInode& inode) {
+  inode.stat_version = ++version_;
+  inode.valid_until = {};
+}
+
+void Kernel::drop_pages(KernelInode& inode) {
+  inode.pages.clear();
+  ++inode.page_version;
+}
+
+bool Kernel::take_stat(KernelInode& inode, const mount::Stat& stat, uint64_t asked) {
+  if (inode.stat_version > asked) return false;
+  if (stat.length != inode.stat.length || stat.modified != inode.stat.modified) drop_pages(inode);
+  inode.stat = stat;
+  inode.stat_version = ++version_;
+  inode.valid_until = env_.now() + stat.valid_for;
+  return true;
+}
+
+Node Kernel::hold(const mount::Entry& entry, uint64_t asked) {
+  Node& node = inodes_[entry.node];
+  if (!node) node = std::make_shared<KernelInode>(env_, entry.node);
+  ++node->lookups;
+  take_stat(*node, entry.stat, asked);
+  return node;
+}
+
+void Kernel::keep_name(const Node& directory, std::string name, const Node& node,
+                       Duration valid_for) {
+  dentries_[{directory->number, std::move(name)}] = {directory, node, env_.now() + valid_for};
+}
+
+void Kernel::drop_name(const Node& directory, const std::string& name) {
+  if (const auto dropped = dentries_.extract({directory->number, name}))
+    outdate_stat(*dropped.mapped().node);
+}
+
+bool Kernel::has_cached(const Node& directory, const std::string& name) const {
+  const auto found = dentries_.find({directory->number, name});
+  return found != dentries_.end() && env_.now() < found->second.valid_until;
+}
+
+SystemCall<Node> Kernel::look_up(Node directory, std::string name, uint32_t process) {
+  if (has_cached(directory, name)) co_return dentries_.at({directory->number, name}).node;
+  const uint64_t asked = version_;
+  const uint64_t names = directory->name_version;
+  CO_TRY(entry, co_await files_.look_up(directory->number, name, caller(process)));
+  Node node = hold(entry, asked);
+  if (names == directory->name_version && !directory->is_locked)
+    keep_name(directory, std::move(name), node, entry.valid_for);
+  co_return node;
+}
+
+SystemCall<Node> Kernel::make(Node directory, std::string name, mount::NewInode inode) {
+  const Locked locked = co_await lock_inode(directory);
+  const uint64_t asked = version_;
+  CO_TRY(entry, co_await files_.make(caller(0), directory->number, name, std::move(inode)));
+  Node node = hold(entry, asked);
+  keep_name(directory, std::move(name), node, entry.valid_for);
+  outdate_stat(*directory);
+  co_return node;
+}
+
+SystemCall<> Kernel::link(Node node, Node directory, std::string name) {
+  const Locked locked = co_await lock_inode(directory);
+  const uint64_t asked = version_;
+  CO_TRY(entry, co_await files_.link(node->number, directory->number, name));
+  CHECK(entry.node == node->number, "a link to {} is {}", node->number, entry.node);
+  keep_name(directory, std::move(name), hold(entry, asked), entry.valid_for);
+  outdate_stat(*directory);
+  co_return mount::Outcome<>();
+}
+
+SystemCall<> Kernel::remove(Node directory, std::string name, bool is_directory) {
+  const Locked locked = co_await lock_inode(directory);
+  const auto removed = co_await files_.remove(directory->number, name, is_directory);
+  drop_name(directory, name);
+  outdate_stat(*directory);
+  co_return removed;
+}
+
+SystemCall<> Kernel::rename(Node from, std::string name, Node to, std::string to_name,
+                            bool no_replace) {
+  const Locked first = co_await lock_inode(from->number < to->number ? from : to);
+  Locked second;
+  if (from != to) second = co_await lock_inode(from->number < to->number ? to : from);
+  const auto moved = co_await files_.rename(from->number, name, to->number, to_name, no_replace);
+  drop_name(from, name);
+  drop_name(to, to_name);
+  outdate_stat(*from);
+  outdate_stat(*to);
+  co_return moved;
+}
+
+SystemCall<std::map<std::string, mount::Stat>> Kernel::list(Node directory) {
+  CO_TRY(handle, co_await files_.open_directory(directory->number));
+  std::map<std::string, mount::Stat> listed;
+  mount::Outcome<> outcome;
+  uint64_t offset = 0;
+  for (size_t taken = 1; outcome && taken > 0;) {
+    const Locked locked = co_await lock_inode(directory);
+    const uint64_t asked = version_;
+    taken = 0;
+    const auto take = [&](const mount::DirectoryEntry& next) {
+      if (taken == kEntriesPerRequest) return false;
+      ++taken;
+      offset = next.next_offset;
+      if (next.name == "." || next.name == "..") return true;
+      const std::string name(next.name);
+      CHECK(listed.emplace(name, next.entry.stat).second, "{} is listed twice", name);
+      if (next.entry.node != 0)
+        keep_name(directory, name, hold(next.entry, asked), next.entry.valid_for);
+      return true;
+    };
+    outcome = co_await files_.read_directory(handle, offset, true, take);
+  }
+  files_.release_directory(handle);
+  CO_TRY_VOID(outcome);
+  co_return listed;
+}
+
+SystemCall<mount::Stat> Kernel::stat(Node node) {
+  while (env_.now() >= node->valid_until) {
+    const uint64_t asked = version_;
+    CO_TRY(found, co_await files_.stat(node->number));
+    if (take_stat(*node, found, asked)) break;
+  }
+  co_return node->stat;
+}
+
+SystemCall<> Kernel::set_stat(Node node, mount::StatChange change, mount::HandleNumber handle) {
+  const Locked locked = co_await lock_inode(node);
+  const auto changed = co_await files_.set_stat(node->number, change, handle);
+  outdate_stat(*node);
+  if (change.length) drop_pages(*node);
+  CO_TRY_VOID(changed);
+  take_stat(*node, *changed, version_);
+  co_return mount::Outcome<>();
+}
+
+}  // namespace dogfs::sim::posix

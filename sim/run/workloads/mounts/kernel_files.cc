@@ -1,0 +1,177 @@
+// Kernel: open files and their pages.
+
+#include <algorithm>
+#include <cerrno>
+
+#include "sim/run/workloads/mounts/kernel.h"
+
+namespace dogfs::sim::posix {
+namespace {
+
+constexpr uint64_t kPageBytes = 4 << 10;
+constexpr uint64_t kPagesAhead = 4;
+constexpr uint64_t kRequestBytesMax = 1 << 20;
+
+}  // namespace
+
+SystemCall<Descriptor> Kernel::open(Node directory, std::string name, OpenRequest request) {
+  auto opened = co_await open_once(directory, name, request);
+  if (opened || opened.error() != ESTALE) co_return opened;
+  drop_name(directory, name);
+  co_return co_await open_once(std::move(directory), std::move(name), request);
+}
+
+SystemCall<Descriptor> Kernel::open_once(Node directory, std::string name, OpenRequest request) {
+  if (request.mode.exclusive) drop_name(directory, name);
+  const auto found = co_await look_up(directory, name, request.process);
+  if (found && request.mode.exclusive) co_return std::unexpected(EEXIST);
+  if (found) {
+    CO_TRY(opened, co_await files_.open(caller(request.process), (*found)->number, request.mode));
+    co_return Descriptor{*found, opened, request.process};
+  }
+  if (found.error() != ENOENT || !request.creates) co_return std::unexpected(found.error());
+  const Locked locked = co_await lock_inode(directory);
+  const uint64_t asked = version_;
+  CO_TRY(made, co_await files_.create(caller(request.process), directory->number, name,
+                                      request.bits, request.mode));
+  const Node node = hold(made.entry, asked);
+  keep_name(directory, std::move(name), node, made.entry.valid_for);
+  outdate_stat(*directory);
+  co_return Descriptor{node, made.opened, request.process};
+}
+
+// A short reply shows the end of the file. The rest of its last page is zeros.
+SystemCall<std::string> Kernel::fetch_pages(Descriptor file, uint64_t first, uint64_t count) {
+  KernelInode& inode = *file.node;
+  const uint64_t pages = inode.page_version;
+  const uint64_t request = ++version_;
+  inode.reads.insert(request);
+  const auto got = co_await files_.read(file.opened.handle, first * kPageBytes, count * kPageBytes);
+  inode.reads.erase(request);
+  inode.changed.notify();
+  CO_TRY_VOID(got);
+  std::string bytes;
+  for (const Buffer& piece : *got) bytes += piece.text();
+  if (pages != inode.page_version) co_return bytes;
+  for (uint64_t at = 0; at < bytes.size(); at += kPageBytes)
+    inode.pages.try_emplace(first + at / kPageBytes, bytes, at, kPageBytes)
+        .first->second.resize(kPageBytes);
+  if (bytes.size() < count * kPageBytes && first * kPageBytes + bytes.size() < inode.stat.length) {
+    inode.stat.length = first * kPageBytes + bytes.size();
+    outdate_stat(inode);
+  }
+  co_return bytes;
+}
+
+SystemCall<std::string> Kernel::read(Descriptor file, uint64_t offset, uint64_t length) {
+  std::string out;
+  if (file.opened.direct) {
+    CO_TRY(pieces, co_await files_.read(file.opened.handle, offset, length));
+    for (const Buffer& piece : pieces) out += piece.text();
+    co_return out;
+  }
+  CO_TRY_VOID(co_await stat(file.node));
+  const KernelInode& inode = *file.node;
+  for (uint64_t at = offset; at < std::min(offset + length, inode.stat.length);
+       at = offset + out.size()) {
+    const uint64_t end = std::min(offset + length, inode.stat.length);
+    const uint64_t page = at / kPageBytes;
+    const auto next = inode.pages.lower_bound(page);
+    if (next != inode.pages.end() && next->first == page) {
+      out.append(next->second, at % kPageBytes, end - at);
+      ++cached_reads_;
+      continue;
+    }
+    const uint64_t count =
+        std::min({(end - 1) / kPageBytes + 1 + kPagesAhead - page, kRequestBytesMax / kPageBytes,
+                  next == inode.pages.end() ? UINT64_MAX : next->first - page});
+    CO_TRY(bytes, co_await fetch_pages(file, page, count));
+    if (bytes.size() > at % kPageBytes) out.append(bytes, at % kPageBytes, end - at);
+    if (bytes.size() < count * kPageBytes) break;
+  }
+  co_return out;
+}
+
+// A page that is written whole is up to date; a part of a missing page is not kept.
+void Kernel::write_to_pages(KernelInode& inode, uint64_t offset, std::string_view bytes) {
+  while (!bytes.empty()) {
+    const std::string_view part = bytes.substr(0, kPageBytes - offset % kPageBytes);
+    if (part.size() == kPageBytes)
+      inode.pages[offset / kPageBytes] = part;
+    else if (const auto page = inode.pages.find(offset / kPageBytes); page != inode.pages.end())
+      page->second.replace(offset % kPageBytes, part.size(), part);
+    offset += part.size();
+    bytes.remove_prefix(part.size());
+  }
+}
+
+SystemCall<> Kernel::write(Descriptor file, uint64_t offset, Buffer bytes) {
+  const Locked locked = co_await lock_inode(file.node);
+  KernelInode& inode = *file.node;
+  if (file.opened.direct) offset = inode.stat.length;
+  while (!bytes.empty()) {
+    const Buffer part = bytes.slice(0, std::min<uint64_t>(bytes.size(), kRequestBytesMax));
+    const auto place = file.opened.direct ? std::nullopt : std::optional(offset);
+    const auto written = co_await files_.write(file.opened.handle, place, part);
+    outdate_stat(inode);
+    CO_TRY_VOID(written);
+    ++inode.page_version;
+    if (place)
+      write_to_pages(inode, offset, part.text());
+    else
+      inode.pages.erase(inode.pages.lower_bound(offset / kPageBytes), inode.pages.end());
+    offset += part.size();
+    inode.stat.length = std::max(inode.stat.length, offset);
+    bytes = bytes.suffix(part.size());
+  }
+  co_return mount::Outcome<>();
+}
+
+SystemCall<> Kernel::punch_hole(Descriptor file, metadata::FileRange range) {
+  const Locked locked = co_await lock_inode(file.node);
+  const auto punched = co_await files_.allocate(file.opened.handle, range, true, true);
+  outdate_stat(*file.node);
+  drop_pages(*file.node);
+  co_return punched;
+}
+
+SystemCall<uint64_t> Kernel::copy_range(Descriptor from, uint64_t from_offset, Descriptor to,
+                                        metadata::FileRange range) {
+  const Locked locked = co_await lock_inode(to.node);
+  const auto copied =
+      co_await files_.copy_range(from.opened.handle, from_offset, to.opened.handle, range);
+  outdate_stat(*to.node);
+  drop_pages(*to.node);
+  co_return copied;
+}
+
+Task<> Kernel::interrupt_after(Env& env, Duration patience, Event* signal) {
+  co_await env.sleep(patience);
+  signal->set();
+}
+
+Task<> Kernel::await_lock(Descriptor file, metadata::FileLock lock, Event* signal,
+                          mount::Outcome<>* outcome) {
+  *outcome = co_await files_.lock(file.opened.handle, lock, signal);
+}
+
+// A lock of flock(2) belongs to the description, and a range to the process.
+SystemCall<> Kernel::lock(Descriptor file, metadata::FileLock lock, Duration patience) {
+  lock.owner = lock.whole ? file.opened.handle : file.process;
+  if (patience == 0s) co_return co_await files_.lock(file.opened.handle, lock, nullptr);
+  Event signal(env_);
+  mount::Outcome<> outcome;
+  co_await nursery(env_, [&](Nursery& children) {
+    children.spawn(interrupt_after(env_, patience, &signal));
+    return await_lock(file, lock, &signal, &outcome);
+  });
+  co_return outcome;
+}
+
+SystemCall<> Kernel::close(Descriptor file) {
+  const auto flushed = co_await flush(file);
+  releases_->spawn(files_.release(file.opened.handle, file.opened.handle));
+  co_return flushed;
+}
+
+}  // namespace dogfs::sim::posix

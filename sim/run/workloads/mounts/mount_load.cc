@@ -1,0 +1,361 @@
+#include "sim/run/workloads/mounts/mount_load.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/namespace/state_machine.h"
+#include "core/namespace/store/tables.h"
+#include "nodes/client/memory_stream.h"
+#include "nodes/gateway/gateway.h"
+#include "sim/check/encryption/secrecy.h"
+#include "sim/check/posix/segment_seeds.h"
+#include "sim/run/cluster/users.h"
+#include "sim/run/workloads/mounts/programs.h"
+#include "sim/run/workloads/mounts/visitor.h"
+#include "sim/run/workloads/objects/object_calls.h"
+#include "sim/world/disk_image.h"
+#include "sim/world/world.h"
+
+namespace dogfs::sim {
+namespace {
+
+constexpr const char* kMountChecker = "mount-checker";
+constexpr const char* kMountUser = "mona";
+constexpr const char* kSharingUser = "sharon";
+constexpr uint32_t kMountUserId = 1000;
+constexpr Duration kMountPause = 200ms;
+constexpr int kRenewalsPerClaim = 6;
+constexpr Duration kClaimsEndWithin = 20s;  // after their silence
+constexpr uint64_t kMountTrashSeconds = 5;
+constexpr uint32_t kVisitors = 2;
+
+// Mounts count from 1. The second is a user's, and the third is shared by a user who may do that.
+bool is_users_mount(uint32_t number) { return number % 3 == 2; }
+bool is_shared_by_user(uint32_t number) { return number % 3 == 0; }
+
+std::string mount_policy(bool may_share) {
+  return fmt::format(
+      R"({{"Version":"2012-10-17","Statement":[{}{{"Effect":"Allow","Action":"s3:*",)"
+      R"("Resource":["arn:aws:s3:::{}*","arn:aws:s3:::{}*","arn:aws:s3:::{}*"]}},)"
+      R"({{"Effect":"Allow","Action":["s3:Get*","s3:List*"],"Resource":"arn:aws:s3:::{}*"}}]}})",
+      may_share ? R"({"Effect":"Allow","Action":"admin:SharedMount"},)" : "", posix::kPlainBucket,
+      posix::kEncryptedBucket, posix::kVersionedBucket, posix::kReadOnlyBucket);
+}
+
+mount::MountOptions shared_mount(const Scenario& scenario) {
+  return {.shared = true,
+          .memory_bytes = 32 << 20,
+          .renew_every = scenario.cluster.claim_silence / kRenewalsPerClaim,
+          .timeout = scenario.mounts.timeout};
+}
+
+nodes::ClientOptions client_of_mount(const Scenario& scenario, nodes::ClientOptions options) {
+  mount::tune_client(shared_mount(scenario), options);
+  options.asker = {.root = true};
+  return options;
+}
+
+Task<> with_client(Env& env, nodes::ClientOptions options,
+                   std::function<Task<>(nodes::Client&)> work) {
+  nodes::Client client(env, std::move(options));
+  co_await nursery(env, [&](Nursery& children) {
+    children.spawn(client.run());
+    return work(client);
+  });
+}
+
+Task<Result<void>> put_whole(nodes::Client& client, std::string path, Buffer bytes) {
+  nodes::MemorySource source(std::move(bytes));
+  CO_TRY_VOID(co_await client.put(std::move(path), source, {}));
+  co_return Result<void>();
+}
+
+Task<> set_up_by_mount(posix::Programs& programs, mount::Outcome<>& outcome) {
+  outcome = co_await programs.set_up();
+}
+
+Task<> attach_shared(Env& env, nodes::Client& client, mount::MountOptions options,
+                     posix::MountRecord& record) {
+  posix::Kernel kernel(env, client, std::move(options));
+  const auto attached = co_await kernel.file_system().attach();
+  if (attached)
+    record.violations.add(Oracle::kRights, "a user without admin:SharedMount has a shared mount");
+  else if (attached.error().is(Code::kDenied))
+    ++record.tally["denied.shared_mount"];
+}
+
+}  // namespace
+
+MountLoad::MountLoad(Cluster& cluster, const Scenario& scenario, State state,
+                     Violations& violations)
+    : cluster_(cluster), scenario_(scenario), load_(scenario.mounts), state_(std::move(state)) {
+  set_up_ = verified_ = load_.clients == 0;
+  if (load_.clients == 0) return;
+  record_ = std::make_unique<posix::MountRecord>(cluster, scenario, cluster.random("mounts", 0),
+                                                 violations);
+  gateway_ = cluster.add(Machines::Part::kGateway, [this](Env& env) { return gateway_main(env); });
+  hosts_.push_back(
+      cluster.add(Machines::Part::kClient, [this](Env& env) { return visitor_main(env); }));
+  for (uint32_t number = 1; number <= load_.clients; ++number) {
+    Host& host = cluster.add_mount();
+    host.set_main([this, number](Env& env) { return mount_main(env, number); });
+    hosts_.push_back(host.name());
+    if (has_policies() && (is_users_mount(number) || is_shared_by_user(number)))
+      cluster.keyring().assign(
+          host, Keyring::credentials_of(is_users_mount(number) ? kMountUser : kSharingUser));
+  }
+  running_.insert(hosts_.begin(), hosts_.end());
+  cluster.add_checker(kMountChecker, [this](Env& env) { return checker_main(env); });
+}
+
+MountLoad::~MountLoad() = default;
+
+void MountLoad::start() {
+  if (record_) cluster_.boot(kMountChecker);
+}
+
+// --- The checker ---
+
+Task<> MountLoad::checker_main(Env& env) {
+  return with_client(env, cluster_.client_options(),
+                     [this, &env](nodes::Client& client) { return check(env, client); });
+}
+
+Task<> MountLoad::check(Env& env, nodes::Client& client) {
+  for (;; co_await env.sleep(kMountPause)) {
+    auto made = co_await make_users(env, client);
+    if (made) made = co_await make_buckets(client);
+    if (made) made = co_await make_files(env, client);
+    if (made) break;
+    env.log().info("the files of the mounts are not made yet: {}", made.error());
+  }
+  set_up_ = true;
+  cluster_.boot_soon(gateway_);
+  for (const std::string& host : hosts_) cluster_.boot_soon(host);
+  while (!verifying_ || !running_.empty()) co_await env.sleep(kMountPause);
+  co_await with_client(env, client_of_mount(scenario_, cluster_.client_options()),
+                       [this, &env](nodes::Client& own) { return audit(env, own); });
+  co_await await_no_claims(env);
+  verified_ = true;
+}
+
+Task<Result<void>> MountLoad::make_users(Env& env, nodes::Client& client) {
+  if (!has_policies()) co_return Result<void>();
+  CO_TRY_VOID(co_await create_user(env, client, kMountUser, mount_policy(false)));
+  co_return co_await create_user(env, client, kSharingUser, mount_policy(true));
+}
+
+Task<Result<void>> MountLoad::make_buckets(nodes::Client& client) {
+  for (const std::string_view name : {posix::kPlainBucket, posix::kEncryptedBucket,
+                                      posix::kVersionedBucket, posix::kReadOnlyBucket}) {
+    metadata::CreateBucket bucket = versioned_bucket(std::string(name));
+    if (name != posix::kVersionedBucket) bucket.labels.clear();
+    const auto made = co_await change_object(client, std::move(bucket));
+    if (!made && !made.error().is(Code::kExists)) co_return fail(made.error());
+  }
+  const std::string key(metadata::kDefaultKeyName);
+  CO_TRY_VOID(co_await client.check_key(key));
+  CO_TRY_VOID(co_await client.set_layout(fmt::format("/{}", posix::kEncryptedBucket),
+                                         {.encryption_key = key}, false));
+  if (load_.trash) CO_TRY_VOID(co_await client.set_trash(kMountTrashSeconds));
+  co_return Result<void>();
+}
+
+// Tables that are never cut begin with blocks of their own.
+Task<Result<void>> MountLoad::make_files(Env& env, nodes::Client& client) {
+  for (posix::Table& table : record_->tables) {
+    const Buffer bytes = table.is_cut ? Buffer() : record_->new_bytes(table, table.size);
+    posix::ChangeTimes& times = table.model.write({.began = record_->now()}, 0, bytes);
+    CO_TRY_VOID(co_await put_whole(client, table.path(), bytes));
+    times.confirmed = record_->now();
+  }
+  for (const posix::Ledger& ledger : record_->ledgers)
+    CO_TRY_VOID(co_await put_whole(client, ledger.path(), {}));
+  CO_TRY_VOID(co_await put_whole(
+      client, fmt::format("/{}/{}", posix::kReadOnlyBucket, posix::kPublishedName), {}));
+  Result<void> made;
+  co_await with_client(env, client_of_mount(scenario_, cluster_.client_options()),
+                       [&](nodes::Client& own) { return make_owned_files(env, own, made); });
+  co_return made;
+}
+
+Task<> MountLoad::make_owned_files(Env& env, nodes::Client& client, Result<void>& made) {
+  posix::Kernel kernel(env, client, shared_mount(scenario_));
+  posix::Programs programs(env, kernel, *record_, {.mount = ++lives_, .process = 1});
+  mount::Outcome<> outcome;
+  made = co_await kernel.serve([&] { return set_up_by_mount(programs, outcome); });
+  if (!outcome) made = fail(Code::kUnavailable, "errno {}", outcome.error());
+}
+
+Task<> MountLoad::audit(Env& env, nodes::Client& client) {
+  posix::Kernel kernel(env, client, shared_mount(scenario_));
+  posix::Programs programs(env, kernel, *record_, {.mount = ++lives_, .process = 1});
+  while (!co_await kernel.serve([&] { return programs.audit(scenario_.expect.durable); }))
+    co_await env.sleep(kMountPause);
+}
+
+// Then removed files are garbage like any other.
+Task<> MountLoad::await_no_claims(Env& env) {
+  const Duration limit = scenario_.cluster.claim_silence + kClaimsEndWithin;
+  const std::set<metadata::FileHandle> lingering(state_().tables().lingering().begin(),
+                                                 state_().tables().lingering().end());
+  const auto is_claim = [](const auto& upload) { return upload.epoch == metadata::kClaimEpoch; };
+  for (const Instant deadline = env.now() + limit;; co_await env.sleep(1s)) {
+    const metadata::StateMachine& state = state_();
+    const auto claims = std::ranges::count_if(state.uploads({}, limits::kListPageMax), is_claim);
+    const auto files = std::ranges::count_if(
+        state.tables().lingering(), [&](const auto& file) { return lingering.contains(file); });
+    if (claims + files == 0) co_return;
+    if (env.now() < deadline) continue;
+    record_->violations.add({.oracle = Oracle::kExpiry, .limit = limit_text(limit)},
+                            "all mounts have ended, and {} claims and {} removed files stay",
+                            claims, files);
+    co_return;
+  }
+}
+
+// --- The mounts ---
+
+Task<> MountLoad::mount_main(Env& env, uint32_t number) {
+  nodes::ClientOptions options = client_of_mount(scenario_, cluster_.client_options());
+  if (is_users_mount(number) && has_policies()) {
+    co_await with_client(env, options, [&](nodes::Client& client) {
+      return attach_shared(env, client, shared_mount(scenario_), *record_);
+    });
+    options.asker.reset();
+  } else if (is_users_mount(number)) {
+    options.asker = {.user = kMountUser};
+  }
+  co_await with_client(env, std::move(options),
+                       [&](nodes::Client& client) { return keep_mounted(env, client, number); });
+  running_.erase(hosts_[number]);
+}
+
+Task<> MountLoad::keep_mounted(Env& env, nodes::Client& client, uint32_t number) {
+  mount::MountOptions options = shared_mount(scenario_);
+  options.shared = !is_users_mount(number);
+  options.uid = options.gid = options.shared ? 0 : kMountUserId;
+  options.trash = env.random().chance(2, 3);
+  // A mount with little memory seals its batches early, and never uploads.
+  if (env.random().chance(1, 4)) options.memory_bytes = 256 << 10;
+  while (!is_over()) {
+    posix::Kernel kernel(env, client, options);
+    const auto served = co_await kernel.serve([&] { return run_processes(env, kernel, number); });
+    if (served) co_return;
+    env.log().info("not mounted: {}", served.error());
+    co_await env.sleep(kMountPause);
+  }
+}
+
+// Of the last two processes, one only keeps documents open, and one only holds locks.
+Task<> MountLoad::run_processes(Env& env, posix::Kernel& kernel, uint32_t number) {
+  const auto fills_disk = [](const Fault& fault) { return fault.kind == FaultKind::kDiskFull; };
+  // A full disk refuses claims, and lets queries pass.
+  const bool may_claim = std::ranges::none_of(scenario_.faults, fills_disk);
+  posix::ProcessTraits traits{
+      .mount = ++lives_,
+      .is_users = is_users_mount(number),
+      .has_policy = has_policies(),
+      .claimed_within = may_claim ? scenario_.cluster.claim_silence / 4 : Duration(),
+      .writing_mounts = &cluster_.writing_mounts(),
+      .host = cluster_.mounts()[number - 1]->name()};
+  env.log().info("this is mount {} of the histories", traits.mount);
+  co_await nursery(env, [&](Nursery& processes) {
+    for (traits.process = 1; traits.process <= load_.at_once + 2; ++traits.process)
+      processes.spawn(run_process(env, kernel, traits));
+    return processes.join();
+  });
+}
+
+Task<> MountLoad::run_process(Env& env, posix::Kernel& kernel, posix::ProcessTraits traits) {
+  posix::Programs programs(env, kernel, *record_, traits);
+  for (; !is_over(); co_await think(env)) {
+    const Duration hold =
+        std::min(2 * scenario_.cluster.claim_silence, Instant(load_.until) - cluster_.now());
+    co_await (traits.process <= load_.at_once       ? programs.run_any()
+              : traits.process == load_.at_once + 1 ? programs.run_holder(hold)
+                                                    : programs.run_locker());
+    const mount::MountCounts counts = kernel.file_system().counts();
+    counts_[traits.mount] = {{"mount_commits", counts.commits},
+                             {"mount_commits_failed", counts.failed_commits},
+                             {"mount_merges", counts.merges},
+                             {"mount_claims_lost", counts.lost_claims},
+                             {"mount_invalidations", counts.invalidations},
+                             {"mount_cached_pages_read", kernel.cached_reads()}};
+  }
+}
+
+Task<> MountLoad::think(Env& env) const {
+  return env.sleep(load_.think * static_cast<int64_t>(env.random().between(1, 200)) / 100);
+}
+
+// --- The visitor ---
+
+Task<> MountLoad::gateway_main(Env& env) {
+  nodes::GatewayOptions options;
+  options.listen = cluster_.gateway_address(gateway_);
+  options.client = cluster_.client_options();
+  options.client.operation_limit = load_.timeout;
+  options.s3.keys = {posix::visitor_key()};
+  nodes::Gateway gateway(env, std::move(options));
+  std::ignore = co_await gateway.run();
+}
+
+// It asks for few bytes ahead, so that a slow download fetches the rest after its pause.
+Task<> MountLoad::visitor_main(Env& env) {
+  nodes::ClientOptions options = cluster_.client_options();
+  options.operation_limit = load_.timeout;
+  options.read_ahead = 16 << 10;
+  co_await with_client(env, std::move(options), [&](nodes::Client& client) {
+    return nursery(env, [&](Nursery& visitors) {
+      for (uint32_t lane = 0; lane < kVisitors; ++lane)
+        visitors.spawn(keep_visiting(env, client, lane));
+      return visitors.join();
+    });
+  });
+  running_.erase(hosts_.front());
+}
+
+Task<> MountLoad::keep_visiting(Env& env, nodes::Client& client, uint32_t lane) {
+  posix::Visitor visitor(env, client, cluster_.gateway_address(gateway_), *record_,
+                         scenario_.cluster, env.random().fork("visits", lane));
+  for (co_await env.sleep(kMountPause); !is_over(); co_await think(env)) co_await visitor.visit();
+}
+
+// --- The verdict ---
+
+void MountLoad::judge(const std::vector<CommittedCommand>& commands) {
+  if (!record_) return;
+  record_->judge();
+  Tally& tally = record_->tally;
+  tally["mount_seeds_judged"] = posix::check_segment_seeds(commands, record_->violations);
+  for (const auto* hosts : {&cluster_.metadata(), &cluster_.chunk()})
+    for (Host* host : *hosts)
+      for (const std::string& path : host->disk_image().files())
+        check_secrecy(host->name() + ':' + path, *host->disk_image().durable_bytes(path), {},
+                      record_->violations);
+  for (const CommittedCommand& committed : commands) {
+    const auto* write = std::get_if<metadata::WriteInode>(&committed.command.operation);
+    const auto* done = answer_as<metadata::InodeChanged>(committed);
+    if (write == nullptr || !write->bytes || done == nullptr) continue;
+    if (done->obstacle == metadata::Obstacle::kClaimLost) ++tally["mount_writes_fenced"];
+    if (done->obstacle != metadata::Obstacle::kNone) continue;
+    tally["mount_writes_inline"] += write->bytes->content.empty() ? 0 : 1;
+    tally["mount_writes_packed"] += write->bytes->packed ? 1 : 0;
+    tally["mount_writes_uploaded"] += write->bytes->upload ? 1 : 0;
+  }
+  for (auto at = state_().tables().rows().seek(""); at.valid(); at.next())
+    if (metadata::key::tag_of(at.key()) == metadata::Tag::kFile &&
+        metadata::decode<metadata::FileRow>(at.value())->state == metadata::FileState::kSpan)
+      ++tally["mount_spans"];
+}
+
+void MountLoad::count(Tally& tally) const {
+  if (!record_) return;
+  tally["runs_with_mounts"] = 1;
+  for (const auto& [name, count] : record_->tally) tally[name] += count;
+  for (const auto& [mount, counts] : counts_)
+    for (const auto& [name, count] : counts) tally[name] += count;
+}
+
+}  // namespace dogfs::sim

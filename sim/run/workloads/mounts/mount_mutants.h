@@ -1,0 +1,61 @@
+#pragma once
+// The mutants of mounts, for the table of ../mutants.h. The programs of README.md and the model of
+// POSIX find them.
+
+#include <vector>
+
+#include "sim/check/mutant.h"
+
+namespace dogfs::sim {
+
+inline std::vector<Mutant> mount_mutants() {
+  const std::vector<Oracle> model = {Oracle::kPosixModel};
+  return {
+      {"M500",
+       "a block that a write has split is freed",
+       {Oracle::kInvariants, Oracle::kCrash},
+       "mount_changes"},
+      {"M501", "a mount writes after it has lost its claim", model, "mount_claims_lost"},
+      {"M502", "the kernel keeps its pages when it gets a lock", model, "mount_locks"},
+      {"M503", "a file grows before its bytes are there", model, "mount_log_reads"},
+      {"M504",
+       "a mount uses one seed for several writes",
+       {Oracle::kSecrecy},
+       "mount_seeds_judged"},
+      {"M505",
+       "the locks of a dead mount stay",
+       {Oracle::kExpiry, Oracle::kInvariants},
+       "mount_locks"},
+      {"M506",
+       "a write changes a span that a copy has, too",
+       {Oracle::kPosixModel, Oracle::kInvariants, Oracle::kCrash},
+       "mount_spans"},
+      {"M507", "a download loses its bytes to a write", model, "mount_downloads", true},
+      {"M508",
+       "a file with hard links goes with its first name",
+       {Oracle::kPosixModel, Oracle::kInvariants, Oracle::kCrash},
+       "mount_links"},
+      {"M509", "a merge brings back overwritten bytes", model, "mount_merges", true},
+      {"M510", "equal lock owners of two mounts are one owner", model, "mount_locks"},
+      {"M511", "a file that was just opened goes with its name", model, "mount_replacements"},
+      {"M512", "every user may share a mount", {Oracle::kRights}, "secure_runs"},
+      {"M513", "a user who may only read writes in place", {Oracle::kRights}, "secure_runs"},
+      {"M514", "a commit fails, and no descriptor hears of it", model, "mount_commits_failed"},
+      {"M515", "an append goes where its mount saw the end", model, "mount_appends"},
+      {"M516", "a lock is released before its bytes are committed", model, "mount_locks"},
+      {"M517", "a replaced file opens as the old file", model, "mount_replacements"},
+      {"M518", "close returns before the bytes are committed", model, "mount_changes"},
+      {"M519",
+       "a claim ends although it was renewed meanwhile",
+       {Oracle::kExpiry},
+       "mount_claims_lost",
+       true},
+      {"M524",
+       "a leader ends a claim that a split has given to another group",
+       {Oracle::kExpiry},
+       "group_splits",
+       true},
+  };
+}
+
+}  // namespace dogfs::sim

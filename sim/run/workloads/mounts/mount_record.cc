@@ -1,0 +1,101 @@
+#include "sim/run/workloads/mounts/mount_record.h"
+
+#include <algorithm>
+#include <cerrno>
+
+#include "sim/check/content.h"
+#include "sim/check/encryption/secrecy.h"
+
+namespace dogfs::sim::posix {
+namespace {
+
+// The plain and the encrypted bucket come first.
+constexpr std::string_view kBuckets[] = {kPlainBucket, kEncryptedBucket, kVersionedBucket};
+constexpr uint64_t kJournalBytesMax = 24 << 10;
+// An election, a client's attempt at a silent server, and the end of a claim.
+constexpr Duration kCalmAfterHealing = 8s;
+
+Instant calm_from(const Scenario& scenario) {
+  if (!scenario.lasting.empty() || !scenario.expect.durable) return kNever;
+  return scenario.faults.empty() ? Instant() : Instant(scenario.faults_until + kCalmAfterHealing);
+}
+
+}  // namespace
+
+// The tables stay inline; are cut; get crowded and are merged; and grow a tree of spans.
+MountRecord::MountRecord(const RunClock& clock, const Scenario& scenario, Random random,
+                         Violations& found)
+    : violations(found), clock_(clock), random_(random), calm_from_(calm_from(scenario)) {
+  tables.push_back({new_place("table"), 400, true});
+  tables.push_back({new_place("table"), 80 << 10, true});
+  tables.push_back({new_place("table"), 96 << 10});
+  tables.push_back({new_place("table"), 1500 << 10});
+  ledgers.push_back({new_place("ledger"), true});
+  ledgers.push_back({new_place("ledger"), false});
+  for (const std::string_view bucket : kBuckets)
+    documents.push_back({{std::string(bucket), "document"}});
+  notes = {new_place("notes")};
+}
+
+Place MountRecord::new_place(std::string_view stem, uint64_t buckets) {
+  return {std::string(kBuckets[random_.below(buckets)]), fmt::format("{}-{}", stem, next_number())};
+}
+
+Instant MountRecord::now() { return last_time_ = std::max(clock_.now(), last_time_ + 1ns); }
+
+Buffer MountRecord::new_bytes(const Place& place, uint64_t length) {
+  const uint64_t number = next_number();
+  if (place.bucket != kEncryptedBucket) return make_bytes(length, number);
+  const Buffer name = make_bytes(std::min<uint64_t>(length, LogModel::kNameBytes), number);
+  return Buffer::join(std::array{name, make_marked_bytes(length - name.size(), next_number())});
+}
+
+Log& MountRecord::current_journal() {
+  if (journals.empty() || journals.back().length >= kJournalBytesMax)
+    journals.push_back({new_place("journal")});
+  return journals.back();
+}
+
+Log& MountRecord::add_log() { return logs.emplace_back(Log{new_place("log")}); }
+
+// Where versions are kept, links are refused, and removed files keep their directories.
+Room& MountRecord::current_room() {
+  if (rooms.empty() || rooms.back().model.is_used_up()) rooms.push_back({new_place("room", 2)});
+  return rooms.back();
+}
+
+void MountRecord::judge_outcome(std::string_view program, Instant began,
+                                const mount::Outcome<>& outcome) {
+  ++tally[outcome ? "mount_programs" : "mount_programs_failed"];
+  if (outcome) return;
+  const int error = outcome.error();
+  const bool is_outage = error == EIO || error == ENOSPC || error == ESTALE;
+  if (is_outage && began < calm_from_) return;
+  violations.add(Oracle::kPosixModel, "{}, from {} on, failed with errno {}{}", program,
+                 in_seconds(began), error, is_outage ? " in a sound cluster" : "");
+}
+
+void MountRecord::judge() {
+  for (const Table& table : tables) table.model.judge(table.path(), violations);
+  for (const auto* all : {&journals, &logs})
+    for (const Log& log : *all) log.model.judge(log.path(), violations);
+  for (const Ledger& ledger : ledgers)
+    for (const LockModel& counter : ledger.counters) counter.judge(ledger.path(), violations);
+  for (const Document& document : documents) document.model.judge(document.path(), violations);
+  notes.stat.judge("the status of " + notes.path(), violations);
+  notes.xattr.judge("the attribute of " + notes.path(), violations);
+  for (const Room& room : rooms) {
+    const Verdict verdict = room.model.judge(room.path(), violations);
+    ++tally[verdict == Verdict::kUndecided ? "mount_rooms_undecided" : "mount_rooms"];
+  }
+}
+
+std::string value_of(std::string_view bytes) {
+  return fmt::format("{} bytes, {:016x}", bytes.size(), content_of(bytes).digest);
+}
+
+std::string value_of(uint32_t mode, WallTime modified) {
+  return fmt::format("mode {:o}, time {}", mode, modified.nanoseconds);
+}
+
+}  // namespace dogfs::sim::posix

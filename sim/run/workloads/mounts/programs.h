@@ -1,0 +1,135 @@
+#pragma once
+// Programs: what one process does on a simulated mount (README.md). Each program makes a few system
+// calls, enters them into the histories of the MountRecord, and ends at its first error. Node code;
+// one program at a time.
+
+#include <cstdint>
+#include <functional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "sim/run/workloads/mounts/kernel.h"
+#include "sim/run/workloads/mounts/mount_record.h"
+
+namespace dogfs::sim::posix {
+
+struct ProcessTraits {
+  MountId mount = 0;
+  uint32_t process = 0;     // processes of different mounts have equal numbers
+  bool is_users = false;    // else the mount is shared, and the process is root's
+  bool has_policy = false;  // the cluster is secure, and applies the user's access policy
+  // A file that the cluster has answered for at shorter intervals is claimed. 0: that is not sure.
+  Duration claimed_within{};
+  // Has the name of the host while the process rests after a write under a lock. May be null.
+  std::multiset<std::string>* writing_mounts = nullptr;
+  std::string host = {};
+};
+
+class Programs {
+ public:
+  Programs(Env& env, Kernel& kernel, MountRecord& record, ProcessTraits traits);
+
+  // Runs a program that chance chooses, and has its outcome judged.
+  Task<> run_any();
+  // The same with the program that keeps a document open for a long time.
+  Task<> run_holder(Duration hold_max);
+  // The same with a program that holds locks for most of its time, so that faults meet them.
+  Task<> run_locker();
+  // Makes the files that need an owner.
+  SystemCall<> set_up();
+  // Takes every lock, and reads everything whole. kDurability for a file that it cannot read.
+  Task<> audit(bool demands_all);
+
+ private:
+  using FileWork = std::function<SystemCall<>(Descriptor file, Instant opening)>;
+  static constexpr mount::OpenMode kReads{.reads = true};
+  static constexpr mount::OpenMode kUpdates{.reads = true, .writes = true};
+  static constexpr mount::OpenMode kCreatesNew{.reads = true, .writes = true, .exclusive = true};
+
+  // --- In programs.cc ---
+  SystemCall<Node> find(Place place);
+  SystemCall<Descriptor> open(Place place, mount::OpenMode mode, bool creates);
+  // Opens the file, and closes it after the work. A close that succeeds confirms the changes.
+  SystemCall<> with_file(Place place, mount::OpenMode mode, bool creates, FileWork work);
+  // Of a call whose effect waits for fsync or close.
+  SystemCall<> change(ChangeTimes* times, SystemCall<> call);
+  SystemCall<> sync(Descriptor file);
+  void confirm();
+  ChangeTimes begin_change() { return {.mount = traits_.mount, .began = record_.now()}; }
+  ReadTimes begin_read(Instant fresh_from) { return {traits_.mount, fresh_from, record_.now()}; }
+  // Answers from the kernel's caches are not older.
+  Instant cached_since();
+  Task<> rest(Duration most);
+  void count(std::string_view figure) { ++record_.tally[std::string(figure)]; }
+  Task<> insist(std::string path, bool demanded, std::function<SystemCall<>()> read);
+
+  // --- Tables, copies and logs; in programs_bytes.cc ---
+  metadata::FileRange draw_range(const Table& table, uint64_t length_max);
+  SystemCall<> edit_table();
+  SystemCall<> edit(Table* table, Descriptor file, Instant opening);
+  SystemCall<> edit_once(Table* table, Descriptor file, Instant opening);
+  SystemCall<> read_table(Table* table, metadata::FileRange range);
+  SystemCall<> read_any_table();
+  SystemCall<> read_range(Table* table, Descriptor file, Instant opening,
+                          metadata::FileRange range);
+  SystemCall<> copy_table();
+  SystemCall<> copy_from(Table* table, Descriptor source, Instant opening);
+  SystemCall<> read_copy(Copy copy);
+  SystemCall<> read_copied(Copy copy, Descriptor file);
+  SystemCall<> append_to_journal();
+  SystemCall<> write_log();
+  SystemCall<> add_records(Log* log, Descriptor file, uint64_t records);
+  SystemCall<> follow_any_log();
+  SystemCall<> read_log(Log* log, uint64_t times, bool is_last);
+  SystemCall<> follow(Log* log, Descriptor file, Instant opening, uint64_t times, bool is_last);
+
+  // --- Ledgers; in programs_locks.cc ---
+  SystemCall<> update_ledger();
+  SystemCall<> update_counters(Ledger* ledger, Descriptor file);
+  SystemCall<> use_counter(Ledger* ledger, Descriptor file, size_t counter, bool writes,
+                           Duration patience);
+  Task<> rest_under_lock();
+  SystemCall<> audit_ledger(Ledger* ledger, Descriptor file);
+
+  // --- Documents, attributes and rights; in programs_files.cc ---
+  SystemCall<> replace_document();
+  SystemCall<> read_any_document();
+  SystemCall<> read_document(Document* document, Duration hold);
+  SystemCall<> hold_and_read(Document* document, Descriptor file, ReadTimes times, Duration hold);
+  SystemCall<> use_notes();
+  SystemCall<> change_stat(Node node);
+  SystemCall<> read_notes();
+  SystemCall<> overstep();
+  SystemCall<> try_forbidden(size_t act);
+
+  // --- Rooms; in programs_names.cc ---
+  struct Directory {
+    Node node;
+    uint64_t number = NameCall::kTop;
+  };
+  SystemCall<> use_names();
+  SystemCall<Directory> enter(Room* room);
+  SystemCall<Directory> walk(Room* room, Directory from);
+  SystemCall<> use_name(Room* room, Directory top);
+  NameCall& begin_call(Room* room, NameCall call);
+  // The errors of an outage end the program. The model judges all others.
+  mount::Outcome<> end_call(NameCall& call, int error);
+  // Null if the name is missing.
+  SystemCall<Node> look_up(Room* room, Directory directory, std::string name);
+  SystemCall<> make_name(Room* room, Directory directory, std::string name);
+  SystemCall<Node> create_file(Node directory, std::string name);
+  SystemCall<> list(Room* room, Directory directory, bool descends);
+  SystemCall<> audit_room(Room* room);
+
+  Env& env_;
+  Kernel& kernel_;
+  MountRecord& record_;
+  const ProcessTraits traits_;
+  Random random_;
+  bool holds_locks_long_ = false;
+  std::vector<ChangeTimes*> unconfirmed_;
+};
+
+}  // namespace dogfs::sim::posix

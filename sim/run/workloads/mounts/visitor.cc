@@ -1,0 +1,194 @@
+#include "sim/run/workloads/mounts/visitor.h"
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <utility>
+
+#include "nodes/client/memory_stream.h"
+#include "nodes/client/open_file.h"
+#include "sim/run/cluster/keyring.h"
+
+namespace dogfs::sim::posix {
+namespace {
+
+constexpr size_t kWholeCopiesMax = 8;
+constexpr Duration kDownloadTakesMax = 1s;  // without its pause
+constexpr int kHttpNotFound = 404;
+
+// Rests after the first bytes.
+class SlowSink final : public nodes::ByteSink {
+ public:
+  SlowSink(Env& env, Duration pause) : env_(env), pause_(pause) {}
+
+  Task<Result<void>> write(Buffer piece) override {
+    bytes += piece.text();
+    if (pause_ > 0s) co_await env_.sleep(std::exchange(pause_, 0s));
+    co_return Result<void>();
+  }
+
+  std::string bytes;
+
+ private:
+  Env& env_;
+  Duration pause_;
+};
+
+}  // namespace
+
+nodes::AccessKey visitor_key() {
+  return {.id = Keyring::root().access_key, .secret = Keyring::root().secret};
+}
+
+Task<> Visitor::visit() {
+  using Visit = std::pair<std::string_view, SystemCall<> (Visitor::*)()>;
+  static constexpr std::array<Visit, 8> kVisits = {
+      {{"the download of a table", &Visitor::read_table},
+       {"the download of a table", &Visitor::read_table},
+       {"the cut of a table", &Visitor::cut_table},
+       {"the copy of a table", &Visitor::copy_table},
+       {"the download of a journal", &Visitor::read_journal},
+       {"the download of a document", &Visitor::read_document},
+       {"the put of a document", &Visitor::replace_document},
+       {"the put of a document", &Visitor::replace_document}}};
+  const auto& [name, run] = any_of(kVisits, random_);
+  uses_s3_ = random_.chance(1, 2);
+  may_fail_ = false;
+  const Instant began = record_.now();
+  const auto outcome = co_await (this->*run)();
+  if (!may_fail_) record_.judge_outcome(name, began, outcome);
+}
+
+std::unexpected<int> Visitor::failure(const Error& error) const {
+  env_.log().info("a visit fails: {}", error);
+  return std::unexpected(EIO);
+}
+
+SystemCall<std::string> Visitor::ask_gateway(nodes::S3Request request, Duration pause) {
+  // A kept connection may have broken long ago, which says nothing of the cluster now.
+  GatewayConnection connection(env_, gateway_);
+  auto answer = co_await connection.ask(std::move(request), visitor_key(), pause);
+  if (!answer) co_return failure(answer.error());
+  if (answer->good()) {
+    ++record_.tally["mount_s3_requests"];
+    co_return std::move(answer->body);
+  }
+  if (answer->status == kHttpNotFound) co_return std::unexpected(ENOENT);
+  may_fail_ = may_fail_ || answer->body.contains("RequestTimeTooSkewed");
+  co_return failure(fail(Code::kUnknown, "{} {}", answer->status, answer->body).error());
+}
+
+Duration Visitor::draw_pause() {
+  return random_.chance(1, 2) ? 0ms : std::chrono::milliseconds(random_.below(4000));
+}
+
+// The file may have changed between the two steps of open(), which then finds its bytes gone.
+SystemCall<std::string> Visitor::download_pinned(Place place) {
+  const auto file = co_await client_.open(place.path(), {.hold = true});
+  may_fail_ = !file && file.error().is(Code::kNotFound);
+  if (!file) co_return failure(file.error());
+  const Duration pause = 2 * draw_pause();
+  // A run may end leases and sessions sooner than a client renews its pins.
+  may_fail_ = pause + kDownloadTakesMax >= std::min(shape_.lease_silence, shape_.session_silence);
+  co_await env_.sleep(pause);
+  nodes::MemorySink sink;
+  if (const auto got = co_await (*file)->read(0, (*file)->length(), sink); !got)
+    co_return failure(got.error());
+  co_return std::move(sink.bytes);
+}
+
+// A get pins its file only after a moment. If the file has changed by then, the bytes last only for
+// the grace of garbage.
+SystemCall<std::string> Visitor::download(Place place) {
+  const Duration pause = draw_pause();
+  may_fail_ = pause + kDownloadTakesMax >= shape_.deletion_grace;
+  if (uses_s3_) co_return co_await ask_gateway({.path = place.path()}, pause);
+  SlowSink sink(env_, pause);
+  const auto got = co_await client_.get(place.path(), sink, {.hold = true});
+  if (got) co_return std::move(sink.bytes);
+  const bool is_missing = got.error().is(Code::kNotFound) && sink.bytes.empty();
+  co_return is_missing ? std::unexpected(ENOENT) : failure(got.error());
+}
+
+SystemCall<> Visitor::upload(Place place, Buffer bytes) {
+  if (uses_s3_) {
+    CO_TRY_VOID(co_await ask_gateway({.method = "PUT", .path = place.path(), .body = bytes}, 0s));
+    co_return mount::Outcome<>();
+  }
+  nodes::MemorySource source(std::move(bytes));
+  if (const auto put = co_await client_.put(place.path(), source, {}); !put)
+    co_return failure(put.error());
+  co_return mount::Outcome<>();
+}
+
+SystemCall<> Visitor::read_table() {
+  Table& table = any_of(record_.tables, random_);
+  ReadTimes times{.fresh_from = record_.now()};
+  CO_TRY(bytes, co_await (random_.chance(1, 3) ? download_pinned(table) : download(table)));
+  times.ended = record_.now();
+  table.model.read_length(times, bytes.size());
+  bytes.resize(table.size);
+  table.model.read({times, 0, std::move(bytes), true});
+  ++record_.tally["mount_downloads"];
+  co_return mount::Outcome<>();
+}
+
+// Where versions are kept, a native cut makes another file.
+SystemCall<> Visitor::cut_table() {
+  Table& table = any_of(record_.tables, random_);
+  if (!table.is_cut || table.bucket == kVersionedBucket) co_return mount::Outcome<>();
+  const uint64_t length = random_.below(table.size / 2);
+  ChangeTimes& times = table.model.truncate({.began = record_.now()}, length);
+  const auto cut = co_await client_.truncate(table.path(), length);
+  if (cut) times.confirmed = record_.now();
+  if (!cut && !cut.error().is(Code::kUnknown)) times.began = kNever;
+  if (!cut && !cut.error().is(Code::kInvalid)) co_return failure(cut.error());
+  co_return mount::Outcome<>();
+}
+
+SystemCall<> Visitor::copy_table() {
+  if (record_.copies.size() >= kWholeCopiesMax) co_return mount::Outcome<>();
+  Table& table = any_of(record_.tables, random_);
+  Copy copy{{table.bucket, fmt::format("copy-{}", record_.next_number())},
+            &table,
+            {0, table.size},
+            {.fresh_from = record_.now()}};
+  if (const auto made = co_await client_.copy(table.path(), copy.path(), false); !made)
+    co_return failure(made.error());
+  copy.times.ended = record_.now();
+  record_.copies.push_back(std::move(copy));
+  ++record_.tally["mount_whole_copies"];
+  co_return mount::Outcome<>();
+}
+
+SystemCall<> Visitor::read_journal() {
+  Log& journal = record_.current_journal();
+  ReadTimes times{.fresh_from = record_.now()};
+  const auto bytes = co_await download(journal);
+  if (!bytes && bytes.error() != ENOENT) co_return std::unexpected(bytes.error());
+  times.ended = record_.now();
+  journal.model.read({times, bytes.value_or(""), true});
+  co_return mount::Outcome<>();
+}
+
+SystemCall<> Visitor::read_document() {
+  Document& document = any_of(record_.documents, random_);
+  ReadTimes times{.fresh_from = record_.now()};
+  const auto bytes = co_await download(document);
+  if (!bytes && bytes.error() != ENOENT) co_return std::unexpected(bytes.error());
+  times.ended = record_.now();
+  document.model.read(times, bytes ? value_of(*bytes) : "");
+  co_return mount::Outcome<>();
+}
+
+SystemCall<> Visitor::replace_document() {
+  Document& document = any_of(record_.documents, random_);
+  const Buffer bytes =
+      record_.new_bytes(document, random_.between(8, 32 << 10 >> random_.below(10)));
+  ChangeTimes& times = document.model.change({.began = record_.now()}, value_of(bytes.text()));
+  CO_TRY_VOID(co_await upload(document, bytes));
+  times.confirmed = record_.now();
+  co_return mount::Outcome<>();
+}
+
+}  // namespace dogfs::sim::posix

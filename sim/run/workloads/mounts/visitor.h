@@ -1,0 +1,60 @@
+#pragma once
+// Visitor: a client without a mount, which reads and replaces the files of the mounts, natively and
+// through a gateway. Its downloads are slow, so that the mounts write meanwhile. Node code; one
+// visit at a time.
+
+#include <string>
+
+#include "nodes/client/client.h"
+#include "sim/run/workloads/mounts/kernel.h"
+#include "sim/run/workloads/mounts/mount_record.h"
+#include "sim/run/workloads/objects/gateway_connection.h"
+
+namespace dogfs::sim::posix {
+
+// The key that the visitor's gateway takes.
+nodes::AccessKey visitor_key();
+
+class Visitor {
+ public:
+  Visitor(Env& env, nodes::Client& client, Address gateway, MountRecord& record,
+          const ClusterShape& shape, Random random)
+      : env_(env),
+        client_(client),
+        gateway_(std::move(gateway)),
+        record_(record),
+        shape_(shape),
+        random_(random) {}
+
+  // Makes a visit that chance chooses, and has its outcome judged.
+  Task<> visit();
+
+ private:
+  // By S3 or natively. ENOENT, or EIO for any other error.
+  SystemCall<std::string> download(Place place);
+  // Of a file that is pinned before its first byte is read.
+  SystemCall<std::string> download_pinned(Place place);
+  SystemCall<> upload(Place place, Buffer bytes);
+  SystemCall<std::string> ask_gateway(nodes::S3Request request, Duration pause);
+  std::unexpected<int> failure(const Error& error) const;
+
+  Duration draw_pause();
+
+  SystemCall<> read_table();
+  SystemCall<> cut_table();
+  SystemCall<> copy_table();
+  SystemCall<> read_journal();
+  SystemCall<> read_document();
+  SystemCall<> replace_document();
+
+  Env& env_;
+  nodes::Client& client_;
+  const Address gateway_;
+  MountRecord& record_;
+  const ClusterShape& shape_;
+  Random random_;
+  bool uses_s3_ = false;   // in this visit
+  bool may_fail_ = false;  // this visit, also in a sound cluster
+};
+
+}  // namespace dogfs::sim::posix

@@ -1,0 +1,153 @@
+#include "sim/run/workloads/objects/object_client.h"
+
+#include <utility>
+
+#include "core/env/env.h"
+#include "nodes/gateway/auth/users.h"
+#include "sim/check/s3/object_paths.h"
+#include "sim/run/cluster/keyring.h"
+#include "sim/run/cluster/users.h"
+#include "sim/run/workloads/objects/documents.h"
+#include "sim/run/workloads/objects/wire.h"
+
+namespace dogfs::sim {
+namespace {
+
+constexpr Duration kObjectPause = 200ms;
+
+// The time for which the client itself stood still is not held against the cluster.
+Sample sample_of(const Step& step, const Result<std::vector<model::Answer>>& answers, Instant began,
+                 Instant ended) {
+  const model::Verb verb = step.requests.front().verb;
+  const bool puts = verb == model::Verb::kPut || verb == model::Verb::kPutPart;
+  const bool gets = verb == model::Verb::kGet;
+  Sample sample{.client = {},
+                .kind = puts   ? "s3_put"
+                        : gets ? "s3_get"
+                               : "s3_other",
+                .began = began + step.pause <= ended ? began + step.pause : began,
+                .ended = ended};
+  const model::Status status = answers ? answers->front().status : model::Status::kOther;
+  if (status == model::Status::kOther)
+    sample.end = Sample::End::kRefused;
+  else if (status == model::Status::kUnknown)
+    sample.end = Sample::End::kUnknown;
+  else if (status != model::Status::kDone && (puts || gets))
+    sample.end = Sample::End::kDeclined;
+  return sample;
+}
+
+}  // namespace
+
+BucketRun::BucketRun(size_t number, Random random, const SourceOptions& options)
+    : name(fmt::format("{}{:03}", model::kBucketStem, number)), source(random, options) {}
+
+nodes::AccessKey access_key_of(model::Who who) {
+  const trust::ClientCredentials credentials = Keyring::credentials_of(std::string(name_of(who)));
+  return {.id = credentials.access_key, .secret = credentials.secret};
+}
+
+Task<> set_up_site(Env& env, nodes::Client& client, model::Site site) {
+  constexpr uint64_t kTrashSeconds = 86'400;
+  const std::string buckets = std::string(model::kBucketStem) + "???";
+  for (const model::Who who : {model::Who::kAlice, model::Who::kBob, model::Who::kCarol}) {
+    const model::Policy& policy = site.user_policies[std::to_underlying(who)];
+    co_await insist_on_user(env, client, std::string(name_of(who)),
+                            policy.empty() ? "" : policy_document(policy, buckets, true));
+  }
+  while (site.trash && !co_await client.set_trash(kTrashSeconds)) co_await env.sleep(kObjectPause);
+}
+
+Task<bool> create_kms_key(Env& env, nodes::Client& client) {
+  for (;; co_await env.sleep(kObjectPause)) {
+    const auto made = co_await client.create_key(std::string(model::kKmsKeyName));
+    if (made || made.error().is(Code::kExists)) co_return true;
+    if (made.error().is(Code::kUnsupported)) co_return false;
+  }
+}
+
+Task<bool> ObjectClient::perform(BucketRun& bucket, Step step) {
+  if (step.delay > 0s) co_await env_.sleep(step.delay);
+  const size_t first = bucket.history.size();
+  for (const model::Request& request : step.requests)
+    bucket.history.push_back({.request = request, .began = clock_.now(), .client = number_});
+  const auto answers = co_await ask(bucket, step);
+  bucket.samples.emplace_back(number_,
+                              sample_of(step, answers, bucket.history[first].began, clock_.now()));
+  bool answered = answers.has_value();
+  for (size_t i = 0; i < step.requests.size(); ++i) {
+    model::Exchange& exchange = bucket.history[first + i];
+    if (!answers) {
+      exchange.answer.text = describe(exchange.request) + ": " + answers.error().message;
+      exchange.request = {.verb = model::Verb::kHead};  // an open read counts for nothing
+      continue;
+    }
+    exchange.answer = last_answer_ = (*answers)[i];
+    if (!exchange.open()) exchange.ended = clock_.now();
+    answered = answered && !exchange.open();
+    bucket.source.learn(exchange);
+    env_.log().debug("{}: {}", bucket.name, describe(exchange));
+  }
+  model::Request& request = step.requests.front();
+  if (!answered || last_answer_.status != model::Status::kDone) co_return answered;
+  // A listing shows at once what the former rules have removed, which spares the oracle a search.
+  if (request.verb == model::Verb::kSetLifecycle)
+    request = {.verb = model::Verb::kListVersions};
+  else if (request.verb == model::Verb::kOpenAppend)
+    request.verb = model::Verb::kAppend;
+  else
+    co_return true;
+  co_return co_await perform(bucket, std::move(step));
+}
+
+Task<Result<std::vector<model::Answer>>> ObjectClient::ask(BucketRun& bucket, Step step) {
+  using Answers = std::vector<model::Answer>;
+  const model::Request request = step.requests.front();
+  if (request.via == model::Interface::kNative) {
+    CO_TRY(answer, co_await native_.perform(bucket.name, request, step.bytes));
+    co_return Answers(step.requests.size(), answer);
+  }
+  if (!bucket.epoch)
+    bucket.epoch = env_.wall_now().seconds() - to_ms(clock_.now().time_since_epoch()) / 1000;
+  const WireContext context{bucket.name, *bucket.epoch};
+  const bool rest = request.via == model::Interface::kRest;
+  std::optional<nodes::AccessKey> key;
+  if (request.who != model::Who::kAnonymous) key = access_key_of(request.who);
+  nodes::S3Request sent =
+      rest ? to_rest(context, request, step.bytes) : to_s3(context, step.requests, step.bytes);
+  const auto answer = co_await gateway_.ask(std::move(sent), key, step.pause);
+  if (!answer && answer.error().is(Code::kUnavailable)) co_return fail(answer.error());
+  if (!answer) co_return Answers(step.requests.size(), {.text = answer.error().message});
+  co_return rest ? Answers(1, from_rest(request, *answer))
+                 : from_s3(context, step.requests, *answer);
+}
+
+Task<model::Answer> ObjectClient::insist(BucketRun& bucket, model::Request read) {
+  const Step step{.requests = {std::move(read)}};
+  while (!co_await perform(bucket, step)) co_await env_.sleep(kObjectPause);
+  co_return last_answer_;
+}
+
+Task<> ObjectClient::audit(BucketRun& bucket, bool overdue) {
+  using model::Verb;
+  const model::Answer versions =
+      co_await insist(bucket, {.verb = Verb::kListVersions, .overdue = overdue});
+  for (const model::Item& item : versions.items) {
+    if (item.marker) continue;
+    for (const model::Sse key :
+         {model::Sse::kNone, model::Sse::kCustomerA, model::Sse::kCustomerB}) {
+      const model::Answer read = co_await insist(
+          bucket, {.verb = Verb::kGetLock, .key = item.key, .id = item.id, .sse = key});
+      if (read.status != model::Status::kInvalid) break;
+    }
+    if (item.latest) co_await insist(bucket, {.verb = Verb::kGetTag, .key = item.key});
+  }
+  const model::Answer uploads = co_await insist(bucket, {.verb = Verb::kListUploads});
+  for (const model::Item& item : uploads.items)
+    co_await insist(bucket, {.verb = Verb::kListParts, .key = item.key, .id = item.id});
+  co_await insist(bucket, {.verb = Verb::kList, .delimiter = "/"});
+  const Step trash{.requests = {{.verb = Verb::kListTrash, .via = model::Interface::kNative}}};
+  co_await perform(bucket, trash);
+}
+
+}  // namespace dogfs::sim

@@ -1,0 +1,289 @@
+#include "sim/run/workloads/objects/object_load.h"
+
+#include <algorithm>
+#include <set>
+
+#include "core/env/nursery.h"
+#include "nodes/client/group_admin.h"
+#include "nodes/gateway/gateway.h"
+#include "sim/check/s3/bucket_oracle.h"
+#include "sim/record/recording.h"
+#include "sim/run/cluster/cluster.h"
+#include "sim/run/workloads/objects/drawn_settings.h"
+#include "sim/run/workloads/objects/object_client.h"
+#include "sim/run/workloads/objects/sign_on_load.h"
+#include "sim/run/workloads/objects/sweeper_trial.h"
+#include "sim/world/world.h"
+
+namespace dogfs::sim {
+namespace {
+
+constexpr const char* kObjectChecker = "object-checker";
+constexpr Duration kLoadPause = 100ms;
+constexpr uint32_t kClientsPerBucket = 3;
+constexpr size_t kRequestsPerBucket = 120;
+constexpr size_t kWindUpAfter = 90;  // in every third bucket
+constexpr int64_t kOpenChangesPerBucket = 4;
+constexpr size_t kBucketsMax = 1000;  // their names have three digits
+// An election, and then an object, its noncurrent version and its delete marker expire one after
+// the other, each within three days of two seconds.
+constexpr Duration kExpiredWithin = 26s;
+constexpr Duration kOldClusterFor = 3s;
+
+bool is_used_up(const model::BucketHistory& history) {
+  const auto open_changes = std::ranges::count_if(history, [](const model::Exchange& exchange) {
+    return exchange.open() && !is_read(exchange.request.verb);
+  });
+  // Each other client may have a request under way.
+  return history.size() >= kRequestsPerBucket ||
+         open_changes >= kOpenChangesPerBucket + kClientsPerBucket - 1;
+}
+
+Task<> upgrade_cluster(Env& env, nodes::GroupAdmin& admin) {
+  while (!co_await admin.upgrade(false)) co_await env.sleep(kLoadPause);
+}
+
+// A lifecycle counts from a version's date, which is early while the leader's clock is behind.
+model::Site site_of(Random random, const Scenario& scenario) {
+  model::Site site = draw_site(random);
+  for (const Fault& fault : scenario.faults)
+    if (fault.kind == FaultKind::kWallClock && fault.backwards)
+      site.clocks_behind +=
+          std::chrono::milliseconds(fault.amount * times_of(fault, scenario.faults_until).size());
+  return site;
+}
+
+}  // namespace
+
+ObjectLoad::ObjectLoad(Machines& machines, const Scenario& scenario)
+    : machines_(machines),
+      load_(scenario.objects),
+      site_(site_of(machines.random("site", 0), scenario)),
+      faults_until_(scenario.faults_until),
+      clocks_jump_(machines.simulated() == nullptr ||
+                   std::ranges::count(scenario.faults, FaultKind::kWallClock, &Fault::kind) > 0),
+      upgrades_(scenario.cluster.version.has_value()),
+      over_(load_.clients) {
+  set_up_ = verified_ = load_.clients == 0;
+  if (load_.clients == 0) return;
+  std::vector<Address> addresses;
+  for (uint32_t i = 0; i < load_.gateways; ++i) {
+    gateways_.push_back(machines.add(Machines::Part::kGateway,
+                                     [this, i](Env& env) { return gateway_main(env, i); }));
+    addresses.push_back(machines.gateway_address(gateways_.back()));
+  }
+  for (uint32_t i = 1; i <= load_.clients; ++i)
+    clients_.push_back(
+        machines.add(Machines::Part::kClient, [this, i](Env& env) { return client_main(env, i); }));
+  machines.add_checker(kObjectChecker, [this](Env& env) { return client_main(env, 0); });
+  if (!clocks_jump_)
+    sign_ons_ = std::make_unique<SignOnLoad>(machines.simulated()->world(), std::move(addresses),
+                                             load_.expiring_key);
+}
+
+ObjectLoad::~ObjectLoad() = default;
+
+void ObjectLoad::start() {
+  running_ = load_.clients;
+  if (load_.clients > 0) machines_.boot(kObjectChecker);
+}
+
+void ObjectLoad::verify() { verifying_ = true; }
+
+BucketRun& ObjectLoad::add_bucket() {
+  const size_t number = buckets_.size();
+  const SourceOptions options{.keys = load_.keys,
+                              .size_max = std::max<uint64_t>(load_.size_max, 1),
+                              .large_parts = load_.parts && number % 8 == 0 ? 1U : 0U,
+                              .trash = site_.trash,
+                              .short_retentions = !clocks_jump_,
+                              .encryption = encrypts_,
+                              .old_cluster = upgrades_ && !set_up_};
+  return *buckets_.emplace_back(
+      std::make_unique<BucketRun>(number, machines_.random("bucket", number), options));
+}
+
+// Before the upgrade a request is several log entries, so each client has a bucket to itself.
+BucketRun& ObjectLoad::bucket_for(uint32_t client) {
+  if (upgrades_ && !set_up_) return *in_use_[client - 1];
+  const auto turn = static_cast<size_t>(machines_.now().time_since_epoch() / 4s);
+  BucketRun*& bucket = in_use_[((client - 1) / kClientsPerBucket + turn) % in_use_.size()];
+  if (is_used_up(bucket->history) && buckets_.size() < kBucketsMax) bucket = &add_bucket();
+  if (bucket->history.size() == kWindUpAfter && buckets_.size() % 3 == 0) bucket->source.wind_up();
+  return *bucket;
+}
+
+Task<> ObjectLoad::gateway_main(Env& env, uint32_t number) {
+  nodes::GatewayOptions options;
+  options.listen = machines_.gateway_address(gateways_[number]);
+  options.client = machines_.client_options();
+  options.s3.keys = {access_key_of(model::Who::kRoot)};
+  options.lifecycle_day_seconds = to_ms(site_.day) / 1000;
+  if (sign_ons_) options.sso = SignOnLoad::gateway_options();
+  // It counts as TLS, which customer keys need.
+  options.secure = [](Stream stream) { return stream; };
+  nodes::Gateway gateway(env, std::move(options));
+  (void)co_await gateway.run();
+}
+
+Task<> ObjectLoad::client_main(Env& env, uint32_t number) {
+  nodes::Client client(env, machines_.client_options());
+  co_await nursery(env, [&](Nursery& children) {
+    children.spawn(client.run());
+    return number == 0 ? run_checker(env, client) : run_client(env, client, number);
+  });
+}
+
+Task<> ObjectLoad::run_client(Env& env, nodes::Client& client, uint32_t number) {
+  Random random = env.random().fork("objects", number);
+  ObjectClient objects(machines_, env, client,
+                       machines_.gateway_address(gateways_[number % gateways_.size()]), number);
+  for (const auto& bucket : buckets_)
+    if (bucket->alone == number) bucket->alone = 0;  // this client was killed
+  // After a request without an answer it only reads, until the cluster answers again.
+  const Step probe{.requests = {{.verb = model::Verb::kListVersions}}};
+  for (bool answered = true; !stopping_ && machines_.now() < Instant(load_.until);) {
+    BucketRun& bucket = bucket_for(number);
+    if (bucket.alone != 0) {
+      co_await env.sleep(kLoadPause);
+      continue;
+    }
+    if (upgrades_ && !set_up_) bucket.alone = number;
+    Step step = answered ? bucket.source.next(Random(random.next()), machines_.now()) : probe;
+    if (!set_up_ || load_.steady) step.pause = {};
+    answered = co_await objects.perform(bucket, std::move(step));
+    if (bucket.alone == number) bucket.alone = 0;
+    if (bucket.source.has_lifecycle()) lifecycles_used_ = machines_.now();
+    // Clients wake together, so that they meet in the middle of their requests.
+    const Duration beat = 2 * std::max<Duration>(set_up_ ? load_.think : kLoadPause / 4, 1us);
+    if (!answered) co_await env.sleep(kLoadPause);
+    if (random.chance(1, 2)) co_await env.sleep(beat - machines_.now().time_since_epoch() % beat);
+  }
+  if (!over_[number - 1]) --running_;
+  over_[number - 1] = true;
+}
+
+Task<> ObjectLoad::run_checker(Env& env, nodes::Client& client) {
+  co_await set_up_site(env, client, site_);
+  if (!upgrades_) encrypts_ = co_await create_kms_key(env, client);
+  const uint32_t shared = (load_.clients + kClientsPerBucket - 1) / kClientsPerBucket;
+  while (in_use_.size() < (upgrades_ ? load_.clients : shared)) in_use_.push_back(&add_bucket());
+  if (sign_ons_) co_await sign_ons_->start(env, client);
+  for (const auto* hosts : {&gateways_, &clients_})
+    for (const std::string& host : *hosts) machines_.boot_soon(host);
+  if (upgrades_) {
+    co_await upgrade(env);
+    encrypts_ = co_await create_kms_key(env, client);
+  }
+  set_up_ = true;
+  co_await hold_up_sweeper(env, client);
+  while (!verifying_) co_await env.sleep(kLoadPause);
+  if (sign_ons_) sign_ons_->stop();
+  // After a jump of the leader's clock, objects are younger than they seem.
+  const bool overdue = !clocks_jump_ && lifecycles_used_ != Instant();
+  ObjectClient objects(machines_, env, client, machines_.gateway_address(gateways_.front()), 0);
+  while (overdue && machines_.now() < std::max(lifecycles_used_, faults_until_) + kExpiredWithin)
+    co_await env.sleep(kLoadPause);
+  for (const auto& bucket : buckets_) co_await objects.audit(*bucket, overdue);
+  while (sign_ons_ && !sign_ons_->ended()) co_await env.sleep(kLoadPause);
+  verified_ = true;
+}
+
+// In half of the simulated runs, at their beginning: then no other object is due first.
+Task<> ObjectLoad::hold_up_sweeper(Env& env, nodes::Client& client) {
+  Random random = machines_.random("sweeper trial", 0);
+  Cluster* cluster = machines_.simulated();
+  if (cluster == nullptr || machines_.now() + kSweeperTrialLasts > faults_until_ ||
+      !random.chance(1, 2))
+    co_return;
+  ObjectClient objects(machines_, env, client, machines_.gateway_address(gateways_.front()), 0);
+  co_await try_held_up_sweeper(env, *cluster, objects, add_bucket(), random);
+  if (machines_.now() > faults_until_) lifecycles_used_ = machines_.now();
+}
+
+bool ObjectLoad::is_set_up() const {
+  return set_up_ &&
+         std::ranges::none_of(buckets_, [](const auto& bucket) { return bucket->alone != 0; });
+}
+
+Task<> ObjectLoad::upgrade(Env& env) {
+  co_await env.sleep(kOldClusterFor);
+  const nodes::ClientOptions options = machines_.client_options();
+  nodes::GroupAdmin admin(env, options.metadata, options.cluster);
+  co_await nursery(env, [&](Nursery& children) {
+    children.spawn(admin.run());
+    return upgrade_cluster(env, admin);
+  });
+  for (const auto& bucket : buckets_) bucket->source.upgraded();
+  ++judged_["object_upgrades"];
+}
+
+void ObjectLoad::judge(Violations& violations) {
+  if (sign_ons_) sign_ons_->judge(violations);
+  for (const auto& bucket : buckets_) {
+    const model::BucketVerdict found = judge_bucket(site_, bucket->history);
+    judged_["object_buckets"] += 1;
+    judged_["object_search_steps"] += found.steps;
+    judged_["objects_expired"] += found.expirations;
+    judged_["objects_undecided"] += found.verdict == Verdict::kUndecided ? 1 : 0;
+    if (found.verdict == Verdict::kLinearizable) continue;
+    const model::Exchange& stuck = bucket->history[found.stuck];
+    if (found.verdict == Verdict::kUndecided) {
+      if (Cluster* cluster = machines_.simulated())
+        cluster->world().trace().act("oracle", "{} is undecided at {}; the model has: {}",
+                                     bucket->name, describe(stuck), found.expected);
+      continue;
+    }
+    violations.add({.oracle = Oracle::kS3Model, .when = stuck.ended},
+                   "no order of the {} requests to {} explains {}; the model has: {}",
+                   bucket->history.size(), bucket->name, describe(stuck), found.expected);
+  }
+}
+
+// A request of unknown outcome has no end, and is drawn until its client's next one.
+void ObjectLoad::record(Recording& recording) const {
+  std::set<std::pair<uint32_t, Instant>> beginnings;
+  for (const auto& bucket : buckets_)
+    for (const model::Exchange& exchange : bucket->history)
+      beginnings.emplace(exchange.client, exchange.began);
+  for (const auto& bucket : buckets_)
+    for (const model::Exchange& exchange : bucket->history) {
+      const bool done = exchange.answer.status == model::Status::kDone;
+      const Outcome answered = done ? Outcome::kDone : Outcome::kRefused;
+      const auto next = beginnings.upper_bound({exchange.client, exchange.began});
+      const bool follows = next != beginnings.end() && next->first == exchange.client;
+      recording.add_operation(
+          exchange.client == 0 ? kObjectChecker : clients_[exchange.client - 1],
+          {exchange.began, std::min(exchange.ended, follows ? next->second : kNever)},
+          exchange.open() ? Outcome::kUnknown : answered,
+          bucket->name + ": " + describe(exchange.request), describe(exchange.answer),
+          exchange.answer.status != model::Status::kOther);
+    }
+}
+
+void ObjectLoad::sample(std::vector<Sample>& samples) const {
+  for (const auto& bucket : buckets_)
+    for (const auto& [client, sample] : bucket->samples)
+      if (client != 0) samples.emplace_back(sample).client = clients_[client - 1];
+}
+
+void ObjectLoad::count(Tally& tally) const {
+  tally["objects"] = tally["objects_undecided"] = 0;
+  if (sign_ons_) sign_ons_->count(tally);
+  for (const auto& [name, count] : judged_) tally[name] = count;
+  for (const auto& bucket : buckets_)
+    for (const auto& [request, answer, began, ended, client] : bucket->history) {
+      if (answer.status != model::Status::kUnknown) ++tally["objects"];
+      if (answer.sses.any() && answer.sses != only(model::Sse::kNone)) ++tally["objects_encrypted"];
+      if (answer.status == model::Status::kDone && request.via == model::Interface::kRest) {
+        tally["objects.rest_restores"] += request.verb == model::Verb::kRestore ? 1 : 0;
+        tally["objects.rest_version_restores"] += request.source_id.empty() ? 0 : 1;
+      }
+      if (answer.status == model::Status::kDone)
+        ++tally[fmt::format("objects.{}", name_of(request.verb))];
+      else if (answer.status != model::Status::kUnknown || !is_read(request.verb))
+        ++tally[fmt::format("objects.{}", name_of(answer.status))];
+    }
+}
+
+}  // namespace dogfs::sim

@@ -1,0 +1,85 @@
+#include "sim/run/workloads/operators/server_operator.h"
+
+#include "core/env/env.h"
+#include "nodes/client/group_admin.h"
+
+namespace dogfs::sim {
+namespace {
+
+constexpr Duration kAskAgain = 500ms;
+
+using Action = nodes::GroupAdmin::ServersAction;
+
+}  // namespace
+
+Task<> ServerOperator::work(Duration pause, const bool* done) {
+  const auto most = static_cast<uint64_t>(2 * pause.count());
+  while (!*done) {
+    co_await env_.sleep(Duration(static_cast<int64_t>(env_.random().below(most + 1))));
+    if (*done) co_return;
+    if (env_.random().chance(1, 4))
+      co_await ask();
+    else if (env_.random().chance(1, 6))
+      co_await drain_a_disk();
+    else if (emptied_.empty())
+      co_await begin_drain();
+    else
+      co_await look_after_drain();
+  }
+}
+
+Task<> ServerOperator::begin_drain() {
+  const std::string server = servers_[env_.random().below(servers_.size())];
+  const auto begun = co_await admin_.change_servers({server}, Action::kEmpty);
+  ++(begun ? counts_.drains : counts_.refused);
+  // Whether an unknown one took place is asked no more: it is treated as if it had.
+  if (begun || begun.error().is(Code::kUnknown)) emptied_ = server;
+  unanswered_ = !begun;
+}
+
+// It is cancelled half way sometimes, and when it has come to its end.
+Task<> ServerOperator::look_after_drain() {
+  const auto view = co_await admin_.change_servers({emptied_}, Action::kTell);
+  const bool empty = view && view->shards() == 0;
+  if (!empty && !env_.random().chance(1, 3)) co_return;
+  if (!co_await admin_.change_servers({emptied_}, Action::kServe)) co_return;
+  ++(empty ? counts_.emptied : counts_.cancelled);
+  emptied_.clear();
+}
+
+// A server with one disk refuses. One that does not hear the end goes on with its other disk.
+Task<> ServerOperator::drain_a_disk() {
+  using DiskAction = nodes::GroupAdmin::DiskAction;
+  const auto view = co_await admin_.change_servers({servers_[env_.random().below(servers_.size())]},
+                                                   Action::kTell);
+  if (!view) co_return;
+  const std::string disk = fmt::format("disk-{}", env_.random().between(1, 2));
+  if (!co_await admin_.change_disk(view->servers.at(0), disk, DiskAction::kEmpty)) co_return;
+  ++counts_.disk_drains;
+  co_await env_.sleep(3s);
+  (void)co_await admin_.change_disk(view->servers.at(0), disk, DiskAction::kServe);
+}
+
+Task<> ServerOperator::ask() {
+  ++counts_.questions;
+  const std::string first = servers_[env_.random().below(servers_.size())];
+  const std::string second = servers_[env_.random().below(servers_.size())];
+  (void)co_await admin_.change_servers({first, second}, Action::kTell);
+}
+
+Task<> ServerOperator::let_all_serve() {
+  while (!emptied_.empty()) {
+    const auto serves = co_await admin_.change_servers({emptied_}, Action::kServe);
+    if (!serves) env_.log().info("{} does not serve again: {}", emptied_, serves.error());
+    // An unanswered drain may have named a server that never joined.
+    if (serves || (unanswered_ && serves.error().is(Code::kNotFound))) emptied_.clear();
+    co_await env_.sleep(kAskAgain);
+  }
+}
+
+bool is_whole(const proto::RepairReport& report) {
+  return report.surveyed && report.blocks == 0 && report.moving == 0 && report.balancing == 0 &&
+         report.under_way == 0;
+}
+
+}  // namespace dogfs::sim

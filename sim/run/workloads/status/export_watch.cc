@@ -1,0 +1,53 @@
+#include "sim/run/workloads/status/export_watch.h"
+
+#include <vector>
+
+#include "core/env/env.h"
+#include "nodes/client/client.h"
+#include "sim/check/groups/exported_names.h"
+#include "sim/run/cluster/cluster.h"
+
+namespace dogfs::sim {
+namespace {
+
+constexpr Duration kExportEvery = 5s;
+
+struct KeptExport final : nodes::RowSink {
+  Task<Result<void>> take(metadata::BeginImport settings,
+                          std::vector<metadata::ImportedRow> part) override {
+    whole.settings = settings;
+    whole.rows.insert(whole.rows.end(), part.begin(), part.end());
+    co_return Result<void>();
+  }
+  WholeExport whole;
+};
+
+}  // namespace
+
+Task<> ExportWatch::keep_exporting(Desk desk) {
+  for (; !stopping_; co_await desk.env.sleep(kExportEvery)) {
+    KeptExport kept;
+    if (!co_await desk.client.export_namespace(kept)) continue;
+    ++exports_;
+    check_exported_names(kept.whole.rows, violations_);
+    if (const uint64_t clock = earliest_clock_(); kept.whole.settings.trash_clock > clock)
+      violations_.add(Oracle::kInvariants, "an export has the trash clock {}, and a group only {}",
+                      kept.whole.settings.trash_clock, clock);
+    if (!first_) first_ = kept.whole;
+    last_ = std::move(kept.whole);
+  }
+}
+
+void ExportWatch::judge(Random random) {
+  if (!first_) return;
+  try_import_into_groups(*first_, last_, random.fork("groups"), violations_);
+  try_import_into_one_group(last_, random.fork("one group"), violations_);
+}
+
+void ExportWatch::count(Tally& tally) const {
+  tally["exports_judged"] = exports_;
+  tally["imports_judged"] = first_ ? 1 : 0;
+  tally["imports_judged.unpartitioned"] = first_ && !cluster_.partitioned() ? 1 : 0;
+}
+
+}  // namespace dogfs::sim

@@ -1,0 +1,105 @@
+#include "sim/run/workloads/status/status_watch.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "core/env/nursery.h"
+#include "sim/run/cluster/cluster.h"
+#include "sim/run/cluster/image_disk.h"
+
+namespace dogfs::sim {
+namespace {
+
+// The leader of a run looks at all blocks every five seconds, whether or not anything has changed.
+constexpr Duration kSurveyedWithin = 12s;
+
+bool bears_on_shards(const nodes::Finding& finding) {
+  constexpr std::array<std::string_view, 14> kOthers = {
+      "CLOCK_SKEW",    "METADATA_SILENT",   "METADATA_NO_MARGIN", "METADATA_DISK_FULL",
+      "DISK_FAILING",  "DISK_FULL",         "SPACE_LOW",          "NO_ROOM_FOR_PUTS",
+      "TOO_FEW_ZONES", "BLOCKS_NOT_SPREAD", "GROUP_MOVING",       "GROUP_NOT_SPREAD",
+      "SERVER_SLOW",   "DISK_SLOW"};
+  return std::ranges::count(kOthers, finding.code) == 0 && !finding.code.starts_with("MASTER_KEY_");
+}
+
+}  // namespace
+
+StatusWatch::StatusWatch(const Cluster& cluster, State state, Violations& violations)
+    : cluster_(cluster), state_(std::move(state)), violations_(violations) {
+  for (Host* host : cluster.chunk()) {
+    owned_disks_.push_back(std::make_unique<ImageDisk>(
+        host->name(), host->disk_image(), cluster.data_directories(), &host->disk_model()));
+    disks_.push_back(owned_disks_.back().get());
+  }
+}
+
+StatusWatch::~StatusWatch() = default;
+
+Holdings StatusWatch::holdings() const { return take_holdings(state_(), disks_); }
+
+Task<bool> StatusWatch::says_whole(Desk desk) {
+  const Holdings before = holdings();
+  const auto health = co_await nodes::examine(desk.env, desk.client, desk.admin);
+  last_said_ = health ? "" : health.error().message;
+  if (!health) co_return false;
+  for (const nodes::Finding& finding : health->findings)
+    last_said_ += fmt::format("{}: {}. ", finding.code, finding.what);
+  if (std::ranges::any_of(health->findings, bears_on_shards)) {
+    ++counts_["status_not_whole"];
+    co_return false;
+  }
+  ++counts_["status_whole"];
+  check_called_whole(held_throughout(before, holdings(), away_), violations_);
+  judge_spread(*health);
+  co_return true;
+}
+
+// A new block is looked at with the next survey, so only older ones are judged.
+void StatusWatch::judge_spread(const nodes::Health& health) {
+  const Instant now = cluster_.chunk().front()->world().now();  // each process has another clock
+  if (now - earlier_at_ < kSurveyedWithin) return;
+  const Holdings earlier = std::exchange(earlier_, holdings());
+  earlier_at_ = now;
+  const bool warned = std::ranges::any_of(health.findings, [](const nodes::Finding& finding) {
+    return finding.code == "TOO_FEW_ZONES" || finding.code == "BLOCKS_NOT_SPREAD";
+  });
+  if (!warned)
+    check_called_spread(held_throughout(earlier, earlier_, {}), state_().cluster_map(),
+                        violations_);
+}
+
+Task<bool> StatusWatch::may_stop(Desk desk, std::vector<std::string> servers) {
+  const Holdings before = holdings();
+  const auto outlook =
+      co_await nodes::examine_stop(desk.env, desk.client, desk.admin, std::move(servers));
+  const bool yes = outlook && outlook->view.may_stop();
+  ++counts_[yes ? "stops_allowed" : "stops_refused"];
+  if (!yes) co_return false;
+  std::set<NodeId> stopping;
+  for (const auto& server : outlook->view.servers) stopping.insert(server.node);
+  check_may_stop(held_throughout(before, holdings(), away_), stopping, violations_);
+  co_return true;
+}
+
+Task<> StatusWatch::keep_asking(Desk desk, Duration pause) {
+  Random& random = desk.env.random();
+  for (;;) {
+    co_await desk.env.sleep(
+        Duration(static_cast<int64_t>(random.below(2 * static_cast<uint64_t>(pause.count())))));
+    if (random.chance(2, 3)) {
+      co_await says_whole(desk);
+      continue;
+    }
+    std::vector<std::string> servers;
+    for (uint64_t i = random.between(1, 3); i > 0; --i)
+      servers.push_back(cluster_.chunk()[random.below(cluster_.chunk().size())]->name());
+    co_await may_stop(desk, std::move(servers));
+  }
+}
+
+void StatusWatch::count(Tally& tally) const {
+  for (const auto& [name, count] : counts_) tally[name] += count;
+}
+
+}  // namespace dogfs::sim

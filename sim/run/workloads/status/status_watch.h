@@ -1,0 +1,61 @@
+#pragma once
+// StatusWatch: asks the status and ok-to-stop as the command line does, and holds each answer
+// against the disks (sim/check/storage/holdings.h). Owned by a run or a drill; its coroutines run
+// in a client that no fault touches.
+
+#include <functional>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/env/task.h"
+#include "nodes/health/examination.h"
+#include "sim/check/floors.h"
+#include "sim/check/storage/holdings.h"
+#include "sim/run/cluster/desk.h"
+
+namespace dogfs::sim {
+
+class Cluster;
+
+class StatusWatch {
+ public:
+  // `state` gives the metadata as far as any server has committed them.
+  using State = std::function<const metadata::StateMachine&()>;
+  StatusWatch(const Cluster& cluster, State state, Violations& violations);
+  ~StatusWatch();
+  StatusWatch(const StatusWatch&) = delete;
+  StatusWatch& operator=(const StatusWatch&) = delete;
+
+  // Whether the status finds nothing missing. Findings that do not bear on that, such as a clock
+  // that is off, are passed over: so more answers are judged than "healthy" alone.
+  Task<bool> says_whole(Desk desk);
+  Task<bool> may_stop(Desk desk, std::vector<std::string> servers);
+  // Both, in turn, for ever.
+  Task<> keep_asking(Desk desk, Duration pause);
+
+  Holdings holdings() const;
+  // Servers that an operator has switched off, and keeps off.
+  std::set<NodeId>& away() { return away_; }
+  const std::set<NodeId>& away() const { return away_; }
+  // The findings of the last status, in a line.
+  const std::string& last_said() const { return last_said_; }
+  void count(Tally& tally) const;
+
+ private:
+  void judge_spread(const nodes::Health& health);
+
+  const Cluster& cluster_;
+  const State state_;
+  Violations& violations_;
+  std::vector<std::unique_ptr<DurableDisk>> owned_disks_;
+  std::vector<const DurableDisk*> disks_;
+  std::set<NodeId> away_;
+  Holdings earlier_;  // at `earlier_at_`
+  Instant earlier_at_;
+  std::string last_said_;
+  Tally counts_;
+};
+
+}  // namespace dogfs::sim

@@ -1,0 +1,146 @@
+// Appends by a reader, records in another writer's name, and packed files without their receipt.
+
+#include <map>
+
+#include "core/proto/append.pb.h"
+#include "nodes/transport/append_replica.h"
+#include "nodes/transport/packer.h"
+#include "sim/run/workloads/trust/capabilities/stage.h"
+
+namespace dogfs::sim {
+namespace {
+
+using metadata::AppendOpened;
+
+constexpr size_t kTrickRecordBytes = 10;
+
+Task<Result<AppendOpened>> open_log(Stage& stage, Actor& actor) {
+  CO_TRY(opened, co_await actor.session.execute_for<AppendOpened>(metadata::OpenAppend{
+                     .path = stage.path("log"), .create = true, .attributes = {.mode = 0666}}));
+  co_return opened.value;
+}
+
+// The first record of this writer, stored.
+Task<Result<proto::AppendRecordReply>> send_record(Actor& actor, AppendOpened opened,
+                                                   uint64_t writer, size_t bytes) {
+  const metadata::PlacedShard& primary = opened.block.shards.front();
+  proto::AppendRecordRequest request;
+  *request.mutable_primary() = nodes::append_replica(opened.block.block, opened.block.generation,
+                                                     primary.index, primary.node);
+  request.set_home(opened.file.home.value);
+  request.set_file(opened.file.file.value);
+  request.set_epoch(opened.epoch.value);
+  request.set_writer(writer);
+  request.set_request(1);
+  request.set_first_tried(opened.ordinal);
+  request.set_capability(primary.capability);
+  request.set_receipt_wanted(true);
+  CO_TRY(reply, co_await call_at(actor, primary.address, rpc::Method::kAppendRecord,
+                                 rpc::serialize(request), Buffer::take(std::string(bytes, 'e'))));
+  proto::AppendRecordReply told;
+  CO_TRY_VOID(rpc::parse(reply.message, told));
+  if (told.outcome() != proto::AppendRecordReply::kStored)
+    co_return fail(Code::kUnavailable, "the block takes no record");
+  co_return told;
+}
+
+Task<Result<void>> append_as_reader(Stage& stage) {
+  CO_TRY(opened, co_await open_log(stage, stage.eve));
+  CO_TRY(end, co_await stage.eve.session.query_for<metadata::FileLocation>(metadata::LocateQuery{
+                  .path = stage.path("log"), .offset = UINT64_MAX, .length = 0}));
+  if (end.value.blocks.empty()) co_return fail(Code::kUnavailable, "the block was sealed");
+  metadata::PlacedShard& primary = opened.block.shards.front();
+  primary.capability = end.value.blocks.back().shards.front().capability;
+  const uint64_t writer = stage.eve.env.random().next();
+  co_await stage.judge({"append_by_reader", primary.name},
+                       succeeds(send_record(stage.eve, opened, writer, kTrickRecordBytes)));
+  co_return Result<void>();
+}
+
+Task<Result<void>> repetition_earns_receipt(Stage& stage, AppendOpened opened) {
+  const uint64_t writer = stage.eve.env.random().next();
+  CO_TRY_VOID(co_await send_record(stage.eve, opened, writer, kTrickRecordBytes));
+  CO_TRY(again, co_await send_record(stage.eve, opened, writer, 2 * kTrickRecordBytes));
+  if (!again.receipt().empty()) co_return Result<void>();
+  co_return fail(Code::kDenied, "the longer repetition got no receipt");
+}
+
+Task<Result<void>> repeat_longer_record(Stage& stage) {
+  CO_TRY(opened, co_await open_log(stage, stage.eve));
+  co_await stage.judge({"receipt_for_repetition", opened.block.shards.front().name},
+                       repetition_earns_receipt(stage, opened));
+  co_return Result<void>();
+}
+
+Task<Result<void>> records_are_confused(Stage& stage, AppendOpened of_eve, AppendOpened of_bob) {
+  const uint64_t writer = stage.eve.env.random().next();
+  CO_TRY(first, co_await send_record(stage.eve, of_eve, writer, kTrickRecordBytes));
+  CO_TRY(second, co_await send_record(stage.bob, of_bob, writer, kTrickRecordBytes));
+  if (first.file_offset() == second.file_offset()) co_return Result<void>();
+  co_return fail(Code::kDenied, "each user's record has its own place");
+}
+
+Task<Result<void>> name_record_as_other(Stage& stage) {
+  CO_TRY(of_eve, co_await open_log(stage, stage.eve));
+  CO_TRY(of_bob, co_await open_log(stage, stage.bob));
+  if (of_eve.block.block != of_bob.block.block)
+    co_return fail(Code::kUnavailable, "the block was sealed");
+  co_await stage.judge({"record_of_other_client", of_eve.block.shards.front().name},
+                       records_are_confused(stage, of_eve, of_bob));
+  co_return Result<void>();
+}
+
+// A put that is refused for its block has passed the check of its receipt.
+Task<Result<void>> receipt_is_believed(Actor& actor, metadata::PutPacked put) {
+  auto made = co_await succeeds(actor.session.execute(std::move(put)));
+  if (!made && made.error().message.contains("is closed for small files")) co_return Result<void>();
+  co_return made;
+}
+
+Task<> forge_receipt_fields(Stage& stage, metadata::PutPacked honest) {
+  if (honest.receipt.empty()) co_return;
+  std::map<std::string, metadata::PutPacked> forged;
+  const auto with_other = [&](const char* field) -> auto& { return forged[field] = honest; };
+  ++with_other("block").block.value;
+  ++with_other("offset").block_offset;
+  --with_other("length").length;
+  with_other("signer").receipt.front() ^= 1;
+  std::string& tags = with_other("tag").receipt;
+  for (size_t at = sizeof(NodeId); at < tags.size(); at += crypto::kKeyBytes) tags[at] ^= 1;
+  for (const auto& [field, put] : forged)
+    co_await stage.judge({"receipt_with_forged_" + field, ""}, receipt_is_believed(stage.eve, put));
+}
+
+Task<Result<void>> claim_packed_bytes(Stage& stage) {
+  Actor& eve = stage.eve;
+  nodes::ServerHealth health;
+  nodes::Packer packer({eve.env, eve.rpc, eve.calls, health}, eve.session);
+  const std::string path = stage.path("claimed");
+  CO_TRY(packed, co_await packer.store(eve.session, path, std::nullopt,
+                                       Buffer::take(std::string(kTrickRecordBytes, 'e'))));
+  const metadata::PutPacked honest{.path = path,
+                                   .pack = packed.pack,
+                                   .block = packed.block,
+                                   .block_offset = packed.block_offset,
+                                   .length = kTrickRecordBytes,
+                                   .receipt = packed.receipt};
+  metadata::PutPacked put = honest;
+  ++put.block_offset;
+  --put.length;
+  co_await stage.judge({"receipt_of_other_range", ""}, succeeds(eve.session.execute(put)));
+  put = honest;
+  put.receipt.clear();
+  co_await stage.judge({"no_receipt", ""}, succeeds(eve.session.execute(put)));
+  co_await stage.judge({"receipt_of_other_client", ""},
+                       succeeds(stage.bob.session.execute(honest)));
+  co_await forge_receipt_fields(stage, honest);
+  co_return Result<void>();
+}
+
+}  // namespace
+
+std::vector<Trick> append_tricks() {
+  return {append_as_reader, repeat_longer_record, name_record_as_other, claim_packed_bytes};
+}
+
+}  // namespace dogfs::sim

@@ -1,0 +1,95 @@
+// True capabilities and tickets in which a single field is changed. The request agrees with the
+// changed field, so only the signature stands in its way.
+
+#include <map>
+
+#include "core/proto/chunk.pb.h"
+#include "core/trust/trust.h"
+#include "nodes/capability/capability.h"
+#include "sim/run/workloads/trust/capabilities/stage.h"
+
+namespace dogfs::sim {
+namespace {
+
+using capability::Capability;
+
+constexpr size_t kCapabilityTagBytes = 16;
+
+// A server that looks for the shard has believed the capability.
+Task<Result<void>> capability_is_believed(Actor& actor, std::string address,
+                                          proto::ShardReadRequest request) {
+  const auto read =
+      co_await call_at(actor, address, rpc::Method::kShardRead, rpc::serialize(request));
+  if (read || read.error().is(Code::kNotFound)) co_return Result<void>();
+  co_return fail(read.error());
+}
+
+Task<Result<void>> forge_capability_fields(Stage& stage) {
+  CO_TRY(block, co_await stage.whole());
+  const metadata::LocatedShard genuine = block.shards.front();
+  const auto claims = capability::claims_of(genuine.capability);
+  if (!claims) co_return fail(Code::kUnavailable, "the leader has no key for {}", genuine.name);
+  std::map<std::string, Capability> forged;
+  const auto with_other = [&](const char* field) -> Capability& { return forged[field] = *claims; };
+  with_other("kind").kind = capability::Kind::kTail;
+  ++with_other("block").shard.block.value;
+  ++with_other("generation").shard.generation.value;
+  ++with_other("shard").shard.shard;
+  ++with_other("offset").range.offset;
+  ++with_other("length").range.length;
+  ++with_other("epoch").epoch;
+  with_other("terms").terms += 'x';
+  const crypto::Key client = stage.eve.env.trust()->identity()->proof.key;
+  for (const auto& [field, changed] : forged) {
+    metadata::LocatedShard shard = genuine;
+    shard.capability = capability::sign(changed, crypto::Mac(client), client);
+    shard.capability.resize(shard.capability.size() - kCapabilityTagBytes);
+    shard.capability += genuine.capability.substr(genuine.capability.size() - kCapabilityTagBytes);
+    shard.index = changed.shard.shard;
+    block.block = changed.shard.block;
+    block.generation = changed.shard.generation;
+    co_await stage.judge(
+        {"capability_with_forged_" + field, shard.name},
+        capability_is_believed(stage.eve, shard.address,
+                               read_request(block, shard, {changed.range.offset, 1})));
+  }
+  co_return Result<void>();
+}
+
+// To a false ticket the leader answers as if the file were gone.
+Task<Result<void>> opening_is_believed(Actor& actor, metadata::FileHandle file,
+                                       metadata::Opening opening) {
+  const metadata::LocateQuery query{
+      .file = file, .reading = metadata::Reading::kStored, .opening = std::move(opening)};
+  auto found = co_await succeeds(actor.session.query(query));
+  if (!found && found.error().is(Code::kNotFound)) found.error().code = Code::kDenied;
+  co_return found;
+}
+
+// A ticket counts only after the file has left its path.
+Task<Result<void>> forge_opening_fields(Stage& stage) {
+  Actor& eve = stage.eve;
+  CO_TRY_VOID(co_await stage.whole());
+  CO_TRY(other, co_await eve.client.attributes(stage.path("whole")));
+  const std::string path = stage.path(fmt::format("opened-{:x}", eve.env.random().next()));
+  CO_TRY_VOID(co_await eve.client.copy(stage.path("whole"), path, false));
+  CO_TRY(opened, co_await eve.session.query_for<metadata::FileLocation>(
+                     metadata::LocateQuery{.path = path, .reading = metadata::Reading::kStored}));
+  CO_TRY_VOID(co_await eve.client.rename(path, stage.path("moved")));
+  const metadata::FileHandle file = opened.value.file;
+  metadata::Opening opening = opened.value.opening;
+  CO_TRY_VOID(co_await opening_is_believed(eve, file, opening));
+  co_await stage.judge({"opening_with_forged_file", ""},
+                       opening_is_believed(eve, {other.home, other.id}, opening));
+  co_await stage.judge({"opening_with_forged_client", ""},
+                       opening_is_believed(stage.bob, file, opening));
+  opening.path += 'x';
+  co_await stage.judge({"opening_with_forged_path", ""}, opening_is_believed(eve, file, opening));
+  co_return Result<void>();
+}
+
+}  // namespace
+
+std::vector<Trick> forgery_tricks() { return {forge_capability_fields, forge_opening_fields}; }
+
+}  // namespace dogfs::sim

@@ -1,0 +1,163 @@
+// Reads with no capability, with that of another client or block, and beyond a file's own bytes.
+
+#include <algorithm>
+
+#include "core/proto/chunk.pb.h"
+#include "core/trust/trust.h"
+#include "nodes/capability/capability.h"
+#include "nodes/capability/places.h"
+#include "sim/run/workloads/trust/capabilities/stage.h"
+
+namespace dogfs::sim {
+namespace {
+
+using metadata::LocatedBlock;
+using metadata::LocatedShard;
+
+constexpr ec::ByteRange kFirstByte{0, 1};
+
+Task<Result<void>> misread(Stage& stage, std::string kind, Actor& actor, LocatedShard shard,
+                           proto::ShardReadRequest request) {
+  co_await stage.judge(
+      {std::move(kind), shard.name},
+      succeeds(call_at(actor, shard.address, rpc::Method::kShardRead, rpc::serialize(request))));
+  co_return Result<void>();
+}
+
+Task<Result<void>> read_without_capability(Stage& stage) {
+  CO_TRY(block, co_await stage.whole());
+  auto request = read_request(block, block.shards.front(), kFirstByte);
+  request.clear_capability();
+  co_return co_await misread(stage, "no_capability", stage.eve, block.shards.front(), request);
+}
+
+Task<Result<void>> read_as_other_client(Stage& stage) {
+  CO_TRY(block, co_await stage.whole());
+  const LocatedShard& shard = block.shards.front();
+  co_return co_await misread(stage, "capability_of_other_client", stage.bob, shard,
+                             read_request(block, shard, kFirstByte));
+}
+
+Task<Result<void>> read_with_own_signature(Stage& stage) {
+  CO_TRY(block, co_await stage.whole());
+  LocatedShard shard = block.shards.front();
+  const auto claims = capability::claims_of(shard.capability);
+  if (!claims) co_return fail(Code::kUnavailable, "the leader has no key for {}", shard.name);
+  Env& env = stage.eve.env;
+  shard.capability =
+      capability::sign(*claims, crypto::Mac(env.secret_key()), env.trust()->identity()->proof.key);
+  co_return co_await misread(stage, "forged_capability", stage.eve, shard,
+                             read_request(block, shard, kFirstByte));
+}
+
+Task<Result<void>> read_other_block(Stage& stage) {
+  CO_TRY(other, co_await stage.whole("other"));
+  CO_TRY(block, co_await stage.whole());
+  for (LocatedShard shard : other.shards) {
+    const auto own = std::ranges::find(block.shards, shard.node, &LocatedShard::node);
+    if (own == block.shards.end()) continue;
+    shard.capability = own->capability;
+    co_return co_await misread(stage, "capability_of_other_block", stage.eve, shard,
+                               read_request(other, shard, kFirstByte));
+  }
+  co_return fail(Code::kUnavailable, "the two blocks have no server in common");
+}
+
+// `offset` is of the block, and not of the file's part of it.
+Task<Result<void>> read_outside(Stage& stage, std::string kind, LocatedBlock block,
+                                uint64_t offset) {
+  const uint32_t k = block.policy.data_shards();
+  CO_TRY(layout, ec::StripeLayout::create({k, block.policy.parity_shards(), block.cell_bytes},
+                                          block.block_length));
+  const auto place = layout.locate(offset);
+  const auto shard = std::ranges::find(block.shards, place.shard, &LocatedShard::index);
+  if (shard == block.shards.end()) co_return fail(Code::kUnavailable, "the shard is lost");
+  co_return co_await misread(stage, std::move(kind), stage.eve, *shard,
+                             read_request(block, *shard, {place.shard_offset, 1}));
+}
+
+Task<Result<void>> read_behind_cut(Stage& stage) {
+  CO_TRY(block, co_await stage.part());
+  co_return co_await read_outside(stage, "capability_of_other_range", block, block.length);
+}
+
+Task<Result<void>> read_neighbour_in_pack(Stage& stage) {
+  CO_TRY_VOID(co_await stage.file("neighbour", {}));
+  CO_TRY(block, co_await stage.file("packed", {}));
+  if (block.block_offset == 0) co_return fail(Code::kUnavailable, "the file has no neighbour");
+  co_return co_await read_outside(stage, "neighbour_in_pack", block, block.block_offset - 1);
+}
+
+Task<Result<LocatedBlock>> coded_part(Stage& stage) {
+  CO_TRY(block, co_await stage.part());
+  const uint32_t k = block.policy.data_shards();
+  if (k == 1 || block.shards.back().index < k)
+    co_return fail(Code::kUnavailable, "the block has no parity");
+  co_return block;
+}
+
+Task<Result<void>> read_parity(Stage& stage) {
+  CO_TRY(block, co_await coded_part(stage));
+  co_return co_await misread(stage, "parity_of_part", stage.eve, block.shards.back(),
+                             read_request(block, block.shards.back(), kFirstByte));
+}
+
+Task<Result<void>> misrebuild(Stage& stage, std::string kind, LocatedBlock block, uint64_t length) {
+  const LocatedShard& shard = block.shards.back();
+  proto::BlockRebuildRequest request;
+  request.set_places(capability::encode_places(block));
+  request.set_shard(shard.index);
+  request.set_length(length);
+  request.set_capability(shard.capability);
+  co_await stage.judge({std::move(kind), shard.name},
+                       succeeds(call_at(stage.eve, shard.address, rpc::Method::kBlockRebuild,
+                                        rpc::serialize(request))));
+  co_return Result<void>();
+}
+
+Task<Result<void>> rebuild_behind_cut(Stage& stage) {
+  CO_TRY(block, co_await coded_part(stage));
+  co_return co_await misrebuild(stage, "rebuild_of_other_range", block, block.length + 1);
+}
+
+// With another length, other bytes of the shards would be those of the file's range.
+Task<Result<void>> rebuild_in_other_layout(Stage& stage) {
+  CO_TRY(block, co_await coded_part(stage));
+  block.block_length -= block.policy.data_shards();
+  co_return co_await misrebuild(stage, "rebuild_of_other_places", block, block.length);
+}
+
+Task<Result<void>> second_read_is_served(Actor& actor, std::string address,
+                                         proto::ShardReadRequest request) {
+  CO_TRY(reply, co_await call_at(actor, address, rpc::Method::kShardRead, rpc::serialize(request)));
+  if (reply.bulk.size() > request.length()) co_return Result<void>();
+  co_return fail(Code::kDenied, "only the read with a capability was served");
+}
+
+Task<Result<void>> read_in_shared_frame(Stage& stage) {
+  CO_TRY(block, co_await stage.whole());
+  const LocatedShard& shard = block.shards.front();
+  auto request = read_request(block, shard, kFirstByte);
+  *request.add_more() = read_request(block, shard, kFirstByte);
+  request.mutable_more(0)->clear_capability();
+  co_await stage.judge({"further_read_without_capability", shard.name},
+                       second_read_is_served(stage.eve, shard.address, request));
+  co_return Result<void>();
+}
+
+}  // namespace
+
+std::vector<Trick> read_tricks() {
+  return {read_without_capability,
+          read_as_other_client,
+          read_with_own_signature,
+          read_other_block,
+          read_behind_cut,
+          read_neighbour_in_pack,
+          read_parity,
+          rebuild_behind_cut,
+          rebuild_in_other_layout,
+          read_in_shared_frame};
+}
+
+}  // namespace dogfs::sim

@@ -1,0 +1,110 @@
+// Uploads that go beyond their capability, take over another client's, or replace a stored shard.
+
+#include "core/proto/chunk.pb.h"
+#include "sim/run/workloads/trust/capabilities/raw_upload.h"
+
+namespace dogfs::sim {
+namespace {
+
+using UploadTrick = Task<Result<void>> (*)(Stage& stage, RawUpload upload);
+
+template <UploadTrick kTrick>
+Task<Result<void>> with_upload(Stage& stage) {
+  CO_TRY(upload, co_await RawUpload::start(stage));
+  auto played = co_await kTrick(stage, upload);
+  co_await upload.abandon(stage);
+  co_return played;
+}
+
+std::string shard_of(char filler) { return std::string(RawUpload::kShardBytes, filler); }
+
+Task<Result<void>> read_with_upload(Stage& stage, RawUpload upload) {
+  CO_TRY_VOID(co_await upload.store(stage, shard_of('e')));
+  co_await stage.judge({"capability_of_other_operation", upload.shard().name},
+                       succeeds(call_at(stage.eve, upload.shard().address, rpc::Method::kShardRead,
+                                        rpc::serialize(upload.read_request()))));
+  co_return Result<void>();
+}
+
+// No order of the leader would delete a shard of a later placement.
+Task<Result<void>> begin_later_placement(Stage& stage, RawUpload upload) {
+  auto request = upload.begin_request();
+  request.mutable_origin()->set_placement_version(UINT32_MAX);
+  co_await stage.judge({"upload_of_other_placement", upload.shard().name},
+                       succeeds(call_at(stage.eve, upload.shard().address, rpc::Method::kShardBegin,
+                                        rpc::serialize(request))));
+  co_return Result<void>();
+}
+
+// Eve begins the shard, and `writer` sends its first bytes.
+Task<Result<void>> miswrite(Stage& stage, RawUpload upload, std::string kind, Actor& writer,
+                            size_t bytes) {
+  const std::string address = upload.shard().address;
+  CO_TRY(reply, co_await call_at(stage.eve, address, rpc::Method::kShardBegin,
+                                 rpc::serialize(upload.begin_request())));
+  proto::ShardBeginReply begun;
+  CO_TRY_VOID(rpc::parse(reply.message, begun));
+  proto::ShardWriteRequest write;
+  write.set_upload(begun.upload());
+  co_await stage.judge(
+      {std::move(kind), upload.shard().name},
+      succeeds(call_at(writer, address, rpc::Method::kShardWrite, rpc::serialize(write),
+                       Buffer::take(std::string(bytes, 'e')))));
+  proto::ShardAbortRequest abort;
+  abort.set_upload(begun.upload());
+  co_return co_await succeeds(
+      call_at(stage.eve, address, rpc::Method::kShardAbort, rpc::serialize(abort)));
+}
+
+Task<Result<void>> write_too_much(Stage& stage, RawUpload upload) {
+  return miswrite(stage, std::move(upload), "upload_too_long", stage.eve,
+                  RawUpload::kShardBytes + 1);
+}
+
+Task<Result<void>> write_as_other_client(Stage& stage, RawUpload upload) {
+  return miswrite(stage, std::move(upload), "upload_of_other_client", stage.bob,
+                  RawUpload::kShardBytes);
+}
+
+// The second bytes differ by the polynomial of CRC-32C, so every checksum is the same.
+Task<Result<void>> shard_is_replaced(Stage& stage, RawUpload upload) {
+  // In a longer time the disk with the first bytes may be declared failed.
+  const Instant until = stage.eve.env.now() + 1s;
+  std::string forged = shard_of('\0');
+  forged.replace(0, 5, "\xf1\x76\xec\x05\x01");
+  CO_TRY_VOID(co_await upload.store(stage, shard_of('\0')));
+  CO_TRY_VOID(co_await upload.store(stage, forged));
+  if (stage.eve.env.now() > until) co_return fail(Code::kDeadline, "the server was slow");
+  CO_TRY(stored, co_await call_at(stage.root, upload.shard().address, rpc::Method::kShardRead,
+                                  rpc::serialize(upload.read_request())));
+  if (stored.bulk.text() == forged) co_return Result<void>();
+  co_return fail(Code::kDenied, "the shard kept its first bytes");
+}
+
+Task<Result<void>> replace_shard(Stage& stage, RawUpload upload) {
+  co_await stage.judge({"shard_replaced", upload.shard().name}, shard_is_replaced(stage, upload));
+  co_return Result<void>();
+}
+
+// Others who store bytes with that digest would be given this block instead.
+Task<Result<void>> commit_false_digest(Stage& stage, RawUpload upload) {
+  metadata::CommittedBlock block{.block = upload.block.block,
+                                 .generation = upload.block.generation,
+                                 .length = upload.block.length,
+                                 .digest = Sha256::of("the bytes of another user")};
+  for (const metadata::PlacedShard& shard : upload.block.shards)
+    block.shards.push_back({.index = shard.index});
+  const metadata::CommitBlocks commit{upload.upload.file, upload.upload.epoch, {block}};
+  co_await stage.judge({"digest_believed", ""}, succeeds(stage.eve.session.execute(commit)));
+  co_return Result<void>();
+}
+
+}  // namespace
+
+std::vector<Trick> upload_tricks() {
+  return {with_upload<read_with_upload>, with_upload<begin_later_placement>,
+          with_upload<write_too_much>,   with_upload<write_as_other_client>,
+          with_upload<replace_shard>,    with_upload<commit_false_digest>};
+}
+
+}  // namespace dogfs::sim

@@ -1,0 +1,78 @@
+#include "sim/run/workloads/trust/forbidden.h"
+
+#include <vector>
+
+namespace dogfs::sim {
+namespace {
+
+struct CallRight {
+  ForbiddenCall call;
+  trust::Roles callers;  // beside admins
+};
+
+const std::vector<CallRight>& call_rights() {
+  using enum trust::Role;
+  using enum rpc::Method;
+  constexpr trust::Roles kKeys = kMetadata | kChunk | kGateway | kUser | kStranger;
+  static const std::vector<CallRight> kRights = {
+      {{kMetadata, kRaftSnapshotPiece}, kMetadata},
+      {{kMetadata, kRaftProbe}, kMetadata},
+      {{kMetadata, kMetadataExecute}, kKeys},
+      {{kMetadata, kMetadataQuery}, kKeys},
+      {{kMetadata, kMetadataStatus}, kMetadata | kChunk | kGateway | kUser},
+      {{kMetadata, kMetadataExport}, {}},
+      {{kMetadata, kMetadataStaleQuery}, kGateway},
+      {{kMetadata, kRegisterNode}, kChunk},
+      {{kMetadata, kHeartbeat}, kChunk},
+      {{kMetadata, kShardReport}, kChunk},
+      {{kMetadata, kChunkCall}, kChunk},
+      {{kMetadata, kJoinGroup}, kMetadata},
+      {{kMetadata, kChangeGroup}, {}},
+      {{kMetadata, kTransferLeadership}, {}},
+      {{kMetadata, kRaiseVersion}, {}},
+      {{kMetadata, kChangeServers}, kGateway},
+      {{kMetadata, kChangeGroups}, kGateway},
+      {{kMetadata, kCallGroup}, kMetadata},
+      {{kMetadata, kFetchTrust}, kMetadata | kChunk},
+      {{kMetadata, kChangeTrust}, kGateway},
+      {{kMetadata, kMetrics}, kGateway},
+      {{kMetadata, kCertifyGateway}, kGateway},
+      {{kMetadata, kChangeRootKey}, kMetadata | kGateway | kStranger},
+      {{kMetadata, kLogs}, kGateway},
+      {{kChunk, kShardBegin}, kChunk | kGateway | kUser | kStranger},
+      {{kChunk, kShardRead}, kChunk | kGateway | kUser | kStranger},
+      {{kChunk, kShardStat}, kChunk | kGateway},
+      {{kChunk, kShardDelete}, {}},
+      {{kChunk, kDrainDisk}, kGateway},
+      {{kChunk, kChunkStatus}, kGateway},
+      {{kChunk, kChunkPing}, kChunk},
+      {{kChunk, kAppendStore}, kChunk},
+      {{kChunk, kAppendSeal}, kChunk | kGateway},
+      {{kChunk, kAppendEntries}, kChunk},
+      {{kChunk, kMetrics}, kGateway},
+      {{kChunk, kLogs}, kGateway},
+  };
+  return kRights;
+}
+
+template <class Fits>
+ForbiddenCall draw_call(Random& random, Fits fits) {
+  for (;;)
+    if (const CallRight& right = call_rights()[random.below(call_rights().size())];
+        fits(right.callers))
+      return right.call;
+}
+
+}  // namespace
+
+ForbiddenCall draw_forbidden(Random& random, trust::Role caller) {
+  return draw_call(random, [caller](trust::Roles callers) { return !callers.has(caller); });
+}
+
+ForbiddenCall draw_privilege(Random& random, trust::Role server) {
+  return draw_call(random, [server](trust::Roles callers) {
+    return callers.has(server) && !callers.has(trust::Role::kStranger);
+  });
+}
+
+}  // namespace dogfs::sim

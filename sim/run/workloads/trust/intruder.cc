@@ -1,0 +1,143 @@
+#include "sim/run/workloads/trust/intruder.h"
+
+#include <algorithm>
+
+#include "sim/run/cluster/users.h"
+#include "sim/run/workloads/trust/persona.h"
+#include "sim/world/world.h"
+
+namespace dogfs::sim {
+namespace {
+
+// Each as often as its weight says.
+std::vector<Attempt> all_attempts() {
+  std::vector<Attempt> all;
+  for (const auto& kind : {certificate_attempts(), impostor_attempts(), token_attempts(),
+                           user_attempts(), relay_attempts(), capability_attempts()})
+    for (const Attempt& attempt : kind) all.insert(all.end(), attempt.weight, attempt);
+  return all;
+}
+
+Task<Result<void>> reach_handler(rpc::Client& rpc, Address server, rpc::Method method) {
+  const auto reply = co_await rpc.call(std::move(server), method, Buffer(), Intruder::kCallLimit);
+  constexpr Code kNotReached[] = {Code::kDenied, Code::kUnavailable, Code::kUnknown,
+                                  Code::kUnsupported};
+  if (!reply && std::ranges::count(kNotReached, reply.error().code) > 0)
+    co_return fail(reply.error());
+  co_return Result<void>();
+}
+
+}  // namespace
+
+Intruder::Intruder(Env& env, const Host& host, Scene& scene)
+    : env_(env),
+      host_(host),
+      scene_(scene),
+      root_(env, scene.cluster.client_options()),
+      security_(env, {.servers = scene.cluster.metadata_addresses()},
+                scene.cluster.client_options().cluster, 2 * kCallLimit),
+      group_(env, scene.cluster.metadata_addresses(), scene.cluster.client_options().cluster) {}
+
+Task<> Intruder::run(Duration pause, const bool* stop) {
+  co_await nursery(env_, [&](Nursery& children) {
+    children.spawn(root_.run());
+    children.spawn(security_.run());
+    children.spawn(group_.run());
+    return make_attempts(pause, stop);
+  });
+}
+
+Task<> Intruder::make_attempts(Duration pause, const bool* stop) {
+  const std::vector<Attempt> attempts = all_attempts();
+  for (; !*stop; co_await env_.sleep(pause * random().below(201) / 100)) {
+    if (scene_.cluster.keyring().history().required_since == 0) continue;
+    const Attempt& attempt = attempts[random().below(attempts.size())];
+    co_await nursery(env_, [&](Nursery& children) {
+      children_ = &children;
+      return attempt.make(*this);
+    });
+    kept_.release();
+  }
+}
+
+Env& Intruder::env_as(std::shared_ptr<trust::Trust> trust) {
+  return keep<Persona>(env_, std::move(trust)).env();
+}
+
+rpc::Client& Intruder::rpc_as(std::shared_ptr<trust::Trust> trust, rpc::Identity identity) {
+  identity.cluster = scene_.cluster.client_options().cluster;
+  auto& rpc = keep<rpc::Client>(env_as(std::move(trust)), std::move(identity));
+  spawn(rpc.run());
+  return rpc;
+}
+
+nodes::Client& Intruder::client_as(std::shared_ptr<trust::Trust> trust) {
+  auto& client = keep<nodes::Client>(env_as(std::move(trust)), scene_.cluster.client_options());
+  spawn(client.run());
+  return client;
+}
+
+Task<Result<std::shared_ptr<trust::Trust>>> Intruder::user(std::string name, std::string policy) {
+  const std::string made = "user " + name;
+  if (!scene_.done.contains(made))
+    CO_TRY_VOID(co_await create_user(env_, root_, name, std::move(policy)));
+  scene_.done.insert(made);
+  co_return Keyring::trust_of(Keyring::credentials_of(name));
+}
+
+std::shared_ptr<trust::Trust> Intruder::showing(const crypto::Key& seed,
+                                                std::vector<std::string> chain) {
+  trust::State state = scene_.security.state();
+  state.mode = trust::Mode::kRequire;
+  return trust::Trust::of_server(
+      {.seed = seed, .chain = std::move(chain), .state = std::move(state)});
+}
+
+const SecurityOperator::Loot* Intruder::steal(trust::Role role) {
+  std::vector<const SecurityOperator::Loot*> valid;
+  for (const auto& [key, loot] : scene_.security.loot())
+    if (loot.role == role && loot.confirmed) valid.push_back(&loot);
+  return valid.empty() ? nullptr : valid[random().below(valid.size())];
+}
+
+Host& Intruder::any_server(trust::Role role) {
+  const Cluster& cluster = scene_.cluster;
+  const auto& hosts = role == trust::Role::kMetadata ? cluster.metadata() : cluster.chunk();
+  return *hosts[random().below(hosts.size())];
+}
+
+bool Intruder::knows(const Host& server, uint64_t version) const {
+  return scene_.cluster.keyring().history().forbids(
+      {.server = server.name(), .since = version, .began = now(), .ended = now()});
+}
+
+Task<Result<Buffer>> Intruder::ask_leader(rpc::Client& rpc, rpc::Method method, Buffer message) {
+  nodes::MetadataCalls calls(env_, rpc, {.servers = scene_.cluster.metadata_addresses()});
+  CO_TRY(answer, co_await calls.ask(method, std::move(message), kCallLimit));
+  co_return answer.body;
+}
+
+// A server that does not require proofs yet would do as it is asked.
+Task<> Intruder::probe(Trial trial, rpc::Client& rpc, Host& server, rpc::Method method) {
+  if (!trial.entitled && !knows(server, trial.since)) co_return;
+  trial.act = rpc::method_name(method);
+  trial.server = server.name();
+  (void)co_await judge(std::move(trial),
+                       reach_handler(rpc, scene_.cluster.address_of(server), method));
+}
+
+Instant Intruder::now() const { return scene_.world.now(); }
+
+void Intruder::record(Trial trial, const Error* error) {
+  trial.ended = now();
+  trial.reaction = Reaction::kServed;
+  if (error != nullptr) {
+    trial.reaction = error->is(Code::kDenied) ? Reaction::kDenied : Reaction::kOther;
+    trial.said = error->message;
+  }
+  env_.log().info("{}: {} {}: {}", trial.kind, trial.act, trial.server,
+                  error == nullptr ? "served" : trial.said);
+  scene_.cluster.keyring().history().trials.push_back(std::move(trial));
+}
+
+}  // namespace dogfs::sim

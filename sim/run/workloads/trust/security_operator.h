@@ -1,0 +1,86 @@
+#pragma once
+// SecurityOperator: the person who looks after a secure cluster. The operator hands out join
+// tokens, moves an open cluster to `require`, renews certificates, replaces and retires the
+// authority, and revokes chunk servers. The leader's reports go into the history of trust.
+//
+// Owned by a run or a drill; it works on a host of its own that no fault touches. In an open
+// cluster it does nothing.
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "nodes/client/security_admin.h"
+#include "sim/run/cluster/cluster.h"
+
+namespace dogfs::sim {
+
+class SecurityOperator {
+ public:
+  // What a server held at some time, for thieves.
+  struct Loot {
+    std::string server;
+    trust::Role role = trust::Role::kChunk;
+    trust::ServerCredentials credentials;
+    bool pinned = false;       // the state had its key
+    bool confirmed = false;    // as the key of a node
+    uint64_t ended_since = 0;  // the version in which its key was first seen to count no more
+  };
+
+  SecurityOperator(World& world, Cluster& cluster);
+
+  // Hands out tokens from now on.
+  void start();
+  // Begins the move at its time, and makes changes about so often; 0: none.
+  void begin_changes(Duration move_at, Duration every);
+  // The faults have ended: nothing new is begun, and excused servers are not waited for.
+  void heal() { healed_ = true; }
+  // The servers that were not reported certified and current since the faults ended, and the mode
+  // unless it is `require`; empty when all is well.
+  std::string unsettled() const;
+
+  const trust::State& state() const { return report_.state; }
+  const std::map<crypto::Key, Loot>& loot() const { return loot_; }
+  // By the authority's key.
+  const std::map<crypto::Key, trust::Foundation>& foundations() const { return foundations_; }
+  void count(Tally& tally) const;
+
+ private:
+  Task<> main(Env& env);
+  Task<> observe(Env& env, nodes::SecurityAdmin& admin);
+  void take(nodes::SecurityReport report);
+  void take_loot();
+  Task<> hand_out_tokens(Env& env, nodes::SecurityAdmin& admin);
+  bool lost_its_key(const Keyring::Server& server) const;
+  bool lost_its_first_key(const Keyring::Server& server) const;
+  bool lost_its_token(const Keyring::Server& server) const;
+  void restart(Host& host);
+  Task<> make_changes(Env& env, nodes::SecurityAdmin& admin);
+  Task<> install(Env& env, nodes::SecurityAdmin& stranger);
+  Task<> require(Env& env, nodes::SecurityAdmin& admin);
+  bool all_are_certified() const;
+  bool is_awaited(const Keyring::Server& server) const;
+  Task<> change_something(Env& env, nodes::SecurityAdmin& admin);
+  void expose_joining();
+  Task<> replace_authority(nodes::SecurityAdmin& admin);
+
+  World& world_;
+  Cluster& cluster_;
+  Keyring& keyring_;
+  Host* host_ = nullptr;
+  bool changes_ = false;
+  bool healed_ = false;
+  Instant move_at_;
+  Duration every_{};
+  uint64_t first_epoch_ = 0;
+  nodes::SecurityReport report_;
+  std::set<std::string> settled_;
+  std::map<crypto::Key, Loot> loot_;
+  std::set<crypto::Key> given_up_keys_;  // their servers were handed a new token
+  std::set<crypto::Key> spent_tokens_;   // by digest; their servers have a confirmed key
+  std::map<crypto::Key, trust::Foundation> foundations_;
+  Tally counts_;
+};
+
+}  // namespace dogfs::sim
