@@ -47,7 +47,11 @@ dogfs_library(capability  nodes/capability LINK trust chunk ec namespace_api)
 dogfs_library(transport   nodes/transport  LINK capability rpc chunk ec namespace_api placement proto)
 
 # What a user's program links.
-dogfs_library(node_client nodes/client     LINK transport encryption rpc namespace_api placement proto)
+dogfs_library(client_api   nodes/client/api   LINK env namespace_api placement)
+dogfs_library(client_lease nodes/client/lease LINK transport)
+dogfs_library(client_read  nodes/client/read  LINK client_api client_lease encryption)
+dogfs_library(client_put   nodes/client/put   LINK client_read)
+dogfs_library(node_client nodes/client     LINK client_put)
 dogfs_library(tls         net/tls          LINK env trust OpenSSL::SSL)
 dogfs_library(net         net              LINK env tls Threads::Threads spdlog::spdlog)
 dogfs_library(client      tools/client     LINK node_client net)

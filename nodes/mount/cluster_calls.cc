@@ -2,7 +2,7 @@
 
 #include "core/namespace/api/encryption/plain_refusals.h"
 #include "core/namespace/api/path.h"
-#include "nodes/client/append_tail.h"
+#include "nodes/client/read/append_tail.h"
 #include "nodes/mount/errors.h"
 #include "nodes/mount/open_state.h"
 #include "nodes/transport/session.h"

@@ -9,7 +9,7 @@
 
 #include "nodes/client/client.h"
 #include "nodes/client/put/put_parts.h"
-#include "nodes/client/read_path.h"
+#include "nodes/client/read/read_path.h"
 #include "nodes/mount/inode_table.h"
 
 namespace dogfs::mount {

@@ -1,9 +1,9 @@
 #include "nodes/mount/payloads.h"
 
 #include "core/base/mutation.h"
-#include "nodes/client/encryption/encrypting_source.h"
-#include "nodes/client/encryption/put_keys.h"
+#include "nodes/client/put/encrypting_source.h"
 #include "nodes/client/put/file_writer.h"
+#include "nodes/client/put/put_keys.h"
 #include "nodes/mount/errors.h"
 #include "nodes/transport/packer.h"
 

@@ -12,7 +12,8 @@
 # The client library.
 dogfs_batch(namespace_api   MEDIUM  WITH base crypto raft placement ec encryption proto)
 dogfs_batch(rpc             FULL    WITH env trust)
-dogfs_batch(node_client     MEDIUM  WITH chunk capability transport)
+dogfs_batch(node_client     MEDIUM  WITH chunk capability transport
+                                         client_api client_lease client_read client_put)
 dogfs_batch(net             MEDIUM  WITH tls)
 dogfs_batch(client          LIGHT)
 dogfs_batch(c               LIGHT)

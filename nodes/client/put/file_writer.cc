@@ -5,7 +5,7 @@
 #include "core/base/mutation.h"
 #include "core/env/nursery.h"
 #include "core/rpc/client.h"
-#include "nodes/client/block_check.h"
+#include "nodes/client/read/block_check.h"
 
 namespace dogfs::nodes {
 namespace {

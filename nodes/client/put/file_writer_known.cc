@@ -2,8 +2,8 @@
 #include <algorithm>
 
 #include "core/env/nursery.h"
-#include "nodes/client/block_check.h"
 #include "nodes/client/put/file_writer.h"
+#include "nodes/client/read/block_check.h"
 
 namespace dogfs::nodes {
 

@@ -9,6 +9,19 @@
 
 namespace dogfs::nodes {
 
+StoreOptions store_options_of(const PutOptions& options) {
+  return {.policy = options.policy,
+          .block_bytes = options.block_bytes,
+          .cell_bytes = options.cell_bytes,
+          .pack = options.pack,
+          .in_blocks = options.in_blocks,
+          .size = options.size,
+          .progress = options.progress,
+          .trace = options.trace,
+          .write_memory = options.write_memory,
+          .encryption = options.encryption};
+}
+
 PendingPut::PendingPut(const PutParts& parts, std::string path, ByteSource& source,
                        StoreOptions options)
     : parts_(parts), path_(std::move(path)), source_(parts, source), options_(std::move(options)) {}

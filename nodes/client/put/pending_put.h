@@ -75,7 +75,7 @@ class PendingPut {
   Task<Result<PutResult>> make_file(Operation operation, Publication& publication);
   PutResult small_result(PutResult made, uint64_t bytes) const;
 
-  // In ../encryption/pending_put_keys.cc.
+  // In pending_put_keys.cc.
   bool names_key() const;
   Task<Result<void>> choose_key(PutTarget& target, bool ask);
   Task<Result<bool>> must_encrypt_after_all(PutTarget& target, Error refused);

@@ -4,11 +4,12 @@
 
 #include <cstdint>
 
-#include "nodes/client/client.h"
+#include "nodes/client/api/options.h"
 
 namespace dogfs {
+class Env;
 class Nursery;
-}
+}  // namespace dogfs
 
 namespace dogfs::rpc {
 class Client;
@@ -16,8 +17,10 @@ class Client;
 
 namespace dogfs::nodes {
 
+class Packer;
 class PutKeys;
 class ServerHealth;
+class Session;
 
 struct PutParts {
   Env& env;

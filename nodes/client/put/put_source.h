@@ -5,7 +5,7 @@
 #include <optional>
 #include <vector>
 
-#include "nodes/client/encryption/encrypting_source.h"
+#include "nodes/client/put/encrypting_source.h"
 #include "nodes/client/put/put_parts.h"
 
 namespace dogfs::nodes {

@@ -5,7 +5,7 @@
 #include <functional>
 #include <optional>
 
-#include "nodes/client/client.h"
+#include "nodes/client/api/options.h"
 
 namespace dogfs::nodes {
 

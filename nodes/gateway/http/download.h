@@ -4,7 +4,7 @@
 // and holds no memory between them. The answer begins with the first bytes, so until then an error
 // can be answered instead. Owned by a handler, for one answer.
 
-#include "nodes/client/pace/paced_sink.h"
+#include "nodes/client/read/paced_sink.h"
 #include "nodes/gateway/http/http_exchange.h"
 
 namespace dogfs::nodes {

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "core/namespace/api/objects/labels.h"
-#include "nodes/client/read_path.h"
+#include "nodes/client/read/read_path.h"
 #include "nodes/gateway/objects/attempts.h"
 
 namespace dogfs::nodes {

@@ -3,8 +3,8 @@
 #include <optional>
 
 #include "core/env/nursery.h"
-#include "nodes/client/block_check.h"
 #include "nodes/client/client.h"
+#include "nodes/client/read/block_check.h"
 
 #include "tests/nodes/gated_source.h"
 #include "tests/nodes/local_cluster.h"

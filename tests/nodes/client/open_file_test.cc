@@ -1,9 +1,9 @@
-// Open files, readahead and the cache: what they spare. sim/run/workloads/reads judges their bytes under
-// faults.
+// Open files, readahead and the cache: what they spare. sim/run/workloads/reads judges their bytes
+// under faults.
 #include "nodes/client/open_file.h"
 
 #include "core/env/nursery.h"
-#include "nodes/client/readahead.h"
+#include "nodes/client/read/readahead.h"
 
 #include "tests/nodes/local_cluster.h"
 

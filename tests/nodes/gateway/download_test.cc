@@ -5,7 +5,7 @@
 #include <boost/asio/read.hpp>
 #include <boost/asio/write.hpp>
 
-#include "nodes/client/block_check.h"
+#include "nodes/client/read/block_check.h"
 #include "nodes/gateway/http/http_server.h"
 
 #include "tests/nodes/local_cluster.h"

@@ -8,7 +8,7 @@
 
 #include "core/base/limits.h"
 #include "nodes/client/memory_stream.h"
-#include "nodes/client/read_path.h"
+#include "nodes/client/read/read_path.h"
 #include "sim/check/content.h"
 #include "sim/run/runner/drills/drill_stage.h"
 #include "sim/world/fabric.h"

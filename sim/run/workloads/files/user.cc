@@ -5,7 +5,7 @@
 
 #include "core/env/env.h"
 #include "nodes/client/memory_stream.h"
-#include "nodes/client/read_path.h"
+#include "nodes/client/read/read_path.h"
 #include "sim/check/s3/object_paths.h"
 
 namespace dogfs::sim {

@@ -1,0 +1,33 @@
+#pragma once
+// EncryptingSource: the stored bytes of one segment, made from a source of plain bytes. Each read
+// is filled, in one piece, so the writer copies nothing. Made for one put; one thread.
+
+#include "core/encryption/data_keys.h"
+#include "core/env/env.h"
+#include "nodes/client/api/byte_stream.h"
+#include "nodes/client/api/piece_queue.h"
+
+namespace dogfs::nodes {
+
+// The segment of a small file. A key must encrypt the same bytes each time it is used.
+Task<Buffer> encrypt_whole(Env& env, encryption::DataKey key, Buffer plain);
+
+class EncryptingSource final : public ByteSource {
+ public:
+  // `head`: the first bytes, which were read from `plain` already. Null: they are all.
+  EncryptingSource(Env& env, encryption::DataKey key, Buffer head, ByteSource* plain);
+
+  Task<Result<Buffer>> read(size_t max) override;
+
+ private:
+  Task<Result<void>> encrypt(uint64_t frames);
+
+  Env& env_;
+  const encryption::DataKey key_;
+  ByteSource* source_;  // null once it has ended
+  PieceQueue plain_;
+  uint64_t next_frame_ = 0;
+  Buffer stored_;  // encrypted, and not yet read
+};
+
+}  // namespace dogfs::nodes

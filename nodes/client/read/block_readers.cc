@@ -1,0 +1,35 @@
+#include "nodes/client/read/block_readers.h"
+
+namespace dogfs::nodes {
+namespace {
+
+constexpr size_t kReadersKeptMax = 512;
+// Then a shard that failed gets another chance.
+constexpr Duration kReaderKeptFor = 5s;
+
+}  // namespace
+
+Result<std::shared_ptr<BlockReader>> BlockReaders::of(const metadata::LocatedBlock& block) {
+  const Name name(block.block, block.generation);
+  const Instant now = parts_.env.now();
+  if (const auto found = known_.find(name); found != known_.end()) {
+    const Known& known = found->second;
+    const metadata::LocatedBlock& had = known.reader->block();
+    if (now - known.made < kReaderKeptFor && had.block_length == block.block_length &&
+        had.shards == block.shards) {
+      order_.splice(order_.end(), order_, known.place);
+      return known.reader;
+    }
+    order_.erase(known.place);
+    known_.erase(found);
+  }
+  TRY(reader, BlockReader::create(parts_, block, block.cell_bytes));
+  if (known_.size() == kReadersKeptMax) {
+    known_.erase(order_.front());
+    order_.pop_front();
+  }
+  known_.emplace(name, Known{reader, now, order_.insert(order_.end(), name)});
+  return reader;
+}
+
+}  // namespace dogfs::nodes

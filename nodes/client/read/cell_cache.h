@@ -1,0 +1,87 @@
+#pragma once
+// CellCache: bytes of blocks that were read ahead or guessed, or are asked for again and again.
+// They are kept by block, generation and offset, under which bytes never change, so nothing here is
+// ever stale. Holds at most the bytes that it is given, those under way included. Owned by the
+// Client; one thread.
+
+#include <array>
+#include <compare>
+#include <cstdint>
+#include <list>
+#include <map>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "nodes/client/api/read_counts.h"
+#include "nodes/transport/block_reader.h"
+
+namespace dogfs::nodes {
+
+class CellCache {
+ public:
+  // Where the first byte of a range is kept.
+  struct Key {
+    BlockId block;
+    Generation generation;
+    uint64_t offset = 0;
+    auto operator<=>(const Key&) const = default;
+  };
+  struct Wanted {
+    Key key;
+    std::shared_ptr<BlockReader> reader;
+    ec::ByteRange range;  // of the reader's block
+    uint64_t trace = 0;
+  };
+
+  // With `repeats`, a short range is kept once it is read a second time. `counts` outlives it.
+  CellCache(Env& env, uint64_t bytes_max, bool repeats, ReadCounts& counts)
+      : env_(env), bytes_max_(bytes_max), repeats_(repeats), counts_(counts) {}
+
+  // As BlockReader::read(), which is asked for what is neither here nor under way.
+  Task<Result<BlockBytes>> read(Wanted wanted);
+  // The task that fetches these bytes for a later read; absent if there is no room for them.
+  std::optional<Task<>> fetch_ahead(Wanted wanted);
+  // The same for a read that is likely to come at once. Also absent if the bytes are here, or if
+  // that read would keep them as repeated.
+  std::optional<Task<>> guess(Wanted wanted);
+
+  struct Guesses {
+    uint64_t fetched_bytes = 0;
+    uint64_t used_bytes = 0;
+  };
+  const Guesses& guesses() const { return guesses_; }
+
+ private:
+  struct Stretch {
+    Stretch(Env& env, Key first, uint64_t bytes) : key(first), length(bytes), done(env) {}
+    const Key key;
+    const uint64_t length;
+    BlockBytes bytes;  // without pieces once it is done: the fetch failed
+    std::optional<Instant> fetched_ahead;
+    bool guessed = false;
+    std::shared_ptr<BlockReader> reader;  // while it is fetched
+    Event done;
+  };
+  using Order = std::list<std::shared_ptr<Stretch>>;
+  class Fetching;
+
+  std::shared_ptr<Stretch> find(const Key& key);
+  static Instant awaited_until(const Stretch& stretch, const Wanted& wanted);
+  void take(Stretch& stretch, Wanted& wanted, BlockBytes& out);
+  bool is_repeated(const Key& key, uint64_t length);
+  std::shared_ptr<Stretch> insert(const Key& key, uint64_t length);
+  void erase(const Stretch& stretch);
+  static Task<> fetch(Fetching fetching, Wanted wanted);
+
+  Env& env_;
+  const uint64_t bytes_max_;
+  const bool repeats_;
+  ReadCounts& counts_;
+  Guesses guesses_;
+  Order order_;                               // the last used at the end
+  std::map<Key, Order::iterator> stretches_;  // no two overlap
+  std::array<uint32_t, 4096> seen_{};         // hashes of ranges that were read once
+};
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,273 @@
+#include "nodes/client/read/file_places.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/mutation.h"
+#include "core/namespace/api/path.h"
+#include "nodes/client/read/append_tail.h"
+
+namespace dogfs::nodes {
+namespace {
+
+constexpr size_t kKnownExtentsMax = 16 * limits::kBlocksPerLocation;
+constexpr std::string_view kChangedMeanwhile = "while it was read; read it again";
+constexpr Duration kRefreshEvery = 5s;
+
+bool has_byte(const metadata::LocatedBlock& extent, uint64_t offset) {
+  return offset >= extent.file_offset && offset - extent.file_offset < extent.length;
+}
+
+// The state of a server says nothing about where its shards are.
+bool same_places(const metadata::LocatedBlock& a, const metadata::LocatedBlock& b) {
+  const auto same = [](const metadata::LocatedShard& x, const metadata::LocatedShard& y) {
+    return x.index == y.index && x.node == y.node && x.address == y.address &&
+           x.capability == y.capability;
+  };
+  return a.block == b.block && a.generation == b.generation &&
+         std::ranges::equal(a.shards, b.shards, same);
+}
+
+// A user gets only those bytes of a block that the file has now.
+bool still_gives(const metadata::LocatedBlock& now, const metadata::LocatedBlock& before) {
+  const auto is_open = [](const metadata::LocatedShard& shard) { return shard.capability.empty(); };
+  return std::ranges::all_of(now.shards, is_open) ||
+         ec::ByteRange{now.block_offset, now.length}.contains({before.block_offset, before.length});
+}
+
+Error changed_meanwhile(std::string_view how) {
+  return {Code::kUnavailable, fmt::format("the file was {} {}", how, kChangedMeanwhile)};
+}
+
+}  // namespace
+
+bool is_changed_meanwhile(const Error& error) { return error.message.ends_with(kChangedMeanwhile); }
+
+// What is appended to the file belongs to it as far as it goes now. Of a file of many blocks the
+// first answer says nothing of the last one.
+Task<Result<std::shared_ptr<FilePlaces>>> FilePlaces::open(ReadPath& path, Session& session,
+                                                           metadata::LocateQuery query,
+                                                           std::optional<PlacesName> guessed_as) {
+  const metadata::WantedBytes wanted{query.offset, query.length};
+  const uint64_t end = query.offset + std::min(query.length, UINT64_MAX - query.offset);
+  const Duration limit = path.options.operation_limit;
+  const std::string name = query.path;
+  query.reading = metadata::Reading::kPlain;
+  auto first = co_await locate_with_tail(path.calls, session, std::move(query), limit);
+  if (!first && guessed_as) path.last_places.forget(*guessed_as);
+  if (!first) co_return fail(std::move(first).error());
+  metadata::FileLocation& location = first->second;
+  // Mutant M521: the guessed bytes are delivered, whichever blocks the leader has named.
+  if (guessed_as && !location.blocks.empty() && MUTANT("M521"))
+    for (const auto& guessed : path.last_places.find(*guessed_as, wanted, path.env.now()))
+      if (guessed.extent->file_offset == location.blocks.front().file_offset)
+        location.blocks.front() = *guessed.extent;
+  if (guessed_as) path.last_places.remember(*guessed_as, location, path.env.now());
+  // By its handle, as through S3, a symbolic link reads as its target.
+  if (location.type != metadata::FileType::kRegular && !name.empty())
+    co_return fail(Code::kPrecondition, "{} is a {}{}, not a file", metadata::shown(name),
+                   file_type_name(location.type),
+                   location.content.empty() ? "" : " to " + metadata::shown(location.content));
+  if (location.more && !location.plain_length && !location.in_pieces) {
+    const metadata::LocateQuery behind{.path = {},
+                                       .file = location.file,
+                                       .offset = location.length,
+                                       .length = 1,
+                                       .opening = location.opening,
+                                       .contents = location.contents};
+    CO_TRY(rest, co_await locate_with_tail(path.calls, session, behind, limit));
+    if (const auto& blocks = rest.second.blocks;
+        !blocks.empty() && !rest.second.in_pieces && blocks.back().file_offset >= location.length)
+      location.length = blocks.back().file_offset + blocks.back().length;
+  }
+  auto places = std::make_shared<FilePlaces>(path, session, std::move(location), end);
+  places->position_ = first->first;
+  co_return places;
+}
+
+FilePlaces::FilePlaces(ReadPath& path, const Session& session, metadata::FileLocation location,
+                       uint64_t end)
+    : path_(path),
+      session_(session, {}),
+      file_(location.file),
+      opening_(std::move(location.opening)),
+      contents_(location.contents),
+      head_(Buffer::take(std::move(location.content))),
+      incomplete_(location.more),
+      in_pieces_(location.in_pieces),
+      length_(location.length),
+      plain_length_(location.plain_length.value_or(length_)),
+      end_(location.plain_length ? length_ : std::min(end, length_)),
+      asked_(path.env.now()) {
+  pieces_.learn(location);
+  learn(std::move(location.blocks), 0);
+  if (!location.plain_length && location.segments.empty()) return;
+  encryption_.emplace();
+  if (!location.segments.empty()) encryption_->key = location.segments.front().segment.key;
+  learn(std::move(location.segments));
+}
+
+FilePlaces::Extent FilePlaces::known(uint64_t offset) const {
+  const auto behind = extents_.upper_bound(offset);
+  if (behind == extents_.begin()) return nullptr;
+  const Extent& extent = std::prev(behind)->second;
+  return has_byte(*extent, offset) ? extent : nullptr;
+}
+
+// Always up to the same end: in old clusters the name of the bytes depends on it.
+Task<Result<metadata::FileLocation>> FilePlaces::ask(uint64_t offset) {
+  return ask({.file = file_, .offset = offset, .length = end_ - offset});
+}
+
+Task<Result<metadata::FileLocation>> FilePlaces::ask(metadata::LocateQuery query) {
+  asked_ = path_.env.now();
+  query.opening = opening_;
+  query.contents = contents_;
+  auto located = co_await locate_with_tail(path_.calls, session_, std::move(query),
+                                           path_.options.operation_limit);
+  if (located && located->second.in_pieces != in_pieces_)
+    co_return fail(changed_meanwhile("changed"));
+  if (located) co_return std::move(located->second);
+  if (!located.error().is(Code::kNotFound)) co_return fail(std::move(located).error());
+  gone_ = true;
+  co_return fail(changed_meanwhile("removed or replaced"));
+}
+
+// The file may have been cut and have grown again.
+Task<Result<FilePlaces::Extent>> FilePlaces::find(uint64_t offset) {
+  if (auto extent = known(offset)) co_return extent;
+  CO_TRY(location, co_await ask(offset));
+  if ((contents_ != 0 && location.contents != contents_) || offset >= location.length)
+    co_return fail(changed_meanwhile("changed"));
+  learn(std::move(location.blocks), offset);
+  if (auto extent = known(offset)) co_return extent;
+  co_return fail(Code::kCorrupt, "the file has no block at offset {}", offset);
+}
+
+Task<Result<KnownPieces::Piece>> FilePlaces::find_piece(ec::ByteRange range) {
+  if (auto piece = pieces_.at(range.offset)) co_return piece;
+  co_return co_await ask_for_piece(range);
+}
+
+// The answer goes a little beyond a short range, for readahead.
+Task<Result<KnownPieces::Piece>> FilePlaces::ask_for_piece(ec::ByteRange range) {
+  const uint64_t length = std::max<uint64_t>(range.length, path_.options.read_ahead);
+  CO_TRY(location, co_await ask(metadata::LocateQuery{
+                       .file = file_, .offset = range.offset, .length = length}));
+  if (location.contents != contents_) co_return fail(changed_meanwhile("changed"));
+  pieces_.learn(location);
+  if (auto piece = pieces_.at(range.offset)) co_return piece;
+  co_return fail(Code::kCorrupt, "the file has no piece at offset {}", range.offset);
+}
+
+Task<Result<KnownPieces::Piece>> FilePlaces::relocate_piece(KnownPieces::Piece failed,
+                                                            ec::ByteRange range) {
+  const auto is_moved = [&](const KnownPieces::Piece& now) {
+    return now && !std::ranges::equal(now->stored, failed->stored, same_places);
+  };
+  if (auto newer = pieces_.at(range.offset); is_moved(newer)) co_return newer;
+  ++path_.counts.relocations;
+  CO_TRY(now, co_await ask_for_piece(range));
+  co_return is_moved(now) ? now : nullptr;
+}
+
+const metadata::LocatedSegment* FilePlaces::known_segment(uint64_t offset) const {
+  const auto behind = segments_.upper_bound(offset);
+  if (behind == segments_.begin()) return nullptr;
+  const metadata::LocatedSegment& located = std::prev(behind)->second;
+  return offset - located.offset < located.segment.length ? &located : nullptr;
+}
+
+void FilePlaces::learn(std::vector<metadata::LocatedSegment> segments) {
+  for (metadata::LocatedSegment& located : segments) {
+    const uint64_t offset = located.offset;
+    if (located.segment.length <= located.segment.written)
+      segments_.try_emplace(offset, std::move(located));
+  }
+}
+
+Task<Result<metadata::LocatedSegment>> FilePlaces::segment(uint64_t offset) {
+  if (const auto* located = known_segment(offset)) co_return *located;
+  CO_TRY(location, co_await ask(metadata::LocateQuery{
+                       .file = file_, .offset = offset, .reading = metadata::Reading::kPlain}));
+  if (location.contents != contents_) co_return fail(changed_meanwhile("changed"));
+  learn(std::move(location.segments));
+  if (const auto* located = known_segment(offset)) co_return *located;
+  co_return fail(Code::kCorrupt, "the encrypted file has no segment at offset {}", offset);
+}
+
+// The bytes of a block never change, so the same block will do, whatever became of the file. Those
+// of a pack go to another block, which has them if the file's bytes are still the same.
+Task<Result<FilePlaces::Extent>> FilePlaces::relocate(Extent failed, uint64_t offset) {
+  if (auto newer = known(offset); newer && !same_places(*newer, *failed)) co_return newer;
+  ++path_.counts.relocations;
+  auto location = co_await ask(offset);
+  if (!location && (gone_ || location.error().is(Code::kDenied)))
+    co_return fail(std::move(location).error());
+  // Without the leader's word, shards that are not where they were may only have moved.
+  if (!location)
+    co_return fail(Code::kUnavailable, "block {} cannot be read where it was last, and {}",
+                   failed->block, location.error().message);
+  std::vector<metadata::LocatedBlock>& blocks = location->blocks;
+  if (blocks.empty()) co_return fail(changed_meanwhile("changed"));
+  // Planted bug M196: an open file takes the blocks that the file has by now.
+  if ((contents_ == 0 || location->contents != contents_) && !MUTANT("M196")) {
+    const auto same = std::ranges::find(blocks, failed->block, &metadata::LocatedBlock::block);
+    if (same == blocks.end() || !still_gives(*same, *failed))
+      co_return fail(changed_meanwhile("changed"));
+    metadata::LocatedBlock block = std::move(*same);
+    block.file_offset = failed->file_offset;
+    block.length = failed->length;
+    block.block_offset = failed->block_offset;
+    if (block.log) block.block_length = std::max(block.block_length, failed->block_length);
+    blocks = {std::move(block)};
+  }
+  learn(std::move(blocks), offset);
+  auto now = known(offset);
+  co_return now && !same_places(*now, *failed) ? now : nullptr;
+}
+
+bool FilePlaces::ends_open() const {
+  if (in_pieces_) return false;
+  const Extent last = known(length_ - 1);
+  return !last || last->state != metadata::LocatedState::kSealed;
+}
+
+bool FilePlaces::may_have_moved(const Located& extent) const {
+  return path_.env.now() - extent.when >= kRefreshEvery;
+}
+
+bool FilePlaces::take_refresh_turn() {
+  const Instant now = path_.env.now();
+  if (gone_ || now - asked_ < kRefreshEvery) return false;
+  asked_ = now;
+  return true;
+}
+
+void FilePlaces::keep_only_near(uint64_t offset) {
+  constexpr size_t kKeptExtents = 32;
+  while (extents_.size() > kKeptExtents) {
+    const bool passed = std::next(extents_.begin(), 2)->first <= offset;
+    extents_.erase(passed ? extents_.begin() : std::prev(extents_.end()));
+  }
+}
+
+// The extents that are furthest from the offset `near` make room.
+void FilePlaces::learn(std::vector<metadata::LocatedBlock> blocks, uint64_t near) {
+  const Instant now = path_.env.now();
+  for (metadata::LocatedBlock& block : blocks) {
+    const uint64_t begin = block.file_offset;
+    if (block.length == 0) continue;
+    auto first = extents_.lower_bound(begin);
+    if (first != extents_.begin() && has_byte(*std::prev(first)->second, begin)) --first;
+    extents_.erase(first, extents_.lower_bound(begin + block.length));
+    extents_.emplace(begin, std::make_shared<const Located>(Located{std::move(block), now}));
+  }
+  while (extents_.size() > kKnownExtentsMax) {
+    const auto last = std::prev(extents_.end());
+    const uint64_t before = near - std::min(near, extents_.begin()->first);
+    extents_.erase(before > last->first - std::min(near, last->first) ? extents_.begin() : last);
+  }
+}
+
+}  // namespace dogfs::nodes

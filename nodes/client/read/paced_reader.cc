@@ -1,0 +1,103 @@
+#include "nodes/client/read/paced_reader.h"
+
+#include <algorithm>
+
+#include "core/base/mutation.h"
+#include "core/env/nursery.h"
+#include "nodes/client/read/decrypting_reader.h"
+
+namespace dogfs::nodes {
+namespace {
+
+// A fast receiver takes such a range in one round, so it is not worth the log entries of a pin.
+// Amazon's tools fetch large objects in ranges of this size.
+constexpr uint64_t kUnpinnedBytesMax = 8 * limits::kMiB;
+// Over hours some server will restart. A receiver that has a part of the file would rather wait.
+constexpr Duration kOutageEndured = 20s;
+constexpr Duration kOutagePause = 1s;
+
+}  // namespace
+
+PacedReader::PacedReader(ReadPath& path, std::shared_ptr<FilePlaces> places, PacedSink& sink,
+                         const GetOptions& options)
+    : path_(path),
+      places_(std::move(places)),
+      sink_(sink),
+      options_(options),
+      length_(std::min(options.length, places_->plain_length() -
+                                           std::min(options.offset, places_->plain_length()))),
+      series_{.check = BlockCheck(path.env)},
+      pin_(path.env, places_->session(), places_->hold_request()),
+      needs_pin_(options.hold && places_->length() > places_->head().size()),
+      result_{.position = places_->position()} {}
+
+Task<Result<GetResult>> PacedReader::read() {
+  if (length_ == 0) co_return result_;
+  const bool is_short = length_ <= kUnpinnedBytesMax && !places_->incomplete();
+  Result<void> outcome = co_await (is_short ? read_round() : pin_once());
+  if (outcome && result_.bytes < length_)
+    co_await nursery(path_.env, [&](Nursery& children) {
+      if (needs_pin_) children.spawn(pin_.keep());
+      return read_rounds(outcome);
+    });
+  co_await pin_.release();
+  CO_TRY_VOID(outcome);
+  co_return result_;
+}
+
+// kNotFound: the file is gone. After other failures FilePin::keep() tries again.
+Task<Result<void>> PacedReader::pin_once() {
+  if (!needs_pin_ || std::exchange(pin_tried_, true)) co_return Result<void>();
+  co_return co_await pin_.try_to_take();
+}
+
+Task<> PacedReader::read_rounds(Result<void>& outcome) {
+  std::optional<Instant> outage;  // began
+  while (result_.bytes < length_) {
+    const uint64_t before = result_.bytes;
+    outcome = co_await read_round();
+    if (result_.bytes > before) outage.reset();
+    if (!outcome) {
+      if (!outage) outage = path_.env.now();
+      const bool may_pass =
+          outcome.error().is(Code::kUnavailable) && !is_changed_meanwhile(outcome.error());
+      if (!may_pass || result_.bytes == 0 || path_.env.now() - *outage >= kOutageEndured) co_return;
+      co_await path_.env.sleep(kOutagePause);
+    }
+    // Only of a pinned file can the places be asked for again, whatever replaces it.
+    if (pin_.taken() && series_.reached) places_->keep_only_near(*series_.reached);
+  }
+}
+
+Task<Result<void>> PacedReader::read_round() {
+  const ec::ByteRange rest{options_.offset + result_.bytes, length_ - result_.bytes};
+  CO_TRY(length, co_await sink_.next_round(rest));
+  if (length < rest.length) CO_TRY_VOID(co_await pin_once());
+  // Planted bug M342: a later round forgets where the first has ended.
+  GetOptions round{.offset = MUTANT("M342") ? options_.offset : rest.offset,
+                   .length = std::min(length, rest.length),
+                   .trace = series_.reached ? 0 : options_.trace,
+                   .customer_key = options_.customer_key};
+  uint64_t written = 0;
+  auto got = co_await read_plain_bytes(path_, places_, *this, std::move(round), written, &series_);
+  if (got) result_.rebuilt_bytes += got->rebuilt_bytes;
+  if (got || std::exchange(interrupted_, false)) co_return Result<void>();
+  co_return fail(std::move(got).error());
+}
+
+Task<Result<void>> PacedReader::write(Buffer bytes) {
+  const size_t size = bytes.size();
+  CO_TRY(taken, co_await sink_.offer(bytes));
+  result_.bytes += taken;
+  if (taken < size && !last_chance_) last_chance_ = !(co_await pin_once()).has_value();
+  if (taken < size && last_chance_) {
+    CO_TRY_VOID(co_await sink_.take_all(bytes.slice(taken, size - taken)));
+    result_.bytes += size - taken;
+    co_return Result<void>();
+  }
+  interrupted_ = taken < size;
+  if (interrupted_) co_return fail(Code::kClosed, "the sink has ended the round");
+  co_return Result<void>();
+}
+
+}  // namespace dogfs::nodes

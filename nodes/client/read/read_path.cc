@@ -1,0 +1,16 @@
+#include "nodes/client/read/read_path.h"
+
+namespace dogfs::nodes {
+
+void ReadPath::guess(PlacesName name, metadata::WantedBytes wanted, uint64_t trace) {
+  if (background == nullptr) return;
+  for (const auto& [extent, range] : last_places.find(name, wanted, env.now())) {
+    auto reader = readers.of(*extent);
+    if (!reader) return;
+    const CellCache::Key key{extent->block, extent->generation, range.offset};
+    if (auto task = cache.guess({key, *std::move(reader), range, trace}))
+      in_background(*std::move(task));
+  }
+}
+
+}  // namespace dogfs::nodes

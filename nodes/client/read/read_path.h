@@ -1,0 +1,50 @@
+#pragma once
+// ReadPath: what all reads of one Client share: its frames to chunk servers, the readers of blocks,
+// the cache, the streams of readahead and the last places of names. Owned by the Client; one
+// thread.
+
+#include <utility>
+
+#include "core/env/nursery.h"
+#include "nodes/client/api/options.h"
+#include "nodes/client/read/block_readers.h"
+#include "nodes/client/read/cell_cache.h"
+#include "nodes/client/read/last_places.h"
+#include "nodes/client/read/readahead.h"
+#include "nodes/transport/append_sealer.h"
+#include "nodes/transport/shard_reads.h"
+
+namespace dogfs::nodes {
+
+struct ReadPath {
+  ReadPath(const AppendSealer::Parts& parts, ServerHealth& health, const ClientOptions& settings)
+      : calls(parts),
+        env(parts.env),
+        options(settings),
+        shards(env, parts.rpc),
+        readers({env, shards, health, options.read_hedge, options.read_limit}),
+        cache(env, options.cache_bytes, options.cache_repeats, counts),
+        readahead(options.read_ahead) {}
+
+  // Runs a task that no call waits for, as long as Client::run() does.
+  void in_background(Task<> task) const {
+    if (background != nullptr) background->spawn(std::move(task));
+  }
+
+  // Call it before the leader is asked for a name. It fetches the bytes that the name had last into
+  // the cache, where the read finds them if the leader names the same blocks.
+  void guess(PlacesName name, metadata::WantedBytes wanted, uint64_t trace);
+
+  const AppendSealer::Parts calls;
+  Env& env;
+  const ClientOptions& options;
+  ReadCounts counts;
+  ShardReads shards;
+  BlockReaders readers;
+  CellCache cache;
+  Readahead readahead;
+  LastPlaces last_places;
+  Nursery* background = nullptr;
+};
+
+}  // namespace dogfs::nodes
