@@ -160,7 +160,7 @@ Task<Result<std::unique_ptr<Connection>>> Channel::open() {
 
 void Channel::opened(std::unique_ptr<Connection> connection) {
   connection_ = std::move(connection);
-  backoff_ = {};
+  backoff_.reset();
   refused_ = false;
   one_ways_.clear();
   for (const auto& [id, pending] : calls_) {
@@ -177,10 +177,8 @@ std::optional<std::string> Channel::refusal() const {
 
 void Channel::failed(const Error& error) {
   ++stats_.connect_failures;
-  const bool first = backoff_ == Duration();  // since it was connected
-  backoff_ = std::clamp(backoff_ * 2, options_.backoff_min, options_.backoff_max);
-  const auto half = static_cast<uint64_t>(backoff_.count()) / 2;
-  retry_at_ = env_.now() + Duration(env_.random().between(half, 2 * half));
+  const bool first = backoff_.pauses() == 0;  // since it was connected
+  retry_at_ = env_.now() + with_jitter(backoff_.next(), env_.random());
   last_failure_ = fmt::format("cannot reach {}: {}", address_.to_string(), error.message);
   refused_ = !error.is(Code::kDeadline);
   distrusted_ = error.is(Code::kDenied);

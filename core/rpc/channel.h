@@ -13,6 +13,7 @@
 #include <optional>
 #include <set>
 
+#include "core/base/backoff.h"
 #include "core/env/event.h"
 #include "core/rpc/connection.h"
 #include "core/rpc/outbox.h"
@@ -77,7 +78,7 @@ class Channel final : private Connection::Receiver {
   bool retired_ = false;
   bool finished_ = false;
 
-  Duration backoff_{};
+  Backoff backoff_{options_.backoff_min, options_.backoff_max};
   Instant retry_at_ = Instant::min();
   std::string last_failure_;
   bool refused_ = false;     // the last attempt to connect was, and did not only take too long

@@ -1,17 +1,17 @@
 #include "core/rpc/overload.h"
 
 #include <algorithm>
-#include <cstdint>
 #include <string>
 #include <string_view>
+
+#include "core/base/backoff.h"
 
 namespace dogfs::rpc {
 namespace {
 
 // Callers of other releases look for this text: it never changes.
 constexpr std::string_view kOverloaded = "the server is overloaded; try again later";
-constexpr Duration kOverloadBackoffMin = 50ms;
-constexpr Duration kOverloadBackoffMax = 1s;
+constexpr Backoff kOverloadBackoff(50ms, 1s);
 
 }  // namespace
 
@@ -22,10 +22,7 @@ bool is_overload(const Error& error) {
 }
 
 Duration overload_backoff(Random& random, int refusals) {
-  const Duration most =
-      std::min(kOverloadBackoffMin * (1 << std::clamp(refusals - 1, 0, 8)), kOverloadBackoffMax);
-  const auto half = static_cast<uint64_t>(most.count()) / 2;
-  return Duration(random.between(half, 2 * half));
+  return with_jitter(kOverloadBackoff.after(std::max(refusals, 1) - 1), random);
 }
 
 }  // namespace dogfs::rpc

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "core/base/backoff.h"
 #include "core/env/env.h"
 #include "core/env/nursery.h"
 #include "core/namespace/api/path.h"
@@ -522,7 +523,8 @@ Task<Result<Changed>> Client::Parts::change_whole(Session& session, metadata::Op
                                                   std::vector<std::string> files) {
   const Instant deadline = env.now() + options.operation_limit;
   Session questions(session, {});  // last_position() stays that of the change
-  for (Duration pause{};; pause = std::max(2 * pause, kClosePause)) {
+  Backoff backoff(kClosePause, options.operation_limit);
+  for (Duration pause{};; pause = backoff.next()) {
     const uint64_t answers = session.answers();
     const auto done = co_await execute_in_steps(env, session, operation, options.copy_step_blocks);
     if (done) co_return Changed{done->position};

@@ -5,6 +5,7 @@
 #include <set>
 #include <tuple>
 
+#include "core/base/backoff.h"
 #include "core/base/mutation.h"
 #include "core/env/env.h"
 #include "core/env/nursery.h"
@@ -139,7 +140,8 @@ struct AppendSealer::Round {
 
 Task<Result<void>> AppendSealer::seal(metadata::FileHandle file, BlockId block, Duration limit) {
   const Instant deadline = parts_.env.now() + limit;
-  for (Duration pause = kPause;; pause = std::min(2 * pause, kSealPauseMax)) {
+  for (Backoff backoff(kPause, kSealPauseMax);;) {
+    const Duration pause = backoff.next();
     const Duration left = deadline - parts_.env.now();
     auto sealed = co_await try_once(file, block, std::max(left, kSealTryLimit));
     if (sealed) co_return Result<void>();

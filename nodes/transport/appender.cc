@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/backoff.h"
 #include "core/base/limits.h"
 #include "core/env/env.h"
 #include "core/proto/append.pb.h"
@@ -123,7 +124,8 @@ Task<Result<void>> Appender::find_place(Instant deadline) {
   CO_TRY_VOID(co_await seal_closed(deadline));
   CO_TRY_VOID(co_await check_room());
   CO_TRY_VOID(co_await pause_before_block(deadline));
-  for (Duration pause = kOpenPause;; pause = std::min(2 * pause, kAppendPauseMax)) {
+  for (Backoff backoff(kOpenPause, kAppendPauseMax);;) {
+    const Duration pause = backoff.next();
     CO_TRY_VOID(co_await seal_closed(deadline));
     auto opened = co_await open_block();
     if (opened) {
@@ -178,8 +180,7 @@ Task<Result<void>> Appender::check_room() {
 // Each block costs log entries, also one that takes nothing.
 Task<Result<void>> Appender::pause_before_block(Instant deadline) {
   if (closed_in_vain_ < 2) co_return Result<void>();
-  const uint32_t doublings = std::min(closed_in_vain_ - 2, 10u);
-  const Duration pause = std::min(kBlockPause * (1 << doublings), kAppendPauseMax);
+  const Duration pause = Backoff(kBlockPause, kAppendPauseMax).after(closed_in_vain_ - 2);
   if (parts_.env.now() + pause >= deadline)
     co_return fail(Code::kUnavailable,
                    "{} new blocks in a row were closed before they took a record; the logs of the "

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/backoff.h"
 #include "core/base/mutation.h"
 #include "core/env/nursery.h"
 #include "core/rpc/client.h"
@@ -16,7 +17,7 @@ constexpr size_t kBlocksAtOnce = 2;
 // A block is placed anew at most so often; the pauses outlast the time after which the leader
 // stops placing blocks on a silent server.
 constexpr int kAttemptsMax = 4;
-constexpr Duration kFirstPause = 300ms;
+constexpr Backoff kPlacementBackoff(300ms, 2400ms);
 
 }  // namespace
 
@@ -218,7 +219,7 @@ Task<Result<void>> FileWriter::write_again(Nursery& children, Error why) {
     if (!kept || ++attempts_ > kAttemptsMax) co_return fail(std::move(why));
     parts_.env.log().info("a block is placed again: {}", why);
     for (Block& block : blocks_) block.writer->stop();
-    co_await parts_.env.sleep(kFirstPause * (1 << (attempts_ - 1)));
+    co_await parts_.env.sleep(kPlacementBackoff.after(attempts_ - 1));
     CO_TRY_VOID(co_await place_again(children));
     auto rewritten = co_await rewrite();
     if (rewritten) co_return rewritten;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/backoff.h"
 #include "core/http/date.h"
 #include "core/namespace/api/path.h"
 #include "nodes/gateway/objects/object_labels.h"
@@ -87,9 +88,8 @@ Task<Result<S3Answer>> RemoteBucket::ask(S3Request request, const s3::ListedObje
 
 // Exponential backoff with jitter, and at least Retry-After (RFC 9110, 10.2.3).
 Duration RemoteBucket::throttle_pause(const S3Answer& answer, int round) const {
-  constexpr int kDoublingsMax = 6;
   constexpr int64_t kSecondsMax = 86'400;
-  const Duration backoff = std::min(kFirstPause * (1 << std::min(round, kDoublingsMax)), kPauseMax);
+  const Duration backoff = Backoff(kFirstPause, kPauseMax).after(round);
   const std::string_view header = answer.headers.get("retry-after");
   int64_t seconds = http::parse_integer(header).value_or(0);
   if (const auto date = http::parse_http_date(header)) seconds = *date - env_.wall_now().seconds();

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <climits>
 
+#include "core/base/backoff.h"
 #include "core/base/check.h"
 #include "core/base/digest.h"
 #include "core/base/mutation.h"
@@ -24,7 +25,7 @@ constexpr size_t kLookedAtPerTurn = 4096;
 constexpr size_t kLookedAtPerHeartbeat = 128;
 constexpr uint32_t kFailingAfter = 2;  // attempts
 constexpr size_t kTroubleBytesMax = 512;
-constexpr uint32_t kDoublingsMax = 5;
+constexpr int kRepairPatienceFactorMax = 32;
 constexpr size_t kMovesMax = 10'000;     // that one survey proposes
 constexpr size_t kUnreadableMax = 1000;  // that are remembered
 constexpr int kLast = INT_MAX;           // the rank of blocks that are only moved
@@ -334,8 +335,8 @@ bool Repair::is_abandoned(BlockId block, const Given& given) const {
   const auto* worker = group_.state().cluster_map().find(given.task.shards.front().node);
   // The log takes no shards for such a server.
   if (worker == nullptr || worker->state > placement::NodeState::kSuspect) return true;
-  return env_.now() - given.at >=
-         options_.again_after * (1 << std::min(attempts(block), kDoublingsMax));
+  const Backoff patience(options_.again_after, kRepairPatienceFactorMax * options_.again_after);
+  return env_.now() - given.at >= patience.after(attempts(block));
 }
 
 void Repair::finish(BlockId block, const Given& given) {

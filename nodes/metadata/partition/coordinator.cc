@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/backoff.h"
 #include "core/base/mutation.h"
 #include "core/env/nursery.h"
 #include "core/namespace/execution.h"
@@ -201,7 +202,7 @@ Task<> Coordinator::unlock(GroupId group, TransactionId transaction) {
 // false when the time for retries is over.
 Task<bool> Coordinator::pause(Instant begun, int tries) {
   if (env_.now() - begun > kConflictsPatience) co_return false;
-  const auto most = static_cast<uint64_t>(Duration(2ms).count()) << std::min(tries, 6);
+  const auto most = static_cast<uint64_t>(Backoff(2ms, 128ms).after(tries).count());
   co_await env_.sleep(Duration(env_.random().below(most)));
   co_return true;
 }

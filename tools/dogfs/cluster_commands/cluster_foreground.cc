@@ -13,6 +13,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "core/base/backoff.h"
 #include "core/base/limits.h"
 #include "tools/dogfs/cli/exit_code.h"
 #include "tools/dogfs/cli/system_error.h"
@@ -122,15 +123,14 @@ class ClusterKeeper {
     TRY(first, start_and_wait());
     if (first != kOk) return first.value_or(kOk);
     TRY(cluster, LocalCluster::open(directory_));
-    for (Duration pause = kRestartPauseMin; wait(kTick);) {
+    for (Backoff backoff(kRestartPauseMin, kRestartPauseMax); wait(kTick);) {
       if (all_servers_run(cluster)) {
-        pause = kRestartPauseMin;
+        backoff.reset();
         continue;
       }
-      if (!rest(pause)) break;
+      if (!rest(backoff.next())) break;
       TRY(again, start_and_wait());
       if (!again) break;
-      pause = std::min(2 * pause, kRestartPauseMax);
     }
     return kOk;
   }
