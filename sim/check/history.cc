@@ -70,9 +70,13 @@ bool is_done(const Operation& last_try, bool doubtful) {
 
 bool was_not_served(const Operation& operation) {
   if (operation.outcome != Outcome::kRefused) return operation.outcome == Outcome::kUnknown;
+  return !operation.code || !is_right_answer(*operation.code);
+}
+
+bool is_right_answer(Code code) {
   constexpr Code kRightAnswers[] = {Code::kInvalid, Code::kNotFound, Code::kExists,
                                     Code::kPrecondition, Code::kTooLarge};
-  return !operation.code || std::ranges::count(kRightAnswers, *operation.code) == 0;
+  return std::ranges::count(kRightAnswers, code) > 0;
 }
 
 std::string describe(const Operation& operation) {

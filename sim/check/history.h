@@ -115,6 +115,8 @@ bool is_done(const Operation& last_try, bool doubtful);
 inline bool is_of_checker(const Operation& operation) { return operation.client == 0; }
 // Its outcome is unknown, or it was refused for a reason in the cluster, not in the request.
 bool was_not_served(const Operation& operation);
+// A sound cluster gives this error, too: "not found", "exists" and the like.
+bool is_right_answer(Code code);
 
 // "client 3 put /d1/f2 (4096 bytes) [1.203s, 1.290s] done at 312", for reports.
 std::string describe(const Operation& operation);

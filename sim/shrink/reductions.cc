@@ -130,10 +130,10 @@ Candidates lighten_load(const Scenario& scenario, const Violation& wanted) {
       each.workload[i].paths = std::max(1U, each.workload[i].paths / 4);
     });
   }
-  offer_lighter(candidates, scenario, [](Scenario& each) -> auto& { return each.appending; });
-  offer_lighter(candidates, scenario, [](Scenario& each) -> auto& { return each.reading; });
-  offer_lighter(candidates, scenario, [](Scenario& each) -> auto& { return each.objects; });
-  offer_lighter(candidates, scenario, [](Scenario& each) -> auto& { return each.mounts; });
+  if (wanted.expectation == "write_gap_max") return candidates;
+  for_each_load([&](const char*, auto member) {
+    offer_lighter(candidates, scenario, [=](Scenario& each) -> auto& { return each.*member; });
+  });
   return candidates;
 }
 

@@ -21,9 +21,11 @@ bool needs_its_load(const Violation& wanted) {
 Things parts_in(const Scenario& scenario, const Violation& wanted) {
   const ordered_json file = json_of(scenario);
   Things parts;
-  for (const char* name :
-       {"objects", "mounts", "security", "groups", "appending", "reading", "drill", "status_every",
-        "drain_every", "operator_every", "inline_every"})
+  for_each_load([&](const char* name, auto) {
+    if (file.contains(name)) parts.push_back(fmt::format("/{}", name));
+  });
+  for (const char* name : {"security", "groups", "drill", "status_every", "drain_every",
+                           "operator_every", "inline_every"})
     if (file.contains(name)) parts.push_back(fmt::format("/{}", name));
   if (file.at("cluster").contains("scrub")) parts.emplace_back("/cluster/scrub");
   for (size_t i = 0; i < scenario.lasting.size(); ++i)

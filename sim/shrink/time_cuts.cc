@@ -28,10 +28,9 @@ Scenario with_times(Scenario scenario, Move move) {
     load.from = move(load.from);
     load.until = move(load.until);
   }
-  if (scenario.appending.clients > 0) scenario.appending.until = move(scenario.appending.until);
-  if (scenario.reading.clients > 0) scenario.reading.until = move(scenario.reading.until);
-  if (scenario.objects.clients > 0) scenario.objects.until = move(scenario.objects.until);
-  if (scenario.mounts.clients > 0) scenario.mounts.until = move(scenario.mounts.until);
+  for_each_load([&](const char*, auto member) {
+    if (auto& load = scenario.*member; load.clients > 0) load.until = move(load.until);
+  });
   if (scenario.cluster.newcomers > 0)
     scenario.cluster.newcomers_at = move(scenario.cluster.newcomers_at);
   if (scenario.cluster.security == Security::kMoved)

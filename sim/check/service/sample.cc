@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include "sim/check/appends.h"
 #include "sim/check/history.h"
 
 namespace dogfs::sim {
@@ -13,7 +12,7 @@ Sample::End sample_end(const Operation& operation) {
   if (operation.outcome == Outcome::kUnknown) return Sample::End::kUnknown;
   if (was_not_served(operation)) return Sample::End::kRefused;
   const bool moves_bytes = operation.act == Act::kPut || operation.act == Act::kGet;
-  return moves_bytes ? Sample::End::kDeclined : Sample::End::kDone;
+  return moves_bytes ? Sample::End::kDeclined : Sample::End::kAnswered;
 }
 
 }  // namespace
@@ -25,21 +24,8 @@ void add_samples(const History& history, std::vector<Sample>& samples) {
                          .kind = act_name(operation.act),
                          .began = operation.began,
                          .ended = operation.ended,
-                         .end = sample_end(operation)});
-}
-
-void add_samples(const AppendHistory& history, std::span<const std::string> clients,
-                 std::vector<Sample>& samples) {
-  for (const AppendedOperation& append : history.appends) {
-    if (append.name.client == 0 || append.ended < append.began) continue;
-    const auto failed =
-        append.outcome == Outcome::kRefused ? Sample::End::kRefused : Sample::End::kUnknown;
-    samples.push_back({.client = clients[append.name.client - 1],
-                       .kind = "append",
-                       .began = append.began,
-                       .ended = append.ended,
-                       .end = append.outcome == Outcome::kDone ? Sample::End::kDone : failed});
-  }
+                         .end = sample_end(operation),
+                         .changes = changes(operation.act)});
 }
 
 }  // namespace dogfs::sim

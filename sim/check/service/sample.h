@@ -3,7 +3,6 @@
 // keep different histories; the measures of service take all of them in this form. Pure.
 
 #include <cstdint>
-#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -13,11 +12,11 @@
 namespace dogfs::sim {
 
 class History;
-struct AppendHistory;
 
 struct Sample {
   enum class End : uint8_t {
-    kDone,  // or rightly answered with "not found", "exists" and the like
+    kDone,
+    kAnswered,  // rightly, with "not found", "exists" and the like
     // A put or get got such an answer. It moved no bytes, so it shows service only while its client
     // is not being refused.
     kDeclined,
@@ -25,15 +24,17 @@ struct Sample {
     kUnknown,
   };
   std::string client;
-  std::string_view kind;  // a literal: "put", "append", "s3_get"
+  // A literal that `expect.service` can name: "put", "append", "open_read", "s3_get",
+  // "mount_write". Its prefix tells the interface.
+  std::string_view kind;
   Instant began, ended;
   End end = End::kDone;
+  bool changes = false;  // it asked for a change that is durable once it is done
+
+  bool failed() const { return end == End::kRefused || end == End::kUnknown; }
 };
 
-// Both leave out the checker, whose probes serve nobody, and operations whose client died.
+// Leaves out the checker, whose probes serve nobody, and operations whose client died.
 void add_samples(const History& history, std::vector<Sample>& samples);
-// `clients`: their names, from number 1 on.
-void add_samples(const AppendHistory& history, std::span<const std::string> clients,
-                 std::vector<Sample>& samples);
 
 }  // namespace dogfs::sim

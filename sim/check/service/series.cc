@@ -40,8 +40,7 @@ Series::Series(std::span<const Sample> samples, Selection selection, Instant fir
     auto next = first;
     for (; next != entries_.end() && next->sample->client == first->sample->client; ++next) {
       const Sample& sample = *next->sample;
-      if (sample.end != Sample::End::kDeclined)
-        failing[sample.kind] = sample.end != Sample::End::kDone;
+      if (sample.end != Sample::End::kDeclined) failing[sample.kind] = sample.failed();
       next->served = !failing[sample.kind];
     }
     add_pauses({first, next});
@@ -77,7 +76,8 @@ std::optional<ServiceMeasure> Series::measure(TimeWindow window) const {
     found.served += served && sample->ended <= window.until ? 1 : 0;
     found.refused += sample->end == Sample::End::kRefused ? 1 : 0;
     found.unknown += sample->end == Sample::End::kUnknown ? 1 : 0;
-    if (sample->end == Sample::End::kDone) latencies.push_back(sample->ended - sample->began);
+    if (sample->end == Sample::End::kDone || sample->end == Sample::End::kAnswered)
+      latencies.push_back(sample->ended - sample->began);
   }
   found.rate = static_cast<double>(found.served) / seconds_of(window);
   std::ranges::sort(latencies);

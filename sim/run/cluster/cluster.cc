@@ -207,7 +207,7 @@ Address Cluster::address_of(const Host& server) const {
 }
 
 Host& Cluster::add_client() {
-  Host& host = add_host(fmt::format("client-{}", clients_.size() + 1));
+  Host& host = add_host(fmt::format("client-{}", clients_.size() - mounts_.size() + 1));
   clients_.push_back(&host);
   return host;
 }
@@ -242,6 +242,7 @@ Host& Cluster::add_mount() {
 
 std::string Cluster::add(Part part, Main main) {
   Host& host = part == Part::kGateway ? add_gateway()
+               : part == Part::kMount ? add_mount()
                : part == Part::kUser  ? add_user()
                                       : add_client();
   host.set_main(std::move(main));

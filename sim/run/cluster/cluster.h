@@ -62,7 +62,7 @@ class Cluster final : public Machines {
   Host& add_outside_gateway();
   // The same for a client that needs no more than a user's rights.
   Host& add_user();
-  // The same for a mount, which is "mount-1". All other clients are added before.
+  // The same for a mount, which is "mount-1".
   Host& add_mount();
 
   // Machines

@@ -20,9 +20,9 @@ class Cluster;
 class Machines : public RunClock {
  public:
   using Main = std::function<Task<>(Env&)>;
-  enum class Part : uint8_t { kClient, kUser, kGateway };  // a user may have fewer rights
+  enum class Part : uint8_t { kClient, kUser, kGateway, kMount };  // a user may have fewer rights
 
-  // A machine that faults may strike, not yet booted. Returns its name: "client-3".
+  // A machine that faults may strike, not yet booted. Returns its name: "client-3", "mount-1".
   virtual std::string add(Part part, Main main) = 0;
   // The same for a machine that no fault strikes.
   virtual void add_checker(const std::string& name, Main main) = 0;

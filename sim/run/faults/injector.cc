@@ -6,8 +6,6 @@
 #include "sim/run/cluster/cluster.h"
 #include "sim/run/faults/group_victims.h"
 #include "sim/run/scenario/node_sets.h"
-#include "sim/run/workloads/groups/partition_operator.h"
-#include "sim/run/workloads/operators/group_operator.h"
 #include "sim/world/disk_image.h"
 #include "sim/world/fabric.h"
 #include "sim/world/host.h"
@@ -380,17 +378,16 @@ bool Injector::within_budget(const Fault& fault, Host& host) const {
   std::erase(away, &host);
   // An operator may have taken some out of the group, or be about to.
   const bool for_good = !fault.duration && scenario_.operator_every > 0s;
-  const bool two_decide = fewest_voters(true) < GroupOperator::kVotersMin;
+  const bool two_decide = fewest_voters(true) < kVotersKept;
   if (metadata && for_good && two_decide) return false;
-  const size_t voters =
-      std::min(for_good ? GroupOperator::kVotersMin : kin.size(), fewest_voters(false));
+  const size_t voters = std::min(for_good ? kVotersKept : kin.size(), fewest_voters(false));
   const size_t allowed = metadata ? std::max<size_t>(1, (std::max<size_t>(voters, 1) - 1) / 2) : 2;
   return away.size() + 1 <= allowed;
 }
 
 // Of any group. A partitioned cluster may shrink a group while a fault lasts.
 size_t Injector::fewest_voters(bool also_outgoing) const {
-  size_t fewest = scenario_.cluster.groups.count > 1 ? PartitionOperator::kVoters : SIZE_MAX;
+  size_t fewest = scenario_.cluster.groups.count > 1 ? kVotersKept : SIZE_MAX;
   for (const auto& [id, group] : watch_.groups()) {
     const raft::Configuration& members = group.configuration;
     if (id != kRootGroup && members.empty()) continue;

@@ -29,6 +29,9 @@ enum class Security : uint8_t {
   kMoved,     // from off over allow to require, during the run
 };
 
+// The operators leave a metadata group so many voters: with fewer it could lose none.
+inline constexpr size_t kVotersKept = 3;
+
 // How the metadata are split into groups (groups/README.md).
 struct Partitioning {
   uint32_t count = 1;      // that the operator makes; 1: there is no operator
@@ -357,6 +360,17 @@ struct Scenario {
   Expectation expect;
   bool operator==(const Scenario&) const = default;
 };
+
+// Calls `visit(name, member)` for each member of a scenario that describes clients, apart from the
+// list `workload`. Each has `clients`, `think` and `until`. The file format, its checks and the
+// shrinker know these members only from here.
+template <class Visit>
+void for_each_load(Visit visit) {
+  visit("appending", &Scenario::appending);
+  visit("reading", &Scenario::reading);
+  visit("objects", &Scenario::objects);
+  visit("mounts", &Scenario::mounts);
+}
 
 // "3s kill metadata:leader for 5s", for traces.
 std::string describe(const Fault& fault);

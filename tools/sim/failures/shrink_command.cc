@@ -28,8 +28,8 @@ struct ShrinkRequest {
 // A run that crashed left no counts.
 nlohmann::ordered_json size_json(const sim::Finding& finding) {
   const sim::Scenario& scenario = finding.capsule.scenario;
-  uint32_t clients = scenario.appending.clients + scenario.reading.clients +
-                     scenario.objects.clients + scenario.mounts.clients;
+  uint32_t clients = 0;
+  sim::for_each_load([&](const char*, auto member) { clients += (scenario.*member).clients; });
   for (const sim::Workload& load : scenario.workload) clients += load.clients;
   nlohmann::ordered_json size = {{"faults", scenario.faults.size() + scenario.lasting.size()},
                                  {"clients", clients},

@@ -111,7 +111,7 @@ void workload_members(Fields field, Workload& load) {
   field("under_way_max", load.under_way_max);
 }
 
-void appending_members(Fields field, Appending& load) {
+void load_members(Fields field, Appending& load) {
   field("clients", load.clients);
   field("site", load.site);
   field("at_once", load.at_once);
@@ -122,7 +122,7 @@ void appending_members(Fields field, Appending& load) {
   load.size_max = std::max<uint64_t>(load.size_max, kRecordBytesMin);
 }
 
-void reading_members(Fields field, Reading& load) {
+void load_members(Fields field, Reading& load) {
   field("clients", load.clients);
   field("site", load.site);
   field("think", load.think);
@@ -131,7 +131,7 @@ void reading_members(Fields field, Reading& load) {
   load.think = std::max<Duration>(load.think, 1ms);
 }
 
-void objects_members(Fields field, Objects& load) {
+void load_members(Fields field, Objects& load) {
   field("clients", load.clients);
   field("site", load.site);
   field("gateways", load.gateways);
@@ -144,7 +144,7 @@ void objects_members(Fields field, Objects& load) {
   field("until", load.until);
 }
 
-void mounts_members(Fields field, Mounts& load) {
+void load_members(Fields field, Mounts& load) {
   field("clients", load.clients);
   field("at_once", load.at_once);
   field("think", load.think);
@@ -369,13 +369,10 @@ void write_clients(const Scenario& scenario, ordered_json& file) {
     ordered_json& out = file["workload"].emplace_back(written(workload_members, load, {"clients"}));
     out["mix"] = written(mix_members, load.mix, {});
   }
-  if (scenario.appending.clients > 0)
-    file["appending"] = written(appending_members, scenario.appending, {});
-  if (scenario.reading.clients > 0)
-    file["reading"] = written(reading_members, scenario.reading, {});
-  if (scenario.objects.clients > 0)
-    file["objects"] = written(objects_members, scenario.objects, {});
-  if (scenario.mounts.clients > 0) file["mounts"] = written(mounts_members, scenario.mounts, {});
+  for_each_load([&](const char* name, auto member) {
+    if ((scenario.*member).clients > 0)
+      file[name] = written(load_members, scenario.*member, {"until"});
+  });
 }
 
 }  // namespace
@@ -394,10 +391,11 @@ Scenario scenario_from(const ordered_json& file) {
     site_members(Fields::reading(site), scenario.cluster.sites.emplace_back());
   read_member(file, "groups", group_members, scenario.cluster.groups);
   read_member(file, "security", security_members, scenario);
-  read_member(file, "appending", appending_members, scenario.appending);
-  read_member(file, "reading", reading_members, scenario.reading);
-  read_member(file, "objects", objects_members, scenario.objects);
-  read_member(file, "mounts", mounts_members, scenario.mounts);
+  for_each_load([&](const char* name, auto member) {
+    auto& load = scenario.*member;
+    if (file.contains(name)) load.until = std::min(load.until, scenario.until);
+    read_member(file, name, load_members, load);
+  });
   read_member(file, "expect", expectation_members, scenario.expect);
   for (const ordered_json& load : list(file, "workload")) {
     workload_members(Fields::reading(load), scenario.workload.emplace_back());

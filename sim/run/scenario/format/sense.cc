@@ -28,8 +28,7 @@ class Sense {
     if (auto found = appending()) return found;
     if (auto found = security()) return found;
     if (auto found = mounts()) return found;
-    if (scenario_.objects.clients > 0 && scenario_.objects.until > scenario_.until)
-      return Mismatch{"$.objects.until", "a time not after until", "a later one"};
+    if (auto found = late_load()) return found;
     for (size_t i = 0; i < scenario_.faults.size(); ++i)
       if (auto found = fault(scenario_.faults[i], fmt::format("$.faults[{}]", i))) return found;
     for (size_t i = 0; i < scenario_.lasting.size(); ++i)
@@ -118,12 +117,21 @@ class Sense {
     if (load.until <= load.from) return Mismatch{path + ".until", "a time after from", "none"};
     return std::nullopt;
   }
+  // Readers are stopped with the run, whatever their `until` says.
+  std::optional<Mismatch> late_load() const {
+    std::optional<Mismatch> found;
+    for_each_load([&](std::string_view name, auto member) {
+      const auto& load = scenario_.*member;
+      if (name != "reading" && load.clients > 0 && load.until > scenario_.until)
+        found = Mismatch{fmt::format("$.{}.until", name), "a time not after until", "a later one"};
+    });
+    return found;
+  }
+
   std::optional<Mismatch> appending() const {
     const Appending& load = scenario_.appending;
     if (load.size_max > limits::kAppendRecordBytesMax)
       return Mismatch{"$.appending.record", "a size up to 1MiB", fmt::format("{}B", load.size_max)};
-    if (load.clients > 0 && load.until > scenario_.until)
-      return Mismatch{"$.appending.until", "a time not after until", "a later one"};
     return std::nullopt;
   }
   std::optional<Mismatch> mounts() const {
@@ -134,8 +142,6 @@ class Sense {
     if (shape.version || shape.older_build || shape.groups.upgrade_at)
       return Mismatch{"$.mounts", "a cluster of the newest version", "an older version",
                       "remove cluster.version, cluster.older_build and groups.upgrade_at"};
-    if (load.until > scenario_.until)
-      return Mismatch{"$.mounts.until", "a time not after until", "a later one"};
     if (load.timeout < 1s) return Mismatch{"$.mounts.timeout", "1s or more", "less"};
     if (load.trash && (scenario_.objects.clients > 0 || shape.groups.names > 0))
       return Mismatch{"$.mounts.trash", "false beside objects or groups.names", "true",

@@ -26,7 +26,7 @@ Task<Result<proto::ChangeGroupsReply>> ask_about_groups(nodes::MetadataCalls& ca
 
 class PartitionOperator {
  public:
-  static constexpr size_t kVoters = 3;  // of a group that it has moved
+  static constexpr size_t kVoters = kVotersKept;  // of a group that it has moved
 
   // `rpc` outlives it and is run by its owner. `splits` is called before each split and when that
   // was answered: a split may move the leadership of the group.

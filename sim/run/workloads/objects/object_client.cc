@@ -26,14 +26,15 @@ Sample sample_of(const Step& step, const Result<std::vector<model::Answer>>& ans
                         : gets ? "s3_get"
                                : "s3_other",
                 .began = began + step.pause <= ended ? began + step.pause : began,
-                .ended = ended};
+                .ended = ended,
+                .changes = !is_read(verb)};
   const model::Status status = answers ? answers->front().status : model::Status::kOther;
   if (status == model::Status::kOther)
     sample.end = Sample::End::kRefused;
   else if (status == model::Status::kUnknown)
     sample.end = Sample::End::kUnknown;
-  else if (status != model::Status::kDone && (puts || gets))
-    sample.end = Sample::End::kDeclined;
+  else if (status != model::Status::kDone)
+    sample.end = puts || gets ? Sample::End::kDeclined : Sample::End::kAnswered;
   return sample;
 }
 

@@ -17,6 +17,7 @@
 #include "core/base/time.h"
 #include "core/env/network.h"
 #include "core/env/task.h"
+#include "sim/run/scenario/scenario.h"
 
 namespace dogfs {
 class Env;
@@ -41,7 +42,7 @@ struct OperatorCounts {
 class GroupOperator {
  public:
   // A group that gives one of three away can lose none of the rest.
-  static constexpr size_t kVotersMin = 3;
+  static constexpr size_t kVotersMin = kVotersKept;
   struct Server {
     std::string name;
     Address address;

@@ -1,0 +1,66 @@
+#pragma once
+// OperationLog: where workloads report the operations of their clients. The limits in `expect`, the
+// table of service and the page of a run are made from it. It causes no event and draws no random
+// number. Owned by the run, outlives the processes; one thread.
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "core/base/error.h"
+#include "core/env/task.h"
+#include "sim/check/service/sample.h"
+#include "sim/world/run_clock.h"
+
+namespace dogfs::sim {
+
+class Recording;
+
+class OperationLog {
+ public:
+  struct Call {
+    std::string client;     // its machine; empty for a checker, which is left out
+    std::string_view kind;  // as Sample::kind
+    bool changes = false;
+    std::string text;  // for the page: "fsync /bucket/table-1"
+  };
+
+  explicit OperationLog(const RunClock& clock) : clock_(clock) {}
+
+  // Returns the number for end(). An operation that never ends, because its client died, is shown
+  // but not measured.
+  size_t begin(Call call);
+  void end(size_t number, Sample::End how, std::string answer = {});
+  // These tell right answers, such as "not found", from failures of the cluster.
+  void end(size_t number, const Error& error);
+  void end(size_t number, int error_number);
+
+  // begin() and end() around a task that gives a Result or a mount::Outcome.
+  template <class Answer>
+  Task<Answer> timed(Call call, Task<Answer> task) {
+    const size_t number = begin(std::move(call));
+    Answer answer = co_await std::move(task);
+    if (answer)
+      end(number, Sample::End::kDone);
+    else
+      end(number, answer.error());
+    co_return answer;
+  }
+
+  void sample(std::vector<Sample>& samples) const;
+  void record(Recording& recording) const;
+
+ private:
+  struct Entry {
+    Sample sample;
+    std::string text;
+    std::string answer = {};
+  };
+
+  const RunClock& clock_;
+  std::vector<Entry> entries_;
+};
+
+}  // namespace dogfs::sim
