@@ -26,7 +26,8 @@ dogfs_batch(node_metadata   LIGHT   WITH metadata_leader metadata_security metad
                                          metadata_membership)
 
 # The command line.
-dogfs_batch(health          NONE)
+dogfs_batch(health          NONE    WITH procedures)
+dogfs_batch(recovery_procedures NONE)
 dogfs_batch(cli             LIGHT   WITH transfer)
 dogfs_batch(server          NONE    WITH master_key local_cluster session cluster_commands keys
                                          security files admin recovery)

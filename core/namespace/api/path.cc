@@ -124,4 +124,13 @@ std::string shown(std::string_view text) {
   return out + (cut ? "...\"" : "\"");
 }
 
+bool is_utf8(std::string_view text) {
+  while (!text.empty()) {
+    const size_t length = utf8_length(text);
+    if (length == 0) return false;
+    text.remove_prefix(length);
+  }
+  return true;
+}
+
 }  // namespace dogfs::metadata

@@ -23,5 +23,6 @@ std::string shown(std::string_view text);
 
 // The length of the well-formed UTF-8 character at the front (RFC 3629), or 0.
 size_t utf8_length(std::string_view text);
+bool is_utf8(std::string_view text);
 
 }  // namespace dogfs::metadata

@@ -1,7 +1,7 @@
+#include "nodes/client/procedures/part_name.h"
 #include "tools/dogfs/cli/text/progress_text.h"
 #include "tools/dogfs/cli/text/terminal_text.h"
 #include "tools/dogfs/transfer/local_file.h"
-#include "tools/dogfs/transfer/part_name.h"
 
 #include "tests/doctest.h"
 
@@ -60,19 +60,19 @@ TEST_CASE("controls and broken UTF-8 are escaped for a terminal, and other text 
 }
 
 TEST_CASE("the part of a file is told from those of files with similar names") {
-  const std::string begin = part_begin("backup.tar");
-  CHECK_EQ(part_version(begin, ".backup.tar.1a-3.dogfs-part"), "1a-3");
-  CHECK_EQ(part_version(begin, ".backup.tar.gz.1a-3.dogfs-part"), "");
-  CHECK_EQ(part_version(begin, ".backup.tar.dogfs-part"), "");
-  CHECK_EQ(part_version(begin, ".backup.1a-3.dogfs-part"), "");
-  CHECK_EQ(part_version(begin, ".backup.tar.1a-3.dogfs-part.old"), "");
+  const std::string begin = procedures::part_begin("backup.tar");
+  CHECK_EQ(procedures::part_version(begin, ".backup.tar.1a-3.dogfs-part"), "1a-3");
+  CHECK_EQ(procedures::part_version(begin, ".backup.tar.gz.1a-3.dogfs-part"), "");
+  CHECK_EQ(procedures::part_version(begin, ".backup.tar.dogfs-part"), "");
+  CHECK_EQ(procedures::part_version(begin, ".backup.1a-3.dogfs-part"), "");
+  CHECK_EQ(procedures::part_version(begin, ".backup.tar.1a-3.dogfs-part.old"), "");
 }
 
 TEST_CASE("the names of parts are names, however long the file's is") {
   for (const size_t size : {1, 191, 192, 255}) {
-    const std::string begin = part_begin(std::string(size, 'n'));
-    CHECK_LE(begin.size() - 2 + kPartRestBytesMax, limits::kNameBytesMax);
-    CHECK_NE(begin, part_begin(std::string(size - 1, 'n') + "o"));
+    const std::string begin = procedures::part_begin(std::string(size, 'n'));
+    CHECK_LE(begin.size() - 2 + procedures::kPartRestBytesMax, limits::kNameBytesMax);
+    CHECK_NE(begin, procedures::part_begin(std::string(size - 1, 'n') + "o"));
   }
 }
 

@@ -1,15 +1,11 @@
 #include "tools/dogfs/cli/policy_option.h"
 
-#include <array>
-
 #include <CLI/CLI.hpp>
 
 #include "core/base/limits.h"
 
 namespace dogfs::tool {
 namespace {
-
-constexpr std::array<std::string_view, 3> kContentModes{"none", "sha256", "dedup"};
 
 Result<void> check_size(const char* what, const std::optional<uint64_t>& bytes, uint64_t least,
                         uint64_t most) {
@@ -41,16 +37,6 @@ void add_content_option(CLI::App& command, LayoutText& text) {
   command.add_option("--content", text.content_mode,
                      "none: checksums only; sha256: also a digest per block, which readers check; "
                      "dedup: also store identical blocks once");
-}
-
-std::string_view content_mode_name(metadata::ContentMode mode) {
-  return kContentModes.at(static_cast<size_t>(mode));
-}
-
-std::optional<metadata::ContentMode> content_mode_of(std::string_view name) {
-  for (size_t i = 0; i < kContentModes.size(); ++i)
-    if (kContentModes[i] == name) return static_cast<metadata::ContentMode>(i);
-  return std::nullopt;
 }
 
 Result<metadata::Layout> parse_layout(const LayoutText& text) {

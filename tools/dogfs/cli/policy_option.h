@@ -10,6 +10,7 @@
 
 #include "core/base/error.h"
 #include "core/namespace/api/commands.h"
+#include "core/namespace/api/content_mode_names.h"
 #include "core/placement/policy.h"
 
 namespace CLI {
@@ -30,9 +31,8 @@ struct LayoutText {
 };
 void add_layout_options(CLI::App& command, LayoutText& text, const std::string& what);
 void add_content_option(CLI::App& command, LayoutText& text);
-// "sha256", for one.
-std::string_view content_mode_name(metadata::ContentMode mode);
-std::optional<metadata::ContentMode> content_mode_of(std::string_view name);
+using metadata::content_mode_name;
+using metadata::content_mode_of;
 // kInvalid for text that is no policy or mode, or sizes that no layout can have.
 Result<metadata::Layout> parse_layout(const LayoutText& text);
 

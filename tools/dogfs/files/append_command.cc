@@ -11,6 +11,7 @@
 #include "core/base/limits.h"
 #include "nodes/client/appender.h"
 #include "nodes/client/client.h"
+#include "nodes/client/procedures/continued_put.h"
 #include "tools/dogfs/cli/exit_code.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/policy_option.h"
@@ -121,7 +122,7 @@ Task<Result<void>> append(Env& env, nodes::Client& client, Output& output, Appen
                    done.error().message);
   }
   // The next run makes a version of its own. If this fails, the records are stored all the same.
-  if ((co_await keeps_versions(client, request.path)).value_or(false))
+  if ((co_await procedures::keeps_versions(client, request.path)).value_or(false))
     std::ignore = co_await client.close_appends(file->file());
   nlohmann::json answer{
       {"appended", request.path}, {"bytes", appended.bytes}, {"records", appended.records}};

@@ -9,6 +9,7 @@
 
 #include "core/namespace/api/path.h"
 #include "nodes/client/encryption/plain_moves.h"
+#include "nodes/client/procedures/directories.h"
 #include "nodes/client/put/put_parts.h"
 #include "nodes/transport/session.h"
 #include "tools/client/file_version.h"
@@ -339,12 +340,12 @@ Task<Result<void>> copy_tree(Context context, FileRequest request, TakenPlaces& 
                              metadata::InodeAttributes top) {
   CO_TRY_VOID(check_not_below(from, to));
   CO_TRY(tree, co_await find_copied(context, from, to, std::move(filter)));
-  CO_TRY_VOID(co_await make_directory_like(context.client, to, std::move(top)));
+  CO_TRY_VOID(co_await procedures::make_directory_like(context.client, to, std::move(top)));
   std::vector<std::string> files;
   for (const TreeEntry& entry : tree.entries) {
     if (entry.directory)
-      CO_TRY_VOID(co_await make_directory_like(context.client, path_below(to, entry.path),
-                                               tree.directories.at(entry.path)));
+      CO_TRY_VOID(co_await procedures::make_directory_like(
+          context.client, path_below(to, entry.path), tree.directories.at(entry.path)));
     else
       files.push_back(entry.path);
   }

@@ -12,6 +12,8 @@
 #include <nlohmann/json.hpp>
 
 #include "core/base/words.h"
+#include "nodes/client/procedures/continued_put.h"
+#include "nodes/client/procedures/part_name.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/system_error.h"
 #include "tools/dogfs/cli/text/entry_text.h"
@@ -22,7 +24,6 @@
 #include "tools/dogfs/transfer/local_file.h"
 #include "tools/dogfs/transfer/local_paths.h"
 #include "tools/dogfs/transfer/local_tree.h"
-#include "tools/dogfs/transfer/part_name.h"
 #include "tools/dogfs/transfer/remote_path.h"
 #include "tools/dogfs/transfer/remote_tree.h"
 #include "tools/dogfs/transfer/selection.h"
@@ -293,11 +294,13 @@ class Sync {
   // the tree is that itself; its path is "".
   Task<Result<void>> replace(TreeEntry old, Tree tree) {
     const fs::path name = old.path;
-    Result<std::string> begin = part_begin(name.filename().string());
+    Result<std::string> begin = procedures::part_begin(name.filename().string());
     if (sides_.upload)
-      begin = co_await remote_part_begin(context_.client, path_below(sides_.path, old.path));
+      begin = co_await procedures::remote_part_begin(context_.client,
+                                                     path_below(sides_.path, old.path));
     CO_TRY_VOID(begin);
-    const std::string beside = name.parent_path() / (*begin + "sync").append(kPartSuffix);
+    const std::string beside =
+        name.parent_path() / (*begin + "sync").append(procedures::kPartSuffix);
     Sides sides = sides_;
     sides.local = below_local(sides_.local, sides_.upload ? old.path : beside);
     sides.path = path_below(sides_.path, sides_.upload ? beside : old.path);

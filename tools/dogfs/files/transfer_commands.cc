@@ -6,6 +6,7 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
+#include "nodes/client/procedures/continued_put.h"
 #include "tools/client/file_version.h"
 #include "tools/dogfs/cli/last_name.h"
 #include "tools/dogfs/cli/output.h"
@@ -18,7 +19,6 @@
 #include "tools/dogfs/session/client_session.h"
 #include "tools/dogfs/session/cluster_target.h"
 #include "tools/dogfs/transfer/continued_get.h"
-#include "tools/dogfs/transfer/continued_put.h"
 #include "tools/dogfs/transfer/file_transfer.h"
 #include "tools/dogfs/transfer/local_file.h"
 #include "tools/dogfs/transfer/local_links.h"
@@ -182,8 +182,10 @@ Task<Result<void>> put_one(Context context, Put request, TransferRules rules, st
   source->watch(progress.callback());
   if (request.continues) {
     options.progress = [&](uint64_t bytes) { kept.set_any(bytes > request.piece_bytes); };
-    CO_TRY(done, co_await put_further(context.client, *source, path, request.before(),
-                                      request.piece_bytes, std::move(options)));
+    CO_TRY(dressed,
+           co_await dress(context.client, *source, path, request.before(), std::move(options)));
+    CO_TRY(done, co_await procedures::put_further(context.client, *source, path,
+                                                  request.piece_bytes, std::move(dressed)));
     kept.set_any(false);
     context.output.object({{"put", path},
                            {"bytes", done.bytes},
@@ -193,7 +195,7 @@ Task<Result<void>> put_one(Context context, Put request, TransferRules rules, st
   } else {
     CO_TRY(stored,
            co_await put_file(context.client, *source, path, request.before(), std::move(options)));
-    co_await remove_parts(context.client, path);
+    co_await procedures::remove_parts(context.client, path);
     context.output.object({{"put", path},
                            {"bytes", stored.bytes},
                            {"blocks_below_full_width", stored.blocks_below_full_width},
@@ -330,7 +332,8 @@ Task<Result<void>> get_one(Context context, Get request, TransferRules rules, st
   if (!read) co_return fail(read.error().in(path));
   CO_TRY_VOID(co_await sink->sync());
   CO_TRY_VOID(sink->commit());
-  if (!request.offset && !request.length && request.local() != "-") sink->remove_parts();
+  if (!request.offset && !request.length && request.local() != "-")
+    sink->remove_parts();
   show_got(context.output, path, *sink, *read);
   tell_fetched(context.output, request, path);
   co_return Result<void>();

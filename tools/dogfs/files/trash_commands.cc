@@ -1,21 +1,18 @@
 #include "tools/dogfs/files/trash_commands.h"
 
 #include <algorithm>
-#include <iterator>
 #include <map>
 
 #include <unistd.h>
 
 #include "core/base/words.h"
 #include "core/env/env.h"
-#include "core/namespace/api/objects/labels.h"
-#include "core/namespace/api/trash_order.h"
 #include "nodes/client/encryption/plain_moves.h"
+#include "nodes/client/procedures/restore.h"
 #include "tools/dogfs/cli/text/entry_text.h"
 #include "tools/dogfs/cli/text/quantity.h"
 #include "tools/dogfs/cli/text/table.h"
 #include "tools/dogfs/session/client_command.h"
-#include "tools/dogfs/transfer/file_transfer.h"
 #include "tools/dogfs/transfer/remote_files.h"
 #include "tools/dogfs/transfer/remote_path.h"
 
@@ -31,20 +28,6 @@ struct TrashRequest {
   std::string to;
   bool merge = false;
 };
-
-// What lies in the trash, the oldest first.
-Task<Result<std::vector<ListEntry>>> removed_entries(nodes::Client& client) {
-  std::vector<ListEntry> all;
-  DirectoryReader reader(client, std::string(kTrashPath));
-  while (!reader.at_end()) {
-    auto page = co_await reader.next();
-    if (!page && page.error().is(Code::kNotFound)) break;  // nothing was ever removed
-    if (!page) co_return fail(std::move(page).error());
-    std::ranges::move(*page, std::back_inserter(all));
-  }
-  std::ranges::sort(all, metadata::removed_before, &ListEntry::name);
-  co_return all;
-}
 
 // --- What there is ---
 
@@ -79,7 +62,7 @@ void list_removed(Output& output, const std::vector<ListEntry>& entries) {
 
 Task<Result<void>> show_trash(Context context, TrashRequest) {
   CO_TRY(status, co_await context.client.cluster_status());
-  CO_TRY(entries, co_await removed_entries(context.client));
+  CO_TRY(entries, co_await procedures::removed_entries(context.client));
   list_removed(context.output, entries);
   const uint64_t kept = status.settings.trash_seconds;
   context.output.line(
@@ -129,7 +112,7 @@ Task<Result<void>> set(Context context, TrashRequest request) {
   CO_TRY(status, co_await context.client.cluster_status());
   uint64_t dropped = 0;
   if (seconds < status.settings.trash_seconds) {
-    CO_TRY(entries, co_await removed_entries(context.client));
+    CO_TRY(entries, co_await procedures::removed_entries(context.client));
     dropped = count_older(entries, seconds, context.env.wall_now());
   }
   CO_TRY_VOID(check_meant(request, seconds, dropped));
@@ -151,70 +134,12 @@ Task<Result<void>> set_or_show(Context context, TrashRequest request) {
 
 // --- Back to where it was ---
 
-struct Return {
-  std::string from;  // in the trash
-  std::string to;
-};
+using procedures::Return;
 
-bool lies_below(std::string_view path, std::string_view directory) {
-  return path.starts_with(directory) && path.substr(directory.size()).starts_with('/');
-}
-
-// Of a part of a removed directory: those above it are made like their twins in the trash. Those
-// of an S3 object are only implied, as they were. `made` gets the twins, the highest first.
-Task<Result<void>> make_parents(nodes::Client& client, Return what,
-                                std::vector<std::string>& made) {
-  const Return above{.from = parent_path(what.from), .to = parent_path(what.to)};
-  if (co_await client.attributes(above.to)) co_return Result<void>();
-  if (!lies_below(above.from, kTrashPath)) {
-    CO_TRY(removed, co_await client.attributes(what.from));
-    if (!find_label(removed.inode.labels, metadata::LabelKind::kHeader, metadata::kEtagLabel))
-      co_return co_await make_directory_like(client, above.to, {});
-    CO_TRY_VOID(co_await client.make_directory(above.to.substr(0, above.to.find('/', 1)), true,
-                                               std::nullopt));
-    CO_TRY_VOID(co_await client.make_directory({.path = above.to, .policy = {}, .implied = true}));
-    co_return Result<void>();
-  }
-  CO_TRY_VOID(co_await make_parents(client, above, made));
-  CO_TRY(removed, co_await client.attributes(above.from));
-  made.push_back(above.to);
-  co_return co_await make_directory_like(client, above.to, std::move(removed.inode));
-}
-
-Task<bool> are_directories(nodes::Client& client, Return what) {
-  for (const std::string& path : {what.from, what.to}) {
-    const auto found = co_await client.attributes(path);
-    if (!found || found->kind != metadata::EntryKind::kDirectory) co_return false;
-  }
-  co_return true;
-}
-
-Task<Result<void>> put_back(Context context, Return what, bool merge);
-
-// Each entry goes back by itself. What cannot stays in the trash, with its directory.
-Task<Result<void>> merge_back(Context context, Return what) {
-  Result<void> failed;
-  DirectoryReader reader(context.client, what.from);
-  while (!reader.at_end()) {
-    CO_TRY(page, co_await reader.next());
-    for (const ListEntry& entry : page) {
-      auto done = co_await put_back(
-          context, {path_below(what.from, entry.name), path_below(what.to, entry.name)}, true);
-      if (done) continue;
-      if (done.error().is(Code::kUnavailable)) co_return done;
-      if (!failed) context.output.error(failed.error());
-      failed = std::move(done);
-    }
-  }
-  if (failed) CO_TRY_VOID(co_await context.client.remove(what.from, false, true));
-  co_return failed;
-}
-
-Task<Result<void>> put_back(Context context, Return what, bool merge) {
-  auto moved = co_await context.client.rename(metadata::Rename{what.from, what.to, true});
+Task<Result<void>> put_back(Context context, Return what) {
+  auto moved = co_await procedures::move_back(context.client, what);
   if (!moved && moved.error().is(Code::kExists)) {
-    const bool directories = co_await are_directories(context.client, what);
-    if (directories && merge) co_return co_await merge_back(context, what);
+    const bool directories = co_await procedures::are_directories(context.client, what);
     co_return fail(Code::kExists,
                    "{} already exists; to keep both, name another place: "
                    "dogfs trash restore {} --to PATH{}",
@@ -243,13 +168,8 @@ class Contents {
     CO_TRY(found, co_await find(path));
     Result<void> failed;
     for (auto& what : found) {
-      std::vector<std::string> made;
-      auto done = co_await make_parents(context_.client, what, made);
-      if (done) done = co_await put_back(context_, std::move(what), merge_);
+      auto done = co_await procedures::restore(context_.client, std::move(what), options(true));
       if (done) continue;
-      // Empty twins would be in the way of the removed directory itself.
-      for (; !made.empty(); made.pop_back())
-        std::ignore = co_await context_.client.remove(made.back(), false, true);
       if (!failed) context_.output.error(failed.error());
       failed = std::move(done);
     }
@@ -261,32 +181,35 @@ class Contents {
     CO_TRY(path, remote_path(typed));
     CO_TRY(to, remote_destination(place, path));
     Return what{.from = path, .to = to};
-    if (!lies_below(path, kTrashPath)) {
+    if (!procedures::is_below(path, kTrashPath)) {
       CO_TRY(found, co_await find(path));
       if (found.size() != 1)
         co_return fail(Code::kInvalid, "--to names the place of one path; {} stands for {}", path,
                        found.size());
       what.from = found[0].from;
     }
-    CO_TRY_VOID(co_await make_directory_like(context_.client, parent_path(to), {}));
-    co_return co_await put_back(context_, std::move(what), merge_);
+    co_return co_await procedures::restore(context_.client, std::move(what), options(false));
   }
 
  private:
-  // By the path of before, or that in the trash. What was removed with its directory is in that.
+  procedures::RestoreOptions options(bool to_old_place) const {
+    return {.to_old_place = to_old_place,
+            .merge = merge_,
+            .move = [this](Return what) { return put_back(context_, std::move(what)); },
+            .on_failure = [this](const Error& error) { context_.output.error(error); }};
+  }
+
+  // By the original path, the path in the trash, or a pattern. The latest removal wins.
   Task<Result<std::vector<Return>>> find(std::string path) {
-    for (size_t i = entries_.size(); i > 0; --i) {
-      const auto& entry = entries_[i - 1];
-      const std::string place = path_below(kTrashPath, entry.name);
-      if (path == place && !entry.attributes.removed)
+    for (auto entry = entries_.rbegin(); entry != entries_.rend(); ++entry) {
+      if (path == path_below(kTrashPath, entry->name) && !entry->attributes.removed)
         co_return fail(Code::kNotFound,
                        "the original path of {} is unknown; name a place with --to PATH", path);
-      if (!entry.attributes.removed) continue;
-      if (path == place || path == entry.attributes.removed->path)
-        co_return std::vector<Return>{{place, entry.attributes.removed->path}};
-      if (!lies_below(path, entry.attributes.removed->path)) continue;
-      const std::string inside = place + path.substr(entry.attributes.removed->path.size());
-      if (co_await context_.client.stat(inside)) co_return std::vector<Return>{{inside, path}};
+      const auto way = procedures::way_back(*entry, path);
+      if (!way) continue;
+      CO_TRY(found, co_await procedures::look_in_trash(context_.client, way->from));
+      // A whole entry that has just been restored must not give way to an older removal.
+      if (found || parent_path(way->from) == kTrashPath) co_return std::vector{*way};
     }
     CO_TRY(found, co_await matching(path));
     if (found.empty())
@@ -324,7 +247,7 @@ class Contents {
 };
 
 Task<Result<void>> restore(Context context, TrashRequest request) {
-  CO_TRY(entries, co_await removed_entries(context.client));
+  CO_TRY(entries, co_await procedures::removed_entries(context.client));
   Contents contents(context, std::move(entries), request.merge);
   if (!request.to.empty() && request.paths.size() != 1)
     co_return fail(Code::kInvalid, "--to names the place of one path, and {} are given",

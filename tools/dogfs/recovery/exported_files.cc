@@ -11,9 +11,9 @@
 #include "core/namespace/rules/encryption/encrypted_files.h"
 #include "core/namespace/store/hidden_names.h"
 #include "core/namespace/store/tables.h"
+#include "nodes/client/procedures/recovery/export_lines.h"
+#include "nodes/client/procedures/recovery/namespace_text.h"
 #include "tools/dogfs/cli/system_error.h"
-#include "tools/dogfs/recovery/export_lines.h"
-#include "tools/dogfs/recovery/namespace_text.h"
 
 namespace dogfs::tool {
 namespace {
@@ -26,7 +26,7 @@ Result<ExportedFiles> ExportedFiles::read(const std::string& path) {
   std::ifstream in(path, std::ios::binary);
   if (!in) return fail_errno(errno, fmt::format("cannot read {}", path));
   ExportedFiles out;
-  ExportLines lines;
+  procedures::ExportLines lines;
   std::string piece(limits::kMiB, '\0');
   for (uint64_t number = 1; !lines.at_end();) {
     const auto line = lines.next();
@@ -51,7 +51,7 @@ Result<void> ExportedFiles::add_line(const std::string& line) {
   if (!object.is_object()) return fail(Code::kInvalid, "it is not a JSON object");
   ended_ = object.contains("end");
   if (ended_ || object.contains("dogfs_export")) return {};
-  TRY(row, row_from_json(object));
+  TRY(row, procedures::row_from_json(object));
   const auto key = metadata::key::parse(row.key);
   if (!key) return fail(Code::kInvalid, "no row can have this name or id");
   const InodeId id(key->id);

@@ -13,9 +13,10 @@
 
 #include "core/chunk/shard_file.h"
 #include "core/chunk/store_identity.h"
+#include "nodes/client/procedures/recovery/inspected_log.h"
+#include "nodes/client/procedures/recovery/shard_file_reader.h"
 #include "tools/dogfs/cli/output.h"
-#include "tools/dogfs/recovery/inspected_log.h"
-#include "tools/dogfs/recovery/shard_file_reader.h"
+#include "tools/dogfs/recovery/stored_files.h"
 
 namespace dogfs::tool {
 namespace {
@@ -35,7 +36,8 @@ struct Inspected {
 };
 
 Result<Inspected> inspect(const fs::path& path) {
-  TRY(reader, ShardFileReader::open(path));
+  TRY(file, open_stored_file(path));
+  TRY(reader, procedures::ShardFileReader::open(file));
   TRY(damaged, reader.damaged_cells());
   return Inspected{reader.footer(), std::move(damaged), reader.misplaced()};
 }
@@ -82,7 +84,7 @@ void show(Output& output, const std::string& file, const Inspected& found) {
                                 facts.shape.cell_bytes, fmt::join(found.damaged, ", ")));
 }
 
-bool show_log(Output& output, const std::string& file, const InspectedLog& found) {
+bool show_log(Output& output, const std::string& file, const procedures::InspectedLog& found) {
   const chunk::ShardName& name = found.origin.identity.name;
   const std::string cluster = fmt::format("{:016x}", found.origin.identity.cluster.value);
   const std::string block = fmt::format("{:016x}", name.block.value);
@@ -114,7 +116,8 @@ bool show_log(Output& output, const std::string& file, const InspectedLog& found
 
 // False when it is not what it should be.
 bool inspect_file(Output& output, const std::string& file) {
-  const auto log = inspect_log(file);
+  const auto stored = open_stored_file(file);
+  const auto log = stored ? procedures::inspect_log(*stored) : fail(stored.error());
   if (log && *log) return show_log(output, file, **log);
   if (!log) {
     output.error(log.error().in(file));

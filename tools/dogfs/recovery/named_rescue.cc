@@ -8,6 +8,7 @@
 
 #include "core/base/words.h"
 #include "core/encryption/frames.h"
+#include "nodes/client/procedures/recovery/rescue.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/text/entry_text.h"
 
@@ -32,7 +33,8 @@ fs::path NamedRescue::path_of(BlockId block) const {
   return work_directory() / fmt::format("{:016x}", block.value);
 }
 
-Result<RescuedBlock> NamedRescue::add_block(BlockId block, const BlockFiles& files) {
+Result<procedures::RescuedBlock> NamedRescue::add_block(BlockId block,
+                                                        const procedures::BlockFiles& files) {
   std::error_code error;
   fs::create_directories(work_directory(), error);
   std::ofstream out(path_of(block), std::ios::binary);
@@ -43,7 +45,8 @@ Result<RescuedBlock> NamedRescue::add_block(BlockId block, const BlockFiles& fil
     return Result<void>();
   };
   TRY(rescued,
-      rescue_block(block, files, [](const RescuedBlock&) { return Result<void>(); }, write));
+      procedures::rescue_block(
+          block, files, [](const procedures::RescuedBlock&) { return Result<void>(); }, write));
   out.close();
   if (!out) return not_written(path_of(block));
   blocks_[block] = rescued;

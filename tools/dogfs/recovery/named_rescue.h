@@ -8,8 +8,8 @@
 #include <string>
 
 #include "core/base/error.h"
+#include "nodes/client/procedures/recovery/rescue.h"
 #include "tools/dogfs/recovery/exported_files.h"
-#include "tools/dogfs/recovery/rescue.h"
 #include "tools/dogfs/recovery/rescue_keys.h"
 
 namespace dogfs::tool {
@@ -28,7 +28,7 @@ class NamedRescue {
       : exported_(exported), keys_(keys), into_(std::move(into)) {}
 
   // Errors of rescue_block().
-  Result<RescuedBlock> add_block(BlockId block, const BlockFiles& files);
+  Result<procedures::RescuedBlock> add_block(BlockId block, const procedures::BlockFiles& files);
   // Writes the files and reports each. kIo: the disk is full.
   Result<Totals> finish(Output& output);
 
@@ -46,7 +46,7 @@ class NamedRescue {
   const ExportedFiles& exported_;
   const RescueKeys& keys_;
   const std::filesystem::path into_;
-  std::map<BlockId, RescuedBlock> blocks_;
+  std::map<BlockId, procedures::RescuedBlock> blocks_;
 };
 
 }  // namespace dogfs::tool

@@ -14,6 +14,7 @@
 
 #include "core/base/error.h"
 #include "core/base/words.h"
+#include "nodes/client/procedures/recovery/rescue.h"
 #include "tools/dogfs/cli/command.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/settings/text_file.h"
@@ -21,8 +22,8 @@
 #include "tools/dogfs/master_key/key_files.h"
 #include "tools/dogfs/recovery/exported_files.h"
 #include "tools/dogfs/recovery/named_rescue.h"
-#include "tools/dogfs/recovery/rescue.h"
 #include "tools/dogfs/recovery/rescue_keys.h"
+#include "tools/dogfs/recovery/stored_files.h"
 
 namespace dogfs::tool {
 namespace {
@@ -68,7 +69,7 @@ class RescuedFiles {
     return {};
   }
 
-  Result<void> begin(const RescuedBlock& block) {
+  Result<void> begin(const procedures::RescuedBlock& block) {
     const ec::ByteRange range{block.file_offset, block.length};
     const auto known = files_.find(block.file);
     const bool covered =
@@ -94,7 +95,7 @@ class RescuedFiles {
     return fail(Code::kIo, "{} cannot be written; is the disk full?", path_.string());
   }
 
-  Result<void> end(const RescuedBlock& block) {
+  Result<void> end(const procedures::RescuedBlock& block) {
     out_.close();
     if (!out_) return fail(Code::kIo, "{} cannot be written; is the disk full?", path_.string());
     single_blocks_ += !in_file_;
@@ -184,15 +185,17 @@ void tell_trouble(Output& output, BlockId block, const std::string& what) {
 }
 
 // An export that knows all bytes of a block leaves nothing of it for the files without names.
-Result<RescuedBlock> rescue_one(BlockId id, const BlockFiles& found, const ExportedFiles& exported,
-                                NamedRescue& named, RescuedFiles& files) {
+Result<procedures::RescuedBlock> rescue_one(BlockId id, const procedures::BlockFiles& found,
+                                            const ExportedFiles& exported, NamedRescue& named,
+                                            RescuedFiles& files) {
   if (exported.needs(id)) {
     TRY(rescued, named.add_block(id, found));
     if (exported.was_sealed(id)) return rescued;
   }
-  TRY(rescued, rescue_block(
-                   id, found, [&](const RescuedBlock& block) { return files.begin(block); },
-                   [&](uint64_t offset, ByteView bytes) { return files.write(offset, bytes); }));
+  TRY(rescued,
+      procedures::rescue_block(
+          id, found, [&](const procedures::RescuedBlock& block) { return files.begin(block); },
+          [&](uint64_t offset, ByteView bytes) { return files.write(offset, bytes); }));
   TRY_VOID(files.end(rescued));
   return rescued;
 }

@@ -12,9 +12,9 @@
 #include "core/encryption/master_keys.h"
 #include "core/encryption/ring_text.h"
 #include "core/namespace/store/schema.h"
+#include "nodes/client/procedures/recovery/export_lines.h"
+#include "nodes/client/procedures/recovery/namespace_text.h"
 #include "tools/dogfs/cli/system_error.h"
-#include "tools/dogfs/recovery/export_lines.h"
-#include "tools/dogfs/recovery/namespace_text.h"
 
 namespace dogfs::tool {
 namespace {
@@ -79,7 +79,7 @@ std::optional<metadata::RingKey> ring_key_in(const std::string& text) {
   if (!text.contains("\"wrapped\"")) return std::nullopt;
   const auto line = nlohmann::json::parse(text, nullptr, false);
   if (!line.is_object() || !line.contains("kind") || line.at("kind") != "key") return std::nullopt;
-  const auto row = row_from_json(line);
+  const auto row = procedures::row_from_json(line);
   if (!row) return std::nullopt;
   const auto key = metadata::decode<metadata::RingKey>(row->value);
   return key ? std::optional(*key) : std::nullopt;
@@ -93,7 +93,7 @@ Result<std::vector<metadata::RingKey>> read_ring(std::istream& file) {
   std::vector<metadata::RingKey> ring;
   std::string ring_lines;  // a saved ring may have been appended to any file
   std::optional<Error> undecoded;
-  ExportLines lines;
+  procedures::ExportLines lines;
   for (lines.add(head); !lines.at_end();) {
     const auto line = lines.next();
     if (!line)

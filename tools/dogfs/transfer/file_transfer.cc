@@ -1,13 +1,8 @@
 #include "tools/dogfs/transfer/file_transfer.h"
 
-#include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/api/objects/labels.h"
 #include "core/namespace/api/objects/lock_labels.h"
-#include "nodes/client/directory_pages.h"
-#include "tools/dogfs/cli/last_name.h"
 #include "tools/dogfs/transfer/local_file.h"
-#include "tools/dogfs/transfer/part_name.h"
-#include "tools/dogfs/transfer/remote_path.h"
 
 namespace dogfs::tool {
 
@@ -20,39 +15,6 @@ metadata::InodeAttributes kept_attributes(metadata::InodeAttributes old) {
   });
   old.accessed.reset();
   return old;
-}
-
-Task<Result<bool>> keeps_versions(nodes::Client& client, std::string path) {
-  const size_t slash = path.find('/', 1);
-  if (slash == std::string::npos) co_return false;
-  const auto bucket = co_await client.attributes(path.substr(0, slash));
-  if (!bucket && bucket.error().is(Code::kNotFound)) co_return false;
-  CO_TRY_VOID(bucket);
-  co_return versioning_of(bucket->inode.labels) != metadata::Versioning::kNever;
-}
-
-Task<Result<std::string>> remote_part_begin(nodes::Client& client, std::string path) {
-  CO_TRY(versioned, co_await keeps_versions(client, path));
-  co_return std::string(versioned ? metadata::kReservedName : "") + part_begin(last_name(path));
-}
-
-Task<Result<void>> make_directory_like(nodes::Client& client, std::string path,
-                                       metadata::InodeAttributes like) {
-  bool is_new = false;
-  if (!like.owner.empty() || !like.group.empty() || like.mode) {
-    const auto found = co_await client.attributes(path);
-    if (!found && !found.error().is(Code::kNotFound)) co_return fail(found.error());
-    is_new = !found;
-  }
-  CO_TRY_VOID(co_await client.make_directory(path, true, std::nullopt));
-  if (!is_new) co_return Result<void>();
-  metadata::SetAttributes changes{.path = path};
-  changes.owner = std::move(like.owner);
-  changes.group = std::move(like.group);
-  changes.mode = like.mode;
-  const auto changed = co_await client.set_attributes(std::move(changes));
-  if (!changed) co_return fail(changed.error().in(path));
-  co_return Result<void>();
 }
 
 Task<Result<nodes::PutOptions>> dress(nodes::Client& client, LocalSource& source, std::string path,
@@ -82,29 +44,6 @@ Task<Result<nodes::PutResult>> put_file(nodes::Client& client, LocalSource& sour
     stored = co_await client.put(path, source, dressed);
   }
   co_return stored;
-}
-
-Task<> remove_parts(nodes::Client& client, std::string path) {
-  constexpr uint32_t kListed = 8;  // mostly there is none
-  const std::string directory = parent_path(path);
-  const std::string begin = (co_await remote_part_begin(client, path)).value_or("");
-  if (begin.empty()) co_return;
-  nodes::DirectoryPages pages(client, {.path = directory, .after = begin, .limit = kListed});
-  while (!pages.at_end()) {
-    const auto page = co_await pages.next();
-    if (!page) co_return;
-    for (const auto& entry : *page) {
-      const std::string& name = entry.name;
-      if (!name.starts_with(begin)) co_return;
-      const size_t suffix = name.find(kPartSuffix, begin.size());
-      if (suffix == name.npos) continue;
-      // Behind the suffix a piece has its offset.
-      const std::string_view part = std::string_view(name).substr(0, suffix + kPartSuffix.size());
-      const bool is_part = part_version(begin, part).size() == kPartDigestDigits;
-      if (is_part && entry.attributes.kind == metadata::EntryKind::kFile)
-        (void)co_await client.remove(path_below(directory, name), false, true);
-    }
-  }
 }
 
 }  // namespace dogfs::tool

@@ -23,17 +23,6 @@ enum class Before {
 // What stays of a file that gets other bytes.
 metadata::InodeAttributes kept_attributes(metadata::InodeAttributes old);
 
-// Whether the path lies in a bucket that keeps versions.
-Task<Result<bool>> keeps_versions(nodes::Client& client, std::string path);
-// As part_begin(), for a path of the cluster. Where versions are kept, parts have a reserved name:
-// it is no key, so they leave no versions and get no lock.
-Task<Result<std::string>> remote_part_begin(nodes::Client& client, std::string path);
-
-// Makes the directory and those above it. If it is new, it gets the owner, group and mode of
-// `like`.
-Task<Result<void>> make_directory_like(nodes::Client& client, std::string path,
-                                       metadata::InodeAttributes like);
-
 // Options with the attributes and the time that a file at `path` is to have. Errors of a stat, but
 // for kNotFound.
 Task<Result<nodes::PutOptions>> dress(nodes::Client& client, LocalSource& source, std::string path,
@@ -42,8 +31,5 @@ Task<Result<nodes::PutOptions>> dress(nodes::Client& client, LocalSource& source
 // Errors of Client::put, and of a stat.
 Task<Result<nodes::PutResult>> put_file(nodes::Client& client, LocalSource& source,
                                         std::string path, Before before, nodes::PutOptions options);
-
-// What a put that can go on has left of the same file, which is whole now.
-Task<> remove_parts(nodes::Client& client, std::string path);
 
 }  // namespace dogfs::tool

@@ -16,8 +16,8 @@
 #include "core/base/limits.h"
 #include "core/env/compute.h"
 #include "core/env/env.h"
+#include "nodes/client/procedures/part_name.h"
 #include "tools/dogfs/cli/system_error.h"
-#include "tools/dogfs/transfer/part_name.h"
 #include "tools/dogfs/transfer/throttle.h"
 
 namespace dogfs::tool {
@@ -351,13 +351,13 @@ Result<std::unique_ptr<LocalSink>> LocalSink::open_to_continue(Env& env, const s
 
 // Those of other versions of the same file. Whoever goes on with one has a lock on it.
 void LocalSink::remove_other_parts(const std::string& version) const {
-  const std::string begin = part_begin(path_.filename().string());
+  const std::string begin = procedures::part_begin(path_.filename().string());
   std::error_code error;
   for (const auto& entry : fs::directory_iterator(parent_of(path_), error)) {
     const std::string name = entry.path().filename().string();
     std::string_view part = name;
     if (part.ends_with(kRecordSuffix)) part.remove_suffix(kRecordSuffix.size());
-    const std::string_view other = part_version(begin, part);
+    const std::string_view other = procedures::part_version(begin, part);
     if (other.empty() || other == version || is_locked(parent_of(path_) / part)) continue;
     fs::remove(entry.path(), error);
   }
@@ -368,9 +368,9 @@ void LocalSink::remove_parts() const {
 }
 
 Result<void> LocalSink::open_partial(const std::string& version) {
-  const std::string begin = part_begin(path_.filename().string());
+  const std::string begin = procedures::part_begin(path_.filename().string());
   remove_other_parts(version);
-  temporary_ = parent_of(path_) / (begin + version).append(kPartSuffix);
+  temporary_ = parent_of(path_) / (begin + version).append(procedures::kPartSuffix);
   kept_ = true;
   const int fd = ::open(temporary_.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
   if (fd < 0) return fail_errno(errno, path_.string());
@@ -393,8 +393,8 @@ Result<void> LocalSink::open_partial(const std::string& version) {
 }
 
 Result<void> LocalSink::open_temporary() {
-  std::string pattern = (path_.parent_path() / kTemporaryPrefix).string();
-  pattern.append(kTemporaryLetters, 'X');
+  std::string pattern = (path_.parent_path() / procedures::kTemporaryPrefix).string();
+  pattern.append(procedures::kTemporaryLetters, 'X');
   const int fd = ::mkostemp(pattern.data(), O_CLOEXEC);
   if (fd < 0) return fail_errno(errno, path_.string());
   file_ = std::make_shared<const LocalDescriptor>(fd, true);

@@ -13,6 +13,7 @@
 
 #include "core/base/time.h"
 #include "nodes/client/byte_stream.h"
+#include "nodes/client/procedures/file_source.h"
 #include "tools/dogfs/transfer/tree.h"
 
 namespace dogfs {
@@ -25,13 +26,13 @@ class LocalDescriptor;
 class PartRecord;
 class Throttle;
 
-class LocalSource final : public nodes::ByteSource {
+class LocalSource final : public procedures::FileSource {
  public:
   // kNotFound, kDenied; kInvalid for a directory.
   static Result<std::unique_ptr<LocalSource>> open(Env& env, const std::string& path);
 
   // Of a regular file, as it was when opened.
-  std::optional<uint64_t> size() const { return size_; }
+  std::optional<uint64_t> size() const override { return size_; }
   const CarriedAttributes& attributes() const { return attributes_; }
   // kUnavailable at the end of a regular file that was changed since it was opened: what was read
   // is no state that the file ever had.
@@ -43,13 +44,13 @@ class LocalSource final : public nodes::ByteSource {
   // `progress`, unless empty, is called with the position after each read.
   void watch(std::function<void(uint64_t bytes)> progress) { progress_ = std::move(progress); }
 
-  const std::string& path() const { return path_; }
+  const std::string& path() const override { return path_; }
   // Of a regular file: reads on from there.
-  Result<void> seek(uint64_t offset);
+  Result<void> seek(uint64_t offset) override;
   // Of a regular file, as it was when opened: which it is, its size, and when it was changed, its
   // inode included. Text.
-  const std::string& state() const { return state_; }
-  bool is_unchanged() const;
+  const std::string& state() const override { return state_; }
+  bool is_unchanged() const override;
 
  private:
   LocalSource(Env& env, std::string path, std::shared_ptr<const LocalDescriptor> file)

@@ -8,9 +8,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "nodes/client/procedures/part_name.h"
 #include "tools/dogfs/cli/system_error.h"
 #include "tools/dogfs/transfer/local_file.h"
-#include "tools/dogfs/transfer/part_name.h"
 
 namespace dogfs::tool {
 
@@ -34,8 +34,8 @@ Result<TreeEntry> read_local_link(const std::string& path) {
 Result<void> make_local_link(const std::string& path, const std::string& target,
                              const CarriedAttributes& attributes) {
   // mkostemp() draws a free name.
-  std::string temporary = std::filesystem::path(path).parent_path() / kTemporaryPrefix;
-  temporary.append(kTemporaryLetters, 'X');
+  std::string temporary = std::filesystem::path(path).parent_path() / procedures::kTemporaryPrefix;
+  temporary.append(procedures::kTemporaryLetters, 'X');
   const int fd = ::mkostemp(temporary.data(), O_CLOEXEC);
   if (fd < 0) return fail_errno(errno, path);
   ::close(fd);

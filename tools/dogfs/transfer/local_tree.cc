@@ -9,10 +9,10 @@
 
 #include "core/env/compute.h"
 #include "core/env/env.h"
+#include "nodes/client/procedures/part_name.h"
 #include "tools/dogfs/cli/system_error.h"
 #include "tools/dogfs/transfer/local_file.h"
 #include "tools/dogfs/transfer/local_links.h"
-#include "tools/dogfs/transfer/part_name.h"
 
 namespace dogfs::tool {
 namespace {
@@ -54,7 +54,7 @@ class Walk {
  private:
   // Its path below the top when it is a directory to be entered.
   std::optional<std::string> add(const std::string& below, const std::string& name) {
-    if (is_left_over(name)) return std::nullopt;
+    if (procedures::is_left_over(name)) return std::nullopt;
     const std::string path = below.empty() ? name : below + "/" + name;
     const std::string full = (top_ / path).string();
     struct stat own{};

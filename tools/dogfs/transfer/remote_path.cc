@@ -151,17 +151,6 @@ bool names_directory(std::string_view typed) {
   return path.ends_with('/') || path.ends_with("/.") || path == ".";
 }
 
-std::string path_below(std::string_view directory, std::string_view path) {
-  if (path.empty()) return std::string(directory);
-  std::string out(directory == "/" ? "" : directory);
-  return out.append("/").append(path);
-}
-
-std::string parent_path(std::string_view path) {
-  const size_t slash = path.rfind('/');
-  return std::string(slash == 0 || slash == path.npos ? "/" : path.substr(0, slash));
-}
-
 Result<std::string> remote_destination(std::string_view typed, std::string_view from) {
   TRY(path, remote_path(typed));
   if (!names_directory(typed)) return path;

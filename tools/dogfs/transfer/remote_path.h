@@ -17,11 +17,13 @@
 #include <vector>
 
 #include "core/base/error.h"
+#include "nodes/client/procedures/paths.h"
 
 namespace dogfs::tool {
 
-// Holds removed files until they expire. Removing a file there is final.
-inline constexpr std::string_view kTrashPath = "/.trash";
+using procedures::kTrashPath;
+using procedures::parent_path;
+using procedures::path_below;
 
 // The path as the cluster knows it: "/", or "/name/name". kInvalid, kTooLarge: why it can be none.
 Result<std::string> remote_path(std::string_view typed);
@@ -34,12 +36,6 @@ Result<void> check_all_remote(std::span<const std::string> typed);
 bool names_directory(std::string_view typed);
 // Its last name is ".".
 bool ends_with_dot(std::string_view typed);
-
-// "/a" and "b", or "b/c", as the cluster knows them, give "/a/b" or "/a/b/c"; "" below anything is
-// that itself.
-std::string path_below(std::string_view directory, std::string_view path);
-// "/photos" of "/photos/dog.jpg"; "/" of itself.
-std::string parent_path(std::string_view path);
 
 // Where something called `from` goes when `typed` names the place: below it when that names a
 // directory.

@@ -10,10 +10,10 @@
 #include <vector>
 
 #include "core/base/error.h"
+#include "core/env/perform_all.h"
 #include "core/env/task.h"
 #include "nodes/client/client.h"
 #include "tools/dogfs/cli/context.h"
-#include "tools/dogfs/cli/perform_all.h"
 #include "tools/dogfs/cli/progress.h"
 #include "tools/dogfs/transfer/file_transfer.h"
 #include "tools/dogfs/transfer/local_links.h"

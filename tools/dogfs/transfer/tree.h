@@ -11,6 +11,7 @@
 
 #include "core/base/time.h"
 #include "core/namespace/api/inode.h"
+#include "nodes/client/procedures/paths.h"
 
 namespace dogfs::tool {
 
@@ -47,10 +48,6 @@ using Tree = std::vector<TreeEntry>;  // in that order
 
 inline void sort_tree(Tree& tree) { std::ranges::sort(tree, in_tree_order, &TreeEntry::path); }
 
-// `path` is below that directory.
-inline bool is_below(std::string_view path, std::string_view directory) {
-  return path.size() > directory.size() && path.starts_with(directory) &&
-         path[directory.size()] == '/';
-}
+using procedures::is_below;
 
 }  // namespace dogfs::tool

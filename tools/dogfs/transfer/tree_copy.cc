@@ -4,8 +4,8 @@
 #include <filesystem>
 #include <utility>
 
+#include "core/env/perform_all.h"
 #include "core/namespace/api/path.h"
-#include "tools/dogfs/cli/perform_all.h"
 #include "tools/dogfs/transfer/local_tree.h"
 #include "tools/dogfs/transfer/remote_path.h"
 #include "tools/dogfs/transfer/remote_tree.h"

@@ -13,6 +13,7 @@
 #include "core/namespace/api/trash_origin.h"
 #include "nodes/client/encryption/plain_moves.h"
 #include "nodes/client/group_admin.h"
+#include "nodes/client/procedures/restore.h"
 #include "nodes/gateway/rest/decisions.h"
 #include "nodes/gateway/rest/files/copies.h"
 #include "nodes/gateway/rest/handlers.h"
@@ -111,7 +112,9 @@ Task<Result<metadata::Listing>> trash_page(RestCall& call, std::string after, si
 }
 
 // By its place in the trash, or by its original path: then the entry that was removed last.
-Task<Result<ListEntry>> find_removed(RestCall& call, TrashView& view, std::string path) {
+// With `inside` also a part of a removed directory; its name is then its path below the trash.
+Task<Result<ListEntry>> find_removed(RestCall& call, TrashView& view, std::string path,
+                                     bool inside = false) {
   std::optional<ListEntry> found;
   if (parent_of(path) == kTrash && path.starts_with('/')) {
     CO_TRY(attributes, co_await attributes_at(call, path));
@@ -124,9 +127,16 @@ Task<Result<ListEntry>> find_removed(RestCall& call, TrashView& view, std::strin
     CO_TRY(page, co_await trash_page(call, after, limits::kListPageMax));
     for (const ListEntry& entry : page.entries) {
       after = entry.name;
-      if (path != original_path(entry)) continue;
+      const auto way = procedures::way_back(entry, path);
+      const bool whole = path == original_path(entry);
+      if (!way || !(whole || inside)) continue;
       CO_TRY(shown, co_await view.shows(entry));
-      if (shown && (!found || metadata::removed_before(found->name, entry.name))) found = entry;
+      if (!shown || (found && !metadata::removed_before(found->name, entry.name))) continue;
+      CO_TRY(part, co_await procedures::look_in_trash(call.client, way->from));
+      if (!part) continue;
+      part->removed = entry.attributes.removed;
+      part->removed->path = way->to;
+      found = ListEntry{way->from.substr(kTrash.size() + 1), *std::move(part)};
     }
     more = page.more;
   }
@@ -194,15 +204,19 @@ Task<Result<void>> restore_entry(RestCall& call, ListEntry entry, std::string to
                                  bool in_old_place) {
   CO_TRY(object, object_at(call, to));
   if (is_directory(entry)) CO_TRY_VOID(call.must_be_root(to));
-  if (object && !is_directory(entry)) {
-    if (call.caller.root)  // the bucket may be gone, too
-      CO_TRY_VOID(co_await call.client.make_directory('/' + object->bucket, true, std::nullopt));
-    co_return co_await restore_object(call, std::move(entry), to, *std::move(object), in_old_place);
-  }
-  if (parent_of(to) != "/")
-    CO_TRY_VOID(co_await call.client.make_directory(parent_of(to), true, std::nullopt));
-  CO_TRY_VOID(co_await call.client.rename(metadata::Rename{place_in_trash(entry), to, true}));
-  co_return Result<void>();
+  procedures::RestoreOptions options{.to_old_place = to == original_path(entry)};
+  const procedures::Return way{place_in_trash(entry), to};
+  if (!object || is_directory(entry))
+    co_return co_await procedures::restore(call.client, way, options);
+  options.move = [&](const auto&) {
+    return restore_object(call, entry, to, *object, in_old_place);
+  };
+  if (options.to_old_place && entry.name.contains('/'))
+    co_return co_await procedures::restore(call.client, way, options);
+  // The parents of any other object are implied, and only once its put is authorised.
+  if (call.caller.root)  // the bucket may be gone, too
+    CO_TRY_VOID(co_await call.client.make_directory('/' + object->bucket, true, std::nullopt));
+  co_return co_await options.move(way);
 }
 
 // The log index in an entry's name, CLOCK-INDEX in hexadecimal; 0 if it has none.
@@ -333,7 +347,7 @@ Task<Result<void>> restore_path(RestCall& call) {
                      R"("since" is the number that the removal gave, without "to")");
     co_return co_await restore_folder(call, view, path, body["since"].get<uint64_t>());
   }
-  CO_TRY(entry, co_await find_removed(call, view, path));
+  CO_TRY(entry, co_await find_removed(call, view, path, call.caller.root));
   CO_TRY(origin, co_await view.origin_of(entry));
   const std::string was = original_path(entry);
   const std::string to = body.value("to", was);

@@ -36,15 +36,6 @@ std::string mode_text(const metadata::Attributes& attributes) {
 
 std::string octal_mode(uint16_t mode) { return fmt::format("{:04o}", mode); }
 
-bool is_utf8(std::string_view text) {
-  while (!text.empty()) {
-    const size_t length = metadata::utf8_length(text);
-    if (length == 0) return false;
-    text.remove_prefix(length);
-  }
-  return true;
-}
-
 std::string printable(std::string name) {
   if (::isatty(STDOUT_FILENO) == 0) return name;
   return terminal_text(name, LineBreaks::kEscaped);

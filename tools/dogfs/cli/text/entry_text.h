@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "core/base/time.h"
+#include "core/namespace/api/path.h"
 #include "core/namespace/api/queries.h"
 #include "tools/dogfs/cli/text/row.h"
 
@@ -23,7 +24,7 @@ std::string printable(std::string name);
 // Printable: "photos/", "latest -> v2" for a symbolic link, or else the name alone.
 std::string marked_name(const std::string& name, const metadata::Attributes& attributes);
 // Without that, it cannot stand in JSON.
-bool is_utf8(std::string_view text);
+using metadata::is_utf8;
 
 // {"type", "bytes", "blocks", "inline", "policy", "modified"}, and "appending", "owner", "group",
 // "mode", "file_type", "target", "links" where there is such a thing.

@@ -1,18 +1,12 @@
-#include "tools/dogfs/recovery/shard_file_reader.h"
+#include "nodes/client/procedures/recovery/shard_file_reader.h"
 
 #include <algorithm>
 
-namespace dogfs::tool {
+namespace dogfs::procedures {
 
-namespace fs = std::filesystem;
-
-Result<ShardFileReader> ShardFileReader::open(const fs::path& path) {
-  std::error_code error;
-  if (!fs::exists(path, error)) return fail(Code::kNotFound, "there is no such file");
-  const uint64_t size = fs::file_size(path, error);
-  if (error) return fail(Code::kInvalid, "not a file that can be read: {}", error.message());
-  ShardFileReader reader(path);
-  if (!reader.file_.is_open()) return fail(Code::kDenied, "cannot be opened");
+Result<ShardFileReader> ShardFileReader::open(const StoredFile& file) {
+  const uint64_t size = file.size;
+  ShardFileReader reader(file);
   if (size < chunk::kShardFooterBytes)
     return fail(Code::kCorrupt, "{} bytes, less than a footer", size);
   TRY(end, reader.read(size - chunk::kShardFooterBytes, chunk::kShardFooterBytes));
@@ -22,7 +16,7 @@ Result<ShardFileReader> ShardFileReader::open(const fs::path& path) {
     return fail(Code::kCorrupt, "{} bytes; by its footer it had {}", size, facts.file_bytes());
   TRY(table, reader.read(facts.shard_length, facts.table_bytes()));
   TRY(checksums, chunk::decode_table(as_bytes(table), footer.cluster, facts));
-  const auto named = chunk::parse_file_name(path.filename().string());
+  const auto named = chunk::parse_file_name(file.name);
   reader.misplaced_ = named && *named != facts.name;
   reader.footer_ = std::move(footer);
   reader.checksums_ = std::move(checksums);
@@ -30,11 +24,8 @@ Result<ShardFileReader> ShardFileReader::open(const fs::path& path) {
 }
 
 Result<std::string> ShardFileReader::read(uint64_t offset, size_t length) {
-  std::string bytes(length, '\0');
-  file_.clear();
-  file_.seekg(static_cast<std::streamoff>(offset));
-  file_.read(bytes.data(), static_cast<std::streamsize>(length));
-  if (static_cast<size_t>(file_.gcount()) == length) return bytes;
+  std::string bytes = file_.read(offset, length);
+  if (bytes.size() == length) return bytes;
   return fail(Code::kIo, "cannot read {} bytes at {}", length, offset);
 }
 
@@ -71,4 +62,4 @@ Result<std::string> ShardFileReader::read_cell(uint64_t cell) {
   return bytes;
 }
 
-}  // namespace dogfs::tool
+}  // namespace dogfs::procedures

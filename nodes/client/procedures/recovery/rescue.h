@@ -4,7 +4,6 @@
 // and where in it.
 
 #include <cstdint>
-#include <filesystem>
 #include <functional>
 #include <map>
 #include <string>
@@ -12,19 +11,16 @@
 
 #include "core/base/error.h"
 #include "core/ec/stripe.h"
+#include "nodes/client/procedures/recovery/stored_file.h"
 
-namespace dogfs::tool {
+namespace dogfs::procedures {
 
 // Files of one block, as their names say.
 struct BlockFiles {
-  std::map<Generation, std::vector<std::filesystem::path>, std::greater<>> shards;  // newest first
-  std::vector<std::filesystem::path> logs;  // replicas of records that were appended
+  std::map<Generation, std::vector<std::string>, std::greater<>> shards;  // newest first
+  std::vector<std::string> logs;  // replicas of records that were appended
+  std::function<Result<StoredFile>(const std::string& path)> open;
 };
-
-// All blocks below these directories: data directories, or any that hold some. The newest first.
-// kInvalid: there are none; kPrecondition: they are of several clusters.
-Result<std::map<BlockId, BlockFiles, std::greater<>>> find_blocks(
-    const std::vector<std::string>& directories);
 
 struct RescuedBlock {
   BlockId block;
@@ -43,4 +39,4 @@ Result<RescuedBlock> rescue_block(BlockId block, const BlockFiles& files,
                                   const std::function<Result<void>(const RescuedBlock&)>& begin,
                                   const WriteBytes& write);
 
-}  // namespace dogfs::tool
+}  // namespace dogfs::procedures

@@ -9,7 +9,7 @@
 #include "core/env/event.h"
 #include "core/env/nursery.h"
 
-namespace dogfs::tool {
+namespace dogfs {
 
 template <class Perform>
 Task<> take_turns(size_t& next, size_t count, Perform& perform) {
@@ -51,4 +51,4 @@ class Budget {
   Event changed_;
 };
 
-}  // namespace dogfs::tool
+}  // namespace dogfs

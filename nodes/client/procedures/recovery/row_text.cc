@@ -1,13 +1,13 @@
-#include "tools/dogfs/recovery/row_text.h"
+#include "nodes/client/procedures/recovery/row_text.h"
 
 #include <charconv>
 #include <utility>
 
 #include <nlohmann/json.hpp>
 
-#include "tools/dogfs/cli/text/entry_text.h"
+#include "core/namespace/api/path.h"
 
-namespace dogfs::tool::row_text {
+namespace dogfs::procedures::row_text {
 
 const json& Line::at(const char* field) const {
   read_ = field;
@@ -42,7 +42,7 @@ uint64_t integer_within(const json& value, int64_t least, uint64_t most) {
 }
 
 json bytes_to_json(const std::string& bytes) {
-  if (is_utf8(bytes)) return bytes;
+  if (metadata::is_utf8(bytes)) return bytes;
   std::string digits;
   for (const char c : bytes) digits += fmt::format("{:02x}", static_cast<uint8_t>(c));
   return {{"hex", digits}};
@@ -65,4 +65,4 @@ size_t index_of_name(const json& value, std::span<const std::string_view> names)
   throw Malformed{"there is no \"" + name + "\""};
 }
 
-}  // namespace dogfs::tool::row_text
+}  // namespace dogfs::procedures::row_text

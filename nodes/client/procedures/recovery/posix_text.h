@@ -3,9 +3,9 @@
 // links, claims and locks.
 
 #include "core/namespace/store/schema.h"
-#include "tools/dogfs/recovery/row_text.h"
+#include "nodes/client/procedures/recovery/row_text.h"
 
-namespace dogfs::tool::row_text {
+namespace dogfs::procedures::row_text {
 
 json handle_to_json(metadata::FileHandle file);
 metadata::FileHandle handle_of(const json& value);
@@ -16,4 +16,4 @@ metadata::Piece piece_of(const json& value);
 void add_posix(const metadata::PosixRow& from, json& line);
 metadata::PosixRow posix_of(const Line& line);
 
-}  // namespace dogfs::tool::row_text
+}  // namespace dogfs::procedures::row_text

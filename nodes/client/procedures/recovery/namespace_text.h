@@ -19,7 +19,7 @@
 #include "core/base/error.h"
 #include "core/namespace/api/commands.h"
 
-namespace dogfs::tool {
+namespace dogfs::procedures {
 
 nlohmann::json export_header(const metadata::BeginImport& settings);
 Result<metadata::BeginImport> read_export_header(const nlohmann::json& line);
@@ -28,4 +28,4 @@ Result<nlohmann::json> row_to_json(const metadata::ImportedRow& row);
 // kInvalid for a line that says what no row can.
 Result<metadata::ImportedRow> row_from_json(const nlohmann::json& line);
 
-}  // namespace dogfs::tool
+}  // namespace dogfs::procedures

@@ -9,7 +9,7 @@
 #include "core/base/limits.h"
 #include "core/base/sha256.h"
 
-namespace dogfs::tool {
+namespace dogfs::procedures {
 
 inline constexpr std::string_view kPartSuffix = ".dogfs-part";
 inline constexpr size_t kPartDigestDigits = 32;
@@ -52,4 +52,4 @@ inline bool is_left_over(std::string_view name) {
           rest.find_first_not_of("0123456789abcdef", 1) == rest.npos);
 }
 
-}  // namespace dogfs::tool
+}  // namespace dogfs::procedures

@@ -4,14 +4,14 @@
 // written, the last batch may be there in part. Format: core/chunk/README.md.
 
 #include <cstdint>
-#include <filesystem>
 #include <functional>
 #include <optional>
 
 #include "core/base/error.h"
 #include "core/chunk/append_file.h"
+#include "nodes/client/procedures/recovery/stored_file.h"
 
-namespace dogfs::tool {
+namespace dogfs::procedures {
 
 struct InspectedLog {
   chunk::AppendOrigin origin;
@@ -31,6 +31,6 @@ struct InspectedLog {
 // Nothing: it is no append log. kCorrupt, kUnsupported: one that cannot be trusted; kIo. `take`
 // gets the bytes of its good records, in order.
 Result<std::optional<InspectedLog>> inspect_log(
-    const std::filesystem::path& path, const std::function<void(ByteView)>& take = [](ByteView) {});
+    const StoredFile& file, const std::function<void(ByteView)>& take = [](ByteView) {});
 
-}  // namespace dogfs::tool
+}  // namespace dogfs::procedures

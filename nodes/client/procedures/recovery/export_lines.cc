@@ -1,4 +1,4 @@
-#include "tools/dogfs/recovery/export_lines.h"
+#include "nodes/client/procedures/recovery/export_lines.h"
 
 #include <algorithm>
 #include <array>
@@ -6,7 +6,7 @@
 
 #include "core/base/saved_text.h"
 
-namespace dogfs::tool {
+namespace dogfs::procedures {
 namespace {
 
 struct WideLineFeed {
@@ -63,4 +63,4 @@ Result<std::optional<std::string>> ExportLines::next() {
   return std::string(without_padding(text));
 }
 
-}  // namespace dogfs::tool
+}  // namespace dogfs::procedures

@@ -1,23 +1,13 @@
-#include "tools/dogfs/recovery/inspected_log.h"
+#include "nodes/client/procedures/recovery/inspected_log.h"
 
 #include <algorithm>
-#include <fstream>
 #include <string>
 #include <vector>
 
 #include "core/chunk/append_entry.h"
 
-namespace dogfs::tool {
+namespace dogfs::procedures {
 namespace {
-
-std::string read_up_to(std::ifstream& file, uint64_t offset, size_t length) {
-  std::string bytes(length, '\0');
-  file.clear();
-  file.seekg(static_cast<std::streamoff>(offset));
-  file.read(bytes.data(), static_cast<std::streamsize>(length));
-  bytes.resize(static_cast<size_t>(file.gcount()));
-  return bytes;
-}
 
 // False, and nothing is counted, when one of them is not good.
 bool count_entries(InspectedLog& log, ByteView entries, const std::function<void(ByteView)>& take) {
@@ -43,13 +33,10 @@ bool count_entries(InspectedLog& log, ByteView entries, const std::function<void
 
 }  // namespace
 
-Result<std::optional<InspectedLog>> inspect_log(const std::filesystem::path& path,
+Result<std::optional<InspectedLog>> inspect_log(const StoredFile& file,
                                                 const std::function<void(ByteView)>& take) {
-  std::error_code error;
-  if (!std::filesystem::exists(path, error)) return std::nullopt;
-  std::ifstream file(path, std::ios::binary);
-  const std::string header = read_up_to(file, 0, chunk::kAppendHeaderBytes);
-  const auto named = chunk::parse_append_file_name(path.filename().string());
+  const std::string header = file.read(0, chunk::kAppendHeaderBytes);
+  const auto named = chunk::parse_append_file_name(file.name);
   if (!named && !chunk::is_append_header(as_bytes(header))) return std::nullopt;
   TRY(origin, chunk::decode_append_header(as_bytes(header)));
   if (header.size() < chunk::kAppendHeaderBytes)
@@ -58,16 +45,14 @@ Result<std::optional<InspectedLog>> inspect_log(const std::filesystem::path& pat
   log.misplaced = named && *named != origin.identity.name;
   log.sealed = chunk::decode_append_seal(
       origin, as_bytes(header).subspan(chunk::kAppendSealOffset, chunk::kAppendSealBytes));
-  const uint64_t size = std::filesystem::file_size(path, error);
-  if (error) return fail(Code::kIo, "{}", error.message());
+  const uint64_t size = file.size;
   uint64_t witness = 0;
   for (log.end = chunk::kAppendHeaderBytes; log.end < size;) {
-    const std::string batch = read_up_to(file, log.end, chunk::kAppendBatchHeaderBytes);
+    const std::string batch = file.read(log.end, chunk::kAppendBatchHeaderBytes);
     const auto payload = chunk::decode_batch_header(origin, log.end, as_bytes(batch));
     if (payload && *payload == 0) witness = chunk::kAppendBatchHeaderBytes;
     if (!payload || *payload == 0) break;
-    const std::string entries =
-        read_up_to(file, log.end + chunk::kAppendBatchHeaderBytes, *payload);
+    const std::string entries = file.read(log.end + chunk::kAppendBatchHeaderBytes, *payload);
     if (entries.size() != *payload || !count_entries(log, as_bytes(entries), take)) break;
     log.end += chunk::kAppendBatchHeaderBytes + *payload;
   }
@@ -75,4 +60,4 @@ Result<std::optional<InspectedLog>> inspect_log(const std::filesystem::path& pat
   return log;
 }
 
-}  // namespace dogfs::tool
+}  // namespace dogfs::procedures

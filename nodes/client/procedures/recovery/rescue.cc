@@ -1,72 +1,31 @@
-#include "tools/dogfs/recovery/rescue.h"
+#include "nodes/client/procedures/recovery/rescue.h"
 
 #include <algorithm>
-#include <fstream>
-#include <iterator>
 #include <optional>
 #include <set>
 
 #include "core/base/words.h"
-#include "core/chunk/store_identity.h"
 #include "core/ec/codec.h"
-#include "tools/dogfs/recovery/inspected_log.h"
-#include "tools/dogfs/recovery/shard_file_reader.h"
+#include "nodes/client/procedures/recovery/inspected_log.h"
+#include "nodes/client/procedures/recovery/shard_file_reader.h"
 
-namespace dogfs::tool {
+namespace dogfs::procedures {
 namespace {
-
-namespace fs = std::filesystem;
-
-using Blocks = std::map<BlockId, BlockFiles, std::greater<>>;
-
-std::optional<ClusterId> cluster_of(const fs::path& data_directory) {
-  std::ifstream file(data_directory / "identity", std::ios::binary);
-  const std::string bytes((std::istreambuf_iterator<char>(file)), {});
-  const auto identity = chunk::decode_identity(as_bytes(bytes));
-  if (!identity) return std::nullopt;
-  return identity->cluster;
-}
-
-void add_files(const fs::path& data_directory, Blocks& blocks) {
-  std::error_code error;
-  for (const auto& entry : fs::directory_iterator(data_directory / "shards", error))
-    if (const auto name = chunk::parse_file_name(entry.path().filename().string()))
-      blocks[name->block].shards[name->generation].push_back(entry.path());
-  for (const auto& entry : fs::directory_iterator(data_directory / "appends", error))
-    if (const auto name = chunk::parse_append_file_name(entry.path().filename().string()))
-      blocks[name->block].logs.push_back(entry.path());
-}
-
-// The directory itself, or those below it.
-Result<std::vector<fs::path>> data_directories(const std::string& directory) {
-  std::error_code error;
-  if (!fs::is_directory(directory, error))
-    return fail(Code::kNotFound, "{} is no directory", directory);
-  std::vector<fs::path> found;
-  if (fs::is_directory(fs::path(directory) / "shards", error))
-    return std::vector{fs::path(directory)};
-  for (fs::recursive_directory_iterator at(directory, fs::directory_options::skip_permission_denied,
-                                           error);
-       !error && at != fs::recursive_directory_iterator(); at.increment(error)) {
-    if (!at->is_directory(error) || !fs::is_directory(at->path() / "shards", error)) continue;
-    found.push_back(at->path());
-    at.disable_recursion_pending();
-  }
-  return found;
-}
 
 // The shards of one generation of a block, and how they make it up.
 class ShardedBlock {
  public:
   // None: fewer than k of them belong together.
-  static std::optional<ShardedBlock> open(const std::vector<fs::path>& paths,
+  static std::optional<ShardedBlock> open(const BlockFiles& files,
+                                          const std::vector<std::string>& paths,
                                           std::string& trouble) {
     ShardedBlock block;
     std::set<uint32_t> numbers;
-    for (const fs::path& path : paths) {
-      auto reader = ShardFileReader::open(path);
+    for (const std::string& path : paths) {
+      const auto file = files.open(path);
+      auto reader = file ? ShardFileReader::open(*file) : fail(file.error());
       if (!reader) {
-        trouble = reader.error().in(path.string()).message;
+        trouble = reader.error().in(path).message;
         continue;
       }
       const chunk::ShardFacts& facts = reader->footer().facts;
@@ -130,20 +89,20 @@ class ShardedBlock {
   std::vector<ShardFileReader> readers_;
 };
 
-Result<RescuedBlock> rescue_log(BlockId block, const std::vector<fs::path>& logs,
+Result<RescuedBlock> rescue_log(BlockId block, const BlockFiles& files,
                                 const std::function<Result<void>(const RescuedBlock&)>& begin,
                                 const WriteBytes& write, std::string trouble) {
-  const fs::path* longest = nullptr;
+  std::optional<StoredFile> longest;
   RescuedBlock rescued{.block = block};
-  for (const fs::path& path : logs) {
-    const auto log = inspect_log(path);
-    if (!log) trouble = log.error().in(path.string()).message;
+  for (const std::string& path : files.logs) {
+    const auto file = files.open(path);
+    const auto log = file ? inspect_log(*file) : fail(file.error());
+    if (!log) trouble = log.error().in(path).message;
     if (!log || !*log || (*log)->misplaced || (*log)->length <= rescued.length) continue;
     rescued.length = (*log)->length;
-    longest = &path;
+    longest = *file;
   }
-  if (longest == nullptr)
-    return fail(Code::kCorrupt, "{}", trouble.empty() ? "its logs are empty" : trouble);
+  if (!longest) return fail(Code::kCorrupt, "{}", trouble.empty() ? "its logs are empty" : trouble);
   TRY_VOID(begin(rescued));
   Result<void> written;
   uint64_t at = 0;
@@ -157,34 +116,12 @@ Result<RescuedBlock> rescue_log(BlockId block, const std::vector<fs::path>& logs
 
 }  // namespace
 
-Result<Blocks> find_blocks(const std::vector<std::string>& directories) {
-  Blocks blocks;
-  std::optional<ClusterId> cluster;
-  for (const std::string& directory : directories) {
-    TRY(found, data_directories(directory));
-    if (found.empty())
-      return fail(Code::kInvalid,
-                  "{} is no data directory of a chunk server, and there is none below it",
-                  directory);
-    for (const fs::path& data : found) {
-      const auto its = cluster_of(data);
-      if (its && cluster && *its != *cluster)
-        return fail(Code::kPrecondition,
-                    "{} is of another cluster than those before it; rescue one at a time",
-                    data.string());
-      if (its) cluster = its;
-      add_files(data, blocks);
-    }
-  }
-  return blocks;
-}
-
 Result<RescuedBlock> rescue_block(BlockId block, const BlockFiles& files,
                                   const std::function<Result<void>(const RescuedBlock&)>& begin,
                                   const WriteBytes& write) {
   std::string trouble;
   for (const auto& [generation, paths] : files.shards) {
-    auto shards = ShardedBlock::open(paths, trouble);
+    auto shards = ShardedBlock::open(files, paths, trouble);
     if (!shards) continue;
     const chunk::ShardFacts facts = shards->facts();
     TRY(layout, ec::StripeLayout::create(facts.shape, facts.block_length));
@@ -207,7 +144,7 @@ Result<RescuedBlock> rescue_block(BlockId block, const BlockFiles& files,
     }
     return rescued;
   }
-  return rescue_log(block, files.logs, begin, write, std::move(trouble));
+  return rescue_log(block, files, begin, write, std::move(trouble));
 }
 
-}  // namespace dogfs::tool
+}  // namespace dogfs::procedures

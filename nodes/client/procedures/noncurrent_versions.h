@@ -8,7 +8,7 @@
 
 #include "nodes/client/client.h"
 
-namespace dogfs::tool {
+namespace dogfs::procedures {
 
 struct NoncurrentVersion {
   std::string path;  // of its key
@@ -21,4 +21,4 @@ using TakeVersions = std::function<Task<Result<void>>(std::vector<NoncurrentVers
 Task<Result<void>> for_each_noncurrent_version(nodes::Client& client, std::string path,
                                                bool directory, TakeVersions take);
 
-}  // namespace dogfs::tool
+}  // namespace dogfs::procedures

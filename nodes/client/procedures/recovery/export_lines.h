@@ -8,7 +8,7 @@
 
 #include "core/base/error.h"
 
-namespace dogfs::tool {
+namespace dogfs::procedures {
 
 class ExportLines {
  public:
@@ -31,4 +31,4 @@ class ExportLines {
   bool ended_ = false;
 };
 
-}  // namespace dogfs::tool
+}  // namespace dogfs::procedures

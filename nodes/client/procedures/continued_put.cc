@@ -1,14 +1,16 @@
-#include "tools/dogfs/transfer/continued_put.h"
+#include "nodes/client/procedures/continued_put.h"
 
 #include <algorithm>
 #include <string_view>
 #include <utility>
 
+#include "core/namespace/api/objects/key_path.h"
+#include "core/namespace/api/objects/labels.h"
 #include "nodes/client/directory_pages.h"
-#include "tools/dogfs/transfer/local_file.h"
-#include "tools/dogfs/transfer/part_name.h"
+#include "nodes/client/procedures/part_name.h"
+#include "nodes/client/procedures/paths.h"
 
-namespace dogfs::tool {
+namespace dogfs::procedures {
 namespace {
 
 bool all_hexadecimal(std::string_view text) {
@@ -30,7 +32,7 @@ bool is_part(std::string_view text) {
 // The next so many bytes of another source.
 class Piece final : public nodes::ByteSource {
  public:
-  Piece(LocalSource& whole, uint64_t bytes) : whole_(whole), left_(bytes) {}
+  Piece(FileSource& whole, uint64_t bytes) : whole_(whole), left_(bytes) {}
 
   Task<Result<Buffer>> read(size_t max) override {
     if (left_ == 0) co_return Buffer();
@@ -40,14 +42,14 @@ class Piece final : public nodes::ByteSource {
   }
 
  private:
-  LocalSource& whole_;
+  FileSource& whole_;
   uint64_t left_;
 };
 
 // One put. Nothing of it is kept here but what the cluster has: the part, as far as it goes.
 class Further {
  public:
-  Further(nodes::Client& client, LocalSource& source, std::string path, std::string begin,
+  Further(nodes::Client& client, FileSource& source, std::string path, std::string begin,
           uint64_t piece_bytes, nodes::PutOptions options)
       : client_(client),
         source_(source),
@@ -171,7 +173,7 @@ class Further {
   }
 
   nodes::Client& client_;
-  LocalSource& source_;
+  FileSource& source_;
   const std::string path_;
   const uint64_t piece_bytes_;
   const nodes::PutOptions options_;
@@ -186,19 +188,55 @@ class Further {
 
 }  // namespace
 
-Task<Result<ContinuedPut>> put_further(nodes::Client& client, LocalSource& source, std::string path,
-                                       Before before, uint64_t piece_bytes,
-                                       nodes::PutOptions options) {
+Task<Result<ContinuedPut>> put_further(nodes::Client& client, FileSource& source, std::string path,
+                                       uint64_t piece_bytes, nodes::PutOptions options) {
   if (!source.size())
     co_return fail(Code::kInvalid, "{} is not a regular file, so it cannot be continued",
                    source.path());
   if (piece_bytes < kPutPieceBytesMin)
     co_return fail(Code::kInvalid, "pieces of {} bytes: at least {} are needed", piece_bytes,
                    kPutPieceBytesMin);
-  CO_TRY(dressed, co_await dress(client, source, path, before, std::move(options)));
   CO_TRY(begin, co_await remote_part_begin(client, path));
-  Further further(client, source, path, std::move(begin), piece_bytes, std::move(dressed));
+  Further further(client, source, path, std::move(begin), piece_bytes, std::move(options));
   co_return co_await further.run();
 }
 
-}  // namespace dogfs::tool
+Task<Result<bool>> keeps_versions(nodes::Client& client, std::string path) {
+  const size_t slash = path.find('/', 1);
+  if (slash == std::string::npos) co_return false;
+  const auto bucket = co_await client.attributes(path.substr(0, slash));
+  if (!bucket && bucket.error().is(Code::kNotFound)) co_return false;
+  CO_TRY_VOID(bucket);
+  co_return versioning_of(bucket->inode.labels) != metadata::Versioning::kNever;
+}
+
+Task<Result<std::string>> remote_part_begin(nodes::Client& client, std::string path) {
+  CO_TRY(versioned, co_await keeps_versions(client, path));
+  co_return std::string(versioned ? metadata::kReservedName : "") +
+      part_begin(path.substr(path.rfind('/') + 1));
+}
+
+Task<> remove_parts(nodes::Client& client, std::string path) {
+  constexpr uint32_t kListed = 8;  // mostly there is none
+  const std::string directory = parent_path(path);
+  const std::string begin = (co_await remote_part_begin(client, path)).value_or("");
+  if (begin.empty()) co_return;
+  nodes::DirectoryPages pages(client, {.path = directory, .after = begin, .limit = kListed});
+  while (!pages.at_end()) {
+    const auto page = co_await pages.next();
+    if (!page) co_return;
+    for (const auto& entry : *page) {
+      const std::string& name = entry.name;
+      if (!name.starts_with(begin)) co_return;
+      const size_t suffix = name.find(kPartSuffix, begin.size());
+      if (suffix == name.npos) continue;
+      // Behind the suffix a piece has its offset.
+      const std::string_view part = std::string_view(name).substr(0, suffix + kPartSuffix.size());
+      const bool is_part = part_version(begin, part).size() == kPartDigestDigits;
+      if (is_part && entry.attributes.kind == metadata::EntryKind::kFile)
+        (void)co_await client.remove(path_below(directory, name), false, true);
+    }
+  }
+}
+
+}  // namespace dogfs::procedures

@@ -1,10 +1,10 @@
-#include "tools/dogfs/recovery/posix_text.h"
+#include "nodes/client/procedures/recovery/posix_text.h"
 
 #include <nlohmann/json.hpp>
 
 #include "core/namespace/api/file_type_keys.h"
 
-namespace dogfs::tool::row_text {
+namespace dogfs::procedures::row_text {
 namespace {
 
 using namespace metadata;
@@ -130,4 +130,4 @@ PosixRow posix_of(const Line& line) {
   return out;
 }
 
-}  // namespace dogfs::tool::row_text
+}  // namespace dogfs::procedures::row_text

@@ -13,7 +13,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json_fwd.hpp>
 
-namespace dogfs::tool::row_text {
+namespace dogfs::procedures::row_text {
 
 using nlohmann::json;
 
@@ -81,4 +81,4 @@ Enum name_of(const json& value, const std::array<std::string_view, kCount>& name
   return static_cast<Enum>(index_of_name(value, names));
 }
 
-}  // namespace dogfs::tool::row_text
+}  // namespace dogfs::procedures::row_text

@@ -1,4 +1,4 @@
-#include "tools/dogfs/recovery/namespace_text.h"
+#include "nodes/client/procedures/recovery/namespace_text.h"
 
 #include <array>
 #include <string>
@@ -6,15 +6,14 @@
 
 #include <nlohmann/json.hpp>
 
+#include "core/namespace/api/content_mode_names.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/store/schema.h"
 #include "core/placement/cluster_map.h"
-#include "tools/dogfs/cli/policy_option.h"
-#include "tools/dogfs/cli/text/entry_text.h"
-#include "tools/dogfs/recovery/posix_text.h"
-#include "tools/dogfs/recovery/row_text.h"
+#include "nodes/client/procedures/recovery/posix_text.h"
+#include "nodes/client/procedures/recovery/row_text.h"
 
-namespace dogfs::tool {
+namespace dogfs::procedures {
 namespace {
 
 using namespace metadata;
@@ -601,4 +600,4 @@ Result<json> row_to_json(const ImportedRow& row) {
 
 Result<ImportedRow> row_from_json(const json& object) { return refusing(object, row_of); }
 
-}  // namespace dogfs::tool
+}  // namespace dogfs::procedures

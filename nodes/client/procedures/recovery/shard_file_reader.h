@@ -3,21 +3,19 @@
 // its cells that are sound.
 
 #include <cstdint>
-#include <filesystem>
-#include <fstream>
 #include <string>
 #include <vector>
 
 #include "core/base/error.h"
 #include "core/chunk/shard_file.h"
+#include "nodes/client/procedures/recovery/stored_file.h"
 
-namespace dogfs::tool {
+namespace dogfs::procedures {
 
 class ShardFileReader {
  public:
-  // kNotFound, kDenied, kInvalid: it cannot be read; kCorrupt, kUnsupported: its end is no footer,
-  // or its checksums are damaged.
-  static Result<ShardFileReader> open(const std::filesystem::path& path);
+  // kIo; kCorrupt, kUnsupported: its end is no footer, or its checksums are damaged.
+  static Result<ShardFileReader> open(const StoredFile& file);
 
   const chunk::Footer& footer() const { return footer_; }
   // Its name is another shard's.
@@ -28,14 +26,14 @@ class ShardFileReader {
   Result<std::string> read_cell(uint64_t cell);
 
  private:
-  explicit ShardFileReader(const std::filesystem::path& path) : file_(path, std::ios::binary) {}
+  explicit ShardFileReader(StoredFile file) : file_(std::move(file)) {}
   Result<std::string> read(uint64_t offset, size_t length);
   bool is_sound(uint64_t unit, ByteView bytes) const;
 
-  std::ifstream file_;
+  StoredFile file_;
   chunk::Footer footer_;
   std::vector<uint32_t> checksums_;  // of the units
   bool misplaced_ = false;
 };
 
-}  // namespace dogfs::tool
+}  // namespace dogfs::procedures

@@ -12,11 +12,9 @@
 #include "core/base/error.h"
 #include "core/env/task.h"
 #include "nodes/client/client.h"
-#include "tools/dogfs/transfer/file_transfer.h"
+#include "nodes/client/procedures/file_source.h"
 
-namespace dogfs::tool {
-
-class LocalSource;
+namespace dogfs::procedures {
 
 inline constexpr uint64_t kPutPieceBytesMin = 4 * limits::kMiB;
 
@@ -30,8 +28,16 @@ struct ContinuedPut {
 // Of `options`, `overwrite` and `version` must be left as they are. kInvalid: no regular file, or
 // pieces under kPutPieceBytesMin; kUnavailable: the local file was changed meanwhile. Errors of a
 // put, a concatenation and a rename.
-Task<Result<ContinuedPut>> put_further(nodes::Client& client, LocalSource& source, std::string path,
-                                       Before before, uint64_t piece_bytes,
-                                       nodes::PutOptions options);
+Task<Result<ContinuedPut>> put_further(nodes::Client& client, FileSource& source, std::string path,
+                                       uint64_t piece_bytes, nodes::PutOptions options);
 
-}  // namespace dogfs::tool
+// Whether the path lies in a bucket that keeps versions.
+Task<Result<bool>> keeps_versions(nodes::Client& client, std::string path);
+// As part_begin(), for a path of the cluster. Where versions are kept, parts have a reserved name:
+// it is no key, so they leave no versions and get no lock.
+Task<Result<std::string>> remote_part_begin(nodes::Client& client, std::string path);
+
+// What a put that can go on has left of the same file, which is whole now.
+Task<> remove_parts(nodes::Client& client, std::string path);
+
+}  // namespace dogfs::procedures

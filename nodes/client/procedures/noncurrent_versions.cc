@@ -1,11 +1,11 @@
-#include "tools/dogfs/admin/noncurrent_versions.h"
+#include "nodes/client/procedures/noncurrent_versions.h"
 
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/api/objects/labels.h"
 #include "core/namespace/api/path.h"
 
-namespace dogfs::tool {
+namespace dogfs::procedures {
 namespace {
 
 // `whole_key`: the prefix is the only key that counts.
@@ -57,4 +57,4 @@ Task<Result<void>> for_each_noncurrent_version(nodes::Client& client, std::strin
   co_return co_await take_from_bucket(client, *below, !directory, std::move(take));
 }
 
-}  // namespace dogfs::tool
+}  // namespace dogfs::procedures

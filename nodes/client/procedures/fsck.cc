@@ -1,0 +1,167 @@
+#include "nodes/client/procedures/fsck.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/env/env.h"
+#include "core/env/perform_all.h"
+#include "nodes/client/procedures/directories.h"
+#include "nodes/client/procedures/paths.h"
+
+namespace dogfs::procedures {
+namespace {
+
+using nodes::BlockShards;
+using nodes::GroupAdmin;
+
+constexpr size_t kCheckedAtOnce = 32;
+constexpr Duration kReportsLimit = std::chrono::minutes(10);
+constexpr Duration kLookForReports = 200ms;
+constexpr Duration kAskAgain = 10s;
+
+class Fsck {
+ public:
+  Fsck(Env& env, nodes::Client& client, GroupAdmin& admin, FsckRequest request)
+      : env_(env), client_(client), admin_(admin), request_(std::move(request)) {}
+
+  Task<Result<FsckReport>> run() {
+    known_.verify = request_.deep;
+    if (!request_.names_only) CO_TRY_VOID(co_await compare_servers());
+    for (const std::string& path : request_.paths) CO_TRY_VOID(co_await check_below(path));
+    co_return std::move(report_);
+  }
+
+ private:
+  // Every server says what it has; the leader compares it with the rows of all blocks.
+  Task<Result<void>> compare_servers() {
+    CO_TRY(status, co_await client_.cluster_status());
+    std::vector<std::string> servers;
+    for (const auto& [id, node] : status.map.nodes()) {
+      if (node.kind != placement::NodeKind::kChunk || node.state == placement::NodeState::kGone)
+        continue;
+      const bool there = node.state == placement::NodeState::kLive ||
+                         node.state == placement::NodeState::kDraining;
+      if (there)
+        servers.push_back(node.name);
+      else
+        report_.silent_servers.push_back(node.name);
+    }
+    if (servers.empty()) co_return Result<void>();
+    CO_TRY(before, co_await admin_.change_servers(servers, GroupAdmin::ServersAction::kReport));
+    const Instant end = env_.now() + kReportsLimit;
+    for (Instant asked = env_.now();;) {
+      CO_TRY(now, co_await admin_.change_servers(servers, GroupAdmin::ServersAction::kTell));
+      if (all_reported(before, now)) {
+        add_reports(now);
+        co_return Result<void>();
+      }
+      if (env_.now() >= end)
+        co_return fail(Code::kUnavailable,
+                       "some chunk servers have not told what they have within {} minutes",
+                       to_ms(kReportsLimit) / 60'000);
+      co_await env_.sleep(kLookForReports);
+      // Another leader knows nothing of the question.
+      if (env_.now() - asked < kAskAgain) continue;
+      asked = env_.now();
+      CO_TRY_VOID(co_await admin_.change_servers(servers, GroupAdmin::ServersAction::kReport));
+    }
+  }
+
+  // A leader counts from 0; `before` follows it.
+  static bool all_reported(nodes::ServersView& before, const nodes::ServersView& now) {
+    bool all = true;
+    for (size_t i = 0; i < std::min(before.servers.size(), now.servers.size()); ++i) {
+      uint64_t& known = before.servers[i].reports;
+      known = std::min(known, now.servers[i].reports);
+      all = all && (now.servers[i].reports > known || now.servers[i].silent);
+    }
+    return all;
+  }
+
+  void add_reports(const nodes::ServersView& view) {
+    for (const auto& server : view.servers) {
+      if (server.silent) {
+        report_.silent_servers.push_back(server.name);
+        continue;
+      }
+      report_.missing += server.missing;
+      report_.unknown += server.unknown;
+      if (server.missing + server.unknown == 0) continue;
+      request_.on_server({server.name, server.missing, server.unknown});
+    }
+  }
+
+  Task<Result<void>> check_below(std::string path) {
+    CO_TRY(found, co_await client_.attributes(path));
+    std::vector<std::string> files;
+    if (found.kind == metadata::EntryKind::kFile) {
+      files.push_back(path);
+    } else {
+      const auto add = [&](const std::string& below, const metadata::Attributes& entry) {
+        if (entry.kind != metadata::EntryKind::kDirectory) files.push_back(path_below(path, below));
+        return true;
+      };
+      CO_TRY_VOID(co_await walk_tree(env_, client_, path, add));
+      std::ranges::sort(files);
+    }
+    co_await perform_all(env_, kCheckedAtOnce, files.size(),
+                         [&](size_t i) { return check({.path = files[i]}); });
+    CO_TRY_VOID(std::exchange(failed_, {}));
+    co_return co_await for_each_noncurrent_version(
+        client_, path, found.kind == metadata::EntryKind::kDirectory,
+        [this](auto versions) { return check_versions(std::move(versions)); });
+  }
+
+  Task<Result<void>> check_versions(std::vector<NoncurrentVersion> versions) {
+    co_await perform_all(env_, kCheckedAtOnce, versions.size(),
+                         [&](size_t i) { return check(versions[i]); });
+    co_return std::exchange(failed_, {});
+  }
+
+  // Without an id: the file of that path. A file that is removed meanwhile is no trouble.
+  Task<> check(NoncurrentVersion file) {
+    if (!failed_) co_return;
+    auto asked =
+        file.id.empty() ? client_.shards(file.path, known_) : client_.shards(file.file, known_);
+    const auto found = co_await std::move(asked);
+    if (!found && !found.error().is(Code::kNotFound)) failed_ = fail(found.error().in(file.path));
+    if (!found) co_return;
+    ++report_.files;
+    std::set<BlockId> split;  // a file that was written in place has many pieces of such a block
+    for (const BlockShards& block : found->blocks) {
+      const metadata::LocatedBlock& part = block.block;
+      if (part.length >= part.block_length || split.insert(part.block).second) judge(file, block);
+    }
+  }
+
+  void judge(const NoncurrentVersion& file, const BlockShards& block) {
+    ++report_.blocks;
+    const size_t there = block.count(nodes::ShardPlace::State::kThere);
+    const size_t silent = block.count(nodes::ShardPlace::State::kSilent);
+    if (there == block.shards.size()) return;
+    const bool readable = there >= block.needed();
+    const bool lost = there + silent < block.needed();
+    const std::string name =
+        file.id.empty() ? file.path : fmt::format("{} (version {})", file.path, file.id);
+    (lost ? report_.lost : readable ? report_.degraded : report_.unreadable).insert(name);
+    request_.on_block({file, name, block, readable, lost});
+  }
+
+  Env& env_;
+  nodes::Client& client_;
+  GroupAdmin& admin_;
+  const FsckRequest request_;
+  nodes::KnownShards known_;
+  Result<void> failed_;
+  FsckReport report_;
+};
+
+}  // namespace
+
+Task<Result<FsckReport>> fsck(Env& env, nodes::Client& client, GroupAdmin& admin,
+                              FsckRequest request) {
+  Fsck check(env, client, admin, std::move(request));
+  co_return co_await check.run();
+}
+
+}  // namespace dogfs::procedures

@@ -1,0 +1,57 @@
+#pragma once
+// Checks that files and their noncurrent versions have all their shards, and that chunk servers
+// store what the metadata say. Files that are removed meanwhile are skipped.
+
+#include <cstdint>
+#include <functional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "nodes/client/client.h"
+#include "nodes/client/group_admin.h"
+#include "nodes/client/procedures/noncurrent_versions.h"
+
+namespace dogfs::procedures {
+
+struct WrongInventory {
+  std::string name;  // of the server
+  uint64_t missing = 0;
+  uint64_t unknown = 0;  // shards that no file needs
+};
+
+struct IncompleteBlock {
+  const NoncurrentVersion& file;  // without an id: the current file
+  std::string name;               // the path, and the version if there is one
+  const nodes::BlockShards& block;
+  bool readable = false;
+  bool lost = false;  // even if the unresponsive servers return
+};
+
+struct FsckRequest {
+  std::vector<std::string> paths;
+  bool names_only = false;  // do not compare the servers' inventories
+  bool deep = false;        // read and verify every byte
+  std::function<void(const WrongInventory&)> on_server = [](const WrongInventory&) {};
+  std::function<void(const IncompleteBlock&)> on_block = [](const IncompleteBlock&) {};
+};
+
+struct FsckReport {
+  uint64_t files = 0;
+  uint64_t blocks = 0;
+  uint64_t missing = 0;  // the sums of all WrongInventory
+  uint64_t unknown = 0;
+  std::set<std::string> lost, unreadable, degraded;  // names of files
+  std::vector<std::string> silent_servers;
+
+  bool is_whole() const {
+    return lost.empty() && unreadable.empty() && degraded.empty() && missing == 0 &&
+           silent_servers.empty();
+  }
+};
+
+// Damage is in the report. An error means that the check could not be finished.
+Task<Result<FsckReport>> fsck(Env& env, nodes::Client& client, nodes::GroupAdmin& admin,
+                              FsckRequest request);
+
+}  // namespace dogfs::procedures

@@ -1,0 +1,47 @@
+#pragma once
+// Restores entries of the trash, and single files and directories inside them. A restore never
+// replaces a file. It may be cut anywhere: each file is then either in the trash or restored.
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "nodes/client/client.h"
+
+namespace dogfs::procedures {
+
+struct Return {
+  std::string from;  // in the trash
+  std::string to;
+};
+
+// The entries of the trash, the oldest first.
+Task<Result<std::vector<metadata::ListEntry>>> removed_entries(nodes::Client& client);
+
+// Where `entry` would hold `path`, which is an original path or a path in the trash.
+std::optional<Return> way_back(const metadata::ListEntry& entry, std::string_view path);
+// Absent: nothing has this path.
+Task<Result<std::optional<metadata::Attributes>>> look_in_trash(nodes::Client& client,
+                                                                std::string path);
+
+// The step that restores one name. kExists: the destination is taken.
+Task<Result<void>> move_back(nodes::Client& client, Return what);
+Task<bool> are_directories(nodes::Client& client, Return what);
+
+struct RestoreOptions {
+  // Missing parents get the owner and mode that they had.
+  bool to_old_place = true;
+  // If a directory exists again, its entries are restored one by one.
+  bool merge = false;
+  // Replaces move_back(), for an interface that authorises or reports each step.
+  std::function<Task<Result<void>>(Return)> move = {};
+  // A merge goes on after a failure. It returns its last failure, and gives the others to this.
+  std::function<void(const Error&)> on_failure = [](const Error&) {};
+};
+
+// Creates the missing parents, and moves the name.
+Task<Result<void>> restore(nodes::Client& client, Return what, RestoreOptions options);
+
+}  // namespace dogfs::procedures

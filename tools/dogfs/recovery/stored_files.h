@@ -1,0 +1,22 @@
+#pragma once
+// Finds and opens the shard files and append logs in chunk servers' local data directories.
+// No server runs; every function blocks.
+
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "nodes/client/procedures/recovery/rescue.h"
+
+namespace dogfs::tool {
+
+// kNotFound, kDenied, kInvalid: the file cannot be read.
+Result<procedures::StoredFile> open_stored_file(const std::string& path);
+
+// All blocks below these directories: data directories, or any that hold some. The newest first.
+// kInvalid: there are none; kPrecondition: they are of several clusters.
+Result<std::map<BlockId, procedures::BlockFiles, std::greater<>>> find_blocks(
+    const std::vector<std::string>& directories);
+
+}  // namespace dogfs::tool
