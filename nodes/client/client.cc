@@ -239,7 +239,7 @@ Task<Result<std::unique_ptr<OpenFile>>> Client::open(std::string path, OpenOptio
     CO_TRY_VOID(encryption::check_customer_key(places->encryption(), options.customer_key));
     if (!options.hold || places->length() == places->head().size())
       co_return std::make_unique<OpenFile>(reads, std::move(places), nullptr, options.customer_key);
-    auto hold = std::make_shared<FilePin>(reads.env, *session_, places->hold_request());
+    auto hold = std::make_shared<FilePin>(reads.leases(*session_), places->hold_request());
     auto held = co_await hold->take(reads.options.operation_limit);
     // A hold keeps only sealed blocks.
     if (held && places->ends_open())
@@ -442,8 +442,8 @@ Task<Result<FileShards>> Client::shards(metadata::FileHandle file, KnownShards& 
 }
 
 Task<Result<metadata::ObjectChanged>> Client::change_objects(metadata::Operation operation) {
-  CO_TRY(done, co_await execute_in_steps(parts_->env, *session_, std::move(operation),
-                                         parts_->options.copy_step_blocks));
+  CO_TRY(done, co_await execute_in_steps(parts_->reads.leases(*session_), *session_,
+                                         std::move(operation), parts_->options.copy_step_blocks));
   if (auto* changed = std::get_if<metadata::ObjectChanged>(&done.value))
     co_return std::move(*changed);
   co_return fail(Code::kUnknown, "the metadata server answered another question");
@@ -526,7 +526,8 @@ Task<Result<Changed>> Client::Parts::change_whole(Session& session, metadata::Op
   Backoff backoff(kClosePause, options.operation_limit);
   for (Duration pause{};; pause = backoff.next()) {
     const uint64_t answers = session.answers();
-    const auto done = co_await execute_in_steps(env, session, operation, options.copy_step_blocks);
+    const auto done = co_await execute_in_steps(reads.leases(session), session, operation,
+                                                options.copy_step_blocks);
     if (done) co_return Changed{done->position};
     Result<Changed> changed = fail(done.error());
     const bool refused = changed.error().is(Code::kUnavailable) && session.answers() != answers;

@@ -13,7 +13,6 @@ namespace {
 // Between groups, the rows of these blocks share a log entry with the row of the copy.
 constexpr uint32_t kCopyStepBlocks = 256;
 constexpr int kCopyBeginningsMax = 8;
-constexpr Duration kRenewCopyEvery = 10s;
 
 std::optional<metadata::CopySteps>* steps_of(metadata::Operation& operation) {
   if (auto* copy = std::get_if<metadata::Copy>(&operation)) return &copy->steps;
@@ -21,37 +20,33 @@ std::optional<metadata::CopySteps>* steps_of(metadata::Operation& operation) {
   return object != nullptr ? &object->steps : nullptr;
 }
 
-Task<Result<Session::At<metadata::Reply>>> take_copy_steps(Env& env, Session& session,
+Task<Result<Session::At<metadata::Reply>>> take_copy_steps(LeaseParts leases, Session& session,
                                                            metadata::Operation operation,
                                                            uint32_t blocks) {
-  Session leases(session, {});  // last_position() stays that of the copy
   metadata::CopySteps& steps = steps_of(operation)->emplace(metadata::CopySteps{.blocks = blocks});
-  Epoch epoch;
-  Instant renewed = env.now();
+  std::optional<Lease> lease;
   for (int beginnings = 0; beginnings <= kCopyBeginningsMax;) {
     auto answer = co_await session.execute(operation);
     const auto* more = answer ? std::get_if<metadata::UploadStarted>(&answer->value) : nullptr;
-    if (more == nullptr) {
-      // Nobody waits a second time for servers that do not answer: the lease expires.
-      if (!answer && steps.upload && !answer.error().is(Code::kUnavailable) &&
-          !answer.error().is(Code::kUnknown))
-        (void)co_await leases.execute(metadata::AbandonUpload{*steps.upload, epoch});
-      co_return answer;
-    }
-    if (std::exchange(steps.upload, more->file) != more->file) ++beginnings;
-    epoch = more->epoch;
-    if (env.now() - renewed < kRenewCopyEvery) continue;
-    renewed = env.now();
-    // If the lease is lost, the next step begins again.
-    (void)co_await leases.execute(metadata::RenewLease{*steps.upload, epoch});
+    if (more != nullptr && steps.upload == more->file) continue;
+    // Nobody waits a second time for servers that do not answer: the lease expires.
+    if (lease && !answer && !answer.error().is(Code::kUnavailable) &&
+        !answer.error().is(Code::kUnknown))
+      co_await lease->abandon();
+    if (lease) lease->hand_over();
+    if (more == nullptr) co_return answer;
+    // A step begins again if the file has changed, or the lease was lost.
+    ++beginnings;
+    steps.upload = more->file;
+    lease.emplace(leases, more->file, more->epoch).keep();
   }
-  (void)co_await leases.execute(metadata::AbandonUpload{*steps.upload, epoch});
+  co_await lease->abandon();
   co_return fail(Code::kUnavailable, "the file changes faster than it is copied; try again");
 }
 
 }  // namespace
 
-Task<Result<Session::At<metadata::Reply>>> execute_in_steps(Env& env, Session& session,
+Task<Result<Session::At<metadata::Reply>>> execute_in_steps(LeaseParts leases, Session& session,
                                                             metadata::Operation operation,
                                                             uint32_t step_blocks) {
   if (steps_of(operation) == nullptr) co_return co_await session.execute(std::move(operation));
@@ -64,7 +59,7 @@ Task<Result<Session::At<metadata::Reply>>> execute_in_steps(Env& env, Session& s
     if (status.value.settings.cluster_version < metadata::kLocalGroupsVersion) co_return at_once;
     step_blocks = kCopyStepBlocks;
   }
-  co_return co_await take_copy_steps(env, session, std::move(operation), step_blocks);
+  co_return co_await take_copy_steps(leases, session, std::move(operation), step_blocks);
 }
 
 }  // namespace dogfs::nodes

@@ -1,8 +1,6 @@
 #include "nodes/mount/payloads.h"
 
 #include "core/base/mutation.h"
-#include "nodes/client/put/encrypting_source.h"
-#include "nodes/client/put/file_writer.h"
 #include "nodes/client/put/put_keys.h"
 #include "nodes/mount/errors.h"
 #include "nodes/transport/packer.h"
@@ -67,51 +65,35 @@ Task<Outcome<StoredPayload>> Payloads::store_once(InodePointer inode, std::vecto
   CO_TRY(key, co_await choose_key(inode));
   uint64_t length = 0;
   for (const Buffer& piece : bytes) length += piece.size();
-  const uint64_t stored_length = key ? metadata::stored_bytes_of(length) : length;
-  if (first == Way::kUpload || stored_length > limits::kPackedBytesMax)
-    co_return co_await upload(std::move(inode), std::move(bytes), length, std::move(key));
-
-  StoredPayload out;
-  Buffer stored = Buffer::join(bytes);
-  if (key) {
-    stored = co_await nodes::encrypt_whole(parts_.env, *key, std::move(stored));
-    out.key = key->reference;
+  BuffersSource source(std::move(bytes));
+  const nodes::StoreOptions options{.size = length};
+  nodes::StagedBytes staged(parts_.puts, source, options);
+  if (first != Way::kUpload)  // memory cannot fail to be read
+    std::ignore = co_await staged.read_if_small(first == Way::kInline ? length : 0);
+  co_await staged.choose_way(key);
+  StoredPayload out{.way = staged.way()};
+  if (key) out.key = key->reference;
+  if (out.way == Way::kInline) out.change.content = staged.stored().text();
+  if (out.way == Way::kPack) {
+    const GroupId group = parts_.puts.session.calls().routes().group_of(slot_of(inode->file.file));
+    if (auto packed =
+            co_await parts_.puts.packer.store_in(inode->layout->policy, staged.stored(), group))
+      out.change.packed = {packed->pack, packed->block, packed->block_offset,
+                           staged.stored().size(), std::move(packed->receipt)};
+    else
+      out.way = Way::kUpload;
   }
-  if (first == Way::kInline && stored_length <= limits::kInlineBytesMax) {
-    out.change.content = stored.text();
-    co_return out;
-  }
-  const GroupId group = parts_.puts.session.calls().routes().group_of(slot_of(inode->file.file));
-  auto packed =
-      co_await parts_.puts.packer.store_in(inode->layout->policy, std::move(stored), group);
-  if (!packed) co_return co_await store_once(std::move(inode), std::move(bytes), Way::kUpload);
-  out.way = Way::kPack;
-  out.change.packed = {packed->pack, packed->block, packed->block_offset, stored_length,
-                       std::move(packed->receipt)};
-  co_return out;
-}
+  if (out.way != Way::kUpload) co_return out;
 
-Task<Outcome<StoredPayload>> Payloads::upload(InodePointer inode, std::vector<Buffer> bytes,
-                                              uint64_t length, Key key) {
   CO_TRY(started, co_await calls_.start_upload(inode));
-  StoredPayload out{.way = Way::kUpload,
-                    .change = {.upload = started.file},
-                    .lease = std::make_unique<nodes::UploadLease>(parts_.puts, started)};
-  BuffersSource plain(std::move(bytes));
-  nodes::PutSource source(parts_.puts, plain);
-  const nodes::StoreOptions options{.size = key ? metadata::stored_bytes_of(length) : length};
-  if (key) {
-    out.key = key->reference;
-    source.encrypt(*std::move(key));
-  }
-  nodes::FileWriter writer(parts_.puts, source, options, *out.lease);
-  auto written = co_await writer.write();
-  if (!written) {
+  auto uploaded = co_await staged.upload(started, std::move(key));
+  if (!uploaded) {
     // The upload's lease has ended, or its session: another upload may succeed.
-    if (written.error().is(Code::kPrecondition)) written.error().code = Code::kUnavailable;
-    co_return calls_.failure(inode->path(), written.error());
+    if (uploaded.error().is(Code::kPrecondition)) uploaded.error().code = Code::kUnavailable;
+    co_return calls_.failure(inode->path(), uploaded.error());
   }
-  out.lease->renew_in_background();
+  out.change.upload = started.file;
+  out.lease = std::move(uploaded->lease);
   co_return out;
 }
 

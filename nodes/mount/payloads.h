@@ -7,19 +7,18 @@
 #include <vector>
 
 #include "core/encryption/data_keys.h"
-#include "nodes/client/put/upload_lease.h"
+#include "nodes/client/put/staged_bytes.h"
 #include "nodes/mount/cluster_calls.h"
 
 namespace dogfs::mount {
 
-// In the order in which a write falls back on them.
-enum class Way : uint8_t { kInline, kPack, kUpload };
+using nodes::Way;
 
 struct StoredPayload {
   Way way = Way::kInline;
   metadata::ContentChange change = {};  // without ranges
   std::optional<metadata::KeyReference> key = {};
-  std::unique_ptr<nodes::UploadLease> lease = nullptr;  // release it once the entry may have it
+  std::unique_ptr<nodes::Lease> lease = nullptr;  // hand it over once the entry may have it
 };
 
 class Payloads {
@@ -37,8 +36,6 @@ class Payloads {
 
   Task<Outcome<Key>> choose_key(InodePointer inode);
   Task<Outcome<StoredPayload>> store_once(InodePointer inode, std::vector<Buffer> bytes, Way first);
-  Task<Outcome<StoredPayload>> upload(InodePointer inode, std::vector<Buffer> bytes,
-                                      uint64_t length, Key key);
 
   MountParts& parts_;
   ClusterCalls& calls_;

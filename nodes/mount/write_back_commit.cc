@@ -120,7 +120,7 @@ Task<Outcome<metadata::InodeChanged>> WriteBack::store_and_send(InodePointer ino
     auto done = co_await send(inode, batch, operation);
     const Obstacle obstacle = done ? done->obstacle : Obstacle::kNone;
     if (stored.lease && (done ? obstacle == Obstacle::kNone : done.error() == EIO))
-      stored.lease->release();
+      stored.lease->hand_over();
     // A receipt may be older than the key that signed it.
     const bool leaves_pack = !done && done.error() == EACCES && stored.way == Way::kPack;
     if (obstacle == Obstacle::kNeedsBlocks || leaves_pack)
@@ -199,7 +199,7 @@ Task<> WriteBack::merge(InodePointer inode, std::vector<metadata::FileRange> cro
     });
     inode->open->places = nullptr;
     if (done ? done->obstacle != Obstacle::kNone : done.error() != EIO) co_return;
-    if (stored->lease) stored->lease->release();
+    if (stored->lease) stored->lease->hand_over();
     if (!done) co_return;
     ++parts_.counts.merges;
     parts_.counts.merged_bytes += bytes;

@@ -99,6 +99,8 @@ inline constexpr uint32_t kMountsVersion = 15;
 
 // From this one on every writer is admitted by the same rules.
 inline constexpr uint32_t kAdmissionVersion = 16;
+// Each kind of lease has its own limit.
+inline constexpr uint32_t kLeaseKindsVersion = 16;
 
 // The newest that this build understands.
 uint32_t newest_cluster_version();

@@ -370,6 +370,7 @@ using placement::MapChanges;  // to MapQuery
 namespace detail {
 using Answers = OneOf<void
 #define ANSWER(type, ...) , type
+#include "core/namespace/api/leases.h"
 #include "core/namespace/api/operations/table.def"
                       >;
 }  // namespace detail
@@ -388,6 +389,7 @@ struct OpenUpload {
   FileHandle file;
   ClientId client;
   Epoch epoch;
+  LeaseKind kind = LeaseKind::kUpload;
   bool operator==(const OpenUpload&) const = default;
 };
 

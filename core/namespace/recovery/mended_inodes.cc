@@ -33,12 +33,13 @@ void count_pins(TornFiles& files) {
   std::map<FileHandle, std::set<InodeId>> claims;
   std::erase_if(files, [&](const auto& pin) {
     const FileRow& row = pin.second;
-    return row.holds && (row.epoch == kClaimEpoch || row.cuts > 0) && !files.contains(*row.holds);
+    return row.holds && (row.lease() == LeaseKind::kClaim || row.cuts > 0) &&
+           !files.contains(*row.holds);
   });
   for (auto& [file, row] : files)
     for (HeldBytes& held : row.posix.held) held.pins = 0;
   for (auto& [pin, row] : files) {
-    if (row.epoch == kClaimEpoch) claims[*row.holds].insert(pin.file);
+    if (row.lease() == LeaseKind::kClaim) claims[*row.holds].insert(pin.file);
     if (!row.holds || row.cuts == 0) continue;
     std::vector<HeldBytes>& all = files.at(*row.holds).posix.held;
     const auto held = std::ranges::find(all, row.cuts - 1, &HeldBytes::cuts);

@@ -226,7 +226,7 @@ struct References {
 Result<> check_unsealed(const FileHandle& file, const FileRow& row, const Extent& extent,
                         const BlockRow& block) {
   if (block.pack && extent.length > 0) {
-    if ((row.state != FileState::kUpload || row.epoch == kCopyEpoch) &&
+    if ((row.state != FileState::kUpload || row.lease() == LeaseKind::kCopy) &&
         extent.block_offset + extent.length <= block.append->claimed) {
       return {};
     }

@@ -13,6 +13,7 @@
 #include "core/base/ids.h"
 #include "core/base/time.h"
 #include "core/namespace/api/commands.h"
+#include "core/namespace/api/leases.h"
 #include "core/namespace/api/queries.h"
 #include "core/namespace/store/posix_rows.h"
 #include "core/placement/policy.h"
@@ -169,6 +170,12 @@ struct FileRow {
   std::vector<Piece> pieces = {};
   PosixRow posix = {};
 
+  // Absent: the row is no lease.
+  std::optional<LeaseKind> lease() const {
+    if (state != FileState::kUpload) return std::nullopt;
+    if (holds) return epoch == kClaimEpoch ? LeaseKind::kClaim : LeaseKind::kPin;
+    return epoch == kCopyEpoch ? LeaseKind::kCopy : LeaseKind::kUpload;
+  }
   bool readable() const { return state == FileState::kPublished || awaits_readers; }
   uint64_t stored_length() const;  // of an upload: as allocated; without a block that is not sealed
   uint64_t length() const;         // the same, but plain bytes of an encrypted file

@@ -7,6 +7,7 @@
 // Owned by the StateMachine; the operations in directories.h, uploads.h, garbage.h and cluster.h
 // work on it. Reading a row that is there never fails: rows were checked when they came in.
 
+#include <array>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -14,6 +15,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/base/error.h"
@@ -156,7 +158,8 @@ class Tables {
   // Keys of the outbox rows that RemoveStep works on, and of those of garbage per slot.
   const std::set<std::string>& removals() const { return backlog(removals_); }
   const std::map<Slot, uint64_t>& garbage_slots() const { return garbage_slots_; }
-  const std::map<FileHandle, OpenUpload>& uploads() const { return uploads_; }
+  const std::map<FileHandle, OpenUpload>& uploads() const { return uploads_; }  // all leases
+  size_t leases(LeaseKind kind) const { return leases_[std::to_underlying(kind)]; }
   const std::map<ClientId, SessionRow>& sessions() const { return sessions_; }
   // Blocks in use with append logs, open or not, and those with former generations.
   const std::set<BlockId>& appends() const { return appends_; }
@@ -412,6 +415,7 @@ class Tables {
   std::set<std::string> removals_;
   std::map<Slot, uint64_t> garbage_slots_;
   std::map<FileHandle, OpenUpload> uploads_;
+  std::array<size_t, kLeaseKindNames.size()> leases_{};
   std::map<ClientId, SessionRow> sessions_;
   std::set<BlockId> appends_;
   std::set<BlockId> formers_;

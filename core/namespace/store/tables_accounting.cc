@@ -125,11 +125,13 @@ void Tables::account_upload(const key::Parsed& parsed, std::string_view value, i
   const auto row = must_decode<FileRow>(value);
   if (row.holds)
     sign > 0 ? void(pins_.insert(*row.holds)) : void(pins_.erase(pins_.find(*row.holds)));
+  const LeaseKind kind = *row.lease();
+  leases_[std::to_underlying(kind)] += sign;
   if (sign < 0) {
     uploads_.erase(file);
     return;
   }
-  uploads_[file] = {.file = file, .client = row.client, .epoch = row.epoch};
+  uploads_[file] = {.file = file, .client = row.client, .epoch = row.epoch, .kind = kind};
 }
 
 void Tables::account_session(const key::Parsed& parsed, std::string_view value, Act act) {

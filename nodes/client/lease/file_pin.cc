@@ -8,19 +8,22 @@ namespace dogfs::nodes {
 namespace {
 
 constexpr Duration kShortRead = 200ms;
-constexpr Duration kRenewPinEvery = 10s;
 constexpr Duration kPinLimit = 2s;
+
+Task<> until_closed(std::shared_ptr<Event> closed) { co_await closed->wait(); }
 
 }  // namespace
 
 Task<Result<void>> FilePin::take(Duration limit) {
   auto pinned =
-      co_await within(env_, limit, session_.execute_for<metadata::UploadStarted>(request_));
+      co_await within(parts_.env, limit, session_.execute_for<metadata::UploadStarted>(request_));
   // A pin of unknown outcome expires.
   if (!pinned && (pinned.error().is(Code::kDeadline) || pinned.error().is(Code::kUnknown)))
     pinned.error().code = Code::kUnavailable;
   if (!pinned) co_return fail(pinned.error().in("cannot pin the file"));
-  lease_ = pinned->value;
+  lease_.emplace(parts_, pinned->value.file, pinned->value.epoch);
+  // Mutant M476: a pin is never renewed.
+  if (!MUTANT("M476")) lease_->keep([this] { in_doubt_.notify(); });
   co_return Result<void>();
 }
 
@@ -29,30 +32,26 @@ Task<Result<void>> FilePin::try_to_take() {
   co_return !pinned && pinned.error().is(Code::kNotFound) ? pinned : Result<void>();
 }
 
-// A second pin would make up for a lease that has expired.
-Task<bool> FilePin::renew() {
-  if (lease_ && co_await session_.execute(metadata::RenewLease{lease_->file, lease_->epoch}))
-    co_return true;
-  co_return (co_await try_to_take()).has_value();
-}
-
 Task<> FilePin::keep() {
-  co_await env_.sleep(taken() ? kRenewPinEvery : kShortRead);
-  while (co_await renew()) co_await env_.sleep(kRenewPinEvery);
+  for (Duration pause = kShortRead;; pause = Lease::kRenewEvery) {
+    if (taken())
+      co_await in_doubt_.wait();
+    else
+      co_await parts_.env.sleep(pause);
+    if (!co_await try_to_take()) co_return;
+  }
 }
 
 Task<> FilePin::keep_until(std::shared_ptr<FilePin> pin, std::shared_ptr<Event> closed) {
-  while (!co_await closed->wait_for(kRenewPinEvery)) {
-    if (MUTANT("M476")) continue;  // the pin of an open file is never renewed
-    if (!co_await pin->renew()) co_return;
-  }
+  co_await nursery(pin->parts_.env, [&](Nursery& children) {
+    children.spawn(pin->keep());
+    return until_closed(closed);
+  });
   co_await pin->release();
 }
 
 Task<> FilePin::release() {
-  if (!lease_) co_return;
-  co_await within(env_, kPinLimit,
-                  session_.execute(metadata::AbandonUpload{lease_->file, lease_->epoch}));
+  if (lease_) co_await lease_->abandon();
 }
 
 }  // namespace dogfs::nodes

@@ -6,36 +6,36 @@
 #include <memory>
 #include <optional>
 
-#include "nodes/transport/session.h"
+#include "nodes/client/lease/lease.h"
 
 namespace dogfs::nodes {
 
 class FilePin {
  public:
-  FilePin(Env& env, const Session& session, metadata::HoldFile request)
-      : env_(env), session_(session, {}), request_(std::move(request)) {}
+  FilePin(const LeaseParts& parts, metadata::HoldFile request)
+      : session_(parts.session, {}),
+        parts_{parts.env, session_, parts.background},
+        request_(std::move(request)),
+        in_doubt_(parts.env) {}
 
   // kNotFound: the file is gone; kUnsupported: the cluster version is too low; kUnavailable.
   Task<Result<void>> take(Duration limit);
   // Only kNotFound: other refusals leave it without a pin.
   Task<Result<void>> try_to_take();
-  // Renews the pin. A pin that is missing is taken, unless the read is short. Ends when the file is
-  // gone, or by cancellation.
+  // Takes a pin that is missing, unless the read is short, and replaces a pin that may have
+  // expired. Ends when the file is gone, or by cancellation.
   Task<> keep();
-  // Renews a pin that was taken until `closed` is set, and releases it then.
+  // Keeps a pin that was taken until `closed` is set, and releases it then.
   static Task<> keep_until(std::shared_ptr<FilePin> pin, std::shared_ptr<Event> closed);
-  // A pin that is not released expires.
   Task<> release();
   bool taken() const { return lease_.has_value(); }
 
  private:
-  // False: the file is gone.
-  Task<bool> renew();
-
-  Env& env_;
   Session session_;
+  const LeaseParts parts_;
   const metadata::HoldFile request_;
-  std::optional<metadata::UploadStarted> lease_;
+  Event in_doubt_;  // notified when a renewal fails
+  std::optional<Lease> lease_;
 };
 
 }  // namespace dogfs::nodes

@@ -22,8 +22,8 @@ constexpr Backoff kPlacementBackoff(300ms, 2400ms);
 }  // namespace
 
 FileWriter::FileWriter(const PutParts& parts, PutSource& source, const StoreOptions& options,
-                       UploadLease& lease)
-    : parts_(parts), source_(source), options_(options), lease_(lease), upload_(lease.upload()) {}
+                       const metadata::UploadStarted& upload)
+    : parts_(parts), source_(source), options_(options), upload_(upload) {}
 
 FileWriter::~FileWriter() = default;
 
@@ -66,7 +66,6 @@ Result<void> FileWriter::choose_format() {
 }
 
 Task<> FileWriter::store(Nursery& children, Result<void>& stored) {
-  children.spawn(lease_.renew());
   stored = co_await store_all(children);
   for (Block& block : blocks_) block.writer->stop();
 }

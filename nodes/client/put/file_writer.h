@@ -20,7 +20,6 @@
 #include "core/env/task.h"
 #include "nodes/client/put/put_source.h"
 #include "nodes/client/put/store_options.h"
-#include "nodes/client/put/upload_lease.h"
 #include "nodes/transport/block_writer.h"
 #include "nodes/transport/session.h"
 
@@ -36,11 +35,10 @@ class FileWriter {
  public:
   // All four outlive the writer.
   FileWriter(const PutParts& parts, PutSource& source, const StoreOptions& options,
-             UploadLease& lease);
+             const metadata::UploadStarted& upload);
   ~FileWriter();
 
-  // Commits all bytes of the source, and renews the lease meanwhile. After an error the caller
-  // abandons the upload.
+  // Commits all bytes of the source. The caller keeps the lease, and abandons it after an error.
   Task<Result<WrittenBlocks>> write();
 
  private:
@@ -92,7 +90,6 @@ class FileWriter {
   const PutParts& parts_;
   PutSource& source_;
   const StoreOptions& options_;  // its size counts stored bytes
-  UploadLease& lease_;
   const metadata::UploadStarted& upload_;
   BlockFormat format_;
   size_t batch_bytes_ = 0;                    // whole stripes

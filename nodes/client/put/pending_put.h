@@ -13,12 +13,9 @@
 
 #include <optional>
 #include <string>
-#include <variant>
 
-#include "nodes/client/put/file_writer.h"
-#include "nodes/client/put/put_source.h"
+#include "nodes/client/put/staged_bytes.h"
 #include "nodes/client/put/store_options.h"
-#include "nodes/client/put/upload_lease.h"
 #include "nodes/transport/packer.h"
 
 namespace dogfs::nodes {
@@ -41,55 +38,39 @@ class PendingPut {
   bool leave_pack_after(const Error& error);
 
  private:
-  // Where the bytes are. A put only moves down this list, or from Inline to Inline with a key.
-  struct Unread {};
-  struct Inline {
-    Buffer plain;
-    Buffer stored;
-  };
-  struct Packed {
-    Buffer plain;
-    PackedBytes place;
-  };
-  struct ToUpload {};
-  using Stage = std::variant<Unread, Inline, Packed, ToUpload, WrittenBlocks>;
-  // Absent: the bytes have moved to another stage, from which they are to be published.
+  // Absent: the bytes are to be stored in another way, and published then.
   using Attempt = Task<Result<std::optional<PutResult>>>;
 
   void begin_call();
   Task<Result<metadata::ObjectOutcome>> store_bytes(PutTarget& target);
-  Task<Result<void>> choose_stage(PutTarget& target);
-  Task<Result<std::optional<Buffer>>> read_small();
-  Task<> store_small(PutTarget& target, Buffer content);
-  bool may_pack() const;
+  Task<Result<void>> begin_storing(PutTarget& target);
+  Task<> pack(PutTarget& target);
   Task<bool> is_in_vain(PutTarget& target);
-  void upload_instead(Buffer content);
   Task<Result<metadata::ObjectOutcome>> upload(PutTarget& target);
-  Task<Result<metadata::ObjectOutcome>> start(PutTarget& target);
+  Task<Result<Session::At<metadata::Reply>>> start(PutTarget& target);
 
   Attempt publish_stage(Publication& publication);
-  Attempt publish_inline(Publication& publication, Inline bytes);
-  Attempt publish_packed(Publication& publication, Packed bytes);
-  Attempt publish_upload(Publication& publication, WrittenBlocks blocks);
+  Attempt publish_inline(Publication& publication);
+  Attempt publish_packed(Publication& publication);
+  Attempt publish_upload(Publication& publication);
   template <class Operation>
   Task<Result<PutResult>> make_file(Operation operation, Publication& publication);
-  PutResult small_result(PutResult made, uint64_t bytes) const;
+  PutResult small_result(PutResult made) const;
 
   // In pending_put_keys.cc.
   bool names_key() const;
   Task<Result<void>> choose_key(PutTarget& target, bool ask);
   Task<Result<bool>> must_encrypt_after_all(PutTarget& target, Error refused);
-  uint64_t stored_size(uint64_t plain_bytes) const;
 
   const PutParts parts_;
   const std::string path_;
-  PutSource source_;
-  StoreOptions options_;                    // its size counts stored bytes once the upload starts
+  StoreOptions options_;
+  StagedBytes bytes_;
   std::optional<encryption::DataKey> key_;  // of an encrypted put
   std::string key_name_;
-  uint32_t inline_bytes_ = 0;
-  Stage stage_;
-  std::optional<UploadLease> lease_;
+  std::optional<PackedBytes> packed_;
+  std::optional<StagedBytes::Uploaded> uploaded_;
+  bool begun_ = false;
   bool takes_calls_ = true;
 };
 

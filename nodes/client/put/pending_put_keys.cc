@@ -9,10 +9,6 @@ bool PendingPut::names_key() const {
   return !options_.encryption.key_name.empty() || !options_.encryption.customer_key.empty();
 }
 
-uint64_t PendingPut::stored_size(uint64_t plain_bytes) const {
-  return key_ ? metadata::stored_bytes_of(plain_bytes) : plain_bytes;
-}
-
 // Without `ask`, a client that has met no encrypted directory does not look up the layout: the
 // leader refuses a plain inline put or upload before any byte is stored. A packed put has to ask,
 // because its bytes reach the pack before the leader sees the put.
@@ -23,7 +19,7 @@ Task<Result<void>> PendingPut::choose_key(PutTarget& target, bool ask) {
     if (!ask && !layouts.may_be_encrypted(path_)) co_return Result<void>();
     const auto layout = co_await layouts.find(parts_.session, path_, target.object.has_value());
     if (!layout && layout.error().is(Code::kUnavailable))
-      co_return fail(source_.refusal(layout.error()));
+      co_return fail(bytes_.source().refusal(layout.error()));
     if (!layout) options_.pack = false;  // the put's own request will say what is wrong
     if (!layout || layout->encryption_key.empty()) co_return Result<void>();
     wanted.key_name = layout->encryption_key;

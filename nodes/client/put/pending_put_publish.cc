@@ -1,5 +1,4 @@
 // PendingPut: publishing the stored bytes, by PutInline, PutPacked or Publish.
-#include "core/base/check.h"
 #include "nodes/client/put/pending_put.h"
 #include "nodes/transport/lost_group.h"
 
@@ -19,7 +18,7 @@ bool is_refused_object(const PutResult& result) {
 
 }  // namespace
 
-// Each pass but the last moves the bytes to a later Stage, so there are at most four.
+// Each pass but the last adds a key or takes a later Way, so there are at most four.
 Task<Result<PutResult>> PendingPut::publish(Publication publication) {
   begin_call();
   std::optional<PutResult> result;
@@ -37,9 +36,8 @@ Task<Result<PutResult>> PendingPut::publish(Publication publication) {
 }
 
 PendingPut::Attempt PendingPut::publish_stage(Publication& publication) {
-  if (const auto* bytes = std::get_if<Inline>(&stage_)) return publish_inline(publication, *bytes);
-  if (const auto* bytes = std::get_if<Packed>(&stage_)) return publish_packed(publication, *bytes);
-  return publish_upload(publication, std::get<WrittenBlocks>(stage_));
+  if (bytes_.way() == Way::kInline) return publish_inline(publication);
+  return bytes_.way() == Way::kPack ? publish_packed(publication) : publish_upload(publication);
 }
 
 // Performs what makes the file; in a cluster that cannot keep its time of modification, without.
@@ -68,73 +66,67 @@ Task<Result<PutResult>> PendingPut::make_file(Operation operation, Publication& 
 }
 
 // A small file makes all its progress when it is published.
-PutResult PendingPut::small_result(PutResult made, uint64_t bytes) const {
+PutResult PendingPut::small_result(PutResult made) const {
   if (is_refused_object(made)) return made;
-  if (options_.progress) options_.progress(bytes);
-  made.bytes = bytes;
+  made.bytes = bytes_.small()->size();
+  if (options_.progress) options_.progress(made.bytes);
   return made;
 }
 
-PendingPut::Attempt PendingPut::publish_inline(Publication& publication, Inline bytes) {
+PendingPut::Attempt PendingPut::publish_inline(Publication& publication) {
   auto made = co_await make_file(metadata::PutInline{.policy = options_.policy,
-                                                     .content = std::string(bytes.stored.text()),
+                                                     .content = std::string(bytes_.stored().text()),
                                                      .block_bytes = options_.block_bytes,
                                                      .cell_bytes = options_.cell_bytes},
                                  publication);
-  if (made) co_return small_result(*std::move(made), bytes.plain.size());
+  if (made) co_return small_result(*std::move(made));
   CO_TRY(again, co_await must_encrypt_after_all(publication.target, made.error()));
   if (again) {
-    co_await store_small(publication.target, std::move(bytes.plain));
+    co_await bytes_.choose_way(key_);
     co_return std::nullopt;
   }
   if (!made.error().is(Code::kUnsupported)) co_return fail(std::move(made).error());
   // A cluster that is being upgraded does not know inline files yet.
-  upload_instead(std::move(bytes.plain));
+  bytes_.upload_instead();
   co_return std::nullopt;
 }
 
-PendingPut::Attempt PendingPut::publish_packed(Publication& publication, Packed bytes) {
+PendingPut::Attempt PendingPut::publish_packed(Publication& publication) {
   auto made = co_await make_file(metadata::PutPacked{.policy = options_.policy,
-                                                     .pack = bytes.place.pack,
-                                                     .block = bytes.place.block,
-                                                     .block_offset = bytes.place.block_offset,
-                                                     .length = stored_size(bytes.plain.size()),
-                                                     .receipt = std::move(bytes.place.receipt)},
+                                                     .pack = packed_->pack,
+                                                     .block = packed_->block,
+                                                     .block_offset = packed_->block_offset,
+                                                     .length = bytes_.stored().size(),
+                                                     .receipt = packed_->receipt},
                                  publication);
-  if (made) co_return small_result(*std::move(made), bytes.plain.size());
+  if (made) co_return small_result(*std::move(made));
   if (made.error().is(Code::kNoSpace)) parts_.packer.avoid(path_);
   if (leave_pack_after(made.error())) co_return std::nullopt;
   co_return fail(std::move(made).error());
 }
 
 bool PendingPut::leave_pack_after(const Error& error) {
-  const auto* packed = std::get_if<Packed>(&stage_);
-  if (packed == nullptr) return false;
+  if (bytes_.way() != Way::kPack || !packed_) return false;
   const bool refused_here = error.is(Code::kUnavailable) || error.is(Code::kNotFound) ||
                             error.is(Code::kUnsupported) ||
-                            (error.is(Code::kDenied) && !packed->place.receipt.empty());
+                            (error.is(Code::kDenied) && !packed_->receipt.empty());
   // An upload needs the same group.
   if (!refused_here || lacks_group(error)) return false;
   parts_.packer.forget(path_);
-  upload_instead(packed->plain);
+  bytes_.upload_instead();
   return true;
 }
 
-PendingPut::Attempt PendingPut::publish_upload(Publication& publication, WrittenBlocks blocks) {
-  CHECK(lease_.has_value(), "the blocks of {} were written without a lease", path_);
-  UploadLease& lease = *lease_;
-  lease.pause();
+PendingPut::Attempt PendingPut::publish_upload(Publication& publication) {
+  Lease& lease = *uploaded_->lease;
+  const WrittenBlocks& blocks = uploaded_->blocks;
   auto made = co_await make_file(
-      metadata::Publish{
-          .file = lease.upload().file, .epoch = lease.upload().epoch, .length = blocks.bytes},
+      metadata::Publish{.file = lease.id(), .epoch = lease.epoch(), .length = blocks.bytes},
       publication);
-  if (made && is_refused_object(*made)) {
-    lease.renew_in_background();
-    co_return *std::move(made);
-  }
-  if (made || made.error().is(Code::kUnknown)) lease.release();
+  if (made && is_refused_object(*made)) co_return *std::move(made);
+  if (made || made.error().is(Code::kUnknown)) lease.hand_over();
   if (made) {
-    made->bytes = source_.plain_bytes(blocks.bytes);
+    made->bytes = bytes_.source().plain_bytes(blocks.bytes);
     made->blocks_below_full_width = blocks.below_full_width;
     made->deduplicated_bytes = blocks.deduplicated_bytes;
     co_return *std::move(made);

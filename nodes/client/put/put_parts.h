@@ -5,11 +5,7 @@
 #include <cstdint>
 
 #include "nodes/client/api/options.h"
-
-namespace dogfs {
-class Env;
-class Nursery;
-}  // namespace dogfs
+#include "nodes/client/lease/lease.h"
 
 namespace dogfs::rpc {
 class Client;
@@ -20,7 +16,6 @@ namespace dogfs::nodes {
 class Packer;
 class PutKeys;
 class ServerHealth;
-class Session;
 
 struct PutParts {
   Env& env;
@@ -32,6 +27,8 @@ struct PutParts {
   uint64_t& copied_bytes;  // counts bytes that are copied on their way
   PutKeys& keys;
   Nursery* const& background;  // of Client::run(); null while that does not run
+
+  LeaseParts leases() const { return {env, session, background}; }
 };
 
 }  // namespace dogfs::nodes

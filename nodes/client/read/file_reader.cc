@@ -81,7 +81,7 @@ Task<Result<void>> FileReader::read_blocks() {
       co_return co_await deliver(piece);
     }
   }
-  FilePin hold(path_.env, places_->session(), places_->hold_request());
+  FilePin hold(path_.leases(places_->session()), places_->hold_request());
   // The rest of its blocks will have to be asked for.
   if (options_.hold && places_->incomplete()) CO_TRY_VOID(co_await hold.try_to_take());
   Result<void> copied;

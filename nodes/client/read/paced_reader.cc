@@ -27,7 +27,7 @@ PacedReader::PacedReader(ReadPath& path, std::shared_ptr<FilePlaces> places, Pac
       length_(std::min(options.length, places_->plain_length() -
                                            std::min(options.offset, places_->plain_length()))),
       series_{.check = BlockCheck(path.env)},
-      pin_(path.env, places_->session(), places_->hold_request()),
+      pin_(path.leases(places_->session()), places_->hold_request()),
       needs_pin_(options.hold && places_->length() > places_->head().size()),
       result_{.position = places_->position()} {}
 

@@ -65,7 +65,7 @@ Task<Result<GetResult>> PieceReader::read() {
   if (next_offset_ == end_) co_return result_;
   if (end_ - next_offset_ <= kPartBytes && end_ < places_->length())
     fetch_ahead(path_.readahead.after(places_->file().file, {next_offset_, end_ - next_offset_}));
-  FilePin hold(path_.env, places_->session(), places_->hold_request());
+  FilePin hold(path_.leases(places_->session()), places_->hold_request());
   if (options_.hold && places_->incomplete()) CO_TRY_VOID(co_await hold.try_to_take());
   Result<void> copied;
   co_await nursery(path_.env, [&](Nursery& children) {

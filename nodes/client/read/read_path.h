@@ -7,6 +7,7 @@
 
 #include "core/env/nursery.h"
 #include "nodes/client/api/options.h"
+#include "nodes/client/lease/lease.h"
 #include "nodes/client/read/block_readers.h"
 #include "nodes/client/read/cell_cache.h"
 #include "nodes/client/read/last_places.h"
@@ -30,6 +31,8 @@ struct ReadPath {
   void in_background(Task<> task) const {
     if (background != nullptr) background->spawn(std::move(task));
   }
+
+  LeaseParts leases(const Session& session) const { return {env, session, background}; }
 
   // Call it before the leader is asked for a name. It fetches the bytes that the name had last into
   // the cache, where the read finds them if the leader names the same blocks.

@@ -108,13 +108,13 @@ Task<> Expiry::expire_leases(Term term) {
     for (const auto& upload : page) {
       if (!judges(upload.file)) continue;
       const Instant heard = uploads_.try_emplace(upload.file, now()).first->second;
-      const bool is_claim = upload.epoch == metadata::kClaimEpoch;
+      const bool is_claim = upload.kind == metadata::LeaseKind::kClaim;
       if (now() - heard < (is_claim ? options_.claim_silence : options_.lease_silence)) {
         seen.emplace(upload.file, heard);
         continue;
       }
-      env_.log().info("the {} of file {} is silent, its {} ends", is_claim ? "mount" : "writer",
-                      upload.file.file, is_claim ? "claim" : "upload");
+      env_.log().info("the {} of file {} is silent, its {} ends", is_claim ? "mount" : "client",
+                      upload.file.file, lease_kind_name(upload.kind));
       const auto is_due = [this, file = upload.file,
                            silent = still_silent(term, uploads_, upload.file)] {
         return silent() && judges(file);

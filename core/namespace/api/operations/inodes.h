@@ -10,13 +10,11 @@
 #include <string>
 #include <vector>
 
+#include "core/namespace/api/leases.h"
 #include "core/namespace/api/operations/directories.h"
 #include "core/namespace/api/posix/inode_status.h"
 
 namespace dogfs::metadata {
-
-// Marks the pin of a claim; other pins have epoch 1.
-inline constexpr Epoch kClaimEpoch{3};
 
 // From this entry on the cluster keeps what mounts need: the times of directories, the names of
 // moved files, and removed files for half a minute. A repetition writes nothing.

@@ -9,6 +9,7 @@
 #include "core/namespace/rules/blocks/garbage.h"
 #include "core/namespace/rules/blocks/packs.h"
 #include "core/namespace/rules/posix/spans.h"
+#include "core/namespace/rules/tree/pins.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -37,7 +38,7 @@ BlockCopy::BlockCopy(Tables& tables, const EntryContext& entry, FileHandle sourc
     : tables_(tables), entry_(entry), source_(source), row_(row), end_(row.extents.size()) {
   if (!steps) return;
   const auto upload = steps->upload ? tables.file(*steps->upload) : std::nullopt;
-  if (upload && upload->epoch == kCopyEpoch && upload->client == entry.client) {
+  if (upload && upload->lease() == LeaseKind::kCopy && upload->client == entry.client) {
     const bool fits = begins_with(row.extents, upload->extents);
     (fits ? upload_ : outdated_) = steps->upload;
     if (fits) begin_ = upload->extents.size();
@@ -56,7 +57,7 @@ FileHandle BlockCopy::share(InodeId home, std::string_view name, const FileRow& 
 }
 
 Response BlockCopy::take_step(InodeId home, std::string_view name) {
-  if (!upload_ && tables_.uploads().size() >= limits::kUploadsMax)
+  if (!upload_ && !has_room_for_lease(tables_, LeaseKind::kCopy))
     return fail(Code::kUnavailable, "too many files are being written or held; try again later");
   const FileRow upload{
       .state = FileState::kUpload,

@@ -17,10 +17,6 @@
 
 namespace dogfs::metadata {
 
-// Marks the upload of a copy; other uploads have epoch 1. Such an upload can only be renewed and
-// abandoned, since a publication would hand out whole blocks without the checks of a copy.
-inline constexpr Epoch kCopyEpoch{2};
-
 // kTooLarge: one entry may not share so many blocks.
 Result<> check_shared_at_once(size_t blocks);
 

@@ -15,6 +15,7 @@
 #include "core/namespace/rules/tree/destination.h"
 #include "core/namespace/rules/tree/layouts.h"
 #include "core/namespace/rules/tree/permissions.h"
+#include "core/namespace/rules/tree/pins.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -205,7 +206,8 @@ Result<FileRow> held_upload(const Tables& tables, const EntryContext& entry, Fil
   TRY(row, upload(tables, file, epoch));
   if (row.holds && !or_hold)
     return fail(Code::kPrecondition, "{} is a hold, not an upload", file.file);
-  if (row.epoch == kCopyEpoch && !or_hold)
+  // A publication would hand out whole blocks without the checks of a copy.
+  if (row.lease() == LeaseKind::kCopy && !or_hold)
     return fail(Code::kPrecondition, "{} is an unfinished copy, not an upload", file.file);
   if (row.client != entry.client) {
     return fail(Code::kPrecondition, "upload {} belongs to client {}, not {}", file.file,
@@ -236,7 +238,7 @@ Response apply(Tables& tables, const EntryContext& entry, const StartUpload& ope
   if (auto refusal = to.refusal()) return *std::move(refusal);
   if (!operation.encrypted && !to.layout().encryption_key.empty() && !MUTANT("M255"))
     return plain_put_refused(to.path());
-  if (tables.uploads().size() >= limits::kUploadsMax) {
+  if (!has_room_for_lease(tables, LeaseKind::kUpload)) {
     return fail(Code::kUnavailable,
                 "{} files are being written, which is the most; try again later",
                 limits::kUploadsMax);

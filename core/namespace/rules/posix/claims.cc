@@ -5,6 +5,7 @@
 #include "core/base/mutation.h"
 #include "core/namespace/rules/blocks/garbage.h"
 #include "core/namespace/rules/posix/inodes.h"
+#include "core/namespace/rules/tree/pins.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -28,7 +29,7 @@ Result<InodeChanged> claim_file(Tables& tables, const EntryContext& entry, const
   if (!check_open_access(entry.asker, *row, Access::kWrite, name.opening.path))
     TRY_VOID(check_open_access(entry.asker, *row, Access::kRead, name.opening.path));
   const Slot slot = slot_of(name.file.file);
-  if (tables.uploads().size() >= limits::kUploadsMax || !tables.has_inodes(slot))
+  if (!has_room_for_lease(tables, LeaseKind::kClaim) || !tables.has_inodes(slot))
     return obstructed(Obstacle::kTooManyLocks, "too many files are being written or held");
   const FileHandle claim{name.file.home, tables.new_inode(slot)};
   tables.put(claim, FileRow{.state = FileState::kUpload,

@@ -6,6 +6,7 @@
 #include "core/namespace/rules/encryption/encrypted_files.h"
 #include "core/namespace/rules/posix/inodes.h"
 #include "core/namespace/rules/tree/layouts.h"
+#include "core/namespace/rules/tree/pins.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -129,7 +130,7 @@ Response start_payload(Tables& tables, const EntryContext& entry, const InodeNam
   const FileRow& file = found.row;
   TRY_VOID(check_open_access(entry.asker, file, Access::kWrite, name.opening.path));
   const Slot slot = slot_of(name.file.file);
-  if (tables.uploads().size() >= limits::kUploadsMax || !tables.has_inodes(slot))
+  if (!has_room_for_lease(tables, LeaseKind::kUpload) || !tables.has_inodes(slot))
     return fail(Code::kUnavailable, "too many files are being written or held; try again later");
   TRY_VOID(placement::check_fits(tables.map(), file.policy));
   const FileHandle upload{name.file.home, tables.new_inode(slot)};

@@ -55,10 +55,10 @@ Result<> check_pins(const FileRows& files) {
   std::map<FileHandle, std::set<InodeId>> claims;
   std::map<FileHandle, std::map<uint64_t, uint32_t>> pins;
   for (const auto& [pin, row] : files) {
-    if (!row.holds || (row.epoch != kClaimEpoch && row.cuts == 0)) continue;
+    if (!row.holds || (row.lease() != LeaseKind::kClaim && row.cuts == 0)) continue;
     if (!files.contains(*row.holds)) return wrong_file(pin, "is a pin on a file that is gone");
-    row.epoch == kClaimEpoch ? void(claims[*row.holds].insert(pin.file))
-                             : void(++pins[*row.holds][row.cuts - 1]);
+    row.lease() == LeaseKind::kClaim ? void(claims[*row.holds].insert(pin.file))
+                                     : void(++pins[*row.holds][row.cuts - 1]);
   }
   for (const auto& [file, row] : files) {
     const std::set<InodeId> own = std::move(claims[file]);

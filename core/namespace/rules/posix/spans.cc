@@ -45,7 +45,7 @@ std::optional<uint64_t> hold_contents(FileHandle file, FileRow& row, uint64_t co
 // The row of a pin that is counted has one cut more than the bytes that it holds.
 bool release_pin(Tables& tables, const EntryContext& entry, InodeId pin, const FileRow& pin_row,
                  FileRow& row) {
-  if (pin_row.epoch == kClaimEpoch) {
+  if (pin_row.lease() == LeaseKind::kClaim) {
     --row.posix.claims;
     // Mutant M505: the locks of a dead mount stay.
     if (!MUTANT("M505"))

@@ -1,9 +1,15 @@
 #include "core/namespace/rules/tree/pins.h"
 
+#include "core/namespace/api/cluster_version.h"
 #include "core/namespace/rules/posix/spans.h"
 #include "core/namespace/rules/tree/permissions.h"
 
 namespace dogfs::metadata {
+
+bool has_room_for_lease(const Tables& tables, LeaseKind kind) {
+  const bool by_kind = tables.settings().settings.cluster_version >= kLeaseKindsVersion;
+  return (by_kind ? tables.leases(kind) : tables.uploads().size()) < limits::kUploadsMax;
+}
 
 Response apply(Tables& tables, const EntryContext& entry, const HoldFile& operation) {
   auto pinned = tables.file(operation.file);
@@ -12,7 +18,7 @@ Response apply(Tables& tables, const EntryContext& entry, const HoldFile& operat
   TRY_VOID(
       check_access(entry.asker, pinned->attributes, EntryKind::kFile, Access::kRead, "the file"));
   const Slot slot = slot_of(operation.file.file);
-  if (tables.uploads().size() >= limits::kUploadsMax || !tables.has_inodes(slot))
+  if (!has_room_for_lease(tables, LeaseKind::kPin) || !tables.has_inodes(slot))
     return fail(Code::kUnavailable, "too many files are being written or held; try again later");
   std::optional<uint64_t> cuts;
   if (tables.serves_mounts()) {

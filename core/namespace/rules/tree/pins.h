@@ -8,6 +8,10 @@
 
 namespace dogfs::metadata {
 
+// Whether the group can take one more lease. Each kind has its own limit, so that open files never
+// refuse a put.
+bool has_room_for_lease(const Tables& tables, LeaseKind kind);
+
 Response apply(Tables& tables, const EntryContext& entry, const HoldFile& operation);
 
 }  // namespace dogfs::metadata

@@ -1,0 +1,61 @@
+#pragma once
+// StagedBytes: the bytes of one put, or of one write of a mount, on their way to where nobody sees
+// them yet. It alone chooses between the log entry, a pack and an upload, encrypts the bytes, and
+// writes the blocks. The owner knows the target: it supplies the key, the pack and the upload, and
+// then publishes the bytes. One thread; one call at a time, in the order of their declarations.
+
+#include <memory>
+#include <optional>
+
+#include "nodes/client/lease/lease.h"
+#include "nodes/client/put/file_writer.h"
+
+namespace dogfs::nodes {
+
+// In the order in which a writer falls back on them.
+enum class Way : uint8_t { kInline, kPack, kUpload };
+
+class StagedBytes {
+ public:
+  // All three outlive it. `options.pack` may be cleared until choose_way().
+  StagedBytes(const PutParts& parts, ByteSource& source, const StoreOptions& options)
+      : parts_(parts), source_(parts, source), options_(options) {}
+
+  // Reads all of the source, if it is short enough to be inline or packed. Errors of the source.
+  // Without this call the bytes are uploaded.
+  Task<Result<void>> read_if_small(size_t inline_bytes);
+  // The plain bytes, if they were read whole.
+  const std::optional<Buffer>& small() const { return small_; }
+
+  // May be repeated with a key, after plain inline bytes were refused.
+  Task<> choose_way(std::optional<encryption::DataKey> key);
+  Way way() const { return way_; }
+  // The bytes for the log entry or the pack, encrypted if there is a key.
+  const Buffer& stored() const { return stored_; }
+  // The entry or the pack does not take the bytes.
+  void upload_instead() { way_ = Way::kUpload; }
+
+  // Writes and commits all blocks. The lease is kept until the caller ends it; after an error it is
+  // abandoned.
+  struct Uploaded {
+    WrittenBlocks blocks;
+    std::unique_ptr<Lease> lease;
+  };
+  Task<Result<Uploaded>> upload(metadata::UploadStarted started,
+                                std::optional<encryption::DataKey> key);
+
+  const PutSource& source() const { return source_; }
+
+ private:
+  bool may_pack() const;
+
+  const PutParts& parts_;
+  PutSource source_;
+  const StoreOptions& options_;
+  size_t inline_bytes_ = 0;
+  std::optional<Buffer> small_;
+  Way way_ = Way::kUpload;
+  Buffer stored_;
+};
+
+}  // namespace dogfs::nodes
