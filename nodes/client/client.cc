@@ -20,7 +20,7 @@
 #include "nodes/client/put/pending_put.h"
 #include "nodes/client/put/put_keys.h"
 #include "nodes/client/read/append_tail.h"
-#include "nodes/client/read/decrypting_reader.h"
+#include "nodes/client/read/file_reader.h"
 #include "nodes/client/read/paced_reader.h"
 #include "nodes/client/tree_steps.h"
 #include "nodes/transport/metadata_calls.h"

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "core/base/digest.h"
-#include "nodes/client/read/decrypting_reader.h"
+#include "nodes/client/read/file_reader.h"
 
 namespace dogfs::nodes {
 namespace {

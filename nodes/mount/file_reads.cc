@@ -1,7 +1,7 @@
 #include "nodes/mount/file_reads.h"
 
-#include "nodes/client/read/decrypting_reader.h"
 #include "nodes/client/read/file_places.h"
+#include "nodes/client/read/file_reader.h"
 #include "nodes/mount/errors.h"
 
 namespace dogfs::mount {

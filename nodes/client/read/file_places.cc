@@ -11,7 +11,7 @@ namespace dogfs::nodes {
 namespace {
 
 constexpr size_t kKnownExtentsMax = 16 * limits::kBlocksPerLocation;
-constexpr std::string_view kChangedMeanwhile = "while it was read; read it again";
+constexpr size_t kKnownPiecesMax = 4 * limits::kBlocksPerLocation;  // written in place
 constexpr Duration kRefreshEvery = 5s;
 
 bool has_byte(const metadata::LocatedBlock& extent, uint64_t offset) {
@@ -36,12 +36,13 @@ bool still_gives(const metadata::LocatedBlock& now, const metadata::LocatedBlock
 }
 
 Error changed_meanwhile(std::string_view how) {
-  return {Code::kUnavailable, fmt::format("the file was {} {}", how, kChangedMeanwhile)};
+  return {Code::kUnavailable, fmt::format("the file was {} while it was read; read it again", how),
+          Reason::kChangedMeanwhile};
 }
 
 }  // namespace
 
-bool is_changed_meanwhile(const Error& error) { return error.message.ends_with(kChangedMeanwhile); }
+bool is_changed_meanwhile(const Error& error) { return error.is(Reason::kChangedMeanwhile); }
 
 // What is appended to the file belongs to it as far as it goes now. Of a file of many blocks the
 // first answer says nothing of the last one.
@@ -99,12 +100,65 @@ FilePlaces::FilePlaces(ReadPath& path, const Session& session, metadata::FileLoc
       plain_length_(location.plain_length.value_or(length_)),
       end_(location.plain_length ? length_ : std::min(end, length_)),
       asked_(path.env.now()) {
-  pieces_.learn(location);
-  learn(std::move(location.blocks), 0);
-  if (!location.plain_length && location.segments.empty()) return;
-  encryption_.emplace();
+  if (location.plain_length || !location.segments.empty()) encryption_.emplace();
   if (!location.segments.empty()) encryption_->key = location.segments.front().segment.key;
-  learn(std::move(location.segments));
+  learn_pieces(location);
+  if (in_pieces_) return;
+  if (!encryption_) learn(FilePiece{.plain = {0, length_}, .head = head_});
+  learn(std::move(location.blocks), 0);
+}
+
+void FilePlaces::learn_pieces(metadata::FileLocation& location) {
+  if (!in_pieces_) {
+    for (auto& [segment, offset, stored_offset, data_key] : location.segments)
+      learn(FilePiece{.plain = {offset, segment.length},
+                      .sealed = metadata::SegmentSlice{std::move(segment.key), 0, segment.written},
+                      .data_key = std::move(data_key),
+                      .stored_offset = stored_offset,
+                      .head = head_});
+    return;
+  }
+  if (pieces_.size() >= kKnownPiecesMax) pieces_.clear();
+  auto block = location.blocks.begin();
+  for (metadata::LocatedPiece& located : location.pieces) {
+    FilePiece piece{.plain = {located.offset, located.length},
+                    .sealed = std::move(located.sealed),
+                    .data_key = std::move(located.data_key),
+                    .is_hole = located.is_hole(),
+                    .head = Buffer::take(std::move(located.content))};
+    uint64_t stored = piece.head.size();
+    for (; piece.extents.size() < located.blocks && block != location.blocks.end(); ++block) {
+      block->file_offset = std::exchange(stored, stored + block->length);
+      piece.extents.push_back(
+          std::make_shared<const KnownExtent>(std::move(*block), path_.env.now()));
+    }
+    learn(std::move(piece));
+  }
+}
+
+// It replaces the pieces that it overlaps. An impossible piece stays unknown.
+void FilePlaces::learn(FilePiece piece) {
+  const ec::ByteRange range = piece.plain;
+  if (range.end() <= range.offset ||
+      (piece.sealed && piece.sealed->start + range.length > piece.sealed->written))
+    return;
+  const Piece first = known_piece(range.offset);
+  pieces_.erase(pieces_.lower_bound(first ? first->plain.offset : range.offset),
+                pieces_.lower_bound(range.end()));
+  pieces_.emplace(range.offset, std::make_shared<const FilePiece>(std::move(piece)));
+}
+
+FilePlaces::Piece FilePlaces::known_piece(uint64_t offset) const {
+  const auto behind = pieces_.upper_bound(offset);
+  if (behind == pieces_.begin()) return nullptr;
+  const Piece& piece = std::prev(behind)->second;
+  return offset < piece->plain.end() ? piece : nullptr;
+}
+
+FilePlaces::Extent FilePlaces::known_extent(const FilePiece& piece, uint64_t stored_offset) const {
+  for (const Extent& extent : piece.extents)
+    if (has_byte(*extent, stored_offset)) return extent;
+  return known(stored_offset);
 }
 
 FilePlaces::Extent FilePlaces::known(uint64_t offset) const {
@@ -134,80 +188,59 @@ Task<Result<metadata::FileLocation>> FilePlaces::ask(metadata::LocateQuery query
 }
 
 // The file may have been cut and have grown again.
-Task<Result<FilePlaces::Extent>> FilePlaces::find(uint64_t offset) {
-  if (auto extent = known(offset)) co_return extent;
-  CO_TRY(location, co_await ask(offset));
-  if ((contents_ != 0 && location.contents != contents_) || offset >= location.length)
+Task<Result<void>> FilePlaces::find_extent(uint64_t stored_offset) {
+  if (in_pieces_) co_return fail(Code::kCorrupt, "a piece of the file has too few blocks");
+  CO_TRY(location, co_await ask(stored_offset));
+  if ((contents_ != 0 && location.contents != contents_) || stored_offset >= location.length)
     co_return fail(changed_meanwhile("changed"));
-  learn(std::move(location.blocks), offset);
-  if (auto extent = known(offset)) co_return extent;
-  co_return fail(Code::kCorrupt, "the file has no block at offset {}", offset);
+  learn(std::move(location.blocks), stored_offset);
+  if (known(stored_offset)) co_return Result<void>();
+  co_return fail(Code::kCorrupt, "the file has no block at offset {}", stored_offset);
 }
 
-Task<Result<KnownPieces::Piece>> FilePlaces::find_piece(ec::ByteRange range) {
-  if (auto piece = pieces_.at(range.offset)) co_return piece;
-  co_return co_await ask_for_piece(range);
-}
-
-// The answer goes a little beyond a short range, for readahead.
-Task<Result<KnownPieces::Piece>> FilePlaces::ask_for_piece(ec::ByteRange range) {
-  const uint64_t length = std::max<uint64_t>(range.length, path_.options.read_ahead);
-  CO_TRY(location, co_await ask(metadata::LocateQuery{
-                       .file = file_, .offset = range.offset, .length = length}));
+// The answer goes beyond a short range, for readahead.
+Task<Result<void>> FilePlaces::find_piece(ec::ByteRange range) {
+  metadata::LocateQuery query{
+      .file = file_, .offset = range.offset, .reading = metadata::Reading::kPlain};
+  if (in_pieces_) query.length = std::max<uint64_t>(range.length, path_.options.read_ahead);
+  CO_TRY(location, co_await ask(std::move(query)));
   if (location.contents != contents_) co_return fail(changed_meanwhile("changed"));
-  pieces_.learn(location);
-  if (auto piece = pieces_.at(range.offset)) co_return piece;
+  learn_pieces(location);
+  if (known_piece(range.offset)) co_return Result<void>();
   co_return fail(Code::kCorrupt, "the file has no piece at offset {}", range.offset);
 }
 
-Task<Result<KnownPieces::Piece>> FilePlaces::relocate_piece(KnownPieces::Piece failed,
-                                                            ec::ByteRange range) {
-  const auto is_moved = [&](const KnownPieces::Piece& now) {
-    return now && !std::ranges::equal(now->stored, failed->stored, same_places);
+Task<Result<bool>> FilePlaces::relocate(Spot failed) {
+  return in_pieces_ ? relocate_piece(std::move(failed.piece), failed.offset)
+                    : relocate_extent(std::move(failed.extent), failed.stored_offset);
+}
+
+// A merge may have stored the same bytes as other pieces, under other keys.
+Task<Result<bool>> FilePlaces::relocate_piece(Piece failed, uint64_t offset) {
+  const auto has_moved = [&] {
+    const auto same = [](const Extent& a, const Extent& b) { return same_places(*a, *b); };
+    const Piece now = known_piece(offset);
+    return now && !std::ranges::equal(now->extents, failed->extents, same);
   };
-  if (auto newer = pieces_.at(range.offset); is_moved(newer)) co_return newer;
+  if (has_moved()) co_return true;
   ++path_.counts.relocations;
-  CO_TRY(now, co_await ask_for_piece(range));
-  co_return is_moved(now) ? now : nullptr;
-}
-
-const metadata::LocatedSegment* FilePlaces::known_segment(uint64_t offset) const {
-  const auto behind = segments_.upper_bound(offset);
-  if (behind == segments_.begin()) return nullptr;
-  const metadata::LocatedSegment& located = std::prev(behind)->second;
-  return offset - located.offset < located.segment.length ? &located : nullptr;
-}
-
-void FilePlaces::learn(std::vector<metadata::LocatedSegment> segments) {
-  for (metadata::LocatedSegment& located : segments) {
-    const uint64_t offset = located.offset;
-    if (located.segment.length <= located.segment.written)
-      segments_.try_emplace(offset, std::move(located));
-  }
-}
-
-Task<Result<metadata::LocatedSegment>> FilePlaces::segment(uint64_t offset) {
-  if (const auto* located = known_segment(offset)) co_return *located;
-  CO_TRY(location, co_await ask(metadata::LocateQuery{
-                       .file = file_, .offset = offset, .reading = metadata::Reading::kPlain}));
-  if (location.contents != contents_) co_return fail(changed_meanwhile("changed"));
-  learn(std::move(location.segments));
-  if (const auto* located = known_segment(offset)) co_return *located;
-  co_return fail(Code::kCorrupt, "the encrypted file has no segment at offset {}", offset);
+  CO_TRY_VOID(co_await find_piece({offset, 1}));
+  co_return has_moved();
 }
 
 // The bytes of a block never change, so the same block will do, whatever became of the file. Those
 // of a pack go to another block, which has them if the file's bytes are still the same.
-Task<Result<FilePlaces::Extent>> FilePlaces::relocate(Extent failed, uint64_t offset) {
-  if (auto newer = known(offset); newer && !same_places(*newer, *failed)) co_return newer;
+Task<Result<bool>> FilePlaces::relocate_extent(Extent failed, uint64_t offset) {
+  if (auto newer = known(offset); newer && !same_places(*newer, *failed)) co_return true;
   ++path_.counts.relocations;
   auto location = co_await ask(offset);
   if (!location && (gone_ || location.error().is(Code::kDenied)))
     co_return fail(std::move(location).error());
   // Without the leader's word, shards that are not where they were may only have moved.
   if (!location)
-    co_return fail(Code::kUnavailable, "block {} cannot be read where it was last, and {}",
-                   failed->block, location.error().message);
+    co_return fail(Code::kUnavailable, location.error(),
+                   "block {} cannot be read where it was last, and {}", failed->block,
+                   location.error().message);
   std::vector<metadata::LocatedBlock>& blocks = location->blocks;
   if (blocks.empty()) co_return fail(changed_meanwhile("changed"));
   // Planted bug M196: an open file takes the blocks that the file has by now.
@@ -224,7 +257,7 @@ Task<Result<FilePlaces::Extent>> FilePlaces::relocate(Extent failed, uint64_t of
   }
   learn(std::move(blocks), offset);
   auto now = known(offset);
-  co_return now && !same_places(*now, *failed) ? now : nullptr;
+  co_return now && !same_places(*now, *failed);
 }
 
 bool FilePlaces::ends_open() const {
@@ -233,7 +266,7 @@ bool FilePlaces::ends_open() const {
   return !last || last->state != metadata::LocatedState::kSealed;
 }
 
-bool FilePlaces::may_have_moved(const Located& extent) const {
+bool FilePlaces::may_have_moved(const KnownExtent& extent) const {
   return path_.env.now() - extent.when >= kRefreshEvery;
 }
 
@@ -261,7 +294,8 @@ void FilePlaces::learn(std::vector<metadata::LocatedBlock> blocks, uint64_t near
     auto first = extents_.lower_bound(begin);
     if (first != extents_.begin() && has_byte(*std::prev(first)->second, begin)) --first;
     extents_.erase(first, extents_.lower_bound(begin + block.length));
-    extents_.emplace(begin, std::make_shared<const Located>(Located{std::move(block), now}));
+    extents_.emplace(begin,
+                     std::make_shared<const KnownExtent>(KnownExtent{std::move(block), now}));
   }
   while (extents_.size() > kKnownExtentsMax) {
     const auto last = std::prev(extents_.end());

@@ -8,7 +8,7 @@
 #include <memory>
 #include <vector>
 
-#include "nodes/client/read/known_pieces.h"
+#include "nodes/client/read/file_piece.h"
 #include "nodes/client/read/read_path.h"
 #include "nodes/transport/session.h"
 
@@ -19,10 +19,8 @@ bool is_changed_meanwhile(const Error& error);
 
 class FilePlaces {
  public:
-  struct Located : metadata::LocatedBlock {
-    Instant when;
-  };
-  using Extent = std::shared_ptr<const Located>;
+  using Extent = std::shared_ptr<const KnownExtent>;
+  using Piece = std::shared_ptr<const FilePiece>;
 
   // The file as it is now, for reads within the range of the query. Errors of a LocateQuery. The
   // answer becomes the last places of the name `guessed_as`.
@@ -34,7 +32,7 @@ class FilePlaces {
 
   metadata::FileHandle file() const { return file_; }
   const metadata::Opening& opening() const { return opening_; }
-  uint64_t length() const { return length_; }  // stored bytes, as all offsets but segment()'s
+  uint64_t length() const { return length_; }  // stored bytes, unless it was written in place
   uint64_t plain_length() const { return plain_length_; }
   // Without the name of its key.
   const std::optional<metadata::FileEncryption>& encryption() const { return encryption_; }
@@ -52,26 +50,26 @@ class FilePlaces {
   // For a pin on this version.
   metadata::HoldFile hold_request() const { return {file_, opening_, contents_}; }
 
-  // The file was written in place. It is then read by the next three functions, and not by extents.
-  bool in_pieces() const { return in_pieces_; }
-  KnownPieces::Piece known_piece(uint64_t offset) const { return pieces_.at(offset); }
-  // The piece with the first byte of the range, which the caller is about to read. Errors of
-  // find().
-  Task<Result<KnownPieces::Piece>> find_piece(ec::ByteRange range);
-  // After a read of that piece has failed: its new places, or null if they are the same.
-  Task<Result<KnownPieces::Piece>> relocate_piece(KnownPieces::Piece failed, ec::ByteRange range);
+  // The piece with this plain byte, and the extent with a stored byte of a piece; null if unknown.
+  Piece known_piece(uint64_t offset) const;
+  Extent known_extent(const FilePiece& piece, uint64_t stored_offset) const;
+  // These ask the leader, and make the piece with the first byte of the range, or the extent,
+  // known. kUnavailable: the file was changed, or no leader answers.
+  Task<Result<void>> find_piece(ec::ByteRange range);
+  Task<Result<void>> find_extent(uint64_t stored_offset);
 
-  // The extent that has the byte at `offset`; null if it is not known.
-  Extent known(uint64_t offset) const;
-  // The same, and asks if it must. kUnavailable: the file was changed, or no leader answers.
-  Task<Result<Extent>> find(uint64_t offset);
-  // Of an encrypted file: the segment that has this plain byte. Errors as of find().
-  Task<Result<metadata::LocatedSegment>> segment(uint64_t offset);
-  // After a read of this extent has failed at `offset`: its new places, or null if there are none.
-  // kUnavailable: the file was changed and has lost this block, or no leader answers.
-  Task<Result<Extent>> relocate(Extent failed, uint64_t offset);
+  // Where a read has met trouble.
+  struct Spot {
+    Piece piece;
+    uint64_t offset = 0;  // plain, in the piece
+    Extent extent;
+    uint64_t stored_offset = 0;  // in the extent
+  };
+  // True: other places are known now. kUnavailable: the file was changed and has lost these bytes,
+  // or no leader answers.
+  Task<Result<bool>> relocate(Spot failed);
   // Whether the extent was located so long ago that repairs may have moved its shards since.
-  bool may_have_moved(const Located& extent) const;
+  bool may_have_moved(const KnownExtent& extent) const;
   // For places that still work, though not all of them. True at most every few seconds.
   bool take_refresh_turn();
   // Saves memory: of many extents it forgets all but a few around this offset.
@@ -80,9 +78,11 @@ class FilePlaces {
  private:
   Task<Result<metadata::FileLocation>> ask(uint64_t offset);
   Task<Result<metadata::FileLocation>> ask(metadata::LocateQuery query);
-  Task<Result<KnownPieces::Piece>> ask_for_piece(ec::ByteRange range);
-  const metadata::LocatedSegment* known_segment(uint64_t offset) const;
-  void learn(std::vector<metadata::LocatedSegment> segments);
+  Extent known(uint64_t offset) const;
+  Task<Result<bool>> relocate_piece(Piece failed, uint64_t offset);
+  Task<Result<bool>> relocate_extent(Extent failed, uint64_t offset);
+  void learn_pieces(metadata::FileLocation& location);
+  void learn(FilePiece piece);
   void learn(std::vector<metadata::LocatedBlock> blocks, uint64_t near);
 
   ReadPath& path_;
@@ -92,15 +92,14 @@ class FilePlaces {
   const uint64_t contents_;  // names the bytes of this version; 0: the leader does not say
   const Buffer head_;
   const bool incomplete_;
-  const bool in_pieces_;
+  const bool in_pieces_;  // it was written in place
   const uint64_t length_;
   const uint64_t plain_length_;
   const uint64_t end_;
   LogIndex position_;
-  std::map<uint64_t, Extent> extents_;  // by file offset; no two overlap
+  std::map<uint64_t, Extent> extents_;  // by stored offset; no two overlap
   std::optional<metadata::FileEncryption> encryption_;
-  std::map<uint64_t, metadata::LocatedSegment> segments_;  // by plain offset
-  KnownPieces pieces_;
+  std::map<uint64_t, Piece> pieces_;  // by plain offset; no two overlap
   Instant asked_;
   bool gone_ = false;
 };

@@ -4,6 +4,7 @@
 #include <deque>
 
 #include "core/base/mutation.h"
+#include "core/encryption/data_keys.h"
 #include "core/env/nursery.h"
 #include "nodes/client/lease/file_pin.h"
 #include "nodes/transport/open_commands.h"
@@ -11,23 +12,24 @@
 namespace dogfs::nodes {
 namespace {
 
-constexpr uint64_t kPieceBytes = 2 * limits::kMiB;
-static_assert(kPieceBytes <= limits::kShardReadBytesMax, "a replica is read in such pieces");
+constexpr uint64_t kPartBytes = 2 * limits::kMiB;
+static_assert(kPartBytes <= limits::kShardReadBytesMax, "a replica is read in such parts");
+constexpr size_t kPartsAheadMax = 64;
 constexpr int kRelocationsMax = 2;
 constexpr int kNewCapabilitiesMax = 8;
 constexpr Duration kVerdictsTake = 500ms;
 constexpr Duration kDisownLimit = 5s;
 
-// The first piece of the file's bytes from `offset` to `end`. It ends with the extent, with the
+// The first part of the stored bytes from `offset` to `end`. It ends with the extent, with the
 // range if that is short, or else at a boundary of stripes.
-ec::ByteRange first_piece(const metadata::LocatedBlock& extent, uint64_t offset, uint64_t end) {
+ec::ByteRange first_part(const KnownExtent& extent, uint64_t offset, uint64_t end) {
   const uint64_t rest = std::min(end, extent.file_offset + extent.length) - offset;
-  if (rest <= kPieceBytes) return {offset, rest};
+  if (rest <= kPartBytes) return {offset, rest};
   const uint64_t stripe =
       std::max<uint64_t>(1, uint64_t{extent.policy.data_shards()} * extent.cell_bytes);
-  const uint64_t piece = std::max<uint64_t>(1, kPieceBytes / stripe) * stripe;
-  const uint64_t begin = extent.block_offset + (offset - extent.file_offset);
-  return {offset, std::min(rest, piece - begin % piece)};
+  const uint64_t part = std::max<uint64_t>(1, kPartBytes / stripe) * stripe;
+  const uint64_t begin = extent.in_block(offset);
+  return {offset, std::min(rest, part - begin % part)};
 }
 
 // So that nobody is given for their own bytes what was read as others. Whether that is heard or
@@ -37,8 +39,20 @@ Task<> disown(MetadataCalls& calls, metadata::DisownBlock block) {
 }
 
 // A file that stays open learns of repairs, and of servers that are back.
-Task<> refresh(std::shared_ptr<FilePlaces> places, FilePlaces::Extent extent, uint64_t offset) {
-  (void)co_await places->relocate(std::move(extent), offset);
+Task<> refresh(std::shared_ptr<FilePlaces> places, FilePlaces::Spot spot) {
+  (void)co_await places->relocate(std::move(spot));
+}
+
+ec::ByteRange range_behind(ec::ByteRange range, uint64_t bytes) {
+  bytes = std::min(bytes, range.length);
+  return {range.offset + bytes, range.length - bytes};
+}
+
+Result<crypto::Key> data_key_of(const FilePiece& piece, const std::string& customer_key) {
+  if (piece.sealed->key.by_customer())
+    return encryption::customer_data_key(customer_key, piece.sealed->key);
+  if (const auto key = crypto::key_from(piece.data_key)) return *key;
+  return fail(Code::kCorrupt, "the metadata server sent no key for the file");
 }
 
 }  // namespace
@@ -49,181 +63,232 @@ FileReader::FileReader(ReadPath& path, std::shared_ptr<FilePlaces> places, ByteS
       places_(std::move(places)),
       sink_(sink),
       options_(options),
-      next_offset_(std::min(options.offset, places_->length())),
-      end_(next_offset_ + std::min(options.length, places_->length() - next_offset_)),
+      rest_(range_behind({0, places_->plain_length()}, options.offset)),
       own_series_{.check = BlockCheck(path.env)},
       series_(series != nullptr ? *series : own_series_),
-      result_{.position = places_->position()} {}
+      result_{.position = places_->position()} {
+  rest_.length = std::min(rest_.length, options.length);
+}
 
 Task<Result<GetResult>> FileReader::read() {
-  const Buffer& head = places_->head();
-  if (next_offset_ < std::min<uint64_t>(end_, head.size())) {
-    const uint64_t length = std::min<uint64_t>(end_, head.size()) - next_offset_;
-    CO_TRY_VOID(co_await sink_.write(head.slice(next_offset_, length)));
-    next_offset_ += length;
-    result_.bytes = length;
-    if (options_.progress) options_.progress(result_.bytes);
-  }
-  if (next_offset_ < end_) CO_TRY_VOID(co_await read_blocks());
+  CO_TRY_VOID(encryption::check_customer_key(places_->encryption(), options_.customer_key));
+  if (rest_.empty()) co_return result_;
+  // A series chooses by itself how much to fetch.
+  if (rest_.length <= kPartBytes && rest_.end() < places_->plain_length() && !series_.reached)
+    fetch_ahead(path_.readahead.after(places_->file().file, rest_));
+  Walk walk{rest_};
+  const bool needs_pin = options_.hold && !(next_part(walk) && walk.ended());
+  co_await (needs_pin ? copy_pinned() : copy());
+  CO_TRY_VOID(outcome_);
+  result_.rebuilt_bytes = std::min(result_.rebuilt_bytes, result_.bytes);
   co_return result_;
 }
 
-Task<Result<void>> FileReader::read_blocks() {
-  const ec::ByteRange range{next_offset_, end_ - next_offset_};
-  if (range.length <= kPieceBytes) {
-    // A series chooses by itself how much to fetch.
-    if (end_ < places_->length() && !series_.reached)
-      fetch_ahead(path_.readahead.after(places_->file().file, range));
-    if (auto extent = places_->known(range.offset);
-        extent && first_piece(*extent, range.offset, end_) == range) {
-      Piece piece(path_.env, std::move(extent), range);
-      CO_TRY_VOID(co_await fetch_parts(piece));
-      co_return co_await deliver(piece);
-    }
+// Absent: the walk has ended, or the leader has to be asked for its next piece or extent.
+std::optional<FileReader::Part> FileReader::next_part(Walk& walk) const {
+  if (walk.ended()) return std::nullopt;
+  if (walk.stored.empty()) {
+    walk.piece = places_->known_piece(walk.plain.offset);
+    if (!walk.piece) return std::nullopt;
+    const uint64_t length = std::min(walk.plain.end(), walk.piece->plain.end()) - walk.plain.offset;
+    walk.stored = walk.piece->stored_range({walk.plain.offset, length});
+    walk.plain = range_behind(walk.plain, length);
   }
-  FilePin hold(path_.leases(places_->session()), places_->hold_request());
-  // The rest of its blocks will have to be asked for.
-  if (options_.hold && places_->incomplete()) CO_TRY_VOID(co_await hold.try_to_take());
-  Result<void> copied;
-  co_await nursery(path_.env, [&](Nursery& children) {
-    if (options_.hold) children.spawn(hold.keep());
-    return copy(children, copied);
-  });
-  co_await hold.release();
-  co_return copied;
-}
-
-Task<> FileReader::copy(Nursery& children, Result<void>& copied) {
-  copied = co_await copy_all(children);
-}
-
-Task<Result<void>> FileReader::copy_all(Nursery& children) {
-  std::deque<std::shared_ptr<Piece>> pieces;  // asked for and not delivered
-  uint64_t bytes_ahead = 0;
-  for (;;) {
-    while (next_offset_ < end_ && (pieces.size() < 2 || bytes_ahead < path_.options.read_ahead)) {
-      CO_TRY(extent, co_await places_->find(next_offset_));
-      const ec::ByteRange range = first_piece(*extent, next_offset_, end_);
-      pieces.push_back(std::make_shared<Piece>(path_.env, std::move(extent), range));
-      children.spawn(fetch(pieces.back()));
-      next_offset_ += range.length;
-      bytes_ahead += range.length;
-    }
-    if (pieces.empty()) co_return Result<void>();
-    Piece& piece = *pieces.front();
-    co_await piece.done.wait();
-    CO_TRY_VOID(piece.fetched);
-    CO_TRY_VOID(co_await deliver(piece));
-    bytes_ahead -= piece.range.length;
-    pieces.pop_front();
+  Part part{walk.piece, walk.stored};
+  if (walk.piece->is_hole) {
+    part.stored.length = std::min(part.stored.length, kPartBytes);
+  } else if (const uint64_t head = walk.piece->head.size(); part.stored.offset < head) {
+    part.stored.length = std::min(part.stored.length, head - part.stored.offset);
+  } else {
+    part.extent = places_->known_extent(*walk.piece, part.stored.offset);
+    if (!part.extent) return std::nullopt;
+    part.stored = first_part(*part.extent, part.stored.offset, part.stored.end());
   }
+  walk.stored = range_behind(walk.stored, part.stored.length);
+  return part;
 }
 
-Task<> FileReader::fetch(std::shared_ptr<Piece> piece) {
-  piece->fetched = co_await fetch_parts(*piece);
-  piece->done.set();
-}
-
-Task<Result<void>> FileReader::fetch_parts(Piece& piece) {
-  int relocations = 0;
-  int denials = 0;
-  for (uint64_t offset = piece.range.offset; offset < piece.range.end();) {
-    if (offset >= piece.extent->file_offset + piece.extent->length) {
-      CO_TRY(next, co_await places_->find(offset));
-      piece.extent = std::move(next);
-    }
-    const metadata::LocatedBlock& extent = *piece.extent;
-    CO_TRY(asked, wanted(extent, first_piece(extent, offset, piece.range.end())));
-    auto bytes = co_await path_.cache.read(asked);
-    // Planted bug M248: a read gives up when its capability has expired.
-    if (!bytes && bytes.error().is(Code::kDenied)) {
-      if (++denials > kNewCapabilitiesMax || MUTANT("M248"))
-        co_return fail(std::move(bytes).error());
-      CO_TRY(renewed, co_await places_->relocate(piece.extent, offset));
-      if (!renewed) asked.reader->accept_refusals();
-      if (renewed) piece.extent = std::move(renewed);
-      continue;
-    }
-    if (!bytes) {
-      if (++relocations > kRelocationsMax) co_return fail(std::move(bytes).error());
-      CO_TRY(moved, co_await find_elsewhere(piece.extent, offset, std::move(bytes).error(),
-                                            asked.reader->misplaced()));
-      piece.extent = std::move(moved);
-      continue;
-    }
-    if (asked.reader->troubled() && places_->take_refresh_turn())
-      path_.in_background(refresh(places_, piece.extent, offset));
-    piece.rebuilt_bytes += bytes->rebuilt_bytes;
-    piece.parts.push_back({.block = extent.block,
-                           .block_length = extent.block_length,
-                           .digest = extent.digest,
-                           .offset = asked.range.offset,
-                           .pieces = std::move(bytes->pieces)});
-    offset += asked.range.length;
-  }
-  co_return Result<void>();
-}
-
-// Gives `error` unless the bytes are at other places by now. Shards that are known as damaged are
-// named only once too few others count as sound, which takes the verdicts that this read has
-// caused.
-Task<Result<FilePlaces::Extent>> FileReader::find_elsewhere(FilePlaces::Extent extent,
-                                                            uint64_t offset, Error error,
-                                                            bool misplaced) {
-  const bool some_unnamed =
-      error.is(Code::kCorrupt) && extent->shards.size() < extent->policy.width();
-  if (some_unnamed) co_await path_.env.sleep(kVerdictsTake);
-  if (!some_unnamed && !misplaced && !places_->may_have_moved(*extent))
-    co_return fail(std::move(error));
-  CO_TRY(moved, co_await places_->relocate(std::move(extent), offset));
-  if (!moved) co_return fail(std::move(error));
-  co_return std::move(moved);
-}
-
-// `range` is of the file, and lies within the extent.
-Result<CellCache::Wanted> FileReader::wanted(const metadata::LocatedBlock& extent,
-                                             ec::ByteRange range) const {
+Result<CellCache::Wanted> FileReader::wanted(const Part& part) const {
+  const KnownExtent& extent = *part.extent;
   TRY(reader, path_.readers.of(extent));
-  const uint64_t offset = extent.block_offset + (range.offset - extent.file_offset);
+  const uint64_t offset = extent.in_block(part.stored.offset);
   CellCache::Key key{extent.block, extent.generation, offset};
   // Planted bug M197: the cache knows bytes by their file and not by their block.
-  if (MUTANT("M197")) key = {BlockId(places_->file().file.value), {}, range.offset};
-  return CellCache::Wanted{key, std::move(reader), {offset, range.length}, options_.trace};
+  if (MUTANT("M197")) key = {BlockId(places_->file().file.value), {}, part.stored.offset};
+  return CellCache::Wanted{key, std::move(reader), {offset, part.stored.length}, options_.trace};
 }
 
-// Only in blocks whose places are known.
+// Only where the places are known. A frame that begins before the range was asked for already.
 void FileReader::fetch_ahead(ec::ByteRange range) {
-  const uint64_t end = std::min(range.end(), places_->length());
-  for (uint64_t offset = range.offset; offset < end;) {
-    const auto extent = places_->known(offset);
-    if (!extent) return;
-    const ec::ByteRange piece = first_piece(*extent, offset, end);
-    auto asked = wanted(*extent, piece);
-    auto task = asked ? path_.cache.fetch_ahead(*std::move(asked)) : std::nullopt;
-    if (!task) return;
-    path_.in_background(*std::move(task));
-    offset = piece.end();
+  if (const auto piece = places_->known_piece(range.offset); piece && piece->sealed) {
+    const uint64_t start = piece->slice_at(range.offset).start;
+    const uint64_t to_frame = metadata::frame_count(start) * metadata::kPlainFrameBytes - start;
+    range = range_behind(range, std::min(to_frame, piece->plain.end() - range.offset));
+  }
+  for (Walk walk{range}; const auto part = next_part(walk);) {
+    if (!part->extent) continue;
+    auto asked = wanted(*part);
+    if (auto task = asked ? path_.cache.fetch_ahead(*std::move(asked)) : std::nullopt)
+      path_.in_background(*std::move(task));
   }
 }
 
-Task<Result<void>> FileReader::deliver(Piece& piece) {
-  series_.reached = piece.range.offset;
-  for (BlockCheck::Part& part : piece.parts) {
-    if (part.digest) {
-      auto sound = co_await series_.check.add(part);
-      // A client that is wrong about it costs others nothing but what they might have shared.
-      if (!sound || path_.env.buggify("a sound block is disowned"))
-        co_await disown(path_.calls.calls, {.block = part.block, .digest = *part.digest});
-      if (!sound) co_return sound;
+Task<> FileReader::copy_pinned() {
+  FilePin pin(path_.leases(places_->session()), places_->hold_request());
+  // The rest of its blocks will have to be asked for.
+  if (places_->incomplete()) outcome_ = co_await pin.try_to_take();
+  co_await nursery(path_.env, [&](Nursery& children) {
+    children.spawn(pin.keep());
+    return copy();
+  });
+  co_await pin.release();
+}
+
+Task<> FileReader::copy() {
+  while (outcome_) {
+    Walk walk{rest_};
+    if (auto part = next_part(walk); part && walk.ended()) {
+      if (part->extent) co_await fetch(*part);
+      outcome_ = co_await deliver(*part);
+    } else {
+      co_await nursery(path_.env, [this](Nursery& children) { return copy_ahead(children); });
     }
-    for (Buffer& bytes : part.pieces) {
-      result_.bytes += bytes.size();
-      CO_TRY_VOID(co_await sink_.write(std::move(bytes)));
+    if (!failed_) co_return;
+    decrypter_.reset();
+    outcome_ = co_await find_elsewhere(*std::exchange(failed_, std::nullopt));
+  }
+}
+
+Task<> FileReader::copy_ahead(Nursery& children) {
+  std::deque<std::shared_ptr<PartAhead>> ahead;  // asked for and not delivered
+  uint64_t bytes_ahead = 0;
+  for (Walk walk{rest_}; outcome_ && !(walk.ended() && ahead.empty());) {
+    if (walk.ended() || ahead.size() == kPartsAheadMax ||
+        (ahead.size() >= 2 && bytes_ahead >= path_.options.read_ahead)) {
+      Part& first = ahead.front()->part;
+      if (first.extent) co_await ahead.front()->fetched.wait();
+      bytes_ahead -= first.stored.length;
+      outcome_ = co_await deliver(first);
+      ahead.pop_front();
+    } else if (auto part = next_part(walk)) {
+      bytes_ahead += part->stored.length;
+      ahead.push_back(std::make_shared<PartAhead>(path_.env, *std::move(part)));
+      if (ahead.back()->part.extent) children.spawn(fetch(ahead.back()));
+    } else if (walk.stored.empty()) {
+      outcome_ = co_await places_->find_piece(walk.plain);
+    } else {
+      outcome_ = co_await places_->find_extent(walk.stored.offset);
     }
   }
-  result_.rebuilt_bytes += piece.rebuilt_bytes;
+}
+
+Task<> FileReader::fetch(std::shared_ptr<PartAhead> ahead) {
+  co_await fetch(ahead->part);
+  ahead->fetched.set();
+}
+
+Task<> FileReader::fetch(Part& part) {
+  auto asked = wanted(part);
+  if (!asked) {
+    part.bytes = fail(std::move(asked).error());
+    co_return;
+  }
+  part.reader = asked->reader;
+  part.bytes = co_await path_.cache.read(*std::move(asked));
+}
+
+// Of the part that is to be delivered next.
+FilePlaces::Spot FileReader::spot_of(const Part& part) const {
+  return {part.piece, rest_.offset, part.extent, part.stored.offset};
+}
+
+// Gives the part's error unless another attempt may succeed. Shards that are known as damaged are
+// named only once too few others count as sound, which takes the verdicts that this read has
+// caused.
+Task<Result<void>> FileReader::find_elsewhere(Part failed) {
+  const Error& error = failed.bytes.error();
+  if (error.is(Code::kDenied)) {
+    // Planted bug M248: a read gives up when its capability has expired.
+    if (++denials_ > kNewCapabilitiesMax || MUTANT("M248")) co_return fail(error);
+    CO_TRY(renewed, co_await places_->relocate(spot_of(failed)));
+    // The leader has no other capabilities, so it is the server that is at fault.
+    if (!renewed) failed.reader->accept_refusals();
+    co_return Result<void>();
+  }
+  if (++relocations_ > kRelocationsMax) co_return fail(error);
+  const KnownExtent& extent = *failed.extent;
+  const bool some_unnamed =
+      error.is(Code::kCorrupt) && extent.shards.size() < extent.policy.width();
+  if (some_unnamed) co_await path_.env.sleep(kVerdictsTake);
+  if (!some_unnamed && !failed.reader->misplaced() && !places_->may_have_moved(extent))
+    co_return fail(error);
+  CO_TRY(moved, co_await places_->relocate(spot_of(failed)));
+  if (!moved) co_return fail(error);
+  co_return Result<void>();
+}
+
+Result<Buffer> FileReader::decrypt(const FilePiece& piece, Buffer stored) {
+  if (!piece.sealed || stored.empty()) return stored;
+  const uint64_t left = std::min(rest_.end(), piece.plain.end()) - rest_.offset;
+  if (!decrypter_) {
+    TRY(key, data_key_of(piece, options_.customer_key));
+    decrypter_.emplace(key, piece.slice_at(rest_.offset), left);
+  }
+  TRY(plain, decrypter_->add(std::move(stored)));
+  if (plain.size() == left) decrypter_.reset();
+  return plain;
+}
+
+Task<Result<void>> FileReader::deliver(Part& part) {
+  if (!part.bytes) {
+    if (part.reader) failed_ = part;
+    co_return fail(part.bytes.error());
+  }
+  std::vector<Buffer>& buffers = part.bytes->pieces;
+  if (part.extent) {
+    series_.reached = part.stored.offset;
+    if (part.reader->troubled() && places_->take_refresh_turn())
+      path_.in_background(refresh(places_, spot_of(part)));
+    if (part.extent->digest) CO_TRY_VOID(co_await check_digest(part));
+  } else if (part.piece->is_hole) {
+    buffers.push_back(MutableBuffer::zeroed(part.stored.length).freeze());
+  } else {
+    buffers.push_back(part.piece->head.slice(part.stored.offset, part.stored.length));
+  }
+  for (Buffer& stored : buffers) {
+    CO_TRY(plain, decrypt(*part.piece, std::move(stored)));
+    const size_t length = plain.size();
+    if (length == 0) continue;
+    CO_TRY_VOID(co_await sink_.write(std::move(plain)));
+    result_.bytes += length;
+    rest_ = range_behind(rest_, length);
+    relocations_ = denials_ = 0;
+  }
+  result_.rebuilt_bytes += part.bytes->rebuilt_bytes;
   if (options_.progress) options_.progress(result_.bytes);
   co_return Result<void>();
+}
+
+Task<Result<void>> FileReader::check_digest(Part& part) {
+  const KnownExtent& extent = *part.extent;
+  auto sound = co_await series_.check.add({.block = extent.block,
+                                           .block_length = extent.block_length,
+                                           .digest = extent.digest,
+                                           .offset = extent.in_block(part.stored.offset),
+                                           .pieces = part.bytes->pieces});
+  // A client that is wrong about it costs others nothing but what they might have shared.
+  if (!sound || path_.env.buggify("a sound block is disowned"))
+    co_await disown(path_.calls.calls, {.block = extent.block, .digest = *extent.digest});
+  co_return sound;
+}
+
+Task<Result<GetResult>> read_plain_bytes(ReadPath& path, std::shared_ptr<FilePlaces> places,
+                                         ByteSink& sink, GetOptions options, uint64_t& delivered,
+                                         ReadSeries* series) {
+  FileReader reader(path, std::move(places), sink, options, series);
+  auto got = co_await reader.read();
+  delivered = reader.delivered();
+  co_return got;
 }
 
 }  // namespace dogfs::nodes

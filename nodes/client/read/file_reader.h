@@ -1,69 +1,93 @@
 #pragma once
-// FileReader: one read of a range of a file. A short range is fetched at once. Of a long range it
-// fetches pieces ahead of the sink, ClientOptions::read_ahead bytes of them or two pieces (each a
-// stripe at least), and gives them to the sink in order. Made for one read and then thrown away.
-// One thread.
+// FileReader: one read of a range of plain bytes, of any file. It walks the file's pieces, fetches
+// their stored bytes in parts, checks and decrypts them, and gives them to the sink in order. A
+// single part is fetched at once. Several are fetched ahead of the sink: ClientOptions::read_ahead
+// bytes, or two parts. When a part has moved, the walk begins again at the first byte that the sink
+// lacks. Made for one read and then thrown away. One thread.
 
 #include <memory>
-#include <vector>
+#include <optional>
 
 #include "core/env/event.h"
 #include "core/env/task.h"
 #include "nodes/client/api/byte_stream.h"
 #include "nodes/client/read/block_check.h"
 #include "nodes/client/read/file_places.h"
+#include "nodes/client/read/frame_decrypter.h"
 
 namespace dogfs::nodes {
 
 // The state of reads that continue each other.
 struct ReadSeries {
   BlockCheck check;                      // of what is delivered
-  std::optional<uint64_t> reached = {};  // the stored offset of the piece that was delivered last
+  std::optional<uint64_t> reached = {};  // the stored offset of the part that was delivered last
 };
 
 class FileReader {
  public:
-  // Of the options it uses the range, `progress`, `trace` and `hold`.
+  // Of the options it uses the range, `progress`, `trace`, `hold` and `customer_key`.
   FileReader(ReadPath& path, std::shared_ptr<FilePlaces> places, ByteSink& sink,
              const GetOptions& options, ReadSeries* series = nullptr);
 
+  // Errors as of Client::get().
   Task<Result<GetResult>> read();
   // What the sink has taken.
   uint64_t delivered() const { return result_.bytes; }
 
  private:
-  // Bytes of the file that are fetched as a unit: some stripes of a block.
-  struct Piece {
-    Piece(Env& env, FilePlaces::Extent first, ec::ByteRange range_in_file)
-        : extent(std::move(first)), range(range_in_file), done(env) {}
-    FilePlaces::Extent extent;
-    const ec::ByteRange range;
-    std::vector<BlockCheck::Part> parts;  // several if the bytes have moved to several blocks
-    uint64_t rebuilt_bytes = 0;
-    Result<void> fetched;
-    Event done;
+  // What a walk has left: stored bytes of its present piece, and plain bytes behind that piece.
+  struct Walk {
+    ec::ByteRange plain;
+    FilePlaces::Piece piece = {};
+    ec::ByteRange stored = {};
+    bool ended() const { return plain.empty() && stored.empty(); }
+  };
+  // Stored bytes that are fetched as a unit: some stripes of a block, inline bytes, or zeros.
+  struct Part {
+    FilePlaces::Piece piece;
+    ec::ByteRange stored;
+    FilePlaces::Extent extent = {};  // null: no block has the bytes
+    std::shared_ptr<BlockReader> reader = {};
+    Result<BlockBytes> bytes = {};
+  };
+  struct PartAhead {
+    PartAhead(Env& env, Part planned) : part(std::move(planned)), fetched(env) {}
+    Part part;
+    Event fetched;
   };
 
-  Task<Result<void>> read_blocks();
-  Task<> copy(Nursery& children, Result<void>& copied);
-  Task<Result<void>> copy_all(Nursery& children);
-  Task<> fetch(std::shared_ptr<Piece> piece);
-  Task<Result<void>> fetch_parts(Piece& piece);
-  Task<Result<FilePlaces::Extent>> find_elsewhere(FilePlaces::Extent extent, uint64_t offset,
-                                                  Error error, bool misplaced);
-  Result<CellCache::Wanted> wanted(const metadata::LocatedBlock& extent, ec::ByteRange range) const;
+  std::optional<Part> next_part(Walk& walk) const;
+  Result<CellCache::Wanted> wanted(const Part& part) const;
   void fetch_ahead(ec::ByteRange range);
-  Task<Result<void>> deliver(Piece& piece);
+  Task<> copy_pinned();
+  Task<> copy();
+  Task<> copy_ahead(Nursery& children);
+  Task<> fetch(Part& part);
+  Task<> fetch(std::shared_ptr<PartAhead> ahead);
+  Task<Result<void>> find_elsewhere(Part failed);
+  FilePlaces::Spot spot_of(const Part& part) const;
+  Result<Buffer> decrypt(const FilePiece& piece, Buffer stored);
+  Task<Result<void>> deliver(Part& part);
+  Task<Result<void>> check_digest(Part& part);
 
   ReadPath& path_;
   const std::shared_ptr<FilePlaces> places_;
   ByteSink& sink_;
   const GetOptions& options_;
-  uint64_t next_offset_;  // of the file; what lies before was asked for
-  const uint64_t end_;    // of the range
+  ec::ByteRange rest_;  // the plain bytes that the sink lacks
   ReadSeries own_series_;
   ReadSeries& series_;
+  std::optional<FrameDecrypter> decrypter_;  // of the piece that is being delivered
+  Result<void> outcome_;                     // of the last walk
+  std::optional<Part> failed_;               // the part that ended that walk
+  int relocations_ = 0;                      // both since the last delivery
+  int denials_ = 0;
   GetResult result_;
 };
+
+// A FileReader's read. `delivered`: the bytes that the sink has taken, also after an error.
+Task<Result<GetResult>> read_plain_bytes(ReadPath& path, std::shared_ptr<FilePlaces> places,
+                                         ByteSink& sink, GetOptions options, uint64_t& delivered,
+                                         ReadSeries* series = nullptr);
 
 }  // namespace dogfs::nodes

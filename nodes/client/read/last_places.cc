@@ -5,7 +5,6 @@
 
 #include "core/base/digest.h"
 #include "core/base/limits.h"
-#include "nodes/client/read/decrypting_reader.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -86,7 +85,11 @@ ec::ByteRange LastPlaces::File::stored_range_of(ec::ByteRange plain) const {
   if (first == nullptr || plain.offset - first->offset >= first->segment.length ||
       plain.end() - last->offset > last->segment.length)
     return {};
-  return stored_range(*first, *last, plain);
+  const metadata::SegmentSlice slice{.start = plain.offset - first->offset};
+  const uint64_t begin = first->stored_offset + slice.stored_begin();
+  const uint64_t end =
+      last->stored_offset + last->segment.stored_through(plain.end() - last->offset);
+  return {begin, end - begin};
 }
 
 std::vector<LastPlaces::Stretch> LastPlaces::find(PlacesName name, metadata::WantedBytes wanted,

@@ -4,7 +4,6 @@
 
 #include "core/base/mutation.h"
 #include "core/env/nursery.h"
-#include "nodes/client/read/decrypting_reader.h"
 
 namespace dogfs::nodes {
 namespace {
