@@ -10,7 +10,6 @@
 namespace dogfs::nodes {
 namespace {
 
-constexpr Duration kAdoptEvery = 250ms;
 constexpr size_t kCandidatesMax = 100'000;  // for each server
 
 }  // namespace
@@ -22,23 +21,17 @@ bool Adoption::is_needed() const {
          !group_.state().tables().settings().importing;
 }
 
-Task<> Adoption::run() {
-  for (;;) {
-    co_await group_.leadership();
-    candidates_.clear();
-    overflowed_.clear();
-    conversions_ = {};
-    const Term term = group_.term();
-    while (group_.leads(term) && !is_needed()) co_await env_.sleep(4 * kAdoptEvery);
-    if (!group_.leads(term)) continue;
-    for (const auto& [id, node] : group_.state().cluster_map().nodes()) reports_.want(id);
-    while (group_.leads(term)) {
-      // Servers are only added during the wait, so the iterator stays valid.
-      for (const auto& server : candidates_) co_await adopt_from(server.first);
-      co_await adopt_conversions();
-      co_await env_.sleep(kAdoptEvery);
-    }
-  }
+Task<> Adoption::begin_term() {
+  // Only a cluster that was imported or recovered has shards to adopt.
+  while (in_term() && !is_needed()) co_await env_.sleep(4 * pause());
+  if (!in_term()) co_return;
+  for (const auto& [id, node] : group_.state().cluster_map().nodes()) reports_.want(id);
+}
+
+Task<> Adoption::turn(Term) {
+  // Servers are only added during the wait, so the iterator stays valid.
+  for (const auto& server : candidates_) co_await adopt_from(server.first);
+  co_await adopt_conversions();
 }
 
 void Adoption::reported(const proto::ShardReportRequest& page) {

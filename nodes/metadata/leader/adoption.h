@@ -9,7 +9,7 @@
 #include <set>
 
 #include "nodes/metadata/leader/found_conversions.h"
-#include "nodes/metadata/state/metadata_group.h"
+#include "nodes/metadata/leader/leader_loop.h"
 
 namespace dogfs::proto {
 class ShardReportRequest;
@@ -19,26 +19,29 @@ namespace dogfs::nodes {
 
 class ShardReports;
 
-class Adoption {
+class AdoptionTerm {
+ protected:
+  std::map<NodeId, std::deque<metadata::FoundShard>> candidates_;
+  FoundConversions conversions_;
+  std::set<NodeId> overflowed_;  // servers that reported more candidates than fit
+};
+
+class Adoption final : public LeaderLoopWith<AdoptionTerm> {
  public:
   Adoption(Env& env, MetadataGroup& group, ShardReports& reports)
-      : env_(env), group_(group), reports_(reports) {}
+      : LeaderLoopWith(env, group), reports_(reports) {}
 
-  // For ever; does something only while this server leads a cluster that was imported or recovered.
-  Task<> run();
   void reported(const proto::ShardReportRequest& page);
 
  private:
+  Task<> begin_term() override;
+  Task<> turn(Term term) override;
+  Duration pause() const override { return 250ms; }
   bool is_needed() const;
   Task<> adopt_from(NodeId node);
   Task<> adopt_conversions();
 
-  Env& env_;
-  MetadataGroup& group_;
   ShardReports& reports_;
-  std::map<NodeId, std::deque<metadata::FoundShard>> candidates_;
-  FoundConversions conversions_;
-  std::set<NodeId> overflowed_;  // servers that reported more candidates than fit
 };
 
 }  // namespace dogfs::nodes

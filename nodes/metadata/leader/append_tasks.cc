@@ -26,7 +26,6 @@ constexpr Duration kUnusedAfter = 1min;  // open, and its primary never asked
 constexpr Duration kOpenAfter = 1h;      // its primary should have sealed it, idle
 constexpr Duration kSealAgainAfter = 10s;
 constexpr Duration kConvertAgainAfter = 30s;
-constexpr Duration kLookForTasksEvery = 500ms;
 constexpr size_t kTasksPerServer = 8;  // at a time
 
 AppendTaskKind kind_of(const AppendBlock& block) {
@@ -55,20 +54,9 @@ Task<> seal_for_other_groups(MetadataGroup& group) {
 
 }  // namespace
 
-Task<> AppendTasks::run() {
-  for (;;) {
-    co_await group_.leadership();
-    watched_.clear();
-    co_await watch(group_.term());
-  }
-}
-
-Task<> AppendTasks::watch(Term term) {
-  while (group_.leads(term)) {
-    look();
-    co_await seal_for_other_groups(group_);
-    co_await env_.sleep(kLookForTasksEvery);
-  }
+Task<> AppendTasks::turn(Term) {
+  look();
+  co_await seal_for_other_groups(group_);
 }
 
 // Blocks that are gone, or converted, are forgotten with their tasks.
@@ -197,7 +185,7 @@ NodeState AppendTasks::state_of(NodeId node) const {
 
 std::vector<AppendTask> AppendTasks::take(NodeId node) {
   std::vector<AppendTask> tasks;
-  if (!group_.leading() || !at_work_.contains(node)) return tasks;
+  if (!in_term() || !at_work_.contains(node)) return tasks;
   for (auto& [block, watched] : watched_) {
     if (watched.given_to != node || watched.taken) continue;
     watched.taken = true;

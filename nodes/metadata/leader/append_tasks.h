@@ -8,23 +8,12 @@
 #include <map>
 #include <vector>
 
-#include "core/base/time.h"
-#include "nodes/metadata/state/metadata_group.h"
+#include "nodes/metadata/leader/leader_loop.h"
 
 namespace dogfs::nodes {
 
-class AppendTasks {
- public:
-  AppendTasks(Env& env, MetadataGroup& group) : env_(env), group_(group) {}
-
-  // For ever; does something only while this server leads.
-  Task<> run();
-  // The tasks that were found for this chunk server since it last asked. Only the leader has any.
-  std::vector<metadata::AppendTask> take(NodeId node);
-  bool has_work() const { return !at_work_.empty(); }
-  bool has_work_for(NodeId node) const { return at_work_.contains(node); }
-
- private:
+class AppendTasksTerm {
+ protected:
   // What the leader knows of a block since its election.
   struct Watched {
     metadata::LocatedState state = metadata::LocatedState::kSealed;
@@ -36,7 +25,22 @@ class AppendTasks {
     bool taken = false;
   };
 
-  Task<> watch(Term term);
+  std::map<BlockId, Watched> watched_;
+  std::map<NodeId, size_t> at_work_;  // tasks given and not yet given up
+};
+
+class AppendTasks final : public LeaderLoopWith<AppendTasksTerm> {
+ public:
+  AppendTasks(Env& env, MetadataGroup& group) : LeaderLoopWith(env, group) {}
+
+  // The tasks that were found for this chunk server since it last asked. Only the leader has any.
+  std::vector<metadata::AppendTask> take(NodeId node);
+  bool has_work() const { return !at_work_.empty(); }
+  bool has_work_for(NodeId node) const { return at_work_.contains(node); }
+
+ private:
+  Task<> turn(Term term) override;
+  Duration pause() const override { return 500ms; }
   void look();
   bool needs_work(const metadata::AppendBlock& block, Watched& watched);
   bool needs_sealing(const metadata::AppendBlock& block, Watched& watched);
@@ -47,11 +51,6 @@ class AppendTasks {
   void give(const metadata::AppendBlock& block, Watched& watched);
   NodeId chosen(const metadata::AppendBlock& block, NodeId before) const;
   placement::NodeState state_of(NodeId node) const;
-
-  Env& env_;
-  MetadataGroup& group_;
-  std::map<BlockId, Watched> watched_;
-  std::map<NodeId, size_t> at_work_;  // tasks given and not yet given up
 };
 
 }  // namespace dogfs::nodes

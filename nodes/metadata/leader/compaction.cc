@@ -11,17 +11,7 @@ constexpr size_t kSparsePage = 256;
 
 }  // namespace
 
-Task<> Compaction::run() {
-  for (;;) {
-    co_await group_.leadership();
-    watched_.clear();
-    const Term term = group_.term();
-    while (group_.leads(term)) {
-      look();
-      co_await env_.sleep(options_.look_every);
-    }
-  }
-}
+Task<> Compaction::turn(Term) { co_return look(); }
 
 // Blocks that are gone, or have more in use than before, are forgotten.
 void Compaction::look() {
@@ -80,7 +70,7 @@ NodeId Compaction::chosen(const metadata::SparseBlock& block, NodeId before) con
 
 std::vector<BlockId> Compaction::take(NodeId node) {
   std::vector<BlockId> blocks;
-  if (!group_.leading() || !at_work_.contains(node)) return blocks;
+  if (!in_term() || !at_work_.contains(node)) return blocks;
   for (auto& [block, watched] : watched_) {
     if (watched.given_to != node || watched.taken) continue;
     watched.taken = true;

@@ -10,8 +10,7 @@
 #include <set>
 #include <vector>
 
-#include "core/base/time.h"
-#include "nodes/metadata/state/metadata_group.h"
+#include "nodes/metadata/leader/leader_loop.h"
 
 namespace dogfs::nodes {
 
@@ -21,20 +20,8 @@ struct CompactionOptions {
   Duration look_every = std::chrono::seconds(5);
 };
 
-class Compaction {
- public:
-  Compaction(Env& env, CompactionOptions options, MetadataGroup& group)
-      : env_(env), options_(options), group_(group) {}
-
-  // For ever; does something only while this server leads, and the cluster's version allows it.
-  Task<> run();
-  // The blocks that this chunk server is to compact and was not told of yet. Only the leader has
-  // any.
-  std::vector<BlockId> take(NodeId node);
-  bool has_work() const { return !at_work_.empty(); }
-  bool has_work_for(NodeId node) const { return at_work_.contains(node); }
-
- private:
+class CompactionTerm {
+ protected:
   // What the leader knows of a block since its election.
   struct Watched {
     Instant since{};
@@ -43,16 +30,30 @@ class Compaction {
     bool taken = false;
   };
 
+  std::map<BlockId, Watched> watched_;
+  std::set<NodeId> at_work_;
+};
+
+class Compaction final : public LeaderLoopWith<CompactionTerm> {
+ public:
+  Compaction(Env& env, CompactionOptions options, MetadataGroup& group)
+      : LeaderLoopWith(env, group), options_(options) {}
+
+  // The blocks that this chunk server is to compact and was not told of yet. Only the leader has
+  // any.
+  std::vector<BlockId> take(NodeId node);
+  bool has_work() const { return !at_work_.empty(); }
+  bool has_work_for(NodeId node) const { return at_work_.contains(node); }
+
+ private:
+  Task<> turn(Term term) override;
+  Duration pause() const override { return options_.look_every; }
   void look();
   bool is_given(const Watched& watched) const;
   void give(const metadata::SparseBlock& block, Watched& watched);
   NodeId chosen(const metadata::SparseBlock& block, NodeId before) const;
 
-  Env& env_;
   const CompactionOptions options_;
-  MetadataGroup& group_;
-  std::map<BlockId, Watched> watched_;
-  std::set<NodeId> at_work_;
 };
 
 }  // namespace dogfs::nodes

@@ -12,7 +12,6 @@
 namespace dogfs::nodes {
 namespace {
 constexpr size_t kPage = 256;
-constexpr Duration kLookEvery = 1s;
 constexpr Duration kShortGrace = 5s;  // of what was removed, when disks are full
 // The cluster's clock says of an age up to so much more than is true.
 constexpr Duration kClockError = 1min;
@@ -53,28 +52,14 @@ bool cannot_wait_for(const metadata::StateMachine& state, BlockId block, NodeId 
 
 }  // namespace
 
-Task<> Deletion::run() {
-  for (;;) {
-    co_await group_.leadership();
-    first_seen_.clear();
-    co_await watch(group_.term());
-    orders_.clear();
-    freeing_.clear();
-    first_seen_.clear();
-  }
-}
-
-Task<> Deletion::watch(Term term) {
-  while (group_.leads(term)) {
-    co_await take_trees_apart();
-    co_await move_old_versions();
-    co_await order_what_is_due();
-    co_await env_.sleep(kLookEvery);
-  }
+Task<> Deletion::turn(Term) {
+  co_await take_trees_apart();
+  co_await move_old_versions();
+  co_await order_what_is_due();
 }
 
 Task<> Deletion::take_trees_apart() {
-  while (group_.leading() && group_.state().removal_pending()) {
+  while (in_term() && group_.state().removal_pending()) {
     auto step = co_await group_.propose(metadata::RemoveStep{options_.step_entries});
     // A step that did nothing waits for other groups. The next look tries again.
     const auto* taken = step ? std::get_if<metadata::StepTaken>(&*step) : nullptr;
@@ -85,7 +70,7 @@ Task<> Deletion::take_trees_apart() {
 // For a while, so that garbage does not wait for the end of a long migration.
 Task<> Deletion::move_old_versions() {
   const Instant end = env_.now() + 5s;
-  while (group_.leading() && group_.state().old_versions_pending() && env_.now() < end) {
+  while (in_term() && group_.state().old_versions_pending() && env_.now() < end) {
     if (!co_await group_.propose(metadata::MoveVersions{options_.step_entries})) co_return;
   }
 }
@@ -220,7 +205,7 @@ int64_t Deletion::free_percent(NodeId node) const {
 
 proto::FreeingReport Deletion::freeing(NodeId node) const {
   const auto found = freeing_.find(node);
-  return found == freeing_.end() ? proto::FreeingReport() : found->second;
+  return found == freeing_.end() || !in_term() ? proto::FreeingReport() : found->second;
 }
 
 Task<> Deletion::propose(metadata::OrderDeletion due) {
@@ -237,7 +222,7 @@ bool Deletion::is_gone(NodeId node) const {
 
 std::vector<Deletion::Order> Deletion::orders_for(NodeId node, size_t limit) const {
   const auto found = orders_.find(node);
-  if (found == orders_.end() || !group_.leading()) return {};
+  if (found == orders_.end() || !in_term()) return {};
   const auto& orders = found->second;
   return {orders.begin(), orders.begin() + static_cast<ptrdiff_t>(std::min(limit, orders.size()))};
 }

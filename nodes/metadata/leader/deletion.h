@@ -13,9 +13,8 @@
 #include <map>
 #include <vector>
 
-#include "core/base/time.h"
 #include "core/proto/cluster_codec.h"
-#include "nodes/metadata/state/metadata_group.h"
+#include "nodes/metadata/leader/leader_loop.h"
 
 namespace dogfs::nodes {
 
@@ -24,8 +23,8 @@ struct DeletionOptions {
   uint32_t step_entries = 512;
 };
 
-class Deletion {
- public:
+class DeletionTerm {
+ protected:
   struct Order {
     BlockId block;
     uint32_t shard = 0;
@@ -33,21 +32,31 @@ class Deletion {
     PlacementVersion placement_version;
   };
 
-  Deletion(Env& env, DeletionOptions options, MetadataGroup& group)
-      : env_(env), options_(options), group_(group) {}
+  // Since when generations of blocks (0: garbage, all of it) that are not ordered yet wait, as far
+  // as is known for sure.
+  std::map<metadata::FormerName, Instant> first_seen_;
+  std::map<NodeId, std::vector<Order>> orders_;
+  std::map<NodeId, proto::FreeingReport> freeing_;
+};
 
-  // For ever; does something only while this server leads.
-  Task<> run();
+class Deletion final : public LeaderLoopWith<DeletionTerm> {
+ public:
+  using DeletionTerm::Order;
+
+  Deletion(Env& env, DeletionOptions options, MetadataGroup& group)
+      : LeaderLoopWith(env, group), options_(options) {}
+
   // Committed orders for one chunk server, at most `limit`. Only the leader gives any.
   std::vector<Order> orders_for(NodeId node, size_t limit) const;
-  bool has_orders() const { return !orders_.empty(); }
+  bool has_orders() const { return in_term() && !orders_.empty(); }
   // Something waits out its grace, as this leader has seen it.
-  bool waiting() const { return !first_seen_.empty(); }
+  bool waiting() const { return in_term() && !first_seen_.empty(); }
   // What is to leave the disks of that server, as of the last look.
   proto::FreeingReport freeing(NodeId node) const;
 
  private:
-  Task<> watch(Term term);
+  Task<> turn(Term term) override;
+  Duration pause() const override { return 1s; }
   Task<> take_trees_apart();
   Task<> move_old_versions();
   Task<> order_what_is_due();
@@ -71,14 +80,7 @@ class Deletion {
   Task<> propose(metadata::OrderDeletion due);
   bool is_gone(NodeId node) const;
 
-  Env& env_;
   const DeletionOptions options_;
-  MetadataGroup& group_;
-  // Since when generations of blocks (0: garbage, all of it) that are not ordered yet wait, as far
-  // as is known for sure.
-  std::map<metadata::FormerName, Instant> first_seen_;
-  std::map<NodeId, std::vector<Order>> orders_;
-  std::map<NodeId, proto::FreeingReport> freeing_;
 };
 
 }  // namespace dogfs::nodes

@@ -7,7 +7,6 @@ namespace {
 
 // How many sessions or uploads one page of a look covers.
 constexpr size_t kPage = 256;
-constexpr Duration kLookEvery = 1s;
 
 // The upload that an operation shows to be alive, if it is about one.
 std::optional<metadata::FileHandle> upload_of(const metadata::Operation& operation) {
@@ -54,25 +53,10 @@ bool Expiry::judges(metadata::FileHandle upload) const {
   return group_.state().tables().owns(upload.file) || MUTANT("M524");
 }
 
-Task<> Expiry::run() {
-  for (;;) {
-    co_await group_.leadership();
-    clients_.clear();
-    uploads_.clear();
-    lingering_.clear();
-    co_await watch(group_.term());
-  }
-}
-
-Task<> Expiry::watch(Term term) {
-  while (group_.leads(term)) {
-    co_await expire_sessions(term);
-    if (!group_.leads(term)) co_return;  // it may lead again, and knows only old signs of life
-    co_await expire_leases(term);
-    if (!group_.leads(term)) co_return;
-    co_await end_lingering(term);
-    co_await env_.sleep(kLookEvery);
-  }
+Task<> Expiry::turn(Term term) {
+  co_await expire_sessions(term);
+  if (in_term()) co_await expire_leases(term);
+  if (in_term()) co_await end_lingering(term);
 }
 
 Task<> Expiry::expire_sessions(Term term) {

@@ -6,8 +6,7 @@
 
 #include <map>
 
-#include "core/base/time.h"
-#include "nodes/metadata/state/metadata_group.h"
+#include "nodes/metadata/leader/leader_loop.h"
 
 namespace dogfs::nodes {
 
@@ -18,17 +17,25 @@ struct ExpiryOptions {
   Duration claim_silence = std::chrono::seconds(30);
 };
 
-class Expiry {
+class ExpiryTerm {
+ protected:
+  // Last signs of life since the election; entries of what has ended are dropped in passing.
+  std::map<ClientId, Instant> clients_;
+  std::map<metadata::FileHandle, Instant> uploads_;
+  std::map<metadata::FileHandle, Instant> lingering_;
+};
+
+class Expiry final : public LeaderLoopWith<ExpiryTerm> {
  public:
   Expiry(Env& env, ExpiryOptions options, MetadataGroup& group)
-      : env_(env), options_(options), group_(group) {}
+      : LeaderLoopWith(env, group), options_(options) {}
 
-  // For ever; does something only while this server leads.
-  Task<> run();
   // A command of this client was executed.
   void heard(const metadata::Command& command);
 
  private:
+  Task<> turn(Term term) override;
+  Duration pause() const override { return 1s; }
   // Silence is measured with it.
   Instant now() const;
   // Holds while this server leads in that term, and hears no further sign of life.
@@ -36,18 +43,11 @@ class Expiry {
   MetadataGroup::Premise still_silent(Term term, const std::map<Id, Instant>& signs, Id id);
   // False once a split has given the upload to another group, whose leader hears its writer.
   bool judges(metadata::FileHandle upload) const;
-  Task<> watch(Term term);
   Task<> expire_sessions(Term term);
   Task<> expire_leases(Term term);
   Task<> end_lingering(Term term);
 
-  Env& env_;
   const ExpiryOptions options_;
-  MetadataGroup& group_;
-  // Last signs of life since the election; entries of what has ended are dropped in passing.
-  std::map<ClientId, Instant> clients_;
-  std::map<metadata::FileHandle, Instant> uploads_;
-  std::map<metadata::FileHandle, Instant> lingering_;
 };
 
 }  // namespace dogfs::nodes

@@ -4,26 +4,17 @@ namespace dogfs::nodes {
 
 using placement::NodeState;
 
-Task<> Liveness::run() {
-  for (;;) {
-    co_await group_.leadership();
-    last_heard_.clear();
-    elected_ = env_.now();
-    co_await watch(group_.term());
-  }
+Task<> Liveness::begin_term() {
+  elected_ = env_.now();
+  co_return;
 }
 
-Task<> Liveness::watch(Term term) {
-  while (group_.leads(term)) {
-    std::vector<NodeId> changed;
-    for (const auto& [id, node] : group_.state().cluster_map().nodes())
-      if (judge(node)) changed.push_back(id);
-    for (const NodeId id : changed) {
-      co_await propose_state(id);
-      if (!group_.leads(term)) co_return;  // another leader may have heard the others
-    }
-    co_await env_.sleep(kLookEvery);
-  }
+Task<> Liveness::turn(Term) {
+  std::vector<NodeId> changed;
+  for (const auto& [id, node] : group_.state().cluster_map().nodes())
+    if (judge(node)) changed.push_back(id);
+  for (const NodeId id : changed)
+    if (in_term()) co_await propose_state(id);  // another leader may have heard the others
 }
 
 Task<bool> Liveness::answers(NodeId node) {

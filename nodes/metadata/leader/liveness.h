@@ -7,8 +7,7 @@
 #include <algorithm>
 #include <map>
 
-#include "core/base/time.h"
-#include "nodes/metadata/state/metadata_group.h"
+#include "nodes/metadata/leader/leader_loop.h"
 
 namespace dogfs::nodes {
 
@@ -17,13 +16,16 @@ struct LivenessOptions {
   Duration dead_after = 15s;        // then its shards count as missing
 };
 
-class Liveness {
+class LivenessTerm {
+ protected:
+  std::map<NodeId, Instant> last_heard_;  // since the election
+};
+
+class Liveness final : public LeaderLoopWith<LivenessTerm> {
  public:
   Liveness(Env& env, MetadataGroup& group, LivenessOptions options = {})
-      : env_(env), group_(group), options_(options), elected_(env.now()) {}
+      : LeaderLoopWith(env, group), options_(options), elected_(env.now()) {}
 
-  // For ever; does something only while this server leads.
-  Task<> run();
   // A heartbeat or registration of this node arrived.
   void heard(NodeId node, Duration ago = {}) { last_heard_[node] = env_.now() - ago; }
   // Silent for so long, whatever the cluster map says of it.
@@ -44,16 +46,15 @@ class Liveness {
   static constexpr Duration kHeartbeatWithin = 750ms;
   static constexpr Duration kLookEvery = 250ms;
 
-  Task<> watch(Term term);
+  Task<> begin_term() override;
+  Task<> turn(Term term) override;
+  Duration pause() const override { return kLookEvery; }
   Task<> propose_state(NodeId id);
   std::optional<metadata::SetNodeState> judge(const placement::Node& node);
 
-  Env& env_;
-  MetadataGroup& group_;
   const LivenessOptions options_;
   Instant elected_;
   Duration delay_{};
-  std::map<NodeId, Instant> last_heard_;  // since the election
 };
 
 }  // namespace dogfs::nodes

@@ -11,26 +11,14 @@ namespace {
 
 // A suspect is kept this long, for readers that were just given its location.
 constexpr Duration kGrace = 30s;
-constexpr Duration kLookForOrphansEvery = 1s;
 // For each server. Further suspects are dropped, and the next report names them again.
 constexpr size_t kRememberedMax = 100'000;
 
 }  // namespace
 
-Task<> Orphans::run() {
-  for (;;) {
-    co_await group_.leadership();
-    suspected_.clear();
-    ordered_.clear();
-    const Term term = group_.term();
-    while (group_.leads(term)) {
-      std::vector<NodeId> nodes;
-      nodes.reserve(suspected_.size());
-      for (const auto& [node, shards] : suspected_) nodes.push_back(node);
-      for (const NodeId node : nodes) co_await order(node);
-      co_await env_.sleep(kLookForOrphansEvery);
-    }
-  }
+Task<> Orphans::turn(Term) {
+  // Servers are only added during the wait, so the iterator stays valid.
+  for (const auto& server : suspected_) co_await order(server.first);
 }
 
 void Orphans::suspect(NodeId node, metadata::StrayShard shard) {
@@ -69,7 +57,7 @@ Task<> Orphans::order(NodeId node) {
 std::vector<metadata::StrayShard> Orphans::orders_for(NodeId node, size_t limit) const {
   std::vector<metadata::StrayShard> out;
   const auto found = ordered_.find(node);
-  if (found == ordered_.end() || !group_.leading()) return out;
+  if (found == ordered_.end() || !in_term()) return out;
   for (const auto& [name, until] : found->second) {
     if (out.size() >= limit) break;
     out.push_back(

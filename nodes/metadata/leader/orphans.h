@@ -8,17 +8,26 @@
 #include <map>
 #include <vector>
 
-#include "core/base/time.h"
-#include "nodes/metadata/state/metadata_group.h"
+#include "nodes/metadata/leader/leader_loop.h"
 
 namespace dogfs::nodes {
 
-class Orphans {
- public:
-  Orphans(Env& env, MetadataGroup& group) : env_(env), group_(group) {}
+class OrphansTerm {
+ protected:
+  struct Name {
+    BlockId block;
+    uint32_t index = 0;
+    Generation generation;
+    auto operator<=>(const Name&) const = default;
+  };
+  std::map<NodeId, std::map<Name, Instant>> suspected_;  // with the time of the first suspicion
+  std::map<NodeId, std::map<Name, PlacementVersion>> ordered_;
+};
 
-  // For ever; does something only while this server leads, and the cluster's version allows it.
-  Task<> run();
+class Orphans final : public LeaderLoopWith<OrphansTerm> {
+ public:
+  Orphans(Env& env, MetadataGroup& group) : LeaderLoopWith(env, group) {}
+
   // Notes that this server may have a shard that no row names.
   void suspect(NodeId node, metadata::StrayShard shard);
   // Committed orders for one chunk server, at most `limit`. Only the leader gives any.
@@ -28,18 +37,9 @@ class Orphans {
   void deleted(NodeId node, const std::vector<metadata::DeletedShard>& shards);
 
  private:
-  struct Name {
-    BlockId block;
-    uint32_t index = 0;
-    Generation generation;
-    auto operator<=>(const Name&) const = default;
-  };
+  Task<> turn(Term term) override;
+  Duration pause() const override { return 1s; }
   Task<> order(NodeId node);
-
-  Env& env_;
-  MetadataGroup& group_;
-  std::map<NodeId, std::map<Name, Instant>> suspected_;  // with the time of the first suspicion
-  std::map<NodeId, std::map<Name, PlacementVersion>> ordered_;
 };
 
 }  // namespace dogfs::nodes

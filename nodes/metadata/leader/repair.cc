@@ -49,39 +49,26 @@ size_t weight_of(const metadata::BlockRow& row) {
 
 }  // namespace
 
-Task<> Repair::run() {
-  for (;;) {
-    co_await group_.leadership();
-    queue_.clear();
-    given_.clear();
-    attempts_.clear();
-    moves_.clear();
-    unreadable_.clear();
-    report_ = {};
-    dead_.clear();
-    without_place_.clear();
-    without_room_.clear();
-    unsalvageable_.clear();
-    trouble_.clear();
-    unneeded_.clear();
-    const Term term = group_.term();
-    // A new leader may not have applied the last losses that the one before it recorded.
-    while (group_.leads(term) && !co_await group_.host().read_barrier())
-      co_await env_.sleep(options_.look_every);
-    while (group_.leads(term)) {
-      if (group_.state().settings().cluster_version >= metadata::kPlacementsVersion) {
-        look_at_servers();
-        review();
-        if (survey_due()) co_await survey(term);
-        if (!group_.leads(term)) break;
-        review();
-        dispatch(kLookedAtPerTurn);
-        // The other groups may report after the survey that they do not need a server.
-        if (group_.state().tables().partitioned()) co_await forget_empty();
-      }
-      co_await env_.sleep(options_.look_every / (given_.empty() ? 1 : kLooksWhileBusy));
-    }
-  }
+Duration Repair::pause() const {
+  return options_.look_every / (given_.empty() ? 1 : kLooksWhileBusy);
+}
+
+Task<> Repair::begin_term() {
+  // A new leader may not have applied the last losses that the one before it recorded.
+  while (in_term() && !co_await group_.host().read_barrier())
+    co_await env_.sleep(options_.look_every);
+}
+
+Task<> Repair::turn(Term term) {
+  if (group_.state().settings().cluster_version < metadata::kPlacementsVersion) co_return;
+  look_at_servers();
+  review();
+  if (survey_due()) co_await survey(term);
+  if (!in_term()) co_return;
+  review();
+  dispatch(kLookedAtPerTurn);
+  // The other groups may report after the survey that they do not need a server.
+  if (group_.state().tables().partitioned()) co_await forget_empty();
 }
 
 void Repair::look_at_servers() {
@@ -450,7 +437,7 @@ bool Repair::has_capacity(const repair::Need& need, NodeId worker) const {
 
 std::vector<metadata::RepairTask> Repair::take(NodeId node) {
   std::vector<metadata::RepairTask> tasks;
-  if (!group_.leading() || held_ || !at_work_.contains(node)) return tasks;
+  if (!in_term() || held_ || !at_work_.contains(node)) return tasks;
   review();
   dispatch(kLookedAtPerHeartbeat);
   for (auto& [block, given] : given_) {
@@ -469,7 +456,7 @@ uint32_t Repair::attempts(BlockId block) const {
 
 // A survey that found nothing missing counts only while signs() is unchanged.
 proto::RepairReport Repair::report() const {
-  if (!group_.leading()) return {};
+  if (!in_term()) return {};
   proto::RepairReport report = report_;
   if (report.blocks == 0 && signs() != signs_seen_) report.surveyed = false;
   report.failing = static_cast<uint64_t>(std::ranges::count_if(

@@ -20,11 +20,10 @@
 #include <utility>
 #include <vector>
 
-#include "core/base/time.h"
 #include "core/proto/cluster_codec.h"
 #include "core/repair/balance.h"
 #include "core/repair/need.h"
-#include "nodes/metadata/state/metadata_group.h"
+#include "nodes/metadata/leader/leader_loop.h"
 
 namespace dogfs::nodes {
 
@@ -44,14 +43,50 @@ struct RepairOptions {
   uint32_t apart_percent = 10;
 };
 
-class Repair {
+class RepairTerm {
+ protected:
+  struct Given {
+    metadata::RepairTask task;
+    std::vector<repair::Target> before;  // the old places, where copies stay behind
+    Instant at{};
+    int margin = 0;
+    uint64_t shard_bytes = 0;
+    size_t weight = 0;   // its share of the worker's capacity
+    bool moves = false;  // the block lacks no shard, and is only moved
+    bool taken = false;
+  };
+  using Queue = std::set<std::pair<int, BlockId>>;  // by margin, then by age
+  std::map<NodeId, Instant> dead_;                  // since when, as far as this leader knows
+  repair::Silence silence_;
+  std::set<BlockId> unreadable_;
+  std::set<NodeId> needed_;  // the dead servers on which the last survey found shards
+  Queue queue_;
+  std::map<BlockId, repair::Target> moves_;  // of blocks that lack nothing
+  std::map<BlockId, Given> given_;
+  std::map<BlockId, uint32_t> attempts_;  // failed attempts
+  std::map<NodeId, size_t> at_work_;      // the total weight of each worker's tasks
+  size_t all_at_work_ = 0;
+  placement::Planned planned_;       // the bytes that the tasks will store on each server
+  std::set<BlockId> without_place_;  // out of the queue until the next survey
+  std::set<BlockId> without_room_;   // of without_place_: the possible servers are full
+  std::set<BlockId> unsalvageable_;  // until servers come or go
+  uint64_t server_signs_seen_ = 0;   // server_signs() when unsalvageable_ was last cleared
+  std::string trouble_;
+  bool urgent_left_ = false;  // after the last dispatch
+  std::map<NodeId, MapVersion> unneeded_;
+  proto::RepairReport report_;
+  Instant surveyed_at_{};
+  Duration survey_took_{};
+  uint64_t signs_seen_ = 0;  // signs() at the last survey; likewise repaired_seen_
+  uint64_t repaired_seen_ = 0;
+};
+
+class Repair final : public LeaderLoopWith<RepairTerm> {
  public:
   Repair(Env& env, RepairOptions options, MetadataGroup& group, Liveness& liveness,
          Orphans& orphans)
-      : env_(env), options_(options), group_(group), liveness_(liveness), orphans_(orphans) {}
+      : LeaderLoopWith(env, group), options_(options), liveness_(liveness), orphans_(orphans) {}
 
-  // For ever; does something only while this server leads, and the cluster's version allows it.
-  Task<> run();
   // Notes the figures from a chunk server's heartbeat.
   void heard(NodeId node, repair::Space space, bool serves_clients, uint64_t bytes_per_second);
   void serves_clients(NodeId node) { servers_[node].served_clients = env_.now(); }
@@ -77,7 +112,7 @@ class Repair {
 
   bool has_work() const { return !given_.empty(); }
   bool has_work_for(NodeId node) const { return at_work_.contains(node); }
-  bool has_urgent() const { return group_.leading() && urgent_left_; }
+  bool has_urgent() const { return in_term() && urgent_left_; }
   // Set while another group has blocks without a margin. Only such blocks are handed out then.
   void give_way(bool gives_way) { gives_way_ = gives_way; }
   // The dead servers that no block needed at the last survey, with the versions of their rows.
@@ -94,17 +129,6 @@ class Repair {
   Heard heard_of(NodeId node) const;
 
  private:
-  struct Given {
-    metadata::RepairTask task;
-    std::vector<repair::Target> before;  // the old places, where copies stay behind
-    Instant at{};
-    int margin = 0;
-    uint64_t shard_bytes = 0;
-    size_t weight = 0;   // its share of the worker's capacity
-    bool moves = false;  // the block lacks no shard, and is only moved
-    bool taken = false;
-  };
-  using Queue = std::set<std::pair<int, BlockId>>;  // by margin, then by age
   // The findings of one pass over all blocks.
   struct Survey {
     repair::Balance balance;
@@ -126,6 +150,9 @@ class Repair {
     std::optional<Instant> served_clients;  // when it last reported serving clients
   };
 
+  Task<> begin_term() override;
+  Task<> turn(Term term) override;
+  Duration pause() const override;
   void look_at_servers();
   bool survey_due() const;
   uint64_t server_signs() const;
@@ -147,39 +174,14 @@ class Repair {
   std::vector<repair::Target> targets_of(BlockId block, const metadata::BlockRow& row,
                                          const repair::Need& need) const;
 
-  Env& env_;
   const RepairOptions options_;
-  MetadataGroup& group_;
   Liveness& liveness_;
   Orphans& orphans_;
-  std::map<NodeId, Instant> dead_;  // since when, as far as this leader knows
-  repair::Silence silence_;
-  std::set<BlockId> unreadable_;
-  std::set<NodeId> needed_;  // the dead servers on which the last survey found shards
   std::map<NodeId, Server> servers_;
   std::deque<Left> left_;
-  Queue queue_;
-  std::map<BlockId, repair::Target> moves_;  // of blocks that lack nothing
-  std::map<BlockId, Given> given_;
-  std::map<BlockId, uint32_t> attempts_;  // failed attempts
-  std::map<NodeId, size_t> at_work_;      // the total weight of each worker's tasks
-  size_t all_at_work_ = 0;
-  placement::Planned planned_;       // the bytes that the tasks will store on each server
-  std::set<BlockId> without_place_;  // out of the queue until the next survey
-  std::set<BlockId> without_room_;   // of without_place_: the possible servers are full
-  std::set<BlockId> unsalvageable_;  // until servers come or go
-  uint64_t server_signs_seen_ = 0;   // server_signs() when unsalvageable_ was last cleared
-  std::string trouble_;
   bool held_ = false;
   bool gives_way_ = false;
-  bool urgent_left_ = false;  // after the last dispatch
-  std::map<NodeId, MapVersion> unneeded_;
   std::function<bool(const placement::Node&)> others_do_without_;
-  proto::RepairReport report_;
-  Instant surveyed_at_{};
-  Duration survey_took_{};
-  uint64_t signs_seen_ = 0;  // signs() at the last survey; likewise repaired_seen_
-  uint64_t repaired_seen_ = 0;
   uint64_t shard_changes_ = 0;
 };
 

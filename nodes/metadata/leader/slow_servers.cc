@@ -13,7 +13,6 @@ namespace {
 using placement::Outliers;
 using placement::Slowness;
 
-constexpr Duration kCompareEvery = 250ms;
 constexpr size_t kWitnessesMin = 5;
 constexpr size_t kWitnessesMax = 16;
 constexpr uint32_t kLooksForWitnesses = 4;  // then they are called for
@@ -21,40 +20,28 @@ constexpr uint32_t kLooksForWitnesses = 4;  // then they are called for
 }  // namespace
 
 bool SlowServers::in_force() const {
-  return group_.leading() &&
-         group_.state().settings().cluster_version >= metadata::kSlowServersVersion;
+  return in_term() && group_.state().settings().cluster_version >= metadata::kSlowServersVersion;
 }
 
-void SlowServers::renew() {
-  if (known_.term == group_.term()) return;
-  known_ = {};
-  known_.term = group_.term();
-}
-
-Task<> SlowServers::run() {
-  for (;; co_await env_.sleep(kCompareEvery)) {
-    co_await group_.leadership();
-    if (!in_force()) continue;
-    renew();
-    judge();
-    find_witnesses();
-    co_await propose_marks();
-  }
+Task<> SlowServers::turn(Term) {
+  if (!in_force()) co_return;
+  judge();
+  find_witnesses();
+  co_await propose_marks();
 }
 
 void SlowServers::hear(const placement::Node& node, const proto::HeartbeatRequest& request) {
   if (!in_force()) return;
-  renew();
-  Server& server = known_.servers[node.id];
+  Server& server = servers_[node.id];
   server.round_trip = proto::latency_of(request.round_trip_us());
-  known_.links.hear({node.id}, {server.round_trip, node.slow == Slowness::kLinks}, env_.now());
+  links_.hear({node.id}, {server.round_trip, node.slow == Slowness::kLinks}, env_.now());
   server.disks.clear();
   for (const proto::DiskReport& disk : proto::disk_reports(request)) {
     const bool works = disk.failure.empty();
     const Outliers::Subject subject{node.id, static_cast<uint32_t>(server.disks.size())};
     server.disks.push_back({.rotational = disk.rotational,
                             .takes_shards = works && !disk.draining && disk.no_room.empty()});
-    (disk.rotational ? known_.hard_disks : known_.solid_disks)
+    (disk.rotational ? hard_disks_ : solid_disks_)
         .hear(subject,
               {proto::latency_of(disk.latency_us), disk.slow || node.slow == Slowness::kDisks},
               env_.now());
@@ -62,17 +49,16 @@ void SlowServers::hear(const placement::Node& node, const proto::HeartbeatReques
 }
 
 void SlowServers::judge() {
-  std::erase_if(known_.servers, [this](const auto& server) {
+  std::erase_if(servers_, [this](const auto& server) {
     const placement::Node* node = group_.state().cluster_map().find(server.first);
     return node == nullptr || node->state == placement::NodeState::kGone;
   });
-  known_.links.forget(
-      [this](Outliers::Subject subject) { return !known_.servers.contains(subject.server); });
-  known_.links.judge(env_.now());
-  for (Outliers* peers : {&known_.solid_disks, &known_.hard_disks}) {
+  links_.forget([this](Outliers::Subject subject) { return !servers_.contains(subject.server); });
+  links_.judge(env_.now());
+  for (Outliers* peers : {&solid_disks_, &hard_disks_}) {
     peers->forget([&](Outliers::Subject subject) {
-      const auto server = known_.servers.find(subject.server);
-      return server == known_.servers.end() || subject.disk >= server->second.disks.size() ||
+      const auto server = servers_.find(subject.server);
+      return server == servers_.end() || subject.disk >= server->second.disks.size() ||
              &peers_of(server->second.disks[subject.disk]) != peers;
     });
     peers->judge(env_.now());
@@ -82,28 +68,26 @@ void SlowServers::judge() {
 // Witnesses are the first servers to send a heartbeat. Where pulses replace most heartbeats, that
 // can take long.
 void SlowServers::find_witnesses() {
-  if (!known_.links.wants_peers() && !known_.solid_disks.wants_peers() &&
-      !known_.hard_disks.wants_peers()) {
-    known_.witnesses.clear();
-    known_.looks_with_suspect = 0;
+  if (!links_.wants_peers() && !solid_disks_.wants_peers() && !hard_disks_.wants_peers()) {
+    witnesses_.clear();
+    looks_with_suspect_ = 0;
     return;
   }
-  std::erase_if(known_.witnesses, [this](NodeId witness) {
+  std::erase_if(witnesses_, [this](NodeId witness) {
     const placement::Node* node = group_.state().cluster_map().find(witness);
     return node == nullptr || node->state != placement::NodeState::kLive;
   });
-  if (++known_.looks_with_suspect == kLooksForWitnesses && known_.pulses &&
-      known_.witnesses.size() < kWitnessesMin)
+  if (++looks_with_suspect_ == kLooksForWitnesses && pulses_ && witnesses_.size() < kWitnessesMin)
     call_for_heartbeats_();
 }
 
 const Outliers& SlowServers::peers_of(const Disk& disk) const {
-  return disk.rotational ? known_.hard_disks : known_.solid_disks;
+  return disk.rotational ? hard_disks_ : solid_disks_;
 }
 
 // A server that has a sound disk for new shards passes its slow disks over by itself.
 Slowness SlowServers::verdict(NodeId node, const Server& server) const {
-  if (known_.links.slow({node})) return Slowness::kLinks;
+  if (links_.slow({node})) return Slowness::kLinks;
   bool any_slow = false;
   for (uint32_t i = 0; i < server.disks.size(); ++i) {
     const bool slow = peers_of(server.disks[i]).slow({node, i});
@@ -115,7 +99,7 @@ Slowness SlowServers::verdict(NodeId node, const Server& server) const {
 
 // One mark at a time, so that each rests on the latest reports.
 Task<> SlowServers::propose_marks() {
-  for (const auto& [id, server] : known_.servers) {
+  for (const auto& [id, server] : servers_) {
     const placement::Node& node = *group_.state().cluster_map().find(id);
     const Slowness slow = verdict(id, server);
     if (slow == node.slow) continue;
@@ -132,9 +116,9 @@ Task<> SlowServers::propose_marks() {
 }
 
 void SlowServers::answer(NodeId node, proto::HeartbeatReply& reply) {
-  const auto server = known_.servers.find(node);
-  if (!in_force() || known_.term != group_.term() || server == known_.servers.end()) return;
-  known_.pulses |= !reply.gatherer().empty();
+  const auto server = servers_.find(node);
+  if (!in_force() || server == servers_.end()) return;
+  pulses_ |= !reply.gatherer().empty();
   bool measures = false;
   bool has_wanted_disk = false;
   for (uint32_t i = 0; i < server->second.disks.size(); ++i) {
@@ -143,18 +127,18 @@ void SlowServers::answer(NodeId node, proto::HeartbeatReply& reply) {
     measures |= peers.watched({node, i});
     has_wanted_disk |= peers.wants_peers();
   }
-  if ((has_wanted_disk || known_.links.wants_peers()) && known_.witnesses.size() < kWitnessesMax)
-    known_.witnesses.insert(node);
-  const bool witness = known_.witnesses.contains(node);
+  if ((has_wanted_disk || links_.wants_peers()) && witnesses_.size() < kWitnessesMax)
+    witnesses_.insert(node);
+  const bool witness = witnesses_.contains(node);
   reply.set_probe_disks(measures || (witness && has_wanted_disk));
-  if (measures || witness || known_.links.watched({node})) reply.clear_gatherer();
+  if (measures || witness || links_.watched({node})) reply.clear_gatherer();
 }
 
 void SlowServers::describe(proto::ServerDisks& row) const {
-  const auto server = known_.servers.find(NodeId(row.node()));
-  if (server == known_.servers.end()) return;
+  const auto server = servers_.find(NodeId(row.node()));
+  if (server == servers_.end()) return;
   row.set_round_trip_us(proto::microseconds_of(server->second.round_trip));
-  row.set_usual_round_trip_us(proto::microseconds_of(known_.links.usual()));
+  row.set_usual_round_trip_us(proto::microseconds_of(links_.usual()));
   for (proto::DiskStatus& disk : *row.mutable_disks())
     disk.set_usual_latency_us(
         proto::microseconds_of(peers_of({.rotational = disk.rotational()}).usual()));

@@ -13,12 +13,11 @@
 #include <vector>
 
 #include "core/base/ids.h"
-#include "core/base/time.h"
 #include "core/env/env.h"
 #include "core/env/task.h"
 #include "core/placement/cluster_map.h"
 #include "core/placement/outliers.h"
-#include "nodes/metadata/state/metadata_group.h"
+#include "nodes/metadata/leader/leader_loop.h"
 
 namespace dogfs::proto {
 class HeartbeatReply;
@@ -28,22 +27,8 @@ class ServerDisks;
 
 namespace dogfs::nodes {
 
-class SlowServers {
- public:
-  // `call_for_heartbeats` reaches the servers that only send pulses.
-  SlowServers(Env& env, MetadataGroup& group, std::function<void()> call_for_heartbeats)
-      : env_(env), group_(group), call_for_heartbeats_(std::move(call_for_heartbeats)) {}
-
-  // For ever; does something only while this server leads.
-  Task<> run();
-  void hear(const placement::Node& node, const proto::HeartbeatRequest& request);
-  // Adds the verdicts to a reply that is otherwise complete. A server whose reports are needed
-  // loses its gatherer, because pulses carry no latencies.
-  void answer(NodeId node, proto::HeartbeatReply& reply);
-  // Adds the latencies of the server's links and of its peers to its row in the status.
-  void describe(proto::ServerDisks& row) const;
-
- private:
+class SlowServersTerm {
+ protected:
   struct Disk {
     bool rotational = false;
     bool takes_shards = false;
@@ -52,29 +37,40 @@ class SlowServers {
     std::vector<Disk> disks;
     std::optional<Duration> round_trip;
   };
-  struct Knowledge {
-    Term term;
-    std::map<NodeId, Server> servers;
-    placement::Outliers links;
-    placement::Outliers solid_disks;
-    placement::Outliers hard_disks;
-    std::set<NodeId> witnesses;       // the servers that measure for a comparison
-    bool pulses = false;              // some servers were given a gatherer
-    uint32_t looks_with_suspect = 0;  // in a row
-  };
 
+  std::map<NodeId, Server> servers_;
+  placement::Outliers links_;
+  placement::Outliers solid_disks_;
+  placement::Outliers hard_disks_;
+  std::set<NodeId> witnesses_;       // the servers that measure for a comparison
+  bool pulses_ = false;              // some servers were given a gatherer
+  uint32_t looks_with_suspect_ = 0;  // in a row
+};
+
+class SlowServers final : public LeaderLoopWith<SlowServersTerm> {
+ public:
+  // `call_for_heartbeats` reaches the servers that only send pulses.
+  SlowServers(Env& env, MetadataGroup& group, std::function<void()> call_for_heartbeats)
+      : LeaderLoopWith(env, group), call_for_heartbeats_(std::move(call_for_heartbeats)) {}
+
+  void hear(const placement::Node& node, const proto::HeartbeatRequest& request);
+  // Adds the verdicts to a reply that is otherwise complete. A server whose reports are needed
+  // loses its gatherer, because pulses carry no latencies.
+  void answer(NodeId node, proto::HeartbeatReply& reply);
+  // Adds the latencies of the server's links and of its peers to its row in the status.
+  void describe(proto::ServerDisks& row) const;
+
+ private:
+  Task<> turn(Term term) override;
+  Duration pause() const override { return 250ms; }
   bool in_force() const;
-  void renew();
   void judge();
   void find_witnesses();
   const placement::Outliers& peers_of(const Disk& disk) const;
   placement::Slowness verdict(NodeId node, const Server& server) const;
   Task<> propose_marks();
 
-  Env& env_;
-  MetadataGroup& group_;
   const std::function<void()> call_for_heartbeats_;
-  Knowledge known_;  // since the election
 };
 
 }  // namespace dogfs::nodes

@@ -9,10 +9,37 @@ namespace dogfs::nodes {
 static constexpr Duration kCountEvery = 30s;
 static constexpr Duration kCountRetentionsEvery = 1s;
 
-Task<> Trash::run() {
-  for (;;) {
-    co_await group_.leadership();
-    co_await watch(group_.term());
+Duration Trash::pause() const { return kCountRetentionsEvery; }
+
+Task<> Trash::begin_term() {
+  counted_ = env_.now();
+  co_await env_.sleep(pause());
+}
+
+Task<> Trash::turn(Term term) {
+  if (metadata::trash_needs_spreading(group_.state().tables())) {
+    const uint64_t clock = group_.state().trash_clock();
+    (void)co_await group_.propose(metadata::AdvanceTrash{clock, clock});  // tried again in a second
+    if (!group_.leads(term)) co_return;
+  }
+  const bool retains = !group_.state().tables().retentions().empty();
+  if (!retains && !needed()) {
+    counted_ = env_.now();
+    co_return;
+  }
+  if (!retains && env_.now() - counted_ < kCountEvery) co_return;
+  auto passed = std::chrono::duration_cast<std::chrono::seconds>(env_.now() - counted_);
+  counted_ += passed;
+  for (bool more = true; more && group_.leads(term); passed = {}) {
+    const uint64_t from = group_.state().trash_clock();
+    auto step = co_await group_.propose(
+        metadata::AdvanceTrash{from, from + static_cast<uint64_t>(passed.count())});
+    if (!step && step.error().is(Code::kTooLarge))
+      env_.log().warning("the trash is not emptied: {}", step.error());
+    else if (!step)
+      env_.log().debug("trash: {}", step.error());
+    const auto* taken = step ? std::get_if<metadata::StepTaken>(&*step) : nullptr;
+    more = taken != nullptr && taken->more;
   }
 }
 
@@ -22,39 +49,6 @@ bool Trash::needed() const {
   if (group_.state().tables().partitioned()) return true;
   const bool stamped = group_.state().settings().cluster_version >= metadata::kWasteVersion;
   return group_.state().trash_pending() || (stamped && deletion_.waiting());
-}
-
-Task<> Trash::watch(Term term) {
-  Instant counted = env_.now();
-  while (group_.leads(term)) {
-    co_await env_.sleep(kCountRetentionsEvery);
-    if (!group_.leads(term)) co_return;
-    if (metadata::trash_needs_spreading(group_.state().tables())) {
-      const uint64_t clock = group_.state().trash_clock();
-      (void)co_await group_.propose(
-          metadata::AdvanceTrash{clock, clock});  // tried again in a second
-      if (!group_.leads(term)) co_return;
-    }
-    const bool retains = !group_.state().tables().retentions().empty();
-    if (!retains && !needed()) {
-      counted = env_.now();
-      continue;
-    }
-    if (!retains && env_.now() - counted < kCountEvery) continue;
-    auto passed = std::chrono::duration_cast<std::chrono::seconds>(env_.now() - counted);
-    counted += passed;
-    for (bool more = true; more && group_.leads(term); passed = {}) {
-      const uint64_t from = group_.state().trash_clock();
-      auto step = co_await group_.propose(
-          metadata::AdvanceTrash{from, from + static_cast<uint64_t>(passed.count())});
-      if (!step && step.error().is(Code::kTooLarge))
-        env_.log().warning("the trash is not emptied: {}", step.error());
-      else if (!step)
-        env_.log().debug("trash: {}", step.error());
-      const auto* taken = step ? std::get_if<metadata::StepTaken>(&*step) : nullptr;
-      more = taken != nullptr && taken->more;
-    }
-  }
 }
 
 }  // namespace dogfs::nodes

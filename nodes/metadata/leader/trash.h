@@ -5,26 +5,27 @@
 // what passed between the last count and a change of leaders, does not count. Owned by the metadata
 // node.
 
-#include "core/base/time.h"
 #include "nodes/metadata/leader/deletion.h"
-#include "nodes/metadata/state/metadata_group.h"
+#include "nodes/metadata/leader/leader_loop.h"
 
 namespace dogfs::nodes {
 
-class Trash {
+class TrashTerm {
+ protected:
+  Instant counted_{};  // the clock has the time up to here
+};
+
+class Trash final : public LeaderLoopWith<TrashTerm> {
  public:
   Trash(Env& env, MetadataGroup& group, const Deletion& deletion)
-      : env_(env), group_(group), deletion_(deletion) {}
-
-  // For ever; does something only while this server leads.
-  Task<> run();
+      : LeaderLoopWith(env, group), deletion_(deletion) {}
 
  private:
-  Task<> watch(Term term);
+  Task<> begin_term() override;
+  Task<> turn(Term term) override;
+  Duration pause() const override;
   bool needed() const;
 
-  Env& env_;
-  MetadataGroup& group_;
   const Deletion& deletion_;
 };
 

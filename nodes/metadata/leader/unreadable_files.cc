@@ -15,28 +15,18 @@ namespace {
 using metadata::EntryKind;
 using metadata::Tag;
 
-constexpr Duration kLookForOthers = 500ms;
 constexpr Duration kScanPause = 2ms;
 constexpr size_t kScannedPerTurn = 5000;
 constexpr size_t kFileRowsMax = 1000;  // more than kFilesMax: other groups name some of these files
 
 }  // namespace
 
-Task<> UnreadableFiles::run() {
-  for (;;) {
-    co_await group_.leadership();
-    blocks_.clear();
-    paths_.clear();
-    const Term term = group_.term();
-    while (group_.leads(term)) {
-      std::set<BlockId> blocks = repair_.unreadable();
-      const metadata::SlotRange own = group_.state().tables().group().slots;
-      for (const BlockId block : of_all_groups_)
-        if (!own.contains(slot_of(block))) blocks.insert(block);
-      if (blocks != blocks_) co_await find(term, std::move(blocks));
-      co_await env_.sleep(kLookForOthers);
-    }
-  }
+Task<> UnreadableFiles::turn(Term term) {
+  std::set<BlockId> blocks = repair_.unreadable();
+  const metadata::SlotRange own = group_.state().tables().group().slots;
+  for (const BlockId block : of_all_groups_)
+    if (!own.contains(slot_of(block))) blocks.insert(block);
+  if (blocks != blocks_) co_await find(term, std::move(blocks));
 }
 
 Task<> UnreadableFiles::find(Term term, std::set<BlockId> blocks) {

@@ -16,33 +16,35 @@
 #include "core/base/ids.h"
 #include "core/env/task.h"
 #include "core/namespace/store/schema.h"
-
-namespace dogfs {
-class Env;
-}
+#include "nodes/metadata/leader/leader_loop.h"
 
 namespace dogfs::nodes {
 
-class MetadataGroup;
 class Repair;
 
-class UnreadableFiles {
+class UnreadableFilesTerm {
+ protected:
+  struct Place {
+    InodeId directory;
+    std::string name;
+  };
+  std::set<BlockId> blocks_;  // the blocks that `paths_` was computed for
+  std::vector<std::string> paths_;
+  std::map<InodeId, Place> places_;  // of files, and of the directories above
+};
+
+class UnreadableFiles final : public LeaderLoopWith<UnreadableFilesTerm> {
  public:
   static constexpr size_t kFilesMax = 20;
 
   UnreadableFiles(Env& env, MetadataGroup& group, const Repair& repair)
-      : env_(env), group_(group), repair_(repair) {}
+      : LeaderLoopWith(env, group), repair_(repair) {}
 
-  Task<> run();  // for ever
   void hear_of_all_groups(std::set<BlockId> blocks) { of_all_groups_ = std::move(blocks); }
   // Sorted. May be some seconds out of date.
   const std::vector<std::string>& paths() const { return paths_; }
 
  private:
-  struct Place {
-    InodeId directory;
-    std::string name;
-  };
   using Visit = std::function<void(const metadata::key::Parsed&, std::string_view row)>;
 
   using Harms = std::function<bool(const metadata::FileRow&)>;
@@ -53,19 +55,16 @@ class UnreadableFiles {
     std::map<InodeId, Place> remembered;
   };
 
+  Task<> turn(Term term) override;
+  Duration pause() const override { return 500ms; }
   Task<> find(Term term, std::set<BlockId> blocks);
   Task<> find_harmed(Term term, Harms harms, Harmed& found);
   Task<> scan(Term term, Visit visit);
   Task<> find_places(Term term, metadata::EntryKind kind, std::set<InodeId> wanted);
   std::string path_of(InodeId file) const;
 
-  Env& env_;
-  MetadataGroup& group_;
   const Repair& repair_;
   std::set<BlockId> of_all_groups_;
-  std::set<BlockId> blocks_;  // the blocks that `paths_` was computed for
-  std::vector<std::string> paths_;
-  std::map<InodeId, Place> places_;  // of files, and of the directories above
 };
 
 }  // namespace dogfs::nodes

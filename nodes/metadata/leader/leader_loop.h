@@ -1,0 +1,47 @@
+#pragma once
+// LeaderLoop: the driver of all periodic work that only a group's leader does. After each election
+// it makes the loop's state anew, and then gives the loop one turn after another until the term
+// ends. The driver alone decides when a turn starts. The owner of a loop runs run(); one thread.
+
+#include "core/base/time.h"
+#include "nodes/metadata/state/metadata_group.h"
+
+namespace dogfs::nodes {
+
+class LeaderLoop {
+ public:
+  virtual ~LeaderLoop() = default;
+  // For ever; does something only while this server leads.
+  Task<> run();
+
+ protected:
+  LeaderLoop(Env& env, MetadataGroup& group) : env_(env), group_(group) {}
+  // This server leads, and the state is that of its present term.
+  bool in_term() const { return group_.leads(term_); }
+
+  Env& env_;
+  MetadataGroup& group_;
+
+ private:
+  virtual void renew_state() = 0;
+  // Before the first turn of a term.
+  virtual Task<> begin_term() { co_return; }
+  // One round of work. The term may end during any wait; the state lasts until the turn returns.
+  virtual Task<> turn(Term term) = 0;
+  // Between the turn that has just ended and the next turn.
+  virtual Duration pause() const = 0;
+
+  Term term_;
+};
+
+// A loop whose knowledge of one term is the members of `State`. Its own members outlast the term.
+template <class State>
+class LeaderLoopWith : public LeaderLoop, protected State {
+ protected:
+  using LeaderLoop::LeaderLoop;
+
+ private:
+  void renew_state() final { static_cast<State&>(*this) = State(); }
+};
+
+}  // namespace dogfs::nodes
