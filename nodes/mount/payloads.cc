@@ -3,6 +3,7 @@
 #include "core/base/mutation.h"
 #include "nodes/client/put/put_keys.h"
 #include "nodes/mount/errors.h"
+#include "nodes/transport/metadata_calls.h"
 #include "nodes/transport/packer.h"
 
 namespace dogfs::mount {
@@ -66,7 +67,7 @@ Task<Outcome<StoredPayload>> Payloads::store_once(InodePointer inode, std::vecto
   uint64_t length = 0;
   for (const Buffer& piece : bytes) length += piece.size();
   BuffersSource source(std::move(bytes));
-  const nodes::StoreOptions options{.size = length};
+  const nodes::StoreOptions options{.pack = !inode->layout->dedup, .size = length};
   nodes::StagedBytes staged(parts_.puts, source, options);
   if (first != Way::kUpload)  // memory cannot fail to be read
     std::ignore = co_await staged.read_if_small(first == Way::kInline ? length : 0);

@@ -79,7 +79,11 @@ class Writer {
   void put(const FileHandle& file) { describe(file); }
   void put(const PlacedBlock& block) { describe(block); }
   void put(const InodeStatus& status) { describe(status); }
-  void put(const WriteLayout& layout) { describe(layout); }
+  // Both flags share the byte that `has_quota` had alone before cluster version 16.
+  void put(const WriteLayout& layout) {
+    put(layout.policy);
+    out_.text(layout.key_name).u8((layout.has_quota ? 1 : 0) | (layout.dedup ? 2 : 0));
+  }
   void put(const std::vector<FileRange>& ranges) {
     out_.u32(static_cast<uint32_t>(ranges.size()));
     for (const FileRange& range : ranges) describe(range);
@@ -177,7 +181,14 @@ class Reader {
   void get(FileHandle& file, size_t) { file.describe(*this); }
   void get(PlacedBlock& block, size_t) { block.describe(*this); }
   void get(InodeStatus& status, size_t) { status.describe(*this); }
-  void get(WriteLayout& layout, size_t) { layout.describe(*this); }
+  void get(WriteLayout& layout, size_t) {
+    get(layout.policy, 0);
+    get(layout.key_name, kKeyNameBytesMax);
+    const uint8_t flags = in_.u8();
+    layout.has_quota = (flags & 1) != 0;
+    layout.dedup = (flags & 2) != 0;
+    if (flags > 3) bad_ = true;
+  }
   void get(std::vector<FileRange>& ranges, size_t most) {
     const uint32_t count = in_.u32();
     if (count > most) bad_ = true;

@@ -108,11 +108,13 @@ struct WriteLayout {
   placement::Policy policy;
   std::string key_name;    // "": they are not encrypted
   bool has_quota = false;  // some directory above has a quota
+  bool dedup = false;  // the directory shares blocks, and takes no packed bytes; from version 16
 
   void describe(auto& fields) {
     fields(1, "policy", policy);
     fields(2, "key_name", key_name, kKeyNameBytesMax);
     fields(3, "has_quota", has_quota);
+    fields(4, "dedup", dedup);
   }
   bool operator==(const WriteLayout&) const = default;
 };
