@@ -93,7 +93,7 @@ dogfs_text(gateway_rest nodes/gateway/rest/openapi.json nodes/gateway/rest/opena
 dogfs_texts(gateway_console nodes/gateway/console/page nodes/gateway/console/page_files.inc)
 
 # Nodes wait: they perform what the pure code decides.
-dogfs_library(mount       nodes/mount      LINK node_client)
+dogfs_library(mount       nodes/mount      LINK s3 node_client)
 dogfs_library(node_server nodes/server     LINK transport wal)
 dogfs_library(node_chunk  nodes/chunk      LINK node_server)
 dogfs_library(metadata_raft       nodes/metadata/raft       LINK node_server raft)

@@ -109,10 +109,13 @@ Result<InodeFound> StateMachine::inspect(const InodeQuery& query, const Asker* a
     for (const Access access : {Access::kEnter, Access::kWrite, Access::kRead})
       if ((query.access & static_cast<uint32_t>(access)) != 0)
         TRY_VOID(check_access(asker, attributes, kind, access, path));
+    // One entry of an ACL has to give all of the rights.
+    TRY_VOID(check_access(asker, attributes, kind, static_cast<Access>(query.access & 7), path));
     if (query.labels) answer.labels = std::move(attributes.labels);
   }
   answer.layout = write_layout(tables, found.directory, row);
   if (query.room) add_room(tables, found.directory, answer);
+  if (query.asker) answer.cluster_version = tables.settings().settings.cluster_version;
   if (query.asker && asker != nullptr) answer.asker = *asker;
   if (row == nullptr) return std::move(answer);
   if (row->posix.type == FileType::kSymlink) answer.target = row->content;

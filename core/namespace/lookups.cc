@@ -121,6 +121,7 @@ Result<Listing> StateMachine::list(const ListQuery& query, const Asker* asker) c
         {std::move(entry->name), attributes_of(*tables_, entry->dentry, layout, target.level() + 1,
                                                static_cast<bool>(query.directory))});
     extra += out.entries.back().attributes.link_target.size();
+    extra += 2 * out.entries.back().attributes.inode.protection.bytes();  // also in the status
     extra += keep_labels(out.entries.back().attributes.inode.labels, query.labels);
     auto& removed = out.entries.back().attributes.removed;
     if (!removed) continue;

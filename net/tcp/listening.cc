@@ -69,9 +69,9 @@ Result<ListeningPlace> find_listening_place(const std::string& host) {
   const auto numeric = asio::ip::make_address(host, error);
   if (!error) return ListeningPlace{.addresses = {numeric}};
   auto found = look_up(host);
+  // Not a usage error, after which systemd would give up: at boot the name may come later.
   if (!found)
-    return fail(found.error().is(Code::kNotFound) ? Code::kInvalid : Code::kUnavailable,
-                "cannot listen on {}: {}", host, found.error().message);
+    return fail(Code::kUnavailable, "cannot listen on {}: {}", host, found.error().message);
   const bool alone =
       std::ranges::all_of(*found, [](const auto& each) { return each.is_loopback(); });
   const bool names_machine = std::ranges::find(*found, kDebianHost) != found->end() ||

@@ -7,6 +7,7 @@
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/api/objects/labels.h"
 #include "core/namespace/api/path.h"
+#include "core/namespace/api/posix/acl.h"
 #include "nodes/client/directory_pages.h"
 
 namespace dogfs::nodes {
@@ -81,6 +82,7 @@ class TreeSteps {
     if (quota != metadata::Quota()) CO_TRY_VOID(note(co_await client_.set_quota(to, quota)));
     metadata::SetAttributes change{
         .path = to, .mode = source.inode.mode, .modified = source.modified};
+    change.protection = same_protection(source.inode);
     if (!source.inode.owner.empty()) change.owner = source.inode.owner;
     if (!source.inode.group.empty()) change.group = source.inode.group;
     for (const metadata::Label& label : source.inode.labels)

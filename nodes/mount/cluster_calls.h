@@ -25,6 +25,7 @@ struct MountParts {
   MountCounts counts = {};
   std::optional<metadata::Asker> user = {};  // whom the cluster checks, if anybody
   Nursery* background = nullptr;             // while FileSystem::run() runs
+  uint32_t cluster_version = 0;              // as in InodeFound, when the mount last asked
 
   // The cluster checks modes, and not the kernel.
   bool is_users() const { return user && !user->root; }

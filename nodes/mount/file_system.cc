@@ -62,6 +62,7 @@ Task<Result<void>> FileSystem::attach() {
   if (found.value.obstacle != metadata::Obstacle::kNone)
     co_return fail(Code::kNotFound, "there is no directory {}", metadata::shown(path));
   if (found.value.asker && !found.value.asker->user.empty()) parts_.user = found.value.asker;
+  parts_.cluster_version = found.value.cluster_version;
   root->own_path = found.value.opening.path;
   parts_.inodes.set_root(root);
   parts_.inodes.accept(*root, std::move(found.value.status), asked);
@@ -115,25 +116,42 @@ Task<> FileSystem::recall_directory(NodeNumber node) {
   parts_.inodes.hold(directory);
 }
 
+bool FileSystem::knows_owners(const Inode& inode) const {
+  return owners_.shown_id(Owners::Kind::kUser, inode.status->owner) &&
+         owners_.shown_id(Owners::Kind::kGroup, inode.status->group);
+}
+
+// The inode may get another owner during a lookup.
+Task<Outcome<>> FileSystem::learn_owners(InodePointer inode) {
+  while (!knows_owners(*inode)) {
+    CO_TRY_VOID(co_await owners_.id_of(Owners::Kind::kUser, inode->status->owner));
+    CO_TRY_VOID(co_await owners_.id_of(Owners::Kind::kGroup, inode->status->group));
+  }
+  co_return Outcome<>();
+}
+
 Stat FileSystem::stat_of(const Inode& inode) const {
   const metadata::InodeStatus status = WriteBack::shown_status(inode);
   uint32_t mode = status.mode;
   if (mode == metadata::InodeStatus::kNoMode)
     mode = inode.is_directory() ? kUsualDirectoryMode : kUsualFileMode;
-  return {.inode = inode.file.file.value,
+  const auto uid = owners_.shown_id(Owners::Kind::kUser, status.owner);
+  const auto gid = owners_.shown_id(Owners::Kind::kGroup, status.group);
+  return {.inode = numbers_.of(inode.file.file),
           .is_directory = inode.is_directory(),
           .type = status.type,
           .mode = status.type == metadata::FileType::kSymlink ? kSymlinkMode : mode,
           .links = status.links,
-          .uid = owners_.id_of(Owners::Kind::kUser, status.owner),
-          .gid = owners_.id_of(Owners::Kind::kGroup, status.group),
+          .uid = uid.value_or(Owners::kNobody),
+          .gid = gid.value_or(Owners::kNobody),
           .device = status.device,
           .length = status.length,
           .data_bytes = status.data_bytes,
           .accessed = status.accessed,
           .modified = status.modified,
           .changed = status.changed,
-          .valid_for = std::max(inode.fresh_until, parts_.env.now()) - parts_.env.now()};
+          .valid_for = std::max(uid && gid ? inode.fresh_until : Instant(), parts_.env.now()) -
+                       parts_.env.now()};
 }
 
 Entry FileSystem::entry_of(const Inode& inode) const {

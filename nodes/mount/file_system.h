@@ -13,7 +13,8 @@
 #include <vector>
 
 #include "nodes/mount/file_locks.h"
-#include "nodes/mount/owners.h"
+#include "nodes/mount/translation/inode_numbers.h"
+#include "nodes/mount/translation/owners.h"
 
 namespace dogfs::mount {
 
@@ -34,6 +35,8 @@ class FileSystem {
   Task<Result<void>> attach();
   // After attach(): whether the kernel has to check modes, because the cluster does not.
   bool needs_kernel_checks() const { return !parts_.is_users(); }
+  // After attach(): the id of the mounted directory.
+  InodeId directory_id() const { return (*parts_.inodes.held(kRootNode))->file.file; }
   // Commits in the background, and renews claims. Ends only by cancellation.
   Task<> run();
   // Commits all changes and ends all claims. False: some changes were lost.
@@ -68,12 +71,15 @@ class FileSystem {
   // Only where the kernel does not check modes. `mask` as of access(2).
   Task<Outcome<>> access(NodeNumber node, uint32_t mask);
   Task<Outcome<Space>> space(NodeNumber node);
-  // Extended attributes, of the namespace "user." only.
+
+  // --- "user.*", "security.*" and POSIX ACLs; in file_system_xattrs.cc ---
+  // True: get_xattr() gives ENODATA at once. The kernel asks for a capability before each write.
+  bool lacks_xattr(NodeNumber node, std::string_view name) const;
   Task<Outcome<std::string>> get_xattr(NodeNumber node, std::string name);
   Task<Outcome<std::vector<std::string>>> list_xattrs(NodeNumber node);
   // Without a value it is removed. `exists`: XATTR_REPLACE if true, XATTR_CREATE if false.
   Task<Outcome<>> set_xattr(NodeNumber node, std::string name, std::optional<std::string> value,
-                            std::optional<bool> exists);
+                            std::optional<bool> exists, Caller caller = {});
 
   // --- Open files; in file_system_files.cc ---
   // ESTALE, from both: the name leads elsewhere by now. The kernel looks it up, and tries once
@@ -108,6 +114,9 @@ class FileSystem {
 
   Task<> run_in(Nursery& background);
   Task<> drain_all(Nursery& children);
+  bool knows_owners(const Inode& inode) const;
+  // Precedes stat_of(), which otherwise may show nobody as the owner, valid for no time.
+  Task<Outcome<>> learn_owners(InodePointer inode);
   Stat stat_of(const Inode& inode) const;
   Entry entry_of(const Inode& inode) const;
   Entry hand_out(const InodePointer& inode);
@@ -126,7 +135,11 @@ class FileSystem {
   Entry listed_entry(const Listing& listing, const metadata::ListEntry& listed,
                      InodePointer& inode);
 
-  metadata::AttributeChange attributes_of(const Inode& inode, const StatChange& change) const;
+  Task<Outcome<std::string>> get_protection(InodePointer inode, std::string name);
+  Task<Outcome<>> check_keeps_protection(InodePointer inode);
+  Task<Outcome<>> set_acl(InodePointer inode, bool is_default, std::string value, Caller caller);
+
+  Task<Outcome<metadata::AttributeChange>> attributes_of(InodePointer inode, StatChange change);
   bool may_defer(const Inode& inode, const metadata::AttributeChange& change) const;
   Task<Outcome<>> change_inode(InodePointer inode, WriteBack::Immediate change);
   Task<Outcome<Space>> cluster_space(placement::Policy policy);
@@ -145,6 +158,7 @@ class FileSystem {
   MountParts parts_;
   ClusterCalls calls_;
   Owners owners_;
+  InodeNumbers numbers_;
   Claims claims_;
   FileReads reads_;
   WriteBack writes_;

@@ -1,4 +1,4 @@
-// FileSystem: the requests on attributes, extended attributes and free space.
+// FileSystem: the requests on attributes and free space.
 
 #include "nodes/mount/errors.h"
 #include "nodes/mount/file_system.h"
@@ -7,48 +7,44 @@
 namespace dogfs::mount {
 namespace {
 
-constexpr std::string_view kUserNamespace = "user.";
 constexpr uint32_t kWriteAccess = 2;
 constexpr uint32_t kAnyExecuteBits = 0111;
 constexpr Duration kServersKeptFor = 5s;
 // The metadata have no limit of entries, and some programs refuse a file system that shows none.
 constexpr uint64_t kEntriesShown = uint64_t{1} << 32;
 
-bool is_shown_label(std::string_view name) { return !name.starts_with("s3."); }
-
-// The label of an extended attribute.
-Outcome<std::string> label_of(std::string_view name) {
-  if (!name.starts_with(kUserNamespace)) return refuse(EOPNOTSUPP);
-  name.remove_prefix(kUserNamespace.size());
-  if (name.empty()) return refuse(EINVAL);
-  if (name.size() > limits::kLabelNameBytesMax) return refuse(ERANGE);
-  if (!is_shown_label(name)) return refuse(EPERM);
-  return std::string(name);
-}
-
 }  // namespace
 
 // An inode that this mount has removed may be gone, and still be open as a directory or by O_PATH.
 Task<Outcome<Stat>> FileSystem::stat(NodeNumber node) {
   CO_TRY(inode, parts_.inodes.held(node));
-  if (parts_.inodes.is_fresh(*inode)) co_return stat_of(*inode);
-  const auto found = co_await calls_.inspect(inode);
-  if (!found && (found.error() != ESTALE || !inode->removed)) co_return refuse(found.error());
+  if (!parts_.inodes.is_fresh(*inode)) {
+    const auto found = co_await calls_.inspect(inode);
+    if (!found && (found.error() != ESTALE || !inode->removed)) co_return refuse(found.error());
+  }
+  CO_TRY_VOID(co_await learn_owners(inode));
   co_return stat_of(*inode);
 }
 
-metadata::AttributeChange FileSystem::attributes_of(const Inode& inode,
-                                                    const StatChange& change) const {
+Task<Outcome<metadata::AttributeChange>> FileSystem::attributes_of(InodePointer inode,
+                                                                   StatChange change) {
   metadata::AttributeChange out{.modified = change.modified, .accessed = change.accessed};
   if (change.mode) out.mode = static_cast<uint16_t>(*change.mode & 07777);
-  if (change.uid) out.owner = owners_.name_of(Owners::Kind::kUser, *change.uid);
-  if (change.gid) out.group = owners_.name_of(Owners::Kind::kGroup, *change.gid);
-  if (!parts_.is_users()) return out;
-  // Programs give files the ids that they show already, which the cluster might refuse.
-  const Stat shown = stat_of(inode);
-  if (change.uid == shown.uid) out.owner.reset();
-  if (change.gid == shown.gid) out.group.reset();
-  return out;
+  if (parts_.is_users()) {
+    // Programs give files the ids that they show already, which the cluster might refuse.
+    const Stat shown = stat_of(*inode);
+    if (change.uid == shown.uid) change.uid.reset();
+    if (change.gid == shown.gid) change.gid.reset();
+  }
+  if (change.uid) {
+    CO_TRY(owner, co_await owners_.name_of(Owners::Kind::kUser, *change.uid));
+    out.owner = std::move(owner);
+  }
+  if (change.gid) {
+    CO_TRY(group, co_await owners_.name_of(Owners::Kind::kGroup, *change.gid));
+    out.group = std::move(group);
+  }
+  co_return out;
 }
 
 // Only a change that the cluster will not refuse can wait for the bytes of the file. A mode that
@@ -82,7 +78,7 @@ Task<Outcome<>> FileSystem::change_inode(InodePointer inode, WriteBack::Immediat
 Task<Outcome<Stat>> FileSystem::set_stat(NodeNumber node, StatChange change, HandleNumber handle) {
   CO_TRY(inode, parts_.inodes.held(node));
   if (parts_.options.read_only) co_return refuse(EROFS);
-  metadata::AttributeChange attributes = attributes_of(*inode, change);
+  CO_TRY(attributes, co_await attributes_of(inode, change));
   if (change.length) {
     if (*change.length > limits::kFileBytesMax) co_return refuse(EFBIG);
     if (handle != 0) CO_TRY_VOID(writable(handle));
@@ -95,6 +91,7 @@ Task<Outcome<Stat>> FileSystem::set_stat(NodeNumber node, StatChange change, Han
   } else if (attributes != metadata::AttributeChange()) {
     CO_TRY_VOID(co_await change_inode(inode, {.attributes = std::move(attributes)}));
   }
+  std::ignore = co_await learn_owners(inode);
   co_return stat_of(*inode);
 }
 
@@ -142,44 +139,6 @@ Task<Outcome<Space>> FileSystem::space(NodeNumber node) {
     out.free_entries = found.entries->left;
   }
   co_return out;
-}
-
-// Other namespaces are answered here: the kernel asks for security.capability at every write.
-Task<Outcome<std::string>> FileSystem::get_xattr(NodeNumber node, std::string name) {
-  const auto label = label_of(name);
-  if (!label) co_return refuse(name.starts_with("system.") ? EOPNOTSUPP : ENODATA);
-  CO_TRY(inode, parts_.inodes.held(node));
-  CO_TRY(found, co_await calls_.inspect(inode, {.labels = true}));
-  for (metadata::Label& one : found.labels)
-    if (one.kind == metadata::LabelKind::kXattr && one.name == *label)
-      co_return std::move(one.value);
-  co_return refuse(ENODATA);
-}
-
-Task<Outcome<std::vector<std::string>>> FileSystem::list_xattrs(NodeNumber node) {
-  CO_TRY(inode, parts_.inodes.held(node));
-  CO_TRY(found, co_await calls_.inspect(inode, {.labels = true}));
-  std::vector<std::string> names;
-  for (const metadata::Label& label : found.labels)
-    if (label.kind == metadata::LabelKind::kXattr && is_shown_label(label.name) &&
-        !label.name.contains('\0') &&
-        kUserNamespace.size() + label.name.size() <= limits::kLabelNameBytesMax)
-      names.push_back(std::string(kUserNamespace) + label.name);
-  co_return names;
-}
-
-Task<Outcome<>> FileSystem::set_xattr(NodeNumber node, std::string name,
-                                      std::optional<std::string> value,
-                                      std::optional<bool> exists) {
-  if (!value && name.starts_with("security.")) co_return refuse(ENODATA);
-  CO_TRY(label, label_of(name));
-  CO_TRY(inode, parts_.inodes.held(node));
-  if (value && value->size() > limits::kLabelsBytesMax) co_return refuse(E2BIG);
-  metadata::AttributeChange change{.label_exists = value ? exists : true};
-  change.label = {.name = std::move(label), .value = std::move(value)};
-  const auto done = co_await change_inode(inode, {.attributes = std::move(change)});
-  if (!done && done.error() == E2BIG) co_return refuse(ENOSPC);  // all of them together
-  co_return done;
 }
 
 }  // namespace dogfs::mount

@@ -4,6 +4,8 @@
 #include "core/namespace/api/posix/set_id_bits.h"
 #include "nodes/mount/errors.h"
 #include "nodes/mount/file_system.h"
+#include "nodes/mount/translation/acl_xattr.h"
+#include "nodes/mount/translation/escaped_names.h"
 
 namespace dogfs::mount {
 namespace {
@@ -96,13 +98,16 @@ Task<Outcome<Opened>> FileSystem::open(Caller caller, NodeNumber node, OpenMode 
 // file for new and checks no mode, so that is done here.
 Task<Outcome<Created>> FileSystem::open_existing(Caller caller, InodePointer directory,
                                                  std::string name, OpenMode mode) {
-  CO_TRY(inode, co_await calls_.look_up(std::move(directory), std::move(name)));
+  CO_TRY(inode, co_await calls_.look_up(std::move(directory), stored_name(name)));
+  CO_TRY_VOID(co_await learn_owners(inode));
   const Stat stat = stat_of(*inode);
   if (stat.is_directory) co_return refuse(EISDIR);
   if (stat.type != metadata::FileType::kRegular) co_return refuse(EEXIST);
-  const uint32_t bits = stat.mode >> (stat.uid == caller.uid ? 6 : stat.gid == caller.gid ? 3 : 0);
-  if (needs_kernel_checks() && caller.uid != 0 && (access_of(mode) & ~bits) != 0)
-    co_return refuse(EACCES);
+  if (needs_kernel_checks()) {
+    CO_TRY(granted, co_await kernel_grants(owners_, caller, stat, inode->status->protection.acl,
+                                           access_of(mode) | (mode.truncates ? 2 : 0)));
+    if (!granted) co_return refuse(EACCES);
+  }
   CO_TRY(opened, co_await open_inode(caller, inode, mode, true));
   Outcome<> cut;
   if (mode.truncates) cut = co_await change_inode(inode, {.reshape = {{.length = 0}}});

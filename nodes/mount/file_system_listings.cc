@@ -4,6 +4,7 @@
 #include "core/namespace/api/reserved_names.h"
 #include "nodes/mount/errors.h"
 #include "nodes/mount/file_system.h"
+#include "nodes/mount/translation/escaped_names.h"
 
 namespace dogfs::mount {
 namespace {
@@ -64,6 +65,10 @@ Entry FileSystem::listed_entry(const Listing& listing, const metadata::ListEntry
   if (!attributes.status || attributes.appending || age >= parts_.options.cache_for ||
       listing.asked.own_changes < listing.directory->own_change)
     return {};
+  // A listing does not wait for the name service. The kernel's lookup of the name does.
+  if (!owners_.shown_id(Owners::Kind::kUser, attributes.status->owner) ||
+      !owners_.shown_id(Owners::Kind::kGroup, attributes.status->group))
+    return {};
   InodePointer found = parts_.inodes.get(attributes.status->file);
   if (parts_.inodes.number_of(*found) == kRootNode) return {};
   inode = std::move(found);
@@ -88,7 +93,7 @@ Task<Outcome<>> FileSystem::read_directory(HandleNumber handle, uint64_t offset,
 
   for (; offset < kDotEntries; ++offset) {
     const Inode& meant = offset == 1 && directory.parent ? *directory.parent : directory;
-    const Stat stat{.inode = meant.file.file.value, .is_directory = true};
+    const Stat stat{.inode = numbers_.of(meant.file.file), .is_directory = true};
     if (!add({offset == 0 ? "." : "..", {.stat = stat}, offset + 1})) co_return Outcome<>();
   }
   const std::vector<metadata::ListEntry>& entries = listing->page->entries;
@@ -96,10 +101,10 @@ Task<Outcome<>> FileSystem::read_directory(HandleNumber handle, uint64_t offset,
     const metadata::Attributes& attributes = entries[at].attributes;
     InodePointer inode;
     Entry entry = plus ? listed_entry(*listing, entries[at], inode) : Entry();
-    entry.stat.inode = attributes.id.value;
+    entry.stat.inode = numbers_.of(attributes.id);
     entry.stat.is_directory = attributes.kind == metadata::EntryKind::kDirectory;
     entry.stat.type = attributes.type;
-    if (!add({entries[at].name, entry, ++offset})) break;
+    if (!add({local_name(entries[at].name), entry, ++offset})) break;
     if (!inode) continue;
     parts_.inodes.hold(inode);
     calls_.settle_caches_soon(inode);

@@ -1,9 +1,11 @@
 // FileSystem: the requests that look up, make, move and remove names.
 
+#include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/api/reserved_names.h"
 #include "nodes/mount/errors.h"
 #include "nodes/mount/file_system.h"
+#include "nodes/mount/translation/escaped_names.h"
 
 namespace dogfs::mount {
 namespace {
@@ -22,6 +24,7 @@ Outcome<> check_path_of(const Inode& directory, std::string_view name) {
 }  // namespace
 
 Task<Outcome<Entry>> FileSystem::look_up(NodeNumber directory, std::string name, Caller caller) {
+  name = stored_name(name);
   CO_TRY(parent, parts_.inodes.held(directory));
   if (const auto fit = check_path_of(*parent, name); !fit)
     co_return refuse(fit.error() == ENAMETOOLONG ? ENAMETOOLONG : ENOENT);
@@ -32,6 +35,7 @@ Task<Outcome<Entry>> FileSystem::look_up(NodeNumber directory, std::string name,
   CO_TRY(inode, found);
   // The mounted directory was moved below a directory that has left it.
   if (parts_.inodes.number_of(*inode) == kRootNode) co_return refuse(ELOOP);
+  CO_TRY_VOID(co_await learn_owners(inode));
   Entry entry = hand_out(inode);
   entry.valid_for -= std::min(entry.valid_for, parts_.env.now() - asked);
   co_return entry;
@@ -91,6 +95,9 @@ void FileSystem::note_unlinked(InodeId id, bool was_last) {
 Task<Outcome<InodePointer>> FileSystem::create_entry(Caller caller, NodeNumber directory,
                                                      std::string name, NewInode inode,
                                                      uint64_t writer) {
+  name = stored_name(name);
+  CO_TRY(owner, co_await owners_.name_of(Owners::Kind::kUser, caller.uid));
+  CO_TRY(group, co_await owners_.name_of(Owners::Kind::kGroup, caller.gid));
   CO_TRY(parent, co_await directory_to_change(directory, name));
   if (inode.target.size() > limits::kPathBytesMax) co_return refuse(ENAMETOOLONG);
   metadata::CreateEntry operation{
@@ -99,10 +106,16 @@ Task<Outcome<InodePointer>> FileSystem::create_entry(Caller caller, NodeNumber d
       .type = inode.type,
       .target = inode.target,
       .device = inode.type >= metadata::FileType::kCharacterDevice ? inode.device : 0,
-      .attributes = {.owner = owners_.name_of(Owners::Kind::kUser, caller.uid),
-                     .group = owners_.name_of(Owners::Kind::kGroup, caller.gid),
+      .attributes = {.owner = std::move(owner),
+                     .group = std::move(group),
                      .mode = static_cast<uint16_t>(inode.mode & kModeBits)},
       .writer = writer};
+  // A default ACL proves that the cluster was upgraded after the mount began.
+  if (parts_.cluster_version >= metadata::kProtectionVersion ||
+      !parent->status->protection.default_acl.empty())
+    operation.umask = caller.umask;
+  else
+    *operation.attributes.mode &= ~caller.umask;
   if (parts_.is_users()) operation.attributes.owner = operation.attributes.group = "";
   const Asked asked = parts_.inodes.now();
   CO_TRY(made, co_await change_names({parent}, [&]() -> metadata::Operation {
@@ -116,6 +129,7 @@ Task<Outcome<InodePointer>> FileSystem::create_entry(Caller caller, NodeNumber d
   parts_.inodes.accept(*child, std::move(made.status), asked);
   if (!inode.is_directory) parts_.inodes.accept(*child, std::move(made.layout), asked);
   note_name_change(parent, made.time, inode.is_directory ? 1 : 0);
+  std::ignore = co_await learn_owners(child);
   co_return child;
 }
 
@@ -133,6 +147,7 @@ Task<> FileSystem::drain_named(InodePointer directory, std::string name) {
 }
 
 Task<Outcome<Entry>> FileSystem::link(NodeNumber node, NodeNumber directory, std::string name) {
+  name = stored_name(name);
   CO_TRY(inode, parts_.inodes.held(node));
   if (inode->is_directory()) co_return refuse(EPERM);
   co_await writes_.drain(inode);
@@ -148,6 +163,7 @@ Task<Outcome<Entry>> FileSystem::link(NodeNumber node, NodeNumber directory, std
 }
 
 Task<Outcome<>> FileSystem::remove(NodeNumber directory, std::string name, bool is_directory) {
+  name = stored_name(name);
   CO_TRY(parent, co_await directory_to_change(directory, name));
   CO_TRY(removed, co_await change_names({parent}, [&]() -> metadata::Operation {
            return metadata::RemoveEntry{parent->path_of(name), parent->file.file, is_directory,
@@ -160,6 +176,8 @@ Task<Outcome<>> FileSystem::remove(NodeNumber directory, std::string name, bool 
 
 Task<Outcome<>> FileSystem::rename(NodeNumber directory, std::string name, NodeNumber to_directory,
                                    std::string to_name, bool no_replace) {
+  name = stored_name(name);
+  to_name = stored_name(to_name);
   CO_TRY(from, co_await directory_to_change(directory, name));
   co_await drain_named(from, name);
   CO_TRY(to, co_await directory_to_change(to_directory, to_name));

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/base/limits.h"
 #include "core/base/time.h"
@@ -30,10 +31,11 @@ struct Caller {
   uint32_t uid = 0;
   uint32_t gid = 0;
   uint32_t thread = 0;
+  uint32_t umask = 0;  // of a request that makes an inode
 };
 
 struct Stat {
-  uint64_t inode = 0;  // its id in the cluster
+  uint64_t inode = 0;  // st_ino, below 2^53 (translation/inode_numbers.h)
   bool is_directory = false;
   metadata::FileType type = metadata::FileType::kRegular;
   uint32_t mode = 0;  // 12 bits
@@ -65,7 +67,7 @@ struct DirectoryEntry {
 struct NewInode {
   bool is_directory = false;
   metadata::FileType type = metadata::FileType::kRegular;
-  uint32_t mode = 0;  // after the umask
+  uint32_t mode = 0;  // before the umask
   uint64_t device = 0;
   std::string target = {};  // of a symbolic link
 };
@@ -118,8 +120,11 @@ class Accounts {
  public:
   enum class Kind : uint8_t { kUser, kGroup };
   virtual ~Accounts() = default;
-  virtual std::optional<std::string> name_of(Kind kind, uint32_t id) = 0;
-  virtual std::optional<uint32_t> id_of(Kind kind, const std::string& name) = 0;
+  // An errno: the name service has failed.
+  virtual Task<Outcome<std::optional<std::string>>> name_of(Kind kind, uint32_t id) = 0;
+  virtual Task<Outcome<std::optional<uint32_t>>> id_of(Kind kind, std::string name) = 0;
+  // The supplementary groups of a caller; none if the thread is unknown.
+  virtual Task<std::vector<uint32_t>> groups_of(uint32_t thread) = 0;
 };
 
 struct MountOptions {
@@ -132,6 +137,7 @@ struct MountOptions {
   // All users of the machine use it, and its kernel checks modes. The client must name an asker
   // with Asker::root.
   bool shared = false;
+  bool numeric_ids = false;  // stores "#1000" also for an id that has an account
   bool read_only = false;
   bool trash = true;                         // false: removals bypass the trash
   size_t memory_bytes = 512 * limits::kMiB;  // see tune_client()

@@ -309,6 +309,8 @@ constexpr Floor kFloors[] = {
     {"mount_replacements", 700},
     {"mount_removed_files_read", 600},
     {"mount_attributes_set", 600},
+    {"mount_acls_read", 500},
+    {"mount_acls_enforced", 60},
     {"mount_seeds_judged", 4'000},
     {"mount_files_audited", 2'000},
     {"denied.user_of_mount", 120},

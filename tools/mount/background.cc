@@ -22,7 +22,6 @@ namespace {
 [[noreturn]] void supervise_apart(const MountPlan& plan, int log, int report) {
   constexpr int kLog = 3;
   constexpr int kReport = 4;
-  ::setsid();
   std::ignore = ::chdir("/");
   const int own_log = ::fcntl(log, F_DUPFD, kReport + 1);
   ::dup3(::fcntl(report, F_DUPFD, kReport + 1), kReport, O_CLOEXEC);

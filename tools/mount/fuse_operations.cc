@@ -57,11 +57,16 @@ fuse_file_info file_info_of(const FuseShell& shell, mount::Opened opened) {
 
 // The kernel truncates at open and clears the set-id bits by requests of its own. Its cache of
 // writes stays off, since it would hide the lengths that other mounts set.
-void on_init(void* /*shell*/, fuse_conn_info* connection) {
+void on_init(void* shell, fuse_conn_info* connection) {
   connection->want = connection->capable &
                      (FUSE_CAP_ASYNC_READ | FUSE_CAP_ASYNC_DIO | FUSE_CAP_POSIX_LOCKS |
                       FUSE_CAP_FLOCK_LOCKS | FUSE_CAP_AUTO_INVAL_DATA | FUSE_CAP_READDIRPLUS |
                       FUSE_CAP_PARALLEL_DIROPS | FUSE_CAP_CACHE_SYMLINKS);
+  // A default ACL overrides the umask. FUSE_CAP_POSIX_ACL makes the kernel check modes, too;
+  // without it the kernel still passes ACLs on, and the cluster enforces them.
+  connection->want |= connection->capable & FUSE_CAP_DONT_MASK;
+  if (static_cast<FuseShell*>(shell)->kernel_checks_modes)
+    connection->want |= connection->capable & FUSE_CAP_POSIX_ACL;
   connection->max_write = kFuseTransferBytesMax;
   connection->max_background = kBackgroundRequestsMax;
   connection->congestion_threshold = kBackgroundRequestsMax * 3 / 4;
@@ -232,7 +237,7 @@ void on_statfs(fuse_req_t request, fuse_ino_t node) {
 // The kernel asks for security.capability before each write, which is not worth a task.
 void on_getxattr(fuse_req_t request, fuse_ino_t node, const char* name, size_t size) {
   FuseShell& shell = shell_of(request);
-  if (std::string_view(name).starts_with("security."))
+  if (shell.files.lacks_xattr(node, name))
     ::fuse_reply_err(request, ENODATA);
   else
     shell.answer({request, "getxattr", node}, shell.files.get_xattr(node, name),
@@ -256,8 +261,9 @@ void on_setxattr(fuse_req_t request, fuse_ino_t node, const char* name, const ch
   FuseShell& shell = shell_of(request);
   std::optional<bool> exists;
   if (flags != 0) exists = (flags & XATTR_REPLACE) != 0;
-  shell.answer({request, "setxattr", node},
-               shell.files.set_xattr(node, name, std::string(value, size), exists));
+  shell.answer(
+      {request, "setxattr", node},
+      shell.files.set_xattr(node, name, std::string(value, size), exists, caller_of(request)));
 }
 
 void on_removexattr(fuse_req_t request, fuse_ino_t node, const char* name) {

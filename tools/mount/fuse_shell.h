@@ -49,6 +49,7 @@ struct FuseShell {
   const mount::MountOptions& options;
   const uint16_t generation;  // how many workers came before
   Event attached{env};
+  bool kernel_checks_modes = true;
   bool is_stopping = false;  // further requests fail
   Nursery* requests = nullptr;
   // The bytes of the write that is being dispatched, which outlive it.

@@ -105,7 +105,7 @@ struct flock fuse_lock(const std::optional<metadata::FileLock>& lock) {
 
 mount::Caller caller_of(fuse_req_t request) {
   const fuse_ctx& context = *::fuse_req_ctx(request);
-  return {context.uid, context.gid, static_cast<uint32_t>(context.pid)};
+  return {context.uid, context.gid, static_cast<uint32_t>(context.pid), context.umask};
 }
 
 mount::OpenMode open_mode_of(int flags) {

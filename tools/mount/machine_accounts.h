@@ -1,33 +1,29 @@
 #pragma once
-// MachineAccounts: the users and groups of this machine, as its name service gives them. Answers
-// are kept for a minute, since each lookup may read a file or ask a server. One thread.
+// MachineAccounts: the users and groups of this machine, as its name service gives them. A lookup
+// may wait for a server, so it runs on other threads than the loop that renews the mount's locks.
+// Owned by the worker.
 
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <string>
-#include <utility>
+#include <vector>
 
-#include "core/base/time.h"
-#include "core/env/env.h"
+#include "core/env/compute.h"
 #include "nodes/mount/requests.h"
 
 namespace dogfs::tool {
 
 class MachineAccounts final : public mount::Accounts {
  public:
-  explicit MachineAccounts(Env& env) : env_(env) {}
+  MachineAccounts(Env& env, Compute& threads) : env_(env), threads_(threads) {}
 
-  std::optional<std::string> name_of(Kind kind, uint32_t id) override;
-  std::optional<uint32_t> id_of(Kind kind, const std::string& name) override;
+  Task<mount::Outcome<std::optional<std::string>>> name_of(Kind kind, uint32_t id) override;
+  Task<mount::Outcome<std::optional<uint32_t>>> id_of(Kind kind, std::string name) override;
+  Task<std::vector<uint32_t>> groups_of(uint32_t thread) override;
 
  private:
-  void drop_old_answers();
-
   Env& env_;
-  Instant kept_until_;
-  std::map<std::pair<Kind, uint32_t>, std::optional<std::string>> names_;
-  std::map<std::pair<Kind, std::string>, std::optional<uint32_t>> ids_;
+  Compute& threads_;
 };
 
 }  // namespace dogfs::tool

@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 #include <system_error>
+#include <thread>
 #include <tuple>
 #include <utility>
 
@@ -19,6 +20,7 @@
 #include "core/base/limits.h"
 #include "tools/client/profile.h"
 #include "tools/dogfs/cli/command.h"
+#include "tools/dogfs/cli/exit_code.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/settings/setting_text.h"
 #include "tools/dogfs/cli/text/quantity.h"
@@ -48,11 +50,13 @@ struct MountRequest {
   std::string directory;
   std::string path = "/";
   bool shared = false;
+  bool numeric_ids = false;
   bool read_only = false;
   bool no_trash = false;
   bool foreground = false;
   std::string memory = "512MiB";
   std::string timeout = "30s";
+  std::string wait = "0s";
   std::string metrics;
   std::string log;
   std::string log_level = "info";
@@ -96,6 +100,7 @@ Result<mount::MountOptions> mount_options_of(const MountRequest& request) {
                              .uid = ::geteuid(),
                              .gid = ::getegid(),
                              .shared = request.shared,
+                             .numeric_ids = request.numeric_ids,
                              .read_only = request.read_only,
                              .trash = !request.no_trash,
                              .memory_bytes = *memory,
@@ -117,6 +122,7 @@ Result<MountPlan> plan_of(const MountRequest& request, const ClusterTarget& targ
     plan.metrics = std::move(address);
   }
   TRY(level, parse_log_level(request.log_level));
+  plan.in_background = !request.foreground;
   plan.log_level = level;
   plan.source = request.source.empty() ? "dogfs:" + plan.options.path : request.source;
   if (request.shared) plan.client.asker = metadata::Asker{.root = true};
@@ -132,11 +138,28 @@ Result<MountPlan> plan_of(const MountRequest& request, const ClusterTarget& targ
   return plan;
 }
 
+// At boot the cluster's servers may still be starting.
+Result<void> await_mountable(const MountRequest& request, MountPlan& plan, Output& output) {
+  const auto seconds = parse_age(request.wait, 's');
+  if (!seconds) return fail(Code::kInvalid, "--wait: {}", seconds.error().message);
+  if (*seconds > kMountTimeoutSecondsMax)
+    return fail(Code::kInvalid, "--wait {} is too long; give 1h or less", request.wait);
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(*seconds);
+  for (bool is_first = true;; is_first = false) {
+    auto probed = probe_cluster(plan);
+    if (probed || std::chrono::steady_clock::now() >= deadline) return probed;
+    const ExitCode code = exit_code(probed.error().code);
+    if (code != kUnavailable && code != kUnknown) return probed;
+    if (is_first) output.note("waiting for the cluster: " + probed.error().message);
+    std::this_thread::sleep_for(1s);
+  }
+}
+
 Result<void> mount_as_asked(const MountRequest& request, Output& output) {
   TRY(target, find_cluster(request.cluster));
   TRY(plan, plan_of(request, target));
   TRY_VOID(check_fuse_device());
-  if (auto probed = probe_cluster(plan); !probed)
+  if (auto probed = await_mountable(request, plan, output); !probed)
     return fail(target.explain(std::move(probed).error()));
 
   nlohmann::json answer{{"mounted", plan.directory.string()}, {"path", plan.options.path}};
@@ -172,11 +195,15 @@ void add_mount_command(CLI::App& app, Output& output) {
       .option("--path", request->path, "Mount only this directory of the cluster")
       .flag("--shared", request->shared,
             "Admit all users of this machine, subject to owners and modes")
+      .flag("--numeric-ids", request->numeric_ids,
+            "Store user and group ids instead of their names")
       .flag("--read-only", request->read_only, "Refuse all changes")
       .flag("--no-trash", request->no_trash, "Removed files bypass the cluster's trash")
       .option("--memory", request->memory, "Memory for caches and buffers [default: 512MiB]")
       .option("--timeout", request->timeout,
               "Time to wait for the cluster before a request fails [default: 30s]")
+      .option("--wait", request->wait,
+              "Time to keep trying if the cluster is down at the start [default: 0s]")
       .option("--metrics", request->metrics, "Serve /metrics for Prometheus at this host:port")
       .flag("-f,--foreground", request->foreground, "Run until unmounted, and log to stderr")
       .option("--log", request->log, "Log file [default: ~/.local/state/dogfs/mount.log]")

@@ -23,6 +23,7 @@ struct MountPlan {
   std::vector<std::string> flags;   // of mount(8), such as "noexec"
   mount::MountOptions options;
   bool kernel_checks_modes = true;
+  bool in_background = false;  // the supervisor leaves the session of its caller
 
   nodes::ClientOptions client;
   std::map<Address, Address> moved;

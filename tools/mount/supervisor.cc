@@ -65,6 +65,8 @@ class MountSupervisor {
   Result<void> mount_and_start() {
     TRY(device, mount_fuse_device(plan_));
     device_ = std::move(device);
+    // Not earlier: on an automount point, only the automounter's process group does not wait.
+    if (plan_.in_background) ::setsid();
     handshake_ = {};
     entry_ = find_mount(plan_.directory);
     listener_.close();

@@ -11,7 +11,9 @@
 
 #include "core/env/event.h"
 #include "core/env/nursery.h"
+#include "net/blocking_pool.h"
 #include "net/descriptors.h"
+#include "net/gate.h"
 #include "net/loop.h"
 #include "net/process.h"
 #include "nodes/mount/file_system.h"
@@ -26,6 +28,8 @@
 namespace dogfs::tool {
 namespace {
 
+constexpr size_t kAccountThreadsMax = 16;
+
 class NoKernel final : public mount::KernelCaches {
  public:
   Task<> invalidate(mount::NodeNumber /*node*/) override { co_return; }
@@ -33,12 +37,11 @@ class NoKernel final : public mount::KernelCaches {
 
 Task<Result<void>> attach_once(Env& env, nodes::Client& client, MountPlan& plan) {
   NoKernel kernel;
-  MachineAccounts accounts(env);
+  MachineAccounts accounts(env, env.compute());
   mount::FileSystem files(env, client, kernel, accounts, plan.options);
   CO_TRY_VOID(co_await files.attach());
   plan.kernel_checks_modes = plan.options.shared || files.needs_kernel_checks();
-  if (const auto top = co_await files.stat(mount::kRootNode))
-    plan.options.directory = InodeId(top->inode);
+  plan.options.directory = files.directory_id();
   co_return Result<void>();
 }
 
@@ -63,9 +66,11 @@ class MountWorker {
         handshake_(start.handshake),
         signals_(loop.io(), SIGTERM),
         channel_(loop, process, std::move(start.device)),
+        account_threads_(kAccountThreadsMax, std::make_shared<net::Gate>(process, loop.io())),
         client_(env_, tuned_client_of(plan)),
         files_(env_, client_, channel_, accounts_, options_of(plan, start.generation)),
         shell_{env_, files_, plan.options, start.generation} {
+    shell_.kernel_checks_modes = plan.kernel_checks_modes;
     signals_.async_wait([this](error_code, int) { stop_.set(); });
   }
 
@@ -124,7 +129,8 @@ class MountWorker {
   asio::signal_set signals_;
   Event stop_{env_};
   FuseChannel channel_;
-  MachineAccounts accounts_{env_};
+  net::BlockingPool account_threads_;
+  MachineAccounts accounts_{env_, account_threads_};
   nodes::Client client_;
   mount::FileSystem files_;
   FuseShell shell_;

@@ -114,6 +114,19 @@ bool needs_admission([[maybe_unused]] const Kind& op) {
 }
 
 template <class Kind>
+bool needs_protection(const Kind& op) {
+  if constexpr (std::is_same_v<Kind, CreateEntry>) {
+    if (op.umask != 0) return true;
+  }
+  if constexpr (requires { op.attributes.protection; }) return !op.attributes.protection.empty();
+  if constexpr (requires { op.attributes->protection; })
+    return op.attributes && !op.attributes->protection.empty();
+  if constexpr (std::is_same_v<Kind, SetAttributes>) return op.protection != ProtectionChange();
+  if constexpr (std::is_same_v<Kind, WriteInode>) return op.change.protection != ProtectionChange();
+  return false;
+}
+
+template <class Kind>
 bool needs_object_rows(const Kind& op) {
   if constexpr (requires { op.object; }) {
     if (op.object) return true;
@@ -128,7 +141,8 @@ bool needs_object_rows(const Kind& op) {
 
 uint32_t version_of(const Command& command) {
   if (operation_version(command.operation) == kAdmissionVersion ||
-      std::visit([](const auto& op) { return needs_admission(op); }, command.operation))
+      std::visit([](const auto& op) { return needs_admission(op) || needs_protection(op); },
+                 command.operation))
     return kAdmissionVersion;
   if (operation_version(command.operation) == kMountsVersion ||
       (command.asker && command.asker->root) ||

@@ -102,6 +102,9 @@ inline constexpr uint32_t kAdmissionVersion = 16;
 // Each kind of lease has its own limit.
 inline constexpr uint32_t kLeaseKindsVersion = 16;
 
+// From this one on inodes have POSIX ACLs and security attributes.
+inline constexpr uint32_t kProtectionVersion = 16;
+
 // The newest that this build understands.
 uint32_t newest_cluster_version();
 

@@ -18,6 +18,7 @@
 #include "core/base/sha256.h"
 #include "core/base/time.h"
 #include "core/namespace/api/encryption/segment.h"
+#include "core/namespace/api/posix/protection.h"
 #include "core/placement/policy.h"
 
 namespace dogfs::metadata {
@@ -108,12 +109,14 @@ struct InodeAttributes {
   std::optional<uint16_t> mode;  // 12 bits
   std::optional<WallTime> accessed;
   std::vector<Label> labels;  // by kind and name, none twice
+  Protection protection = {};
   void describe(auto& fields) {
     fields(1, "owner", owner, limits::kUserNameBytesMax);
     fields(2, "group", group, limits::kUserNameBytesMax);
     fields(3, "mode", mode);
     fields(4, "accessed", accessed);
     fields(5, "labels", labels, limits::kObjectLabelsMax);
+    fields.if_set(30, "protection", protection);
   }
   bool operator==(const InodeAttributes&) const = default;
 };

@@ -136,7 +136,8 @@ bool ShareMerge::take_items(Share& share) {
            Kind::kName,
            &share,
            items.size(),
-           (bytes_of(attributes.inode.labels) + origin + attributes.link_target.size()) / 2});
+           (bytes_of(attributes.inode.labels) + origin + attributes.link_target.size()) / 2 +
+               attributes.inode.protection.bytes()});
     }
     add_items(items);
   }

@@ -19,6 +19,9 @@ constexpr uint8_t kNumber = 0;
   constexpr uint8_t kNumber<type> = kept;
 #include "core/namespace/api/operations/table.def"
 
+// In the stored mode of an InodeStatus: its protection follows the other members.
+constexpr uint32_t kProtectedStatus = 1U << 31;
+
 // Writes the members that an answer describes: numbers as wide as they are, and no addresses.
 class Writer {
  public:
@@ -44,6 +47,7 @@ class Writer {
   void operator()(int, std::string_view, const Member& member, size_t = 0) {
     put(member);
   }
+  void if_set(int, std::string_view, const Protection&) {}
 
  private:
   // A description hands out its members to be read into, too. They are const here again.
@@ -84,6 +88,16 @@ class Writer {
     put(layout.policy);
     out_.text(layout.key_name).u8((layout.has_quota ? 1 : 0) | (layout.dedup ? 2 : 0));
   }
+  void put(const InodeStatus& status) {
+    if (status.protection.empty()) return describe(status);
+    InodeStatus marked = status;
+    marked.mode |= kProtectedStatus;
+    describe(marked);
+    Encoder row = begin_row();
+    put_protection(row, status.protection);
+    out_.text(std::move(row).take());
+  }
+  void put(const WriteLayout& layout) { describe(layout); }
   void put(const std::vector<FileRange>& ranges) {
     out_.u32(static_cast<uint32_t>(ranges.size()));
     for (const FileRange& range : ranges) describe(range);
@@ -106,6 +120,7 @@ class Reader {
 #define REPLY(type, name, field, kept) \
   if (kept != 0 && number == kept) read<type>(reply);
 #include "core/namespace/api/operations/table.def"
+#include "core/namespace/store/row_coding.h"
     return reply;
   }
   bool good() const { return !bad_ && in_.at_end(); }
@@ -114,6 +129,7 @@ class Reader {
   void operator()(int, std::string_view, Member& member, size_t most = 0) {
     get(member, most);
   }
+  void if_set(int, std::string_view, Protection&) {}
 
  private:
   template <class Kind>
@@ -189,6 +205,17 @@ class Reader {
     layout.dedup = (flags & 2) != 0;
     if (flags > 3) bad_ = true;
   }
+  void get(InodeStatus& status, size_t) {
+    status.describe(*this);
+    if ((status.mode & kProtectedStatus) == 0) return;
+    status.mode &= ~kProtectedStatus;
+    RowReader row(in_.text());
+    InodeAttributes attributes{.mode = static_cast<uint16_t>(status.mode)};
+    read_protection(row, attributes);
+    status.protection = std::move(attributes.protection);
+    if (!row.finish(true, "protection")) bad_ = true;
+  }
+  void get(WriteLayout& layout, size_t) { layout.describe(*this); }
   void get(std::vector<FileRange>& ranges, size_t most) {
     const uint32_t count = in_.u32();
     if (count > most) bad_ = true;

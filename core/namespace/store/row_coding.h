@@ -15,6 +15,7 @@
 #include "core/base/limits.h"
 #include "core/namespace/api/commands.h"
 #include "core/namespace/store/label_coding.h"
+#include "core/namespace/store/protection_coding.h"
 #include "core/placement/policy.h"
 
 namespace dogfs::metadata {
@@ -28,6 +29,7 @@ inline constexpr uint8_t kAccessedBit = 8;
 inline constexpr uint8_t kLabelsBit = 16;
 inline constexpr uint8_t kCompactLabelsBit = 32;  // instead of kLabelsBit (label_coding.h)
 inline constexpr uint8_t kAttributeBits = 47;
+inline constexpr uint8_t kProtectionBit = 64;  // beside kAttributeBits
 inline constexpr uint16_t kModeMax = 07777;
 
 inline bool label_before(const Label& a, const Label& b) {
@@ -64,11 +66,13 @@ inline void put_attributes(Encoder& out, const InodeAttributes& attributes, bool
   out.u8(static_cast<uint8_t>(
       (attributes.owner.empty() ? 0 : kOwnerBit) | (attributes.group.empty() ? 0 : kGroupBit) |
       (attributes.mode ? kModeBit : 0) | (attributes.accessed ? kAccessedBit : 0) |
-      (attributes.labels.empty() ? 0 : labels_bit)));
+      (attributes.labels.empty() ? 0 : labels_bit) |
+      (attributes.protection.empty() ? 0 : kProtectionBit)));
   if (!attributes.owner.empty()) put_text(out, attributes.owner);
   if (!attributes.group.empty()) put_text(out, attributes.group);
   if (attributes.mode) out.u16(*attributes.mode);
   if (attributes.accessed) out.i64(attributes.accessed->nanoseconds);
+  if (!attributes.protection.empty()) put_protection(out, attributes.protection);
   if (attributes.labels.empty()) return;
   put_number(out, attributes.labels.size());
   for (const Label& label : attributes.labels)
@@ -131,12 +135,13 @@ class RowReader {
   InodeAttributes attributes_present() {
     InodeAttributes out;
     const uint8_t bits = in_.u8();
-    if (bits == 0 || bits > kAttributeBits) bad_ = true;
+    if (bits == 0 || (bits & ~kProtectionBit) > kAttributeBits) bad_ = true;
     if (bits & kOwnerBit) out.owner = text(1, limits::kUserNameBytesMax);
     if (bits & kGroupBit) out.group = text(1, limits::kUserNameBytesMax);
     if (bits & kModeBit) out.mode = in_.u16();
     if (out.mode.value_or(0) > kModeMax) bad_ = true;
     if (bits & kAccessedBit) out.accessed = WallTime{in_.i64()};
+    if (bits & kProtectionBit) read_protection(*this, out);
     compact_labels_ = (bits & kCompactLabelsBit) != 0;
     if (bits & (kLabelsBit | kCompactLabelsBit)) read_labels(out);
     return out;

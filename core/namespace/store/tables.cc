@@ -160,6 +160,13 @@ const BucketSettings& Tables::bucket(InodeId directory) const {
   return found == buckets_.end() ? kNone : found->second;
 }
 
+bool Tables::has_default_acl(InodeId directory) const {
+  if (settings_.settings.cluster_version < kProtectionVersion) return false;
+  guard_directory(directory);
+  const auto found = directories_.find(directory);
+  return found != directories_.end() && found->second.has_default_acl;
+}
+
 bool Tables::implied(InodeId directory) const {
   guard_directory(directory);
   const auto found = directories_.find(directory);

@@ -78,6 +78,7 @@ class Tables {
   bool any_versioning() const { return local().versioned_buckets_ > 0 || own_ != nullptr; }
   // It exists only for the keys below it.
   bool implied(InodeId directory) const;
+  bool has_default_acl(InodeId directory) const;
   // Directories with the label of a key, by the directory that they are in.
   struct MultipartUpload {
     InodeId uploads;
@@ -355,6 +356,7 @@ class Tables {
     Use below;
     Layout layout;
     bool implied = false;
+    bool has_default_acl = false;
     LogIndex use_changed_at;
     LogIndex holding_changed_at;
   };

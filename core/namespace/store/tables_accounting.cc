@@ -93,6 +93,7 @@ void Tables::account_directory(InodeId directory, std::string_view value, int si
   Directory& known = directories_[directory];
   known.parent = row.parent;
   known.layout = row.layout();
+  known.has_default_acl = !row.attributes.protection.default_acl.empty();
   known.implied = has_label(row.attributes.labels, kImpliedLabel);
 }
 

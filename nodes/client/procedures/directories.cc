@@ -5,6 +5,7 @@
 
 #include "core/env/event.h"
 #include "core/env/nursery.h"
+#include "core/namespace/api/posix/acl.h"
 #include "nodes/client/directory_pages.h"
 #include "nodes/client/procedures/paths.h"
 
@@ -93,7 +94,7 @@ Task<Result<void>> walk_tree(Env& env, nodes::Client& client, std::string top, V
 Task<Result<void>> make_directory_like(nodes::Client& client, std::string path,
                                        metadata::InodeAttributes like) {
   bool is_new = false;
-  if (!like.owner.empty() || !like.group.empty() || like.mode) {
+  if (!like.owner.empty() || !like.group.empty() || like.mode || !like.protection.empty()) {
     const auto found = co_await client.attributes(path);
     if (!found && !found.error().is(Code::kNotFound)) co_return fail(found.error());
     is_new = !found;
@@ -104,6 +105,7 @@ Task<Result<void>> make_directory_like(nodes::Client& client, std::string path,
   changes.owner = std::move(like.owner);
   changes.group = std::move(like.group);
   changes.mode = like.mode;
+  changes.protection = same_protection(like);
   const auto changed = co_await client.set_attributes(std::move(changes));
   if (!changed) co_return fail(changed.error().in(path));
   co_return Result<void>();

@@ -1,6 +1,7 @@
 #include "tools/dogfs/cluster_commands/cluster_commands.h"
 
 #include <cstdint>
+#include <cstdlib>
 #include <memory>
 #include <optional>
 #include <string>
@@ -9,6 +10,7 @@
 #include <nlohmann/json.hpp>
 
 #include "tools/dogfs/cli/output.h"
+#include "tools/dogfs/cli/settings/setting_text.h"
 #include "tools/dogfs/cli/settings/text_file.h"
 #include "tools/dogfs/cli/text/quantity.h"
 #include "tools/dogfs/cli/warning.h"
@@ -271,6 +273,15 @@ Result<void> up_and_stay(Output& output, ClusterRequest request) {
 }
 
 Result<void> up_as_asked(Output& output, const ClusterRequest& request) {
+  // A container's health check reads this variable, and would ask a port where nothing listens.
+  if (const char* listen = std::getenv("DOGFS_LISTEN"); request.foreground && listen && *listen) {
+    const auto address = parse_address_setting(listen);
+    if (!address || address->port != request.gateway_port)
+      return fail(
+          Code::kInvalid,
+          "DOGFS_LISTEN does not move the gateway of dogfs cluster up; unset it and publish "
+          "the container's port under another number, or give the same port by --gateway-port");
+  }
   return request.foreground ? up_and_stay(output, request) : up(output, request);
 }
 

@@ -8,6 +8,7 @@
 #include <sys/sysmacros.h>
 
 #include "core/namespace/api/path.h"
+#include "core/namespace/api/posix/acl.h"
 #include "nodes/client/encryption/plain_moves.h"
 #include "nodes/client/procedures/directories.h"
 #include "nodes/client/put/put_parts.h"
@@ -81,6 +82,11 @@ json stat_row(const std::string& path, const metadata::Attributes& attributes) {
   if (attributes.inode.accessed) row["accessed"] = utc(*attributes.inode.accessed);
   for (const auto& label : attributes.inode.labels)
     row[std::string(label_group(label.kind))][label.name] = label.value;
+  const metadata::Protection& protection = attributes.inode.protection;
+  if (!protection.acl.empty())
+    row["acl"] = posix_acl_text(complete_acl(protection.acl, attributes.inode.mode.value_or(0)));
+  if (!protection.default_acl.empty()) row["default_acl"] = posix_acl_text(protection.default_acl);
+  for (const auto& [name, value] : protection.security) row["security"][name] = value.value_or("");
   add_layout(path, attributes, row);
   return row;
 }
@@ -116,9 +122,11 @@ Task<Result<void>> show_path(Context context, bool& first, std::string path) {
   if (row.contains("target"))
     row["target"] = terminal_text(found.attributes.link_target, LineBreaks::kEscaped);
   Table table = layout_table(row);
-  for (const auto* key : {"type", "file_type", "target", "device", "links", "bytes", "hole_bytes",
-                          "blocks", "inline", "appending", "modified", "version", "owner", "group",
-                          "mode", "accessed", "xattrs", "headers", "tags"})
+  for (const auto* key :
+       {"type",       "file_type", "target",  "device",    "links",    "bytes",
+        "hole_bytes", "blocks",    "inline",  "appending", "modified", "version",
+        "owner",      "group",     "mode",    "accessed",  "acl",      "default_acl",
+        "security",   "xattrs",    "headers", "tags"})
     if (row.contains(key)) table.add({key, printable(field_text(row[key]))});
   table.print(output);
   co_return Result<void>();

@@ -29,24 +29,28 @@ struct ProbeRequest {
   std::optional<uint64_t> id;
   std::string tls_cert;
   bool tls_from_cluster = false;
+  bool live = false;
 };
 
-Task<Result<void>> probe_gateway(Env& env, Address address, bool https) {
+Task<Result<void>> probe_gateway(Env& env, Address address, bool https, bool live) {
   if (https) {
     if (co_await takes_connections(env, address)) co_return Result<void>();
     co_return fail(Code::kUnavailable, "no gateway listens on {}", address.to_string());
   }
-  CO_TRY(answer, co_await exchange_once(
-                     env, nullptr, {.server = address, .method = "GET", .target = "/-/cluster"}));
+  CO_TRY(answer,
+         co_await exchange_once(
+             env, nullptr,
+             {.server = address, .method = "GET", .target = live ? "/-/live" : "/-/cluster"}));
   if (answer.status == 200) co_return Result<void>();
   co_return fail(Code::kUnavailable, "the gateway answers {}: {}", answer.status,
                  trimmed_setting(answer.body));
 }
 
-Task<Result<void>> probe_metadata(rpc::Client& rpc, Address address) {
+Task<Result<void>> probe_metadata(rpc::Client& rpc, Address address, bool live) {
   CO_TRY(answer, co_await rpc.call<proto::MetadataStatusReply>(
                      address, rpc::Method::kMetadataStatus, proto::MetadataStatusRequest(),
                      kProbeAnswerLimit));
+  if (live) co_return Result<void>();
   const proto::MetadataStatusReply& status = answer.message;
   const auto is_own_vote = [&](const proto::MemberStatus& member) {
     return member.store() == status.store() && member.voter();
@@ -78,17 +82,18 @@ Task<Result<void>> probe_container(Env& env, ProbeRequest request) {
   if (address.host == "0.0.0.0") address.host = "127.0.0.1";
   if (address.host == "::") address.host = "::1";
   if (request.data.empty())
-    co_return co_await probe_gateway(env, address,
-                                     request.tls_from_cluster || !request.tls_cert.empty());
+    co_return co_await probe_gateway(
+        env, address, request.tls_from_cluster || !request.tls_cert.empty(), request.live);
   // A server of an open cluster has no certificate.
   if (auto own = read_own_key(request.data); own && !own->chain.empty())
     env.set_trust(trust::Trust::of_server(*std::move(own)));
   rpc::Client rpc(env, {});
   Result<void> result;
   co_await nursery(env, [&](Nursery& children) {
-    return probe_beside(children, rpc,
-                        request.id ? probe_metadata(rpc, address) : probe_chunk(rpc, address),
-                        result);
+    return probe_beside(
+        children, rpc,
+        request.id ? probe_metadata(rpc, address, request.live) : probe_chunk(rpc, address),
+        result);
   });
   co_return result;
 }
@@ -98,7 +103,7 @@ Task<Result<void>> probe_container(Env& env, ProbeRequest request) {
 void add_probe_command(CLI::App& container, Output& output) {
   const auto request = std::make_shared<ProbeRequest>();
   Command command(container, "probe",
-                  "Exit with 0 if this container's server is ready [default: with 1]");
+                  "Exit with 0 if this container's server is ready, otherwise with 1");
   command
       .option("--listen", request->listen,
               "Address of the server or gateway [default: 127.0.0.1:9000]")
@@ -107,13 +112,14 @@ void add_probe_command(CLI::App& container, Output& output) {
       .option("--tls-cert", request->tls_cert,
               "As given to a gateway. With HTTPS it is only asked for a connection")
       .flag("--tls-from-cluster", request->tls_from_cluster, "Likewise")
+      .flag("--live", request->live, "Only require an answer, whatever the state of the cluster")
       .on_run([&output, request] {
         // The client is not used, but wants an address.
         const ClusterTarget unused{.metadata = {Address{"127.0.0.1", 1}}};
         run_command(output, unused, std::nullopt,
                     [&](Env& env, nodes::Client&) { return probe_container(env, *request); });
         // Docker reserves the exit code 2.
-        if (output.exit_code() == kOk) return output.line("ready");
+        if (output.exit_code() == kOk) return output.line(request->live ? "live" : "ready");
         output.set_exit_code(kFailed);
       });
 }

@@ -120,6 +120,7 @@ struct SetAttributes {
   std::optional<WallTime> modified;
   std::optional<WallTime> accessed;
   std::vector<LabelChange> labels;  // at most limits::kLabelsMax
+  ProtectionChange protection = {};
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
     fields(2, "version", version);
@@ -129,6 +130,7 @@ struct SetAttributes {
     fields(6, "modified", modified);
     fields(7, "accessed", accessed);
     fields(8, "labels", labels, limits::kLabelsMax);
+    fields.if_set(30, "protection", protection);
   }
   bool operator==(const SetAttributes&) const = default;
 };

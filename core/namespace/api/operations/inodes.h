@@ -35,6 +35,7 @@ struct CreateEntry {
   std::optional<WallTime> modified = {};  // of a file; absent: now
   bool replaces = false;                  // a file that has the name
   uint64_t writer = 0;                    // as in WriteInode
+  uint32_t umask = 0;  // is taken from the mode, unless the directory has a default ACL
 
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
@@ -47,6 +48,7 @@ struct CreateEntry {
     fields(8, "modified", modified);
     fields(9, "replaces", replaces);
     fields(10, "writer", writer);
+    fields(30, "umask", umask);
   }
   bool operator==(const CreateEntry&) const = default;
 };
@@ -185,6 +187,7 @@ struct AttributeChange {
   std::optional<WallTime> accessed = {};
   std::optional<LabelChange> label = {};
   std::optional<bool> label_exists = {};  // a condition: else kExists, or Obstacle::kNoLabel
+  ProtectionChange protection = {};       // `label_exists` also applies to its security attributes
 
   void describe(auto& fields) {
     fields(1, "owner", owner, limits::kUserNameBytesMax);
@@ -194,9 +197,10 @@ struct AttributeChange {
     fields(5, "accessed", accessed);
     fields(6, "label", label);
     fields(7, "label_exists", label_exists);
+    fields.if_set(30, "protection", protection);
   }
   SetAttributes at(std::string path) const {
-    SetAttributes out{std::move(path), {}, owner, group, mode, modified, accessed, {}};
+    SetAttributes out{std::move(path), {}, owner, group, mode, modified, accessed, {}, protection};
     if (label) out.labels.push_back(*label);
     return out;
   }

@@ -66,6 +66,7 @@ struct InodeFound {
   std::optional<QuotaRoom> bytes = {};
   std::optional<QuotaRoom> entries = {};
   std::optional<Asker> asker = {};  // whom the cluster takes the sender for
+  uint32_t cluster_version = 0;     // if the query has `asker`; 0 from servers that know only 15
 
   void describe(auto& fields) {
     fields(1, "obstacle", obstacle);
@@ -81,6 +82,7 @@ struct InodeFound {
     fields(11, "bytes", bytes);
     fields(12, "entries", entries);
     fields(13, "asker", asker);
+    fields(30, "cluster_version", cluster_version);
   }
   bool operator==(const InodeFound&) const = default;
 };

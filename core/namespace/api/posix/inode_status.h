@@ -78,6 +78,7 @@ struct InodeStatus {
   bool awaits_close = false;  // a version that its writer has not finished (WriteInode::closes)
   bool striped = false;       // a directory whose times the sender has to pass on (WriteInode)
   bool partial = false;       // a directory whose times lie in another group: ask by its id
+  Protection protection = {};
 
   bool is_directory() const { return !file.home; }
   void describe(auto& fields) {
@@ -99,6 +100,7 @@ struct InodeStatus {
     fields(16, "awaits_close", awaits_close);
     fields(17, "striped", striped);
     fields(18, "partial", partial);
+    fields.if_set(30, "protection", protection);
   }
   bool operator==(const InodeStatus&) const = default;
 };

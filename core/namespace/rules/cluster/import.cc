@@ -99,9 +99,21 @@ Result<> check_tail(const Tables& tables, const key::Parsed& parsed, const Impor
   return fail(Code::kInvalid, "the row's key does not match what the row says");
 }
 
+template <class Row>
+bool is_protected_row(std::string_view value) {
+  const auto row = decode<Row>(value);
+  return row && !row->attributes.protection.empty();
+}
+
 // Builds of earlier cluster versions could not read these rows.
 Result<> check_known_in_version(const Tables& tables, const key::Parsed& parsed,
                                 std::string_view value) {
+  if (tables.settings().settings.cluster_version < kProtectionVersion &&
+      ((parsed.tag == Tag::kFile && is_protected_row<FileRow>(value)) ||
+       (parsed.tag == Tag::kDirectory && is_protected_row<DirectoryRow>(value))))
+    return fail(Code::kUnsupported,
+                "the export needs cluster version {}; first: dogfs admin upgrade",
+                kProtectionVersion);
   if (tables.keeps_objects()) return {};
   const auto file =
       parsed.tag == Tag::kFile ? decode<FileRow>(value) : fail(Code::kInvalid, "no file");

@@ -22,15 +22,18 @@ DirectoryRow implied_row(InodeId parent, WallTime modified, const Asker* asker) 
 }
 
 // Whether the directory may go with its last key. A quota, a layout, a mode or a user's extended
-// attribute keeps it.
+// attribute keeps it, and so does an ACL that it has not inherited.
 bool is_only_for_keys(const Tables& tables, InodeId directory) {
   if (!tables.implied(directory)) return false;
   const DirectoryRow row = *tables.directory(directory);
   const auto of_user = [](const Label& label) {
     return label.kind == LabelKind::kXattr && !label.name.starts_with("s3.");
   };
+  InodeAttributes inherited;
+  inherit_acl(tables, row.parent, EntryKind::kDirectory, inherited);
   const bool has_settings = row.layout() != Layout() || row.quota != Quota() ||
-                            row.attributes.mode ||
+                            row.attributes.mode != inherited.mode ||
+                            row.attributes.protection != inherited.protection ||
                             std::ranges::any_of(row.attributes.labels, of_user);
   return !has_settings || MUTANT("M170");
 }
@@ -115,7 +118,9 @@ void make_way(Tables& tables, const EntryContext& entry, KeyPlace& place) {
     const InodeId id = place.directories[place.live];
     const auto file = tables.dentry(parent, name);
     if (file) tables.erase_dentry(parent, name);
-    tables.put(id, implied_row(parent, entry.wall, entry.asker));
+    DirectoryRow row = implied_row(parent, entry.wall, entry.asker);
+    inherit_acl(tables, parent, EntryKind::kDirectory, row.attributes);
+    tables.put(id, row);
     tables.put(parent, name, name_of_directory(id));
     if (!file) continue;
     if (MUTANT("M111")) {

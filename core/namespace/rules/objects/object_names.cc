@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/blocks/packs.h"
@@ -113,6 +114,8 @@ bool forget_upload(std::string_view from, FileRow& row) {
 void forget_content(const Tables& tables, FileRow& row) {
   if (tables.settings().settings.cluster_version < kObjectsVersion) return;
   std::erase_if(row.attributes.labels, speaks_of_content);
+  // Mutant M3702: a program keeps its capability when its bytes change.
+  if (!MUTANT("M3702")) row.attributes.protection.drop_capability();
 }
 
 }  // namespace dogfs::metadata

@@ -21,6 +21,7 @@ InodeAttributes attributes_in(const Tables& tables, const EntryContext& entry, I
                               const CreateEntry& operation) {
   InodeAttributes out = operation.attributes;
   if (!out.accessed) out.accessed = entry.wall;
+  if (out.mode && !tables.has_default_acl(directory)) *out.mode &= ~(operation.umask & 0777);
   const InodeAttributes above = tables.directory(directory)->attributes;
   if ((above.mode.value_or(0) & kSetGroupBit) == 0) return out;
   if (!above.group.empty()) out.group = above.group;
@@ -39,6 +40,7 @@ Result<InodeChanged> create_directory(Tables& tables, const EntryContext& entry,
   DirectoryRow row = *tables.directory(id);
   attributes.labels = std::move(row.attributes.labels);
   row.attributes = made_by(entry.asker, std::move(attributes));
+  inherit_acl(tables, row.parent, EntryKind::kDirectory, row.attributes);
   tables.put(id, row);
   return InodeChanged{.status = status_of(tables, id)};
 }
@@ -77,6 +79,7 @@ Result<InodeChanged> create_entry(Tables& tables, const EntryContext& entry,
   if (operation.modified) row.posix.changed = entry.wall;
   if (to.keeps_versions()) row.posix.writer = operation.writer;
   to.link(tables, entry, file, row, row.posix.writer == 0);
+  if (tables.has_default_acl(found.place.parent())) row = *tables.file(file);
   return InodeChanged{.status = status_of(file, row),
                       .layout = write_layout(tables, found.place.parent(), &row)};
 }

@@ -14,7 +14,8 @@ InodeStatus status_with(const InodeAttributes& attributes, WallTime modified) {
           .mode = attributes.mode ? *attributes.mode : InodeStatus::kNoMode,
           .accessed = attributes.accessed.value_or(modified),
           .modified = modified,
-          .changed = modified};
+          .changed = modified,
+          .protection = attributes.protection};
 }
 
 bool is_in_removal(const Tables& tables, InodeId directory) {

@@ -37,10 +37,13 @@ Result<ChangedAttributes> change_attributes(const EntryContext& entry, EntryKind
                                             const InodeAttributes& old, WallTime modified,
                                             const WriteInode& operation) {
   const AttributeChange& change = operation.change;
-  if (change.label && change.label_exists) {
-    const bool exists = find_label(old.labels, change.label->kind, change.label->name).has_value();
+  const auto& security = change.protection.security;
+  if (change.label_exists && (change.label || !security.empty())) {
+    const std::string& name = change.label ? change.label->name : security.front().name;
+    const bool exists = change.label ? find_label(old.labels, change.label->kind, name).has_value()
+                                     : old.protection.find_security(name) != nullptr;
     if (exists && !*change.label_exists)
-      return fail(Code::kExists, "the attribute {} exists already", shown(change.label->name));
+      return fail(Code::kExists, "the attribute {} exists already", shown(name));
     if (!exists && *change.label_exists) return ChangedAttributes{Obstacle::kNoLabel};
   }
   SetAttributes asked = change.at(operation.inode.opening.path);
@@ -49,7 +52,8 @@ Result<ChangedAttributes> change_attributes(const EntryContext& entry, EntryKind
     asked.accessed = modified;
   auto changed = changed_attributes(entry.asker, kind, old, asked);
   if (changed) return ChangedAttributes{.attributes = *std::move(changed)};
-  if (changed.error().is(Code::kDenied) && (change.owner || change.group || change.mode))
+  if (changed.error().is(Code::kDenied) &&
+      (change.owner || change.group || change.mode || change.protection != ProtectionChange()))
     return ChangedAttributes{Obstacle::kNotPermitted};
   return fail(std::move(changed).error());
 }
@@ -134,6 +138,9 @@ class FileWrite {
     if (!tables_.has_inodes(slot_of(file_.file), kIdsPerWriteMax)) return Obstacle::kFileTooLarge;
     if (is_noncurrent() && row_.posix.is_linked()) return Obstacle::kNotPermitted;
     if (row_.unsealed() && (operation_.bytes || is_noncurrent())) return Obstacle::kAppending;
+    // Appends to an open block take no entry that could drop a new capability.
+    if (row_.unsealed() && !operation_.change.protection.security.empty())
+      return Obstacle::kAppending;
     is_own_version_ = key_ && operation_.writer != 0 && row_.posix.writer == operation_.writer &&
                       !counts_as_locked(row_.attributes.labels);
     TRY(changed,

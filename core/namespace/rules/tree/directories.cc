@@ -6,6 +6,7 @@
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/objects/labels.h"
 #include "core/namespace/api/path.h"
+#include "core/namespace/api/reserved_names.h"
 #include "core/namespace/api/users_directory.h"
 #include "core/namespace/rules/blocks/garbage.h"
 #include "core/namespace/rules/blocks/packs.h"
@@ -195,10 +196,13 @@ Response move_name(Tables& tables, const EntryContext& entry, const Rename& oper
 InodeId make_directory_below(Tables& tables, const EntryContext& entry, InodeId parent,
                              std::string_view name, std::optional<placement::Policy> policy) {
   const InodeId id = tables.new_directory(parent, name);
+  InodeAttributes attributes = made_by(entry.asker, {});
+  if (!is_bookkeeping((parent == kRootDirectory ? "/" : "") + std::string(name)))
+    inherit_acl(tables, parent, EntryKind::kDirectory, attributes);
   tables.put(id, DirectoryRow{.parent = parent,
                               .policy = policy,
                               .modified = entry.wall,
-                              .attributes = made_by(entry.asker, {})});
+                              .attributes = std::move(attributes)});
   tables.put(parent, name, {.kind = EntryKind::kDirectory, .id = id, .home = {}});
   return id;
 }

@@ -2,10 +2,13 @@
 
 #include <algorithm>
 #include <tuple>
+#include <utility>
 
 #include "core/base/check.h"
 #include "core/base/limits.h"
+#include "core/base/mutation.h"
 #include "core/namespace/api/path.h"
+#include "core/namespace/api/posix/acl.h"
 #include "core/namespace/store/tables.h"
 
 namespace dogfs::metadata {
@@ -15,6 +18,7 @@ constexpr uint16_t kModeMax = 07777;
 constexpr uint16_t kDirectoryMode = 0755;
 constexpr uint16_t kFileMode = 0644;
 constexpr uint16_t kStickyBit = 01000;
+constexpr uint16_t kSetGroupIdBit = 02000;
 
 bool is_member(const Asker& asker, std::string_view group) {
   return !group.empty() && std::ranges::find(asker.groups, group) != asker.groups.end();
@@ -29,10 +33,7 @@ bool may(const Asker& asker, const InodeAttributes& attributes, EntryKind kind, 
   if (attributes.owner.empty() && attributes.group.empty() && !attributes.mode) return true;
   const uint16_t mode =
       attributes.mode.value_or(kind == EntryKind::kDirectory ? kDirectoryMode : kFileMode);
-  int shift = 0;
-  if (is_member(asker, attributes.group)) shift = 3;
-  if (is_owner(asker, attributes)) shift = 6;
-  return (mode >> shift & static_cast<int>(access)) != 0;
+  return grants_rights(attributes, mode, asker, static_cast<uint32_t>(access));
 }
 
 std::string_view access_name(Access access) {
@@ -111,6 +112,46 @@ Result<> check_ownership(const Asker& asker, const InodeAttributes& old,
   return {};
 }
 
+// Anybody may take an inode without an owner, but not from under an ACL. A capability may be
+// removed by whoever could end it by a write.
+Result<> check_protection_change(const Asker& asker, EntryKind kind, const InodeAttributes& old,
+                                 const SetAttributes& operation) {
+  const ProtectionChange& change = operation.protection;
+  const bool has_acls = !old.protection.acl.empty() || !old.protection.default_acl.empty();
+  if ((change.changes_acls() || operation.mode || operation.owner || operation.group) &&
+      !is_owner(asker, old) && (has_acls || (change.changes_acls() && !old.owner.empty()))) {
+    return fail(Code::kDenied, "only the owner of {} may change its ACL, mode or group",
+                shown(operation.path));
+  }
+  for (const auto& [name, value] : change.security) {
+    if (!value && name == kFileCapability &&
+        (is_owner(asker, old) || may(asker, old, kind, Access::kWrite)))
+      continue;
+    return fail(Code::kDenied,
+                "user {} may not change the security attributes of {}; use a shared mount",
+                shown(asker.user), shown(operation.path));
+  }
+  return {};
+}
+
+Result<> change_protection(const Asker* asker, EntryKind kind, const ProtectionChange& change,
+                           InodeAttributes& inode) {
+  if (change.acl) {
+    TRY_VOID(check_posix_acl(*change.acl));
+    set_access_acl(inode, *change.acl);
+    const bool is_outsider = asker != nullptr && !asker->root && !is_member(*asker, inode.group);
+    if (!change.acl->empty() && (is_outsider || change.clears_set_group_id))
+      *inode.mode &= ~kSetGroupIdBit;
+  }
+  if (change.default_acl) {
+    if (kind != EntryKind::kDirectory && !change.default_acl->empty())
+      return fail(Code::kInvalid, "only a directory can have a default ACL");
+    inode.protection.default_acl = *change.default_acl;
+  }
+  for (const SecurityAttribute& one : change.security) inode.protection.change_security(one);
+  return {};
+}
+
 }  // namespace
 
 Result<> check_access(const Asker* asker, const InodeAttributes& attributes, EntryKind kind,
@@ -152,14 +193,32 @@ Result<> check_attributes(const InodeAttributes& attributes, LabelBounds bounds)
     return fail(Code::kInvalid, "mode {:#o} is too large; the largest is {:#o}", *attributes.mode,
                 kModeMax);
   }
+  TRY_VOID(check_protection(attributes));
   return check_labels(attributes.labels, bounds);
 }
 
 InodeAttributes made_by(const Asker* asker, InodeAttributes attributes) {
   if (asker == nullptr) return attributes;
+  if (!asker->root) attributes.protection.security.clear();
   if (attributes.owner.empty()) attributes.owner = asker->user;
   if (attributes.group.empty() && !asker->groups.empty()) attributes.group = asker->groups.front();
   return attributes;
+}
+
+void inherit_acl(const Tables& tables, InodeId directory, EntryKind kind, InodeAttributes& inode) {
+  // Mutant M3701: a new file ignores the default ACL of its directory.
+  if (!tables.has_default_acl(directory) || !inode.protection.acl.empty() || MUTANT("M3701"))
+    return;
+  const InodeAttributes above = tables.directory(directory)->attributes;
+  const bool is_directory = kind == EntryKind::kDirectory;
+  const uint16_t asked = inode.mode.value_or(is_directory ? 0777 : 0666);
+  set_access_acl(inode, above.protection.default_acl);
+  *inode.mode &= asked;
+  if (is_directory) inode.protection.default_acl = above.protection.default_acl;
+  // The ACL's entry for the owning group is meant for the group that the directory passes on.
+  if ((above.mode.value_or(0) & kSetGroupIdBit) == 0 || above.group.empty()) return;
+  if (std::exchange(inode.group, above.group) != above.group) *inode.mode &= ~kSetGroupIdBit;
+  if (is_directory) *inode.mode |= kSetGroupIdBit;
 }
 
 Result<InodeAttributes> changed_attributes(const Asker* asker, EntryKind kind, InodeAttributes old,
@@ -170,6 +229,7 @@ Result<InodeAttributes> changed_attributes(const Asker* asker, EntryKind kind, I
   }
   if (asker != nullptr && !asker->root) {
     TRY_VOID(check_ownership(*asker, old, operation));
+    TRY_VOID(check_protection_change(*asker, kind, old, operation));
     const bool others = operation.modified || operation.accessed || !operation.labels.empty();
     if (others && !is_owner(*asker, old)) {
       TRY_VOID(check_access(asker, old, kind, Access::kWrite, operation.path));
@@ -184,6 +244,9 @@ Result<InodeAttributes> changed_attributes(const Asker* asker, EntryKind kind, I
   if (operation.mode) out.mode = operation.mode;
   if (operation.accessed) out.accessed = operation.accessed;
   for (const LabelChange& change : operation.labels) change_label(out.labels, change);
+  if (kind == EntryKind::kFile && (operation.owner || operation.group))
+    out.protection.drop_capability();
+  TRY_VOID(change_protection(asker, kind, operation.protection, out));
   TRY_VOID(check_attributes(out, bounds));
   return out;
 }

@@ -1,5 +1,6 @@
 #pragma once
 // Who may do what, by the mode bits of POSIX: those of the owner, of the group or of all others.
+// An ACL adds named users and groups (api/posix/acl.h).
 // What has neither an owner nor a mode is open to all; an owner without a mode gives 0755 to a
 // directory and 0644 to a file. An operation without an asker is the cluster's own and is not
 // checked.
@@ -15,7 +16,7 @@ namespace dogfs::metadata {
 
 class Tables;
 
-enum class Access : uint8_t { kEnter = 1, kWrite = 2, kRead = 4 };
+enum class Access : uint8_t { kEnter = 1, kWrite = 2, kRead = 4 };  // may be combined
 
 // kDenied naming `path`, unless the asker (null: anybody) has the access to what carries these.
 Result<> check_access(const Asker* asker, const InodeAttributes& attributes, EntryKind kind,
@@ -46,6 +47,10 @@ Result<> check_attributes(const InodeAttributes& attributes, LabelBounds bounds 
 
 // Those of something new: what was asked for, and made by the asker.
 InodeAttributes made_by(const Asker* asker, InodeAttributes attributes);
+
+// Applies the default ACL of `directory`, if it has any, to a new inode without an ACL of its own.
+// The inode's mode limits the inherited rights.
+void inherit_acl(const Tables& tables, InodeId directory, EntryKind kind, InodeAttributes& inode);
 
 // The attributes as the operation leaves them. kDenied: only the owner changes mode and group, the
 // group to one of their own; nobody who is checked gives things away.

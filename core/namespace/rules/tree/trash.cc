@@ -131,6 +131,7 @@ InodeId own_trash(Tables& tables, EntryContext entry) {
   row.attributes.owner.clear();
   row.attributes.group.clear();
   row.attributes.mode.reset();
+  row.attributes.protection = {};
   tables.put(*trash, row);
   return *trash;
 }

@@ -44,11 +44,35 @@ Sha256Digest digest_of(const json& value) {
 
 // --- What inodes carry ---
 
+void add_protection(const Protection& from, json& line) {
+  for (const auto& [key, acl] : {std::pair("acl", &from.acl), {"default_acl", &from.default_acl}})
+    for (const AclEntry& entry : acl->entries)
+      line[key].push_back(
+          json::array({static_cast<int>(entry.tag), bytes_to_json(entry.name), entry.rights}));
+  for (const auto& [name, value] : from.security)
+    line["security"].push_back(json::array({bytes_to_json(name), bytes_to_json(*value)}));
+}
+
+Protection protection_of(const Line& line) {
+  Protection out;
+  for (const auto& [key, acl] : {std::pair("acl", &out.acl), {"default_acl", &out.default_acl}}) {
+    if (!line.contains(key)) continue;
+    for (const json& entry : line.at(key))
+      acl->entries.push_back({static_cast<AclTag>(integer<uint8_t>(entry.at(0))),
+                              bytes_of(entry.at(1)), integer<uint8_t>(entry.at(2))});
+  }
+  if (!line.contains("security")) return out;
+  for (const json& pair : line.at("security"))
+    out.security.push_back({bytes_of(pair.at(0)), bytes_of(pair.at(1))});
+  return out;
+}
+
 void add_attributes(const InodeAttributes& from, json& line) {
   if (!from.owner.empty()) line["owner"] = bytes_to_json(from.owner);
   if (!from.group.empty()) line["group"] = bytes_to_json(from.group);
   if (from.mode) line["mode"] = *from.mode;
   if (from.accessed) line["accessed"] = from.accessed->nanoseconds;
+  add_protection(from.protection, line);
   for (const Label& label : from.labels) {
     json pair = json::array({bytes_to_json(label.name), bytes_to_json(label.value)});
     line[std::string(kLabelKinds[static_cast<size_t>(label.kind)])].push_back(std::move(pair));
@@ -61,6 +85,7 @@ InodeAttributes attributes_of(const Line& line) {
   if (line.contains("group")) out.group = bytes_of(line.at("group"));
   out.mode = optional_at<uint16_t>(line, "mode");
   if (line.contains("accessed")) out.accessed = WallTime{integer<int64_t>(line.at("accessed"))};
+  out.protection = protection_of(line);
   for (size_t kind = 1; kind < kLabelKinds.size(); ++kind) {
     const std::string name(kLabelKinds[kind]);
     if (!line.contains(name.c_str())) continue;

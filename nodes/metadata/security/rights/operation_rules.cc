@@ -248,7 +248,8 @@ Result<void> clear(Authoriser& authoriser, metadata::SetAttributes& operation) {
       return closed_label(change.name);
     (change.kind == LabelKind::kTag ? tags : others) = true;
   }
-  const bool modes = operation.owner || operation.group || operation.mode;
+  const bool modes = operation.owner || operation.group || operation.mode ||
+                     operation.protection != metadata::ProtectionChange();
   const bool directory = names_directory(authoriser, operation.path);
   TRY(subject, directory ? authoriser.directory(operation.path) : authoriser.file(operation.path));
   if (directory)
@@ -327,7 +328,9 @@ Result<void> clear(Authoriser& authoriser, metadata::WriteInode& operation) {
   TRY_VOID(require_write(authoriser, name));
   if (operation.bytes && operation.bytes->copied)
     TRY_VOID(require_read(authoriser, operation.bytes->copied->source));
-  if (authoriser.as_root() || !(change.owner || change.group || change.mode)) return {};
+  if (authoriser.as_root() ||
+      !(change.owner || change.group || change.mode || change.protection.changes_acls()))
+    return {};
   TRY(file, authoriser.opened_file(name.file, name.opening));
   if (file.attributes.owner == authoriser.user().asker.user) return {};
   return authoriser.require("s3:PutObjectAcl", file);

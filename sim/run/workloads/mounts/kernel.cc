@@ -17,7 +17,7 @@ constexpr size_t kEntriesPerRequest = 4;
 Kernel::Kernel(Env& env, nodes::Client& client, mount::MountOptions options)
     : env_(env),
       uid_(options.uid),
-      files_(env, client, *this, *this, std::move(options)),
+      files_(env, client, *this, accounts_, std::move(options)),
       root_(std::make_shared<KernelInode>(env, mount::kRootNode)),
       inodes_{{mount::kRootNode, root_}} {}
 

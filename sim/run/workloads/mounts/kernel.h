@@ -15,6 +15,7 @@
 #include "core/env/event.h"
 #include "core/env/nursery.h"
 #include "nodes/mount/file_system.h"
+#include "sim/run/workloads/mounts/simulated_accounts.h"
 
 namespace dogfs::sim::posix {
 
@@ -52,7 +53,7 @@ struct OpenRequest {
   uint32_t bits = 0666;  // the mode of a new file
 };
 
-class Kernel final : private mount::KernelCaches, private mount::Accounts {
+class Kernel final : private mount::KernelCaches {
  public:
   // Somebody else runs the client, which outlives the kernel.
   Kernel(Env& env, nodes::Client& client, mount::MountOptions options);
@@ -109,8 +110,6 @@ class Kernel final : private mount::KernelCaches, private mount::Accounts {
   using Locked = std::unique_ptr<KernelInode, Unlock>;
 
   Task<> invalidate(mount::NodeNumber node) override;
-  std::optional<std::string> name_of(Kind, uint32_t) override { return std::nullopt; }
-  std::optional<uint32_t> id_of(Kind, const std::string&) override { return std::nullopt; }
 
   Task<> run_mounted(Nursery& releases, std::function<Task<>()> work);
   static Task<Locked> lock_inode(Node node);
@@ -131,6 +130,7 @@ class Kernel final : private mount::KernelCaches, private mount::Accounts {
 
   Env& env_;
   const uint32_t uid_;
+  SimulatedAccounts accounts_{env_};
   mount::FileSystem files_;
   const Node root_;
   std::map<mount::NodeNumber, Node> inodes_;

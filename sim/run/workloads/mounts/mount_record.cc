@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "core/namespace/api/cluster_version.h"
 #include "sim/check/content.h"
 #include "sim/check/encryption/secrecy.h"
 
@@ -35,6 +36,10 @@ MountRecord::MountRecord(const RunClock& clock, const Scenario& scenario, Random
   for (const std::string_view bucket : kBuckets)
     documents.push_back({{std::string(bucket), "document"}});
   notes = {new_place("notes")};
+  keeps_acls =
+      !scenario.cluster.groups.upgrade_at &&
+      scenario.cluster.version.value_or(scenario.cluster.older_build.value_or(UINT32_MAX)) >=
+          metadata::kProtectionVersion;
 }
 
 Place MountRecord::new_place(std::string_view stem, uint64_t buckets) {

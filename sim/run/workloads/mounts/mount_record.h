@@ -13,6 +13,7 @@
 #include "core/base/random.h"
 #include "nodes/mount/requests.h"
 #include "sim/check/floors.h"
+#include "sim/check/posix/acl_model.h"
 #include "sim/check/posix/file_model.h"
 #include "sim/check/posix/lock_model.h"
 #include "sim/check/posix/log_model.h"
@@ -73,6 +74,13 @@ struct Notes : Place {
   ValueModel xattr = {};
 };
 
+// A directory with one file that has an ACL, and never changes.
+struct Guarded : Place {
+  uint64_t inode = 0;
+  AclModel acl = {};
+  std::string capability = {};
+};
+
 // A directory for the calls on names.
 struct Room : Place {
   NameModel model = {};
@@ -106,6 +114,8 @@ class MountRecord {
   std::deque<Ledger> ledgers;
   std::deque<Document> documents;
   std::deque<Room> rooms;
+  std::deque<Guarded> guarded;
+  bool keeps_acls = true;  // the cluster has that version from its start
   Notes notes;
 
  private:

@@ -29,7 +29,7 @@ Task<> Programs::run_any() {
     uint64_t percent;
   };
   static constexpr Choice kChoices[] = {{"editing a table", &Programs::edit_table, 27},
-                                        {"reading a table", &Programs::read_any_table, 12},
+                                        {"reading a table", &Programs::read_any_table, 10},
                                         {"copying a range", &Programs::copy_table, 3},
                                         {"appending", &Programs::append_to_journal, 8},
                                         {"writing a log", &Programs::write_log, 4},
@@ -38,7 +38,8 @@ Task<> Programs::run_any() {
                                         {"replacing a document", &Programs::replace_document, 6},
                                         {"reading a document", &Programs::read_any_document, 7},
                                         {"using attributes", &Programs::use_notes, 4},
-                                        {"changing names", &Programs::use_names, 10},
+                                        {"changing names", &Programs::use_names, 9},
+                                        {"using ACLs", &Programs::use_acls, 3},
                                         {"overstepping", &Programs::overstep, 2}};
   const Choice* choice = kChoices;
   for (uint64_t drawn = random_.below(100); drawn >= choice->percent; ++choice)
@@ -138,6 +139,8 @@ Task<> Programs::audit(bool demands_all) {
   for (Document& document : record_.documents)
     co_await insist(document.path(), demands_all, [&] { return read_document(&document, 0s); });
   co_await insist(record_.notes.path(), demands_all, [&] { return read_notes(); });
+  for (const Guarded& file : record_.guarded)
+    co_await insist("a guarded file", demands_all, [&] { return check_guarded(file); });
   for (Room& room : record_.rooms)
     co_await insist(room.path(), demands_all, [&] { return audit_room(&room); });
 }

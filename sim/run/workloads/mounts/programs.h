@@ -104,6 +104,11 @@ class Programs {
   SystemCall<> overstep();
   SystemCall<> try_forbidden(size_t act);
 
+  // --- Guarded files; in programs_acls.cc ---
+  SystemCall<> use_acls();
+  SystemCall<> make_guarded();
+  SystemCall<> check_guarded(Guarded file);
+
   // --- Rooms; in programs_names.cc ---
   struct Directory {
     Node node;

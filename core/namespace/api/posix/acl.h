@@ -1,0 +1,32 @@
+#pragma once
+// The rules of POSIX ACLs, as Linux applies them (acl(5)). A "complete" ACL has the entries that
+// getfacl shows; an inode stores three of them in its mode (protection.h). Pure.
+
+#include <cstdint>
+#include <string>
+
+#include "core/base/error.h"
+#include "core/namespace/api/inode.h"
+
+namespace dogfs::metadata {
+
+// kInvalid unless the ACL is empty, or complete and sorted. kTooLarge over the limits.
+Result<> check_posix_acl(const PosixAcl& complete);
+// The same for both ACLs of an inode, and for its security attributes.
+Result<> check_protection(const InodeAttributes& attributes);
+
+// Empty if `stored` is empty.
+PosixAcl complete_acl(const PosixAcl& stored, uint32_t mode);
+// Also sets the mode's rights, unless the ACL is empty. The ACL has passed check_posix_acl().
+void set_access_acl(InodeAttributes& attributes, const PosixAcl& complete);
+// The change that gives another inode the same ACLs and security attributes.
+ProtectionChange same_protection(const InodeAttributes& attributes);
+
+// Whether owner, group, mode and ACL give the asker all of `rights`. `mode` stands for the inode's.
+bool grants_rights(const InodeAttributes& attributes, uint32_t mode, const Asker& asker,
+                   uint32_t rights);
+
+// "user::rw-,user:ann:r--,group::---,mask::r--,other::---"
+std::string posix_acl_text(const PosixAcl& complete);
+
+}  // namespace dogfs::metadata

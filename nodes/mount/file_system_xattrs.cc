@@ -1,0 +1,155 @@
+// FileSystem: the requests on extended attributes. "user.*" are labels, and each request for them
+// asks the cluster. ACLs and "security.*" are part of an inode's status, and are cached with it.
+
+#include <algorithm>
+
+#include "core/namespace/api/cluster_version.h"
+#include "core/namespace/api/posix/acl.h"
+#include "nodes/mount/errors.h"
+#include "nodes/mount/file_system.h"
+#include "nodes/mount/translation/acl_xattr.h"
+
+namespace dogfs::mount {
+namespace {
+
+constexpr std::string_view kUserNamespace = "user.";
+constexpr std::string_view kSecurityNamespace = "security.";
+constexpr std::string_view kAccessAclName = "system.posix_acl_access";
+constexpr std::string_view kDefaultAclName = "system.posix_acl_default";
+
+bool is_shown_label(std::string_view name) { return !name.starts_with("s3."); }
+bool is_acl_name(std::string_view name) {
+  return name == kAccessAclName || name == kDefaultAclName;
+}
+
+// The label of an extended attribute.
+Outcome<std::string> label_of(std::string_view name) {
+  if (!name.starts_with(kUserNamespace)) return refuse(EOPNOTSUPP);
+  name.remove_prefix(kUserNamespace.size());
+  if (name.empty()) return refuse(EINVAL);
+  if (name.size() > limits::kLabelNameBytesMax) return refuse(ERANGE);
+  if (!is_shown_label(name)) return refuse(EPERM);
+  return std::string(name);
+}
+
+}  // namespace
+
+// However old the status is: the cluster drops a capability itself when the bytes arrive.
+bool FileSystem::lacks_xattr(NodeNumber node, std::string_view name) const {
+  if (!name.starts_with(kSecurityNamespace)) return false;
+  name.remove_prefix(kSecurityNamespace.size());
+  const auto held = parts_.inodes.held(node);
+  if (!held || !*held) return false;
+  const Inode& inode = **held;
+  const bool is_written = inode.open && inode.open->writing_handles > 0;
+  return (parts_.inodes.is_fresh(inode) || (is_written && name == metadata::kFileCapability)) &&
+         inode.status->protection.find_security(name) == nullptr;
+}
+
+Task<Outcome<std::string>> FileSystem::get_protection(InodePointer inode, std::string name) {
+  CO_TRY(shown, co_await stat(parts_.inodes.number_of(*inode)));
+  const metadata::Protection& protection = inode->status->protection;
+  if (!is_acl_name(name)) {
+    const std::string* value = protection.find_security(name.substr(kSecurityNamespace.size()));
+    if (value == nullptr) co_return refuse(ENODATA);
+    co_return *value;
+  }
+  metadata::PosixAcl acl =
+      name == kAccessAclName ? complete_acl(protection.acl, shown.mode) : protection.default_acl;
+  if (acl.empty()) co_return refuse(ENODATA);
+  co_return co_await acl_to_xattr(owners_, std::move(acl));
+}
+
+Task<Outcome<std::string>> FileSystem::get_xattr(NodeNumber node, std::string name) {
+  if (lacks_xattr(node, name)) co_return refuse(ENODATA);
+  CO_TRY(inode, parts_.inodes.held(node));
+  if (is_acl_name(name) || name.starts_with(kSecurityNamespace))
+    co_return co_await get_protection(std::move(inode), std::move(name));
+  const auto label = label_of(name);
+  if (!label) co_return refuse(name.starts_with("system.") ? EOPNOTSUPP : ENODATA);
+  CO_TRY(found, co_await calls_.inspect(inode, {.labels = true}));
+  for (metadata::Label& one : found.labels)
+    if (one.kind == metadata::LabelKind::kXattr && one.name == *label)
+      co_return std::move(one.value);
+  co_return refuse(ENODATA);
+}
+
+Task<Outcome<std::vector<std::string>>> FileSystem::list_xattrs(NodeNumber node) {
+  CO_TRY(inode, parts_.inodes.held(node));
+  CO_TRY(found, co_await calls_.inspect(inode, {.labels = true}));
+  std::vector<std::string> names;
+  const auto add = [&names](std::string_view prefix, const std::string& name) {
+    if (!name.contains('\0') && prefix.size() + name.size() <= limits::kLabelNameBytesMax)
+      names.push_back(std::string(prefix) + name);
+  };
+  for (const metadata::Label& label : found.labels)
+    if (label.kind == metadata::LabelKind::kXattr && is_shown_label(label.name))
+      add(kUserNamespace, label.name);
+  const metadata::Protection& protection = found.status.protection;
+  for (const auto& attribute : protection.security) add(kSecurityNamespace, attribute.name);
+  if (!protection.acl.empty()) names.emplace_back(kAccessAclName);
+  if (!protection.default_acl.empty()) names.emplace_back(kDefaultAclName);
+  co_return names;
+}
+
+// A server of an earlier release would skip the change and report success. The cluster may have
+// been upgraded since the mount began.
+Task<Outcome<>> FileSystem::check_keeps_protection(InodePointer inode) {
+  if (parts_.cluster_version >= metadata::kProtectionVersion) co_return Outcome<>();
+  CO_TRY(found, co_await calls_.inspect(std::move(inode), {.asker = true}));
+  if (found.cluster_version < metadata::kProtectionVersion) co_return refuse(EOPNOTSUPP);
+  parts_.cluster_version = found.cluster_version;
+  co_return Outcome<>();
+}
+
+Task<Outcome<>> FileSystem::set_acl(InodePointer inode, bool is_default, std::string value,
+                                    Caller caller) {
+  CO_TRY_VOID(co_await check_keeps_protection(inode));
+  CO_TRY(acl, co_await acl_from_xattr(owners_, std::move(value)));
+  if (is_default && !inode->is_directory()) co_return acl.empty() ? Outcome<>() : refuse(EACCES);
+  CO_TRY(shown, co_await stat(parts_.inodes.number_of(*inode)));
+  metadata::ProtectionChange change;
+  (is_default ? change.default_acl : change.acl) = acl;
+  if (is_default || acl.empty())
+    co_return co_await change_inode(inode, {.attributes = {.protection = std::move(change)}});
+
+  // The kernel decides this for chmod. For ACLs libfuse 3.14 does not pass its decision on.
+  if ((shown.mode & 02000) != 0 && caller.uid != 0 && !parts_.is_users())
+    change.clears_set_group_id =
+        std::ranges::count(co_await owners_.groups_of(caller), shown.gid) == 0;
+  // cp -p sets each file's mode by an ACL, which should cost no more entries than chmod does.
+  metadata::InodeAttributes result;
+  set_access_acl(result, acl);
+  if (result.protection.empty() && inode->status->protection.acl.empty() && shown.mode <= 0777 &&
+      may_defer(*inode, {.mode = result.mode})) {
+    CO_TRY_VOID(co_await set_stat(parts_.inodes.number_of(*inode), {.mode = result.mode}, 0));
+    co_return Outcome<>();
+  }
+  co_return co_await change_inode(inode, {.attributes = {.protection = std::move(change)}});
+}
+
+Task<Outcome<>> FileSystem::set_xattr(NodeNumber node, std::string name,
+                                      std::optional<std::string> value, std::optional<bool> exists,
+                                      Caller caller) {
+  CO_TRY(inode, parts_.inodes.held(node));
+  if (is_acl_name(name))
+    co_return co_await set_acl(inode, name == kDefaultAclName, value.value_or(""), caller);
+  if (value && value->size() > limits::kLabelsBytesMax) co_return refuse(E2BIG);
+  metadata::AttributeChange change{.label_exists = value ? exists : true};
+  if (name.starts_with(kSecurityNamespace)) {
+    CO_TRY_VOID(co_await check_keeps_protection(inode));
+    name.erase(0, kSecurityNamespace.size());
+    // The kernel removes a capability that it has seen before a write, and ENODATA would fail that
+    // write if another client has been faster.
+    if (!value && inode->status->protection.find_security(name)) change.label_exists.reset();
+    change.protection.security.push_back({std::move(name), std::move(value)});
+  } else {
+    CO_TRY(label, label_of(name));
+    change.label = {.name = std::move(label), .value = std::move(value)};
+  }
+  const auto done = co_await change_inode(inode, {.attributes = std::move(change)});
+  if (!done && done.error() == E2BIG) co_return refuse(ENOSPC);  // all of them together
+  co_return done;
+}
+
+}  // namespace dogfs::mount

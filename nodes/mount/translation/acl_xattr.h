@@ -1,0 +1,24 @@
+#pragma once
+// Turns the value of system.posix_acl_access or system.posix_acl_default into a complete ACL with
+// names, and back. The value has the layout of <linux/posix_acl_xattr.h>, little-endian:
+//
+//   version 32 bits | (tag 16 bits | rights 16 bits | id 32 bits) ...
+
+#include <string>
+
+#include "core/namespace/api/posix/protection.h"
+#include "nodes/mount/translation/owners.h"
+
+namespace dogfs::mount {
+
+// EINVAL for a malformed ACL, E2BIG for too many entries.
+Task<Outcome<metadata::PosixAcl>> acl_from_xattr(Owners& owners, std::string value);
+// Leaves out the names that have no account here: as nobody's entries they would give that account
+// their rights.
+Task<Outcome<std::string>> acl_to_xattr(Owners& owners, metadata::PosixAcl acl);
+
+// Whether the kernel would give the caller these rights, by the inode's mode and stored ACL.
+Task<Outcome<bool>> kernel_grants(Owners& owners, Caller caller, Stat stat, metadata::PosixAcl acl,
+                                  uint32_t rights);
+
+}  // namespace dogfs::mount
