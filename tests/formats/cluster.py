@@ -66,7 +66,7 @@ class Cluster:
     def stored(self, path: str) -> Row:
         """What is known of it; the SHA-256 of a file; what a directory holds, and may hold."""
         (stat,) = self.rows("stat", path)
-        if path == UNDER_CUSTOMER_KEY:
+        if path == UNDER_CUSTOMER_KEY or "file_type" in stat:
             return {"stored": path, "stat": stat}
         if stat["type"] == "file":
             stat["sha256"] = hashlib.sha256(self.dogfs("cat", path)).hexdigest()

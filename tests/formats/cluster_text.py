@@ -1,9 +1,9 @@
 """The directory of a local cluster as a text file that is small enough for the tree (README.md).
 
 Its lines, in this order: a JSON object on the cluster; one for each thing that was stored in it;
-one for each request to S3 with its answer; one for each folder and file of the directory; then the
-bytes of those files one after the other, each up to its last one that is not zero, compressed
-together by xz, in base64.
+one for each request to S3 with its answer; one for each entry that a mount showed; one for each
+folder and file of the directory; then the bytes of those files one after the other, each up to its
+last one that is not zero, compressed together by xz, in base64.
 """
 
 import base64
@@ -22,6 +22,7 @@ class Text(typing.NamedTuple):
     about: Row  # "version" of the cluster, "directory": where it was
     stored: list[Row]
     requests: list[Row]
+    mounted: list[Row]
     entries: list[Row]
     compressed: bytes  # the content of all files
 
@@ -51,8 +52,8 @@ def load(text: pathlib.Path) -> Text:
     about, *rows = [json.loads(line) for line in lines if line.startswith("{")]
     packed = "".join(line for line in lines if not line.startswith("{"))
     return Text(about, [row for row in rows if "stat" in row],
-                [row for row in rows if "get" in row], [row for row in rows if "mode" in row],
-                base64.b64decode(packed))
+                [row for row in rows if "get" in row], [row for row in rows if "shown" in row],
+                [row for row in rows if "mode" in row], base64.b64decode(packed))
 
 
 def restore(text: Text, directory: pathlib.Path, was: pathlib.Path) -> None:

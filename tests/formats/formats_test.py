@@ -7,6 +7,7 @@ Each runs as a copy of its directory, for the servers of a copy are given free a
 """
 
 import contextlib
+import fcntl
 import hashlib
 import os
 import pathlib
@@ -17,6 +18,7 @@ import time
 import unittest
 
 import cluster_text
+import mounted_files
 import objects
 import version_load
 from cluster import (
@@ -33,10 +35,10 @@ PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve()
 TEXTS = {path.stem: cluster_text.load(path)
          for path in sorted(pathlib.Path(__file__).resolve().parent.glob("*.txt"))}
 VERSIONS = {text.about["version"] for text in TEXTS.values()}
-RELEASED_VERSION = 12  # the newest cluster version of the latest release
+RELEASED_VERSION = 15  # the newest cluster version of the latest release
 # Of each release, the cluster with the most kinds of files.
 MOUNTED = [TEXTS[name] for name in ("de32b9c_version_5", "89f93b8_version_9",
-                                    "2c24ecc_version_12_groups")]
+                                    "2c24ecc_version_12_groups", "fc789e5_version_14_groups")]
 
 # These change by themselves when append blocks are sealed and converted.
 PASSING = {"appending", "blocks"}
@@ -125,10 +127,7 @@ class Formats(unittest.TestCase):
 
     def check_mounted(self, cluster: Cluster, text: cluster_text.Text) -> None:
         """A mount reads every file, and changes each in place without harm to its copies."""
-        top = cluster.directory.parent / "mount"
-        top.mkdir()
-        cluster.dogfs("mount", top)
-        self.addCleanup(cluster.dogfs, "unmount", "--force", top)
+        top = self.enterContext(mounted_files.mount_of(cluster))
         files = [row for row in text.stored if "sha256" in row["stat"] and
                  not row["stored"].startswith("/.") and "%s3-" not in row["stored"]]
         self.assertTrue(files)
@@ -174,6 +173,11 @@ class Formats(unittest.TestCase):
                 self.check_login(cluster)
             if text.about["version"] >= GROWING_SINCE:
                 self.check_growing(cluster)
+            self.assertEqual(bool(text.mounted),
+                             text.about["version"] >= mounted_files.MOUNTS_SINCE)
+            if CAN_MOUNT and text.mounted:
+                with mounted_files.mount_of(cluster) as top:
+                    self.assertEqual(mounted_files.describe(top), text.mounted)
         if CAN_MOUNT and text in MOUNTED:
             self.check_mounted(cluster, text)
 
@@ -208,6 +212,27 @@ class Migrations(Formats):
         for bucket in ("/versioned", version_load.BUCKET):
             self.assertNotIn("%s3-versions", [row["name"] for row in cluster.rows("ls", bucket)])
         self.check_stored(cluster, text)
+
+    @unittest.skipUnless(CAN_MOUNT, "mounts need root and /dev/fuse")
+    def test_files_of_a_released_mount_are_written(self) -> None:
+        text = TEXTS["fc789e5_version_15_groups"]
+        cluster = self.open(text)
+        self.upgrade(cluster)
+        top = self.enterContext(mounted_files.mount_of(cluster))
+        for tree in (*mounted_files.EARLY_TREES, mounted_files.LATE_TREE):
+            for name in ("overwritten", "sparse", "shared", "inner/link"):
+                before = cluster.dogfs("cat", f"/{tree}/{name}")
+                self.assertNotIn(b"new", before)
+                mounted_files.write_at(top / tree / name, range(1), b"new")
+                self.assertTrue(cluster.dogfs("cat", f"/{tree}/{name}") == b"new" + before[3:])
+            self.assertEqual(cluster.dogfs("cat", f"/{tree}/private"), b"newer two names")
+        with contextlib.suppress(PermissionError):  # the other name is a noncurrent version
+            mounted_files.write_at(top / "linked/other", range(1), b"new")
+        noncurrent = f"/{mounted_files.LINKED_VERSION}?versionId=null"
+        self.assertEqual(objects.send(objects.signer_of(cluster), "GET", noncurrent), b"first")
+        with open(top / mounted_files.LOCKED, "rb") as file:
+            fcntl.flock(file, fcntl.LOCK_EX)  # waits until the dead mount's lease has expired
+            self.assertEqual(file.read(), b"synced under a lock")
 
     def test_released_keys_are_replaced(self) -> None:
         text = TEXTS["2c24ecc_version_12_groups"]

@@ -15,6 +15,7 @@ import threading
 import time
 
 import cluster_text
+import mounted_files
 import objects
 from cluster import GROWING, GROWING_LINES, GROWING_SINCE, Cluster, lines
 
@@ -79,6 +80,9 @@ BEHIND_THE_SNAPSHOT = (
     (12, "truncate /vault/cut 40001"),
     (12, "admin key new-master @cluster/master.key"),
     (12, "admin key rotate-master"),
+    (13, "mkdir /later"),
+    (13, "put @small /later/encrypted"),
+    (13, "admin policy /later --encrypt --existing"),
 )
 
 
@@ -163,6 +167,7 @@ def main() -> None:
     shape = sys.argv[3:] or ["--meta", "1"]
     place = pathlib.Path(tempfile.mkdtemp(prefix="dogfs-format."))
     cluster = Cluster(program, place / "cluster")
+    mounts = contextlib.ExitStack()
     try:
         for name, size in (SIZES | {"filler": FILLER}).items():
             (place / name).write_bytes(content(name, size))
@@ -173,12 +178,21 @@ def main() -> None:
         if version >= objects.OBJECTS_SINCE:
             cluster.control("up", "--gateway")
             requests = objects.store_objects(cluster, content("object", SIZES["medium"]))
+        if version >= mounted_files.MOUNTS_SINCE:
+            top = mounts.enter_context(mounted_files.mount_of(cluster))
+            for tree, size in zip(mounted_files.EARLY_TREES, ("large", "small"), strict=True):
+                mounted_files.store_tree(top / tree, content(tree, SIZES[size]))
+            requests += mounted_files.store_versions(cluster, top)
         fill_log(cluster, place)
         if version >= REPAIR_SINCE:
             rebuild_shards(cluster)
         perform(cluster, place, BEHIND_THE_SNAPSHOT)
         if "--secure" in shape:
             cluster.dogfs("admin", "certificate", "renew", "chunk-2")
+        if version >= mounted_files.MOUNTS_SINCE:
+            mounted_files.store_tree(top / mounted_files.LATE_TREE, content("late", SIZES["large"]))
+            mounted_files.leave_open(top)
+            requests += mounted_files.describe(top)
         stored = [*cluster.all_stored(), *requests]
         if version >= GROWING_SINCE:
             kill_servers_under_appends(cluster)
@@ -186,6 +200,7 @@ def main() -> None:
             kill_servers(cluster)
         cluster_text.save(text, cluster.directory, {"version": version, "options": shape}, stored)
     finally:
+        mounts.close()
         cluster.control("down")
         shutil.rmtree(place)
 
