@@ -250,6 +250,7 @@ dogfs_script_test(gateway_rclone_test  tests/gateway/rclone_test.py     ${progra
 dogfs_script_test(mount_test           tests/mount/mount_test.py        ${program})
 dogfs_script_test(mount_claims_test    tests/mount/outages_test.py      ${program} -k Claims)
 dogfs_script_test(mount_outages_test   tests/mount/outages_test.py      ${program} -k Outages)
+dogfs_script_test(rules_table_test     tests/rules/table_test.py        ${program})
 dogfs_script_test(system_changes_test  tests/cmake/system_changes_test.py)
 dogfs_script_test(rebuilds_test        tests/cmake/rebuilds_test.py)
 dogfs_script_test(packages_test        tests/testing/packages_test.py)
