@@ -101,46 +101,4 @@ Duration check_availability(const std::vector<Disturbance>& disturbances, const 
   return calm.judged();
 }
 
-namespace {
-
-bool is_change_of_client(const Operation& operation) {
-  return changes(operation.act) && !is_of_checker(operation);
-}
-
-// Between the two moments no change failed, and for most of the time none was under way.
-bool clients_were_idle(const History& history, Instant from, Instant until) {
-  Duration busy{};
-  for (const Operation& operation : history.operations()) {
-    if (!is_change_of_client(operation) || operation.began >= until || operation.ended <= from)
-      continue;
-    if (was_not_served(operation)) return false;
-    busy += std::min(operation.ended, until) - std::max(operation.began, from);
-  }
-  return 2 * busy < until - from;
-}
-
-}  // namespace
-
-void check_write_gap(const History& history, Instant load_ends, Duration longest,
-                     Violations& violations) {
-  std::vector<Instant> ends{load_ends};
-  const auto& operations = history.operations();
-  const auto first = std::ranges::find_if_not(operations, is_of_checker);
-  ends.push_back(first == operations.end() ? Instant() : std::min(first->began, load_ends));
-  for (const Operation& operation : operations)
-    if (is_change_of_client(operation) && operation.outcome == Outcome::kDone &&
-        operation.ended <= load_ends)
-      ends.push_back(operation.ended);
-  std::ranges::sort(ends);
-  for (size_t i = 1; i < ends.size(); ++i)
-    if (const Duration gap = ends[i] - ends[i - 1]; gap > longest)
-      violations.add({.oracle = Oracle::kLiveness,
-                      .when = ends[i - 1] + longest,
-                      .expectation = "write_gap_max",
-                      .limit = limit_text(longest)},
-                     "no change was done for {} ms, until {} ms{}", to_ms(gap),
-                     to_ms(ends[i].time_since_epoch()),
-                     clients_were_idle(history, ends[i - 1], ends[i]) ? kFewChangesAsked : "");
-}
-
 }  // namespace dogfs::sim

@@ -14,6 +14,10 @@
 
 namespace dogfs::sim {
 
+// After a disturbance and between answers, while a majority is well: an election or two, a client's
+// attempt at a server that is silent, its pause, and the second between two probes.
+inline constexpr Duration kAnsweredWithin = 8s;
+
 struct Disturbance {
   Instant when{};
   bool well = true;  // from now on a majority is
@@ -45,13 +49,5 @@ struct AvailabilityRules {
 // kLiveness for each gap. Returns for how long, in sum, answers were demanded.
 Duration check_availability(const std::vector<Disturbance>& disturbances, const History& history,
                             const AvailabilityRules& rules, Violations& violations);
-
-// Ends the text of a gap that says more of the clients than of the cluster.
-constexpr std::string_view kFewChangesAsked = "; most of that time no client asked for one";
-
-// kLiveness for each time longer than that without a client's change that was done, from the
-// first operation of a client on. `load_ends`: later, only the checks of the healed cluster go on.
-void check_write_gap(const History& history, Instant load_ends, Duration longest,
-                     Violations& violations);
 
 }  // namespace dogfs::sim

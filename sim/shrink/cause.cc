@@ -5,7 +5,7 @@
 
 #include <fmt/ranges.h>
 
-#include "sim/check/availability.h"
+#include "sim/check/service/progress.h"
 #include "sim/run/runner/run.h"
 
 namespace dogfs::sim {

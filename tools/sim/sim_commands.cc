@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "core/base/words.h"
+#include "sim/run/runner/floors.h"
 #include "sim/run/runner/mutants.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/text/table.h"

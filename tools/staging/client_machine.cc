@@ -7,7 +7,8 @@
 
 namespace dogfs::tool {
 
-ClientMachine::ClientMachine(Env& process, const StagedNetwork& network, const std::string& name)
+ClientMachine::ClientMachine(Env& process, const StagedNetwork& network, const std::string& name,
+                             Random random)
     : process_(process),
       tcp_(dynamic_cast<net::TcpNetwork&>(process.network())),
       network_(network),
@@ -20,7 +21,7 @@ ClientMachine::ClientMachine(Env& process, const StagedNetwork& network, const s
                       .log = process.log(),
                       .buggify = nullptr,
                       .secrets = this},
-           Random(process.random().next())) {}
+           random) {}
 
 // A socket stays in the namespace in which it was opened.
 Task<Result<Stream>> ClientMachine::connect(Address address) {

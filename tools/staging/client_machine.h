@@ -19,7 +19,7 @@ namespace dogfs::tool {
 class ClientMachine final : private Network, private Secrets {
  public:
   // Both outlive it.
-  ClientMachine(Env& process, const StagedNetwork& network, const std::string& name);
+  ClientMachine(Env& process, const StagedNetwork& network, const std::string& name, Random random);
 
   Env& env() { return env_; }
 

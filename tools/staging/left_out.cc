@@ -26,13 +26,6 @@ bool has_fault(const sim::Scenario& scenario, std::initializer_list<FaultKind> k
 // The kernel keeps about a thousand neighbour entries for all namespaces together.
 constexpr size_t kClientHostsMax = 32;
 
-constexpr const char* kNoMounts = "their kernel is a model in the simulator";
-
-bool names_mounts(const std::string& victim) {
-  return std::ranges::any_of(sim::names_in(victim),
-                             [](const std::string& name) { return name.starts_with("mount"); });
-}
-
 bool names_clients(const sim::Scenario& scenario, const std::string& victim) {
   return std::ranges::any_of(sim::members_of_set(scenario, victim), is_of_clients);
 }
@@ -48,7 +41,7 @@ const char* spares_clients(const sim::Fault& fault, const sim::Scenario& scenari
 }  // namespace
 
 bool is_of_clients(const std::string& node) {
-  return node.starts_with("client") || node.starts_with("gateway");
+  return node.starts_with("client") || node.starts_with("gateway") || node.starts_with("mount");
 }
 
 bool strikes_links(FaultKind kind) {
@@ -61,6 +54,8 @@ std::vector<std::string> clients_with_hosts(const sim::Scenario& scenario) {
            (names_clients(scenario, fault.victim) || names_clients(scenario, fault.peer));
   };
   std::vector<std::string> clients = sim::client_hosts(scenario);
+  for (uint32_t i = 1; i <= sim::mount_count(scenario); ++i)
+    clients.push_back(fmt::format("mount-{}", i));
   const bool needed = scenario.cluster.site_latency > 0s || any_fault(scenario, strikes_clients);
   if (!needed || clients.size() > kClientHostsMax) clients.clear();
   return clients;
@@ -84,7 +79,7 @@ bool troubles_disks(const sim::Scenario& scenario) {
 
 const char* cannot_be_staged(const sim::Fault& fault, const sim::Scenario& scenario,
                              bool older_program) {
-  if (names_mounts(fault.victim) || names_mounts(fault.peer)) return kNoMounts;
+  if (fault.victim == "mount:writing") return "a write under a lock is seen too late";
   const auto only_clients = [&scenario](const std::string& victim) {
     return !victim.empty() &&
            std::ranges::all_of(sim::members_of_set(scenario, victim), is_of_clients);
@@ -119,7 +114,6 @@ std::map<std::string, std::string> left_out(const sim::Scenario& scenario, bool 
   if (scenario.status_every > 0s || scenario.drill != sim::Drill::kNone)
     reasons["the status and drills"] = "they are compared with simulated disks";
   if (scenario.cluster.older_build && !older_program) reasons["the older build"] = kNoOlderProgram;
-  if (scenario.mounts.clients > 0) reasons["the mounts"] = kNoMounts;
   if (scenario.reading.encrypted)
     reasons["the encrypted directory"] = "its oracle searches simulated disks";
   if (scenario.cluster.security != sim::Security::kOff)

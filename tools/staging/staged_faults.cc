@@ -341,9 +341,10 @@ std::vector<std::string> StagedFaults::victims(const std::string& victim) {
 std::vector<std::string> StagedFaults::hosts_called(const std::string& name) {
   if (is_of_clients(name)) {
     std::vector<std::string> some =
-        name.starts_with("client:")
-            ? all("client")
-            : sim::members_of_set(scenario_, name == "gateway:any" ? "gateway:all" : name);
+        sim::members_of_set(scenario_, name == "gateway:any" ? "gateway:all" : name);
+    if (name.starts_with("client:") || name.starts_with("mount:")) some = all("mount");
+    if (name.starts_with("client:"))
+      for (std::string& client : all("client")) some.push_back(std::move(client));
     std::erase_if(some, [this](const std::string& host) { return !cluster_.network().has(host); });
     if (some.empty() || !name.ends_with(":any")) return some;
     return {some[random_.below(some.size())]};

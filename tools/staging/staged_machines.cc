@@ -13,17 +13,14 @@ struct StagedMachines::Machine {
 };
 
 StagedMachines::StagedMachines(const sim::RunClock& clock, const StagedNetwork& network,
-                               nodes::ClientOptions options, Random random, uint32_t clients)
-    : clock_(clock),
-      network_(network),
-      options_(std::move(options)),
-      random_(random),
-      clients_(clients) {}
+                               nodes::ClientOptions options, Random random)
+    : clock_(clock), network_(network), options_(std::move(options)), random_(random) {}
 
 StagedMachines::~StagedMachines() = default;
 
-std::string StagedMachines::add(Part, Main main) {
-  const std::string name = fmt::format("client-{}", ++clients_);
+std::string StagedMachines::add(Part part, Main main) {
+  const std::string name = part == Part::kMount ? fmt::format("mount-{}", ++mounts_)
+                                                : fmt::format("client-{}", ++clients_);
   add_checker(name, std::move(main));
   return name;
 }
@@ -39,7 +36,8 @@ void StagedMachines::add_checker(const std::string& name, Main main) {
 void StagedMachines::boot(const std::string& name) {
   Machine& machine = *machines_.at(name);
   if (machine.booted) return;
-  tasks_->spawn(machine.main(machine.booted.emplace(*env_, network_, name).env()));
+  tasks_->spawn(
+      machine.main(machine.booted.emplace(*env_, network_, name, random_.fork(name)).env()));
 }
 
 Address StagedMachines::gateway_address(const std::string& name) const {

@@ -14,9 +14,9 @@ namespace dogfs::tool {
 
 class StagedMachines final : public sim::Machines {
  public:
-  // `clients`: so many names are taken already. The clock and the network outlive this.
+  // The clock and the network outlive this.
   StagedMachines(const sim::RunClock& clock, const StagedNetwork& network,
-                 nodes::ClientOptions options, Random random, uint32_t clients);
+                 nodes::ClientOptions options, Random random);
   ~StagedMachines() override;
 
   // Before the first boot. The machines end with the nursery.
@@ -44,7 +44,8 @@ class StagedMachines final : public sim::Machines {
   const StagedNetwork& network_;
   const nodes::ClientOptions options_;
   const Random random_;
-  uint32_t clients_;
+  uint32_t clients_ = 0;
+  uint32_t mounts_ = 0;
   Env* env_ = nullptr;
   Nursery* tasks_ = nullptr;
   std::map<std::string, std::unique_ptr<Machine>> machines_;

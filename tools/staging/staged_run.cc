@@ -6,21 +6,17 @@
 
 #include "core/env/compute.h"
 #include "core/env/deadline.h"
-#include "sim/check/availability.h"
 #include "sim/check/expectations.h"
-#include "sim/check/history_search.h"
-#include "sim/check/linearizability.h"
-#include "sim/check/loss_date.h"
 #include "sim/check/service/service_oracles.h"
 #include "sim/check/storage/repair_order.h"
 #include "sim/run/scenario/node_sets.h"
+#include "sim/run/workloads/workloads.h"
 #include "tools/client/client_program.h"
 #include "tools/dogfs/cluster_commands/cluster_view.h"
 #include "tools/staging/group_watch.h"
-#include "tools/staging/staged_clients.h"
 #include "tools/staging/staged_faults.h"
-#include "tools/staging/staged_loads.h"
 #include "tools/staging/staged_log.h"
+#include "tools/staging/staged_machines.h"
 #include "tools/staging/staged_operators.h"
 #include "tools/staging/staged_recording.h"
 
@@ -31,11 +27,9 @@ using sim::Oracle;
 namespace {
 
 constexpr Duration kFormsWithin = 60s;
-constexpr Duration kSetUpWithin = 30s;
-constexpr Duration kLoadEndsWithin = 60s;
-constexpr Duration kVerifiedWithin = 240s;
 constexpr Duration kMendedWithin = 180s;
 constexpr Duration kLook = 200ms;
+constexpr Duration kLookAtWorkloadsEvery = 20ms;
 constexpr Duration kLookAfterEvery = 1s;
 
 // Since the cluster stood. Any thread may read it.
@@ -53,6 +47,14 @@ class MachineClock final : public sim::RunClock {
   std::chrono::system_clock::time_point wall_began_;
 };
 
+// Real servers are open and begin at the newest cluster version. No budget holds their faults back.
+sim::Scenario as_staged(sim::Scenario scenario) {
+  scenario.cluster.version.reset();
+  scenario.cluster.security = sim::Security::kOff;
+  scenario.within_budget = false;
+  return scenario;
+}
+
 class Run {
  public:
   Run(const sim::Scenario& scenario, StagedCluster& cluster, const StagedOptions& options)
@@ -61,10 +63,8 @@ class Run {
         options_(options),
         random_(options.seed),
         client_options_(options_of(scenario, cluster.local())),
-        clients_(clock_, cluster.network(), scenario, client_options_, random_.fork("clients")),
         violations_([this] { return clock_.now(); }),
-        loads_(clock_, cluster.network(), scenario, client_options_, random_.fork("loads"),
-               violations_),
+        machines_(clock_, cluster.network(), client_options_, random_.fork("loads")),
         recorder_(recording_, placement::Policy::parse(scenario.cluster.policy)->parity_shards()) {}
 
   Result<StagedResult> run() {
@@ -179,40 +179,29 @@ class Run {
     StagedOperators operators(env, scenario_, cluster_.local(), watch.admin());
     if (!co_await in_time(env, kFormsWithin, "the metadata were split", operators.prepare()))
       co_return;
-    if (!co_await in_time(env, kSetUpWithin, "the first directories were made",
-                          clients_.set_up(env, client)) ||
-        !co_await in_time(env, kSetUpWithin, "the clients of objects ran",
-                          loads_.start(env, tasks)))
-      co_return;
+    machines_.run_in(env, tasks);
+    if (!co_await take(env, workloads_.starting())) co_return;
     StagedFaults faults(env, clock_, cluster_, watch, scenario_, recording_, fault_log_,
                         random_.fork("faults"), [this](const std::string& what) { tell(what); });
-    const Duration load_limit =
-        std::max(scenario_.until, scenario_.faults_until + 2 * scenario_.expect.heals_within) +
-        kLoadEndsWithin;
-    bool worked = false;
     co_await nursery(env, [&](Nursery& children) {
       children.spawn(bring_newcomers(env, result));
       children.spawn(operators.work());
-      children.spawn(stage(env, faults, operators, load_limit));
-      children.spawn(work(env, load_limit, worked));
+      children.spawn(stage(env, faults, operators));
       return children.join();
     });
     for (const Error& trouble : faults.troubles()) result = fail(trouble.in("staging a fault"));
     tally_["faults"] = faults.begun();
     operators.count(tally_);
-    if (!worked || !result) co_return;
-    if (!co_await in_time(env, kLoadEndsWithin, "the last operations ended", loads_.stop(env)) ||
+    if (!result) co_return;
+    if (!co_await take(env, workloads_.stopping()) ||
         !co_await in_time(env, scenario_.expect.heals_within, "all servers are members again",
                           operators.bring_back(faults.excused())) ||
         !co_await in_time(env, scenario_.expect.heals_within, "all servers run and are members",
                           await_whole(env, client, faults.excused())))
       co_return;
     tell("all servers run; every file is read");
-    if (!co_await in_time(env, kVerifiedWithin, "every record and object was read",
-                          loads_.verify(env)) ||
-        !co_await in_time(env, kVerifiedWithin, "every operation works, every file was read",
-                          clients_.verify(env, client)))
-      co_return;
+    verified_ = co_await take(env, workloads_.verifying());
+    if (!verified_) co_return;
     // What stays broken, or was lost for good, may leave blocks that lack shards.
     if (scenario_.expect.durable && faults.excused().empty())
       co_await in_time(env, kMendedWithin, "every block has all its shards, each where it belongs",
@@ -234,22 +223,29 @@ class Run {
     }
   }
 
-  // Ends the load, too.
-  Task<> stage(Env& env, StagedFaults& faults, StagedOperators& operators, Duration limit) {
+  // Returns when the load may end.
+  Task<> stage(Env& env, StagedFaults& faults, StagedOperators& operators) {
+    workloads_.faults_begin();
     co_await faults.run();
     co_await env.sleep(Instant(scenario_.faults_until) - clock_.now());
     operators.stop();
+    workloads_.faults_end();
     co_await faults.begin_lasting();
     tell("the faults are over");
     co_await env.sleep(Instant(scenario_.until) - clock_.now());
-    while (clients_.record().done_by_clients < scenario_.expect.operations_min &&
-           clock_.now() < Instant(limit))
-      co_await env.sleep(kLook);
-    clients_.stop();
+    const Instant deadline = clock_.now() + 2 * scenario_.expect.heals_within;
+    while (workloads_.lack_operations() && clock_.now() < deadline) co_await env.sleep(kLook);
   }
 
-  Task<> work(Env& env, Duration limit, bool& worked) {
-    worked = co_await in_time(env, limit, "the last operations ended", clients_.work(env));
+  Task<bool> take(Env& env, std::vector<sim::Workloads::Step> steps) {
+    for (const sim::Workloads::Step& step : steps)
+      if (!co_await in_time(env, step.limit, step.goal.c_str(), take(env, step))) co_return false;
+    co_return true;
+  }
+
+  static Task<Result<bool>> take(Env& env, sim::Workloads::Step step) {
+    for (step.begin(); !step.is_over();) co_await env.sleep(kLookAtWorkloadsEvery);
+    co_return true;
   }
 
   Task<Result<bool>> await_whole(Env& env, nodes::Client& client, std::set<std::string> excused) {
@@ -263,70 +259,37 @@ class Run {
   }
 
   Result<void> judge() {
-    const sim::History& history = clients_.record().history;
-    const sim::LostAt lost_at = [&history](const std::string& path) {
-      return sim::first_read_like_last(history, path);
-    };
-    std::vector<LogIndex> hints;
-    std::vector<sim::Pieces> made;
     // Nothing tells in which order the entries of different groups were committed.
     Result<StagedLog> log = fail(Code::kNotFound, "the cluster has several logs");
     if (!partitioned()) log = read_committed(cluster_.local(), committed_);
     if (!log && !log.error().is(Code::kNotFound)) return fail(log.error());
-    if (log) {
-      sim::Violations unheard;
-      auto logged = sim::check_linearizability(
-          history, log->commands, scenario_.expect.linearizable ? violations_ : unheard);
-      if (clients_.verified() && scenario_.expect.linearizable)
-        tally_["final_files_checked"] = sim::check_final_tree(
-            logged.tree, clients_.final_tree(),
-            scenario_.expect.durable ? sim::Demand::kReadable : sim::Demand::kNoLies, violations_,
-            lost_at);
-      made = std::move(logged.made);
-      hints = sim::positions_in_log(history, log->commands);
-      tally_["elections"] = log->elections;
-      tally_["log_entries"] = committed_.value;
-      sim::check_bytes(history, made, violations_);
-      if (scenario_.expect.riskiest_first) sim::check_repair_order(log->commands, violations_);
+    workloads_.judge({.verified = verified_, .commands = log ? &log->commands : nullptr});
+    if (!log) {
+      if (scenario_.expect.elections_max || scenario_.expect.riskiest_first)
+        tell("elections_max and riskiest_first are not judged: " + log.error().message);
+      return {};
     }
-    if (scenario_.expect.linearizable)
-      tally_["search_undecided"] =
-          sim::search_history(history, hints, {.inline_bytes = scenario_.cluster.inline_bytes},
-                              violations_)
-              .undecided;
-    if (scenario_.expect.durable && clients_.verified())
-      sim::check_durability(history, clients_.final_reads(), violations_, lost_at);
-    if (scenario_.expect.write_gap_max)
-      sim::check_write_gap(history, load_ends(), *scenario_.expect.write_gap_max, violations_);
-    loads_.judge();
-    if (log) sim::check_elections(log->elections, scenario_.expect.elections_max, violations_);
+    tally_["elections"] = log->elections;
+    tally_["log_entries"] = committed_.value;
+    if (scenario_.expect.riskiest_first) sim::check_repair_order(log->commands, violations_);
+    sim::check_elections(log->elections, scenario_.expect.elections_max, violations_);
     return {};
   }
 
   // Behind record(), which reads the servers' logs.
   sim::ServiceTable judge_service() {
     sim::ServiceRecord service;
-    sim::add_samples(clients_.record().history, service.samples);
-    loads_.sample(service.samples);
+    service.samples = workloads_.samples();
     fault_log_.describe_in(service);
     service.elections = logged_elections(recording_);
     sim::check_service(service, scenario_.expect.service, violations_);
     return sim::ServiceTable::of(service);
   }
 
-  Instant load_ends() const {
-    Instant ends;
-    for (const auto& workload : scenario_.workload) ends = std::max(ends, Instant(workload.until));
-    return ends;
-  }
-
   void count() {
-    const sim::Record& record = clients_.record();
-    tally_["operations.done"] = record.done;
-    tally_["operations.refused"] = record.history.count(sim::Outcome::kRefused);
-    tally_["operations.unknown"] = record.history.count(sim::Outcome::kUnknown);
-    tally_["gets_rebuilt"] = record.gets_rebuilt;
-    loads_.count(tally_);
+    for (const char* figure : {"appends", "objects", "objects_undecided", "open_reads"})
+      tally_[figure] = 0;
+    workloads_.count(tally_);
     cluster_.count(tally_);
   }
 
@@ -334,8 +297,7 @@ class Run {
     recording_.title = scenario_.name;
     recording_.simulated = false;
     for (const LocalNode& node : cluster_.local().nodes()) recording_.node(node.name);
-    recording_.add_history(clients_.record().history);
-    loads_.record(recording_);
+    workloads_.record(recording_);
     recorder_.read_logs(cluster_.local(), clock_.wall_began());
   }
 
@@ -345,10 +307,12 @@ class Run {
   const Random random_;
   MachineClock clock_;
   const nodes::ClientOptions client_options_;
-  StagedClients clients_;
   LogIndex committed_;
   sim::Violations violations_;
-  StagedLoads loads_;
+  const sim::Scenario staged_ = as_staged(scenario_);
+  StagedMachines machines_;
+  sim::Workloads workloads_{staged_, machines_, violations_, nullptr};
+  bool verified_ = false;
   sim::Recording recording_;
   StagedRecorder recorder_;
   sim::FaultLog fault_log_{scenario_};

@@ -7,7 +7,8 @@
 namespace dogfs::tool {
 namespace {
 
-constexpr std::array<std::string_view, 4> kLaneOrder = {"meta-", "chunk-", "network", "client-"};
+constexpr std::array<std::string_view, 5> kLaneOrder = {"meta-", "chunk-", "network", "client-",
+                                                        "mount-"};
 
 size_t rank_of(std::string_view name) {
   const auto* found =

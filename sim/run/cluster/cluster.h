@@ -97,6 +97,8 @@ class Cluster final : public Machines {
   Host* leader() const;
   // The metadata are split, or are being split.
   bool partitioned() const { return watch_.groups().size() > 1; }
+  // Until the operator of `Partitioning::upgrade_at` has been told that all groups are upgraded.
+  bool& groups_await_upgrade() { return groups_await_upgrade_; }
   // Null for a member that is none of the metadata servers.
   Host* host_of(const raft::Member& member) const;
   Host* find(const std::string& name) const;
@@ -144,6 +146,7 @@ class Cluster final : public Machines {
   World& world_;
   const ClusterShape shape_;
   Builds builds_{shape_};
+  bool groups_await_upgrade_ = shape_.groups.upgrade_at.has_value();
   RaftWatch& watch_;
   Keyring keyring_;
   std::vector<Host*> metadata_, chunk_, clients_, gateways_, mounts_;

@@ -14,4 +14,11 @@ Task<> work_at_desk(Env& env, nodes::ClientOptions options, DeskWork work) {
   });
 }
 
+void open_desk(Machines& machines, const std::string& name, DeskWork work) {
+  machines.add_checker(name, [&machines, work](Env& env) {
+    return work_at_desk(env, machines.client_options(), work);
+  });
+  machines.boot(name);
+}
+
 }  // namespace dogfs::sim

@@ -7,6 +7,9 @@
 
 namespace dogfs::sim {
 
+constexpr Duration kFaultsFrom = 3s;  // the cluster has formed and holds some files
+constexpr Duration kFaultsUntil = 43s;
+
 Duration draw_duration(Random& random, Duration low, Duration high);
 
 // Links that lose packets, are narrow, change bytes, or are slow towards some peers.

@@ -1,9 +1,6 @@
 #include "sim/run/runner/mutants.h"
 
-#include "sim/run/workloads/encryption/encryption_mutants.h"
-#include "sim/run/workloads/encryption/master_key_mutants.h"
-#include "sim/run/workloads/groups/group_mutants.h"
-#include "sim/run/workloads/mounts/mount_mutants.h"
+#include "sim/run/workloads/workloads.h"
 
 namespace dogfs::sim {
 
@@ -295,14 +292,7 @@ std::vector<Mutant> gateway_mutants() {
                  "a gateway takes an access key that has expired",
                  {Oracle::kRights},
                  "sign_on.expired_key"});
-  for (const Mutant& mutant : group_change_mutants()) all.push_back(mutant);
-  for (const Mutant& mutant : group_mutants()) all.push_back(mutant);
-  for (const Mutant& mutant : lost_group_mutants()) all.push_back(mutant);
-  for (const Mutant& mutant : local_work_mutants()) all.push_back(mutant);
-  for (const Mutant& mutant : group_layout_mutants()) all.push_back(mutant);
-  for (const Mutant& mutant : import_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : safekeeping_mutants()) all.push_back(mutant);
-  for (const Mutant& mutant : mount_mutants()) all.push_back(mutant);
   return all;
 }
 
@@ -610,9 +600,8 @@ std::vector<Mutant> all_mutants() {
   for (const Mutant& mutant : server_key_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : rights_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : capability_mutants()) all.push_back(mutant);
-  for (const Mutant& mutant : encryption_mutants()) all.push_back(mutant);
-  for (const Mutant& mutant : rewrite_mutants()) all.push_back(mutant);
-  for (const Mutant& mutant : master_key_mutants()) all.push_back(mutant);
+  for (const WorkloadKind& kind : workload_kinds())
+    for (const auto& some : kind.mutants) all.insert(all.end(), some.begin(), some.end());
   return all;
 }
 

@@ -36,7 +36,7 @@ std::vector<NumberedKind> numbered_kinds(const Scenario& scenario) {
           {"chunk", shape.chunk, "cluster.chunk"},
           {"client", clients, "workload"},
           {"gateway", scenario.objects.clients > 0 ? scenario.objects.gateways : 0, "objects"},
-          {"mount", scenario.mounts.clients, "mounts"},
+          {"mount", mount_count(scenario), "mounts"},
           {"zone", std::min(shape.zones, shape.chunk), "cluster.zones"},
           {"group", shape.groups.count, "groups.count"}};
 }

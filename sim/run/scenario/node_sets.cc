@@ -27,7 +27,7 @@ struct ClientHost {
   uint32_t gateway = 0;   // its number, if it is a gateway
 };
 
-// In the order in which the loads of a run add their machines (run.cc).
+// In the order in which the loads of a run add their machines (workloads/workloads.def).
 std::vector<ClientHost> clients_in_order(const Scenario& scenario) {
   std::vector<ClientHost> hosts;
   const auto add = [&hosts](uint32_t count, std::string_view site, bool gateways = false) {
@@ -40,6 +40,7 @@ std::vector<ClientHost> clients_in_order(const Scenario& scenario) {
   add(scenario.objects.clients, scenario.objects.site);
   // An encrypted directory has one more client, which rotates its keys.
   add(scenario.reading.clients + (scenario.reading.encrypted ? 1 : 0), scenario.reading.site);
+  if (scenario.mounts.clients > 0) add(2, {});  // the visitor and its gateway
   return hosts;
 }
 
@@ -117,5 +118,7 @@ std::vector<DistantPair> distant_pairs(const Scenario& scenario) {
       if (here != there) pairs.push_back({from, to});
   return pairs;
 }
+
+uint32_t mount_count(const Scenario& scenario) { return scenario.mounts.clients; }
 
 }  // namespace dogfs::sim

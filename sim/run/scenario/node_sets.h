@@ -34,4 +34,7 @@ struct DistantPair {
 // Each pair in both directions.
 std::vector<DistantPair> distant_pairs(const Scenario& scenario);
 
+// The hosts "mount-1" and so on.
+uint32_t mount_count(const Scenario& scenario);
+
 }  // namespace dogfs::sim

@@ -122,4 +122,13 @@ std::string fault_in_words(const Fault& fault) {
   UNREACHABLE("fault {}", static_cast<int>(fault.kind));
 }
 
+Duration loads_until(const Scenario& scenario) {
+  Duration until{};
+  for (const Workload& load : scenario.workload) until = std::max(until, load.until);
+  for_each_load([&](const char*, auto member) {
+    if (const auto& load = scenario.*member; load.clients > 0) until = std::max(until, load.until);
+  });
+  return std::min(until, scenario.until);
+}
+
 }  // namespace dogfs::sim

@@ -372,6 +372,9 @@ void for_each_load(Visit visit) {
   visit("mounts", &Scenario::mounts);
 }
 
+// When the last clients stop, unless `expect.operations_min` keeps them going.
+Duration loads_until(const Scenario& scenario);
+
 // "3s kill metadata:leader for 5s", for traces.
 std::string describe(const Fault& fault);
 // "killed", "slow links (200 ms)": what the victim suffers, for pictures.

@@ -1,6 +1,6 @@
 #include "sim/check/durability.h"
 
-#include "sim/check/floors.h"
+#include "sim/run/runner/floors.h"
 
 #include "tests/sim/check/forged_history.h"
 

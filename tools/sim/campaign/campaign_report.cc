@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "core/base/words.h"
+#include "sim/run/runner/floors.h"
 #include "sim/shrink/cause.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/settings/text_file.h"

@@ -22,6 +22,8 @@ RunResult run_orphan_drill(uint64_t seed, bool secure, const RunOptions& options
 // Takes the quorum of one of four groups, and demands that the others do not notice.
 RunResult run_lost_group_drill(uint64_t seed, bool secure, const RunOptions& options);
 
+// The drill that the scenario names.
+RunResult run_drill(const Scenario& scenario, uint64_t seed, const RunOptions& options);
 // Adds a drill to the run before it: the run passes if both do.
 void add_drill(RunResult& run, RunResult drill);
 

@@ -48,6 +48,20 @@ Violation of_drill(Violation violation) {
   return violation;
 }
 
+RunResult run_drill(const Scenario& scenario, uint64_t seed, const RunOptions& options) {
+  const bool secure = scenario.cluster.security != Security::kOff;
+  switch (scenario.drill) {
+    case Drill::kMaintenance: return run_maintenance_drill(seed, secure, options);
+    case Drill::kRollback: return run_rollback_drill(seed, secure, options);
+    case Drill::kRecovery: return run_recovery_drill(seed, secure, options);
+    case Drill::kOrphans: return run_orphan_drill(seed, secure, options);
+    case Drill::kLostGroup: return run_lost_group_drill(seed, secure, options);
+    case Drill::kLayout: return run_layout_drill(seed, options);
+    case Drill::kNone: break;
+  }
+  return {};
+}
+
 void add_drill(RunResult& run, RunResult drill) {
   run.trace_hash = Digest().add(run.trace_hash).add(drill.trace_hash).value();
   run.events += drill.events;
@@ -71,7 +85,8 @@ DrillStage::DrillStage(uint64_t seed, const ClusterShape& shape, bool judges_raf
       status_(
           cluster_, [this]() -> const metadata::StateMachine& { return state(); }, violations_),
       operator_(world_.add_host("operator", {})),
-      trust_(world_, cluster_, {}, [this]() -> const metadata::StateMachine& { return state(); }),
+      trust_(world_, cluster_, violations_, {},
+             [this]() -> const metadata::StateMachine& { return state(); }),
       witness_(cluster_, watch_, options, options.drill_alone) {
   if (options.trace) world_.trace().set_sink(options.trace_level, options.trace);
   world_.trace().act("operator", "begins a drill: {} on {} chunk servers", shape.policy,

@@ -16,15 +16,11 @@
 #include "sim/run/runner/swarm/drawn_corners.h"
 #include "sim/run/workloads/groups/drawn_aims.h"
 #include "sim/run/workloads/groups/drawn_groups.h"
-#include "sim/run/workloads/mounts/drawn_mounts.h"
-#include "sim/run/workloads/slow/drawn_slowness.h"
 #include "sim/run/workloads/trust/drawn_security.h"
+#include "sim/run/workloads/workloads.h"
 
 namespace dogfs::sim {
 namespace {
-
-constexpr Duration kFaultsFrom = 3s;  // the cluster has formed and holds some files
-constexpr Duration kFaultsUntil = 43s;
 
 ClusterShape draw_cluster(Random random) {
   ClusterShape shape;
@@ -113,32 +109,6 @@ void draw_rarer_acts(Random random, Mix& mix) {
     mix.use = 1;
   }
   if (random.chance(1, 3)) mix.attributes = mix.replace = 1;
-}
-
-// In half of the runs; with a stream of its own, as the rarer acts.
-Appending draw_appending(Random random) {
-  Appending load;
-  if (!random.chance(1, 2)) return load;
-  load.clients = static_cast<uint32_t>(random.between(1, 3));
-  load.at_once = static_cast<uint32_t>(random.between(1, 3));
-  load.files = static_cast<uint32_t>(random.between(1, 3));
-  load.size_max = uint64_t{1} << random.between(6, 16);
-  load.think = std::chrono::milliseconds(50 * load.clients * load.at_once + random.below(100));
-  return load;
-}
-
-// In a third of the runs; likewise.
-Objects draw_objects(Random random) {
-  Objects load;
-  if (!random.chance(1, 3)) return load;
-  load.clients = static_cast<uint32_t>(random.between(2, 5));
-  load.gateways = static_cast<uint32_t>(random.between(1, 3));
-  load.keys = static_cast<uint32_t>(random.between(2, 7));
-  load.size_max = uint64_t{1} << random.between(8, 18);
-  load.parts = random.chance(1, 6);
-  load.think = std::chrono::milliseconds(25 * load.clients + random.below(50));
-  load.until = kFaultsUntil + 2s;
-  return load;
 }
 
 // One kind of trouble, as often as it comes in a run that has it.
@@ -260,20 +230,6 @@ void draw_operator(Random random, Scenario& scenario) {
          .duration = draw_duration(random, 300ms, 3s),
          .after = {{FaultStep::kReconfiguration, draw_duration(random, 0us, 4ms)}}});
   }
-}
-
-// In a quarter of the runs that append: chunk servers crash at an operation on their disk and are
-// soon back, so that a primary may come back while its writers still wait for it.
-void draw_crashes(Random random, Scenario& scenario) {
-  if (scenario.appending.clients == 0 || !random.chance(1, 4)) return;
-  for (int i = 0; i < 40; ++i)
-    scenario.faults.push_back(
-        {.at = draw_duration(random, kFaultsFrom, kFaultsUntil - 1s),
-         .kind = random.chance(1, 2) ? FaultKind::kKill : FaultKind::kPowerLoss,
-         .victim = "chunk:any",
-         .peer = {},
-         .amount = random.between(1, 8),
-         .duration = draw_duration(random, 40ms, 200ms)});
 }
 
 // What stays broken in a third of the runs, and the rest must do without: one metadata server of
@@ -456,39 +412,6 @@ void draw_troubled_moves(Random random, Scenario& scenario) {
   }
 }
 
-// Gateways die. Some clusters are upgraded, and then the leader dies while it moves the versions of
-// objects: faults wait for the upgrade, so this one comes at once.
-void draw_object_faults(Random random, Scenario& scenario) {
-  if (scenario.objects.clients == 0) return;
-  for (uint64_t i = random.below(12); i > 0; --i)
-    scenario.faults.push_back({.at = draw_duration(random, kFaultsFrom, kFaultsUntil - 1s),
-                               .kind = FaultKind::kKill,
-                               .victim = "gateway:any",
-                               .peer = {},
-                               .duration = draw_duration(random, 50ms, 1s)});
-  if (!random.chance(1, 5)) return;
-  scenario.cluster.version = metadata::kObjectRowsVersion - 1;
-  scenario.faults.push_back({.at = kFaultsFrom,
-                             .kind = FaultKind::kKill,
-                             .victim = "metadata:leader",
-                             .peer = {},
-                             .duration = draw_duration(random, 100ms, 2s)});
-}
-
-// In a third of the runs. Some clusters begin at a version that writes shard files of format 1.
-void draw_reading(Random random, Scenario& scenario) {
-  if (!random.chance(1, 3)) return;
-  scenario.reading.clients = random.chance(1, 4) ? 2 : 1;
-  scenario.reading.think = draw_duration(random, 300ms, 1s);
-  if (scenario.objects.clients == 0 && random.chance(1, 3))
-    scenario.cluster.version = metadata::kPlacementsVersion - 1;
-  scenario.reading.encrypted = !scenario.cluster.version && random.chance(2, 3);
-}
-
-void draw_inline_changes(Random random, Scenario& scenario) {
-  if (random.chance(1, 6)) scenario.inline_every = draw_duration(random, 1s, 5s);
-}
-
 // A key is left behind only if its record is on its way just while a replacement of the root key
 // lists the keys. It takes a crowd of makers to meet that moment.
 void draw_access_keys(Random random, Scenario& scenario) {
@@ -517,8 +440,16 @@ void draw_short_calm(Random random, Scenario& scenario) {
                                    static_cast<uint64_t>(scenario.until / 1s) /
                                    static_cast<uint64_t>(scenario.workload.front().until / 1s);
   for (Workload& load : scenario.workload) load.until = scenario.until;
-  if (scenario.appending.clients > 0) scenario.appending.until = scenario.until;
-  if (scenario.reading.clients > 0) scenario.reading.until = scenario.until;
+  for_each_load([&](const char*, auto member) {
+    if (auto& load = scenario.*member; load.clients > 0)
+      load.until = std::min(load.until, scenario.until);
+  });
+}
+
+void sort_faults(Scenario& scenario) {
+  std::ranges::sort(scenario.faults, {}, [](const Fault& fault) {
+    return std::tuple(fault.at, fault.kind, fault.victim);
+  });
 }
 
 }  // namespace
@@ -526,8 +457,12 @@ void draw_short_calm(Random random, Scenario& scenario) {
 Scenario draw_scenario(uint64_t seed) {
   if (is_storm_seed(seed)) return draw_storm_scenario(seed);
   if (is_corner_seed(seed)) return draw_corner_scenario(seed);
-  if (is_mount_seed(seed)) return draw_mount_scenario(seed);
-  return is_service_seed(seed) ? draw_service_scenario(seed) : draw_swarm_scenario(seed);
+  if (is_service_seed(seed)) return draw_service_scenario(seed);
+  Scenario scenario = draw_swarm_scenario(seed);
+  for (const WorkloadKind& kind : workload_kinds())
+    if (kind.redraw != nullptr) kind.redraw(seed, scenario);
+  sort_faults(scenario);
+  return scenario;
 }
 
 Scenario draw_swarm_scenario(uint64_t seed) {
@@ -544,28 +479,23 @@ Scenario draw_swarm_scenario(uint64_t seed) {
   draw_operator(random.fork("operator"), scenario);
   scenario.workload.push_back(draw_workload(random.fork("workload")));
   draw_rarer_acts(random.fork("rarer acts"), scenario.workload.front().mix);
-  scenario.appending = draw_appending(random.fork("appending"));
-  scenario.objects = draw_objects(random.fork("objects"));
   scenario.cluster.pack = random.fork("pack").chance(1, 2);
   if (random.fork("append idle").chance(1, 2)) scenario.cluster.append_idle = 2s;
   draw_compaction(random.fork("compaction"), scenario.cluster);
   draw_content(random.fork("content"), scenario);
   draw_sequence(random.fork("sequence"), scenario);
-  draw_crashes(random.fork("crashes"), scenario);
   draw_lasting(random.fork("lasting"), scenario);
   draw_drains(random.fork("drains"), scenario);
   draw_zone_outage(random.fork("zone outage"), scenario);
   draw_large_puts(random.fork("large puts"), scenario);
   draw_readers(random.fork("readers"), scenario);
   draw_operations(random.fork("operations"), scenario);
-  draw_inline_changes(random.fork("inline changes"), scenario);
   draw_lease_drift(random.fork("lease drift"), scenario.cluster);
   draw_default_cells(random.fork("default cells"), scenario);
   draw_small_disks(random.fork("small disks"), scenario);
   draw_troubled_moves(random.fork("troubled moves"), scenario);
-  draw_slowness(random.fork("slowness"), scenario);
-  draw_object_faults(random.fork("object faults"), scenario);
-  draw_reading(random.fork("reading"), scenario);
+  for (const WorkloadKind& kind : workload_kinds())
+    if (kind.draw != nullptr) kind.draw(random, scenario);
   draw_security(random.fork("security"), scenario);
   draw_access_keys(random.fork("access keys"), scenario);
   draw_groups(random.fork("groups"), scenario);
@@ -579,9 +509,7 @@ Scenario draw_swarm_scenario(uint64_t seed) {
   draw_rolling_upgrade(random.fork("rolling upgrade"), scenario);
   draw_copy_steps(random.fork("copy steps"), scenario);
   draw_short_calm(random.fork("short calm"), scenario);
-  std::ranges::sort(scenario.faults, {}, [](const Fault& fault) {
-    return std::tuple(fault.at, fault.kind, fault.victim);
-  });
+  sort_faults(scenario);
   return scenario;
 }
 

@@ -12,9 +12,8 @@
 
 namespace dogfs::sim {
 
-// A run for the oracle of service (service/drawn_service.h), a run with mounts
-// (mounts/drawn_mounts.h), a run for corners (faults/drawn_corners.h), or else
-// draw_swarm_scenario().
+// A storm (../overload), a run for the oracle of service (../service), a run for corners
+// (drawn_corners.h), or else draw_swarm_scenario() as the workloads redraw it.
 Scenario draw_scenario(uint64_t seed);
 Scenario draw_swarm_scenario(uint64_t seed);
 

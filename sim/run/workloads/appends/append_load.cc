@@ -8,8 +8,7 @@
 #include "nodes/client/appender.h"
 #include "nodes/client/client.h"
 #include "nodes/client/memory_stream.h"
-#include "sim/record/recording.h"
-#include "sim/run/cluster/machines.h"
+#include "sim/run/faults/drawn_faults.h"
 
 namespace dogfs::sim {
 namespace {
@@ -18,15 +17,49 @@ constexpr Duration kAppendPause = 200ms;
 constexpr uint32_t kCheckerNumber = 0;
 constexpr const char* kAppendChecker = "append-checker";
 
+// In half of the runs.
+Appending draw_appending(Random random) {
+  Appending load;
+  if (!random.chance(1, 2)) return load;
+  load.clients = static_cast<uint32_t>(random.between(1, 3));
+  load.at_once = static_cast<uint32_t>(random.between(1, 3));
+  load.files = static_cast<uint32_t>(random.between(1, 3));
+  load.size_max = uint64_t{1} << random.between(6, 16);
+  load.think = std::chrono::milliseconds(50 * load.clients * load.at_once + random.below(100));
+  return load;
+}
+
+// In a quarter of the runs that append: chunk servers crash at an operation on their disk and are
+// soon back, so that a primary may come back while its writers still wait for it.
+void draw_crashes(Random random, Scenario& scenario) {
+  if (scenario.appending.clients == 0 || !random.chance(1, 4)) return;
+  for (int i = 0; i < 40; ++i)
+    scenario.faults.push_back(
+        {.at = draw_duration(random, kFaultsFrom, kFaultsUntil - 1s),
+         .kind = random.chance(1, 2) ? FaultKind::kKill : FaultKind::kPowerLoss,
+         .victim = "chunk:any",
+         .peer = {},
+         .amount = random.between(1, 8),
+         .duration = draw_duration(random, 40ms, 200ms)});
+}
+
+void draw_append_load(const Random& random, Scenario& scenario) {
+  scenario.appending = draw_appending(random.fork("appending"));
+  draw_crashes(random.fork("crashes"), scenario);
+}
+
 }  // namespace
 
-AppendLoad::AppendLoad(Machines& machines, const Appending& load)
-    : machines_(machines), options_(machines.client_options()), load_(load), over_(load.clients) {
-  for (uint32_t i = 0; i < load.clients; ++i)
-    hosts_.push_back(machines.add(Machines::Part::kUser,
-                                  [this, i](Env& env) { return client_main(env, i + 1); }));
-  if (load.clients == 0) return;
-  machines.add_checker(kAppendChecker, [this](Env& env) { return checker_main(env); });
+AppendLoad::AppendLoad(const RunContext& run)
+    : run_(run),
+      machines_(run.machines),
+      options_(machines_.client_options()),
+      load_(run.scenario.appending),
+      over_(load_.clients) {
+  for (uint32_t i = 0; i < load_.clients; ++i)
+    hosts_.push_back(machines_.add(Machines::Part::kUser,
+                                   [this, i](Env& env) { return client_main(env, i + 1); }));
+  machines_.add_checker(kAppendChecker, [this](Env& env) { return checker_main(env); });
 }
 
 void AppendLoad::start() {
@@ -34,23 +67,20 @@ void AppendLoad::start() {
   for (const std::string& host : hosts_) machines_.boot(host);
 }
 
-void AppendLoad::verify() {
-  if (hosts_.empty())
-    verified_ = true;
-  else
-    machines_.boot(kAppendChecker);
+void AppendLoad::verify() { machines_.boot(kAppendChecker); }
+
+void AppendLoad::judge(const RunEvidence&) {
+  if (!run_.scenario.expect.durable || !verified_) return;
+  check_appends(history_, last_reads_, run_.violations, [this](const std::string& file) {
+    return run_.simulation != nullptr ? run_.simulation->lookout.lost_at({}, file) : std::nullopt;
+  });
 }
 
-void AppendLoad::record(Recording& recording) const {
-  for (const AppendedOperation& append : history_.appends) {
-    const uint32_t client = append.name.client;
-    const bool done = append.outcome == Outcome::kDone;
-    recording.add_operation(client == kCheckerNumber ? kAppendChecker : hosts_[client - 1],
-                            {append.began, append.ended < append.began ? kNever : append.ended},
-                            append.outcome,
-                            fmt::format("append record {} to {}", append.name.number, append.path),
-                            done ? fmt::format("at offset {}", append.offset) : "");
-  }
+void AppendLoad::count(Tally& tally) const {
+  tally["appends"] = history_.done();
+  tally["append_reads"] = history_.reads.size();
+  for (const AppendedOperation& append : history_.appends)
+    tally["appends_unknown"] += append.outcome == Outcome::kUnknown ? 1 : 0;
 }
 
 std::string AppendLoad::path(uint64_t file) const { return fmt::format("{}/{}", kDirectory, file); }
@@ -80,11 +110,12 @@ Task<> AppendLoad::run_lane(Env& env, nodes::Client& client, uint32_t number, ui
   while (!stopping_ && machines_.now() < Instant(load_.until)) {
     const std::string file = path(random.below(load_.files));
     if (random.chance(1, 8)) {
-      co_await read(client, file, history_.reads);
+      co_await read(client, number, file, history_.reads);
     } else {
       auto& appender = open[file];
       if (!appender) {
-        auto opened = co_await client.open_append(file, {});
+        auto opened = co_await run_.operations.timed(
+            {host(number), "append_other", false, "open " + file}, client.open_append(file, {}));
         if (opened) appender = std::move(*opened);
       }
       const auto size = random.between(kRecordBytesMin, load_.size_max);
@@ -101,6 +132,8 @@ Task<> AppendLoad::append(nodes::Appender& appender, uint32_t number, std::strin
                           uint64_t size) {
   const RecordName name{number, ++last_number_};
   const size_t index = history_.appends.size();
+  const size_t logged = run_.operations.begin(
+      {host(number), "append", true, fmt::format("append record {} to {}", name.number, path)});
   history_.appends.push_back({.path = std::move(path),
                               .name = name,
                               .outcome = Outcome::kUnknown,
@@ -113,18 +146,22 @@ Task<> AppendLoad::append(nodes::Appender& appender, uint32_t number, std::strin
   if (offset) {
     told.outcome = Outcome::kDone;
     told.offset = *offset;
-    if (on_done_) on_done_();
-  } else if (!offset.error().is(Code::kUnknown)) {
-    told.outcome = Outcome::kRefused;
+    run_.operations.end(logged, Sample::End::kDone, fmt::format("at offset {}", *offset));
+    if (run_.simulation != nullptr) run_.simulation->census.follow();
+  } else {
+    const bool unknown = offset.error().is(Code::kUnknown);
+    run_.operations.end(logged, unknown ? Sample::End::kUnknown : Sample::End::kRefused);
+    if (!unknown) told.outcome = Outcome::kRefused;
   }
 }
 
-Task<bool> AppendLoad::read(nodes::Client& client, std::string path,
+Task<bool> AppendLoad::read(nodes::Client& client, uint32_t number, std::string path,
                             std::vector<AppendedRead>& reads) {
   AppendedRead read{
       .path = path, .began = machines_.now(), .ended = {}, .wrong = {}, .records = {}};
   nodes::MemorySink sink;
-  const auto got = co_await client.get(path, sink, {});
+  const auto got = co_await run_.operations.timed(
+      {host(number), "append_other", false, "get " + path}, client.get(path, sink, {}));
   if (!got && !got.error().is(Code::kNotFound)) co_return false;
   read.ended = machines_.now();
   uint64_t where = 0;
@@ -152,9 +189,20 @@ Task<> AppendLoad::check_all(Env& env, nodes::Client& client) {
       co_await append(**appender, kCheckerNumber, path(file), kRecordBytesMin);
       done = history_.appends.back().outcome == Outcome::kDone;
     }
-    while (!co_await read(client, path(file), last_reads_)) co_await env.sleep(kAppendPause);
+    while (!co_await read(client, kCheckerNumber, path(file), last_reads_))
+      co_await env.sleep(kAppendPause);
   }
   verified_ = true;
+}
+
+WorkloadKind append_workload() {
+  return {.name = "the appenders",
+          .is_in = [](const Scenario& scenario) { return scenario.appending.clients > 0; },
+          .make = make_workload<AppendLoad>,
+          .on_real_servers = true,
+          .verifies = "every file was appended to and read",
+          .draw = draw_append_load,
+          .floors = {{"appends", 80'000}, {"append_reads", 10'000}, {"appends_unknown", 150}}};
 }
 
 }  // namespace dogfs::sim

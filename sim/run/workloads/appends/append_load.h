@@ -5,15 +5,13 @@
 // processes.
 
 #include <cstdint>
-#include <functional>
 #include <string>
 #include <vector>
 
 #include "core/env/task.h"
 #include "nodes/client/client.h"
 #include "sim/check/appends.h"
-#include "sim/check/service/sample.h"
-#include "sim/run/scenario/scenario.h"
+#include "sim/run/workloads/workload.h"
 
 namespace dogfs {
 class Env;
@@ -24,30 +22,23 @@ class Appender;
 
 namespace dogfs::sim {
 
-class Machines;
-class Recording;
-
-class AppendLoad {
+class AppendLoad final : public WorkloadRun {
  public:
   // The directory of the files; the others keep out of it.
   static constexpr const char* kDirectory = "/appended";
 
-  AppendLoad(Machines& machines, const Appending& load);
+  explicit AppendLoad(const RunContext& run);
 
   // When kDirectory is there.
-  void start();
-  void stop() { stopping_ = true; }
-  bool ended() const { return running_ == 0; }
-  // `told` hears of each record, at the moment that a client is told it is stored.
-  void on_done(std::function<void()> told) { on_done_ = std::move(told); }
+  void start() override;
+  void stop() override { stopping_ = true; }
+  bool ended() const override { return running_ == 0; }
   // A client that no fault touches reads all of them.
-  void verify();
-  bool verified() const { return verified_; }
+  void verify() override;
+  bool verified() override { return verified_; }
 
-  const AppendHistory& history() const { return history_; }
-  const std::vector<AppendedRead>& last_reads() const { return last_reads_; }
-  void record(Recording& recording) const;
-  void sample(std::vector<Sample>& samples) const { add_samples(history_, hosts_, samples); }
+  void judge(const RunEvidence& evidence) override;
+  void count(Tally& tally) const override;
 
  private:
   Task<> client_main(Env& env, uint32_t number);
@@ -55,16 +46,19 @@ class AppendLoad {
   Task<> run_lane(Env& env, nodes::Client& client, uint32_t number, uint32_t lane);
   Task<> append(nodes::Appender& appender, uint32_t number, std::string path, uint64_t size);
   // False: it was refused.
-  Task<bool> read(nodes::Client& client, std::string path, std::vector<AppendedRead>& reads);
+  Task<bool> read(nodes::Client& client, uint32_t number, std::string path,
+                  std::vector<AppendedRead>& reads);
   Task<> checker_main(Env& env);
   Task<> check_all(Env& env, nodes::Client& client);
   std::string path(uint64_t file) const;
+  // Empty for the checker.
+  std::string host(uint32_t number) const { return number == 0 ? "" : hosts_[number - 1]; }
 
+  const RunContext& run_;
   Machines& machines_;
   const nodes::ClientOptions options_;
   const Appending load_;
   std::vector<std::string> hosts_;
-  std::function<void()> on_done_;
   AppendHistory history_;
   std::vector<AppendedRead> last_reads_;
   std::vector<bool> over_;  // clients that have ended

@@ -1,6 +1,8 @@
 #include "sim/run/workloads/groups/partition_load.h"
 
 #include "core/env/nursery.h"
+#include "sim/run/cluster/desk.h"
+#include "sim/run/workloads/groups/group_mutants.h"
 #include "sim/run/workloads/groups/partition_operator.h"
 #include "sim/world/host.h"
 #include "sim/world/world.h"
@@ -8,13 +10,7 @@
 namespace dogfs::sim {
 
 void PartitionLoad::set_up() {
-  if (plan_.count == 1) return;
-  Host& host = world_.add_host("partition-operator", {});
-  host.set_main([this](Env& env) {
-    return work_at_desk(env, cluster_.client_options(),
-                        [this](Desk desk) { return operate(desk); });
-  });
-  host.boot();
+  open_desk(cluster_, "partition-operator", [this](Desk desk) { return operate(desk); });
 }
 
 Task<> PartitionLoad::operate(Desk desk) {
@@ -24,7 +20,6 @@ Task<> PartitionLoad::operate(Desk desk) {
   set_up_ = true;
   while (!started_) co_await desk.env.sleep(200ms);
   co_await nursery(desk.env, [&](Nursery& children) {
-    children.spawn(exports_.keep_exporting(desk));
     children.spawn(removals_.work(desk, &stopping_));
     if (plan_.upgrade_at) children.spawn(upgrade(desk));
     children.spawn(person.work(&stopping_));
@@ -41,6 +36,7 @@ Task<> PartitionLoad::upgrade(Desk desk) {
     tries_at_end -= stopping_ ? 1 : 0;
     if (world_.now() >= Instant(*plan_.upgrade_at) && cluster_.partitioned())
       upgraded_ = (co_await desk.admin.upgrade(false)).has_value();
+    cluster_.groups_await_upgrade() = !upgraded_;
   }
 }
 
@@ -48,6 +44,18 @@ void PartitionLoad::count(Tally& tally) const {
   tally["group_upgrades"] = upgraded_ ? 1 : 0;
   tally["group_moves"] = moves_;
   removals_.count(tally);
+}
+
+WorkloadKind partition_workload() {
+  return {.name = "the metadata groups",
+          .is_in = [](const Scenario& scenario) { return scenario.cluster.groups.count > 1; },
+          .make = make_workload<PartitionLoad>,
+          .floors = {{"risky_removals_refused", 20},
+                     {"group_splits", 500},
+                     {"group_moves", 250},
+                     {"group_upgrades", 15}},
+          .mutants = {lost_group_mutants(), group_mutants(), group_layout_mutants(),
+                      group_change_mutants(), local_work_mutants(), import_mutants()}};
 }
 
 }  // namespace dogfs::sim

@@ -1,6 +1,5 @@
 #pragma once
-// PartitionLoad: the host of a run's PartitionOperator. A run with one group has no such host.
-// Beside the operator it takes the exports of the ExportWatch, runs a
+// PartitionLoad: the host of a partitioned run's PartitionOperator. Beside the operator it runs a
 // RemovalTrial, and upgrades an old cluster. Owned by the run, outlives the process. The run and
 // the task talk through plain flags.
 
@@ -9,37 +8,28 @@
 #include <utility>
 
 #include "core/env/task.h"
-#include "sim/check/floors.h"
-#include "sim/run/cluster/cluster.h"
-#include "sim/run/scenario/scenario.h"
 #include "sim/run/workloads/groups/removal_trial.h"
-#include "sim/run/workloads/status/export_watch.h"
 #include "sim/run/workloads/status/status_watch.h"
+#include "sim/run/workloads/workload.h"
 
 namespace dogfs::sim {
 
-class World;
-
-class PartitionLoad {
+class PartitionLoad final : public WorkloadRun {
  public:
-  // `splits` as of PartitionOperator.
-  PartitionLoad(World& world, Cluster& cluster, const RaftWatch& watch, Violations& violations,
-                std::function<void()> splits, ExportWatch& exports)
-      : world_(world),
-        cluster_(cluster),
-        plan_(cluster.shape().groups),
-        splits_(std::move(splits)),
-        removals_(cluster, watch, violations),
-        exports_(exports) {}
+  explicit PartitionLoad(const RunContext& run)
+      : world_(run.simulation->world),
+        cluster_(run.simulation->cluster),
+        plan_(run.scenario.cluster.groups),
+        splits_([&run] { run.simulation->injector.note_by_hand(); }),
+        removals_(cluster_, run.simulation->watch, run.violations) {}
 
   // Boots the operator, who makes the early splits.
-  void set_up();
-  bool is_set_up() const { return !plan_.early || plan_.count == 1 || set_up_; }
-  void start() { started_ = true; }
-  void stop() { stopping_ = true; }
-  bool ended() const { return plan_.count == 1 || ended_; }
-  bool awaits_upgrade() const { return plan_.upgrade_at && !upgraded_; }
-  void count(Tally& tally) const;
+  void set_up() override;
+  bool is_set_up() const override { return !plan_.early || set_up_; }
+  void faults_begin() override { started_ = true; }
+  void faults_end() override { stopping_ = true; }
+  bool ended() const override { return ended_; }
+  void count(Tally& tally) const override;
 
  private:
   Task<> operate(Desk desk);
@@ -50,7 +40,6 @@ class PartitionLoad {
   const Partitioning plan_;
   const std::function<void()> splits_;
   RemovalTrial removals_;
-  ExportWatch& exports_;
   bool set_up_ = false;
   bool started_ = false;
   bool stopping_ = false;

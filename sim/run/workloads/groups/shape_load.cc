@@ -41,7 +41,6 @@ std::string draw_prefix_of(Random& random, const std::string& key, ListingKind k
 }  // namespace
 
 void ShapeLoad::set_up() {
-  if (plan_.names == 0) return;
   Host& host = cluster_.world().add_host("lister", {});
   host.set_main([this](Env& env) {
     nodes::ClientOptions options = cluster_.client_options();
@@ -62,7 +61,7 @@ Task<> ShapeLoad::work(Desk desk) {
   for (ShapedBucket& bucket : buckets_) {
     // At cluster version 12 each put under the quota locks all groups, and starves other
     // transactions.
-    const bool quota_first = !is_old_();
+    const bool quota_first = !cluster_.groups_await_upgrade();
     if (quota_first) co_await bucket.set_quota(&stopping_);
     // One by one at the end, so that a group runs out of credit while the others have some left.
     const uint32_t keys = bucket.plan().keys;
@@ -161,7 +160,7 @@ Task<> ShapeLoad::keep_walking(Env& env) {
   constexpr uint32_t kLimits[] = {17, 60, 250, limits::kListPageMax};
   Random& random = env.random();
   for (; !stopping_; co_await env.sleep(kWalkEvery)) {
-    if (is_old_()) continue;
+    if (cluster_.groups_await_upgrade()) continue;
     const Target& target = targets_[random.below(targets_.size())];
     const ListingKind kind = draw_listing_kind(random);
     const std::string& key = target.keys[random.below(target.keys.size())];
@@ -180,7 +179,8 @@ Task<> ShapeLoad::walk(Env& env, ShapedBucket& bucket, ShapedBucket::Listing lis
 
 Task<> ShapeLoad::list_everything(Env& env, ShapedBucket& bucket) {
   for (const ListingKind kind : kListingKinds)
-    if (!is_old_())
+    if (!plan_.upgrade_at ||
+        census_.state().settings().cluster_version >= metadata::kLocalGroupsVersion)
       co_await walk(env, bucket, ShapedBucket::listing(kind, "", "", limits::kListPageMax));
   co_await insist(env, "the sum of " + bucket.plan().name, [&] { return bucket.sum(); });
 }
@@ -199,6 +199,19 @@ Task<bool> ShapeLoad::insist(Env& env, std::string what, std::function<Task<Resu
 
 void ShapeLoad::count(Tally& tally) const {
   for (const auto& [name, count] : tally_) tally[name] += count;
+}
+
+WorkloadKind shape_workload() {
+  return {.name = "the large buckets",
+          .is_in = [](const Scenario& scenario) { return scenario.cluster.groups.names > 0; },
+          .make = make_workload<ShapeLoad>,
+          .verifies = "every large bucket was listed",
+          .floors = {{"shaped_names", 15'000},
+                     {"shaped_pages", 3'000},
+                     {"shaped_listings", 200},
+                     {"shaped_sums", 300},
+                     {"shaped_renames", 200},
+                     {"shaped_quota_refusals", 10}}};
 }
 
 }  // namespace dogfs::sim

@@ -13,31 +13,27 @@
 
 #include "core/env/nursery.h"
 #include "core/env/task.h"
-#include "sim/check/floors.h"
-#include "sim/run/cluster/cluster.h"
-#include "sim/run/scenario/scenario.h"
 #include "sim/run/workloads/groups/shaped_bucket.h"
 #include "sim/run/workloads/status/status_watch.h"
+#include "sim/run/workloads/workload.h"
 
 namespace dogfs::sim {
 
-class ShapeLoad {
+class ShapeLoad final : public WorkloadRun {
  public:
-  // `is_old` says whether the cluster still awaits its upgrade.
-  ShapeLoad(Cluster& cluster, Violations& violations, std::function<bool()> is_old)
-      : cluster_(cluster),
-        violations_(violations),
-        plan_(cluster.shape().groups),
-        is_old_(std::move(is_old)) {}
+  explicit ShapeLoad(const RunContext& run)
+      : cluster_(run.simulation->cluster),
+        violations_(run.violations),
+        plan_(run.scenario.cluster.groups) {}
 
   // Boots the client, which fills the buckets of the time before the split.
-  void set_up();
-  bool is_set_up() const { return plan_.names == 0 || set_up_; }
-  void stop() { stopping_ = true; }
+  void set_up() override;
+  bool is_set_up() const override { return set_up_; }
+  void stop() override { stopping_ = true; }
   // Every bucket is listed in every way, and summed.
-  void verify() { verifying_ = true; }
-  bool verified() const { return plan_.names == 0 || verified_; }
-  void count(Tally& tally) const;
+  void verify() override { verifying_ = true; }
+  bool verified() override { return verified_; }
+  void count(Tally& tally) const override;
 
  private:
   // A bucket that is filled.
@@ -64,7 +60,6 @@ class ShapeLoad {
   Cluster& cluster_;
   Violations& violations_;
   const Partitioning plan_;
-  const std::function<bool()> is_old_;
   std::deque<ShapedBucket> buckets_;
   std::deque<Target> targets_;
   Tally tally_;

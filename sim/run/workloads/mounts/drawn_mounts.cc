@@ -1,11 +1,8 @@
 #include "sim/run/workloads/mounts/drawn_mounts.h"
 
-#include <algorithm>
 #include <chrono>
-#include <tuple>
 
 #include "core/base/random.h"
-#include "sim/run/runner/swarm/swarm.h"
 
 namespace dogfs::sim {
 namespace {
@@ -49,17 +46,14 @@ void draw_mount_faults(Random random, Scenario& scenario) {
         fault.direction = random.chance(1, 2) ? Direction::kIn : Direction::kOut;
     }
   }
-  std::ranges::sort(scenario.faults, {}, [](const Fault& fault) {
-    return std::tuple(fault.at, fault.kind, fault.victim);
-  });
 }
 
 }  // namespace
 
-Scenario draw_mount_scenario(uint64_t seed) {
-  Scenario scenario = draw_swarm_scenario(seed);
+void draw_mounts(uint64_t seed, Scenario& scenario) {
+  if (!is_mount_seed(seed)) return;
   // These runs are rare, and cannot have mounts or spare their load.
-  if (scenario.cluster.older_build || scenario.reading.encrypted) return scenario;
+  if (scenario.cluster.older_build || scenario.reading.encrypted) return;
   make_room_for_mounts(scenario);
   Random random = Random(seed).fork("mounts");
   ClusterShape& shape = scenario.cluster;
@@ -76,7 +70,6 @@ Scenario draw_mount_scenario(uint64_t seed) {
     shape.compact_after = draw_milliseconds(random, 1000, 3000);
   }
   draw_mount_faults(random.fork("faults"), scenario);
-  return scenario;
 }
 
 }  // namespace dogfs::sim

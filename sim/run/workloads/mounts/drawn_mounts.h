@@ -10,7 +10,7 @@ namespace dogfs::sim {
 
 constexpr bool is_mount_seed(uint64_t seed) { return seed % 4 == 3; }
 
-// The run of the swarm, with mounts in place of some other loads. A few kinds of runs stay without.
-Scenario draw_mount_scenario(uint64_t seed);
+// On these seeds, puts mounts in place of some other loads. A few kinds of runs stay without.
+void draw_mounts(uint64_t seed, Scenario& scenario);
 
 }  // namespace dogfs::sim

@@ -1,6 +1,7 @@
 #include "sim/run/workloads/mounts/mount_load.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "core/namespace/state_machine.h"
@@ -10,6 +11,8 @@
 #include "sim/check/encryption/secrecy.h"
 #include "sim/check/posix/segment_seeds.h"
 #include "sim/run/cluster/users.h"
+#include "sim/run/workloads/mounts/drawn_mounts.h"
+#include "sim/run/workloads/mounts/mount_mutants.h"
 #include "sim/run/workloads/mounts/programs.h"
 #include "sim/run/workloads/mounts/visitor.h"
 #include "sim/run/workloads/objects/object_calls.h"
@@ -86,38 +89,39 @@ Task<> attach_shared(Env& env, nodes::Client& client, mount::MountOptions option
 
 }  // namespace
 
-MountLoad::MountLoad(Cluster& cluster, const Scenario& scenario, State state,
-                     Violations& violations)
-    : cluster_(cluster), scenario_(scenario), load_(scenario.mounts), state_(std::move(state)) {
-  set_up_ = verified_ = load_.clients == 0;
-  if (load_.clients == 0) return;
-  record_ = std::make_unique<posix::MountRecord>(cluster, scenario, cluster.random("mounts", 0),
-                                                 violations);
-  gateway_ = cluster.add(Machines::Part::kGateway, [this](Env& env) { return gateway_main(env); });
+MountLoad::MountLoad(const RunContext& run)
+    : run_(run),
+      machines_(run.machines),
+      scenario_(run.scenario),
+      load_(scenario_.mounts),
+      record_(std::make_unique<posix::MountRecord>(machines_, scenario_,
+                                                   machines_.random("mounts", 0), run.violations)) {
+  record_->operations = &run.operations;
+  gateway_ =
+      machines_.add(Machines::Part::kGateway, [this](Env& env) { return gateway_main(env); });
   hosts_.push_back(
-      cluster.add(Machines::Part::kClient, [this](Env& env) { return visitor_main(env); }));
+      machines_.add(Machines::Part::kClient, [this](Env& env) { return visitor_main(env); }));
+  record_->visitor = hosts_.front();
   for (uint32_t number = 1; number <= load_.clients; ++number) {
-    Host& host = cluster.add_mount();
-    host.set_main([this, number](Env& env) { return mount_main(env, number); });
-    hosts_.push_back(host.name());
+    hosts_.push_back(machines_.add(Machines::Part::kMount,
+                                   [this, number](Env& env) { return mount_main(env, number); }));
     if (has_policies() && (is_users_mount(number) || is_shared_by_user(number)))
-      cluster.keyring().assign(
-          host, Keyring::credentials_of(is_users_mount(number) ? kMountUser : kSharingUser));
+      run.simulation->cluster.keyring().assign(
+          run.simulation->world.host(hosts_.back()),
+          Keyring::credentials_of(is_users_mount(number) ? kMountUser : kSharingUser));
   }
   running_.insert(hosts_.begin(), hosts_.end());
-  cluster.add_checker(kMountChecker, [this](Env& env) { return checker_main(env); });
+  machines_.add_checker(kMountChecker, [this](Env& env) { return checker_main(env); });
 }
 
 MountLoad::~MountLoad() = default;
 
-void MountLoad::start() {
-  if (record_) cluster_.boot(kMountChecker);
-}
+void MountLoad::start() { machines_.boot(kMountChecker); }
 
 // --- The checker ---
 
 Task<> MountLoad::checker_main(Env& env) {
-  return with_client(env, cluster_.client_options(),
+  return with_client(env, machines_.client_options(),
                      [this, &env](nodes::Client& client) { return check(env, client); });
 }
 
@@ -130,12 +134,12 @@ Task<> MountLoad::check(Env& env, nodes::Client& client) {
     env.log().info("the files of the mounts are not made yet: {}", made.error());
   }
   set_up_ = true;
-  cluster_.boot_soon(gateway_);
-  for (const std::string& host : hosts_) cluster_.boot_soon(host);
+  machines_.boot_soon(gateway_);
+  for (const std::string& host : hosts_) machines_.boot_soon(host);
   while (!verifying_ || !running_.empty()) co_await env.sleep(kMountPause);
-  co_await with_client(env, client_of_mount(scenario_, cluster_.client_options()),
+  co_await with_client(env, client_of_mount(scenario_, machines_.client_options()),
                        [this, &env](nodes::Client& own) { return audit(env, own); });
-  co_await await_no_claims(env);
+  if (run_.simulation != nullptr) co_await await_no_claims(env);
   verified_ = true;
 }
 
@@ -174,7 +178,7 @@ Task<Result<void>> MountLoad::make_files(Env& env, nodes::Client& client) {
   CO_TRY_VOID(co_await put_whole(
       client, fmt::format("/{}/{}", posix::kReadOnlyBucket, posix::kPublishedName), {}));
   Result<void> made;
-  co_await with_client(env, client_of_mount(scenario_, cluster_.client_options()),
+  co_await with_client(env, client_of_mount(scenario_, machines_.client_options()),
                        [&](nodes::Client& own) { return make_owned_files(env, own, made); });
   co_return made;
 }
@@ -197,14 +201,13 @@ Task<> MountLoad::audit(Env& env, nodes::Client& client) {
 // Then removed files are garbage like any other.
 Task<> MountLoad::await_no_claims(Env& env) {
   const Duration limit = scenario_.cluster.claim_silence + kClaimsEndWithin;
-  const std::set<metadata::FileHandle> lingering(state_().tables().lingering().begin(),
-                                                 state_().tables().lingering().end());
+  const std::set<metadata::FileHandle> lingering(state().tables().lingering().begin(),
+                                                 state().tables().lingering().end());
   const auto is_claim = [](const auto& upload) { return upload.epoch == metadata::kClaimEpoch; };
   for (const Instant deadline = env.now() + limit;; co_await env.sleep(1s)) {
-    const metadata::StateMachine& state = state_();
-    const auto claims = std::ranges::count_if(state.uploads({}, limits::kListPageMax), is_claim);
+    const auto claims = std::ranges::count_if(state().uploads({}, limits::kListPageMax), is_claim);
     const auto files = std::ranges::count_if(
-        state.tables().lingering(), [&](const auto& file) { return lingering.contains(file); });
+        state().tables().lingering(), [&](const auto& file) { return lingering.contains(file); });
     if (claims + files == 0) co_return;
     if (env.now() < deadline) continue;
     record_->violations.add({.oracle = Oracle::kExpiry, .limit = limit_text(limit)},
@@ -217,7 +220,7 @@ Task<> MountLoad::await_no_claims(Env& env) {
 // --- The mounts ---
 
 Task<> MountLoad::mount_main(Env& env, uint32_t number) {
-  nodes::ClientOptions options = client_of_mount(scenario_, cluster_.client_options());
+  nodes::ClientOptions options = client_of_mount(scenario_, machines_.client_options());
   if (is_users_mount(number) && has_policies()) {
     co_await with_client(env, options, [&](nodes::Client& client) {
       return attach_shared(env, client, shared_mount(scenario_), *record_);
@@ -257,8 +260,9 @@ Task<> MountLoad::run_processes(Env& env, posix::Kernel& kernel, uint32_t number
       .is_users = is_users_mount(number),
       .has_policy = has_policies(),
       .claimed_within = may_claim ? scenario_.cluster.claim_silence / 4 : Duration(),
-      .writing_mounts = &cluster_.writing_mounts(),
-      .host = cluster_.mounts()[number - 1]->name()};
+      .writing_mounts = run_.simulation != nullptr ? &run_.simulation->cluster.writing_mounts()
+                                                   : &writing_mounts_,
+      .host = hosts_[number]};
   env.log().info("this is mount {} of the histories", traits.mount);
   co_await nursery(env, [&](Nursery& processes) {
     for (traits.process = 1; traits.process <= load_.at_once + 2; ++traits.process)
@@ -271,7 +275,7 @@ Task<> MountLoad::run_process(Env& env, posix::Kernel& kernel, posix::ProcessTra
   posix::Programs programs(env, kernel, *record_, traits);
   for (; !is_over(); co_await think(env)) {
     const Duration hold =
-        std::min(2 * scenario_.cluster.claim_silence, Instant(load_.until) - cluster_.now());
+        std::min(2 * scenario_.cluster.claim_silence, Instant(load_.until) - machines_.now());
     co_await (traits.process <= load_.at_once       ? programs.run_any()
               : traits.process == load_.at_once + 1 ? programs.run_holder(hold)
                                                     : programs.run_locker());
@@ -293,8 +297,8 @@ Task<> MountLoad::think(Env& env) const {
 
 Task<> MountLoad::gateway_main(Env& env) {
   nodes::GatewayOptions options;
-  options.listen = cluster_.gateway_address(gateway_);
-  options.client = cluster_.client_options();
+  options.listen = machines_.gateway_address(gateway_);
+  options.client = machines_.client_options();
   options.client.operation_limit = load_.timeout;
   options.s3.keys = {posix::visitor_key()};
   nodes::Gateway gateway(env, std::move(options));
@@ -303,7 +307,7 @@ Task<> MountLoad::gateway_main(Env& env) {
 
 // It asks for few bytes ahead, so that a slow download fetches the rest after its pause.
 Task<> MountLoad::visitor_main(Env& env) {
-  nodes::ClientOptions options = cluster_.client_options();
+  nodes::ClientOptions options = machines_.client_options();
   options.operation_limit = load_.timeout;
   options.read_ahead = 16 << 10;
   co_await with_client(env, std::move(options), [&](nodes::Client& client) {
@@ -317,19 +321,21 @@ Task<> MountLoad::visitor_main(Env& env) {
 }
 
 Task<> MountLoad::keep_visiting(Env& env, nodes::Client& client, uint32_t lane) {
-  posix::Visitor visitor(env, client, cluster_.gateway_address(gateway_), *record_,
+  posix::Visitor visitor(env, client, machines_.gateway_address(gateway_), *record_,
                          scenario_.cluster, env.random().fork("visits", lane));
   for (co_await env.sleep(kMountPause); !is_over(); co_await think(env)) co_await visitor.visit();
 }
 
 // --- The verdict ---
 
-void MountLoad::judge(const std::vector<CommittedCommand>& commands) {
-  if (!record_) return;
+void MountLoad::judge(const RunEvidence& evidence) {
   record_->judge();
+  if (run_.simulation == nullptr) return;
+  const std::vector<CommittedCommand>& commands = *evidence.commands;
   Tally& tally = record_->tally;
   tally["mount_seeds_judged"] = posix::check_segment_seeds(commands, record_->violations);
-  for (const auto* hosts : {&cluster_.metadata(), &cluster_.chunk()})
+  for (const auto* hosts :
+       {&run_.simulation->cluster.metadata(), &run_.simulation->cluster.chunk()})
     for (Host* host : *hosts)
       for (const std::string& path : host->disk_image().files())
         check_secrecy(host->name() + ':' + path, *host->disk_image().durable_bytes(path), {},
@@ -344,18 +350,70 @@ void MountLoad::judge(const std::vector<CommittedCommand>& commands) {
     tally["mount_writes_packed"] += write->bytes->packed ? 1 : 0;
     tally["mount_writes_uploaded"] += write->bytes->upload ? 1 : 0;
   }
-  for (auto at = state_().tables().rows().seek(""); at.valid(); at.next())
+  for (auto at = state().tables().rows().seek(""); at.valid(); at.next())
     if (metadata::key::tag_of(at.key()) == metadata::Tag::kFile &&
         metadata::decode<metadata::FileRow>(at.value())->state == metadata::FileState::kSpan)
       ++tally["mount_spans"];
 }
 
 void MountLoad::count(Tally& tally) const {
-  if (!record_) return;
   tally["runs_with_mounts"] = 1;
   for (const auto& [name, count] : record_->tally) tally[name] += count;
   for (const auto& [mount, counts] : counts_)
     for (const auto& [name, count] : counts) tally[name] += count;
+}
+
+constexpr Floor kMountFloors[] = {
+    {"runs_with_mounts", 60},
+    {"kill_of_mount", 150},
+    {"pause_of_mount", 150},
+    {"partition_of_mount", 150},
+    {"faults_in_locked_writes", 50},
+    {"mount_programs", 20'000},
+    {"mount_acls_read", 500},
+    {"mount_acls_enforced", 60},
+    {"mount_changes", 25'000},
+    {"mount_reads", 5'000},
+    {"mount_cached_pages_read", 8'000},
+    {"mount_invalidations", 6'000},
+    {"mount_writes_inline", 3'000},
+    {"mount_writes_packed", 10'000},
+    {"mount_writes_uploaded", 100},
+    {"mount_holes", 700},
+    {"mount_truncations", 400},
+    {"mount_merges", 400},
+    {"mount_spans", 300},
+    {"mount_range_copies", 300},
+    {"mount_whole_copies", 300},
+    {"mount_downloads", 1'500},
+    {"mount_s3_requests", 2'000},
+    {"mount_appends", 2'500},
+    {"mount_log_reads", 4'000},
+    {"mount_locks", 5'000},
+    {"mount_locks_refused", 200},
+    {"mount_claims_lost", 30},
+    {"mount_commits_failed", 150},
+    {"mount_names_changed", 2'500},
+    {"mount_links", 100},
+    {"mount_replacements", 700},
+    {"mount_removed_files_read", 600},
+    {"mount_attributes_set", 600},
+    {"mount_seeds_judged", 4'000},
+    {"mount_files_audited", 2'000},
+    {"denied.user_of_mount", 120},
+    {"denied.shared_mount", 20},
+};
+
+WorkloadKind mount_workload() {
+  return {.name = "the mounts",
+          .is_in = [](const Scenario& scenario) { return scenario.mounts.clients > 0; },
+          .make = make_workload<MountLoad>,
+          .on_real_servers = true,
+          .verifies = "the mounts ended, and their files were read",
+          .redraw = draw_mounts,
+          .floors = {std::begin(kMountFloors), std::end(kMountFloors)},
+          .ceilings = {{"mount_rooms_undecided", 10}},
+          .mutants = {mount_mutants()}};
 }
 
 }  // namespace dogfs::sim

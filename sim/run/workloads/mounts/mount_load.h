@@ -4,7 +4,6 @@
 // tasks talk through plain flags.
 
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -12,13 +11,8 @@
 #include <vector>
 
 #include "core/env/task.h"
-#include "sim/check/floors.h"
 #include "sim/check/linearizability.h"
-#include "sim/run/cluster/cluster.h"
-
-namespace dogfs::metadata {
-class StateMachine;
-}
+#include "sim/run/workloads/workload.h"
 
 namespace dogfs::sim {
 namespace posix {
@@ -27,24 +21,22 @@ class MountRecord;
 struct ProcessTraits;
 }  // namespace posix
 
-class MountLoad {
+class MountLoad final : public WorkloadRun {
  public:
-  // `state` gives the metadata as far as any server has committed them.
-  using State = std::function<const metadata::StateMachine&()>;
-  MountLoad(Cluster& cluster, const Scenario& scenario, State state, Violations& violations);
-  ~MountLoad();
+  explicit MountLoad(const RunContext& run);
+  ~MountLoad() override;
 
   // The checker makes the users, buckets and files, and then boots the others.
-  void start();
-  bool is_set_up() const { return set_up_; }
+  void start() override;
+  bool started() const override { return set_up_; }
   // Each process ends after its program, and then its mount is unmounted.
-  void stop() { stopping_ = true; }
+  void stop() override { stopping_ = true; }
   // When all have ended, the checker reads everything, and waits until no claim is left.
-  void verify() { verifying_ = true; }
-  bool verified() const { return verified_; }
+  void verify() override { verifying_ = true; }
+  bool verified() override { return verified_; }
 
-  void judge(const std::vector<CommittedCommand>& commands);
-  void count(Tally& tally) const;
+  void judge(const RunEvidence& evidence) override;
+  void count(Tally& tally) const override;
 
  private:
   Task<> checker_main(Env& env);
@@ -65,19 +57,21 @@ class MountLoad {
   Task<> visitor_main(Env& env);
   Task<> keep_visiting(Env& env, nodes::Client& client, uint32_t lane);
 
-  bool is_over() const { return stopping_ || cluster_.now() >= Instant(load_.until); }
-  bool has_policies() const { return cluster_.shape().security == Security::kRequired; }
+  bool is_over() const { return stopping_ || machines_.now() >= Instant(load_.until); }
+  bool has_policies() const { return scenario_.cluster.security == Security::kRequired; }
   Task<> think(Env& env) const;
+  const metadata::StateMachine& state() const { return run_.simulation->census.state(); }
 
-  Cluster& cluster_;
+  const RunContext& run_;
+  Machines& machines_;
   const Scenario& scenario_;
   const Mounts& load_;
-  const State state_;
-  std::unique_ptr<posix::MountRecord> record_;  // null without mounts
+  std::unique_ptr<posix::MountRecord> record_;
   std::string gateway_;
   std::vector<std::string> hosts_;
   std::set<std::string> running_;
-  std::map<uint32_t, Tally> counts_;  // of each life of a mount
+  std::multiset<std::string> writing_mounts_;  // beside real servers, where no fault waits for them
+  std::map<uint32_t, Tally> counts_;           // of each life of a mount
   uint32_t lives_ = 0;
   bool set_up_ = false;
   bool stopping_ = false;

@@ -20,6 +20,7 @@
 #include "sim/check/posix/name_model.h"
 #include "sim/check/posix/value_model.h"
 #include "sim/run/scenario/scenario.h"
+#include "sim/run/workloads/operation_log.h"
 #include "sim/world/run_clock.h"
 
 namespace dogfs::sim::posix {
@@ -106,6 +107,8 @@ class MountRecord {
   void judge();
 
   Violations& violations;
+  OperationLog* operations = nullptr;
+  std::string visitor;  // the name of its machine
   Tally tally;
   std::deque<Table> tables;
   std::deque<Copy> copies;

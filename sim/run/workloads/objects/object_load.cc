@@ -1,6 +1,7 @@
 #include "sim/run/workloads/objects/object_load.h"
 
 #include <algorithm>
+#include <iterator>
 #include <set>
 
 #include "core/env/nursery.h"
@@ -9,6 +10,7 @@
 #include "sim/check/s3/bucket_oracle.h"
 #include "sim/record/recording.h"
 #include "sim/run/cluster/cluster.h"
+#include "sim/run/faults/drawn_faults.h"
 #include "sim/run/workloads/objects/drawn_settings.h"
 #include "sim/run/workloads/objects/object_client.h"
 #include "sim/run/workloads/objects/sign_on_load.h"
@@ -53,31 +55,69 @@ model::Site site_of(Random random, const Scenario& scenario) {
   return site;
 }
 
+// In a third of the runs.
+Objects draw_objects(Random random) {
+  Objects load;
+  if (!random.chance(1, 3)) return load;
+  load.clients = static_cast<uint32_t>(random.between(2, 5));
+  load.gateways = static_cast<uint32_t>(random.between(1, 3));
+  load.keys = static_cast<uint32_t>(random.between(2, 7));
+  load.size_max = uint64_t{1} << random.between(8, 18);
+  load.parts = random.chance(1, 6);
+  load.think = std::chrono::milliseconds(25 * load.clients + random.below(50));
+  load.until = kFaultsUntil + 2s;
+  return load;
+}
+
+// Gateways die. Some clusters are upgraded, and then the leader dies while it moves the versions of
+// objects: faults wait for the upgrade, so this one comes at once.
+void draw_object_faults(Random random, Scenario& scenario) {
+  if (scenario.objects.clients == 0) return;
+  for (uint64_t i = random.below(12); i > 0; --i)
+    scenario.faults.push_back({.at = draw_duration(random, kFaultsFrom, kFaultsUntil - 1s),
+                               .kind = FaultKind::kKill,
+                               .victim = "gateway:any",
+                               .peer = {},
+                               .duration = draw_duration(random, 50ms, 1s)});
+  if (!random.chance(1, 5)) return;
+  scenario.cluster.version = metadata::kObjectRowsVersion - 1;
+  scenario.faults.push_back({.at = kFaultsFrom,
+                             .kind = FaultKind::kKill,
+                             .victim = "metadata:leader",
+                             .peer = {},
+                             .duration = draw_duration(random, 100ms, 2s)});
+}
+
+void draw_object_load(const Random& random, Scenario& scenario) {
+  scenario.objects = draw_objects(random.fork("objects"));
+  draw_object_faults(random.fork("object faults"), scenario);
+}
+
 }  // namespace
 
-ObjectLoad::ObjectLoad(Machines& machines, const Scenario& scenario)
-    : machines_(machines),
-      load_(scenario.objects),
-      site_(site_of(machines.random("site", 0), scenario)),
-      faults_until_(scenario.faults_until),
-      clocks_jump_(machines.simulated() == nullptr ||
-                   std::ranges::count(scenario.faults, FaultKind::kWallClock, &Fault::kind) > 0),
-      upgrades_(scenario.cluster.version.has_value()),
+ObjectLoad::ObjectLoad(const RunContext& run)
+    : run_(run),
+      machines_(run.machines),
+      load_(run.scenario.objects),
+      site_(site_of(machines_.random("site", 0), run.scenario)),
+      faults_until_(run.scenario.faults_until),
+      clocks_jump_(machines_.simulated() == nullptr ||
+                   std::ranges::count(run.scenario.faults, FaultKind::kWallClock, &Fault::kind) >
+                       0),
+      upgrades_(run.scenario.cluster.version.has_value()),
       over_(load_.clients) {
-  set_up_ = verified_ = load_.clients == 0;
-  if (load_.clients == 0) return;
   std::vector<Address> addresses;
   for (uint32_t i = 0; i < load_.gateways; ++i) {
-    gateways_.push_back(machines.add(Machines::Part::kGateway,
-                                     [this, i](Env& env) { return gateway_main(env, i); }));
-    addresses.push_back(machines.gateway_address(gateways_.back()));
+    gateways_.push_back(machines_.add(Machines::Part::kGateway,
+                                      [this, i](Env& env) { return gateway_main(env, i); }));
+    addresses.push_back(machines_.gateway_address(gateways_.back()));
   }
   for (uint32_t i = 1; i <= load_.clients; ++i)
-    clients_.push_back(
-        machines.add(Machines::Part::kClient, [this, i](Env& env) { return client_main(env, i); }));
-  machines.add_checker(kObjectChecker, [this](Env& env) { return client_main(env, 0); });
+    clients_.push_back(machines_.add(Machines::Part::kClient,
+                                     [this, i](Env& env) { return client_main(env, i); }));
+  machines_.add_checker(kObjectChecker, [this](Env& env) { return client_main(env, 0); });
   if (!clocks_jump_)
-    sign_ons_ = std::make_unique<SignOnLoad>(machines.simulated()->world(), std::move(addresses),
+    sign_ons_ = std::make_unique<SignOnLoad>(machines_.simulated()->world(), std::move(addresses),
                                              load_.expiring_key);
 }
 
@@ -85,7 +125,7 @@ ObjectLoad::~ObjectLoad() = default;
 
 void ObjectLoad::start() {
   running_ = load_.clients;
-  if (load_.clients > 0) machines_.boot(kObjectChecker);
+  machines_.boot(kObjectChecker);
 }
 
 void ObjectLoad::verify() { verifying_ = true; }
@@ -201,7 +241,7 @@ Task<> ObjectLoad::hold_up_sweeper(Env& env, nodes::Client& client) {
   if (machines_.now() > faults_until_) lifecycles_used_ = machines_.now();
 }
 
-bool ObjectLoad::is_set_up() const {
+bool ObjectLoad::started() const {
   return set_up_ &&
          std::ranges::none_of(buckets_, [](const auto& bucket) { return bucket->alone != 0; });
 }
@@ -218,7 +258,9 @@ Task<> ObjectLoad::upgrade(Env& env) {
   ++judged_["object_upgrades"];
 }
 
-void ObjectLoad::judge(Violations& violations) {
+void ObjectLoad::judge(const RunEvidence&) {
+  if (!run_.scenario.expect.durable) return;
+  Violations& violations = run_.violations;
   if (sign_ons_) sign_ons_->judge(violations);
   for (const auto& bucket : buckets_) {
     const model::BucketVerdict found = judge_bucket(site_, bucket->history);
@@ -269,6 +311,7 @@ void ObjectLoad::sample(std::vector<Sample>& samples) const {
 
 void ObjectLoad::count(Tally& tally) const {
   tally["objects"] = tally["objects_undecided"] = 0;
+  if (!run_.scenario.expect.service.empty()) tally["service_runs_with_objects"] = 1;
   if (sign_ons_) sign_ons_->count(tally);
   for (const auto& [name, count] : judged_) tally[name] = count;
   for (const auto& bucket : buckets_)
@@ -284,6 +327,35 @@ void ObjectLoad::count(Tally& tally) const {
       else if (answer.status != model::Status::kUnknown || !is_read(request.verb))
         ++tally[fmt::format("objects.{}", name_of(answer.status))];
     }
+}
+
+constexpr Floor kObjectFloors[] = {
+    {"objects", 100'000},
+    {"objects.complete", 800},
+    {"objects.condition_failed", 1'700},
+    {"objects.denied", 6'000},
+    {"objects.quota_exceeded", 300},
+    {"objects.restore", 50},
+    {"objects.rest_restores", 10},
+    {"objects.rest_version_restores", 80},
+    {"objects.set_retention", 200},
+    {"objects.unknown", 1'000},
+    {"objects_encrypted", 2'000},
+    {"objects_expired", 500},
+    {"sign_on.admitted", 3'000},
+    {"sign_on.refused", 7'000},
+    {"object_upgrades", 20},
+};
+
+WorkloadKind object_workload() {
+  return {.name = "the S3 clients",
+          .is_in = [](const Scenario& scenario) { return scenario.objects.clients > 0; },
+          .make = make_workload<ObjectLoad>,
+          .on_real_servers = true,
+          .verifies = "every object was read",
+          .draw = draw_object_load,
+          .floors = {std::begin(kObjectFloors), std::end(kObjectFloors)},
+          .ceilings = {{"objects_undecided", 10}}};
 }
 
 }  // namespace dogfs::sim

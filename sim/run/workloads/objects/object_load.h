@@ -12,11 +12,8 @@
 #include <vector>
 
 #include "core/env/task.h"
-#include "sim/check/floors.h"
 #include "sim/check/s3/settings.h"
-#include "sim/check/service/sample.h"
-#include "sim/check/violation.h"
-#include "sim/run/scenario/scenario.h"
+#include "sim/run/workloads/workload.h"
 
 namespace dogfs {
 class Env;
@@ -28,30 +25,28 @@ class Client;
 namespace dogfs::sim {
 
 struct BucketRun;
-class Machines;
-class Recording;
 class SignOnLoad;
 
-class ObjectLoad {
+class ObjectLoad final : public WorkloadRun {
  public:
-  ObjectLoad(Machines& machines, const Scenario& scenario);
-  ~ObjectLoad();
+  explicit ObjectLoad(const RunContext& run);
+  ~ObjectLoad() override;
 
   // Makes the users, and starts gateways and clients.
-  void start();
+  void start() override;
   // Faults may come: the clients run, and the cluster has the newest version.
   // Also, no request from before an upgrade is under way: it is several entries, and may not be
   // cut.
-  bool is_set_up() const;
-  void stop() { stopping_ = true; }
-  bool ended() const { return running_ == 0; }
-  void verify();
-  bool verified() const { return verified_; }
+  bool started() const override;
+  void stop() override { stopping_ = true; }
+  bool ended() const override { return running_ == 0; }
+  void verify() override;
+  bool verified() override { return verified_; }
 
-  void judge(Violations& violations);
-  void count(Tally& tally) const;
-  void record(Recording& recording) const;
-  void sample(std::vector<Sample>& samples) const;
+  void judge(const RunEvidence& evidence) override;
+  void count(Tally& tally) const override;
+  void record(Recording& recording) const override;
+  void sample(std::vector<Sample>& samples) const override;
 
  private:
   Task<> gateway_main(Env& env, uint32_t number);
@@ -64,6 +59,7 @@ class ObjectLoad {
   BucketRun& bucket_for(uint32_t client);
   BucketRun& add_bucket();
 
+  const RunContext& run_;
   Machines& machines_;
   const Objects load_;
   const model::Site site_;

@@ -2,12 +2,15 @@
 
 #include <algorithm>
 #include <functional>
+#include <iterator>
 
 #include "core/env/nursery.h"
 #include "nodes/client/group_admin.h"
 #include "sim/check/groups/merged_log.h"
 #include "sim/check/reads/pins.h"
-#include "sim/run/cluster/machines.h"
+#include "sim/run/faults/drawn_faults.h"
+#include "sim/run/workloads/encryption/encryption_mutants.h"
+#include "sim/run/workloads/encryption/master_key_mutants.h"
 
 namespace dogfs::sim {
 namespace {
@@ -18,25 +21,38 @@ Task<> insist_on_upgrade(Env& env, nodes::GroupAdmin& admin) {
   while (!co_await admin.upgrade(false)) co_await env.sleep(kReadLoadPause);
 }
 
+// In a third of the runs. Some clusters begin at a version that writes shard files of format 1.
+void draw_reading(const Random& of_run, Scenario& scenario) {
+  Random random = of_run.fork("reading");
+  if (!random.chance(1, 3)) return;
+  scenario.reading.clients = random.chance(1, 4) ? 2 : 1;
+  scenario.reading.think = draw_duration(random, 300ms, 1s);
+  if (scenario.objects.clients == 0 && random.chance(1, 3))
+    scenario.cluster.version = metadata::kPlacementsVersion - 1;
+  scenario.reading.encrypted = !scenario.cluster.version && random.chance(2, 3);
+}
+
 }  // namespace
 
-ReadLoad::ReadLoad(Machines& machines, const Scenario& scenario, Violations& violations)
-    : machines_(machines),
-      load_(scenario.reading),
-      record_{.violations = violations,
-              .clock = machines,
-              .deletion_grace = scenario.cluster.deletion_grace,
-              .durable = scenario.expect.durable && scenario.within_budget,
-              .usual_cell_bytes = scenario.cluster.cell_bytes,
-              .encrypted = scenario.reading.encrypted && machines.simulated() != nullptr},
+ReadLoad::ReadLoad(const RunContext& run)
+    : run_(run),
+      machines_(run.machines),
+      load_(run.scenario.reading),
+      record_{.violations = run.violations,
+              .clock = machines_,
+              .operations = run.operations,
+              .deletion_grace = run.scenario.cluster.deletion_grace,
+              .durable = run.scenario.expect.durable && run.scenario.within_budget,
+              .usual_cell_bytes = run.scenario.cluster.cell_bytes,
+              .encrypted = run.scenario.reading.encrypted && machines_.simulated() != nullptr},
       verified_(load_.clients),
-      upgrades_(load_.clients > 0 && scenario.objects.clients == 0 && scenario.cluster.version) {
-  if (record_.encrypted) keys_.emplace(*machines.simulated(), load_.until, record_);
+      upgrades_(run.scenario.objects.clients == 0 && run.scenario.cluster.version) {
+  if (record_.encrypted) keys_.emplace(*machines_.simulated(), load_.until, record_);
   for (uint32_t i = 0; i < load_.clients; ++i)
     hosts_.push_back(
-        machines.add(Machines::Part::kUser, [this, i](Env& env) { return client_main(env, i); }));
+        machines_.add(Machines::Part::kUser, [this, i](Env& env) { return client_main(env, i); }));
   if (record_.encrypted && record_.durable)
-    rewrites_.emplace(*machines.simulated(), load_.until, record_);
+    rewrites_.emplace(*machines_.simulated(), load_.until, record_);
 }
 
 void ReadLoad::start() {
@@ -45,17 +61,19 @@ void ReadLoad::start() {
   for (const std::string& host : hosts_) machines_.boot(host);
 }
 
-bool ReadLoad::verified() const {
+bool ReadLoad::verified() {
   if (rewrites_ && !rewrites_->verified()) return false;
   return (!keys_ || keys_->verified()) && std::ranges::all_of(verified_, std::identity());
 }
 
-void ReadLoad::judge_pins(const MergedLog& log, Instant faults_until) {
+void ReadLoad::judge(const RunEvidence& evidence) {
+  if (keys_) keys_->judge();
+  if (evidence.log == nullptr || !evidence.log->is_whole()) return;
+  const MergedLog& log = *evidence.log;
   const PinnedRun run{.failures = record_.pinned_failures,
                       .committed_at = [&log](LogIndex index) { return log.committed_at(index); },
-                      .faults_until = faults_until};
-  if (load_.clients > 0 && log.is_whole())
-    record_.tally["long_pins"] = check_pins(run, log.commands(), record_.violations);
+                      .faults_until = Instant(run_.scenario.faults_until)};
+  record_.tally["long_pins"] = check_pins(run, log.commands(), record_.violations);
 }
 
 void ReadLoad::count(Tally& tally) const {
@@ -82,8 +100,10 @@ Task<> ReadLoad::run_reader(Env& env, nodes::Client& client, uint32_t number) {
     const bool upgrades = upgrades_ && number == 0;
     co_await reader.open_lasting(upgrades);
     if (upgrades) co_await upgrade(env);
+    reader.report_as(hosts_[number]);
     for (; !verifying_; co_await env.sleep(load_.think))
       if (machines_.now() < Instant(load_.until)) co_await reader.step();
+    reader.report_as({});
     if (record_.durable) co_await reader.read_undisturbed();
   }
   co_await env.sleep(kReadLoadPause);  // holds are released
@@ -98,6 +118,38 @@ Task<> ReadLoad::upgrade(Env& env) {
     return insist_on_upgrade(env, admin);
   });
   upgrades_ = false;
+}
+
+constexpr Floor kReadFloors[] = {
+    {"open_reads", 150'000},
+    {"open_reads.format_1", 2'000},
+    {"open_reads.relocations", 4'000},
+    {"open_reads.refused_after_change", 2'000},
+    {"open_reads.in_shared_frames", 40'000},
+    {"open_reads.bytes_ahead", 250'000'000},
+    {"open_reads.bytes_repeated", 18'000'000},
+    {"open_files_cut", 2'500},
+    {"pinned_reads.after_grace", 500},
+    {"long_pins", 120},
+    {"open_reads.encrypted", 30'000},
+    {"files_rewritten", 500},
+    {"versions_rewritten", 100},
+    {"key_streams_judged", 200},
+    {"encryption_probes", 700},
+    {"unwarned_puts", 300},
+    {"master_keys_rotated", 120},
+    {"key_mishaps", 150},
+};
+
+WorkloadKind read_workload() {
+  return {.name = "the readers of open files",
+          .is_in = [](const Scenario& scenario) { return scenario.reading.clients > 0; },
+          .make = make_workload<ReadLoad>,
+          .on_real_servers = true,
+          .verifies = "every open file was read",
+          .draw = draw_reading,
+          .floors = {std::begin(kReadFloors), std::end(kReadFloors)},
+          .mutants = {encryption_mutants(), rewrite_mutants(), master_key_mutants()}};
 }
 
 }  // namespace dogfs::sim

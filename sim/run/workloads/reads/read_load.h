@@ -7,48 +7,42 @@
 #include <string>
 #include <vector>
 
-#include "sim/run/scenario/scenario.h"
 #include "sim/run/workloads/encryption/key_load.h"
 #include "sim/run/workloads/encryption/rewrite_load.h"
 #include "sim/run/workloads/reads/reader.h"
+#include "sim/run/workloads/workload.h"
 
 namespace dogfs::sim {
 
-class Machines;
-class MergedLog;
-
-class ReadLoad {
+class ReadLoad final : public WorkloadRun {
  public:
   // Only a simulated cluster can have the encrypted directory.
-  ReadLoad(Machines& machines, const Scenario& scenario, Violations& violations);
+  explicit ReadLoad(const RunContext& run);
 
-  void start();
+  void start() override;
   // In a cluster that began at an old version: the lasting files are stored, and it is upgraded.
-  bool is_set_up() const { return !upgrades_; }
+  bool started() const override { return !upgrades_; }
   // The clients change no file any more.
-  void stop() {
+  void stop() override {
     load_.until = {};
     if (rewrites_) rewrites_->stop();
   }
   // The clients read the files that nobody has disturbed, and close all.
-  void verify() {
+  void verify() override {
     verifying_ = true;
     if (keys_) keys_->verify();
-    if (rewrites_) rewrites_->stop();
   }
-  bool verified() const;
-  void count(Tally& tally) const;
-  // Looks at the disks of an encrypted run.
-  void judge() {
-    if (keys_) keys_->judge();
-  }
-  void judge_pins(const MergedLog& log, Instant faults_until);
+  bool verified() override;
+  void count(Tally& tally) const override;
+  // The pins, and the disks of an encrypted run.
+  void judge(const RunEvidence& evidence) override;
 
  private:
   Task<> client_main(Env& env, uint32_t number);
   Task<> run_reader(Env& env, nodes::Client& client, uint32_t number);
   Task<> upgrade(Env& env);
 
+  const RunContext& run_;
   Machines& machines_;
   Reading load_;
   ReadRecord record_;

@@ -72,13 +72,15 @@ Task<Result<Reader::File>> Reader::store(std::string path, bool small, bool in_b
             .cell_bytes = options.cell_bytes != 0 ? options.cell_bytes : record_.usual_cell_bytes};
   file.favourite = {random_.below(size), random_.between(1, 4096)};
   nodes::MemorySource source(file.bytes);
-  CO_TRY_VOID(co_await client_.put(file.path, source, std::move(options)));
+  CO_TRY_VOID(co_await timed_change("put " + file.path,
+                                    client_.put(file.path, source, std::move(options))));
   co_return file;
 }
 
 Task<Result<Reader::Opened>> Reader::open(File file, bool pinned) {
-  CO_TRY(handle,
-         co_await client_.open(file.path, {.hold = pinned, .customer_key = file.customer_key}));
+  CO_TRY(handle, co_await record_.operations.timed(
+                     {host_, "open_other", false, "open " + file.path},
+                     client_.open(file.path, {.hold = pinned, .customer_key = file.customer_key})));
   if (handle->length() != file.bytes.size())
     record_.violations.add(Oracle::kWrongBytes, "{} was opened with {} bytes, and has {}",
                            file.path, handle->length(), file.bytes.size());
@@ -132,7 +134,9 @@ Task<> Reader::pin_and_drop() {
   *file->disturbed = true;
   bool dropped = false;
   if (pin_random_.chance(1, 2))
-    dropped = (co_await client_.remove(file->path, false, true)).has_value();
+    dropped =
+        (co_await timed_change("remove " + file->path, client_.remove(file->path, false, true)))
+            .has_value();
   else
     dropped = (co_await store(file->path, true, false, {})).has_value();
   if (dropped) opened->dropped = record_.clock.now();
@@ -173,7 +177,8 @@ Task<Result<void>> Reader::change_bytes(File& file) {
   if (kind < 3) co_return co_await extend(file);
   *std::exchange(file.disturbed, std::make_shared<bool>(false)) = true;
   if (kind == 3) {
-    CO_TRY_VOID(co_await client_.remove(file.path, false, true));
+    CO_TRY_VOID(
+        co_await timed_change("remove " + file.path, client_.remove(file.path, false, true)));
     file.path.clear();
   } else if (kind == 4) {
     CO_TRY(other, co_await store(file.path, random_.chance(1, 2), random_.chance(1, 2),
@@ -186,7 +191,8 @@ Task<Result<void>> Reader::change_bytes(File& file) {
             ? 0
             : std::min<uint64_t>(file.bytes.size(), draw_border(random_, file.bytes.size(),
                                                                 file.cell_bytes, file.joints));
-    CO_TRY_VOID(co_await client_.truncate(file.path, length));
+    CO_TRY_VOID(
+        co_await timed_change("truncate " + file.path, client_.truncate(file.path, length)));
     file.bytes = file.bytes.slice(0, length);
     ++record_.tally["open_files_cut"];
     co_return co_await extend(file);
@@ -201,8 +207,10 @@ Task<Result<void>> Reader::extend(File& file) {
   if (record_.encrypted && file.bytes.size() > kExtendedUpTo) co_return Result<void>();
   if (!record_.encrypted && (file.bytes.size() > kExtendedUpTo || random_.chance(1, 2))) {
     more = make_bytes(random_.between(8, 16 << 10), ++record_.last_number | uint64_t{1} << 63);
-    CO_TRY(appender, co_await client_.open_append(file.path, {}));
-    CO_TRY_VOID(co_await appender->append(more));
+    CO_TRY(appender,
+           co_await record_.operations.timed({host_, "open_other", false, "open " + file.path},
+                                             client_.open_append(file.path, {})));
+    CO_TRY_VOID(co_await timed_change("append to " + file.path, appender->append(more)));
   } else {
     CO_TRY(source, co_await store(new_path(), random_.chance(1, 2),
                                   !record_.encrypted || random_.chance(2, 3), file.customer_key));
@@ -210,7 +218,8 @@ Task<Result<void>> Reader::extend(File& file) {
       if (auto opened = co_await open(source)) keep(*std::move(opened));
     }
     *source.disturbed = true;
-    CO_TRY_VOID(co_await client_.concatenate(file.path, {source.path}));
+    CO_TRY_VOID(co_await timed_change("concatenate " + file.path,
+                                      client_.concatenate(file.path, {source.path})));
     more = source.bytes;
   }
   file.joints.push_back(file.bytes.size());
@@ -236,7 +245,9 @@ Task<> Reader::read_some(Opened opened, Random random) {
 }
 
 Task<bool> Reader::read(Opened opened, ec::ByteRange range) {
-  const auto got = co_await opened.file->read(range.offset, range.length);
+  const auto got =
+      co_await record_.operations.timed({host_, "open_read", false, "read " + opened.version.path},
+                                        opened.file->read(range.offset, range.length));
   const File& file = opened.version;
   check_open_read(
       {file.path, file.bytes, range.offset, range.length, *file.disturbed, record_.durable}, got,

@@ -15,6 +15,7 @@
 #include "sim/check/floors.h"
 #include "sim/check/reads/pins.h"
 #include "sim/check/violation.h"
+#include "sim/run/workloads/operation_log.h"
 #include "sim/world/run_clock.h"
 
 namespace dogfs::sim {
@@ -23,6 +24,7 @@ namespace dogfs::sim {
 struct ReadRecord {
   Violations& violations;
   const RunClock& clock;
+  OperationLog& operations;
   Duration deletion_grace{};
   bool durable = true;
   uint32_t usual_cell_bytes = 0;
@@ -36,6 +38,8 @@ class Reader {
  public:
   Reader(Env& env, nodes::Client& client, ReadRecord& record);
 
+  // From now on its operations count as the service of this client; empty: of no client.
+  void report_as(std::string client) { host_ = std::move(client); }
   // Stores and opens the files that stay as they are. `old_format`: for the tally.
   Task<> open_lasting(bool old_format);
   // Reads some open files while it changes a file, and opens that file again.
@@ -80,10 +84,15 @@ class Reader {
   Task<> read_some(Opened opened, Random random);
   Task<bool> read(Opened opened, ec::ByteRange range);
   void note_counts();
+  template <class Answer>
+  Task<Answer> timed_change(std::string text, Task<Answer> call) {
+    return record_.operations.timed({host_, "open_other", true, std::move(text)}, std::move(call));
+  }
 
   Env& env_;
   nodes::Client& client_;
   ReadRecord& record_;
+  std::string host_;
   Random random_;
   Random pin_random_;
   std::vector<File> files_;

@@ -101,7 +101,15 @@ void ScrubTrial::begin(uint64_t scrub_bytes_per_second) {
   limit_ = std::max(Cluster::kScrubEvery, pass) + pass + judging + kRecordedWithin;
 }
 
-bool ScrubTrial::over() {
+void ScrubTrial::verify() {
+  Host& damaged = run_.simulation->injector.damaged();
+  if (run_.scenario.within_budget && !cluster_.is_excused(damaged)) spoil(damaged);
+  begin(run_.scenario.cluster.scrub_bytes_per_second);
+}
+
+bool ScrubTrial::verified() {
+  if (world_.now() < next_look_) return false;
+  next_look_ = world_.now() + 500ms;  // a look reads whole shards
   std::erase_if(unfound_, [this](const HeldShard& shard) { return !census_.is_damaged(shard); });
   if (unfound_.empty()) return true;
   if (world_.now() - began_ < limit_) return false;
@@ -117,6 +125,16 @@ void ScrubTrial::count(Tally& tally) const {
   uint64_t& passed = tally["passing_read_errors"];
   for (const std::string& path : erring_paths_)
     passed += erring_->disk_image().passing_errors().contains(path) ? 1 : 0;
+}
+
+WorkloadKind scrub_workload() {
+  return {
+      .name = "the scrubs",
+      .is_in = [](const Scenario& scenario) { return scenario.cluster.scrub_bytes_per_second > 0; },
+      .make = make_workload<ScrubTrial>,
+      .verifies = "the scrub ended",
+      .verified_within = 24h,  // the trial has its own limit
+      .floors = {{"scrub_shards_found", 500}, {"passing_read_errors", 250}}};
 }
 
 }  // namespace dogfs::sim

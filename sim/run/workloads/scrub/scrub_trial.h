@@ -10,41 +10,43 @@
 #include <vector>
 
 #include "core/base/time.h"
-#include "sim/check/floors.h"
 #include "sim/check/storage/shard_census.h"
+#include "sim/run/workloads/workload.h"
 
 namespace dogfs::sim {
 
-class CensusTaker;
-class Cluster;
-class Host;
-class World;
-
-class ScrubTrial {
+class ScrubTrial final : public WorkloadRun {
  public:
-  // All outlive it.
-  ScrubTrial(World& world, const Cluster& cluster, CensusTaker& census, Violations& violations)
-      : world_(world), cluster_(cluster), census_(census), violations_(violations) {}
+  explicit ScrubTrial(const RunContext& run)
+      : run_(run),
+        world_(run.simulation->world),
+        cluster_(run.simulation->cluster),
+        census_(run.simulation->census),
+        violations_(run.violations) {}
 
+  void verify() override;
+  // True when all spoiled shards are found, or gone; or when the time is over, which is a
+  // violation.
+  bool verified() override;
+  void count(Tally& tally) const override;
+
+ private:
   // Flips a bit in each of a few shard files that the metadata call durable on this host. A few
   // others give passing read errors.
   void spoil(Host& host);
   // Notes what is spoiled now on servers that run, and how long their scrub may take for it.
   void begin(uint64_t scrub_bytes_per_second);
-  // True when all of that is found, or gone; or when its time is over, which is a violation.
-  bool over();
-  void count(Tally& tally) const;
-
- private:
   std::vector<std::string> paths_of(const HeldShard& shard) const;
   void make_reads_fail(Host& host, std::vector<HeldShard> shards);
 
+  const RunContext& run_;
   World& world_;
   const Cluster& cluster_;
   CensusTaker& census_;
   Violations& violations_;
   std::vector<HeldShard> unfound_;
   Instant began_;
+  Instant next_look_;
   Duration limit_{};
   uint64_t spoiled_ = 0;
   Host* erring_ = nullptr;

@@ -8,8 +8,41 @@
 #include "sim/world/host.h"
 
 namespace dogfs::sim {
+namespace {
+
+// One run in eight has a very slow disk, one a server with slow links, and one slow links for all.
+void draw_slowness(const Random& of_run, Scenario& scenario) {
+  Random random = of_run.fork("slowness");
+  const uint64_t kind = random.below(8);
+  if (kind > 2) return;
+  Fault fault;
+  fault.kind = kind == 0 ? FaultKind::kDiskSlow : FaultKind::kClog;
+  fault.victim = kind == 2 ? "chunk:all" : "chunk:any";
+  fault.at = std::chrono::milliseconds(random.between(2000, kind == 2 ? 5000 : 25'000));
+  fault.duration = std::chrono::milliseconds(random.between(7000, 11'000));
+  fault.amount = kind == 2 ? random.between(60, 90) : random.between(300, kind == 0 ? 1000 : 450);
+  scenario.faults.push_back(fault);
+}
+
+}  // namespace
 
 using placement::Slowness;
+
+SlowWatch::SlowWatch(const RunContext& run) : run_(run), cluster_(run.simulation->cluster) {
+  run.simulation->injector.on_fault([this](const Fault& fault, const Host* victim, bool) {
+    if (victim != nullptr) struck(fault, *victim, cluster_.now());
+    return [] {};
+  });
+}
+
+bool SlowWatch::verified() {
+  const std::string server = still_slow(run_.simulation->census.state().cluster_map());
+  if (server.empty()) return true;
+  if (cluster_.now() < deadline_) return false;
+  run_.violations.add({.oracle = Oracle::kSlowServers, .limit = limit_text(kReleasedWithin)},
+                      "{} is sound again, and is still called slow", server);
+  return true;
+}
 
 void SlowWatch::struck(const Fault& fault, const Host& host, Instant now) {
   // The peers of a fault are not known here, and any chunk server may be among them.
@@ -46,7 +79,8 @@ std::string SlowWatch::still_slow(const placement::ClusterMap& map) const {
   return "";
 }
 
-void SlowWatch::judge(const MergedLog& log, Violations& violations) {
+void SlowWatch::judge(const RunEvidence& evidence) {
+  const MergedLog& log = *evidence.log;
   for (const CommittedCommand& committed : log.commands()) {
     const auto* mark = std::get_if<metadata::SetNodeState>(&committed.command.operation);
     if (mark == nullptr || !mark->slow || !committed.response) continue;
@@ -56,9 +90,9 @@ void SlowWatch::judge(const MergedLog& log, Violations& violations) {
     const Host* host = node == nullptr ? nullptr : host_of(*node);
     const Instant when = log.committed_at(committed.position);
     if (slow && host != nullptr && !may_be_slow(*host, when))
-      violations.add({.oracle = Oracle::kSlowServers, .when = when},
-                     "the {} of {} were called slow, and no fault had singled it out",
-                     placement::slowness_name(*mark->slow), node->name);
+      run_.violations.add({.oracle = Oracle::kSlowServers, .when = when},
+                          "the {} of {} were called slow, and no fault had singled it out",
+                          placement::slowness_name(*mark->slow), node->name);
   }
 }
 
@@ -66,6 +100,18 @@ void SlowWatch::count(Tally& tally) const {
   tally["servers_called_slow"] += 0;
   tally["all_chunk_links_slow"] += all_clogged_ ? 1 : 0;
   for (const auto& [name, count] : counts_) tally[name] += count;
+}
+
+WorkloadKind slow_servers_workload() {
+  return {.name = "the slow servers",
+          .is_in = in_every_run,
+          .make = make_workload<SlowWatch>,
+          .verifies = "no server was called slow",
+          .verified_within = 2 * SlowWatch::kReleasedWithin,
+          .draw = draw_slowness,
+          .floors = {{"servers_called_slow", 60},
+                     {"slow_servers_released", 50},
+                     {"all_chunk_links_slow", 40}}};
 }
 
 }  // namespace dogfs::sim

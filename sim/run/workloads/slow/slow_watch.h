@@ -10,36 +10,35 @@
 #include "core/base/time.h"
 #include "core/placement/cluster_map.h"
 #include "core/placement/outliers.h"
-#include "sim/check/floors.h"
 #include "sim/check/groups/merged_log.h"
-#include "sim/check/violation.h"
-#include "sim/run/scenario/scenario.h"
+#include "sim/run/workloads/workload.h"
 
 namespace dogfs::sim {
 
-class Cluster;
-class Host;
-
-class SlowWatch {
+class SlowWatch final : public WorkloadRun {
  public:
   // The longest that a sound server waits for its release, and time for an election.
   static constexpr Duration kReleasedWithin = placement::Outliers::kSoundAfterMax + 20s;
 
-  explicit SlowWatch(const Cluster& cluster) : cluster_(cluster) {}
+  explicit SlowWatch(const RunContext& run);
 
+  void verify() override { deadline_ = cluster_.now() + kReleasedWithin; }
+  bool verified() override;
+  // Judges each mark in the log.
+  void judge(const RunEvidence& evidence) override;
+  void count(Tally& tally) const override;
+
+ private:
   // The fault has taken hold of the host.
   void struck(const Fault& fault, const Host& host, Instant now);
   // The first live chunk server without a lasting fault that is marked slow; empty: none.
   std::string still_slow(const placement::ClusterMap& map) const;
-  // Judges each mark in the log.
-  void judge(const MergedLog& log, Violations& violations);
-  void count(Tally& tally) const;
-
- private:
   const Host* host_of(const placement::Node& node) const;
   bool may_be_slow(const Host& host, Instant when) const;
 
+  const RunContext& run_;
   const Cluster& cluster_;
+  Instant deadline_;
   // When each of these happened first.
   std::map<std::string, Instant> singled_out_;  // by the name of the host
   std::optional<Instant> all_clogged_;

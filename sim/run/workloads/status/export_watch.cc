@@ -30,15 +30,18 @@ Task<> ExportWatch::keep_exporting(Desk desk) {
     if (!co_await desk.client.export_namespace(kept)) continue;
     ++exports_;
     check_exported_names(kept.whole.rows, violations_);
-    if (const uint64_t clock = earliest_clock_(); kept.whole.settings.trash_clock > clock)
+    if (const uint64_t clock = census_.earliest_trash_clock();
+        kept.whole.settings.trash_clock > clock)
       violations_.add(Oracle::kInvariants, "an export has the trash clock {}, and a group only {}",
                       kept.whole.settings.trash_clock, clock);
     if (!first_) first_ = kept.whole;
     last_ = std::move(kept.whole);
   }
+  ended_ = true;
 }
 
-void ExportWatch::judge(Random random) {
+void ExportWatch::judge(const RunEvidence&) {
+  const Random random = cluster_.world().random("imports");
   if (!first_) return;
   try_import_into_groups(*first_, last_, random.fork("groups"), violations_);
   try_import_into_one_group(last_, random.fork("one group"), violations_);
@@ -48,6 +51,16 @@ void ExportWatch::count(Tally& tally) const {
   tally["exports_judged"] = exports_;
   tally["imports_judged"] = first_ ? 1 : 0;
   tally["imports_judged.unpartitioned"] = first_ && !cluster_.partitioned() ? 1 : 0;
+}
+
+WorkloadKind exports_workload() {
+  return {.name = "the exports",
+          .is_in =
+              [](const Scenario& scenario) {
+                return scenario.cluster.groups.count > 1 || scenario.status_every > 0s;
+              },
+          .make = make_workload<ExportWatch>,
+          .floors = {{"imports_judged", 100}, {"imports_judged.unpartitioned", 80}}};
 }
 
 }  // namespace dogfs::sim

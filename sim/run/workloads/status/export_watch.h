@@ -4,37 +4,40 @@
 // run; its coroutine runs in a client that no fault touches.
 
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <utility>
 
 #include "core/base/random.h"
 #include "core/env/task.h"
-#include "sim/check/floors.h"
 #include "sim/check/groups/import_trial.h"
-#include "sim/check/violation.h"
-#include "sim/run/workloads/status/status_watch.h"
+#include "sim/run/cluster/desk.h"
+#include "sim/run/workloads/workload.h"
 
 namespace dogfs::sim {
 
-class ExportWatch {
+class ExportWatch final : public WorkloadRun {
  public:
-  // `earliest_clock` as CensusTaker::earliest_trash_clock.
-  ExportWatch(const Cluster& cluster, std::function<uint64_t()> earliest_clock,
-              Violations& violations)
-      : cluster_(cluster), earliest_clock_(std::move(earliest_clock)), violations_(violations) {}
+  explicit ExportWatch(const RunContext& run)
+      : cluster_(run.simulation->cluster),
+        census_(run.simulation->census),
+        violations_(run.violations) {}
 
-  // Until stop().
-  Task<> keep_exporting(Desk desk);
-  void stop() { stopping_ = true; }
-  void judge(Random random);
-  void count(Tally& tally) const;
+  void faults_begin() override {
+    open_desk(cluster_, "exporter", [this](Desk desk) { return keep_exporting(desk); });
+  }
+  void faults_end() override { stopping_ = true; }
+  bool ended() const override { return ended_; }
+  void judge(const RunEvidence& evidence) override;
+  void count(Tally& tally) const override;
 
  private:
-  const Cluster& cluster_;
-  const std::function<uint64_t()> earliest_clock_;
+  Task<> keep_exporting(Desk desk);
+
+  Cluster& cluster_;
+  CensusTaker& census_;
   Violations& violations_;
   bool stopping_ = false;
+  bool ended_ = false;
   uint64_t exports_ = 0;
   std::optional<WholeExport> first_;
   WholeExport last_;

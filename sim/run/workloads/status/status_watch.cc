@@ -7,6 +7,7 @@
 #include "core/env/nursery.h"
 #include "sim/run/cluster/cluster.h"
 #include "sim/run/cluster/image_disk.h"
+#include "sim/run/workloads/workload.h"
 
 namespace dogfs::sim {
 namespace {
@@ -22,6 +23,25 @@ bool bears_on_shards(const nodes::Finding& finding) {
       "SERVER_SLOW",   "DISK_SLOW"};
   return std::ranges::count(kOthers, finding.code) == 0 && !finding.code.starts_with("MASTER_KEY_");
 }
+
+class Inspector final : public WorkloadRun {
+ public:
+  explicit Inspector(const RunContext& run)
+      : run_(run),
+        status_(
+            run.simulation->cluster, [&run]() -> auto& { return run.simulation->census.state(); },
+            run.violations) {}
+
+  void faults_begin() override {
+    open_desk(run_.machines, "inspector",
+              [this](Desk desk) { return status_.keep_asking(desk, run_.scenario.status_every); });
+  }
+  void count(Tally& tally) const override { status_.count(tally); }
+
+ private:
+  const RunContext& run_;
+  StatusWatch status_;
+};
 
 }  // namespace
 
@@ -100,6 +120,16 @@ Task<> StatusWatch::keep_asking(Desk desk, Duration pause) {
 
 void StatusWatch::count(Tally& tally) const {
   for (const auto& [name, count] : counts_) tally[name] += count;
+}
+
+WorkloadKind status_workload() {
+  return {.name = "the inspections",
+          .is_in = [](const Scenario& scenario) { return scenario.status_every > 0s; },
+          .make = make_workload<Inspector>,
+          .floors = {{"status_whole", 5'000},
+                     {"status_not_whole", 3'000},
+                     {"stops_allowed", 800},
+                     {"stops_refused", 1'500}}};
 }
 
 }  // namespace dogfs::sim

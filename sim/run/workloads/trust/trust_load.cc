@@ -1,5 +1,6 @@
 #include "sim/run/workloads/trust/trust_load.h"
 
+#include <iterator>
 #include <utility>
 
 #include "sim/check/s3/object_paths.h"
@@ -14,15 +15,15 @@ namespace {
 
 // One may wait for seconds in a long attempt.
 constexpr int kIntruders = 2;
-// An election, and a client's attempt at a silent server.
-constexpr Duration kServedAfterHealing = 8s;
 
 }  // namespace
 
-TrustLoad::TrustLoad(World& world, Cluster& cluster, const Guarding& guarding,
+TrustLoad::TrustLoad(World& world, Cluster& cluster, Violations& violations,
+                     const Guarding& guarding,
                      std::function<const metadata::StateMachine&()> metadata)
     : world_(world),
       cluster_(cluster),
+      violations_(violations),
       guarding_(guarding),
       operator_(std::make_unique<SecurityOperator>(world, cluster)),
       scene_(std::make_unique<Scene>(world, cluster, *operator_, std::move(metadata))) {
@@ -36,6 +37,11 @@ TrustLoad::TrustLoad(World& world, Cluster& cluster, const Guarding& guarding,
     intruders_.push_back(&host);
   }
 }
+
+TrustLoad::TrustLoad(const RunContext& run)
+    : TrustLoad(run.simulation->world, run.simulation->cluster, run.violations,
+                run.scenario.guarding,
+                [&run]() -> auto& { return run.simulation->census.state(); }) {}
 
 TrustLoad::~TrustLoad() = default;
 
@@ -61,7 +67,7 @@ Task<> TrustLoad::create_worker(Env& env) {
   set_up_ = true;
 }
 
-void TrustLoad::start() {
+void TrustLoad::faults_begin() {
   operator_->begin_changes(guarding_.move_at, guarding_.change_every);
   running_ = intruders_.size();
   for (Host* host : intruders_) host->boot();
@@ -75,12 +81,13 @@ void TrustLoad::stop() {
 
 bool TrustLoad::ended() const { return running_ == 0 && (!root_keys_ || root_keys_->ended()); }
 
-void TrustLoad::heal() {
-  operator_->heal();
-  healed_ = world_.now() + kServedAfterHealing;
-}
+void TrustLoad::faults_end() { operator_->heal(); }
 
-std::string TrustLoad::unsettled() const { return operator_->unsettled(); }
+std::optional<Violation> TrustLoad::unsettled() const {
+  if (std::string text = operator_->unsettled(); !text.empty())
+    return Violation{Oracle::kLockout, std::move(text)};
+  return std::nullopt;
+}
 
 Task<> TrustLoad::intrude(Env& env, Host& host) {
   Intruder intruder(env, host, *scene_);
@@ -88,11 +95,9 @@ Task<> TrustLoad::intrude(Env& env, Host& host) {
   --running_;
 }
 
-void TrustLoad::judge(const History& history, Violations& violations) const {
-  if (root_keys_) root_keys_->judge(violations);
-  if (!cluster_.keyring().secure()) return;
-  check_trials(cluster_.keyring().history(), violations);
-  check_clients_served(history, healed_, violations);
+void TrustLoad::judge(const RunEvidence&) {
+  if (root_keys_) root_keys_->judge(violations_);
+  if (cluster_.keyring().secure()) check_trials(cluster_.keyring().history(), violations_);
 }
 
 void TrustLoad::count(Tally& tally) const {
@@ -101,6 +106,83 @@ void TrustLoad::count(Tally& tally) const {
   operator_->count(tally);
   if (root_keys_) root_keys_->count(tally);
   count_trials(cluster_.keyring().history(), tally);
+}
+
+constexpr Floor kTrustFloors[] = {
+    {"admitted.user_at_work", 6'000},
+    {"denied.user_without_right", 3'000},
+    {"denied.ended_user", 180},
+    {"denied.withdrawn_right", 200},
+    {"denied.overtaken_decision", 200},
+    {"denied.foreign_session", 160},
+    {"denied.chunk_server_as_client", 500},
+    {"secure_runs", 100},
+    {"runs_with_users", 30},
+    {"moves_to_require", 30},
+    {"tokens_handed", 770},
+    {"renewals", 250},
+    {"revocations", 90},
+    {"servers_readmitted", 310},
+    {"keys_ended", 2'500},
+    {"root_keys_retired", 200},
+    {"denied.retired_root_key", 150},
+    {"authorities_replaced", 130},
+    {"authorities_retired", 110},
+    {"capability_epochs", 1'100},
+    {"admitted.new_server", 290},
+    {"admitted.lost_reply", 220},
+    {"denied.no_key", 330},
+    {"denied.unknown_key", 210},
+    {"denied.other_cluster", 260},
+    {"denied.altered_certificate", 220},
+    {"denied.forged_certificate_field", 150},
+    {"denied.altered_token", 100},
+    {"denied.signed_by_server", 240},
+    {"denied.stolen_chain", 210},
+    {"denied.retired_authority", 100},
+    {"denied.ended_key", 200},
+    {"denied.revoked_server", 140},
+    {"denied.removed_server", 60},
+    {"denied.kept_connection", 200},
+    {"denied.server_beyond_its_role", 180},
+    {"denied.gateway_beyond_its_role", 240},
+    {"denied.user_beyond_its_role", 180},
+    {"denied.relayed_beyond_its_role", 50},
+    {"denied.false_voucher", 200},
+    {"admitted.relayed_admin", 120},
+    {"denied.raft_of_chunk_server", 150},
+    {"denied.raft_of_peer", 200},
+    {"denied.report_for_another", 370},
+    {"denied.chunk_server_poses", 190},
+    {"denied.open_server_poses", 250},
+    {"denied.other_cluster_poses", 230},
+    {"denied.invented_token", 190},
+    {"denied.used_token", 220},
+    {"denied.late_token", 220},
+    {"denied.revoked_token", 250},
+    {"denied.token_of_other_role", 240},
+    {"denied.capability_of_other_client", 50},
+    {"denied.capability_of_other_block", 50},
+    {"denied.capability_of_other_range", 50},
+    {"denied.neighbour_in_pack", 50},
+    {"denied.rebuild_of_other_range", 50},
+    {"denied.shard_replaced", 50},
+    {"denied.receipt_for_repetition", 50},
+    {"denied.receipt_of_other_range", 50},
+    {"denied.receipt_with_forged_length", 40},
+    {"denied.capability_with_forged_kind", 40},
+    {"denied.opening_with_forged_file", 40},
+    {"denied.expired_capability", 20},
+    {"admitted.late_read", 40},
+    {"admitted.late_append", 40},
+    {"admitted.late_upload", 40},
+};
+
+WorkloadKind trust_workload() {
+  return {.name = "the users and intruders",
+          .is_in = in_every_run,
+          .make = make_workload<TrustLoad>,
+          .floors = {std::begin(kTrustFloors), std::end(kTrustFloors)}};
 }
 
 }  // namespace dogfs::sim

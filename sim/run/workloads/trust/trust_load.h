@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "sim/check/trust/trials.h"
-#include "sim/run/cluster/cluster.h"
+#include "sim/run/workloads/workload.h"
 
 namespace dogfs::metadata {
 class StateMachine;
@@ -20,30 +20,28 @@ class RootKeyLoad;
 class SecurityOperator;
 struct Scene;
 
-class TrustLoad {
+class TrustLoad final : public WorkloadRun {
  public:
   // `metadata` gives the metadata as far as they are committed.
-  TrustLoad(World& world, Cluster& cluster, const Guarding& guarding,
+  TrustLoad(World& world, Cluster& cluster, Violations& violations, const Guarding& guarding,
             std::function<const metadata::StateMachine&()> metadata);
-  ~TrustLoad();
-  TrustLoad(const TrustLoad&) = delete;
-  TrustLoad& operator=(const TrustLoad&) = delete;
+  explicit TrustLoad(const RunContext& run);
+  ~TrustLoad() override;
 
   // New servers get tokens from now on, and the user of ordinary clients is created.
-  void set_up();
-  bool is_set_up() const { return set_up_; }
+  void set_up() override;
+  bool is_set_up() const override { return set_up_; }
   // Changes of trust and intrusions begin.
-  void start();
-  void heal();
+  void faults_begin() override;
+  void faults_end() override;
   // Intruders end after the attempt that they are in.
-  void stop();
-  bool ended() const;
-  // Who is still locked out; empty: nobody.
-  std::string unsettled() const;
+  void stop() override;
+  bool ended() const override;
+  // Somebody is still locked out.
+  std::optional<Violation> unsettled() const override;
 
-  // `history` is that of the ordinary clients.
-  void judge(const History& history, Violations& violations) const;
-  void count(Tally& tally) const;
+  void judge(const RunEvidence& evidence) override;
+  void count(Tally& tally) const override;
 
  private:
   Task<> create_worker(Env& env);
@@ -51,6 +49,7 @@ class TrustLoad {
 
   World& world_;
   Cluster& cluster_;
+  Violations& violations_;
   const Guarding guarding_;
   std::unique_ptr<SecurityOperator> operator_;
   std::unique_ptr<Scene> scene_;
@@ -59,7 +58,6 @@ class TrustLoad {
   size_t running_ = 0;
   bool set_up_ = false;
   bool stopping_ = false;
-  Instant healed_ = kNever;
 };
 
 }  // namespace dogfs::sim

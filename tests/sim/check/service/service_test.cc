@@ -3,8 +3,8 @@
 #include <string>
 #include <vector>
 
-#include "sim/check/availability.h"
 #include "sim/check/history.h"
+#include "sim/check/service/progress.h"
 #include "sim/check/service/service_oracles.h"
 #include "sim/check/service/service_record.h"
 #include "sim/check/service/service_table.h"
@@ -135,7 +135,9 @@ TEST_CASE("a gap of refused changes is not blamed on idle clients, nor closed by
   add(0, 5s, Outcome::kDone);
   add(1, 9s, Outcome::kDone);
   Violations violations;
-  check_write_gap(history, Instant(10s), 5s, violations);
+  std::vector<Sample> samples;
+  add_samples(history, samples);
+  check_write_gap(samples, Instant(10s), 5s, violations);
   REQUIRE_EQ(violations.kept().size(), 1);
   CHECK_FALSE(violations.kept().front().text.ends_with(kFewChangesAsked));
 }

@@ -1,0 +1,100 @@
+// The workload of the two operators who move metadata servers in and out of their group, and drain
+// chunk servers. When the faults end, they bring every server back.
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/env/nursery.h"
+#include "sim/run/cluster/desk.h"
+#include "sim/run/workloads/operators/group_operator.h"
+#include "sim/run/workloads/operators/server_operator.h"
+#include "sim/run/workloads/workload.h"
+
+namespace dogfs::sim {
+namespace {
+
+class ServerOperators final : public WorkloadRun {
+ public:
+  explicit ServerOperators(const RunContext& run) : run_(run), cluster_(run.simulation->cluster) {}
+
+  void start() override {
+    open_desk(cluster_, "server-operator", [this](Desk desk) { return work(desk); });
+  }
+  void faults_end() override { bringing_back_ = true; }
+  std::optional<Violation> unsettled() const override {
+    if (brought_back_) return std::nullopt;
+    return Violation{Oracle::kLiveness, "waited in vain until all servers are members and serve"};
+  }
+  void count(Tally& tally) const override {
+    tally["transfers"] = of_group_.transfers;
+    tally["members_added"] = of_group_.additions;
+    tally["members_removed"] = of_group_.removals;
+    tally["members_replaced"] = of_group_.replacements;
+    tally["operator_refused"] = of_group_.refused;
+    tally["operator_unknown"] = of_group_.unknown;
+    tally["drains"] = of_drains_.drains;
+    tally["disk_drains"] = of_drains_.disk_drains;
+    tally["drains_cancelled"] = of_drains_.cancelled;
+    tally["servers_emptied"] = of_drains_.emptied;
+  }
+
+ private:
+  Task<> work(Desk desk) {
+    co_await nursery(desk.env, [&](Nursery& children) {
+      if (run_.scenario.operator_every > 0s) children.spawn(move_members(desk));
+      if (run_.scenario.drain_every > 0s) children.spawn(drain(desk));
+      return children.join();
+    });
+    brought_back_ = true;
+  }
+
+  Task<> move_members(Desk desk) {
+    std::vector<GroupOperator::Server> servers;
+    for (Host* host : cluster_.metadata())
+      servers.push_back({host->name(), cluster_.address_of(*host)});
+    GroupOperator person(desk.env, desk.admin, std::move(servers), of_group_,
+                         [this] { run_.simulation->injector.note_by_hand(); });
+    person.on_removal([this](const std::string& name) { cluster_.keyring().expose(name); });
+    co_await person.work(run_.scenario.operator_every, &bringing_back_);
+    std::vector<std::string> names;
+    for (Host* host : cluster_.metadata())
+      if (!cluster_.is_excused(*host) && !cluster_.is_given_up(*host))
+        names.push_back(host->name());
+    co_await person.bring_back(std::move(names));
+  }
+
+  Task<> drain(Desk desk) {
+    std::vector<std::string> servers;
+    for (Host* host : cluster_.chunk()) servers.push_back(host->name());
+    ServerOperator person(desk.env, desk.admin, std::move(servers), of_drains_);
+    co_await person.work(run_.scenario.drain_every, &bringing_back_);
+    co_await person.let_all_serve();
+  }
+
+  const RunContext& run_;
+  Cluster& cluster_;
+  OperatorCounts of_group_;
+  ServerCounts of_drains_;
+  bool bringing_back_ = false;
+  bool brought_back_ = false;
+};
+
+}  // namespace
+
+WorkloadKind server_operators_workload() {
+  return {.name = "the operators of servers",
+          .is_in =
+              [](const Scenario& scenario) {
+                return scenario.operator_every > 0s || scenario.drain_every > 0s;
+              },
+          .make = make_workload<ServerOperators>,
+          .floors = {{"transfers", 1'500},
+                     {"members_added", 300},
+                     {"members_removed", 300},
+                     {"members_replaced", 200},
+                     {"operator_unknown", 50},
+                     {"disk_drains", 30}}};
+}
+
+}  // namespace dogfs::sim

@@ -1,0 +1,118 @@
+#include "sim/run/workloads/workloads.h"
+
+#include <algorithm>
+#include <ranges>
+
+#include "sim/check/service/progress.h"
+
+namespace dogfs::sim {
+namespace {
+
+constexpr Duration kWorkloadStartsWithin = 30s;
+constexpr Duration kWorkloadEndsWithin = 60s;  // an operation's own limits are below that
+
+}  // namespace
+
+#define WORKLOAD(name) WorkloadKind name##_workload();
+#include "sim/run/workloads/workloads.def"
+#undef WORKLOAD
+
+const std::vector<WorkloadKind>& workload_kinds() {
+  static const std::vector<WorkloadKind> kAll = {
+#define WORKLOAD(name) name##_workload(),
+#include "sim/run/workloads/workloads.def"
+#undef WORKLOAD
+  };
+  return kAll;
+}
+
+Workloads::Workloads(const Scenario& scenario, Machines& machines, Violations& violations,
+                     const Simulation* simulation)
+    : operations_(machines), context_{scenario, machines, violations, operations_, simulation} {
+  for (const WorkloadKind& kind : workload_kinds())
+    if (kind.is_in(scenario) && (simulation != nullptr || kind.on_real_servers))
+      entries_.push_back({&kind, kind.make(context_)});
+}
+
+void Workloads::tell_all(void (WorkloadRun::*phase)()) {
+  for (const Entry& entry : entries_) (*entry.run.*phase)();
+}
+
+std::vector<Workloads::Step> Workloads::starting() {
+  std::vector<Step> steps;
+  steps.reserve(2 * entries_.size());
+  for (const auto& [kind, run] : entries_)
+    steps.push_back({fmt::format("{} were set up", kind->name), kWorkloadStartsWithin,
+                     [&run] { run->set_up(); }, [&run] { return run->is_set_up(); }});
+  for (const auto& [kind, run] : entries_)
+    steps.push_back({fmt::format("{} had started", kind->name), kWorkloadStartsWithin, [] {},
+                     [&run] { return run->started(); }});
+  steps[entries_.size()].begin = [this] { tell_all(&WorkloadRun::start); };
+  return steps;
+}
+
+void Workloads::cut_short() {
+  cut_short_ = context_.machines.now();
+  faults_end();
+  tell_all(&WorkloadRun::stop);
+}
+
+bool Workloads::lack_operations() const {
+  return std::ranges::any_of(entries_,
+                             [](const Entry& entry) { return entry.run->lacks_operations(); });
+}
+
+std::vector<Workloads::Step> Workloads::stopping() {
+  const auto stop = [this] {
+    has_stopped_ = true;
+    tell_all(&WorkloadRun::stop);
+  };
+  const auto ended = [this] {
+    return std::ranges::all_of(entries_, [](const Entry& entry) { return entry.run->ended(); });
+  };
+  return {{"the last operations ended", kWorkloadEndsWithin, stop, ended}};
+}
+
+std::optional<Violation> Workloads::unsettled() const {
+  for (const Entry& entry : entries_)
+    if (auto violation = entry.run->unsettled()) return violation;
+  return std::nullopt;
+}
+
+std::vector<Workloads::Step> Workloads::verifying() {
+  std::vector<Step> steps;
+  steps.reserve(entries_.size());
+  for (const auto& [kind, run] : entries_ | std::views::reverse)
+    steps.push_back({std::string(kind->verifies), kind->verified_within, [&run] { run->verify(); },
+                     [&run] { return run->verified(); }});
+  return steps;
+}
+
+void Workloads::judge(const RunEvidence& evidence) {
+  for (const Entry& entry : entries_) entry.run->judge(evidence);
+  const Expectation& expect = context_.scenario.expect;
+  const std::vector<Sample> all = samples();
+  if (has_stopped_ && cut_short_ == kNever)
+    check_operations(all, expect.operations_min, context_.violations);
+  if (expect.write_gap_max)
+    check_write_gap(all, std::min(Instant(loads_until(context_.scenario)), cut_short_),
+                    *expect.write_gap_max, context_.violations);
+}
+
+void Workloads::count(Tally& tally) const {
+  for (const Entry& entry : entries_) entry.run->count(tally);
+}
+
+std::vector<Sample> Workloads::samples() const {
+  std::vector<Sample> all;
+  for (const Entry& entry : entries_) entry.run->sample(all);
+  operations_.sample(all);
+  return all;
+}
+
+void Workloads::record(Recording& recording) const {
+  for (const Entry& entry : entries_) entry.run->record(recording);
+  operations_.record(recording);
+}
+
+}  // namespace dogfs::sim

@@ -1,0 +1,65 @@
+#pragma once
+// Workloads: all workloads of one run, simulated or beside real servers. It turns their phases into
+// steps for the runner to wait for, and holds all their clients to the scenario's `expect`. Owned
+// by the run; the arguments of its constructor outlive it.
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "sim/run/workloads/workload.h"
+
+namespace dogfs::sim {
+
+// Those of workloads.def, in its order.
+const std::vector<WorkloadKind>& workload_kinds();
+
+class Workloads {
+ public:
+  // The runner calls `begin`, and then polls `is_over` for at most `limit`.
+  struct Step {
+    std::string goal;  // completes "waited in vain until"
+    Duration limit;
+    std::function<void()> begin;
+    std::function<bool()> is_over;
+  };
+
+  // `simulation` is null beside real servers.
+  Workloads(const Scenario& scenario, Machines& machines, Violations& violations,
+            const Simulation* simulation);
+  Workloads(const Workloads&) = delete;
+  Workloads& operator=(const Workloads&) = delete;
+
+  std::vector<Step> starting();
+  void faults_begin() { tell_all(&WorkloadRun::faults_begin); }
+  void faults_end() { tell_all(&WorkloadRun::faults_end); }
+  // Stops operators and clients before their time. `operations_min` is then not demanded.
+  void cut_short();
+  bool lack_operations() const;
+  std::vector<Step> stopping();
+  std::optional<Violation> unsettled() const;
+  std::vector<Step> verifying();
+
+  // Each workload's oracles, then `operations_min` and `write_gap_max`.
+  void judge(const RunEvidence& evidence);
+  void count(Tally& tally) const;
+  std::vector<Sample> samples() const;
+  void record(Recording& recording) const;
+
+ private:
+  struct Entry {
+    const WorkloadKind* kind;
+    std::unique_ptr<WorkloadRun> run;
+  };
+  void tell_all(void (WorkloadRun::*phase)());
+
+  OperationLog operations_;
+  const RunContext context_;
+  std::vector<Entry> entries_;
+  Instant cut_short_ = kNever;
+  bool has_stopped_ = false;
+};
+
+}  // namespace dogfs::sim
