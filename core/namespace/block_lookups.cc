@@ -147,7 +147,8 @@ Result<FileLocation> StateMachine::locate(std::string_view path, Range range,
   TRY(target, resolve(*tables_, path, asker));
   if (!target.entry) return fail(Code::kNotFound, "there is no file {}", shown(path));
   if (target.entry->kind == EntryKind::kDirectory) {
-    return fail(Code::kPrecondition, "{} is a directory, not a file", shown(path));
+    return fail(Code::kPrecondition, Reason::kIsDirectory, "{} is a directory, not a file",
+                shown(path));
   }
   follow_link(*tables_, target);
   return locate(target.entry->file(), range, asker);

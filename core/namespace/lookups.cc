@@ -99,7 +99,8 @@ Result<Listing> StateMachine::list(const ListQuery& query, const Asker* asker) c
   if (!target.entry || (query.directory && query.directory != target.entry->id))
     return fail(Code::kNotFound, "there is no directory {}", shown(path));
   if (target.entry->kind != EntryKind::kDirectory) {
-    return fail(Code::kPrecondition, "{} is a file, not a directory", shown(path));
+    return fail(Code::kPrecondition, Reason::kNotDirectory, "{} is a file, not a directory",
+                shown(path));
   }
   TRY_VOID(check_directory(*tables_, asker, target.entry->id, Access::kRead, path));
   const size_t limit = std::clamp<size_t>(query.limit, 1, limits::kListPageMax);

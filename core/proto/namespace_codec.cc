@@ -1,5 +1,6 @@
 #include "core/proto/namespace_codec.h"
 
+#include "core/base/error_coding.h"
 #include "core/base/limits.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/proto/namespace_fields.h"
@@ -19,9 +20,11 @@ namespace {
 struct Refusal {
   Code code = Code::kInvalid;
   std::string message;
+  uint32_t reason = 0;
   void describe(auto& fields) {
     fields(1, "code", code);
     fields(2, "message", message);
+    fields(3, "reason", reason);
   }
 };
 
@@ -51,7 +54,8 @@ struct Outcome<std::variant<Kinds...>> {
 template <class Value>
 std::string encode_outcome(const Result<Value>& outcome) {
   if (outcome) return WireWriter::bytes_of(Sent<Value>{*outcome});
-  const std::variant<Refusal> refusal = Refusal{outcome.error().code, outcome.error().message};
+  const std::variant<Refusal> refusal =
+      Refusal{outcome.error().code, outcome.error().message, encode_reason(outcome.error())};
   return WireWriter::bytes_of(Sent<std::variant<Refusal>>{refusal});
 }
 
@@ -61,7 +65,7 @@ Result<Result<Value>> decode_outcome(std::string_view bytes, std::string_view wh
   Result<Value> answer = std::visit(
       []<class Kind>(Kind& kind) -> Result<Value> {
         if constexpr (std::is_same_v<Kind, Refusal>) {
-          return fail(Error{kind.code, std::move(kind.message)});
+          return fail(decode_error(kind.code, std::move(kind.message), kind.reason));
         } else {
           return Value(std::move(kind));
         }

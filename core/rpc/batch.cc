@@ -31,7 +31,7 @@ void Batch::add_body(const Buffer& body) {
 
 void Batch::add(const Outgoing& frame, Instant now) {
   FrameHeader header = frame.header;
-  header.deadline_ms = ms_left(frame.deadline, now);
+  if (header.type != FrameType::kResponse) header.deadline_ms = ms_left(frame.deadline, now);
   header.body_crc = body_crc(frame.message.view(), frame.bulk.view(), frame.bulk_crc);
   const HeaderBytes bytes = encode_header(header);
   text_ += as_text(bytes);

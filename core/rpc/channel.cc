@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/error_coding.h"
 #include "core/base/mutation.h"
 #include "core/env/compute.h"
 #include "core/env/deadline.h"
@@ -228,7 +229,8 @@ std::optional<Ending> Channel::receive(Frame frame) {
   if (header.code == 0)
     pending.finish(Reply{std::move(frame.message), std::move(frame.bulk), frame.bulk_crc});
   else
-    pending.finish(fail(Error{static_cast<Code>(header.code), std::string(frame.message.text())}));
+    pending.finish(fail(decode_error(static_cast<Code>(header.code),
+                                     std::string(frame.message.text()), header.deadline_ms)));
   return std::nullopt;
 }
 

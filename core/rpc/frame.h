@@ -66,7 +66,7 @@ struct FrameHeader {
   uint64_t call = 0;         // call id; kCredit: bytes given back
   uint16_t method = 0;       // requests and one-ways
   uint16_t code = 0;         // responses: 0 or a Code; kGoodbye: a Reason
-  uint32_t deadline_ms = 0;  // requests: time that is left
+  uint32_t deadline_ms = 0;  // requests: time that is left; error responses: encode_reason()
   uint32_t message_bytes = 0;
   uint32_t bulk_bytes = 0;
   uint32_t body_crc = 0;

@@ -15,10 +15,12 @@ constexpr Backoff kOverloadBackoff(50ms, 1s);
 
 }  // namespace
 
-Error overload_refusal() { return {Code::kUnavailable, std::string(kOverloaded)}; }
+Error overload_refusal() {
+  return {Code::kUnavailable, std::string(kOverloaded), dogfs::Reason::kOverloaded};
+}
 
 bool is_overload(const Error& error) {
-  return error.is(Code::kUnavailable) && error.message.contains(kOverloaded);
+  return error.is(Code::kUnavailable) && error.is(dogfs::Reason::kOverloaded);
 }
 
 Duration overload_backoff(Random& random, int refusals) {

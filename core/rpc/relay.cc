@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "core/base/error_coding.h"
 #include "core/base/limits.h"
 #include "core/crypto/key.h"
 #include "core/proto/rpc.pb.h"
@@ -72,6 +73,7 @@ Reply wrap_outcome(Result<Reply> outcome) {
   if (outcome) return {.message = std::move(outcome->message), .bulk = {}};
   proto::RelayedError wire;
   wire.set_code(static_cast<uint32_t>(outcome.error().code));
+  wire.set_reason(encode_reason(outcome.error()));
   wire.set_text(outcome.error().message.substr(0, limits::kErrorTextBytesMax));
   return {.message = {}, .bulk = serialize(wire)};
 }
@@ -88,7 +90,8 @@ Result<Result<Reply>> unwrap_outcome(Result<Reply> relayed) {
   if (!parse(relayed->bulk, wire) || wire.code() == 0 ||
       wire.code() > static_cast<uint32_t>(Code::kUnsupported))
     return fail(Code::kUnknown, "the answer to a relayed request cannot be read");
-  return Unwrapped(std::in_place, fail(Error{static_cast<Code>(wire.code()), wire.text()}));
+  return Unwrapped(std::in_place,
+                   fail(decode_error(static_cast<Code>(wire.code()), wire.text(), wire.reason())));
 }
 
 }  // namespace dogfs::rpc

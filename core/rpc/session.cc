@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/error_coding.h"
 #include "core/base/mutation.h"
 #include "core/env/compute.h"
 #include "core/env/deadline.h"
@@ -384,6 +385,7 @@ void Session::respond(uint64_t id, Result<Reply> result) {
     response.bulk_crc = result->bulk_crc;
   } else {
     response.header.code = static_cast<uint16_t>(result.error().code);
+    response.header.deadline_ms = encode_reason(result.error());
     response.message = Buffer::copy(
         std::string_view(result.error().message).substr(0, limits::kErrorTextBytesMax));
   }

@@ -11,6 +11,8 @@
 
 #include <fmt/format.h>
 
+#include "core/base/reason.h"
+
 namespace dogfs::s3 {
 
 enum class ErrorCode : unsigned char {
@@ -92,6 +94,7 @@ struct Error {
   std::string message;
   // Further elements of the error document, such as {"Condition", "If-Match"}.
   std::vector<std::pair<std::string, std::string>> details = {};
+  Reason reason = Reason::kNone;  // for the gateway itself; it is not sent
   bool operator==(const Error&) const = default;
 };
 

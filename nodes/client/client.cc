@@ -197,7 +197,8 @@ Task<Result<Changed>> Client::make_symlink(metadata::CreateEntry link) {
   if (made && made->value.obstacle == metadata::Obstacle::kNotEnabled) {
     auto enabled = co_await session_->execute(metadata::EnableMounts{});
     if (!enabled)
-      co_return fail(Code::kUnavailable, "no link was made: {}", enabled.error().message);
+      co_return fail(Code::kUnavailable, enabled.error(), "no link was made: {}",
+                     enabled.error().message);
     made = co_await session_->execute_for<metadata::InodeChanged>(std::move(link));
   }
   if (!made) co_return fail(std::move(made).error());
@@ -472,7 +473,7 @@ Task<Result<ExportResult>> Client::export_namespace(RowSink& sink) {
                                        Buffer::take(proto::encode_export(question)),
                                        p.options.operation_limit);
     if (!answer && (answer.error().is(Code::kNotFound) || answer.error().is(Code::kUnknown)))
-      co_return fail(Code::kUnavailable, "{}", answer.error().message);
+      co_return fail(answer.error().as(Code::kUnavailable));
     if (!answer) co_return fail(std::move(answer).error());
     CO_TRY(part, proto::decode_export_part(answer->body.text()));
     more = part.more;
@@ -556,7 +557,7 @@ Task<> Client::Parts::ask_status(MetadataServer& server) {
   else if (reply.error().is(Code::kUnsupported) || reply.error().is(Code::kDenied))
     server.status = fail(reply.error());  // a server of another kind does not know the question
   else
-    server.status = fail(Code::kUnavailable, "{}", reply.error().message);
+    server.status = fail(reply.error().as(Code::kUnavailable));
 }
 
 Task<> Client::Parts::ask_all(Nursery& children, std::vector<MetadataServer>& servers) {

@@ -29,8 +29,8 @@ class TreeSteps {
     const auto done = co_await take_directory(from, std::move(to));
     if (done) co_return last_;
     if (!last_.position) co_return fail(done.error());
-    co_return fail(Code::kUnknown, "only a part of {} is done: {}", metadata::shown(from),
-                   done.error().message);
+    co_return fail(Code::kUnknown, done.error(), "only a part of {} is done: {}",
+                   metadata::shown(from), done.error().message);
   }
 
  private:

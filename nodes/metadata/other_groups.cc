@@ -9,6 +9,7 @@
 #include "core/proto/metadata.pb.h"
 #include "nodes/metadata/group_replica.h"
 #include "nodes/metadata/partition/group_directory.h"
+#include "nodes/transport/lost_group.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -23,8 +24,8 @@ constexpr size_t kDirectoriesLookedAtMax = 10'000;
 template <class Message>
 Result<Message> parsed_answer(GroupId group, const Result<Buffer>& answer) {
   if (!answer)
-    return fail(Code::kUnavailable, "metadata group {} does not answer: {}", group,
-                answer.error().message);
+    return fail(group_lost(group, fmt::format("metadata group {} does not answer: {}", group,
+                                              answer.error().message)));
   Message message;
   TRY_VOID(rpc::parse(*answer, message));
   return message;

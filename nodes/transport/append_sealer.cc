@@ -148,7 +148,7 @@ Task<Result<void>> AppendSealer::seal(metadata::FileHandle file, BlockId block, 
     if (sealed.error().is(Code::kNotFound)) co_return Result<void>();
     if (sealed.error().is(Code::kCorrupt)) co_return fail(std::move(sealed).error());
     if (parts_.env.now() + pause + kSealTryLimit > deadline)
-      co_return fail(Code::kUnavailable, "append block {} is not sealed: {}", block,
+      co_return fail(Code::kUnavailable, sealed.error(), "append block {} is not sealed: {}", block,
                      sealed.error().message);
     co_await parts_.env.sleep(pause);
   }

@@ -1,18 +1,27 @@
 #pragma once
-// Recognises the errors that a metadata group without a quorum causes. Errors on the wire have only
-// a code and a text, so these functions read the text. Pure.
+// The errors that a metadata group without a quorum causes. Older clients recognise them by the
+// words "metadata group N", with "has no quorum" or "does not answer". Pure.
 
-#include <string_view>
+#include <string>
+#include <utility>
 
 #include "core/base/error.h"
 #include "core/base/ids.h"
 
 namespace dogfs::nodes {
 
+inline Error group_lost(GroupId group, std::string message) {
+  return {Code::kUnavailable, std::move(message), Reason::kGroupLost, group.value};
+}
+
 // A server has answered that the request needs a group which it cannot reach.
-bool blames_group(const Error& error);
+inline bool blames_group(const Error& error) {
+  return (error.is(Code::kUnavailable) || error.is(Code::kUnknown)) && error.is(Reason::kGroupLost);
+}
+
 // The same, or the caller has found no leader of a group.
-bool lacks_group(const Error& error);
-bool names_group(std::string_view text, GroupId group);
+inline bool lacks_group(const Error& error) {
+  return blames_group(error) || error.is(Reason::kNoGroupLeader);
+}
 
 }  // namespace dogfs::nodes

@@ -31,7 +31,7 @@ constexpr Duration kFailureCountsFor = 4s;
 constexpr Duration kLostGroupLimit = 250ms;
 
 bool blames_other_group(const Error& error, GroupId asked) {
-  return blames_group(error) && !names_group(error.message, asked);
+  return blames_group(error) && error.group != asked.value;
 }
 
 bool worth_another_try(Code code) {
@@ -58,7 +58,7 @@ struct MetadataCalls::Search {
   std::optional<Address> silent;  // did not answer last
   Error last{Code::kUnavailable, "no metadata server was asked"};
   // Later redirects, and the attempt that the deadline cuts short, must not hide this cause.
-  std::optional<std::string> missing_group = {};
+  std::optional<Error> missing_group = {};
   Instant missing_group_heard = {};
 
   Instant end() const { return refused ? refused_deadline : deadline; }
@@ -117,7 +117,7 @@ Task<Result<MetadataAnswer>> MetadataCalls::ask(rpc::Method method, Buffer messa
 void MetadataCalls::note_failure(Search& search) {
   const Instant now = env_.now();
   if (blames_other_group(search.last, search.group)) {
-    search.missing_group = search.last.message;
+    search.missing_group = search.last;
     search.missing_group_heard = now;
     silences_.erase(search.group);
     return;
@@ -162,15 +162,19 @@ std::unexpected<Error> MetadataCalls::give_up(const Search& search, Duration lim
   const Code code = search.doubtful_attempts > 0 ? Code::kUnknown : Code::kUnavailable;
   const bool may_be_done = code == Code::kUnknown && !search.only_reads;
   if (search.missing_group)
-    return fail(code, "{}{}", may_be_done ? "sent, but not confirmed: " : "",
-                *search.missing_group);
+    return fail(code, *search.missing_group, "{}{}", may_be_done ? "sent, but not confirmed: " : "",
+                search.missing_group->message);
   const std::string leader = leader_in_words(search.group);
+  const bool of_group = search.group != kRootGroup || routes_.partitioned();
+  const Error cause =
+      of_group ? Error{code, {}, Reason::kNoGroupLeader, search.group.value} : search.last;
   if (may_be_done)
-    return fail(Code::kUnknown, "sent, but no {} confirmed it within {} ms: {}", leader,
+    return fail(Code::kUnknown, cause, "sent, but no {} confirmed it within {} ms: {}", leader,
                 to_ms(limit), search.last.message);
-  if (rpc::is_overload(search.last)) return fail(code, "{}: {}", leader, search.last.message);
+  if (rpc::is_overload(search.last)) return fail(search.last.in(leader).as(code));
   if (!search.refused || code == Code::kUnknown)
-    return fail(code, "no {} answered within {} ms: {}", leader, to_ms(limit), search.last.message);
+    return fail(code, cause, "no {} answered within {} ms: {}", leader, to_ms(limit),
+                search.last.message);
   std::string reasons;
   for (const Address& server : options_.servers)
     if (const auto reason = rpc_.refusal(server))

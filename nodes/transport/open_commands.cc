@@ -14,7 +14,7 @@ Task<Result<metadata::Reply>> execute_openly(MetadataCalls& calls, metadata::Ope
     command.route = way.route(command.operation);
     auto answer = co_await way.ask(rpc::Method::kMetadataExecute, proto::encode_command(command));
     if (!answer && answer.error().is(Code::kUnknown))
-      co_return fail(Code::kUnavailable, "{}", answer.error().message);
+      co_return fail(answer.error().as(Code::kUnavailable));
     if (!answer) co_return fail(std::move(answer).error());
     CO_TRY(response, proto::decode_response(answer->body.text()));
     if (!way.goes_on(response)) co_return std::move(response);

@@ -115,7 +115,7 @@ class RemoteRebuild {
     parts_.env.log().info("block {} is not rebuilt at {}: {}", block_.block, server_name(shard),
                           error);
     if (error.is(Code::kDenied) && renewable_) denial_ = error.in(server_name(shard));
-    if (error.is(Code::kDeadline)) failure_ = {Code::kUnavailable, error.message};
+    if (error.is(Code::kDeadline)) failure_ = error.as(Code::kUnavailable);
   }
 
   const BlockReader::Parts& parts_;

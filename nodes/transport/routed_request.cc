@@ -28,7 +28,7 @@ Task<Result<void>> RoutedRequest::greet() {
   const auto answer = co_await ask(rpc::Method::kMetadataQuery, proto::encode_query(question));
   if (answer) co_return Result<void>();
   const Error& error = answer.error();
-  co_return fail(error.is(Code::kUnknown) ? Error{Code::kUnavailable, error.message} : error);
+  co_return fail(error.is(Code::kUnknown) ? error.as(Code::kUnavailable) : error);
 }
 
 Task<bool> RoutedRequest::wait(Event& event) {

@@ -122,7 +122,7 @@ Task<Result<void>> Session::open(Duration limit) {
   auto answer = co_await calls_.ask(rpc::Method::kMetadataExecute,
                                     Buffer::take(proto::encode_command(command)), limit);
   if (!answer && answer.error().is(Code::kUnknown))
-    co_return fail(Code::kUnavailable, "no session: {}", answer.error().message);
+    co_return fail(Code::kUnavailable, answer.error(), "no session: {}", answer.error().message);
   if (!answer) co_return fail(std::move(answer).error());
   CO_TRY(response, proto::decode_response(answer->body.text()));
   if (!response) co_return fail(std::move(response).error());
@@ -203,7 +203,7 @@ Task<Result<Session::At<metadata::Answer>>> Session::query(metadata::Query query
     auto answer = co_await way.ask(rpc::Method::kMetadataQuery, proto::encode_query(question));
     // A question that may have been asked in vain changed nothing.
     if (!answer && answer.error().is(Code::kUnknown))
-      co_return fail(Code::kUnavailable, "{}", answer.error().message);
+      co_return fail(answer.error().as(Code::kUnavailable));
     if (!answer) co_return fail(std::move(answer).error());
     auto response = proto::decode_answer(answer->body.text());
     if (response && way.goes_on(*response)) continue;

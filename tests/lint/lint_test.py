@@ -55,6 +55,35 @@ class Table(unittest.TestCase):
                 self.assertEqual(findings(path, text), [])
 
 
+class ErrorTextTest(Table):
+    LEGACY = 'Reason %s(Error e) {\n  if (e.message.contains("full")) return kQuota;\n}\n'
+    bad = [("error text", "nodes/a.cc", "bool f() {\n  " + body + ";\n}\n") for body in [
+        'return done.error().message.contains("quota")',
+        'return error->message\n      .starts_with("the path ")',
+        'return std::string_view(error.message).find("x") != npos',
+        'return error.message.substr(0, 3) == "the"',
+        "return kText != done.error().message",
+        'return strstr(failure.what(), "quota")',
+        "return std::regex_search(error.message, pattern)",
+        'return fmt::to_string(done.error()).contains("quota")',
+        'const std::string& text = done.error().message;\n  return text.ends_with("empty")',
+    ]] + [
+        ("error text", "tools/python/a.py", 'full = "quota" in str(error)\n'),
+        ("error text", "tools/python/a.py", 'full = error.strerror.endswith("quota")\n'),
+        ("error text", "nodes/page/a.js", "if (error.message.includes('quota')) f();\n"),
+        ("error text", "nodes/page/a.js", "if (/quota/.test(error.message)) f();\n"),
+        ("error text", "core/base/error_coding.cc", LEGACY % "other"),
+        ("error text", "core/base/a.cc", LEGACY % "legacy_reason"),
+    ]
+    good = [
+        ("core/base/error_coding.cc", LEGACY % "legacy_reason"),
+        ("sim/run/a.cc", LEGACY % "judge"),
+        ("nodes/a.cc", "bool full = error.is(Reason::kQuota);  // not error.message.contains()\n"),
+        ("nodes/a.cc", "auto shown = error.message.substr(0, 80);\n"),
+        ("nodes/a.cc", "bool same = reply.message.length() == other.message.length();\n"),
+    ]
+
+
 class LayerTest(Table):
     bad = [
         ("layer", "core/raft/a.cc", '#include "core/env/env.h"\n'),

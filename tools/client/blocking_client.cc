@@ -176,7 +176,8 @@ BlockingClient::Entry BlockingClient::stat(const std::string& path) {
 std::string BlockingClient::version(const std::string& path) {
   FileFacts facts = std::move(worker_->call(requests::stat(path)).entries.front());
   if (facts.directory)
-    throw Failure(Code::kPrecondition, fmt::format("{:?} is a directory, not a file", path));
+    throw Failure(Code::kPrecondition, fmt::format("{:?} is a directory, not a file", path),
+                  Reason::kIsDirectory);
   return std::move(facts.version);
 }
 

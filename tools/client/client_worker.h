@@ -25,7 +25,7 @@ class Upload;
 
 template <class T>
 T value_or_throw(Result<T> result) {
-  if (!result) throw Failure(result.error().code, result.error().message);
+  if (!result) throw Failure(result.error().code, result.error().message, result.error().reason);
   if constexpr (!std::is_void_v<T>) return *std::move(result);
 }
 

@@ -122,7 +122,7 @@ Task<Result<void>> prepare_directory(Worker& worker, std::string path, bool pare
   const std::string directory = directory_above(path);
   const auto found = co_await worker.client().attributes(directory);
   if (found && found->kind != metadata::EntryKind::kDirectory)
-    co_return fail(Code::kPrecondition, "{} is a file, not a directory",
+    co_return fail(Code::kPrecondition, Reason::kNotDirectory, "{} is a file, not a directory",
                    metadata::shown(directory));
   // A user may have the right to write a file without the right to see its directory.
   if (found || found.error().is(Code::kDenied)) co_return Result<void>();
@@ -163,7 +163,7 @@ Outcome begin_upload(Worker& worker, std::string path, WriteOptions given) {
   CO_TRY(options, put_options_of(given));
   const auto found = co_await worker.client().attributes(path);
   if (found && found->kind == metadata::EntryKind::kDirectory)
-    co_return fail(Code::kExists, "{} is a directory", metadata::shown(path));
+    co_return fail(Code::kExists, Reason::kIsDirectory, "{} is a directory", metadata::shown(path));
   if (found && given.if_absent)
     co_return fail(Code::kExists, "{} exists already", metadata::shown(path));
   if (!found && found.error().is(Code::kNotFound))

@@ -12,6 +12,7 @@ from collections import namedtuple
 from concurrent.futures import ThreadPoolExecutor
 
 import determinism
+import error_texts
 import layers
 import linters
 import private_names
@@ -32,6 +33,7 @@ _SHAPE_RULES = [
     ("leftover", shape.check_comments),
     ("doctest last", shape.check_doctest),
     ("coroutine", determinism.check_coroutines),
+    ("error text", error_texts.check),
     ("proto map", determinism.check_proto),
 ]
 

@@ -105,6 +105,9 @@ inline constexpr uint32_t kLeaseKindsVersion = 16;
 // From this one on inodes have POSIX ACLs and security attributes.
 inline constexpr uint32_t kProtectionVersion = 16;
 
+// From this version on, a stored refusal includes its reason.
+inline constexpr uint32_t kStoredReasonsVersion = 16;
+
 // The newest that this build understands.
 uint32_t newest_cluster_version();
 

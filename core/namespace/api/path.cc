@@ -56,8 +56,9 @@ Result<> check_name(std::string_view name) {
                 "a name in the path is empty: two slashes follow each other, or one is at the end");
   }
   if (name.size() > limits::kNameBytesMax) {
-    return fail(Code::kTooLarge, "the name {} has {} bytes; at most {} are allowed", shown(name),
-                name.size(), limits::kNameBytesMax);
+    return fail(Code::kTooLarge, Reason::kPathTooLong,
+                "the name {} has {} bytes; at most {} are allowed", shown(name), name.size(),
+                limits::kNameBytesMax);
   }
   if (name == "." || name == "..") {
     return fail(Code::kInvalid,
@@ -75,7 +76,7 @@ Result<> check_name(std::string_view name) {
 
 Result<std::vector<std::string_view>> parse_path(std::string_view path) {
   if (path.size() > limits::kPathBytesMax) {
-    return fail(Code::kTooLarge,
+    return fail(Code::kTooLarge, Reason::kPathTooLong,
                 "the path {} has {} bytes; at most {} are allowed. To reach what lies deeper, move "
                 "a directory on the way to it up",
                 shown(path), path.size(), limits::kPathBytesMax);
@@ -97,7 +98,7 @@ Result<std::vector<std::string_view>> parse_path(std::string_view path) {
     at = end + 1;
   }
   if (names.size() > limits::kPathDepthMax) {
-    return fail(Code::kTooLarge,
+    return fail(Code::kTooLarge, Reason::kPathTooLong,
                 "the path {} has {} levels; at most {} are allowed. To reach what lies deeper, "
                 "move a directory on the way to it up",
                 shown(path), names.size(), limits::kPathDepthMax);

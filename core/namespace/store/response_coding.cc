@@ -2,6 +2,7 @@
 
 #include "core/base/check.h"
 #include "core/base/coding.h"
+#include "core/base/error_coding.h"
 #include "core/base/limits.h"
 
 namespace dogfs::metadata {
@@ -11,6 +12,7 @@ constexpr uint8_t kResponseFormat = 1;
 
 // The first byte behind the format says what follows: an error, or the answer with that number.
 constexpr uint8_t kError = 0;
+constexpr uint8_t kErrorWithReason = 255;
 constexpr uint8_t kContentUploadStarted = 9;  // as UploadStarted, and a mode of content
 template <class Kind>
 constexpr uint8_t kNumber = 0;
@@ -113,7 +115,7 @@ class Reader {
   bool known_format() { return in_.u8() == kResponseFormat || !in_.ok(); }
   Response response() {
     const uint8_t number = in_.u8();
-    if (number == kError) return error();
+    if (number == kError || number == kErrorWithReason) return error(number == kErrorWithReason);
     if (number == kContentUploadStarted) return content_upload();
     Reply reply;
     bad_ = true;
@@ -139,10 +141,11 @@ class Reader {
       reply.emplace<Kind>().describe(*this);
     }
   }
-  Response error() {
+  Response error(bool with_reason) {
     const auto code = static_cast<Code>(in_.u8());
     if (code < Code::kInvalid || code > Code::kUnsupported) bad_ = true;
-    return std::unexpected(Error{code, std::string(in_.text())});
+    std::string message(in_.text());
+    return fail(decode_error(code, std::move(message), with_reason ? in_.u32() : 0));
   }
   Response content_upload() {
     UploadStarted reply;
@@ -228,14 +231,15 @@ class Reader {
 
 }  // namespace
 
-std::string encode_response(const Response& response) {
+std::string encode_response(const Response& response, bool with_reason) {
   Encoder out;
   out.u8(kResponseFormat);
   if (response) {
     std::visit([&](const auto& reply) { Writer(out).answer(reply); }, *response);
   } else {
-    out.u8(kError).u8(static_cast<uint8_t>(response.error().code));
+    out.u8(with_reason ? kErrorWithReason : kError).u8(static_cast<uint8_t>(response.error().code));
     out.text(response.error().message);
+    if (with_reason) out.u32(encode_reason(response.error()));
   }
   return std::move(out).take();
 }

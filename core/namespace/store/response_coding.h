@@ -10,7 +10,8 @@
 
 namespace dogfs::metadata {
 
-std::string encode_response(const Response& response);
+// `with_reason`: from kStoredReasonsVersion on, an error is stored with its reason.
+std::string encode_response(const Response& response, bool with_reason = false);
 // kUnsupported for a format this build does not know, kCorrupt for bytes that are no response.
 Result<Response> decode_response(std::string_view bytes);
 

@@ -228,7 +228,9 @@ void Tables::put(ClientId client, const SessionRow& row) {
   write(key::session(client), encode(row));
 }
 void Tables::put(ClientId client, RequestId request, const Response& response) {
-  write(key::result(client, request), encode_response(response));
+  const bool with_reason =
+      !response && settings().settings.cluster_version >= kStoredReasonsVersion;
+  write(key::result(client, request), encode_response(response, with_reason));
 }
 void Tables::put(Slot slot, const SlotRow& row) { write(key::slot(slot), encode(row)); }
 void Tables::put(Slot slot, OutboxKind kind, uint64_t id, const OutboxRow& row) {

@@ -64,10 +64,13 @@ s3::Error refusal_of(ObjectOutcome outcome) {
     case ObjectOutcome::kStale:
     case ObjectOutcome::kAppending: break;
   }
-  return {kSlowDown, "Other requests keep changing this key or its bucket; try again"};
+  return {kSlowDown,
+          "Other requests keep changing this key or its bucket; try again",
+          {},
+          Reason::kStaleDecision};
 }
 
-bool is_stale(const s3::Error& error) { return error == refusal_of(ObjectOutcome::kStale); }
+bool is_stale(const s3::Error& error) { return error.reason == Reason::kStaleDecision; }
 
 ChangedVersion version_of(metadata::ObjectChanged changed) {
   return {std::move(changed.version), changed.delete_marker, changed.modified};

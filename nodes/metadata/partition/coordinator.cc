@@ -175,7 +175,7 @@ Task<> Coordinator::lock_in(GroupId group, LockRequest request, Running& running
   if (!told) {
     // The error of a group without a quorum takes precedence over that of a slow group.
     if (told.error().is(Code::kPrecondition))
-      locked = fail(Code::kUnavailable, "{}", told.error().message);
+      locked = fail(told.error().as(Code::kUnavailable));
     else if (locked || directory_.is_missed(group))
       locked = fail(directory_.unanswered(group, told.error()));
     co_return;

@@ -3,6 +3,7 @@
 #include "core/proto/metadata.pb.h"
 #include "core/rpc/client.h"
 #include "nodes/metadata/raft/leader_replies.h"
+#include "nodes/transport/lost_group.h"
 
 namespace dogfs::nodes {
 
@@ -80,7 +81,8 @@ bool GroupDirectory::may_be_starting(GroupId group) const {
 
 Result<void> GroupDirectory::check_not_missed(GroupId group) const {
   if (!is_missed(group)) return {};
-  return fail(Code::kUnavailable, "metadata group {} has no quorum; see: dogfs status", group);
+  return fail(
+      group_lost(group, fmt::format("metadata group {} has no quorum; see: dogfs status", group)));
 }
 
 void GroupDirectory::restart_patience() {
@@ -135,13 +137,13 @@ Duration GroupDirectory::patience_with(GroupId group) const {
 
 Error GroupDirectory::unanswered(GroupId group, const Error& cause) const {
   if (is_missed(group))
-    return {
-        Code::kUnavailable,
+    return group_lost(
+        group,
         fmt::format("the request needs metadata group {}, which has no quorum; see: dogfs status",
-                    group)};
-  return {Code::kUnavailable,
-          fmt::format("the request needs metadata group {}, which does not answer: {}", group,
-                      cause.message)};
+                    group));
+  return group_lost(
+      group, fmt::format("the request needs metadata group {}, which does not answer: {}", group,
+                         cause.message));
 }
 
 std::optional<GroupId> GroupDirectory::missed_coordinator(const metadata::Tables& tables) const {
@@ -152,9 +154,9 @@ std::optional<GroupId> GroupDirectory::missed_coordinator(const metadata::Tables
 
 Error GroupDirectory::locked_out(const metadata::Tables& tables) const {
   if (const auto missed = missed_coordinator(tables))
-    return {Code::kUnavailable, fmt::format("the request needs rows that are locked by metadata "
-                                            "group {}, which has no quorum; see: dogfs status",
-                                            *missed)};
+    return group_lost(*missed, fmt::format("the request needs rows that are locked by metadata "
+                                           "group {}, which has no quorum; see: dogfs status",
+                                           *missed));
   return {Code::kUnavailable,
           fmt::format("other transactions keep rows of metadata group {} locked; try again",
                       tables.group().slots.group())};

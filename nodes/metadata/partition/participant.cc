@@ -66,7 +66,7 @@ Result<void> Participant::check_not_stuck(const metadata::TransactionId& transac
   for (const auto& [other, lock] : tables.locks())
     if (other != transaction && directory_.is_missed(other.coordinator) &&
         lock.claim.conflicts_with(claim))
-      return fail(Code::kPrecondition, "{}", directory_.locked_out(tables).message);
+      return fail(directory_.locked_out(tables).as(Code::kPrecondition));
   return {};
 }
 

@@ -66,14 +66,13 @@ Task<Result<void>> ReadAttempts::repeat(std::function<Task<Result<bool>>()> atte
     if (done && !surveys()) co_return Result<void>();
     if (!stale_ && !parts_.group.leading())
       co_return fail(Code::kNotLeader, "this server leads the group no more");
-    if (parts_.env.now() > end && !obstacle_.empty())
-      co_return fail(Code::kUnavailable, "{}", obstacle_);
+    if (parts_.env.now() > end && obstacle_) co_return fail(*obstacle_);
     if (parts_.env.now() > end)
       co_return fail(Code::kUnavailable,
                      "the metadata groups kept changing while they were read; try again");
     // No writer is held while the read itself has to wait.
-    if (!obstacle_.empty()) release();
-    if (obstacle_.empty() && !stale_) go_on_after_change();
+    if (obstacle_) release();
+    if (!obstacle_ && !stale_) go_on_after_change();
     if (attempts_in_phase_ >= kFreeAttempts || stale_)
       co_await parts_.env.sleep(kPauseBetweenReads);
   }
@@ -85,7 +84,7 @@ void ReadAttempts::begin() {
     since_[group] = std::max(since_[group], server->group().state().applied());
   since_[parts_.group.id()] = parts_.group.state().applied();
   confirmed_.clear();
-  obstacle_.clear();
+  obstacle_.reset();
 }
 
 void ReadAttempts::go_on_after_change() {
@@ -110,7 +109,7 @@ metadata::Moment ReadAttempts::own_moment() const {
 
 Task<bool> ReadAttempts::hindered(metadata::Hindrance hindrance) {
   if (!hindrance.locked) co_return false;
-  obstacle_ = parts_.directory.locked_out(parts_.group.state().tables()).message;
+  obstacle_ = parts_.directory.locked_out(parts_.group.state().tables());
   const MetadataGroup::Waiter waiter(parts_.group);
   co_await parts_.group.stepped().wait_for(kOwnLockWait);
   co_return false;

@@ -73,7 +73,7 @@ class ReadAttempts {
   // Of the present attempt.
   std::map<GroupId, LogIndex> since_;
   std::map<GroupId, LogIndex> confirmed_;
-  std::string obstacle_;  // not empty: it met a lock
+  std::optional<Error> obstacle_;  // it met a lock
 };
 
 }  // namespace dogfs::nodes

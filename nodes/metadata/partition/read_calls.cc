@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/error_coding.h"
 #include "core/namespace/store/groups/packing.h"
 #include "core/proto/namespace_codec.h"
 
@@ -52,9 +53,12 @@ std::string encode_read_reply(const ReadReply& reply) {
                          .slots = reply.slots,
                          .applied = reply.applied,
                          .clock = reply.clock,
-                         .obstacle = reply.obstacle,
+                         .obstacle = reply.obstacle ? reply.obstacle->message : "",
                          .rows = reply.rows};
-  if (reply.share) {
+  if (reply.obstacle) {
+    // The format has no field for the reason, and older readers ignore the answer of a locked read.
+    packed.answer = proto::encode_answer(fail(*reply.obstacle));
+  } else if (reply.share) {
     packed.notes = reply.share->notes;
     packed.answer = proto::encode_answer(reply.share->answer);
   }
@@ -63,12 +67,16 @@ std::string encode_read_reply(const ReadReply& reply) {
 
 Result<ReadReply> decode_read_reply(std::string_view bytes) {
   TRY(packed, metadata::unpack<PackedReadReply>(bytes));
-  ReadReply reply{
-      packed.state,          packed.slots, packed.applied, packed.clock, std::move(packed.obstacle),
-      std::move(packed.rows)};
+  ReadReply reply{packed.state, packed.slots, packed.applied,
+                  packed.clock, {},           std::move(packed.rows)};
+  if (reply.state == ReadState::kLocked)
+    reply.obstacle = decode_error(Code::kUnavailable, std::move(packed.obstacle), 0);
   if (!packed.answer) return reply;
   TRY(answer, proto::decode_answer(*packed.answer));
-  reply.share = {std::move(answer), std::move(packed.notes)};
+  if (reply.obstacle && !answer)
+    reply.obstacle = std::move(answer).error();
+  else
+    reply.share = {std::move(answer), std::move(packed.notes)};
   return reply;
 }
 

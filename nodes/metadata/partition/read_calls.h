@@ -90,8 +90,8 @@ struct ReadReply {
   ReadState state = ReadState::kSteady;
   metadata::SlotRange slots = {};
   LogIndex applied = {};
-  uint64_t clock = 0;         // of the trash
-  std::string obstacle = {};  // of kLocked: the text of the error
+  uint64_t clock = 0;                  // of the trash
+  std::optional<Error> obstacle = {};  // of kLocked
   std::optional<metadata::ReadSet> rows = {};
   std::optional<metadata::Share> share = {};
 };

@@ -91,7 +91,7 @@ Result<ReadReply> ReadServer::read_now(const ReadRequest& request) {
   TRY_VOID(done);
   if (!hindrance) return reply;
   reply.state = hindrance->locked ? ReadState::kLocked : ReadState::kChanged;
-  if (hindrance->locked) reply.obstacle = directory_.locked_out(tables).message;
+  if (hindrance->locked) reply.obstacle = directory_.locked_out(tables);
   return reply;
 }
 

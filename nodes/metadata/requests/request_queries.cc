@@ -11,7 +11,6 @@
 #include "nodes/metadata/security/audit.h"
 #include "nodes/metadata/security/issuer.h"
 #include "nodes/metadata/security/keys/key_keeper.h"
-#include "nodes/metadata/security/rights/pending_rights.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -160,7 +159,7 @@ Task<Result<rpc::Reply>> RequestService::answer_jointly(rpc::Peer peer, metadata
   if (!read) co_return redirect_or(std::move(read).error());
   const metadata::QueryResponse& response = *read;
   if (!response && response.error().is(Code::kUnavailable) &&
-      (response.error().message == rights::rights_are_pending().message ||
+      (response.error().is(Reason::kRightsPending) ||
        parts_.keys.watch().expects_successor(parts_.group)))
     co_return fail(response.error());
   co_return reply({}, proto::encode_answer(response), false);

@@ -1,6 +1,5 @@
 // The functions of dogfs/c.h that wait for a call and read its results.
 #include <algorithm>
-#include <array>
 #include <cstring>
 #include <exception>
 
@@ -9,25 +8,13 @@
 namespace dogfs::c {
 namespace {
 
-// Servers tell these cases apart only by their messages, which end with a fixed text.
-struct FinerStatus {
-  std::string_view ending;
-  int status;
-};
-constexpr std::array<FinerStatus, 7> kFinerStatuses{{
-    {" exists and is a file, not a directory", DOGFS_EXISTS},
-    {" is a file, not a directory", DOGFS_NOT_DIRECTORY},
-    {" is a file; a directory cannot take its place", DOGFS_NOT_DIRECTORY},
-    {" is a directory", DOGFS_IS_DIRECTORY},
-    {" is a directory, not a file", DOGFS_IS_DIRECTORY},
-    {" is a directory; a file cannot take its place", DOGFS_IS_DIRECTORY},
-    {" is not empty", DOGFS_NOT_EMPTY},
-}};
-
 int finer_status(const Error& error, int otherwise) {
-  for (const FinerStatus& finer : kFinerStatuses)
-    if (error.message.ends_with(finer.ending)) return finer.status;
-  return otherwise;
+  switch (error.reason) {
+    case Reason::kNotDirectory: return DOGFS_NOT_DIRECTORY;
+    case Reason::kIsDirectory: return DOGFS_IS_DIRECTORY;
+    case Reason::kNotEmpty: return DOGFS_NOT_EMPTY;
+    default: return otherwise;
+  }
 }
 
 int status_of(const Error& error) {
@@ -71,7 +58,7 @@ void settle_if_thrown(dogfs_call& call, const std::function<void()>& work) {
     settle(call, fail({killed.code(), killed.what()}));
     call.status = DOGFS_KILLED;
   } catch (const Failure& failure) {
-    settle(call, fail({failure.code(), failure.what()}));
+    settle(call, fail({failure.code(), failure.what(), failure.reason()}));
   } catch (const std::exception& other) {  // such as no memory, or no thread
     settle(call, fail({Code::kIo, other.what()}));
   } catch (const KilledForGood&) {

@@ -20,16 +20,20 @@
 #include <vector>
 
 #include "core/base/code.h"
+#include "core/base/reason.h"
 
 namespace dogfs {
 
 class Failure : public std::runtime_error {
  public:
-  Failure(Code code, const std::string& message) : std::runtime_error(message), code_(code) {}
+  Failure(Code code, const std::string& message, Reason reason = Reason::kNone)
+      : std::runtime_error(message), code_(code), reason_(reason) {}
   Code code() const { return code_; }
+  Reason reason() const { return reason_; }
 
  private:
   Code code_;
+  Reason reason_;
 };
 
 // Only in a simulated cluster (dogfs/sim.h): a fault has killed the program before this call. Its

@@ -21,15 +21,14 @@ std::unexpected<Error> plain_file_refused(std::string_view path) {
 }
 
 std::unexpected<Error> plain_put_refused(std::string_view path) {
-  return fail(Code::kUnsupported,
+  return fail(Code::kUnsupported, Reason::kNeedsEncryption,
               "{} lies in an encrypted directory, and its bytes came unencrypted; put it again, "
               "with a client of this release or a later one",
               shown(path));
 }
 
-// The refusal has no code of its own, and released servers word it the same way.
 bool is_plain_put_refusal(const Error& error) {
-  return error.is(Code::kUnsupported) && error.message.contains("its bytes came unencrypted");
+  return error.is(Code::kUnsupported) && error.is(Reason::kNeedsEncryption);
 }
 
 }  // namespace dogfs::metadata

@@ -128,7 +128,8 @@ Result<Target> find_target(const Tables& tables, const EntryContext& entry,
   if (!place.entry && operation.create) return make_target(tables, entry, operation);
   if (!place.entry) return fail(Code::kNotFound, "there is no file {}", shown(operation.path));
   if (place.entry->kind == EntryKind::kDirectory) {
-    return fail(Code::kPrecondition, "{} is a directory, not a file", shown(operation.path));
+    return fail(Code::kPrecondition, Reason::kIsDirectory, "{} is a directory, not a file",
+                shown(operation.path));
   }
   auto row = tables.file(place.entry->file());
   CHECK(row.has_value(), "file {} has a name and no row", place.entry->id);

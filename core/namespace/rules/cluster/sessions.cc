@@ -51,7 +51,7 @@ Response answer_once(Tables& tables, const Command& command, SessionRow& session
   }
   Response response = execute();
   if (response ? std::holds_alternative<Unfinished>(*response)
-               : response.error().message == outdated_preconditions().message)
+               : response.error().is(Reason::kOutdatedClearance))
     return response;
   tables.put(command.client, command.request, response);
   ++session.results;

@@ -73,7 +73,8 @@ Response remove_directory(Tables& tables, const EntryContext& entry, const Remov
                           const Resolved& target, KeyPlace& marker) {
   if (!looks_empty(tables, target.entry->id)) {
     if (operation.recursive) return file_by_file(operation.path);
-    return fail(Code::kPrecondition, "the directory {} is not empty", shown(operation.path));
+    return fail(Code::kPrecondition, Reason::kNotEmpty, "the directory {} is not empty",
+                shown(operation.path));
   }
   if (History(tables, marker).current()) {
     TRY_VOID(check_new_version(tables, entry, marker));

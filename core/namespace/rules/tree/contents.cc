@@ -39,7 +39,8 @@ Result<Found> find_file(const Tables& tables, const EntryContext& entry, std::st
   TRY(place, resolve(tables, path, entry.asker));
   if (!place.entry) return fail(Code::kNotFound, "there is no file {}", shown(path));
   if (place.entry->kind == EntryKind::kDirectory) {
-    return fail(Code::kPrecondition, "{} is a directory, not a file", shown(path));
+    return fail(Code::kPrecondition, Reason::kIsDirectory, "{} is a directory, not a file",
+                shown(path));
   }
   if (follows) follow_link(tables, place);
   auto row = tables.file(place.entry->file());

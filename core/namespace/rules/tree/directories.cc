@@ -72,7 +72,7 @@ Result<Reached> reach(const Tables& tables, const Asker* asker, std::string_view
   out.last = DentryRow{.kind = EntryKind::kDirectory, .id = kRootDirectory, .home = {}};
   for (const auto name : names) {
     if (out.last->kind == EntryKind::kFile) {
-      return fail(Code::kPrecondition,
+      return fail(Code::kPrecondition, Reason::kNotDirectory,
                   "{} cannot exist: one of the names before the last is a file, not a directory",
                   shown(path));
     }
@@ -94,17 +94,18 @@ bool empty(const Tables& tables, InodeId directory) {
 Result<> check_target(const Tables& tables, const Rename& operation, const DentryRow& from,
                       const DentryRow& target) {
   if (target.kind == EntryKind::kDirectory && from.kind == EntryKind::kFile) {
-    return fail(Code::kExists, "{} is a directory; a file cannot take its place",
-                shown(operation.to));
+    return fail(Code::kExists, Reason::kIsDirectory,
+                "{} is a directory; a file cannot take its place", shown(operation.to));
   }
   if (target.kind == EntryKind::kFile && from.kind == EntryKind::kDirectory) {
-    return fail(Code::kExists, "{} is a file; a directory cannot take its place",
-                shown(operation.to));
+    return fail(Code::kExists, Reason::kNotDirectory,
+                "{} is a file; a directory cannot take its place", shown(operation.to));
   }
   const bool versioned = versioned_place(tables, operation.to, true).has_value();
   if (target.kind == EntryKind::kDirectory &&
       !(versioned ? looks_empty(tables, target.id) : empty(tables, target.id))) {
-    return fail(Code::kPrecondition, "the directory {} is not empty", shown(operation.to));
+    return fail(Code::kPrecondition, Reason::kNotEmpty, "the directory {} is not empty",
+                shown(operation.to));
   }
   return {};
 }
@@ -315,7 +316,8 @@ Response apply(Tables& tables, const EntryContext& entry, const Remove& operatio
                 shown(operation.path));
   }
   if (tree && !operation.recursive) {
-    return fail(Code::kPrecondition, "the directory {} is not empty", shown(operation.path));
+    return fail(Code::kPrecondition, Reason::kNotEmpty, "the directory {} is not empty",
+                shown(operation.path));
   }
   TRY_VOID(check_unlocked(tables, entry, target.entry, operation.path));
   if (!operation.forever) {

@@ -46,7 +46,7 @@ Result<Resolved> file_place(const Tables& tables, const EntryContext& entry,
                             const PlaceWanted& wanted) {
   TRY(target, resolve(tables, wanted.path, entry.asker));
   if (target.root() || (target.entry && target.entry->kind == EntryKind::kDirectory)) {
-    return fail(Code::kExists, "{} is a directory", shown(wanted.path));
+    return fail(Code::kExists, Reason::kIsDirectory, "{} is a directory", shown(wanted.path));
   }
   TRY_VOID(check_not_in_trash(tables, wanted.path));
   TRY_VOID(check_not_in_packs(tables, wanted.path));

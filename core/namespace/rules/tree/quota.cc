@@ -70,7 +70,8 @@ Error refusal(const Tables& tables, InodeId directory, const std::string& most,
   const auto path = path_of(tables, directory);
   return {Code::kNoSpace,
           fmt::format("{} may hold {}, has {}, and this needs {} more; see: dogfs quota {}",
-                      path.value_or("a directory above"), most, used, more, path.value_or("PATH"))};
+                      path.value_or("a directory above"), most, used, more, path.value_or("PATH")),
+          Reason::kQuota};
 }
 
 Result<> check_one(const Tables& tables, InodeId directory, const Growth& growth) {
@@ -139,7 +140,8 @@ Response apply(Tables& tables, const EntryContext& entry, const SetQuota& operat
     return fail(Code::kNotFound, "there is no directory {}", shown(operation.path));
   }
   if (target.entry->kind != EntryKind::kDirectory) {
-    return fail(Code::kPrecondition, "{} is a file, not a directory", shown(operation.path));
+    return fail(Code::kPrecondition, Reason::kNotDirectory, "{} is a file, not a directory",
+                shown(operation.path));
   }
   DirectoryRow row = *tables.directory(target.entry->id);
   row.quota = operation.quota;

@@ -94,7 +94,7 @@ Result<void> check_move_target(Authoriser& authoriser, const metadata::Rename& o
   if (operation.no_replace || there->kind == EntryKind::kFile)
     return fail(Code::kExists, "{} is there already", shown(to));
   if (!looks_empty(authoriser.tables(), there->id))
-    return fail(Code::kPrecondition, "the directory {} is not empty", shown(to));
+    return fail(Code::kPrecondition, Reason::kNotEmpty, "the directory {} is not empty", shown(to));
   return check_no_settings(authoriser, there->id, to);
 }
 

@@ -51,7 +51,8 @@ bool has_pending_rights(const metadata::Tables& tables, const KnownUser* user) {
 Error rights_are_pending() {
   return {Code::kUnavailable,
           "the rights of this access key are being changed, and a metadata group waits for the "
-          "outcome; try again, or see: dogfs status"};
+          "outcome; try again, or see: dogfs status",
+          Reason::kRightsPending};
 }
 
 }  // namespace dogfs::nodes::rights

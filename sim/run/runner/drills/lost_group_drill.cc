@@ -253,7 +253,8 @@ class LostGroupDrill {
     const Duration waited = desk.env.now() - begun;
     ++stage_.tally()["drill_waiters_judged"];
     if (!done && waited <= kCallerLimit + kLateBy &&
-        nodes::names_group(done.error().message, lost_))
+        (nodes::lacks_group(done.error()) && done.error().group == lost_.value &&
+         done.error().message.contains(fmt::format("metadata group {}", lost_))))
       co_return;
     stage_.violations().add(Oracle::kLiveness,
                             "{} needs metadata group {}, and must fail within {} ms and name it; "

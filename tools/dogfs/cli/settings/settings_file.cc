@@ -107,6 +107,7 @@ void Settings::refuse(const std::string& key, const std::string& why) const {
 const nlohmann::json* Settings::find(const std::string& key, IsType is_type,
                                      const char* type) const {
   if (!has(key)) {
+    if (file_->error_.empty()) file_->lacks_key_ = true;
     refuse(key, "is missing");
     return nullptr;
   }
@@ -226,7 +227,7 @@ Result<std::vector<std::string>> SettingsFile::finish() const {
     warnings.push_back(fmt::format("{} unknown keys are ignored in all", unknown));
   if (error_.empty()) return warnings;
   // A key is often missing because it is misspelt.
-  if (error_.ends_with(" is missing") && !warnings.empty())
+  if (lacks_key_ && !warnings.empty())
     return fail(Code::kInvalid, "{} ({})", error_, fmt::join(warnings, "; "));
   return fail(Code::kInvalid, "{}", error_);
 }

@@ -99,6 +99,7 @@ class SettingsFile {
   std::unique_ptr<nlohmann::json> root_;
   std::vector<Object> objects_;
   std::string error_;
+  bool lacks_key_ = false;  // the error is a missing key
 };
 
 }  // namespace dogfs::tool
