@@ -73,7 +73,7 @@ dogfs_library(procedures          nodes/client/procedures          LINK node_cli
 dogfs_library(recovery_procedures nodes/client/procedures/recovery LINK node_client namespace nlohmann_json::nlohmann_json)
 
 # What is wrong with a cluster, for its command line and its console.
-dogfs_library(health      nodes/health     LINK node_client nlohmann_json::nlohmann_json)
+dogfs_library(health      nodes/health     LINK procedures nlohmann_json::nlohmann_json)
 
 # What HTTP and S3 say, and the gateway that speaks them for a client.
 dogfs_library(http        core/http        LINK base)

@@ -26,7 +26,7 @@ bool is_one_of(const Operation& operation) {
 // These operations change only the root group's own rows. The other groups follow its cluster map.
 bool is_of_root_group(const Operation& operation) {
   return is_one_of<CreateCluster, RegisterNode, SetNodeState, SetNodeSpace, RegisterClient,
-                   RaiseIncarnation, RecordRollback, ChangeTrust>(operation);
+                   RaiseIncarnation, RecordRollback, ChangeTrust, AnnounceMount>(operation);
 }
 
 struct Rehearsal {
@@ -92,7 +92,8 @@ Response execute_in_group(Tables& tables, EntryContext entry, const Command& com
   const Operation& operation = command.operation;
   const bool root = tables.group().slots.group() == kRootGroup;
   if (is_of_root_group(operation) && !root) return Elsewhere{};
-  if (is_of_root_group(operation) || is_one_of<StepGroup, ExpireSession, FollowImport>(operation))
+  if (is_of_root_group(operation) ||
+      is_one_of<StepGroup, ExpireSession, FollowImport, EvictMount>(operation))
     return execute_command(tables, entry, command);
   if (auto imported = import_into_group(tables, entry, operation)) return *std::move(imported);
   if (is_one_of<BeginImport, ImportRows, FinishImport>(operation))  // of an earlier release

@@ -5,6 +5,7 @@
 #include "core/namespace/rules/encryption/key_ring.h"
 #include "core/namespace/rules/objects/object_reads.h"
 #include "core/namespace/rules/objects/request_checks.h"
+#include "core/namespace/rules/posix/mounts.h"
 #include "core/namespace/rules/tree/layouts.h"
 #include "core/namespace/state_machine.h"
 #include "core/namespace/store/tables.h"
@@ -51,6 +52,9 @@ QueryResponse StateMachine::answer(const Query& query, const Asker* asked_by) co
       return found;
     }
     QueryResponse operator()(const InodeQuery& q) { return machine.inspect(q, asker); }
+    QueryResponse operator()(const LeasesQuery& q) {
+      return list_leases(*machine.tables_, asker, q);
+    }
     QueryResponse operator()(const MapQuery& q) {
       return machine.cluster_map().changes_since(q.since);
     }

@@ -30,6 +30,7 @@
 #include "core/namespace/rules/posix/claims.h"
 #include "core/namespace/rules/posix/directory_times.h"
 #include "core/namespace/rules/posix/entries.h"
+#include "core/namespace/rules/posix/mounts.h"
 #include "core/namespace/rules/posix/writes.h"
 #include "core/namespace/rules/tree/contents.h"
 #include "core/namespace/rules/tree/directories.h"
@@ -104,6 +105,7 @@ Response execute_command(Tables& tables, const EntryContext& entry, const Comman
   const Clearance* clearance = command.client && command.clearance ? &*command.clearance : nullptr;
   if (clearance != nullptr && !preconditions_hold(tables, *clearance) && !MUTANT("M220"))
     return fail(outdated_preconditions());
+  if (auto fence = fence_of(tables, entry, command.operation)) return *std::move(fence);
   NameRecorder names(tables);
   Response response = std::visit(
       [&](const auto& op) { return dogfs::metadata::apply(tables, entry, op); }, command.operation);

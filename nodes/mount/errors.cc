@@ -23,6 +23,7 @@ int errno_of(metadata::Obstacle obstacle) {
     case kFileTooLarge: return EFBIG;
     case kAppending: return EBUSY;
     case kClaimLost:
+    case kEvicted:
     case kNeedsKey:
     case kNeedsBlocks:
     case kChanged:

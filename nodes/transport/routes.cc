@@ -25,6 +25,11 @@ RouteKey key_of_request(const Request& request) {
     return {.slot = slot_of(request.from)};
   } else if constexpr (std::is_same_v<Request, metadata::RenewClaims>) {
     return {.slot = request.claims.empty() ? Slot() : slot_of(request.claims.front().file)};
+  } else if constexpr (std::is_same_v<Request, metadata::RevokeClaim>) {
+    return {.slot = slot_of(request.claim.file)};
+  } else if constexpr (std::is_same_v<Request, metadata::EvictMount> ||
+                       std::is_same_v<Request, metadata::LeasesQuery>) {
+    return {.slot = Slot(static_cast<uint16_t>(request.first_slot))};
   } else if constexpr (requires { request.inode.file; }) {
     if constexpr (requires { request.path; })
       if (!request.path.empty()) return {.path = request.path};

@@ -323,6 +323,9 @@ void Checker::execute(size_t number) {
   if (const auto* claimed = answer_as<metadata::InodeChanged>(committed);
       claimed != nullptr && std::holds_alternative<metadata::ClaimFile>(command.operation))
     uploads_.emplace(claimed->claim, Upload{.client = command.client, .directory = {}});
+  if (const auto* revoked = std::get_if<metadata::RevokeClaim>(&command.operation);
+      revoked != nullptr && answer_as<metadata::Done>(committed) != nullptr)
+    uploads_.erase(revoked->claim);
   if (is_early_copy_step(committed)) {
     uploads_.emplace(answer_as<metadata::UploadStarted>(committed)->file,
                      Upload{.client = command.client, .directory = {}});

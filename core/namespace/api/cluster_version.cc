@@ -110,6 +110,9 @@ bool needs_mounts(const Kind& op) {
 
 template <class Kind>
 bool needs_admission([[maybe_unused]] const Kind& op) {
+  if constexpr (requires { op.guards; }) {
+    if (!op.guards.empty()) return true;
+  }
   return false;
 }
 

@@ -104,6 +104,8 @@ inline constexpr uint32_t kLeaseKindsVersion = 16;
 
 // From this one on inodes have POSIX ACLs and security attributes.
 inline constexpr uint32_t kProtectionVersion = 16;
+// From this version on mounts are listed and evicted, and expired locks can be regained.
+inline constexpr uint32_t kRegainedLocksVersion = 16;
 
 // From this version on, a stored refusal includes its reason.
 inline constexpr uint32_t kStoredReasonsVersion = 16;

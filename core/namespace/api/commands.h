@@ -27,6 +27,7 @@
 #include "core/namespace/api/operations/files.h"
 #include "core/namespace/api/operations/groups.h"
 #include "core/namespace/api/operations/inodes.h"
+#include "core/namespace/api/operations/mounts.h"
 #include "core/namespace/api/operations/objects.h"
 #include "core/namespace/api/operations/repair.h"
 #include "core/namespace/api/operations/replies.h"

@@ -372,6 +372,7 @@ using Answers = OneOf<void
 #define ANSWER(type, ...) , type
 #include "core/namespace/api/leases.h"
 #include "core/namespace/api/operations/table.def"
+#include "core/namespace/api/posix/lease_queries.h"
                       >;
 }  // namespace detail
 struct Answer : detail::Answers {

@@ -17,6 +17,9 @@ enum PosixBit : uint16_t {
   kHasLink = 512,
   kHasHeld = 1024,
   kHasWriter = 2048,
+  kHasLockChanges = 8192,
+  kHasLapsedLocks = 16384,
+  kHasClaimedPath = 32768,
 };
 constexpr uint8_t kSealedPieceBit = 4;  // beside the kind
 
@@ -28,7 +31,10 @@ uint64_t posix_bits(const FileRow& file) {
          bit(row.type != FileType::kRegular, kHasType) | bit(row.lingers, kHasLingering) |
          bit(row.claims > 0, kHasClaims) | bit(!row.locks.empty(), kHasLocks) |
          bit(!row.links.empty(), kHasLinks) | bit(row.link.has_value(), kHasLink) |
-         bit(!row.held.empty(), kHasHeld) | bit(row.writer != 0, kHasWriter);
+         bit(!row.held.empty(), kHasHeld) | bit(row.writer != 0, kHasWriter) |
+         bit(row.lock_changes > 0, kHasLockChanges) |
+         bit(!row.lapsed_locks.empty(), kHasLapsedLocks) |
+         bit(!row.claimed_path.empty(), kHasClaimedPath);
 }
 
 void put_item(Encoder& out, const FileHandle& file) {
@@ -169,6 +175,9 @@ void put_posix(Encoder& out, const FileRow& file) {
   if (row.link) put_item(out, *row.link);
   put_items(out, row.held);
   if (row.writer != 0) out.u64(row.writer);
+  if (row.lock_changes > 0) put_number(out, row.lock_changes);
+  put_items(out, row.lapsed_locks);
+  if (!row.claimed_path.empty()) put_text(out, row.claimed_path);
 }
 
 void read_posix(RowReader& in, FileRow& file) {
@@ -189,7 +198,34 @@ void read_posix(RowReader& in, FileRow& file) {
   if (bits & kHasLink) read_item(in, row.link.emplace());
   if (bits & kHasHeld) read_items(in, limits::kUploadsMax, row.held);
   if (bits & kHasWriter) row.writer = in.plain().u64();
+  if (bits & kHasLockChanges) row.lock_changes = in.number();
+  if (bits & kHasLapsedLocks) read_items(in, limits::kLocksPerFileMax, row.lapsed_locks);
+  if (bits & kHasClaimedPath) row.claimed_path = in.text(1, limits::kPathBytesMax);
   if (bits == 0 || bits != posix_bits(file) || (row.lingers && !file.awaits_readers)) in.refuse();
+}
+
+void put_mount(Encoder& out, const SessionRow& session) {
+  out.u8(session.evicted ? 1 : 0).u8(session.mount ? 1 : 0);
+  if (!session.mount) return;
+  const MountDescription& mount = session.mount->description;
+  out.u64(mount.token).i64(session.mount->heard.nanoseconds);
+  for (const auto* text : {&mount.host, &mount.mount_point, &mount.path, &session.mount->user})
+    put_text(out, *text);
+}
+
+void read_mount(RowReader& in, SessionRow& session) {
+  session.evicted = in.number_up_to(1) == 1;
+  if (in.number_up_to(1) == 0) {
+    if (!session.evicted) in.refuse();
+    return;
+  }
+  MountRow& row = session.mount.emplace();
+  MountDescription& mount = row.description;
+  mount.token = in.plain().u64();
+  row.heard = {in.plain().i64()};
+  for (auto* text : {&mount.host, &mount.mount_point, &mount.path})
+    *text = in.text(0, kMountTextBytesMax);
+  row.user = in.text(0, limits::kUserNameBytesMax);
 }
 
 std::string encode(const TimesRow& row) {

@@ -11,4 +11,8 @@ namespace dogfs::metadata {
 void put_posix(Encoder& out, const FileRow& file);
 void read_posix(RowReader& in, FileRow& file);
 
+// The end of the row of a session that is listed as a mount, or is evicted.
+void put_mount(Encoder& out, const SessionRow& session);
+void read_mount(RowReader& in, SessionRow& session);
+
 }  // namespace dogfs::metadata

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "core/namespace/api/operations/mounts.h"
 #include "core/namespace/api/posix/inode_status.h"
 
 namespace dogfs::metadata {
@@ -80,9 +81,21 @@ struct PosixRow {
   uint64_t writer = 0;               // of a version that is not finished (WriteInode::writer)
   bool lingers = false;              // it was removed a moment ago, and a mount may have it open
   uint32_t sharers = 0;              // of a span: the pieces and HeldBytes that name it
+  // The locks of expired claims, oldest first, until another owner gets a lock in their way.
+  std::vector<FileLock> lapsed_locks = {};
+  uint64_t lock_changes = 0;      // tells a mount whether other mounts have used the locks
+  std::string claimed_path = {};  // of a claim, for display
 
   bool is_linked() const { return link || !links.empty(); }
   bool operator==(const PosixRow&) const = default;
+};
+
+// The part of a session's row that lists the session as a mount.
+struct MountRow {
+  MountDescription description;
+  std::string user;
+  WallTime heard;
+  bool operator==(const MountRow&) const = default;
 };
 
 // Lies apart from the directory's row, which other groups may hold copies of.

@@ -497,7 +497,9 @@ Result<VersionIdRow> decode(std::string_view bytes) {
 std::string encode(const SessionRow& session) {
   Encoder out = begin_row();
   out.id(session.epoch).id(session.acknowledged_below).u32(session.results);
-  if (session.holder != 0) out.u64(session.holder);
+  const bool is_mount = session.evicted || session.mount;
+  if (session.holder != 0 || is_mount) out.u64(session.holder);
+  if (is_mount) put_mount(out, session);
   return std::move(out).take();
 }
 
@@ -510,7 +512,10 @@ Result<SessionRow> decode(std::string_view bytes) {
   row.results = in.plain().u32();
   if (in.good() && !in.plain().at_end()) {
     row.holder = in.plain().u64();
-    if (row.holder == 0) in.refuse();
+    if (in.good() && !in.plain().at_end())
+      read_mount(in, row);
+    else if (row.holder == 0)
+      in.refuse();
   }
   return in.finish(row, "session");
 }

@@ -304,6 +304,8 @@ struct SessionRow {
   RequestId acknowledged_below;
   uint32_t results = 0;  // result rows
   uint64_t holder = 0;   // as Clearance::holder; 0: it was opened without a key
+  bool evicted = false;
+  std::optional<MountRow> mount = {};
   bool operator==(const SessionRow&) const = default;
 };
 

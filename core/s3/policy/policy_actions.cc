@@ -77,7 +77,8 @@ constexpr std::string_view kMinioBucketActionNames =
     "ForceDeleteBucket GetBucketQOS ListenBucketNotification ListenNotification PutBucketQOS ";
 constexpr std::string_view kClusterActionNames =
     "CreatePolicy CreateUser DeletePolicy DeleteUser DrainServer ListUsers ManageEncryptionKeys "
-    "ManageMetadataGroups ManageSecurity Prometheus ServerInfo SetQuota SetStoragePolicy "
+    "ManageMetadataGroups ManageMounts ManageSecurity Prometheus ServerInfo SetQuota "
+    "SetStoragePolicy "
     "SharedMount ";
 
 std::vector<PolicyAction> list_policy_actions() {

@@ -100,6 +100,9 @@ constexpr auto kRoutes = std::to_array<Route>({
     {"POST", "drain", drain_servers, "admin:DrainServer", {"", "servers:array plan:boolean"}},
     {"POST", "drain/cancel", keep_servers, "admin:DrainServer", {"", "servers:array"}},
 
+    {"GET", "mounts", list_mounts, "admin:ManageMounts"},
+    {"POST", "mounts/evict", evict_mount, "admin:ManageMounts", {"", "mount:string"}},
+
     {"GET", "metadata-groups", list_metadata_groups, "admin:ServerInfo"},
     {"POST", "metadata-groups/split", split_metadata_group, "admin:ManageMetadataGroups",
      {"", "group:number at:number plan:boolean"}},

@@ -22,6 +22,12 @@ struct AuditSubject {
   Found operator()(const metadata::ClaimFile&) const { return std::nullopt; }
   Found operator()(const metadata::RenewClaims&) const { return std::nullopt; }
   Found operator()(const metadata::LockFile&) const { return std::nullopt; }
+  Found operator()(const metadata::RegainLocks&) const { return std::nullopt; }
+  Found operator()(const metadata::AnnounceMount&) const { return std::nullopt; }
+  Found operator()(const metadata::RevokeClaim&) const { return std::nullopt; }
+  Found operator()(const metadata::EvictMount& op) const {
+    return {{"/", fmt::format("mount {}", op.mount.value)}};
+  }
   Found operator()(const metadata::MoveEntry& op) const { return {{op.from, "to " + op.to}}; }
   Found operator()(const metadata::LinkEntry& op) const {
     return {{op.path, "from " + op.linked.opening.path}};

@@ -7,6 +7,9 @@ using namespace metadata;  // all that follows is of it
 
 namespace {
 
+constexpr FileHandle kExampleClaim{InodeId(4), InodeId(5)};
+constexpr FileLock kExampleLock{InodeId(7), 8, true, LockType::kShared, 9, 10, 11};
+
 InodeName inode_name(Distinct& next) {
   return {next, next, {next.text("/path"), next.text("ticket")}};
 }
@@ -91,7 +94,16 @@ Examples<Operation> mount_operation_examples() {
           {"end_lingering", EndLingering{{FileHandle{next, next}, {}}}},
           {"start_upload.for_file", StartUpload{.for_file = inode_name(next)}},
           {"hold_file.contents", HoldFile{.contents = next}},
-          {"begin_import.mounts", BeginImport{.serves_mounts = true}}};
+          {"begin_import.mounts", BeginImport{.serves_mounts = true}},
+          {"announce_mount", AnnounceMount{{1, "host", "/mnt", "/path"}, true}},
+          {"evict_mount", EvictMount{ClientId(2), 3}},
+          {"revoke_claim", RevokeClaim{kExampleClaim}},
+          {"regain_locks", RegainLocks{{InodeId(4), InodeId(6)}, {kExampleClaim}, {kExampleLock}}},
+          {"create_entry.guards", CreateEntry{.guards = {kExampleClaim}}},
+          {"link_entry.guards", LinkEntry{.guards = {kExampleClaim}}},
+          {"remove_entry.guards", RemoveEntry{.guards = {kExampleClaim}}},
+          {"move_entry.guards", MoveEntry{.guards = {kExampleClaim}}},
+          {"write_inode.guards", WriteInode{.guards = {kExampleClaim}}}};
 }
 
 Examples<Reply> mount_reply_examples() {
@@ -112,6 +124,7 @@ Examples<Query> mount_query_examples() {
   Distinct next;
   return {{"inode", InodeQuery{next.text("/path"), next, inode_name(next), next, true,
                                FileRange{next, next}, file_lock(next), true, true}},
+          {"leases", LeasesQuery{1, kExampleClaim, ClientId(2)}},
           {"list.mounted", ListQuery{.directory = next}},
           {"locate.pieces", LocateQuery{.knows_pieces = true, .contents = next}}};
 }
@@ -132,6 +145,18 @@ Examples<Answer> mount_answer_examples() {
                                .entries = QuotaRoom{next, next},
                                .asker = Asker{next.text("user"), {}, true}}},
           {"location.pieces", location_in_pieces(next)},
+          {"leases",
+           LeaseListing{{{ClientId(2), {1, "host", "/mnt", "/path"}, "user", WallTime{3}, true}},
+                        {{kExampleClaim,
+                          LeaseKind::kClaim,
+                          ClientId(2),
+                          WallTime{12},
+                          InodeId(6),
+                          "/file",
+                          {kExampleLock},
+                          13}},
+                        true,
+                        14}},
           {"location.type", FileLocation{.type = FileType::kFifo}},
           {"attributes.link", Attributes{.type = FileType::kSymlink,
                                          .link_target = next.text("target"),

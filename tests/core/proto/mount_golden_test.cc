@@ -51,6 +51,14 @@ TEST_CASE("rows of mounts have the bytes that they always had") {
                                .locks = {{other.file, 4, true, LockType::kShared, 5, 600, 7}},
                                .held = {{8, 9, other}},
                                .writer = 10}});
+  check_kept(
+      "lapsed",
+      FileRow{.state = FileState::kPublished,
+              .posix = {.lapsed_locks = {{other.file, 4, true, LockType::kShared, 5, 600, 7}},
+                        .lock_changes = 8,
+                        .claimed_path = "/path"}});
+  check_kept("session", SessionRow{.evicted = true,
+                                   .mount = MountRow{{1, "host", "/mnt", "/path"}, "user", {2}}});
   check_kept("link", FileRow{.state = FileState::kPublished,
                              .posix = {.type = FileType::kSymlink,
                                        .link = HardLink{other, 2, 3, 400, 5, "target"}}});

@@ -12,6 +12,7 @@
 #include "tools/dogfs/admin/admin_servers.h"
 #include "tools/dogfs/admin/admin_session.h"
 #include "tools/dogfs/admin/groups_commands.h"
+#include "tools/dogfs/admin/mounts_commands.h"
 #include "tools/dogfs/admin/ok_to_stop.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/text/table.h"
@@ -440,6 +441,7 @@ void add_chunk_commands(CLI::App& admin, Output& output) {
 void add_admin_commands(CLI::App& admin, Output& output) {
   add(admin, output, "group", "Show the metadata servers: roles, log, lag", group);
   add_groups_commands(admin, output);
+  add_mounts_commands(admin, output);
 
   add(admin, output, "disks", "Show the disks of the chunk servers: state, space, shards", disks);
 

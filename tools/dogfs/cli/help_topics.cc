@@ -130,6 +130,11 @@ const std::vector<CommandGroup> kCommandGroups{
     {"dogfs admin remove", "dogfs admin remove meta-3\n"
                            "dogfs admin remove chunk-2 --lost --dry-run"},
     {"dogfs admin upgrade", "dogfs admin upgrade --dry-run", "upgrade.md"}}},
+  {"Manage mounts and locks", "locks.md", {
+    {"dogfs admin mounts", "dogfs admin mounts"},
+    {"dogfs admin locks", "dogfs admin locks"},
+    {"dogfs admin leases", "dogfs admin leases --json"},
+    {"dogfs admin evict", "dogfs admin evict 17"}}},
   {"", "groups.md", {
     {"dogfs admin groups split", "dogfs admin groups split --into 4 --dry-run\n"
                                  "dogfs admin groups split 16384"},

@@ -4,6 +4,9 @@
 //
 // An operation on a name has its path, and the id of the directory that should hold the name. If
 // the path leads through another directory, the answer is kStale. Id 0 accepts any directory.
+//
+// The `guards` of a change are claims, on any files, whose locks its user holds. If a guard has
+// ended, the answer is kClaimLost and names that claim.
 
 #include <cstdint>
 #include <optional>
@@ -15,6 +18,8 @@
 #include "core/namespace/api/posix/inode_status.h"
 
 namespace dogfs::metadata {
+
+inline constexpr size_t kGuardsMax = 16;
 
 // From this entry on the cluster keeps what mounts need: the times of directories, the names of
 // moved files, and removed files for half a minute. A repetition writes nothing.
@@ -36,6 +41,7 @@ struct CreateEntry {
   bool replaces = false;                  // a file that has the name
   uint64_t writer = 0;                    // as in WriteInode
   uint32_t umask = 0;  // is taken from the mode, unless the directory has a default ACL
+  std::vector<FileHandle> guards = {};
 
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
@@ -49,6 +55,7 @@ struct CreateEntry {
     fields(9, "replaces", replaces);
     fields(10, "writer", writer);
     fields(30, "umask", umask);
+    fields(36, "guards", guards, kGuardsMax);
   }
   bool operator==(const CreateEntry&) const = default;
 };
@@ -58,11 +65,13 @@ struct LinkEntry {
   std::string path;
   InodeId directory;
   InodeName linked;
+  std::vector<FileHandle> guards = {};
 
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
     fields(2, "directory", directory);
     fields(3, "linked", linked);
+    fields(36, "guards", guards, kGuardsMax);
   }
   bool operator==(const LinkEntry&) const = default;
 };
@@ -73,12 +82,14 @@ struct RemoveEntry {
   InodeId directory;
   bool is_directory = false;
   bool forever = false;  // bypass the trash
+  std::vector<FileHandle> guards = {};
 
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
     fields(2, "directory", directory);
     fields(3, "is_directory", is_directory);
     fields(4, "forever", forever);
+    fields(36, "guards", guards, kGuardsMax);
   }
   bool operator==(const RemoveEntry&) const = default;
 };
@@ -90,6 +101,7 @@ struct MoveEntry {
   std::string to;
   InodeId to_directory;
   bool no_replace = false;
+  std::vector<FileHandle> guards = {};
 
   void describe(auto& fields) {
     fields(1, "from", from, limits::kPathBytesMax);
@@ -97,6 +109,7 @@ struct MoveEntry {
     fields(3, "to", to, limits::kPathBytesMax);
     fields(4, "to_directory", to_directory);
     fields(5, "no_replace", no_replace);
+    fields(36, "guards", guards, kGuardsMax);
   }
   bool operator==(const MoveEntry&) const = default;
 };
@@ -221,6 +234,7 @@ struct WriteInode {
   // replace that version. `closes` ends this, and begins the default retention.
   uint64_t writer = 0;
   bool closes = false;
+  std::vector<FileHandle> guards = {};
 
   void describe(auto& fields) {
     fields(1, "inode", inode);
@@ -231,6 +245,7 @@ struct WriteInode {
     fields(6, "changed", changed);
     fields(7, "writer", writer);
     fields(8, "closes", closes);
+    fields(36, "guards", guards, kGuardsMax);
   }
   bool operator==(const WriteInode&) const = default;
 };
@@ -281,7 +296,7 @@ struct InodeChanged {
   WriteLayout layout = {};  // for CreateEntry and WriteInode
   WallTime time = {};       // of the entry
   FileHandle claim = {};
-  uint64_t copied = 0;
+  uint64_t copied = 0;                  // for LockFile: PosixRow::lock_changes
   std::vector<FileRange> crowded = {};  // have many small pieces, and should be merged
   std::string ticket = {};              // as in Opening; the leader adds it for a new file
   InodeId replaced = {};                // by MoveEntry

@@ -51,9 +51,10 @@ enum class Obstacle : uint8_t {
   kChanged = 18,      // of a merge: the bytes were changed since they were read
   kNotEnabled = 19,   // send EnableMounts first
   kOtherGroup = 20,   // of RenewClaims: that claim lies in another group
+  kEvicted = 21,      // an administrator has evicted the mount
 };
 constexpr std::pair<Obstacle, Obstacle> choices(Obstacle) {
-  return {Obstacle::kNone, Obstacle::kOtherGroup};
+  return {Obstacle::kNone, Obstacle::kEvicted};
 }
 
 // All that stat(2) shows.

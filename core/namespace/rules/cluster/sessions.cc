@@ -116,6 +116,11 @@ Response apply_once(Tables& tables, const Command& command,
   SessionRow session = *found;
   if (command.clearance) session.holder = command.clearance->holder;
   Response response = answer_once(tables, command, session, execute);
+  if (std::holds_alternative<AnnounceMount>(command.operation)) {  // it writes this row itself
+    const SessionRow announced = *tables.session(command.client);
+    session.evicted = announced.evicted;
+    session.mount = announced.mount;
+  }
   acknowledge(tables, command, session);
   if (session != *found) tables.put(command.client, session);
   return response;

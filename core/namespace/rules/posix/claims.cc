@@ -1,8 +1,10 @@
 #include "core/namespace/rules/posix/claims.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "core/base/mutation.h"
+#include "core/namespace/api/cluster_version.h"
 #include "core/namespace/rules/blocks/garbage.h"
 #include "core/namespace/rules/posix/inodes.h"
 #include "core/namespace/rules/tree/pins.h"
@@ -10,16 +12,8 @@
 namespace dogfs::metadata {
 namespace {
 
-bool has_same_owner(const FileLock& one, const FileLock& other) {
-  return one.claim == other.claim && one.owner == other.owner && one.whole == other.whole;
-}
-
-bool overlap(const FileLock& one, const FileLock& other) {
-  return one.first <= other.last && other.first <= one.last;
-}
-
-bool ends_just_before(const FileLock& one, const FileLock& other) {
-  return other.first > 0 && one.last == other.first - 1;
+bool keeps_lapsed_locks(const Tables& tables) {
+  return tables.settings().settings.cluster_version >= kRegainedLocksVersion;
 }
 
 // The file's row is all that it reads, so a claim needs no other group for the file's name.
@@ -37,7 +31,9 @@ Result<InodeChanged> claim_file(Tables& tables, const EntryContext& entry, const
                             .modified = entry.wall,
                             .client = entry.client,
                             .epoch = kClaimEpoch,
-                            .holds = name.file});
+                            .holds = name.file,
+                            .posix = {.claimed_path =
+                                          keeps_lapsed_locks(tables) ? name.opening.path : ""}});
   ++row->posix.claims;
   tables.put(name.file, *row);
   return InodeChanged{.status = status_of(name.file, *row), .claim = claim};
@@ -69,11 +65,58 @@ Result<InodeChanged> lock_file(Tables& tables, const EntryContext& entry,
   if (conflicting_lock(row.posix.locks, lock)) return obstructed(Obstacle::kLocked);
   std::vector<FileLock> locks = with_lock(row.posix.locks, lock);
   if (locks.size() > limits::kLocksPerFileMax) return obstructed(Obstacle::kTooManyLocks);
-  if (locks != row.posix.locks) {
+  if (locks != row.posix.locks || keeps_lapsed_locks(tables)) {
     row.posix.locks = std::move(locks);
+    if (keeps_lapsed_locks(tables)) ++row.posix.lock_changes;
+    // Mutant M3603: a lock is regained although another owner has held it meanwhile.
+    if (!MUTANT("M3603"))
+      std::erase_if(row.posix.lapsed_locks,
+                    [&](const FileLock& lapsed) { return is_in_the_way(lapsed, lock); });
     tables.put(operation.file, row);
   }
-  return InodeChanged{.status = status_of(operation.file, row)};
+  return InodeChanged{.status = status_of(operation.file, row), .copied = row.posix.lock_changes};
+}
+
+bool is_one_owners_list(const std::vector<FileLock>& locks) {
+  const auto is_malformed = [](const FileLock& lock) {
+    return lock.type == LockType::kUnlocked || lock.last < lock.first;
+  };
+  const auto is_out_of_order = [](const FileLock& one, const FileLock& next) {
+    return !has_same_owner(one, next) || one.last >= next.first;
+  };
+  return !locks.empty() && std::ranges::none_of(locks, is_malformed) &&
+         std::ranges::adjacent_find(locks, is_out_of_order) == locks.end();
+}
+
+// Any claimant may take over a lapsed lock: that range is free, so it could be locked anyway.
+Result<InodeChanged> regain_locks(Tables& tables, const EntryContext& entry,
+                                  const RegainLocks& operation) {
+  if (!is_one_owners_list(operation.locks))
+    return fail(Code::kInvalid, "the locks to regain must be ascending ranges of one owner");
+  const FileHandle file = operation.file;
+  const FileLock& owner = operation.locks.front();
+  if (!holds_claim(tables, entry, file, owner.claim)) return obstructed(Obstacle::kClaimLost);
+  const auto is_owners = [&](const FileLock& lock) {
+    return lock.owner == owner.owner && lock.whole == owner.whole &&
+           (lock.claim == owner.claim ||
+            std::ranges::count(operation.former, lock.claim, &FileHandle::file) > 0);
+  };
+  FileRow row = *tables.file(file);
+  std::vector<FileLock> held;
+  std::ranges::copy_if(row.posix.locks, std::back_inserter(held), is_owners);
+  for (const FileLock& lock : held)
+    if (!holds_claim(tables, entry, file, lock.claim)) return obstructed(Obstacle::kLocked);
+  std::ranges::copy_if(row.posix.lapsed_locks, std::back_inserter(held), is_owners);
+  std::ranges::stable_sort(held, {}, &FileLock::first);
+  for (const FileLock& lock : operation.locks)
+    if (!locks_cover(held, lock)) return obstructed(Obstacle::kChanged);
+  std::erase_if(row.posix.locks, is_owners);
+  std::erase_if(row.posix.lapsed_locks, is_owners);
+  row.posix.locks.insert(row.posix.locks.end(), operation.locks.begin(), operation.locks.end());
+  if (row.posix.locks.size() > limits::kLocksPerFileMax) return obstructed(Obstacle::kTooManyLocks);
+  ++row.posix.lock_changes;
+  tables.put(file, row);
+  return InodeChanged{.status = status_of(file, row)};
 }
 
 }  // namespace
@@ -84,37 +127,21 @@ bool holds_claim(const Tables& tables, const EntryContext& entry, FileHandle fil
   return row && row->epoch == kClaimEpoch && row->holds == file && row->client == entry.client;
 }
 
-std::optional<FileLock> conflicting_lock(const std::vector<FileLock>& locks,
-                                         const FileLock& wanted) {
-  if (wanted.type == LockType::kUnlocked) return std::nullopt;
-  for (const FileLock& lock : locks) {
-    // Mutant M510: equal owners of two mounts are taken for one owner.
-    if (has_same_owner(lock, wanted) || (lock.owner == wanted.owner && MUTANT("M510"))) continue;
-    if (lock.whole == wanted.whole && overlap(lock, wanted) &&
-        std::max(lock.type, wanted.type) == LockType::kExclusive)
-      return lock;
+// Only the leader's ExpireLease comes without a session.
+void end_locks(const Tables& tables, const EntryContext& entry, InodeId claim, PosixRow& row) {
+  const auto is_ending = [claim](const FileLock& lock) { return lock.claim == claim; };
+  if (keeps_lapsed_locks(tables) && std::ranges::any_of(row.locks, is_ending)) {
+    ++row.lock_changes;
+    std::vector<FileLock>& lapsed = row.lapsed_locks;
+    if (!entry.client) std::ranges::copy_if(row.locks, std::back_inserter(lapsed), is_ending);
+    if (lapsed.size() > limits::kLocksPerFileMax)
+      lapsed.erase(lapsed.begin(), lapsed.end() - limits::kLocksPerFileMax);
   }
-  return std::nullopt;
+  std::erase_if(row.locks, is_ending);
 }
 
-std::vector<FileLock> with_lock(const std::vector<FileLock>& locks, FileLock wanted) {
-  std::vector<FileLock> out;
-  FileLock joined = wanted;
-  for (const FileLock& lock : locks) {
-    const bool touches =
-        overlap(lock, wanted) || ends_just_before(lock, wanted) || ends_just_before(wanted, lock);
-    if (!has_same_owner(lock, wanted) || !touches) {
-      out.push_back(lock);
-    } else if (lock.type == wanted.type) {
-      joined.first = std::min(joined.first, lock.first);
-      joined.last = std::max(joined.last, lock.last);
-    } else {
-      if (lock.first < wanted.first) out.emplace_back(lock).last = wanted.first - 1;
-      if (lock.last > wanted.last) out.emplace_back(lock).first = wanted.last + 1;
-    }
-  }
-  if (wanted.type != LockType::kUnlocked) out.push_back(joined);
-  return out;
+Response apply(Tables& tables, const EntryContext& entry, const RegainLocks& operation) {
+  return answer_mount(tables, entry, [&] { return regain_locks(tables, entry, operation); });
 }
 
 Response apply(Tables& tables, const EntryContext& entry, const ClaimFile& operation) {

@@ -2,8 +2,7 @@
 // Claims, the locks that are held under them, and the removed files that linger until mounts have
 // had time to claim them (README.md).
 
-#include <vector>
-
+#include "core/namespace/api/posix/lock_ranges.h"
 #include "core/namespace/rules/entry_context.h"
 #include "core/namespace/store/tables.h"
 
@@ -12,15 +11,13 @@ namespace dogfs::metadata {
 // Whether the entry's client has this claim on the file.
 bool holds_claim(const Tables& tables, const EntryContext& entry, FileHandle file, InodeId claim);
 
-// The first lock of another owner that is in the way.
-std::optional<FileLock> conflicting_lock(const std::vector<FileLock>& locks,
-                                         const FileLock& wanted);
-// As fcntl(2): the owner's locks in that range are replaced, and neighbours of one type are joined.
-std::vector<FileLock> with_lock(const std::vector<FileLock>& locks, FileLock wanted);
+// Removes the locks of a claim that ends. If the claim has expired, they are kept as lapsed locks.
+void end_locks(const Tables& tables, const EntryContext& entry, InodeId claim, PosixRow& row);
 
 Response apply(Tables& tables, const EntryContext& entry, const ClaimFile& operation);
 Response apply(Tables& tables, const EntryContext& entry, const RenewClaims& operation);
 Response apply(Tables& tables, const EntryContext& entry, const LockFile& operation);
+Response apply(Tables& tables, const EntryContext& entry, const RegainLocks& operation);
 Response apply(Tables& tables, const EntryContext& entry, const EndLingering& operation);
 
 }  // namespace dogfs::metadata

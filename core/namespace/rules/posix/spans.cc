@@ -6,6 +6,7 @@
 #include "core/base/digest.h"
 #include "core/base/mutation.h"
 #include "core/namespace/rules/blocks/garbage.h"
+#include "core/namespace/rules/posix/claims.h"
 
 namespace dogfs::metadata {
 
@@ -48,8 +49,7 @@ bool release_pin(Tables& tables, const EntryContext& entry, InodeId pin, const F
   if (pin_row.lease() == LeaseKind::kClaim) {
     --row.posix.claims;
     // Mutant M505: the locks of a dead mount stay.
-    if (!MUTANT("M505"))
-      std::erase_if(row.posix.locks, [&](const FileLock& lock) { return lock.claim == pin; });
+    if (!MUTANT("M505")) end_locks(tables, entry, pin, row.posix);
     return true;
   }
   const auto held = std::ranges::find(row.posix.held, pin_row.cuts - 1, &HeldBytes::cuts);

@@ -100,6 +100,9 @@ void add_posix(const PosixRow& from, json& line) {
   if (from.link) line["link"] = hard_link_to_json(*from.link);
   if (from.claims > 0) line["claims"] = from.claims;
   for (const FileLock& lock : from.locks) line["locks"].push_back(lock_to_json(lock));
+  for (const FileLock& lock : from.lapsed_locks) line["lapsed_locks"].push_back(lock_to_json(lock));
+  if (from.lock_changes > 0) line["lock_changes"] = from.lock_changes;
+  if (!from.claimed_path.empty()) line["claimed_path"] = bytes_to_json(from.claimed_path);
   for (const HeldBytes& held : from.held)
     line["held"].push_back(json::array({held.cuts, held.pins, handle_to_json(held.span)}));
   if (from.writer != 0) line["writer"] = hex(InodeId(from.writer));
@@ -121,6 +124,10 @@ PosixRow posix_of(const Line& line) {
   if (line.contains("link")) out.link = hard_link_of(line.at("link"));
   out.claims = optional_at<uint32_t>(line, "claims").value_or(0);
   for (const json& lock : line.value("locks", json::array())) out.locks.push_back(lock_of(lock));
+  for (const json& lock : line.value("lapsed_locks", json::array()))
+    out.lapsed_locks.push_back(lock_of(lock));
+  out.lock_changes = optional_at<uint64_t>(line, "lock_changes").value_or(0);
+  if (line.contains("claimed_path")) out.claimed_path = bytes_of(line.at("claimed_path"));
   for (const json& held : line.value("held", json::array()))
     out.held.push_back(
         {integer<uint64_t>(held.at(0)), integer<uint32_t>(held.at(1)), handle_of(held.at(2))});

@@ -2,8 +2,9 @@
 // place and the selection: #/files/photos?select=dog.jpg
 
 import { Activity } from './activity.js';
-import { events, remove, user } from './api.js';
+import { events, may, remove, user } from './api.js';
 import { Cluster } from './cluster/cluster.js';
+import { Mounts } from './cluster/mounts.js';
 import { ask } from './dialogs.js';
 import { button, fill, h, icon, named, update, waiting } from './dom.js';
 import { Files } from './files.js';
@@ -22,6 +23,7 @@ import { Users } from './users/users.js';
 const places = {
   files: { title: 'Files', Place: Files },
   cluster: { title: 'Cluster', Place: Cluster, admin: true },
+  mounts: { title: 'Mounts', Place: Mounts, admin: true, action: 'ManageMounts' },
   users: { title: 'Users', Place: Users, admin: true },
   security: { title: 'Security', Place: Security, admin: true },
   activity: { title: 'Activity', Place: Activity },
@@ -32,7 +34,7 @@ const tabs = h('nav', { 'aria-label': 'Places' });
 const main = h('main', { tabindex: '-1' });
 let visit = null;
 
-const allowed = (name) => Object.hasOwn(places, name) && (user.admin || !places[name].admin);
+const allowed = (name) => Object.hasOwn(places, name) && (user.admin || !places[name].admin) && (!places[name].action || may(places[name].action));
 
 function showSafety() {
   const [signal, text] = safety();

@@ -149,14 +149,17 @@ Result<void> clear(Authoriser& authoriser, Put& operation) {
 }
 
 // These need no rule: the sender's session owns the upload or the claim, which was authorised when
-// it began. The last two change no file.
+// it began. The state machine authorises RevokeClaim. The last three change no file.
 template <class Step>
   requires std::same_as<Step, metadata::AllocateBlocks> ||
            std::same_as<Step, metadata::PlaceLateShards> ||
            std::same_as<Step, metadata::CommitBlocks> ||
            std::same_as<Step, metadata::AbandonUpload> ||
            std::same_as<Step, metadata::RenewLease> || std::same_as<Step, metadata::RenewClaims> ||
-           std::same_as<Step, metadata::LockFile> || std::same_as<Step, metadata::EnableMounts> ||
+           std::same_as<Step, metadata::LockFile> || std::same_as<Step, metadata::RegainLocks> ||
+           std::same_as<Step, metadata::RevokeClaim> ||
+           std::same_as<Step, metadata::AnnounceMount> ||
+           std::same_as<Step, metadata::EnableMounts> ||
            std::same_as<Step, metadata::RegisterClient>
 Result<void> clear(Authoriser&, Step&) {
   return {};

@@ -1,0 +1,22 @@
+#pragma once
+// The arithmetic of a file's locks, which the state machine and the mounts share. Pure.
+
+#include <optional>
+#include <vector>
+
+#include "core/namespace/api/posix/inode_status.h"
+
+namespace dogfs::metadata {
+
+bool has_same_owner(const FileLock& one, const FileLock& other);
+// Whether `held` belongs to another owner, and is in the way of `wanted`.
+bool is_in_the_way(const FileLock& held, const FileLock& wanted);
+// The first lock that is in the way.
+std::optional<FileLock> conflicting_lock(const std::vector<FileLock>& locks,
+                                         const FileLock& wanted);
+// As fcntl(2): the owner's locks in that range are replaced, and neighbours of one type are joined.
+std::vector<FileLock> with_lock(const std::vector<FileLock>& locks, FileLock wanted);
+// Whether each byte of `wanted` has a lock of at least its type. `held` is sorted by first byte.
+bool locks_cover(const std::vector<FileLock>& held, const FileLock& wanted);
+
+}  // namespace dogfs::metadata

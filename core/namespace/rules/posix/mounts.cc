@@ -1,0 +1,157 @@
+#include "core/namespace/rules/posix/mounts.h"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "core/namespace/api/path.h"
+#include "core/namespace/rules/blocks/garbage.h"
+#include "core/namespace/rules/posix/inodes.h"
+
+namespace dogfs::metadata {
+namespace {
+
+bool is_evicted_session(const Tables& tables, ClientId client) {
+  const auto& sessions = tables.local().sessions();
+  const auto found = sessions.find(client);
+  return found != sessions.end() && found->second.evicted;
+}
+
+// The first row that an operation reads decides which group executes it. That must not be a guard.
+template <class Change>
+void read_subject_of(const Tables& tables, const Change& change) {
+  if constexpr (requires { change.inode; }) {
+    if (change.inode.is_directory())
+      std::ignore = tables.times(change.inode.file.file);
+    else
+      std::ignore = tables.file(change.inode.file);
+  } else if constexpr (requires { change.from; }) {
+    std::ignore = resolve(tables, change.from, nullptr);
+  } else {
+    std::ignore = resolve(tables, change.path, nullptr);
+  }
+}
+
+template <class Change>
+std::optional<InodeChanged> check_guards(const Tables& tables, const EntryContext& entry,
+                                         const Change& change) {
+  if (!change.guards.empty() && tables.partitioned()) read_subject_of(tables, change);
+  for (const FileHandle guard : change.guards) {
+    const auto row = tables.file(guard);
+    if (!row || row->lease() != LeaseKind::kClaim || row->client != entry.client)
+      return InodeChanged{.obstacle = Obstacle::kClaimLost, .claim = guard};
+  }
+  return std::nullopt;
+}
+
+Result<Slot> administered_slot(const Asker* asker, uint32_t slot) {
+  if (asker != nullptr)
+    return fail(Code::kDenied, "user {} may not list leases or evict mounts; ask an administrator",
+                shown(asker->user));
+  if (slot >= kSlots) return fail(Code::kInvalid, "there is no slot {}", slot);
+  return Slot(static_cast<uint16_t>(slot));
+}
+
+// A listing is for display, so it does not wait for the transactions that lock these rows.
+FileRow row_for_display(const Tables& tables, FileHandle file) {
+  const auto bytes = tables.rows().find(key::file(file));
+  return bytes ? *decode<FileRow>(*bytes) : FileRow();
+}
+
+ListedLease listed_lease(const Tables& tables, FileHandle lease, LeaseKind lease_kind) {
+  const FileRow row = row_for_display(tables, lease);
+  ListedLease out{.lease = lease,
+                  .kind = lease_kind,
+                  .session = row.client,
+                  .since = row.modified,
+                  .file = row.holds.value_or(lease).file,
+                  .path = row.posix.claimed_path};
+  if (lease_kind != LeaseKind::kClaim) return out;
+  const FileRow claimed = row_for_display(tables, *row.holds);
+  for (const FileLock& lock : claimed.posix.locks)
+    if (lock.claim == lease.file && out.lock_count++ < kLocksListedMax) out.locks.push_back(lock);
+  return out;
+}
+
+}  // namespace
+
+std::optional<InodeChanged> fence_of(const Tables& tables, const EntryContext& entry,
+                                     const Operation& operation) {
+  return std::visit(
+      [&]<class Kind>(const Kind& op) -> std::optional<InodeChanged> {
+        constexpr bool kIsChange = requires { op.guards; };
+        if constexpr (kIsChange || std::is_same_v<Kind, ClaimFile> ||
+                      std::is_same_v<Kind, RenewClaims> || std::is_same_v<Kind, LockFile> ||
+                      std::is_same_v<Kind, RegainLocks>) {
+          if (is_evicted_session(tables, entry.client)) return obstructed(Obstacle::kEvicted);
+        }
+        if constexpr (kIsChange) return check_guards(tables, entry, op);
+        return std::nullopt;
+      },
+      operation);
+}
+
+Response apply(Tables& tables, const EntryContext& entry, const AnnounceMount& operation) {
+  SessionRow own = *tables.session(entry.client);
+  const auto& sessions = tables.sessions();
+  const auto is_earlier = [&](const auto& session) {
+    const SessionRow& row = session.second;
+    return row.mount && row.mount->description.token == operation.mount.token &&
+           row.holder == own.holder;
+  };
+  const auto earlier = own.mount ? sessions.end() : std::ranges::find_if(sessions, is_earlier);
+  if (earlier != sessions.end()) {
+    auto [client, row] = *earlier;
+    own.evicted = own.evicted || row.evicted;
+    row.mount.reset();
+    tables.put(client, row);
+  }
+  own.mount = {operation.mount, entry.asker != nullptr ? entry.asker->user : "", entry.wall};
+  if (operation.ends) own.mount.reset();
+  tables.put(entry.client, own);
+  return obstructed(own.evicted ? Obstacle::kEvicted : Obstacle::kNone);
+}
+
+Response apply(Tables& tables, const EntryContext& entry, const EvictMount& operation) {
+  TRY(slot, administered_slot(entry.asker, operation.first_slot));
+  if (!tables.group().slots.contains(slot)) return Elsewhere{.slot = slot.value, .directory = {}};
+  if (auto session = tables.session(operation.mount)) {
+    session->evicted = true;
+    tables.put(operation.mount, *session);
+  }
+  return Done{};
+}
+
+Response apply(Tables& tables, const EntryContext& entry, const RevokeClaim& operation) {
+  const auto row = tables.file(operation.claim);
+  if (!row || row->lease() != LeaseKind::kClaim) return Done{};
+  const auto owner = tables.local().session(row->client);
+  if (!owner || (!owner->evicted && owner->holder != entry.holder))
+    return fail(Code::kDenied, "claim {} belongs to another mount, which is not evicted",
+                operation.claim.file);
+  drop_file(tables, entry, slot_of(operation.claim.home), operation.claim);
+  return Done{};
+}
+
+Result<LeaseListing> list_leases(const Tables& tables, const Asker* asker,
+                                 const LeasesQuery& query) {
+  TRY(slot, administered_slot(asker, query.first_slot));
+  std::ignore = tables.slot(slot);  // sends the query to that slot's group
+  const Tables& own = tables.local();
+  if (!own.group().slots.contains(slot))
+    return fail(Code::kUnavailable, "the metadata groups are being split; try again");
+  LeaseListing out{.last_slot = own.group().slots.last};
+  for (auto at = own.sessions().upper_bound(query.after_mount);
+       !slot && at != own.sessions().end() && out.mounts.size() < kLeasesPerPage; ++at)
+    if (const auto& mount = at->second.mount)
+      out.mounts.push_back(
+          {at->first, mount->description, mount->user, mount->heard, at->second.evicted});
+  for (auto at = own.uploads().upper_bound(query.after);
+       at != own.uploads().end() && out.leases.size() < kLeasesPerPage; ++at)
+    if (own.owns(at->first.file))
+      out.leases.push_back(listed_lease(own, at->first, at->second.kind));
+  out.more = std::max(out.mounts.size(), out.leases.size()) == kLeasesPerPage;
+  return out;
+}
+
+}  // namespace dogfs::metadata

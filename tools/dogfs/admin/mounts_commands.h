@@ -1,0 +1,14 @@
+#pragma once
+// `dogfs admin mounts`, `locks`, `leases` and `evict`.
+
+namespace CLI {
+class App;
+}
+
+namespace dogfs::tool {
+
+class Output;
+
+void add_mounts_commands(CLI::App& admin, Output& output);
+
+}  // namespace dogfs::tool
