@@ -15,9 +15,11 @@
 #include "core/base/limits.h"
 #include "core/base/time.h"
 #include "core/namespace/api/commands.h"
+#include "core/namespace/api/leases.h"
 #include "core/namespace/api/locations.h"
 #include "core/namespace/api/objects/object_queries.h"
 #include "core/namespace/api/posix/inode_queries.h"
+#include "core/namespace/api/posix/lease_queries.h"
 #include "core/placement/cluster_map.h"
 #include "core/placement/policy.h"
 
@@ -370,9 +372,7 @@ using placement::MapChanges;  // to MapQuery
 namespace detail {
 using Answers = OneOf<void
 #define ANSWER(type, ...) , type
-#include "core/namespace/api/leases.h"
 #include "core/namespace/api/operations/table.def"
-#include "core/namespace/api/posix/lease_queries.h"
                       >;
 }  // namespace detail
 struct Answer : detail::Answers {
