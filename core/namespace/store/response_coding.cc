@@ -84,7 +84,6 @@ class Writer {
   }
   void put(const FileHandle& file) { describe(file); }
   void put(const PlacedBlock& block) { describe(block); }
-  void put(const InodeStatus& status) { describe(status); }
   // Both flags share the byte that `has_quota` had alone before cluster version 16.
   void put(const WriteLayout& layout) {
     put(layout.policy);
@@ -99,7 +98,6 @@ class Writer {
     put_protection(row, status.protection);
     out_.text(std::move(row).take());
   }
-  void put(const WriteLayout& layout) { describe(layout); }
   void put(const std::vector<FileRange>& ranges) {
     out_.u32(static_cast<uint32_t>(ranges.size()));
     for (const FileRange& range : ranges) describe(range);
@@ -199,7 +197,6 @@ class Reader {
   }
   void get(FileHandle& file, size_t) { file.describe(*this); }
   void get(PlacedBlock& block, size_t) { block.describe(*this); }
-  void get(InodeStatus& status, size_t) { status.describe(*this); }
   void get(WriteLayout& layout, size_t) {
     get(layout.policy, 0);
     get(layout.key_name, kKeyNameBytesMax);
@@ -218,7 +215,6 @@ class Reader {
     status.protection = std::move(attributes.protection);
     if (!row.finish(true, "protection")) bad_ = true;
   }
-  void get(WriteLayout& layout, size_t) { layout.describe(*this); }
   void get(std::vector<FileRange>& ranges, size_t most) {
     const uint32_t count = in_.u32();
     if (count > most) bad_ = true;

@@ -75,7 +75,7 @@ TEST_CASE("every writer's new file inherits a default ACL, which overrides the u
   fs.must(PutInline{.path = "/top/inline"});
   fs.put("/top/uploaded", "bytes", 4096);
   fs.must(OpenAppend{.path = "/top/appended", .create = true});
-  fs.must(PutInline{.object = ObjectWrite{.name = {"top", "keys/object"}}});
+  fs.must(PutInline{.object = ObjectWrite{.name = {{"top"}, "keys/object"}}});
   for (const std::string name : {"a/b/mounted", "inline", "uploaded", "appended", "keys/object"}) {
     CAPTURE(name);
     CHECK_EQ(
@@ -93,7 +93,7 @@ TEST_CASE("an object that replaces a file keeps its ACL, and not its capability"
   fs.must(SetAttributes{.path = "/top/f",
                         .owner = "ann",
                         .protection = {.acl = team_acl(), .security = {{"capability", "c"}}}});
-  fs.must(PutInline{.object = ObjectWrite{.name = {"top", "f"}}});
+  fs.must(PutInline{.object = ObjectWrite{.name = {{"top"}, "f"}}});
   CHECK_EQ(acl_text_at(fs, "/top/f"), posix_acl_text(team_acl()));
   CHECK(fs.status("/top/f").protection.security.empty());
 }
