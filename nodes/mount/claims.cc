@@ -51,11 +51,11 @@ Task<> Claims::release_all() {
   });
 }
 
-Task<Outcome<>> Claims::claim(InodePointer inode) {
+Task<Attempt<>> Claims::claim(InodePointer inode) {
   const std::shared_ptr<OpenState> state = inode->open;
   if (!state) co_return refuse(EBADF);
   while (state->is_claiming) co_await state->claim_changed.wait();
-  if (state->claim || inode->open != state) co_return Outcome<>();
+  if (state->claim || inode->open != state) co_return Attempt<>();
   state->is_claiming = true;
   const Instant asked = parts_.env.now();
   // A claim changes no byte, so an outcome that is unknown only leaves a claim that expires.
@@ -71,7 +71,7 @@ Task<Outcome<>> Claims::claim(InodePointer inode) {
   }
   close_if_idle(inode);
   if (!made) co_return refuse(made.error());
-  co_return Outcome<>();
+  co_return Attempt<>();
 }
 
 Task<> Claims::claim_quietly(InodePointer inode) { std::ignore = co_await claim(std::move(inode)); }
@@ -98,11 +98,11 @@ void Claims::give_up(Inode& inode, const metadata::FileLock& request) {
     lost_owners_ -= inode.open->lost_owners.erase({request.owner, request.whole});
 }
 
-Task<Outcome<>> Claims::confirm() {
+Task<Attempt<>> Claims::confirm() {
   if (is_fenced() && !MUTANT("M501")) co_return refuse(EIO);
   const Instant overdue = parts_.env.now() - kRenewalsOverdue * parts_.options.renew_every;
   if (!oldest_confirmation_ || *oldest_confirmation_ > overdue || MUTANT("M501"))
-    co_return Outcome<>();
+    co_return Attempt<>();
   const auto is_overdue = [overdue](const InodePointer& inode) {
     const OpenState* state = inode->open.get();
     return state != nullptr && state->claim && !state->lock_owners.empty() &&
@@ -121,7 +121,7 @@ Task<Outcome<>> Claims::confirm() {
   for (const auto& [claim, inode] : held)
     if (is_overdue(inode)) lose(*inode, claim.file);
   if (is_fenced()) co_return refuse(EIO);
-  co_return Outcome<>();
+  co_return Attempt<>();
 }
 
 // The claims before the one that an answer names are renewed. The rest are sent again.

@@ -29,7 +29,7 @@ class Claims {
   void close_if_idle(const InodePointer& inode);
   const std::map<InodeId, InodePointer>& open_files() const { return open_; }
 
-  Task<Outcome<>> claim(InodePointer inode);
+  Task<Attempt<>> claim(InodePointer inode);
   // The cluster has ended the claim, or may have. Its locks are lost.
   void lose(Inode& inode, InodeId claim);
   // A lock may guard any file, as a database's lock guards its journal. So the mount changes
@@ -39,7 +39,7 @@ class Claims {
   void give_up(Inode& inode, const metadata::FileLock& request);
   // Call it before a change. After a long pause it asks whether the claims still hold. EIO: the
   // mount is fenced.
-  Task<Outcome<>> confirm();
+  Task<Attempt<>> confirm();
 
   Task<> run();
   // Ends all claims, as far as the cluster answers.

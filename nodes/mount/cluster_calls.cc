@@ -29,14 +29,28 @@ int errno_of_target(const metadata::Operation& operation, const Error& error) {
   return error.is(Code::kInvalid) ? EINVAL : 0;
 }
 
+// The obstacles that the caller of change() overcomes.
+bool is_for_caller(Obstacle obstacle) {
+  return obstacle == Obstacle::kClaimLost || obstacle == Obstacle::kNeedsKey ||
+         obstacle == Obstacle::kNeedsBlocks || obstacle == Obstacle::kChanged ||
+         obstacle == Obstacle::kOtherGroup;
+}
+
 }  // namespace
 
-std::unexpected<int> ClusterCalls::failure(std::string_view path, const Error& error) const {
+std::unexpected<Failure> ClusterCalls::failure(std::string_view path, const Error& error) const {
   const int number = errno_of(error);
   if (number == EIO || number == EPERM || number == ENOSPC)
     parts_.env.log().warning("{}: {}", metadata::shown(path), error.message);
-  const bool is_of_path = error.is(Code::kTooLarge) && error.message.starts_with("the path ");
-  return refuse(is_of_path ? ENAMETOOLONG : number);
+  return refuse(error);
+}
+
+Task<bool> ClusterCalls::outwait(Error error, Backoff* backoff) const {
+  if (!parts_.options.hard || !Failure(error).is_transient() || error.is(Code::kUnknown))
+    co_return false;
+  if (backoff->pauses() == 0) parts_.env.log().warning("a request waits: {}", error.message);
+  co_await parts_.env.sleep(with_jitter(backoff->next(), parts_.env.random()));
+  co_return true;
 }
 
 // A user's request is authorised by its path, before the state machine can call that stale.
@@ -46,13 +60,29 @@ bool ClusterCalls::may_be_stale(const Error& error) const {
 }
 
 Task<Result<metadata::InodeFound>> ClusterCalls::ask(metadata::InodeQuery query) {
-  ++parts_.counts.queries;
-  CO_TRY(found, co_await parts_.puts.session.query_for<metadata::InodeFound>(std::move(query)));
-  co_return std::move(found.value);
+  for (Backoff backoff = kOutageBackoff;;) {
+    ++parts_.counts.queries;
+    auto found = co_await parts_.puts.session.query_for<metadata::InodeFound>(query);
+    if (found) co_return std::move(found->value);
+    if (!co_await outwait(found.error(), &backoff)) co_return fail(std::move(found).error());
+  }
+}
+
+// The session resends under one request id, so the change is applied once.
+Task<Result<metadata::InodeChanged>> ClusterCalls::execute(metadata::Operation operation,
+                                                           bool persists) {
+  nodes::Session endless = parts_.puts.session.with_limit(kEndlessWait);
+  nodes::Session& session = persists ? endless : parts_.puts.session;
+  for (Backoff backoff = kOutageBackoff;;) {
+    ++parts_.counts.entries;
+    auto done = co_await session.execute_for<metadata::InodeChanged>(operation);
+    if (done) co_return std::move(done->value);
+    if (!co_await outwait(done.error(), &backoff)) co_return fail(std::move(done).error());
+  }
 }
 
 // The end of a file that is appended to natively is known only to a chunk server.
-Task<Outcome<>> ClusterCalls::take(InodePointer inode, metadata::InodeFound& found, Asked asked) {
+Task<Attempt<>> ClusterCalls::take(InodePointer inode, metadata::InodeFound& found, Asked asked) {
   if (!found.opening.ticket.empty()) inode->ticket = found.opening;
   if (found.status.appending) {
     const metadata::LocateQuery end{
@@ -67,10 +97,10 @@ Task<Outcome<>> ClusterCalls::take(InodePointer inode, metadata::InodeFound& fou
   parts_.inodes.accept(*inode, found.layout, asked);
   if (!found.target.empty()) inode->target = found.target;
   settle_caches_soon(inode);
-  co_return Outcome<>();
+  co_return Attempt<>();
 }
 
-Task<Outcome<metadata::InodeFound>> ClusterCalls::inspect(InodePointer inode,
+Task<Attempt<metadata::InodeFound>> ClusterCalls::inspect(InodePointer inode,
                                                           metadata::InodeQuery query) {
   // A directory is found by its id alone, also where moves have buried it too deep.
   query.inode = inode->full_name();
@@ -83,9 +113,9 @@ Task<Outcome<metadata::InodeFound>> ClusterCalls::inspect(InodePointer inode,
     query.inode.opening = inode->ticket;
     found = co_await ask(query);
   }
-  if (!found && found.error().is(Code::kNotFound)) co_return refuse(ESTALE);
+  if (!found && found.error().is(Code::kNotFound)) co_return refuse(Obstacle::kStale);
   if (!found) co_return failure(inode->path(), found.error());
-  if (found->obstacle != Obstacle::kNone) co_return refuse(errno_of(found->obstacle));
+  if (found->obstacle != Obstacle::kNone) co_return refuse(found->obstacle);
   CO_TRY_VOID(co_await take(inode, *found, asked));
   // The mount may have moved the inode itself meanwhile.
   if (asked.own_changes < inode->own_change) co_return *std::move(found);
@@ -107,23 +137,23 @@ Task<Outcome<metadata::InodeFound>> ClusterCalls::inspect(InodePointer inode,
   co_return *std::move(found);
 }
 
-Task<Outcome<bool>> ClusterCalls::find_again(InodePointer inode) {
+Task<Attempt<bool>> ClusterCalls::find_again(InodePointer inode) {
   const metadata::InodeName before = inode->full_name();
   CO_TRY_VOID(co_await inspect(inode));
   co_return inode->full_name() != before;
 }
 
-Task<Outcome<bool>> ClusterCalls::find_any_again(std::vector<InodePointer> named) {
+Task<Attempt<bool>> ClusterCalls::find_any_again(std::vector<InodePointer> named) {
   bool any_moved = false;
   for (const InodePointer& inode : named) {
     const auto moved = co_await find_again(inode);
-    if (!moved && moved.error() != EACCES) co_return moved;
+    if (!moved && !moved.error().is(Code::kDenied)) co_return moved;
     any_moved = any_moved || moved.value_or(false);
   }
   co_return any_moved;
 }
 
-Task<Outcome<InodePointer>> ClusterCalls::look_up(InodePointer directory, std::string name) {
+Task<Attempt<InodePointer>> ClusterCalls::look_up(InodePointer directory, std::string name) {
   for (int attempt = 0; attempt < kPathAttemptsMax; ++attempt) {
     if (is_too_long(*directory, name)) co_return refuse(ENAMETOOLONG);
     const Asked asked = parts_.inodes.now();
@@ -138,31 +168,34 @@ Task<Outcome<InodePointer>> ClusterCalls::look_up(InodePointer directory, std::s
         std::ignore = co_await inspect(inode);  // without its group, it shows older times
       co_return inode;
     }
-    if (found && found->obstacle != Obstacle::kStale) co_return refuse(errno_of(found->obstacle));
+    if (found && found->obstacle != Obstacle::kStale) co_return refuse(found->obstacle);
     if (!found && !may_be_stale(found.error())) co_return failure(path, found.error());
     CO_TRY_VOID(co_await find_any_again({directory}));
     if (!found && directory->path_of(name) == path) co_return failure(path, found.error());
   }
-  co_return refuse(ESTALE);
+  co_return refuse(Obstacle::kStale);
 }
 
-Task<Outcome<metadata::Listing>> ClusterCalls::list(InodePointer directory, std::string after,
+Task<Attempt<metadata::Listing>> ClusterCalls::list(InodePointer directory, std::string after,
                                                     uint32_t count) {
-  for (int attempt = 0; attempt < kPathAttemptsMax; ++attempt) {
+  Backoff backoff = kOutageBackoff;
+  for (int attempt = 0; attempt < kPathAttemptsMax;) {
     if (is_too_long(*directory)) co_return refuse(ENAMETOOLONG);
     const std::string path = directory->path();
     ++parts_.counts.queries;
     auto page = co_await parts_.client.list(
         {.path = path, .after = after, .limit = count, .directory = directory->file.file});
     if (page) co_return std::move(page->listing);
+    if (co_await outwait(page.error(), &backoff)) continue;
+    ++attempt;
     if (!may_be_stale(page.error())) co_return failure(path, page.error());
     CO_TRY_VOID(co_await find_any_again({directory}));
     if (directory->path() == path && page.error().is(Code::kDenied)) co_return refuse(EACCES);
   }
-  co_return refuse(ESTALE);
+  co_return refuse(Obstacle::kStale);
 }
 
-Task<Outcome<>> ClusterCalls::seal_appends(std::vector<InodePointer> named,
+Task<Attempt<>> ClusterCalls::seal_appends(std::vector<InodePointer> named,
                                            metadata::Operation operation) {
   std::vector<metadata::LocateQuery> files;
   if (const auto* move = std::get_if<metadata::MoveEntry>(&operation))
@@ -175,17 +208,16 @@ Task<Outcome<>> ClusterCalls::seal_appends(std::vector<InodePointer> named,
         parts_.client.read_path().calls, parts_.puts.session, file, parts_.options.timeout);
     if (!closed && !may_be_stale(closed.error())) co_return failure(file.path, closed.error());
   }
-  co_return Outcome<>();
+  co_return Attempt<>();
 }
 
-Task<Outcome<metadata::InodeChanged>> ClusterCalls::change(std::vector<InodePointer> named,
-                                                           Maker make) {
+Task<Attempt<metadata::InodeChanged>> ClusterCalls::change(std::vector<InodePointer> named,
+                                                           Maker make, bool persists) {
   for (int attempt = 0; attempt < kPathAttemptsMax; ++attempt) {
     if (std::ranges::any_of(named, [](auto& inode) { return is_too_long(*inode); }))
       co_return refuse(ENAMETOOLONG);
     const metadata::Operation operation = make();
-    ++parts_.counts.entries;
-    auto done = co_await parts_.puts.session.execute_for<metadata::InodeChanged>(operation);
+    auto done = co_await execute(operation, persists);
     const std::string path = named.empty() ? parts_.options.path : named.front()->path();
     if (!done && !named.empty() && metadata::is_plain_put_refusal(done.error())) {
       // The leader keeps plain inline bytes out of its log. It judges by the path, which a removed
@@ -199,7 +231,7 @@ Task<Outcome<metadata::InodeChanged>> ClusterCalls::change(std::vector<InodePoin
     const int of_target = done || !parts_.user ? 0 : errno_of_target(operation, done.error());
     if (!done && of_target == 0 && !may_be_stale(done.error()))
       co_return failure(path, done.error());
-    const Obstacle obstacle = done ? done->value.obstacle : Obstacle::kStale;
+    const Obstacle obstacle = done ? done->obstacle : Obstacle::kStale;
     if (obstacle == Obstacle::kStale) {
       CO_TRY_VOID(co_await find_any_again(named));
       if (!done && make() == operation)
@@ -209,18 +241,18 @@ Task<Outcome<metadata::InodeChanged>> ClusterCalls::change(std::vector<InodePoin
       if (!enabled) co_return failure(path, enabled.error());
     } else if (obstacle == Obstacle::kAppending) {
       CO_TRY_VOID(co_await seal_appends(named, operation));
-    } else if (obstacle == Obstacle::kNone || errno_of(obstacle) == EIO) {
-      co_return std::move(done->value);
+    } else if (obstacle == Obstacle::kNone || is_for_caller(obstacle)) {
+      co_return *std::move(done);
     } else {
-      if (!done->value.detail.empty())
-        parts_.env.log().info("{}: {}", metadata::shown(path), done->value.detail);
-      co_return refuse(errno_of(obstacle));
+      if (!done->detail.empty())
+        parts_.env.log().info("{}: {}", metadata::shown(path), done->detail);
+      co_return refuse(obstacle);
     }
   }
   co_return refuse(EBUSY);
 }
 
-Task<Outcome<metadata::UploadStarted>> ClusterCalls::start_upload(InodePointer inode) {
+Task<Attempt<metadata::UploadStarted>> ClusterCalls::start_upload(InodePointer inode) {
   for (int attempt = 0; attempt < kPathAttemptsMax; ++attempt) {
     const metadata::InodeName name = inode->full_name();
     const auto started = co_await parts_.puts.session.execute_for<metadata::UploadStarted>(
@@ -229,7 +261,7 @@ Task<Outcome<metadata::UploadStarted>> ClusterCalls::start_upload(InodePointer i
     if (may_be_stale(started.error())) CO_TRY_VOID(co_await find_any_again({inode}));
     if (inode->full_name() == name) co_return failure(inode->path(), started.error());
   }
-  co_return refuse(ESTALE);
+  co_return refuse(Obstacle::kStale);
 }
 
 void ClusterCalls::settle_caches_soon(const InodePointer& inode) {
@@ -242,7 +274,13 @@ Task<> ClusterCalls::settle_caches(InodePointer inode) {
   const uint64_t seen = inode->foreign_changes;
   if (inode->invalidated_changes >= seen) co_return;
   ++parts_.counts.invalidations;
-  co_await parts_.kernel.invalidate(parts_.inodes.number_of(*inode));
+  const NodeNumber node = parts_.inodes.number_of(*inode);
+  const uint64_t length = inode->status ? inode->status->length : 0;
+  co_await parts_.kernel.invalidate(node, 0);
+  // Only now, or the zeros behind the old end in the last page would become bytes of the file.
+  if (length > 0 && !inode->is_directory() && inode->status->type == metadata::FileType::kRegular)
+    parts_.kernel.extend(node, std::min({length, inode->status->length,
+                                         inode->open ? inode->open->length_shown_max : length}));
   inode->invalidated_changes = std::max(inode->invalidated_changes, seen);
 }
 

@@ -7,9 +7,12 @@
 #include <functional>
 #include <vector>
 
+#include "core/base/backoff.h"
 #include "nodes/client/client.h"
 #include "nodes/client/put/put_parts.h"
 #include "nodes/client/read/read_path.h"
+#include "nodes/mount/errors.h"
+#include "nodes/mount/file_records.h"
 #include "nodes/mount/inode_table.h"
 
 namespace dogfs::mount {
@@ -22,6 +25,8 @@ struct MountParts {
   const MountOptions options;
   KernelCaches& kernel;
   InodeTable inodes;
+  Handover& handover;
+  FileRecords records{handover};
   MountCounts counts = {};
   std::optional<metadata::Asker> user = {};  // whom the cluster checks, if anybody
   Nursery* background = nullptr;             // while FileSystem::run() runs
@@ -39,33 +44,39 @@ class ClusterCalls {
   explicit ClusterCalls(MountParts& parts) : parts_(parts) {}
 
   // Of an inode by its id. The caller says in `query` what else it wants to know.
-  Task<Outcome<metadata::InodeFound>> inspect(InodePointer inode, metadata::InodeQuery query = {});
-  Task<Outcome<InodePointer>> look_up(InodePointer directory, std::string name);
-  Task<Outcome<metadata::Listing>> list(InodePointer directory, std::string after, uint32_t count);
+  Task<Attempt<metadata::InodeFound>> inspect(InodePointer inode, metadata::InodeQuery query = {});
+  Task<Attempt<InodePointer>> look_up(InodePointer directory, std::string name);
+  Task<Attempt<metadata::Listing>> list(InodePointer directory, std::string after, uint32_t count);
 
   // `make` is called for each attempt, with the paths of that moment; `named` are the inodes whose
   // paths it uses. Obstacles that the mount has to overcome are in the result; all others are
-  // errors.
+  // errors. A change that `persists` is sent until it is answered, whatever the timeout is.
   using Maker = std::function<metadata::Operation()>;
-  Task<Outcome<metadata::InodeChanged>> change(std::vector<InodePointer> named, Maker make);
-  Task<Outcome<metadata::UploadStarted>> start_upload(InodePointer inode);
+  Task<Attempt<metadata::InodeChanged>> change(std::vector<InodePointer> named, Maker make,
+                                               bool persists = false);
+  Task<Attempt<metadata::UploadStarted>> start_upload(InodePointer inode);
 
   // Waits until the kernel has dropped what others have changed since it cached the inode.
   Task<> settle_caches(InodePointer inode);
   // The same in the background, if a program may have the file open.
   void settle_caches_soon(const InodePointer& inode);
 
+  // On a hard mount, pauses after a refusal that will pass. True: send the request again.
+  Task<bool> outwait(Error error, Backoff* backoff) const;
+  static constexpr Backoff kOutageBackoff{100ms, 1s};
+
   // Logs what an errno cannot say.
-  std::unexpected<int> failure(std::string_view path, const Error& error) const;
+  std::unexpected<Failure> failure(std::string_view path, const Error& error) const;
 
  private:
+  Task<Result<metadata::InodeChanged>> execute(metadata::Operation operation, bool persists);
   Task<Result<metadata::InodeFound>> ask(metadata::InodeQuery query);
-  Task<Outcome<>> take(InodePointer inode, metadata::InodeFound& found, Asked asked);
+  Task<Attempt<>> take(InodePointer inode, metadata::InodeFound& found, Asked asked);
   // True: the inode has another path now. ESTALE: it is gone.
-  Task<Outcome<bool>> find_again(InodePointer inode);
-  Task<Outcome<bool>> find_any_again(std::vector<InodePointer> named);
+  Task<Attempt<bool>> find_again(InodePointer inode);
+  Task<Attempt<bool>> find_any_again(std::vector<InodePointer> named);
   bool may_be_stale(const Error& error) const;
-  Task<Outcome<>> seal_appends(std::vector<InodePointer> named, metadata::Operation operation);
+  Task<Attempt<>> seal_appends(std::vector<InodePointer> named, metadata::Operation operation);
 
   MountParts& parts_;
 };

@@ -55,7 +55,12 @@ int errno_of(const Error& error) {
   }
 }
 
-Outcome<> check_entry_name(std::string_view name) {
+bool Failure::is_transient() const {
+  return is(Code::kUnavailable) || is(Code::kNotLeader) || is(Code::kDeadline) ||
+         is(Code::kUnknown) || is(Code::kIo) || is(Code::kClosed);
+}
+
+Attempt<> check_entry_name(std::string_view name) {
   if (name.size() > limits::kNameBytesMax) return refuse(ENAMETOOLONG);
   if (!metadata::check_name(name)) return refuse(EILSEQ);
   return {};

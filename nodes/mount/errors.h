@@ -1,6 +1,10 @@
 #pragma once
-// The errno of each refusal and error of the cluster, as the manual pages of the system calls
-// name them. Pure.
+// Failure: why a step of a mount failed. The mount decides by its code, reason or obstacle, and
+// turns it into an errno only for the kernel, as the manual pages of the system calls name them.
+// Pure.
+
+#include <expected>
+#include <optional>
 
 #include "core/base/error.h"
 #include "nodes/mount/requests.h"
@@ -12,9 +16,38 @@ int errno_of(metadata::Obstacle obstacle);
 // An outcome that is unknown is EIO, like a cluster that does not answer.
 int errno_of(const Error& error);
 
-inline std::unexpected<int> refuse(int number) { return std::unexpected(number); }
+class Failure {
+ public:
+  explicit Failure(const Error& error)
+      : number_(errno_of(error)), code_(error.code), reason_(error.reason) {}
+  explicit Failure(metadata::Obstacle obstacle)
+      : number_(errno_of(obstacle)), obstacle_(obstacle) {}
+  // A refusal by the mount itself.
+  explicit Failure(int number) : number_(number) {}
+
+  bool is(Code code) const { return code_ == code; }
+  bool is(Reason reason) const { return reason_ == reason; }
+  bool is(metadata::Obstacle obstacle) const { return obstacle_ == obstacle; }
+  // Servers were missing or busy. After Code::kUnknown a change may have been applied.
+  bool is_transient() const;
+  // The errno. It is implicit, so that a failed Attempt converts to an Outcome.
+  operator int() const { return number_; }
+
+ private:
+  int number_;
+  std::optional<Code> code_;
+  Reason reason_ = Reason::kNone;
+  metadata::Obstacle obstacle_ = metadata::Obstacle::kNone;
+};
+
+template <class T = void>
+using Attempt = std::expected<T, Failure>;
+
+// Takes an errno, an Error, an Obstacle or a Failure.
+std::unexpected<Failure> refuse(const auto& cause) { return std::unexpected(Failure(cause)); }
+inline std::unexpected<Failure> refuse(Code code) { return refuse(Error{code, {}}); }
 
 // ENAMETOOLONG, or EILSEQ for a name that is not UTF-8.
-Outcome<> check_entry_name(std::string_view name);
+Attempt<> check_entry_name(std::string_view name);
 
 }  // namespace dogfs::mount

@@ -41,7 +41,7 @@ void FileReads::remember(Inode& inode, metadata::InodeFound found) {
     inode.open->places = places_of(*std::move(found.location));
 }
 
-Task<Outcome<FileReads::Places>> FileReads::locate(InodePointer inode, uint64_t offset,
+Task<Attempt<FileReads::Places>> FileReads::locate(InodePointer inode, uint64_t offset,
                                                    uint64_t* contents) {
   CO_TRY(found, co_await calls_.inspect(inode, {.locate = range_to_locate(offset)}));
   if (contents != nullptr) *contents = found.status.contents;
@@ -62,7 +62,7 @@ Task<Outcome<FileReads::Places>> FileReads::locate(InodePointer inode, uint64_t 
 }
 
 // When the file has changed, the read goes on in the bytes that it has now.
-Task<Outcome<FileReads::Committed>> FileReads::read_committed(InodePointer inode,
+Task<Attempt<FileReads::Committed>> FileReads::read_committed(InodePointer inode,
                                                               metadata::FileRange range) {
   const Instant deadline = parts_.env.now() + parts_.options.timeout;
   Committed out;
@@ -91,8 +91,7 @@ Task<Outcome<FileReads::Committed>> FileReads::read_committed(InodePointer inode
     const bool is_outage = error.is(Code::kUnavailable) && !nodes::is_changed_meanwhile(error);
     const int most = error.is(Code::kUnavailable) ? kReadAttemptsMax : 2;
     if (parts_.env.now() >= deadline || (!is_outage && attempts >= most)) {
-      std::ignore = calls_.failure(inode->path(), error);
-      co_return refuse(error.is(Code::kDenied) ? EACCES : EIO);
+      co_return calls_.failure(inode->path(), error);
     }
     if (is_outage) co_await parts_.env.sleep(kReadPause);
   }
@@ -100,7 +99,7 @@ Task<Outcome<FileReads::Committed>> FileReads::read_committed(InodePointer inode
 
 // The dirty bytes are taken first. A commit that ends later finds them here, and one that has ended
 // before has dropped the places.
-Task<Outcome<std::vector<Buffer>>> FileReads::read(InodePointer inode, metadata::FileRange range) {
+Task<Attempt<std::vector<Buffer>>> FileReads::read(InodePointer inode, metadata::FileRange range) {
   while (!budget_.has_room(range.length)) co_await budget_.wait();
   struct Taken {
     MemoryBudget& budget;
@@ -128,7 +127,7 @@ Task<Outcome<std::vector<Buffer>>> FileReads::read(InodePointer inode, metadata:
   co_return std::vector{std::move(memory).freeze()};
 }
 
-Task<Outcome<FileReads::Version>> FileReads::read_version(InodePointer inode,
+Task<Attempt<FileReads::Version>> FileReads::read_version(InodePointer inode,
                                                           std::vector<metadata::FileRange> ranges) {
   Version out;
   CO_TRY(places, co_await locate(inode, ranges.front().offset, &out.contents));
@@ -143,7 +142,7 @@ Task<Outcome<FileReads::Version>> FileReads::read_version(InodePointer inode,
   co_return out;
 }
 
-Task<Outcome<uint64_t>> FileReads::seek(InodePointer inode, uint64_t offset, bool to_data) {
+Task<Attempt<uint64_t>> FileReads::seek(InodePointer inode, uint64_t offset, bool to_data) {
   for (;;) {
     CO_TRY(found, co_await calls_.inspect(inode, {.locate = {{offset, limits::kFileBytesMax}}}));
     const metadata::InodeStatus& status = found.status;

@@ -22,17 +22,17 @@ class FileReads {
   void remember(Inode& inode, metadata::InodeFound found);
 
   // Fewer bytes only where the file ends. No appends of this mount may be under way.
-  Task<Outcome<std::vector<Buffer>>> read(InodePointer inode, metadata::FileRange range);
+  Task<Attempt<std::vector<Buffer>>> read(InodePointer inode, metadata::FileRange range);
 
   // The committed bytes of these ranges, all of one version. EAGAIN: the file changed meanwhile.
   struct Version {
     uint64_t contents = 0;
     std::vector<Buffer> bytes;
   };
-  Task<Outcome<Version>> read_version(InodePointer inode, std::vector<metadata::FileRange> ranges);
+  Task<Attempt<Version>> read_version(InodePointer inode, std::vector<metadata::FileRange> ranges);
 
   // As lseek(2) with SEEK_DATA or SEEK_HOLE, of the committed bytes.
-  Task<Outcome<uint64_t>> seek(InodePointer inode, uint64_t offset, bool to_data);
+  Task<Attempt<uint64_t>> seek(InodePointer inode, uint64_t offset, bool to_data);
 
  private:
   using Places = std::shared_ptr<nodes::FilePlaces>;
@@ -41,9 +41,9 @@ class FileReads {
     uint64_t file_length = 0;
   };
 
-  Task<Outcome<Places>> locate(InodePointer inode, uint64_t offset, uint64_t* contents = nullptr);
+  Task<Attempt<Places>> locate(InodePointer inode, uint64_t offset, uint64_t* contents = nullptr);
   Places places_of(metadata::FileLocation location) const;
-  Task<Outcome<Committed>> read_committed(InodePointer inode, metadata::FileRange range);
+  Task<Attempt<Committed>> read_committed(InodePointer inode, metadata::FileRange range);
 
   MountParts& parts_;
   ClusterCalls& calls_;

@@ -1,5 +1,7 @@
 #include "nodes/mount/file_system.h"
 
+#include "core/env/alarm.h"
+#include "core/env/cancel_scope.h"
 #include "core/namespace/api/path.h"
 #include "nodes/transport/session.h"
 
@@ -9,14 +11,20 @@ namespace {
 constexpr uint32_t kUsualDirectoryMode = 0755;
 constexpr uint32_t kUsualFileMode = 0644;
 constexpr uint32_t kSymlinkMode = 0777;
+constexpr Duration kReleaseClaimsLimit = 5s;  // claims also end by themselves
 
 size_t quarter_of(const MountOptions& options) { return options.memory_bytes / 4; }
+
+MountOptions with_wait_limit(MountOptions options) {
+  options.timeout = options.wait_limit();
+  return options;
+}
 
 }  // namespace
 
 void tune_client(const MountOptions& mount, nodes::ClientOptions& client) {
-  client.operation_limit = mount.timeout;
-  client.refused_limit = mount.timeout;
+  client.operation_limit = mount.wait_limit();
+  client.refused_limit = kEndlessWait;  // each request has its own limit
   client.cache_bytes = quarter_of(mount);
   client.read_ahead = std::min<size_t>(8 * limits::kMiB, quarter_of(mount) / 4);
   client.stale = false;
@@ -24,7 +32,15 @@ void tune_client(const MountOptions& mount, nodes::ClientOptions& client) {
 
 FileSystem::FileSystem(Env& env, nodes::Client& client, KernelCaches& kernel, Accounts& accounts,
                        MountOptions options)
-    : parts_{env, client, client.put_parts(), options, kernel, {env, options}},
+    : own_handover_(options.handover != nullptr ? nullptr
+                                                : std::make_unique_for_overwrite<Handover>()),
+      parts_{env,
+             client,
+             client.put_parts(),
+             with_wait_limit(options),
+             kernel,
+             {env, options},
+             own_handover_ ? *own_handover_ : *options.handover},
       calls_(parts_),
       owners_(parts_, accounts),
       claims_(parts_, calls_, [this] { writes_.fail_all(EIO); }),
@@ -81,8 +97,19 @@ Task<> FileSystem::run_in(Nursery& background) {
   co_await claims_.run();
 }
 
+Task<> FileSystem::drain_last(InodePointer inode) {
+  if (!inode->open) co_return;
+  if (const auto& batches = inode->open->batches; !batches.empty() && batches.front()->is_sealed)
+    parts_.env.log().info("the mount ends, and waits to store {}", metadata::shown(inode->path()));
+  writes_.close(inode);
+  if (co_await writes_.drain(inode)) co_return;
+  ++parts_.counts.failed_commits;
+  parts_.env.log().warning("changes of {} may be lost with the mount",
+                           metadata::shown(inode->path()));
+}
+
 Task<> FileSystem::drain_all(Nursery& children) {
-  for (const auto& [id, inode] : claims_.open_files()) children.spawn(writes_.drain(inode, true));
+  for (const auto& [id, inode] : claims_.open_files()) children.spawn(drain_last(inode));
   co_await children.join();
 }
 
@@ -90,7 +117,9 @@ Task<bool> FileSystem::detach() {
   const uint64_t failed_before = parts_.counts.failed_commits;
   co_await nursery(parts_.env, [this](Nursery& children) { return drain_all(children); });
   const bool is_whole = parts_.counts.failed_commits == failed_before;
-  if (is_whole) co_await claims_.release_all();
+  CancelScope releases(parts_.env);
+  const Alarm late(parts_.env, parts_.env.now() + kReleaseClaimsLimit, [&] { releases.cancel(); });
+  if (is_whole) co_await releases.run(claims_.release_all());
   co_return is_whole;
 }
 
@@ -102,32 +131,18 @@ MountCounts FileSystem::counts() const {
   return out;
 }
 
-// The table must not know the node before it has proved to be a directory.
-Task<> FileSystem::recall_directory(NodeNumber node) {
-  if (parts_.inodes.held(node)) co_return;
-  const auto guess =
-      std::make_shared<Inode>(Inode{.file = {InodeId(), InodeId(node)}, .own_path = "/"});
-  const Asked asked = parts_.inodes.now();
-  auto found = co_await calls_.inspect(guess);
-  if (!found || !found->status.is_directory() || parts_.inodes.held(node)) co_return;
-  const InodePointer directory = parts_.inodes.get(guess->file);
-  if (!directory->parent) directory->own_path = guess->own_path;
-  parts_.inodes.accept(*directory, std::move(found->status), asked);
-  parts_.inodes.hold(directory);
-}
-
 bool FileSystem::knows_owners(const Inode& inode) const {
   return owners_.shown_id(Owners::Kind::kUser, inode.status->owner) &&
          owners_.shown_id(Owners::Kind::kGroup, inode.status->group);
 }
 
 // The inode may get another owner during a lookup.
-Task<Outcome<>> FileSystem::learn_owners(InodePointer inode) {
+Task<Attempt<>> FileSystem::learn_owners(InodePointer inode) {
   while (!knows_owners(*inode)) {
     CO_TRY_VOID(co_await owners_.id_of(Owners::Kind::kUser, inode->status->owner));
     CO_TRY_VOID(co_await owners_.id_of(Owners::Kind::kGroup, inode->status->group));
   }
-  co_return Outcome<>();
+  co_return Attempt<>();
 }
 
 Stat FileSystem::stat_of(const Inode& inode) const {
@@ -154,13 +169,18 @@ Stat FileSystem::stat_of(const Inode& inode) const {
                        parts_.env.now()};
 }
 
-Entry FileSystem::entry_of(const Inode& inode) const {
-  return {parts_.inodes.number_of(inode), stat_of(inode), parts_.options.cache_for};
+// Threads that cannot be told apart cannot be asked to retry an open (is_retry()). So each of their
+// opens has to look the name up.
+Entry FileSystem::entry_of(Inode& inode) const {
+  const bool is_cached = !has_unknown_threads_ || inode.is_directory();
+  return {parts_.inodes.number_of(inode), PageCache::for_kernel(inode, stat_of(inode)),
+          is_cached ? parts_.options.cache_for : Duration()};
 }
 
 Entry FileSystem::hand_out(const InodePointer& inode) {
+  const Entry entry = entry_of(*inode);
   parts_.inodes.hold(inode);
-  return entry_of(*inode);
+  return entry;
 }
 
 }  // namespace dogfs::mount

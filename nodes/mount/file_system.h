@@ -6,13 +6,15 @@
 //
 // It relies on the kernel as FUSE does: a node is used only while it is held, a handle only until
 // it is released, and changes of one directory, or of the length of one file, come one at a time.
-// Requests must not be cancelled before run() is.
+// open(), create(), flush(), release() and lock() must not be cancelled before run() is. A change
+// that is cancelled may still take effect.
 
 #include <functional>
 #include <map>
 #include <vector>
 
 #include "nodes/mount/file_locks.h"
+#include "nodes/mount/page_cache.h"
 #include "nodes/mount/translation/inode_numbers.h"
 #include "nodes/mount/translation/owners.h"
 
@@ -42,11 +44,12 @@ class FileSystem {
   // Commits all changes and ends all claims. False: some changes were lost.
   Task<bool> detach();
   MountCounts counts() const;
-  // For a mount that takes over from another: holds the node again, if it is a directory.
-  Task<> recall_directory(NodeNumber node);
+  // For a mount that takes over from another: holds the node again, if it is a directory or an open
+  // file. The file's handles then work again, too. In file_system_takeover.cc.
+  Task<> recall(NodeNumber node);
 
   // --- Names; in file_system_names.cc ---
-  Task<Outcome<Entry>> look_up(NodeNumber directory, std::string name, Caller caller = {});
+  Task<Outcome<Entry>> look_up(NodeNumber directory, std::string name, Caller caller);
   void forget(NodeNumber node, uint64_t lookups) { parts_.inodes.forget(node, lookups); }
   // mkdir, mknod and symlink.
   Task<Outcome<Entry>> make(Caller caller, NodeNumber directory, std::string name, NewInode inode);
@@ -65,7 +68,8 @@ class FileSystem {
   void release_directory(HandleNumber handle) { listings_.erase(handle); }
 
   // --- Attributes; in file_system_attributes.cc ---
-  Task<Outcome<Stat>> stat(NodeNumber node);
+  // With a handle the kernel only checks its pages and its length, and shows the reply to nobody.
+  Task<Outcome<Stat>> stat(NodeNumber node, HandleNumber handle = 0);
   // `handle`: of ftruncate(2), else 0.
   Task<Outcome<Stat>> set_stat(NodeNumber node, StatChange change, HandleNumber handle);
   // Only where the kernel does not check modes. `mask` as of access(2).
@@ -88,9 +92,9 @@ class FileSystem {
   Task<Outcome<Created>> create(Caller caller, NodeNumber directory, std::string name,
                                 uint32_t bits, OpenMode mode);
   Task<Outcome<std::vector<Buffer>>> read(HandleNumber handle, uint64_t offset, size_t length);
-  // Without an offset the bytes go to the end that the file has when they are committed.
-  Task<Outcome<>> write(HandleNumber handle, std::optional<uint64_t> offset, Buffer bytes);
-  // Each close(2). It also releases the byte ranges that this owner has locked in the file.
+  Task<Outcome<>> write(HandleNumber handle, WritePlace place, Buffer bytes);
+  // Each close(2), also of a duplicate or in a child. It also releases the byte ranges that this
+  // owner has locked in the file.
   Task<Outcome<>> flush(HandleNumber handle, uint64_t lock_owner);
   Task<Outcome<>> sync(HandleNumber handle);
   // After the last close(2) or munmap(2). `flock_owner`: whose flock(2) ends with it.
@@ -114,47 +118,54 @@ class FileSystem {
 
   Task<> run_in(Nursery& background);
   Task<> drain_all(Nursery& children);
+  Task<> drain_last(InodePointer inode);
+  Task<InodePointer> recall_directory(InodeId id);
+  Task<> recall_file(HandleRecord record);
   bool knows_owners(const Inode& inode) const;
   // Precedes stat_of(), which otherwise may show nobody as the owner, valid for no time.
-  Task<Outcome<>> learn_owners(InodePointer inode);
+  Task<Attempt<>> learn_owners(InodePointer inode);
   Stat stat_of(const Inode& inode) const;
-  Entry entry_of(const Inode& inode) const;
+  Entry entry_of(Inode& inode) const;
   Entry hand_out(const InodePointer& inode);
 
-  Task<Outcome<InodePointer>> directory_to_change(NodeNumber node, std::string name);
-  Task<Outcome<metadata::InodeChanged>> change_names(std::vector<InodePointer> named,
+  Task<Attempt<InodePointer>> directory_to_change(NodeNumber node, std::string name);
+  Task<Attempt<metadata::InodeChanged>> change_names(std::vector<InodePointer> named,
                                                      ClusterCalls::Maker make);
-  Task<Outcome<InodePointer>> create_entry(Caller caller, NodeNumber directory, std::string name,
+  Task<Attempt<InodePointer>> create_entry(Caller caller, NodeNumber directory, std::string name,
                                            NewInode inode, uint64_t writer);
   void note_name_change(const InodePointer& directory, WallTime time, int subdirectories);
   void note_unlinked(InodeId id, bool was_last);
   Task<> pass_on_time(InodePointer directory);
-  Task<> drain_named(InodePointer directory, std::string name);
+  Task<Attempt<>> drain_named(InodePointer directory, std::string name);
 
-  Task<Outcome<>> fetch_page(std::shared_ptr<Listing> listing, uint64_t index);
+  Task<Attempt<>> fetch_page(std::shared_ptr<Listing> listing, uint64_t index);
+  Task<Attempt<>> refetch_page(std::shared_ptr<Listing> listing, uint64_t first);
   Entry listed_entry(const Listing& listing, const metadata::ListEntry& listed,
                      InodePointer& inode);
 
-  Task<Outcome<std::string>> get_protection(InodePointer inode, std::string name);
-  Task<Outcome<>> check_keeps_protection(InodePointer inode);
-  Task<Outcome<>> set_acl(InodePointer inode, bool is_default, std::string value, Caller caller);
+  Task<Attempt<std::string>> get_protection(InodePointer inode, std::string name);
+  Task<Attempt<>> check_keeps_protection(InodePointer inode);
+  Task<Attempt<>> set_acl(InodePointer inode, bool is_default, std::string value, Caller caller);
 
-  Task<Outcome<metadata::AttributeChange>> attributes_of(InodePointer inode, StatChange change);
+  Task<Attempt<metadata::AttributeChange>> attributes_of(InodePointer inode, StatChange change);
   bool may_defer(const Inode& inode, const metadata::AttributeChange& change) const;
-  Task<Outcome<>> change_inode(InodePointer inode, WriteBack::Immediate change);
-  Task<Outcome<Space>> cluster_space(placement::Policy policy);
+  Task<Attempt<>> change_inode(InodePointer inode, WriteBack::Immediate change);
+  Task<Attempt<Space>> cluster_space(placement::Policy policy);
 
-  Outcome<Description> description(HandleNumber handle) const;
-  Outcome<Description> writable(HandleNumber handle) const;
+  Attempt<Description> description(HandleNumber handle) const;
+  Attempt<Description> writable(HandleNumber handle);
   bool is_retry(const Caller& caller, bool creates);
-  std::unexpected<int> ask_for_retry(const Caller& caller);
-  Task<Outcome<Opened>> open_inode(Caller caller, InodePointer inode, OpenMode mode, bool retry);
-  Task<Outcome<Created>> open_existing(Caller caller, InodePointer directory, std::string name,
+  std::unexpected<Failure> ask_for_retry(const Caller& caller);
+  Task<Attempt<Opened>> open_inode(Caller caller, InodePointer inode, OpenMode mode, bool retry);
+  Task<Attempt<Created>> open_existing(Caller caller, InodePointer directory, std::string name,
                                        OpenMode mode);
   Opened add_handle(const Caller& caller, const InodePointer& inode, OpenMode mode);
+  void describe(const InodePointer& inode, const HandleRecord& record);
+  bool is_direct(OpenMode mode) const;
   void clear_set_id_bits(const FileDescription& file);
   Task<> release_locks(Description file, std::optional<uint64_t> flock_owner);
 
+  const std::unique_ptr<Handover> own_handover_;  // unless the options name one
   MountParts parts_;
   ClusterCalls calls_;
   Owners owners_;
@@ -163,7 +174,7 @@ class FileSystem {
   FileReads reads_;
   WriteBack writes_;
   FileLocks locks_;
-  HandleNumber last_handle_ = 0;
+  PageCache pages_{parts_, calls_};
   std::map<HandleNumber, Description> descriptions_;
   std::map<HandleNumber, std::shared_ptr<Listing>> listings_;
   struct Retry {
@@ -171,6 +182,7 @@ class FileSystem {
     bool found_nothing = false;  // so its system call has ended, unless it creates the file
   };
   std::map<uint32_t, Retry> retrying_;  // threads that were told ESTALE
+  bool has_unknown_threads_ = false;
   std::optional<placement::MapChanges> servers_;
   Instant servers_asked_;
 };

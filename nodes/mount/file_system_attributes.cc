@@ -16,17 +16,21 @@ constexpr uint64_t kEntriesShown = uint64_t{1} << 32;
 }  // namespace
 
 // An inode that this mount has removed may be gone, and still be open as a directory or by O_PATH.
-Task<Outcome<Stat>> FileSystem::stat(NodeNumber node) {
+Task<Outcome<Stat>> FileSystem::stat(NodeNumber node, HandleNumber handle) {
+  if (handle != 0 && !descriptions_.contains(handle)) co_return refuse(EBADF);
   CO_TRY(inode, parts_.inodes.held(node));
   if (!parts_.inodes.is_fresh(*inode)) {
     const auto found = co_await calls_.inspect(inode);
-    if (!found && (found.error() != ESTALE || !inode->removed)) co_return refuse(found.error());
+    if (!found && (!found.error().is(metadata::Obstacle::kStale) || !inode->removed))
+      co_return refuse(found.error());
   }
   CO_TRY_VOID(co_await learn_owners(inode));
-  co_return stat_of(*inode);
+  co_await pages_.uncover_growth(inode);
+  co_return handle != 0 ? PageCache::for_kernel(*inode, stat_of(*inode))
+                        : pages_.for_program(*inode, stat_of(*inode));
 }
 
-Task<Outcome<metadata::AttributeChange>> FileSystem::attributes_of(InodePointer inode,
+Task<Attempt<metadata::AttributeChange>> FileSystem::attributes_of(InodePointer inode,
                                                                    StatChange change) {
   metadata::AttributeChange out{.modified = change.modified, .accessed = change.accessed};
   if (change.mode) out.mode = static_cast<uint16_t>(*change.mode & 07777);
@@ -51,16 +55,17 @@ Task<Outcome<metadata::AttributeChange>> FileSystem::attributes_of(InodePointer 
 // takes rights away must hold at once, and after a crash.
 bool FileSystem::may_defer(const Inode& inode, const metadata::AttributeChange& change) const {
   if (!inode.open || inode.open->writing_handles == 0 || claims_.is_fenced()) return false;
+  if (!parts_.records.can_mark(inode.file.file)) return false;
   if (change.mode && (stat_of(inode).mode & ~uint32_t{*change.mode}) != 0) return false;
   return !parts_.is_users() ||
          (inode.status->owner == parts_.user->user && !change.owner && !change.group);
 }
 
-Task<Outcome<>> FileSystem::change_inode(InodePointer inode, WriteBack::Immediate change) {
+Task<Attempt<>> FileSystem::change_inode(InodePointer inode, WriteBack::Immediate change) {
   if (parts_.options.read_only) co_return refuse(EROFS);
   if (!inode->is_directory()) {
     CO_TRY_VOID(co_await writes_.commit_now(std::move(inode), std::move(change)));
-    co_return Outcome<>();
+    co_return Attempt<>();
   }
   if (change.reshape) co_return refuse(EISDIR);
   CO_TRY_VOID(co_await claims_.confirm());
@@ -72,10 +77,15 @@ Task<Outcome<>> FileSystem::change_inode(InodePointer inode, WriteBack::Immediat
          }));
   parts_.inodes.outdate(*inode);
   parts_.inodes.accept(*inode, std::move(done.status), parts_.inodes.now());
-  co_return Outcome<>();
+  co_return Attempt<>();
 }
 
 Task<Outcome<Stat>> FileSystem::set_stat(NodeNumber node, StatChange change, HandleNumber handle) {
+  if (handle != 0) {
+    CO_TRY(file, description(handle));
+    // O_TRUNC also truncates through a descriptor that only reads.
+    if (!file->mode.writes) handle = 0;
+  }
   CO_TRY(inode, parts_.inodes.held(node));
   if (parts_.options.read_only) co_return refuse(EROFS);
   CO_TRY(attributes, co_await attributes_of(inode, change));
@@ -86,20 +96,23 @@ Task<Outcome<Stat>> FileSystem::set_stat(NodeNumber node, StatChange change, Han
       CO_TRY_VOID(co_await calls_.inspect(inode, {.access = kWriteAccess}));
     CO_TRY_VOID(co_await change_inode(
         inode, {.reshape = {{.length = change.length}}, .attributes = std::move(attributes)}));
+    if (*change.length == 0) parts_.records.forget_loss(inode->file.file);
   } else if (may_defer(*inode, attributes)) {
     writes_.defer(inode, attributes);
   } else if (attributes != metadata::AttributeChange()) {
     CO_TRY_VOID(co_await change_inode(inode, {.attributes = std::move(attributes)}));
   }
   std::ignore = co_await learn_owners(inode);
-  co_return stat_of(*inode);
+  // From this reply on, the kernel's time no longer shows that its pages are old.
+  if (inode->in_kernel.has_doubtful_pages) parts_.spawn(parts_.kernel.invalidate(node, 0));
+  co_return PageCache::after_change(*inode, stat_of(*inode));
 }
 
 Task<Outcome<>> FileSystem::access(NodeNumber node, uint32_t mask) {
   CO_TRY(inode, parts_.inodes.held(node));
   if ((mask & kWriteAccess) != 0 && parts_.options.read_only) co_return refuse(EROFS);
   if (mask == 0) co_return Outcome<>();
-  co_await writes_.drain(inode);
+  CO_TRY_VOID(co_await writes_.drain(inode));
   CO_TRY_VOID(co_await calls_.inspect(inode, {.access = mask}));
   // The cluster lets anybody do anything with a file that has no mode.
   if ((mask & 1) != 0 && !inode->is_directory() && (stat_of(*inode).mode & kAnyExecuteBits) == 0)
@@ -108,7 +121,7 @@ Task<Outcome<>> FileSystem::access(NodeNumber node, uint32_t mask) {
 }
 
 // In bytes of files of that policy.
-Task<Outcome<Space>> FileSystem::cluster_space(placement::Policy policy) {
+Task<Attempt<Space>> FileSystem::cluster_space(placement::Policy policy) {
   if (!servers_ || parts_.env.now() - servers_asked_ >= kServersKeptFor) {
     auto map = co_await parts_.puts.session.query_for<placement::MapChanges>(metadata::MapQuery{});
     if (!map) co_return calls_.failure(parts_.options.path, map.error());

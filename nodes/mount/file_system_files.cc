@@ -11,70 +11,92 @@ namespace dogfs::mount {
 namespace {
 
 constexpr size_t kRetryingThreadsMax = 4096;
+constexpr Duration kRetryComesWithin = 30s;  // not counting its lookups
+constexpr uint64_t kSmallestPageBytes = 4 * limits::kKiB;
 constexpr uint64_t kCopiedBytesMax = limits::kGiB;  // the kernel's answer has 32 bits
 
 uint32_t access_of(OpenMode mode) { return (mode.reads ? 4 : 0) | (mode.writes ? 2 : 0); }
 
-// A failure is reported by each call until fsync(2) has reported it.
-Outcome<> check_no_failure(const FileDescription& file) {
-  if (file.has_lost_locks()) return refuse(EIO);
-  if (file.failures != file.state().failures) return refuse(file.state().last_error);
-  return {};
+Attempt<> unless_error(int error) { return error == 0 ? Attempt<>() : refuse(error); }
+
+// Linux sends the bytes for a page that it has not cached by a request of their own.
+bool may_be_head_of_write(uint64_t offset, size_t length) {
+  return offset % kSmallestPageBytes != 0 && (offset + length) % kSmallestPageBytes == 0;
 }
 
 }  // namespace
 
-Outcome<FileSystem::Description> FileSystem::description(HandleNumber handle) const {
+Attempt<FileSystem::Description> FileSystem::description(HandleNumber handle) const {
   const auto found = descriptions_.find(handle);
   if (found == descriptions_.end()) return refuse(EBADF);
   if (found->second->has_lost_locks()) return refuse(EIO);
   return found->second;
 }
 
-Outcome<FileSystem::Description> FileSystem::writable(HandleNumber handle) const {
+Attempt<FileSystem::Description> FileSystem::writable(HandleNumber handle) {
   TRY(file, description(handle));
   if (!file->mode.writes) return refuse(EBADF);
-  TRY_VOID(check_no_failure(*file));
+  TRY_VOID(unless_error(parts_.records.report_to_write(handle)));
   return file;
 }
 
 // The kernel answers ESTALE by one more attempt, with fresh lookups. Those lie within the system
 // call, so that attempt may open whatever they have found.
 bool FileSystem::is_retry(const Caller& caller, bool creates) {
+  if (caller.thread == 0) return has_unknown_threads_ = true;
   const auto retry = retrying_.extract(caller.thread);
   return retry && (creates || !retry.mapped().found_nothing) &&
-         parts_.env.now() - retry.mapped().told < parts_.options.timeout;
+         parts_.env.now() - retry.mapped().told < kRetryComesWithin;
 }
 
-std::unexpected<int> FileSystem::ask_for_retry(const Caller& caller) {
+std::unexpected<Failure> FileSystem::ask_for_retry(const Caller& caller) {
   if (retrying_.size() >= kRetryingThreadsMax) retrying_.clear();
   retrying_[caller.thread] = {parts_.env.now()};
   return refuse(ESTALE);
 }
 
-Opened FileSystem::add_handle(const Caller& caller, const InodePointer& inode, OpenMode mode) {
-  OpenState& state = claims_.open(inode);
-  ++state.handles;
-  if (mode.writes) ++state.writing_handles;
-  descriptions_.emplace(
-      ++last_handle_,
-      std::make_shared<FileDescription>(inode, mode, caller.uid, state.failures, state.lost_locks));
-  // Through its pages the kernel would split appends, and send them to offsets that are outdated.
-  return {last_handle_, mode.appends};
+// Through its pages the kernel splits appends, and caches them at offsets that may be outdated. So
+// appends use the pages only where the descriptor could not be mapped otherwise.
+bool FileSystem::is_direct(OpenMode mode) const {
+  return mode.appends && (!mode.reads || parts_.kernel.maps_direct_files());
 }
 
-Task<Outcome<Opened>> FileSystem::open_inode(Caller caller, InodePointer inode, OpenMode mode,
+void FileSystem::describe(const InodePointer& inode, const HandleRecord& record) {
+  OpenState& state = claims_.open(inode);
+  ++state.handles;
+  if (record.mode.writes) ++state.writing_handles;
+  if (record.mode.writes && record.mode.reads) ++state.mappable_handles;
+  descriptions_.emplace(record.handle, std::make_shared<FileDescription>(
+                                           inode, record.mode, record.uid, state.lost_locks));
+}
+
+Opened FileSystem::add_handle(const Caller& caller, const InodePointer& inode, OpenMode mode) {
+  HandleRecord record{.handle = ++parts_.handover.last_handle,
+                      .file = inode->file,
+                      .directory = inode->parent ? inode->parent->file.file : InodeId(),
+                      .mode = mode,
+                      .uid = caller.uid,
+                      .writer = claims_.open(inode).writer,
+                      .is_encrypted = inode->layout && !inode->layout->key_name.empty()};
+  inode->name.copy(record.name.data(), record.name.size() - 1);
+  parts_.records.add(record);
+  describe(inode, record);
+  return {record.handle, is_direct(mode)};
+}
+
+Task<Attempt<Opened>> FileSystem::open_inode(Caller caller, InodePointer inode, OpenMode mode,
                                              bool retry) {
   if (mode.writes && parts_.options.read_only) co_return refuse(EROFS);
   const Instant begun = parts_.env.now();
   // The cluster has to know a new mode, and an answer during a commit might be taken for its own.
   if (inode->open && (parts_.is_users() || inode->open->is_committing))
-    co_await writes_.drain(inode);
+    CO_TRY_VOID(co_await writes_.drain(inode));
   const uint32_t links = inode->status->links;
-  metadata::InodeQuery query{.access = parts_.user ? access_of(mode) : 0};
+  metadata::InodeQuery query{.access = parts_.user || mode.writes ? access_of(mode) : 0};
   if (mode.reads) query.locate = FileReads::range_to_locate(0);
   auto found = co_await calls_.inspect(inode, query);
-  if (!found && found.error() == ESTALE) co_return retry ? refuse(ENOENT) : ask_for_retry(caller);
+  if (!found && found.error().is(metadata::Obstacle::kStale))
+    co_return retry ? refuse(metadata::Obstacle::kMissing) : ask_for_retry(caller);
   if (!found) co_return refuse(found.error());
   // The kernel does not say by which name it opens, and has checked the mode that it had cached.
   const bool is_doubtful = found->moved_to || found->status.links < links ||
@@ -82,7 +104,7 @@ Task<Outcome<Opened>> FileSystem::open_inode(Caller caller, InodePointer inode, 
   // Mutant M517: a file that another mount has replaced opens as the old file.
   if (is_doubtful && !retry && !MUTANT("M517")) co_return ask_for_retry(caller);
   const Opened opened = add_handle(caller, inode, mode);
-  if (inode->open->is_committing) co_await writes_.drain(inode);
+  if (inode->open->is_committing && !co_await writes_.drain(inode)) ++inode->foreign_changes;
   reads_.remember(*inode, *std::move(found));
   co_await calls_.settle_caches(inode);
   co_return opened;
@@ -96,7 +118,7 @@ Task<Outcome<Opened>> FileSystem::open(Caller caller, NodeNumber node, OpenMode 
 
 // For a name that another client has taken after both of the kernel's lookups. The kernel takes the
 // file for new and checks no mode, so that is done here.
-Task<Outcome<Created>> FileSystem::open_existing(Caller caller, InodePointer directory,
+Task<Attempt<Created>> FileSystem::open_existing(Caller caller, InodePointer directory,
                                                  std::string name, OpenMode mode) {
   CO_TRY(inode, co_await calls_.look_up(std::move(directory), stored_name(name)));
   CO_TRY_VOID(co_await learn_owners(inode));
@@ -109,7 +131,7 @@ Task<Outcome<Created>> FileSystem::open_existing(Caller caller, InodePointer dir
     if (!granted) co_return refuse(EACCES);
   }
   CO_TRY(opened, co_await open_inode(caller, inode, mode, true));
-  Outcome<> cut;
+  Attempt<> cut;
   if (mode.truncates) cut = co_await change_inode(inode, {.reshape = {{.length = 0}}});
   if (cut) co_return Created{hand_out(inode), opened};
   co_await release(opened.handle, {});
@@ -129,22 +151,27 @@ Task<Outcome<Created>> FileSystem::create(Caller caller, NodeNumber directory, s
       const Opened opened = add_handle(caller, *made, mode);
       co_return Created{hand_out(*made), opened};
     }
-    if (made.error() != EEXIST || mode.exclusive) co_return refuse(made.error());
+    if (!made.error().is(Code::kExists) || mode.exclusive) co_return refuse(made.error());
     if (!retry) co_return ask_for_retry(caller);
     CO_TRY(parent, parts_.inodes.held(directory));
     const auto existing = co_await open_existing(caller, std::move(parent), name, mode);
     constexpr int kCreateAttemptsMax = 16;
-    if (existing || existing.error() != ENOENT || attempt == kCreateAttemptsMax) co_return existing;
+    const bool is_gone = !existing && (existing.error().is(metadata::Obstacle::kMissing) ||
+                                       existing.error().is(Code::kNotFound));
+    if (!is_gone || attempt == kCreateAttemptsMax) co_return existing;
   }
 }
 
 Task<Outcome<std::vector<Buffer>>> FileSystem::read(HandleNumber handle, uint64_t offset,
                                                     size_t length) {
   CO_TRY(file, description(handle));
+  file->inode->in_kernel.may_have_last_page = true;
+  const auto ended = file->state().last_read = std::make_shared<Event>(parts_.env);
+  const SetAtEnd at_end(*ended);
   if (std::ranges::any_of(file->state().batches, &Batch::appends))
-    co_await writes_.drain(file->inode);
+    CO_TRY_VOID(co_await writes_.drain(file->inode));
   // Without its pages the kernel does not ask for the length first.
-  if (file->mode.appends && !parts_.inodes.is_fresh(*file->inode))
+  if (is_direct(file->mode) && !parts_.inodes.is_fresh(*file->inode))
     CO_TRY_VOID(co_await calls_.inspect(file->inode));
   if (offset >= limits::kFileBytesMax || length == 0) co_return std::vector<Buffer>();
   auto bytes = co_await reads_.read(file->inode, {offset, length});
@@ -161,54 +188,77 @@ void FileSystem::clear_set_id_bits(const FileDescription& file) {
     writes_.defer(file.inode, {.mode = cleared});
 }
 
-Task<Outcome<>> FileSystem::write(HandleNumber handle, std::optional<uint64_t> offset,
-                                  Buffer bytes) {
-  CO_TRY(file, writable(handle));
+Task<Outcome<>> FileSystem::write(HandleNumber handle, WritePlace place, Buffer bytes) {
+  // An error would reach no program, and would lose the pages of the mapping, too.
+  CO_TRY(file, place.mapped ? description(handle) : writable(handle));
   if (bytes.empty()) co_return Outcome<>();
   if (claims_.is_fenced()) co_return refuse(EIO);
-  if (file->mode.appends) clear_set_id_bits(*file);
+  const InodePointer& inode = file->inode;
+  const bool uses_pages = place.mapped || !is_direct(file->mode);
+  if (!uses_pages) clear_set_id_bits(*file);
   const size_t length = bytes.size();
-  CO_TRY_VOID(co_await writes_.write(file->inode, offset, std::move(bytes)));
+  const auto offset = place.appends ? std::nullopt : std::optional(place.offset);
+  const bool may_continue =
+      place.appends && uses_pages && may_be_head_of_write(place.offset, length);
+  Attempt<> taken;
+  do {  // The kernel would not send the pages of a mapping again.
+    taken = co_await writes_.write(inode, offset, bytes, may_continue);
+  } while (place.mapped && !taken && taken.error().is_transient());
+  CO_TRY_VOID(taken);
   parts_.counts.written_bytes += length;
-  co_return Outcome<>();
+  const bool is_marked = parts_.records.can_mark(inode->file.file);
+
+  if (uses_pages) inode->in_kernel.may_have_last_page = true;
+  if (uses_pages == place.appends) PageCache::give_up_pages(*inode);
+  PageCache::keep_pages(*inode, std::max(inode->status->length, place.offset + length));
+  if (place.appends && !uses_pages) co_await pages_.drop_last_page(inode, place.offset);
+  if (is_marked) co_return Outcome<>();
+  CO_TRY_VOID(co_await writes_.drain(inode));
+  co_return unless_error(parts_.records.report_to_write(handle));
 }
 
 Task<Outcome<>> FileSystem::flush(HandleNumber handle, uint64_t lock_owner) {
   const auto found = descriptions_.find(handle);
   if (found == descriptions_.end()) co_return refuse(EBADF);
   const Description file = found->second;
+  // Mutant M3504: the close of a duplicate ends a version.
+  if (file->mode.writes && MUTANT("M3504")) writes_.close(file->inode);
+  Attempt<> stored;
   // Mutant M518: close(2) returns before the bytes are committed.
-  if (file->mode.writes && !MUTANT("M518")) co_await writes_.drain(file->inode, true);
+  if (file->mode.writes && !MUTANT("M518")) stored = co_await writes_.drain(file->inode);
   // An unlock that fails has given up the claim, which releases the locks, too.
   std::ignore = co_await locks_.set(file->inode, {.owner = lock_owner}, nullptr);
   file->lock_owners.erase(lock_owner);
-  co_return file->mode.writes ? check_no_failure(*file) : Outcome<>();
+  if (!file->mode.writes || !stored) co_return stored;
+  co_return unless_error(file->has_lost_locks() ? EIO : parts_.records.report_to_close(handle));
 }
 
+// The kernel sends it only between writes.
 Task<Outcome<>> FileSystem::sync(HandleNumber handle) {
   CO_TRY(file, description(handle));
-  co_await writes_.drain(file->inode);
-  const Outcome<> outcome = check_no_failure(*file);
-  file->failures = file->state().failures;
-  co_return outcome;
+  WriteBack::end_append(*file->inode);
+  CO_TRY_VOID(co_await writes_.drain(file->inode));
+  CO_TRY_VOID(unless_error(parts_.records.report_to_sync(handle)));
+  co_return unless_error(file->has_lost_locks() ? EIO : 0);
 }
 
-// Pages of a mapping are written after close(2).
+// Pages of a mapping are written after close(2). The version ends before the first wait, since the
+// next open may follow at once.
 Task<> FileSystem::release(HandleNumber handle, std::optional<uint64_t> flock_owner) {
+  parts_.records.remove(handle);
   const auto found = descriptions_.extract(handle);
   if (!found) co_return;
   const Description& file = found.mapped();
-  const std::shared_ptr<OpenState> state = file->inode->open;
+  OpenState& state = file->state();
   const uint32_t unlocking = flock_owner || !file->lock_owners.empty() ? 1 : 0;
-  state->unlocking_releases += unlocking;
-  if (file->mode.writes) {
-    --state->writing_handles;
-    co_await writes_.drain(file->inode, true);
-  }
+  state.unlocking_releases += unlocking;
+  if (file->mode.writes && file->mode.reads) --state.mappable_handles;
+  if (file->mode.writes && --state.writing_handles == 0) writes_.close(file->inode);
+  if (file->mode.writes) std::ignore = co_await writes_.drain(file->inode);
   co_await release_locks(file, flock_owner);
-  state->unlocking_releases -= unlocking;
-  state->claim_changed.notify();
-  --state->handles;
+  state.unlocking_releases -= unlocking;
+  state.claim_changed.notify();
+  --state.handles;
   claims_.close_if_idle(file->inode);
 }
 
@@ -220,12 +270,22 @@ Task<Outcome<>> FileSystem::allocate(HandleNumber handle, metadata::FileRange ra
   metadata::ContentChange change{.length_min = keeps_length ? 0 : range.end()};
   if (zeroes) change.hole = range;
   if (!zeroes && keeps_length) co_return Outcome<>();
-  co_return co_await change_inode(file->inode, {.reshape = std::move(change)});
+  CO_TRY_VOID(co_await change_inode(file->inode, {.reshape = std::move(change)}));
+  PageCache::keep_pages(*file->inode, file->inode->status->length);
+  co_return Outcome<>();
 }
 
 Task<Outcome<uint64_t>> FileSystem::seek(HandleNumber handle, uint64_t offset, bool to_data) {
   CO_TRY(file, description(handle));
-  co_await writes_.drain(file->inode);
+  // The kernel does not write the dirty pages of mappings before it asks, and they may fill holes.
+  CO_TRY_VOID(co_await writes_.drain(file->inode));
+  const metadata::InodeStatus& status = *file->inode->status;
+  // Mutant M3503: lseek(2) takes bytes that a mapping has written for a hole.
+  if (file->state().mappable_handles > 0 && status.data_bytes < status.length &&
+      offset < status.length && !MUTANT("M3503")) {
+    co_await parts_.kernel.invalidate(parts_.inodes.number_of(*file->inode), offset);
+    CO_TRY_VOID(co_await writes_.drain(file->inode));
+  }
   co_return co_await reads_.seek(file->inode, offset, to_data);
 }
 
@@ -235,14 +295,14 @@ Task<Outcome<uint64_t>> FileSystem::copy_range(HandleNumber from, uint64_t from_
   CO_TRY(target, writable(to));
   if (range.length == 0) co_return 0;
   if (range.offset >= limits::kFileBytesMax) co_return refuse(EFBIG);
-  co_await writes_.drain(source->inode);
+  CO_TRY_VOID(co_await writes_.drain(source->inode));
   metadata::ContentChange change{
       .ranges = {{range.offset, std::min(range.length, kCopiedBytesMax)}},
       .copied = {{.offset = from_offset}}};
   const auto copied = co_await writes_.commit_now(
       target->inode, {.reshape = std::move(change), .source = source->inode});
   // The rows of other groups do not fit one entry.
-  if (!copied && copied.error() == E2BIG) co_return refuse(EXDEV);
+  if (!copied && copied.error().is(Code::kTooLarge)) co_return refuse(EXDEV);
   co_return copied;
 }
 

@@ -1,5 +1,6 @@
-// FileSystem: listings. A listing continues by name, so removals skip nothing, and it holds one
-// page however large the directory is.
+// FileSystem: listings. A listing continues by name, and holds the entries of one page however
+// large the directory is. Each name keeps the offset that it got first, so that seekdir(3) skips
+// and repeats nothing; for that the listing remembers a hash of each name.
 
 #include "core/namespace/api/reserved_names.h"
 #include "nodes/mount/errors.h"
@@ -13,48 +14,90 @@ constexpr uint64_t kDotEntries = 2;
 // Small, so that a program that looks at a few names gets them at once.
 constexpr uint32_t kFirstPageEntries = 256;
 
+// FNV-1a. It only has to tell the names of one page apart.
+uint64_t hash_of_listed(std::string_view name) {
+  uint64_t hash = 0xcbf29ce484222325;
+  for (const char letter : name) hash = (hash ^ static_cast<uint8_t>(letter)) * 0x100000001b3;
+  return hash;
+}
+
 }  // namespace
 
 struct FileSystem::Listing {
+  struct Page {
+    std::string after;  // its names follow this name, up to and including `last`
+    std::string last;
+    std::vector<uint64_t> hashes = {};
+  };
+
   InodePointer directory;
-  std::map<uint64_t, std::string> starts = {{0, ""}};  // of each page: its index, the name before
-  uint64_t first = 0;                                  // the index of the page's first entry
-  std::optional<metadata::Listing> page;
+  std::map<uint64_t, Page> pages = {};  // by the index of their first entry
+  uint64_t count = 0;                   // of the entries of all pages
+  std::string last = {};
+  bool has_more = true;
+
+  uint64_t first = 0;                                            // of the page that is held
+  std::vector<std::optional<metadata::ListEntry>> entries = {};  // absent: removed since
   Asked asked = {};
 
-  bool has(uint64_t index) const {
-    return page && index >= first && (index - first < page->entries.size() || !page->more);
-  }
+  bool holds(uint64_t index) const { return index >= first && index - first < entries.size(); }
 };
 
 Task<Outcome<HandleNumber>> FileSystem::open_directory(NodeNumber node) {
   CO_TRY(directory, parts_.inodes.held(node));
   if (!directory->is_directory()) co_return refuse(ENOTDIR);
   if (parts_.is_users()) CO_TRY_VOID(co_await calls_.inspect(directory, {.access = 4}));
-  listings_.emplace(++last_handle_,
+  listings_.emplace(++parts_.handover.last_handle,
                     std::make_shared<Listing>(Listing{.directory = std::move(directory)}));
-  co_return last_handle_;
+  co_return parts_.handover.last_handle;
 }
 
-Task<Outcome<>> FileSystem::fetch_page(std::shared_ptr<Listing> listing, uint64_t index) {
-  while (!listing->has(index)) {
-    const auto [first, after] = *std::prev(listing->starts.upper_bound(index));
+// Afterwards the listing holds the entry, unless the directory ends before it.
+Task<Attempt<>> FileSystem::fetch_page(std::shared_ptr<Listing> listing, uint64_t index) {
+  if (!listing->holds(index) && index < listing->count)
+    co_return co_await refetch_page(listing, std::prev(listing->pages.upper_bound(index))->first);
+  while (!listing->holds(index) && listing->has_more) {
     const Asked asked = parts_.inodes.now();
-    CO_TRY(page, co_await calls_.list(listing->directory, after,
-                                      first == 0 ? kFirstPageEntries : limits::kListPageMax));
-    listing->starts.erase(listing->starts.upper_bound(first), listing->starts.end());
-    page.more = page.more && !page.entries.empty();
-    std::string last = page.more ? page.entries.back().name : "";
-    std::erase_if(page.entries, [&](const metadata::ListEntry& entry) {
-      return (entry.name.starts_with('.') || entry.name.starts_with('%')) &&
-             metadata::is_bookkeeping(listing->directory->path_of(entry.name));
-    });
-    if (page.more) listing->starts[first + page.entries.size()] = std::move(last);
-    listing->first = first;
-    listing->page = std::move(page);
+    CO_TRY(found,
+           co_await calls_.list(listing->directory, listing->last,
+                                listing->count == 0 ? kFirstPageEntries : limits::kListPageMax));
+    listing->has_more = found.more && !found.entries.empty();
+    if (found.entries.empty()) break;
+    Listing::Page& page =
+        listing->pages[listing->count] = {listing->last, found.entries.back().name};
+    listing->last = page.last;
+    listing->entries.clear();
+    for (metadata::ListEntry& entry : found.entries) {
+      if ((entry.name.starts_with('.') || entry.name.starts_with('%')) &&
+          metadata::is_bookkeeping(listing->directory->path_of(entry.name)))
+        continue;
+      page.hashes.push_back(hash_of_listed(entry.name));
+      listing->entries.emplace_back(std::move(entry));
+    }
+    listing->first = std::exchange(listing->count, listing->count + page.hashes.size());
     listing->asked = asked;
   }
-  co_return Outcome<>();
+  co_return Attempt<>();
+}
+
+// Names that were added since have no offset, and POSIX lets a listing leave them out.
+Task<Attempt<>> FileSystem::refetch_page(std::shared_ptr<Listing> listing, uint64_t first) {
+  const Listing::Page page = listing->pages.at(first);
+  std::map<uint64_t, size_t> places;
+  for (size_t at = 0; at < page.hashes.size(); ++at) places[page.hashes[at]] = at;
+  std::vector<std::optional<metadata::ListEntry>> entries(page.hashes.size());
+  const Asked asked = parts_.inodes.now();
+  for (std::string after = page.after; after < page.last;) {
+    CO_TRY(found, co_await calls_.list(listing->directory, after, limits::kListPageMax));
+    after = found.more && !found.entries.empty() ? found.entries.back().name : page.last;
+    for (metadata::ListEntry& entry : found.entries)
+      if (const auto place = places.find(hash_of_listed(entry.name)); place != places.end())
+        entries[place->second] = std::move(entry);
+  }
+  listing->first = first;
+  listing->entries = std::move(entries);
+  listing->asked = asked;
+  co_return Attempt<>();
 }
 
 // A page that is older than a change of its directory must not bring back a name.
@@ -75,8 +118,12 @@ Entry FileSystem::listed_entry(const Listing& listing, const metadata::ListEntry
   parts_.inodes.find_at(*inode, listing.directory, listed.name);
   parts_.inodes.accept(*inode, *attributes.status, listing.asked);
   if (!attributes.link_target.empty()) inode->target = attributes.link_target;
+  if (PageCache::hides_growth(*inode)) {
+    calls_.settle_caches_soon(std::exchange(inode, nullptr));
+    return {};
+  }
   Entry entry = entry_of(*inode);
-  entry.valid_for -= age;
+  entry.valid_for -= std::min(entry.valid_for, age);
   return entry;
 }
 
@@ -86,25 +133,30 @@ Task<Outcome<>> FileSystem::read_directory(HandleNumber handle, uint64_t offset,
   if (found == listings_.end()) co_return refuse(EBADF);
   const std::shared_ptr<Listing> listing = found->second;
   const Inode& directory = *listing->directory;
-  if (offset == 0) listing->page.reset();
-  const uint64_t index = std::max(offset, kDotEntries) - kDotEntries;
-  if (const auto fetched = co_await fetch_page(listing, index); !fetched)
-    co_return refuse(fetched.error() == ESTALE ? ENOENT : fetched.error());
+  if (offset == 0) *listing = {.directory = listing->directory};
+  uint64_t index = std::max(offset, kDotEntries) - kDotEntries;
+  // An empty reply would end the listing.
+  for (;; ++index) {
+    if (const auto fetched = co_await fetch_page(listing, index); !fetched)
+      co_return fetched.error().is(metadata::Obstacle::kStale) ? refuse(ENOENT) : fetched;
+    if (!listing->holds(index) || listing->entries[index - listing->first]) break;
+  }
 
   for (; offset < kDotEntries; ++offset) {
     const Inode& meant = offset == 1 && directory.parent ? *directory.parent : directory;
     const Stat stat{.inode = numbers_.of(meant.file.file), .is_directory = true};
     if (!add({offset == 0 ? "." : "..", {.stat = stat}, offset + 1})) co_return Outcome<>();
   }
-  const std::vector<metadata::ListEntry>& entries = listing->page->entries;
-  for (uint64_t at = index - listing->first; at < entries.size(); ++at) {
-    const metadata::Attributes& attributes = entries[at].attributes;
+  for (; listing->holds(index); ++index) {
+    const auto& listed = listing->entries[index - listing->first];
+    if (!listed) continue;
+    const metadata::Attributes& attributes = listed->attributes;
     InodePointer inode;
-    Entry entry = plus ? listed_entry(*listing, entries[at], inode) : Entry();
+    Entry entry = plus ? listed_entry(*listing, *listed, inode) : Entry();
     entry.stat.inode = numbers_.of(attributes.id);
     entry.stat.is_directory = attributes.kind == metadata::EntryKind::kDirectory;
     entry.stat.type = attributes.type;
-    if (!add({local_name(entries[at].name), entry, ++offset})) break;
+    if (!add({local_name(listed->name), entry, kDotEntries + index + 1})) break;
     if (!inode) continue;
     parts_.inodes.hold(inode);
     calls_.settle_caches_soon(inode);

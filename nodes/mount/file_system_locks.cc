@@ -21,6 +21,7 @@ Task<Outcome<>> FileSystem::lock(HandleNumber handle, metadata::FileLock lock, E
     claims_.give_up(*file->inode, lock);
     co_return refuse(EIO);
   }
+  parts_.records.note_lock(handle);
   if (!lock.whole && lock.type != metadata::LockType::kUnlocked)
     file->lock_owners.insert(lock.owner);
   co_return co_await locks_.set(file->inode, lock, interrupt);

@@ -12,7 +12,7 @@ namespace {
 
 constexpr uint32_t kModeBits = 07777;
 
-Outcome<> check_path_of(const Inode& directory, std::string_view name) {
+Attempt<> check_path_of(const Inode& directory, std::string_view name) {
   TRY_VOID(check_entry_name(name));
   const std::string path = directory.path_of(name);
   if (!metadata::parse_path(path)) return refuse(ENAMETOOLONG);
@@ -30,8 +30,12 @@ Task<Outcome<Entry>> FileSystem::look_up(NodeNumber directory, std::string name,
     co_return refuse(fit.error() == ENAMETOOLONG ? ENAMETOOLONG : ENOENT);
   const Instant asked = parts_.env.now();
   const auto found = co_await calls_.look_up(std::move(parent), std::move(name));
-  if (const auto retry = retrying_.find(caller.thread); !found && retry != retrying_.end())
-    retry->second.found_nothing = true;
+  if (caller.thread == 0) has_unknown_threads_ = true;
+  if (found) co_await pages_.uncover_growth(*found);
+  if (const auto retry = retrying_.find(caller.thread); retry != retrying_.end()) {
+    retry->second.told += parts_.env.now() - asked;
+    if (!found) retry->second.found_nothing = true;
+  }
   CO_TRY(inode, found);
   // The mounted directory was moved below a directory that has left it.
   if (parts_.inodes.number_of(*inode) == kRootNode) co_return refuse(ELOOP);
@@ -41,7 +45,7 @@ Task<Outcome<Entry>> FileSystem::look_up(NodeNumber directory, std::string name,
   co_return entry;
 }
 
-Task<Outcome<InodePointer>> FileSystem::directory_to_change(NodeNumber node, std::string name) {
+Task<Attempt<InodePointer>> FileSystem::directory_to_change(NodeNumber node, std::string name) {
   if (parts_.options.read_only) co_return refuse(EROFS);
   CO_TRY(directory, parts_.inodes.held(node));
   CO_TRY_VOID(check_path_of(*directory, name));
@@ -50,11 +54,11 @@ Task<Outcome<InodePointer>> FileSystem::directory_to_change(NodeNumber node, std
 }
 
 // A change whose outcome is unknown may have been done.
-Task<Outcome<metadata::InodeChanged>> FileSystem::change_names(std::vector<InodePointer> named,
+Task<Attempt<metadata::InodeChanged>> FileSystem::change_names(std::vector<InodePointer> named,
                                                                ClusterCalls::Maker make) {
   auto done = co_await calls_.change(named, std::move(make));
-  if (done && done->obstacle != metadata::Obstacle::kNone) done = refuse(EIO);
-  if (!done && done.error() == EIO)
+  if (done && done->obstacle != metadata::Obstacle::kNone) done = refuse(done->obstacle);
+  if (!done && done.error().is(Code::kUnknown))
     for (const InodePointer& inode : named) parts_.inodes.outdate(*inode);
   co_return done;
 }
@@ -86,13 +90,14 @@ Task<> FileSystem::pass_on_time(InodePointer directory) {
 
 void FileSystem::note_unlinked(InodeId id, bool was_last) {
   const InodePointer inode = parts_.inodes.find(id);
+  if (was_last && (!inode || !inode->open)) parts_.records.forget_loss(id);
   if (!inode) return;
   parts_.inodes.outdate(*inode);
   inode->removed = was_last;
   if (was_last && inode->status) inode->status->links = 0;
 }
 
-Task<Outcome<InodePointer>> FileSystem::create_entry(Caller caller, NodeNumber directory,
+Task<Attempt<InodePointer>> FileSystem::create_entry(Caller caller, NodeNumber directory,
                                                      std::string name, NewInode inode,
                                                      uint64_t writer) {
   name = stored_name(name);
@@ -140,17 +145,18 @@ Task<Outcome<Entry>> FileSystem::make(Caller caller, NodeNumber directory, std::
 }
 
 // Others must not find a file under its new name before it has the bytes that were written to it.
-Task<> FileSystem::drain_named(InodePointer directory, std::string name) {
+Task<Attempt<>> FileSystem::drain_named(InodePointer directory, std::string name) {
   for (const auto& [id, inode] : claims_.open_files())
     if (inode->parent == directory && inode->name == name && !inode->removed)
       co_return co_await writes_.drain(inode);
+  co_return Attempt<>();
 }
 
 Task<Outcome<Entry>> FileSystem::link(NodeNumber node, NodeNumber directory, std::string name) {
   name = stored_name(name);
   CO_TRY(inode, parts_.inodes.held(node));
   if (inode->is_directory()) co_return refuse(EPERM);
-  co_await writes_.drain(inode);
+  CO_TRY_VOID(co_await writes_.drain(inode));
   CO_TRY(parent, co_await directory_to_change(directory, name));
   CO_TRY(made, co_await change_names({parent, inode}, [&]() -> metadata::Operation {
            return metadata::LinkEntry{parent->path_of(name), parent->file.file, inode->full_name()};
@@ -179,14 +185,15 @@ Task<Outcome<>> FileSystem::rename(NodeNumber directory, std::string name, NodeN
   name = stored_name(name);
   to_name = stored_name(to_name);
   CO_TRY(from, co_await directory_to_change(directory, name));
-  co_await drain_named(from, name);
+  CO_TRY_VOID(co_await drain_named(from, name));
   CO_TRY(to, co_await directory_to_change(to_directory, to_name));
   const auto moved = co_await change_names({from, to}, [&]() -> metadata::Operation {
     return metadata::MoveEntry{from->path_of(name), from->file.file, to->path_of(to_name),
                                to->file.file, no_replace};
   });
   // The rules for users refuse a tree that is too large to authorise.
-  if (!moved && moved.error() == E2BIG) co_return refuse(EXDEV);
+  if (!moved && moved.error().is(Code::kTooLarge) && !moved.error().is(Reason::kPathTooLong))
+    co_return refuse(EXDEV);
   if (!moved) co_return refuse(moved.error());
   const bool is_directory = moved->status.is_directory();
   if (moved->replaced == moved->status.file.file) co_return Outcome<>();

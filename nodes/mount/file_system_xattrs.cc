@@ -46,7 +46,7 @@ bool FileSystem::lacks_xattr(NodeNumber node, std::string_view name) const {
          inode.status->protection.find_security(name) == nullptr;
 }
 
-Task<Outcome<std::string>> FileSystem::get_protection(InodePointer inode, std::string name) {
+Task<Attempt<std::string>> FileSystem::get_protection(InodePointer inode, std::string name) {
   CO_TRY(shown, co_await stat(parts_.inodes.number_of(*inode)));
   const metadata::Protection& protection = inode->status->protection;
   if (!is_acl_name(name)) {
@@ -94,19 +94,19 @@ Task<Outcome<std::vector<std::string>>> FileSystem::list_xattrs(NodeNumber node)
 
 // A server of an earlier release would skip the change and report success. The cluster may have
 // been upgraded since the mount began.
-Task<Outcome<>> FileSystem::check_keeps_protection(InodePointer inode) {
-  if (parts_.cluster_version >= metadata::kProtectionVersion) co_return Outcome<>();
+Task<Attempt<>> FileSystem::check_keeps_protection(InodePointer inode) {
+  if (parts_.cluster_version >= metadata::kProtectionVersion) co_return Attempt<>();
   CO_TRY(found, co_await calls_.inspect(std::move(inode), {.asker = true}));
   if (found.cluster_version < metadata::kProtectionVersion) co_return refuse(EOPNOTSUPP);
   parts_.cluster_version = found.cluster_version;
-  co_return Outcome<>();
+  co_return Attempt<>();
 }
 
-Task<Outcome<>> FileSystem::set_acl(InodePointer inode, bool is_default, std::string value,
+Task<Attempt<>> FileSystem::set_acl(InodePointer inode, bool is_default, std::string value,
                                     Caller caller) {
   CO_TRY_VOID(co_await check_keeps_protection(inode));
   CO_TRY(acl, co_await acl_from_xattr(owners_, std::move(value)));
-  if (is_default && !inode->is_directory()) co_return acl.empty() ? Outcome<>() : refuse(EACCES);
+  if (is_default && !inode->is_directory()) co_return acl.empty() ? Attempt<>() : refuse(EACCES);
   CO_TRY(shown, co_await stat(parts_.inodes.number_of(*inode)));
   metadata::ProtectionChange change;
   (is_default ? change.default_acl : change.acl) = acl;
@@ -123,7 +123,7 @@ Task<Outcome<>> FileSystem::set_acl(InodePointer inode, bool is_default, std::st
   if (result.protection.empty() && inode->status->protection.acl.empty() && shown.mode <= 0777 &&
       may_defer(*inode, {.mode = result.mode})) {
     CO_TRY_VOID(co_await set_stat(parts_.inodes.number_of(*inode), {.mode = result.mode}, 0));
-    co_return Outcome<>();
+    co_return Attempt<>();
   }
   co_return co_await change_inode(inode, {.attributes = {.protection = std::move(change)}});
 }
@@ -148,7 +148,7 @@ Task<Outcome<>> FileSystem::set_xattr(NodeNumber node, std::string name,
     change.label = {.name = std::move(label), .value = std::move(value)};
   }
   const auto done = co_await change_inode(inode, {.attributes = std::move(change)});
-  if (!done && done.error() == E2BIG) co_return refuse(ENOSPC);  // all of them together
+  if (!done && done.error().is(Code::kTooLarge)) co_return refuse(ENOSPC);  // all of them together
   co_return done;
 }
 

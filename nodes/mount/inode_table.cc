@@ -21,10 +21,10 @@ metadata::InodeName Inode::full_name() const {
 
 InodeTable::~InodeTable() = default;
 
-Outcome<InodePointer> InodeTable::held(NodeNumber node) const {
+Attempt<InodePointer> InodeTable::held(NodeNumber node) const {
   if (node == kRootNode) return root_;
   const auto found = held_.find(node);
-  if (found == held_.end()) return refuse(ESTALE);
+  if (found == held_.end()) return refuse(metadata::Obstacle::kStale);
   return found->second;
 }
 

@@ -2,11 +2,13 @@
 // InodeTable: what a mount knows of the inodes that its kernel holds: where each lies, its last
 // status, and whether the kernel's pages of it are outdated. Owned by the FileSystem; one thread.
 
+#include <array>
 #include <map>
 #include <memory>
 #include <string>
 
 #include "core/env/env.h"
+#include "nodes/mount/errors.h"
 #include "nodes/mount/requests.h"
 
 namespace dogfs::mount {
@@ -17,6 +19,17 @@ struct OpenState;
 struct Asked {
   Instant when;
   uint64_t own_changes = 0;
+};
+
+// What the kernel has of a file, as far as the mount can tell (page_cache.h).
+struct KernelView {
+  WallTime modified;
+  uint64_t length = 0;
+  std::array<uint32_t, 3> rights = {};  // mode, owner and group
+  uint64_t foreign_changes = 0;         // of the Inode, when the kernel got these attributes
+  uint64_t sparing_replies = 0;         // so many more replies may withhold a new time
+  bool has_doubtful_pages = false;      // the next new time has to drop them
+  bool may_have_last_page = false;
 };
 
 struct Inode {
@@ -42,6 +55,7 @@ struct Inode {
   // Until then the kernel may open it by a name, with a mode or with a length that others have
   // changed.
   Instant doubtful_until = {};
+  KernelView in_kernel = {};
 
   uint64_t lookups = 0;
   std::shared_ptr<OpenState> open = nullptr;  // while it is open, or has changes to commit
@@ -63,7 +77,7 @@ class InodeTable {
 
   void set_root(InodePointer root) { root_ = std::move(root); }
   // ESTALE: the kernel does not hold that node.
-  Outcome<InodePointer> held(NodeNumber node) const;
+  Attempt<InodePointer> held(NodeNumber node) const;
   NodeNumber number_of(const Inode& inode) const;
   // Null if the mount knows nothing of it.
   InodePointer find(InodeId id) const;

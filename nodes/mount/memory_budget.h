@@ -14,6 +14,7 @@ class MemoryBudget {
   size_t used() const { return used_; }
   bool has_room(size_t bytes) const { return used_ == 0 || used_ + bytes <= bytes_max_; }
   Task<> wait() { return freed_.wait(); }
+  Task<bool> wait_for(Duration limit) { return freed_.wait_for(limit); }
 
   void take(size_t bytes) { used_ += bytes; }
   void give_back(size_t bytes) {

@@ -35,10 +35,15 @@ struct Batch {
   const Instant begun;
   size_t memory_bytes = 0;
   bool is_sealed = false;
-  int error = 0;
+  Instant unsealed_until = {};     // the kernel may yet send the rest of its last append
+  Instant waiting_since = kNever;  // for servers that are missing, or have not answered
+  std::optional<Failure> failure;
   uint64_t copied = 0;
   Event settled;  // it is committed, or has failed
   Event done;     // and the merges that it has caused have ended
+
+  // Programs were told that these changes are made.
+  bool has_accepted_changes() const { return !is_awaited && changed.has_value(); }
 };
 using BatchPointer = std::shared_ptr<Batch>;
 
@@ -48,18 +53,21 @@ struct OpenState {
   const Instant opened;
   uint32_t handles = 0;
   uint32_t writing_handles = 0;
+  uint32_t mappable_handles = 0;  // they read and write, so a mapping may have dirty pages
 
   uint64_t writer;                   // as in WriteInode
   std::deque<BatchPointer> batches;  // not settled, in order; only the last may be unsealed
   BatchPointer last_sealed;
   bool is_committing = false;
   bool has_written = false;  // since the last batch that closes
-  uint64_t failures = 0;     // of commits that lost acknowledged changes
+  uint64_t losses = 0;       // of accepted changes
   int last_error = 0;
   uint64_t length_allowed = 0;  // by the quotas, when they were asked last
   Instant quota_asked = {};
 
   std::shared_ptr<nodes::FilePlaces> places;  // null: to be asked for
+  std::shared_ptr<Event> last_read;           // is set when the latest read has ended
+  uint64_t length_shown_max = UINT64_MAX;     // while the kernel's last page lacks an append
 
   InodeId claim;  // 0: none
   Instant claim_confirmed = {};
@@ -76,10 +84,8 @@ struct OpenState {
 struct FileDescription {
   InodePointer inode;
   OpenMode mode;
-  uint32_t uid = 0;  // who has opened it
-  // As the OpenState had them when the file was opened, or when fsync last reported a failure.
-  uint64_t failures = 0;
-  uint64_t lost_locks = 0;
+  uint32_t uid = 0;                     // who has opened it
+  uint64_t lost_locks = 0;              // as the OpenState had them when the file was opened
   std::set<uint64_t> lock_owners = {};  // have locked ranges through it, and have not closed it
 
   OpenState& state() const { return *inode->open; }

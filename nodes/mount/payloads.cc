@@ -9,8 +9,6 @@
 namespace dogfs::mount {
 namespace {
 
-constexpr Duration kStorePause = 500ms;
-
 class BuffersSource final : public nodes::ByteSource {
  public:
   explicit BuffersSource(std::vector<Buffer> buffers) : buffers_(std::move(buffers)) {}
@@ -31,14 +29,14 @@ class BuffersSource final : public nodes::ByteSource {
 
 }  // namespace
 
-Task<Outcome<uint32_t>> Payloads::inline_bytes() {
+Task<Attempt<uint32_t>> Payloads::inline_bytes() {
   const auto bytes = co_await parts_.puts.session.inline_bytes();
   if (!bytes) co_return calls_.failure(parts_.options.path, bytes.error());
   co_return *bytes;
 }
 
 // Bytes reach a pack before the leader sees their write, so the layout must be recent.
-Task<Outcome<Payloads::Key>> Payloads::choose_key(InodePointer inode) {
+Task<Attempt<Payloads::Key>> Payloads::choose_key(InodePointer inode) {
   if (!inode->layout || parts_.env.now() - inode->layout_asked >= nodes::kLayoutLifetime)
     CO_TRY_VOID(co_await calls_.inspect(inode));
   const std::string name = inode->layout->key_name;
@@ -51,18 +49,8 @@ Task<Outcome<Payloads::Key>> Payloads::choose_key(InodePointer inode) {
   co_return *std::move(key);
 }
 
-Task<Outcome<StoredPayload>> Payloads::store(InodePointer inode, std::vector<Buffer> bytes,
-                                             Way first, Instant deadline) {
-  for (;;) {
-    auto stored = co_await store_once(inode, bytes, first);
-    if (stored || stored.error() != EIO || parts_.env.now() + kStorePause >= deadline)
-      co_return stored;
-    co_await parts_.env.sleep(kStorePause);
-  }
-}
-
-Task<Outcome<StoredPayload>> Payloads::store_once(InodePointer inode, std::vector<Buffer> bytes,
-                                                  Way first) {
+Task<Attempt<StoredPayload>> Payloads::store(InodePointer inode, std::vector<Buffer> bytes,
+                                             Way first) {
   CO_TRY(key, co_await choose_key(inode));
   uint64_t length = 0;
   for (const Buffer& piece : bytes) length += piece.size();
@@ -90,7 +78,8 @@ Task<Outcome<StoredPayload>> Payloads::store_once(InodePointer inode, std::vecto
   auto uploaded = co_await staged.upload(started, std::move(key));
   if (!uploaded) {
     // The upload's lease has ended, or its session: another upload may succeed.
-    if (uploaded.error().is(Code::kPrecondition)) uploaded.error().code = Code::kUnavailable;
+    if (uploaded.error().is(Code::kPrecondition) || uploaded.error().is(Code::kNotFound))
+      uploaded.error().code = Code::kUnavailable;
     co_return calls_.failure(inode->path(), uploaded.error());
   }
   out.change.upload = started.file;

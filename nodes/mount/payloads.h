@@ -25,17 +25,15 @@ class Payloads {
  public:
   Payloads(MountParts& parts, ClusterCalls& calls) : parts_(parts), calls_(calls) {}
 
-  // In the first way from `first` on that suits the bytes. It tries until the deadline.
-  Task<Outcome<StoredPayload>> store(InodePointer inode, std::vector<Buffer> bytes, Way first,
-                                     Instant deadline);
+  // In the first way from `first` on that suits the bytes.
+  Task<Attempt<StoredPayload>> store(InodePointer inode, std::vector<Buffer> bytes, Way first);
   // Files up to this length have their bytes in the metadata.
-  Task<Outcome<uint32_t>> inline_bytes();
+  Task<Attempt<uint32_t>> inline_bytes();
 
  private:
   using Key = std::optional<encryption::DataKey>;
 
-  Task<Outcome<Key>> choose_key(InodePointer inode);
-  Task<Outcome<StoredPayload>> store_once(InodePointer inode, std::vector<Buffer> bytes, Way first);
+  Task<Attempt<Key>> choose_key(InodePointer inode);
 
   MountParts& parts_;
   ClusterCalls& calls_;

@@ -30,8 +30,8 @@ using HandleNumber = uint64_t;
 struct Caller {
   uint32_t uid = 0;
   uint32_t gid = 0;
-  uint32_t thread = 0;
-  uint32_t umask = 0;  // of a request that makes an inode
+  uint32_t thread = 0;  // 0: it runs outside the mount's namespace of process ids
+  uint32_t umask = 0;   // of a request that makes an inode
 };
 
 struct Stat {
@@ -85,6 +85,13 @@ struct Opened {
   bool direct = false;  // the kernel must not use its pages; if it does, it keeps those it has
 };
 
+// How the kernel sends the bytes of a write.
+struct WritePlace {
+  uint64_t offset = 0;   // of an append: where the kernel believes the file to end
+  bool appends = false;  // they go to the end that the file has when they are committed
+  bool mapped = false;   // they are dirty pages of a shared mapping
+};
+
 struct Created {
   Entry entry;
   Opened opened;
@@ -112,7 +119,15 @@ class KernelCaches {
   virtual ~KernelCaches() = default;
   // Ends when the kernel has dropped the attributes and the pages of the node. Meanwhile the mount
   // must serve requests, since the kernel waits for reads of those pages.
-  virtual Task<> invalidate(NodeNumber node) = 0;
+  // The kernel first writes the dirty pages of mappings. It keeps the pages before `offset`.
+  virtual Task<> invalidate(NodeNumber node, uint64_t offset) = 0;
+  // Drops only the attributes. The kernel also caches no attributes from the replies that it is
+  // waiting for, but stat(2) still shows them.
+  virtual void outdate(NodeNumber node) = 0;
+  // Raises the kernel's length of the file, which sendfile(2) and mappings use without asking.
+  virtual void extend(NodeNumber node, uint64_t length) = 0;
+  // Whether a descriptor that bypasses the pages can be mapped as shared, as from Linux 6.6 on.
+  virtual bool maps_direct_files() const = 0;
 };
 
 // The users and groups of the machine. Nothing: it has no such account.
@@ -126,6 +141,11 @@ class Accounts {
   // The supplementary groups of a caller; none if the thread is unknown.
   virtual Task<std::vector<uint32_t>> groups_of(uint32_t thread) = 0;
 };
+
+struct Handover;
+
+// The limit of a wait that has no limit.
+inline constexpr Duration kEndlessWait = std::chrono::hours(24 * 365);
 
 struct MountOptions {
   std::string path = "/";   // the directory of the cluster
@@ -146,6 +166,10 @@ struct MountOptions {
   Duration renew_every = limits::kClaimRenewalEvery;
   // The limit for one operation of the cluster. A request that takes several may take longer.
   Duration timeout = 30s;
+  bool hard = false;             // requests wait for the cluster, and ignore the timeout
+  Handover* handover = nullptr;  // outlives the mount; null: no mount will take over
+
+  Duration wait_limit() const { return hard ? kEndlessWait : timeout; }
 };
 
 // Since the mount began, except the last three.

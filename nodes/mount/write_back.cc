@@ -2,6 +2,7 @@
 
 #include "nodes/mount/write_back.h"
 
+#include "core/namespace/api/path.h"
 #include "nodes/mount/errors.h"
 
 namespace dogfs::mount {
@@ -13,6 +14,9 @@ constexpr size_t kBatchesPerFile = 3;
 constexpr size_t kRangesPerBatch = 240;
 static_assert(kRangesPerBatch <= limits::kRangesPerWrite);
 constexpr size_t kBytesPerWrite = 160;  // of memory, beside the bytes
+constexpr Duration kAppendContinuesWithin = 250ms;
+constexpr Duration kAppendPollEvery = 1ms;
+constexpr Duration kStallPollEvery = 250ms;
 
 template <class T>
 void take_if_set(std::optional<T>& to, const std::optional<T>& from) {
@@ -48,50 +52,86 @@ metadata::InodeStatus WriteBack::shown_status(const Inode& inode) {
     out.modified = change.modified.value_or(out.modified);
     out.changed = batch->changed.value_or(out.changed);
   }
-  out.data_bytes = std::min(out.length, out.data_bytes + dirty_bytes);
+  out.length = std::min(out.length, inode.open->length_shown_max);
+  // tar takes a file without blocks for one hole, although a mapping may have written to it.
+  const uint64_t least = inode.open->mappable_handles > 0 ? 1 : 0;
+  out.data_bytes = std::min(out.length, std::max(out.data_bytes + dirty_bytes, least));
   return out;
 }
 
 // The entry decides. This only lets write(2) fail instead of a later call.
-Task<Outcome<>> WriteBack::check_quota(InodePointer inode, uint64_t length) {
+Task<Attempt<>> WriteBack::check_quota(InodePointer inode, uint64_t length) {
   const std::shared_ptr<OpenState> state = inode->open;
   if (!inode->layout || !inode->layout->has_quota || length <= inode->status->length)
-    co_return Outcome<>();
+    co_return Attempt<>();
   const Instant asked = parts_.env.now();
   if (length <= state->length_allowed && asked - state->quota_asked < parts_.options.cache_for)
-    co_return Outcome<>();
+    co_return Attempt<>();
   CO_TRY(found, co_await calls_.inspect(inode, {.room = true}));
   state->quota_asked = asked;
   state->length_allowed = limits::kFileBytesMax;
   if (found.bytes && found.bytes->left < limits::kFileBytesMax)
     state->length_allowed = found.status.length + found.bytes->left;
   if (length > state->length_allowed) co_return refuse(EDQUOT);
-  co_return Outcome<>();
+  co_return Attempt<>();
 }
 
-Task<Outcome<>> WriteBack::write(InodePointer inode, std::optional<uint64_t> offset, Buffer bytes) {
+Duration WriteBack::stalled_for(const Inode& inode) const {
+  if (!inode.open || inode.open->batches.empty()) return {};
+  const Instant now = parts_.env.now();
+  return now - std::min(now, inode.open->batches.front()->waiting_since);
+}
+
+// The timeout does not count while bytes are being stored, however slowly.
+Task<Attempt<>> WriteBack::await_settled(InodePointer inode, BatchPointer batch) {
+  const Duration timeout = parts_.options.timeout;
+  for (Duration wait = timeout; !co_await batch->settled.wait_for(wait); wait = kStallPollEvery) {
+    if (batch->settled.is_set() || stalled_for(*inode) < timeout) continue;
+    parts_.env.log().warning("changes of {} are not stored yet, and go on waiting for the cluster",
+                             metadata::shown(inode->path()));
+    co_return refuse(Code::kUnavailable);
+  }
+  co_return Attempt<>();
+}
+
+Task<Attempt<>> WriteBack::await_room(InodePointer inode, size_t memory, bool appends) {
+  const std::shared_ptr<OpenState> state = inode->open;
+  const auto& batches = state->batches;
+  const auto is_stalled = [this](const auto& file) {
+    return stalled_for(*file.second) >= parts_.options.timeout;
+  };
+  for (const Instant deadline = parts_.env.now() + parts_.options.timeout;;) {
+    if (!batches.empty() && !batches.back()->bytes.empty() && batches.back()->appends != appends)
+      seal(inode);
+    const bool is_open = !batches.empty() && !batches.back()->is_sealed;
+    if (is_open && parts_.env.now() < batches.back()->unsealed_until) co_return Attempt<>();
+    if (batches.size() >= kBatchesPerFile && !is_open) {
+      CO_TRY_VOID(co_await await_settled(inode, batches.front()));
+      continue;
+    }
+    if (budget_.has_room(memory)) co_return Attempt<>();
+    if (parts_.env.now() >= deadline && std::ranges::any_of(claims_.open_files(), is_stalled))
+      co_return refuse(Code::kUnavailable);
+    for (const auto& [id, other] : claims_.open_files())
+      if (const auto& waiting = other->open->batches;
+          !waiting.empty() && waiting.back()->unsealed_until <= parts_.env.now())
+        seal(other);
+    co_await budget_.wait_for(kStallPollEvery);
+  }
+}
+
+Task<Attempt<>> WriteBack::write(InodePointer inode, std::optional<uint64_t> offset, Buffer bytes,
+                                 bool may_continue) {
   const std::shared_ptr<OpenState> state = inode->open;
   const uint64_t begin = offset ? *offset : shown_status(*inode).length;
   if (begin > limits::kFileBytesMax - bytes.size()) co_return refuse(EFBIG);
+  const uint64_t losses = state->losses;
   CO_TRY_VOID(co_await check_quota(inode, begin + bytes.size()));
   const size_t memory = bytes.size() + kBytesPerWrite;
-  const uint64_t failures = state->failures;
-  for (;;) {
-    const auto& batches = state->batches;
-    if (!batches.empty() && !batches.back()->bytes.empty() && batches.back()->appends != !offset)
-      seal(inode);
-    if (batches.size() >= kBatchesPerFile && batches.back()->is_sealed) {
-      const BatchPointer oldest = batches.front();
-      co_await oldest->settled.wait();
-    } else if (!budget_.has_room(memory)) {
-      for (const auto& [id, other] : claims_.open_files()) seal(other);
-      co_await budget_.wait();
-    } else {
-      break;
-    }
-    if (state->failures != failures) co_return refuse(state->last_error);
-  }
+  CO_TRY_VOID(co_await await_room(inode, memory, !offset));
+  if (state->losses != losses) co_return refuse(state->last_error);
 
+  parts_.records.mark_dirty(inode->file.file);
   const uint64_t length = shown_status(*inode).length;
   Batch& batch = open_batch(inode);
   budget_.take(memory);
@@ -101,12 +141,15 @@ Task<Outcome<>> WriteBack::write(InodePointer inode, std::optional<uint64_t> off
   batch.bytes.write(offset.value_or(batch.bytes.end()), std::move(bytes));
   batch.attributes.modified = batch.changed = parts_.env.wall_now();
   state->has_written = true;
+  batch.unsealed_until = may_continue ? parts_.env.now() + kAppendContinuesWithin : Instant();
+  if (may_continue) co_return Attempt<>();
   if (batch.memory_bytes >= batch_bytes_ || batch.bytes.range_count() >= kRangesPerBatch)
     seal(inode);
-  co_return Outcome<>();
+  co_return Attempt<>();
 }
 
 void WriteBack::defer(const InodePointer& inode, const metadata::AttributeChange& change) {
+  parts_.records.mark_dirty(inode->file.file);
   Batch& batch = open_batch(inode);
   take_if_set(batch.attributes.owner, change.owner);
   take_if_set(batch.attributes.group, change.group);
@@ -116,7 +159,7 @@ void WriteBack::defer(const InodePointer& inode, const metadata::AttributeChange
   batch.changed = parts_.env.wall_now();
 }
 
-Task<Outcome<uint64_t>> WriteBack::commit_now(InodePointer inode, Immediate change) {
+Task<Attempt<uint64_t>> WriteBack::commit_now(InodePointer inode, Immediate change) {
   OpenState& state = claims_.open(inode);
   seal(inode);
   const auto batch = std::make_shared<Batch>(parts_.env);
@@ -127,29 +170,43 @@ Task<Outcome<uint64_t>> WriteBack::commit_now(InodePointer inode, Immediate chan
   batch->is_awaited = true;
   batch->closes = state.writing_handles == 0;
   if (batch->reshape) state.has_written = true;
+  // If the caller is killed meanwhile, the kernel does not make this change in its pages.
+  if (batch->reshape) inode->in_kernel.sparing_replies = 0;
   state.batches.push_back(batch);
   seal(inode);
+  // A change that is being sent has a limit of its own. Any other is withdrawn.
+  if (const auto waited = co_await await_settled(inode, batch);
+      !waited && inode->open->batches.front() != batch)
+    settle(*inode, *batch, waited.error());
   co_await batch->settled.wait();
-  if (batch->error != 0) co_return refuse(batch->error);
+  if (batch->failure) co_return refuse(*batch->failure);
   co_return batch->copied;
 }
 
-Task<> WriteBack::drain(InodePointer inode, bool closes) {
-  const std::shared_ptr<OpenState> state = inode->open;
-  while (state) {
-    const bool has_open_batch = !state->batches.empty() && !state->batches.back()->is_sealed;
-    const bool is_unfinished = state->batches.empty() && inode->status->awaits_close;
-    if (closes && state->has_written && (has_open_batch || is_unfinished)) {
-      open_batch(inode).closes = true;
-      state->has_written = false;
-    }
-    seal(inode);
-    if (state->batches.empty()) break;
-    const BatchPointer last = state->batches.back();
-    co_await last->settled.wait();
-    // Only a batch that was sealed before may have left a version unfinished.
-    if (!closes || last->closes || last->error != 0 || !state->has_written) break;
-  }
+void WriteBack::end_append(Inode& inode) {
+  if (!inode.open->batches.empty()) inode.open->batches.back()->unsealed_until = {};
+}
+
+Task<Attempt<>> WriteBack::drain(InodePointer inode) {
+  if (!inode->open || inode->open->batches.empty()) co_return Attempt<>();
+  const BatchPointer last = inode->open->batches.back();
+  while (!last->is_sealed && parts_.env.now() < last->unsealed_until)
+    co_await parts_.env.sleep(kAppendPollEvery);
+  if (!last->is_sealed) seal(inode);
+  // A batch that is withdrawn or fenced settles before the batches ahead of it.
+  const auto earlier = inode->open ? inode->open->batches : std::deque<BatchPointer>();
+  for (const BatchPointer& batch : earlier)
+    if (batch->is_sealed) CO_TRY_VOID(co_await await_settled(inode, batch));
+  co_return Attempt<>();
+}
+
+// A batch that is not committed yet may begin a version.
+void WriteBack::close(const InodePointer& inode) {
+  OpenState& state = *inode->open;
+  if (std::exchange(state.has_written, false) &&
+      (inode->status->awaits_close || !state.batches.empty()))
+    open_batch(inode).closes = true;
+  seal(inode);
 }
 
 Batch& WriteBack::open_batch(const InodePointer& inode) {
@@ -161,9 +218,11 @@ Batch& WriteBack::open_batch(const InodePointer& inode) {
   return *batches.back();
 }
 
+// During an outage the last batch stays open, so that a program can go on writing into it.
 Task<> WriteBack::seal_later(InodePointer inode, BatchPointer batch) {
-  if (!co_await batch->settled.wait_for(parts_.options.commit_after) && !batch->is_sealed)
-    seal(inode);
+  while (!co_await batch->settled.wait_for(parts_.options.commit_after) && !batch->is_sealed)
+    if (inode->open->batches.size() < kBatchesPerFile && batch->unsealed_until <= parts_.env.now())
+      co_return seal(inode);
 }
 
 void WriteBack::seal(const InodePointer& inode) {

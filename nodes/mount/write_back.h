@@ -1,8 +1,8 @@
 #pragma once
 // WriteBack: gathers the changes of each file into batches, and commits each batch by one log
-// entry, in order. The bytes of later batches are stored while earlier batches commit. When a batch
-// fails, those behind it fail, too, and the file's descriptors report that. Owned by the
-// FileSystem; one thread; any number of calls at a time.
+// entry, in order. The bytes of later batches are stored while earlier batches commit. A batch
+// outlasts any outage. When the cluster refuses a batch, the batches behind it fail, too, and the
+// FileRecords note the loss. Owned by the FileSystem; one thread; any number of calls at a time.
 
 #include "nodes/mount/claims.h"
 #include "nodes/mount/file_reads.h"
@@ -18,8 +18,10 @@ class WriteBack {
             size_t memory_bytes);
 
   // Takes the bytes, when there is room for them. Without an offset they go to the end of the file.
-  // EDQUOT: they would exceed a quota.
-  Task<Outcome<>> write(InodePointer inode, std::optional<uint64_t> offset, Buffer bytes);
+  // EDQUOT: they would exceed a quota. An append that `may_continue` is committed together with the
+  // next append, if that comes soon.
+  Task<Attempt<>> write(InodePointer inode, std::optional<uint64_t> offset, Buffer bytes,
+                        bool may_continue);
   // Adds attributes to the next commit of an open file.
   void defer(const InodePointer& inode, const metadata::AttributeChange& change);
 
@@ -29,10 +31,15 @@ class WriteBack {
     InodePointer source = nullptr;  // of a copy, which gets the source's name when it is sent
     metadata::AttributeChange attributes = {};
   };
-  Task<Outcome<uint64_t>> commit_now(InodePointer inode, Immediate change);
+  Task<Attempt<uint64_t>> commit_now(InodePointer inode, Immediate change);
 
-  // Ends when all earlier changes are committed or have failed; see OpenState::failures.
-  Task<> drain(InodePointer inode, bool closes = false);
+  // Ends when all earlier changes are committed or lost. kUnavailable: the cluster was missing for
+  // the mount's timeout, and the changes go on waiting.
+  Task<Attempt<>> drain(InodePointer inode);
+  // The last descriptor that writes is closed, which ends a version.
+  void close(const InodePointer& inode);
+  // No more bytes of the file's last append will come.
+  static void end_append(Inode& inode);
   // Fails the batches that are not on their way, of all files.
   void fail_all(int error);
 
@@ -41,18 +48,29 @@ class WriteBack {
   size_t dirty_bytes() const { return budget_.used(); }
 
  private:
-  Task<Outcome<>> check_quota(InodePointer inode, uint64_t length);
+  // How long the file's oldest change has been waiting for the cluster.
+  Duration stalled_for(const Inode& inode) const;
+  Task<Attempt<>> check_quota(InodePointer inode, uint64_t length);
+  Task<Attempt<>> await_room(InodePointer inode, size_t memory, bool appends);
+  Task<Attempt<>> await_settled(InodePointer inode, BatchPointer batch);
   Batch& open_batch(const InodePointer& inode);
   void seal(const InodePointer& inode);
   Task<> seal_later(InodePointer inode, BatchPointer batch);
   Task<> commit(InodePointer inode, BatchPointer batch, BatchPointer before);
-  Task<Outcome<metadata::InodeChanged>> store_and_send(InodePointer inode, BatchPointer batch,
+  Task<Attempt<metadata::InodeChanged>> store_and_send(InodePointer inode, BatchPointer batch,
                                                        BatchPointer before);
-  Task<Outcome<metadata::InodeChanged>> send(InodePointer inode, BatchPointer batch,
+  Task<Attempt<metadata::InodeChanged>> send(InodePointer inode, BatchPointer batch,
                                              metadata::WriteInode operation);
-  Task<Outcome<Way>> first_way(InodePointer inode, BatchPointer batch);
-  void settle(Inode& inode, Batch& batch, int error);
-  void fail_waiting(Inode& inode, int error);
+  Task<Attempt<metadata::InodeChanged>> commit_through_outages(InodePointer inode,
+                                                               BatchPointer batch,
+                                                               BatchPointer before);
+  Task<Attempt<metadata::InodeChanged>> find_outcome(InodePointer inode, BatchPointer batch,
+                                                     metadata::InodeStatus before);
+  Task<Attempt<bool>> holds_bytes(InodePointer inode, metadata::FileRange range, Buffer bytes);
+  bool persists(const Batch& batch) const;
+  Task<Attempt<Way>> first_way(InodePointer inode, BatchPointer batch);
+  void settle(Inode& inode, Batch& batch, std::optional<Failure> failure);
+  void fail_waiting(Inode& inode, Failure failure);
   Task<> merge(InodePointer inode, std::vector<metadata::FileRange> crowded);
 
   MountParts& parts_;

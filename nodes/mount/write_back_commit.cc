@@ -15,16 +15,23 @@ constexpr int kPayloadAttemptsMax = 6;
 
 Way way_after(Way way) { return way == Way::kInline ? Way::kPack : Way::kUpload; }
 
+// Every error that write(2) and close(2) are not known to have is EIO.
+int errno_of_loss(int error) {
+  const bool is_usual =
+      error == EDQUOT || error == ENOSPC || error == EFBIG || error == EACCES || error == EPERM;
+  return is_usual ? error : EIO;
+}
+
 }  // namespace
 
 Task<> WriteBack::commit(InodePointer inode, BatchPointer batch, BatchPointer before) {
   const std::shared_ptr<OpenState> state = inode->open;
-  auto done = co_await store_and_send(inode, batch, before);
+  auto done = co_await commit_through_outages(inode, batch, before);
   if (before) co_await before->done.wait();
   before = nullptr;
-  const bool loses_changes = !done && !batch->is_awaited && !batch->settled.is_set();
-  settle(*inode, *batch, done ? 0 : done.error());
-  if (loses_changes) fail_waiting(*inode, batch->error);
+  const bool loses_changes = !done && batch->has_accepted_changes() && !batch->settled.is_set();
+  settle(*inode, *batch, done ? std::nullopt : std::optional(done.error()));
+  if (loses_changes) fail_waiting(*inode, done.error());
   budget_.give_back(std::exchange(batch->memory_bytes, 0));
   merge_budget_.earn(std::max<size_t>(batch->bytes.range_count(), 1));
   batch->bytes = {};
@@ -35,36 +42,38 @@ Task<> WriteBack::commit(InodePointer inode, BatchPointer batch, BatchPointer be
   claims_.close_if_idle(inode);
 }
 
-void WriteBack::settle(Inode& inode, Batch& batch, int error) {
+void WriteBack::settle(Inode& inode, Batch& batch, std::optional<Failure> failure) {
   if (batch.settled.is_set()) return;
   OpenState& state = *inode.open;
-  // Every error that write(2) and close(2) are not known to have is EIO.
-  const bool is_usual = error == EDQUOT || error == ENOSPC || error == EFBIG || error == EACCES ||
-                        error == EPERM || error == 0;
-  batch.error = is_usual || batch.is_awaited ? error : EIO;
+  batch.failure = failure;
   batch.settled.set();
   std::erase_if(state.batches, [&](const BatchPointer& one) { return one.get() == &batch; });
-  ++(error == 0 ? parts_.counts.commits : parts_.counts.failed_commits);
-  if (error == 0) return;
-  parts_.inodes.outdate(inode);
-  state.places = nullptr;
-  // The kernel has pages with the lost bytes, and a change whose outcome is unknown may be done.
-  if (!batch.is_awaited || error == EIO) ++inode.foreign_changes;
-  if (batch.is_awaited) return;
-  // Mutant M514: a commit fails, and no descriptor hears of it.
-  if (!MUTANT("M514")) ++state.failures;
-  state.last_error = batch.error;
-  parts_.env.log().warning("changes of {} are lost; its descriptors will report error {}",
-                           metadata::shown(inode.path()), batch.error);
+  ++(failure ? parts_.counts.failed_commits : parts_.counts.commits);
+  if (failure) {
+    parts_.inodes.outdate(inode);
+    state.places = nullptr;
+    // The kernel has pages with the lost bytes, and a change whose outcome is unknown may be done.
+    if (!batch.is_awaited || failure->is(Code::kUnknown)) ++inode.foreign_changes;
+  }
+  if (failure && batch.has_accepted_changes()) {
+    ++state.losses;
+    state.last_error = errno_of_loss(*failure);
+    // Mutant M514: a commit fails, and no descriptor hears of it.
+    if (!MUTANT("M514")) parts_.records.note_loss(inode.file.file, state.last_error);
+    parts_.env.log().warning("changes of {} are lost; its next fsync will report error {}",
+                             metadata::shown(inode.path()), state.last_error);
+  }
+  if (std::ranges::none_of(state.batches, &Batch::has_accepted_changes))
+    parts_.records.mark_clean(inode.file.file);
 }
 
 // A sealed batch gives its memory back when its task ends.
-void WriteBack::fail_waiting(Inode& inode, int error) {
+void WriteBack::fail_waiting(Inode& inode, Failure failure) {
   OpenState& state = *inode.open;
   const std::vector<BatchPointer> batches(state.batches.begin() + (state.is_committing ? 1 : 0),
                                           state.batches.end());
   for (const BatchPointer& batch : batches) {
-    settle(inode, *batch, error);
+    settle(inode, *batch, failure);
     if (!std::exchange(batch->is_sealed, true))
       budget_.give_back(std::exchange(batch->memory_bytes, 0));
   }
@@ -74,19 +83,19 @@ void WriteBack::fail_waiting(Inode& inode, int error) {
 void WriteBack::fail_all(int error) {
   const auto files = claims_.open_files();
   for (const auto& [id, inode] : files) {
-    if (!inode->open->batches.empty()) fail_waiting(*inode, error);
+    if (!inode->open->batches.empty()) fail_waiting(*inode, Failure(error));
     claims_.close_if_idle(inode);
   }
 }
 
-Task<Outcome<Way>> WriteBack::first_way(InodePointer inode, BatchPointer batch) {
+Task<Attempt<Way>> WriteBack::first_way(InodePointer inode, BatchPointer batch) {
   CO_TRY(inline_bytes, co_await payloads_.inline_bytes());
   const bool is_small = shown_status(*inode).length <= inline_bytes &&
                         (batch->appends ? batch->append_end : batch->bytes.end()) <= inline_bytes;
   co_return is_small ? Way::kInline : Way::kPack;
 }
 
-Task<Outcome<metadata::InodeChanged>> WriteBack::store_and_send(InodePointer inode,
+Task<Attempt<metadata::InodeChanged>> WriteBack::store_and_send(InodePointer inode,
                                                                 BatchPointer batch,
                                                                 BatchPointer before) {
   metadata::WriteInode operation{.bytes = batch->reshape,
@@ -97,7 +106,6 @@ Task<Outcome<metadata::InodeChanged>> WriteBack::store_and_send(InodePointer ino
     if (before) co_await before->done.wait();
     co_return co_await send(inode, batch, std::move(operation));
   }
-  const Instant deadline = parts_.env.now() + parts_.options.timeout;
   CO_TRY(way, co_await first_way(inode, batch));
   // Mutant M503: the length of a file grows before its bytes are there.
   if (!batch->appends && MUTANT("M503"))
@@ -106,7 +114,7 @@ Task<Outcome<metadata::InodeChanged>> WriteBack::store_and_send(InodePointer ino
                                   .bytes = {{.length_min = batch->bytes.end()}}};
     });
   for (int attempt = 0; attempt < kPayloadAttemptsMax && !batch->settled.is_set(); ++attempt) {
-    CO_TRY(stored, co_await payloads_.store(inode, batch->bytes.buffers(), way, deadline));
+    CO_TRY(stored, co_await payloads_.store(inode, batch->bytes.buffers(), way));
     if (before) co_await before->done.wait();
     operation.key = stored.key;
     operation.bytes = std::move(stored.change);
@@ -119,36 +127,46 @@ Task<Outcome<metadata::InodeChanged>> WriteBack::store_and_send(InodePointer ino
     }
     auto done = co_await send(inode, batch, operation);
     const Obstacle obstacle = done ? done->obstacle : Obstacle::kNone;
-    if (stored.lease && (done ? obstacle == Obstacle::kNone : done.error() == EIO))
+    if (stored.lease && (done ? obstacle == Obstacle::kNone : done.error().is(Code::kUnknown)))
       stored.lease->hand_over();
     // A receipt may be older than the key that signed it.
-    const bool leaves_pack = !done && done.error() == EACCES && stored.way == Way::kPack;
+    const bool leaves_pack = !done && done.error().is(Code::kDenied) && stored.way == Way::kPack;
+    // The lease of an upload may have ended while the entry waited.
+    const bool lost_upload =
+        !done && stored.way == Way::kUpload &&
+        (done.error().is(Code::kNotFound) || done.error().is(Code::kPrecondition));
     if (obstacle == Obstacle::kNeedsBlocks || leaves_pack)
       way = way_after(stored.way);
-    else if (obstacle != Obstacle::kNeedsKey)
+    else if (obstacle != Obstacle::kNeedsKey && !lost_upload)
       co_return done;
   }
   co_return refuse(EIO);
 }
 
-Task<Outcome<metadata::InodeChanged>> WriteBack::send(InodePointer inode, BatchPointer batch,
+Task<Attempt<metadata::InodeChanged>> WriteBack::send(InodePointer inode, BatchPointer batch,
                                                       metadata::WriteInode operation) {
   const std::shared_ptr<OpenState> state = inode->open;
+  batch->waiting_since = std::min(batch->waiting_since, parts_.env.now());
   if (!batch->settled.is_set()) CO_TRY_VOID(co_await claims_.confirm());
-  if (batch->settled.is_set()) co_return refuse(batch->error);
+  if (batch->failure) co_return refuse(*batch->failure);
   // A claim without locks guards nothing that its end could harm.
   operation.claim = state->lock_owners.empty() ? InodeId() : state->claim;
   operation.writer = state->writer;
   std::vector<InodePointer> named{inode};
   if (batch->source) named.push_back(batch->source);
-  const uint64_t changes_before = inode->status->changes;
+  const metadata::InodeStatus before = *inode->status;
   const Asked asked = parts_.inodes.now();
   state->is_committing = true;
-  auto done = co_await calls_.change(named, [&]() -> metadata::Operation {
-    operation.inode = inode->full_name();
-    if (batch->source) operation.bytes->copied->source = batch->source->full_name();
-    return operation;
-  });
+  auto done = co_await calls_.change(
+      named,
+      [&]() -> metadata::Operation {
+        operation.inode = inode->full_name();
+        if (batch->source) operation.bytes->copied->source = batch->source->full_name();
+        return operation;
+      },
+      persists(*batch));
+  if (!done && done.error().is(Code::kUnknown) && persists(*batch))
+    done = co_await find_outcome(inode, batch, before);
   state->is_committing = false;
   if (done && done->obstacle == Obstacle::kClaimLost) {
     claims_.lose(*inode, operation.claim);
@@ -159,7 +177,7 @@ Task<Outcome<metadata::InodeChanged>> WriteBack::send(InodePointer inode, BatchP
   const bool is_counted = is_done && (operation.bytes || batch->changed);
   // An answer that came meanwhile may have been taken for this change.
   const uint64_t changes = is_done ? done->status.changes : inode->status->changes;
-  if (changes != changes_before + (is_counted ? 1 : 0)) {
+  if (changes != before.changes + (is_counted ? 1 : 0)) {
     state->places = nullptr;
     parts_.inodes.note_foreign_change(*inode);
     parts_.spawn(calls_.settle_caches(inode));
@@ -172,7 +190,7 @@ Task<Outcome<metadata::InodeChanged>> WriteBack::send(InodePointer inode, BatchP
   parts_.inodes.note_own_change(*inode);
   if (operation.bytes) state->places = nullptr;
   batch->copied = done->copied;
-  settle(*inode, *batch, 0);
+  settle(*inode, *batch, {});
   co_return done;
 }
 
@@ -187,7 +205,7 @@ Task<> WriteBack::merge(InodePointer inode, std::vector<metadata::FileRange> cro
     const auto inline_bytes = co_await payloads_.inline_bytes();
     if (!version || !inline_bytes) co_return;
     const Way way = inode->status->length <= *inline_bytes ? Way::kInline : Way::kPack;
-    auto stored = co_await payloads_.store(inode, std::move(version->bytes), way, parts_.env.now());
+    auto stored = co_await payloads_.store(inode, std::move(version->bytes), way);
     if (!stored) co_return;
     metadata::WriteInode operation{
         .bytes = std::move(stored->change), .key = stored->key, .writer = inode->open->writer};
@@ -198,7 +216,7 @@ Task<> WriteBack::merge(InodePointer inode, std::vector<metadata::FileRange> cro
       return operation;
     });
     inode->open->places = nullptr;
-    if (done ? done->obstacle != Obstacle::kNone : done.error() != EIO) co_return;
+    if (done ? done->obstacle != Obstacle::kNone : !done.error().is(Code::kUnknown)) co_return;
     if (stored->lease) stored->lease->hand_over();
     if (!done) co_return;
     ++parts_.counts.merges;

@@ -42,6 +42,9 @@ class Session {
   // The same, with a limit of its own.
   static Session for_nobody(const Session& other, Duration limit);
 
+  // A view of this session with another limit.
+  Session with_limit(Duration limit) const { return Session(*this, {}, asker_, limit); }
+
   template <class T>
   struct At {
     LogIndex position;  // the log index at which it holds

@@ -1,14 +1,19 @@
 #include "tools/mount/fuse_channel.h"
 
+#include <algorithm>
+#include <array>
 #include <cerrno>
 #include <cstring>
 #include <string>
 #include <utility>
 
+#include <fcntl.h>
+#include <linux/fuse.h>
 #include <unistd.h>
 
 #include "core/env/compute.h"
 #include "net/gate.h"
+#include "tools/dogfs/cli/system_error.h"
 
 namespace dogfs::tool {
 namespace {
@@ -16,6 +21,8 @@ namespace {
 // The kernel refuses to read into less than the largest write and its headers.
 constexpr size_t kRequestBytesMax = kFuseTransferBytesMax + (8 * limits::kKiB);
 constexpr size_t kInvalidationThreadsMax = 32;
+// FUSE_DIRECT_IO_ALLOW_MMAP, in the second word of flags.
+constexpr uint32_t kMapsDirectFiles = 1 << 4;
 
 }  // namespace
 
@@ -25,6 +32,7 @@ FuseChannel::FuseChannel(net::Loop& loop, net::Process& process, Descriptor devi
       invalidations_(kInvalidationThreadsMax, std::make_shared<net::Gate>(process, loop.io())) {}
 
 Task<Result<void>> FuseChannel::open(FuseShell& shell, Handshake& handshake) {
+  shell_ = &shell;
   shell.keep_bytes = [this](ByteView bytes) { return keep(bytes); };
   fuse_args arguments = FUSE_ARGS_INIT(0, nullptr);
   ::fuse_opt_add_arg(&arguments, "dogfs");
@@ -43,11 +51,46 @@ Task<Result<void>> FuseChannel::open(FuseShell& shell, Handshake& handshake) {
     std::memcpy(handshake.bytes.data(), memory_.data(), size);
     handshake.size = size;
   }
-  // The kernel ignores a second answer to it.
-  dispatch(handshake.bytes.data(), handshake.size);
+  CO_TRY_VOID(answer_handshake(handshake));
   if (::fuse_session_exited(session_) != 0)
     co_return fail(Code::kUnsupported, "this kernel's FUSE is too old; see the mount's log");
   co_return Result<void>();
+}
+
+// libfuse 3.14 cannot ask for mappings of direct files. So it answers into a pipe, and the flag is
+// added here. The kernel ignores the answer of a later worker.
+Result<void> FuseChannel::answer_handshake(Handshake& handshake) {
+  struct {
+    fuse_in_header header;
+    fuse_init_in body;
+  } offer{};
+  std::memcpy(&offer, handshake.bytes.data(), std::min(sizeof offer, handshake.size));
+  maps_direct_files_ =
+      (offer.body.flags & FUSE_INIT_EXT) != 0 && (offer.body.flags2 & kMapsDirectFiles) != 0;
+
+  const int device = device_.native_handle();
+  const Descriptor kept(::fcntl(device, F_DUPFD_CLOEXEC, 0));
+  std::array<int, 2> ends{};
+  if (!kept || ::pipe2(ends.data(), O_CLOEXEC | O_NONBLOCK) != 0)
+    return fail_errno(errno, "cannot answer the kernel's first request");
+  const Descriptor reader(ends[0]);
+  const Descriptor writer(ends[1]);
+  ::dup3(writer.get(), device, O_CLOEXEC);
+  dispatch(handshake.bytes.data(), handshake.size);
+  ::dup3(kept.get(), device, O_CLOEXEC);
+
+  struct {
+    fuse_out_header header;
+    fuse_init_out body;
+  } answer{};
+  const ssize_t size = ::read(reader.get(), &answer, sizeof answer);
+  if (maps_direct_files_) {
+    answer.body.flags |= FUSE_INIT_EXT;
+    answer.body.flags2 |= kMapsDirectFiles;
+  }
+  if (size < 0 || (::write(device, &answer, size) < 0 && shell_->generation == 0))
+    return fail_errno(errno, "cannot answer the kernel's first request");
+  return {};
 }
 
 // One request for each turn of the loop, so that answers from the cluster get their turns.
@@ -66,6 +109,9 @@ Task<size_t> FuseChannel::receive() {
 }
 
 void FuseChannel::dispatch(void* request, size_t size) {
+  fuse_in_header header{};
+  std::memcpy(&header, request, std::min(size, sizeof header));
+  shell_->header = {header.opcode, header.nodeid, header.pid};
   const fuse_buf buffer{
       .size = size, .flags = FUSE_BUF_FD_RETRY, .mem = request};  // that flag concerns only files
   ::fuse_session_process_buf(session_, &buffer);
@@ -83,10 +129,22 @@ Buffer FuseChannel::keep(ByteView bytes) {
 }
 
 // It fails only for a node that the kernel does not have, which needs no invalidation.
-Task<> FuseChannel::invalidate(mount::NodeNumber node) {
-  co_await offload(env_.operations(), invalidations_, 0, [session = session_, node] {
-    return ::fuse_lowlevel_notify_inval_inode(session, node, 0, 0);
+Task<> FuseChannel::invalidate(mount::NodeNumber node, uint64_t offset) {
+  co_await offload(env_.operations(), invalidations_, 0, [session = session_, node, offset] {
+    return ::fuse_lowlevel_notify_inval_inode(session, node, static_cast<off_t>(offset), 0);
   });
+}
+
+// These two touch no page, so the kernel waits for no request.
+void FuseChannel::outdate(mount::NodeNumber node) {
+  ::fuse_lowlevel_notify_inval_inode(session_, node, -1, 0);
+}
+
+void FuseChannel::extend(mount::NodeNumber node, uint64_t length) {
+  fuse_bufvec no_bytes{};
+  no_bytes.count = 1;
+  ::fuse_lowlevel_notify_store(session_, node, static_cast<off_t>(length), &no_bytes,
+                               FUSE_BUF_NO_SPLICE);
 }
 
 }  // namespace dogfs::tool

@@ -30,11 +30,15 @@ class FuseChannel final : public mount::KernelCaches {
   // Ends when the file system is unmounted, or by cancellation.
   Task<> serve();
 
-  Task<> invalidate(mount::NodeNumber node) override;
+  Task<> invalidate(mount::NodeNumber node, uint64_t offset) override;
+  void outdate(mount::NodeNumber node) override;
+  void extend(mount::NodeNumber node, uint64_t length) override;
+  bool maps_direct_files() const override { return maps_direct_files_; }
 
  private:
   // The size of the request in `memory_`; 0: the file system is unmounted.
   Task<size_t> receive();
+  Result<void> answer_handshake(Handshake& handshake);
   void dispatch(void* request, size_t size);
   Buffer keep(ByteView bytes);
 
@@ -42,6 +46,8 @@ class FuseChannel final : public mount::KernelCaches {
   asio::posix::stream_descriptor device_;
   net::BlockingPool invalidations_;
   fuse_session* session_ = nullptr;
+  FuseShell* shell_ = nullptr;
+  bool maps_direct_files_ = false;
   MutableBuffer memory_;
 };
 

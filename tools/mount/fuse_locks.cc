@@ -1,5 +1,6 @@
 #include "tools/mount/fuse_locks.h"
 
+#include <memory>
 #include <optional>
 
 #include <sys/file.h>
@@ -11,22 +12,12 @@ namespace dogfs::tool {
 namespace {
 
 // A signal to the program that waits for the lock interrupts the wait.
-Task<mount::Outcome<>> wait_for_lock(fuse_req_t request, mount::HandleNumber handle,
-                                     metadata::FileLock lock) {
-  FuseShell& shell = shell_of(request);
-  Event interrupt(shell.env);
-  ::fuse_req_interrupt_func(
-      request, [](fuse_req_t, void* event) { static_cast<Event*>(event)->set(); }, &interrupt);
-  const auto locked = co_await shell.files.lock(handle, lock, &interrupt);
-  ::fuse_req_interrupt_func(request, nullptr, nullptr);
-  co_return locked;
-}
-
 void set_lock(fuse_req_t request, const fuse_file_info& file, metadata::FileLock lock, bool waits) {
   FuseShell& shell = shell_of(request);
-  const mount::HandleNumber handle = shell.own_handle(file);
-  shell.answer({request, "lock"}, waits ? wait_for_lock(request, handle, lock)
-                                        : shell.files.lock(handle, lock, nullptr));
+  const mount::HandleNumber handle = FuseShell::own_handle(file);
+  const auto interrupt = waits ? std::make_shared<Event>(shell.env) : nullptr;
+  shell.answer({.request = request, .name = "lock", .handle = handle, .interrupt = interrupt},
+               shell.files.lock(handle, lock, interrupt.get()));
 }
 
 }  // namespace
@@ -44,7 +35,7 @@ void on_getlk(fuse_req_t request, fuse_ino_t /*node*/, fuse_file_info* file, str
   FuseShell& shell = shell_of(request);
   shell.answer(
       {request, "test_lock"},
-      shell.files.test_lock(shell.own_handle(*file), range_lock_of(*lock, file->lock_owner)),
+      shell.files.test_lock(FuseShell::own_handle(*file), range_lock_of(*lock, file->lock_owner)),
       [](fuse_req_t asked, const mount::Outcome<std::optional<metadata::FileLock>>& found) {
         const struct flock values = fuse_lock(*found);
         ::fuse_reply_lock(asked, &values);

@@ -27,9 +27,9 @@ constexpr unsigned kBackgroundRequestsMax = 128;
 // About what the mount needs for each inode that the kernel holds, four times over.
 constexpr size_t kBudgetBytesPerInode = 4096;
 
-void reply_entry(fuse_req_t request, const Outcome<mount::Entry>& entry) {
+int reply_entry(fuse_req_t request, const Outcome<mount::Entry>& entry) {
   const fuse_entry_param values = fuse_entry(*entry);
-  ::fuse_reply_entry(request, &values);
+  return ::fuse_reply_entry(request, &values);
 }
 
 void reply_stat(fuse_req_t request, const Outcome<mount::Stat>& stat) {
@@ -47,9 +47,9 @@ void reply_sized(fuse_req_t request, const std::string& value, size_t size) {
     ::fuse_reply_buf(request, value.data(), value.size());
 }
 
-fuse_file_info file_info_of(const FuseShell& shell, mount::Opened opened) {
+fuse_file_info file_info_of(mount::Opened opened) {
   fuse_file_info file{};
-  file.fh = shell.kernel_handle(opened);
+  file.fh = FuseShell::kernel_handle(opened);
   file.direct_io = opened.direct;
   file.keep_cache = true;
   return file;
@@ -117,7 +117,7 @@ void on_symlink(fuse_req_t request, const char* target, fuse_ino_t parent, const
 
 void on_link(fuse_req_t request, fuse_ino_t node, fuse_ino_t parent, const char* name) {
   FuseShell& shell = shell_of(request);
-  shell.answer({request, "link", parent}, shell.files.link(node, parent, name), reply_entry);
+  shell.answer({request, "link", parent, node}, shell.files.link(node, parent, name), reply_entry);
 }
 
 void on_unlink(fuse_req_t request, fuse_ino_t parent, const char* name) {
@@ -155,8 +155,8 @@ void on_opendir(fuse_req_t request, fuse_ino_t node, fuse_file_info* /*file*/) {
   shell.answer({request, "opendir", node}, shell.files.open_directory(node),
                [&shell](fuse_req_t asked, const Outcome<mount::HandleNumber>& handle) {
                  fuse_file_info file{};
-                 file.fh = shell.kernel_handle({*handle});
-                 ::fuse_reply_open(asked, &file);
+                 file.fh = FuseShell::kernel_handle({*handle});
+                 if (::fuse_reply_open(asked, &file) != 0) shell.files.release_directory(*handle);
                });
 }
 
@@ -165,7 +165,8 @@ void on_readdirplus(fuse_req_t request, fuse_ino_t /*node*/, size_t size, off_t 
                     fuse_file_info* file) {
   FuseShell& shell = shell_of(request);
   const auto page = std::make_shared<std::string>();
-  const auto add = [request, size, page](const mount::DirectoryEntry& entry) {
+  const auto held = std::make_shared<std::vector<mount::NodeNumber>>();
+  const auto add = [request, size, page, held](const mount::DirectoryEntry& entry) {
     const std::string name(entry.name);
     const fuse_entry_param values = fuse_entry(entry.entry);
     const size_t used = page->size();
@@ -174,50 +175,40 @@ void on_readdirplus(fuse_req_t request, fuse_ino_t /*node*/, size_t size, off_t 
     page->resize(used + more);
     ::fuse_add_direntry_plus(request, page->data() + used, more, name.c_str(), &values,
                              static_cast<off_t>(entry.next_offset));
+    if (entry.entry.node != 0) held->push_back(entry.entry.node);
     return true;
   };
   const bool plus = shell.files.counts().inodes < shell.options.memory_bytes / kBudgetBytesPerInode;
   shell.answer({request, "readdir"},
-               shell.files.read_directory(shell.own_handle(*file), offset, plus, add),
-               [page](fuse_req_t asked, const Outcome<>&) {
-                 ::fuse_reply_buf(asked, page->data(), page->size());
+               shell.files.read_directory(FuseShell::own_handle(*file), offset, plus, add),
+               [&shell, page, held](fuse_req_t asked, const Outcome<>&) {
+                 if (::fuse_reply_buf(asked, page->data(), page->size()) == 0) return;
+                 for (const mount::NodeNumber node : *held) shell.files.forget(node, 1);
                });
 }
 
 void on_releasedir(fuse_req_t request, fuse_ino_t /*node*/, fuse_file_info* file) {
   FuseShell& shell = shell_of(request);
-  shell.files.release_directory(shell.own_handle(*file));
+  shell.files.release_directory(FuseShell::own_handle(*file));
   ::fuse_reply_err(request, 0);
 }
 
 // --- Attributes ---
 
+// The kernel names a handle before a read or a seek, and never for stat(2) or fstat(2).
 void on_getattr(fuse_req_t request, fuse_ino_t node, fuse_file_info* file) {
   FuseShell& shell = shell_of(request);
-  if (file != nullptr && shell.own_handle(*file) == 0)
-    ::fuse_reply_err(request, EIO);
-  else
-    shell.answer({request, "getattr", node}, shell.files.stat(node), reply_stat);
-}
-
-// O_TRUNC also truncates through a descriptor that only reads.
-Task<Outcome<mount::Stat>> change_stat(FuseShell& shell, mount::NodeNumber node,
-                                       mount::StatChange change, mount::HandleNumber handle) {
-  auto changed = co_await shell.files.set_stat(node, change, handle);
-  if (!changed && changed.error() == EBADF)
-    changed = co_await shell.files.set_stat(node, change, 0);
-  co_return changed;
+  shell.answer({request, "getattr", node},
+               shell.files.stat(node, file != nullptr ? FuseShell::own_handle(*file) : 0),
+               reply_stat);
 }
 
 void on_setattr(fuse_req_t request, fuse_ino_t node, struct stat* values, int to_set,
                 fuse_file_info* file) {
   FuseShell& shell = shell_of(request);
-  const mount::HandleNumber handle = file == nullptr ? 0 : shell.own_handle(*file);
+  const mount::HandleNumber handle = file == nullptr ? 0 : FuseShell::own_handle(*file);
   const mount::StatChange change = stat_change_of(*values, to_set, shell.env.wall_now());
-  if (file != nullptr && handle == 0)
-    ::fuse_reply_err(request, EIO);
-  else
-    shell.answer({request, "setattr", node}, change_stat(shell, node, change, handle), reply_stat);
+  shell.answer({request, "setattr", node}, shell.files.set_stat(node, change, handle), reply_stat);
 }
 
 void on_access(fuse_req_t request, fuse_ino_t node, int mask) {
@@ -277,9 +268,9 @@ void on_open(fuse_req_t request, fuse_ino_t node, fuse_file_info* file) {
   FuseShell& shell = shell_of(request);
   shell.answer({request, "open"},
                shell.files.open(caller_of(request), node, open_mode_of(file->flags)),
-               [&shell](fuse_req_t asked, const Outcome<mount::Opened>& opened) {
-                 const fuse_file_info values = file_info_of(shell, *opened);
-                 ::fuse_reply_open(asked, &values);
+               [](fuse_req_t asked, const Outcome<mount::Opened>& opened) {
+                 const fuse_file_info values = file_info_of(*opened);
+                 return ::fuse_reply_open(asked, &values);
                });
 }
 
@@ -289,10 +280,10 @@ void on_create(fuse_req_t request, fuse_ino_t parent, const char* name, mode_t m
   shell.answer(
       {request, "create", parent},
       shell.files.create(caller_of(request), parent, name, mode, open_mode_of(file->flags)),
-      [&shell](fuse_req_t asked, const Outcome<mount::Created>& made) {
+      [](fuse_req_t asked, const Outcome<mount::Created>& made) {
         const fuse_entry_param entry = fuse_entry(made->entry);
-        const fuse_file_info values = file_info_of(shell, made->opened);
-        ::fuse_reply_create(asked, &entry, &values);
+        const fuse_file_info values = file_info_of(made->opened);
+        return ::fuse_reply_create(asked, &entry, &values);
       });
 }
 
@@ -309,7 +300,7 @@ void reply_bytes(fuse_req_t request, Outcome<std::vector<Buffer>>& bytes) {
 void on_read(fuse_req_t request, fuse_ino_t /*node*/, size_t size, off_t offset,
              fuse_file_info* file) {
   FuseShell& shell = shell_of(request);
-  shell.answer({request, "read"}, shell.files.read(shell.own_handle(*file), offset, size),
+  shell.answer({request, "read"}, shell.files.read(FuseShell::own_handle(*file), offset, size),
                reply_bytes);
 }
 
@@ -324,10 +315,11 @@ Task<Outcome<>> write_and_sync(FuseShell& shell, mount::HandleNumber handle,
 void on_write(fuse_req_t request, fuse_ino_t /*node*/, const char* bytes, size_t size, off_t offset,
               fuse_file_info* file) {
   FuseShell& shell = shell_of(request);
-  std::optional<uint64_t> at = offset;
-  if (FuseShell::is_direct(*file) && (file->flags & O_APPEND) != 0 && !file->writepage) at.reset();
+  const mount::WritePlace at{.offset = static_cast<uint64_t>(offset),
+                             .appends = (file->flags & O_APPEND) != 0 && file->writepage == 0,
+                             .mapped = file->writepage != 0};
   Buffer kept = shell.keep_bytes(as_bytes(std::string_view(bytes, size)));
-  const mount::HandleNumber handle = shell.own_handle(*file);
+  const mount::HandleNumber handle = FuseShell::own_handle(*file);
   auto write = shell.files.write(handle, at, std::move(kept));
   // Only a write through the kernel's pages is followed by a request to sync.
   const bool syncs = FuseShell::is_direct(*file) && (file->flags & O_DSYNC) != 0;
@@ -338,12 +330,13 @@ void on_write(fuse_req_t request, fuse_ino_t /*node*/, const char* bytes, size_t
 
 void on_flush(fuse_req_t request, fuse_ino_t /*node*/, fuse_file_info* file) {
   FuseShell& shell = shell_of(request);
-  shell.answer({request, "flush"}, shell.files.flush(shell.own_handle(*file), file->lock_owner));
+  shell.answer({.request = request, .name = "flush", .handle = FuseShell::own_handle(*file)},
+               shell.files.flush(FuseShell::own_handle(*file), file->lock_owner));
 }
 
 void on_fsync(fuse_req_t request, fuse_ino_t /*node*/, int /*only_data*/, fuse_file_info* file) {
   FuseShell& shell = shell_of(request);
-  shell.answer({request, "fsync"}, shell.files.sync(shell.own_handle(*file)));
+  shell.answer({request, "fsync"}, shell.files.sync(FuseShell::own_handle(*file)));
 }
 
 Task<Outcome<>> without_errors(Task<> work) {
@@ -355,8 +348,10 @@ void on_release(fuse_req_t request, fuse_ino_t /*node*/, fuse_file_info* file) {
   FuseShell& shell = shell_of(request);
   std::optional<uint64_t> flock_owner;
   if (file->flock_release) flock_owner = file->lock_owner;
-  shell.answer({request, "release"},
-               without_errors(shell.files.release(shell.own_handle(*file), flock_owner)));
+  // Releases that wait for the cluster would use up the kernel's requests for reading ahead.
+  ::fuse_reply_err(request, 0);
+  shell.answer({.request = nullptr, .name = "release", .handle = FuseShell::own_handle(*file)},
+               without_errors(shell.files.release(FuseShell::own_handle(*file), flock_owner)));
 }
 
 void on_fallocate(fuse_req_t request, fuse_ino_t /*node*/, int mode, off_t offset, off_t length,
@@ -368,7 +363,7 @@ void on_fallocate(fuse_req_t request, fuse_ino_t /*node*/, int mode, off_t offse
     ::fuse_reply_err(request, EOPNOTSUPP);
   else
     shell.answer({request, "fallocate"},
-                 shell.files.allocate(shell.own_handle(*file), range, (mode & kZeroes) != 0,
+                 shell.files.allocate(FuseShell::own_handle(*file), range, (mode & kZeroes) != 0,
                                       (mode & FALLOC_FL_KEEP_SIZE) != 0));
 }
 
@@ -376,19 +371,19 @@ void on_lseek(fuse_req_t request, fuse_ino_t /*node*/, off_t offset, int whence,
               fuse_file_info* file) {
   FuseShell& shell = shell_of(request);
   shell.answer({request, "lseek"},
-               shell.files.seek(shell.own_handle(*file), offset, whence == SEEK_DATA),
+               shell.files.seek(FuseShell::own_handle(*file), offset, whence == SEEK_DATA),
                [](fuse_req_t asked, const Outcome<uint64_t>& found) {
                  ::fuse_reply_lseek(asked, static_cast<off_t>(*found));
                });
 }
 
 void on_copy_file_range(fuse_req_t request, fuse_ino_t /*from_node*/, off_t from_offset,
-                        fuse_file_info* from, fuse_ino_t /*to_node*/, off_t to_offset,
+                        fuse_file_info* from, fuse_ino_t to_node, off_t to_offset,
                         fuse_file_info* to, size_t length, int /*flags*/) {
   FuseShell& shell = shell_of(request);
   shell.answer(
-      {request, "copy_file_range"},
-      shell.files.copy_range(shell.own_handle(*from), from_offset, shell.own_handle(*to),
+      {request, "copy_file_range", to_node},
+      shell.files.copy_range(FuseShell::own_handle(*from), from_offset, FuseShell::own_handle(*to),
                              {static_cast<uint64_t>(to_offset), length}),
       [](fuse_req_t asked, const Outcome<uint64_t>& bytes) { ::fuse_reply_write(asked, *bytes); });
 }

@@ -4,12 +4,17 @@
 
 #include <cstdint>
 #include <functional>
+#include <list>
 #include <map>
+#include <memory>
+#include <optional>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 
 #include "core/base/buffer.h"
 #include "core/base/metrics.h"
+#include "core/env/cancel_scope.h"
 #include "core/env/env.h"
 #include "core/env/event.h"
 #include "core/env/nursery.h"
@@ -28,21 +33,50 @@ struct FuseShell {
   struct Request {
     fuse_req_t request;
     std::string_view name;            // for the metrics
-    mount::NodeNumber directory = 0;  // nodes that may be directories of an earlier worker
+    mount::NodeNumber directory = 0;  // further nodes, which an earlier worker may have handed out
     mount::NodeNumber other_directory = 0;
+    // Of a lock, a flush or a release. It waits for such requests of callers that were killed.
+    mount::HandleNumber handle = 0;
+    std::shared_ptr<Event> interrupt = nullptr;  // is set by any signal to the caller
   };
-  // Spawns the work. `reply` gets its value; an errno is sent here.
+  // Of the request that is being dispatched.
+  struct Header {
+    uint32_t opcode = 0;
+    mount::NodeNumber node = 0;
+    uint32_t thread = 0;
+  };
+  // Spawns the work. `reply` gets its value; an errno is sent here. If that value is a node or a
+  // file handle, `reply` returns the result of libfuse.
   template <class T, class Reply>
   void answer(Request request, Task<mount::Outcome<T>> work, Reply reply) {
-    requests->spawn(perform(request, std::move(work), std::move(reply)));
+    requests->spawn(perform(std::move(request), header, std::move(work), std::move(reply)));
   }
   void answer(Request request, Task<mount::Outcome<>> work);
 
-  // The kernel's number of a handle says which worker has opened it. A handle of an earlier worker
-  // becomes 0, which no file has.
-  uint64_t kernel_handle(mount::Opened opened) const;
-  mount::HandleNumber own_handle(const fuse_file_info& file) const;
+  // Ends the requests of callers that are killed (README.md). Ends only by cancellation.
+  Task<> free_killed_callers();
+
+  // The kernel's number of a handle also says whether the descriptor bypasses the pages.
+  static uint64_t kernel_handle(mount::Opened opened);
+  static mount::HandleNumber own_handle(const fuse_file_info& file);
   static bool is_direct(const fuse_file_info& file);
+
+  // A request from its arrival to the end of its work.
+  struct Pending {
+    Pending(FuseShell& owner, Request asked, Header head);
+    ~Pending();
+    Pending(const Pending&) = delete;
+    Pending& operator=(const Pending&) = delete;
+
+    FuseShell& shell;
+    Request request;  // its fuse_req_t is null once it is answered
+    const Header header;
+    const Instant begun;
+    std::optional<Instant> interrupted;
+    bool is_abandoned = false;  // it is answered, and its work goes on
+    CancelScope scope;
+    const std::list<Pending*>::iterator place;
+  };
 
   Env& env;
   mount::FileSystem& files;
@@ -51,23 +85,46 @@ struct FuseShell {
   Event attached{env};
   bool kernel_checks_modes = true;
   bool is_stopping = false;  // further requests fail
+  Header header = {};
   Nursery* requests = nullptr;
   // The bytes of the write that is being dispatched, which outlive it.
   std::function<Buffer(ByteView)> keep_bytes = nullptr;
   std::map<std::string_view, RequestCounts> counts = {};
+  std::list<Pending*> pending = {};  // the oldest first
+  Event abandoned_ended{env};
 
  private:
-  Task<bool> prepare(Request request);
-  void finish(const Request& request, Instant begun, int error);
+  Task<bool> prepare(const Pending* next);
+  bool has_lost_caller(Pending& waiting) const;
+  void finish(Pending& ended, int error);
+  // The kernel has not got the value, so it will neither forget nor release it.
+  void take_back(const mount::Entry& entry);
+  void take_back(const mount::Opened& opened);
+  void take_back(const mount::Created& created);
 
   template <class T, class Reply>
-  Task<> perform(Request request, Task<mount::Outcome<T>> work, Reply reply) {
-    const Instant begun = env.now();
-    if ((generation > 0 || is_stopping || !attached.is_set()) && !co_await prepare(request))
-      co_return finish(request, begun, EIO);
+  Task<> work_and_reply(Pending* own, Task<mount::Outcome<T>> work, Reply reply, int* error) {
+    if (!co_await prepare(own)) {
+      *error = EIO;
+      co_return;
+    }
     auto outcome = co_await std::move(work);
-    if (outcome) reply(request.request, outcome);
-    finish(request, begun, outcome ? 0 : outcome.error());
+    *error = outcome ? 0 : outcome.error();
+    if (!outcome) co_return;
+    fuse_req_t asked = std::exchange(own->request.request, nullptr);
+    if constexpr (std::is_void_v<decltype(reply(asked, outcome))>) {
+      if (asked != nullptr) reply(asked, outcome);
+    } else if (asked == nullptr || reply(asked, outcome) != 0) {
+      take_back(*outcome);
+    }
+  }
+
+  template <class T, class Reply>
+  Task<> perform(Request request, Header head, Task<mount::Outcome<T>> work, Reply reply) {
+    Pending own(*this, std::move(request), head);
+    int error = EINTR;
+    co_await own.scope.run(work_and_reply(&own, std::move(work), std::move(reply), &error));
+    finish(own, error);
   }
 };
 

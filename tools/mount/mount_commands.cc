@@ -53,6 +53,7 @@ struct MountRequest {
   bool numeric_ids = false;
   bool read_only = false;
   bool no_trash = false;
+  bool hard = false;
   bool foreground = false;
   std::string memory = "512MiB";
   std::string timeout = "30s";
@@ -104,7 +105,8 @@ Result<mount::MountOptions> mount_options_of(const MountRequest& request) {
                              .read_only = request.read_only,
                              .trash = !request.no_trash,
                              .memory_bytes = *memory,
-                             .timeout = std::chrono::seconds(*seconds)};
+                             .timeout = std::chrono::seconds(*seconds),
+                             .hard = request.hard};
 }
 
 Result<MountPlan> plan_of(const MountRequest& request, const ClusterTarget& target) {
@@ -204,6 +206,7 @@ void add_mount_command(CLI::App& app, Output& output) {
               "Time to wait for the cluster before a request fails [default: 30s]")
       .option("--wait", request->wait,
               "Time to keep trying if the cluster is down at the start [default: 0s]")
+      .flag("--hard", request->hard, "Wait for the cluster without limit, instead of failing")
       .option("--metrics", request->metrics, "Serve /metrics for Prometheus at this host:port")
       .flag("-f,--foreground", request->foreground, "Run until unmounted, and log to stderr")
       .option("--log", request->log, "Log file [default: ~/.local/state/dogfs/mount.log]")

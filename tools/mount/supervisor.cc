@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #include "net/line_log.h"
+#include "nodes/mount/handover.h"
 #include "tools/dogfs/cli/exit_code.h"
 #include "tools/dogfs/cli/system_error.h"
 #include "tools/mount/fuse_device.h"
@@ -41,10 +42,16 @@ bool has_only_threads_left(pid_t worker) {
   return status.find(") Z ") != std::string::npos;
 }
 
+// The workers inherit it.
+struct WorkerMemory {
+  Handshake handshake = {};
+  mount::Handover handover;
+};
+
 class MountSupervisor {
  public:
-  MountSupervisor(const MountPlan& plan, Handshake& handshake, Descriptor signals)
-      : plan_(plan), handshake_(handshake), signals_(std::move(signals)) {}
+  MountSupervisor(const MountPlan& plan, WorkerMemory& memory, Descriptor signals)
+      : plan_(plan), memory_(memory), signals_(std::move(signals)) {}
 
   Result<void> run(const std::function<void()>& on_ready) {
     Result<void> outcome = mount_and_start();
@@ -67,7 +74,10 @@ class MountSupervisor {
     device_ = std::move(device);
     // Not earlier: on an automount point, only the automounter's process group does not wait.
     if (plan_.in_background) ::setsid();
-    handshake_ = {};
+    memory_.handshake = {};
+    // Handles end with their connection. Lost writes have yet to be reported.
+    auto& handles = memory_.handover.handles;
+    handles.for_each([&handles](uint32_t slot, const auto&) { handles.remove(slot); });
     entry_ = find_mount(plan_.directory);
     listener_.close();
     if (entry_) listener_ = listen_for_unmounts(entry_->device);
@@ -84,7 +94,7 @@ class MountSupervisor {
     if (child < 0) return fail_errno(errno, "cannot start the mount's worker");
     if (child == 0) {
       for (Descriptor* other : {&device_, &listener_, &signals_, &channel.receiver}) other->close();
-      run_worker(plan_, {std::move(own_device), handshake_, generation_},
+      run_worker(plan_, {std::move(own_device), memory_.handshake, memory_.handover, generation_},
                  std::move(channel.sender));
     }
     worker_ = child;
@@ -104,10 +114,12 @@ class MountSupervisor {
                     "{} is unmounted, but its last changes may not have reached the cluster; its "
                     "log names the files",
                     plan_.directory.string());
-      log_.error("the worker has ended{}; its open files are lost, and another takes over",
-                 status && WIFSIGNALED(*status)
-                     ? std::string(" by SIG") + ::sigabbrev_np(WTERMSIG(*status))
-                     : "");
+      log_.error(
+          "the worker has ended{}; its unsynced writes and its locks are lost, and another takes "
+          "over",
+          status && WIFSIGNALED(*status)
+              ? std::string(" by SIG") + ::sigabbrev_np(WTERMSIG(*status))
+              : "");
       if (SupervisorClock::now() - started_ < kRestartsApart) ::poll(nullptr, 0, kLookEveryMs);
       if (!status) take_out();
       const auto started = status ? start_worker() : mount_and_start();
@@ -165,7 +177,7 @@ class MountSupervisor {
   }
 
   const MountPlan& plan_;
-  Handshake& handshake_;
+  WorkerMemory& memory_;
   Descriptor signals_;
   net::LineLog log_{"mount", {.level = plan_.log_level}};
   Descriptor device_;
@@ -190,11 +202,12 @@ Result<void> supervise_mount(const MountPlan& plan, const std::function<void()>&
   if (::isatty(STDERR_FILENO) != 1) std::ignore = std::signal(SIGHUP, SIG_IGN);
   ::sigprocmask(SIG_BLOCK, &awaited, nullptr);
   Descriptor signals(::signalfd(-1, &awaited, SFD_CLOEXEC));
-  void* shared =
-      ::mmap(nullptr, sizeof(Handshake), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+  void* shared = ::mmap(nullptr, sizeof(WorkerMemory), PROT_READ | PROT_WRITE,
+                        MAP_SHARED | MAP_ANONYMOUS, -1, 0);
   if (!signals || shared == MAP_FAILED) return fail_errno(errno, "cannot supervise the mount");
-  auto outcome = MountSupervisor(plan, *new (shared) Handshake(), std::move(signals)).run(on_ready);
-  ::munmap(shared, sizeof(Handshake));
+  auto outcome =
+      MountSupervisor(plan, *new (shared) WorkerMemory, std::move(signals)).run(on_ready);
+  ::munmap(shared, sizeof(WorkerMemory));
   return outcome;
 }
 

@@ -32,7 +32,10 @@ constexpr size_t kAccountThreadsMax = 16;
 
 class NoKernel final : public mount::KernelCaches {
  public:
-  Task<> invalidate(mount::NodeNumber /*node*/) override { co_return; }
+  Task<> invalidate(mount::NodeNumber /*node*/, uint64_t /*offset*/) override { co_return; }
+  void outdate(mount::NodeNumber /*node*/) override {}
+  void extend(mount::NodeNumber /*node*/, uint64_t /*length*/) override {}
+  bool maps_direct_files() const override { return false; }
 };
 
 Task<Result<void>> attach_once(Env& env, nodes::Client& client, MountPlan& plan) {
@@ -51,9 +54,11 @@ nodes::ClientOptions tuned_client_of(const MountPlan& plan) {
   return options;
 }
 
-mount::MountOptions options_of(const MountPlan& plan, uint16_t generation) {
+mount::MountOptions options_of(const MountPlan& plan, uint16_t generation,
+                               mount::Handover& handover) {
   mount::MountOptions options = plan.options;
   options.takes_over = generation > 0;
+  options.handover = &handover;
   return options;
 }
 
@@ -68,7 +73,8 @@ class MountWorker {
         channel_(loop, process, std::move(start.device)),
         account_threads_(kAccountThreadsMax, std::make_shared<net::Gate>(process, loop.io())),
         client_(env_, tuned_client_of(plan)),
-        files_(env_, client_, channel_, accounts_, options_of(plan, start.generation)),
+        files_(env_, client_, channel_, accounts_,
+               options_of(plan, start.generation, start.handover)),
         shell_{env_, files_, plan.options, start.generation} {
     shell_.kernel_checks_modes = plan.kernel_checks_modes;
     signals_.async_wait([this](error_code, int) { stop_.set(); });
@@ -89,6 +95,7 @@ class MountWorker {
     if (!started) ::_exit(kFailed);
     children.spawn(attach());
     children.spawn(serve());
+    children.spawn(shell_.free_killed_callers());
     co_await stop_.wait();
     // No write is taken from now on, so the last commits hold all that were acknowledged.
     shell_.is_stopping = true;

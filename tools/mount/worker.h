@@ -19,6 +19,7 @@ Result<void> probe_cluster(MountPlan& plan);
 struct WorkerStart {
   Descriptor device;
   Handshake& handshake;
+  mount::Handover& handover;
   uint16_t generation;  // how many workers came before
 };
 

@@ -24,7 +24,7 @@ Owners::Kind account_kind_of(AclTag tag) {
 }
 
 // Two names with one id get only the rights that both have.
-Task<Outcome<LocalAcl>> local_acl_of(Owners& owners, metadata::PosixAcl acl) {
+Task<Attempt<LocalAcl>> local_acl_of(Owners& owners, metadata::PosixAcl acl) {
   LocalAcl out;
   for (const metadata::AclEntry& entry : acl.entries) {
     std::optional<uint32_t> id = kNoAclId;
@@ -40,7 +40,7 @@ Task<Outcome<LocalAcl>> local_acl_of(Owners& owners, metadata::PosixAcl acl) {
 }  // namespace
 
 // The kernel's tags are single bits, in the order of AclTag.
-Task<Outcome<metadata::PosixAcl>> acl_from_xattr(Owners& owners, std::string value) {
+Task<Attempt<metadata::PosixAcl>> acl_from_xattr(Owners& owners, std::string value) {
   metadata::PosixAcl acl;
   Decoder in(value);
   if (!value.empty() && in.u32() != kAclXattrVersion) co_return refuse(EINVAL);
@@ -61,7 +61,7 @@ Task<Outcome<metadata::PosixAcl>> acl_from_xattr(Owners& owners, std::string val
   co_return acl;
 }
 
-Task<Outcome<std::string>> acl_to_xattr(Owners& owners, metadata::PosixAcl acl) {
+Task<Attempt<std::string>> acl_to_xattr(Owners& owners, metadata::PosixAcl acl) {
   CO_TRY(local, co_await local_acl_of(owners, std::move(acl)));
   Encoder out;
   out.u32(kAclXattrVersion);
@@ -73,7 +73,7 @@ Task<Outcome<std::string>> acl_to_xattr(Owners& owners, metadata::PosixAcl acl) 
 }
 
 // The kernel compares ids, so here their digits stand for the names.
-Task<Outcome<bool>> kernel_grants(Owners& owners, Caller caller, Stat stat, metadata::PosixAcl acl,
+Task<Attempt<bool>> kernel_grants(Owners& owners, Caller caller, Stat stat, metadata::PosixAcl acl,
                                   uint32_t rights) {
   if (caller.uid == 0) co_return true;
   metadata::InodeAttributes inode{.owner = std::to_string(stat.uid),

@@ -12,13 +12,13 @@
 namespace dogfs::mount {
 
 // EINVAL for a malformed ACL, E2BIG for too many entries.
-Task<Outcome<metadata::PosixAcl>> acl_from_xattr(Owners& owners, std::string value);
+Task<Attempt<metadata::PosixAcl>> acl_from_xattr(Owners& owners, std::string value);
 // Leaves out the names that have no account here: as nobody's entries they would give that account
 // their rights.
-Task<Outcome<std::string>> acl_to_xattr(Owners& owners, metadata::PosixAcl acl);
+Task<Attempt<std::string>> acl_to_xattr(Owners& owners, metadata::PosixAcl acl);
 
 // Whether the kernel would give the caller these rights, by the inode's mode and stored ACL.
-Task<Outcome<bool>> kernel_grants(Owners& owners, Caller caller, Stat stat, metadata::PosixAcl acl,
+Task<Attempt<bool>> kernel_grants(Owners& owners, Caller caller, Stat stat, metadata::PosixAcl acl,
                                   uint32_t rights);
 
 }  // namespace dogfs::mount

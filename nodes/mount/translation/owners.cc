@@ -60,7 +60,7 @@ Task<> Owners::fetch_id(Kind kind, std::string name) const {
   ids_[{kind, std::move(name)}] = {*found, parts_.env.now() + kAccountsKeptFor};
 }
 
-Task<Outcome<std::string>> Owners::name_of(Kind kind, uint32_t id) {
+Task<Attempt<std::string>> Owners::name_of(Kind kind, uint32_t id) {
   if (const std::string* own = own_name(kind); own != nullptr && id == own_id(kind)) co_return *own;
   if (parts_.options.numeric_ids) co_return fmt::format("#{}", id);
   if (!names_.contains({kind, id})) co_await fetch_name(kind, id);
@@ -91,7 +91,7 @@ std::optional<uint32_t> Owners::shown_id(Kind kind, const std::string& name) con
   return id;
 }
 
-Task<Outcome<std::optional<uint32_t>>> Owners::id_of(Kind kind, std::string name) {
+Task<Attempt<std::optional<uint32_t>>> Owners::id_of(Kind kind, std::string name) {
   if (const auto id = literal_id(kind, name)) co_return id;
   if (!shown_id(kind, name)) co_await fetch_id(kind, name);
   const auto known = ids_.find({kind, name});

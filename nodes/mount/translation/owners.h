@@ -24,9 +24,9 @@ class Owners {
 
   Owners(const MountParts& parts, Accounts& accounts) : parts_(parts), accounts_(accounts) {}
 
-  Task<Outcome<std::string>> name_of(Kind kind, uint32_t id);
+  Task<Attempt<std::string>> name_of(Kind kind, uint32_t id);
   // Nothing: this machine has no such account.
-  Task<Outcome<std::optional<uint32_t>>> id_of(Kind kind, std::string name);
+  Task<Attempt<std::optional<uint32_t>>> id_of(Kind kind, std::string name);
   // Never waits. Nothing: id_of() has to ask first.
   std::optional<uint32_t> shown_id(Kind kind, const std::string& name) const;
   // The caller's primary and supplementary groups.

@@ -11,20 +11,29 @@ namespace {
 
 // So that a listing takes several requests.
 constexpr size_t kEntriesPerRequest = 4;
+constexpr Duration kAttachPause = 1s;
+
+mount::MountOptions with_handover(mount::MountOptions options, mount::Handover* handover) {
+  options.handover = handover;
+  return options;
+}
 
 }  // namespace
 
-Kernel::Kernel(Env& env, nodes::Client& client, mount::MountOptions options)
+Kernel::Kernel(Env& env, nodes::Client& client, mount::MountOptions options, KernelTraits traits)
     : env_(env),
-      uid_(options.uid),
-      files_(env, client, *this, accounts_, std::move(options)),
+      client_(client),
+      traits_(traits),
+      handover_(std::make_unique_for_overwrite<mount::Handover>()),
+      options_(with_handover(std::move(options), handover_.get())),
+      files_(env, client, *this, accounts_, options_),
       root_(std::make_shared<KernelInode>(env, mount::kRootNode)),
       inodes_{{mount::kRootNode, root_}} {}
 
 Task<Result<void>> Kernel::serve(std::function<Task<>()> work) {
   CO_TRY_VOID(co_await files_.attach());
   co_await nursery(env_, [&](Nursery& mounted) {
-    mounted.spawn(files_.run());
+    mounted.spawn(run_workers());
     return nursery(env_, [&](Nursery& releases) { return run_mounted(releases, work); });
   });
   co_return Result<void>();
@@ -36,6 +45,36 @@ Task<> Kernel::run_mounted(Nursery& releases, std::function<Task<>()> work) {
   co_await work();
   co_await releases.join();
   std::ignore = co_await files_.detach();
+}
+
+Task<> Kernel::run_workers() {
+  for (;;) {
+    CancelScope worker(env_);
+    worker_ = &worker;
+    co_await worker.run(files_.run());
+    options_.takes_over = true;
+    std::destroy_at(&files_);
+    std::construct_at(&files_, env_, client_, static_cast<KernelCaches&>(*this), accounts_,
+                      options_);
+    worker_restarted_.notify();
+  }
+}
+
+// A real worker recalls each node at the first request that names it.
+Task<> Kernel::restart_worker() {
+  co_await releases_->join();
+  worker_->cancel();
+  co_await worker_restarted_.wait();
+  while (!co_await files_.attach()) co_await env_.sleep(kAttachPause);
+  const auto known = inodes_;
+  for (const auto& [number, node] : known) co_await files_.recall(number);
+}
+
+// Process 0 stands for any process, and is still a thread that the mount can see.
+mount::Caller Kernel::caller(uint32_t process) const {
+  const uint32_t uid = users_.contains(process) ? users_.at(process) : options_.uid;
+  if (traits_.hides_threads) return {uid, uid, 0};
+  return {uid, uid, process == 0 ? UINT32_MAX : process};
 }
 
 void Kernel::shrink() {
@@ -60,24 +99,31 @@ Task<Kernel::Locked> Kernel::lock_inode(Node node) {
 }
 
 // Linux locks each page, and so waits for the reads that are under way.
-Task<> Kernel::invalidate(mount::NodeNumber node) {
+Task<> Kernel::invalidate(mount::NodeNumber node, uint64_t offset) {
   const auto found = inodes_.find(node);
   if (found == inodes_.end()) co_return;
   const Node inode = found->second;
   outdate_stat(*inode);
-  drop_pages(*inode);
+  std::ignore = co_await write_dirty_pages(inode, offset);
+  drop_pages(*inode, offset);
   const uint64_t now = version_;
   while (!inode->reads.empty() && *inode->reads.begin() < now) co_await inode->changed.wait();
+}
+
+void Kernel::outdate(mount::NodeNumber node) {
+  if (const auto found = inodes_.find(node); found != inodes_.end()) outdate_stat(*found->second);
+}
+
+void Kernel::extend(mount::NodeNumber node, uint64_t length) {
+  const auto found = inodes_.find(node);
+  if (found == inodes_.end() || length <= found->second->stat.length) return;
+  found->second->stat.length = length;
+  outdate_stat(*found->second);
 }
 
 void Kernel::outdate_stat(KernelInode& inode) {
   inode.stat_version = ++version_;
   inode.valid_until = {};
-}
-
-void Kernel::drop_pages(KernelInode& inode) {
-  inode.pages.clear();
-  ++inode.page_version;
 }
 
 bool Kernel::take_stat(KernelInode& inode, const mount::Stat& stat, uint64_t asked) {
@@ -191,21 +237,23 @@ SystemCall<std::map<std::string, mount::Stat>> Kernel::list(Node directory) {
   co_return listed;
 }
 
-SystemCall<mount::Stat> Kernel::stat(Node node) {
-  while (env_.now() >= node->valid_until) {
-    const uint64_t asked = version_;
-    CO_TRY(found, co_await files_.stat(node->number));
-    if (take_stat(*node, found, asked)) break;
-  }
-  co_return node->stat;
+// The caller sees a reply that the kernel does not keep, too.
+SystemCall<mount::Stat> Kernel::renew_stat(Node node, mount::HandleNumber handle) {
+  if (env_.now() < node->valid_until) co_return node->stat;
+  const uint64_t asked = version_;
+  CO_TRY(found, co_await files_.stat(node->number, handle));
+  take_stat(*node, found, asked);
+  co_return found;
 }
 
 SystemCall<> Kernel::set_stat(Node node, mount::StatChange change, mount::HandleNumber handle) {
   const Locked locked = co_await lock_inode(node);
+  if (change.length) CO_TRY_VOID(co_await write_dirty_pages(node));
   const auto changed = co_await files_.set_stat(node->number, change, handle);
   outdate_stat(*node);
   if (change.length) drop_pages(*node);
   CO_TRY_VOID(changed);
+  node->stat.modified = changed->modified;  // this reply drops no pages for its time
   take_stat(*node, *changed, version_);
   co_return mount::Outcome<>();
 }

@@ -12,6 +12,7 @@
 #include <string>
 #include <utility>
 
+#include "core/env/cancel_scope.h"
 #include "core/env/event.h"
 #include "core/env/nursery.h"
 #include "nodes/mount/file_system.h"
@@ -31,8 +32,9 @@ struct KernelInode {
   Instant valid_until;
   uint64_t stat_version = 0;  // a reply to a request from before this version is ignored
   std::map<uint64_t, std::string> pages;
-  uint64_t page_version = 0;  // likewise, a reply to a read is not kept
-  std::set<uint64_t> reads;   // of pages, under way
+  std::map<uint64_t, mount::HandleNumber> dirty_pages;  // by a mapping of that handle
+  uint64_t page_version = 0;                            // likewise, a reply to a read is not kept
+  std::set<uint64_t> reads;                             // of pages, under way
   uint64_t name_version = 0;  // likewise, a reply to a lookup in this directory
   bool is_locked = false;     // by a write, or a change of its names
   Event changed;
@@ -44,6 +46,13 @@ struct Descriptor {
   Node node;
   mount::Opened opened;
   uint32_t process = 0;
+  bool appends = false;  // O_APPEND, which fcntl(2) may change
+};
+
+// In which machines differ.
+struct KernelTraits {
+  bool maps_direct_files = true;  // Linux 6.6 or later
+  bool hides_threads = false;     // the mount has a namespace of process ids of its own
 };
 
 struct OpenRequest {
@@ -56,7 +65,7 @@ struct OpenRequest {
 class Kernel final : private mount::KernelCaches {
  public:
   // Somebody else runs the client, which outlives the kernel.
-  Kernel(Env& env, nodes::Client& client, mount::MountOptions options);
+  Kernel(Env& env, nodes::Client& client, mount::MountOptions options, KernelTraits traits = {});
 
   // Mounts, awaits `work`, and unmounts. The errors are those of FileSystem::attach().
   Task<Result<void>> serve(std::function<Task<>()> work);
@@ -65,6 +74,10 @@ class Kernel final : private mount::KernelCaches {
   // As under memory pressure: drops all names, and forgets the inodes that are not in use.
   void shrink();
   uint64_t cached_reads() const { return cached_reads_; }
+  // Processes belong to the user who has mounted, unless this names another.
+  void set_user(uint32_t process, uint32_t uid) { users_[process] = uid; }
+  // The mount's worker crashes, and another takes over. No system call may be in progress.
+  Task<> restart_worker();
 
   // --- Names ---
   bool has_cached(const Node& directory, const std::string& name) const;
@@ -77,7 +90,7 @@ class Kernel final : private mount::KernelCaches {
   SystemCall<std::map<std::string, mount::Stat>> list(Node directory);
 
   // --- Attributes ---
-  SystemCall<mount::Stat> stat(Node node);
+  SystemCall<mount::Stat> stat(Node node) { return renew_stat(std::move(node), 0); }
   SystemCall<> set_stat(Node node, mount::StatChange change, mount::HandleNumber handle = 0);
 
   // --- Open files; in kernel_files.cc ---
@@ -85,14 +98,20 @@ class Kernel final : private mount::KernelCaches {
   SystemCall<std::string> read(Descriptor file, uint64_t offset, uint64_t length);
   // The offset does not count with O_APPEND.
   SystemCall<> write(Descriptor file, uint64_t offset, Buffer bytes);
+  // As read(), but by the length and the pages that the kernel has: sendfile(2), or a mapping.
+  SystemCall<std::string> send_file(Descriptor file, uint64_t offset, uint64_t length);
+  // Through a shared mapping, which lasts until close(). EFAULT: beyond the end of the file.
+  SystemCall<> write_mapped(Descriptor file, uint64_t offset, std::string bytes);
+  // lseek(2) with SEEK_DATA, or else SEEK_HOLE.
+  SystemCall<uint64_t> seek(Descriptor file, uint64_t offset, bool to_data);
   SystemCall<> punch_hole(Descriptor file, metadata::FileRange range);
   SystemCall<uint64_t> copy_range(Descriptor from, uint64_t from_offset, Descriptor to,
                                   metadata::FileRange range);
-  SystemCall<> sync(Descriptor file) { return files_.sync(file.opened.handle); }
+  SystemCall<> sync(Descriptor file);
   // Sets the lock's owner. A signal ends the wait after `patience`: EINTR.
   SystemCall<> lock(Descriptor file, metadata::FileLock lock, Duration patience);
   // close(2) of a duplicate of the descriptor.
-  SystemCall<> flush(Descriptor file) { return files_.flush(file.opened.handle, file.process); }
+  SystemCall<> flush(Descriptor file);
   // The last close(2). As in Linux, nobody waits for the release.
   SystemCall<> close(Descriptor file);
 
@@ -109,15 +128,21 @@ class Kernel final : private mount::KernelCaches {
   };
   using Locked = std::unique_ptr<KernelInode, Unlock>;
 
-  Task<> invalidate(mount::NodeNumber node) override;
+  Task<> invalidate(mount::NodeNumber node, uint64_t offset) override;
+  void outdate(mount::NodeNumber node) override;
+  void extend(mount::NodeNumber node, uint64_t length) override;
+  bool maps_direct_files() const override { return traits_.maps_direct_files; }
 
   Task<> run_mounted(Nursery& releases, std::function<Task<>()> work);
   static Task<Locked> lock_inode(Node node);
-  mount::Caller caller(uint32_t process) const { return {uid_, uid_, process}; }
+  mount::Caller caller(uint32_t process) const;
+  Task<> run_workers();
+  SystemCall<mount::Stat> renew_stat(Node node, mount::HandleNumber handle);
+  SystemCall<> write_dirty_pages(Node node, uint64_t offset = 0);
   // False: the inode was changed since `asked`, which was version_ then.
   bool take_stat(KernelInode& inode, const mount::Stat& stat, uint64_t asked);
   void outdate_stat(KernelInode& inode);
-  static void drop_pages(KernelInode& inode);
+  static void drop_pages(KernelInode& inode, uint64_t offset = 0);
   Node hold(const mount::Entry& entry, uint64_t asked);
   void keep_name(const Node& directory, std::string name, const Node& node, Duration valid_for);
   void drop_name(const Node& directory, const std::string& name);
@@ -129,7 +154,13 @@ class Kernel final : private mount::KernelCaches {
                     mount::Outcome<>* outcome);
 
   Env& env_;
-  const uint32_t uid_;
+  nodes::Client& client_;
+  const KernelTraits traits_;
+  const std::unique_ptr<mount::Handover> handover_;
+  mount::MountOptions options_;
+  std::map<uint32_t, uint32_t> users_;
+  CancelScope* worker_ = nullptr;  // while it is mounted
+  Event worker_restarted_{env_};
   SimulatedAccounts accounts_{env_};
   mount::FileSystem files_;
   const Node root_;

@@ -11,6 +11,8 @@ namespace {
 constexpr uint64_t kPageBytes = 4 << 10;
 constexpr uint64_t kPagesAhead = 4;
 constexpr uint64_t kRequestBytesMax = 1 << 20;
+// Other processes run between the steps of a system call.
+constexpr Duration kBetweenSteps = 20us;
 
 }  // namespace
 
@@ -27,7 +29,11 @@ SystemCall<Descriptor> Kernel::open_once(Node directory, std::string name, OpenR
   if (found && request.mode.exclusive) co_return std::unexpected(EEXIST);
   if (found) {
     CO_TRY(opened, co_await files_.open(caller(request.process), (*found)->number, request.mode));
-    co_return Descriptor{*found, opened, request.process};
+    mount::Outcome<> cut;
+    if (request.mode.truncates) cut = co_await set_stat(*found, {.length = 0}, opened.handle);
+    if (cut) co_return Descriptor{*found, opened, request.process, request.mode.appends};
+    releases_->spawn(files_.release(opened.handle, {}));
+    co_return std::unexpected(cut.error());
   }
   if (found.error() != ENOENT || !request.creates) co_return std::unexpected(found.error());
   const Locked locked = co_await lock_inode(directory);
@@ -37,7 +43,7 @@ SystemCall<Descriptor> Kernel::open_once(Node directory, std::string name, OpenR
   const Node node = hold(made.entry, asked);
   keep_name(directory, std::move(name), node, made.entry.valid_for);
   outdate_stat(*directory);
-  co_return Descriptor{node, made.opened, request.process};
+  co_return Descriptor{node, made.opened, request.process, request.mode.appends};
 }
 
 // A short reply shows the end of the file. The rest of its last page is zeros.
@@ -56,7 +62,8 @@ SystemCall<std::string> Kernel::fetch_pages(Descriptor file, uint64_t first, uin
   for (uint64_t at = 0; at < bytes.size(); at += kPageBytes)
     inode.pages.try_emplace(first + at / kPageBytes, bytes, at, kPageBytes)
         .first->second.resize(kPageBytes);
-  if (bytes.size() < count * kPageBytes && first * kPageBytes + bytes.size() < inode.stat.length) {
+  if (inode.stat_version < request && bytes.size() < count * kPageBytes &&
+      first * kPageBytes + bytes.size() < inode.stat.length) {
     inode.stat.length = first * kPageBytes + bytes.size();
     outdate_stat(inode);
   }
@@ -70,7 +77,13 @@ SystemCall<std::string> Kernel::read(Descriptor file, uint64_t offset, uint64_t 
     for (const Buffer& piece : pieces) out += piece.text();
     co_return out;
   }
-  CO_TRY_VOID(co_await stat(file.node));
+  CO_TRY_VOID(co_await renew_stat(file.node, file.opened.handle));
+  co_await env_.sleep(kBetweenSteps);
+  co_return co_await send_file(std::move(file), offset, length);
+}
+
+SystemCall<std::string> Kernel::send_file(Descriptor file, uint64_t offset, uint64_t length) {
+  std::string out;
   const KernelInode& inode = *file.node;
   for (uint64_t at = offset; at < std::min(offset + length, inode.stat.length);
        at = offset + out.size()) {
@@ -105,30 +118,77 @@ void Kernel::write_to_pages(KernelInode& inode, uint64_t offset, std::string_vie
   }
 }
 
+void Kernel::drop_pages(KernelInode& inode, uint64_t offset) {
+  std::erase_if(inode.pages, [&](const auto& page) {
+    return page.first >= offset / kPageBytes && !inode.dirty_pages.contains(page.first);
+  });
+  ++inode.page_version;
+}
+
+// As in Linux 6.1, a direct write leaves the pages as they are.
 SystemCall<> Kernel::write(Descriptor file, uint64_t offset, Buffer bytes) {
   const Locked locked = co_await lock_inode(file.node);
   KernelInode& inode = *file.node;
-  if (file.opened.direct) offset = inode.stat.length;
+  if (file.appends) offset = inode.stat.length;
   while (!bytes.empty()) {
-    const Buffer part = bytes.slice(0, std::min<uint64_t>(bytes.size(), kRequestBytesMax));
-    const auto place = file.opened.direct ? std::nullopt : std::optional(offset);
-    const auto written = co_await files_.write(file.opened.handle, place, part);
+    const bool ends_with_page = file.appends && !file.opened.direct && offset % kPageBytes != 0 &&
+                                !inode.pages.contains(offset / kPageBytes);
+    const uint64_t most = ends_with_page ? kPageBytes - offset % kPageBytes : kRequestBytesMax;
+    const Buffer part = bytes.slice(0, std::min<uint64_t>(bytes.size(), most));
+    const auto written = co_await files_.write(file.opened.handle, {offset, file.appends}, part);
     outdate_stat(inode);
     CO_TRY_VOID(written);
-    ++inode.page_version;
-    if (place)
+    if (!file.opened.direct) {
+      ++inode.page_version;
       write_to_pages(inode, offset, part.text());
-    else
-      inode.pages.erase(inode.pages.lower_bound(offset / kPageBytes), inode.pages.end());
+    }
     offset += part.size();
     inode.stat.length = std::max(inode.stat.length, offset);
     bytes = bytes.suffix(part.size());
+    if (ends_with_page && !bytes.empty()) co_await env_.sleep(kBetweenSteps);
   }
   co_return mount::Outcome<>();
 }
 
+SystemCall<> Kernel::write_mapped(Descriptor file, uint64_t offset, std::string bytes) {
+  if (file.opened.direct && !traits_.maps_direct_files) co_return std::unexpected(ENODEV);
+  KernelInode& inode = *file.node;
+  for (size_t done = 0; done < bytes.size();) {
+    if (offset + bytes.size() > inode.stat.length) co_return std::unexpected(EFAULT);
+    const uint64_t page = (offset + done) / kPageBytes;
+    if (!inode.pages.contains(page)) {
+      CO_TRY_VOID(co_await fetch_pages(file, page, 1));
+      continue;
+    }
+    const std::string part = bytes.substr(done, kPageBytes - (offset + done) % kPageBytes);
+    write_to_pages(inode, offset + done, part);
+    inode.dirty_pages[page] = file.opened.handle;
+    done += part.size();
+  }
+  co_return mount::Outcome<>();
+}
+
+// A page is clean afterwards, even if its write has failed.
+SystemCall<> Kernel::write_dirty_pages(Node node, uint64_t offset) {
+  mount::Outcome<> outcome;
+  for (;;) {
+    const auto next = node->dirty_pages.lower_bound(offset / kPageBytes);
+    if (next == node->dirty_pages.end()) co_return outcome;
+    const auto [page, handle] = *next;
+    node->dirty_pages.erase(next);
+    const uint64_t begin = page * kPageBytes;
+    if (begin >= node->stat.length) continue;
+    Buffer bytes = Buffer::take(node->pages.at(page).substr(0, node->stat.length - begin));
+    const auto written =
+        co_await files_.write(handle, {.offset = begin, .mapped = true}, std::move(bytes));
+    if (!written) outcome = written;
+    outdate_stat(*node);
+  }
+}
+
 SystemCall<> Kernel::punch_hole(Descriptor file, metadata::FileRange range) {
   const Locked locked = co_await lock_inode(file.node);
+  CO_TRY_VOID(co_await write_dirty_pages(file.node));
   const auto punched = co_await files_.allocate(file.opened.handle, range, true, true);
   outdate_stat(*file.node);
   drop_pages(*file.node);
@@ -138,10 +198,13 @@ SystemCall<> Kernel::punch_hole(Descriptor file, metadata::FileRange range) {
 SystemCall<uint64_t> Kernel::copy_range(Descriptor from, uint64_t from_offset, Descriptor to,
                                         metadata::FileRange range) {
   const Locked locked = co_await lock_inode(to.node);
+  CO_TRY_VOID(co_await write_dirty_pages(from.node));
+  CO_TRY_VOID(co_await write_dirty_pages(to.node));
   const auto copied =
       co_await files_.copy_range(from.opened.handle, from_offset, to.opened.handle, range);
   outdate_stat(*to.node);
   drop_pages(*to.node);
+  if (copied && *copied > 0) extend(to.node->number, range.offset + *copied);
   co_return copied;
 }
 
@@ -166,6 +229,22 @@ SystemCall<> Kernel::lock(Descriptor file, metadata::FileLock lock, Duration pat
     return await_lock(file, lock, &signal, &outcome);
   });
   co_return outcome;
+}
+
+SystemCall<uint64_t> Kernel::seek(Descriptor file, uint64_t offset, bool to_data) {
+  const Locked locked = co_await lock_inode(file.node);
+  co_return co_await files_.seek(file.opened.handle, offset, to_data);
+}
+
+SystemCall<> Kernel::sync(Descriptor file) {
+  const Locked locked = co_await lock_inode(file.node);
+  CO_TRY_VOID(co_await write_dirty_pages(file.node));
+  co_return co_await files_.sync(file.opened.handle);
+}
+
+SystemCall<> Kernel::flush(Descriptor file) {
+  CO_TRY_VOID(co_await write_dirty_pages(file.node));
+  co_return co_await files_.flush(file.opened.handle, file.process);
 }
 
 SystemCall<> Kernel::close(Descriptor file) {

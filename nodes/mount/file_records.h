@@ -1,0 +1,58 @@
+#pragma once
+// FileRecords: a mount's open handles and unsynced files, and who has yet to be told of a lost
+// write (README.md). It keeps them in the Handover, and begins with the records of a crashed
+// worker, whose uncommitted writes are lost. Owned by the FileSystem; one thread.
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "nodes/mount/handover.h"
+
+namespace dogfs::mount {
+
+class FileRecords {
+ public:
+  explicit FileRecords(Handover& handover);
+
+  // A handle that finds no slot works, but ends with its worker.
+  void add(const HandleRecord& record);
+  void remove(HandleNumber handle);
+  void note_lock(HandleNumber handle);
+  // The handles of earlier workers that this worker may serve, and does not serve yet.
+  std::vector<HandleRecord> inherited(InodeId file) const;
+  void adopt(InodeId file) { inherited_.erase(file); }
+
+  // False: a crash would lose a write to this file unnoticed, so commit it before the reply.
+  bool can_mark(InodeId file) const;
+  void mark_dirty(InodeId file);
+  void mark_clean(InodeId file);
+  void note_loss(InodeId file, int error);
+  // The file is emptied or removed, so later descriptors miss nothing.
+  void forget_loss(InodeId file);
+
+  // Each gives the errno that the system call has to report, or 0.
+  int report_to_write(HandleNumber handle);
+  int report_to_close(HandleNumber handle) const;
+  int report_to_sync(HandleNumber handle);
+
+ private:
+  struct Handle {
+    HandleRecord record;
+    std::optional<uint32_t> slot;
+    bool has_failed_write = false;  // with record.error
+  };
+
+  void save(const Handle& handle);
+  UnsyncedRecord unsynced(InodeId file) const;
+  void save(const UnsyncedRecord& record);
+
+  Handover& handover_;
+  std::map<HandleNumber, Handle> handles_;
+  std::map<InodeId, uint32_t> unsynced_;  // their slots
+  std::map<InodeId, std::set<HandleNumber>> inherited_;
+};
+
+}  // namespace dogfs::mount

@@ -1,0 +1,94 @@
+#pragma once
+// Handover: the memory that outlives a mount's worker, and tells the next worker which files were
+// open and which writes are lost. The supervisor owns it, and shares it with one worker at a time.
+// It has no pointers, and is consistent wherever a worker is killed. Construct it without
+// parentheses or braces, so that unused slots take no memory.
+
+#include <array>
+#include <atomic>
+#include <bit>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+
+#include "core/base/limits.h"
+#include "nodes/mount/requests.h"
+
+namespace dogfs::mount {
+
+template <class Record, uint32_t kSlots>
+class SlotTable {
+ public:
+  bool is_full() const { return first_free_ == kSlots && used_ == kSlots; }
+  // Gives the slot, unless the table is full.
+  std::optional<uint32_t> add(const Record& record) {
+    if (is_full()) return std::nullopt;
+    const uint32_t slot = first_free_ != kSlots ? first_free_ : used_;
+    if (slot != used_) first_free_ = slots_[slot].next_free;
+    set(slot, record);
+    std::atomic_signal_fence(std::memory_order_seq_cst);
+    slots_[slot].next_free = kTaken;
+    std::atomic_signal_fence(std::memory_order_seq_cst);
+    if (slot == used_) ++used_;
+    return slot;
+  }
+  // A kill can leave some members old and others new.
+  void set(uint32_t slot, const Record& record) {
+    slots_[slot].bytes = std::bit_cast<Bytes>(record);
+  }
+  Record get(uint32_t slot) const { return std::bit_cast<Record>(slots_[slot].bytes); }
+  void remove(uint32_t slot) {
+    slots_[slot].next_free = first_free_;
+    std::atomic_signal_fence(std::memory_order_seq_cst);
+    first_free_ = slot;
+  }
+  // Calls `visit(slot, record)` for each record.
+  void for_each(const auto& visit) const {
+    for (uint32_t slot = 0; slot < used_; ++slot)
+      if (slots_[slot].next_free == kTaken) visit(slot, get(slot));
+  }
+
+ private:
+  using Bytes = std::array<std::byte, sizeof(Record)>;
+  static constexpr uint32_t kTaken = UINT32_MAX;
+  struct Place {
+    uint32_t next_free;
+    Bytes bytes;
+  };
+
+  uint32_t used_ = 0;  // later slots are not initialised
+  uint32_t first_free_ = kSlots;
+  std::array<Place, kSlots> slots_;
+};
+
+// One open(2) of a file.
+struct HandleRecord {
+  HandleNumber handle = 0;
+  metadata::FileHandle file;
+  InodeId directory;
+  std::array<char, limits::kNameBytesMax + 1> name = {};  // ends with a zero
+  OpenMode mode;
+  uint32_t uid = 0;
+  uint64_t writer = 0;  // as in WriteInode
+  int error = 0;        // of lost writes, until fsync(2) on this handle has reported it
+  bool is_encrypted = false;
+  bool has_locked = false;
+  bool is_revoked = false;  // no later worker may serve it
+};
+
+// A file with accepted writes that are not committed, or are lost.
+struct UnsyncedRecord {
+  InodeId file;
+  bool is_dirty = false;
+  int error = 0;  // of lost writes, until fsync(2) on any handle has reported it
+};
+
+struct Handover {
+  static constexpr uint32_t kRecordsMax = 1 << 17;
+
+  HandleNumber last_handle = 0;
+  SlotTable<HandleRecord, kRecordsMax> handles;
+  SlotTable<UnsyncedRecord, kRecordsMax> unsynced;
+};
+
+}  // namespace dogfs::mount

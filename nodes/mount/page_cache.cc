@@ -1,0 +1,93 @@
+#include "nodes/mount/page_cache.h"
+
+#include <array>
+#include <memory>
+#include <utility>
+
+#include "core/base/mutation.h"
+
+namespace dogfs::mount {
+namespace {
+
+// While the kernel lacks the time, each read(2) costs a request. That ends when the requests since
+// the last write have cost about as much as reading the file again.
+constexpr uint64_t kBytesPerSparingReply = 2 * limits::kKiB;
+
+std::array<uint32_t, 3> rights_in(const Stat& stat) { return {stat.mode, stat.uid, stat.gid}; }
+
+// True: the reply must not give the kernel this time.
+bool withholds_time(Inode& inode, const Stat& stat) {
+  KernelView& view = inode.in_kernel;
+  if (view.sparing_replies == 0 || inode.lookups == 0 || stat.modified == view.modified ||
+      view.foreign_changes != inode.foreign_changes || view.rights != rights_in(stat))
+    return false;
+  --view.sparing_replies;
+  return true;
+}
+
+}  // namespace
+
+Stat PageCache::after_change(Inode& inode, Stat stat) {
+  KernelView& view = inode.in_kernel;
+  view = {.modified = stat.modified,
+          .length = stat.length,
+          .rights = rights_in(stat),
+          .foreign_changes = inode.foreign_changes,
+          .may_have_last_page = view.may_have_last_page};
+  return stat;
+}
+
+Stat PageCache::for_kernel(Inode& inode, Stat stat) {
+  if (!withholds_time(inode, stat)) return after_change(inode, stat);
+  stat.modified = inode.in_kernel.modified;
+  stat.valid_for = {};
+  return stat;
+}
+
+Stat PageCache::for_program(Inode& inode, Stat stat) {
+  if (!withholds_time(inode, stat)) return after_change(inode, stat);
+  parts_.kernel.outdate(parts_.inodes.number_of(inode));
+  return stat;
+}
+
+void PageCache::keep_pages(Inode& inode, uint64_t length) {
+  if (!inode.in_kernel.has_doubtful_pages)
+    inode.in_kernel.sparing_replies = length / kBytesPerSparingReply;
+}
+
+void PageCache::give_up_pages(Inode& inode) {
+  inode.in_kernel.sparing_replies = 0;
+  inode.in_kernel.has_doubtful_pages = true;
+}
+
+bool PageCache::hides_growth(const Inode& inode) {
+  return inode.open && inode.invalidated_changes != inode.foreign_changes &&
+         inode.status->length > inode.in_kernel.length;
+}
+
+// Linux sets a new length before it drops the pages, and another reader may come between.
+Task<> PageCache::uncover_growth(InodePointer inode) {
+  if (hides_growth(*inode)) co_await calls_.settle_caches(std::move(inode));
+}
+
+// A read that begins from now on brings the appended bytes.
+Task<> PageCache::drop_last_page(InodePointer inode, uint64_t old_length) {
+  // Mutant M3502: the kernel keeps the zeros behind the old end of a file.
+  if (!std::exchange(inode->in_kernel.may_have_last_page, false) || MUTANT("M3502")) co_return;
+  struct Uncover {
+    InodePointer inode;
+    std::shared_ptr<OpenState> state;
+    bool is_dropped = false;
+    ~Uncover() {
+      state->length_shown_max = UINT64_MAX;
+      if (!is_dropped) inode->in_kernel.may_have_last_page = true;
+    }
+  } uncover{inode, inode->open};
+  uncover.state->length_shown_max = old_length;
+  // The kernel would wait for that read, too, but then a killed worker could not end.
+  if (const std::shared_ptr<Event> read = uncover.state->last_read) co_await read->wait();
+  co_await parts_.kernel.invalidate(parts_.inodes.number_of(*inode), old_length);
+  uncover.is_dropped = true;
+}
+
+}  // namespace dogfs::mount

@@ -1,0 +1,41 @@
+#pragma once
+// PageCache: keeps the kernel's pages of a file true, and keeps them over the mount's own writes
+// (README.md). Owned by the FileSystem; one thread; any number of calls at a time.
+
+#include <cstdint>
+
+#include "nodes/mount/cluster_calls.h"
+#include "nodes/mount/open_state.h"
+
+namespace dogfs::mount {
+
+class PageCache {
+ public:
+  PageCache(MountParts& parts, ClusterCalls& calls) : parts_(parts), calls_(calls) {}
+
+  // Each reply with attributes passes through one of these three, and is then sent without a wait.
+  // The kernel uses this reply itself, and no program sees it.
+  static Stat for_kernel(Inode& inode, Stat stat);
+  // stat(2) may show this reply.
+  Stat for_program(Inode& inode, Stat stat);
+  // The reply to a change of attributes, whose time the kernel takes without dropping pages.
+  static Stat after_change(Inode& inode, Stat stat);
+
+  // Another client has extended an open file, and the kernel's last page still ends in zeros.
+  static bool hides_growth(const Inode& inode);
+  // Call it before the kernel gets the length.
+  Task<> uncover_growth(InodePointer inode);
+
+  // After a change that the kernel has also made in its pages.
+  static void keep_pages(Inode& inode, uint64_t length);
+  // For any other change: the kernel drops its pages before its next read.
+  static void give_up_pages(Inode& inode);
+  // After an append that has bypassed the pages, and before the reply to it.
+  Task<> drop_last_page(InodePointer inode, uint64_t old_length);
+
+ private:
+  MountParts& parts_;
+  ClusterCalls& calls_;
+};
+
+}  // namespace dogfs::mount

@@ -1,0 +1,83 @@
+// WriteBack: carrying a batch through an outage, so that it is applied once.
+
+#include <algorithm>
+#include <functional>
+#include <string_view>
+
+#include "core/base/backoff.h"
+#include "core/base/mutation.h"
+#include "core/namespace/api/path.h"
+#include "nodes/mount/write_back.h"
+
+namespace dogfs::mount {
+
+// Mutant M3501: an outage that outlasts the timeout drops dirty bytes.
+bool WriteBack::persists(const Batch& batch) const {
+  return (!batch.is_awaited || parts_.options.hard) && !MUTANT("M3501");
+}
+
+Task<Attempt<metadata::InodeChanged>> WriteBack::commit_through_outages(InodePointer inode,
+                                                                        BatchPointer batch,
+                                                                        BatchPointer before) {
+  for (Backoff backoff = ClusterCalls::kOutageBackoff;;) {
+    const Instant begun = parts_.env.now();
+    auto done = co_await store_and_send(inode, batch, before);
+    if (done || !done.error().is_transient() || !persists(*batch)) co_return done;
+    batch->waiting_since = std::min(batch->waiting_since, begun);
+    if (co_await batch->settled.wait_for(with_jitter(backoff.next(), parts_.env.random())))
+      co_return done;
+  }
+}
+
+// The cluster has ended the mount's session, and with it the memory of this entry. So the file has
+// to tell. kUnavailable: send the batch again.
+Task<Attempt<metadata::InodeChanged>> WriteBack::find_outcome(InodePointer inode,
+                                                              BatchPointer batch,
+                                                              metadata::InodeStatus before) {
+  // Unlike a query, an entry also bars late copies of the session's earlier requests.
+  const auto no_change = [&]() -> metadata::Operation {
+    return metadata::WriteInode{.inode = inode->full_name(), .writer = inode->open->writer};
+  };
+  for (Backoff backoff = ClusterCalls::kOutageBackoff;; co_await parts_.env.sleep(backoff.next())) {
+    auto found = co_await calls_.change({inode}, no_change, true);
+    if (!found && found.error().is_transient()) continue;
+    if (!found) co_return found;
+    const metadata::InodeStatus& now = found->status;
+    if (now.changes == before.changes) break;
+    if (now.changed == batch->changed && !batch->source) co_return found;
+    // Others have changed the file, too. A second truncation could remove their bytes.
+    inode->open->places = nullptr;
+    parts_.inodes.note_foreign_change(*inode);
+    if (batch->is_awaited) co_return refuse(EIO);
+    if (!batch->appends || now.length <= before.length) break;
+    const auto is_there = co_await holds_bytes(inode, {before.length, now.length - before.length},
+                                               Buffer::join(batch->bytes.buffers()));
+    if (!is_there && is_there.error().is_transient()) continue;
+    CO_TRY_VOID(is_there);
+    if (!*is_there) break;
+    parts_.records.note_loss(inode->file.file, EIO);
+    parts_.env.log().warning(
+        "{} has the bytes of an unconfirmed append, but another client may have written them; "
+        "its next fsync will fail",
+        metadata::shown(inode->path()));
+    co_return found;
+  }
+  co_return refuse(Code::kUnavailable);
+}
+
+Task<Attempt<bool>> WriteBack::holds_bytes(InodePointer inode, metadata::FileRange range,
+                                           Buffer bytes) {
+  const uint64_t step = std::max<uint64_t>(bytes.size(), limits::kMiB);
+  const std::string_view wanted = bytes.text();
+  const std::boyer_moore_horspool_searcher searcher(wanted.begin(), wanted.end());
+  for (uint64_t offset = range.offset; offset + wanted.size() <= range.end(); offset += step) {
+    CO_TRY(pieces, co_await reads_.read(
+                       inode, {offset, std::min(step + wanted.size(), range.end() - offset)}));
+    const Buffer window = Buffer::join(pieces);
+    const std::string_view text = window.text();
+    if (std::search(text.begin(), text.end(), searcher) != text.end()) co_return true;
+  }
+  co_return false;
+}
+
+}  // namespace dogfs::mount
