@@ -107,7 +107,7 @@ Result<InodeChanged> regain_locks(Tables& tables, const EntryContext& entry,
   for (const FileLock& lock : held)
     if (!holds_claim(tables, entry, file, lock.claim)) return obstructed(Obstacle::kLocked);
   std::ranges::copy_if(row.posix.lapsed_locks, std::back_inserter(held), is_owners);
-  std::ranges::stable_sort(held, {}, &FileLock::first);
+  std::ranges::sort(held, {}, &FileLock::first);
   for (const FileLock& lock : operation.locks)
     if (!locks_cover(held, lock)) return obstructed(Obstacle::kChanged);
   std::erase_if(row.posix.locks, is_owners);
