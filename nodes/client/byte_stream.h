@@ -1,4 +1,5 @@
 #pragma once
-// ByteSource and ByteSink, under the path that programs include.
+// ByteSource and ByteSink, under the path that programs include. The lower layers of the client
+// need the definitions, too, so those are in api/.
 
 #include "nodes/client/api/byte_stream.h"

@@ -101,6 +101,8 @@ inline constexpr uint32_t kMountsVersion = 15;
 inline constexpr uint32_t kAdmissionVersion = 16;
 // Each kind of lease has its own limit.
 inline constexpr uint32_t kLeaseKindsVersion = 16;
+// A committed block gives way to a known block with the same content.
+inline constexpr uint32_t kLateSharingVersion = 16;
 
 // From this one on inodes have POSIX ACLs and security attributes.
 inline constexpr uint32_t kProtectionVersion = 16;

@@ -9,7 +9,8 @@ namespace dogfs::nodes {
 
 bool FileWriter::asks_first() const {
   return upload_.content_mode == metadata::ContentMode::kDedup && !source_.is_encrypted() &&
-         upload_.block_bytes <= write_memory();
+         std::clamp<uint64_t>(options_.size.value_or(UINT64_MAX), 1, upload_.block_bytes) <=
+             write_memory();
 }
 
 std::shared_ptr<Sha256> FileWriter::new_sum() const {
@@ -44,10 +45,12 @@ Task<Result<void>> FileWriter::gather(Nursery& children) {
 Task<Result<bool>> FileWriter::gather_block(Nursery& children) {
   Block block;
   block.sum = new_sum();
-  while (block.length < upload_.block_bytes) {
+  // The source may be longer than its size said.
+  const uint64_t capacity = std::min<uint64_t>(upload_.block_bytes, write_memory());
+  while (block.length < capacity) {
     CO_TRY(batch, co_await source_.read_batch(batch_bytes_));
     if (batch.empty()) break;
-    const uint64_t room = upload_.block_bytes - block.length;
+    const uint64_t room = capacity - block.length;
     if (batch.size() > room) {
       source_.carry(batch.suffix(room));
       batch = batch.slice(0, room);

@@ -128,6 +128,41 @@ TEST_CASE("a block that is too large to be kept is not asked for, and known all 
   CHECK_EQ(volume.shared("/h", bytes), bytes.size());
 }
 
+TEST_CASE("a block that was sent without asking gives way to the known block, if it is proven") {
+  for (const std::string_view writer : {"trusted", "user", "old cluster"}) {
+    CAPTURE(writer);
+    Volume volume(ContentMode::kDedup,
+                  {.version = metadata::kLateSharingVersion - (writer == "old cluster")});
+    const auto bytes = pattern(kMiB, 1) + pattern(kMiB, 1) + "a short last block";
+    CHECK_EQ(volume.shared("/f", bytes), kMiB);
+    volume.cluster.client_options.write_memory = kKiB;
+    volume.cluster.metadata.falsify = [&](metadata::Operation& operation) {
+      if (auto* commit = std::get_if<metadata::CommitBlocks>(&operation))
+        commit->blocks.front().unproven = writer == "user";
+    };
+    CHECK_EQ(volume.shared("/g", bytes), 0u);
+    volume.remove("/f");
+    volume.cluster.world.run_for(5s);
+    CHECK_EQ(volume.cluster.shards_on_disks(), writer == "trusted" ? 12u : 18u);
+    CHECK((volume.get("/g") == bytes));
+  }
+}
+
+TEST_CASE("a put asks first if its size fits its memory, and bears a size that is too small") {
+  Volume volume;
+  const auto bytes = pattern(100 * kKiB, 1);
+  CHECK_EQ(volume.shared("/f", bytes), 0u);
+  for (const uint64_t size : {bytes.size(), bytes.size() / 3, size_t{0}}) {
+    REQUIRE(volume.cluster.run([&](Env&, Client& client) -> Task<> {
+      MemorySource source(bytes);
+      const auto put = co_await client.put("/g", source, {.size = size, .write_memory = size});
+      REQUIRE(put.has_value());
+      CHECK_EQ(put->deduplicated_bytes, size == bytes.size() ? size : 0);
+    }));
+    CHECK((volume.get("/g") == bytes));
+  }
+}
+
 TEST_CASE("a block that cannot be written where it was placed is written elsewhere, and shared") {
   Volume volume(ContentMode::kDedup, {.chunks = 9});
   const auto bytes = pattern(3 * kMiB, 1);

@@ -1,4 +1,5 @@
 // Reads of files that have several pieces, and the decryption of a piece.
+#include "core/namespace/store/schema.h"
 #include "nodes/client/put/put_parts.h"
 #include "nodes/client/read/frame_decrypter.h"
 

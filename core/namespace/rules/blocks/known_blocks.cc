@@ -5,6 +5,8 @@
 #include "core/base/check.h"
 #include "core/base/limits.h"
 #include "core/base/mutation.h"
+#include "core/namespace/api/cluster_version.h"
+#include "core/namespace/rules/blocks/garbage.h"
 #include "core/namespace/rules/blocks/uploads.h"
 #include "core/namespace/rules/tree/layouts.h"
 
@@ -100,6 +102,25 @@ void know_block(Tables& tables, FileHandle file, BlockId id) {
   block->shared = true;
   block->known_in = volume;
   tables.put(id, *block);
+}
+
+void prefer_known_block(Tables& tables, const EntryContext& entry, FileHandle upload, BlockId id) {
+  if (tables.settings().settings.cluster_version < kLateSharingVersion) return;
+  const BlockRow block = *tables.block(id);
+  // A user's digest is disowned from the start: it does not prove that the user has the bytes.
+  if (!block.digest || block.disowned || block.known_in) return;
+  const InodeId volume = volume_of(tables, upload.home);
+  if (!volume) return;
+  FileRow row = *tables.file(upload);
+  const BlockId known =
+      find_known(tables, volume, row, {.length = block.length, .digest = *block.digest});
+  if (!known) return;
+  Extent& extent = *std::ranges::find(row.extents, id, &Extent::block);
+  const std::vector<Extent> dropped{extent};
+  extent.block = known;
+  tables.put(known, upload.file, ReferrerRow{.home = upload.home});
+  tables.put(upload, row);
+  release_extents(tables, entry, upload.file, dropped, ReferredBlocks(row.extents), Waste::kUnread);
 }
 
 void forget_block(Tables& tables, BlockRow& block) {

@@ -19,6 +19,11 @@ InodeId volume_of(const Tables& tables, InodeId directory);
 // refers to the block, or it is shared already.
 void know_block(Tables& tables, FileHandle file, BlockId id);
 
+// For a block that the upload has just sealed: if the volume knows another block with that content,
+// the upload gets the known block, and its own block becomes garbage. So writers that cannot ask
+// first, or that write the same bytes at the same time, store them once, too.
+void prefer_known_block(Tables& tables, const EntryContext& entry, FileHandle upload, BlockId id);
+
 // The block becomes garbage; the caller writes its row.
 void forget_block(Tables& tables, BlockRow& block);
 

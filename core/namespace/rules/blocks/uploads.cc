@@ -312,10 +312,16 @@ Response apply(Tables& tables, const EntryContext& entry, const CommitBlocks& op
     TRY(block, check_commit(tables, row, commit));
     blocks.push_back(std::move(block));
   }
-  for (size_t i = 0; i < blocks.size(); ++i) tables.put(operation.blocks[i].block, blocks[i]);
+  std::vector<BlockId> sealed_now;
+  for (size_t i = 0; i < blocks.size(); ++i) {
+    const BlockId id = operation.blocks[i].block;
+    if (blocks[i].digest && tables.block(id)->state == BlockState::kOpen) sealed_now.push_back(id);
+    tables.put(id, blocks[i]);
+  }
   for (const CommittedBlock& block : operation.blocks) {
     if (block.digest) know_block(tables, operation.file, block.block);
   }
+  for (const BlockId id : sealed_now) prefer_known_block(tables, entry, operation.file, id);
   return Done{};
 }
 

@@ -161,6 +161,13 @@ Task<Result<void>> MountLoad::make_buckets(nodes::Client& client) {
   CO_TRY_VOID(co_await client.check_key(key));
   CO_TRY_VOID(co_await client.set_layout(fmt::format("/{}", posix::kEncryptedBucket),
                                          {.encryption_key = key}, false));
+  if (scenario_.cluster.known_content) {
+    using metadata::ContentMode;
+    for (const auto& [name, mode] : {std::pair(posix::kPlainBucket, ContentMode::kDedup),
+                                     std::pair(posix::kEncryptedBucket, ContentMode::kSha256)})
+      CO_TRY_VOID(
+          co_await client.set_layout(fmt::format("/{}", name), {.content_mode = mode}, false));
+  }
   if (load_.trash) CO_TRY_VOID(co_await client.set_trash(kMountTrashSeconds));
   co_return Result<void>();
 }
