@@ -128,4 +128,10 @@ void Violations::add_formatted(Violation&& violation, fmt::string_view text,
   kept_.push_back(std::move(violation));
 }
 
+std::string_view broken_promise(const Violation& violation) {
+  if (violation.expectation == "elections_max")
+    return "more leaders were elected than the scenario allows";
+  return broken_promise(violation.oracle);
+}
+
 }  // namespace dogfs::sim

@@ -76,6 +76,8 @@ struct Violation {
 
 // "expect.write_gap_max (liveness), limit 2s, at 12.500000 s: no change was done for ...".
 std::string describe(const Violation& violation);
+// As broken_promise() of its oracle, but a limit in `expect` has words of its own.
+std::string_view broken_promise(const Violation& violation);
 // As a scenario writes it: "8s", "1500ms".
 std::string limit_text(Duration limit);
 

@@ -79,6 +79,8 @@ bool troubles_disks(const sim::Scenario& scenario) {
 
 const char* cannot_be_staged(const sim::Fault& fault, const sim::Scenario& scenario,
                              bool older_program) {
+  if (fault.victim.contains("metadata:relay") || fault.peer.contains("metadata:relay"))
+    return "relays are not watched from outside";
   if (fault.victim == "mount:writing") return "a write under a lock is seen too late";
   const auto only_clients = [&scenario](const std::string& victim) {
     return !victim.empty() &&

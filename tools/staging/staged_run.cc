@@ -287,8 +287,6 @@ class Run {
   }
 
   void count() {
-    for (const char* figure : {"appends", "objects", "objects_undecided", "open_reads"})
-      tally_[figure] = 0;
     workloads_.count(tally_);
     cluster_.count(tally_);
   }

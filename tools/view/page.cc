@@ -83,7 +83,7 @@ std::string data_of(const sim::Recording& recording) {
   for (const sim::Violation& violation : recording.violations)
     run["violations"].push_back({{"at", microseconds_of(violation.when.value_or(recording.ended))},
                                  {"oracle", sim::oracle_name(violation.oracle)},
-                                 {"promise", sim::broken_promise(violation.oracle)},
+                                 {"promise", sim::broken_promise(violation)},
                                  {"text", violation.text},
                                  {"limit", violation.limit}});
   add_events(recording, run);

@@ -37,7 +37,7 @@ class TraceWriter {
       add({{"ph", "i"},
            {"s", "g"},
            {"pid", kRunProcess},
-           {"name", fmt::format("FAILED: {}", sim::broken_promise(violation.oracle))},
+           {"name", fmt::format("FAILED: {}", sim::broken_promise(violation))},
            {"ts", microseconds_of(violation.when.value_or(recording_.ended))},
            {"args", {{"violation", describe(violation)}}}});
     return "{\"traceEvents\": [" + text_ + "\n]}\n";

@@ -19,7 +19,7 @@ std::string headline_of(const sim::Recording& recording) {
     return recording.verdict.empty() ? "The run kept every promise." : recording.verdict;
   const sim::Violation& first = recording.violations.front();
   return fmt::format("{} {}.", first.when ? "At " + moment_text(*first.when) : "In this run",
-                     sim::broken_promise(first.oracle));
+                     sim::broken_promise(first));
 }
 
 }  // namespace dogfs::tool

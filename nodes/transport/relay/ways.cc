@@ -203,7 +203,8 @@ std::optional<Address> Ways::conclude(Attempt& attempt) {
     end_detour(request.to);
     return request.to;
   }
-  if (found.relay && found.relay != attempt.relay && can_take_detour(request.method)) {
+  if (found.relay && found.relay != attempt.relay && can_take_detour(request.method) &&
+      !(attempt.relay && MUTANT("M3301"))) {
     begin_detour(request.to, *found.relay);
     return request.to;
   }
@@ -219,7 +220,8 @@ Ways::Outcome Ways::finish(Attempt& attempt, Result<rpc::Reply> reply) {
   const bool relayed = attempt.relay.has_value();
   if (relayed) {
     auto unwrapped = rpc::unwrap_outcome(std::move(reply));
-    if (!unwrapped && relay_to(attempt.request.to) == attempt.relay) end_detour(attempt.request.to);
+    if (!unwrapped && relay_to(attempt.request.to) == attempt.relay && !MUTANT("M3300"))
+      end_detour(attempt.request.to);
     if (!unwrapped) return {.reply = fail(std::move(unwrapped).error()), .relayed = true};
     reply = *std::move(unwrapped);
   }

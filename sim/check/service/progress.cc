@@ -31,6 +31,22 @@ bool clients_were_idle(std::span<const Sample> samples, TimeWindow gap) {
   return busy < half;
 }
 
+// Clients that change little have long gaps of their own. Their gap counts only if one operation,
+// or a series of failures, took half of it or more than the limit.
+bool were_kept_waiting(std::span<const Sample> samples, TimeWindow gap, Duration longest) {
+  TimeWindow failing{.from = gap.until, .until = gap.from};
+  Duration slowest{};
+  for (const Sample& sample : samples) {
+    const TimeWindow part{std::max(sample.began, gap.from), std::min(sample.ended, gap.until)};
+    if (part.until < part.from) continue;
+    slowest = std::max(slowest, part.until - part.from);
+    if (sample.failed())
+      failing = {std::min(failing.from, part.from), std::max(failing.until, part.until)};
+  }
+  return std::max(slowest, failing.until - failing.from) >
+         std::min(longest, (gap.until - gap.from) / 2);
+}
+
 std::vector<TimeWindow> write_gaps(std::span<const Sample> samples, Instant until,
                                    Duration longest) {
   std::vector<Instant> ends = {until, until};
@@ -81,7 +97,7 @@ void check_write_gap(std::span<const Sample> samples, Instant load_ends, Duratio
     if (std::ranges::none_of(own, &Sample::changes)) continue;
     const Instant last = std::ranges::max_element(own, {}, &Sample::ended)->ended;
     for (const TimeWindow gap : write_gaps(own, std::min(last, load_ends), longest))
-      if (!clients_were_idle(own, gap)) report(gap, fmt::format(", for {}", clients));
+      if (were_kept_waiting(own, gap, longest)) report(gap, fmt::format(", for {}", clients));
   }
 }
 

@@ -105,6 +105,7 @@ class LimitJudge {
   void judge_latency(std::string_view name, std::optional<Duration> latency,
                      std::optional<Duration> most) {
     if (!most || (latency && *latency <= *most)) return;
+    if (lacks_latency(fmt::format("{}_max", name))) return;
     report(fmt::format("{}_max", name), limit_text(*most), latency_words(name, latency));
   }
 
@@ -113,6 +114,7 @@ class LimitJudge {
     if (!percent) return;
     const std::string member = fmt::format("{}_percent_max", name);
     if (!calm) return lacks_calm(member);
+    if (lacks_latency(member)) return;
     if (latency && *latency * 100.0 <= *calm * static_cast<double>(*percent)) return;
     report(member, fmt::format("{} %", *percent),
            fmt::format("{}; the calm {} was {}", latency_words(name, latency), name,
@@ -149,6 +151,19 @@ class LimitJudge {
                     "for {} from {} to {}, {}", subject_.who,
                     latency_text(window.from.time_since_epoch()),
                     latency_text(window.until.time_since_epoch()), text);
+  }
+
+  // No operation was done, and none failed: that is no bad service.
+  bool lacks_latency(std::string_view member) {
+    const ServiceMeasure& found = subject_.found;
+    if (found.median || found.refused + found.unknown > 0) return false;
+    violations_.add(
+        {.oracle = Oracle::kSituation,
+         .expectation = fmt::format("service[{}].{}", subject_.number, member)},
+        "nothing was judged: from {} to {}, {} had no operation that was done or failed",
+        latency_text(found.window.from.time_since_epoch()),
+        latency_text(found.window.until.time_since_epoch()), subject_.who);
+    return true;
   }
 
   void lacks_calm(std::string_view member) {
@@ -189,7 +204,8 @@ Duration check_service(const ServiceRecord& record, std::span<const ServiceLimit
       for (const TimeWindow& window : windows) {
         const auto found = series.measure(window);
         if (!found) continue;
-        length += found->window.until - found->window.from;
+        const bool asked = found->served + found->refused + found->unknown > 0 || found->pause > 0s;
+        if (asked) length += found->window.until - found->window.from;
         LimitJudge({number, who, *found, series.calm(), election_length(record, *found)},
                    violations)
             .judge(limit);

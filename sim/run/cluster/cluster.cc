@@ -94,7 +94,10 @@ Host& Cluster::add_host(const std::string& name, HostOptions options) {
 void Cluster::add_metadata(uint32_t number, const Tuning& tuning) {
   nodes::MetadataNodeOptions options;
   options.listen = {metadata_name(number), kMetadataPort};
-  options.relayed = [this] { ++requests_relayed_; };
+  options.relayed = [this, number] {
+    ++requests_relayed_;
+    relay_ = metadata_[number - 1];
+  };
   options.founding = founding_of(shape_);
   options.master_key.read = [this, number](Env&) {
     return given_text(master_key_files_.read(*metadata_[number - 1]));

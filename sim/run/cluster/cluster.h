@@ -113,6 +113,8 @@ class Cluster final : public Machines {
 
   // By all metadata servers, in all their lives.
   uint64_t requests_relayed() const { return requests_relayed_; }
+  // The metadata server that relayed the last of these requests; null before the first.
+  Host* relay() const { return relay_; }
   // Requests, by all servers.
   uint64_t refused_for_overload() const { return refused_for_overload_; }
   // Servers that ended by themselves.
@@ -157,6 +159,7 @@ class Cluster final : public Machines {
   std::function<void()> changed_ = [] {};
   MasterKeyFiles master_key_files_;
   uint64_t requests_relayed_ = 0;
+  Host* relay_ = nullptr;
   uint64_t ends_ = 0;
   uint64_t without_disk_ = 0;
   uint64_t refused_for_overload_ = 0;

@@ -182,6 +182,7 @@ void Injector::inject_into(const Fault& fault, Host& host, std::optional<FaultSt
   if (step) add(injected_, fmt::format("faults_after_{}", step_name(*step)), 1);
   if (step && is_of_transaction(*step)) add(injected_, "faults_in_transactions", 1);
   if (fault.victim == kDrainingServer) add(injected_, name + "_in_disk_drain", 1);
+  if (fault.victim == "metadata:relay") add(injected_, "faults_of_relays", 1);
   if (fault.victim == kWritingMount) add(injected_, "faults_in_locked_writes", 1);
   const bool crawls =
       fault.kind == FaultKind::kDiskSlow &&
@@ -333,6 +334,7 @@ Host* Injector::role(const std::string& name) {
     return hosts.empty() ? nullptr : hosts[random_.below(hosts.size())];
   };
   if (name == "metadata:leader") return cluster_.leader();
+  if (name == "metadata:relay") return cluster_.relay();
   if (name == "metadata:any") return any(cluster_.metadata());
   if (name == "chunk:any") return any(cluster_.chunk());
   if (name == "chunk:damaged") return damaged_;

@@ -14,6 +14,7 @@ constexpr Floor kFloors[] = {
     {"elections", 2'000},
     {"requests_relayed", 30'000},
     {"reads_from_memory", 100'000},
+    {"faults_of_relays", 10},
     {"service_judged_s", 400},
     {"service_runs_with_groups", 10},
     {"service_runs_with_tls", 10},

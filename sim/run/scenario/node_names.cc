@@ -20,7 +20,7 @@ constexpr std::string_view kRoles[] = {
     "chunk:all",       "client:any",        "client:all",       "all",          "chunk:draining",
     "group:leader",    "group:majority",    "chunk:damaged",    "gateway:any",  "gateway:all",
     "step:leader",     "step:follower",     "step:coordinator", "mount:any",    "mount:all",
-    "mount:writing"};
+    "mount:writing",   "metadata:relay"};
 
 // Names that are a kind and a number from 1 to `count`.
 struct NumberedKind {

@@ -36,6 +36,7 @@ class OperationLog {
   // These tell right answers, such as "not found", from failures of the cluster.
   void end(size_t number, const Error& error);
   void end(size_t number, int error_number);
+  void leave_out(size_t number) { entries_.at(number).sample.client.clear(); }
 
   // begin() and end() around a task that gives a Result or a mount::Outcome.
   template <class Answer>

@@ -99,6 +99,7 @@ struct WorkloadKind {
   void (*draw)(const Random&, Scenario&) = nullptr;
   // Reshapes the finished randomised run, for a workload that displaces others on some seeds.
   void (*redraw)(uint64_t seed, Scenario&) = nullptr;
+  std::vector<std::string_view> figures = {};  // that every run reports, also without the workload
   std::vector<Floor> floors = {};
   std::vector<Floor> ceilings = {};
   std::vector<std::vector<Mutant>> mutants = {};

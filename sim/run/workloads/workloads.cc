@@ -99,7 +99,10 @@ void Workloads::judge(const RunEvidence& evidence) {
                     *expect.write_gap_max, context_.violations);
 }
 
+// The figures of absent workloads are 0.
 void Workloads::count(Tally& tally) const {
+  for (const WorkloadKind& kind : workload_kinds())
+    for (const std::string_view figure : kind.figures) tally.emplace(figure, 0);
   for (const Entry& entry : entries_) entry.run->count(tally);
 }
 

@@ -62,7 +62,9 @@ TEST_CASE("one drawn run in eight has lasting partial faults, and demands servic
     const Scenario scenario = draw_scenario(seed);
     if (scenario.expect.service.empty() || scenario.workload.front().rate > 0) continue;  // a storm
     ++runs;
-    CHECK((scenario.faults.size() == 1 || scenario.faults.size() == 2));
+    const size_t partial =
+        scenario.faults.size() - (scenario.faults.back().victim == "metadata:relay" ? 1 : 0);
+    CHECK((partial == 1 || partial == 2));
     for (const Fault& fault : scenario.faults)
       CHECK((fault.at >= 10s && fault.duration == scenario.faults_until - fault.at));
   }

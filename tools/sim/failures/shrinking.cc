@@ -88,7 +88,7 @@ Result<void> write_scenario(const Shrinking& shrinking, const sim::Finding& find
                             const sim::Capsule& origin) {
   const std::string& mutant = shrinking.subject.mutant;
   sim::Scenario scenario = finding.capsule.scenario;
-  scenario.name = sim::broken_promise(finding.violation.oracle);
+  scenario.name = sim::broken_promise(finding.violation);
   scenario.description =
       shrinking.subject.file.empty()
           ? fmt::format("Shrunk from the randomised run of seed {}.", origin.seed)

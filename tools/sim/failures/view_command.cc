@@ -35,7 +35,7 @@ Result<void> run_view(Output& output, const ViewRequest& request) {
                  {"bytes", text.size()}});
   output.line(fmt::format(
       "{} shows seed {}, {}", request.file, capsule.seed,
-      first ? fmt::format("in which {}", sim::broken_promise(first->oracle)) : "which passed"));
+      first ? fmt::format("in which {}", sim::broken_promise(*first)) : "which passed"));
   return {};
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 // The randomised runs for the oracle of service: a calm time, then one or two lasting partial
-// faults and no crashes. README.md says what is drawn, and why the oracle may be demanded of it.
+// faults. Only relays crash. README.md says what is drawn, and why the oracle may be demanded of
+// it.
 
 #include <cstdint>
 

@@ -124,7 +124,7 @@ class Validator {
     for (const json& name : schema.value("required", json::array()))
       if (!value.contains(name.get<std::string>()))
         return Mismatch{path, fmt::format("a member \"{}\"", name.get<std::string>()),
-                        shown(value)};
+                        shown(value) + " without it"};
     return std::nullopt;
   }
 

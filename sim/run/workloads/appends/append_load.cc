@@ -202,6 +202,7 @@ WorkloadKind append_workload() {
           .on_real_servers = true,
           .verifies = "every file was appended to and read",
           .draw = draw_append_load,
+          .figures = {"appends", "append_reads"},
           .floors = {{"appends", 80'000}, {"append_reads", 10'000}, {"appends_unknown", 150}}};
 }
 

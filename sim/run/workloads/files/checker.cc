@@ -16,7 +16,8 @@ constexpr int kTriesMax = 5;
 
 Result<Content> read_by(const Operation& get) {
   if (get.outcome == Outcome::kDone) return get.read;
-  return fail(get.code.value_or(Code::kUnknown), "the last of several tries");
+  return fail(get.code.value_or(Code::kUnknown),
+              "the healed cluster failed every attempt to read it");
 }
 
 }  // namespace

@@ -50,6 +50,7 @@ WorkloadKind partition_workload() {
   return {.name = "the metadata groups",
           .is_in = [](const Scenario& scenario) { return scenario.cluster.groups.count > 1; },
           .make = make_workload<PartitionLoad>,
+          .figures = {"group_upgrades", "group_moves", "risky_removals_refused"},
           .floors = {{"risky_removals_refused", 20},
                      {"group_splits", 500},
                      {"group_moves", 250},

@@ -179,8 +179,7 @@ Task<> ShapeLoad::walk(Env& env, ShapedBucket& bucket, ShapedBucket::Listing lis
 
 Task<> ShapeLoad::list_everything(Env& env, ShapedBucket& bucket) {
   for (const ListingKind kind : kListingKinds)
-    if (!plan_.upgrade_at ||
-        census_.state().settings().cluster_version >= metadata::kLocalGroupsVersion)
+    if (!cluster_.groups_await_upgrade())
       co_await walk(env, bucket, ShapedBucket::listing(kind, "", "", limits::kListPageMax));
   co_await insist(env, "the sum of " + bucket.plan().name, [&] { return bucket.sum(); });
 }

@@ -62,7 +62,7 @@ struct OpenRequest {
   uint32_t bits = 0666;  // the mode of a new file
 };
 
-class Kernel final : private mount::KernelCaches {
+class Kernel : private mount::KernelCaches {
  public:
   // Somebody else runs the client, which outlives the kernel.
   Kernel(Env& env, nodes::Client& client, mount::MountOptions options, KernelTraits traits = {});

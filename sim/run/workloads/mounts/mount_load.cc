@@ -79,7 +79,7 @@ Task<> set_up_by_mount(posix::Programs& programs, mount::Outcome<>& outcome) {
 
 Task<> attach_shared(Env& env, nodes::Client& client, mount::MountOptions options,
                      posix::MountRecord& record) {
-  posix::Kernel kernel(env, client, std::move(options));
+  posix::MeasuredKernel kernel(env, client, std::move(options));
   const auto attached = co_await kernel.file_system().attach();
   if (attached)
     record.violations.add(Oracle::kRights, "a user without admin:SharedMount has a shared mount");
@@ -191,7 +191,7 @@ Task<Result<void>> MountLoad::make_files(Env& env, nodes::Client& client) {
 }
 
 Task<> MountLoad::make_owned_files(Env& env, nodes::Client& client, Result<void>& made) {
-  posix::Kernel kernel(env, client, shared_mount(scenario_));
+  posix::MeasuredKernel kernel(env, client, shared_mount(scenario_));
   posix::Programs programs(env, kernel, *record_, {.mount = ++lives_, .process = 1});
   mount::Outcome<> outcome;
   made = co_await kernel.serve([&] { return set_up_by_mount(programs, outcome); });
@@ -199,7 +199,7 @@ Task<> MountLoad::make_owned_files(Env& env, nodes::Client& client, Result<void>
 }
 
 Task<> MountLoad::audit(Env& env, nodes::Client& client) {
-  posix::Kernel kernel(env, client, shared_mount(scenario_));
+  posix::MeasuredKernel kernel(env, client, shared_mount(scenario_));
   posix::Programs programs(env, kernel, *record_, {.mount = ++lives_, .process = 1});
   while (!co_await kernel.serve([&] { return programs.audit(scenario_.expect.durable); }))
     co_await env.sleep(kMountPause);
@@ -249,7 +249,8 @@ Task<> MountLoad::keep_mounted(Env& env, nodes::Client& client, uint32_t number)
   // A mount with little memory seals its batches early, and never uploads.
   if (env.random().chance(1, 4)) options.memory_bytes = 256 << 10;
   while (!is_over()) {
-    posix::Kernel kernel(env, client, options);
+    posix::MeasuredKernel kernel(env, client, options);
+    kernel.report_to(run_.operations, machines_, hosts_[number]);
     const auto served = co_await kernel.serve([&] { return run_processes(env, kernel, number); });
     if (served) co_return;
     env.log().info("not mounted: {}", served.error());
@@ -258,7 +259,7 @@ Task<> MountLoad::keep_mounted(Env& env, nodes::Client& client, uint32_t number)
 }
 
 // Of the last two processes, one only keeps documents open, and one only holds locks.
-Task<> MountLoad::run_processes(Env& env, posix::Kernel& kernel, uint32_t number) {
+Task<> MountLoad::run_processes(Env& env, posix::MeasuredKernel& kernel, uint32_t number) {
   const auto fills_disk = [](const Fault& fault) { return fault.kind == FaultKind::kDiskFull; };
   // A full disk refuses claims, and lets queries pass.
   const bool may_claim = std::ranges::none_of(scenario_.faults, fills_disk);
@@ -278,7 +279,8 @@ Task<> MountLoad::run_processes(Env& env, posix::Kernel& kernel, uint32_t number
   });
 }
 
-Task<> MountLoad::run_process(Env& env, posix::Kernel& kernel, posix::ProcessTraits traits) {
+Task<> MountLoad::run_process(Env& env, posix::MeasuredKernel& kernel,
+                              posix::ProcessTraits traits) {
   posix::Programs programs(env, kernel, *record_, traits);
   for (; !is_over(); co_await think(env)) {
     const Duration hold =

@@ -16,7 +16,7 @@
 
 namespace dogfs::sim {
 namespace posix {
-class Kernel;
+class MeasuredKernel;
 class MountRecord;
 struct ProcessTraits;
 }  // namespace posix
@@ -50,8 +50,8 @@ class MountLoad final : public WorkloadRun {
 
   Task<> mount_main(Env& env, uint32_t number);
   Task<> keep_mounted(Env& env, nodes::Client& client, uint32_t number);
-  Task<> run_processes(Env& env, posix::Kernel& kernel, uint32_t number);
-  Task<> run_process(Env& env, posix::Kernel& kernel, posix::ProcessTraits traits);
+  Task<> run_processes(Env& env, posix::MeasuredKernel& kernel, uint32_t number);
+  Task<> run_process(Env& env, posix::MeasuredKernel& kernel, posix::ProcessTraits traits);
 
   Task<> gateway_main(Env& env);
   Task<> visitor_main(Env& env);

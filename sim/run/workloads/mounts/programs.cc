@@ -15,7 +15,7 @@ constexpr Duration kAuditPause = 500ms;
 
 }  // namespace
 
-Programs::Programs(Env& env, Kernel& kernel, MountRecord& record, ProcessTraits traits)
+Programs::Programs(Env& env, MeasuredKernel& kernel, MountRecord& record, ProcessTraits traits)
     : env_(env),
       kernel_(kernel),
       record_(record),

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "sim/run/workloads/mounts/kernel.h"
+#include "sim/run/workloads/mounts/measured_kernel.h"
 #include "sim/run/workloads/mounts/mount_record.h"
 
 namespace dogfs::sim::posix {
@@ -29,7 +29,7 @@ struct ProcessTraits {
 
 class Programs {
  public:
-  Programs(Env& env, Kernel& kernel, MountRecord& record, ProcessTraits traits);
+  Programs(Env& env, MeasuredKernel& kernel, MountRecord& record, ProcessTraits traits);
 
   // Runs a program that chance chooses, and has its outcome judged.
   Task<> run_any();
@@ -129,7 +129,7 @@ class Programs {
   SystemCall<> audit_room(Room* room);
 
   Env& env_;
-  Kernel& kernel_;
+  MeasuredKernel& kernel_;
   MountRecord& record_;
   const ProcessTraits traits_;
   Random random_;

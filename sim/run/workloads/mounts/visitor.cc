@@ -34,6 +34,13 @@ class SlowSink final : public nodes::ByteSink {
   Duration pause_;
 };
 
+// A download that pauses on purpose is not measured.
+OperationLog::Call call_of_visitor(const MountRecord& record, std::string_view kind,
+                                   const std::string& path, Duration pause = {}) {
+  return {pause > 0s ? "" : record.visitor, kind, !kind.ends_with("get"),
+          fmt::format("{} {}", kind, path)};
+}
+
 }  // namespace
 
 nodes::AccessKey visitor_key() {
@@ -67,13 +74,18 @@ std::unexpected<int> Visitor::failure(const Error& error) const {
 SystemCall<std::string> Visitor::ask_gateway(nodes::S3Request request, Duration pause) {
   // A kept connection may have broken long ago, which says nothing of the cluster now.
   GatewayConnection connection(env_, gateway_);
+  const size_t logged = record_.operations->begin(
+      call_of_visitor(record_, request.method == "PUT" ? "s3_put" : "s3_get", request.path, pause));
   auto answer = co_await connection.ask(std::move(request), visitor_key(), pause);
+  const bool is_missing = answer && answer->status == kHttpNotFound;
+  const auto unless_done = is_missing ? Sample::End::kDeclined : Sample::End::kUnknown;
+  record_.operations->end(logged, answer && answer->good() ? Sample::End::kDone : unless_done);
   if (!answer) co_return failure(answer.error());
   if (answer->good()) {
     ++record_.tally["mount_s3_requests"];
     co_return std::move(answer->body);
   }
-  if (answer->status == kHttpNotFound) co_return std::unexpected(ENOENT);
+  if (is_missing) co_return std::unexpected(ENOENT);
   may_fail_ = may_fail_ || answer->body.contains("RequestTimeTooSkewed");
   co_return failure(fail(Code::kUnknown, "{} {}", answer->status, answer->body).error());
 }
@@ -104,7 +116,9 @@ SystemCall<std::string> Visitor::download(Place place) {
   may_fail_ = pause + kDownloadTakesMax >= shape_.deletion_grace;
   if (uses_s3_) co_return co_await ask_gateway({.path = place.path()}, pause);
   SlowSink sink(env_, pause);
-  const auto got = co_await client_.get(place.path(), sink, {.hold = true});
+  const auto got =
+      co_await record_.operations->timed(call_of_visitor(record_, "get", place.path(), pause),
+                                         client_.get(place.path(), sink, {.hold = true}));
   if (got) co_return std::move(sink.bytes);
   const bool is_missing = got.error().is(Code::kNotFound) && sink.bytes.empty();
   co_return is_missing ? std::unexpected(ENOENT) : failure(got.error());
@@ -116,7 +130,9 @@ SystemCall<> Visitor::upload(Place place, Buffer bytes) {
     co_return mount::Outcome<>();
   }
   nodes::MemorySource source(std::move(bytes));
-  if (const auto put = co_await client_.put(place.path(), source, {}); !put)
+  if (const auto put = co_await record_.operations->timed(
+          call_of_visitor(record_, "put", place.path()), client_.put(place.path(), source, {}));
+      !put)
     co_return failure(put.error());
   co_return mount::Outcome<>();
 }
@@ -139,7 +155,8 @@ SystemCall<> Visitor::cut_table() {
   if (!table.is_cut || table.bucket == kVersionedBucket) co_return mount::Outcome<>();
   const uint64_t length = random_.below(table.size / 2);
   ChangeTimes& times = table.model.truncate({.began = record_.now()}, length);
-  const auto cut = co_await client_.truncate(table.path(), length);
+  const auto cut = co_await record_.operations->timed(
+      call_of_visitor(record_, "truncate", table.path()), client_.truncate(table.path(), length));
   if (cut) times.confirmed = record_.now();
   if (!cut && !cut.error().is(Code::kUnknown)) times.began = kNever;
   if (!cut && !cut.error().is(Code::kInvalid)) co_return failure(cut.error());
@@ -153,7 +170,10 @@ SystemCall<> Visitor::copy_table() {
             &table,
             {0, table.size},
             {.fresh_from = record_.now()}};
-  if (const auto made = co_await client_.copy(table.path(), copy.path(), false); !made)
+  if (const auto made =
+          co_await record_.operations->timed(call_of_visitor(record_, "copy", table.path()),
+                                             client_.copy(table.path(), copy.path(), false));
+      !made)
     co_return failure(made.error());
   copy.times.ended = record_.now();
   record_.copies.push_back(std::move(copy));

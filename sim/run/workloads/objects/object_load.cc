@@ -354,6 +354,7 @@ WorkloadKind object_workload() {
           .on_real_servers = true,
           .verifies = "every object was read",
           .draw = draw_object_load,
+          .figures = {"objects", "objects_undecided", "service_runs_with_objects"},
           .floors = {std::begin(kObjectFloors), std::end(kObjectFloors)},
           .ceilings = {{"objects_undecided", 10}}};
 }

@@ -61,7 +61,8 @@ WorkloadKind inline_size_workload() {
   return {.name = "the changes of the inline size",
           .is_in = [](const Scenario& scenario) { return scenario.inline_every > 0s; },
           .make = make_workload<InlineOperator>,
-          .draw = draw_inline_changes};
+          .draw = draw_inline_changes,
+          .figures = {"inline_size_lowered", "inline_size_raised"}};
 }
 
 }  // namespace dogfs::sim

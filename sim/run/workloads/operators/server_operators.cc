@@ -89,6 +89,9 @@ WorkloadKind server_operators_workload() {
                 return scenario.operator_every > 0s || scenario.drain_every > 0s;
               },
           .make = make_workload<ServerOperators>,
+          .figures = {"transfers", "members_added", "members_removed", "members_replaced",
+                      "operator_refused", "operator_unknown", "drains", "disk_drains",
+                      "drains_cancelled", "servers_emptied"},
           .floors = {{"transfers", 1'500},
                      {"members_added", 300},
                      {"members_removed", 300},

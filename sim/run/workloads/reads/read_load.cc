@@ -148,6 +148,7 @@ WorkloadKind read_workload() {
           .on_real_servers = true,
           .verifies = "every open file was read",
           .draw = draw_reading,
+          .figures = {"open_reads"},
           .floors = {std::begin(kReadFloors), std::end(kReadFloors)},
           .mutants = {encryption_mutants(), rewrite_mutants(), master_key_mutants()}};
 }

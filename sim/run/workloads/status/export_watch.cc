@@ -60,6 +60,7 @@ WorkloadKind exports_workload() {
                 return scenario.cluster.groups.count > 1 || scenario.status_every > 0s;
               },
           .make = make_workload<ExportWatch>,
+          .figures = {"exports_judged", "imports_judged", "imports_judged.unpartitioned"},
           .floors = {{"imports_judged", 100}, {"imports_judged.unpartitioned", 80}}};
 }
 

@@ -142,6 +142,46 @@ TEST_CASE("a gap of refused changes is not blamed on idle clients, nor closed by
   CHECK_FALSE(violations.kept().front().text.ends_with(kFewChangesAsked));
 }
 
+// One change in every `pace` of twenty seconds; those within `outage` are refused.
+void add_changes(std::vector<Sample>& samples, std::string_view kind, Duration pace,
+                 TimeWindow outage) {
+  for (Instant at; at < Instant(20s); at += pace) {
+    const bool fails = at >= outage.from && at < outage.until;
+    samples.push_back({std::string(kind), kind, at, at + 1ms,
+                       fails ? Sample::End::kRefused : Sample::End::kDone, true});
+  }
+}
+
+TEST_CASE("clients of one kind do not hide the write gap of another kind") {
+  const auto gaps = [](std::string_view kind, Duration pace, Duration outage) {
+    std::vector<Sample> samples;
+    add_changes(samples, "put", 100ms, {kNever});
+    add_changes(samples, kind, pace, {Instant(6s), Instant(6s + outage)});
+    Violations violations;
+    check_write_gap(samples, Instant(20s), 1s, violations);
+    return violations.count(Oracle::kLiveness);
+  };
+  for (const std::string_view kind : {"append", "open_other", "s3_put", "mount_write"}) {
+    CHECK_EQ(gaps(kind, 100ms, 3s), 1);
+    CHECK_EQ(gaps(kind, 100ms, 500ms), 0);
+    CHECK_EQ(gaps(kind, 3s, 500ms), 0);  // they rarely ask
+    CHECK_EQ(gaps(kind, 3s, 7s), 1);
+  }
+}
+
+TEST_CASE("a limit says so when it had no operation to judge") {
+  Violations violations;
+  check_write_gap({}, Instant(20s), 1s, violations);
+  CHECK_EQ(violations.count(Oracle::kSituation), 1);
+  ServiceRecord record = record_of_puts({{0s, 5s}, {22s, 25s}});
+  CHECK_EQ(broken_limits(record, {.from = 10s, .until = 15s, .pause_max = 1s}),
+           "situation service[0]");
+  for (Sample& sample : record.samples) sample.end = Sample::End::kDeclined;
+  CHECK_EQ(broken_limits(record, {.p99_max = 1h}), "situation service[0].p99_max");
+  for (Sample& sample : record.samples) sample.end = Sample::End::kRefused;
+  CHECK_EQ(broken_limits(record, {.p99_max = 1h}), "service service[0].p99_max");
+}
+
 TEST_CASE("faults of one time share a window, as do flaps, and a fault that missed is named") {
   Scenario scenario;
   const auto plan = [&](Duration at, const char* victim) {

@@ -1,0 +1,62 @@
+#include "sim/run/workloads/workloads.h"
+
+#include <algorithm>
+#include <set>
+#include <string>
+
+#include <fmt/ranges.h>
+
+#include "sim/record/recording.h"
+#include "sim/run/runner/floors.h"
+#include "sim/run/runner/run.h"
+#include "sim/run/scenario/format/scenario_json.h"
+
+#include "tests/doctest.h"
+
+namespace dogfs::sim {
+namespace {
+
+// The member is the only load, and does not say when its clients stop.
+void check_outage_is_seen_by(const std::string& member) {
+  CAPTURE(member);
+  const auto scenario = parse_scenario(
+      R"({"name": "outage", "cluster": {"metadata": 1, "chunk": 3, "policy": "rs-2-1"},
+          "faults": [{"at": "4s", "pause": "all", "for": "4s"}], "until": "10s",
+          "expect": {"write_gap_max": "3s", "operations_min": 20,
+                     "service": [{"during": "faults", "pause_max": "2s"},
+                                 {"during": "calm", "pause_max": "2s"}]}, ")" +
+          member + R"(": {"clients": 2}})",
+      "outage.json");
+  REQUIRE(scenario.has_value());
+  size_t shown = 0;
+  const auto count_shown = [&](Recording& recording) {
+    for (const Recording::Span& span : recording.spans())
+      shown += span.kind == Recording::Kind::kOperation &&
+                       !recording.nodes()[span.node].ends_with("checker")
+                   ? 1
+                   : 0;
+  };
+  const RunResult result = run_scenario(*scenario, 1, {.recorded = count_shown});
+  std::set<std::string> broken;
+  for (const Violation& violation : result.violations)
+    broken.insert(violation.expectation.empty() ? violation.text : violation.expectation);
+  CHECK_EQ(fmt::format("{}", fmt::join(broken, ", ")), "service[0].pause_max, write_gap_max");
+  CHECK_GE(shown, 20);
+  // A limit can name each kind of operation.
+  for (const auto& [kind, values] : result.service.rows.front().kinds)
+    CHECK((kind == ServiceTable::kAllKinds || scenario_schema().contains('"' + kind + '"')));
+}
+
+TEST_CASE("limits, the table and the page cover the clients of every workload") {
+  for_each_load([](const char* member, auto) { check_outage_is_seen_by(member); });
+}
+
+TEST_CASE("the floors of all workloads are demanded, each once") {
+  for (const WorkloadKind& kind : workload_kinds())
+    for (const Floor& floor : kind.floors)
+      CHECK_EQ(std::ranges::count(floors(), floor.figure, &Floor::figure), 1);
+}
+
+}  // namespace
+
+}  // namespace dogfs::sim
