@@ -8,7 +8,7 @@
 // "chunk:draining" waits until a chunk server empties one of its disks. "group:leader" is the
 // leader of any metadata group, "group-2" that of the second, "group:majority" most voters of the
 // last. Roles like "step:leader" are looked up at the step that the fault waits for. A list,
-// a zone or a site names several nodes at once (victims/node_sets.h).
+// a zone or a site names several nodes at once (node_sets.h).
 
 #include <cstdint>
 #include <iterator>
@@ -150,7 +150,7 @@ struct Workload {
   Duration think = 100ms;  // between two operations of one client, at most twice this
   uint32_t contents = 0;   // half of the puts have one of so many; 0: none is as another
   // Operations that arrive in a second, of all these clients together, whether or not earlier ones
-  // were answered (overload/arrivals.h). 0: clients wait for their answers, and think.
+  // were answered (files/arrivals.h). 0: clients wait for their answers, and think.
   uint32_t rate = 0;
   uint32_t under_way_max = 64;  // of each client with a rate; further arrivals are refused
   bool operator==(const Workload&) const = default;
@@ -322,7 +322,7 @@ struct Expectation {
   bool operator==(const Expectation&) const = default;
 };
 
-// What an operator does after the run, on a cluster of its own (operations/drill.h).
+// What an operator does after the run, on a cluster of its own (drills/drill.h).
 enum class Drill : uint8_t {
   kNone,
   kMaintenance,

@@ -41,7 +41,7 @@ class Fields {
     if (has(name)) value.emplace();
     if (value) (*this)(name, *value);
   }
-  // A name, or a list of names (victims/node_sets.h).
+  // A name, or a list of names (node_sets.h).
   void nodes(const char* name, std::string& list);
   void size(const char* name, uint64_t& bytes);
   void size(const char* name, uint32_t& bytes);

@@ -1,7 +1,7 @@
 #pragma once
 // A lane of a client: operations of a workload, one after the other. A client has as many lanes as
 // its workload says it asks at once. The operations of a workload with a rate overlap instead
-// (overload/arrivals.h).
+// (files/arrivals.h).
 
 #include <cstdint>
 #include <functional>
