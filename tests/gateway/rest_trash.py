@@ -22,6 +22,22 @@ class Trash(BucketCase):
         body = {"path": f"{self.bucket}/{key}"} | ({"to": f"{self.bucket}/{to}"} if to else {})
         self.ask("POST", "/trash/restore", body, status, **headers)
 
+    def test_the_root_key_restores_a_part_of_a_removed_directory(self) -> None:
+        self.trash("old/a")
+        for key in ("old/a", "old/b", "old/deep/c"):
+            self.ask("PUT", f"/files{self.bucket}/{key}", b"later", 201)
+        self.gateway.run("rm", "-r", self.bucket + "/old")
+        user = self.user(statement("Allow", "*", "*")).rest
+        self.restore("old/b", status=404, **user)
+        self.restore("old/none", status=404)
+        self.restore("old/a")
+        self.restore("old/deep")
+        self.ask("GET", f"/files{self.bucket}/old/b", status=404)
+        self.restore("old/b", "old/a", 409)
+        self.restore("old/b", "new/b")
+        for key in ("old/a", "new/b", "old/deep/c"):
+            self.assertEqual(self.ask("GET", f"/files{self.bucket}/{key}").body, b"later")
+
     def test_a_user_sees_and_purges_only_own_keys(self) -> None:
         self.trash("alice/a", "alice/b", "alice/kept", "bob/secret")
         alice = self.user(

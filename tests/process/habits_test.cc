@@ -50,6 +50,45 @@ class Habits {
 
 }  // namespace
 
+TEST_CASE("no command takes a place on another machine for a path") {
+  const Habits habits;
+  for (const std::string place : {"s3://box/a", "nas:/a", "ada@nas:a", "[::1]:a"})
+    for (Arguments words : std::vector<Arguments>{{"sync", "dogfs:/tree"},
+                                                  {"get", "-r", "/tree"},
+                                                  {"admin", "export"},
+                                                  {"admin", "key", "new-master"},
+                                                  {"admin", "rescue", ".", "--into"},
+                                                  {"put", "-r", habits.local("tree")},
+                                                  {"append", "/dev/null"},
+                                                  {"cp", "/a"},
+                                                  {"mv", "/a"},
+                                                  {"mkdir", "-p"},
+                                                  {"trash", "restore", "/a", "--to"}}) {
+      words.push_back(place);
+      habits.says(words, 2, place);
+    }
+  habits.says({"sync", "dogfs:/tree", "~/tree"}, 2, "$HOME");
+  habits.says({"sync", "dogfs:/tree", "-"}, 2, "name a directory");
+  habits.says({"mkdir", "/nas:a", "backup-12:30"}, 0);
+  habits.says({"get", "-r", "nas:a", habits.local("nas:a")}, 0);
+}
+
+TEST_CASE("a command refuses or names an argument that has no effect") {
+  const Habits habits;
+  for (Arguments words : std::vector<Arguments>{{"sum", "/a"},
+                                                {"find", "/", "--name"},
+                                                {"trash"},
+                                                {"admin", "inline"},
+                                                {"trash", "restore", "/a", "--to"},
+                                                {"admin", "policy", "/tree", "--policy"}}) {
+    words.emplace_back();
+    habits.says(words, 2, "is empty");
+  }
+  habits.says({"trash", "30d", "list"}, 2);
+  habits.says({"get", "/a", habits.local("out"), "--exclude", "a"}, 0, "nothing was copied");
+  habits.says({"append", "/dev/null", "/a", "--policy", "rep-3"}, 0, "keeps its storage policy");
+}
+
 TEST_CASE("a path that is meant for the other side is refused") {
   const Habits habits;
   habits.says({"cp", "dogfs:/tree/a", "."}, 2, "dogfs put or dogfs get");

@@ -4,6 +4,7 @@
 #include <iterator>
 #include <tuple>
 
+#include "core/base/mutation.h"
 #include "core/namespace/api/objects/labels.h"
 #include "core/namespace/api/trash_order.h"
 #include "nodes/client/directory_pages.h"
@@ -91,7 +92,8 @@ Task<Result<std::optional<metadata::Attributes>>> look_in_trash(nodes::Client& c
 }
 
 Task<Result<void>> move_back(nodes::Client& client, Return what) {
-  CO_TRY_VOID(co_await client.rename(metadata::Rename{what.from, what.to, true}));
+  // Mutant M3200: a restore replaces the file that has its path now.
+  CO_TRY_VOID(co_await client.rename(metadata::Rename{what.from, what.to, !MUTANT("M3200")}));
   co_return Result<void>();
 }
 

@@ -230,6 +230,8 @@ std::vector<Mutant> safekeeping_mutants() {
        "a restore from the trash over REST replaces an object",
        {Oracle::kS3Model},
        "objects.rest_restores"},
+      {"M3200", "a native restore from the trash replaces a file", {Oracle::kS3Model}, ""},
+      {"M3201", "the text of an export lacks the modes", {Oracle::kInvariants}, "exports_judged"},
       {"M483",
        "a sweeper that was held up deletes whichever object has the key",
        {Oracle::kS3Model},

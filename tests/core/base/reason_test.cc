@@ -1,10 +1,12 @@
 #include <string>
 #include <vector>
 
-#include <doctest/doctest.h>
 #include <fmt/ranges.h>
 
 #include "core/base/error.h"
+#include "core/base/error_coding.h"
+
+#include "tests/doctest.h"
 
 namespace dogfs {
 namespace {
@@ -27,6 +29,33 @@ TEST_CASE("a reason survives a new context, code or message") {
                    fail(Code::kUnavailable, lost, "no {}", "session").error()}) {
     CHECK(error.is(Reason::kGroupLost));
     CHECK(error.group == 7);
+  }
+}
+
+TEST_CASE("only the text of an older server is read for a reason") {
+  const std::vector<Error> released{
+      {Code::kUnavailable, "the server is overloaded; try again later", Reason::kOverloaded},
+      {Code::kUnavailable, "metadata group 49152 has no quorum", Reason::kGroupLost, 49152},
+      {Code::kPrecondition,
+       "the request needs rows that are locked by metadata group 8, which has no quorum",
+       Reason::kGroupLost, 8},
+      {Code::kPrecondition, "/a is a file, not a directory", Reason::kNotDirectory},
+      {Code::kExists, "/a exists and is a file, not a directory"},
+      {Code::kExists, "/a is a directory", Reason::kIsDirectory},
+      {Code::kPrecondition, "the directory /a is not empty", Reason::kNotEmpty},
+      {Code::kTooLarge, "the path /a has 5000 bytes", Reason::kPathTooLong},
+      {Code::kNoSpace, "this needs 1 more; see: dogfs quota /a", Reason::kQuota},
+      {Code::kUnsupported, "and its bytes came unencrypted; put", Reason::kNeedsEncryption},
+      {Code::kNotFound, "there is no /metadata group 1 has no quorum"}};
+  for (const Error& error : released) {
+    CAPTURE(error.message);
+    for (const Error& read : {decode_error(error.code, error.message, 0),
+                              decode_error(error.code, "reworded", encode_reason(error))}) {
+      CHECK(read.is(error.reason));
+      CHECK(read.group == error.group);
+    }
+    CHECK(
+        decode_error(error.code, error.message, encode_reason({error.code, ""})).is(Reason::kNone));
   }
 }
 

@@ -37,6 +37,12 @@ class CustomerKeys(EncryptionCase):
         self.ask("DELETE", "/a", status=204)
         self.assertEqual(self.keys(), ["plain"])
 
+    def test_operations_that_need_no_key_accept_one(self) -> None:
+        self.put("/a", "kept", MINE)
+        for target in ["?list-type=2", "?versions", "?uploads", "?location", "/a?tagging"]:
+            self.ask("GET", target, "", OTHER)
+        self.ask("DELETE", "/a", "", OTHER, 204)
+
     def test_a_broken_key_is_refused_and_not_repeated(self) -> None:
         key, md5 = SSE + "-customer-key", SSE + "-customer-key-md5"
         for code, change in [

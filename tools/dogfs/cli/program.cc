@@ -12,6 +12,7 @@
 
 #include "core/namespace/api/cluster_version.h"
 #include "tools/dogfs/cli/allocator.h"
+#include "tools/dogfs/cli/argument_checks.h"
 #include "tools/dogfs/cli/command_line.h"
 #include "tools/dogfs/cli/help_text.h"
 #include "tools/dogfs/cli/init_signals.h"
@@ -86,6 +87,7 @@ int run_program(const Program& program, int argc, char** argv) {
   program.add_commands(app, output);
   name_variables(app);
   add_setting_checks(app);
+  add_argument_checks(app);
   refuse_negative_numbers(app);
   take_words_whole(app);
   auto words = read_words(program, app, {argv + std::min(argc, 1), argv + argc});

@@ -102,7 +102,7 @@ Task<Result<void>> append_all(nodes::Appender& file, Records& records, Progress&
 
 Task<Result<void>> append(Env& env, nodes::Client& client, Output& output, AppendRequest request) {
   CO_TRY(policy, parse_policy(request.policy));
-  CO_TRY(path, remote_path(request.path));
+  CO_TRY(path, created_remote_path(request.path));
   request.path = path;
   CO_TRY(source, LocalSource::open(env, request.local));
   source->let_grow();
@@ -111,6 +111,13 @@ Task<Result<void>> append(Env& env, nodes::Client& client, Output& output, Appen
   options.create = !request.existing;
   options.policy = policy;
   CO_TRY(file, co_await client.open_append(request.path, std::move(options)));
+  if (policy) {
+    const auto found = co_await client.attributes(path);
+    if (found && found->policy != *policy)
+      output.note(
+          fmt::format("{} exists and keeps its storage policy {}; --policy is for new files", path,
+                      found->policy.text()));
+  }
   Records records(*source, request.lines);
   Appended appended;
   auto done = co_await append_all(*file, records, progress, appended);

@@ -143,7 +143,7 @@ Task<Result<void>> show(Context context, FileRequest request) {
 
 Task<Result<void>> make_one(Context context, FileRequest request,
                             std::optional<placement::Policy> policy, std::string typed) {
-  CO_TRY(path, remote_path(typed));
+  CO_TRY(path, created_remote_path(typed));
   auto made = co_await context.client.make_directory(path, request.parents, policy);
   if (!made) co_return fail(std::move(made).error());
   context.output.object({{"made", path}});
@@ -185,7 +185,7 @@ Result<void> take_target(FileRequest& request) {
 
 // `several`: only a directory will do.
 Task<Result<Target>> find_target(nodes::Client& client, std::string typed, bool several) {
-  CO_TRY(path, remote_path(typed));
+  CO_TRY(path, created_remote_path(typed));
   Target target{.path = path, .into = names_directory(typed)};
   if (target.into) co_return target;
   auto found = co_await client.attributes(path);
@@ -348,6 +348,7 @@ Task<Result<void>> copy_tree(Context context, FileRequest request, TakenPlaces& 
                              metadata::InodeAttributes top) {
   CO_TRY_VOID(check_not_below(from, to));
   CO_TRY(tree, co_await find_copied(context, from, to, std::move(filter)));
+  co_await note_omitted_versions(context.client, context.output, from);
   CO_TRY_VOID(co_await procedures::make_directory_like(context.client, to, std::move(top)));
   std::vector<std::string> files;
   for (const TreeEntry& entry : tree.entries) {

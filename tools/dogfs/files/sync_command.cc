@@ -24,6 +24,7 @@
 #include "tools/dogfs/transfer/local_file.h"
 #include "tools/dogfs/transfer/local_paths.h"
 #include "tools/dogfs/transfer/local_tree.h"
+#include "tools/dogfs/transfer/remote_files.h"
 #include "tools/dogfs/transfer/remote_path.h"
 #include "tools/dogfs/transfer/remote_tree.h"
 #include "tools/dogfs/transfer/selection.h"
@@ -70,6 +71,8 @@ Result<Sides> sides_of(const SyncRequest& request) {
   TRY(path, remote_path(from_cluster ? request.from : request.to));
   const std::string& local = from_cluster ? request.to : request.from;
   TRY_VOID(check_local_path(local));
+  if (local == "-")
+    return fail(Code::kInvalid, "sync cannot use standard input or output; name a directory");
   if (to_cluster && (path == kTrashPath || is_below(path, kTrashPath)))
     return fail(Code::kInvalid, "{} holds only removed files; name another directory", kTrashPath);
   return Sides{.local = local, .path = path, .upload = to_cluster};
@@ -182,6 +185,7 @@ class Sync {
     CO_TRY(tree, co_await walk_cluster());
     CO_TRY(top, co_await top_attributes(context_.client, sides_.path));
     top_ = top;
+    co_await note_omitted_versions(context_.client, context_.output, sides_.path);
     source_has_files_ = !std::ranges::all_of(tree, &TreeEntry::directory);
     Tree fetched = fetchable_entries(transfers_, tree, selection_);
     for (const TreeEntry& entry : tree)

@@ -48,6 +48,11 @@ Result<TransferRules> parse_rules(const TreeOptions& options,
       {.verbose = options.verbose, .bytes_per_second = rate, .links = options.links}};
 }
 
+Result<void> note_excluded(Output& output, const std::string& source) {
+  output.note(fmt::format("nothing was copied: --exclude or --include leaves out {}", source));
+  return {};
+}
+
 // --- put ---
 
 struct Put {
@@ -107,7 +112,7 @@ struct Place {
 };
 
 Task<Result<Place>> find_place(nodes::Client& client, std::string typed) {
-  CO_TRY(path, remote_path(typed));
+  CO_TRY(path, created_remote_path(typed));
   if (names_directory(typed)) co_return Place{path, true};
   auto found = co_await client.attributes(path);
   if (!found && !found.error().is(Code::kNotFound)) co_return fail(std::move(found).error());
@@ -172,7 +177,8 @@ Task<Result<void>> put_one(Context context, Put request, TransferRules rules, st
     co_return fail(Code::kInvalid,
                    "{} is a directory, and standard input has no name: name the file to be stored",
                    place.path);
-  if (local != "-" && !rules.filter.takes_file(local)) co_return Result<void>();
+  if (local != "-" && !rules.filter.takes_file(local))
+    co_return note_excluded(context.output, local);
   CO_TRY(path, place.of(local));
   KeptPieces kept(context.output, path);
   Progress progress(context.env, context.output, source->size());
@@ -309,7 +315,7 @@ Task<Result<void>> get_one(Context context, Get request, TransferRules rules, st
   if (attributes.kind == metadata::EntryKind::kDirectory)
     co_return fail(Code::kPrecondition, "{} is a directory; to fetch its contents: dogfs get -r",
                    path);
-  if (!rules.filter.takes_file(path)) co_return Result<void>();
+  if (!rules.filter.takes_file(path)) co_return note_excluded(context.output, path);
   Throttle throttle(context.env, rules.transfers.bytes_per_second);
   if (request.continues) {
     CO_TRY_VOID(co_await get_further(context.env, context.client, context.output, path,
@@ -332,8 +338,7 @@ Task<Result<void>> get_one(Context context, Get request, TransferRules rules, st
   if (!read) co_return fail(read.error().in(path));
   CO_TRY_VOID(co_await sink->sync());
   CO_TRY_VOID(sink->commit());
-  if (!request.offset && !request.length && request.local() != "-")
-    sink->remove_parts();
+  if (!request.offset && !request.length && request.local() != "-") sink->remove_parts();
   show_got(context.output, path, *sink, *read);
   tell_fetched(context.output, request, path);
   co_return Result<void>();

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include <CLI/CLI.hpp>
 #include <unistd.h>
 
 #include "core/base/words.h"
@@ -276,6 +277,8 @@ void add_trash_commands(CLI::App& app, Output& output) {
       .flag("--merge", back.request->merge,
             "Merge a directory into an existing directory; no file is replaced")
       .option("--to", back.request->to, "Another path; with a final slash, a directory");
+  for (CLI::App* below : trash.command.app().get_subcommands([](CLI::App*) { return true; }))
+    below->excludes(trash.command.app().get_option("SECONDS"));
 }
 
 }  // namespace dogfs::tool

@@ -6,6 +6,7 @@
 #include <glob.h>
 #include <sys/stat.h>
 
+#include "tools/dogfs/cli/argument_checks.h"
 #include "tools/dogfs/cli/system_error.h"
 
 namespace dogfs::tool {
@@ -34,7 +35,7 @@ Result<void> check_local_path(const std::string& path) {
                 "{} is a path of the cluster, but a local path is needed here; to copy within "
                 "the cluster: dogfs cp",
                 path);
-  if (!path.empty()) return {};
+  if (!path.empty()) return check_on_this_machine(path);
   return fail(Code::kInvalid,
               "the local path is empty; write a path like photos, or . for this directory");
 }
@@ -42,8 +43,9 @@ Result<void> check_local_path(const std::string& path) {
 Result<std::vector<std::string>> expand_local_paths(const std::vector<std::string>& typed) {
   std::vector<std::string> paths;
   for (const std::string& path : typed) {
-    TRY_VOID(check_local_path(path));
-    if (is_there(path) || path.find_first_of("*?[") == std::string::npos) {
+    const bool pattern = path.find_first_of("*?[") != std::string::npos;
+    if (!pattern || path.contains(":/")) TRY_VOID(check_local_path(path));
+    if (is_there(path) || !pattern) {
       paths.push_back(path);
       continue;
     }

@@ -15,7 +15,7 @@ namespace dogfs::tool {
 // kInvalid: an empty one.
 Result<std::vector<std::string>> expand_local_paths(const std::vector<std::string>& typed);
 
-// kInvalid: it is empty, or begins with "dogfs:/" and nothing here is called "dogfs:".
+// kInvalid: it is empty, or names a place in the cluster or on another machine.
 Result<void> check_local_path(const std::string& path);
 
 // Behind a link, too.

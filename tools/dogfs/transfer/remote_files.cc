@@ -4,7 +4,10 @@
 #include <iterator>
 #include <optional>
 
+#include "core/namespace/api/path.h"
+#include "nodes/client/procedures/continued_put.h"
 #include "tools/dogfs/cli/output.h"
+#include "tools/dogfs/cli/text/row.h"
 #include "tools/dogfs/transfer/remote_path.h"
 #include "tools/dogfs/transfer/reserved_names.h"
 
@@ -128,6 +131,19 @@ Task<Result<void>> for_each_path(nodes::Client& client, Output& output,
     for (auto& path : *paths) items.push_back({std::move(path), std::nullopt});
   }
   co_return co_await perform_each(output, std::move(items), std::move(perform), forgiving);
+}
+
+Task<> note_omitted_versions(nodes::Client& client, Output& output, std::string path) {
+  std::vector<std::string> tops{path};
+  if (path == "/") tops = (co_await expand_pattern(client, "/*", true)).value_or(tops);
+  for (const std::string& top : tops) {
+    if (!(co_await procedures::keeps_versions(client, top + '/')).value_or(false)) continue;
+    const std::string warning =
+        fmt::format("{} is versioned: noncurrent versions and object locks are not copied",
+                    metadata::shown(top));
+    show_row(output, {{"warning", warning}});
+    output.note(warning);
+  }
 }
 
 Task<Result<std::vector<metadata::ListEntry>>> DirectoryReader::next() {

@@ -40,6 +40,9 @@ Task<Result<void>> for_each_path(nodes::Client& client, Output& output,
                                  std::vector<std::string> typed, PerPath perform,
                                  bool forgiving = false);
 
+// For a copy of the directory `path`: says which buckets may have versions that the copy lacks.
+Task<> note_omitted_versions(nodes::Client& client, Output& output, std::string path);
+
 // The entries of a directory by name, a page at a time. A file that is being appended to has the
 // length that stat() knows, or, while its servers do not say, what it had before they began.
 class DirectoryReader {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/namespace/api/path.h"
+#include "tools/dogfs/cli/argument_checks.h"
 
 namespace dogfs::tool {
 namespace {
@@ -129,6 +130,15 @@ Result<std::string> remote_path(std::string_view typed) {
   return path;
 }
 
+Result<std::string> created_remote_path(std::string_view typed) {
+  TRY(path, remote_path(typed));
+  if (typed.starts_with(kPrefix) || !names_other_machine(typed)) return path;
+  return fail(Code::kInvalid,
+              "{} looks like HOST:PATH; choose the cluster with --cluster. If it is a name in the "
+              "cluster, write / before it",
+              shown(typed));
+}
+
 Result<void> check_all_remote(std::span<const std::string> typed) {
   const auto prefixed = [](const std::string& path) { return path.starts_with(kPrefix); };
   const bool any_prefixed = std::ranges::any_of(typed, prefixed);
@@ -152,7 +162,7 @@ bool names_directory(std::string_view typed) {
 }
 
 Result<std::string> remote_destination(std::string_view typed, std::string_view from) {
-  TRY(path, remote_path(typed));
+  TRY(path, created_remote_path(typed));
   if (!names_directory(typed)) return path;
   const auto names = names_of(from);
   if (names.empty())

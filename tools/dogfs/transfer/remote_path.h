@@ -27,6 +27,8 @@ using procedures::path_below;
 
 // The path as the cluster knows it: "/", or "/name/name". kInvalid, kTooLarge: why it can be none.
 Result<std::string> remote_path(std::string_view typed);
+// For a path that the command may create. Also kInvalid: it looks like HOST:PATH.
+Result<std::string> created_remote_path(std::string_view typed);
 
 // For commands that `aws s3` and `mc` also use for local files. kInvalid: a path seems to be meant
 // as a local one, for it begins with "." as a name, or lacks the dogfs: that another has.

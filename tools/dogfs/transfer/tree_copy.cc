@@ -7,6 +7,7 @@
 #include "core/env/perform_all.h"
 #include "core/namespace/api/path.h"
 #include "tools/dogfs/transfer/local_tree.h"
+#include "tools/dogfs/transfer/remote_files.h"
 #include "tools/dogfs/transfer/remote_path.h"
 #include "tools/dogfs/transfer/remote_tree.h"
 #include "tools/dogfs/transfer/reserved_names.h"
@@ -201,6 +202,7 @@ Task<Result<void>> get_tree(Transfers& transfers, std::string path, std::string 
   CO_TRY(tree,
          co_await walk_remote_tree(context.env, context.client, path, Hidden::kSkipped, selection));
   CO_TRY(top, co_await top_attributes(context.client, path));
+  co_await note_omitted_versions(context.client, context.output, path);
   tree = without_linked(transfers, fetchable_entries(transfers, std::move(tree), selection), local);
   transfers.writable().unlock(local, top, tree);
   CO_TRY(made, co_await make_local_directories(transfers, local, top, directories_of(tree)));

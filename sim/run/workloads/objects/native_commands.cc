@@ -6,6 +6,7 @@
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/api/trash_order.h"
 #include "nodes/client/memory_stream.h"
+#include "nodes/client/procedures/restore.h"
 #include "sim/run/workloads/objects/wire.h"
 
 namespace dogfs::sim {
@@ -89,7 +90,7 @@ Task<Result<void>> NativeCommands::call(std::string root, model::Request request
           request.prefix.empty() ? root : root + '/' + directory(request.prefix),
           {.bytes = request.length}));
     case Verb::kRestore:
-      co_return outcome_of(co_await client_.rename("/.trash/" + request.id, path, true));
+      co_return co_await procedures::move_back(client_, {"/.trash/" + request.id, path});
     default: co_return co_await list_trash(root, answer);
   }
 }

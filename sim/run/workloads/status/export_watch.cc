@@ -2,8 +2,11 @@
 
 #include <vector>
 
+#include <nlohmann/json.hpp>
+
 #include "core/env/env.h"
 #include "nodes/client/client.h"
+#include "nodes/client/procedures/recovery/namespace_text.h"
 #include "sim/check/groups/exported_names.h"
 #include "sim/run/cluster/cluster.h"
 
@@ -21,6 +24,18 @@ struct KeptExport final : nodes::RowSink {
   }
   WholeExport whole;
 };
+
+// An operator imports the text, so the text must hold every field of every row.
+void check_export_text(const WholeExport& exported, Violations& violations) {
+  for (const metadata::ImportedRow& row : exported.rows) {
+    const auto line = procedures::row_to_json(row);
+    const auto back = line ? procedures::row_from_json(*line) : fail(line.error());
+    if (back && back->key == row.key && back->value == row.value) continue;
+    violations.add(Oracle::kInvariants, "the text of an export does not give a row back: {}",
+                   back ? line->dump() : back.error().message);
+    return;
+  }
+}
 
 }  // namespace
 
@@ -43,6 +58,7 @@ Task<> ExportWatch::keep_exporting(Desk desk) {
 void ExportWatch::judge(const RunEvidence&) {
   const Random random = cluster_.world().random("imports");
   if (!first_) return;
+  check_export_text(last_, violations_);
   try_import_into_groups(*first_, last_, random.fork("groups"), violations_);
   try_import_into_one_group(last_, random.fork("one group"), violations_);
 }

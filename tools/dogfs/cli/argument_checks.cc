@@ -1,0 +1,82 @@
+#include "tools/dogfs/cli/argument_checks.h"
+
+#include <algorithm>
+#include <array>
+#include <cctype>
+#include <filesystem>
+
+#include <CLI/CLI.hpp>
+
+#include "core/namespace/api/path.h"
+#include "tools/dogfs/cli/command_line.h"
+
+namespace dogfs::tool {
+namespace {
+
+// Local paths that a command may create. `put`, `get` and `sync` check their own paths.
+constexpr auto kCreatedPaths = std::to_array<std::string_view>(
+    {"FILE", "dogfs admin export LOCAL", "dogfs admin rescue --into", "--dir", "--data", "--output",
+     "--log", "--audit-log", "--root-key", "--recovery-file", "--master-key-file",
+     "--profile-file"});
+
+// Without these values, the commands show a setting instead of changing it, or skip a step.
+constexpr auto kNeverEmpty = std::to_array<std::string_view>(
+    {"dogfs sum LOCAL", "dogfs find --name", "dogfs trash SECONDS", "dogfs trash restore --to",
+     "dogfs admin inline SIZE", "dogfs admin policy --policy", "dogfs admin policy --content",
+     "dogfs admin rescue --export"});
+
+std::string flaw_of_created_path(const std::string& path) {
+  const auto checked = check_on_this_machine(path);
+  return checked ? "" : checked.error().message;
+}
+
+std::string flaw_of_empty_value(const std::string& value) {
+  return value.empty() ? "the value is empty (is a variable not set?); give a value, or omit it"
+                       : "";
+}
+
+}  // namespace
+
+bool names_other_machine(std::string_view typed) {
+  if (typed.starts_with('[')) return typed.substr(0, typed.find('/')).contains("]:");
+  const size_t colon = typed.find(':');
+  if (colon == 0 || colon == typed.npos) return false;
+  const auto fits_host = [](unsigned char c) {
+    return std::isalnum(c) != 0 || std::string_view("@.-_+[").contains(static_cast<char>(c));
+  };
+  const auto is_digit = [&](size_t at) {
+    return at < typed.size() && typed[at] >= '0' && typed[at] <= '9';
+  };
+  return std::ranges::all_of(typed.substr(0, colon), fits_host) &&
+         !(is_digit(colon - 1) && is_digit(colon + 1));
+}
+
+Result<void> check_on_this_machine(const std::string& path) {
+  const std::string first = path.substr(0, path.find('/'));
+  if (first != "~" && !names_other_machine(path)) return {};
+  const bool is_url = first.ends_with(':') && path.substr(first.size()).starts_with("//");
+  if (std::error_code error; !is_url && std::filesystem::exists(first, error)) return {};
+  if (first == "~")
+    return fail(Code::kInvalid, "the shell has not expanded the ~ in {}; write $HOME instead",
+                metadata::shown(path));
+  return fail(Code::kInvalid,
+              "{} looks like a URL or HOST:PATH, but a local path is needed here. If it is a local "
+              "name, write ./ before it",
+              metadata::shown(path));
+}
+
+void add_argument_checks(CLI::App& command) {
+  const std::string prefix = full_name(command) + ' ';
+  for (CLI::Option* option : command.get_options()) {
+    const std::string name = option->get_name();
+    const auto is_named = [&, whole = prefix + name](std::string_view entry) {
+      return entry == name || entry == whole;
+    };
+    if (std::ranges::any_of(kCreatedPaths, is_named)) option->check(flaw_of_created_path);
+    if (std::ranges::any_of(kNeverEmpty, is_named)) option->check(flaw_of_empty_value);
+  }
+  for (CLI::App* below : command.get_subcommands([](CLI::App*) { return true; }))
+    add_argument_checks(*below);
+}
+
+}  // namespace dogfs::tool
