@@ -96,6 +96,13 @@ Result<LocalCluster> open_same(const ClusterRequest& request,
                                const std::filesystem::path& directory) {
   TRY(cluster, open_and_warn(directory));
   TRY_VOID(check_same(request, cluster));
+  if (request.inline_bytes && request.inline_bytes != cluster.inline_bytes())
+    warn("--inline is ignored, because the cluster exists; use: dogfs admin inline SIZE");
+  if (!request.rebuild_after.empty()) {
+    TRY(seconds, parse_age(request.rebuild_after, 's'));
+    if (seconds != cluster.rebuild_after_seconds())
+      warn("--rebuild-after is ignored, because the cluster exists");
+  }
   if (request.lease_drift_percent && request.lease_drift_percent != cluster.lease_drift_percent())
     return fail(Code::kPrecondition,
                 "{} holds a cluster with {}, and `up` does not change it; leave "

@@ -71,6 +71,8 @@ class LocalCluster {
   uint64_t block_bytes() const { return block_bytes_; }
   uint32_t zones() const { return zones_; }
   uint32_t disks() const { return disks_; }
+  std::optional<uint32_t> inline_bytes() const { return inline_bytes_; }
+  std::optional<uint64_t> rebuild_after_seconds() const { return rebuild_after_seconds_; }
   std::optional<uint64_t> lease_drift_percent() const { return lease_drift_percent_; }
   // From its first start (local_secrets.h). Another cluster may have been made secure later.
   bool created_secure() const { return secure_; }
