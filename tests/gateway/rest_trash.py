@@ -1,5 +1,6 @@
 """The trash of users over REST. s3_trash.py has the trash of a deleted bucket."""
 
+import tempfile
 from typing import Any
 from urllib.parse import quote
 
@@ -25,7 +26,7 @@ class Trash(BucketCase):
     def test_the_root_key_restores_a_part_of_a_removed_directory(self) -> None:
         self.trash("old/a")
         for key in ("old/a", "old/b", "old/deep/c"):
-            self.ask("PUT", f"/files{self.bucket}/{key}", b"later", 201)
+            self.ask("PUT", f"/files{self.bucket}/{key}", b"later")
         self.gateway.run("rm", "-r", self.bucket + "/old")
         user = self.user(statement("Allow", "*", "*")).rest
         self.restore("old/b", status=404, **user)
@@ -37,6 +38,16 @@ class Trash(BucketCase):
         self.restore("old/b", "new/b")
         for key in ("old/a", "new/b", "old/deep/c"):
             self.assertEqual(self.ask("GET", f"/files{self.bucket}/{key}").body, b"later")
+
+    def test_a_copy_of_a_versioned_bucket_says_that_it_lacks_the_versions(self) -> None:
+        self.ask("PUT", f"/files{self.bucket}/d/a", b"first")
+        for versioned in (False, True):
+            with tempfile.TemporaryDirectory() as local:
+                for words in (("sync", "dogfs:" + self.bucket, local),
+                              ("get", "-r", self.bucket, local),
+                              ("cp", "-r", self.bucket + "/d", self.bucket + "/e")):
+                    self.assertEqual("noncurrent" in self.gateway.run(*words, "--json"), versioned)
+            self.ask("PUT", "/versioning", {"path": self.bucket, "enabled": True})
 
     def test_a_user_sees_and_purges_only_own_keys(self) -> None:
         self.trash("alice/a", "alice/b", "alice/kept", "bob/secret")

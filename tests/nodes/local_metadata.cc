@@ -36,6 +36,7 @@ LocalMetadata::LocalMetadata(Env& env, MetadataModel& model, Address address)
   using rpc::Method;
   server_.handle(Method::kMetadataExecute, [this](Call c) { return execute(std::move(c)); });
   server_.handle(Method::kMetadataQuery, [this](Call c) { return query(std::move(c)); });
+  server_.handle(Method::kMetadataExport, [this](Call) { return export_rows(); });
   server_.handle(Method::kRegisterNode, [this](Call c) { return register_node(std::move(c)); });
   server_.handle(Method::kHeartbeat, [this](Call c) { return heartbeat(std::move(c)); });
   server_.handle(Method::kShardReport, [this](Call c) { return shard_report(std::move(c)); });
@@ -100,6 +101,20 @@ Task<Result<rpc::Reply>> LocalMetadata::query(rpc::Call call) {
   model_.on_call();
   const auto* asker = question.asker ? &*question.asker : nullptr;
   co_return answer(proto::encode_answer(model_.machine.answer(question.query, asker)));
+}
+
+// In one part.
+Task<Result<rpc::Reply>> LocalMetadata::export_rows() {
+  const metadata::SettingsRow& row = model_.machine.tables().settings();
+  proto::ExportPart part{.settings = {.cluster = model_.cluster,
+                                      .incarnation = row.settings.incarnation,
+                                      .policy = row.settings.policy,
+                                      .block_bytes = row.settings.block_bytes,
+                                      .cell_bytes = row.settings.cell_bytes,
+                                      .inline_bytes = row.settings.inline_bytes,
+                                      .next_node = row.next_node}};
+  part.rows = model_.machine.freeze().next_rows(part.position, limits::kExportPieceBytes).rows;
+  co_return answer(proto::encode_export_part(part));
 }
 
 Task<Result<rpc::Reply>> LocalMetadata::register_node(rpc::Call call) {

@@ -57,6 +57,7 @@ class LocalMetadata {
  private:
   Task<Result<rpc::Reply>> execute(rpc::Call call);
   Task<Result<rpc::Reply>> query(rpc::Call call);
+  Task<Result<rpc::Reply>> export_rows();
   Task<Result<rpc::Reply>> register_node(rpc::Call call);
   Task<Result<rpc::Reply>> heartbeat(rpc::Call call);
   Task<Result<rpc::Reply>> shard_report(rpc::Call call);

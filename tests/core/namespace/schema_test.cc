@@ -275,6 +275,14 @@ TEST_CASE("every response survives its encoding") {
   }
 }
 
+TEST_CASE("a refusal is stored with its reason only where the cluster version allows it") {
+  const Response refusal = fail(Code::kNoSpace, Reason::kQuota, "full");
+  CHECK_EQ(encode_response(refusal), encode_response(fail(Code::kNoSpace, "full")));
+  const std::string bytes = encode_response(refusal, true);
+  CHECK(decode_response(bytes).value().error().is(Reason::kQuota));
+  CHECK_FALSE(decode_response(bytes.substr(0, bytes.size() - 1)).has_value());
+}
+
 TEST_CASE("keys sort by slot first, then by id, then by kind, then by name") {
   const auto low = compose_id<InodeId>(Slot(1), Incarnation(1), 5);
   const auto high = compose_id<InodeId>(Slot(1), Incarnation(1), 6);
