@@ -18,6 +18,7 @@ std::string_view oracle_name(Oracle oracle) {
     case Oracle::kLinearizationSearch: return "linearization_search";
     case Oracle::kS3Model: return "s3_model";
     case Oracle::kPosixModel: return "posix_model";
+    case Oracle::kFileRules: return "file_rules";
     case Oracle::kExactlyOnce: return "exactly_once";
     case Oracle::kDurability: return "durability";
     case Oracle::kWrongBytes: return "wrong_bytes";
@@ -65,6 +66,7 @@ std::string_view broken_promise(Oracle oracle) {
       return "a client got an answer that no order of the operations explains";
     case Oracle::kS3Model: return "a client got an answer that S3 would not give";
     case Oracle::kPosixModel: return "a program on a mount got an answer that POSIX forbids";
+    case Oracle::kFileRules: return "a file broke a rule of its directory";
     case Oracle::kExactlyOnce: return "a request took effect twice, or although it was refused";
     case Oracle::kDurability: return "an acknowledged write was not safely stored";
     case Oracle::kWrongBytes: return "a read returned bytes that nobody wrote";

@@ -30,6 +30,7 @@ enum class Oracle : uint8_t {
   kLinearizationSearch,  // the same, found without the log
   kS3Model,              // the answers about objects agree with the model of S3
   kPosixModel,           // the answers of mounts agree with the model of POSIX
+  kFileRules,            // the rules of a directory hold for every interface
   kExactlyOnce,          // no request applied twice, no refused one applied
   kDurability,           // what was acknowledged is there
   kWrongBytes,           // a read returned what nobody wrote

@@ -2,6 +2,7 @@
 // files, the rows of hard links, and the removed files that linger.
 
 #include "core/base/check.h"
+#include "core/base/mutation.h"
 #include "core/namespace/store/hidden_names.h"
 #include "core/namespace/store/stored_rows.h"
 #include "core/namespace/store/tables.h"
@@ -64,7 +65,7 @@ void Tables::account_lingering(const key::Parsed& parsed, std::string_view value
   const FileHandle file{InodeId(parsed.id), key::file_of(parsed.tail)};
   if (sign < 0)
     lingering_.erase(file);
-  else if (must_decode<FileRow>(value).posix.lingers)
+  else if (must_decode<FileRow>(value).posix.lingers && !MUTANT("M3403"))
     lingering_.insert(file);
 }
 

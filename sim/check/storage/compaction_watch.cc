@@ -2,14 +2,12 @@
 
 #include <utility>
 
-#include "core/base/limits.h"
-
 namespace dogfs::sim {
 
 void CompactionWatch::look(const SpaceRecount& recount, Instant now) {
   const auto before = std::exchange(sparse_, {});
   for (const auto& [block, pack] : recount.packs) {
-    if (pack.live * 100 >= pack.length * limits::kPackLivePercentMin) continue;
+    if (!pack.is_sparse()) continue;
     const auto known = before.find(block);
     sparse_[block] = {known == before.end() ? now : known->second.since, pack};
   }

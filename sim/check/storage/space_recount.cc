@@ -3,6 +3,7 @@
 #include <set>
 #include <vector>
 
+#include "core/base/limits.h"
 #include "core/namespace/store/tables.h"
 
 namespace dogfs::sim {
@@ -91,6 +92,10 @@ uint64_t former_bytes(const BlockRow& block) {
 
 }  // namespace
 
+bool SpaceRecount::Pack::is_sparse() const {
+  return live * 100 < length * limits::kPackLivePercentMin;
+}
+
 SpaceRecount recount_space(const metadata::Tables& tables) {
   const Rows rows = read_rows(tables.rows());
   SpaceRecount recount;
@@ -100,7 +105,8 @@ SpaceRecount recount_space(const metadata::Tables& tables) {
   for (const auto& [name, file] : rows.files)
     for (const auto& extent : file.extents) {
       in_use[extent.block] += extent.length;
-      if (!file.pieces.empty()) in_pieces.insert(extent.block);
+      // Outside packs, only a write in place makes an extent begin within its block.
+      if (!file.pieces.empty() || extent.block_offset > 0) in_pieces.insert(extent.block);
     }
   for (const auto& [id, block] : rows.blocks) {
     const uint64_t bytes = bytes_on_servers(block.shards, block.length, block.policy.data_shards());

@@ -22,6 +22,7 @@ struct SpaceRecount {
   struct Pack {
     uint64_t length = 0;
     uint64_t live = 0;  // bytes that files have
+    bool is_sparse() const;
   };
   std::map<BlockId, Pack> packs;
 };

@@ -89,7 +89,9 @@ void CensusTaker::look(Instant now) {
 
 bool CensusTaker::compacted() {
   follow();
-  return shadow_.state().tables().sparse().empty();
+  const SpaceRecount recount = recount_space(shadow_.state().tables());
+  return std::ranges::none_of(recount.packs,
+                              [](const auto& pack) { return pack.second.is_sparse(); });
 }
 
 std::string CensusTaker::lack() {

@@ -35,7 +35,10 @@ std::vector<NumberedKind> numbered_kinds(const Scenario& scenario) {
   return {{"meta", shape.metadata, "cluster.metadata"},
           {"chunk", shape.chunk, "cluster.chunk"},
           {"client", clients, "workload"},
-          {"gateway", scenario.objects.clients > 0 ? scenario.objects.gateways : 0, "objects"},
+          {"gateway",
+           scenario.objects.clients > 0 ? scenario.objects.gateways
+                                        : std::min(scenario.mixed.clients, 1U),
+           "objects"},
           {"mount", mount_count(scenario), "mounts"},
           {"zone", std::min(shape.zones, shape.chunk), "cluster.zones"},
           {"group", shape.groups.count, "groups.count"}};

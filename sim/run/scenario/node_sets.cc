@@ -40,6 +40,8 @@ std::vector<ClientHost> clients_in_order(const Scenario& scenario) {
   add(scenario.objects.clients, scenario.objects.site);
   // An encrypted directory has one more client, which rotates its keys.
   add(scenario.reading.clients + (scenario.reading.encrypted ? 1 : 0), scenario.reading.site);
+  if (scenario.mixed.clients > 0) add(1, {}, true);
+  add(2 * scenario.mixed.clients, {});
   if (scenario.mounts.clients > 0) add(2, {});  // the visitor and its gateway
   return hosts;
 }
@@ -65,7 +67,7 @@ std::vector<std::string> members_of_name(const Scenario& scenario, const std::st
   }
   const uint32_t gateway = number_behind(kGatewayPrefix, name);
   if (gateway == 0 && name != "gateway:all") return {name};
-  if (scenario.objects.clients == 0 && gateway > 0)
+  if (scenario.objects.clients + scenario.mixed.clients == 0 && gateway > 0)
     return {name};  // of Cluster::add_outside_gateway()
   for (ClientHost& client : clients_in_order(scenario))
     if (client.gateway > 0 && (gateway == 0 || client.gateway == gateway))
@@ -119,6 +121,8 @@ std::vector<DistantPair> distant_pairs(const Scenario& scenario) {
   return pairs;
 }
 
-uint32_t mount_count(const Scenario& scenario) { return scenario.mounts.clients; }
+uint32_t mount_count(const Scenario& scenario) {
+  return scenario.mounts.clients + scenario.mixed.clients;
+}
 
 }  // namespace dogfs::sim

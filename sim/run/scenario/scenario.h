@@ -204,6 +204,15 @@ struct Mounts {
   bool operator==(const Mounts&) const = default;
 };
 
+// Native, S3 and mounted clients on the same files (workloads/mixed/README.md).
+struct Mixed {
+  uint32_t clients = 0;  // of each of the three kinds
+  Duration think = 200ms;
+  Duration change_every = 400ms;  // the operator changes a setting about so often
+  Duration until = 55s;
+  bool operator==(const Mixed&) const = default;
+};
+
 // What happens in a secure run (trust/trust_load.h). A pause of 0 means never.
 struct Guarding {
   Duration move_at = 5s;     // of Security::kMoved
@@ -344,6 +353,7 @@ struct Scenario {
   Reading reading;
   Objects objects;
   Mounts mounts;
+  Mixed mixed;
   Guarding guarding;
   std::vector<Fault> faults;
   std::vector<Fault> lasting;  // come when the others end, and stay: the rest must do without
@@ -370,6 +380,7 @@ void for_each_load(Visit visit) {
   visit("reading", &Scenario::reading);
   visit("objects", &Scenario::objects);
   visit("mounts", &Scenario::mounts);
+  visit("mixed", &Scenario::mixed);
 }
 
 // When the last clients stop, unless `expect.operations_min` keeps them going.

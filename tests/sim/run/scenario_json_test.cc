@@ -463,6 +463,10 @@ TEST_CASE("every member that the schema describes is read") {
     "mounts": {"clients": 3, "at_once": 5, "think": "70ms", "until": "17s", "timeout": "7s",
                "trash": true}})");
   strike_out(mounted, schema, schema, left);
+  json shared = mounted;
+  shared.erase("mounts");
+  shared["mixed"] = {{"clients", 3}, {"think", "70ms"}, {"change_every", "7s"}, {"until", "17s"}};
+  strike_out(shared, schema, schema, left);
   // A cluster of an old version cannot be secure from the start; randomised runs have one.
   left.erase(&schema.at("definitions").at("cluster").at("properties").at("version"));
   for (const auto& [place, name] : left) FAIL_CHECK(name << " is missing in kWhole: " << *place);
@@ -470,6 +474,7 @@ TEST_CASE("every member that the schema describes is read") {
   check_each_member_counts(whole);
   check_each_member_counts(mixed_with_moments());
   check_each_member_counts(mounted);
+  check_each_member_counts(shared);
 }
 
 TEST_CASE("a short run heals at its end unless the file says otherwise") {

@@ -13,6 +13,8 @@ constexpr size_t kCountedReferrersMax = 64;
 
 // From here on each referrer says how many bytes it has, so that compaction finds the block.
 void count_like_pack(Tables& tables, BlockId id) {
+  // Mutant M3400: a block with overwritten bytes never enters the list of sparse blocks.
+  if (MUTANT("M3400")) return;
   std::vector<FileHandle> files;
   for (auto file = tables.first_referrer(id, {}); file;
        file = tables.first_referrer(id, InodeId(file->file.value + 1))) {

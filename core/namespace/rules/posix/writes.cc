@@ -238,7 +238,8 @@ class FileWrite {
     const bool only_closes = !operation_.bytes && operation_.change == AttributeChange();
     row_.attributes = std::move(attributes_);
     if (!only_closes) {
-      row_.modified = operation_.change.modified.value_or(operation_.bytes ? now : row_.modified);
+      if (!operation_.bytes || !MUTANT("M3401"))
+        row_.modified = operation_.change.modified.value_or(operation_.bytes ? now : row_.modified);
       // Programs take a file for unchanged while this time stays the same.
       const bool repeats = now == before && now.nanoseconds < INT64_MAX;
       row_.posix.changed = WallTime{now.nanoseconds + (repeats ? 1 : 0)};

@@ -129,6 +129,8 @@ void draw_steady_clients(Random random, Scenario& scenario) {
     scenario.objects = {.clients = 2, .steady = true, .think = 40ms, .until = scenario.until};
   else if (random.chance(1, 4))
     scenario.appending = {.clients = 1, .think = 40ms, .until = scenario.until};
+  else if (random.chance(1, 3))
+    scenario.mixed = {.clients = 1, .think = 80ms, .until = scenario.until};
 }
 
 }  // namespace

@@ -144,6 +144,15 @@ void load_members(Fields field, Objects& load) {
   field("until", load.until);
 }
 
+void load_members(Fields field, Mixed& load) {
+  field("clients", load.clients);
+  field("think", load.think);
+  field("change_every", load.change_every);
+  field("until", load.until);
+  load.think = std::max<Duration>(load.think, 1ms);
+  load.change_every = std::max<Duration>(load.change_every, 1ms);
+}
+
 void load_members(Fields field, Mounts& load) {
   field("clients", load.clients);
   field("at_once", load.at_once);

@@ -28,6 +28,7 @@ class Sense {
     if (auto found = appending()) return found;
     if (auto found = security()) return found;
     if (auto found = mounts()) return found;
+    if (auto found = mixed()) return found;
     if (auto found = late_load()) return found;
     for (size_t i = 0; i < scenario_.faults.size(); ++i)
       if (auto found = fault(scenario_.faults[i], fmt::format("$.faults[{}]", i))) return found;
@@ -134,14 +135,31 @@ class Sense {
       return Mismatch{"$.appending.record", "a size up to 1MiB", fmt::format("{}B", load.size_max)};
     return std::nullopt;
   }
+  std::optional<Mismatch> mixed() const {
+    const ClusterShape& shape = scenario_.cluster;
+    if (scenario_.mixed.clients == 0) return std::nullopt;
+    if (shape.version || shape.older_build || shape.groups.upgrade_at)
+      return Mismatch{"$.mixed", "a cluster of the newest version", "an older version",
+                      "remove cluster.version, cluster.older_build and groups.upgrade_at"};
+    if (shape.chunk < shape.newcomers + 3)
+      return Mismatch{"$.mixed", "three chunk servers or more from the start", "fewer"};
+    if (scenario_.objects.clients + scenario_.mounts.clients + scenario_.reading.clients +
+            shape.groups.names >
+        0)
+      return Mismatch{"$.mixed", "no objects, mounts, reading or groups.names beside it", "some",
+                      "its operator switches the trash for the whole cluster"};
+    return std::nullopt;
+  }
   std::optional<Mismatch> mounts() const {
     const ClusterShape& shape = scenario_.cluster;
     const Mounts& load = scenario_.mounts;
     if (shape.claim_silence < 1s) return Mismatch{"$.cluster.claim_silence", "1s or more", "less"};
     if (load.clients == 0) return std::nullopt;
-    if (shape.version || shape.older_build || shape.groups.upgrade_at)
-      return Mismatch{"$.mounts", "a cluster of the newest version", "an older version",
-                      "remove cluster.version, cluster.older_build and groups.upgrade_at"};
+    if (shape.version || shape.groups.upgrade_at ||
+        (shape.older_build && *shape.older_build < metadata::kMountsVersion))
+      return Mismatch{
+          "$.mounts", "a cluster of the newest version", "an older version",
+          "remove cluster.version and groups.upgrade_at; cluster.older_build may be 15 or more"};
     if (load.timeout < 1s) return Mismatch{"$.mounts.timeout", "1s or more", "less"};
     if (load.trash && (scenario_.objects.clients > 0 || shape.groups.names > 0))
       return Mismatch{"$.mounts.trash", "false beside objects or groups.names", "true",

@@ -11,17 +11,29 @@ Duration draw_milliseconds(Random& random, uint64_t least, uint64_t most) {
   return std::chrono::milliseconds(random.between(least, most));
 }
 
-// Mounts need the newest cluster version, and take the time of the loads that leave.
-void make_room_for_mounts(Scenario& scenario) {
-  ClusterShape& shape = scenario.cluster;
-  shape.version.reset();
-  shape.groups.upgrade_at.reset();
-  scenario.objects = {};
-  scenario.reading = {};
-  scenario.appending = {};
-  if (shape.security == Security::kOff) scenario.guarding.change_every = {};
-  for (Workload& load : scenario.workload) load.think *= 2;
-  scenario.expect.operations_min /= 3;
+// Links that are slow, lossy or narrow, or a route that only one mount has lost.
+void draw_partial_mount_faults(Random random, Scenario& scenario) {
+  struct Partial {
+    FaultKind kind;
+    uint64_t amount_min, amount_max;
+  };
+  constexpr Partial kPartials[] = {{FaultKind::kClog, 50, 400},
+                                   {FaultKind::kPacketLoss, 20'000, 200'000},
+                                   {FaultKind::kBandwidth, 32 << 10, 512 << 10},
+                                   {FaultKind::kPartition, 0, 0}};
+  for (const Partial& partial : kPartials) {
+    if (!random.chance(1, 4)) continue;
+    Fault& fault = scenario.faults.emplace_back(
+        Fault{.at = draw_milliseconds(random, 4000, 30'000),
+              .kind = partial.kind,
+              .victim = "mount:any",
+              .amount = random.between(partial.amount_min, partial.amount_max),
+              .duration = draw_milliseconds(random, 4000, 12'000)});
+    if (partial.kind == FaultKind::kPartition || random.chance(1, 2))
+      fault.peer = random.chance(1, 2) ? "metadata:leader" : "chunk:any";
+    if (random.chance(1, 2))
+      fault.direction = random.chance(1, 2) ? Direction::kIn : Direction::kOut;
+  }
 }
 
 // Pauses and cuts last from less than a renewal to twice the silence of a claim. Some strike a
@@ -50,10 +62,22 @@ void draw_mount_faults(Random random, Scenario& scenario) {
 
 }  // namespace
 
+void make_room_for_mounts(Scenario& scenario) {
+  ClusterShape& shape = scenario.cluster;
+  shape.version.reset();
+  shape.groups.upgrade_at.reset();
+  scenario.objects = {};
+  scenario.reading = {};
+  scenario.appending = {};
+  if (shape.security == Security::kOff) scenario.guarding.change_every = {};
+  for (Workload& load : scenario.workload) load.think *= 2;
+  scenario.expect.operations_min /= 3;
+}
+
 void draw_mounts(uint64_t seed, Scenario& scenario) {
   if (!is_mount_seed(seed)) return;
-  // These runs are rare, and cannot have mounts or spare their load.
-  if (scenario.cluster.older_build || scenario.reading.encrypted) return;
+  // These runs are rare, and cannot spare their load.
+  if (scenario.reading.encrypted) return;
   make_room_for_mounts(scenario);
   Random random = Random(seed).fork("mounts");
   ClusterShape& shape = scenario.cluster;
@@ -70,6 +94,7 @@ void draw_mounts(uint64_t seed, Scenario& scenario) {
     shape.compact_after = draw_milliseconds(random, 1000, 3000);
   }
   draw_mount_faults(random.fork("faults"), scenario);
+  draw_partial_mount_faults(random.fork("partial faults"), scenario);
 }
 
 }  // namespace dogfs::sim

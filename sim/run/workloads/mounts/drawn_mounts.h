@@ -10,6 +10,8 @@ namespace dogfs::sim {
 
 constexpr bool is_mount_seed(uint64_t seed) { return seed % 4 == 3; }
 
+// Removes the cluster versions that mounts cannot use, and the loads whose time they take.
+void make_room_for_mounts(Scenario& scenario);
 // On these seeds, puts mounts in place of some other loads. A few kinds of runs stay without.
 void draw_mounts(uint64_t seed, Scenario& scenario);
 

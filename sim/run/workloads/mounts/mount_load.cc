@@ -67,6 +67,17 @@ Task<> with_client(Env& env, nodes::ClientOptions options,
   });
 }
 
+// The leader works from Tables::lingering(), so a file that this list lacks would stay for ever.
+std::set<metadata::FileHandle> lingering_rows(const metadata::Tables& tables) {
+  std::set<metadata::FileHandle> files;
+  for (auto at = tables.rows().seek(""); at.valid(); at.next())
+    if (const auto key = metadata::key::parse(at.key());
+        key->tag == metadata::Tag::kFile &&
+        metadata::decode<metadata::FileRow>(at.value())->posix.lingers)
+      files.insert({InodeId(key->id), metadata::key::file_of(key->tail)});
+  return files;
+}
+
 Task<Result<void>> put_whole(nodes::Client& client, std::string path, Buffer bytes) {
   nodes::MemorySource source(std::move(bytes));
   CO_TRY_VOID(co_await client.put(std::move(path), source, {}));
@@ -208,13 +219,13 @@ Task<> MountLoad::audit(Env& env, nodes::Client& client) {
 // Then removed files are garbage like any other.
 Task<> MountLoad::await_no_claims(Env& env) {
   const Duration limit = scenario_.cluster.claim_silence + kClaimsEndWithin;
-  const std::set<metadata::FileHandle> lingering(state().tables().lingering().begin(),
-                                                 state().tables().lingering().end());
+  const std::set<metadata::FileHandle> lingering = lingering_rows(state().tables());
   const auto is_claim = [](const auto& upload) { return upload.epoch == metadata::kClaimEpoch; };
   for (const Instant deadline = env.now() + limit;; co_await env.sleep(1s)) {
     const auto claims = std::ranges::count_if(state().uploads({}, limits::kListPageMax), is_claim);
-    const auto files = std::ranges::count_if(
-        state().tables().lingering(), [&](const auto& file) { return lingering.contains(file); });
+    const auto files =
+        std::ranges::count_if(lingering_rows(state().tables()),
+                              [&](const auto& file) { return lingering.contains(file); });
     if (claims + files == 0) co_return;
     if (env.now() < deadline) continue;
     record_->violations.add({.oracle = Oracle::kExpiry, .limit = limit_text(limit)},
@@ -367,6 +378,7 @@ void MountLoad::judge(const RunEvidence& evidence) {
 
 void MountLoad::count(Tally& tally) const {
   tally["runs_with_mounts"] = 1;
+  tally["mount_runs_with_upgrade"] = scenario_.cluster.older_build ? 1 : 0;
   for (const auto& [name, count] : record_->tally) tally[name] += count;
   for (const auto& [mount, counts] : counts_)
     for (const auto& [name, count] : counts) tally[name] += count;
@@ -374,6 +386,10 @@ void MountLoad::count(Tally& tally) const {
 
 constexpr Floor kMountFloors[] = {
     {"runs_with_mounts", 60},
+    {"mount_runs_with_upgrade", 10},
+    {"clog_of_mount", 15},
+    {"packet_loss_of_mount", 15},
+    {"bandwidth_of_mount", 15},
     {"kill_of_mount", 150},
     {"pause_of_mount", 150},
     {"partition_of_mount", 150},

@@ -1,0 +1,64 @@
+#pragma once
+// Inventory: the files and versions of some buckets at one moment, decoded from the rows of the
+// metadata. It uses none of the product's queries, counters or rules. Pure.
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/ids.h"
+#include "core/base/time.h"
+
+namespace dogfs::metadata {
+class Tables;
+}
+
+namespace dogfs::sim::mixed {
+
+// The losses that a file survives if it has no bytes on chunk servers.
+inline constexpr uint32_t kAnyLosses = UINT32_MAX;
+inline constexpr std::string_view kUnversioned = "null";
+
+// One name of a file, or one noncurrent version.
+struct Item {
+  std::string path;
+  std::string version = std::string(kUnversioned);
+  bool noncurrent = false;
+  InodeId file = {};  // the same for all hard links
+  bool linked = false;
+  uint64_t length = 0;
+  bool appending = false;  // the length leaves out an open block
+  WallTime modified = {};
+  std::string owner = {};
+  std::optional<uint16_t> mode = {};
+  uint32_t losses = kAnyLosses;  // of chunk servers, that its weakest block is made to survive
+  uint64_t plain_bytes = 0;
+  bool retained = false;
+  bool operator==(const Item&) const = default;
+};
+
+struct Inventory {
+  std::vector<Item> items;       // without delete markers
+  std::vector<Item> trash = {};  // removed from these buckets; the path is that in the trash
+
+  // Null if there is no such item.
+  const Item* current(std::string_view path) const;
+  const Item* current(InodeId file) const;
+  const Item* version(std::string_view path, std::string_view id) const;
+  const Item* in_trash(InodeId file) const;
+  // Of the files with one name, or of each name of the files with several.
+  uint64_t bytes_below(std::string_view directory, bool linked) const;
+  bool operator==(const Inventory&) const = default;
+};
+
+// `buckets` are paths, such as "/photos".
+Inventory take_inventory(const metadata::Tables& tables, std::span<const std::string> buckets);
+
+bool is_below(std::string_view path, std::string_view directory);
+std::string directory_of(std::string_view path);
+std::string bucket_of(std::string_view path);
+
+}  // namespace dogfs::sim::mixed

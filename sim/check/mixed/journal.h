@@ -1,0 +1,134 @@
+#pragma once
+// Journal: the history of one workspace (README.md): the steps of its clients, the settings that
+// its operator asked for, and an inventory around each step. Pure; filled by the workload.
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "core/base/time.h"
+#include "sim/check/mixed/inventory.h"
+#include "sim/check/mixed/timeline.h"
+
+namespace dogfs::sim::mixed {
+
+// A file consists of records of one size. Each record that a client writes has its own number.
+using Records = std::vector<uint32_t>;
+inline constexpr uint32_t kZeroRecord = 0;
+inline constexpr uint32_t kForeignRecord = UINT32_MAX;  // bytes that nobody wrote
+
+enum class Via : uint8_t { kNative, kS3, kRest, kMount };
+
+enum class Action : uint8_t {
+  kRead,
+  kReadVersion,
+  kStat,
+  kOpen,
+  kCreate,  // opens the file if it exists; this action and all later actions are changes
+  kPut,
+  kMultipart,
+  kRestoreVersion,  // copies `version`, which has `records`, over its own key
+  kCopy,
+  kAppend,
+  kWrite,
+  kTruncate,
+  kCopyRange,  // the first `count` records of the file that step `origin` opened
+  kRename,
+  kLink,     // of the file that step `origin` opened
+  kRestore,  // from the trash, of the file that step `origin` removed
+  kRemove,
+  kDeleteVersion,  // only of a noncurrent or retained version
+  kChmod,
+};
+
+enum class Ending : uint8_t {
+  kDone,
+  kMissing,
+  kOverQuota,
+  kRefused,  // by another rule
+  kFailed,   // in an outage, surely without an effect
+  kUnknown,
+};
+
+struct Step {
+  Action action = Action::kRead;
+  Via via = Via::kNative;
+  std::string path = {};
+  std::string source = {};
+  std::string version = {};
+  std::optional<size_t> handle = {};  // the step that opened the file; `path` was its name then
+  std::optional<size_t> origin = {};
+  uint64_t offset = 0;   // in records
+  uint64_t count = 0;    // likewise; the length of a truncation and of a stat
+  Records records = {};  // that were written, or read
+  std::string owner = {};
+  uint16_t mode = 0;
+  bool appends = false;          // the file is opened with O_APPEND
+  bool is_last_attempt = false;  // of the final audit to read the file
+
+  Ending ending = Ending::kUnknown;
+  std::string error = {};
+  std::string etag = {};
+  std::optional<WallTime> modified = {};  // as a stat gave it
+  std::optional<uint32_t> losses = {};    // of the storage policy that a stat gave
+
+  std::string client = {};
+  size_t number = 0;  // its place in the journal
+  Instant began = {};
+  Instant ended = kNever;
+  bool alone = true;  // no other change can have taken effect during the step
+  // Null while the committed log could not be followed to its end.
+  std::shared_ptr<const Inventory> before = {}, after = {};
+
+  bool changes() const { return action >= Action::kCreate; }
+  bool is_native_append() const { return action == Action::kAppend && !handle; }
+  bool is_done() const { return ending == Ending::kDone; }
+  bool is_open() const { return ending == Ending::kUnknown; }
+  // The difference between its inventories is its own effect.
+  bool is_isolated() const { return alone && before && after; }
+};
+
+enum class Setting : uint8_t {
+  kVersioning,  // of a bucket: one of the three values below
+  kRetention,   // of a bucket: 1 with a default retention in compliance mode
+  kQuota,       // of a bucket or a directory, in bytes
+  kLosses,      // of a directory: the losses that its storage policy survives
+  kEncryption,  // of a directory: 0 or 1
+};
+inline constexpr uint64_t kVersionsOff = 0, kVersionsSuspended = 1, kVersionsOn = 2;
+inline constexpr uint64_t kUnlimited = UINT64_MAX;
+
+struct Sighting {
+  Instant when;
+  std::shared_ptr<const Inventory> inventory;
+};
+
+struct Journal {
+  // Each of the two takes the inventory of that moment. The step stays at its address.
+  Step& begin(Step step, Instant now, std::optional<Inventory> inventory);
+  void end(Step& step, Instant now, std::optional<Inventory> inventory);
+  std::shared_ptr<const Inventory> note(Instant now, std::optional<Inventory> inventory);
+
+  Timeline& timeline(Setting setting, const std::string& directory);
+  Timeline::Bounds during(Setting setting, const std::string& directory, Interval time) const;
+
+  uint64_t record_bytes = 1;
+  std::deque<Step> steps = {};
+  std::vector<Sighting> sightings = {};
+  std::map<std::pair<Setting, std::string>, Timeline> settings = {};
+  bool settled = false;  // at the last sighting, every writer had closed its files or had expired
+};
+
+std::string_view name_of(Action action);
+std::string_view name_of(Via via);
+// "step 7 of mount-1 (mount write /a/b at 2 [41 42]: done)".
+std::string describe(const Step& step);
+
+}  // namespace dogfs::sim::mixed

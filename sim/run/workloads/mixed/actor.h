@@ -1,0 +1,62 @@
+#pragma once
+// Actor: a client of the mixed workload. It generates steps, has its interface perform them, and
+// enters them in the journal. Node code; it dies with its process, and its last step stays unknown.
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "core/env/env.h"
+#include "sim/run/workloads/mixed/interface.h"
+#include "sim/run/workloads/operation_log.h"
+
+namespace dogfs::sim::mixed {
+
+class Actor {
+ public:
+  // An actor of Via::kS3 also uses REST. `operations` is null for the auditor, who serves nobody.
+  Actor(Env& env, Workspaces& workspaces, OperationLog* operations, std::string name, Via via,
+        std::unique_ptr<Interface> interface);
+
+  // A few steps in one workspace.
+  Task<> take_turn();
+  Task<> close_files();
+  // Reads every path and every version, and tries to delete the retained versions; by S3.
+  Task<> audit(Workspace& workspace);
+
+ private:
+  struct HeldFile {
+    Workspace* workspace;
+    const Step* opening;
+    Instant until;
+  };
+
+  Task<const Step*> perform(Step step);
+  Task<> insist(Step step);
+  Task<> race();
+  Task<> act(Action action, std::string path);
+  Task<> look(Action action, std::string path);
+  Task<> use_version(Action action);
+  Task<> restore(std::string path);
+  Task<> link();
+  Task<> write_file(Action action, std::string path);
+  Task<bool> change_open_file(Action action, const Step* opening);
+  Task<> use_held_file();
+
+  Action any_action();
+  // Mostly a path that has a file, or mostly a path that has none.
+  std::string any_path(bool taken, const std::string& except = {});
+
+  Env& env_;
+  Workspaces& workspaces_;
+  OperationLog* const operations_;
+  const std::string name_;
+  const Via via_;
+  const std::unique_ptr<Interface> interface_;
+  Random random_;
+  Workspace* workspace_ = nullptr;  // of this turn
+  std::vector<HeldFile> held_;
+  bool in_outage_ = false;  // the last step failed
+};
+
+}  // namespace dogfs::sim::mixed

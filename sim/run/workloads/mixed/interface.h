@@ -1,0 +1,37 @@
+#pragma once
+// Interface: translates a step into the calls of one kind of client, and their result into the
+// step's ending. Node code; one step at a time.
+
+#include <memory>
+
+#include "core/env/network.h"
+#include "core/env/task.h"
+#include "sim/run/workloads/mixed/workspace.h"
+
+namespace dogfs {
+class Env;
+}
+namespace dogfs::nodes {
+class Client;
+}
+namespace dogfs::sim::posix {
+class Kernel;
+}
+
+namespace dogfs::sim::mixed {
+
+class Interface {
+ public:
+  virtual ~Interface() = default;
+  virtual Task<> perform(const Workspace& workspace, Step& step) = 0;
+  // Closes the file that this step has opened.
+  virtual Task<> close(const Step&) { co_return; }
+};
+
+// The arguments outlive the interface.
+std::unique_ptr<Interface> native_interface(nodes::Client& client);
+// S3 and REST.
+std::unique_ptr<Interface> gateway_interface(Env& env, Address gateway);
+std::unique_ptr<Interface> mount_interface(posix::Kernel& kernel);
+
+}  // namespace dogfs::sim::mixed

@@ -1,0 +1,190 @@
+#include "sim/run/workloads/mixed/mixed_load.h"
+
+#include <chrono>
+#include <tuple>
+#include <utility>
+
+#include "nodes/gateway/gateway.h"
+#include "sim/check/encryption/secrecy.h"
+#include "sim/run/workloads/mixed/actor.h"
+#include "sim/run/workloads/mixed/settings_operator.h"
+#include "sim/run/workloads/mounts/kernel.h"
+#include "sim/run/workloads/mounts/visitor.h"
+#include "sim/world/disk_image.h"
+#include "sim/world/world.h"
+
+namespace dogfs::sim {
+namespace {
+
+constexpr const char* kMixedOperator = "mixed-operator";
+constexpr Duration kMixedPause = 200ms;
+constexpr Duration kMixedTimeout = 8s;
+// An election, and a client's attempt at a silent server.
+constexpr Duration kMixedCalmAfter = 8s;
+
+mount::MountOptions mixed_mount_options(const ClusterShape& shape) {
+  return {.shared = true,
+          .memory_bytes = 32 << 20,
+          .renew_every = shape.claim_silence / 6,
+          .timeout = kMixedTimeout};
+}
+
+mixed::Surroundings surroundings_of(const Scenario& scenario, WallTime wall_start) {
+  mixed::Surroundings out{.wall_start = wall_start, .durable = scenario.expect.durable};
+  for (const auto* faults : {&scenario.faults, &scenario.lasting})
+    for (const Fault& fault : *faults)
+      if (fault.kind == FaultKind::kWallClock)
+        out.clock_error +=
+            std::chrono::milliseconds(fault.amount * times_of(fault, scenario.faults_until).size());
+  if (scenario.lasting.empty() && scenario.expect.durable)
+    out.calm_from = Instant(scenario.faults.empty() ? 0s : scenario.faults_until + kMixedCalmAfter);
+  return out;
+}
+
+Task<> pause_for_about(Env& env, Duration mean) {
+  return env.sleep(mean * static_cast<int64_t>(env.random().between(1, 200)) / 100);
+}
+
+}  // namespace
+
+MixedLoad::MixedLoad(const RunContext& run)
+    : run_(run),
+      load_(run.scenario.mixed),
+      workspaces_(run.machines, [this] { return committed_rows(); }) {
+  workspaces_.surroundings = surroundings_of(
+      run.scenario, run.simulation == nullptr ? WallTime() : run.simulation->world.wall_start());
+  gateway_ =
+      run.machines.add(Machines::Part::kGateway, [this](Env& env) { return gateway_main(env); });
+  add_clients(Machines::Part::kClient, mixed::Via::kNative);
+  add_clients(Machines::Part::kClient, mixed::Via::kS3);
+  add_clients(Machines::Part::kMount, mixed::Via::kMount);
+  run.machines.add_checker(kMixedOperator, [this](Env& env) {
+    return work_at_desk(env, run_.machines.client_options(),
+                        [this](Desk desk) { return operate(desk); });
+  });
+}
+
+void MixedLoad::add_clients(Machines::Part part, mixed::Via via) {
+  for (uint32_t i = 0; i < load_.clients; ++i)
+    clients_.push_back(run_.machines.add(part, [this, via, index = clients_.size()](Env& env) {
+      return client_main(env, clients_[index], via);
+    }));
+}
+
+void MixedLoad::start() { run_.machines.boot(kMixedOperator); }
+
+// The census stops at the first entry that no server has applied, whichever group it is of.
+const metadata::Tables* MixedLoad::committed_rows() const {
+  if (run_.simulation == nullptr) return nullptr;
+  const metadata::StateMachine& state = run_.simulation->census.state();
+  return state.applied().value == run_.simulation->watch.order().size() ? &state.tables() : nullptr;
+}
+
+Task<> MixedLoad::gateway_main(Env& env) {
+  nodes::GatewayOptions options;
+  options.listen = run_.machines.gateway_address(gateway_);
+  options.client = run_.machines.client_options();
+  options.client.operation_limit = kMixedTimeout;
+  options.s3.keys = {posix::visitor_key()};
+  nodes::Gateway gateway(env, std::move(options));
+  std::ignore = co_await gateway.run();
+}
+
+Task<> MixedLoad::client_main(Env& env, std::string name, mixed::Via via) {
+  nodes::ClientOptions options = run_.machines.client_options();
+  options.operation_limit = options.append_limit = kMixedTimeout;
+  co_await env.sleep(kMixedPause);  // until the gateway listens
+  if (via == mixed::Via::kMount) {
+    mount::tune_client(mixed_mount_options(run_.scenario.cluster), options);
+    options.asker = {.root = true};
+    co_await work_at_desk(env, options, [&](Desk desk) { return keep_mounted(desk, name); });
+  } else if (via == mixed::Via::kNative) {
+    co_await work_at_desk(env, options, [&](Desk desk) {
+      return keep_acting(env, name, via, mixed::native_interface(desk.client));
+    });
+  } else {
+    co_await keep_acting(env, name, via,
+                         mixed::gateway_interface(env, run_.machines.gateway_address(gateway_)));
+  }
+  finished_.insert(name);
+}
+
+Task<> MixedLoad::keep_mounted(Desk desk, std::string name) {
+  for (; !is_over(); co_await desk.env.sleep(kMixedPause)) {
+    posix::Kernel kernel(desk.env, desk.client, mixed_mount_options(run_.scenario.cluster));
+    const auto served = co_await kernel.serve([&] {
+      return keep_acting(desk.env, name, mixed::Via::kMount, mixed::mount_interface(kernel));
+    });
+    if (!served) desk.env.log().info("not mounted: {}", served.error());
+  }
+}
+
+Task<> MixedLoad::keep_acting(Env& env, std::string name, mixed::Via via,
+                              std::unique_ptr<mixed::Interface> interface) {
+  mixed::Actor actor(env, workspaces_, &run_.operations, std::move(name), via,
+                     std::move(interface));
+  for (; !is_over(); co_await pause_for_about(env, load_.think)) co_await actor.take_turn();
+  co_await actor.close_files();
+}
+
+Task<> MixedLoad::operate(Desk desk) {
+  mixed::SettingsOperator settings(desk, workspaces_, run_.scenario.cluster);
+  while (!co_await settings.add_workspace()) co_await desk.env.sleep(kMixedPause);
+  run_.machines.boot_soon(gateway_);
+  for (const std::string& client : clients_) run_.machines.boot_soon(client);
+  started_ = true;
+  while (!is_over()) {
+    if (workspaces_.in_use().size() > load_.clients)
+      co_await settings.change_a_setting();
+    else if (co_await settings.add_workspace())
+      continue;
+    co_await pause_for_about(desk.env, load_.change_every);
+  }
+  while (!verifying_ || finished_.size() < clients_.size()) co_await desk.env.sleep(kMixedPause);
+  co_await audit(desk.env);
+  verified_ = true;
+}
+
+// The claim of a killed mount expires, and after as long again its version is finished.
+Task<> MixedLoad::audit(Env& env) {
+  if (run_.simulation != nullptr)
+    co_await env.sleep(2 * run_.scenario.cluster.claim_silence + kMixedCalmAfter);
+  mixed::Actor auditor(env, workspaces_, nullptr, kMixedOperator, mixed::Via::kS3,
+                       mixed::gateway_interface(env, run_.machines.gateway_address(gateway_)));
+  for (mixed::Workspace& workspace : workspaces_.all) {
+    if (workspace.journal.steps.empty()) continue;
+    co_await auditor.audit(workspace);
+    workspace.journal.settled = workspace.journal.steps.back().after != nullptr;
+  }
+}
+
+void MixedLoad::judge(const RunEvidence&) {
+  for (const mixed::Workspace& workspace : workspaces_.all) {
+    if (run_.scenario.expect.durable)
+      check_contents(workspace.journal, workspaces_.tally, run_.violations);
+    check_effects(workspace.journal, workspaces_.surroundings, workspaces_.tally, run_.violations);
+    check_lasting_rules(workspace.journal, workspaces_.tally, run_.violations);
+  }
+  if (run_.simulation == nullptr) return;
+  const Cluster& cluster = run_.simulation->cluster;
+  for (const auto* hosts : {&cluster.metadata(), &cluster.chunk()})
+    for (Host* host : *hosts)
+      for (const std::string& path : host->disk_image().files())
+        check_secrecy(host->name() + ':' + path, *host->disk_image().durable_bytes(path), {},
+                      run_.violations);
+}
+
+void MixedLoad::count(Tally& tally) const {
+  tally["mixed_runs"] = 1;
+  tally["mixed_workspaces"] = workspaces_.all.size();
+  tally["service_runs_with_mounts"] = run_.scenario.expect.service.empty() ? 0 : 1;
+  for (const auto& [name, count] : workspaces_.tally) tally[name] += count;
+  for (const mixed::Workspace& workspace : workspaces_.all)
+    for (const mixed::Step& step : workspace.journal.steps) {
+      if (step.is_done())
+        ++tally[fmt::format("mixed.{}_{}", name_of(step.via), name_of(step.action))];
+      if (step.is_open() && step.changes()) ++tally["mixed_unknown"];
+    }
+}
+
+}  // namespace dogfs::sim

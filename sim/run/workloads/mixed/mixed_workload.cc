@@ -1,0 +1,66 @@
+// The mixed workload's randomised runs, floors and mutants.
+
+#include <vector>
+
+#include "sim/run/faults/drawn_faults.h"
+#include "sim/run/workloads/mixed/mixed_load.h"
+#include "sim/run/workloads/mounts/drawn_mounts.h"
+
+namespace dogfs::sim {
+namespace {
+
+// The run keeps its cluster, groups, security, faults and drill.
+void redraw_as_mixed(uint64_t seed, Scenario& scenario) {
+  ClusterShape& shape = scenario.cluster;
+  if (seed % 16 != 9 || shape.older_build || shape.groups.names > 0) return;
+  Random random = Random(seed).fork("mixed");
+  make_room_for_mounts(scenario);
+  shape.claim_silence = 6s;
+  scenario.mixed = {.clients = 2,
+                    .think = draw_duration(random, 120ms, 240ms),
+                    .until = scenario.workload.front().until};
+  for (const FaultKind kind : {FaultKind::kKill, FaultKind::kPause, FaultKind::kPartition})
+    for (const char* victim : {"mount:any", "mount:any", "gateway:any"})
+      if (random.chance(1, 2))
+        scenario.faults.push_back(
+            {.at = draw_duration(random, 4s, scenario.faults_until - 3s),
+             .kind = kind,
+             .victim = victim,
+             .duration = draw_duration(random, 300ms, kind == FaultKind::kKill ? 2s : 8s)});
+}
+
+std::vector<Mutant> mixed_mutants() {
+  const std::vector<Oracle> rules = {Oracle::kFileRules};
+  return {
+      {"M3000", "a copy shares blocks that are weaker than its directory", rules, "mixed_runs"},
+      {"M3001", "a mount's range copy shares weaker blocks", rules, "mixed.mount_copy_range"},
+      {"M3002", "a mount's version escapes the default retention", rules, "mixed_judged.retention"},
+      {"M3003", "a hard link changes a noncurrent version", rules, "mixed.mount_link"},
+      {"M3004", "a hard link passes a quota", rules, "mixed.mount_link"},
+      {"M3005", "PutObject resets the owner and the mode", rules, "mixed.s3_put"},
+      {"M3006", "stat reports the directory's policy", rules, "mixed_judged.stat_of_weak_file"},
+      {"M3007", "a write in place keeps the ETag of a put", rules, "mixed_judged.etag"},
+      {"M3401", "a write in place keeps the modification time", rules, "mixed.mount_write"},
+      {"M3402", "the ETag of a written file ignores overwrites", rules, "mixed_judged.etag"},
+  };
+}
+
+// About a third of the measured figures.
+std::vector<Floor> mixed_floors() { return {{"mixed_runs", 20}}; }
+
+}  // namespace
+
+WorkloadKind mixed_workload() {
+  return {.name = "the mixed clients",
+          .is_in = [](const Scenario& scenario) { return scenario.mixed.clients > 0; },
+          .make = make_workload<MixedLoad>,
+          .on_real_servers = true,
+          .verifies = "the mixed clients ended, and their files were read",
+          .verified_within = 600s,
+          .redraw = redraw_as_mixed,
+          .floors = mixed_floors(),
+          .ceilings = {{"mixed_undecided", 10}},
+          .mutants = {mixed_mutants()}};
+}
+
+}  // namespace dogfs::sim

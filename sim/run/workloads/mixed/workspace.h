@@ -1,0 +1,78 @@
+#pragma once
+// Workspace: a few paths that all clients of the mixed workload share, and their journal.
+// Workspaces: all those of a run, with the clock and the inventories. Owned by the workload; both
+// outlive the processes.
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/buffer.h"
+#include "core/base/random.h"
+#include "sim/check/mixed/journal.h"
+#include "sim/check/mixed/oracles.h"
+#include "sim/world/run_clock.h"
+
+namespace dogfs::sim::mixed {
+
+class Workspace {
+ public:
+  Workspace(size_t number, Random random);
+
+  Records new_records(uint64_t count);
+  Buffer encode(const Records& records) const;
+  Records decode(std::string_view bytes) const;
+  // The newest inventory. It guides the choice of steps, and may be out of date.
+  const Inventory& latest() const;
+  // A change that is in flight; null if there is none.
+  const Step* change_in_flight() const;
+  // Its journal is long, or a change of unknown outcome would disturb all further steps.
+  bool is_used_up(Instant now) const;
+
+  std::vector<std::string> tops;  // two buckets, and a directory that is no bucket
+  std::vector<std::string> directories;
+  std::vector<std::string> paths;
+  bool is_secret = false;  // always encrypted; its records have the mark of secrecy.h
+  bool is_ready = false;
+  Journal journal;
+
+ private:
+  const size_t number_;
+  std::vector<Buffer> records_;                   // by number
+  std::map<std::string_view, uint32_t> numbers_;  // by the bytes in `records_`
+};
+
+bool is_in_bucket(std::string_view path);
+
+class Workspaces {
+ public:
+  // Gives the committed metadata, or null while their newest entries are not known.
+  using Rows = std::function<const metadata::Tables*()>;
+  Workspaces(const RunClock& clock, Rows rows);
+
+  // The time of the run, and later than the last call's.
+  Instant now();
+  std::optional<Inventory> inventory_of(const Workspace& workspace) const;
+  std::vector<Workspace*> in_use();
+
+  std::deque<Workspace> all;
+  Surroundings surroundings;
+  Tally tally;
+
+ private:
+  const RunClock& clock_;
+  const Rows rows_;
+  Instant last_time_;
+};
+
+template <class Items>
+const auto& pick(const Items& items, Random& random) {
+  return items[random.below(std::size(items))];
+}
+
+}  // namespace dogfs::sim::mixed
