@@ -29,6 +29,7 @@ enum class Reason : uint8_t {
   // Admission into a directory.
   kQuota = 20,
   kNeedsEncryption = 21,  // plain bytes were sent to an encrypted directory
+  kWeakerBlocks = 22,     // the blocks to share are less durable than the directory demands
 
   // Reads and leases.
   kChangedMeanwhile = 40,  // another client changed the file during the request

@@ -6,6 +6,7 @@
 #include "core/namespace/rules/blocks/packs.h"
 #include "core/namespace/rules/posix/claims.h"
 #include "core/namespace/rules/posix/inodes.h"
+#include "core/namespace/rules/tree/admission.h"
 #include "core/namespace/rules/tree/trash.h"
 #include "core/namespace/state_machine.h"
 
@@ -118,6 +119,10 @@ Result<InodeFound> StateMachine::inspect(const InodeQuery& query, const Asker* a
   if (query.asker) answer.cluster_version = tables.settings().settings.cluster_version;
   if (query.asker && asker != nullptr) answer.asker = *asker;
   if (row == nullptr) return std::move(answer);
+  // Shells ignore an error of close(2), so open(2) has to fail.
+  if ((query.access & static_cast<uint32_t>(Access::kWrite)) != 0 &&
+      is_frozen_by_links(tables, *row))
+    return InodeFound{Obstacle::kNotPermitted};
   if (row->posix.type == FileType::kSymlink) answer.target = row->content;
   if (query.lock) answer.conflict = conflicting_lock(row->posix.locks, *query.lock);
   if (!query.locate || row->posix.type != FileType::kRegular) return std::move(answer);

@@ -4,6 +4,7 @@
 
 #include "core/base/check.h"
 #include "core/base/limits.h"
+#include "core/base/mutant.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/encryption/encrypted_files.h"
 #include "core/namespace/rules/objects/native.h"
@@ -70,7 +71,8 @@ Attributes attributes_of(const Tables& tables, const DentryRow& entry,
   out.more_names = posix.link ? posix.link->more_names : static_cast<uint32_t>(posix.links.size());
   if (with_status) out.status = status_of(entry.file(), *row);
   out.modified = row->modified;
-  put_layout({.policy = row->policy,
+  // Mutant M3006: a file is shown with the storage policy of its directory.
+  put_layout({.policy = MUTANT("M3006") ? inherited.policy : row->policy,
               .block_bytes = block_bytes_of(tables, *row),
               .cell_bytes = cell_bytes_of(tables, row->cell_bytes),
               .content_mode = inherited.content_mode,

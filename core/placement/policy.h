@@ -34,6 +34,8 @@ class Policy {
   uint32_t width() const { return uint32_t{data_} + parity_; }
   // Durable shards needed to acknowledge: k + ceil(m/2); of replicas a majority.
   uint32_t min_shards() const;
+  // Whether a block survives fewer lost servers than with `other`.
+  bool is_weaker_than(const Policy& other) const { return parity_ < other.parity_; }
 
   bool operator==(const Policy&) const = default;
 

@@ -117,11 +117,17 @@ struct Use {
   uint64_t bytes = 0;
   uint64_t entries = 0;  // files and directories
   // The rest is not told to clients.
-  uint64_t locked = 0;    // files (rules/objects/locks.h)
-  uint64_t versions = 0;  // noncurrent versions and delete markers; they are entries, too
-  uint64_t keys = 0;      // the other files, and directories that are not only implied
+  uint64_t locked = 0;      // files (rules/objects/locks.h)
+  uint64_t versions = 0;    // noncurrent versions and delete markers; they are entries, too
+  uint64_t keys = 0;        // the other files, and directories that are not only implied
+  uint64_t plain = 0;       // files with unencrypted bytes
+  uint64_t links = 0;       // further names of files with hard links
+  uint64_t unfinished = 0;  // versions (rules/objects/unfinished_versions.h)
   bool operator==(const Use&) const = default;
 };
+inline constexpr uint64_t Use::* kUseMembers[] = {&Use::bytes,    &Use::entries,   &Use::locked,
+                                                  &Use::versions, &Use::keys,      &Use::plain,
+                                                  &Use::links,    &Use::unfinished};
 
 struct DirectoryUse {
   Use use;

@@ -143,6 +143,21 @@ void add_read_set(const Tables& tables, std::string_view key, std::string_view v
 
 }  // namespace
 
+void ReadSet::set_sums(const Tables& tables, const std::vector<Use>& parts) {
+  sums = parts;
+  const auto has_more = [](const Use& use) { return use.plain + use.links + use.unfinished > 0; };
+  if (!tables.has_admission() || std::ranges::none_of(parts, has_more)) return;
+  for (const Use& part : parts) sums.push_back({part.plain, part.links, part.unfinished});
+}
+
+Use ReadSet::sum(size_t index) const {
+  const size_t second = claim.sums.size() + index;
+  const Use more = second < sums.size() ? sums[second] : Use();
+  Use out = sums[index];
+  std::tie(out.plain, out.links, out.unfinished) = std::tie(more.bytes, more.entries, more.locked);
+  return out;
+}
+
 KeyInterval all_keys() { return {"", std::string(sizeof(uint64_t) + 1, '\xff')}; }
 
 Claim plan_claim(const Tables& tables, const std::vector<Want>& wants, Reach reach) {
@@ -165,7 +180,10 @@ ReadSet gather_read_sets(const Tables& tables, LogIndex applied, LogIndex since,
   for (const auto& [begin, end] : out.claim.shared.intervals)
     for (Cursor at = tables.rows().seek(begin); at.valid() && at.key() < end; at.next())
       add_read_set(tables, at.key(), at.value(), out);
-  for (const InodeId directory : out.claim.sums) out.sums.push_back(tables.own_use(directory));
+  std::vector<Use> sums;
+  sums.reserve(out.claim.sums.size());
+  for (const InodeId directory : out.claim.sums) sums.push_back(tables.own_use(directory));
+  out.set_sums(tables, sums);
   return out;
 }
 

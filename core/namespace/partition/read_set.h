@@ -36,12 +36,17 @@ struct ReadSet {
   uint64_t order = 0;
   Claim claim;
   std::vector<Row> rows;  // all rows under the shared locks, with their marks
-  std::vector<Use> sums;  // the participant's part of each sum in `claim.sums`
+  std::vector<Use> sums;  // see set_sums()
   std::vector<Facts> facts;
   auto fields(this auto& self) {
     return std::tie(self.slots, self.since, self.clock, self.order, self.claim, self.rows,
                     self.sums, self.facts);
   }
+
+  // The participant's part of each sum in `claim.sums`. A packed Use has only its first five
+  // members. So if a later member is not zero, `sums` has a second half with those.
+  void set_sums(const Tables& tables, const std::vector<Use>& parts);
+  Use sum(size_t index) const;
 };
 
 // The content of Command::transaction.

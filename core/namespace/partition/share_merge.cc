@@ -227,8 +227,7 @@ QueryResponse ShareMerge::finish() && {
   DirectoryUse sum;
   for (const Share& share : shares_) {
     const auto& [use, quota] = std::get<DirectoryUse>(*share.answer);
-    for (const auto member : {&Use::bytes, &Use::entries, &Use::locked, &Use::versions, &Use::keys})
-      sum.use.*member += use.*member;
+    for (const auto member : kUseMembers) sum.use.*member += use.*member;
     sum.quota = quota;
   }
   return sum;

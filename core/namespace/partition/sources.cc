@@ -15,8 +15,7 @@ std::optional<std::string_view> row_told(const Sources::Participant& participant
 }
 
 void add_use(Use& sum, const Use& part) {
-  for (const auto member : {&Use::bytes, &Use::entries, &Use::locked, &Use::versions, &Use::keys})
-    sum.*member += part.*member;
+  for (const auto member : kUseMembers) sum.*member += part.*member;
 }
 
 }  // namespace
@@ -37,7 +36,7 @@ Sources::Sources(const Tables& own, const std::vector<ReadSet>& read_sets, Momen
     append(claim.sums, told.claim.sums);
     for (const auto& [key, value] : told.rows) participant.rows.emplace(key, value);
     for (size_t i = 0; i < std::min(told.sums.size(), told.claim.sums.size()); ++i)
-      participant.sums[told.claim.sums[i]] = told.sums[i];
+      participant.sums[told.claim.sums[i]] = told.sum(i);
     for (const ReadSet::Facts& facts : told.facts) participant.facts[facts.file] = facts;
     clock_ = std::max(clock_, told.clock);
     order_ = std::max(order_, told.order);
@@ -190,11 +189,13 @@ std::vector<ReadSet> Sources::used() const {
       if (is_used(is_mark ? keys_to_lock(std::string(key), {}).front().begin : std::string(key)))
         out.rows.push_back({std::string(key), std::string(value)});
     }
+    std::vector<Use> sums;
     for (const auto& [directory, sum] : participant.sums) {
       if (!participant.used_sums.contains(directory)) continue;
       out.claim.sums.push_back(directory);
-      out.sums.push_back(sum);
+      sums.push_back(sum);
     }
+    out.set_sums(own_, sums);
     for (const auto& [file, facts] : participant.facts)
       if (is_used(key::file(file))) out.facts.push_back(facts);
   }

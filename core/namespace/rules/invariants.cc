@@ -551,6 +551,7 @@ Result<> check_derived(const Contents& all, const Tables& tables) {
     if (use != tables.use(directory)) return broken("what directory {} holds", directory);
   }
   if (tables.unsealed() != scan.unsealed) return broken("files with an open end miscounted");
+  if (tables.unfinished() != scan.unfinished) return broken("unfinished versions miscounted");
   return {};
 }
 

@@ -181,6 +181,10 @@ uint64_t FileRow::length() const {
   return sum;
 }
 
+bool FileRow::has_plain_bytes() const {
+  return posix.type == FileType::kRegular && segments.empty() && (data_bytes() > 0 || unsealed());
+}
+
 uint64_t FileRow::data_bytes() const {
   if (pieces.empty()) return posix.link ? posix.link->data_bytes : length();
   uint64_t sum = 0;

@@ -184,6 +184,7 @@ struct FileRow {
   uint64_t shown_length() const { return posix.link ? posix.link->length : length(); }
   FileHandle identity(FileHandle own) const { return posix.link ? posix.link->file : own; }
   uint64_t data_bytes() const;   // the length without the holes
+  bool has_plain_bytes() const;  // a link's target counts as a name, not as bytes
   uint32_t block_count() const;  // as Attributes::blocks; not 0 for a file in pieces
   // The spans that its pieces name.
   std::vector<FileHandle> spans() const;

@@ -35,8 +35,7 @@ inline void count(uint64_t& counter, int sign, uint64_t by = 1) {
 }
 
 inline void count(Use& use, int sign, const Use& by) {
-  for (const auto member : {&Use::bytes, &Use::entries, &Use::locked, &Use::versions, &Use::keys})
-    count(use.*member, sign, by.*member);
+  for (const auto member : kUseMembers) count(use.*member, sign, by.*member);
 }
 
 }  // namespace dogfs::metadata

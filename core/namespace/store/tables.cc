@@ -144,6 +144,10 @@ InodeId Tables::directory_of_unsealed(FileHandle file) const {
   return unsealed_.at(file);
 }
 
+bool Tables::has_admission() const {
+  return settings_.settings.cluster_version >= kAdmissionVersion;
+}
+
 bool Tables::keeps_objects() const {
   return settings_.settings.cluster_version >= kObjectRowsVersion;
 }

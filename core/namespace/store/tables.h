@@ -71,6 +71,8 @@ class Tables {
   std::optional<FileHandle> first_referrer(BlockId block, InodeId from) const;
   // The cluster has kObjectRowsVersion.
   bool keeps_objects() const;
+  // The cluster has kAdmissionVersion.
+  bool has_admission() const;
   std::optional<VersionIdRow> version_id(InodeId directory, std::string_view name,
                                          std::string_view id) const;
   // Of a directory of the root; the defaults for all else.
@@ -170,6 +172,8 @@ class Tables {
   const std::set<BlockId>& sparse() const { return sparse_; }
   // Files whose last block is not sealed, and the directory that has their name.
   const std::map<FileHandle, InodeId>& unsealed() const { return unsealed_; }
+  // Likewise the unfinished versions whose names lie in this group.
+  const std::map<FileHandle, InodeId>& unfinished() const { return local().unfinished_; }
   // Files whose retention is not released, by its clock, and the directory that has their name.
   using Retentions = std::map<std::pair<uint64_t, FileHandle>, InodeId>;
   const Retentions& retentions() const { return backlog(retentions_); }
@@ -181,8 +185,8 @@ class Tables {
   // length of a file with a name changes only by resize().
   void put(InodeId directory, std::string_view name, const DentryRow& row);
   void put(FileHandle file, const FileRow& row);
-  // Of a file that has a name in that directory: its length, its lock, or whether its last block is
-  // sealed, may change.
+  // Of a file that has a name in that directory: its bytes, its lock, its writer, or whether its
+  // last block is sealed, may change.
   void resize(InodeId directory, FileHandle file, const FileRow& row);
   void put(BlockId block, const BlockRow& row);
   void put(BlockId block, InodeId file, const ReferrerRow& row);
@@ -255,6 +259,7 @@ class Tables {
   struct UseScan {
     std::map<InodeId, Use> uses;
     std::map<FileHandle, InodeId> unsealed;  // as unsealed()
+    std::map<FileHandle, InodeId> unfinished;
     Retentions retentions;
     uint64_t steps = 0;  // rows and directories looked at
   };
@@ -424,6 +429,7 @@ class Tables {
   std::map<BlockId, PackBlock> pack_blocks_;
   std::set<BlockId> sparse_;
   std::map<FileHandle, InodeId> unsealed_;
+  std::map<FileHandle, InodeId> unfinished_;
   Retentions retentions_;
   std::map<Slot, SlotRow> slots_;
   std::map<InodeId, Directory> directories_;

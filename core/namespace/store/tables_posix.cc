@@ -90,6 +90,7 @@ void Tables::update_links(FileHandle linked, const FileRow& row) {
     name->modified = row.modified;
     name->changes = row.changes;
     name->cuts = row.cuts;
+    if (has_admission()) name->policy = row.policy;
     name->attributes = row.attributes;
     name->segments.clear();
     if (!row.segments.empty()) name->segments.push_back({.key = row.segments.front().key});

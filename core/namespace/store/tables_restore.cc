@@ -76,6 +76,7 @@ void Tables::finish_restore() {
     if (known != directories_.end()) known->second.below = use;
   }
   unsealed_ = std::move(scan.unsealed);
+  unfinished_ = std::move(scan.unfinished);
   retentions_ = std::move(scan.retentions);
 }
 

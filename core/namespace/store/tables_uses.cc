@@ -22,6 +22,14 @@ void note_retention(Tables::Retentions& all, FileHandle file, const FileRow& row
   }
 }
 
+void add_file_to_use(const FileRow& row, Use& use) {
+  use.bytes += row.length();
+  use.locked += counts_as_locked(row.attributes.labels) ? 1 : 0;
+  use.plain += !row.posix.link && row.has_plain_bytes() ? 1 : 0;
+  use.links += row.posix.link ? 1 : 0;
+  use.unfinished += row.posix.writer != 0 ? 1 : 0;
+}
+
 Tables::Holding holding_of(const Use& use) { return {use.keys > 0, use.versions > 0}; }
 
 }  // namespace
@@ -92,9 +100,10 @@ void Tables::count_named(InodeId directory, const DentryRow& entry, int sign, bo
     ++amount.entries;
     amount.keys += implied(entry.id) ? 0 : 1;
   } else if (const auto row = file(entry.file())) {
-    amount.bytes = row->length();
+    add_file_to_use(*row, amount);
     if (row->unsealed()) note_unsealed(directory, entry, sign);
-    amount.locked = counts_as_locked(row->attributes.labels);
+    if (amount.unfinished > 0 && sign > 0) unfinished_[entry.file()] = directory;
+    if (amount.unfinished > 0 && sign < 0) unfinished_.erase(entry.file());
     if (amount.locked > 0)
       note_retention(retentions_, entry.file(), *row, sign > 0 ? directory : InodeId());
   }
@@ -143,9 +152,9 @@ Tables::UseScan Tables::scan_uses() const {
     if (entry.kind != EntryKind::kFile) continue;
     const auto row = file(entry.file());
     if (!row) continue;
-    use.bytes += row->length();
+    add_file_to_use(*row, use);
     if (row->unsealed()) out.unsealed[entry.file()] = id;
-    use.locked += counts_as_locked(row->attributes.labels);
+    if (row->posix.writer != 0) out.unfinished[entry.file()] = id;
     note_retention(out.retentions, entry.file(), *row, id);
   }
   out.steps += sum_upwards(out.uses);

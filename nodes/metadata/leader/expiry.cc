@@ -1,6 +1,7 @@
 #include "nodes/metadata/leader/expiry.h"
 
 #include "core/base/mutation.h"
+#include "core/namespace/rules/objects/unfinished_versions.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -117,7 +118,7 @@ Task<> Expiry::expire_leases(Term term) {
 Task<> Expiry::end_lingering(Term term) {
   std::map<metadata::FileHandle, Instant> seen;
   std::vector<metadata::FileHandle> due;
-  for (const metadata::FileHandle file : group_.state().tables().lingering()) {
+  for (const metadata::FileHandle file : metadata::files_awaiting_claims(group_.state().tables())) {
     const auto known = lingering_.find(file);
     const Instant since = known == lingering_.end() ? now() : known->second;
     seen.emplace_hint(seen.end(), file, since);

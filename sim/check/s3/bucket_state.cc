@@ -16,7 +16,7 @@ void add_version(const Version& version, Digest& digest) {
   digest.add(std::to_underlying(version.retention.mode)).add(ticks(version.retention.until));
   digest.add(version.legal_hold ? 1 : 0).add(version.marker ? 1 : 0);
   digest.add(ticks(version.made)).add(ticks(version.noncurrent_since));
-  digest.add(version.writers.size()).add(version.sses.to_ulong());
+  digest.add(version.writers.size()).add(version.unfinished ? 1 : 0).add(version.sses.to_ulong());
   version.bytes.add_to(digest);
 }
 
@@ -60,11 +60,22 @@ const Version& BucketState::add(const std::string& key, Version version, Instant
   const bool named = versioning == Versioning::kEnabled;
   version.id =
       named ? placeholder(version.marker ? 'm' : 'v', version.serial) : std::string(kNullId);
-  if (!state.versions.empty()) state.versions.front().noncurrent_since = now;
+  if (!state.versions.empty()) {
+    state.versions.front() = finished(std::move(state.versions.front()));
+    state.versions.front().noncurrent_since = now;
+  }
   erase(key, version.id);
   std::erase(state.ids, version.id);
   state.ids.push_back(version.id);
   return *state.versions.insert(state.versions.begin(), std::move(version));
+}
+
+Version BucketState::finished(Version version) const {
+  if (version.unfinished && version.retention.mode == LockMode::kNone &&
+      default_retention != LockMode::kNone)
+    version.retention = {default_retention, kDefaultRetentionEnds};
+  version.unfinished = false;
+  return version;
 }
 
 void BucketState::erase(const std::string& key, std::string_view id) {

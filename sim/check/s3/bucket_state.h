@@ -46,6 +46,7 @@ struct Version {
   std::vector<uint64_t> writers = {};  // that opened it for appends
   Instant made{};
   Instant noncurrent_since{};
+  bool unfinished = false;  // appends began it under a default retention
 };
 
 struct Part {
@@ -107,6 +108,8 @@ struct BucketState {
 
   // Makes `version` the latest, with the id that the state of versioning gives it.
   const Version& add(const std::string& key, Version version, Instant now);
+  // With the default retention that an unfinished version awaits.
+  Version finished(Version version) const;
   void erase(const std::string& key, std::string_view id);
   void erase_upload(const std::string& key, std::string_view id);
   // A delete without a version id, in a bucket without versioning. An empty object whose key ends

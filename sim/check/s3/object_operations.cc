@@ -49,7 +49,9 @@ Version Evaluation::requested_object() {
 
 void Evaluation::store(Version object) {
   check_write_conditions();
-  // A version that is being appended to cannot be locked.
+  // A version that is being appended to gets its retention when it is finished.
+  object.unfinished =
+      request_.verb == Verb::kOpenAppend && before_.default_retention != LockMode::kNone;
   if (request_.verb != Verb::kOpenAppend && object.retention.mode == LockMode::kNone &&
       before_.default_retention != LockMode::kNone)
     object.retention = {before_.default_retention, kDefaultRetentionEnds};
@@ -159,7 +161,7 @@ void Evaluation::remove() {
     return;
   }
   if (version == nullptr) return;
-  check_unlocked(*version, request_.bypass && bypass == Right::kYes);
+  check_unlocked(before_.finished(*version), request_.bypass && bypass == Right::kYes);
   answer_.marker = version->marker;
   answer_.id = version->id;
   after_.erase(key, request_.id);

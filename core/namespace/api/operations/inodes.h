@@ -282,6 +282,7 @@ struct LockFile {
 };
 
 // The leader has seen these removed files for so long that any mount has claimed those it has open.
+// Unfinished versions among the files, which no mount has claimed either, are finished.
 struct EndLingering {
   std::vector<FileHandle> files;
 

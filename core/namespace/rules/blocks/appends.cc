@@ -14,8 +14,10 @@
 #include "core/namespace/rules/objects/locks.h"
 #include "core/namespace/rules/objects/native.h"
 #include "core/namespace/rules/objects/object_names.h"
+#include "core/namespace/rules/objects/unfinished_versions.h"
 #include "core/namespace/rules/objects/versions.h"
 #include "core/namespace/rules/posix/hard_links.h"
+#include "core/namespace/rules/tree/admission.h"
 #include "core/namespace/rules/tree/files.h"
 #include "core/namespace/rules/tree/layouts.h"
 #include "core/namespace/rules/tree/permissions.h"
@@ -461,6 +463,10 @@ Response apply(Tables& tables, const EntryContext& entry, const OpenAppend& oper
   TRY_VOID(check_plain_appends(target.place.layout, row, operation.path));
   if (row.unsealed()) return open_already(tables, target, operation.path);
   TRY_VOID(check_may_grow(tables, target));
+  // The block is made for this storage policy. The row goes on naming that of its weakest block.
+  const placement::Policy weakest = row.policy;
+  if (tables.has_admission() && !row.pack && !operation.policy)
+    row.policy = layout_of_new_bytes(tables, target.place.parent(), row, false).policy;
   const Slot slot = target.made ? tables.slot_of_name(target.place.parent(), target.place.name)
                                 : slot_of(target.file.file);
   const uint64_t seed = uint64_t{slot.value} << kCounterBits | tables.slot(slot).next_block;
@@ -479,9 +485,11 @@ Response apply(Tables& tables, const EntryContext& entry, const OpenAppend& oper
   forget_content(tables, row);
   row.modified = entry.wall;
   row.posix.changed.reset();
-  row.posix.writer = 0;
+  if (target.key || target.change || row.posix.writer != 0)
+    row.posix.writer = writer_of_appends(tables, target.place.parent());
   BlockRow block = new_block(tables, row, servers);
   block.append->file = target.file;
+  if (!row.extents.empty()) row.policy = weakest;
   const BlockId id = tables.new_block(slot);
   row.extents.push_back({.file_offset = row.length(), .length = 0, .block = id, .block_offset = 0});
   tables.put(id, block);

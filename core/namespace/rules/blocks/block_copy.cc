@@ -9,6 +9,7 @@
 #include "core/namespace/rules/blocks/garbage.h"
 #include "core/namespace/rules/blocks/packs.h"
 #include "core/namespace/rules/posix/spans.h"
+#include "core/namespace/rules/tree/admission.h"
 #include "core/namespace/rules/tree/pins.h"
 
 namespace dogfs::metadata {
@@ -75,6 +76,7 @@ BlockCopy::Copied BlockCopy::finish(InodeId home, std::string_view name) {
   FileRow row = row_;
   detach_copy(tables_, row);
   row.modified = entry_.wall;
+  row.policy = weakest_policy(tables_, row.policy, extents());
   const FileHandle file = share(home, name, row);
   return {file, std::move(row)};
 }

@@ -9,6 +9,7 @@
 
 #include <cstddef>
 #include <optional>
+#include <span>
 #include <string_view>
 
 #include "core/namespace/api/commands.h"
@@ -38,6 +39,12 @@ class BlockCopy {
   };
   // If is_last_step().
   Copied finish(InodeId home, std::string_view name);
+
+  // The extents that this step shares; none if they exceed limits::kSharedPerEntry.
+  std::span<const Extent> extents() const {
+    if (end_ - begin_ > limits::kSharedPerEntry) return {};
+    return std::span(row_.extents).subspan(begin_, end_ - begin_);
+  }
 
  private:
   FileHandle share(InodeId home, std::string_view name, const FileRow& copy);

@@ -11,11 +11,13 @@
 #include "core/namespace/rules/blocks/garbage.h"
 #include "core/namespace/rules/blocks/known_blocks.h"
 #include "core/namespace/rules/encryption/encrypted_files.h"
-#include "core/namespace/rules/posix/payload.h"
+#include "core/namespace/rules/posix/inodes.h"
+#include "core/namespace/rules/tree/admission.h"
 #include "core/namespace/rules/tree/destination.h"
 #include "core/namespace/rules/tree/layouts.h"
 #include "core/namespace/rules/tree/permissions.h"
 #include "core/namespace/rules/tree/pins.h"
+#include "core/namespace/store/hidden_names.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -56,6 +58,47 @@ void give_back(Tables& tables, const EntryContext& entry, FileHandle file, FileR
   const std::vector<Extent> dropped(first, row.extents.end());
   row.extents.resize(kept);
   release_extents(tables, entry, file.file, dropped, ReferredBlocks(row.extents), Waste::kUnread);
+}
+
+// --- Start ---
+
+UploadStarted open_upload(Tables& tables, const EntryContext& entry, FileHandle file,
+                          const LayoutInForce& layout) {
+  FileRow row{.state = FileState::kUpload,
+              .policy = {},
+              .modified = entry.wall,
+              .client = entry.client,
+              .epoch = Epoch(1),
+              .extents = {},
+              .content = {}};
+  set_layout(tables, row, layout);
+  tables.put(file, row);
+  return UploadStarted{.file = file,
+                       .epoch = row.epoch,
+                       .policy = layout.policy,
+                       .block_bytes = layout.block_bytes,
+                       .cell_bytes = layout.cell_bytes,
+                       .content_mode = layout.content_mode};
+}
+
+// For StartUpload::for_file.
+Response start_payload(Tables& tables, const EntryContext& entry, const InodeName& name) {
+  TRY(found, find_open_file(tables, entry.asker, name));
+  if (found.standing == FoundFile::Standing::kGone)
+    return fail(Code::kNotFound, "file {} was removed or replaced", name.file.file);
+  TRY_VOID(check_open_access(entry.asker, found.row, Access::kWrite, name.opening.path));
+  const InodeId directory = tables.has_admission() ? found.name.directory : InodeId();
+  const LayoutInForce layout = layout_of_new_bytes(tables, directory, found.row, true);
+  // The home of an upload decides whose blocks it may share, and the file may have left its home.
+  const bool has_moved = layout.content_mode != ContentMode::kNone && directory != name.file.home;
+  const Slot slot = slot_of(has_moved ? directory : name.file.file);
+  if (!has_room_for_lease(tables, LeaseKind::kUpload) || !tables.has_inodes(slot))
+    return fail(Code::kUnavailable, "too many files are being written or held; try again later");
+  TRY_VOID(placement::check_fits(tables.map(), layout.policy));
+  return open_upload(tables, entry,
+                     has_moved ? tables.new_file(directory, visible_name(found.name.name))
+                               : FileHandle{name.file.home, tables.new_inode(slot)},
+                     layout);
 }
 
 // --- Allocation ---
@@ -250,21 +293,7 @@ Response apply(Tables& tables, const EntryContext& entry, const StartUpload& ope
                                           .cell_bytes = operation.cell_bytes}));
   TRY_VOID(placement::check_fits(tables.map(), layout.policy));
   const FileHandle file = tables.new_file(to.home(), to.name());
-  FileRow row{.state = FileState::kUpload,
-              .policy = {},
-              .modified = entry.wall,
-              .client = entry.client,
-              .epoch = Epoch(1),
-              .extents = {},
-              .content = {}};
-  set_layout(tables, row, layout);
-  tables.put(file, row);
-  return UploadStarted{.file = file,
-                       .epoch = row.epoch,
-                       .policy = layout.policy,
-                       .block_bytes = layout.block_bytes,
-                       .cell_bytes = layout.cell_bytes,
-                       .content_mode = layout.content_mode};
+  return open_upload(tables, entry, file, layout);
 }
 
 Response apply(Tables& tables, const EntryContext& entry, const AllocateBlocks& operation) {

@@ -8,6 +8,7 @@
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/objects/key_place.h"
 #include "core/namespace/rules/objects/request_checks.h"
+#include "core/namespace/rules/tree/trash.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -22,11 +23,6 @@ Protection protection_of(const FileRow& row) {
   return row.segments.front().key.by_customer() ? Protection::kCustomer : Protection::kRing;
 }
 
-bool has_plain_bytes(const FileRow& row) {
-  if (row.posix.type != FileType::kRegular) return false;  // a link's target counts as a name
-  return row.segments.empty() && (row.data_bytes() > 0 || row.unsealed());
-}
-
 // Whether both paths have their encryption from the same directory. The trash inherits the
 // encryption of the root, wherever its files came from.
 bool stays_in_encrypted_directory(const Tables& tables, const Rename& operation,
@@ -34,9 +30,18 @@ bool stays_in_encrypted_directory(const Tables& tables, const Rename& operation,
   const std::string_view root = directory_at_level(operation.to, to.layout.from.encryption_key);
   if (!operation.from.starts_with("/.trash/"))
     return root == directory_at_level(operation.from, from.layout.from.encryption_key);
-  const std::string_view entry = directory_at_level(operation.from, 3);
-  const auto removed = resolve(tables, entry)->entry->removed;
-  return removed && removed->path + operation.from.substr(entry.size()) == operation.to;
+  return returns_from_trash(tables, operation);
+}
+
+// A hard link may lead to a plain file outside the tree.
+Result<> check_tree_is_encrypted(const Tables& tables, InodeId tree, std::string_view path) {
+  if (!tables.has_admission() || tables.layout(tree).encryption_key == "") return {};
+  const Use use = tables.use(tree);
+  if (use.plain == 0 && use.links == 0) return {};
+  return fail(Code::kPrecondition,
+              "the files in {} {} an encrypted directory; get them, and put them there",
+              shown(path),
+              use.plain > 0 ? "would stay unencrypted in" : "have hard links, which cannot enter");
 }
 
 // The moved tree would take the place of an empty directory, and end its encryption.
@@ -90,7 +95,7 @@ Result<PutBytes> bytes_of_put(const Tables& tables, const LayoutInForce& layout,
 
 Result<> check_encrypted_for(const LayoutInForce& layout, const FileRow& row,
                              std::string_view path) {
-  if (layout.encryption_key.empty() || !has_plain_bytes(row) || MUTANT("M252")) return {};
+  if (layout.encryption_key.empty() || !row.has_plain_bytes() || MUTANT("M252")) return {};
   return plain_file_refused(path);
 }
 
@@ -102,6 +107,8 @@ Result<> check_encrypted_move(const Tables& tables, const Rename& operation, con
   if (to.layout.encryption_key.empty()) return {};
   if (strict && stays_in_encrypted_directory(tables, operation, from, to)) return {};
   const DentryRow& moved = *from.entry;
+  if (moved.kind == EntryKind::kDirectory)
+    TRY_VOID(check_tree_is_encrypted(tables, moved.id, operation.from));
   if (!from.layout.encryption_key.empty() &&
       (!strict || moved.kind == EntryKind::kDirectory || MUTANT("M387")))
     return {};

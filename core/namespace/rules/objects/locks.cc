@@ -102,6 +102,13 @@ Result<> check_unlocked(const Tables& tables, const EntryContext& entry,
                         const std::optional<DentryRow>& target, std::string_view path,
                         bool bypass) {
   if (!target || !locks_hold(tables)) return {};
+  if (tables.has_admission() && target->kind == EntryKind::kDirectory &&
+      tables.bucket(target->id).retention != RetentionMode::kNone &&
+      tables.use(target->id).unfinished > 0)
+    return fail(
+        Code::kDenied,
+        "{} holds locked files, whose retentions begin when they are closed, replaced or removed",
+        shown(path));
   if (!tables.any_lock()) return {};
   if (target->kind == EntryKind::kDirectory) {
     const uint64_t locked = tables.use(target->id).locked;

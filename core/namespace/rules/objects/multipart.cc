@@ -85,6 +85,10 @@ Result<std::optional<JoinedParts>> join_parts(const Tables& tables, const EntryC
         part.posix.is_linked() || part.posix.claims > 0 || !part.posix.held.empty())
       return fail(Code::kInvalid, "part {} was changed outside S3; send it again", named.number);
     TRY_VOID(join_segments(out.row, part));
+    // The directory's storage policy may have changed since the part was stored.
+    if (tables.has_admission() && !part.extents.empty() &&
+        (out.row.extents.empty() || part.policy.is_weaker_than(out.row.policy)))
+      out.row.policy = part.policy;
     for (Extent extent : part.extents) {
       extent.file_offset = out.row.stored_length();
       out.row.extents.push_back(extent);

@@ -6,8 +6,10 @@
 #include "core/namespace/rules/legacy/legacy.h"
 #include "core/namespace/rules/objects/locks.h"
 #include "core/namespace/rules/objects/object_names.h"
+#include "core/namespace/rules/objects/unfinished_versions.h"
 #include "core/namespace/rules/objects/versions.h"
 #include "core/namespace/rules/posix/hard_links.h"
+#include "core/namespace/rules/tree/admission.h"
 #include "core/namespace/rules/tree/files.h"
 #include "core/namespace/rules/tree/quota.h"
 #include "core/namespace/store/hidden_names.h"
@@ -89,6 +91,8 @@ Response remove_file(Tables& tables, const EntryContext& entry, const Remove& op
                      const Resolved& target, KeyPlace& place) {
   if (operation.forever && operation.version && !operation.keep) {
     TRY_VOID(check_unlocked(tables, entry, target.entry, operation.path));
+    TRY_VOID(check_not_awaiting_retention(
+        tables, place.bucket(), *tables.file(target.entry->file()), operation.path, false));
     move_old_versions(tables, entry, place);
     remove_version(tables, entry, place, *History(tables, place).current());
     return Done{};
@@ -126,7 +130,7 @@ Response move_file(Tables& tables, const EntryContext& entry, const Rename& oper
   TRY_VOID(check_move_quota(tables, from, to, kept, lost));
 
   if (source) {
-    moved = take_original(tables, *source);
+    moved = take_original(tables, entry, *source);
     add_delete_marker(tables, entry, *source);
   } else {
     tables.erase_dentry(from.parent(), from.name);
@@ -134,6 +138,8 @@ Response move_file(Tables& tables, const EntryContext& entry, const Rename& oper
   drop_foreign_acl(operation.from, operation.to, moved.row);
   forget_upload(operation.from, moved.row);
   moved.lockable = !moved.row.unsealed();
+  if (tables.has_admission())
+    moved.row.posix.writer = moved.lockable ? 0 : writer_of_appends(tables, to.parent());
   if (target) {
     add_version(tables, entry, *target, std::move(moved));
   } else {
@@ -233,6 +239,9 @@ Result<ChangedFile> ChangedFile::find(const Tables& tables, const EntryContext& 
   out.directory_ = target.parent();
   out.name_ = target.name;
   if (!out.place_) {
+    if (tables.has_admission() && tables.serves_mounts())
+      if (const auto row = tables.file(target.entry->file()); is_frozen_by_links(tables, *row))
+        TRY_VOID(check_ordinary_file(*row, path, "changed while a bucket keeps its versions"));
     TRY_VOID(check_unlocked(tables, entry, target.entry, path));
     return out;
   }
@@ -247,7 +256,7 @@ Result<ChangedFile> ChangedFile::find(const Tables& tables, const EntryContext& 
 void ChangedFile::begin_version(Tables& tables, const EntryContext& entry, FileRow& row,
                                 bool lockable) {
   if (!place_) return;
-  NewVersion version = take_original(tables, *place_);
+  NewVersion version = take_original(tables, entry, *place_);
   version.lockable = lockable;
   const FileHandle file = version.file;
   add_version(tables, entry, *place_, std::move(version));
@@ -268,7 +277,7 @@ void ChangedFile::begin_version_as_copy(Tables& tables, const EntryContext& entr
 
 void ChangedFile::unlink(Tables& tables, const EntryContext& entry) {
   if (!place_) return tables.erase_dentry(directory_, name_);
-  take_original(tables, *place_);
+  take_original(tables, entry, *place_);
   add_delete_marker(tables, entry, *place_);
 }
 

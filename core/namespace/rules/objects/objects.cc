@@ -12,8 +12,10 @@
 #include "core/namespace/rules/objects/buckets.h"
 #include "core/namespace/rules/objects/locks.h"
 #include "core/namespace/rules/objects/request_checks.h"
+#include "core/namespace/rules/objects/unfinished_versions.h"
 #include "core/namespace/rules/objects/versions.h"
 #include "core/namespace/rules/posix/hard_links.h"
+#include "core/namespace/rules/tree/admission.h"
 #include "core/namespace/rules/tree/destination.h"
 #include "core/namespace/rules/tree/quota.h"
 #include "core/namespace/rules/tree/trash.h"
@@ -58,6 +60,8 @@ Response delete_version(Tables& tables, const EntryContext& entry, const DeleteO
   if (!version.is_directory() && !MUTANT("M181"))
     TRY_VOID(check_unlocked(tables, entry, version.dentry, operation.name.key,
                             operation.bypass_governance));
+  TRY_VOID(check_not_awaiting_retention(tables, found.place.bucket(), version.row,
+                                        operation.name.key, operation.bypass_governance));
   remove_version(tables, entry, found.place, version);
   prune(tables, found.place);
   return ObjectChanged{.version = version.id(), .delete_marker = version.is_marker()};
@@ -173,15 +177,19 @@ Response apply(Tables& tables, const EntryContext& entry, const CopyObject& oper
   const std::optional<ObjectWrite> write = operation.to;
   TRY(to, Destination::find(tables, entry, {}, no_keep, write));
   if (auto refusal = to.refusal()) return *std::move(refusal);
-  TRY_VOID(check_encrypted_for(to.layout(), version.row, operation.from.key));
+  BlockCopy blocks(tables, entry, version.dentry.file(), version.row, operation.steps);
+  // Like a rename, a move keeps its blocks, however weak they are.
+  TRY_VOID(operation.move ? check_encrypted_for(to.layout(), version.row, operation.from.key)
+                          : admit_shared(tables, to.layout(), version.row, blocks.extents(),
+                                         operation.from.key));
   InodeAttributes asked = version.row.attributes;
   asked.labels = labels_of_copy(operation.labels, version);
-  TRY(attributes, to.attributes(tables, entry, std::move(asked)));
+  using enum Destination::Origin;
+  TRY(attributes, to.attributes(tables, entry, std::move(asked), operation.move ? kOwn : kSource));
   TRY(leaves, operation.move ? check_move(tables, entry, operation, source) : InodeId());
   TRY_VOID(to.check_growth(tables, entry, version.row.length(), leaves));
   if (!operation.steps && tables.bounds_object_copies())
     TRY_VOID(check_shared_at_once(version.row.extents.size()));
-  BlockCopy blocks(tables, entry, version.dentry.file(), version.row, operation.steps);
   if (!blocks.is_last_step()) {
     TRY_VOID(to.check_room(tables));
     return blocks.take_step(to.home(), to.name());
@@ -189,6 +197,7 @@ Response apply(Tables& tables, const EntryContext& entry, const CopyObject& oper
   TRY_VOID(to.prepare(tables, entry));
   BlockCopy::Copied copy = blocks.finish(to.home(), to.name());
   copy.row.attributes = std::move(attributes);
+  raise_policy(tables, to.layout().policy, copy.row);
   Reply reply = to.link(tables, entry, copy.file, std::move(copy.row));
   if (!operation.move) return reply;
   KeyPlace from = place_of(tables, source.place.bucket(), source.place.names);

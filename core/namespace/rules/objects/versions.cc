@@ -8,6 +8,7 @@
 #include "core/namespace/rules/legacy/legacy.h"
 #include "core/namespace/rules/objects/locks.h"
 #include "core/namespace/rules/objects/object_names.h"
+#include "core/namespace/rules/objects/unfinished_versions.h"
 #include "core/namespace/rules/posix/spans.h"
 #include "core/namespace/rules/tree/files.h"
 #include "core/namespace/rules/tree/layouts.h"
@@ -84,6 +85,20 @@ std::string unused_id(const Tables& tables, const EntryContext& entry, const His
   return id_of_sequence(sequence);
 }
 
+// A copy takes the version's name, so that no other name of the file leads to the version.
+void separate_from_links(Tables& tables, const EntryContext& entry, Version& version) {
+  // Mutant M3003: a noncurrent version stays a hard link, and changes with its file.
+  if (!tables.has_admission() || !version.row.posix.is_linked() || MUTANT("M3003")) return;
+  NewVersion copy = share_bytes(tables, version.followed(tables), version.directory, version.name);
+  set_label(copy.row.attributes.labels, LabelKind::kHeader, kEtagLabel, version.etag());
+  const FileHandle linked = version.dentry.file();
+  version.dentry = name_of_file(copy.file);
+  version.row = std::move(copy.row);
+  tables.put(copy.file, version.row);
+  tables.put(version.directory, version.name, version.dentry);
+  drop_file(tables, entry, slot_of(version.directory), linked);
+}
+
 // Makes room for a new latest version, and gives its id. Empty: the bucket never kept versions.
 std::string retire_latest(Tables& tables, const EntryContext& entry, KeyPlace& place,
                           std::string id) {
@@ -103,7 +118,9 @@ std::string retire_latest(Tables& tables, const EntryContext& entry, KeyPlace& p
     latest = history.latest();
   }
   if (latest && latest->is_current() && stays(place, *latest, id)) {
-    const Version file = as_file(tables, place, *std::move(latest));
+    Version file = as_file(tables, place, *std::move(latest));
+    separate_from_links(tables, entry, file);
+    finish_version(tables, entry, file.directory, file.dentry.file(), file.row);
     unlink_current(tables, place, file);
     add_noncurrent(tables, entry, place, file);
   } else if (latest && !latest->is_current()) {
@@ -208,8 +225,9 @@ NewVersion share_bytes(Tables& tables, const Version& source, InodeId home, std:
   return out;
 }
 
-NewVersion take_original(Tables& tables, const KeyPlace& place) {
-  const Version current = *History(tables, place).current();
+NewVersion take_original(Tables& tables, const EntryContext& entry, const KeyPlace& place) {
+  Version current = *History(tables, place).current();
+  finish_version(tables, entry, current.directory, current.dentry.file(), current.row);
   const NewVersion copy = share_bytes(tables, current, current.directory, current.name);
   tables.erase_dentry(current.directory, current.name);
   tables.put(copy.file, copy.row);

@@ -6,6 +6,7 @@
 #include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/rules/blocks/garbage.h"
+#include "core/namespace/rules/objects/unfinished_versions.h"
 #include "core/namespace/rules/posix/inodes.h"
 #include "core/namespace/rules/tree/pins.h"
 
@@ -158,6 +159,7 @@ Response apply(Tables& tables, const EntryContext& entry, const LockFile& operat
 
 Response apply(Tables& tables, const EntryContext& entry, const EndLingering& operation) {
   for (const FileHandle file : operation.files) {
+    finish_if_abandoned(tables, entry, file);
     // The group may have been split since its leader proposed this.
     auto row = tables.owns(file.file) ? tables.file(file) : std::nullopt;
     if (!row || !row->posix.lingers) continue;

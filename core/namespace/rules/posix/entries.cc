@@ -7,6 +7,7 @@
 #include "core/namespace/rules/posix/directory_times.h"
 #include "core/namespace/rules/posix/hard_links.h"
 #include "core/namespace/rules/posix/inodes.h"
+#include "core/namespace/rules/tree/admission.h"
 #include "core/namespace/rules/tree/destination.h"
 #include "core/namespace/rules/tree/directories.h"
 #include "core/namespace/rules/tree/trash.h"
@@ -68,7 +69,7 @@ Result<InodeChanged> create_entry(Tables& tables, const EntryContext& entry,
 
   const std::optional<Keep> no_keep;
   TRY(to, Destination::find(tables, entry, {.path = operation.path}, no_keep, {}));
-  TRY(attributes, to.attributes(tables, entry, std::move(asked)));
+  TRY(attributes, to.attributes(tables, entry, std::move(asked), Destination::Origin::kOwn));
   TRY_VOID(to.check_room(tables));
   TRY_VOID(to.check_growth(tables, entry, operation.target.size()));
   TRY_VOID(to.prepare(tables, entry));
@@ -93,7 +94,7 @@ Obstacle obstacle_to_link(const Tables& tables, const EntryContext& entry,
     return Obstacle::kMissing;
   if (versioned_place(tables, operation.path) || counts_as_locked(linked.row.attributes.labels))
     return Obstacle::kNotPermitted;
-  if (!may_share_file(tables, path, linked.place, operation.path, place))
+  if (!admits_link(tables, path, linked.place, operation.path, place))
     return Obstacle::kCrossDevice;
   // As with protected_hardlinks of Linux: nobody pins a file that they could not change.
   for (const Access access : {Access::kRead, Access::kWrite})

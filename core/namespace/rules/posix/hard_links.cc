@@ -6,16 +6,6 @@
 #include "core/namespace/rules/objects/key_place.h"
 
 namespace dogfs::metadata {
-namespace {
-
-// Empty outside buckets.
-std::string_view bucket_of_path(std::string_view path) {
-  const size_t end = path.find('/', 1);
-  const std::string_view top = path.substr(1, end - 1);
-  return end != std::string_view::npos && may_be_bucket(top) ? top : std::string_view();
-}
-
-}  // namespace
 
 void follow_link(const Tables& tables, Resolved& place) {
   if (!tables.serves_mounts() || !place.entry || place.entry->kind != EntryKind::kFile) return;
@@ -54,13 +44,6 @@ bool is_same_file(const Tables& tables, const DentryRow& one, const DentryRow& o
   return one.kind == EntryKind::kFile && other.kind == EntryKind::kFile &&
          tables.file(one.file())->identity(one.file()) ==
              tables.file(other.file())->identity(other.file());
-}
-
-bool may_share_file(const Tables& tables, std::string_view one_path, const Resolved& one,
-                    std::string_view other_path, const Resolved& other) {
-  return bucket_of_path(one_path) == bucket_of_path(other_path) &&
-         one.layout.encryption_key == other.layout.encryption_key &&
-         !versioned_place(tables, one_path) && !versioned_place(tables, other_path);
 }
 
 Result<> check_ordinary_file(const FileRow& row, std::string_view path, std::string_view action) {

@@ -18,11 +18,6 @@ bool survives_by_link(Tables& tables, const EntryContext& entry, FileHandle file
 // Whether both entries are names of one file.
 bool is_same_file(const Tables& tables, const DentryRow& one, const DentryRow& other);
 
-// The names of a file stay in one bucket, under one key of encryption, and where no versions are
-// kept. Whether a name of a file may be at both paths.
-bool may_share_file(const Tables& tables, std::string_view one_path, const Resolved& one,
-                    std::string_view other_path, const Resolved& other);
-
 // kPrecondition, naming what cannot be done, for a file that has several names or is no regular
 // file.
 Result<> check_ordinary_file(const FileRow& row, std::string_view path, std::string_view action);

@@ -1,8 +1,10 @@
 #include "core/namespace/rules/posix/inodes.h"
 
 #include "core/namespace/rules/encryption/encrypted_files.h"
+#include "core/namespace/rules/objects/unfinished_versions.h"
 #include "core/namespace/rules/posix/hard_links.h"
 #include "core/namespace/rules/posix/spans.h"
+#include "core/namespace/rules/tree/admission.h"
 #include "core/namespace/store/trash_names.h"
 
 namespace dogfs::metadata {
@@ -86,7 +88,7 @@ InodeStatus status_of(FileHandle file, const FileRow& row) {
   out.changes = row.changes;
   out.contents = contents_at(out.file.file, row.cuts);
   out.appending = row.unsealed();
-  out.awaits_close = posix.writer != 0 && !was_rewritten(row);
+  out.awaits_close = posix.writer != 0 && posix.writer != kAppendWriter && !was_rewritten(row);
   return out;
 }
 
@@ -115,18 +117,19 @@ std::vector<InodeId> directories_from(const Tables& tables, InodeId directory) {
   return out;
 }
 
-WriteLayout write_layout(const Tables& tables, InodeId directory, const FileRow* row) {
-  WriteLayout out{.policy = row != nullptr ? row->policy : tables.settings().settings.policy};
-  std::optional<std::string> key;
-  bool has_policy = row != nullptr;
-  for (const InodeId above : directories_from(tables, directory)) {
-    if (!tables.parent(above) && !tables.directory(above)) break;
-    const Layout& layout = tables.layout(above);
-    if (!key) key = layout.encryption_key;
-    if (layout.policy && !std::exchange(has_policy, true)) out.policy = *layout.policy;
+BucketSettings bucket_above(const Tables& tables, InodeId directory) {
+  const std::vector<InodeId> above = directories_from(tables, directory);
+  return above.size() > 1 ? tables.bucket(above[above.size() - 2]) : BucketSettings();
+}
+
+WriteLayout write_layout(const Tables& tables, InodeId directory, const FileRow* row,
+                         bool all_names) {
+  const LayoutInForce layout = row != nullptr
+                                   ? layout_of_new_bytes(tables, directory, *row, all_names)
+                                   : layout_in(tables, directory);
+  WriteLayout out{.policy = layout.policy, .key_name = layout.encryption_key};
+  for (const InodeId above : directories_from(tables, directory))
     out.has_quota = out.has_quota || tables.quotas().contains(above);
-  }
-  out.key_name = key.value_or("");
   if (out.key_name.empty() && row != nullptr)
     out.key_name = encryption_of(tables, *row).value_or(FileEncryption()).key_name;
   return out;

@@ -54,10 +54,13 @@ InodeStatus status_of(FileHandle file, const FileRow& row);
 // Without `exact`, times that lie in another group are left out.
 InodeStatus status_of(const Tables& tables, InodeId directory, bool exact = false);
 // `directory` may be gone; `row` is null for the files of a directory.
-WriteLayout write_layout(const Tables& tables, InodeId directory, const FileRow* row);
+WriteLayout write_layout(const Tables& tables, InodeId directory, const FileRow* row,
+                         bool all_names = false);
 
 // The directory itself, and those above it.
 std::vector<InodeId> directories_from(const Tables& tables, InodeId directory);
+// The settings of the bucket that is or holds the directory; the defaults outside buckets.
+BucketSettings bucket_above(const Tables& tables, InodeId directory);
 
 InodeChanged obstructed(Obstacle obstacle, std::string detail = {});
 // Runs an operation of a mount, if mounts are enabled. A full quota becomes Obstacle::kQuota.

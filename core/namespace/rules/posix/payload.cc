@@ -1,10 +1,12 @@
 #include "core/namespace/rules/posix/payload.h"
 
+#include "core/base/mutant.h"
 #include "core/namespace/rules/blocks/garbage.h"
 #include "core/namespace/rules/blocks/packs.h"
 #include "core/namespace/rules/blocks/uploads.h"
 #include "core/namespace/rules/encryption/encrypted_files.h"
 #include "core/namespace/rules/posix/inodes.h"
+#include "core/namespace/rules/tree/admission.h"
 #include "core/namespace/rules/tree/layouts.h"
 #include "core/namespace/rules/tree/pins.h"
 
@@ -44,11 +46,11 @@ Result<Payload> Payload::find(const Tables& tables, const EntryContext& entry,
   const bool needs_key = !layout.key_name.empty();
   if (bytes == 0) return out;
   if (change.copied) {
-    TRY_VOID(out.find_copied(tables, entry, needs_key));
+    TRY_VOID(out.find_copied(tables, entry, layout));
   } else if (needs_key && !operation.key) {
     out.obstacle_ = Obstacle::kNeedsKey;
   } else {
-    TRY_VOID(out.find_stored(tables, entry, operation, row));
+    TRY_VOID(out.find_stored(tables, entry, operation, row, layout));
     if (out.obstacle_ == Obstacle::kNone && length_of(out.stretches_) != bytes)
       return fail(Code::kInvalid, "the ranges of a write have {} bytes, and its payload has {}",
                   bytes, length_of(out.stretches_));
@@ -57,16 +59,19 @@ Result<Payload> Payload::find(const Tables& tables, const EntryContext& entry,
 }
 
 Result<> Payload::find_stored(const Tables& tables, const EntryContext& entry,
-                              const WriteInode& operation, const FileRow& row) {
+                              const WriteInode& operation, const FileRow& row,
+                              const WriteLayout& layout) {
   FileRow stored{.content = change_.content};
   if (const auto& packed = change_.packed) {
     if (packed->length == 0 || packed->length > limits::kPackedBytesMax)
       return fail(Code::kInvalid, "{} bytes cannot be packed", packed->length);
-    if (!check_packed(tables, *packed, row.policy)) obstacle_ = Obstacle::kNeedsBlocks;
+    if (!check_packed(tables, *packed, layout.policy)) obstacle_ = Obstacle::kNeedsBlocks;
     stored.extents = {{0, packed->length, packed->block, packed->block_offset}};
   } else if (change_.upload) {
     TRY(upload, held_upload(tables, entry, *change_.upload, Epoch(1)));
     uploaded_ = upload.extents;
+    if (tables.has_admission() && upload.policy.is_weaker_than(layout.policy))
+      obstacle_ = Obstacle::kNeedsBlocks;
     TRY(committed, committed_extents(tables, upload));
     stored.extents = std::move(committed);
   } else {
@@ -83,7 +88,9 @@ Result<> Payload::find_stored(const Tables& tables, const EntryContext& entry,
   return {};
 }
 
-Result<> Payload::find_copied(const Tables& tables, const EntryContext& entry, bool needs_key) {
+Result<> Payload::find_copied(const Tables& tables, const EntryContext& entry,
+                              const WriteLayout& layout) {
+  const bool needs_key = !layout.key_name.empty();
   const InodeName& name = change_.copied->source;
   TRY(source, find_open_file(tables, entry.asker, name));
   if (source.is_stale() || source.row.unsealed()) {
@@ -102,6 +109,9 @@ Result<> Payload::find_copied(const Tables& tables, const EntryContext& entry, b
                                          : needs_key && part.piece.has_bytes();
     // Inline bytes would make the rows of a large file large.
     if (unfit || !part.content.empty()) obstacle_ = Obstacle::kCrossDevice;
+    // Mutant M3001: a copied range shares blocks that are weaker than its directory.
+    if (weakest_policy(tables, layout.policy, part.extents) != layout.policy && !MUTANT("M3001"))
+      obstacle_ = Obstacle::kCrossDevice;
     weight += part.weight();
     stretches_.push_back(std::move(part));
     holders_.push_back(holder);
@@ -121,32 +131,6 @@ void Payload::take(Tables& tables, BlockTransfer& blocks) const {
   if (!change_.upload) return;
   blocks.had(*change_.upload, uploaded_);
   tables.erase_file(*change_.upload);
-}
-
-Response start_payload(Tables& tables, const EntryContext& entry, const InodeName& name) {
-  TRY(found, find_open_file(tables, entry.asker, name));
-  if (found.standing == FoundFile::Standing::kGone)
-    return fail(Code::kNotFound, "file {} was removed or replaced", name.file.file);
-  const FileRow& file = found.row;
-  TRY_VOID(check_open_access(entry.asker, file, Access::kWrite, name.opening.path));
-  const Slot slot = slot_of(name.file.file);
-  if (!has_room_for_lease(tables, LeaseKind::kUpload) || !tables.has_inodes(slot))
-    return fail(Code::kUnavailable, "too many files are being written or held; try again later");
-  TRY_VOID(placement::check_fits(tables.map(), file.policy));
-  const FileHandle upload{name.file.home, tables.new_inode(slot)};
-  const FileRow row{.state = FileState::kUpload,
-                    .policy = file.policy,
-                    .modified = entry.wall,
-                    .client = entry.client,
-                    .epoch = Epoch(1),
-                    .block_bytes = file.block_bytes,
-                    .cell_bytes = file.cell_bytes};
-  tables.put(upload, row);
-  return UploadStarted{.file = upload,
-                       .epoch = row.epoch,
-                       .policy = row.policy,
-                       .block_bytes = block_bytes_of(tables, row),
-                       .cell_bytes = cell_bytes_of(tables, row.cell_bytes)};
 }
 
 }  // namespace dogfs::metadata

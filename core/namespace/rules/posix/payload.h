@@ -27,8 +27,8 @@ class Payload {
   explicit Payload(const ContentChange& change) : change_(change), ranges_(change.ranges) {}
 
   Result<> find_stored(const Tables& tables, const EntryContext& entry, const WriteInode& operation,
-                       const FileRow& row);
-  Result<> find_copied(const Tables& tables, const EntryContext& entry, bool needs_key);
+                       const FileRow& row, const WriteLayout& layout);
+  Result<> find_copied(const Tables& tables, const EntryContext& entry, const WriteLayout& layout);
 
   const ContentChange& change_;
   Obstacle obstacle_ = Obstacle::kNone;
@@ -37,8 +37,5 @@ class Payload {
   std::vector<FileHandle> holders_;  // of the stretches of a copy
   std::vector<Extent> uploaded_;
 };
-
-// For StartUpload::for_file.
-Response start_payload(Tables& tables, const EntryContext& entry, const InodeName& name);
 
 }  // namespace dogfs::metadata

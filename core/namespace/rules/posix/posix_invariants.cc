@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/namespace/rules/objects/unfinished_versions.h"
 #include "core/namespace/rules/posix/claims.h"
 #include "core/namespace/rules/posix/stretches.h"
 
@@ -107,7 +108,9 @@ bool agrees_with_span(const Piece& piece, const FileRow& span) {
 
 Result<> check_posix_rows(const Tables& tables, const FileRows& files) {
   const auto is_plain = [](const auto& file) {
-    return file.second.posix == PosixRow() && file.second.pieces.empty();
+    const PosixRow& posix = file.second.posix;
+    return (posix == PosixRow() || posix == PosixRow{.writer = kAppendWriter}) &&
+           file.second.pieces.empty();
   };
   if (!tables.serves_mounts()) {
     if (std::ranges::all_of(files, is_plain)) return {};

@@ -9,6 +9,7 @@
 #include "core/namespace/rules/objects/locks.h"
 #include "core/namespace/rules/objects/native.h"
 #include "core/namespace/rules/objects/object_names.h"
+#include "core/namespace/rules/objects/unfinished_versions.h"
 #include "core/namespace/rules/objects/versions.h"
 #include "core/namespace/rules/posix/claims.h"
 #include "core/namespace/rules/posix/directory_times.h"
@@ -16,6 +17,7 @@
 #include "core/namespace/rules/posix/payload.h"
 #include "core/namespace/rules/posix/piece_tree.h"
 #include "core/namespace/rules/posix/spans.h"
+#include "core/namespace/rules/tree/admission.h"
 #include "core/namespace/rules/tree/files.h"
 #include "core/namespace/rules/tree/quota.h"
 #include "core/namespace/rules/tree/trash.h"
@@ -96,18 +98,21 @@ class FileWrite {
         merges_(operation.bytes && operation.bytes->merges != 0) {}
 
   Result<InodeChanged> run() {
-    InodeChanged out{.layout = write_layout(tables_, found_.name.directory, &row_)};
+    InodeChanged out{.layout = write_layout(tables_, found_.name.directory, &row_, true)};
     TRY(obstacle, check(out.layout));
     out.obstacle = obstacle;
     if (obstacle != Obstacle::kNone) return out;
     begin_version();
     if (!merges_) set_attributes();
     if (operation_.bytes) {
-      out.crowded = write_bytes();
+      out.crowded = write_bytes(out.layout);
       out.copied = length_of(payload_->stretches());
     } else {
       store_row();
     }
+    // The writer may have lost its version to a legal hold, or its bucket to the trash.
+    if (operation_.closes && row_.posix.writer == operation_.writer && is_counted())
+      finish_version(tables_, entry_, found_.name.directory, file_, row_);
     out.status = status_of(file_, row_);
     return out;
   }
@@ -162,8 +167,9 @@ class FileWrite {
     TRY_VOID(check_open_access(entry_.asker, row_, Access::kWrite, path_));
     if (!row_.segments.empty() && row_.segments.front().key.by_customer())
       return fail(Code::kDenied, "{} has a customer's key; change it through S3", shown(path_));
-    if (row_.posix.is_linked() && is_in_versioned_bucket()) return Obstacle::kNotPermitted;
+    if (is_frozen()) return Obstacle::kNotPermitted;
     TRY(payload, Payload::find(tables_, entry_, operation_, row_, layout));
+    if (change.packed && needs_own_blocks()) return Obstacle::kNeedsBlocks;
     if (payload.obstacle() != Obstacle::kNone) return payload.obstacle();
     const std::vector<FileRange>& ranges = payload_.emplace(std::move(payload)).ranges();
 
@@ -183,8 +189,8 @@ class FileWrite {
     }
     const bool stays = version_ && version_->stays();
     if (is_counted())
-      TRY_VOID(check_quota(
-          tables_, found_.name.directory,
+      TRY_VOID(admit_growth(
+          tables_, found_.name.directory, row_,
           {.more = {length, stays ? 1u : 0u}, .less = {.bytes = stays ? 0 : row_.length()}}));
     return Obstacle::kNone;
   }
@@ -198,15 +204,23 @@ class FileWrite {
            (!key_ || is_own_version_) && !is_noncurrent();
   }
 
-  bool is_in_versioned_bucket() const {
-    const std::vector<InodeId> above = directories_from(tables_, found_.name.directory);
-    return key_ || (above.size() > 1 &&
-                    tables_.bucket(above[above.size() - 2]).versioning != Versioning::kNever);
+  bool is_frozen() const {
+    if (tables_.has_admission()) return is_frozen_by_links(tables_, row_);
+    return row_.posix.is_linked() &&
+           (key_ || bucket_above(tables_, found_.name.directory).versioning != Versioning::kNever);
+  }
+
+  // Bytes in a pack have no digest. A merge is not tried again, and brings no new content.
+  bool needs_own_blocks() const {
+    return !merges_ &&
+           layout_of_new_bytes(tables_, found_.name.directory, row_, false).content_mode ==
+               ContentMode::kDedup;
   }
 
   // A noncurrent version never changes. So a copy takes its place, and the file loses its name.
   void leave_version_behind() {
     const NamePlace& name = found_.name;
+    finish_version(tables_, entry_, name.directory, file_, row_);
     DentryRow dentry = *tables_.dentry(name.directory, name.name);
     const NewVersion copy = share_bytes(tables_, {.dentry = dentry, .row = row_}, name.directory,
                                         visible_name(name.name));
@@ -246,7 +260,8 @@ class FileWrite {
       if (row_.posix.changed == row_.modified) row_.posix.changed.reset();
       ++row_.changes;
     }
-    if (operation_.bytes) forget_content(tables_, row_);
+    // Mutant M3007: a file that was put keeps its ETag when a mount changes its bytes.
+    if (operation_.bytes && !MUTANT("M3007")) forget_content(tables_, row_);
     if (operation_.bytes && !operation_.change.mode && row_.attributes.mode &&
         entry_.asker != nullptr && !entry_.asker->root)
       row_.attributes.mode = without_set_id_bits(*row_.attributes.mode);
@@ -258,7 +273,7 @@ class FileWrite {
     add_default_retention(tables_, entry_, tables_.bucket(key_->bucket()), row_.attributes.labels);
   }
 
-  std::vector<FileRange> write_bytes() {
+  std::vector<FileRange> write_bytes(const WriteLayout& layout) {
     const ContentChange& change = *operation_.bytes;
     PieceTree tree(tables_, entry_, file_, row_, keeps_bytes_);
     payload_->take(tables_, tree.blocks());
@@ -275,6 +290,7 @@ class FileWrite {
       taken += range.length;
     }
     std::vector<FileRange> crowded = tree.store(operation_.key);
+    raise_policy(tables_, layout.policy, row_);
     store_row();
     tree.settle(merges_ ? Waste::kMoved : Waste::kRemoved);
     return crowded;

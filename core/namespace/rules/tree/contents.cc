@@ -17,6 +17,7 @@
 #include "core/namespace/rules/objects/object_names.h"
 #include "core/namespace/rules/posix/hard_links.h"
 #include "core/namespace/rules/posix/piece_tree.h"
+#include "core/namespace/rules/tree/admission.h"
 #include "core/namespace/rules/tree/destination.h"
 #include "core/namespace/rules/tree/permissions.h"
 #include "core/namespace/rules/tree/quota.h"
@@ -137,9 +138,17 @@ Result<FileRow> joined(const Tables& tables, const Found& target,
   FileRow row = target.row;
   size_t moved = 0;
   bool mixed = false;
+  // A file that was put with a weaker storage policy may grow by more such blocks.
+  LayoutInForce demanded = target.place.layout;
+  if (row.policy.is_weaker_than(demanded.policy)) demanded.policy = row.policy;
   for (const Found& source : sources) {
     const FileRow& added = source.row;
-    TRY_VOID(check_encrypted_for(target.place.layout, added, source.place.name));
+    const std::span extents =
+        std::span(added.extents)
+            .first(moved + added.extents.size() <= limits::kSharedPerEntry ? added.extents.size()
+                                                                           : 0);
+    TRY_VOID(admit_shared(tables, demanded, added, extents, source.place.name));
+    row.policy = weakest_policy(tables, row.policy, extents);
     if (row.stored_length() > 0 && !added.segments.empty() && added.segments[0].key.by_customer())
       return fail(Code::kPrecondition,
                   "{} has a customer's key, which may not be the other file's; get the files and "
@@ -216,29 +225,33 @@ Response apply(Tables& tables, const EntryContext& entry, const Copy& operation)
   if (operation.from_version) {
     TRY_VOID(check_version(tables, source.place.entry, *operation.from_version, operation.from));
   }
-  TRY(attributes, to.attributes(tables, entry, attributes_of_copy(tables, operation, source.row),
-                                !operation.attributes));
+  using enum Destination::Origin;
+  InodeAttributes asked = attributes_of_copy(tables, operation, source.row);
+  if (entry.asker != nullptr) {
+    asked.owner.clear();
+    if (!tables.has_admission() || !operation.attributes ||
+        std::ranges::count(entry.asker->groups, asked.group) == 0)
+      asked.group.clear();
+  }
+  TRY(attributes,
+      to.attributes(tables, entry, std::move(asked), operation.attributes ? kRequest : kSource));
   const bool new_version =
       operation.keep && tables.settings().settings.cluster_version >= kLocksVersion;
   if (to.replaced() && to.replaced()->file() == source.file && !new_version) {
     return fail(Code::kInvalid, "{} cannot be copied to itself", shown(operation.from));
   }
   TRY_VOID(check_sealed(source.row, operation.from));
-  TRY_VOID(check_encrypted_for(to.layout(), source.row, operation.from));
+  BlockCopy blocks(tables, entry, source.file, source.row, operation.steps);
+  TRY_VOID(admit_shared(tables, to.layout(), source.row, blocks.extents(), operation.from));
   TRY_VOID(to.check_room(tables));
   if (!operation.steps) TRY_VOID(check_shared_at_once(source.row.extents.size()));
   TRY_VOID(to.check_growth(tables, entry, source.row.length()));
-  BlockCopy blocks(tables, entry, source.file, source.row, operation.steps);
   if (!blocks.is_last_step()) return blocks.take_step(to.home(), to.name());
   TRY_VOID(to.prepare(tables, entry));
 
   auto [file, row] = blocks.finish(to.home(), to.name());
-  row.attributes = std::move(attributes);
-  if (entry.asker != nullptr) {
-    row.attributes.owner.clear();
-    row.attributes.group.clear();
-  }
-  row.attributes = made_by(entry.asker, std::move(row.attributes));
+  row.attributes = made_by(entry.asker, std::move(attributes));
+  raise_policy(tables, to.layout().policy, row);
   return to.link(tables, entry, file, std::move(row));
 }
 

@@ -9,6 +9,7 @@
 #include "core/namespace/rules/objects/multipart.h"
 #include "core/namespace/rules/objects/request_checks.h"
 #include "core/namespace/rules/objects/versions.h"
+#include "core/namespace/rules/tree/admission.h"
 #include "core/namespace/rules/tree/permissions.h"
 #include "core/namespace/rules/tree/quota.h"
 #include "core/namespace/store/hidden_names.h"
@@ -81,9 +82,20 @@ std::optional<Response> Destination::refusal() const {
   return std::optional<Response>(std::in_place, refused(outcome_));
 }
 
+std::optional<FileRow> Destination::replaced_row(const Tables& tables) const {
+  if (!key_ || part_) return target_.entry ? tables.file(target_.entry->file()) : std::nullopt;
+  auto current = History(tables, *key_).current();
+  return current ? std::optional(std::move(current->row)) : std::nullopt;
+}
+
 // A gateway of an earlier build sends Keep, and chooses the version id itself.
 Result<InodeAttributes> Destination::attributes(const Tables& tables, const EntryContext& entry,
-                                                InodeAttributes asked, bool of_other_file) {
+                                                InodeAttributes asked, Origin origin) {
+  const bool of_other_file = origin == Origin::kSource;
+  const bool keeps_rights = of_other_file || (origin == Origin::kRequest && !asked.mode);
+  // Mutant M3005: a put of an object resets the file's owner and mode.
+  if (tables.has_admission() && keeps_rights && !(object_ && MUTANT("M3005")))
+    if (const auto old = replaced_row(tables)) keep_rights(entry.asker, *old, asked);
   if (keep_ && !object_)
     version_ = find_label(asked.labels, LabelKind::kXattr, kVersionLabel).value_or("");
   if (tables.keeps_objects() && !keep_) {

@@ -40,9 +40,16 @@ class Destination {
   std::string_view name() const;
   bool keeps_versions() const { return key_ && key_->keeps_versions(); }
 
+  // Where the attributes asked for come from. That decides whether the rights of a replaced file
+  // stay.
+  enum class Origin : uint8_t {
+    kRequest,  // they stay unless the request names a mode
+    kSource,   // of a copy: they stay
+    kOwn,      // the file is moved here, or created by a mount: they go
+  };
   // The attributes that the new file gets, from those asked for. Errors: kInvalid, kTooLarge.
   Result<InodeAttributes> attributes(const Tables& tables, const EntryContext& entry,
-                                     InodeAttributes asked, bool of_other_file = false);
+                                     InodeAttributes asked, Origin origin = Origin::kRequest);
   // kTooLarge: no ids are left.
   Result<> check_room(const Tables& tables) const;
   // kNoSpace: a quota is exceeded. kDenied: a locked version would be lost. `from`: a directory
@@ -61,6 +68,7 @@ class Destination {
                                         const PlaceWanted& wanted, const std::optional<Keep>& keep,
                                         const std::optional<ObjectWrite>& object);
   Result<> find_object(const Tables& tables, const ObjectWrite& object);
+  std::optional<FileRow> replaced_row(const Tables& tables) const;
 
   std::string_view path_;
   const std::optional<Keep>& keep_;

@@ -16,6 +16,7 @@
 #include "core/namespace/rules/objects/native.h"
 #include "core/namespace/rules/objects/object_names.h"
 #include "core/namespace/rules/posix/hard_links.h"
+#include "core/namespace/rules/tree/admission.h"
 #include "core/namespace/rules/tree/files.h"
 #include "core/namespace/rules/tree/permissions.h"
 #include "core/namespace/rules/tree/quota.h"
@@ -279,18 +280,14 @@ Response apply(Tables& tables, const EntryContext& entry, const Rename& operatio
   if (tables.serves_mounts() && !tree) {
     if (to.entry && is_same_file(tables, *from.entry, *to.entry)) return Done{};
     if (const auto row = tables.file(from.entry->file());
-        row->posix.is_linked() && !may_share_file(tables, operation.from, from, operation.to, to))
+        row->posix.is_linked() && !admits_link(tables, operation.from, from, operation.to, to))
       TRY_VOID(check_ordinary_file(*row, operation.from, "moved there"));
   }
   if (to.entry) TRY_VOID(check_target(tables, operation, *from.entry, *to.entry));
   if (to.entry) TRY_VOID(check_no_bucket_replaced(tables, operation, to));
-  TRY_VOID(check_encrypted_move(tables, operation, from, to));
-  if (tree) {
-    TRY_VOID(tables.check_place_of_tree(operation.to));
-    TRY_VOID(check_tree_move(tables, operation, from, to));
-  } else if (auto done = rename_versioned_file(tables, entry, operation, from, to)) {
-    return *done;
-  }
+  TRY_VOID(admit_move(tables, operation, from, to));
+  if (!tree)
+    if (auto done = rename_versioned_file(tables, entry, operation, from, to)) return *done;
   return move_name(tables, entry, operation, from, to);
 }
 

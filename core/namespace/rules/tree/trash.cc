@@ -207,6 +207,13 @@ void move_to_trash(Tables& tables, const EntryContext& entry, const Resolved& ta
   tables.put(trash, name_in_trash(tables, entry, target, stamp), removed);
 }
 
+bool returns_from_trash(const Tables& tables, const Rename& operation) {
+  if (!operation.from.starts_with("/.trash/")) return false;
+  const std::string entry = operation.from.substr(0, operation.from.find('/', kPath.size() + 1));
+  const auto removed = resolve(tables, entry)->entry->removed;
+  return removed && removed->path + operation.from.substr(entry.size()) == operation.to;
+}
+
 bool trash_pending(const Tables& tables) {
   const auto trash = tables.own_top_directory(kName);
   return trash && tables.next_entry(*trash, "").has_value();

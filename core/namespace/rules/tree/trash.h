@@ -48,4 +48,7 @@ bool trash_pending(const Tables& tables);
 Response apply(Tables& tables, const EntryContext& entry, const SetTrash& operation);
 Response apply(Tables& tables, const EntryContext& entry, const AdvanceTrash& operation);
 
+// Whether a rename, whose source exists, restores an entry to its original path.
+bool returns_from_trash(const Tables& tables, const Rename& operation);
+
 }  // namespace dogfs::metadata

@@ -262,8 +262,7 @@ void Tables::load(const std::string& key, std::string_view value) {
 void Tables::load_use(InodeId directory, const Use& use) {
   const auto known = directories_.find(directory);
   if (known == directories_.end()) return;
-  for (const auto member : {&Use::bytes, &Use::entries, &Use::locked, &Use::versions, &Use::keys})
-    known->second.below.*member += use.*member;
+  for (const auto member : kUseMembers) known->second.below.*member += use.*member;
 }
 
 void Tables::load_facts(FileHandle file, uint32_t pins, InodeId unsealed_in) {

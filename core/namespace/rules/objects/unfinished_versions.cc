@@ -1,0 +1,69 @@
+#include "core/namespace/rules/objects/unfinished_versions.h"
+
+#include <cstdlib>
+
+#include "core/base/mutant.h"
+#include "core/namespace/api/objects/lock_labels.h"
+#include "core/namespace/api/path.h"
+#include "core/namespace/rules/objects/locks.h"
+#include "core/namespace/rules/posix/inodes.h"
+
+namespace dogfs::metadata {
+namespace {
+
+// A file that is opened again and again is never claimed, and the leader may always see it
+// unfinished. A change within this time shows that its writer lives.
+constexpr int64_t kLiveWriterSeconds = 15;
+
+bool lacks_claim_of_writer(const FileRow& row) {
+  return row.posix.claims == 0 && row.posix.writer != kAppendWriter;
+}
+
+}  // namespace
+
+uint64_t writer_of_appends(const Tables& tables, InodeId directory) {
+  const bool retains =
+      tables.has_admission() && bucket_above(tables, directory).retention != RetentionMode::kNone;
+  return retains ? kAppendWriter : 0;
+}
+
+void finish_version(Tables& tables, const EntryContext& entry, InodeId directory, FileHandle file,
+                    FileRow& row) {
+  if (!tables.has_admission() || row.posix.writer == 0) return;
+  // Mutant M3002: a version that its mount does not close gets no retention.
+  if (row.posix.writer == kAppendWriter || !MUTANT("M3002"))
+    add_default_retention(tables, entry, bucket_above(tables, directory), row.attributes.labels);
+  row.posix.writer = 0;
+  tables.resize(directory, file, row);
+}
+
+Result<> check_not_awaiting_retention(const Tables& tables, InodeId bucket, const FileRow& row,
+                                      std::string_view path, bool bypass) {
+  if (!tables.has_admission() || row.posix.writer == 0 || retention_of(row.attributes.labels))
+    return {};
+  const RetentionMode mode = tables.bucket(bucket).retention;
+  if (mode == RetentionMode::kNone || (bypass && mode == RetentionMode::kGovernance)) return {};
+  return fail(Code::kDenied,
+              "{} is locked: its {} retention begins when it is closed, replaced or removed",
+              shown(path), retention_mode_name(mode));
+}
+
+std::vector<FileHandle> files_awaiting_claims(const Tables& tables) {
+  std::vector<FileHandle> out(tables.lingering().begin(), tables.lingering().end());
+  if (!tables.has_admission() || tables.settings().importing) return out;
+  for (const auto& [file, directory] : tables.unfinished())
+    if (lacks_claim_of_writer(*tables.file(file))) out.push_back(file);
+  return out;
+}
+
+void finish_if_abandoned(Tables& tables, const EntryContext& entry, FileHandle file) {
+  const auto named = tables.unfinished().find(file);
+  if (!tables.has_admission() || named == tables.unfinished().end()) return;
+  auto row = tables.file(file);
+  if (!row || !lacks_claim_of_writer(*row)) return;
+  const WallTime changed = row->posix.changed.value_or(row->modified);
+  if (std::abs(entry.wall.seconds() - changed.seconds()) >= kLiveWriterSeconds)
+    finish_version(tables, entry, named->second, file, *row);
+}
+
+}  // namespace dogfs::metadata

@@ -1,0 +1,33 @@
+#pragma once
+// Unfinished versions: current versions that their writer still changes (PosixRow::writer). Such a
+// version gets its bucket's default retention when it is finished, however that happens, and cannot
+// be deleted before. Below kAdmissionVersion only its writer finishes it, and these functions do
+// nothing.
+
+#include <string_view>
+#include <vector>
+
+#include "core/namespace/rules/entry_context.h"
+#include "core/namespace/store/tables.h"
+
+namespace dogfs::metadata {
+
+// The writer of a version that appends began under a default retention. Those of mounts are odd.
+inline constexpr uint64_t kAppendWriter = 4;
+// kAppendWriter where the directory has a default retention; otherwise 0.
+uint64_t writer_of_appends(const Tables& tables, InodeId directory);
+
+// Finishes the file, whose name is in `directory`, if it is unfinished. Writes `row`.
+void finish_version(Tables& tables, const EntryContext& entry, InodeId directory, FileHandle file,
+                    FileRow& row);
+
+// kDenied: the file awaits the default retention of `bucket`. `bypass` as in check_unlocked().
+Result<> check_not_awaiting_retention(const Tables& tables, InodeId bucket, const FileRow& row,
+                                      std::string_view path, bool bypass);
+
+// The files for EndLingering, unless a mount claims them in time: removed files, and unfinished
+// versions whose mount may have died.
+std::vector<FileHandle> files_awaiting_claims(const Tables& tables);
+void finish_if_abandoned(Tables& tables, const EntryContext& entry, FileHandle file);
+
+}  // namespace dogfs::metadata

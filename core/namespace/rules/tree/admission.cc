@@ -1,0 +1,162 @@
+#include "core/namespace/rules/tree/admission.h"
+
+#include <algorithm>
+#include <set>
+
+#include "core/base/mutant.h"
+#include "core/namespace/api/objects/key_path.h"
+#include "core/namespace/api/path.h"
+#include "core/namespace/api/posix/set_id_bits.h"
+#include "core/namespace/rules/encryption/encrypted_files.h"
+#include "core/namespace/rules/objects/native.h"
+#include "core/namespace/rules/posix/inodes.h"
+#include "core/namespace/rules/tree/layouts.h"
+#include "core/namespace/rules/tree/trash.h"
+
+namespace dogfs::metadata {
+namespace {
+
+// Empty outside buckets.
+std::string_view bucket_of_path(std::string_view path) {
+  const size_t end = path.find('/', 1);
+  const std::string_view top = path.substr(1, end - 1);
+  return end != std::string_view::npos && may_be_bucket(top) ? top : std::string_view();
+}
+
+std::set<InodeId> directories_of_links(const Tables& tables, const FileRow& row) {
+  std::set<InodeId> out;
+  if (!tables.has_admission()) return out;
+  for (const FileHandle link : row.posix.links)
+    out.insert(tables.file(link)->posix.place->directory);
+  return out;
+}
+
+// The nearest directory above the name that has a quota of bytes; 0: none.
+InodeId nearest_byte_quota(const Tables& tables, const Resolved& place) {
+  // Mutant M3004: a hard link passes a quota.
+  if (!tables.has_admission() || !tables.any_quota() || MUTANT("M3004")) return {};
+  for (const InodeId above : directories_from(tables, place.parent()))
+    if (tables.directory(above)->quota.bytes) return above;
+  return {};
+}
+
+// A further name counts no bytes, and inherits them when the first name is removed.
+Result<> admit_links_of_tree(const Tables& tables, const Rename& operation, const Resolved& from,
+                             const Resolved& to) {
+  const InodeId quota = nearest_byte_quota(tables, to);
+  if (!quota || std::ranges::count(from.directories, quota) > 0 ||
+      tables.use(from.entry->id).links == 0 || returns_from_trash(tables, operation))
+    return {};
+  return fail(Code::kPrecondition,
+              "{} holds hard links, which cannot enter a directory with a quota; copy it instead",
+              shown(operation.from));
+}
+
+}  // namespace
+
+LayoutInForce layout_in(const Tables& tables, InodeId directory) {
+  std::vector<InodeId> above = directories_from(tables, directory);
+  if (!above.empty() && !tables.directory(above.back())) above.pop_back();
+  LayoutInForce layout = founding_layout(tables);
+  for (uint32_t level = 1; level <= above.size(); ++level)
+    layout = layout_below(std::move(layout), tables.layout(above[above.size() - level]), level);
+  return layout;
+}
+
+LayoutInForce layout_of_new_bytes(const Tables& tables, InodeId directory, const FileRow& row,
+                                  bool all_names) {
+  LayoutInForce out{.policy = row.policy,
+                    .block_bytes = block_bytes_of(tables, row),
+                    .cell_bytes = cell_bytes_of(tables, row.cell_bytes)};
+  const auto meet = [&](const LayoutInForce& demanded) {
+    if (out.encryption_key.empty()) out.encryption_key = demanded.encryption_key;
+    if (!tables.has_admission()) return;
+    if (out.policy.is_weaker_than(demanded.policy)) out.policy = demanded.policy;
+    out.content_mode = std::max(out.content_mode, demanded.content_mode);
+  };
+  if (directory) meet(layout_in(tables, directory));
+  if (all_names)
+    for (const InodeId other : directories_of_links(tables, row)) meet(layout_in(tables, other));
+  return out;
+}
+
+Result<> admit_growth(const Tables& tables, InodeId directory, const FileRow& row,
+                      const Growth& growth) {
+  TRY_VOID(check_quota(tables, directory, growth));
+  if (!tables.any_quota() || growth.more.bytes <= growth.less.bytes) return {};
+  for (const InodeId other : directories_of_links(tables, row))
+    TRY_VOID(check_quota_of_moves(tables, {{directory, growth.more}}, other, {}));
+  return {};
+}
+
+bool is_frozen_by_links(const Tables& tables, const FileRow& row) {
+  if (!tables.has_admission() || row.posix.links.empty() || !tables.any_versioning()) return false;
+  std::set<InodeId> directories = directories_of_links(tables, row);
+  directories.insert(row.posix.place->directory);
+  const auto keeps_versions = [&](InodeId directory) {
+    return bucket_above(tables, directory).versioning != Versioning::kNever;
+  };
+  return std::ranges::any_of(directories, keeps_versions) && !MUTANT("M3003");
+}
+
+placement::Policy weakest_policy(const Tables& tables, placement::Policy policy,
+                                 std::span<const Extent> extents) {
+  if (!tables.has_admission()) return policy;
+  for (const Extent& extent : extents) {
+    const BlockRow block = *tables.block(extent.block);
+    const placement::Policy stored = block.has_log() ? block.append->target : block.policy;
+    if (stored.is_weaker_than(policy)) policy = stored;
+  }
+  return policy;
+}
+
+// The row speaks for the blocks that this entry does not touch. The others are read, because a row
+// from before kAdmissionVersion may overstate them.
+Result<> admit_shared(const Tables& tables, const LayoutInForce& layout, const FileRow& source,
+                      std::span<const Extent> extents, std::string_view path) {
+  TRY_VOID(check_encrypted_for(layout, source, path));
+  // Mutant M3000: a copy shares blocks that are weaker than its directory.
+  if (!tables.has_admission() || MUTANT("M3000")) return {};
+  const bool has_all = source.spans().empty() && extents.size() == source.extents.size();
+  const placement::Policy stored =
+      weakest_policy(tables, has_all ? layout.policy : source.policy, extents);
+  if (!stored.is_weaker_than(layout.policy)) return {};
+  return fail(Code::kPrecondition, Reason::kWeakerBlocks,
+              "{} is stored as {}, which is weaker than the target's storage policy {}; get it, "
+              "and put it there",
+              shown(path), stored.text(), layout.policy.text());
+}
+
+void raise_policy(const Tables& tables, placement::Policy demanded, FileRow& row) {
+  if (tables.has_admission() && row.policy.is_weaker_than(demanded) && row.spans().empty() &&
+      row.extents.size() <= limits::kBlocksPerLocation)
+    row.policy = weakest_policy(tables, demanded, row.extents);
+}
+
+bool admits_link(const Tables& tables, std::string_view one_path, const Resolved& one,
+                 std::string_view other_path, const Resolved& other) {
+  return bucket_of_path(one_path) == bucket_of_path(other_path) &&
+         one.layout.encryption_key == other.layout.encryption_key &&
+         !versioned_place(tables, one_path) && !versioned_place(tables, other_path) &&
+         nearest_byte_quota(tables, one) == nearest_byte_quota(tables, other);
+}
+
+Result<> admit_move(const Tables& tables, const Rename& operation, const Resolved& from,
+                    const Resolved& to) {
+  TRY_VOID(check_encrypted_move(tables, operation, from, to));
+  if (from.entry->kind == EntryKind::kFile) return {};
+  TRY_VOID(tables.check_place_of_tree(operation.to));
+  TRY_VOID(admit_links_of_tree(tables, operation, from, to));
+  return check_tree_move(tables, operation, from, to);
+}
+
+void keep_rights(const Asker* asker, const FileRow& replaced, InodeAttributes& attributes) {
+  const InodeAttributes& old = replaced.attributes;
+  if (!old.mode || replaced.posix.type != FileType::kRegular) return;
+  // A user cannot make a file in another user's name.
+  attributes.owner = asker == nullptr || asker->root ? old.owner : asker->user;
+  attributes.group = old.group;
+  attributes.mode = without_set_id_bits(*old.mode);
+}
+
+}  // namespace dogfs::metadata

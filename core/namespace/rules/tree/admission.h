@@ -1,0 +1,62 @@
+#pragma once
+// Admission: the demands of a directory on the bytes and names that enter it, whichever operation
+// brings them (../README.md#admission). Nothing here writes a row. Below kAdmissionVersion each
+// function decides as that cluster version did.
+
+#include <span>
+#include <string_view>
+
+#include "core/namespace/rules/tree/quota.h"
+#include "core/namespace/rules/tree/resolve.h"
+
+namespace dogfs::metadata {
+
+// --- New bytes ---
+
+// The layout of new files in a directory, which may be in removal or gone.
+LayoutInForce layout_in(const Tables& tables, InodeId directory);
+
+// The layout of new bytes of a file, whose first name is in `directory`; 0: it has no name. It
+// meets the demands of the file and of that directory, and with `all_names` those of its links.
+LayoutInForce layout_of_new_bytes(const Tables& tables, InodeId directory, const FileRow& row,
+                                  bool all_names);
+
+// kNoSpace: a file whose first name is in `directory` would exceed a quota above any of its names.
+Result<> admit_growth(const Tables& tables, InodeId directory, const FileRow& row,
+                      const Growth& growth);
+
+// Whether the bytes must not change, because the file has hard links and a name where versions are
+// kept. Its names share one row, so they cannot have different versions.
+bool is_frozen_by_links(const Tables& tables, const FileRow& row);
+
+// --- Stored bytes ---
+
+// The weakest among `policy` and the storage policies of the blocks. An append log counts with the
+// storage policy that it will be converted to.
+placement::Policy weakest_policy(const Tables& tables, placement::Policy policy,
+                                 std::span<const Extent> extents);
+
+// For a copy or a concatenation, which takes `extents` of `source` in this entry. kPrecondition:
+// the bytes are plain and must be encrypted, or, with kWeakerBlocks, are not durable enough.
+Result<> admit_shared(const Tables& tables, const LayoutInForce& layout, const FileRow& source,
+                      std::span<const Extent> extents, std::string_view path);
+
+// Keeps the row's storage policy that of its weakest block, once the weak blocks have gone.
+void raise_policy(const Tables& tables, placement::Policy demanded, FileRow& row);
+
+// --- Names ---
+
+// Whether one file may have a name at both paths. Its names stay in one bucket, under one key of
+// encryption and the same quotas of bytes, and where no versions are kept.
+bool admits_link(const Tables& tables, std::string_view one_path, const Resolved& one,
+                 std::string_view other_path, const Resolved& other);
+
+// For a rename or a restore. kPrecondition: the bytes would have to be copied. kTooLarge: a tree
+// has to move file by file.
+Result<> admit_move(const Tables& tables, const Rename& operation, const Resolved& from,
+                    const Resolved& to);
+
+// Gives a new file the owner, group and mode of the file that it replaces, if that has a mode.
+void keep_rights(const Asker* asker, const FileRow& replaced, InodeAttributes& attributes);
+
+}  // namespace dogfs::metadata
