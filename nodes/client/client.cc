@@ -13,6 +13,7 @@
 #include "core/rpc/client.h"
 #include "nodes/client/admin/import_steps.h"
 #include "nodes/client/appender.h"
+#include "nodes/client/byte_copy.h"
 #include "nodes/client/copy_steps.h"
 #include "nodes/client/encryption/plain_moves.h"
 #include "nodes/client/lease/file_pin.h"
@@ -367,8 +368,9 @@ Task<Result<Changed>> Client::copy(std::string from, std::string to, bool overwr
 }
 
 Task<Result<Changed>> Client::copy(metadata::Copy operation) {
-  std::string from = operation.from;
-  return parts_->change_whole(*session_, std::move(operation), {std::move(from)});
+  auto shared = co_await parts_->change_whole(*session_, operation, {operation.from});
+  if (shared || !shared.error().is(Reason::kWeakerBlocks)) co_return shared;
+  co_return co_await copy_bytes(*this, std::move(operation));
 }
 
 Task<Result<Changed>> Client::truncate(std::string path, uint64_t length) {

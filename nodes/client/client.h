@@ -204,9 +204,10 @@ class Client {
   // copy, truncate and concatenate end the open blocks of files that were appended to, and refuse
   // (kUnavailable) only those that others go on appending to all the time.
   //
-  // Makes `to` another file with the bytes of `from`, moving none. kNotFound; kExists: a directory
-  // is there, or a file and !overwrite; kInvalid: they are one file; kTooLarge: it has more than
-  // 1,000 blocks, and the cluster's version is below 14; kNoSpace: a quota; kUnknown.
+  // Makes `to` another file with the bytes of `from`. They share their blocks, unless those are
+  // weaker than the storage policy at `to`. kNotFound; kExists: a directory is there, or a file and
+  // !overwrite; kInvalid: they are one file; kTooLarge: it has more than 1,000 blocks, and the
+  // cluster's version is below 14; kNoSpace: a quota; kUnknown.
   Task<Result<Changed>> copy(std::string from, std::string to, bool overwrite);
   // Cuts a file to a length. kNotFound; kInvalid: it is shorter; kUnknown.
   Task<Result<Changed>> truncate(std::string path, uint64_t length);

@@ -1,7 +1,7 @@
 #pragma once
-// Plain files in trees that enter an encrypted directory. A log entry cannot walk a tree, so
-// commands and gateways look before a move, and after a restore or an import. Each
-// warning is an empty text if there is nothing to say.
+// Plain files in trees that enter an encrypted directory. The log entry refuses such a move, but
+// cannot walk the tree. So commands and gateways look for the file to name, and warn after a
+// restore or an import. Each warning is an empty text if there is nothing to say.
 
 #include <string>
 

@@ -6,6 +6,7 @@
 #include "core/namespace/api/objects/labels.h"
 #include "core/namespace/api/objects/lock_labels.h"
 #include "core/namespace/api/users_directory.h"
+#include "nodes/client/byte_copy.h"
 #include "nodes/client/directory_pages.h"
 #include "nodes/client/open_file.h"
 #include "nodes/transport/directory_layouts.h"
@@ -141,22 +142,6 @@ class StoredFileWalk {
 
   Client& client_;
   const StoredFileVisitor visitor_;
-};
-
-class OpenFileSource final : public ByteSource {
- public:
-  explicit OpenFileSource(OpenFile& file) : file_(file) {}
-
-  Task<Result<Buffer>> read(size_t max) override {
-    if (offset_ == file_.length()) co_return Buffer();
-    CO_TRY(piece, co_await file_.read(offset_, max));
-    offset_ += piece.size();
-    co_return piece;
-  }
-
- private:
-  OpenFile& file_;
-  uint64_t offset_ = 0;
 };
 
 // No query tells the layout of a noncurrent version, but its blocks show it.

@@ -1,10 +1,12 @@
 #include "nodes/client/procedures/fsck.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "core/env/env.h"
 #include "core/env/perform_all.h"
+#include "nodes/client/encryption/stored_files.h"
 #include "nodes/client/procedures/directories.h"
 #include "nodes/client/procedures/paths.h"
 
@@ -94,11 +96,16 @@ class Fsck {
   Task<Result<void>> check_below(std::string path) {
     CO_TRY(found, co_await client_.attributes(path));
     std::vector<std::string> files;
+    policies_ = {{path == "/" ? "" : path, found.policy}};
     if (found.kind == metadata::EntryKind::kFile) {
       files.push_back(path);
+      if (const auto above = co_await nodes::directory_above(client_, path))
+        policies_[path.substr(0, path.rfind('/'))] = above->policy;
     } else {
       const auto add = [&](const std::string& below, const metadata::Attributes& entry) {
         if (entry.kind != metadata::EntryKind::kDirectory) files.push_back(path_below(path, below));
+        if (entry.blocks > 0 || entry.kind == metadata::EntryKind::kDirectory)
+          policies_[path_below(path, below)] = entry.policy;
         return true;
       };
       CO_TRY_VOID(co_await walk_tree(env_, client_, path, add));
@@ -127,11 +134,32 @@ class Fsck {
     if (!found && !found.error().is(Code::kNotFound)) failed_ = fail(found.error().in(file.path));
     if (!found) co_return;
     ++report_.files;
+    judge_policy(file, *found);
     std::set<BlockId> split;  // a file that was written in place has many pieces of such a block
     for (const BlockShards& block : found->blocks) {
       const metadata::LocatedBlock& part = block.block;
       if (part.length >= part.block_length || split.insert(part.block).second) judge(file, block);
     }
+  }
+
+  std::optional<placement::Policy> policy_at(const std::string& path) const {
+    const auto found = policies_.find(path);
+    return found == policies_.end() ? std::nullopt : std::optional(found->second);
+  }
+
+  void judge_policy(const NoncurrentVersion& file, const nodes::FileShards& shards) {
+    if (file.path.starts_with("/.trash/")) return;
+    nodes::StoredPolicy policy;
+    // The directories of a noncurrent version may be hidden.
+    for (std::string above = file.path; !policy.demanded && above.contains('/');) {
+      above.resize(above.rfind('/'));
+      policy.demanded = policy_at(above);
+    }
+    const auto of_file = file.id.empty() ? policy_at(file.path) : std::nullopt;
+    for (const BlockShards& block : shards.blocks) policy.add(block.block, of_file);
+    if (!policy.is_weak()) return;
+    ++report_.weak_files;
+    request_.on_weak(file, policy);
   }
 
   void judge(const NoncurrentVersion& file, const BlockShards& block) {
@@ -152,6 +180,7 @@ class Fsck {
   GroupAdmin& admin_;
   const FsckRequest request_;
   nodes::KnownShards known_;
+  std::map<std::string, placement::Policy> policies_;  // by path; the root is ""
   Result<void> failed_;
   FsckReport report_;
 };

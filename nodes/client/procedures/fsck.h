@@ -11,6 +11,7 @@
 #include "nodes/client/client.h"
 #include "nodes/client/group_admin.h"
 #include "nodes/client/procedures/noncurrent_versions.h"
+#include "nodes/client/stored_policy.h"
 
 namespace dogfs::procedures {
 
@@ -34,11 +35,15 @@ struct FsckRequest {
   bool deep = false;        // read and verify every byte
   std::function<void(const WrongInventory&)> on_server = [](const WrongInventory&) {};
   std::function<void(const IncompleteBlock&)> on_block = [](const IncompleteBlock&) {};
+  // Hears of each file whose blocks are weaker than its directory. That is no damage.
+  std::function<void(const NoncurrentVersion&, const nodes::StoredPolicy&)> on_weak =
+      [](const NoncurrentVersion&, const nodes::StoredPolicy&) {};
 };
 
 struct FsckReport {
   uint64_t files = 0;
   uint64_t blocks = 0;
+  uint64_t weak_files = 0;
   uint64_t missing = 0;  // the sums of all WrongInventory
   uint64_t unknown = 0;
   std::set<std::string> lost, unreadable, degraded;  // names of files

@@ -13,6 +13,12 @@ std::unexpected<Error> source_changed() {
 
 }  // namespace
 
+void FileSource::expect(std::string bucket, const metadata::ObjectVersion& object) {
+  name_ = {{std::move(bucket)}, object.key};
+  // Appends change the ETag, and no byte of the range.
+  if (!object.appending) etag_ = object.etag;
+}
+
 Task<Result<Buffer>> FileSource::read(size_t max) {
   constexpr uint64_t kReadAtOnce = 8 * limits::kMiB;
   const auto length = std::min<uint64_t>({max, kReadAtOnce, left_});
@@ -21,6 +27,13 @@ Task<Result<Buffer>> FileSource::read(size_t max) {
     auto opened = co_await client_.open("/", {.file = file_, .customer_key = customer_key_});
     if (!opened)
       co_return opened.error().is(Code::kNotFound) ? source_changed() : fail(opened.error());
+    if (!etag_.empty()) {
+      CO_TRY(now,
+             co_await client_.ask_objects<metadata::ObjectFound>(metadata::ObjectQuery{name_}));
+      const auto& object = now.object;
+      if (object && object->file == file_ && object->etag != etag_ && !object->appending)
+        co_return source_changed();
+    }
     opened_ = *std::move(opened);
   }
   MemorySink sink;

@@ -19,6 +19,9 @@ class FileSource final : public ByteSource {
         customer_key_(std::move(customer_key)),
         offset_(offset),
         left_(length) {}
+  // The bytes must be those of the object's ETag. A mount may write between a lookup and a read.
+  void expect(std::string bucket, const metadata::ObjectVersion& object);
+
   // kUnavailable: the file was replaced or changed meanwhile.
   Task<Result<Buffer>> read(size_t max) override;
 
@@ -28,6 +31,8 @@ class FileSource final : public ByteSource {
   const std::string customer_key_;
   uint64_t offset_;
   uint64_t left_;
+  metadata::ObjectName name_;
+  std::string etag_;                  // empty: any
   std::unique_ptr<OpenFile> opened_;  // by the first read
 };
 

@@ -1,4 +1,5 @@
-// ObjectStore: copies. A copy shares the blocks of its source, unless it gets another key.
+// ObjectStore: copies. A copy shares the blocks of its source, unless it gets another key or a
+// stronger storage policy.
 #include <algorithm>
 
 #include "core/base/mutation.h"
@@ -83,6 +84,7 @@ Task<s3::Result<>> ObjectStore::add_digests(CopyAttempt& copy) {
   constexpr size_t kReadAtOnce = 4 * limits::kMiB;
   CO_TRY_VOID(co_await options_of_transfer(copy.how, copy.source.length));
   FileSource file(client_, copy.source.file, 0, copy.source.length);
+  file.expect(copy.from.bucket_name, copy.source);
   ObjectBody body(env_, file, {.length = copy.source.length, .checksum = copy.how.checksum});
   for (;;) {
     const auto bytes = co_await body.read(kReadAtOnce);
@@ -101,6 +103,7 @@ Task<ObjectStore::Copied> ObjectStore::rewrite(CopyAttempt& copy) {
   const s3::Algorithm algorithm =
       copy.how.checksum.value_or(present ? present->first : s3::Algorithm::kCrc64Nvme);
   FileSource file(client_, source.file, 0, source.length, copy.from.encryption.customer_key);
+  file.expect(copy.from.bucket_name, source);
   ObjectBody body(env_, file, {.length = source.length, .checksum = algorithm});
   NewObject object{copy.labels, copy.how.conditions, std::move(transfer)};
   // A change of an object's key must not undo a put that came meanwhile.
@@ -138,6 +141,12 @@ Task<ObjectStore::Copied> ObjectStore::share_or_rewrite(CopyAttempt& copy) {
                                            .to = {object_name_of(copy.to), how.conditions},
                                            .labels = with_granted(copy.labels, copy.to),
                                            .move = how.move});
+  if (!changed && changed.error().is(Reason::kWeakerBlocks)) {
+    copy.labels = plain;
+    CO_TRY_VOID(check_customer_key(source.encryption, copy.from.encryption));
+    if (how.keeps_key) copy.to.encryption = present;
+    co_return co_await rewrite(copy);
+  }
   // Plain bytes may not enter an encrypted directory.
   if (!changed && changed.error().is(Code::kPrecondition) && !source.encryption) {
     copy.labels = plain;

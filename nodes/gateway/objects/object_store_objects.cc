@@ -67,8 +67,7 @@ Task<s3::Result<metadata::ObjectVersion>> ObjectStore::find(ObjectRequest& reque
 Task<Result<GetResult>> ObjectStore::read(ObjectRequest& request, metadata::ObjectVersion object,
                                           PacedSink& sink, GetOptions range) {
   range.location = std::exchange(request.location, {});
-  if (!range.location && request.wanted && !object.appending &&
-      !metadata::has_label(object.labels, metadata::kPartsLabel)) {
+  if (!range.location && request.wanted && !object.appending) {
     CO_TRY(location, co_await client_.locate(object.file, range.offset));
     CO_TRY(now, co_await client_.ask_objects<metadata::ObjectFound>(
                     metadata::ObjectQuery{object_name_of(request)}));

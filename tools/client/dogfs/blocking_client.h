@@ -115,7 +115,8 @@ class BlockingClient {
   void put(const std::string& path, std::string_view bytes, const WriteOptions& options);
   Writer create(const std::string& path);
   Writer create(const std::string& path, const WriteOptions& options);
-  // Moves no bytes: the two files share their blocks, with their key and storage policy.
+  // The two files share their key, and their blocks unless those are weaker than the directory of
+  // `to`.
   void copy(const std::string& from, const std::string& to);
   void copy(const std::string& from, const std::string& to, const WriteOptions& options);
 

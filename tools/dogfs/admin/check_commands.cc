@@ -14,6 +14,7 @@
 #include "nodes/client/client.h"
 #include "nodes/client/group_admin.h"
 #include "nodes/client/procedures/fsck.h"
+#include "nodes/client/stored_policy.h"
 #include "tools/dogfs/admin/admin_session.h"
 #include "tools/dogfs/cli/command.h"
 #include "tools/dogfs/cli/output.h"
@@ -105,7 +106,7 @@ Waiting waiting_of(const Names& names, const BlockShards& found) {
 }
 
 void show_block(Output& output, const Names& names, const std::string& path,
-                const BlockShards& found) {
+                const BlockShards& found, const nodes::StoredPolicy& policy) {
   const auto& block = found.block;
   const Waiting waiting = waiting_of(names, found);
   json shards = json::array();
@@ -115,15 +116,17 @@ void show_block(Output& output, const Names& names, const std::string& path,
                       {"state", state_text(place.state)},
                       {"trouble", place.trouble},
                       {"to_be_moved", place.leaves}});
-  output.object({{"path", path},
-                 {"block", fmt::format("{:016x}", block.block.value)},
-                 {"offset", block.file_offset},
-                 {"bytes", block.length},
-                 {"policy", block.policy.text()},
-                 {"needed", found.needed()},
-                 {"there", found.count(ShardState::kThere)},
-                 {"waits_for", waiting.word},
-                 {"shards", shards}});
+  json row{{"path", path},
+           {"block", fmt::format("{:016x}", block.block.value)},
+           {"offset", block.file_offset},
+           {"bytes", block.length},
+           {"policy", block.policy.text()},
+           {"needed", found.needed()},
+           {"there", found.count(ShardState::kThere)},
+           {"waits_for", waiting.word},
+           {"shards", shards}};
+  if (policy.is_weak()) row["weaker_than"] = policy.demanded->text();
+  output.object(row);
   const std::string bytes =
       block.open_end()
           ? fmt::format("bytes from {} on, still appended to", block.file_offset)
@@ -155,7 +158,10 @@ class Why {
     output.line(fmt::format("{}: {} bytes{} in {}", printable(path), found.length,
                             grows ? ", and what is being appended," : "",
                             counted(found.blocks.size(), "block")));
-    for (const BlockShards& block : found.blocks) show_block(output, names_, path, block);
+    CO_TRY(policy, co_await nodes::find_stored_policy(context_.client, path));
+    for (const BlockShards& block : found.blocks) show_block(output, names_, path, block, policy);
+    if (policy.weakest)
+      output.line("stored as " + (policy.is_weak() ? policy.text() : policy.weakest->text()));
     co_return Result<void>();
   }
 
@@ -205,6 +211,17 @@ void show_incomplete(Output& output, const procedures::IncompleteBlock& found) {
       printable(name), block.block.file_offset, there, block.shards.size(), silent, what));
 }
 
+void show_weak_file(Output& output, const procedures::NoncurrentVersion& file,
+                    const nodes::StoredPolicy& policy) {
+  json row{{"path", file.path},
+           {"policy", policy.weakest->text()},
+           {"weaker_than", policy.demanded->text()}};
+  if (!file.id.empty()) row["version_id"] = file.id;
+  output.object(row);
+  const std::string version = file.id.empty() ? "" : fmt::format(" (version {})", file.id);
+  output.line(fmt::format("{}: stored as {}", printable(file.path + version), policy.text()));
+}
+
 std::string fsck_summary(const procedures::FsckReport& report) {
   std::string text = fmt::format(
       "{} lost, {} not readable until servers are back, {} readable with shards missing",
@@ -226,7 +243,9 @@ Task<Result<void>> fsck(Context context, GroupAdmin& admin, CheckRequest request
       .names_only = request.names_only,
       .deep = request.deep,
       .on_server = [&](const auto& server) { show_inventory(output, server); },
-      .on_block = [&](const auto& block) { show_incomplete(output, block); }};
+      .on_block = [&](const auto& block) { show_incomplete(output, block); },
+      .on_weak = [&](const auto& file,
+                     const auto& policy) { show_weak_file(output, file, policy); }};
   CO_TRY(report, co_await procedures::fsck(context.env, context.client, admin, asked));
   const bool whole = report.is_whole();
   output.object({{"files", report.files},
@@ -234,12 +253,20 @@ Task<Result<void>> fsck(Context context, GroupAdmin& admin, CheckRequest request
                  {"files_lost", report.lost.size()},
                  {"files_unreadable", report.unreadable.size()},
                  {"files_degraded", report.degraded.size()},
+                 {"files_weaker", report.weak_files},
                  {"shards_missing", report.missing},
                  {"shards_unknown", report.unknown},
                  {"whole", whole}});
   output.line(fmt::format("{} in {} checked: {}", counted(report.files, "file"),
                           counted(report.blocks, "block"),
-                          whole ? "all have what they should" : fsck_summary(report)));
+                          !whole                  ? fsck_summary(report)
+                          : report.weak_files > 0 ? "no shard is missing"
+                                                  : "all have what they should"));
+  if (report.weak_files > 0)
+    output.line(
+        fmt::format("{} weaker than the directory; to strengthen a file: dogfs cp FILE NEW && "
+                    "dogfs mv NEW FILE",
+                    counted(report.weak_files, "file")));
   if (!request.deep) output.line("their bytes were not read; --deep does that");
   if (!report.lost.empty() || report.missing > 0 || !report.degraded.empty())
     output.set_exit_code(exit_code(Code::kCorrupt));

@@ -9,9 +9,11 @@
 
 #include "core/namespace/api/path.h"
 #include "core/namespace/api/posix/acl.h"
+#include "nodes/client/byte_copy.h"
 #include "nodes/client/encryption/plain_moves.h"
 #include "nodes/client/procedures/directories.h"
 #include "nodes/client/put/put_parts.h"
+#include "nodes/client/stored_policy.h"
 #include "nodes/transport/session.h"
 #include "tools/client/file_version.h"
 #include "tools/dogfs/cli/policy_option.h"
@@ -116,6 +118,12 @@ Task<Result<void>> show_path(Context context, bool& first, std::string path) {
   CO_TRY(found, co_await context.client.stat(path));
   json row = stat_row(path, found.attributes);
   co_await add_holes_and_device(context.client, path, found.attributes, row);
+  if (found.attributes.blocks > 0) {
+    // The blocks may lie in a metadata group that is down, and the attributes are still of use.
+    const auto stored = co_await nodes::find_stored_policy(context.client, path);
+    if (stored && stored->weakest) row["policy"] = stored->weakest->text();
+    if (stored && stored->is_weak()) row["weaker_than"] = stored->demanded->text();
+  }
   Output& output = context.output;
   output.object(row);
   if (!std::exchange(first, false)) output.line("");
@@ -216,14 +224,22 @@ Result<void> check_not_below(const std::string& from, const std::string& to) {
   return fail(Code::kInvalid, "{} cannot go into itself: {}", from, to);
 }
 
-// The file that is there keeps owner, mode and labels, from cluster version 8 on.
-Task<Result<nodes::Changed>> copy_over(nodes::Client& client, std::string from, std::string to) {
+// The file that is there keeps owner, mode and labels, from cluster version 8 on, unless the copy
+// is `as_new`.
+Task<Result<nodes::Changed>> copy_over(nodes::Client& client, std::string from, std::string to,
+                                       bool as_new) {
   metadata::Copy copy{.from = from, .to = to, .version = {}};
   auto found = co_await client.attributes(to);
   if (!found && !found.error().is(Code::kNotFound)) co_return fail(std::move(found).error());
-  if (found && found->kind == metadata::EntryKind::kFile &&
-      found->type == metadata::FileType::kRegular)
+  const bool replaces = found && found->kind == metadata::EntryKind::kFile &&
+                        found->type == metadata::FileType::kRegular;
+  if (replaces && !as_new) {
     copy.attributes = kept_attributes(std::move(found->inode));
+  } else if (replaces && found->inode.mode) {
+    CO_TRY(source, co_await client.attributes(from));
+    copy.attributes = kept_attributes(nodes::attributes_to_copy(copy, std::move(source.inode)));
+    copy.attributes->mode = copy.attributes->mode.value_or(kModeAsNew);
+  }
   auto copied = co_await client.copy(std::move(copy));
   if (copied || !copied.error().is(Code::kUnsupported)) co_return copied;
   co_return co_await client.copy(std::move(from), std::move(to), true);
@@ -233,9 +249,9 @@ Task<Result<nodes::Changed>> copy_over(nodes::Client& client, std::string from, 
 Task<Result<void>> copy_file(Context context, FileRequest request, TakenPlaces& places,
                              std::string from, std::string to) {
   CO_TRY_VOID(places.check(to, from));
-  auto copied = co_await context.client.copy(from, to, request.as_new && !request.no_overwrite);
+  auto copied = co_await context.client.copy(from, to, false);
   if (!copied && copied.error().is(Code::kExists) && !request.no_overwrite)
-    copied = co_await copy_over(context.client, from, to);
+    copied = co_await copy_over(context.client, from, to, request.as_new);
   if (!copied) co_return fail(std::move(copied).error());
   places.add(to, from);
   context.output.object({{"copied", from}, {"to", to}});

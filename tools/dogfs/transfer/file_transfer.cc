@@ -21,6 +21,7 @@ Task<Result<nodes::PutOptions>> dress(nodes::Client& client, LocalSource& source
                                       Before before, nodes::PutOptions options) {
   options.attributes.mode = source.attributes().mode;
   options.modified = source.attributes().modified;
+  if (before == Before::kReplaced && !options.attributes.mode) options.attributes.mode = kModeAsNew;
   if (before != Before::kKept) co_return options;
   auto found = co_await client.attributes(path);
   if (!found && found.error().is(Code::kNotFound)) co_return options;

@@ -11,6 +11,9 @@
 
 namespace dogfs::tool {
 
+// For --as-new with a source that has no mode. Without a mode, that of a replaced file would stay.
+inline constexpr uint16_t kModeAsNew = 0644;
+
 class LocalSource;
 
 // What the file at a path that is put to was, and the new one is to be.

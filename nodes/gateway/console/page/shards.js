@@ -28,7 +28,7 @@ function safetyWords(blocks) {
 
 // A row for each server, with a square for each of its shards. A small file in a pack has another
 // storage policy than its folder, so the policy is that of the blocks.
-export function shardMap({ in_metadata: inMetadata, blocks }) {
+export function shardMap({ in_metadata: inMetadata, weaker_than: weakerThan, blocks }) {
   if (inMetadata || !blocks.length) return h('p', {}, 'It is small, so each metadata server keeps a full copy.');
   const servers = new Map();
   for (const { server, state } of blocks.slice(0, blocksDrawnMax).flatMap((block) => block.shards)) {
@@ -42,6 +42,7 @@ export function shardMap({ in_metadata: inMetadata, blocks }) {
     h('td', {}, troubles[Object.keys(troubles).find((state) => states.includes(state))] ?? count(states.length, 'shard'))));
   return [h('p', {}, safetyWords(blocks)),
     quiet(`Kept as ${[...new Set(blocks.map((block) => block.policy))].map(storageWords).join(', and as ')}.`),
+    weakerThan && h('p', { class: 'error' }, `This is weaker than its folder, where new files are kept as ${storageWords(weakerThan)}.`),
     h('table', { class: 'shards' }, h('caption', { class: 'unseen' }, 'Shards by server'), h('tbody', {}, rows)),
     blocks.length > blocksDrawnMax && quiet(`The first ${blocksDrawnMax} blocks are drawn.`)];
 }

@@ -52,7 +52,7 @@ std::string file_etag(const metadata::Attributes& attributes) {
   std::string etag =
       find_label(attributes.inode.labels, metadata::LabelKind::kHeader, metadata::kEtagLabel)
           .value_or(fmt::format("{:x}-{}", attributes.id.value, attributes.changes + 1));
-  return attributes.appending ? metadata::etag_at_length(std::move(etag), attributes.length) : etag;
+  return attributes.appending ? fmt::format("{:x}.{}", attributes.length, etag) : etag;
 }
 
 Task<Result<std::optional<metadata::FileVersion>>> version_meeting_conditions(RestCall& call) {

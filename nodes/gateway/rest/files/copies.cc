@@ -153,6 +153,9 @@ Task<Result<void>> copy_plain_file(RestCall& call, std::string from, std::string
     metadata::Copy copy{.from = from, .to = to, .attributes = std::move(source.inode)};
     erase_label(copy.attributes->labels, LabelKind::kXattr, kAclLabel);
     if (!options.replace) copy.condition = metadata::PublishCondition::kIfAbsent;
+    // A copy that names no mode keeps the rights of the replaced file.
+    if (const auto old = co_await call.client.attributes(to); old && old->inode.mode)
+      copy.attributes->mode.reset();
     CO_TRY_VOID(co_await call.client.copy(std::move(copy)));
   } else {
     CO_TRY_VOID(co_await call.client.copy(from, to, options.replace));

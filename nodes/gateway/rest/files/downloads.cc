@@ -71,18 +71,44 @@ Result<metadata::ObjectVersion> refuse_directory(std::string_view path) {
               metadata::shown(path));
 }
 
-Task<Result<metadata::ObjectVersion>> find_plain_file(RestCall& call, std::string path) {
+// A mount changes a file in place, so the ETag and the location must come from one answer. Servers
+// that do not know the question have no mounts.
+Task<Result<std::optional<metadata::FileLocation>>> locate_with_attributes(
+    Client& client, std::string path, metadata::WantedBytes wanted,
+    metadata::Attributes& attributes) {
+  if (wanted.at_end) wanted.offset = attributes.length - std::min(wanted.length, attributes.length);
+  auto found = co_await client.ask_objects<metadata::InodeFound>(metadata::InodeQuery{
+      .path = std::move(path), .labels = true, .locate = {{wanted.offset, wanted.length}}});
+  if (!found && !found.error().is(Code::kUnsupported) && !found.error().is(Code::kInvalid))
+    co_return fail(found.error());
+  if (!found || found->status.file.file != attributes.id || found->status.appending)
+    co_return std::nullopt;
+  attributes.changes = found->status.changes;
+  attributes.length = found->status.length;
+  attributes.modified = found->status.modified;
+  attributes.inode.labels = std::move(found->labels);
+  co_return std::move(found->location);
+}
+
+Task<Result<ReadableFile>> find_plain_file(RestCall& call, std::string path,
+                                           std::optional<metadata::WantedBytes> wanted) {
   CO_TRY(found, co_await call.client.stat(path));
   metadata::Attributes& attributes = found.attributes;
-  if (attributes.kind == metadata::EntryKind::kDirectory) co_return refuse_directory(path);
-  metadata::ObjectVersion file;
+  if (attributes.kind == metadata::EntryKind::kDirectory)
+    co_return fail(refuse_directory(path).error());
+  ReadableFile out;
+  if (wanted && !attributes.appending) {
+    CO_TRY(location, co_await locate_with_attributes(call.client, path, *wanted, attributes));
+    out.request.location = std::move(location);
+  }
+  metadata::ObjectVersion& file = out.file;
   file.file = {.home = attributes.home, .file = attributes.id};
   file.length = attributes.length;
   file.modified = attributes.modified;
   file.etag = file_etag(attributes);
   file.labels = std::move(attributes.inode.labels);
   file.encryption = std::move(attributes.encryption);
-  co_return file;
+  co_return out;
 }
 
 Task<Result<metadata::ObjectVersion>> find_object(RestCall& call, ObjectRequest& request,
@@ -188,10 +214,7 @@ Result<void> check_needs_no_key(const metadata::ObjectVersion& file, std::string
 Task<Result<ReadableFile>> find_readable(RestCall& call, std::string path, std::string version,
                                          std::optional<metadata::WantedBytes> wanted) {
   CO_TRY(object, object_at(call, path));
-  if (!object && version.empty()) {
-    CO_TRY(file, co_await find_plain_file(call, path));
-    co_return ReadableFile{std::move(file), {}};
-  }
+  if (!object && version.empty()) co_return co_await find_plain_file(call, path, wanted);
   CO_TRY(key, required_object(call, path));
   ObjectRequest request = request_for(call, std::move(key), "s3:GetObject");
   request.version = std::move(version);

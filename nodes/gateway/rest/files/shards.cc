@@ -2,6 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "nodes/client/stored_policy.h"
 #include "nodes/gateway/rest/files/downloads.h"
 #include "nodes/gateway/rest/handlers.h"
 
@@ -55,10 +56,14 @@ Task<Result<void>> find_file_shards(RestCall& call) {
                       {"there", block.count(ShardPlace::State::kThere)},
                       {"shards", shards}});
   }
-  co_return co_await call.answer({{"path", path},
-                                  {"bytes", found.length},
-                                  {"in_metadata", found.in_metadata},
-                                  {"blocks", blocks}});
+  json answer{{"path", path},
+              {"bytes", found.length},
+              {"in_metadata", found.in_metadata},
+              {"blocks", blocks}};
+  const auto policy = co_await find_stored_policy(
+      call.client, readable.file.path.empty() ? path : readable.file.path);
+  if (policy && policy->is_weak()) answer["weaker_than"] = policy->demanded->text();
+  co_return co_await call.answer(std::move(answer));
 }
 
 }  // namespace dogfs::nodes::rest

@@ -142,7 +142,8 @@ dogfs_call* dogfs_make_directory(dogfs_client* client, const char* path, dogfs_o
 // As rename() of POSIX. The text may hold a warning. Options: if_absent, parents.
 dogfs_call* dogfs_rename(dogfs_client* client, const char* from, const char* to,
                          dogfs_options options);
-// Copies a file, and moves no bytes. Options: if_absent, if_version (both of `to`), parents.
+// Copies a file; bytes move only into a stronger storage policy. Options: if_absent, if_version
+// (both of `to`), parents.
 dogfs_call* dogfs_copy(dogfs_client* client, const char* from, const char* to,
                        dogfs_options options);
 // Removes a file or an empty directory. Options: if_version, and the flag recursive.

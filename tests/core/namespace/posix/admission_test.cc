@@ -1,0 +1,204 @@
+// The rules of a directory where features meet in one file, in one metadata group and in many.
+
+#include <doctest/doctest.h>
+
+#include "core/namespace/api/objects/lock_labels.h"
+#include "core/namespace/rules/objects/unfinished_versions.h"
+
+#include "tests/core/namespace/posix/posix_fixture.h"
+
+namespace dogfs::metadata {
+namespace {
+
+class AdmittingCluster : public PosixFixture {
+ public:
+  explicit AdmittingCluster(uint64_t splits) {
+    Random random(splits);
+    for (const char* path : {"/top/a", "/top/b", "/other"}) must(MakeDirectory{.path = path});
+    for (uint64_t i = 0; i < splits; ++i) split_any(random);
+  }
+
+  std::string tries(const Operation& operation) { return verdict_of(ask(operation)); }
+  Attributes stat(const std::string& path) {
+    return std::get<Attributes>(read(StatQuery{path}).value());
+  }
+  void set_policy(const std::string& path, const char* policy) {
+    must(SetLayout{.path = path, .layout = {.policy = placement::Policy::parse(policy).value()}});
+  }
+  void link(const std::string& from, const std::string& to) {
+    change(LinkEntry{.path = to, .linked = name(from)});
+  }
+  void retain() {
+    keep_versions();
+    must(SetAttributes{.path = "/top",
+                       .labels = {{LabelKind::kXattr, std::string(kLockConfigurationLabel),
+                                   "<Mode>COMPLIANCE</Mode><Days>1</Days>"}}});
+  }
+  static ObjectName key(const std::string& key, const std::string& id = "") {
+    return {{.name = "top"}, key, id};
+  }
+  ObjectVersion version(const std::string& name, const std::string& id = "") {
+    return std::get<ObjectFound>(read(ObjectQuery{key(name, id)}).value()).object.value();
+  }
+  void end_unclaimed() {
+    for (const auto& [id, group] : groups)
+      REQUIRE(lead(id, EndLingering{files_awaiting_claims(group.tables())}));
+  }
+};
+
+void in_each_cluster(const std::function<void(AdmittingCluster&)>& test) {
+  for (const uint64_t splits : {0, 6}) {
+    CAPTURE(splits);
+    AdmittingCluster fs(splits);
+    test(fs);
+    fs.check_all();
+  }
+}
+
+TEST_CASE("no operation shares blocks that are weaker than its directory") {
+  in_each_cluster([](AdmittingCluster& fs) {
+    fs.set_policy("/top/a", "rep-1");
+    fs.put("/top/a/weak", "weak", 2);
+    fs.put("/top/b/strong", "strong", 2);
+    for (const Operation& operation : std::vector<Operation>{
+             Copy{.from = "/top/a/weak", .to = "/top/b/f"},
+             Copy{.from = "/top/a/weak", .to = "/top/b/f", .steps = CopySteps{.blocks = 1}},
+             CopyObject{.from = AdmittingCluster::key("a/weak"),
+                        .to = {AdmittingCluster::key("b/f")}},
+             Concatenate{"/top/b/strong", {"/top/a/weak"}}}) {
+      const Response answer = fs.ask(operation);
+      CHECK((!answer && answer.error().is(Reason::kWeakerBlocks)));
+    }
+    const ContentChange range{.ranges = {{0, 4}}, .copied = CopiedPayload{fs.name("/top/a/weak")}};
+    CHECK_EQ(fs.tries(WriteInode{.inode = fs.create("/top/b/f"), .bytes = range}),
+             verdict_of(Obstacle::kCrossDevice));
+    fs.must(Copy{.from = "/top/b/strong", .to = "/top/a/f"});
+    CHECK_EQ(fs.stat("/top/a/f").policy.text(), "rs-4-2");
+  });
+}
+
+TEST_CASE("a moved or linked file shows its weak blocks until they are overwritten") {
+  in_each_cluster([](AdmittingCluster& fs) {
+    fs.set_policy("/top/a", "rep-1");
+    fs.put("/top/a/f", "weak", 2);
+    fs.link("/top/a/f", "/top/b/link");
+    fs.must(Rename{"/top/a/f", "/top/b/f"});
+    for (const uint64_t offset : {0, 2}) {
+      CHECK_EQ(fs.stat("/top/b/link").policy.text(), "rep-1");
+      fs.change(fs.writing(fs.name("/top/b/f"), {.ranges = {{offset, 2}}}, "xx",
+                           PosixFixture::Via::kUpload));
+    }
+    CHECK_EQ(fs.stat("/top/b/link").policy.text(), "rs-4-2");
+  });
+}
+
+TEST_CASE("hard links bring no bytes past a quota") {
+  in_each_cluster([](AdmittingCluster& fs) {
+    fs.put("/top/f", "large", 5);
+    fs.link("/top/f", "/top/a/link");
+    fs.must(SetQuota{"/top/b", {.bytes = 1}});
+    CHECK_EQ(fs.tries(LinkEntry{.path = "/top/b/f", .linked = fs.name("/top/f")}),
+             verdict_of(Obstacle::kCrossDevice));
+    CHECK_EQ(fs.tries(Rename{"/top/a/link", "/top/b/f"}), "precondition");
+    CHECK_EQ(fs.tries(Rename{"/top/a", "/top/b/a"}), "precondition");
+    fs.must(SetQuota{"/top/a", {.bytes = 8}});
+    CHECK_EQ(fs.tries(WriteInode{.inode = fs.name("/top/f"), .bytes = {{.length = 9}}}),
+             verdict_of(Obstacle::kQuota));
+  });
+}
+
+TEST_CASE("a tree enters another encrypted directory only without plain files") {
+  in_each_cluster([](AdmittingCluster& fs) {
+    fs.put("/top/a/plain", "plain", 5);
+    fs.encrypt("/top");
+    fs.encrypt("/other");
+    fs.put("/top/a/secret", "secret", 100);
+    const MoveEntry move{.from = "/top/a", .to = "/other/a"};
+    CHECK_EQ(fs.tries(move), verdict_of(Obstacle::kCrossDevice));
+    fs.must(Remove{"/top/a/plain"});
+    CHECK_EQ(fs.tries(move), "ok");
+  });
+}
+
+TEST_CASE("no hard link changes a version, and the last name takes writes again") {
+  for (const bool moves_first_name : {false, true})
+    in_each_cluster([&](AdmittingCluster& fs) {
+      const std::string first = moves_first_name ? "/top/a/f" : "/top/f";
+      fs.put(first, "old", 3);
+      fs.link(first, moves_first_name ? "/top/f" : "/top/a/f");
+      fs.must(Rename{"/top/a", "/other/a"});
+      fs.keep_versions();
+      const WriteInode cut{.inode = fs.name("/other/a/f"), .bytes = {{.length = 1}}};
+      CHECK_EQ(fs.tries(cut), verdict_of(Obstacle::kNotPermitted));
+      CHECK_EQ(fs.tries(Truncate{"/other/a/f", 1}), "precondition");
+      fs.must(Remove{"/top/f"});
+      CHECK_EQ(fs.change(cut).status.links, 1);
+      CHECK_EQ(fs.bytes_of_file(fs.version("f", "null").file), "old");
+    });
+}
+
+TEST_CASE("a mount's version gets its retention however it ends") {
+  const std::vector<std::function<void(AdmittingCluster&)>> endings{
+      [](auto& fs) { fs.put("/top/f", "next", 4); },
+      [](auto& fs) { fs.must(Remove{"/top/f"}); },
+      [](auto& fs) { fs.must(Rename{"/top/f", "/other/f"}); },
+      [](auto& fs) { fs.must(Truncate{"/top/f", 1}); },
+      [](auto& fs) { fs.write(fs.name("/top/f"), 0, "another writer"); },
+      [](auto& fs) { fs.end_unclaimed(); }};
+  for (const auto& end : endings)
+    in_each_cluster([&](AdmittingCluster& fs) {
+      fs.retain();
+      const InodeName file = fs.create("/top/f", 1);
+      const WallTime long_ago{-100'000'000'000};
+      fs.change(
+          WriteInode{.inode = file, .bytes = {{.length = 4}}, .changed = long_ago, .writer = 1});
+      const std::string id = fs.version("f").version;
+      CHECK_EQ(fs.tries(DeleteObject{AdmittingCluster::key("f", id)}), "denied");
+      CHECK_EQ(fs.tries(Remove{.path = "/top", .recursive = true}), "denied");
+      const FileHandle claim = fs.change(ClaimFile{file}).claim;
+      fs.end_unclaimed();
+      CHECK_FALSE(counts_as_locked(fs.version("f").labels));
+      fs.must(AbandonUpload{claim, kClaimEpoch});
+      fs.restart();
+      end(fs);
+      CHECK(counts_as_locked(fs.version("f", id).labels));
+    });
+}
+
+TEST_CASE("a version that appends made gets its retention when it is removed") {
+  in_each_cluster([](AdmittingCluster& fs) {
+    fs.retain();
+    fs.must(OpenAppend{.path = "/top/log", .create = true});
+    const std::string id = fs.version("log").version;
+    CHECK_EQ(fs.tries(DeleteObject{AdmittingCluster::key("log", id)}), "denied");
+    fs.must(Remove{"/top/log"});
+    CHECK(counts_as_locked(fs.version("log", id).labels));
+  });
+}
+
+TEST_CASE("a replacement keeps a private file private, unless it names a mode") {
+  in_each_cluster([](AdmittingCluster& fs) {
+    fs.must(PutInline{.path = "/top/public", .attributes = {.mode = 0666}});
+    const ObjectWrite object{AdmittingCluster::key("f")};
+    for (const Operation& operation : std::vector<Operation>{
+             PutInline{.path = "/top/f"}, PutInline{.object = object},
+             Copy{.from = "/top/public", .to = "/top/f"},
+             CopyObject{.from = AdmittingCluster::key("public"), .to = object}}) {
+      fs.must(PutInline{.path = "/top/f", .attributes = {.owner = "ada", .mode = 04700}});
+      CHECK_EQ(fs.status("/top/f").mode, 04700);
+      fs.must(operation);
+      CHECK_EQ(fs.status("/top/f").owner, "ada");
+      CHECK_EQ(fs.status("/top/f").mode, 0700);
+    }
+  });
+}
+
+TEST_CASE("below version 16 a replacement applies as it did") {
+  GroupsFixture fs(kAdmissionVersion - 1);
+  REQUIRE(fs.ask(PutInline{.path = "/f", .attributes = {.mode = 0600}}));
+  REQUIRE(fs.ask(PutInline{.path = "/f"}));
+  CHECK_FALSE(std::get<Attributes>(fs.read(StatQuery{"/f"}).value()).inode.mode.has_value());
+}
+
+}  // namespace
+}  // namespace dogfs::metadata
