@@ -4,7 +4,7 @@
 
 #include "core/base/check.h"
 #include "core/base/limits.h"
-#include "core/base/mutant.h"
+#include "core/base/mutation.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/encryption/encrypted_files.h"
 #include "core/namespace/rules/objects/native.h"

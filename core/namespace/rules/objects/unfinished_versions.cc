@@ -2,7 +2,7 @@
 
 #include <cstdlib>
 
-#include "core/base/mutant.h"
+#include "core/base/mutation.h"
 #include "core/namespace/api/objects/lock_labels.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/objects/locks.h"

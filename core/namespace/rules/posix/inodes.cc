@@ -128,6 +128,7 @@ WriteLayout write_layout(const Tables& tables, InodeId directory, const FileRow*
                                    ? layout_of_new_bytes(tables, directory, *row, all_names)
                                    : layout_in(tables, directory);
   WriteLayout out{.policy = layout.policy, .key_name = layout.encryption_key};
+  out.dedup = tables.has_admission() && layout.content_mode == ContentMode::kDedup;
   for (const InodeId above : directories_from(tables, directory))
     out.has_quota = out.has_quota || tables.quotas().contains(above);
   if (out.key_name.empty() && row != nullptr)

@@ -1,6 +1,6 @@
 #include "core/namespace/rules/posix/payload.h"
 
-#include "core/base/mutant.h"
+#include "core/base/mutation.h"
 #include "core/namespace/rules/blocks/garbage.h"
 #include "core/namespace/rules/blocks/packs.h"
 #include "core/namespace/rules/blocks/uploads.h"

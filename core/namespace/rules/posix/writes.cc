@@ -169,7 +169,8 @@ class FileWrite {
       return fail(Code::kDenied, "{} has a customer's key; change it through S3", shown(path_));
     if (is_frozen()) return Obstacle::kNotPermitted;
     TRY(payload, Payload::find(tables_, entry_, operation_, row_, layout));
-    if (change.packed && needs_own_blocks()) return Obstacle::kNeedsBlocks;
+    // Bytes in a pack have no digest. A merge is not tried again, and brings no new content.
+    if (change.packed && layout.dedup && !merges_) return Obstacle::kNeedsBlocks;
     if (payload.obstacle() != Obstacle::kNone) return payload.obstacle();
     const std::vector<FileRange>& ranges = payload_.emplace(std::move(payload)).ranges();
 
@@ -208,13 +209,6 @@ class FileWrite {
     if (tables_.has_admission()) return is_frozen_by_links(tables_, row_);
     return row_.posix.is_linked() &&
            (key_ || bucket_above(tables_, found_.name.directory).versioning != Versioning::kNever);
-  }
-
-  // Bytes in a pack have no digest. A merge is not tried again, and brings no new content.
-  bool needs_own_blocks() const {
-    return !merges_ &&
-           layout_of_new_bytes(tables_, found_.name.directory, row_, false).content_mode ==
-               ContentMode::kDedup;
   }
 
   // A noncurrent version never changes. So a copy takes its place, and the file loses its name.

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "core/base/mutant.h"
+#include "core/base/mutation.h"
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/api/posix/set_id_bits.h"
@@ -156,6 +156,7 @@ void keep_rights(const Asker* asker, const FileRow& replaced, InodeAttributes& a
   // A user cannot make a file in another user's name.
   attributes.owner = asker == nullptr || asker->root ? old.owner : asker->user;
   attributes.group = old.group;
+  attributes.protection.acl = old.protection.acl;
   attributes.mode = without_set_id_bits(*old.mode);
 }
 

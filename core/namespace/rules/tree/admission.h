@@ -56,7 +56,7 @@ bool admits_link(const Tables& tables, std::string_view one_path, const Resolved
 Result<> admit_move(const Tables& tables, const Rename& operation, const Resolved& from,
                     const Resolved& to);
 
-// Gives a new file the owner, group and mode of the file that it replaces, if that has a mode.
+// Gives a new file the owner, group, mode and ACL of the file that it replaces, if that has a mode.
 void keep_rights(const Asker* asker, const FileRow& replaced, InodeAttributes& attributes);
 
 }  // namespace dogfs::metadata
