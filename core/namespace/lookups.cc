@@ -142,8 +142,9 @@ Result<DirectoryUse> StateMachine::use(std::string_view path, const Asker* asker
   if (target.entry->kind == EntryKind::kFile) {
     return DirectoryUse{.use = tables_->use_of(*target.entry), .quota = {}};
   }
-  return DirectoryUse{.use = tables_->use(target.entry->id),
-                      .quota = tables_->directory(target.entry->id)->quota};
+  Use sum = tables_->use(target.entry->id);
+  sum.plain = sum.links = sum.unfinished = 0;  // the shares of groups do not carry these
+  return DirectoryUse{.use = sum, .quota = tables_->directory(target.entry->id)->quota};
 }
 
 }  // namespace dogfs::metadata

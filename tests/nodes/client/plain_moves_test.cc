@@ -34,6 +34,11 @@ Task<Result<void>> move_plain_tree(Client& client, std::vector<std::string>& war
                                                {"/a/near/tree", "/b/tree"},
                                                {"/b/tree", "/open/tree"}};
   for (const metadata::Rename& move : moves) {
+    if (move.to == "/b/tree") {
+      const auto refused = co_await client.rename(move.from, move.to);
+      CHECK((!refused && refused.error().is(Code::kPrecondition)));
+      CO_TRY_VOID(co_await client.set_layout(move.from, {.encryption_key = ""}, false));
+    }
     CO_TRY(moved, co_await client.rename(move.from, move.to));
     warnings.push_back(moved.warning);
   }
@@ -45,7 +50,7 @@ Task<> note_plain_moves(Client& client, std::vector<std::string>& warnings, std:
     error = done.error().message;
 }
 
-TEST_CASE("a rename warns only when plain files enter another encrypted directory") {
+TEST_CASE("plain files enter another encrypted directory only if exempt, and with a warning") {
   LocalCluster cluster({.chunks = 3, .policy = "rs-2-1"});
   std::vector<std::string> warnings;
   std::string error;

@@ -1,11 +1,13 @@
 // The rules of a directory where features meet in one file, in one metadata group and in many.
 
-#include <doctest/doctest.h>
+#include <functional>
 
 #include "core/namespace/api/objects/lock_labels.h"
 #include "core/namespace/rules/objects/unfinished_versions.h"
 
 #include "tests/core/namespace/posix/posix_fixture.h"
+
+#include "tests/doctest.h"
 
 namespace dogfs::metadata {
 namespace {
