@@ -25,6 +25,16 @@ namespace {
 
 constexpr Duration kLook = 50ms;  // how often a phase looks whether it is over
 
+// Oracles know chunk servers by their ids, and scenarios by their names.
+void name_servers(std::string& text, const placement::ClusterMap& map) {
+  for (const auto& [id, node] : map.nodes()) {
+    const std::string words = fmt::format(" node {}", id);
+    for (size_t at = 0; (at = text.find(words, at)) != std::string::npos; ++at)
+      if (const char next = text[at + words.size()]; next < '0' || next > '9')
+        text.replace(at, words.size(), fmt::format(" {} (id {})", node.name, id));
+  }
+}
+
 class Run {
  public:
   Run(const Scenario& scenario, uint64_t seed, const RunOptions& options)
@@ -73,6 +83,8 @@ class Run {
     judge_service(result);
     check_situation(scenario_.expect.situation, result.tally, violations_);
     result.violations = violations_.kept();
+    for (Violation& violation : result.violations)
+      name_servers(violation.text, census_.state().cluster_map());
     mark_before(kNever);
     witness_.finish();
     result.last_lines.assign(world_.trace().kept().begin(), world_.trace().kept().end());

@@ -112,8 +112,9 @@ void Recorder::look_at_data() {
     recording_.set_state(host->name(), margin.at, "Holds",
                          counted(shards[host->name()], "shard") + " of files");
     if (const placement::Node* node = state.cluster_map().find(host->name()))
-      recording_.set_state(host->name(), margin.at, "In the cluster map",
-                           std::string(placement::state_name(node->state)));
+      recording_.set_state(
+          host->name(), margin.at, "In the cluster map",
+          fmt::format("{}, as node {}", placement::state_name(node->state), node->id));
   }
 }
 
