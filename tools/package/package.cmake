@@ -38,7 +38,9 @@ function(dogfs_debian_files destination)
 endfunction()
 dogfs_debian_files(lib/systemd/system ${package}/dogfs-meta.service ${package}/dogfs-chunk.service
                    ${package}/dogfs-chunk@.service ${package}/dogfs-gateway.service
-                   ${package}/dogfs-mount@.service)
+                   ${package}/dogfs-mount@.service ${package}/dogfs-servers.target)
+install(PROGRAMS ${package}/dogfs-fstab-generator DESTINATION lib/systemd/system-generators
+        COMPONENT debian EXCLUDE_FROM_ALL)
 dogfs_debian_files(/etc/dogfs ${package}/meta.conf ${package}/chunk.conf ${package}/gateway.conf
                    ${package}/chunks.conf ${package}/mount.conf)
 install(PROGRAMS ${package}/mount.fuse.dogfs DESTINATION sbin COMPONENT debian EXCLUDE_FROM_ALL)

@@ -42,6 +42,8 @@ meta:
   env: {}
   nodeSelector: {}
   tolerations: []
+  podAnnotations: {}
+  priorityClassName: ""
 
 chunk:
   replicas: 6
@@ -49,11 +51,16 @@ chunk:
   storageClass: ""
   # An empty volume replaces a lost volume. With false, the server refuses to start on it.
   replaceLost: true
+  # Chunk pods that drains may evict at a time. 0: as many as one of three nodes runs, but no more
+  # than `policy` can lose; with `antiAffinity: required`, one. Set 1 if each pod has its own node.
+  maxUnavailable: 0
   resources:
     requests: {cpu: 100m, memory: 256Mi}
   env: {}
   nodeSelector: {}
   tolerations: []
+  podAnnotations: {}
+  priorityClassName: ""
 
 gateway:
   replicas: 2
@@ -65,3 +72,5 @@ gateway:
   env: {}
   nodeSelector: {}
   tolerations: []
+  podAnnotations: {}
+  priorityClassName: ""

@@ -59,6 +59,9 @@ imagePullSecrets:
 {{- end }}
 nodeSelector: {{ toJson $own.nodeSelector }}
 tolerations: {{ toJson $own.tolerations }}
+{{- with $own.priorityClassName }}
+priorityClassName: {{ . | quote }}
+{{- end }}
 {{- end -}}
 
 {{- define "dogfs.spread" -}}

@@ -5,6 +5,9 @@
     metadata:
       labels:
         {{- include "dogfs.selector" (list . "gateway") | nindent 8 }}
+      {{- with $own.podAnnotations }}
+      annotations: {{ toJson . }}
+      {{- end }}
     spec:
       {{- include "dogfs.pod" (list . "gateway") | nindent 6 }}
       {{- include "dogfs.spread" (list . "gateway") | nindent 6 }}

@@ -35,6 +35,9 @@
     metadata:
       labels:
         {{- include "dogfs.selector" (list $ $kind) | nindent 8 }}
+      {{- with $own.podAnnotations }}
+      annotations: {{ toJson . }}
+      {{- end }}
     spec:
       {{- include "dogfs.pod" (list $ $kind) | nindent 6 }}
       {{- include "dogfs.spread" (list $ $kind) | nindent 6 }}
@@ -96,14 +99,17 @@
             {{- if $meta }}
             - {name: master-key, mountPath: /keys/master, readOnly: true}
             {{- end }}
-          # A server listens once it has read its data, which may take long.
+          # A server answers once it has read its data and is registered, which may take long.
           startupProbe:
-            tcpSocket: {port: dogfs}
+            exec: {command: [dogfs, container, probe, --live]}
+            timeoutSeconds: 5
             periodSeconds: 2
             failureThreshold: 3600
           # Liveness must not depend on the cluster, or a lost quorum would restart every server.
+          # It needs an answer, since the kernel accepts connections for a server that hangs.
           livenessProbe:
-            tcpSocket: {port: dogfs}
+            exec: {command: [dogfs, container, probe, --live]}
+            timeoutSeconds: 5
             periodSeconds: 10
             failureThreshold: 6
           readinessProbe:
